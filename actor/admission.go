@@ -65,8 +65,7 @@ func (r *raftActor) admit(c *request) *Rejected {
 	if c.class() == administration {
 		requestsMax = adminMax
 	}
-	c.bytes = requestBytesMin + len(c.payload)
-	if !u.hasRoom(c.bytes, requestsMax, r.cfg.PendingBytesMax) {
+	if !u.hasRoom(c.bytes(), requestsMax, r.cfg.PendingBytesMax) {
 		u.reject(r.clock)
 		return pendingFull
 	}
@@ -77,7 +76,7 @@ func (r *raftActor) admit(c *request) *Rejected {
 	c.deadline = r.clock + int64(r.cfg.ticks(timeout)) + 1 // the first tick has partly passed
 	r.admitted.open = append(r.admitted.open, c)
 	u.requests.Add(1)
-	u.bytes.Add(int64(c.bytes))
+	u.bytes.Add(int64(c.bytes()))
 	c.usage.Store(u)
 	return nil
 }
@@ -92,7 +91,7 @@ func (u *usage) hasRoom(bytes, requestsMax, bytesMax int) bool {
 func (c *request) release() {
 	if u := c.usage.Swap(nil); u != nil {
 		u.requests.Add(-1)
-		u.bytes.Add(-int64(c.bytes))
+		u.bytes.Add(-int64(c.bytes()))
 	}
 }
 

@@ -78,9 +78,7 @@ type applier struct {
 	// applied is the last applied index, and term is its term.
 	applied Index
 	term    Term
-	// reported is the applied index that the raft actor knows, and unreportedBytes is the size of
-	// the entries since.
-	reported        Index
+	// unreportedBytes is the size of the entries since the last machineApplied.
 	unreportedBytes int64
 
 	sessions *session.Table
@@ -139,7 +137,6 @@ func (a *applier) Receive(ctx actor.Context) {
 		clear(m.applyRuns)
 		m.items, m.applyRuns = m.items[:0], m.applyRuns[:0]
 		applierWorks.Put(m)
-		a.reportProgress()
 	case *actor.Stopping:
 		a.isStopping.Store(true)
 	}
@@ -187,8 +184,7 @@ func (a *applier) apply(entries []node.Entry) error {
 		}
 		r := reply{index: e.Index, term: e.Term}
 		if e.Kind == node.EntryCommand {
-			var err error
-			if r, err = a.applyCommand(e); err != nil {
+			if err := a.applyCommand(e, &r); err != nil {
 				return err
 			}
 		}
@@ -196,66 +192,61 @@ func (a *applier) apply(entries []node.Entry) error {
 			a.ctx.Send(a.member, block)
 		}
 		a.setApplied(e.Index)
-		a.answer(e, r)
-		a.unreportedBytes += entriesBytes(entries[i : i+1])
-		if a.unreportedBytes > int64(a.cfg.UnappliedBytesMax/8) {
-			a.reportProgress() // so that the node can pass more entries
+		if len(a.awaited) > 0 {
+			a.answer(e, r)
 		}
+	}
+	// The raft actor reads the applied index in each tick. It needs a turn before that only to pass
+	// more entries to the machine or to subscribers.
+	a.unreportedBytes += entriesBytes(entries)
+	if a.unreportedBytes > int64(a.cfg.UnappliedBytesMax/8) || a.hub.awaited.Load() != 0 {
+		a.unreportedBytes = 0
+		a.ctx.Send(a.member, machineApplied{})
 	}
 	a.serveQueries()
 	return nil
 }
 
-// applyCommand applies a command, unless its session has its result.
-func (a *applier) applyCommand(e *node.Entry) (reply, error) {
-	f, err := session.Decode(e.Data)
-	if err != nil {
-		return reply{}, err
-	}
-	switch f.Kind {
-	case session.KindOpenSession:
-		return reply{index: Index(a.sessions.Open(&f)), term: e.Term}, nil
-	case session.KindSessionCommand:
-		return a.applyInSession(e, &f)
-	default:
-		return a.runMachine(e, &f)
-	}
-}
-
-func (a *applier) runMachine(e *node.Entry, f *session.Command) (reply, error) {
-	result, err := a.machine.Apply(Command{
-		Index: e.Index, Term: e.Term, Time: timeOf(e.Time),
-		Data: f.Data,
-	})
-	if err != nil {
-		return reply{}, fmt.Errorf("raft: the machine failed to apply index %d: %w", e.Index, err)
-	}
-	return reply{index: e.Index, term: e.Term, result: result}, nil
-}
-
-// applyInSession applies a command, or returns the result of the first time.
-func (a *applier) applyInSession(e *node.Entry, f *session.Command) (reply, error) {
-	verdict, known := a.sessions.Check(&f.CommandID)
-	if verdict == session.Apply {
-		r, err := a.runMachine(e, f)
-		if err == nil {
-			a.sessions.SetResult(&f.CommandID,
-				session.Result{Index: r.index, Term: r.term, Data: r.result})
+// applyCommand applies a command, unless its session has its result, and completes the reply.
+func (a *applier) applyCommand(e *node.Entry, r *reply) error {
+	c, err := session.Decode(e.Data)
+	switch {
+	case err != nil:
+		return err
+	case c.Kind == session.KindOpenSession:
+		r.index = Index(a.sessions.Open(&c))
+		return nil
+	case c.Kind == session.KindSessionCommand:
+		if verdict, known := a.sessions.Check(&c.CommandID); verdict != session.Apply {
+			a.sessions.Suppressed.Add(e.Index)
+			*r = suppressedReply(c.CommandID, verdict, known)
+			return nil
 		}
-		return r, err
 	}
-	a.sessions.Suppressed.Add(e.Index)
+	r.result, err = a.machine.Apply(Command{e.Index, e.Term, timeOf(e.Time), c.Data})
+	if err != nil {
+		return fmt.Errorf("raft: the machine failed to apply index %d: %w", e.Index, err)
+	}
+	if c.Kind == session.KindSessionCommand {
+		result := session.Result{Index: e.Index, Term: e.Term, Data: r.result}
+		a.sessions.SetResult(&c.CommandID, result)
+	}
+	return nil
+}
+
+// suppressedReply returns the reply to a command that its session keeps from the machine.
+func suppressedReply(id session.CommandID, verdict session.Verdict, known session.Result) reply {
 	switch verdict {
 	case session.Duplicate:
-		return reply{index: known.Index, term: known.Term, result: known.Data}, nil
+		return reply{index: known.Index, term: known.Term, result: known.Data}
 	case session.Skipped:
 		return reply{rejected: newRejected(Code_SESSION_EXPIRED, Outcome_UNKNOWN,
 			"sequence %d is below the lowest unanswered one of its session: its result was dropped",
-			f.Sequence)}, nil
+			id.Sequence)}
 	default:
 		return reply{rejected: newRejected(Code_SESSION_EXPIRED, Outcome_NOT_APPLIED,
 			"session %d has expired; this attempt had no effect, but earlier ones may have had; "+
-				"open a new session", f.Session)}, nil
+				"open a new session", id.Session)}
 	}
 }
 
@@ -302,7 +293,7 @@ func (a *applier) answer(e *node.Entry, r reply) {
 	isAnswered := func(c *request) bool { return c.index == e.Index && c.term == e.Term }
 	if e.Kind != node.EntryCommand {
 		a.resolve(r, isAnswered)
-	} else if len(a.awaited) > 0 && isAnswered(a.awaited[0]) {
+	} else if isAnswered(a.awaited[0]) {
 		a.complete(a.awaited[0], r)
 		a.awaited[0] = nil
 		a.awaited = a.awaited[1:]
@@ -413,19 +404,9 @@ func (a *applier) restore(ctx actor.Context, meta node.SnapshotMeta) error {
 	a.resolve(reply{rejected: covered}, func(c *request) bool { return c.index <= meta.Index })
 	a.setApplied(meta.Index)
 	a.stats.isRestoring.Store(false)
-	a.reported = meta.Index
 	ctx.Send(a.member, &machineRestored{index: meta.Index})
 	a.serveQueries()
 	return nil
-}
-
-// reportProgress reports the applied index to the raft actor, so that the node passes more entries.
-func (a *applier) reportProgress() {
-	a.unreportedBytes = 0
-	if a.applied > a.reported {
-		a.reported = a.applied
-		a.ctx.Send(a.member, machineApplied{})
-	}
 }
 
 // complete releases a request and replies to it.

@@ -139,46 +139,20 @@ func (f *fixture) reported() *int {
 	return reports
 }
 
-// A turn of the applier is reported once, and one that applies nothing is not.
-func TestAMachineReportsOncePerTurn(t *testing.T) {
+// Small commands cost the raft actor no further turn. Large ones need no tick to make room.
+func TestAMachineReportsOnlyToMakeRoom(t *testing.T) {
 	f := newFixture(t, 1)
+	f.configure = func(c *Config) { c.UnappliedBytesMax = 8 << 10 }
 	f.spawnFounders()
 	f.elect()
 	reports := f.reported()
-	f.held[Name("g", 1)+"/applier"] = true
-	var asked []*inbox
-	for range 10 {
-		asked = append(asked, f.propose(1, "a"))
+	f.apply(1, "a", "b")
+	if *reports != 0 {
+		t.Errorf("got %d reports, want none", *reports)
 	}
-	f.settle()
-	clear(f.held)
-	f.settle()
-	only[*Proposed](f, asked[9])
-	if *reports != 1 {
-		t.Errorf("got %d reports, want 1", *reports)
-	}
-	done[*Answer](f, 1, &Query{Consistency: Consistency_LOCAL})
-	f.pass(10)
-	if *reports != 1 {
-		t.Errorf("got %d reports, and nothing more was applied", *reports)
-	}
-}
-
-func TestARestoredMachineIsReportedByThat(t *testing.T) {
-	f := newFixture(t, 1)
-	f.configure = func(c *Config) { c.RetainEntries = -1 }
-	f.spawnFounders()
-	f.elect()
-	f.apply(1, "a")
-	done[*SnapshotTaken](f, 1, &TakeSnapshot{})
-	f.stop(1)
-	reports := f.reported()
-	f.spawn(1, &journal{})
-	if *reports != 1 {
-		t.Errorf("got %d reports, want one of the first entry after the snapshot", *reports)
-	}
-	f.apply(1, "b")
-	if *reports != 2 {
-		t.Errorf("got %d reports, want another one", *reports)
+	for _, bytes := range slices.Repeat([]int{500, 500, 9000, 500}, 10) {
+		in := f.propose(1, strings.Repeat("a", bytes))
+		f.settle()
+		only[*Proposed](f, in)
 	}
 }

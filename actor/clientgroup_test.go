@@ -59,6 +59,21 @@ func TestAClientThatKnowsAFollowerFindsTheLeader(t *testing.T) {
 	}
 }
 
+// The former leader forwards requests, so no rejection shows that it has stepped down.
+func TestAClientFollowsATransferAtOnce(t *testing.T) {
+	f, leader := newGroup(t)
+	client := f.client(ClientConfig{}, leader)
+	defer client.Close()
+	f.end(f.proposes(context.Background(), client, "x"))
+	next := f.others(leader)[0]
+	done[*LeadershipTransferred](f, leader, &TransferLeadership{Target: uint64(next)})
+	f.proposes(context.Background(), client, "y")
+	f.settle()
+	if got := client.route.Load().pid; got.Id != Name("g", next) {
+		t.Errorf("requests go to %v, want %d", got, next)
+	}
+}
+
 func TestARequestSkipsMembersThatDoNotExist(t *testing.T) {
 	f := newFixture(t)
 	f.newStub(3, nil)

@@ -48,7 +48,9 @@ type clientRequest struct {
 	// time is when the attempt was sent, or when the next one is due, by the worker's clock.
 	time  int64
 	reply reply
-	err   error
+	// err is the error of a request that has ended, or nil. An error itself would make the request
+	// larger than 384 bytes, which is a size class of the allocator.
+	err *error
 
 	// attempt is the one in flight, or nil.
 	attempt       atomic.Pointer[request]
@@ -161,6 +163,9 @@ func (o *clientRequest) send(attempt *request) {
 
 // onReply implements responder.
 func (o *clientRequest) onReply(_ *request, r reply) {
+	if r.rejected == nil {
+		o.inflight.client.worker.onResult(r.term)
+	}
 	if r.rejected != nil || o.done == nil {
 		if !o.ended.Load() {
 			o.reply = r
@@ -200,12 +205,16 @@ func (o *clientRequest) end(cause error) bool {
 	if attempt := o.attempt.Load(); attempt != nil {
 		attempt.answered.CompareAndSwap(false, true) // the member drops it
 	}
-	o.err = o.failure(cause)
+	o.err = new(o.failure(cause))
 	return true
 }
 
-func (o *clientRequest) result() Result {
-	return Result{Index: o.reply.index, Term: o.reply.term, Data: o.reply.result}
+// result returns the outcome of a request that has ended.
+func (o *clientRequest) result() (Result, error) {
+	if o.err != nil {
+		return Result{}, *o.err
+	}
+	return Result{Index: o.reply.index, Term: o.reply.term, Data: o.reply.result}, nil
 }
 
 func (o *clientRequest) failure(cause error) error {

@@ -53,12 +53,15 @@ type clientWorker struct {
 	next       int
 	discoverAt int64
 	term       uint64
+	// discoverTerm is the term from which on a result shows that another member may lead. Any
+	// goroutine uses it.
+	discoverTerm atomic.Uint64
 }
 
 // Messages to the worker, besides requests that it has to send, or whose attempt was answered.
 type (
 	ticksNeeded struct{}
-	// membersNeeded: a subscription needs the members that the client was not given.
+	// membersNeeded: the client needs the leader, or the members that it was not given.
 	membersNeeded struct{}
 	ticked        struct{}
 )
@@ -253,11 +256,7 @@ func (w *clientWorker) complete(o *clientRequest) {
 			w.client.logger.Error("callback panicked", "error", err)
 		}
 	}()
-	if o.err != nil {
-		o.callback(Result{}, o.err)
-		return
-	}
-	o.callback(o.result(), nil)
+	o.callback(o.result())
 }
 
 func (w *clientWorker) openSession() {
@@ -291,11 +290,21 @@ func (w *clientWorker) tryNextMember(from *destination) {
 	if w.client.route.Load() != from {
 		return
 	}
+	w.discoverTerm.Store(0)
 	w.next++
 	if w.members[w.next%len(w.members)].Equal(from.pid) {
 		w.next++
 	}
 	w.client.route.Store(w.client.resolve(w.members[w.next%len(w.members)]))
+}
+
+// onResult looks for the leader after the first result of a term or of a member. The way through a
+// follower is slower. It is safe for concurrent use.
+func (w *clientWorker) onResult(term Term) {
+	if uint64(term) >= w.discoverTerm.Load() {
+		w.discoverTerm.Store(uint64(term) + 1)
+		w.post(membersNeeded{})
+	}
 }
 
 // discover asks the known members for their status. This also connects to them before the leader
@@ -337,7 +346,8 @@ func (w *clientWorker) onStatus(s *Status) {
 	if s.Role == Status_LEADER {
 		w.discoverAt = w.clock.Load() + discoverTicks
 		route := c.route.Load()
-		if c.proposals.isUsed() && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
+		isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
+		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
 			c.route.Store(c.resolve(from))
 		}
 	}

@@ -406,26 +406,22 @@ func (s *removalDetector) isConfirmed(id ID, leader *Status) bool {
 // A blockChecksum is the checksum of the results in the current block. Owned by the applier.
 type blockChecksum struct {
 	// entries is the length of a block. Constant. Block k ends at k * entries.
-	entries     Index
-	first, next Index
-	sum         uint32
+	entries Index
+	// first is the first index in sum, next the one to add, and end the last one of the block.
+	first, next, end Index
+	sum              uint32
 }
 
 // add adds the result of an entry. It returns the checksum at the end of a block, unless the
 // machine restored a snapshot within the block.
 func (b *blockChecksum) add(index Index, result []byte) *node.ResultChecksum {
-	if b.entries == 0 {
-		return nil
+	if index != b.next || index > b.end {
+		b.first, b.end, b.sum = index, (index+b.entries-1)/b.entries*b.entries, 0
 	}
-	if (index-1)%b.entries == 0 {
-		b.first, b.next, b.sum = index, index, 0
+	if b.next = index + 1; len(result) > 0 {
+		b.sum = crc32.Update(b.sum, castagnoli, result)
 	}
-	if index != b.next {
-		return nil
-	}
-	b.sum = crc32.Update(b.sum, castagnoli, result)
-	b.next++
-	if index%b.entries != 0 {
+	if b.next-b.first != b.entries {
 		return nil
 	}
 	return &node.ResultChecksum{First: b.first, Last: index, Checksum: b.sum}

@@ -322,7 +322,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum:
 		return mailbox.Control, 0
 	case *request:
-		return mailbox.Request, requestBytesMin + len(m.payload)
+		return mailbox.Request, m.bytes()
 	case *forward:
 		return mailbox.Request, m.Bytes()
 	case *Propose:
@@ -342,7 +342,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 // request. The envelope and the copy are one allocation.
 func copyRequest(posted any) any {
 	message := actor.UnwrapEnvelopeMessage(posted)
-	if isNil(message) {
+	if _, isOfClient := message.(*request); isOfClient || isNil(message) {
 		return posted
 	}
 	switch m := message.(type) {

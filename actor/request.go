@@ -32,7 +32,7 @@ const (
 // A request is a request to a member. It gets one reply. The raft actor, which checks its deadline,
 // and the applier, which has its result, may both reply; the first one wins.
 type request struct {
-	// payload is the encoded command, or the query.
+	// payload is the encoded command, or the query. It does not change.
 	payload []byte
 	// change is the event for a membership change, a leadership transfer or a snapshot.
 	change   node.Event
@@ -51,8 +51,7 @@ type request struct {
 
 	// forwardedTo is the leader to which this member has forwarded the request, or zero.
 	forwardedTo ID
-	// bytes is the size of the request. usage counts it, until the request is released.
-	bytes int
+	// usage counts the request, until it is released.
 	usage atomic.Pointer[usage]
 	// member is the one that has admitted the request, or nil. admitted is the time of that, if
 	// there are metrics.
@@ -168,6 +167,9 @@ func (c *request) isIdempotent() bool {
 	return c.kind == openSessionRequest || c.kind == changeRequest ||
 		c.kind == proposeRequest && len(c.payload) > 0 && c.payload[0] == session.KindSessionCommand
 }
+
+// bytes returns the size of the request in memory.
+func (c *request) bytes() int { return requestBytesMin + len(c.payload) }
 
 // isWrite reports whether the request is more than a query.
 func (c *request) isWrite() bool { return c.kind != queryRequest && c.kind != readyRequest }

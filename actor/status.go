@@ -18,9 +18,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// statusSnapshot is the published status of the raft actor. It is updated after each step, before
-// the step's actions. So a status that follows an event or a reply is not older. Together with
-// memberStats it answers GetStatus without a turn.
+// statusSnapshot is the published status of the raft actor. It is updated before each event and
+// before the applier gets the work of a turn. So a status that follows an event or a reply is not
+// older. Together with memberStats it answers GetStatus without a turn.
 type statusSnapshot struct {
 	mu sync.Mutex
 	// Guarded by mu.
@@ -78,7 +78,7 @@ func (p *statusSnapshot) stop() {
 	p.mu.Unlock()
 }
 
-// updateStatus is called after each step.
+// updateStatus publishes the status of the node.
 func (r *raftActor) updateStatus() {
 	now, applied, p := r.node.Status(), r.machineApplied(), &r.statusSnapshot
 	if now.Role != p.now.Role { // elections that change no leader are for Debug
@@ -110,6 +110,9 @@ func (r *raftActor) updateStatus() {
 // handleInline handles requests that need no turn, on the sender's goroutine. Those from before the
 // start are handled in the first turn.
 func (r *raftActor) handleInline(message any, sender *actor.PID) bool {
+	if _, isOfClient := message.(*request); isOfClient {
+		return false
+	}
 	if isNil(message) {
 		r.rejectSender(sender, rejectInvalid("%T is nil", message))
 		return true
@@ -201,11 +204,11 @@ func (r *raftActor) ownStatus() *Status {
 		SnapshotIndex: uint64(now.Snapshot),
 		CommitIndex:   uint64(now.Commit), AppliedIndex: uint64(applied),
 		StalledMs: max(0, ticks+1-r.ticksDue.Load()) * tickMs,
-		Queues: &Queues{
-			UncommittedBytes: uint64(now.UncommittedBytes),
-			UnappliedBytes:   uint64(now.UnappliedBytes),
-		},
-		Problems: slices.Clone(p.problems), LeaderSinceUnixMs: p.leaderSince,
+		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
+		Problems:  slices.Clone(p.problems), LeaderSinceUnixMs: p.leaderSince,
+	}
+	if applied < now.Applied { // the node learns of the machine's progress a tick later
+		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
 	}
 	if applied == p.applied {
 		s.MachineStalledMs = (p.clock - p.appliedAt) * tickMs

@@ -224,6 +224,9 @@ type subscriptionHub struct {
 	// applied is the last applied index, or that of the snapshot from which the machine starts.
 	// Written by the applier.
 	applied atomic.Uint64
+	// awaited is the index of the logRequest that waits for the machine, or zero. Written by the
+	// raft actor.
+	awaited atomic.Uint64
 	// count is the number of subscriptions.
 	count atomic.Int64
 	// lastProbe is the tick of the last probeSubscribers. Owned by the raft actor.
@@ -520,11 +523,11 @@ type logChunk struct {
 // readLogForHub reads the entries of the hub's logRequest when the machine has applied the index:
 // from memory or, through the logReader, from the disk.
 func (r *raftActor) readLogForHub() {
-	from, applied, log := r.logRequested, r.machineApplied(), r.storage.Log()
+	from, applied, log := Index(r.hub.awaited.Load()), r.machineApplied(), r.storage.Log()
 	if from == 0 || from > applied {
 		return
 	}
-	r.logRequested = 0
+	r.hub.awaited.Store(0)
 	if first := log.FirstIndex(); from < first {
 		r.applierWork.add(&logChunk{from: from, first: first})
 		return

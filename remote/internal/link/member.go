@@ -124,20 +124,28 @@ func connFor(m node.Message) connKind {
 	switch m.(type) {
 	case *node.AppendEntries, *node.TimeoutNow:
 		return entriesConn
-	default:
-		return controlConn
 	}
+	if isCommitNotice(m) {
+		return entriesConn
+	}
+	return controlConn
 }
 
-// isUrgent reports whether an envelope must not wait for others. A heartbeat that requests no reply
-// only reports the commit index. Under load, entries with a newer one follow within microseconds.
+// isCommitNotice reports whether a message only has the commit index. Under load, entries follow
+// within microseconds, and it shares their frame. A frame of its own would wake both processes.
+func isCommitNotice(m node.Message) bool {
+	h, ok := m.(*node.Heartbeat)
+	return ok && h.Round == 0
+}
+
+// isUrgent reports whether an envelope must not wait for others.
 func isUrgent(e *node.PeerEnvelope) bool {
 	for _, m := range e.Messages {
-		if h, ok := m.(*node.Heartbeat); !ok || h.Round != 0 {
+		if !isCommitNotice(m) {
 			return true
 		}
 	}
-	return len(e.Messages) == 0
+	return len(e.Messages) == 0 || len(e.Forwards) > 0
 }
 
 // call calls the inbox. It returns false after Leave.

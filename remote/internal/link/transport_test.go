@@ -59,7 +59,11 @@ func TestMessagesStayInOrder(t *testing.T) {
 	a, b, one, two := startPair(t, nil)
 	const count = 5000
 	for i := range node.Index(count) {
-		one.Send(2, b.cfg.Address, heartbeat(i, i%3 == 0))
+		e := heartbeat(i, false)
+		if i%3 == 0 { // urgent, and on the same connection
+			e.Messages = append(e.Messages, &node.AppendEntries{})
+		}
+		one.Send(2, b.cfg.Address, e)
 	}
 	for i := range node.Index(count) {
 		if e := receive(t, "a heartbeat", two.envelopes); numberOf(e) != i || e.From != 1 || e.To != 2 || e.Group != "g" {
