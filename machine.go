@@ -2,9 +2,11 @@ package raftactor
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"strings"
 	"sync"
@@ -14,15 +16,16 @@ import (
 
 // A machine is the [raft.Machine] of a [Value].
 type machine[S, C, R any] struct {
-	apply func(*S, C) (R, error)
-	codec Codec
+	apply   func(*S, C) (R, error)
+	codec   Codec
+	version uint32
 
 	mu    sync.RWMutex
 	state S // guarded by mu
 }
 
 func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S, C, R] {
-	m := &machine[S, C, R]{apply: apply, codec: o.Codec}
+	m := &machine[S, C, R]{apply: apply, codec: o.Codec, version: o.Version}
 	if m.codec == nil {
 		m.codec = defaultCodec{}
 	}
@@ -31,9 +34,33 @@ func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S
 
 var _ raft.CommandChecker = (*machine[int, int, int])(nil)
 
+// A VersionedCommand is a command that knows which programs can apply it. With it, a rolling
+// upgrade delays only the commands that need the new version.
+type VersionedCommand interface {
+	// MinVersion returns the oldest Options.Version that can apply the command.
+	MinVersion() uint32
+}
+
 // CheckCommand implements [raft.CommandChecker].
-func (m *machine[S, C, R]) CheckCommand(data []byte) error {
-	return m.codec.Unmarshal(data, new(C))
+func (m *machine[S, C, R]) CheckCommand(data []byte) (version uint32, err error) {
+	command := new(C)
+	if err := m.codec.Unmarshal(data, command); err != nil {
+		return 0, err
+	}
+	versioned, ok := any(command).(VersionedCommand)
+	if v := reflect.ValueOf(command).Elem(); v.Kind() == reflect.Pointer {
+		if v.IsNil() { // apply would probably panic, on all members
+			return 0, errors.New("the command is nil")
+		}
+		versioned, ok = v.Interface().(VersionedCommand)
+	}
+	if !ok {
+		return m.version, nil
+	}
+	if version = versioned.MinVersion(); version > m.version {
+		err = fmt.Errorf("MinVersion is %d, above Options.Version %d", version, m.version)
+	}
+	return version, err
 }
 
 // Apply implements [raft.Machine].

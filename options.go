@@ -44,6 +44,10 @@ type Options struct {
 	TLS      string
 	Insecure bool
 
+	// Version is the version of the apply function. Raise it when older programs cannot apply all
+	// commands. Commands of this process then wait until all members have this version, unless they
+	// are a [VersionedCommand]. After that, older programs cannot be members any more.
+	Version uint32
 	// Codec encodes the state, the commands and their results. It is the same on all members.
 	// Default: protobuf for protobuf messages, and JSON for everything else.
 	Codec Codec

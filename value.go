@@ -109,7 +109,7 @@ func spawn[S, C, R any](
 		context.AfterFunc(v.running, v.client.Close) // requests end with those of a failed member
 		_, err = raft.Spawn(system.Root, raft.Config{
 			Group: name, ID: v.id, Members: members, Store: h.store, Transport: h.transport,
-			Limits: o.Limits, Logger: o.Logger,
+			Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 			OnFailure: v.stop, OnStopped: func() { close(v.stopped) },
 		}, func() raft.Machine { return v.machine })
 		// Another member may have this name later.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/node"
 )
 
@@ -54,12 +55,48 @@ const adminMax = 1024
 // read would wait until its deadline.
 const minIndexLeadMax = 1 << 20
 
-// admit counts a request and sets its deadline, or returns why there is no room.
-func (r *raftActor) admit(c *request) *Rejected {
+// validate returns the rejection of an invalid request, or nil. It sets the version of a command.
+func (r *raftActor) validate(c *request) *Rejected {
+	if add, ok := c.change.(*node.AddMember); ok {
+		if err := r.cfg.checkAddress(add.Address); err != nil {
+			return rejectInvalid("adding member %d: its address: %v", add.ID, err)
+		}
+	}
 	if c.minIndex > minIndexLeadMax && c.minIndex-minIndexLeadMax > r.node.Status().LastIndex {
 		return newRejected(Code_REFUSED, Outcome_NOT_APPLIED,
 			"min_index %d is too far above index %d, the last that this member knows: is it an "+
 				"index of this group?", c.minIndex, r.node.Status().LastIndex)
+	}
+	if c.kind != proposeRequest {
+		return nil
+	}
+	checker := r.checker.Load()
+	if c.version = r.cfg.Version; checker == nil {
+		return rejectOverloaded("the member is starting")
+	}
+	if *checker == nil && len(c.payload) <= r.cfg.CommandBytesMax {
+		return nil
+	}
+	command, _ := session.Decode(c.payload)
+	if bytes := len(command.Data); bytes > r.cfg.CommandBytesMax {
+		return newRejected(Code_TOO_LARGE, Outcome_NOT_APPLIED,
+			"command of %d bytes exceeds the limit of %d", bytes, r.cfg.CommandBytesMax)
+	}
+	if err := callMachine("CheckCommand", func() (err error) {
+		if *checker != nil {
+			c.version, err = (*checker).CheckCommand(command.Data)
+		}
+		return err
+	}); err != nil {
+		return rejectInvalid("proposing: %s", detailOf(err))
+	}
+	return nil
+}
+
+// admit counts a request and sets its deadline, or returns its rejection.
+func (r *raftActor) admit(c *request) *Rejected {
+	if rejected := r.validate(c); rejected != nil {
+		return rejected
 	}
 	u, requestsMax := &r.admitted.usage[c.class()], r.cfg.PendingMax
 	if c.class() == administration {
@@ -135,7 +172,7 @@ func (r *raftActor) rejectUnqueued(message any) (reply any) {
 	case *GrantCredit:
 		return nil // has no reply
 	case *request:
-		r.stats.recordAdmitted(m)
+		m.member = &r.stats
 		m.reject(nil, mailboxFull)
 		return nil
 	case *forward:
@@ -327,6 +364,10 @@ func (r *raftActor) dispatch(c *request) {
 	switch {
 	case needsLeader && !r.reachesLeader() && r.clock < r.leaderless.until:
 		r.leaderless.waiting = append(r.leaderless.waiting, c)
+	case c.version > 0 && c.version > r.node.Configuration().Version && r.node.Leader() != 0:
+		c.reject(r.system, newRejectedForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
+			"the command needs version %d, and the group has version %d: upgrade all members",
+			c.version, r.node.Configuration().Version))
 	case c.isForLeader() && r.node.Role() != node.Leader:
 		r.forward(c)
 	default:

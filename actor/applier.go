@@ -52,9 +52,8 @@ type (
 	restoreSnapshot struct{ meta node.SnapshotMeta }
 	// takeSnapshot requests a snapshot. first is the first index in the log.
 	takeSnapshot struct {
-		meta      node.SnapshotMeta
-		first     Index
-		requester *request
+		meta  node.SnapshotMeta
+		first Index
 	}
 )
 
@@ -65,12 +64,11 @@ type applier struct {
 	// newMachine creates the machine when the applier starts.
 	newMachine func() Machine
 	machine    Machine
-	// commandCheck is the raft actor's.
-	commandCheck *commandCheck
-	storage      node.Storage
-	system       *actor.ActorSystem
-	member       *actor.PID // the raft actor
-	ctx          actor.Context
+	checker    *atomic.Pointer[CommandChecker] // the raft actor's
+	storage    node.Storage
+	system     *actor.ActorSystem
+	member     *actor.PID // the raft actor
+	ctx        actor.Context
 
 	stats  *memberStats  // the raft actor's
 	logger *async.Logger // the raft actor's
@@ -103,7 +101,7 @@ type applier struct {
 
 func newApplier(r *raftActor) *applier {
 	return &applier{
-		cfg: r.cfg, newMachine: r.newMachine, commandCheck: &r.commandCheck, storage: r.storage,
+		cfg: r.cfg, newMachine: r.newMachine, checker: &r.checker, storage: r.storage,
 		system: r.system,
 		member: r.self, hub: &r.hub, stats: &r.stats, logger: r.logger,
 		restoreIndex: &r.restoreIndex,
@@ -122,7 +120,8 @@ func (a *applier) Receive(ctx actor.Context) {
 			fail(ctx, a.member, errNoMachine)
 			return
 		}
-		a.commandCheck.machine.Store(&a.machine)
+		checker, _ := a.machine.(CommandChecker)
+		a.checker.Store(&checker)
 	case *applierWork:
 		for _, item := range m.items {
 			if a.hasFailed {
@@ -363,14 +362,14 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *takeSnapshot) error {
 	})
 	if err != nil {
 		err = fmt.Errorf("raft: taking a snapshot of the machine at %d: %w", meta.Index, err)
-		ctx.Send(a.member, &snapshotEnded{meta: meta, requester: m.requester, err: err})
+		ctx.Send(a.member, &snapshotEnded{meta: meta, err: err})
 		return nil
 	}
 	a.sessions.Suppressed.DropBefore(m.first)
 	header := session.EncodeHeader(a.sessions)
 	ctx.Spawn(a.cfg.criticalChildProps(a.member, func() actor.Actor {
 		return &snapshotWriterActor{
-			storage: a.storage, member: a.member, meta: meta, requester: m.requester,
+			storage: a.storage, member: a.member, meta: meta,
 			header: header, view: view, isStopping: &a.isStopping,
 		}
 	}))

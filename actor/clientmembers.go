@@ -90,13 +90,14 @@ func (c *Client) change(ctx context.Context, kind requestKind, change node.Event
 	return err
 }
 
-// TakeSnapshot has a member take a snapshot now, and returns its index.
+// TakeSnapshot returns the index of a durable snapshot with all commands that a member has applied.
+// The member takes one if necessary.
 func (c *Client) TakeSnapshot(ctx context.Context, member *actor.PID) (Index, error) {
-	return c.askMember(ctx, member, snapshotRequest, &node.RequestSnapshot{})
+	return c.askMember(ctx, member, snapshotRequest)
 }
 
-// OpenSnapshot takes a snapshot of an up-to-date member, and returns its data. A pause of ten
-// seconds between two reads is an error. The metadata and the data are a complete backup of the
+// OpenSnapshot takes a snapshot of an up-to-date member, and returns its data. A pause of a
+// minute between two reads is an error. The metadata and the data are a complete backup of the
 // group, which package persist can write to a file.
 func (c *Client) OpenSnapshot(
 	ctx context.Context, member *actor.PID,
@@ -104,8 +105,7 @@ func (c *Client) OpenSnapshot(
 	if _, err := c.Ready(ctx, member); err != nil {
 		return meta, nil, err
 	}
-	// It is refused if there are no commands after the last snapshot.
-	if _, err := c.TakeSnapshot(ctx, member); err != nil && !errors.Is(err, ErrRefused) {
+	if _, err := c.TakeSnapshot(ctx, member); err != nil {
 		return meta, nil, err
 	}
 	s := &snapshotStream{ctx: ctx, client: c, member: member}
@@ -165,17 +165,12 @@ func (s *snapshotStream) Read(p []byte) (int, error) {
 // commands that were acknowledged to any client before the call. It returns the index up to which
 // the machine had applied then.
 func (c *Client) Ready(ctx context.Context, member *actor.PID) (Index, error) {
-	return c.askMember(ctx, member, readyRequest, nil)
+	return c.askMember(ctx, member, readyRequest)
 }
 
 // askMember asks only that member.
-func (c *Client) askMember(
-	ctx context.Context, member *actor.PID, kind requestKind, change node.Event,
-) (Index, error) {
-	o := &clientRequest{
-		first: request{kind: kind, change: change}, inflight: &c.queries, ctx: ctx,
-		onlyMember: member,
-	}
+func (c *Client) askMember(ctx context.Context, member *actor.PID, k requestKind) (Index, error) {
+	o := &clientRequest{first: request{kind: k}, inflight: &c.queries, ctx: ctx, onlyMember: member}
 	if member == nil {
 		return 0, fmt.Errorf("raft: %s: the member's PID is nil: %w", o.describe(), ErrNotApplied)
 	}

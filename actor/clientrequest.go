@@ -122,7 +122,7 @@ func (o *clientRequest) encode(command []byte) {
 func (o *clientRequest) timeout(isLocal bool) time.Duration {
 	limit := time.Duration(0)
 	switch isRead := !o.first.isWrite(); {
-	case isRead && isLocal:
+	case isRead && isLocal, o.first.kind == snapshotRequest:
 		limit = timeoutMax
 	case isRead:
 		limit = attemptMax << min(o.timeouts, 10)

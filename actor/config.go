@@ -31,6 +31,10 @@ type Config struct {
 	// not empty does not need them, but if they are set and differ from the founders in the
 	// storage, Spawn returns [ErrFounding].
 	Members []Member
+	// Version is the version of the machine. Raise it when older machines cannot apply all
+	// commands. The member then rejects commands until all voters have this version, unless a
+	// [CommandChecker] names an older one for them. After that, members of older versions fail.
+	Version uint32
 
 	// Store keeps the member's log. Required.
 	Store Store
@@ -246,7 +250,7 @@ func (c Config) nodeConfig() node.Config {
 		members = append(members, node.Member{ID: m.ID, Suffrage: node.Voter, Address: m.Address})
 	}
 	n := node.Config{
-		ID: c.ID, Seed: c.seed,
+		ID: c.ID, Seed: c.seed, Version: c.Version,
 		ElectionTicks: c.ticks(c.ElectionTimeout), HeartbeatTicks: c.ticks(c.HeartbeatInterval),
 		DiskStallTicks: c.ticks(c.DiskStallTimeout),
 		CommandBytesMax: min(c.CommandBytesMax,

@@ -29,7 +29,7 @@ var (
 	ErrTooLarge error = codeError(Code_TOO_LARGE)
 	// ErrTransferring: the leader is transferring its leadership. Try again.
 	ErrTransferring error = codeError(Code_TRANSFERRING)
-	// ErrChangeInProgress: another membership change is in progress. Try again.
+	// ErrChangeInProgress: another membership change, or an upgrade, is in progress. Try again.
 	ErrChangeInProgress error = codeError(Code_CHANGE_IN_PROGRESS)
 	// ErrRefused: the state of the group does not allow the request. The detail has the reason.
 	ErrRefused error = codeError(Code_REFUSED)

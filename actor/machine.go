@@ -2,8 +2,10 @@ package raft
 
 import (
 	"io"
-	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/node"
 )
 
 // A Machine is your replicated state machine. It must be deterministic: the same commands in the
@@ -53,26 +55,17 @@ type View interface {
 }
 
 // A CommandChecker is a [Machine] that checks commands before they enter the log. Members reject a
-// command as INVALID if there is an error. So a command that the program cannot decode does not
-// stop the members.
+// command as INVALID after an error or a panic. So a command that the program cannot decode does
+// not stop the members.
 type CommandChecker interface {
-	// CheckCommand depends on the command only. It is safe for concurrent use.
-	CheckCommand(command []byte) error
+	// CheckCommand returns the oldest Config.Version that can apply the command. It depends on the
+	// command only, and is safe for concurrent use. It must not block: the member waits for it.
+	CheckCommand(command []byte) (version uint32, err error)
 }
 
-// A commandCheck is the check of the machine, if it has one. The applier sets it.
-type commandCheck struct{ machine atomic.Pointer[Machine] }
-
-// reject returns the rejection of a command, or nil.
-func (c *commandCheck) reject(command []byte) *Rejected {
-	machine := c.machine.Load()
-	if machine == nil {
-		return rejectOverloaded("the member is starting")
-	}
-	if checker, ok := (*machine).(CommandChecker); ok {
-		if err := checker.CheckCommand(command); err != nil {
-			return rejectInvalid("proposing: %v", err)
-		}
-	}
-	return nil
+// DecodeCommand returns the command in an entry of a log, for tools that read a store. ok is false
+// if the entry has none.
+func DecodeCommand(e node.Entry) (command []byte, ok bool) {
+	c, err := session.Decode(e.Data)
+	return c.Data, e.Kind == node.EntryCommand && err == nil && c.Kind != session.KindOpenSession
 }

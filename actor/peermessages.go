@@ -194,11 +194,10 @@ type (
 	machineRestored struct{ index Index }
 	// snapshotEnded: a snapshot of the machine is durable, or has failed with err.
 	snapshotEnded struct {
-		meta      node.SnapshotMeta
-		requester *request
-		err       error
-		bytes     int64         // the size of the snapshot
-		took      time.Duration // the time to write it
+		meta  node.SnapshotMeta
+		err   error
+		bytes int64         // the size of the snapshot
+		took  time.Duration // the time to write it
 	}
 	// entriesFetched is the reply to readEntries.
 	entriesFetched struct {
@@ -404,6 +403,9 @@ func (*Answer) IgnoreDeadLetterLogging() {}
 
 // IgnoreDeadLetterLogging keeps the command out of Proto.Actor's logs.
 func (*Applied) IgnoreDeadLetterLogging() {}
+
+// IgnoreDeadLetterLogging keeps the state out of Proto.Actor's logs.
+func (*SnapshotPart) IgnoreDeadLetterLogging() {}
 
 func (*forward) IgnoreDeadLetterLogging() {}
 

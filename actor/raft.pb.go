@@ -96,7 +96,7 @@ const (
 	// The leader is transferring its leadership. Try again.
 	Code_TRANSFERRING Code = 4
 	// Another membership change is not committed, or the leader is new, or it has not yet received
-	// anything from the member. Try again.
+	// anything from the member, or not all members have the version of the command. Try again.
 	Code_CHANGE_IN_PROGRESS Code = 5
 	// The state of the group does not allow the request. The detail has the reason.
 	Code_REFUSED Code = 6
@@ -463,6 +463,8 @@ const (
 	Problem_DIVERGED Problem_Kind = 19
 	// The transport has a problem, for example a certificate that expires soon.
 	Problem_TRANSPORT Problem_Kind = 20
+	// This member has a newer version than other members. Commands that need it are rejected.
+	Problem_UPGRADING Problem_Kind = 21
 )
 
 // Enum value maps for Problem_Kind.
@@ -489,6 +491,7 @@ var (
 		18: "OVERLOADED",
 		19: "DIVERGED",
 		20: "TRANSPORT",
+		21: "UPGRADING",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":  0,
@@ -512,6 +515,7 @@ var (
 		"OVERLOADED":        18,
 		"DIVERGED":          19,
 		"TRANSPORT":         20,
+		"UPGRADING":         21,
 	}
 )
 
@@ -1852,8 +1856,8 @@ func (x *LeadershipTransferred) GetTag() uint64 {
 	return 0
 }
 
-// TakeSnapshot makes a member take a snapshot of its machine. The reply is SnapshotTaken, when the
-// snapshot is durable.
+// TakeSnapshot makes a member take a snapshot of its machine. The reply is SnapshotTaken, when a
+// snapshot with all applied commands is durable.
 type TakeSnapshot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TimeoutMs     int64                  `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
@@ -2021,8 +2025,8 @@ func (x *ReadSnapshot) GetTag() uint64 {
 	return 0
 }
 
-// SnapshotPart has the data of a snapshot from an offset on. The member keeps the snapshot for ten
-// seconds after each request, also if there is a newer one.
+// SnapshotPart has the data of a snapshot from an offset on. The member keeps the snapshot for a
+// minute after each request, also if there is a newer one.
 type SnapshotPart struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Index              uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -2227,6 +2231,9 @@ type Status struct {
 	PinnedBytes int64 `protobuf:"varint,22,opt,name=pinned_bytes,json=pinnedBytes,proto3" json:"pinned_bytes,omitempty"`
 	// The time at which this member learnt of the leader. 0: no leader is known.
 	LeaderSinceUnixMs int64 `protobuf:"varint,24,opt,name=leader_since_unix_ms,json=leaderSinceUnixMs,proto3" json:"leader_since_unix_ms,omitempty"`
+	// The version of this member's machine, and the one that all voters have reached.
+	Version      uint32 `protobuf:"varint,29,opt,name=version,proto3" json:"version,omitempty"`
+	GroupVersion uint32 `protobuf:"varint,30,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -2432,6 +2439,20 @@ func (x *Status) GetPinnedBytes() int64 {
 func (x *Status) GetLeaderSinceUnixMs() int64 {
 	if x != nil {
 		return x.LeaderSinceUnixMs
+	}
+	return 0
+}
+
+func (x *Status) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Status) GetGroupVersion() uint32 {
+	if x != nil {
+		return x.GroupVersion
 	}
 	return 0
 }
@@ -3233,7 +3254,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xea\b\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xa9\t\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -3263,7 +3284,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"unsyncedMs\x12\x18\n" +
 	"\aaddress\x18\x17 \x01(\tR\aaddress\x12!\n" +
 	"\fpinned_bytes\x18\x16 \x01(\x03R\vpinnedBytes\x12/\n" +
-	"\x14leader_since_unix_ms\x18\x18 \x01(\x03R\x11leaderSinceUnixMs\x12@\n" +
+	"\x14leader_since_unix_ms\x18\x18 \x01(\x03R\x11leaderSinceUnixMs\x12\x18\n" +
+	"\aversion\x18\x1d \x01(\rR\aversion\x12#\n" +
+	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +
@@ -3289,11 +3312,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xe9\x03\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xf8\x03\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xfd\x02\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x8c\x03\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3317,7 +3340,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"OVERLOADED\x10\x12\x12\f\n" +
 	"\bDIVERGED\x10\x13\x12\r\n" +
-	"\tTRANSPORT\x10\x14\"\x9b\x04\n" +
+	"\tTRANSPORT\x10\x14\x12\r\n" +
+	"\tUPGRADING\x10\x15\"\x9b\x04\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +

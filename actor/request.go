@@ -34,7 +34,7 @@ const (
 type request struct {
 	// payload is the encoded command, or the query. It does not change.
 	payload []byte
-	// change is the event for a membership change, a leadership transfer or a snapshot.
+	// change is the event for a membership change or a leadership transfer.
 	change   node.Event
 	minIndex Index // the index that must be applied before a query
 
@@ -61,7 +61,9 @@ type request struct {
 	// Small fields stand together, because there is a request for each command in flight.
 
 	answered atomic.Bool
-	kind     requestKind
+	// version is the oldest version of the machine that can apply the command.
+	version uint32
+	kind    requestKind
 	// forwardCount is the number of members that have forwarded the request, at most one.
 	// noForward forbids it.
 	forwardCount uint8
@@ -228,7 +230,7 @@ func (c *request) decode(message any) *Rejected {
 			&node.TransferLeadership{Target: ID(m.Target)},
 			m.Direct
 	case *TakeSnapshot:
-		c.kind, c.change = snapshotRequest, &node.RequestSnapshot{}
+		c.kind = snapshotRequest
 	default:
 		return rejectInvalid("%T is not a request that a raft actor knows", message)
 	}

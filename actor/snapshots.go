@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/internal/transfer"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 )
 
@@ -30,6 +32,102 @@ type snapshotTransfers struct {
 	// lastID numbers the senders. It starts at a random number, so that a peer does not confuse
 	// them with those before a restart.
 	lastID uint64
+	// requests wait for a snapshot that covers their index.
+	requests []*request
+	// reads counts the parts that are being read for clients. Any goroutine uses it.
+	reads atomic.Int64
+}
+
+// serveSnapshotRequests answers the requests that the latest snapshot covers, and takes another one
+// for the rest.
+func (r *raftActor) serveSnapshotRequests() {
+	r.updateStatus()
+	s, saved := &r.snapshots, r.node.Status().Snapshot
+	s.requests = slices.DeleteFunc(s.requests, func(c *request) bool {
+		if c.index <= saved {
+			c.answer(r.system, reply{index: saved})
+		}
+		return c.answered.Load()
+	})
+	if len(s.requests) > 0 {
+		r.step(&node.RequestSnapshot{})
+	}
+}
+
+// snapshotEnded reports a snapshot to the node and to the requests for it.
+func (r *raftActor) snapshotEnded(m *snapshotEnded) {
+	if m.err != nil {
+		r.snapshotFailed(m)
+		return
+	}
+	r.statusSnapshot.resolve(Problem_SNAPSHOT_FAILED)
+	r.stats.metrics.Load().count(snapshotsTaken)
+	r.stats.savedSnapshot.Store(&SavedSnapshot{
+		Index: uint64(m.meta.Index), Bytes: m.bytes, DurationMs: m.took.Milliseconds(),
+		TimeUnixMs: time.Now().UnixMilli(),
+	})
+	r.step(&node.SnapshotSaved{Meta: m.meta})
+	r.serveSnapshotRequests()
+	if r.keepSnapshot(m.meta.Handle) {
+		r.publish(&SnapshotSaved{Group: r.cfg.Group, Member: r.cfg.ID, Index: m.meta.Index})
+	}
+}
+
+// snapshotFailed reports a failed snapshot. The node requests the next one after the usual number
+// of entries.
+func (r *raftActor) snapshotFailed(m *snapshotEnded) {
+	args := []any{"index", uint64(m.meta.Index), "error", m.err}
+	var panicked *machinePanic
+	if errors.As(m.err, &panicked) {
+		args = append(args, "stack", panicked.stack)
+	}
+	r.logger.Error("snapshot failed", args...)
+	r.reportProblem(Problem_SNAPSHOT_FAILED, 0,
+		"no snapshot was taken, and the log keeps growing: %s", detailOf(m.err))
+	r.publish(&SnapshotFailed{
+		Group: r.cfg.Group, Member: r.cfg.ID, Index: m.meta.Index,
+		Err: m.err,
+	})
+	r.step(&node.SnapshotFailed{Index: m.meta.Index})
+	for _, c := range r.snapshots.requests {
+		c.reject(r.system, newRejected(Code_REFUSED, Outcome_NOT_APPLIED, "%s", detailOf(m.err)))
+	}
+	r.snapshots.requests = nil
+}
+
+// snapshotReadsMax limits the parts that are being read for clients.
+const snapshotReadsMax = 64
+
+// startSnapshotRead answers on another goroutine, because the disk may be slow. It is safe for
+// concurrent use.
+func (r *raftActor) startSnapshotRead(m *ReadSnapshot, sender *actor.PID) {
+	if r.snapshots.reads.Add(1) > snapshotReadsMax {
+		r.snapshots.reads.Add(-1)
+		r.rejectSender(sender, withTag(rejectOverloaded("too many backups at once"), m.Tag))
+		return
+	}
+	go func(m *ReadSnapshot) {
+		defer r.snapshots.reads.Add(-1)
+		async.Send(r.system, sender, r.readSnapshot(m))
+	}(proto.CloneOf(m))
+}
+
+func (r *raftActor) readSnapshot(m *ReadSnapshot) (reply any) {
+	latest := r.statusSnapshot.latestSnapshot()
+	index := cmp.Or(Index(m.Index), latest.Index)
+	meta, size, data, err := r.readers.Read(r.storage, latest, index, m.Offset)
+	switch {
+	case err != nil && r.statusSnapshot.latestSnapshot().Index != latest.Index:
+		return r.readSnapshot(m) // a newer one has just replaced it
+	case err != nil:
+		return withTag(newRejected(Code_REFUSED, Outcome_NOT_APPLIED, "%v", err), m.Tag)
+	}
+	return &SnapshotPart{
+		Index: uint64(meta.Index), Term: uint64(meta.Term), TimeUnixNano: meta.Time,
+		Configuration:      meta.Configuration.Encode(),
+		ConfigurationIndex: uint64(meta.ConfigurationIndex),
+		Size:               size, Offset: m.Offset, Data: data, Tag: m.Tag,
+	}
 }
 
 // sendSnapshot starts to send a snapshot, and ends an earlier attempt.
@@ -179,12 +277,11 @@ func (r *raftActor) keepSnapshot(handle any) bool {
 // A snapshotWriterActor writes a view of the machine to the storage, reports snapshotEnded, and
 // stops.
 type snapshotWriterActor struct {
-	storage   node.Storage
-	member    *actor.PID
-	meta      node.SnapshotMeta
-	requester *request // the request for the snapshot, or nil
-	header    []byte
-	view      View
+	storage node.Storage
+	member  *actor.PID
+	meta    node.SnapshotMeta
+	header  []byte
+	view    View
 	// isStopping: the member stops, so the snapshot is not needed.
 	isStopping *atomic.Bool
 }
@@ -195,9 +292,7 @@ func (s *snapshotWriterActor) Receive(ctx actor.Context) {
 		start := time.Now()
 		handle, bytes, err := s.write()
 		s.meta.Handle = handle
-		ctx.Send(s.member, &snapshotEnded{
-			meta: s.meta, requester: s.requester, err: err, bytes: bytes, took: time.Since(start),
-		})
+		ctx.Send(s.member, &snapshotEnded{s.meta, err, bytes, time.Since(start)})
 		ctx.Stop(ctx.Self())
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/transfer"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 )
@@ -72,6 +71,12 @@ func (p *statusSnapshot) standing() string {
 	return ""
 }
 
+func (p *statusSnapshot) latestSnapshot() node.SnapshotMeta {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.snapshot
+}
+
 func (p *statusSnapshot) stop() {
 	p.mu.Lock()
 	p.stopped = true
@@ -118,7 +123,7 @@ func (r *raftActor) handleInline(message any, sender *actor.PID) bool {
 		return true
 	}
 	if m, ok := message.(*ReadSnapshot); ok {
-		go r.readSnapshot(m.Index, m.Offset, m.Tag, sender) // the disk may be slow
+		r.startSnapshotRead(m, sender)
 		return true
 	}
 	m, ok := message.(*GetStatus)
@@ -137,28 +142,6 @@ func (r *raftActor) handleInline(message any, sender *actor.PID) bool {
 		r.rejectSender(sender, withTag(rejectStopped(Outcome_NOT_APPLIED), m.Tag))
 	}
 	return true
-}
-
-// readSnapshot answers a [ReadSnapshot].
-func (r *raftActor) readSnapshot(index uint64, offset int64, tag uint64, sender *actor.PID) {
-	r.statusSnapshot.mu.Lock()
-	latest := r.statusSnapshot.snapshot
-	r.statusSnapshot.mu.Unlock()
-	meta, size, data, err := r.readers.Read(r.storage, latest, Index(index), offset)
-	if err != nil {
-		rejected := newRejected(Code_REFUSED, Outcome_NOT_APPLIED, "%v", err)
-		if errors.Is(err, transfer.ErrTooManyReaders) {
-			rejected = rejectOverloaded(err.Error())
-		}
-		r.rejectSender(sender, withTag(rejected, tag))
-		return
-	}
-	async.Send(r.system, sender, &SnapshotPart{
-		Index: uint64(meta.Index), Term: uint64(meta.Term), TimeUnixNano: meta.Time,
-		Configuration:      meta.Configuration.Encode(),
-		ConfigurationIndex: uint64(meta.ConfigurationIndex),
-		Size:               size, Offset: offset, Data: data, Tag: tag,
-	})
 }
 
 // status returns the status of the member, or nil if it has stopped. It is safe for concurrent use,
@@ -200,7 +183,8 @@ func (r *raftActor) ownStatus() *Status {
 		Group: r.cfg.Group, Id: uint64(r.cfg.ID), Incarnation: uint64(now.Incarnation),
 		Role: Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
 		TransferTarget: uint64(now.TransferTarget),
-		FirstIndex:     uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
+		Version:        r.cfg.Version, GroupVersion: now.Configuration.Version,
+		FirstIndex: uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot),
 		CommitIndex:   uint64(now.Commit), AppliedIndex: uint64(applied),
 		StalledMs: max(0, ticks+1-r.ticksDue.Load()) * tickMs,
@@ -424,6 +408,9 @@ func (c Config) problems(s *Status) (found []*Problem) {
 	}
 	if s.Leader == 0 {
 		add(Problem_NO_LEADER, 0, "no leader")
+	} else if s.Version > s.GroupVersion {
+		add(Problem_UPGRADING, 0, "this member has version %d, and the group has version %d until "+
+			"all members are upgraded", s.Version, s.GroupVersion)
 	}
 	if transport, ok := c.Transport.(node.ProblemReporter); ok {
 		for _, problem := range transport.Problems() {

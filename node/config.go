@@ -17,6 +17,9 @@ type Config struct {
 	Seed uint64
 	// System is the name of this member's system in its certificate. It is empty without TLS.
 	System string
+	// Version is the version of this member's machine. The node fails if the committed
+	// [Configuration] has a higher one.
+	Version uint32
 	// Bootstrap is the first configuration of a new group, with this member. It must be the same on
 	// all founders, and is written to an empty log as the first entry. Later it must not change,
 	// except for addresses, which have no effect, or it may be empty. A member that joins an

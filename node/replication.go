@@ -255,6 +255,8 @@ type progress struct {
 	recentlyActive bool
 	// round is the highest heartbeat round that the member has confirmed.
 	round uint64
+	// version is the version of the member's machine, or zero before its first reply.
+	version uint32
 	// nextCheck is the earliest time of the next check for lost messages.
 	nextCheck uint64
 	// readPending reports that a ReadEntries for the member is in progress.
@@ -374,7 +376,9 @@ func (n *Node) handleHeartbeat(m *Heartbeat) {
 	if m.Round == 0 {
 		return
 	}
-	reply := HeartbeatReply{Header: n.replyTo(m), Round: m.Round, Commit: n.commit}
+	reply := HeartbeatReply{
+		Header: n.replyTo(m), Round: m.Round, Commit: n.commit, Version: n.cfg.Version,
+	}
 	if n.disk.hardSeq > n.disk.synced {
 		sendAfterSync(n, reply)
 		return

@@ -112,6 +112,8 @@ type RecordInfo struct {
 	Term  node.Term
 	// Bytes is the length of the record's body, or for an entry that of its data.
 	Bytes int
+	// Entry is the content of an entry record. Its data is valid only during the visit.
+	Entry node.Entry
 	// Detail has more about some kinds.
 	Detail string
 }
@@ -226,7 +228,8 @@ func newRecordInfo(r format.Record, b *replay.Batch, offset int64, member Member
 		Index: index, Term: term, Bytes: len(r.Body), Detail: detail,
 	}
 	if r.Kind == format.KindEntry {
-		info.Bytes -= format.EntryHeaderBytes
+		info.Entry, _ = r.Entry()
+		info.Bytes = len(info.Entry.Data)
 	}
 	return info
 }

@@ -10,8 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -79,7 +81,7 @@ func TestListNamesSegmentsMembersAndCluster(t *testing.T) {
 	}
 }
 
-func TestDumpShowsRecordsAndNeverCommands(t *testing.T) {
+func TestDumpShowsRecordsWithoutCommands(t *testing.T) {
 	dir := makeStore(t)
 	_, all, _ := ctl("wal", "dump", dir)
 	if got := strings.Count(all, " entry "); got != 16 {
@@ -269,5 +271,20 @@ func TestOutputThatCannotBeWrittenIsAnError(t *testing.T) {
 		if code := run([]string{"wal", verb, dir}, brokenPipe{}, &errs); code != exitFailed || !strings.Contains(errs.String(), "closed") {
 			t.Errorf("%s: got %d, %q", verb, code, &errs)
 		}
+	}
+}
+
+func TestDumpShowsCommandsOnRequest(t *testing.T) {
+	dir := t.TempDir()
+	v, err := raftactor.Open(actor.NewActorSystem(), "g", raftactor.Options{Dir: dir},
+		func(*int, struct{ Name string }) (int, error) { return 0, nil })
+	must(t, err)
+	_, err = v.Propose(t.Context(), struct{ Name string }{"Zoë"})
+	must(t, errors.Join(err, v.Close(t.Context())))
+	if _, out, _ := ctl("wal", "dump", dir, "-commands"); !strings.Contains(out, `{"Name":"Zoë"}`) {
+		t.Errorf("no command in\n%s", out)
+	}
+	if got, want := readable([]byte("\x1b[2J")), `"\x1b[2J"`; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

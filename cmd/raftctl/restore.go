@@ -67,9 +67,9 @@ func (c *restoreCommand) restore(s *persist.Store, backup *persist.Backup) error
 // one, in which the leader will record the address.
 func install(m node.Storage, id node.ID, backup *persist.Backup) error {
 	log, meta := m.Log(), backup.Meta
-	meta.Configuration = node.NewConfiguration(node.Member{
-		ID: id, Suffrage: node.Voter, Incarnation: log.Incarnation(),
-	})
+	meta.Configuration.Members = []node.Member{
+		{ID: id, Suffrage: node.Voter, Incarnation: log.Incarnation()},
+	}
 	meta.Configuration.Group = newGroupID()
 	w, err := m.CreateSnapshot(meta)
 	if err != nil {

@@ -1,14 +1,19 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/persist"
 )
 
@@ -26,13 +31,17 @@ func (c *listCommand) Run(out *printer) error {
 }
 
 type dumpCommand struct {
-	Dir   string `arg:"" help:"Directory of the store. It may be in use, a copy, or damaged."`
-	Group string `placeholder:"G" help:"List only the records of this group."`
+	Dir      string `arg:"" help:"Directory of the store. It may be in use, a copy, or damaged."`
+	Group    string `placeholder:"G" help:"List only the records of this group."`
+	Commands bool   `help:"Also show the commands, which may be confidential."`
 }
 
 func (c *dumpCommand) Run(out *printer) error {
 	found, err := inspect(c.Dir, func(dir string) (*persist.Inspection, error) {
 		return persist.Dump(dir, func(r *persist.RecordInfo) error {
+			if command, ok := raft.DecodeCommand(r.Entry); ok && c.Commands {
+				r.Detail += " " + readable(command)
+			}
 			if c.Group == "" || r.Member.Group == c.Group {
 				out.record(r)
 			}
@@ -43,6 +52,15 @@ func (c *dumpCommand) Run(out *printer) error {
 		return err
 	}
 	return out.faults(found)
+}
+
+// readable returns a command as it is if it is text, and otherwise in quotes with escapes.
+func readable(command []byte) string {
+	isHidden := func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
+	if bytes.ContainsFunc(command, isHidden) {
+		return strconv.Quote(string(command))
+	}
+	return string(command)
 }
 
 type verifyCommand struct {

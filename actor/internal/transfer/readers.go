@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,88 +14,64 @@ import (
 const (
 	// partBytes is the size of a part of a snapshot.
 	partBytes = 1 << 20
-	// readersMax limits the snapshots that clients read at the same time.
-	readersMax = 4
+	// readersMax limits the open snapshots. Another one replaces the least recently used.
+	readersMax = 16
 	// readTimeout is the time for which a snapshot stays open after a request.
-	readTimeout = 10 * time.Second
+	readTimeout = time.Minute
 )
 
 // Readers are the snapshots that clients are reading. They are safe for concurrent use.
 type Readers struct {
 	mu   sync.Mutex
-	open map[node.Index]*openSnapshot // guarded by mu
+	open []*openSnapshot // guarded by mu; the least recently used comes first
 }
 
 type openSnapshot struct {
-	mu     sync.Mutex // held while the reader is in use
+	node.SnapshotReader
 	meta   node.SnapshotMeta
-	reader node.SnapshotReader
-	close  *time.Timer
+	expiry *time.Timer
 }
 
-// ErrTooManyReaders means that too many clients are reading snapshots.
-var ErrTooManyReaders = errors.New("too many snapshots are being read")
-
-// Read returns a part of the snapshot at index, and its size. Index zero means the latest snapshot.
-// A snapshot that clients are reading stays readable when there is a newer one.
+// Read returns a part of the snapshot at index, and its size. A snapshot that clients are reading
+// stays readable when there is a newer one.
 func (r *Readers) Read(
 	storage node.Storage, latest node.SnapshotMeta, index node.Index, offset int64,
 ) (meta node.SnapshotMeta, size int64, data []byte, err error) {
-	snapshot, err := r.find(storage, latest, index)
-	if err != nil {
-		return meta, 0, nil, err
-	}
-	snapshot.mu.Lock()
-	defer snapshot.mu.Unlock()
-	size = snapshot.reader.Size()
-	if offset < 0 || offset > size {
-		return meta, 0, nil, fmt.Errorf("offset %d in a snapshot of %d bytes", offset, size)
-	}
-	data = make([]byte, min(partBytes, size-offset))
-	if _, err := snapshot.reader.ReadAt(data, offset); err != nil && !errors.Is(err, io.EOF) {
-		return meta, 0, nil, fmt.Errorf("reading the snapshot at %d: %w", snapshot.meta.Index, err)
-	}
-	return snapshot.meta, size, data, nil
-}
-
-func (r *Readers) find(
-	storage node.Storage, latest node.SnapshotMeta, index node.Index,
-) (*openSnapshot, error) {
-	if index == 0 {
-		index = latest.Index
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if snapshot := r.open[index]; snapshot != nil {
-		snapshot.close.Reset(readTimeout)
-		return snapshot, nil
-	}
+	s := &openSnapshot{meta: latest}
+	k := slices.IndexFunc(r.open, func(s *openSnapshot) bool { return s.meta.Index == index })
 	switch {
+	case k >= 0:
+		s = r.open[k]
+		r.open = slices.Delete(r.open, k, k+1)
+		s.expiry.Reset(readTimeout)
 	case index != latest.Index || index == 0:
-		return nil, fmt.Errorf("there is no snapshot at %d: the latest one is at %d", index,
-			latest.Index)
-	case len(r.open) >= readersMax:
-		return nil, ErrTooManyReaders
+		return meta, 0, nil, fmt.Errorf("there is no snapshot at %d: start again", index)
+	default:
+		if s.SnapshotReader, err = storage.OpenSnapshot(latest); err != nil {
+			return meta, 0, nil, fmt.Errorf("opening the snapshot at %d: %w", index, err)
+		}
+		s.expiry = time.AfterFunc(readTimeout, func() { r.close(s) })
 	}
-	reader, err := storage.OpenSnapshot(latest)
-	if err != nil {
-		return nil, fmt.Errorf("opening the snapshot at %d: %w", index, err)
+	if r.open = append(r.open, s); len(r.open) > readersMax {
+		r.open[0].expiry.Reset(0)
+		r.open = r.open[1:]
 	}
-	snapshot := &openSnapshot{meta: latest, reader: reader}
-	snapshot.close = time.AfterFunc(readTimeout, func() { r.end(index, snapshot) })
-	if r.open == nil {
-		r.open = map[node.Index]*openSnapshot{}
+	if offset < 0 || offset > s.Size() {
+		return meta, 0, nil, fmt.Errorf("offset %d in a snapshot of %d bytes", offset, s.Size())
 	}
-	r.open[index] = snapshot
-	return snapshot, nil
+	data = make([]byte, min(partBytes, s.Size()-offset))
+	if _, err := s.ReadAt(data, offset); err != nil && !errors.Is(err, io.EOF) {
+		return meta, 0, nil, fmt.Errorf("reading the snapshot at %d: %w", index, err)
+	}
+	return s.meta, s.Size(), data, nil
 }
 
-// end closes a snapshot some time after the last request.
-func (r *Readers) end(index node.Index, snapshot *openSnapshot) {
+func (r *Readers) close(s *openSnapshot) {
 	r.mu.Lock()
-	delete(r.open, index)
-	r.mu.Unlock()
-	snapshot.mu.Lock()
-	defer snapshot.mu.Unlock()
-	_ = snapshot.reader.Close() // it was only read
+	defer r.mu.Unlock()
+	r.open = slices.DeleteFunc(r.open, func(other *openSnapshot) bool { return other == s })
+	s.expiry.Stop()
+	_ = s.Close() // it was only read
 }

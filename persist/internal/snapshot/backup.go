@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 
@@ -21,7 +20,7 @@ func Write(w io.Writer, h Header, state io.Reader) error {
 	chunk := make([]byte, checksumBytes+ChunkBytes)
 	for size := int64(0); ; {
 		n, err := io.ReadFull(state, chunk[checksumBytes:])
-		isEnd := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+		isEnd := err == io.EOF || err == io.ErrUnexpectedEOF // a wrapped one is a failure
 		if err != nil && !isEnd {
 			return fmt.Errorf("reading the state: %w", err)
 		}

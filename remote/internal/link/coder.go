@@ -212,6 +212,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 	case *node.HeartbeatReply:
 		uvarint(c, &m.Round)
 		uvarint(c, &m.Commit)
+		uvarint(c, &m.Version)
 		return 8
 	case *node.InstallSnapshot:
 		c.snapshotMeta(&m.Meta)
