@@ -101,7 +101,7 @@ func (v *Value[S, C, R]) AddVoter(ctx context.Context, id uint64, address string
 	}
 	for {
 		err := v.client.Promote(ctx, raft.ID(id))
-		if !errors.Is(err, raft.ErrRefused) {
+		if !errors.Is(err, raft.ErrFailedPrecondition) {
 			return err
 		}
 		if err := sleep(ctx, promotionPause); err != nil {
@@ -139,7 +139,7 @@ func (v *Value[S, C, R]) StepDown(ctx context.Context) error {
 	if err != nil || status.Role != raft.Status_LEADER {
 		return err
 	}
-	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter", raft.ErrRefused)
+	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter", raft.ErrFailedPrecondition)
 	for _, m := range status.Members {
 		if m.Voter && raft.ID(m.Id) != v.id {
 			if err = v.TransferLeadership(ctx, m.Id); err == nil {

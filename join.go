@@ -70,7 +70,7 @@ func join(system *actor.ActorSystem, group string, o Options) (id raft.ID, err e
 	default:
 		for id = newest + 1; ; id++ {
 			err = client.AddMember(ctx, id, o.address(nil))
-			if !errors.Is(err, raft.ErrRefused) { // refused: another member has just taken this ID
+			if !errors.Is(err, raft.ErrFailedPrecondition) { // refused: another member has just taken this ID
 				break
 			}
 		}

@@ -91,7 +91,7 @@ func spawn[S, C, R any](
 	}
 	events := system.EventStream.Subscribe(func(event any) {
 		switch e := event.(type) {
-		case *raft.Disowned:
+		case *raft.IncarnationRejected:
 			if e.Group == name && e.Member == v.id {
 				go v.settle(o.Learner)
 			}
@@ -302,7 +302,7 @@ func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], e
 			if isLeft {
 				return
 			}
-			if !errors.Is(err, raft.ErrGap) {
+			if !errors.Is(err, raft.ErrCompacted) {
 				yield(Change[S, C, R]{}, err)
 				return
 			}

@@ -63,7 +63,7 @@ func (r *raftActor) validate(c *request) *Rejected {
 		}
 	}
 	if c.minIndex > minIndexLeadMax && c.minIndex-minIndexLeadMax > r.node.Status().LastIndex {
-		return newRejected(Code_REFUSED, Outcome_NOT_APPLIED,
+		return newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED,
 			"min_index %d is too far above index %d, the last that this member knows: is it an "+
 				"index of this group?", c.minIndex, r.node.Status().LastIndex)
 	}

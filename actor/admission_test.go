@@ -40,7 +40,7 @@ func TestAMinIndexFarBeyondTheLogIsRejected(t *testing.T) {
 	f, _, _ := spawnMembers(t, func(*Config) {}, 1)
 	in := f.ask(1, &Query{Consistency: Consistency_LOCAL, MinIndex: 1 << 40})
 	f.settle()
-	f.rejected(in, Code_REFUSED, Outcome_NOT_APPLIED)
+	f.rejected(in, Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED)
 }
 
 // A member that has rejected all proposals for longer than a request waits is not ready. It is ready again when it

@@ -154,14 +154,14 @@ func TestAppliedEndsWhereASnapshotCoversTheLog(t *testing.T) {
 	}
 	g.propose(leader, "b")
 	got, err := collect(ctx, c, 1, 1)
-	var gap *GapError
-	if !errors.As(err, &gap) || !errors.Is(err, ErrGap) || gap.Wanted != 1 || gap.Resume != at+1 || len(got) > 0 {
+	var gap *CompactedError
+	if !errors.As(err, &gap) || !errors.Is(err, ErrCompacted) || gap.Requested != 1 || gap.FirstAvailable != at+1 || len(got) > 0 {
 		t.Fatalf("got %v and %v, want a gap from 1 to %d", got, err, at+1)
 	}
 	if !strings.Contains(err.Error(), fmt.Sprint(at+1)) {
 		t.Errorf("got %v, want the index in it to go on from", err)
 	}
-	if got := collectAll(t, ctx, c, gap.Resume, 1); string(got[0].Data) != "b" {
+	if got := collectAll(t, ctx, c, gap.FirstAvailable, 1); string(got[0].Data) != "b" {
 		t.Errorf("got %q", got[0].Data)
 	}
 }

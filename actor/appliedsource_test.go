@@ -205,8 +205,8 @@ func TestAppliedEndsOnlyIfASnapshotCoversItEverywhere(t *testing.T) {
 	c := NewClient(system, members[0].pid, members[1].pid, members[2].pid, actor.NewPID(system.Address(), "gone"))
 	defer c.Close()
 	_, err := collect(within(t, hangTimeout), c, 5, 1)
-	var gap *GapError
-	if !errors.As(err, &gap) || *gap != (GapError{Wanted: 5, Resume: 40}) {
+	var gap *CompactedError
+	if !errors.As(err, &gap) || *gap != (CompactedError{Requested: 5, FirstAvailable: 40}) {
 		t.Errorf("got %v, want a gap from 5 to 40", err)
 	}
 	for _, m := range members {

@@ -398,7 +398,7 @@ func (a *applier) restore(ctx actor.Context, meta node.SnapshotMeta) error {
 			err)
 	}
 	a.sessions = sessions
-	covered := newRejected(Code_SNAPSHOT_COVERS, Outcome_UNKNOWN,
+	covered := newRejected(Code_OUTCOME_COMPACTED, Outcome_UNKNOWN,
 		"a snapshot from the leader covers the command's index, so its outcome is unknown")
 	a.resolve(reply{rejected: covered}, func(c *request) bool { return c.index <= meta.Index })
 	a.setApplied(meta.Index)

@@ -70,7 +70,7 @@ func TestTheLastCopySurvives(t *testing.T) {
 	}
 	for _, lost := range []raft.ID{1, 2} {
 		g.await("the emptied member learns that the group exists", func(event any) bool {
-			e, ok := event.(*raft.Disowned)
+			e, ok := event.(*raft.IncarnationRejected)
 			return ok && e.Member == lost
 		})
 	}

@@ -105,7 +105,7 @@ func TestClientChangesTheGroup(t *testing.T) {
 			break
 		}
 		var rejected *RejectedError
-		if !errors.As(err, &rejected) || rejected.Code != Code_REFUSED || !errors.Is(err, ErrNotApplied) {
+		if !errors.As(err, &rejected) || rejected.Code != Code_FAILED_PRECONDITION || !errors.Is(err, ErrNotApplied) {
 			t.Fatal(err)
 		}
 		g.pause(5 * time.Millisecond)

@@ -80,8 +80,8 @@ func TestAllRequestsFromAnotherSystem(t *testing.T) {
 		},
 		"add": func() error { return c.AddMember(ctx, 4, hostOf(4)) },
 		"remove": func() error {
-			if err := c.RemoveMember(ctx, 9); !errors.Is(err, ErrRefused) {
-				return fmt.Errorf("removing a member that is none: got %v, want ErrRefused", err)
+			if err := c.RemoveMember(ctx, 9); !errors.Is(err, ErrFailedPrecondition) {
+				return fmt.Errorf("removing a member that is none: got %v, want ErrFailedPrecondition", err)
 			}
 			return nil
 		},
@@ -355,11 +355,11 @@ func TestErrorsAreTheSameFromAnotherSystem(t *testing.T) {
 			}, []error{ErrQueryFailed, ErrNotApplied},
 		},
 		"refused": {
-			func(f *fixture, c *Client, _ *actor.PID) error { return c.Promote(f.Context(), 77) }, []error{ErrRefused, ErrNotApplied},
+			func(f *fixture, c *Client, _ *actor.PID) error { return c.Promote(f.Context(), 77) }, []error{ErrFailedPrecondition, ErrNotApplied},
 		},
 		"a transfer to an unknown member": {
 			func(f *fixture, c *Client, _ *actor.PID) error { return c.TransferLeadership(f.Context(), 77) },
-			[]error{ErrRefused, ErrNotApplied},
+			[]error{ErrFailedPrecondition, ErrNotApplied},
 		},
 		"no such actor": {
 			func(f *fixture, c *Client, leader *actor.PID) error {

@@ -46,19 +46,19 @@ func (c *Client) ReplaceMember(
 	})
 }
 
-// Promote makes a learner a voter. It returns [ErrRefused] until the learner has caught up.
+// Promote makes a learner a voter. It returns [ErrFailedPrecondition] until the learner has caught up.
 func (c *Client) Promote(ctx context.Context, id ID) error {
 	return c.change(ctx, changeRequest, &node.Promote{ID: id})
 }
 
-// Demote makes a voter a learner. It returns [ErrRefused] if that leaves no majority of live
+// Demote makes a voter a learner. It returns [ErrFailedPrecondition] if that leaves no majority of live
 // voters.
 func (c *Client) Demote(ctx context.Context, id ID) error {
 	return c.change(ctx, changeRequest, &node.Demote{ID: id})
 }
 
 // RemoveMember removes a member from the group. The member's actor runs until it is stopped.
-// RemoveMember returns [ErrRefused] if that leaves no majority of live voters: remove the members
+// RemoveMember returns [ErrFailedPrecondition] if that leaves no majority of live voters: remove the members
 // that are down first.
 func (c *Client) RemoveMember(ctx context.Context, id ID) error {
 	return c.change(ctx, changeRequest, &node.RemoveMember{ID: id})
@@ -208,23 +208,23 @@ func Ready(ctx context.Context, system *actor.ActorSystem, member *actor.PID) (I
 	return c.Ready(ctx, member)
 }
 
-// ErrGap matches every [*GapError].
-var ErrGap = errors.New("raft: the requested commands were compacted into a snapshot")
+// ErrCompacted matches every [*CompactedError].
+var ErrCompacted = errors.New("raft: the requested commands were compacted into a snapshot")
 
-// GapError ends a stream of applied commands when no member's log has the next command any more.
-// Query the machine for the state before Resume, and continue the stream from there.
-type GapError struct {
-	// Wanted is the first index that was not delivered, and Resume the first available one.
-	Wanted, Resume Index
+// CompactedError ends a stream of applied commands when no member's log has the next command any more.
+// Query the machine for the state before FirstAvailable, and continue the stream from there.
+type CompactedError struct {
+	// Requested is the first index that was not delivered, and FirstAvailable the first available one.
+	Requested, FirstAvailable Index
 }
 
-func (e *GapError) Error() string {
+func (e *CompactedError) Error() string {
 	return fmt.Sprintf("raft: the commands from index %d were compacted into a snapshot: "+
-		"query the machine for its state, and continue from index %d", e.Wanted, e.Resume)
+		"query the machine for its state, and continue from index %d", e.Requested, e.FirstAvailable)
 }
 
-// Is matches [ErrGap].
-func (e *GapError) Is(target error) bool { return target == ErrGap }
+// Is matches [ErrCompacted].
+func (e *CompactedError) Is(target error) bool { return target == ErrCompacted }
 
 const (
 	// creditWindow limits the commands that wait for the loop, and creditWindowBytes their size
@@ -244,7 +244,7 @@ const (
 // client's members, and when that stops, from another one whose log has the next command.
 //
 // The last element is an error: the context's, wrapped; [ErrClosed] when the client is closed; or a
-// [*GapError] when no available member has the next command in its log. Leaving the loop ends the
+// [*CompactedError] when no available member has the next command in its log. Leaving the loop ends the
 // subscription. A slow loop delays no other subscriber: the stream buffers up to 1,024 commands, or
 // 4 MiB of them and one more, and the others stay in the log until that is compacted.
 //
@@ -298,7 +298,7 @@ func (s *appliedStream) run(ctx context.Context) error {
 			s.resume = resume
 		}
 		if s.resume != 0 && s.failures >= len(members) {
-			return &GapError{Wanted: s.next, Resume: s.resume}
+			return &CompactedError{Requested: s.next, FirstAvailable: s.resume}
 		}
 		s.messages = nil
 		pause := min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax)

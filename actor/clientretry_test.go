@@ -24,7 +24,7 @@ func TestEachRejectionIsRetriedOrEndsTheProposal(t *testing.T) {
 		"too large":                      {code: Code_TOO_LARGE, outcome: notApplied, want: ErrTooLarge},
 		"transferring":                   {code: Code_TRANSFERRING, outcome: notApplied},
 		"change in progress":             {code: Code_CHANGE_IN_PROGRESS, outcome: notApplied},
-		"refused":                        {code: Code_REFUSED, outcome: notApplied, want: ErrRefused},
+		"refused":                        {code: Code_FAILED_PRECONDITION, outcome: notApplied, want: ErrFailedPrecondition},
 		"superseded":                     {code: Code_SUPERSEDED, outcome: notApplied},
 		"deadline":                       {code: Code_DEADLINE, outcome: notApplied},
 		"stopped":                        {code: Code_STOPPED, outcome: notApplied},
@@ -35,12 +35,12 @@ func TestEachRejectionIsRetriedOrEndsTheProposal(t *testing.T) {
 		"deadline, unknown":              {code: Code_DEADLINE, outcome: unknown},
 		"stopped, unknown":               {code: Code_STOPPED, outcome: unknown},
 		"unreachable, unknown":           {code: Code_UNREACHABLE, outcome: unknown},
-		"snapshot covers, unknown":       {code: Code_SNAPSHOT_COVERS, outcome: unknown},
+		"snapshot covers, unknown":       {code: Code_OUTCOME_COMPACTED, outcome: unknown},
 		"session expired, unknown":       {code: Code_SESSION_EXPIRED, outcome: unknown, want: ErrSessionExpired},
 		"stopped, no session":            {code: Code_STOPPED, outcome: notApplied, noSession: true},
 		"deadline, unknown, no session":  {code: Code_DEADLINE, outcome: unknown, noSession: true, want: ErrDeadline},
 		"stopped, unknown, no session":   {code: Code_STOPPED, outcome: unknown, noSession: true, want: ErrStopped},
-		"snapshot covers and no session": {code: Code_SNAPSHOT_COVERS, outcome: unknown, noSession: true, want: ErrSnapshotCovers},
+		"snapshot covers and no session": {code: Code_OUTCOME_COMPACTED, outcome: unknown, noSession: true, want: ErrOutcomeCompacted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
@@ -77,12 +77,12 @@ func TestEachRejectionIsRetriedOrEndsTheProposal(t *testing.T) {
 func TestTheOutcomeIsThatOfAllAttempts(t *testing.T) {
 	f := newFixture(t)
 	f.newStub(1, script(rejects(Code_DEADLINE, Outcome_UNKNOWN), rejects(Code_OVERLOADED, Outcome_NOT_APPLIED),
-		rejects(Code_REFUSED, Outcome_NOT_APPLIED)))
+		rejects(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED)))
 	client := f.client(ClientConfig{}, 1)
 	defer client.Close()
 	got := f.end(f.proposes(context.Background(), client, "x"))
-	if !errors.Is(got.err, ErrUnknown) || errors.Is(got.err, ErrNotApplied) || !errors.Is(got.err, ErrRefused) {
-		t.Errorf("got %v, want ErrUnknown and ErrRefused", got.err)
+	if !errors.Is(got.err, ErrUnknown) || errors.Is(got.err, ErrNotApplied) || !errors.Is(got.err, ErrFailedPrecondition) {
+		t.Errorf("got %v, want ErrUnknown and ErrFailedPrecondition", got.err)
 	}
 }
 

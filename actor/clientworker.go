@@ -226,7 +226,7 @@ func (o *clientRequest) isRetryable(code Code) bool {
 	case Code_SESSION_EXPIRED:
 		return o.needsSession()
 	case Code_NOT_LEADER, Code_OVERLOADED, Code_TRANSFERRING, Code_CHANGE_IN_PROGRESS,
-		Code_SUPERSEDED, Code_DEADLINE, Code_SNAPSHOT_COVERS, Code_UNREACHABLE:
+		Code_SUPERSEDED, Code_DEADLINE, Code_OUTCOME_COMPACTED, Code_UNREACHABLE:
 		return true
 	default:
 		return false

@@ -16,8 +16,8 @@ func isUnknown(m node.Member) bool { return m.Incarnation == 0 }
 // promote makes a learner a voter, as soon as the leader finds that it has caught up.
 func (g *diskGroup) promote(id raft.ID) {
 	g.Helper()
-	err := raft.ErrRefused
-	for errors.Is(err, raft.ErrRefused) {
+	err := raft.ErrFailedPrecondition
+	for errors.Is(err, raft.ErrFailedPrecondition) {
 		err = g.client.Promote(g.ctx, id)
 	}
 	g.must(err)

@@ -31,15 +31,15 @@ var (
 	ErrTransferring error = codeError(Code_TRANSFERRING)
 	// ErrChangeInProgress: another membership change, or an upgrade, is in progress. Try again.
 	ErrChangeInProgress error = codeError(Code_CHANGE_IN_PROGRESS)
-	// ErrRefused: the state of the group does not allow the request. The detail has the reason.
-	ErrRefused error = codeError(Code_REFUSED)
+	// ErrFailedPrecondition: the state of the group does not allow the request. The detail has the reason.
+	ErrFailedPrecondition error = codeError(Code_FAILED_PRECONDITION)
 	// ErrSuperseded: another entry was committed in place of the command.
 	ErrSuperseded error = codeError(Code_SUPERSEDED)
 	// ErrDeadline: the request timed out in the member.
 	ErrDeadline error = codeError(Code_DEADLINE)
-	// ErrSnapshotCovers: the member has received a snapshot that covers the command's index, and
+	// ErrOutcomeCompacted: the member has received a snapshot that covers the command's index, and
 	// does not know the command's outcome.
-	ErrSnapshotCovers error = codeError(Code_SNAPSHOT_COVERS)
+	ErrOutcomeCompacted error = codeError(Code_OUTCOME_COMPACTED)
 	// ErrStopped: the member has stopped or failed, or there is no such actor.
 	ErrStopped error = codeError(Code_STOPPED)
 	// ErrInvalid: the request is invalid.

@@ -67,18 +67,18 @@ type SnapshotRestored struct {
 type DiskStalled struct {
 	Group  string
 	Member ID
-	// Waiting is the duration of the write so far.
-	Waiting time.Duration
-	// GaveUp reports whether the member has stepped down.
-	GaveUp bool
+	// Duration is the duration of the write so far.
+	Duration time.Duration
+	// SteppedDown reports whether the member has stepped down.
+	SteppedDown bool
 }
 
 // DiskRecovered is published when no write of a member is stalled any more.
 type DiskRecovered struct {
 	Group  string
 	Member ID
-	// After is the time since the start of the first stalled write.
-	After time.Duration
+	// Duration is the time since the start of the first stalled write.
+	Duration time.Duration
 }
 
 // Failed is published when a member has failed, and stops. To restart it, call [Spawn] again when
@@ -89,10 +89,10 @@ type Failed struct {
 	Err    error
 }
 
-// Disowned is published when another member expects another incarnation of this member's storage,
+// IncarnationRejected is published when another member expects another incarnation of this member's storage,
 // because the storage was lost or replaced. The member does not count until the leader has removed
 // it and added it again.
-type Disowned struct {
+type IncarnationRejected struct {
 	Group      string
 	Member, By ID
 }

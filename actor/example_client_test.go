@@ -56,7 +56,7 @@ func ExampleClient_AddMember() {
 		log.Fatal(err)
 	}
 	err := client.Promote(ctx, 2)
-	for errors.Is(err, raft.ErrRefused) { // the leader has not heard yet that it has caught up
+	for errors.Is(err, raft.ErrFailedPrecondition) { // the leader has not heard yet that it has caught up
 		err = client.Promote(ctx, 2)
 	}
 	if err != nil {

@@ -44,7 +44,7 @@ func ExampleClient_Applied() {
 
 // The log has only the newest commands. The error for an earlier index has the first one that is
 // available. The machine has the earlier state.
-func ExampleGapError() {
+func ExampleCompactedError() {
 	system := newSystem()
 	member, err := raft.Spawn(system.Root, raft.Config{
 		Group:     "counter",
@@ -74,10 +74,10 @@ func ExampleGapError() {
 	from := raft.Index(1)
 	for from != 0 {
 		for command, err := range client.Applied(ctx, from) {
-			var gap *raft.GapError
+			var gap *raft.CompactedError
 			if errors.As(err, &gap) {
-				fmt.Println("a gap from", gap.Wanted)
-				from = gap.Resume
+				fmt.Println("a gap from", gap.Requested)
+				from = gap.FirstAvailable
 				break
 			}
 			if err != nil {

@@ -226,7 +226,7 @@ func TestASnapshotThatTheMachineFailsToGiveIsNotTaken(t *testing.T) {
 			fault(j)
 			in := f.ask(leader, &TakeSnapshot{})
 			f.settle()
-			r := f.rejected(in, Code_REFUSED, Outcome_NOT_APPLIED)
+			r := f.rejected(in, Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED)
 			if _, err := proto.Marshal(r); err != nil {
 				t.Errorf("the reply cannot be sent to another system: %v", err)
 			}
@@ -381,7 +381,7 @@ func TestAMemberGoesOnWithoutASnapshotThatCannotBeStored(t *testing.T) {
 			set(f.store(leader), errTest)
 			in := f.ask(leader, &TakeSnapshot{})
 			f.pass(2)
-			if r := only[*Rejected](f, in); r.Code != Code_REFUSED || !strings.Contains(r.Detail, errTest.Error()) {
+			if r := only[*Rejected](f, in); r.Code != Code_FAILED_PRECONDITION || !strings.Contains(r.Detail, errTest.Error()) {
 				t.Errorf("got %v", r)
 			}
 			if f.store(leader).writers != 0 || f.machines[leader].views != 0 {

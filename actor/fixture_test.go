@@ -72,7 +72,7 @@ func newFixtureIn(tb testing.TB, system *actor.ActorSystem, members ...ID) *fixt
 	}
 	f.system.EventStream.Subscribe(func(event any) {
 		switch event.(type) {
-		case *LeaderChanged, *MembershipChanged, *SnapshotSaved, *SnapshotRestored, *SnapshotFailed, *Failed, *Disowned, *Removed, *DiskStalled, *DiskRecovered,
+		case *LeaderChanged, *MembershipChanged, *SnapshotSaved, *SnapshotRestored, *SnapshotFailed, *Failed, *IncarnationRejected, *Removed, *DiskStalled, *DiskRecovered,
 			*StorageOutdated, *GroupConflict, *Diverged:
 			f.events = append(f.events, event)
 		}

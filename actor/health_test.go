@@ -288,7 +288,7 @@ func TestEveryProblemIsAWarningOrMore(t *testing.T) {
 		want := map[string]string{
 			"STOPPED": "false false", "STALLED": "false false",
 			"STORAGE_STALLED": "true false", "NO_LEADER": "true false", "MACHINE_STALLED": "true false", "MACHINE_BEHIND": "true false",
-			"REMOVED": "true false", "DISOWNED": "true false", "OVERLOADED": "true false",
+			"REMOVED": "true false", "INCARNATION_REJECTED": "true false", "OVERLOADED": "true false",
 		}[name]
 		if want == "" {
 			want = "true true"

@@ -52,7 +52,7 @@ func (c counts) expectEverythingSeen(tb testing.TB) {
 		"operations of Clients canceled", "operations of Clients not applied", "operations of Clients of unknown outcome",
 		"operations of Clients whose session expired in doubt", "operations that a Client had no room for",
 		"rejected: CHANGE_IN_PROGRESS", "rejected: DEADLINE", "rejected: NOT_LEADER", "rejected: OVERLOADED",
-		"rejected: REFUSED", "rejected: SESSION_EXPIRED", "rejected: SNAPSHOT_COVERS", "rejected: STOPPED",
+		"rejected: FAILED_PRECONDITION", "rejected: SESSION_EXPIRED", "rejected: OUTCOME_COMPACTED", "rejected: STOPPED",
 		"rejected: SUPERSEDED", "rejected: TRANSFERRING", "rejected: UNREACHABLE",
 		"replies *actor.DeadLetterResponse", "replies *raft.Answer", "replies *raft.Proposed", "replies *raft.SessionOpened",
 		"replies *raft.MembersChanged", "replies *raft.LeadershipTransferred", "replies *raft.SnapshotTaken",

@@ -94,7 +94,7 @@ func TestALearnerThatIsNotThereIsNotPromoted(t *testing.T) {
 	f.pass(20)
 	in := f.ask(leader, promote(4))
 	f.settle()
-	f.rejected(in, Code_REFUSED, Outcome_NOT_APPLIED)
+	f.rejected(in, Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED)
 	f.apply(leader, "the group does not wait for it")
 }
 
@@ -142,7 +142,7 @@ func TestTheLastVoterIsNotRemoved(t *testing.T) {
 	for _, change := range []*ChangeMembers{remove(1), demote(1)} {
 		in := f.ask(1, change)
 		f.settle()
-		f.rejected(in, Code_REFUSED, Outcome_NOT_APPLIED)
+		f.rejected(in, Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED)
 	}
 	f.apply(1, "a")
 }
@@ -183,7 +183,7 @@ func TestATransferToAMemberThatIsSilentIsRefused(t *testing.T) {
 	f.pass(25)
 	in := f.ask(leader, &TransferLeadership{Target: uint64(target)})
 	f.settle()
-	f.rejected(in, Code_REFUSED, Outcome_NOT_APPLIED)
+	f.rejected(in, Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED)
 }
 
 // A member that has lost its storage has forgotten its votes: it is not taken for the one it was.
@@ -196,8 +196,8 @@ func TestAMemberThatHasLostItsStorageIsDisowned(t *testing.T) {
 	f.spawnJoiner(lost, &journal{})
 	f.apply(leader, "what it answers to this does not count")
 	f.pass(5)
-	if got := events[*Disowned](f); len(got) == 0 || got[0].Member != lost || got[0].By != leader {
-		t.Fatalf("got %v, want a Disowned of member %d by %d", got, lost, leader)
+	if got := events[*IncarnationRejected](f); len(got) == 0 || got[0].Member != lost || got[0].By != leader {
+		t.Fatalf("got %v, want a IncarnationRejected of member %d by %d", got, lost, leader)
 	}
 	done[*MembersChanged](f, leader, remove(lost))
 	f.pass(30)
@@ -222,8 +222,8 @@ func TestTheLifeThatIsMeantCanBeNamed(t *testing.T) {
 	done[*MembersChanged](f, leader, add(life+1))
 	f.apply(leader, "what it answers to this does not count")
 	f.pass(5)
-	if got := events[*Disowned](f); len(got) == 0 || got[0].Member != 4 {
-		t.Fatalf("got %v, want a Disowned: another life was meant", got)
+	if got := events[*IncarnationRejected](f); len(got) == 0 || got[0].Member != 4 {
+		t.Fatalf("got %v, want a IncarnationRejected: another life was meant", got)
 	}
 	done[*MembersChanged](f, leader, remove(4))
 	done[*MembersChanged](f, leader, add(life))

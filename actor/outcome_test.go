@@ -66,7 +66,7 @@ func TestUnknownBySnapshotIsKnownToARetry(t *testing.T) {
 	f.noReply(in)
 	f.network.heal()
 	f.until("an answer", func() bool { return len(in.all()) > 0 })
-	f.rejected(in, Code_SNAPSHOT_COVERS, Outcome_UNKNOWN)
+	f.rejected(in, Code_OUTCOME_COMPACTED, Outcome_UNKNOWN)
 	got := done[*Proposed](f, f.elect(), inSession(session, 1, 1, "x"))
 	if got.Index != elsewhere.Index || !bytes.Equal(got.Result, elsewhere.Result) {
 		t.Errorf("got %v, want %v", got, elsewhere)

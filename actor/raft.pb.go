@@ -99,13 +99,13 @@ const (
 	// anything from the member, or not all members have the version of the command. Try again.
 	Code_CHANGE_IN_PROGRESS Code = 5
 	// The state of the group does not allow the request. The detail has the reason.
-	Code_REFUSED Code = 6
+	Code_FAILED_PRECONDITION Code = 6
 	// Another entry was committed in place of the command.
 	Code_SUPERSEDED Code = 7
 	// The request has timed out.
 	Code_DEADLINE Code = 8
 	// A snapshot covers the command's index, and its outcome is unknown.
-	Code_SNAPSHOT_COVERS Code = 9
+	Code_OUTCOME_COMPACTED Code = 9
 	// The member has stopped or failed.
 	Code_STOPPED Code = 10
 	// The request is invalid.
@@ -130,10 +130,10 @@ var (
 		3:  "TOO_LARGE",
 		4:  "TRANSFERRING",
 		5:  "CHANGE_IN_PROGRESS",
-		6:  "REFUSED",
+		6:  "FAILED_PRECONDITION",
 		7:  "SUPERSEDED",
 		8:  "DEADLINE",
-		9:  "SNAPSHOT_COVERS",
+		9:  "OUTCOME_COMPACTED",
 		10: "STOPPED",
 		11: "INVALID",
 		12: "QUERY_FAILED",
@@ -142,22 +142,22 @@ var (
 		15: "DENIED",
 	}
 	Code_value = map[string]int32{
-		"CODE_UNSPECIFIED":   0,
-		"NOT_LEADER":         1,
-		"OVERLOADED":         2,
-		"TOO_LARGE":          3,
-		"TRANSFERRING":       4,
-		"CHANGE_IN_PROGRESS": 5,
-		"REFUSED":            6,
-		"SUPERSEDED":         7,
-		"DEADLINE":           8,
-		"SNAPSHOT_COVERS":    9,
-		"STOPPED":            10,
-		"INVALID":            11,
-		"QUERY_FAILED":       12,
-		"SESSION_EXPIRED":    13,
-		"UNREACHABLE":        14,
-		"DENIED":             15,
+		"CODE_UNSPECIFIED":    0,
+		"NOT_LEADER":          1,
+		"OVERLOADED":          2,
+		"TOO_LARGE":           3,
+		"TRANSFERRING":        4,
+		"CHANGE_IN_PROGRESS":  5,
+		"FAILED_PRECONDITION": 6,
+		"SUPERSEDED":          7,
+		"DEADLINE":            8,
+		"OUTCOME_COMPACTED":   9,
+		"STOPPED":             10,
+		"INVALID":             11,
+		"QUERY_FAILED":        12,
+		"SESSION_EXPIRED":     13,
+		"UNREACHABLE":         14,
+		"DENIED":              15,
 	}
 )
 
@@ -452,7 +452,7 @@ const (
 	// The group expects another incarnation of this member, because its storage was lost or
 	// replaced. The member does not vote, lead or count towards a majority until the group has
 	// removed it and added it again.
-	Problem_DISOWNED Problem_Kind = 16
+	Problem_INCARNATION_REJECTED Problem_Kind = 16
 	// The transport cannot carry an entry to a member, so this member receives nothing after it.
 	// Raise the transport's limit on that member, and restart it. Only the leader reports this.
 	Problem_ENTRY_TOO_LARGE Problem_Kind = 17
@@ -486,7 +486,7 @@ var (
 		13: "ADDRESS_CHANGED",
 		14: "SNAPSHOT_FAILED",
 		15: "REMOVED",
-		16: "DISOWNED",
+		16: "INCARNATION_REJECTED",
 		17: "ENTRY_TOO_LARGE",
 		18: "OVERLOADED",
 		19: "DIVERGED",
@@ -494,28 +494,28 @@ var (
 		21: "UPGRADING",
 	}
 	Problem_Kind_value = map[string]int32{
-		"KIND_UNSPECIFIED":  0,
-		"STOPPED":           1,
-		"STALLED":           2,
-		"NO_LEADER":         3,
-		"MACHINE_STALLED":   4,
-		"MACHINE_BEHIND":    5,
-		"VOTER_SILENT":      6,
-		"QUEUE_NEARLY_FULL": 7,
-		"STORAGE_STALLED":   8,
-		"FOUNDING":          9,
-		"STORAGE_OUTDATED":  10,
-		"GROUP_CONFLICT":    11,
-		"LONE_FOUNDER":      12,
-		"ADDRESS_CHANGED":   13,
-		"SNAPSHOT_FAILED":   14,
-		"REMOVED":           15,
-		"DISOWNED":          16,
-		"ENTRY_TOO_LARGE":   17,
-		"OVERLOADED":        18,
-		"DIVERGED":          19,
-		"TRANSPORT":         20,
-		"UPGRADING":         21,
+		"KIND_UNSPECIFIED":     0,
+		"STOPPED":              1,
+		"STALLED":              2,
+		"NO_LEADER":            3,
+		"MACHINE_STALLED":      4,
+		"MACHINE_BEHIND":       5,
+		"VOTER_SILENT":         6,
+		"QUEUE_NEARLY_FULL":    7,
+		"STORAGE_STALLED":      8,
+		"FOUNDING":             9,
+		"STORAGE_OUTDATED":     10,
+		"GROUP_CONFLICT":       11,
+		"LONE_FOUNDER":         12,
+		"ADDRESS_CHANGED":      13,
+		"SNAPSHOT_FAILED":      14,
+		"REMOVED":              15,
+		"INCARNATION_REJECTED": 16,
+		"ENTRY_TOO_LARGE":      17,
+		"OVERLOADED":           18,
+		"DIVERGED":             19,
+		"TRANSPORT":            20,
+		"UPGRADING":            21,
 	}
 )
 
@@ -949,7 +949,7 @@ type Query struct {
 	Payload     []byte                 `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
 	Consistency Consistency            `protobuf:"varint,2,opt,name=consistency,proto3,enum=raftactor.v1.Consistency" json:"consistency,omitempty"`
 	// The member waits until it has applied this index. If it is more than 1,048,576 above the
-	// member's log, the reply is Rejected with REFUSED.
+	// member's log, the reply is Rejected with FAILED_PRECONDITION.
 	MinIndex      uint64 `protobuf:"varint,3,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
 	TimeoutMs     int64  `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Tag           uint64 `protobuf:"varint,5,opt,name=tag,proto3" json:"tag,omitempty"`
@@ -2889,8 +2889,8 @@ type Queues struct {
 	UnappliedBytes uint64 `protobuf:"varint,7,opt,name=unapplied_bytes,json=unappliedBytes,proto3" json:"unapplied_bytes,omitempty"`
 	// Since the start: requests that were rejected because of a full queue, and dropped peer
 	// messages.
-	RequestsRefused uint64 `protobuf:"varint,8,opt,name=requests_refused,json=requestsRefused,proto3" json:"requests_refused,omitempty"`
-	PeerDropped     uint64 `protobuf:"varint,9,opt,name=peer_dropped,json=peerDropped,proto3" json:"peer_dropped,omitempty"`
+	RequestsRejected uint64 `protobuf:"varint,8,opt,name=requests_rejected,json=requestsRejected,proto3" json:"requests_rejected,omitempty"`
+	PeerDropped      uint64 `protobuf:"varint,9,opt,name=peer_dropped,json=peerDropped,proto3" json:"peer_dropped,omitempty"`
 	// Log records and events that wait for the logger and the event handlers, and the number that was
 	// dropped since the start.
 	LogRecords     uint64 `protobuf:"varint,10,opt,name=log_records,json=logRecords,proto3" json:"log_records,omitempty"`
@@ -2986,9 +2986,9 @@ func (x *Queues) GetUnappliedBytes() uint64 {
 	return 0
 }
 
-func (x *Queues) GetRequestsRefused() uint64 {
+func (x *Queues) GetRequestsRejected() uint64 {
 	if x != nil {
-		return x.RequestsRefused
+		return x.RequestsRejected
 	}
 	return 0
 }
@@ -3312,11 +3312,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xf8\x03\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\x84\x04\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x8c\x03\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x98\x03\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3334,8 +3334,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\fLONE_FOUNDER\x10\f\x12\x13\n" +
 	"\x0fADDRESS_CHANGED\x10\r\x12\x13\n" +
 	"\x0fSNAPSHOT_FAILED\x10\x0e\x12\v\n" +
-	"\aREMOVED\x10\x0f\x12\f\n" +
-	"\bDISOWNED\x10\x10\x12\x13\n" +
+	"\aREMOVED\x10\x0f\x12\x18\n" +
+	"\x14INCARNATION_REJECTED\x10\x10\x12\x13\n" +
 	"\x0fENTRY_TOO_LARGE\x10\x11\x12\x0e\n" +
 	"\n" +
 	"OVERLOADED\x10\x12\x12\f\n" +
@@ -3365,7 +3365,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\aContact\x12\x17\n" +
 	"\x13CONTACT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tREACHABLE\x10\x01\x12\x0f\n" +
-	"\vUNREACHABLE\x10\x02\"\xd2\x03\n" +
+	"\vUNREACHABLE\x10\x02\"\xd4\x03\n" +
 	"\x06Queues\x12\x1a\n" +
 	"\brequests\x18\x01 \x01(\x04R\brequests\x12#\n" +
 	"\rrequest_bytes\x18\x02 \x01(\x04R\frequestBytes\x12#\n" +
@@ -3375,8 +3375,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\apending\x18\x05 \x01(\x04R\apending\x12#\n" +
 	"\rpending_bytes\x18\r \x01(\x04R\fpendingBytes\x12+\n" +
 	"\x11uncommitted_bytes\x18\x06 \x01(\x04R\x10uncommittedBytes\x12'\n" +
-	"\x0funapplied_bytes\x18\a \x01(\x04R\x0eunappliedBytes\x12)\n" +
-	"\x10requests_refused\x18\b \x01(\x04R\x0frequestsRefused\x12!\n" +
+	"\x0funapplied_bytes\x18\a \x01(\x04R\x0eunappliedBytes\x12+\n" +
+	"\x11requests_rejected\x18\b \x01(\x04R\x10requestsRejected\x12!\n" +
 	"\fpeer_dropped\x18\t \x01(\x04R\vpeerDropped\x12\x1f\n" +
 	"\vlog_records\x18\n" +
 	" \x01(\x04R\n" +
@@ -3395,7 +3395,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\a \x01(\x04R\x03tag**\n" +
 	"\vConsistency\x12\x10\n" +
 	"\fLINEARIZABLE\x10\x00\x12\t\n" +
-	"\x05LOCAL\x10\x01*\x93\x02\n" +
+	"\x05LOCAL\x10\x01*\xa1\x02\n" +
 	"\x04Code\x12\x14\n" +
 	"\x10CODE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -3404,12 +3404,12 @@ const file_actor_raft_proto_rawDesc = "" +
 	"OVERLOADED\x10\x02\x12\r\n" +
 	"\tTOO_LARGE\x10\x03\x12\x10\n" +
 	"\fTRANSFERRING\x10\x04\x12\x16\n" +
-	"\x12CHANGE_IN_PROGRESS\x10\x05\x12\v\n" +
-	"\aREFUSED\x10\x06\x12\x0e\n" +
+	"\x12CHANGE_IN_PROGRESS\x10\x05\x12\x17\n" +
+	"\x13FAILED_PRECONDITION\x10\x06\x12\x0e\n" +
 	"\n" +
 	"SUPERSEDED\x10\a\x12\f\n" +
-	"\bDEADLINE\x10\b\x12\x13\n" +
-	"\x0fSNAPSHOT_COVERS\x10\t\x12\v\n" +
+	"\bDEADLINE\x10\b\x12\x15\n" +
+	"\x11OUTCOME_COMPACTED\x10\t\x12\v\n" +
 	"\aSTOPPED\x10\n" +
 	"\x12\v\n" +
 	"\aINVALID\x10\v\x12\x10\n" +

@@ -53,7 +53,7 @@ func TestAnEmptiedMemberNamesItsState(t *testing.T) {
 			f.stores[emptied] = newTestStore(77)
 			spawn(f, emptied)
 			f.pass(100)
-			f.namesItsState(emptied, Problem_DISOWNED, "storage")
+			f.namesItsState(emptied, Problem_INCARNATION_REJECTED, "storage")
 			done[*MembersChanged](f, leader, remove(emptied))
 			f.pass(30)
 			done[*MembersChanged](f, leader, addLearner(emptied, "host"))
@@ -73,14 +73,14 @@ func TestAMemberWithALeaderIsNotTakenForEmptied(t *testing.T) {
 		f.deliver(heartbeat, func(h *node.Header) { h.ToIncarnation = 77 })
 	}
 	disown(f.status(id).Term)
-	if len(events[*Disowned](f)) != 1 {
+	if len(events[*IncarnationRejected](f)) != 1 {
 		t.Fatal("the heartbeat for another incarnation did not arrive")
 	}
 	f.unwell(id)
 	f.network.isolate(id, f.others(id)...)
 	f.until("it knows no leader", func() bool { return f.status(id).Leader == 0 })
 	disown(f.status(id).Term + 1)
-	f.unwell(id, Problem_DISOWNED, Problem_NO_LEADER)
+	f.unwell(id, Problem_INCARNATION_REJECTED, Problem_NO_LEADER)
 	f.network.heal()
 	f.elect()
 	f.unwell(id)

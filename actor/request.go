@@ -505,7 +505,7 @@ func (f *forward) Bytes() int { return requestBytesMin + proto.Size(f.message) }
 
 // rejection converts an error of the node.
 func (r *raftActor) rejection(err error) *Rejected {
-	rejected := newRejected(Code_REFUSED, Outcome_NOT_APPLIED, "%s",
+	rejected := newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%s",
 		strings.TrimPrefix(err.Error(), "node: "))
 	var notLeader *node.NotLeaderError
 	var transfer *node.TransferError

@@ -90,7 +90,7 @@ func (r *raftActor) snapshotFailed(m *snapshotEnded) {
 	})
 	r.step(&node.SnapshotFailed{Index: m.meta.Index})
 	for _, c := range r.snapshots.requests {
-		c.reject(r.system, newRejected(Code_REFUSED, Outcome_NOT_APPLIED, "%s", detailOf(m.err)))
+		c.reject(r.system, newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%s", detailOf(m.err)))
 	}
 	r.snapshots.requests = nil
 }
@@ -120,7 +120,7 @@ func (r *raftActor) readSnapshot(m *ReadSnapshot) (reply any) {
 	case err != nil && r.statusSnapshot.latestSnapshot().Index != latest.Index:
 		return r.readSnapshot(m) // a newer one has just replaced it
 	case err != nil:
-		return withTag(newRejected(Code_REFUSED, Outcome_NOT_APPLIED, "%v", err), m.Tag)
+		return withTag(newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", err), m.Tag)
 	}
 	return &SnapshotPart{
 		Index: uint64(meta.Index), Term: uint64(meta.Term), TimeUnixNano: meta.Time,

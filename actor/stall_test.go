@@ -44,7 +44,7 @@ func TestALeaderWhoseDiskStallsGivesUpAndSaysSo(t *testing.T) {
 			}
 			f.unwell(leader)
 			f.pass(1)
-			want := []DiskStalled{{Group: "g", Member: leader, Waiting: c.overdue, GaveUp: true}}
+			want := []DiskStalled{{Group: "g", Member: leader, Duration: c.overdue, SteppedDown: true}}
 			if got := f.stalls(leader); !slices.Equal(got, want) {
 				t.Fatalf("got %v, want %v", got, want)
 			}
@@ -66,14 +66,14 @@ func TestALeaderWhoseDiskStallsGivesUpAndSaysSo(t *testing.T) {
 			f.unwell(leader)
 			f.agree(1, 2, 3)
 			recovered := events[*DiskRecovered](f)
-			if len(recovered) != 1 || recovered[0].Member != leader || recovered[0].After <= c.overdue {
+			if len(recovered) != 1 || recovered[0].Member != leader || recovered[0].Duration <= c.overdue {
 				t.Errorf("got %v, want one recovery of member %d", recovered, leader)
 			}
 			if n := len(f.stalls(leader)); n != 1 {
 				t.Errorf("%d stalls are told of, want one", n)
 			}
 			for _, record := range []string{
-				"[WARN]  raft: disk stalled: ", "waiting=" + c.overdue.String() + " gave-up-leadership=true",
+				"[WARN]  raft: disk stalled: ", "waiting=" + c.overdue.String() + " stepped-down=true",
 				"[INFO]  raft: disk recovered: ",
 			} {
 				if !strings.Contains(text.String(), record) {
@@ -94,7 +94,7 @@ func TestAFollowerWhoseDiskStallsSaysSo(t *testing.T) {
 	f.pass(1)
 	f.unwell(follower, Problem_STORAGE_STALLED)
 	f.unwell(leader)
-	if got := f.stalls(follower); len(got) != 1 || got[0].GaveUp {
+	if got := f.stalls(follower); len(got) != 1 || got[0].SteppedDown {
 		t.Errorf("got %v, want one stall of a follower", got)
 	}
 }

@@ -64,7 +64,7 @@ func (p *statusSnapshot) standing() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, problem := range p.problems {
-		if problem.Kind == Problem_REMOVED || problem.Kind == Problem_DISOWNED {
+		if problem.Kind == Problem_REMOVED || problem.Kind == Problem_INCARNATION_REJECTED {
 			return problem.Detail
 		}
 	}
@@ -161,7 +161,7 @@ func (r *raftActor) status() *Status {
 	pending, pendingBytes := r.admitted.pending()
 	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
 	q.LogRecords, q.Events = uint64(r.logger.Len()), uint64(r.events.Len())
-	q.RequestsRefused, q.NoticesDropped = r.stats.overloaded.Load(), r.stats.noticesDropped.Load()
+	q.RequestsRejected, q.NoticesDropped = r.stats.overloaded.Load(), r.stats.noticesDropped.Load()
 	if transport, ok := r.cfg.Transport.(node.AddressedTransport); ok {
 		s.Address = transport.Address()
 	}
@@ -357,7 +357,7 @@ func (e *UnhealthyError) Is(target error) bool {
 			}
 		case Problem_NO_LEADER, Problem_MACHINE_STALLED, Problem_MACHINE_BEHIND,
 			Problem_STORAGE_STALLED,
-			Problem_REMOVED, Problem_DISOWNED, Problem_OVERLOADED:
+			Problem_REMOVED, Problem_INCARNATION_REJECTED, Problem_OVERLOADED:
 			if target == ErrNotReady {
 				return true
 			}

@@ -298,8 +298,8 @@ func TestStatusNeedsNoTurn(t *testing.T) {
 		t.Errorf("stalled for %d ms, and %d before", s.StalledMs, before.StalledMs)
 	}
 	q := s.Queues
-	if q.Requests != 3 || q.RequestBytes < 30 || q.RequestsRefused != 2 {
-		t.Errorf("%d requests of %d bytes wait, %d were refused", q.Requests, q.RequestBytes, q.RequestsRefused)
+	if q.Requests != 3 || q.RequestBytes < 30 || q.RequestsRejected != 2 {
+		t.Errorf("%d requests of %d bytes wait, %d were refused", q.Requests, q.RequestBytes, q.RequestsRejected)
 	}
 	if q.PeerMessages == 0 || q.PeerBytes == 0 || q.PeerBytes > 1000 || q.PeerDropped == 0 {
 		t.Errorf("%d messages of %d bytes wait, %d were dropped", q.PeerMessages, q.PeerBytes, q.PeerDropped)
@@ -321,8 +321,8 @@ func TestEveryRefusalForLackOfRoomIsCounted(t *testing.T) {
 		f.propose(1, "a")
 	}
 	f.settle()
-	if s := f.status(1); s.Queues.RequestsRefused != 3 {
-		t.Errorf("%d refused, want 3", s.Queues.RequestsRefused)
+	if s := f.status(1); s.Queues.RequestsRejected != 3 {
+		t.Errorf("%d refused, want 3", s.Queues.RequestsRejected)
 	}
 }
 

@@ -21,7 +21,7 @@ func TestSubscribersMax(t *testing.T) {
 	if r := f.rejected(in, Code_OVERLOADED, Outcome_NOT_APPLIED); r.RetryAfterMs == 0 {
 		t.Errorf("got %v, want a hint when to try again", r)
 	}
-	if n := f.status(1).Queues.RequestsRefused; n != 1 {
+	if n := f.status(1).Queues.RequestsRejected; n != 1 {
 		t.Errorf("%d refused, want 1", n)
 	}
 	// One that has subscribed may do it again, and who leaves makes room.

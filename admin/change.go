@@ -110,7 +110,7 @@ func statusCode(err error) int {
 	switch {
 	case errors.Is(err, errParameter), errors.Is(err, raft.ErrInvalid):
 		return http.StatusBadRequest
-	case errors.Is(err, raft.ErrRefused):
+	case errors.Is(err, raft.ErrFailedPrecondition):
 		return http.StatusConflict
 	case errors.Is(err, raft.ErrNotApplied):
 		return http.StatusServiceUnavailable

@@ -71,7 +71,7 @@ func (w *shift) open() error {
 		return err
 	}
 	w.store = s
-	if err := s.Claim("a cluster"); err != nil {
+	if err := s.BindCluster("a cluster"); err != nil {
 		return err
 	}
 	for _, m := range w.twins {
@@ -195,7 +195,7 @@ func (w *shift) afterwards(t *testing.T, cause, first error) {
 	s := w.store
 	_, openErr := s.Open("new", 1)
 	for what, err := range map[string]error{
-		"what failed first": first, "Open of a member": openErr, "Delete": s.Delete("a", 1), "Claim": s.Claim("a cluster"),
+		"what failed first": first, "Open of a member": openErr, "Delete": s.Delete("a", 1), "BindCluster": s.BindCluster("a cluster"),
 	} {
 		w.isFinal(t, what, err, cause)
 	}

@@ -25,7 +25,7 @@ func closedStore(t *testing.T) string {
 	opts := quiet()
 	opts.SegmentBytes = 1 << 15
 	s := mustOpen(t, dir, opts)
-	must(t, s.Claim("home"))
+	must(t, s.BindCluster("home"))
 	a, b := mustMember(t, s, "a", 1), mustMember(t, s, "b", 7)
 	must(t, a.Log().SetHardState(node.HardState{Term: 4, Vote: 2}))
 	must(t, b.Log().SetHardState(node.HardState{Term: 9}))

@@ -14,7 +14,7 @@ import (
 
 // Options configure a store. The zero value of a field means its default.
 type Options struct {
-	// ClusterID names the cluster that the store belongs to, as [Store.Claim] does. Default: any.
+	// ClusterID names the cluster that the store belongs to, as [Store.BindCluster] does. Default: any.
 	ClusterID string
 	// Logger is the logger. Default: [hclog.Default].
 	Logger hclog.Logger

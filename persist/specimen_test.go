@@ -212,7 +212,7 @@ func newSpecimenOn(t testing.TB, disk *simfs.FS, orderly bool, seed uint64) *spe
 	sp := &specimen{orderly: orderly, dir: "store", disk: disk, parts: map[string][]part{}}
 	s, err := Open(sp.dir, onDisk(sp.disk, seed))
 	must(t, err)
-	must(t, s.Claim("a cluster"))
+	must(t, s.BindCluster("a cluster"))
 	members := fill(t, s)
 	sp.without = sp.read(t, sp.disk.Kill())
 	appendSome(t, members[0], 9, 4, 700, node.EntryCommand)

@@ -76,7 +76,7 @@ func Open(dir string, opts Options) (*Store, error) {
 		s.prepareSpare() // for the next segment or the next opening
 	}
 	if s.opts.ClusterID != "" {
-		if err := s.Claim(s.opts.ClusterID); err != nil {
+		if err := s.BindCluster(s.opts.ClusterID); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
 	}
@@ -149,9 +149,9 @@ func (s *Store) Delete(group string, id node.ID) error {
 	return m.write(func(b []byte) []byte { return format.AppendDelete(b, m.state.key) })
 }
 
-// Claim binds the store to a cluster. If it belongs to another one, the error is
+// BindCluster binds the store to a cluster. If it belongs to another one, the error is
 // [ErrClusterMismatch].
-func (s *Store) Claim(cluster string) error {
+func (s *Store) BindCluster(cluster string) error {
 	s.clusterMu.Lock()
 	defer s.clusterMu.Unlock()
 	if err := s.failure(); err != nil {

@@ -29,9 +29,9 @@ func inMemory(t *testing.T) (*simfs.FS, *Store) {
 
 func TestAStoreBelongsToTheClusterThatClaimsItFirst(t *testing.T) {
 	disk, s := inMemory(t)
-	must(t, s.Claim("north"))
-	must(t, s.Claim("north"))
-	if err := s.Claim("south"); !errors.Is(err, ErrClusterMismatch) || !strings.Contains(err.Error(), `"north"`) {
+	must(t, s.BindCluster("north"))
+	must(t, s.BindCluster("north"))
+	if err := s.BindCluster("south"); !errors.Is(err, ErrClusterMismatch) || !strings.Contains(err.Error(), `"north"`) {
 		t.Errorf("claimed for another cluster: got %v", err)
 	}
 	// Also when the segment that it was written in is gone.
@@ -62,7 +62,7 @@ func TestAStoreBelongsToTheClusterThatClaimsItFirst(t *testing.T) {
 // The claim was not acknowledged. But it may be durable, so no other cluster may claim the store.
 func TestAnUnacknowledgedClaimCounts(t *testing.T) {
 	disk, s := inMemory(t)
-	must(t, s.Claim("north"))
+	must(t, s.BindCluster("north"))
 	disk = disk.Kill()
 	opts := onDisk(disk, 2)
 	opts.ClusterID = "south"
@@ -71,7 +71,7 @@ func TestAnUnacknowledgedClaimCounts(t *testing.T) {
 	}
 	opts.ClusterID = ""
 	s = mustOpen(t, useDir, opts)
-	if err := s.Claim("south"); !errors.Is(err, ErrClusterMismatch) {
+	if err := s.BindCluster("south"); !errors.Is(err, ErrClusterMismatch) {
 		t.Errorf("claimed for another cluster: got %v", err)
 	}
 	must(t, s.Close())
@@ -80,8 +80,8 @@ func TestAnUnacknowledgedClaimCounts(t *testing.T) {
 // The empty name says nothing, and so it neither claims a store nor takes it from another cluster.
 func TestTheEmptyNameClaimsNothing(t *testing.T) {
 	_, s := inMemory(t)
-	must(t, s.Claim(""))
-	must(t, s.Claim("north"))
+	must(t, s.BindCluster(""))
+	must(t, s.BindCluster("north"))
 	must(t, s.Close())
 }
 
@@ -89,7 +89,7 @@ func TestOpenBindsTheStoreToItsCluster(t *testing.T) {
 	opts := onDisk(simfs.New(), 1)
 	opts.ClusterID = "north"
 	s := mustOpen(t, useDir, opts)
-	if err := s.Claim("south"); !errors.Is(err, ErrClusterMismatch) {
+	if err := s.BindCluster("south"); !errors.Is(err, ErrClusterMismatch) {
 		t.Errorf("claimed for another cluster: got %v", err)
 	}
 	must(t, s.Close())
@@ -165,7 +165,7 @@ func TestAClosedStoreRejectsAllCalls(t *testing.T) {
 		t.Error("a sync is acknowledged")
 	}
 	for what, err := range map[string]error{
-		"Open": openErr, "Delete": s.Delete("h", 1), "Claim": s.Claim("north"), "CreateSnapshot": snapshotErr, "Sync": syncErr,
+		"Open": openErr, "Delete": s.Delete("h", 1), "BindCluster": s.BindCluster("north"), "CreateSnapshot": snapshotErr, "Sync": syncErr,
 		"Append": m.Log().Append(nil), "SetHardState": m.Log().SetHardState(node.HardState{}), "ReadEntries": readErr,
 	} {
 		if !errors.Is(err, ErrClosed) {
@@ -282,7 +282,7 @@ func TestTheFirstFailureIsReported(t *testing.T) {
 	s.fail(syscall.ENOSPC)
 	s.fail(syscall.EIO)
 	_, openErr := s.Open("g", 1)
-	for what, err := range map[string]error{"Open": openErr, "Claim": s.Claim("north"), "Close": s.Close()} {
+	for what, err := range map[string]error{"Open": openErr, "BindCluster": s.BindCluster("north"), "Close": s.Close()} {
 		if !errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EIO) || !strings.Contains(err.Error(), useDir) {
 			t.Errorf("%s: got %v", what, err)
 		}

@@ -351,7 +351,7 @@ func (w *workload) delete(name MemberName) {
 
 func (w *workload) claim(cluster string) {
 	w.do("claim", func() {
-		w.must(w.store.Claim(cluster))
+		w.must(w.store.BindCluster(cluster))
 		w.handed = w.handed.withCluster(cluster)
 		w.durable = w.handed
 	})

@@ -24,7 +24,7 @@ func makeStore(t *testing.T) string {
 	dir := filepath.Join(t.TempDir(), "store")
 	s, err := persist.Open(dir, persist.Options{Logger: hclog.NewNullLogger(), SegmentBytes: 1 << 16})
 	must(t, err)
-	must(t, s.Claim("home"))
+	must(t, s.BindCluster("home"))
 	for n, group := range []string{"a", "b"} {
 		m, err := s.Open(group, node.ID(n+1))
 		must(t, err)
