@@ -12,6 +12,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/raftactor/remote/internal/link"
@@ -31,17 +32,16 @@ type TLS struct {
 
 // tlsFiles are files that are read again when they change.
 type tlsFiles struct {
-	names [3]string // certificate, key and authorities
+	names  [3]string // certificate, key and authorities
+	latest atomic.Pointer[TLS]
 
 	mu       sync.Mutex
 	contents [3][]byte // guarded by mu
-	checked  time.Time // guarded by mu
-	latest   *TLS      // guarded by mu
 	// validate returns why other systems would reject new contents. Guarded by mu.
 	validate func(*TLS) error
 }
 
-// reloadInterval is the shortest time between two checks of the files.
+// reloadInterval is the time between two checks of the files.
 const reloadInterval = time.Second
 
 // LoadTLS reads PEM files: this system's certificate with its chain, its private key, and the
@@ -49,57 +49,55 @@ const reloadInterval = time.Second
 // existing connections stay. If the new contents are invalid, the old ones stay in use.
 func LoadTLS(certificateFile, keyFile, authoritiesFile string) (*TLS, error) {
 	f := &tlsFiles{names: [3]string{certificateFile, keyFile, authoritiesFile}}
-	if _, err := f.reload(); err != nil {
+	if err := f.reload(); err != nil {
 		return nil, fmt.Errorf("raftremote: loading TLS files: %w", err)
 	}
-	return &TLS{Certificate: f.latest.Certificate, Authorities: f.latest.Authorities, files: f}, nil
+	return f.latest.Load(), nil
 }
 
-// reload reads the files, and reports whether they have changed.
-func (f *tlsFiles) reload() (changed bool, err error) {
+// reload reads the files. It does nothing if there are none.
+func (f *tlsFiles) reload() (err error) {
+	if f == nil {
+		return nil
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if time.Since(f.checked) < reloadInterval {
-		return false, nil
-	}
-	f.checked = time.Now()
+	changed := false
 	var contents [3][]byte
 	for i, name := range f.names {
 		if contents[i], err = os.ReadFile(name); err != nil {
-			return false, err
+			return err
 		}
 		changed = changed || !bytes.Equal(contents[i], f.contents[i])
 	}
 	if !changed {
-		return false, nil
+		return nil
 	}
 	certificate, err := tls.X509KeyPair(contents[0], contents[1])
 	if err != nil {
-		return false, fmt.Errorf("certificate %q with key %q: %w", f.names[0], f.names[1], err)
+		return fmt.Errorf("certificate %q with key %q: %w", f.names[0], f.names[1], err)
 	}
 	authorities := x509.NewCertPool()
 	if !authorities.AppendCertsFromPEM(contents[2]) {
-		return false, fmt.Errorf("authorities %q: no certificate in PEM format", f.names[2])
+		return fmt.Errorf("authorities %q: no certificate in PEM format", f.names[2])
 	}
-	latest := &TLS{Certificate: certificate, Authorities: authorities}
+	latest := &TLS{Certificate: certificate, Authorities: authorities, files: f}
 	if f.validate != nil {
 		if err := f.validate(latest); err != nil {
-			return false, err
+			return err
 		}
 	}
-	f.contents, f.latest = contents, latest
-	return true, nil
+	f.contents = contents
+	f.latest.Store(latest)
+	return nil
 }
 
 // current returns the newest certificates.
-func (t *TLS) current() (*TLS, error) {
+func (t *TLS) current() *TLS {
 	if t.files == nil {
-		return t, nil
+		return t
 	}
-	_, err := t.files.reload()
-	t.files.mu.Lock()
-	defer t.files.mu.Unlock()
-	return t.files.latest, err
+	return t.files.latest.Load()
 }
 
 // validateReloads has the contents of changed files validated for this system.
@@ -206,7 +204,7 @@ func (t *TLS) expiry() (end time.Time, isSoon bool) {
 
 // config returns the configuration for one handshake.
 func (t *TLS) config() *tls.Config {
-	now, _ := t.current() // watchCertificate logs the error
+	now := t.current()
 	return &tls.Config{
 		Certificates: []tls.Certificate{now.Certificate}, MinVersion: tls.VersionTLS13,
 		RootCAs: now.Authorities, ClientCAs: now.Authorities,

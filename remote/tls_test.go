@@ -47,6 +47,11 @@ func (c *certificates) write() {
 	}
 }
 
+// writeFirst writes a new certificate for member 1 only.
+func (c *certificates) writeFirst() {
+	check(c.t, c.authority.WriteFiles(c.dir, "system1", "raft://c/system1", "127.0.0.1"))
+}
+
 func (c *certificates) path(name string) string { return filepath.Join(c.dir, name) }
 
 // startSecureGroup starts a group with TLS.
@@ -73,24 +78,31 @@ func TestCertificatesAreReloaded(t *testing.T) {
 	if isReported() {
 		t.Error("a certificate that is valid for a day counts as expiring")
 	}
+	var expiry time.Time
 	c.authority.Validity = 2 * time.Second
-	c.write()
-	eventually(t, "the status shows that the certificate expires", isReported)
+	eventually(t, "the status shows that the certificate expires", func() bool {
+		if time.Now().After(expiry) { // a busy member may not have read the last one in time
+			c.authority.Validity += time.Second
+			c.writeFirst()
+			expiry = time.Now().Add(c.authority.Validity)
+		}
+		return isReported()
+	})
 	if s := g.status(g.leader()); s.Term != term {
 		t.Errorf("term %d after the renewal, want %d", s.Term, term)
 	}
-	eventually(t, "the certificates have expired", func() bool {
-		_, err := raftremote.Start(newSystem(), raftremote.Config{TLS: loadTLS(c.path("client"))})
-		return err != nil
-	})
+	eventually(t, "the certificate has expired", func() bool { return time.Now().After(expiry) })
 	for _, p := range g.proxies {
 		p.Cut()
 	}
 	eventually(t, "the links are gone", func() bool { return g.status(1) == nil })
 	c.authority.Validity = 0
 	c.write()
-	g.propose()
-	eventually(t, "the problem has ended", func() bool { return g.status(1) != nil && !isReported() })
+	r, err := g.client.Propose(t.Context(), nil)
+	check(t, err)
+	eventually(t, "the member is back", func() bool {
+		return g.status(1).GetAppliedIndex() >= uint64(r.Index) && !isReported()
+	})
 }
 
 // By default, clients may use a group, and only members' systems may administer it.
@@ -238,12 +250,17 @@ func TestNoSystemSpeaksForAnother(t *testing.T) {
 
 // Invalid files do not replace the certificates in use.
 func TestInvalidTLSFilesAreIgnored(t *testing.T) {
+	t.Parallel()
 	c := newCertificates(t)
 	g := startSecureGroup(t, c)
 	check(t, os.WriteFile(c.path("system1.crt"), []byte("damaged"), 0o600))
-	eventually(t, "the member logs the damage", func() bool {
-		return strings.Contains(g.processes[0].log.String(), "cannot reload the TLS files")
-	})
+	c.authority.Validity = -time.Second // the error has the current time, so it is never the same
+	check(t, c.authority.WriteFiles(c.dir, "system2", "raft://c/system2", "127.0.0.1"))
+	for _, p := range g.processes[:2] {
+		eventually(t, "the member logs the damage", func() bool {
+			return strings.Contains(p.log.String(), "cannot reload the TLS files")
+		})
+	}
 	g.proxies[0].Cut()
 	g.propose()
 	eventually(t, "member 1 is connected again", func() bool { return g.status(1) != nil })

@@ -13,20 +13,15 @@ import (
 func (s *running) watchCertificate() {
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
-	current, _ := s.cfg.TLS.current()
-	reported, last := "", ""
+	current, failures := s.cfg.TLS.current(), 0
 	for {
-		latest, err := s.cfg.TLS.current()
-		if err != nil {
-			if last == err.Error() && reported != last { // not only until all files are replaced
-				s.logger.Error("cannot reload the TLS files, and continue with the old ones",
-					"error", err)
-				reported = last
-			}
-			last = err.Error()
+		if err := current.files.reload(); err == nil {
+			failures = 0
+		} else if failures++; failures%60 == 2 { // at first, only some files may be replaced
+			s.logger.Error("cannot reload the TLS files; the old ones stay in use", "error", err)
 		}
-		if latest != current && err == nil {
-			current, reported, last = latest, "", ""
+		if latest := current.current(); latest != current {
+			current = latest
 			end, _ := current.expiry()
 			s.logger.Info("TLS files loaded", "valid-until", end)
 		}
@@ -70,8 +65,8 @@ func (s *running) exportMetrics() {
 		_, err = meter.Float64ObservableGauge("raftactor.tls.expiry", metric.WithUnit("s"),
 			metric.WithDescription("Time until the TLS certificate expires."),
 			metric.WithFloat64Callback(func(_ context.Context, o metric.Float64Observer) error {
-				if latest, _ := s.cfg.TLS.current(); s.isRunning() {
-					end, _ := latest.expiry()
+				if s.isRunning() {
+					end, _ := s.cfg.TLS.current().expiry()
 					o.Observe(time.Until(end).Seconds())
 				}
 				return nil
