@@ -339,3 +339,27 @@ func TestAChunkThatNobodyWaitsForIsTurnedDown(t *testing.T) {
 		t.Error("the follower has stopped")
 	}
 }
+
+// A chunk that is only late must not be sent again and again: its copies delay the next ones.
+func TestASnapshotArrivesThroughASlowLink(t *testing.T) {
+	const chunks, ticksPerChunk = 40, 40 // 1 Mbit/s
+	l := newLag(t, chunks*transfer.ChunkBytes)
+	var queue []*node.PeerEnvelope
+	l.network.fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+		if e.Chunk == nil {
+			return []*node.PeerEnvelope{e}
+		}
+		queue = append(queue, e)
+		return nil
+	}
+	l.network.heal()
+	for range 2 * chunks {
+		if l.pass(ticksPerChunk); len(queue) > 0 {
+			l.system.Root.Send(l.pids[l.late], queue[0])
+			queue = queue[1:]
+		}
+	}
+	if len(events[*SnapshotRestored](l.fixture)) == 0 {
+		t.Errorf("no snapshot after twice its time; %d chunks wait", len(queue))
+	}
+}

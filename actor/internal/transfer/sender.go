@@ -21,12 +21,15 @@ type Sender struct {
 
 	reader node.SnapshotReader
 	// These are offsets: up to sent, chunks were sent; up to acked, they were acknowledged; up to
-	// summed, they are in checksum.
+	// checksummed, they are in checksum.
 	sent, acked, checksummed int64
 	checksum                 uint32
 	// isComplete: the last chunk was sent, and nothing was lost since.
 	isComplete       bool
 	ticksWithoutAcks int
+	// resendDelay is added to resendTicks. It grows with each resend, because the chunks may only
+	// be late, and their copies make a slow link slower.
+	resendDelay int
 }
 
 // Receive handles acknowledgements and ticks. Proto.Actor calls it.
@@ -54,13 +57,14 @@ func (s *Sender) Receive(ctx actor.Context) {
 }
 
 func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
+	s.ticksWithoutAcks = 0
 	switch {
 	case m.Done:
 		s.end(ctx, nil)
 	case m.Failed:
 		s.end(ctx, errEnded)
 	case m.Received > s.acked && m.Received <= s.reader.Size():
-		s.acked, s.ticksWithoutAcks = m.Received, 0
+		s.acked = m.Received
 		s.sent = max(s.sent, s.acked)
 		s.sendChunks(ctx)
 	}
@@ -71,7 +75,8 @@ func (s *Sender) onTick(ctx actor.Context) {
 	switch {
 	case s.ticksWithoutAcks >= TimeoutTicks:
 		s.end(ctx, errTimeout)
-	case s.ticksWithoutAcks%resendTicks == 0:
+	case s.ticksWithoutAcks%(resendTicks+s.resendDelay) == 0:
+		s.resendDelay = min(s.resendDelay+4*resendTicks, TimeoutTicks-2*resendTicks)
 		s.sent, s.isComplete = s.acked, false
 		s.sendChunks(ctx)
 	}
