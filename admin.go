@@ -104,8 +104,8 @@ func (v *Value[S, C, R]) AddVoter(ctx context.Context, id uint64, address string
 		if !errors.Is(err, raft.ErrFailedPrecondition) {
 			return err
 		}
-		if err := sleep(ctx, promotionPause); err != nil {
-			return err
+		if sleep(ctx, promotionPause) != nil {
+			return fmt.Errorf("raftactor: member %d is only a learner: %w: %w", id, ctx.Err(), err)
 		}
 	}
 }
@@ -139,7 +139,8 @@ func (v *Value[S, C, R]) StepDown(ctx context.Context) error {
 	if err != nil || status.Role != raft.Status_LEADER {
 		return err
 	}
-	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter", raft.ErrFailedPrecondition)
+	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter",
+		raft.ErrFailedPrecondition)
 	for _, m := range status.Members {
 		if m.Voter && raft.ID(m.Id) != v.id {
 			if err = v.TransferLeadership(ctx, m.Id); err == nil {

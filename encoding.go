@@ -188,12 +188,15 @@ func decodeResult[R any](codec Codec, data []byte) (result R, err error) {
 	return result, codec.Unmarshal(data[1:], &result)
 }
 
-// checkTypes returns errors if the default codec does not restore all values of the types.
-func checkTypes[S, C, R any](codec Codec) error {
-	if codec != nil {
-		return nil
+// checkApply returns errors if apply is nil, or if the default codec does not restore its types.
+func checkApply[S, C, R any](codec Codec, apply func(*S, C) (R, error)) (err error) {
+	if apply == nil {
+		err = errors.New("apply is nil")
 	}
-	return errors.Join(checkType[S]("state"), checkType[C]("command"), checkType[R]("result"))
+	if codec != nil {
+		return err
+	}
+	return errors.Join(err, checkType[S]("state"), checkType[C]("command"), checkType[R]("result"))
 }
 
 // checkType returns an error if JSON does not restore all values of a type.

@@ -21,6 +21,8 @@ const (
 	votersMax = 5
 	// joinTimeout limits the time in which a new member is added to the group.
 	joinTimeout = 10 * time.Second
+	// joinersMax limits the IDs that a new member tries.
+	joinersMax = 32
 	// promotionPause is the pause between attempts to promote a new member.
 	promotionPause = 100 * time.Millisecond
 	// settlePauseMin and settlePauseMax are the pauses between attempts of a member to settle.
@@ -35,10 +37,11 @@ func memberAt(group, address string) *actor.PID {
 // idFile contains the ID of a member that has joined a group.
 func idFile(dir, group string) string { return filepath.Join(dir, group+".member") }
 
-// join adds a member to its group, and returns its ID. A member with a directory keeps its ID.
+// join adds a member to its group, and returns its ID. A member with a directory keeps its ID. If a
+// crash has left the file empty, the group knows the ID by the address.
 func join(system *actor.ActorSystem, group string, o Options) (id raft.ID, err error) {
 	file := idFile(o.Dir, group)
-	if text, err := os.ReadFile(file); err == nil && o.Dir != "" {
+	if text, err := os.ReadFile(file); err == nil && o.Dir != "" && len(text) > 0 {
 		number, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 		if err != nil {
 			return 0, fmt.Errorf("%s contains %q, want the number of this member", file, text)
@@ -68,9 +71,9 @@ func join(system *actor.ActorSystem, group string, o Options) (id raft.ID, err e
 		id = o.id()
 		err = client.AddMember(ctx, id, o.address(nil))
 	default:
-		for id = newest + 1; ; id++ {
+		for id = newest + 1; id <= newest+joinersMax; id++ { // others may just have taken IDs
 			err = client.AddMember(ctx, id, o.address(nil))
-			if !errors.Is(err, raft.ErrFailedPrecondition) { // refused: another member has just taken this ID
+			if !errors.Is(err, raft.ErrFailedPrecondition) {
 				break
 			}
 		}

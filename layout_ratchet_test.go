@@ -8,9 +8,13 @@ import (
 	"go/token"
 	"go/types"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -32,7 +36,7 @@ var shapes = map[string]shape{
 	"actor":                {files: 20, knot: 11},
 	"mailbox":              {files: 6, knot: 3},
 	"node":                 {files: 29, knot: 12},
-	"persist":              {files: 18, knot: 8},
+	"persist":              {files: 18, knot: 7},
 	"remote":               {files: 7, knot: 3},
 	"remote/internal/link": {files: 12, knot: 9},
 	"timer":                {files: 4, knot: 1},
@@ -56,6 +60,23 @@ func TestShapesOnlyImprove(t *testing.T) {
 			t.Errorf("%s has %+v, want %+v: if no number is higher, change the table", dir, got, limit)
 		}
 	}
+}
+
+// stilted matches constructions that read like a translation. Brackets keep it from matching itself.
+var stilted = regexp.MustCompile(`(?i)tells[ ]whether|\b(no|some)body\b|\bwho[e]ver\b|\bis[ ]told\b|` +
+	`lets? go[ ]of|takes?[ ]note|on (its|their) way|\bwhat (is|was) `)
+
+func TestWordsArePlain(t *testing.T) {
+	must(t, filepath.WalkDir(".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !slices.Contains([]string{".go", ".md", ".proto"}, filepath.Ext(name)) {
+			return err
+		}
+		text, err := os.ReadFile(name)
+		for _, words := range stilted.FindAll(text, -1) {
+			t.Errorf("%s has %q: name the subject, and use a plain verb", name, words)
+		}
+		return err
+	}))
 }
 
 func longLines(t *testing.T, file string) (count int) {

@@ -160,7 +160,7 @@ func isBelow(p string, roots []string) bool {
 	})
 }
 
-// checkArrows holds what is not a test to the table of arrows. A harness for
+// checkArrows compares production code with the table of arrows. A harness for
 // tests may import what its package may, and every library.
 func checkArrows(s *source) []string {
 	if s.isTest() || s.dir() == "." || s.top() == "examples" {

@@ -51,7 +51,7 @@ func readTree(t *testing.T) []*source {
 }
 
 // belongs reports whether the go command takes a directory for part of this
-// module: not what is hidden, testdata, or a module of its own.
+// module: it is not hidden, testdata, or a module of its own.
 func belongs(dir string) bool {
 	base := filepath.Base(dir)
 	_, err := os.Stat(filepath.Join(dir, "go.mod"))

@@ -57,10 +57,7 @@ func Open[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
 	members, err := o.members()
-	if apply == nil {
-		err = errors.Join(err, errors.New("apply is nil"))
-	}
-	if err := errors.Join(err, checkTypes[S, C, R](o.Codec)); err != nil {
+	if err := errors.Join(err, checkApply(o.Codec, apply)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
 	h, err := openHost(system, o, o.address(members))
@@ -144,9 +141,15 @@ func newValue[S, C, R any](
 func OpenLocal[S, C, R any](
 	system *actor.ActorSystem, name string, count int, o Options, apply func(*S, C) (R, error),
 ) (all []*Value[S, C, R], err error) {
-	if _, err := o.members(); err != nil || o.Founders != "" || o.Join != "" || o.ID != 0 {
-		return nil, errors.Join(err, fmt.Errorf("raftactor: opening %q: a local group has no ID, "+
-			"Founders and Join", name))
+	_, err = o.members()
+	if o.hasAddress() || o.ID != 0 {
+		err = errors.Join(err, errors.New("a local group has no ID, Founders, Join and addresses"))
+	}
+	if count < 1 {
+		err = errors.Join(err, fmt.Errorf("count is %d, want at least 1", count))
+	}
+	if err := errors.Join(err, checkApply(o.Codec, apply)); err != nil {
+		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
 	var members []raft.Member
 	for i := range count {
@@ -181,7 +184,7 @@ func OpenLocal[S, C, R any](
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
-	err := checkTypes[S, C, R](o.Codec)
+	err := checkApply(o.Codec, apply)
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
 		o.Address != "" || o.Listen != "" {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+

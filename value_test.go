@@ -352,6 +352,12 @@ func TestOpenErrors(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
+	_, err = raftactor.OpenLocal[hidden, int, int](system, "local", 0, raftactor.Options{}, nil)
+	for _, want := range []string{"is not exported", "count is 0", "apply is nil"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
 	type point struct{ X, Y int }
 	type named struct{ ID int }
 	type alsoNamed struct{ ID int }

@@ -314,15 +314,15 @@ func TestAStrayReplyToAClientIsIgnored(t *testing.T) {
 		&Answer{}, &SessionOpened{Session: 7}, &SnapshotTaken{}, &Status{}, &GetStatus{}, &MembersChanged{}, &IsReady{},
 		&LeadershipTransferred{}, &Applied{},
 	} {
-		stray(c.remoteRequests.last, m)
+		stray(c.remoteRequests.lastID, m)
 	}
-	for _, number := range []uint32{0, c.remoteRequests.last + 1, c.remoteRequests.last - 1} {
+	for _, number := range []uint32{0, c.remoteRequests.lastID + 1, c.remoteRequests.lastID - 1} {
 		stray(number, &Proposed{Index: 99})
 		stray(number, &actor.DeadLetterResponse{})
 		stray(number, &Rejected{Code: Code_TOO_LARGE, Outcome: Outcome_NOT_APPLIED})
 	}
 	c.remoteRequests.SendUserMessage(nil, &Proposed{})
-	c.remoteRequests.SendUserMessage(&actor.PID{RequestId: c.remoteRequests.last}, 7)
+	c.remoteRequests.SendUserMessage(&actor.PID{RequestId: c.remoteRequests.lastID}, 7)
 	if a.ended != 0 {
 		t.Fatalf("it has ended with %v, %v", a.result, a.err)
 	}
@@ -330,7 +330,7 @@ func TestAStrayReplyToAClientIsIgnored(t *testing.T) {
 	if f.end(a); a.err != nil || a.result.Index == 99 {
 		t.Errorf("got %v, %v", a.result, a.err)
 	}
-	stray(c.remoteRequests.last, &Proposed{Index: 99})
+	stray(c.remoteRequests.lastID, &Proposed{Index: 99})
 	c.Close()
 	if _, there := f.system.ProcessRegistry.GetLocal(c.remoteRequests.id); there {
 		t.Error("the client is closed, and still takes replies")

@@ -46,20 +46,21 @@ func (c *Client) ReplaceMember(
 	})
 }
 
-// Promote makes a learner a voter. It returns [ErrFailedPrecondition] until the learner has caught up.
+// Promote makes a learner a voter. It returns [ErrFailedPrecondition] until the learner has caught
+// up.
 func (c *Client) Promote(ctx context.Context, id ID) error {
 	return c.change(ctx, changeRequest, &node.Promote{ID: id})
 }
 
-// Demote makes a voter a learner. It returns [ErrFailedPrecondition] if that leaves no majority of live
-// voters.
+// Demote makes a voter a learner. It returns [ErrFailedPrecondition] if that leaves no majority of
+// live voters.
 func (c *Client) Demote(ctx context.Context, id ID) error {
 	return c.change(ctx, changeRequest, &node.Demote{ID: id})
 }
 
 // RemoveMember removes a member from the group. The member's actor runs until it is stopped.
-// RemoveMember returns [ErrFailedPrecondition] if that leaves no majority of live voters: remove the members
-// that are down first.
+// RemoveMember returns [ErrFailedPrecondition] if that leaves no majority of live voters: remove
+// the members that are down first.
 func (c *Client) RemoveMember(ctx context.Context, id ID) error {
 	return c.change(ctx, changeRequest, &node.RemoveMember{ID: id})
 }
@@ -211,16 +212,18 @@ func Ready(ctx context.Context, system *actor.ActorSystem, member *actor.PID) (I
 // ErrCompacted matches every [*CompactedError].
 var ErrCompacted = errors.New("raft: the requested commands were compacted into a snapshot")
 
-// CompactedError ends a stream of applied commands when no member's log has the next command any more.
-// Query the machine for the state before FirstAvailable, and continue the stream from there.
+// CompactedError ends a stream of applied commands when no member's log has the next command any
+// more. Query the machine for the state before FirstAvailable, and continue the stream from there.
 type CompactedError struct {
-	// Requested is the first index that was not delivered, and FirstAvailable the first available one.
+	// Requested is the first index that was not delivered, and FirstAvailable the first available
+	// one.
 	Requested, FirstAvailable Index
 }
 
 func (e *CompactedError) Error() string {
 	return fmt.Sprintf("raft: the commands from index %d were compacted into a snapshot: "+
-		"query the machine for its state, and continue from index %d", e.Requested, e.FirstAvailable)
+		"query the machine for its state, and continue from index %d",
+		e.Requested, e.FirstAvailable)
 }
 
 // Is matches [ErrCompacted].
@@ -244,9 +247,9 @@ const (
 // client's members, and when that stops, from another one whose log has the next command.
 //
 // The last element is an error: the context's, wrapped; [ErrClosed] when the client is closed; or a
-// [*CompactedError] when no available member has the next command in its log. Leaving the loop ends the
-// subscription. A slow loop delays no other subscriber: the stream buffers up to 1,024 commands, or
-// 4 MiB of them and one more, and the others stay in the log until that is compacted.
+// [*CompactedError] when no available member has the next command in its log. Leaving the loop ends
+// the subscription. A slow loop delays no other subscriber: the stream buffers up to 1,024
+// commands, or 4 MiB of them and one more, and the others stay in the log until that is compacted.
 //
 // The data of a command is shared with the log and must not be changed. To keep many commands, copy
 // the parts that you need. Each loop over the sequence is a stream of its own.
@@ -462,9 +465,9 @@ type remoteRequests struct {
 	system *actor.ActorSystem
 	id     string
 
-	mu   sync.Mutex
-	open map[uint32]remoteRequest // guarded by mu; also those answered since the last tick
-	last uint32                   // guarded by mu
+	mu     sync.Mutex
+	open   map[uint32]remoteRequest // guarded by mu; also those answered since the last tick
+	lastID uint32                   // guarded by mu
 }
 
 type remoteRequest struct {
@@ -486,9 +489,9 @@ func newRemoteRequests(system *actor.ActorSystem) *remoteRequests {
 func (r *remoteRequests) add(c *request, member *actor.PID) *actor.PID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last++
-	r.open[r.last] = remoteRequest{c, member}
-	return &actor.PID{Address: r.system.Address(), Id: r.id, RequestId: r.last}
+	r.lastID++
+	r.open[r.lastID] = remoteRequest{c, member}
+	return &actor.PID{Address: r.system.Address(), Id: r.id, RequestId: r.lastID}
 }
 
 // SendUserMessage receives a reply. It ignores one that belongs to no request, or is of the wrong

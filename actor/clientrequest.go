@@ -58,8 +58,8 @@ type clientRequest struct {
 
 	// Small fields stand together, as in a request.
 
-	outcome atomic.Uint32
-	ended   atomic.Bool
+	outcome  atomic.Uint32
+	hasEnded atomic.Bool
 	// The worker counts pauses, attempts that timed out, and retries without a pause.
 	pauses            int32
 	timeouts, prompts uint8
@@ -156,7 +156,7 @@ func (o *clientRequest) send(attempt *request) {
 	o.to, o.time = to, c.worker.clock.Load()
 	o.outcome.CompareAndSwap(outcomeNotApplied, outcomeOpen)
 	o.attempt.Store(attempt) // from now on the worker may end this attempt, and make another one
-	if !o.ended.Load() {     // otherwise its error may say that no attempt was made
+	if !o.hasEnded.Load() {  // otherwise its error may say that no attempt was made
 		to.send(attempt)
 	}
 }
@@ -167,13 +167,13 @@ func (o *clientRequest) onReply(_ *request, r reply) {
 		o.inflight.client.worker.onResult(r.term)
 	}
 	if r.rejected != nil || o.done == nil {
-		if !o.ended.Load() {
+		if !o.hasEnded.Load() {
 			o.reply = r
 			o.inflight.client.worker.post(o)
 		}
 		return
 	}
-	if o.ended.CompareAndSwap(false, true) {
+	if o.hasEnded.CompareAndSwap(false, true) {
 		o.reply = r
 		o.done <- struct{}{}
 	}
@@ -199,7 +199,7 @@ func (o *clientRequest) wait() {
 // about cause, or about the last rejection if that is nil. Ended is set before the outcome is read:
 // an attempt that begins at the same time is either counted in the outcome, or not sent.
 func (o *clientRequest) end(cause error) bool {
-	if !o.ended.CompareAndSwap(false, true) {
+	if !o.hasEnded.CompareAndSwap(false, true) {
 		return false
 	}
 	if attempt := o.attempt.Load(); attempt != nil {
@@ -327,11 +327,11 @@ func (f *inflightRequests) cancel(a *admission, err error) error {
 // hasRoom is called with mu held, as are lowest, admit and admitWaiting.
 func (f *inflightRequests) hasRoom(o *clientRequest) bool {
 	return f.count < f.countMax && (f.count == 0 || f.bytes+o.bytes <= f.bytesMax) &&
-		(!f.sessions || f.next-f.lowest() < session.SequencesMax)
+		(!f.sessions || f.next-f.lowestSequence() < session.SequencesMax)
 }
 
-// lowest returns the lowest number in flight.
-func (f *inflightRequests) lowest() uint64 {
+// lowestSequence returns the lowestSequence number in flight.
+func (f *inflightRequests) lowestSequence() uint64 {
 	if f.oldest == nil {
 		return f.next
 	}
@@ -354,7 +354,7 @@ func (f *inflightRequests) admit(o *clientRequest) {
 	case f.session == 0 || f.queued > 0:
 		f.queued++
 	default:
-		o.id.Session, o.id.Lowest = f.session, f.lowest()
+		o.id.Session, o.id.Lowest = f.session, f.lowestSequence()
 	}
 }
 
@@ -391,7 +391,7 @@ func (f *inflightRequests) release(o *clientRequest) {
 func (f *inflightRequests) join(o *clientRequest, session uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	o.id.Session, o.id.Lowest = session, f.lowest()
+	o.id.Session, o.id.Lowest = session, f.lowestSequence()
 }
 
 // setSession sets the session, after the worker has sent that many requests that were queued for
@@ -403,8 +403,8 @@ func (f *inflightRequests) setSession(session uint64, sent int) {
 	f.queued -= sent
 }
 
-// find returns the requests that match, in the order of their admission.
-func (f *inflightRequests) find(matches func(*clientRequest) bool) (found []*clientRequest) {
+// matching returns the requests that match, in the order of their admission.
+func (f *inflightRequests) matching(matches func(*clientRequest) bool) (found []*clientRequest) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for o := f.oldest; o != nil; o = o.newer {

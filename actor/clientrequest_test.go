@@ -15,7 +15,7 @@ func TestAnEndedRequestWaitsForItsToken(t *testing.T) {
 	cancel()
 	for range 100 {
 		o := &clientRequest{ctx: ctx, done: make(chan struct{}, 1)}
-		o.ended.Store(true) // the token follows
+		o.hasEnded.Store(true) // the token follows
 		returned := make(chan struct{})
 		go func() {
 			o.wait()
@@ -71,7 +71,7 @@ func TestASlowRequestDelaysNoOther(t *testing.T) {
 			long = append(long, begin())
 		}
 	}
-	if got := f.find(func(*clientRequest) bool { return true }); len(got) != len(long) {
+	if got := f.matching(func(*clientRequest) bool { return true }); len(got) != len(long) {
 		t.Errorf("%d are in flight, want %d", len(got), len(long))
 	}
 	for f.count < 100 {

@@ -127,10 +127,10 @@ func (w *clientWorker) handle(message any) {
 		case m.attempt.Load() == nil:
 			w.queued++
 			w.paused = append(w.paused, m)
-		case m.ended.Load():
+		case m.hasEnded.Load():
 		case m.reply.rejected != nil:
 			w.onRejected(m)
-		case m.ended.CompareAndSwap(false, true):
+		case m.hasEnded.CompareAndSwap(false, true):
 			w.complete(m)
 		}
 	case ticked:
@@ -150,7 +150,7 @@ func (w *clientWorker) sendDue() {
 	now := w.clock.Load()
 	w.paused = slices.DeleteFunc(w.paused, func(o *clientRequest) bool {
 		switch {
-		case o.ended.Load():
+		case o.hasEnded.Load():
 			return true
 		case o.time > now:
 			return false
@@ -328,11 +328,11 @@ func (w *clientWorker) onStatus(s *Status) {
 	var from *actor.PID
 	for _, member := range w.members {
 		switch isThere := member.Address == s.Address; member.Id {
-		case pidName(s.Group, ID(s.Id)):
+		case Name(s.Group, ID(s.Id)):
 			if from == nil || isThere { // it may have moved
 				from = member
 			}
-		case pidName(s.Group, 0): // any member there
+		case Name(s.Group, 0): // any member there
 			if isThere {
 				from = member
 			}
@@ -353,7 +353,7 @@ func (w *clientWorker) onStatus(s *Status) {
 	}
 	w.members = slices.Clip(c.members)
 	for _, m := range s.Members {
-		member := actor.NewPID(m.Address, pidName(s.Group, ID(m.Id)))
+		member := actor.NewPID(m.Address, Name(s.Group, ID(m.Id)))
 		if _, exists := c.system.ProcessRegistry.GetLocal(member.Id); exists {
 			member.Address = c.system.Address()
 		} else if _, exists := c.system.ProcessRegistry.Get(member); m.Address == "" || !exists {
@@ -373,7 +373,7 @@ func (w *clientWorker) onTick(now int64) {
 	isCanceled := func(o *clientRequest) bool { return o.done == nil && o.ctx.Err() != nil }
 	isDue := func(o *clientRequest) bool { return isCanceled(o) || o.isOverdue(now) }
 	for _, f := range w.client.inflight() {
-		for _, o := range f.find(isDue) {
+		for _, o := range f.matching(isDue) {
 			if isCanceled(o) {
 				w.end(o, o.ctx.Err())
 			} else {
@@ -443,7 +443,7 @@ func (w *clientWorker) stop() {
 		w.ticks.Cancel()
 	}
 	for _, f := range w.client.inflight() {
-		for _, o := range f.find(func(*clientRequest) bool { return true }) {
+		for _, o := range f.matching(func(*clientRequest) bool { return true }) {
 			w.end(o, ErrClosed)
 		}
 	}

@@ -283,8 +283,9 @@ func (c Config) ticks(d time.Duration) int {
 	return max(1, ticks)
 }
 
-// pidName returns the name of a member's raft actor.
-func pidName(group string, id ID) string { return fmt.Sprintf("raft/%s/%d", group, id) }
+// Name returns the name of a member's actor. A client in another actor system can use id 0 for any
+// member of the group in that system.
+func Name(group string, id ID) string { return fmt.Sprintf("raft/%s/%d", group, id) }
 
 // localAddress is the address of an actor system without remoting.
 const localAddress = "nonhost"

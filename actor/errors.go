@@ -31,7 +31,8 @@ var (
 	ErrTransferring error = codeError(Code_TRANSFERRING)
 	// ErrChangeInProgress: another membership change, or an upgrade, is in progress. Try again.
 	ErrChangeInProgress error = codeError(Code_CHANGE_IN_PROGRESS)
-	// ErrFailedPrecondition: the state of the group does not allow the request. The detail has the reason.
+	// ErrFailedPrecondition: the state of the group does not allow the request. The detail has the
+	// reason.
 	ErrFailedPrecondition error = codeError(Code_FAILED_PRECONDITION)
 	// ErrSuperseded: another entry was committed in place of the command.
 	ErrSuperseded error = codeError(Code_SUPERSEDED)

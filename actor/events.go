@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/node"
 )
 
@@ -89,9 +90,9 @@ type Failed struct {
 	Err    error
 }
 
-// IncarnationRejected is published when another member expects another incarnation of this member's storage,
-// because the storage was lost or replaced. The member does not count until the leader has removed
-// it and added it again.
+// IncarnationRejected is published when another member expects another incarnation of this member's
+// storage, because the storage was lost or replaced. The member does not count until the leader has
+// removed it and added it again.
 type IncarnationRejected struct {
 	Group      string
 	Member, By ID
@@ -151,7 +152,7 @@ type eventRecorder struct {
 	slog.Handler
 	mu     sync.Mutex
 	latest []*Event // guarded by mu
-	count  uint64   // guarded by mu
+	number uint64   // of the last one; guarded by mu
 }
 
 func (e *eventRecorder) Enabled(ctx context.Context, level slog.Level) bool {
@@ -177,9 +178,9 @@ func (e *eventRecorder) add(r slog.Record) {
 	})
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.count++
+	e.number++
 	e.latest = append(e.latest, &Event{
-		Number: e.count, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
+		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
 		Text: text.String(),
 	})
 	if len(e.latest) > eventsMax {
@@ -187,7 +188,7 @@ func (e *eventRecorder) add(r slog.Record) {
 	}
 }
 
-func (e *eventRecorder) all() []*Event {
+func (e *eventRecorder) events() []*Event {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.latest)
@@ -204,84 +205,7 @@ func (e *eventRecorder) all() []*Event {
 // Trace. An attribute "a" in a group "g" gets the key "g.a". hclog writes its own time; a record
 // that is more than a second older has its time under the key "logged-at". If the hclog.Logger has
 // IncludeLocation, set AdditionalLocationOffset to 3.
-func NewSlogHandler(logger hclog.Logger) slog.Handler {
-	return &hclogHandler{logger: logger}
-}
-
-// hclogHandler implements slog.Handler. It does not change.
-type hclogHandler struct {
-	logger hclog.Logger // with the attributes
-	prefix string       // the names of the open groups, each followed by a dot
-}
-
-// loggedLate is the age from which on a record is logged with its own time.
-const loggedLate = time.Second
-
-// Enabled reports whether the hclog.Logger has the level.
-func (h *hclogHandler) Enabled(_ context.Context, level slog.Level) bool {
-	switch hclogLevel(level) {
-	case hclog.Trace:
-		return h.logger.IsTrace()
-	case hclog.Debug:
-		return h.logger.IsDebug()
-	case hclog.Info:
-		return h.logger.IsInfo()
-	case hclog.Warn:
-		return h.logger.IsWarn()
-	default:
-		return h.logger.IsError()
-	}
-}
-
-func (h *hclogHandler) Handle(_ context.Context, r slog.Record) error {
-	args := make([]any, 0, 2*r.NumAttrs()+2)
-	r.Attrs(func(a slog.Attr) bool {
-		args = appendAttr(args, h.prefix, a)
-		return true
-	})
-	if !r.Time.IsZero() && time.Since(r.Time) >= loggedLate {
-		args = append(args, "logged-at", r.Time)
-	}
-	h.logger.Log(hclogLevel(r.Level), r.Message, args...)
-	return nil
-}
-
-func (h *hclogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	var args []any
-	for _, a := range attrs {
-		args = appendAttr(args, h.prefix, a)
-	}
-	return &hclogHandler{logger: h.logger.With(args...), prefix: h.prefix}
-}
-
-func (h *hclogHandler) WithGroup(name string) slog.Handler {
-	if name == "" {
-		return h
-	}
-	return &hclogHandler{logger: h.logger, prefix: h.prefix + name + "."}
-}
-
-// appendAttr appends an attribute as a key and a value. A group becomes its attributes.
-func appendAttr(args []any, prefix string, a slog.Attr) []any {
-	a.Value = a.Value.Resolve()
-	switch {
-	case a.Value.Kind() == slog.KindGroup:
-		if a.Key != "" {
-			prefix += a.Key + "."
-		}
-		for _, member := range a.Value.Group() {
-			args = appendAttr(args, prefix, member)
-		}
-	case !a.Equal(slog.Attr{}):
-		args = append(args, prefix+a.Key, a.Value.Any())
-	}
-	return args
-}
-
-// hclogLevel returns hclog's level. The levels of slog are 4 apart, and Info is 0.
-func hclogLevel(level slog.Level) hclog.Level {
-	return min(max(hclog.Info+hclog.Level(level>>2), hclog.Trace), hclog.Error)
-}
+func NewSlogHandler(logger hclog.Logger) slog.Handler { return logging.NewHandler(logger) }
 
 // newLogger returns the configured logger, or otherwise the actor system's, with a name and
 // attributes.

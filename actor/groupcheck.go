@@ -375,7 +375,7 @@ func (r *raftActor) onStatus(m *memberStatus) {
 			if leader.Id != s.Leader {
 				continue
 			}
-			pid := actor.NewPID(m.systemAddress, pidName(s.Group, ID(leader.Id)))
+			pid := actor.NewPID(m.systemAddress, Name(s.Group, ID(leader.Id)))
 			if _, isLocal := r.system.ProcessRegistry.GetLocal(pid.Id); !isLocal &&
 				leader.Address != "" {
 				pid.Address = leader.Address

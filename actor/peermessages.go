@@ -287,14 +287,14 @@ func (i peerReceiver) Deliver(e *node.PeerEnvelope) {
 	}
 }
 
-// NewForward implements [Inbox].
+// NewForward implements [node.Receiver].
 func (i peerReceiver) NewForward(
 	request []byte, reply func([]byte),
 ) (node.ForwardedRequest, error) {
 	return decodeForward(request, reply)
 }
 
-// Unreachable implements [Inbox].
+// Unreachable implements [node.Receiver].
 func (i peerReceiver) Unreachable(id ID) {
 	if i.unreachable.add(id) {
 		i.mailbox.PostUserMessage(peerUnreachable{id: id})

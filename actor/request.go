@@ -363,7 +363,7 @@ func membershipMessage(c *request, timeoutMs int64) proto.Message {
 }
 
 // A forward is a request that a follower has received and its leader executes. In the leader's
-// system, it is the [Forward] that the transport delivers.
+// system, it is the request that the transport delivers.
 type forward struct {
 	message proto.Message
 	// reply is called once, on any goroutine, and does not block. It returns an error if the
@@ -492,7 +492,7 @@ func (f *forward) claim() (*request, *Rejected) {
 
 // onReply implements responder.
 func (f *forward) onReply(c *request, r reply) {
-	// which has no meaning in another system
+	// A PID without an address has no meaning in another system.
 	if r.rejected.GetLeaderPid().GetAddress() == localAddress {
 		r.rejected = proto.Clone(r.rejected).(*Rejected)
 		r.rejected.LeaderPid = nil
@@ -551,7 +551,7 @@ func (r *raftActor) notLeader() *Rejected {
 // address in the configuration. Otherwise it returns nil: without remoting, the PIDs of two actor
 // systems look the same.
 func (r *raftActor) pidOf(id ID) *actor.PID {
-	pid := actor.NewPID(r.self.Address, pidName(r.cfg.Group, id))
+	pid := actor.NewPID(r.self.Address, Name(r.cfg.Group, id))
 	if _, here := r.system.ProcessRegistry.GetLocal(pid.Id); here {
 		return pid
 	}

@@ -89,8 +89,9 @@ func (r *raftActor) snapshotFailed(m *snapshotEnded) {
 		Err: m.err,
 	})
 	r.step(&node.SnapshotFailed{Index: m.meta.Index})
+	rejected := newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%s", detailOf(m.err))
 	for _, c := range r.snapshots.requests {
-		c.reject(r.system, newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%s", detailOf(m.err)))
+		c.reject(r.system, rejected)
 	}
 	r.snapshots.requests = nil
 }

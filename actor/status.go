@@ -135,7 +135,7 @@ func (r *raftActor) handleInline(message any, sender *actor.PID) bool {
 		if m.Details {
 			status.ProposalLatency = r.stats.proposalTimes.summary()
 			status.SyncLatency = r.stats.syncTimes.summary()
-			status.Snapshot, status.Events = r.stats.savedSnapshot.Load(), r.recorded.all()
+			status.Snapshot, status.Events = r.stats.savedSnapshot.Load(), r.recorded.events()
 		}
 		async.Send(r.system, sender, status)
 	} else {

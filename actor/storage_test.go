@@ -121,7 +121,7 @@ func TestAnOwnSnapshotThatIsOvertakenIsGivenBack(t *testing.T) {
 	in := l.ask(l.late, &TakeSnapshot{})
 	l.network.heal()
 	l.until("the leader's snapshot is restored", func() bool { return len(events[*SnapshotRestored](l.fixture)) > 0 })
-	l.noReply(in)
+	only[*SnapshotTaken](l.fixture, in) // the leader's snapshot covers the request
 	if written {
 		t.Fatal("the snapshot is written already")
 	}

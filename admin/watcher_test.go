@@ -119,7 +119,7 @@ func TestRecordsOfARestartedMember(t *testing.T) {
 	}
 }
 
-// The history has the leaders, and the commits in each second. It forgets what is too old.
+// The history has the leaders, and the commits in each second. It forgets old points.
 func TestHistory(t *testing.T) {
 	w, start := &watcher{group: named{}}, time.UnixMilli(1_000_000)
 	update := func(after time.Duration, commit, leader uint64) *view {

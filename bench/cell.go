@@ -16,7 +16,7 @@ type cell struct {
 	Scenario     scenario `json:",omitempty"` // of the workload failover
 }
 
-// A workload is what is measured on which deployment.
+// A workload is a kind of request on a kind of deployment.
 type workload struct {
 	name  string
 	kind  kind
@@ -60,8 +60,8 @@ func (c cell) String() string {
 	return fmt.Sprintf("%s, %d bytes, %d outstanding", c.Workload, c.PayloadBytes, c.Outstanding)
 }
 
-// settling is how many times as long a turn warms up where large commands go to disk: until logs write to files again that
-// they have used before, which costs a fraction of what new ones do.
+// settling is how many times as long a turn warms up where large commands go to disk: until logs
+// write to files again that they have used before, which costs a fraction of what new ones do.
 const settling = 5
 
 // warmUp is how long a turn of this cell warms up, where others do for that long.

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// errLost matches what is wrong with a contender that has lost, reordered or
+// errLost matches the error of a contender that has lost, reordered or
 // invented commands.
-var errLost = errors.New("the replicas do not have what was acknowledged")
+var errLost = errors.New("the replicas lack acknowledged commands")
 
 // check waits until all replicas have applied the same, and holds that against
 // what the workers were told. It gives up when the context is done, or when no

@@ -86,8 +86,8 @@ func TestTheCheckFindsWhatAContenderDoesWrong(t *testing.T) {
 			}
 			return [][]byte{c}
 		}), errLost},
-		"nobody has anything":      {plant(nothingAtAll, nothingAtAll, nothingAtAll), errLost},
-		"nobody has the last ones": {plant(firstOnly, firstOnly, firstOnly), errLost},
+		"no replica has anything":      {plant(nothingAtAll, nothingAtAll, nothingAtAll), errLost},
+		"no replica has the last ones": {plant(firstOnly, firstOnly, firstOnly), errLost},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -196,6 +196,6 @@ func TestACommandWhoseProposalFailedMayHaveBeenApplied(t *testing.T) {
 		t.Errorf("not applied: %v", err)
 	}
 	if err := compare([]tally{applied, applied}, []*worker{{}}); err == nil {
-		t.Error("a command that nobody proposed passed")
+		t.Error("a command that was never proposed passed")
 	}
 }

@@ -107,7 +107,7 @@ func contenders() []contender {
 	return append(all, dragonboatContenders()...)
 }
 
-// can tells whether a contender does a deployment.
+// can reports whether a contender does a deployment.
 func (c contender) can(k kind) bool { return slices.Contains(c.kinds, k) }
 
 // A role is how the table looks at a contender.

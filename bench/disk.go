@@ -13,7 +13,7 @@ import (
 var errNoDisk = errors.New("nothing is durable there: name a directory on a disk with -dir")
 
 // makeBase makes the directory below which all stores are. On a file system in
-// memory it warns, or refuses if nobody has asked for that one.
+// memory it warns, or fails unless the user has chosen that one.
 func makeBase(o options, stderr io.Writer) (string, error) {
 	durable := false
 	for _, name := range o.workloads {
@@ -45,7 +45,7 @@ func makeBase(o options, stderr io.Writer) (string, error) {
 	return "", fmt.Errorf("tried %s: %w", strings.Join(places, ", "), errNoDisk)
 }
 
-// inRAM tells whether a file system keeps nothing.
+// inRAM reports whether a file system keeps nothing.
 func inRAM(name string) bool { return name == "tmpfs" || name == "ramfs" }
 
 // machineInfo is where a run was made.

@@ -22,5 +22,5 @@ func fileSystem(dir string) string {
 	return fmt.Sprintf("file system %#x", int64(s.Type))
 }
 
-// syncData makes what was written to a file durable, but not its times.
+// syncData makes the data of a file durable, but not its times.
 func syncData(f *os.File) error { return syscall.Fdatasync(int(f.Fd())) }

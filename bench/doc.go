@@ -1,12 +1,18 @@
-// Command bench shows, on the machine that it runs on, how fast replicated logs are: raftactor, the libraries that a user would
-// pick instead, and floors that are not Raft and say what the hardware leaves to any of them.
+// Command bench shows, on the machine that it runs on, how fast replicated logs are: raftactor, the
+// libraries that a user would pick instead, and floors that are not Raft and say what the hardware
+// leaves to any of them.
 //
 //	go run . -quick
 //	go run . -workloads W2 -payload 16 -concurrency 64 -rounds 5
 //
-// Read in this order: floor_mem.go and floor_wal.go, simple enough to be checked by eye, with intake.go below them; contender.go, the
-// interface, and null.go, ours.go and the others behind it; tally.go, the state machine of all, and check.go, which holds it against
-// what was acknowledged; load.go, who proposes; turn.go, one contender's turn, in a process of its own (pipe.go, child.go); failover.go,
-// a turn in which the leader's process ends; driver.go, who has all take their turns; stats.go, table.go and
-// chart.go, what is made of it.
+// Read the files in this order:
+//
+//   - floor_mem.go, floor_wal.go, intake.go: the floors
+//   - contender.go: the interface, which null.go, ours.go and others implement
+//   - tally.go, check.go: the state machine, and its comparison with the acknowledged commands
+//   - load.go: the proposers
+//   - turn.go, pipe.go, child.go: one contender's turn, in a process of its own
+//   - failover.go: a turn in which the leader's process ends
+//   - driver.go: the order of the turns
+//   - stats.go, table.go, chart.go: the report
 package main

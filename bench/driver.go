@@ -37,8 +37,8 @@ func beTurn() error {
 func runTurn(ctx context.Context, j job) (outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, j.WarmUp+j.Duration+turnTime)
 	defer cancel()
-	// The processes of replicas inherit standard error: when close returns, they have ended, too, and
-	// write no more files.
+	// The processes of replicas inherit standard error: when close returns, they have ended, too,
+	// and write no more files.
 	log := &tail{}
 	p, err := startProcess(turnProcess, log)
 	if err != nil {
@@ -72,12 +72,12 @@ type series struct {
 type driver struct {
 	options
 	base     string    // the directory for all stores
-	progress io.Writer // what is going on
+	progress io.Writer // gets a line for each turn
 	series   []*series
 }
 
-// run fills the table: in each cell A B C A B C. It fails with what is wrong
-// with the run as such; what is wrong with a contender is in its series.
+// run fills the table: in each cell A B C A B C. It returns the errors
+// of the whole run. The errors of a contender are in its series.
 func (d *driver) run(ctx context.Context) error {
 	cells := d.cells()
 	turns, turn := 0, 0
@@ -114,7 +114,7 @@ func (d *driver) run(ctx context.Context) error {
 	return nil
 }
 
-var errInterrupted = errors.New("interrupted; the table has what was measured before")
+var errInterrupted = errors.New("interrupted; the table has the earlier results")
 
 // turn adds a measurement to a series, or says in it why there is none.
 func (d *driver) turn(ctx context.Context, s *series) error {
@@ -170,7 +170,7 @@ func (s *series) newest() string {
 	return fmt.Sprintf("%9.0f/s  p50 %.0f us  p99 %.0f us", m.PerSecond, m.P50Micros, m.P99Micros)
 }
 
-// failures are what is wrong with contenders, in words.
+// failures describes the errors of the contenders.
 func (d *driver) failures() []string {
 	var all []string
 	for _, s := range d.series {

@@ -119,7 +119,7 @@ type etcdNode struct {
 	wake            chan struct{} // has a token after something came into one of the next three
 	commands, reads *intake
 	inbox           etcdInbox
-	wanted          atomic.Bool // somebody wants this node to lead
+	wanted          atomic.Bool // this node is to lead
 	leading         atomic.Bool
 	term            atomic.Uint64
 

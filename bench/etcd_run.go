@@ -141,7 +141,7 @@ func (n *etcdNode) carryOut(rd raft.Ready) bool {
 	return true
 }
 
-// appliesEarly tells whether what is committed is in the log already. A
+// appliesEarly reports whether the committed entries are in the log already. A
 // follower may be told of entries and of their commit at once; its snapshots
 // must not be ahead of its log.
 func appliesEarly(rd raft.Ready) bool {
@@ -272,7 +272,7 @@ func (p *etcdPending) add(first uint64, requests []*request) {
 	p.waiting = append(p.waiting, requests...)
 }
 
-// several tells whether more than one waits.
+// several reports whether more than one waits.
 func (p *etcdPending) several() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

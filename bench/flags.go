@@ -26,7 +26,7 @@ type options struct {
 	profiles              profiles
 }
 
-// parse reads the flags. An error says what is allowed.
+// parse reads the flags. An error names the allowed values.
 func parse(args []string, stderr io.Writer) (options, error) {
 	var o options
 	var names []string
@@ -110,7 +110,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 
 func isBolt(contender string) bool { return strings.HasPrefix(contender, "hashicorp-bolt") }
 
-// validate checks what is not a list.
+// validate checks the flags that are not lists.
 func (o options) validate() error {
 	switch {
 	case o.json == "-" && o.markdown == "-":
@@ -170,7 +170,7 @@ func (o options) roundsOf(c cell) int {
 	return o.rounds
 }
 
-// choose reads a list of names, in the order of what is allowed.
+// choose reads a list of names, in the order of the allowed ones.
 func choose(name, list string, allowed []string) ([]string, error) {
 	if list == "all" {
 		return allowed, nil

@@ -125,7 +125,7 @@ func pack(to []byte, batch []*request) []byte {
 	return to
 }
 
-// unpack yields what was packed.
+// unpack yields the packed commands.
 func unpack(packed []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for len(packed) > 0 {

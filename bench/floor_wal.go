@@ -271,7 +271,7 @@ func (f *walFollower) stop() error {
 	return errors.Join(f.err, f.file.Close())
 }
 
-// dialUntil connects with somebody who may not listen yet.
+// dialUntil connects to a replica that may not listen yet.
 func dialUntil(ctx context.Context, address string) (net.Conn, error) {
 	for {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)

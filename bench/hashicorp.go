@@ -137,7 +137,7 @@ func startHashicorpReplica(p plan, number uint64, store hashicorpStore, entriesM
 }
 
 // hashicorpServers are all replicas of the group. Only the one that is to lead
-// is told; the others learn of it, and do not campaign before.
+// gets the configuration; the others learn of it, and do not campaign before.
 func hashicorpServers(p plan) hraft.Configuration {
 	var servers hraft.Configuration
 	for _, m := range p.members {

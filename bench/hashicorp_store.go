@@ -31,7 +31,7 @@ type hashicorpLog struct {
 
 // hashicorpCacheEntries is the size of the cache in front of a durable store.
 // Consul and Vault have 512 for appends of 64; 512 for appends of 1,024 would
-// have followers read from disk what was only just written.
+// have followers read the newest entries from disk.
 func hashicorpCacheEntries(entriesMax int) int { return 8 * entriesMax }
 
 const hashicorpTCP = "TCP transport (MaxPool 3, 10 s, MaxRPCsInFlight 2 by default) and a LogCache of 8 appends, " +

@@ -9,7 +9,7 @@ import (
 // errStopped is what waits when its replica stops.
 var errStopped = errors.New("the replica has stopped")
 
-// A request is one command on its way, and who waits for it.
+// A request is one command in flight, with its waiting caller.
 type request struct {
 	command []byte
 	done    chan error // room for the one answer
@@ -55,7 +55,7 @@ func (in *intake) put(ctx context.Context, command []byte) error {
 		in.spare.Put(r)
 		return err
 	case <-ctx.Done():
-		return ctx.Err() // the request is still in somebody's hands: it is not used again
+		return ctx.Err() // the request is still in use: it is not used again
 	}
 }
 

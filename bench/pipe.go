@@ -14,7 +14,7 @@ import (
 )
 
 // This program runs itself again: for each turn, so that contenders do not
-// share a heap, a crash is one turn's, and what is left behind ends with it;
+// share a heap, a crash is one turn's, and leaked resources end with it;
 // and in W3 for each replica. Such a process reads requests from its standard
 // input, answers on its standard output, one JSON value each, and ends when
 // its input does: it does not survive who started it.
@@ -87,7 +87,7 @@ func (p *pipe) close() error {
 	return p.cmd.Wait()
 }
 
-// A tail keeps the end of what is written to it.
+// A tail keeps the end of its input.
 type tail struct {
 	mu   sync.Mutex
 	kept []byte // guarded by mu

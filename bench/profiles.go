@@ -16,7 +16,7 @@ type profiles struct {
 
 func (p profiles) any() bool { return p != profiles{} }
 
-// profiling is what is under way for them. Nil is nothing.
+// profiling has the running profiles. Nil means none.
 type profiling struct {
 	profiles
 	files []*os.File

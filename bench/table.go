@@ -77,7 +77,7 @@ func showThroughput(s *series, cellmates, _ []*series) string {
 	return text
 }
 
-// showCPU also says what is left when the harness's own share is taken off, if
+// showCPU also shows the time without the harness's own share, if
 // null was measured under the same load.
 func showCPU(s *series, _, all []*series) string {
 	cpu := func(m measurement) float64 { return m.CPUMicros }

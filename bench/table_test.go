@@ -64,7 +64,7 @@ func TestQuantilesAreAtMostThreePercentTooHigh(t *testing.T) {
 func TestFlagsThatAreWrongSayWhatIsAllowed(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"-workloads W9", "W1, W2, W3"},
-		{"-contenders nobody", ownName},
+		{"-contenders unknown", ownName},
 		{"-payload 8", "from 16"},
 		{"-concurrency many", "list of numbers"},
 		{"-rounds 0", "from 1"},

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Bounds of what is not measured.
+// Limits of the phases that are not measured.
 const (
 	startTime     = 60 * time.Second
 	checkTime     = 5 * time.Minute

@@ -84,14 +84,12 @@ func storeFiles(fs vfs.FS, dir string) ([]string, error) {
 	return files, err
 }
 
-// copyFiles copies files durably. It reserves the room for all of them first.
+// copyFiles copies files durably.
 func copyFiles(fs vfs.FS, from, to string, names []string) error {
 	err := fs.MkdirAll(filepath.Join(to, snapshotsDir))
-	for _, copyFile := range []func(fs vfs.FS, from, to string) error{reserveFile, copyContent} {
-		for _, name := range names {
-			if err == nil {
-				err = copyFile(fs, filepath.Join(from, name), filepath.Join(to, name))
-			}
+	for _, name := range names {
+		if err == nil {
+			err = copyFile(fs, filepath.Join(from, name), filepath.Join(to, name))
 		}
 	}
 	if err != nil {
@@ -100,24 +98,13 @@ func copyFiles(fs vfs.FS, from, to string, names []string) error {
 	return errors.Join(fs.SyncDir(to), fs.SyncDir(filepath.Join(to, snapshotsDir)))
 }
 
-// reserveFile makes a new file of the same size.
-func reserveFile(fs vfs.FS, from, to string) error {
-	size := fileBytes(fs, from)
-	target, err := fs.Create(to)
-	if err != nil {
-		return err
-	}
-	return errors.Join(target.Truncate(size), target.Close())
-}
-
-// copyContent copies the content to an existing file.
-func copyContent(fs vfs.FS, from, to string) error {
+func copyFile(fs vfs.FS, from, to string) error {
 	source, err := fs.Open(from)
 	if err != nil {
 		return err
 	}
 	defer source.Close()
-	target, err := fs.OpenWritable(to)
+	target, err := fs.Create(to)
 	if err != nil {
 		return err
 	}

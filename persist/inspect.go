@@ -87,12 +87,6 @@ type SnapshotInfo struct {
 	Member *MemberName
 }
 
-// TailInfo describes an incomplete newest batch: the File, its Offset, and the Bytes and the
-// Sequence of the batch, as far as known. SameBoot reports whether the machine has been running
-// since. Then a kill or a failed write has torn the batch. Otherwise the machine has lost power, or
-// its boot id is unknown. If the store is in use, the batch may be being written.
-type TailInfo = replay.Tail
-
 // RecordInfo describes a record of the log.
 type RecordInfo struct {
 	// File, Segment and Offset are the position of the record, and Sequence is that of its batch.

@@ -14,7 +14,8 @@ import (
 
 // Options configure a store. The zero value of a field means its default.
 type Options struct {
-	// ClusterID names the cluster that the store belongs to, as [Store.BindCluster] does. Default: any.
+	// ClusterID names the cluster that the store belongs to, as [Store.BindCluster] does. Default:
+	// any.
 	ClusterID string
 	// Logger is the logger. Default: [hclog.Default].
 	Logger hclog.Logger
@@ -51,6 +52,9 @@ const (
 	// The length of a batch has 32 bits, and one submission may exceed the limit.
 	batchBytesMaxLimit = 1 << 30
 )
+
+// segmentBytesMin is the least size of a segment.
+const segmentBytesMin = 4 * format.BlockBytes
 
 // Validate reports all invalid options. It changes nothing.
 func (o Options) Validate() error {

@@ -32,6 +32,12 @@ type Recovery struct {
 	TailDropped *TailInfo
 }
 
+// TailInfo describes an incomplete newest batch: the File, its Offset, and the Bytes and the
+// Sequence of the batch, as far as known. SameBoot reports whether the machine has been running
+// since. Then a kill or a failed write has torn the batch. Otherwise the machine has lost power, or
+// its boot id is unknown. If the store is in use, the batch may be being written.
+type TailInfo = replay.Tail
+
 // Names in the directory of a store.
 const (
 	lockName     = "LOCK"

@@ -21,9 +21,6 @@ const (
 	spareTemporarySuffix = ".tmp"
 )
 
-// segmentBytesMin is the least size of a segment.
-const segmentBytesMin = 4 * format.BlockBytes
-
 // sparesMax is the number of spares. A group that takes a snapshot releases several segments at
 // once, and needs as many until the next one: five with the default number of entries between them,
 // of 4 KiB each.

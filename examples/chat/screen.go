@@ -21,7 +21,7 @@ import (
 )
 
 const help = `Enter sends the line. Up and down recall earlier ones, page up and down scroll.
-/quit ends the program, like Ctrl-C. The next start shows what was missed.
+/quit ends the program, like Ctrl-C. The next start shows the missed lines.
 //text sends /text.`
 
 // A screen is the model of the terminal. A script has a screen, too, which prints the lines.
@@ -44,7 +44,8 @@ type screen struct {
 	// outbox has the texts that are not acknowledged. One is in flight at a time, so that they stay
 	// in order.
 	outbox []string
-	// acknowledged and shown are numbers of lines. A screen that is leaving waits for its last line.
+	// acknowledged and shown are numbers of lines. A screen that is leaving waits for its last
+	// line.
 	acknowledged, shown int
 	isLeaving           bool
 }

@@ -1,2 +1,2 @@
-// Package logging connects hclog, the logger of this module, with Proto.Actor's slog.
+// Package logging connects hclog, which raftactor uses, and slog, which Proto.Actor uses.
 package logging

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
@@ -26,4 +27,82 @@ type slogSink struct{ logger *slog.Logger }
 func (s slogSink) Accept(name string, level hclog.Level, message string, args ...any) {
 	to := slog.Level(4 * (level - hclog.Info)) // slog's levels are 4 apart, and Info is 0
 	s.logger.Log(context.Background(), to, message, append([]any{"logger", name}, args...)...)
+}
+
+// NewHandler returns a slog.Handler that logs to an hclog.Logger.
+func NewHandler(logger hclog.Logger) slog.Handler { return &hclogHandler{logger: logger} }
+
+// hclogHandler implements slog.Handler. It does not change.
+type hclogHandler struct {
+	logger hclog.Logger // with the attributes
+	prefix string       // the names of the open groups, each followed by a dot
+}
+
+// loggedLate is the age from which on a record is logged with its own time.
+const loggedLate = time.Second
+
+// Enabled reports whether the hclog.Logger has the level.
+func (h *hclogHandler) Enabled(_ context.Context, level slog.Level) bool {
+	switch hclogLevel(level) {
+	case hclog.Trace:
+		return h.logger.IsTrace()
+	case hclog.Debug:
+		return h.logger.IsDebug()
+	case hclog.Info:
+		return h.logger.IsInfo()
+	case hclog.Warn:
+		return h.logger.IsWarn()
+	default:
+		return h.logger.IsError()
+	}
+}
+
+func (h *hclogHandler) Handle(_ context.Context, r slog.Record) error {
+	args := make([]any, 0, 2*r.NumAttrs()+2)
+	r.Attrs(func(a slog.Attr) bool {
+		args = appendAttr(args, h.prefix, a)
+		return true
+	})
+	if !r.Time.IsZero() && time.Since(r.Time) >= loggedLate {
+		args = append(args, "logged-at", r.Time)
+	}
+	h.logger.Log(hclogLevel(r.Level), r.Message, args...)
+	return nil
+}
+
+func (h *hclogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	var args []any
+	for _, a := range attrs {
+		args = appendAttr(args, h.prefix, a)
+	}
+	return &hclogHandler{logger: h.logger.With(args...), prefix: h.prefix}
+}
+
+func (h *hclogHandler) WithGroup(name string) slog.Handler {
+	if name == "" {
+		return h
+	}
+	return &hclogHandler{logger: h.logger, prefix: h.prefix + name + "."}
+}
+
+// appendAttr appends an attribute as a key and a value. A group becomes its attributes.
+func appendAttr(args []any, prefix string, a slog.Attr) []any {
+	a.Value = a.Value.Resolve()
+	switch {
+	case a.Value.Kind() == slog.KindGroup:
+		if a.Key != "" {
+			prefix += a.Key + "."
+		}
+		for _, member := range a.Value.Group() {
+			args = appendAttr(args, prefix, member)
+		}
+	case !a.Equal(slog.Attr{}):
+		args = append(args, prefix+a.Key, a.Value.Any())
+	}
+	return args
+}
+
+// hclogLevel returns hclog's level. The levels of slog are 4 apart, and Info is 0.
+func hclogLevel(level slog.Level) hclog.Level {
+	return min(max(hclog.Info+hclog.Level(level>>2), hclog.Trace), hclog.Error)
 }

@@ -17,14 +17,14 @@ func (k *checker) answers(v, was *view, event node.Event, actions []node.Action)
 		switch a := action.(type) {
 		case *node.Accepted:
 			for i := a.First; a.First > was.last && i < a.First+node.Index(a.Count); i++ {
-				v.accepted = append(v.accepted, position{i, a.Term})
+				v.acceptedRuns = append(v.acceptedRuns, position{i, a.Term})
 			}
 		case *node.Apply:
 			for i := 0; i < len(a.Entries) && err == nil; i++ {
 				err = k.resolve(v, position{a.Entries[i].Index, a.Entries[i].Term})
 			}
 		case *node.RestoreSnapshot:
-			v.accepted = slices.DeleteFunc(v.accepted,
+			v.acceptedRuns = slices.DeleteFunc(v.acceptedRuns,
 				func(p position) bool { return p.index <= a.Meta.Index })
 		case *node.ReadReady:
 			err = k.readsAt(v, a)
@@ -91,7 +91,7 @@ func (v *view) answersAtOnce(event node.Event, actions []node.Action) error {
 // resolve records an applied entry. Entries that the member has accepted in earlier terms, and that
 // were not applied by then, must never be committed.
 func (k *checker) resolve(v *view, applied position) (err error) {
-	v.accepted = slices.DeleteFunc(v.accepted, func(p position) bool {
+	v.acceptedRuns = slices.DeleteFunc(v.acceptedRuns, func(p position) bool {
 		if p == applied || p.term >= applied.term {
 			return p == applied
 		}

@@ -107,13 +107,14 @@ type view struct {
 	reconfigured bool
 	// configurationIndex is the index of the newest configuration in the log.
 	configurationIndex node.Index
-	// accepted are the entries that the member has accepted, and whose outcome it does not know.
-	accepted []position
+	// acceptedRuns are the entries that the member has acceptedRuns, and whose outcome it does not
+	// know.
+	acceptedRuns []position
 	// reads are those not answered.
 	reads openReads
 	// round is that of the newest pre-vote, and granted are those who said yes in it.
-	round   uint64
-	granted map[node.ID]bool
+	round uint64
+	votes map[node.ID]bool
 	// transferring: an accepted transfer has not ended.
 	transferring bool
 }
@@ -143,7 +144,7 @@ func (k *checker) started(m *Member) error {
 	v := &view{
 		member: l, node: n, log: m.log, role: n.Role(), term: n.Term(), vote: n.Status().Vote,
 		commit: n.Status().Commit, last: m.log.LastIndex(),
-		reads: openReads{}, granted: map[node.ID]bool{},
+		reads: openReads{}, votes: map[node.ID]bool{},
 		unappliedBytesMax: m.config.UnappliedBytesMax,
 	}
 	if v.unappliedBytesMax == 0 {
@@ -178,7 +179,7 @@ func (k *checker) before(m *Member, event node.Event) {
 	case *node.Receive:
 		if reply, ok := e.Message.(*node.PreVoteReply); ok && reply.Granted &&
 			reply.Round == v.round {
-			v.granted[reply.From] = true
+			v.votes[reply.From] = true
 		}
 	}
 }

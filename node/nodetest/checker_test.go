@@ -66,7 +66,7 @@ func TestCheckerFindsViolations(t *testing.T) {
 			func(_ *Cluster, _ *checker, m *Member, v *view) error {
 				was := *v
 				v.role, v.term = node.Candidate, 3
-				clear(v.granted)
+				clear(v.votes)
 				return v.checkCandidate(m.node, &was, &node.Tick{Elapsed: 1})
 			},
 			"stands for election by 1 pre-votes",
@@ -328,7 +328,7 @@ func TestCheckerFindsViolations(t *testing.T) {
 		},
 		"committed command that is skipped": {
 			func(c *Cluster, k *checker, _ *Member, v *view) error {
-				v.accepted = []position{{4, 2}}
+				v.acceptedRuns = []position{{4, 2}}
 				return k.resolve(v, position{5, 3})
 			},
 			"is committed, but was not applied",

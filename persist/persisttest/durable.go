@@ -30,7 +30,7 @@ func reopened(p *probe) {
 	for range 3 {
 		p.reopenStore()
 		for _, m := range p.members {
-			m.compare("opened again")
+			m.checkModel("opened again")
 			m.append(6, 10)
 			m.sync()
 		}
@@ -58,7 +58,7 @@ func reopenedOften(p *probe) {
 		}
 		p.reopenStore()
 		for _, m := range p.members {
-			m.compare("opened again")
+			m.checkModel("opened again")
 		}
 	}
 }
@@ -72,7 +72,7 @@ func livesStay(p *probe) {
 		}
 		p.reopenStore()
 		for _, m := range p.members {
-			m.compare("opened again")
+			m.checkModel("opened again")
 		}
 	}
 }

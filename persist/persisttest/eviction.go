@@ -70,7 +70,7 @@ func readFromDisk(p *probe) {
 	m.overfill(2)
 	m.eventually(func() bool { return m.firstEvicted(m.model.first) != 0 },
 		"all entries are in memory, and they are four times as many as should be")
-	m.compare("synced")
+	m.checkModel("synced")
 	lo := m.firstEvicted(m.model.first)
 	p.parallel(4, func(i int) {
 		for _, bytesMax := range []int{0, 1, 5 * evictionEntryBytes, node.Unlimited} {

@@ -11,7 +11,7 @@ var identityChecks = []check{
 
 func newMember(p *probe) {
 	m := p.member("group", 1)
-	m.compare("new")
+	m.checkModel("new")
 	if term, err := m.log.Term(0); term != 0 || err != nil {
 		p.errorf("the term of index 0 is %d, %v", term, err)
 	}
@@ -56,7 +56,7 @@ func handedOutOnce(p *probe) {
 	m.close()
 	m.open()
 	refused("for the second time")
-	m.compare("opened again")
+	m.checkModel("opened again")
 }
 
 func membersDoNotMix(p *probe) {

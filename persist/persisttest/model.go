@@ -151,8 +151,8 @@ func equalMeta(a, b node.SnapshotMeta) bool {
 		a.Configuration.Equal(b.Configuration)
 }
 
-// compare compares the storage with the model.
-func (m *member) compare(when string) {
+// checkModel compares the storage with the model.
+func (m *member) checkModel(when string) {
 	d, log := m.model, m.log
 	wrong := func(what string, got, want any) {
 		m.errorf("%s: %s is %v, want %v", when, what, got, want)

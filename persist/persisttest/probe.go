@@ -124,21 +124,21 @@ func (p *probe) closeAll() {
 // opened again, and after the store has been opened again.
 func (p *probe) survives(members ...*member) {
 	for _, m := range members {
-		m.compare("as staged")
+		m.checkModel("as staged")
 	}
 	for _, m := range members {
 		m.sync()
-		m.compare("synced")
+		m.checkModel("synced")
 		m.close()
 		m.open()
-		m.compare("opened again")
+		m.checkModel("opened again")
 	}
 	if p.Reopen == nil {
 		return
 	}
 	p.reopenStore()
 	for _, m := range members {
-		m.compare("when the store has been opened again")
+		m.checkModel("when the store has been opened again")
 	}
 }
 

@@ -29,7 +29,7 @@ func atRandom(p *probe, members, steps int) {
 		p.member("random", node.ID(i+1))
 	}
 	for ; done < steps && !p.failed(); done++ {
-		r.step(p.members[r.source.IntN(members)])
+		r.randomOperation(p.members[r.source.IntN(members)])
 	}
 	p.survives(p.members...)
 }
@@ -60,8 +60,8 @@ func (r *randomWalk) term(d *model) node.Term {
 	return max(d.term(d.last()), 1) + node.Term(r.source.IntN(2))
 }
 
-// step runs one operation on a member, and sometimes compares it with its model.
-func (r *randomWalk) step(m *member) {
+// randomOperation runs one operation on a member, and sometimes compares it with its model.
+func (r *randomWalk) randomOperation(m *member) {
 	switch n := r.source.IntN(100); {
 	case n < 40:
 		r.append(m)
@@ -72,19 +72,19 @@ func (r *randomWalk) step(m *member) {
 	case n < 88:
 		m.sync()
 	case n < 94:
-		m.compare("at random")
+		m.checkModel("at random")
 	case n < 98:
 		m.sync()
 		m.close()
 		m.open()
-		m.compare("opened again")
+		m.checkModel("opened again")
 	case r.Reopen != nil:
 		for _, m := range r.members {
 			m.sync()
 		}
 		r.reopenStore()
 		for _, m := range r.members {
-			m.compare("when the store has been opened again")
+			m.checkModel("when the store has been opened again")
 		}
 	}
 }

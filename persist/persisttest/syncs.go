@@ -21,7 +21,7 @@ func answeredSyncs(p *probe) {
 		m.ask()
 	}
 	m.waitFor(500 * seqStep)
-	m.compare("synced")
+	m.checkModel("synced")
 	for i := range 50 {
 		m.setHardState(node.HardState{Term: node.Term(i + 1)})
 		m.sync()
@@ -89,7 +89,7 @@ func closedInFlight(p *probe) {
 			m.model.truncate(last + 1)
 		}
 		m.model.hard = node.HardState{Term: 1, Vote: node.ID(last)}
-		m.compare("opened again")
+		m.checkModel("opened again")
 	}
 	p.survives(m)
 }

@@ -87,14 +87,14 @@ func Decode(encoded []byte) (c Command, err error) {
 		c.Session, c.Sequence = r.next(), r.next()
 		unanswered := r.next()
 		c.Lowest, c.Data = c.Sequence-unanswered, r.data
-		r.failed = r.failed || unanswered >= c.Sequence || unanswered >= SequencesMax
+		r.isInvalid = r.isInvalid || unanswered >= c.Sequence || unanswered >= SequencesMax
 	case KindOpenSession:
 		c.Session, c.SessionsMax, c.BytesMax = r.next(), r.next(), r.next()
 	default:
 		return c, fmt.Errorf("raft: decoding a command: unknown kind %d: a newer version of this "+
 			"program has probably written it; run that version on this member, too", c.Kind)
 	}
-	if r.failed {
+	if r.isInvalid {
 		return c, fmt.Errorf("raft: decoding a command: invalid command of kind %d", c.Kind)
 	}
 	return c, nil
@@ -102,14 +102,14 @@ func Decode(encoded []byte) (c Command, err error) {
 
 // A uvarintReader reads numbers from data. After an error, all numbers are zero.
 type uvarintReader struct {
-	data   []byte
-	failed bool
+	data      []byte
+	isInvalid bool
 }
 
 func (r *uvarintReader) next() uint64 {
 	v, n := binary.Uvarint(r.data)
-	if n <= 0 || r.failed {
-		r.failed = true
+	if n <= 0 || r.isInvalid {
+		r.isInvalid = true
 		return 0
 	}
 	r.data = r.data[n:]
@@ -119,8 +119,8 @@ func (r *uvarintReader) next() uint64 {
 // bytes reads a length, and that many bytes.
 func (r *uvarintReader) bytes() []byte {
 	n := r.next()
-	if r.failed || n > uint64(len(r.data)) {
-		r.failed = true
+	if r.isInvalid || n > uint64(len(r.data)) {
+		r.isInvalid = true
 		return nil
 	}
 	b := r.data[:n:n]

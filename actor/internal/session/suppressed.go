@@ -51,9 +51,9 @@ func (s *SuppressedIndices) encode(b []byte) []byte {
 func (s *SuppressedIndices) decode(r *uvarintReader) {
 	s.From, s.indices = node.Index(r.next()), nil
 	last := node.Index(0)
-	for n := r.next(); n > 0 && !r.failed; n-- {
+	for n := r.next(); n > 0 && !r.isInvalid; n-- {
 		step := node.Index(r.next())
-		r.failed = r.failed || step == 0
+		r.isInvalid = r.isInvalid || step == 0
 		last += step
 		s.indices = append(s.indices, last)
 	}

@@ -22,8 +22,9 @@ type Table struct {
 
 type session struct {
 	id uint64
-	// lowest is the first sequence whose result is kept. The client does not wait for earlier ones.
-	lowest uint64
+	// firstSequence is the first sequence whose result is kept. The client does not wait for
+	// earlier ones.
+	firstSequence uint64
 	// results[first:] are the results from lowest on.
 	results []Result
 	first   int
@@ -69,7 +70,7 @@ func (t *Table) Open(c *Command) (id uint64) {
 	for t.sessions[id] != nil {
 		id = max(id+1, 1)
 	}
-	t.add(&session{id: id, lowest: 1, bytes: sessionBytes})
+	t.add(&session{id: id, firstSequence: 1, bytes: sessionBytes})
 	t.evict()
 	return id
 }
@@ -100,11 +101,11 @@ func (t *Table) Check(id *CommandID) (Verdict, Result) {
 	t.byUse.MoveToBack(element)
 	s := element.Value.(*session)
 	t.dropAcked(s, id.Lowest)
-	if id.Sequence < s.lowest {
+	if id.Sequence < s.firstSequence {
 		return Skipped, Result{}
 	}
 	results := s.results[s.first:]
-	if k := id.Sequence - s.lowest; k < uint64(len(results)) && results[k].Index != 0 {
+	if k := id.Sequence - s.firstSequence; k < uint64(len(results)) && results[k].Index != 0 {
 		return Duplicate, results[k]
 	}
 	return Apply, Result{}
@@ -113,7 +114,7 @@ func (t *Table) Check(id *CommandID) (Verdict, Result) {
 // SetResult stores the result of a command for which Check has returned Apply.
 func (t *Table) SetResult(id *CommandID, r Result) {
 	s := t.sessions[id.Session].Value.(*session)
-	k, before := int(id.Sequence-s.lowest), s.bytes
+	k, before := int(id.Sequence-s.firstSequence), s.bytes
 	for len(s.results)-s.first <= k {
 		s.grow()
 		s.bytes += resultBytes
@@ -126,11 +127,11 @@ func (t *Table) SetResult(id *CommandID, r Result) {
 
 // dropAcked drops the results below lowest.
 func (t *Table) dropAcked(s *session, lowest uint64) {
-	if lowest <= s.lowest {
+	if lowest <= s.firstSequence {
 		return
 	}
 	acked := s.results[s.first:]
-	acked = acked[:min(lowest-s.lowest, uint64(len(acked)))]
+	acked = acked[:min(lowest-s.firstSequence, uint64(len(acked)))]
 	for i := range acked {
 		freed := resultBytes + uint64(len(acked[i].Data))
 		s.bytes -= freed
@@ -138,7 +139,7 @@ func (t *Table) dropAcked(s *session, lowest uint64) {
 	}
 	clear(acked)
 	s.first += len(acked)
-	s.lowest = lowest
+	s.firstSequence = lowest
 }
 
 // grow adds an empty result. It moves the results only if at least as many were dropped.
@@ -164,7 +165,7 @@ func (t *Table) encode(b []byte) []byte {
 	for e := t.byUse.Front(); e != nil; e = e.Next() {
 		s := e.Value.(*session)
 		b = binary.AppendUvarint(b, s.id)
-		b = binary.AppendUvarint(b, s.lowest)
+		b = binary.AppendUvarint(b, s.firstSequence)
 		b = binary.AppendUvarint(b, uint64(len(s.results)-s.first))
 		for _, r := range s.results[s.first:] {
 			b = binary.AppendUvarint(b, uint64(r.Index))
@@ -182,9 +183,9 @@ var errTable = errors.New("raft: reading a snapshot: invalid sessions")
 func decodeTable(b []byte) (*Table, error) {
 	r := uvarintReader{data: b}
 	t := &Table{sessionsMax: r.next(), bytesMax: r.next()}
-	for n := r.next(); n > 0 && !r.failed; n-- {
-		s := &session{id: r.next(), lowest: r.next(), bytes: sessionBytes}
-		for n := r.next(); n > 0 && !r.failed; n-- {
+	for n := r.next(); n > 0 && !r.isInvalid; n-- {
+		s := &session{id: r.next(), firstSequence: r.next(), bytes: sessionBytes}
+		for n := r.next(); n > 0 && !r.isInvalid; n-- {
 			result := Result{
 				Index: node.Index(r.next()), Term: node.Term(r.next()),
 				Data: r.bytes(),
@@ -192,13 +193,13 @@ func decodeTable(b []byte) (*Table, error) {
 			s.results = append(s.results, result)
 			s.bytes += resultBytes + uint64(len(result.Data))
 		}
-		if s.lowest == 0 || t.sessions[s.id] != nil {
+		if s.firstSequence == 0 || t.sessions[s.id] != nil {
 			return nil, errTable
 		}
 		t.add(s)
 	}
 	t.Suppressed.decode(&r)
-	if r.failed || len(r.data) > 0 {
+	if r.isInvalid || len(r.data) > 0 {
 		return nil, errTable
 	}
 	return t, nil

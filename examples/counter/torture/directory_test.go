@@ -56,7 +56,7 @@ func checkDirectory(dir string, members int) (founded bool, err error) {
 			"give the number of the first run there, or another directory", members, dir, strings.Join(extra, ", "))}
 	case len(missing) > 0:
 		return false, wrongFlag{fmt.Errorf("-members is %d, but %s has no directories of members %s: "+
-			"give the number of the first run there, put back what is missing, or give another directory",
+			"give the number of the first run there, put back the missing stores, or give another directory",
 			members, dir, strings.Join(missing, ", "))}
 	}
 	return founded, nil
@@ -69,7 +69,7 @@ func wrongDir(dir string, err error) error {
 // ledger is a file with the least value that the counter must have: that of the beginning of the newest run, and
 // one more for each increment that this process was told is acknowledged since.
 //
-// Each entry is a write without a sync. What was written is still there after this process has been killed, so a
+// Each entry is a write without a sync. The data is still there after this process has been killed, so a
 // run can prove that nothing was lost by that. After a loss of power the file may be older than the counter, and
 // proves less.
 type ledger struct {
@@ -110,7 +110,7 @@ func (l *ledger) begin(value uint64) error {
 	return l.write()
 }
 
-// add takes note of an increment that has been acknowledged.
+// add records an increment that has been acknowledged.
 func (l *ledger) add() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

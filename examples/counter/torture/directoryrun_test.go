@@ -108,7 +108,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// An interrupted run has let go of the directory, and lost nothing.
+// An interrupted run has released the directory, and lost nothing.
 func TestAfterAnInterruptARunGoesOn(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

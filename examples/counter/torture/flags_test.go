@@ -31,7 +31,7 @@ type options struct {
 	insecure bool
 }
 
-// wrongFlag is a flag that does not fit what is in the directory.
+// wrongFlag is a flag that does not fit the content of the directory.
 type wrongFlag struct{ error }
 
 // Flags for all members in one process, and for one of them.
@@ -53,7 +53,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	id := flags.Uint64("id", 0, "run this member only, and have it stay when it is done; the others are processes, too")
 	flags.StringVar(&o.listen, "listen", "", "with -id: where to listen, `HOST:PORT`")
 	peers := flags.String("peers", "", "with -id: all members, this one too, `ID=HOST:PORT,...`")
-	flags.BoolVar(&o.insecure, "insecure", false, "with -id: no TLS; whoever reaches the port can speak for anybody")
+	flags.BoolVar(&o.insecure, "insecure", false, "with -id: no TLS; everyone who reaches the port can speak for any member")
 	if err := flags.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			return o, err

@@ -155,7 +155,7 @@ func (g *group) pids() (all []*actor.PID) {
 	return all
 }
 
-// stop stops a member, and returns when it has let go of its store.
+// stop stops a member, and returns when it has released its store.
 func (m *member) stop() error {
 	if err := m.system.Root.StopFuture(m.pid).Wait(); err != nil {
 		return fmt.Errorf("stopping member %d: %w", m.id, err)

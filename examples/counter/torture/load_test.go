@@ -20,11 +20,11 @@ const (
 // load is a number of increments, shared by those who propose them.
 type load struct {
 	group *group
-	// ledger takes note of what is acknowledged, if the group has a directory.
+	// ledger records acknowledged increments, if the group has a directory.
 	ledger *ledger
 	// fail ends the run, for a reason that is not about one increment.
 	fail context.CancelCauseFunc
-	// left is how many nobody has begun yet.
+	// left is the number of increments that have not begun.
 	left atomic.Int64
 	// acknowledged is how many have been counted.
 	acknowledged atomic.Int64

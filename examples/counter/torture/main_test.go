@@ -132,7 +132,7 @@ func (l *load) carryOut(ctx context.Context, o options, stdout io.Writer, reign 
 
 // goOn returns the value from which the load goes on: that which an earlier run has left in the directory, if there
 // is one. All that earlier runs have proposed is decided by then: the leader that answers has committed what stands in
-// its log, and what is not in there never will be.
+// its log, and no other command will be added.
 func (l *load) goOn(ctx context.Context, o options, stdout io.Writer) (uint64, error) {
 	if o.dir == "" {
 		return 0, nil
@@ -234,7 +234,7 @@ func readEverywhere(ctx context.Context, system *actor.ActorSystem, live []*memb
 	return value, nil
 }
 
-// judge returns the last line, or says what is wrong.
+// judge returns the last line, or an error.
 func judge(base uint64, increments, acknowledged int64, value uint64, live int) (string, error) {
 	if acknowledged != increments || value != base+uint64(increments) {
 		return "", fmt.Errorf("%d increments were proposed and %d acknowledged, but the value is %d, and was %d before",

@@ -106,7 +106,7 @@ func mustFail(t *testing.T, code int, want string, args ...string) {
 	}
 }
 
-// Whoever has had enough is told how far it was, whenever that is.
+// A run that is interrupted at any time reports its progress.
 func TestAnInterruptSaysHowFarItWas(t *testing.T) {
 	for name, kill := range map[string]bool{"before the leader is stopped": true, "with the leader spared": false} {
 		t.Run(name, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestAnInterruptSaysHowFarItWas(t *testing.T) {
 	}
 }
 
-// cancelling is called with what is printed, which is progress.
+// cancelling is called with the printed progress.
 type cancelling func()
 
 func (c cancelling) Write(p []byte) (int, error) {
@@ -129,7 +129,7 @@ func (c cancelling) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A value that is not what was proposed is never called ok.
+// A value that differs from the proposals is never called ok.
 func TestJudge(t *testing.T) {
 	for name, c := range map[string]struct {
 		base         uint64
@@ -148,7 +148,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// Others count beside a process that is one of several: what is missing is noticed.
+// Others count beside a process that is one of several: missing increments are noticed.
 func TestJudgeOfOneProcess(t *testing.T) {
 	for name, c := range map[string]struct {
 		acknowledged int64

@@ -49,7 +49,7 @@ func (l *load) awaitOthers(ctx context.Context, stdout io.Writer) error {
 	return err
 }
 
-// judgeOwn returns the last line of a process that is one of several, or says what is wrong. Others count, too.
+// judgeOwn returns the last line of a process that is one of several, or an error. Others count, too.
 func judgeOwn(base uint64, increments, acknowledged int64, value uint64, members int) (string, error) {
 	if acknowledged != increments || value < base+uint64(increments) {
 		return "", fmt.Errorf("%d increments were proposed and %d acknowledged, but the value is %d, and was %d before",

@@ -228,7 +228,7 @@ func (s *siege) round() {
 }
 
 // goesOn waits until a counter knows the value with which it goes on, and checks that. Nothing that was acknowledged
-// is missing, and of what was not there is no more than those who propose had under way.
+// is missing, and only increments that were in flight may be added.
 func (s *siege) goesOn(p *process) (value uint64, ok bool) {
 	s.Helper()
 	text, ok := p.await("going on from ")
@@ -327,7 +327,7 @@ func TestABusyPort(t *testing.T) {
 	}
 }
 
-// On a full disk the members fail, and say so. What was acknowledged is there when there is room again.
+// On a full disk the members fail, and say so. Acknowledged increments are there when there is room again.
 func TestAFullDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

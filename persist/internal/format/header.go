@@ -127,13 +127,13 @@ type BatchHeader struct {
 }
 
 // Put writes the header to the start of b, and returns its checksum.
-func (h *BatchHeader) Put(b []byte, salt uint64) uint32 { return h.put(b, batchMagic, salt) }
+func (h *BatchHeader) Put(b []byte, salt uint64) uint32 { return h.encode(b, batchMagic, salt) }
 
 // PutFooter writes the footer of the batch to the start of b. It has the same fields as the header,
 // and ends the last block of the batch.
-func (h *BatchHeader) PutFooter(b []byte, salt uint64) { h.put(b, footerMagic, salt) }
+func (h *BatchHeader) PutFooter(b []byte, salt uint64) { h.encode(b, footerMagic, salt) }
 
-func (h *BatchHeader) put(b []byte, magic uint32, salt uint64) uint32 {
+func (h *BatchHeader) encode(b []byte, magic uint32, salt uint64) uint32 {
 	b = b[:BatchHeaderBytes]
 	binary.LittleEndian.PutUint32(b[0:], magic)
 	binary.LittleEndian.PutUint32(b[8:], h.PayloadBytes)

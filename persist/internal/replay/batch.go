@@ -112,8 +112,8 @@ func (r *reader) successorDamage(s *Segment, number uint64) error {
 		"%s, and %s names the segment as its successor", fault, s.Name)
 }
 
-// A fault describes an invalid batch.
-type fault struct {
+// A batchFault describes an invalid batch.
+type batchFault struct {
 	detail string
 	// header is nil if it is invalid itself.
 	header *format.BatchHeader
@@ -121,8 +121,8 @@ type fault struct {
 	neverTorn bool
 }
 
-func newFault(h format.BatchHeader, neverTorn bool, text string, args ...any) *fault {
-	return &fault{detail: fmt.Sprintf(text, args...), header: &h, neverTorn: neverTorn}
+func newFault(h format.BatchHeader, neverTorn bool, text string, args ...any) *batchFault {
+	return &batchFault{detail: fmt.Sprintf(text, args...), header: &h, neverTorn: neverTorn}
 }
 
 // A cursor reads the batches of one segment in order.
@@ -145,7 +145,7 @@ func (c *cursor) header(b []byte, offset int64) (format.BatchHeader, uint32, err
 
 // next reads the next batch and moves behind it, or returns its fault. The batch is valid until the
 // next call.
-func (c *cursor) next(b *Batch) (*fault, error) {
+func (c *cursor) next(b *Batch) (*batchFault, error) {
 	all, err := c.file.bytes(c.offset, format.BatchHeaderBytes)
 	if err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (c *cursor) next(b *Batch) (*fault, error) {
 	h, sum, err := c.header(all, c.offset)
 	if err != nil {
 		detail := fmt.Sprintf("the header of batch %d is not valid: %v", c.position.Sequence+1, err)
-		return &fault{detail: detail}, nil
+		return &batchFault{detail: detail}, nil
 	}
 	switch {
 	case h.Sequence != c.position.Sequence+1:
@@ -208,13 +208,13 @@ func checkRecords(payload []byte, count uint32) error {
 	return nil
 }
 
-func (c *cursor) damage(f *fault, reason string) error {
+func (c *cursor) damage(f *batchFault, reason string) error {
 	return &Damage{c.segment.Name, c.offset, f.detail + reason, c.readableKeys(f)}
 }
 
 // readableKeys returns the keys of the records in an invalid batch. A damaged key may be one that
 // no member has. The result is nil if records may be missing.
-func (c *cursor) readableKeys(f *fault) []node.Incarnation {
+func (c *cursor) readableKeys(f *batchFault) []node.Incarnation {
 	if f.header == nil {
 		return nil
 	}

@@ -25,7 +25,7 @@ type Tail struct {
 
 // classifyTail distinguishes a torn batch from damage, for a fault in the newest segment. Both
 // results are nil if the log ends there, and the file has older content after that.
-func (c *cursor) classifyTail(f *fault, bootID string) (*Tail, error) {
+func (c *cursor) classifyTail(f *batchFault, bootID string) (*Tail, error) {
 	if f.neverTorn {
 		return nil, c.damage(f, "")
 	}

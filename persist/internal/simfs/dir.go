@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// An entry is the name of a file, with its whole path.
-type entry struct {
+// An dirEntry is the name of a file, with its whole path.
+type dirEntry struct {
 	name string
 	id   uint64
 }
 
 // A namespace has all entries, by name. It never changes, so images can share it.
-type namespace []entry
+type namespace []dirEntry
 
 func (ns namespace) find(name string) (int, bool) {
-	return slices.BinarySearchFunc(ns, name, func(e entry, name string) int {
+	return slices.BinarySearchFunc(ns, name, func(e dirEntry, name string) int {
 		return strings.Compare(e.name, name)
 	})
 }
@@ -39,7 +39,7 @@ func (ns namespace) set(name string, id uint64) namespace {
 	}
 	changed := make(namespace, 0, len(ns)+1)
 	changed = append(changed, ns[:i]...)
-	changed = append(changed, entry{name, id})
+	changed = append(changed, dirEntry{name, id})
 	return append(changed, ns[i:]...)
 }
 

@@ -343,7 +343,7 @@ func (f *FS) fileIndex(id uint64) (int, bool) {
 func (f *FS) used() (bytes int64) {
 	for _, file := range f.files {
 		if f.open[file.id] > 0 || slices.ContainsFunc(f.names,
-			func(e entry) bool { return e.id == file.id }) {
+			func(e dirEntry) bool { return e.id == file.id }) {
 			bytes += file.size
 		}
 	}
