@@ -18,11 +18,21 @@ import (
 
 // Status returns the group's status as this member sees it.
 func (v *Value[S, C, R]) Status(ctx context.Context) (*raft.Status, error) {
-	status, err := v.client.Status(ctx, v.pid)
-	for i := 1; i < len(v.contacts) && v.isClient && err != nil && ctx.Err() == nil; i++ {
-		status, err = v.client.Status(ctx, v.contacts[i])
+	if v.isClient {
+		return firstStatus(ctx, v.client, v.contacts)
 	}
-	return status, err
+	return v.client.Status(ctx, v.pid)
+}
+
+// statusOf returns the status of another member of the same group.
+func (v *Value[S, C, R]) statusOf(
+	ctx context.Context, own *raft.Status, member *actor.PID,
+) (*raft.Status, error) {
+	s, err := v.client.Status(ctx, member)
+	if err == nil && s.GroupId != own.GroupId && s.GroupId != 0 && own.GroupId != 0 {
+		return nil, fmt.Errorf("raftactor: %s has another group of this name", member.Address)
+	}
+	return s, err
 }
 
 // LeaderStatus returns the group's status as the leader sees it. Only the leader knows which
@@ -32,7 +42,10 @@ func (v *Value[S, C, R]) LeaderStatus(ctx context.Context) (*raft.Status, error)
 	if err != nil {
 		return nil, err
 	}
-	others := slices.Clone(v.contacts)
+	own, others := status, slices.Clone(v.contacts)
+	if address := v.rejectedBy.Load(); address != nil {
+		others = append(others, membersAt(v.name, splitAddresses(*address)...)...)
+	}
 	for _, m := range status.Members {
 		if m.Id != status.Id {
 			others = append(others, v.peer(status, m.Id))
@@ -43,7 +56,7 @@ func (v *Value[S, C, R]) LeaderStatus(ctx context.Context) (*raft.Status, error)
 			break
 		}
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-		if s, err := v.client.Status(ctx, other); err == nil {
+		if s, err := v.statusOf(ctx, own, other); err == nil {
 			status = s
 		}
 		cancel()
@@ -54,7 +67,7 @@ func (v *Value[S, C, R]) LeaderStatus(ctx context.Context) (*raft.Status, error)
 	case status.Id:
 		return status, nil
 	}
-	return v.client.Status(ctx, v.peer(status, status.Leader))
+	return v.statusOf(ctx, own, v.peer(status, status.Leader))
 }
 
 // MemberStatus returns the group's status as another member sees it. Only that member knows its
@@ -64,7 +77,7 @@ func (v *Value[S, C, R]) MemberStatus(ctx context.Context, id uint64) (*raft.Sta
 	if err != nil || status.Id == id {
 		return status, err
 	}
-	return v.client.Status(ctx, v.peer(status, id))
+	return v.statusOf(ctx, status, v.peer(status, id))
 }
 
 // statusTimeout limits the time for the status of one of several members.
@@ -118,12 +131,15 @@ func (v *Value[S, C, R]) Remove(ctx context.Context, id uint64) error {
 // Leave removes this member from the group, and closes it. If it is opened again with Options.Join,
 // it is a new member.
 func (v *Value[S, C, R]) Leave(ctx context.Context) error {
+	if v.isClient {
+		return errors.New("raftactor: leaving: this process has no member: use Close")
+	}
 	if err := v.Remove(ctx, uint64(v.id)); err != nil {
 		return err
 	}
 	err := v.Close(ctx)
 	if v.idFile != "" {
-		err = errors.Join(err, os.Remove(v.idFile))
+		err = errors.Join(err, os.RemoveAll(v.idFile))
 	}
 	return err
 }
@@ -142,7 +158,7 @@ func (v *Value[S, C, R]) StepDown(ctx context.Context) error {
 	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter",
 		raft.ErrFailedPrecondition)
 	for _, m := range status.Members {
-		if m.Voter && raft.ID(m.Id) != v.id {
+		if m.Voter && m.Id != status.Id {
 			if err = v.TransferLeadership(ctx, m.Id); err == nil {
 				return nil
 			}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/persist"
 )
 
 const (
@@ -29,59 +30,97 @@ const (
 	settlePauseMin, settlePauseMax = 50 * time.Millisecond, time.Second
 )
 
-// memberAt returns any member of a group at an address.
-func memberAt(group, address string) *actor.PID {
-	return actor.NewPID(address, raft.Name(group, 0))
+// splitAddresses returns the addresses in a list with commas.
+func splitAddresses(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
-// idFile contains the ID of a member that has joined a group.
-func idFile(dir, group string) string { return filepath.Join(dir, group+".member") }
+// membersAt returns any member of a group at each address.
+func membersAt(group string, addresses ...string) (members []*actor.PID) {
+	for _, address := range addresses {
+		members = append(members, actor.NewPID(address, raft.Name(group, 0)))
+	}
+	return members
+}
 
-// join adds a member to its group, and returns its ID. A member with a directory keeps its ID. If a
-// crash has left the file empty, the group knows the ID by the address.
-func join(system *actor.ActorSystem, group string, o Options) (id raft.ID, err error) {
-	file := idFile(o.Dir, group)
-	if text, err := os.ReadFile(file); err == nil && o.Dir != "" && len(text) > 0 {
+// firstStatus returns the status of the first member that replies.
+func firstStatus(ctx context.Context, c *raft.Client, members []*actor.PID) (*raft.Status, error) {
+	var errs []error
+	for _, member := range members {
+		status, err := c.Status(ctx, member)
+		if err == nil {
+			return status, nil
+		}
+		errs = append(errs, err)
+	}
+	return nil, errors.Join(errs...)
+}
+
+// join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
+func (v *Value[S, C, R]) join(o Options) (raft.ID, error) {
+	// A crash may leave the file empty. Then the group knows the ID by the address.
+	if text, _ := os.ReadFile(v.idFile); len(text) > 0 {
 		number, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 		if err != nil {
-			return 0, fmt.Errorf("%s contains %q, want the number of this member", file, text)
+			return 0, fmt.Errorf("%s contains %q, want the number of this member", v.idFile, text)
 		}
 		if o.ID == 0 || o.ID == number {
 			return raft.ID(number), nil
 		}
 	}
+	store, isDurable := v.host.store.(*persist.Store)
+	hasData := isDurable &&
+		slices.Contains(store.Members(), persist.MemberName{Group: v.name, ID: raft.ID(o.ID)})
 	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
 	defer cancel()
-	client := raft.NewClient(system, memberAt(group, o.Join))
+	client := raft.NewClient(v.system, v.contacts...)
 	defer client.Close()
-	status, err := client.Status(ctx, memberAt(group, o.Join))
+	id := raft.ID(o.ID)
+	group, err := firstStatus(ctx, client, v.contacts)
+	switch {
+	case err != nil && hasData: // a founder that now starts with Join, before the others
+		return id, nil
+	case err == nil:
+		id, err = addSelf(ctx, client, group, o, hasData)
+	}
 	if err != nil {
 		return 0, fmt.Errorf("joining at %s: %w", o.Join, err)
 	}
-	newest := raft.ID(status.LastIndex) // so that no removed member had this ID
-	for _, m := range status.Members {
-		if m.Id == o.ID || o.ID == 0 && m.Address == o.address(nil) {
-			id = raft.ID(m.Id) // it has lost its directory, or has none
+	if v.idFile != "" {
+		err = os.WriteFile(v.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
+	}
+	return id, err
+}
+
+// addSelf returns the ID of this member in a group, and adds the member if necessary.
+func addSelf(
+	ctx context.Context, client *raft.Client, group *raft.Status, o Options, hasData bool,
+) (raft.ID, error) {
+	if group.GroupVersion > o.Version {
+		return 0, fmt.Errorf("this program has version %d, and the group has reached version %d: "+
+			"upgrade the program", o.Version, group.GroupVersion)
+	}
+	address := o.address(nil)
+	newest := raft.ID(group.LastIndex) // so that no removed member had the next ID
+	for _, m := range group.Members {
+		switch {
+		case m.Id == o.ID && m.Address != address && !hasData:
+			return 0, fmt.Errorf("ID %d belongs to the member at %s: set no ID, or remove that "+
+				"member first", m.Id, m.Address)
+		case m.Id == o.ID, o.ID == 0 && m.Address == address:
+			return raft.ID(m.Id), nil
 		}
 		newest = max(newest, raft.ID(m.Id))
 	}
-	switch {
-	case id != 0:
-	case o.ID != 0:
-		id = o.id()
-		err = client.AddMember(ctx, id, o.address(nil))
-	default:
-		for id = newest + 1; id <= newest+joinersMax; id++ { // others may just have taken IDs
-			err = client.AddMember(ctx, id, o.address(nil))
-			if !errors.Is(err, raft.ErrFailedPrecondition) {
-				break
-			}
+	if o.ID != 0 {
+		return o.id(), client.AddMember(ctx, o.id(), address)
+	}
+	for id := newest + 1; ; id++ { // other new members may just have taken IDs
+		err := client.AddMember(ctx, id, address)
+		if !errors.Is(err, raft.ErrFailedPrecondition) || id == newest+joinersMax {
+			return id, err
 		}
 	}
-	if err == nil && o.Dir != "" {
-		err = os.WriteFile(file, fmt.Appendln(nil, uint64(id)), 0o600)
-	}
-	return id, err
 }
 
 // settle makes this member a voter, unless it is to be a learner or there are enough. If the group
@@ -124,7 +163,7 @@ func (v *Value[S, C, R]) trySettle(ctx context.Context, isLearner bool) bool {
 	hasMoved := known.Address != own.Address
 	leader := raft.NewClient(v.system, v.peer(group, group.Id))
 	defer leader.Close()
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	ctx, cancel := context.WithTimeout(ctx, settlePauseMax) // the leader may have changed
 	defer cancel()
 	switch {
 	case hasLostStorage && hasMoved:

@@ -3,8 +3,10 @@ package raftactor
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,8 +29,9 @@ type Options struct {
 	// "1=db1:7001,2=db2:7001,3=db3:7001". They are the same on all members, and at every start, but
 	// their addresses may change. Empty: this member founds the group alone.
 	Founders string
-	// Join is the address of a member of an existing group: "db1:7001". The new member becomes a
-	// voter when it has caught up, unless there are five. Use the same options at every start.
+	// Join is the address of a member of an existing group: "db1:7001", or several with commas. The
+	// new member becomes a voter when it has caught up, unless there are five. Use the same options
+	// at every start.
 	Join string
 	// Learner keeps the member from voting. It receives all commands.
 	Learner bool
@@ -111,7 +114,11 @@ func (o Options) id() raft.ID { return raft.ID(max(o.ID, 1)) }
 
 // members returns the founders, or all errors of the options.
 func (o Options) members() (members []raft.Member, err error) {
-	faults := []error{o.checkNetwork()}
+	_, err = o.loadTLS()
+	faults := []error{o.checkNetwork(), err}
+	if info, err := os.Stat(o.Dir); err == nil && !info.IsDir() {
+		faults = append(faults, fmt.Errorf("the Dir %q is not a directory", o.Dir))
+	}
 	if o.Dir != "" && o.Store != nil {
 		faults = append(faults, errors.New("set Dir or Store, not both"))
 	}
@@ -123,22 +130,18 @@ func (o Options) members() (members []raft.Member, err error) {
 		if o.Store != nil && o.ID == 0 {
 			faults = append(faults, errors.New("a member with Join and Store needs an ID"))
 		}
-		return nil, errors.Join(faults...)
+		return nil, errors.Join(append(faults, checkAddresses(o.Join))...)
+	}
+	if o.Learner {
+		faults = append(faults, errors.New("founders vote: a Learner needs Join"))
 	}
 	if o.Founders == "" {
 		return []raft.Member{{ID: o.id(), Address: o.address(nil)}}, errors.Join(faults...)
 	}
-	isFounder := false
-	for founder := range strings.SplitSeq(o.Founders, ",") {
-		number, address, isPair := strings.Cut(strings.TrimSpace(founder), "=")
-		id, err := strconv.ParseUint(number, 10, 64)
-		if !isPair || err != nil || id == 0 {
-			faults = append(faults, fmt.Errorf("invalid founder %q: want ID=HOST:PORT, for "+
-				"example 1=db1:7001", founder))
-		}
-		isFounder = isFounder || raft.ID(id) == o.id()
-		members = append(members, raft.Member{ID: raft.ID(id), Address: address})
+	if members, err = parseFounders(o.Founders); err != nil {
+		return nil, errors.Join(append(faults, err)...)
 	}
+	isFounder := slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == o.id() })
 	if address := o.address(members); isFounder && o.Address != "" && o.Address != address {
 		faults = append(faults, fmt.Errorf("the Address is %q, but %q in Founders: use one address",
 			o.Address, address))
@@ -152,6 +155,35 @@ func (o Options) members() (members []raft.Member, err error) {
 			o.id(), o.Founders))
 	}
 	return members, errors.Join(faults...)
+}
+
+func parseFounders(list string) (members []raft.Member, err error) {
+	for founder := range strings.SplitSeq(list, ",") {
+		number, address, _ := strings.Cut(strings.TrimSpace(founder), "=")
+		id, invalid := strconv.ParseUint(number, 10, 64)
+		if invalid != nil || id == 0 || checkAddresses(address) != nil {
+			err = errors.Join(err, fmt.Errorf("invalid founder %q: want ID=HOST:PORT, for "+
+				"example 1=db1:7001", founder))
+		}
+		isSame := func(m raft.Member) bool { return m.ID == raft.ID(id) || m.Address == address }
+		if id != 0 && slices.ContainsFunc(members, isSame) {
+			err = errors.Join(err, fmt.Errorf("founder %q repeats an ID or an address", founder))
+		}
+		members = append(members, raft.Member{ID: raft.ID(id), Address: address})
+	}
+	return members, err
+}
+
+// checkAddresses returns the errors of a list with commas.
+func checkAddresses(list string) (err error) {
+	for address := range strings.SplitSeq(list, ",") {
+		host, port, _ := net.SplitHostPort(strings.TrimSpace(address))
+		_, invalid := strconv.ParseUint(port, 10, 16)
+		if invalid != nil || host == "" || strings.Contains(host, "=") {
+			err = errors.Join(err, fmt.Errorf("invalid address %q: want HOST:PORT", address))
+		}
+	}
+	return err
 }
 
 func (o Options) hasAddress() bool {

@@ -1,15 +1,18 @@
 package raftactor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -30,6 +33,9 @@ type Value[S, C, R any] struct {
 	client   *raft.Client
 	machine  *machine[S, C, R]
 	host     *host
+	// rejectedBy is the address of a member that expects the former storage of this one, or nil.
+	rejectedBy atomic.Pointer[string]
+	askTimeout time.Duration
 	// isSettling: a goroutine brings this member into the group.
 	isSettling atomic.Bool
 	idFile     string // empty if the member has no directory, or has not joined
@@ -57,7 +63,7 @@ func Open[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
 	members, err := o.members()
-	if err := errors.Join(err, checkApply(o.Codec, apply)); err != nil {
+	if err := errors.Join(err, checkApply(o.Codec, apply), checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
 	h, err := openHost(system, o, o.address(members))
@@ -67,29 +73,38 @@ func Open[S, C, R any](
 	return spawn(system, name, o, members, h, apply)
 }
 
+func checkName(system *actor.ActorSystem, name string) error {
+	if slices.Contains(raft.Groups(system), name) {
+		return errors.New("this actor system has a group of this name already: close it, or " +
+			"choose another name")
+	}
+	return nil
+}
+
 // spawn starts a member, or closes its host.
 func spawn[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, members []raft.Member, h *host,
 	apply func(*S, C) (R, error),
 ) (_ *Value[S, C, R], err error) {
 	v := newValue(system, name, o, h, apply)
+	contacts := splitAddresses(o.Join)
 	if _, err := os.Stat(filepath.Join(o.Dir, persist.RepairedFile)); err == nil && o.Dir != "" {
 		for _, m := range members {
-			v.contacts = append(v.contacts, memberAt(name, m.Address))
+			contacts = append(contacts, m.Address)
 		}
 		members = nil // the member founds no group, because others may have its data
 	}
-	if o.Join != "" {
-		v.contacts = []*actor.PID{memberAt(name, o.Join)}
-		v.id, err = join(system, name, o)
+	if v.contacts = membersAt(name, contacts...); o.Join != "" {
 		if o.Dir != "" {
-			v.idFile = idFile(o.Dir, name)
+			v.idFile = filepath.Join(o.Dir, name+".member")
 		}
+		v.id, err = v.join(o)
 	}
 	events := system.EventStream.Subscribe(func(event any) {
 		switch e := event.(type) {
 		case *raft.IncarnationRejected:
 			if e.Group == name && e.Member == v.id {
+				v.rejectedBy.Store(&e.Address)
 				go v.settle(o.Learner)
 			}
 		case *raft.StorageOutdated:
@@ -106,7 +121,7 @@ func spawn[S, C, R any](
 		context.AfterFunc(v.running, v.client.Close) // requests end with those of a failed member
 		_, err = raft.Spawn(system.Root, raft.Config{
 			Group: name, ID: v.id, Members: members, Store: h.store, Transport: h.transport,
-			Version: o.Version, Limits: o.Limits, Logger: o.Logger,
+			Contacts: contacts, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 			OnFailure: v.stop, OnStopped: func() { close(v.stopped) },
 		}, func() raft.Machine { return v.machine })
 		// Another member may have this name later.
@@ -130,6 +145,7 @@ func newValue[S, C, R any](
 ) *Value[S, C, R] {
 	v := &Value[S, C, R]{
 		system: system, name: name, machine: newMachine(o, apply), host: h, id: o.id(),
+		askTimeout: cmp.Or(o.Limits.RequestTimeout, 5*time.Second),
 	}
 	v.running, v.stop = context.WithCancelCause(context.Background())
 	v.stopped = make(chan struct{})
@@ -148,7 +164,7 @@ func OpenLocal[S, C, R any](
 	if count < 1 {
 		err = errors.Join(err, fmt.Errorf("count is %d, want at least 1", count))
 	}
-	if err := errors.Join(err, checkApply(o.Codec, apply)); err != nil {
+	if err := errors.Join(err, checkApply(o.Codec, apply), checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
 	var members []raft.Member
@@ -184,16 +200,13 @@ func OpenLocal[S, C, R any](
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
-	err := checkApply(o.Codec, apply)
+	err := errors.Join(checkApply(o.Codec, apply), checkAddresses(members))
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
-		o.Address != "" || o.Listen != "" {
+		o.Address != "" || o.Listen != "" || o.Version != 0 || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
 			"Insecure, Codec, Remote and Logger"))
 	}
-	var pids []*actor.PID
-	for address := range strings.SplitSeq(members, ",") {
-		pids = append(pids, memberAt(name, strings.TrimSpace(address)))
-	}
+	pids := membersAt(name, splitAddresses(members)...)
 	h := &host{}
 	if err == nil {
 		h, err = openHost(system, o, clientOnly)
@@ -229,25 +242,30 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 }
 
 // CommandError is an error that the apply function has returned. It has only the text of the
-// original, and errors.Is matches errors with this text.
+// original, and comes with the zero result.
 type CommandError struct{ Reason string }
 
 // Error implements error.
 func (e *CommandError) Error() string { return e.Reason }
 
-// Is matches errors with the same text.
-func (e *CommandError) Is(target error) bool { return target.Error() == e.Reason }
+// Is matches an error whose text is that of the original, or a part of it between colons.
+func (e *CommandError) Is(target error) bool {
+	return strings.Contains(": "+e.Reason+": ", ": "+target.Error()+": ")
+}
 
 // Ask is Propose for actors. It returns at once. done is called later, in a turn of the same actor.
+// The command times out after Options.Limits.RequestTimeout.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	encoded, err := v.machine.codec.Marshal(&command)
+	timeout, cancel := context.WithTimeout(context.Background(), v.askTimeout)
 	var future *actor.Future
 	if err == nil {
-		future = v.client.ProposeFuture(context.Background(), encoded)
+		future = v.client.ProposeFuture(timeout, encoded)
 	} else {
 		future = actor.NewFuture(v.system, 0) // so that done is called in a later turn
 	}
 	ctx.ReenterAfter(future, func(reply any, _ error) {
+		cancel()
 		if err != nil {
 			done(*new(R), fmt.Errorf("raftactor: proposing: %w: %w", raft.ErrNotApplied, err))
 			return

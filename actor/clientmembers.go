@@ -11,6 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
@@ -452,8 +453,12 @@ func (d *destination) send(attempt *request) {
 	case d.isLocal:
 		d.process.SendUserMessage(d.pid, attempt)
 	default:
+		m := attempt.toMessage().ProtoReflect()
+		if field := m.Descriptor().Fields().ByName("group_id"); field != nil {
+			m.Set(field, protoreflect.ValueOfUint64(d.client.groupID.Load()))
+		}
 		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
-			Message: attempt.toMessage(), Sender: d.client.remoteRequests.add(attempt, d.pid),
+			Message: m.Interface(), Sender: d.client.remoteRequests.add(attempt, d.pid),
 		})
 	}
 }

@@ -338,11 +338,15 @@ func (w *clientWorker) onStatus(s *Status) {
 			}
 		}
 	}
-	if from == nil || s.Term < w.term {
+	fromIsLocal := from != nil && isLocal(c.system, from)
+	if fromIsLocal {
+		c.groupID.Store(s.GroupId)
+	}
+	group := c.groupID.Load()
+	if from == nil || s.Term < w.term || group != 0 && group != s.GroupId {
 		return
 	}
 	w.term = s.Term
-	fromIsLocal := isLocal(c.system, from)
 	if s.Role == Status_LEADER {
 		w.discoverAt = w.clock.Load() + discoverTicks
 		route := c.route.Load()
@@ -350,6 +354,9 @@ func (w *clientWorker) onStatus(s *Status) {
 		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
 			c.route.Store(c.resolve(from))
 		}
+	}
+	if fromIsLocal && s.Version > s.GroupVersion {
+		return // older members would take this program's commands for their own version
 	}
 	w.members = slices.Clip(c.members)
 	for _, m := range s.Members {

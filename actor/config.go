@@ -31,6 +31,9 @@ type Config struct {
 	// not empty does not need them, but if they are set and differ from the founders in the
 	// storage, Spawn returns [ErrFounding].
 	Members []Member
+	// Contacts are further addresses at which members may run. A member without a leader looks
+	// there and at the addresses in Members, in case the others have moved.
+	Contacts []string
 	// Version is the version of the machine. Raise it when older machines cannot apply all
 	// commands. The member then rejects commands until all voters have this version, unless a
 	// [CommandChecker] names an older one for them. After that, members of older versions fail.

@@ -96,6 +96,8 @@ type Failed struct {
 type IncarnationRejected struct {
 	Group      string
 	Member, By ID
+	// Address is that of By, if the transport has addresses.
+	Address string
 }
 
 // StorageOutdated is published when the group has newer information about a member than the

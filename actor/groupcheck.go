@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -98,15 +99,12 @@ func (r *raftActor) watchIdentity() {
 // reportAddress has the leader record the address of this member, if it has moved.
 func (r *raftActor) reportAddress() {
 	transport, hasAddress := r.cfg.Transport.(node.AddressedTransport)
-	m, isMember := r.node.Configuration().Member(r.cfg.ID)
-	incarnation := r.node.Status().Incarnation
-	isCurrent := m.Incarnation == 0 || m.Incarnation == incarnation
-	if !hasAddress || !isMember || !isCurrent || m.Address == transport.Address() ||
-		r.node.Leader() == node.None {
+	if !hasAddress || !r.isIn(r.node.Configuration()) || r.node.Leader() == node.None ||
+		r.addressOf(r.cfg.ID) == transport.Address() {
 		return
 	}
 	r.handleRequest(&request{kind: changeRequest, change: &node.AddMember{
-		ID: r.cfg.ID, Address: transport.Address(), Incarnation: incarnation,
+		ID: r.cfg.ID, Address: transport.Address(), Incarnation: r.node.Status().Incarnation,
 	}}, nil)
 }
 
@@ -147,49 +145,22 @@ func memberList(c node.Configuration) string {
 // the others. All members may have moved since the configuration was written.
 func (r *raftActor) configuration() node.Configuration {
 	c := r.node.Configuration()
-	if len(r.relocated) > 0 {
-		c.Members = slices.Clone(c.Members)
-		for i, m := range c.Members {
-			if slices.Contains(r.relocated, m.ID) {
-				c.Members[i].Address = r.cfg.addressOf(m.ID)
-			}
-		}
+	c.Members = slices.Clone(c.Members)
+	for i, m := range c.Members {
+		c.Members[i].Address = r.addressOf(m.ID)
 	}
 	return c
 }
 
 func (r *raftActor) addressOf(id ID) string {
-	if slices.Contains(r.relocated, id) {
-		return r.cfg.addressOf(id)
-	}
 	m, _ := r.node.Configuration().Member(id)
-	return m.Address
+	return cmp.Or(r.moved[Member{id, m.Address}], m.Address)
 }
 
-// addressOf returns the address of a member in Config.Members, or "".
-func (c Config) addressOf(id ID) string {
-	for _, m := range c.Members {
-		if m.ID == id {
-			return m.Address
-		}
-	}
-	return ""
-}
-
-// tryOtherAddress looks for an unreachable member at its other address, if it has two: that in the
-// configuration and that in Config.Members.
-func (r *raftActor) tryOtherAddress(id ID) {
-	m, isMember := r.node.Configuration().Member(id)
-	other := r.cfg.addressOf(id)
-	switch {
-	case slices.Contains(r.relocated, id):
-		r.relocated = slices.DeleteFunc(r.relocated, func(r ID) bool { return r == id })
-	case isMember && other != "" && other != m.Address:
-		r.relocated = append(r.relocated, id)
-	default:
-		return
-	}
-	r.link.Configure(r.configuration())
+// isIn reports whether a configuration has this incarnation of the member.
+func (r *raftActor) isIn(c node.Configuration) bool {
+	m, ok := c.Member(r.cfg.ID)
+	return ok && (m.Incarnation == 0 || m.Incarnation == r.node.Status().Incarnation)
 }
 
 // faultInterval is the time between two reports of the same fault, and the time after which a
@@ -253,12 +224,10 @@ func (c Config) misplacements(s *Status) (found []*Problem) {
 				"storage were lost, the member would found a second group; start it with "+
 				"Options.ID and Options.Join, or without Config.Members", c.ID, len(s.Members)))
 	}
-	for _, m := range s.Members {
-		if m.Id == s.Id && s.Address != "" && m.Address != s.Address {
-			found = append(found, newProblem(Problem_ADDRESS_CHANGED, s.Id,
-				"this member runs at %s, but the group knows it at %s until the leader has "+
-					"recorded the new address", s.Address, m.Address))
-		}
+	if m := s.member(c.ID); m != nil && s.Address != "" && m.Address != s.Address {
+		found = append(found, newProblem(Problem_ADDRESS_CHANGED, s.Id,
+			"this member runs at %s, but the group knows it at %s until the leader has "+
+				"recorded the new address", s.Address, m.Address))
 	}
 	return found
 }
@@ -274,7 +243,8 @@ type removalDetector struct {
 	reported bool
 	// leaderless counts the ticks without a leader since the last request for a status.
 	leaderless int64
-	// cancel ends the last request. It is nil before the first.
+	// sender gets the replies, until cancel. Both are nil before the first request.
+	sender *actor.PID
 	cancel func()
 	// term and last are those of a leader whose last configuration did not have this member, and
 	// was not committed.
@@ -282,17 +252,14 @@ type removalDetector struct {
 	lastIndex Index
 }
 
-// A memberStatus is the status of a member in the actor system at systemAddress.
-type memberStatus struct {
-	systemAddress string
-	status        *Status
-}
+// A memberStatus is the reply of another member.
+type memberStatus struct{ *Status }
 
 // updateMembership looks for this member in its newest configuration. committed reports that a
 // configuration was committed.
 func (r *raftActor) updateMembership(committed bool) {
-	switch m, ok := r.node.Configuration().Member(r.cfg.ID); {
-	case ok && (m.Incarnation == 0 || m.Incarnation == r.node.Status().Incarnation):
+	switch _, ok := r.node.Configuration().Member(r.cfg.ID); {
+	case r.isIn(r.node.Configuration()):
 		r.removalDetector.isMember, r.removalDetector.reported = true, false
 		r.statusSnapshot.resolve(Problem_REMOVED)
 	case !ok && committed && r.removalDetector.isMember:
@@ -317,8 +284,8 @@ func (r *raftActor) removed(by ID) {
 	r.publish(&Removed{Group: r.cfg.Group, Member: r.cfg.ID})
 }
 
-// probeRemoval requests the status of another member after two election timeouts without a leader.
-// A member that waits to be added knows no others.
+// probeRemoval requests the status of another member, and of the contacts, after two election
+// timeouts without a leader.
 func (r *raftActor) probeRemoval(elapsed int64) {
 	s := &r.removalDetector
 	if s.leaderless += elapsed; r.node.Leader() != node.None || s.reported {
@@ -331,7 +298,7 @@ func (r *raftActor) probeRemoval(elapsed int64) {
 	var others []*actor.PID
 	for _, m := range r.node.Configuration().Members {
 		if m.ID != r.cfg.ID && !slices.Contains(r.unreachable, m.ID) {
-			if pid := r.pidOf(m.ID); pid != nil {
+			if pid := r.pidAt(m.ID, r.addressOf(m.ID)); pid != nil {
 				others = append(others, pid)
 			}
 		}
@@ -339,18 +306,28 @@ func (r *raftActor) probeRemoval(elapsed int64) {
 	if len(others) > 0 {
 		r.requestStatus(others[r.random.IntN(len(others))])
 	}
+	if _, hasAddresses := r.cfg.Transport.(node.AddressedTransport); !hasAddresses {
+		return
+	}
+	contacts := slices.Clone(r.cfg.Contacts)
+	for _, m := range r.cfg.Members {
+		contacts = append(contacts, m.Address)
+	}
+	for _, address := range contacts {
+		r.requestStatus(actor.NewPID(address, Name(r.cfg.Group, 0)))
+	}
 }
 
-// requestStatus requests the status of a member, and cancels the last request.
 func (r *raftActor) requestStatus(member *actor.PID) {
-	r.removalDetector.stop()
-	pid, cancel := newCallbackProcess(r.system, "status", func(reply any) {
-		if s, ok := reply.(*Status); ok {
-			r.mailbox.PostUserMessage(&memberStatus{member.Address, s})
-		}
-	})
-	r.removalDetector.cancel = cancel
-	async.Send(r.system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: pid})
+	d := &r.removalDetector
+	if d.sender == nil {
+		d.sender, d.cancel = newCallbackProcess(r.system, "status", func(reply any) {
+			if s, ok := reply.(*Status); ok {
+				r.mailbox.PostUserMessage(&memberStatus{s})
+			}
+		})
+	}
+	async.Send(r.system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: d.sender})
 }
 
 func (s *removalDetector) stop() {
@@ -359,35 +336,43 @@ func (s *removalDetector) stop() {
 	}
 }
 
-// onStatus evaluates the status of a leader. The status of another member names the leader, to
-// which the next request goes.
-func (r *raftActor) onStatus(m *memberStatus) {
-	s := m.status
+// onStatus records the address of a member that has moved, and evaluates the status of a leader.
+// The status of another member names the leader, to which the next request goes.
+func (r *raftActor) onStatus(s *Status) {
+	m, isMember := r.node.Configuration().Member(ID(s.Id))
+	isSameGroup := s.GroupId == r.statusSnapshot.groupID
+	if isMember && m.ID != r.cfg.ID && isSameGroup && s.Address != "" {
+		r.moved[Member{m.ID, m.Address}] = s.Address
+		r.link.Configure(r.configuration())
+	}
 	switch {
 	case r.node.Leader() != node.None || s.Leader == 0 || Term(s.Term) < r.node.Term():
-	case r.identity.conflict != 0: // the leader may be that of another group
-	case s.Role == Status_LEADER:
-		if r.removalDetector.isConfirmed(r.cfg.ID, s) {
-			r.removed(ID(s.Id))
-		}
-	default:
-		for _, leader := range s.Members {
-			if leader.Id != s.Leader {
-				continue
-			}
-			pid := actor.NewPID(m.systemAddress, Name(s.Group, ID(leader.Id)))
-			if _, isLocal := r.system.ProcessRegistry.GetLocal(pid.Id); !isLocal &&
-				leader.Address != "" {
-				pid.Address = leader.Address
-			}
+	case !isSameGroup && r.statusSnapshot.groupID != 0:
+	case s.Role != Status_LEADER:
+		if pid := r.pidAt(ID(s.Leader), s.member(ID(s.Leader)).GetAddress()); pid != nil {
 			r.requestStatus(pid)
 		}
+	case r.removalDetector.isConfirmed(r.cfg.ID, s) && r.node.Status().LastIndex > 0:
+		r.removed(ID(s.Id))
+	case s.member(r.cfg.ID).GetContact() == MemberInfo_UNREACHABLE && s.Address != "":
+		r.reportProblem(Problem_TRANSPORT, s.Id, "the leader cannot reach this member at %s: "+
+			"check its ID, address, port and certificate", s.member(r.cfg.ID).Address)
 	}
+}
+
+// member returns a member of the configuration, or nil.
+func (x *Status) member(id ID) *MemberInfo {
+	for _, m := range x.Members {
+		if ID(m.Id) == id {
+			return m
+		}
+	}
+	return nil
 }
 
 // isConfirmed reports whether a leader has committed a configuration without the member.
 func (s *removalDetector) isConfirmed(id ID, leader *Status) bool {
-	if slices.ContainsFunc(leader.Members, func(m *MemberInfo) bool { return ID(m.Id) == id }) {
+	if leader.member(id) != nil {
 		s.term = 0
 		return false
 	}

@@ -183,6 +183,11 @@ func newMetrics(provider metric.MeterProvider, cfg Config, status func() *Status
 		c, err := meter.Int64Counter(i.name, unit, description)
 		m.counters[k], errs = c, append(errs, err)
 	}
+	for c := range rejections {
+		if errs[c] == nil { // so that the first event is an increase
+			m.counters[c].Add(context.Background(), 0, m.attributeSet)
+		}
+	}
 	for k, i := range durations {
 		unit, description := i.options()
 		h, err := meter.Float64Histogram(i.name, unit, description, secondsBounds)

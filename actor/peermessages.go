@@ -354,6 +354,7 @@ func copyRequest(posted any) any {
 		r.Command, r.TimeoutMs, r.Tag, r.Direct = bytes.Clone(m.Command), m.TimeoutMs, m.Tag,
 			m.Direct
 		r.Session, r.Sequence, r.LowestUnanswered = m.Session, m.Sequence, m.LowestUnanswered
+		r.GroupId = m.GroupId
 		return envelop(&own.envelope, posted, r)
 	case *Query:
 		own := &struct {
@@ -362,7 +363,7 @@ func copyRequest(posted any) any {
 		}{}
 		r := &own.request
 		r.Payload, r.TimeoutMs, r.Tag = bytes.Clone(m.Payload), m.TimeoutMs, m.Tag
-		r.Consistency, r.MinIndex = m.Consistency, m.MinIndex
+		r.Consistency, r.MinIndex, r.GroupId = m.Consistency, m.MinIndex, m.GroupId
 		return envelop(&own.envelope, posted, r)
 	case *ChangeMembers, *OpenSession, *AwaitReady, *TransferLeadership, *TakeSnapshot:
 		return envelop(new(actor.MessageEnvelope), posted, proto.Clone(m.(proto.Message)))

@@ -672,7 +672,9 @@ type Propose struct {
 	// The reply has the same tag.
 	Tag uint64 `protobuf:"varint,6,opt,name=tag,proto3" json:"tag,omitempty"`
 	// A member that is not the leader rejects the request with NOT_LEADER, instead of forwarding it.
-	Direct        bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
+	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
+	// A member with another Status.group_id rejects the request with NOT_LEADER. 0: any group.
+	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -756,6 +758,13 @@ func (x *Propose) GetDirect() bool {
 	return false
 }
 
+func (x *Propose) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
+}
+
 // Proposed reports that the command was applied.
 type Proposed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -834,7 +843,9 @@ type OpenSession struct {
 	TimeoutMs int64                  `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Tag       uint64                 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
-	Direct        bool `protobuf:"varint,4,opt,name=direct,proto3" json:"direct,omitempty"`
+	Direct bool `protobuf:"varint,4,opt,name=direct,proto3" json:"direct,omitempty"`
+	// As in Propose.
+	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -888,6 +899,13 @@ func (x *OpenSession) GetDirect() bool {
 		return x.Direct
 	}
 	return false
+}
+
+func (x *OpenSession) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
 }
 
 // SessionOpened has the id of a new session.
@@ -950,9 +968,11 @@ type Query struct {
 	Consistency Consistency            `protobuf:"varint,2,opt,name=consistency,proto3,enum=raftactor.v1.Consistency" json:"consistency,omitempty"`
 	// The member waits until it has applied this index. If it is more than 1,048,576 above the
 	// member's log, the reply is Rejected with FAILED_PRECONDITION.
-	MinIndex      uint64 `protobuf:"varint,3,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
-	TimeoutMs     int64  `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	Tag           uint64 `protobuf:"varint,5,opt,name=tag,proto3" json:"tag,omitempty"`
+	MinIndex  uint64 `protobuf:"varint,3,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
+	TimeoutMs int64  `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	Tag       uint64 `protobuf:"varint,5,opt,name=tag,proto3" json:"tag,omitempty"`
+	// As in Propose.
+	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1018,6 +1038,13 @@ func (x *Query) GetTimeoutMs() int64 {
 func (x *Query) GetTag() uint64 {
 	if x != nil {
 		return x.Tag
+	}
+	return 0
+}
+
+func (x *Query) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
 	}
 	return 0
 }
@@ -1596,7 +1623,9 @@ type ChangeMembers struct {
 	TimeoutMs int64  `protobuf:"varint,6,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Tag       uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
-	Direct        bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
+	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
+	// As in Propose.
+	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1687,6 +1716,13 @@ func (x *ChangeMembers) GetDirect() bool {
 	return false
 }
 
+func (x *ChangeMembers) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
+}
+
 // MembersChanged reports that the change is committed.
 type MembersChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1748,7 +1784,9 @@ type TransferLeadership struct {
 	TimeoutMs int64                  `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Tag       uint64                 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
-	Direct        bool `protobuf:"varint,4,opt,name=direct,proto3" json:"direct,omitempty"`
+	Direct bool `protobuf:"varint,4,opt,name=direct,proto3" json:"direct,omitempty"`
+	// As in Propose.
+	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1809,6 +1847,13 @@ func (x *TransferLeadership) GetDirect() bool {
 		return x.Direct
 	}
 	return false
+}
+
+func (x *TransferLeadership) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
 }
 
 // LeadershipTransferred reports that the target is the leader.
@@ -2234,6 +2279,8 @@ type Status struct {
 	// The version of this member's machine, and the one that all voters have reached.
 	Version      uint32 `protobuf:"varint,29,opt,name=version,proto3" json:"version,omitempty"`
 	GroupVersion uint32 `protobuf:"varint,30,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"`
+	// Distinguishes groups of the same name, for example after a recovery. 0: not known yet.
+	GroupId uint64 `protobuf:"fixed64,31,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -2453,6 +2500,13 @@ func (x *Status) GetVersion() uint32 {
 func (x *Status) GetGroupVersion() uint32 {
 	if x != nil {
 		return x.GroupVersion
+	}
+	return 0
+}
+
+func (x *Status) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
 	}
 	return 0
 }
@@ -3121,7 +3175,7 @@ var File_actor_raft_proto protoreflect.FileDescriptor
 
 const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
-	"\x10actor/raft.proto\x12\fraftactor.v1\x1a\vactor.proto\"\xd5\x01\n" +
+	"\x10actor/raft.proto\x12\fraftactor.v1\x1a\vactor.proto\"\xf0\x01\n" +
 	"\aPropose\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\x12\x1d\n" +
 	"\n" +
@@ -3130,27 +3184,30 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12+\n" +
 	"\x11lowest_unanswered\x18\x05 \x01(\x04R\x10lowestUnanswered\x12\x10\n" +
 	"\x03tag\x18\x06 \x01(\x04R\x03tag\x12\x16\n" +
-	"\x06direct\x18\b \x01(\bR\x06directJ\x04\b\a\x10\b\"^\n" +
+	"\x06direct\x18\b \x01(\bR\x06direct\x12\x19\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdJ\x04\b\a\x10\b\"^\n" +
 	"\bProposed\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
 	"\x06result\x18\x03 \x01(\fR\x06result\x12\x10\n" +
-	"\x03tag\x18\x04 \x01(\x04R\x03tag\"\\\n" +
+	"\x03tag\x18\x04 \x01(\x04R\x03tag\"w\n" +
 	"\vOpenSession\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x01 \x01(\x03R\ttimeoutMs\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\x04R\x03tag\x12\x16\n" +
-	"\x06direct\x18\x04 \x01(\bR\x06directJ\x04\b\x03\x10\x04\";\n" +
+	"\x06direct\x18\x04 \x01(\bR\x06direct\x12\x19\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdJ\x04\b\x03\x10\x04\";\n" +
 	"\rSessionOpened\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\xb2\x01\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\xcd\x01\n" +
 	"\x05Query\x12\x18\n" +
 	"\apayload\x18\x01 \x01(\fR\apayload\x12;\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x19.raftactor.v1.ConsistencyR\vconsistency\x12\x1b\n" +
 	"\tmin_index\x18\x03 \x01(\x04R\bminIndex\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\x12\x10\n" +
-	"\x03tag\x18\x05 \x01(\x04R\x03tagJ\x04\b\x06\x10\a\"H\n" +
+	"\x03tag\x18\x05 \x01(\x04R\x03tag\x12\x19\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdJ\x04\b\x06\x10\a\"H\n" +
 	"\x06Answer\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\x12\x10\n" +
@@ -3200,7 +3257,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"subscriber\x18\x01 \x01(\v2\n" +
 	".actor.PIDR\n" +
-	"subscriber\"\xd3\x02\n" +
+	"subscriber\"\xee\x02\n" +
 	"\rChangeMembers\x12:\n" +
 	"\x06change\x18\x01 \x01(\x0e2\".raftactor.v1.ChangeMembers.ChangeR\x06change\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x18\n" +
@@ -3210,7 +3267,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\x12\x10\n" +
 	"\x03tag\x18\a \x01(\x04R\x03tag\x12\x16\n" +
-	"\x06direct\x18\b \x01(\bR\x06direct\"[\n" +
+	"\x06direct\x18\b \x01(\bR\x06direct\x12\x19\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupId\"[\n" +
 	"\x06Change\x12\x16\n" +
 	"\x12CHANGE_UNSPECIFIED\x10\x00\x12\a\n" +
 	"\x03ADD\x10\x01\x12\v\n" +
@@ -3222,13 +3280,14 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\aREPLACE\x10\x05\"8\n" +
 	"\x0eMembersChanged\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"u\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\x90\x01\n" +
 	"\x12TransferLeadership\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\x04R\x06target\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\x04R\x03tag\x12\x16\n" +
-	"\x06direct\x18\x04 \x01(\bR\x06direct\")\n" +
+	"\x06direct\x18\x04 \x01(\bR\x06direct\x12\x19\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupId\")\n" +
 	"\x15LeadershipTransferred\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\"?\n" +
 	"\fTakeSnapshot\x12\x1d\n" +
@@ -3254,7 +3313,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xa9\t\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xc4\t\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -3286,7 +3345,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\fpinned_bytes\x18\x16 \x01(\x03R\vpinnedBytes\x12/\n" +
 	"\x14leader_since_unix_ms\x18\x18 \x01(\x03R\x11leaderSinceUnixMs\x12\x18\n" +
 	"\aversion\x18\x1d \x01(\rR\aversion\x12#\n" +
-	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12@\n" +
+	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12\x19\n" +
+	"\bgroup_id\x18\x1f \x01(\x06R\agroupId\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +

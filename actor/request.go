@@ -514,7 +514,7 @@ func (r *raftActor) rejection(err error) *Rejected {
 		rejected.Code = Code_NOT_LEADER
 		rejected.Leader = uint64(notLeader.Leader)
 		if notLeader.Leader != node.None {
-			rejected.LeaderPid = r.pidOf(notLeader.Leader)
+			rejected.LeaderPid = r.pidAt(notLeader.Leader, r.addressOf(notLeader.Leader))
 			break
 		}
 		rejected.RetryAfterMs = retryAfterMs
@@ -547,15 +547,15 @@ func (r *raftActor) notLeader() *Rejected {
 	return r.rejection(&node.NotLeaderError{Leader: r.node.Leader(), Term: r.node.Term()})
 }
 
-// pidOf returns the raft actor of another member: in this actor system or, with remoting, at its
-// address in the configuration. Otherwise it returns nil: without remoting, the PIDs of two actor
+// pidAt returns the raft actor of another member: in this actor system or, with remoting, at its
+// address. Otherwise it returns nil: without remoting, the PIDs of two actor
 // systems look the same.
-func (r *raftActor) pidOf(id ID) *actor.PID {
+func (r *raftActor) pidAt(id ID, address string) *actor.PID {
 	pid := actor.NewPID(r.self.Address, Name(r.cfg.Group, id))
 	if _, here := r.system.ProcessRegistry.GetLocal(pid.Id); here {
 		return pid
 	}
-	if pid.Address = r.addressOf(id); pid.Address == "" || r.self.Address == localAddress {
+	if pid.Address = address; pid.Address == "" || r.self.Address == localAddress {
 		return nil
 	}
 	return pid

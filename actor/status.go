@@ -2,6 +2,8 @@ package raft
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -35,6 +37,8 @@ type statusSnapshot struct {
 	applied          Index
 	appliedAt, clock int64
 	stopped          bool
+	// groupID is a hash of the group's id. The id itself would let a stranger speak as a leader.
+	groupID uint64
 	// snapshot is the latest one in the log.
 	snapshot node.SnapshotMeta
 	// leaderSince is the Unix time in milliseconds of the last change of leader, or zero.
@@ -97,6 +101,10 @@ func (r *raftActor) updateStatus() {
 	defer p.mu.Unlock()
 	if now.Snapshot != p.now.Snapshot || p.snapshot.Index == 0 {
 		p.snapshot = r.storage.Log().Snapshot()
+	}
+	if now.Group != p.now.Group {
+		hash := sha256.Sum256(fmt.Append(nil, now.Group))
+		p.groupID = binary.BigEndian.Uint64(hash[:]) | 1
 	}
 	if now.Leader != p.now.Leader {
 		if p.leaderSince = 0; now.Leader != node.None {
@@ -182,8 +190,8 @@ func (r *raftActor) ownStatus() *Status {
 	s := &Status{
 		Group: r.cfg.Group, Id: uint64(r.cfg.ID), Incarnation: uint64(now.Incarnation),
 		Role: Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
-		TransferTarget: uint64(now.TransferTarget),
-		Version:        r.cfg.Version, GroupVersion: now.Configuration.Version,
+		TransferTarget: uint64(now.TransferTarget), GroupId: p.groupID,
+		Version: r.cfg.Version, GroupVersion: now.Configuration.Version,
 		FirstIndex: uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot),
 		CommitIndex:   uint64(now.Commit), AppliedIndex: uint64(applied),

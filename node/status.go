@@ -3,6 +3,8 @@ package node
 // Status describes a node between two steps.
 type Status struct {
 	Incarnation Incarnation
+	// Group is zero until the member knows that the id of its group is committed.
+	Group GroupID
 
 	Role Role
 	Term Term
@@ -59,7 +61,7 @@ func (n *Node) Status() Status {
 		Snapshot: n.snapshots.index, Commit: n.commit, Durable: n.disk.durable,
 		Applied: n.applied, MachineApplied: n.machine.applied,
 		Configuration: n.members.newest.configuration, TransferTarget: n.transfer.target,
-		UnappliedBytes: n.machine.bytes,
+		UnappliedBytes: n.machine.bytes, Group: n.group,
 	}
 	if n.disk.pending.count > 0 {
 		oldest := n.disk.pending.at(0)

@@ -287,6 +287,7 @@ func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
 		c.peer.reportRefusal(err)
 		return
 	}
+	e.FromAddress = c.remote.address
 	for _, message := range e.Messages {
 		message.Head().FromSystem = c.identity.System
 	}
