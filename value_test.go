@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/big"
 	"os"
 	"path/filepath"
 	"slices"
@@ -156,6 +157,7 @@ func TestAsk(t *testing.T) {
 
 // Three systems found a group. It continues when one is gone.
 func TestFounders(t *testing.T) {
+	t.Parallel()
 	addresses := []string{proxytest.FreeAddress(t), proxytest.FreeAddress(t), proxytest.FreeAddress(t)}
 	founders := fmt.Sprintf("1=%s, 2=%s, 3=%s", addresses[0], addresses[1], addresses[2])
 	var values []*bankValue
@@ -211,6 +213,7 @@ func TestFounders(t *testing.T) {
 
 // Several members in one process agree, and a process without a member uses them.
 func TestOpenLocalAndConnect(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	all, err := raftactor.OpenLocal(newSystem(), "bank", 3, raftactor.Options{Dir: t.TempDir()}, apply)
@@ -254,6 +257,7 @@ func TestOpenLocalAndConnect(t *testing.T) {
 
 // A member joins a group, votes, leaves and returns.
 func TestJoin(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	address := proxytest.FreeAddress(t)
@@ -291,6 +295,7 @@ func TestJoin(t *testing.T) {
 
 // A member that has joined can start when the member at Join is down.
 func TestJoinedMemberStartsFirst(t *testing.T) {
+	t.Parallel()
 	address, dir := proxytest.FreeAddress(t), t.TempDir()
 	first := open(t, newSystem(), raftactor.Options{Founders: "1=" + address, Insecure: true})
 	for _, isDown := range []bool{false, true} {
@@ -371,11 +376,28 @@ func TestOpenErrors(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
+	type omitted struct {
+		Names map[string]int `json:",omitempty"`
+	}
+	type stamped struct {
+		time.Time
+		N int
+	}
+	_, err = raftactor.Open(system, "lossy", raftactor.Options{Founders: "1=a:1,1=b:99999", TLS: "missing", Dir: os.Args[0]},
+		func(*omitted, stamped) (map[string]big.Int, error) { return nil, nil })
+	for _, want := range []string{
+		"use omitzero", "inherits the encoding of time.Time", "use *big.Int",
+		"repeats an ID", `invalid founder "1=b:99999"`, "missing.crt", "not a directory",
+	} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
 	dir := t.TempDir()
 	first := open(t, system, raftactor.Options{Dir: dir})
 	defer first.Close(context.Background())
-	if _, err := raftactor.Open(system, "bank", raftactor.Options{Dir: dir}, apply); err == nil {
-		t.Error("two members have one name")
+	if _, err := raftactor.Open(system, "bank", raftactor.Options{ID: 2}, apply); err == nil {
+		t.Error("two groups have one name")
 	}
 	second, err := raftactor.Open(system, "other", raftactor.Options{Dir: dir}, apply)
 	if err != nil {
@@ -426,6 +448,7 @@ func Example() {
 
 // Members authenticate each other with certificates from files, and use an open store and remote.
 func TestOwnStoreRemoteAndTLS(t *testing.T) {
+	t.Parallel()
 	authority, err := certs.NewAuthority()
 	if err != nil {
 		t.Fatal(err)
@@ -527,6 +550,7 @@ func TestFailures(t *testing.T) {
 
 // A member that has lost its directory, or has none, returns to its group by itself.
 func TestLostDirectory(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	addresses := []string{proxytest.FreeAddress(t), proxytest.FreeAddress(t), proxytest.FreeAddress(t)}
@@ -574,6 +598,7 @@ func TestLostDirectory(t *testing.T) {
 
 // All machines get new addresses at once. The members continue with their directories.
 func TestAllMembersMove(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
@@ -609,6 +634,7 @@ func TestAllMembersMove(t *testing.T) {
 
 // A process with the ID of a running member takes no member's place, and the group continues.
 func TestCopiedID(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	addresses := []string{proxytest.FreeAddress(t), proxytest.FreeAddress(t), proxytest.FreeAddress(t)}
@@ -691,6 +717,7 @@ func TestValuesKeepApart(t *testing.T) {
 
 // Members whose stores were repaired found no empty group, but return to one that has the data.
 func TestRepairedStores(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	addresses := []string{proxytest.FreeAddress(t), proxytest.FreeAddress(t), proxytest.FreeAddress(t)}
@@ -731,4 +758,26 @@ func TestRepairedStores(t *testing.T) {
 		defer members[i].Close(context.Background())
 	}
 	expectBalance(t, members[2], "bob", 10)
+}
+
+func TestAskTimesOut(t *testing.T) {
+	system, limits := newSystem(), raft.Limits{RequestTimeout: 50 * time.Millisecond}
+	members, err := raftactor.OpenLocal(system, "bank", 2, raftactor.Options{Limits: limits}, apply)
+	must(t, err)
+	must(t, members[1].Close(t.Context()))
+	defer members[0].Close(context.Background())
+	ctx, answer := context.WithCancelCause(patient(t))
+	system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+		members[0].Ask(c, transfer{}, func(_ int, err error) { answer(err) })
+	}))
+	if <-ctx.Done(); !errors.Is(context.Cause(ctx), raft.ErrNotApplied) {
+		t.Errorf("got %v, want ErrNotApplied", context.Cause(ctx))
+	}
+}
+
+func TestCommandErrorsMatchWrappedErrors(t *testing.T) {
+	err := &raftactor.CommandError{Reason: fmt.Errorf("ann: %w", errFunds).Error()}
+	if !errors.Is(err, errFunds) || errors.Is(err, errors.New("funds")) {
+		t.Errorf("%q must match only whole parts", err)
+	}
 }

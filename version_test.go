@@ -27,6 +27,7 @@ func (o *operation) MinVersion() uint32 {
 func countOperation(n *int, _ *operation) (int, error) { *n++; return *n, nil }
 
 func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	dir, members := t.TempDir(), map[uint64]*raftactor.Value[int, *operation, int]{}

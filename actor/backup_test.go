@@ -1,12 +1,20 @@
 package raft_test
 
 import (
+	"context"
+	"io"
 	"os"
+	"runtime"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/persist"
 )
 
 // problem returns the problem of one kind in a member's status, or nil.
@@ -80,4 +88,80 @@ func TestTheLastCopySurvives(t *testing.T) {
 	if s := g.status(3); s.CommitIndex < before || s.Leader != 0 { // there may be later entries
 		t.Errorf("member 3 has committed %d and applied %d with leader %d, want at least %d without a leader", s.CommitIndex, s.AppliedIndex, s.Leader, before)
 	}
+}
+
+// A largeTally has snapshots of 1 GiB, which it does not hold in memory.
+type largeTally struct{ tally }
+
+func (m *largeTally) Snapshot() (raft.View, error) { return m, nil }
+func (*largeTally) Release()                       {}
+
+func (*largeTally) WriteTo(w io.Writer) (written int64, err error) {
+	for block := make([]byte, 64<<10); written < 1<<30 && err == nil; written += int64(len(block)) {
+		_, err = w.Write(block)
+	}
+	return written, err
+}
+
+// BenchmarkBackup compares the p99 of 8 proposers during a backup of the leader with that before.
+// All members share one disk.
+func BenchmarkBackup(b *testing.B) {
+	must := func(err error) {
+		if err != nil {
+			b.Fatal(err)
+		}
+	}
+	system, transport, logger := actor.NewActorSystem(), raft.NewMemoryTransport(), hclog.NewNullLogger()
+	var pids []*actor.PID
+	for _, m := range founders() {
+		store, err := persist.Open(b.TempDir(), persist.Options{Logger: logger})
+		must(err)
+		defer store.Close()
+		pid, err := raft.Spawn(system.Root, raft.Config{
+			Group: "g", ID: m.ID, Members: founders(), Store: store, Transport: transport, Logger: logger,
+			Limits: raft.Limits{SnapshotEntries: raft.Unlimited},
+		}, func() raft.Machine { return &largeTally{} })
+		must(err)
+		defer func() { must(system.Root.StopFuture(pid).Wait()) }()
+		pids = append(pids, pid)
+	}
+	client := raft.NewClient(system, pids...)
+	defer client.Close()
+	must(client.TransferLeadership(b.Context(), 1))
+	time.Sleep(3 * time.Second) // the stores fill their spare segments
+	var before, during []time.Duration
+	for b.Loop() {
+		before = append(before, latenciesDuring(client, func() { time.Sleep(3 * time.Second) })...)
+		during = append(during, latenciesDuring(client, func() {
+			meta, state, err := client.OpenSnapshot(b.Context(), pids[0])
+			must(err)
+			must(persist.WriteBackup(io.Discard, "g", meta, state))
+		})...)
+	}
+	for unit, all := range map[string][]time.Duration{"p99-µs-before": before, "p99-µs-during": during} {
+		slices.Sort(all)
+		b.ReportMetric(float64(all[len(all)*99/100].Microseconds()), unit)
+	}
+	var memory runtime.MemStats
+	runtime.ReadMemStats(&memory)
+	b.ReportMetric(float64(memory.HeapSys>>20), "heap-MiB")
+}
+
+func latenciesDuring(client *raft.Client, do func()) []time.Duration {
+	ctx, cancel := context.WithCancel(context.Background())
+	var proposers sync.WaitGroup
+	latencies := make([][]time.Duration, 8)
+	for i := range latencies {
+		proposers.Go(func() {
+			for ctx.Err() == nil {
+				start := time.Now()
+				_, _ = client.Propose(ctx, nil) // it only fails when it is canceled
+				latencies[i] = append(latencies[i], time.Since(start))
+			}
+		})
+	}
+	do()
+	cancel()
+	proposers.Wait()
+	return slices.Concat(latencies...)
 }

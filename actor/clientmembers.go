@@ -454,8 +454,9 @@ func (d *destination) send(attempt *request) {
 		d.process.SendUserMessage(d.pid, attempt)
 	default:
 		m := attempt.toMessage().ProtoReflect()
-		if field := m.Descriptor().Fields().ByName("group_id"); field != nil {
-			m.Set(field, protoreflect.ValueOfUint64(d.client.groupID.Load()))
+		field := m.Descriptor().Fields().ByName("group_id")
+		if group := d.client.groupID.Load(); group != 0 && field != nil {
+			m.Set(field, protoreflect.ValueOfUint64(group))
 		}
 		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
 			Message: m.Interface(), Sender: d.client.remoteRequests.add(attempt, d.pid),

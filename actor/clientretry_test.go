@@ -336,14 +336,13 @@ func TestAQueryMayTakeAsLongAsItsContext(t *testing.T) {
 	client := f.client(ClientConfig{}, 1)
 	defer client.Close()
 	var err error
-	f.doing(func() {
-		ended := make(chan struct{})
-		go func() { _, err = client.Query(context.Background(), nil); close(ended) }()
-		c, start := <-queries, f.clock.Now()
-		await(t, "a minute", func() bool { return f.clock.Now() > start+time.Minute })
-		c.answer(f.system, *applied)
-		<-ended
-	})
+	var c *request
+	ended := make(chan struct{})
+	go func() { _, err = client.Query(context.Background(), nil); close(ended) }()
+	f.doing(func() { c = <-queries })
+	f.pass(int(2 * time.Minute / step))
+	c.answer(f.system, *applied)
+	f.doing(func() { <-ended })
 	if err != nil || len(queries) > 0 {
 		t.Errorf("got %v, and %d more attempts", err, len(queries))
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
+	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
@@ -62,7 +63,8 @@ func ExampleSpawn_metrics() {
 		return all
 	}
 	member := spawnOne(system)
-	for len(collect()) == 0 { // the member makes its instruments while it starts
+	isCounter := func(m metricdata.Metrics) bool { return m.Name == "raftactor.leader.changes" }
+	for !slices.ContainsFunc(collect(), isCounter) { // the member makes its instruments while it starts
 		runtime.Gosched()
 	}
 	client := raft.NewClient(system, member)

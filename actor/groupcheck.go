@@ -314,7 +314,9 @@ func (r *raftActor) probeRemoval(elapsed int64) {
 		contacts = append(contacts, m.Address)
 	}
 	for _, address := range contacts {
-		r.requestStatus(actor.NewPID(address, Name(r.cfg.Group, 0)))
+		if address != r.self.Address {
+			r.requestStatus(actor.NewPID(address, Name(r.cfg.Group, 0)))
+		}
 	}
 }
 

@@ -158,6 +158,9 @@ func (m *metricsActor) Receive(ctx actor.Context) {
 		}
 		m.metrics = made
 		m.stats.metrics.Store(made)
+		for _, c := range made.counters[:rejections] { // so that the first event is an increase
+			c.Add(context.Background(), 0, made.attributeSet)
+		}
 	case *actor.Stopping, *actor.Restarting:
 		m.metrics.stop()
 	}
@@ -182,11 +185,6 @@ func newMetrics(provider metric.MeterProvider, cfg Config, status func() *Status
 		unit, description := i.options()
 		c, err := meter.Int64Counter(i.name, unit, description)
 		m.counters[k], errs = c, append(errs, err)
-	}
-	for c := range rejections {
-		if errs[c] == nil { // so that the first event is an increase
-			m.counters[c].Add(context.Background(), 0, m.attributeSet)
-		}
 	}
 	for k, i := range durations {
 		unit, description := i.options()

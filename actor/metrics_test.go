@@ -298,9 +298,9 @@ func TestSnapshotsAreCounted(t *testing.T) {
 	f.spawnJoiner(2, &journal{})
 	done[*MembersChanged](f, 1, addLearner(2, ""))
 	f.pass(20)
-	c.expect(t, "raftactor.snapshot.taken", map[string]int64{"member=1": 1})
-	c.expect(t, "raftactor.snapshot.sent", map[string]int64{"member=1": 1})
-	c.expect(t, "raftactor.snapshot.installed", map[string]int64{"member=2": 1})
+	c.expect(t, "raftactor.snapshot.taken", map[string]int64{"member=1": 1, "member=2": 0})
+	c.expect(t, "raftactor.snapshot.sent", map[string]int64{"member=1": 1, "member=2": 0})
+	c.expect(t, "raftactor.snapshot.installed", map[string]int64{"member=1": 0, "member=2": 1})
 }
 
 func TestWhatIsDroppedIsCounted(t *testing.T) {
@@ -316,7 +316,9 @@ func TestWhatIsDroppedIsCounted(t *testing.T) {
 	if dropped == 0 {
 		t.Fatal("nothing was dropped")
 	}
-	c.expect(t, "raftactor.peer.dropped", map[string]int64{fmt.Sprintf("member=%d", held): int64(dropped)})
+	want := map[string]int64{"member=1": 0, "member=2": 0, "member=3": 0}
+	want[fmt.Sprintf("member=%d", held)] = int64(dropped)
+	c.expect(t, "raftactor.peer.dropped", want)
 }
 
 // A member that has stopped is not observed any more, and one that is spawned again is observed once.

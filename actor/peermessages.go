@@ -408,6 +408,12 @@ func (*Applied) IgnoreDeadLetterLogging() {}
 // IgnoreDeadLetterLogging keeps the state out of Proto.Actor's logs.
 func (*SnapshotPart) IgnoreDeadLetterLogging() {}
 
+// IgnoreDeadLetterLogging keeps the search for members out of Proto.Actor's logs.
+func (*GetStatus) IgnoreDeadLetterLogging() {}
+
+// IgnoreDeadLetterLogging keeps late replies out of Proto.Actor's logs.
+func (*Status) IgnoreDeadLetterLogging() {}
+
 func (*forward) IgnoreDeadLetterLogging() {}
 
 func (*applierWork) IgnoreDeadLetterLogging()     {}

@@ -33,3 +33,18 @@ func TestCommandsWaitForTheVersionOfAllVoters(t *testing.T) {
 		t.Errorf("got version %d after a membership change, want 1", got)
 	}
 }
+
+// An older member would accept the command as one of its own version.
+func TestAClientStaysWithItsUpgradedMember(t *testing.T) {
+	f, leader := newGroup(t)
+	upgraded := f.others(leader)[0]
+	f.stop(upgraded)
+	f.configure = func(c *Config) { c.Version = 1 }
+	f.spawn(upgraded, &journal{})
+	client := f.client(ClientConfig{}, upgraded)
+	defer client.Close()
+	proposal := f.proposes(t.Context(), client, "new")
+	if f.pass(100); proposal.ended > 0 {
+		t.Errorf("got %v, %v before the upgrade of the others", proposal.result, proposal.err)
+	}
+}

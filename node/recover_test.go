@@ -97,8 +97,31 @@ func TestRestoredGroup(t *testing.T) {
 	c.Settle()
 	want.System, want.Address = "s", "db1:7001"
 	c.Step(1, &node.AddMember{ID: 1, Address: want.Address, Incarnation: want.Incarnation})
-	c.Settle()
+	c.Run(2)
 	if got := c.Member(1).Node().Configuration(); got.Group != 77 || len(got.Members) != 1 || got.Members[0] != want {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// With the group id, a stranger could speak as a leader.
+func TestStrangersDoNotLearnTheGroupID(t *testing.T) {
+	var replies []node.GroupID
+	c := nodetest.New(nodetest.Options{Unchecked: true, Observe: func(_ node.ID, _ node.Event, actions []node.Action) {
+		for _, a := range actionsOf[*node.Send](actions) {
+			if a.To == 99 {
+				replies = append(replies, a.Message.Head().Group)
+			}
+		}
+	}})
+	c.Bootstrap(1, 2, 3)
+	c.Elect(1)
+	c.Run(4)
+	for _, guess := range []node.GroupID{0, 123} {
+		c.Step(2, &node.Receive{Message: &node.Heartbeat{Round: 1, Header: node.Header{
+			From: 99, To: 2, FromIncarnation: 5, FromStart: 5, Term: 9, Group: guess,
+		}}})
+	}
+	if id := c.Member(2).Node().Status().Group; len(replies) != 1 || replies[0] == id || replies[0] == 123 {
+		t.Errorf("got replies with the ids %x, want one that is neither %x nor the guess", replies, id)
 	}
 }
