@@ -1,6 +1,8 @@
 package main
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"os"
 	"path/filepath"
 	"strings"
@@ -29,5 +31,28 @@ func TestCertificates(t *testing.T) {
 	}
 	if code, _, stderr := ctl("certs", dir); code != exitUsage || !strings.Contains(stderr, "db1 db2 db3") {
 		t.Errorf("got code %d and %q, want the usage", code, stderr)
+	}
+}
+
+func TestRenewalKeepsTheClusterAndOtherCertificates(t *testing.T) {
+	dir := t.TempDir()
+	load := func(name string) *x509.Certificate {
+		name = filepath.Join(dir, name)
+		pair, err := tls.LoadX509KeyPair(name+".crt", name+".key")
+		must(t, err)
+		return pair.Leaf
+	}
+	ctl("certs", dir, "db1", "--cluster", "prod")
+	client, old := load("client"), load("db1")
+	ctl("certs", dir, "db1")
+	if c := load("db1"); c.Equal(old) || c.URIs[0].Host != "prod" || !load("client").Equal(client) {
+		t.Errorf("got %v, want a new certificate of prod for db1 only", c.URIs)
+	}
+	if code, _, _ := ctl("certs", dir, "db1", "--cluster", "test"); code != exitFailed {
+		t.Errorf("another cluster: got code %d", code)
+	}
+	ctl("certs", dir, "client")
+	if c := load("client"); c.Equal(client) || c.URIs[0].String() != "raft://prod" {
+		t.Errorf("got %v, want a new certificate for clients", c.URIs)
 	}
 }
