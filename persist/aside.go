@@ -17,15 +17,21 @@ import (
 // can be opened like the store. The caller has locked the directory. After an error, for example
 // because the disk is full, there is no copy.
 func KeepCopy(dir string) (copy string, err error) {
-	return setAside(vfs.OS{}, filepath.Clean(dir), nil)
+	return setAside(vfs.OS{}, filepath.Clean(dir), nil, false)
 }
+
+// RepairedFile is a file in the directory of a repaired store. A member that has lost its data must
+// not found its group again: the data may be in the directories of other members, or in the former
+// files.
+const RepairedFile = "repaired"
 
 // asidePrefix and a number are the name of a directory with former files of a store.
 const asidePrefix = "old-"
 
 // setAside keeps the files of a store in a new directory below it: it copies them, and then moves
-// those in moved instead, in this order. If copying fails, nothing has changed.
-func setAside(fs vfs.FS, dir string, moved []string) (aside string, err error) {
+// those in moved instead, in this order. If copying fails, nothing has changed. For a repair, the
+// [RepairedFile] is durable before the store loses a file.
+func setAside(fs vfs.FS, dir string, moved []string, isRepair bool) (aside string, err error) {
 	files, err := storeFiles(fs, dir)
 	if err != nil {
 		return "", err
@@ -42,7 +48,14 @@ func setAside(fs vfs.FS, dir string, moved []string) (aside string, err error) {
 	copied := slices.DeleteFunc(files, func(name string) bool {
 		return slices.Contains(moved, name)
 	})
-	if err := copyFiles(fs, dir, aside, copied); err != nil {
+	err = copyFiles(fs, dir, aside, copied)
+	if err == nil && isRepair && !slices.Contains(names, RepairedFile) {
+		var marker vfs.File
+		if marker, err = fs.Create(filepath.Join(dir, RepairedFile)); err == nil {
+			err = errors.Join(marker.Sync(), marker.Close(), fs.SyncDir(dir))
+		}
+	}
+	if err != nil {
 		for _, name := range append(copied, snapshotsDir, ".") {
 			_ = fs.Remove(filepath.Join(aside, name))
 		}

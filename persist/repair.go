@@ -28,11 +28,6 @@ type RepairPlan struct {
 // IsNeeded reports whether the store is damaged.
 func (p *RepairPlan) IsNeeded() bool { return !p.Found.OK() }
 
-// RepairedFile is a file in the directory of a repaired store. A member that has lost its data must
-// not found its group again: the data may be in the directories of other members, or in the former
-// files.
-const RepairedFile = "repaired"
-
 // Repair makes a damaged store usable again, if confirm agrees to the plan. The former files stay
 // in a new directory below that of the store, whose path is the result.
 //
@@ -58,7 +53,7 @@ func repair(dir string, opts Options, confirm func(*RepairPlan) bool) (aside str
 		return "", err
 	}
 	if plan.IsNeeded() && confirm(plan) {
-		aside, err = setAside(opts.fs, dir, plan.Moved)
+		aside, err = setAside(opts.fs, dir, plan.Moved, true)
 	}
 	if err := errors.Join(err, locked.Close()); err != nil || aside == "" {
 		return "", err

@@ -125,3 +125,20 @@ func TestRepairThatIsImpossible(t *testing.T) {
 	}
 	must(t, locked.Close())
 }
+
+// Otherwise, members could found an empty group after an interrupted repair.
+func TestRepairMarksTheStoreBeforeItMovesFiles(t *testing.T) {
+	sp := newSpecimen(t, true)
+	must(t, sp.disk.Flip(filepath.Join(sp.dir, "0000000000000002.wal"), 4200, 1))
+	disk := sp.disk.Kill()
+	disk.Inject(func(op simfs.Op) *simfs.Fault {
+		if op.Kind == simfs.Rename {
+			return &simfs.Fault{Err: syscall.EIO}
+		}
+		return nil
+	})
+	_, _, err := repairAll(disk, sp.dir)
+	if names, _ := disk.ReadDir(sp.dir); err == nil || !slices.Contains(names, RepairedFile) {
+		t.Errorf("got %v and the files %v", err, names)
+	}
+}

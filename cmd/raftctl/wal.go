@@ -106,9 +106,6 @@ func (c *repairCommand) Run(out *printer) error {
 		return errReported
 	}
 	marker := filepath.Join(c.Dir, persist.RepairedFile)
-	if err := os.WriteFile(marker, nil, 0o600); err != nil {
-		return err
-	}
 	out.line("\nThe store is repaired. All former files are in %[1]s.\n"+
 		"Next, start the process as before. Members without data get it from their groups again. "+
 		"If no other member has the data of a group, it is only in the former files: restore it "+
