@@ -149,6 +149,33 @@ func Dump(dir string, visit func(*RecordInfo) error) (*Inspection, error) {
 	return inspectOnce(vfs.OS{}, dir, visit)
 }
 
+// Salvage calls visit with the records of all intact batches in order, also after damage, and gap
+// where batches are missing. Only records of the kind member have a Member. The Index of a
+// checkpoint is that of the last released entry. It changes nothing.
+func Salvage(dir string, gap func(), visit func(*RecordInfo) error) error {
+	var chain uint32
+	return replay.Salvage(vfs.OS{}, dir, func(b *replay.Batch) (err error) {
+		if b.Header.Previous != chain {
+			gap()
+		}
+		chain = b.Chain
+		end := b.Offset + format.BatchHeaderBytes + int64(len(b.Payload))
+		for records := b.Payload; len(records) > 0 && err == nil; {
+			r, rest, _ := format.Split(records) // the batch is verified
+			info := newRecordInfo(r, b, end-int64(len(records)), MemberName{})
+			switch r.Kind {
+			case format.KindMember:
+				info.Member, _ = r.Member()
+			case format.KindCheckpoint:
+				c, _ := r.Checkpoint()
+				info.Index = c.Through
+			}
+			records, err = rest, visit(info)
+		}
+		return err
+	})
+}
+
 func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspection, error) {
 	dir = filepath.Clean(dir)
 	i, members := &Inspection{Dir: dir}, newRecoveredMembers()

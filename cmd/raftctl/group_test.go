@@ -128,6 +128,9 @@ func TestCommandsInTheGuide(t *testing.T) {
 		must(t, m.Close(ctx))
 	}
 	for _, command := range offline {
+		if strings.Contains(command, "--into") { // the row before has made data a new group
+			command = strings.Replace(command, " data ", " data/old-1 ", 1)
+		}
 		run(command)
 	}
 }

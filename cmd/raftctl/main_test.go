@@ -101,9 +101,7 @@ func TestDumpShowsRecordsWithoutCommands(t *testing.T) {
 			t.Errorf("%v: got %d, %q,\n%s", args, code, errs, one)
 		}
 	}
-	if code, out, _ := ctl("wal", "dump", dir, "-group", "none"); code != exitOK || out != "" {
-		t.Errorf("got %d, %q", code, out)
-	}
+	expectOutput(t, exitFailed, "members of: a, b", "wal", "dump", dir, "-group", "none")
 }
 
 func TestVerifySaysSoundOrWhatIsDamaged(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -22,6 +22,7 @@ type recoverCommand struct {
 	Group string   `required:"" placeholder:"G" help:"Name of the group."`
 	Yes   bool     `help:"Make the changes. Without it, the command only describes them."`
 	Force bool     `help:"Also if a majority survived."`
+	Into  string   `placeholder:"NEW-DIR" help:"Salvage damaged directories into this new one."`
 
 	hasMajority bool
 }
@@ -30,7 +31,9 @@ type recoverCommand struct {
 func (*recoverCommand) Help() string {
 	return "If a majority of a group is lost for good, the group accepts no more commands. This " +
 		"command founds a new group with one member: the surviving one with the newest log. The " +
-		"other groups in the directories stay as they are."
+		"other groups in the directories stay as they are.\n\n" +
+		"With --into, the directories may be damaged, or the former files of a repair. The " +
+		"command only reads them, and combines their intact snapshots and entries."
 }
 
 // A survivor is a member of the group in a directory.
@@ -49,17 +52,62 @@ func (c *recoverCommand) Run(out *printer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
+	var stores []*persist.Inspection
+	for i, dir := range c.Dirs {
+		if slices.ContainsFunc(c.Dirs[:i], func(other string) bool { return isSame(dir, other) }) {
+			return fmt.Errorf("the directory %s is named twice", dir)
+		}
+		store, err := inspect(dir, func(dir string) (*persist.Inspection, error) {
+			if !hasStore(dir) { // the lock would leave a file
+				return nil, persist.ErrNoStore
+			}
+			lock, err := persist.Lock(dir)
+			if err != nil {
+				return nil, err
+			}
+			locks = append(locks, lock)
+			return persist.Inspect(dir)
+		})
+		if err != nil {
+			return err
+		}
+		if len(store.Unreadable) > 0 {
+			return fmt.Errorf("%w; leave %s out, or name a copy of its readable parts",
+				store.Unreadable[0], dir)
+		}
+		stores = append(stores, store)
+	}
+	if c.Into != "" {
+		return c.salvage(out)
+	}
+	return c.recoverInPlace(out, stores, unlock)
+}
+
+// isSame reports whether two paths name the same directory.
+func isSame(a, b string) bool {
+	first, _ := os.Stat(a)
+	second, _ := os.Stat(b)
+	return os.SameFile(first, second)
+}
+
+// hasStore reports whether a directory has segments or snapshots.
+func hasStore(dir string) bool {
+	segments, _ := filepath.Glob(filepath.Join(escape(dir), "*.wal")) // the patterns are valid
+	snapshots, _ := filepath.Glob(filepath.Join(escape(dir), "snapshots", "*.snap"))
+	return len(segments)+len(snapshots) > 0
+}
+
+// recoverInPlace continues with the newest log in the locked stores.
+func (c *recoverCommand) recoverInPlace(
+	out *printer, stores []*persist.Inspection, unlock func() error,
+) error {
 	var survivors []survivor
-	for _, dir := range c.Dirs {
-		found, err := c.survivorsIn(dir)
+	for _, store := range stores {
+		found, err := c.survivorsIn(store)
 		if err != nil {
 			return err
 		}
-		lock, err := persist.Lock(dir)
-		if err != nil {
-			return err
-		}
-		survivors, locks = append(survivors, found...), append(locks, lock)
+		survivors = append(survivors, found...)
 	}
 	slices.SortStableFunc(survivors, func(a, b survivor) int {
 		return cmp.Or(cmp.Compare(b.LastTerm, a.LastTerm), cmp.Compare(b.Last, a.Last))
@@ -96,25 +144,25 @@ func (c *recoverCommand) Run(out *printer) (err error) {
 }
 
 // survivorsIn returns the members of the group in a directory.
-func (c *recoverCommand) survivorsIn(dir string) (found []survivor, err error) {
-	store, err := inspect(dir, persist.Inspect)
-	switch {
-	case err != nil:
-		return nil, err
-	case !store.OK():
-		return nil, fmt.Errorf("%s is damaged: leave it out, or run: raftctl wal repair %s", dir,
-			dir)
+func (c *recoverCommand) survivorsIn(store *persist.Inspection) (found []survivor, err error) {
+	if !store.OK() {
+		return nil, fmt.Errorf("%s is damaged: add --into NEW-DIR to salvage its intact parts, "+
+			"or leave it out", store.Dir)
 	}
-	var groups []string
+	isKnown := len(store.Members) == 0 // a repair may leave none
 	for _, m := range store.Members {
-		groups = append(groups, m.Group)
+		isKnown = isKnown || m.Group == c.Group
 		if m.Group == c.Group && m.Last > 1 { // the first entry only has the founders
-			found = append(found, survivor{m, dir})
+			found = append(found, survivor{m, store.Dir})
 		}
 	}
-	if len(found) == 0 {
-		return nil, fmt.Errorf("%s has no data of the group %q; it has members of: %s", dir,
-			c.Group, cmp.Or(strings.Join(slices.Compact(groups), ", "), "no group"))
+	switch {
+	case !isKnown:
+		return nil, unknownGroup(store, c.Group)
+	case len(found) == 0:
+		return nil, fmt.Errorf("%s has no entries of the group %q: leave it out; after a repair, "+
+			"name its former files %s instead, and add --into NEW-DIR", store.Dir, c.Group,
+			filepath.Join(store.Dir, "old-NUMBER"))
 	}
 	return found, nil
 }
@@ -122,8 +170,11 @@ func (c *recoverCommand) survivorsIn(dir string) (found []survivor, err error) {
 // checkGroupIDs returns an error if the logs are not of one group, so that comparing them makes no
 // sense.
 func checkGroupIDs(survivors []survivor) error {
+	first := survivors[0]
 	for _, s := range survivors[1:] {
-		first := survivors[0]
+		if first.Configuration.Group == 0 {
+			first = s
+		}
 		a, b := first.Configuration.Group, s.Configuration.Group
 		if a != b && a != 0 && b != 0 {
 			return fmt.Errorf("%s and %s belong to different groups of the same name, for example "+

@@ -252,12 +252,18 @@ func TestRecoverTakesTheNewestLog(t *testing.T) {
 func TestRecoverRejectsWrongDirectories(t *testing.T) {
 	dir, other, damaged := makeMember(t, 1, 7, 4, 20), makeMember(t, 2, 8, 4, 20), makeStore(t)
 	spoil(t, damaged)
+	locked := makeMember(t, 3, 7, 4, 2)
+	lock, err := persist.Lock(locked)
+	must(t, err)
+	defer lock.Close()
 	for want, args := range map[string][]string{
 		"it has members of: a, b": {dir, "-group", "c"},
 		"different groups":        {dir, other, "-group", "a"},
 		"is damaged":              {damaged, "-group", "a"},
 		"has no store":            {t.TempDir(), "-group", "a"},
-		"another store uses":      {dir, dir, "-group", "a"},
+		"named twice":             {dir, dir + "/.", "-group", "a"},
+		`"a": leave it out`:       {dir, makeMember(t, 3, 0, 1, 1), "-group", "a"},
+		"another store uses":      {locked, "-group", "c"}, // before it is read
 	} {
 		before := snapshotOf(t, dir)
 		code, out, errs := ctl(append([]string{"recover", "-yes"}, args...)...)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -36,12 +38,10 @@ func (c *restoreCommand) Run(out *printer) error {
 			}
 		}
 	}
-	_, missing := os.Stat(c.Dir)
-	err = withStore(c.Dir, func(s *persist.Store) error { return c.restore(s, backup) })
+	err = createMember(c.Dir, backup.Group, c.ID, func(m node.Storage) error {
+		return install(m, c.ID, backup)
+	})
 	if err != nil {
-		if errors.Is(missing, os.ErrNotExist) {
-			_ = os.RemoveAll(c.Dir)
-		}
 		return err
 	}
 	out.line("The group %q is restored as of index %d, with member %d in %s.\n\nNext steps:\n"+
@@ -51,16 +51,41 @@ func (c *restoreCommand) Run(out *printer) error {
 	return nil
 }
 
-// restore makes a member from a backup. After an error, there is none.
-func (c *restoreCommand) restore(s *persist.Store, backup *persist.Backup) error {
-	m, err := s.Open(backup.Group, c.ID)
-	if err != nil {
+// createMember makes a durable member with the writes of fill. After an error, there is no member,
+// and no store unless the directory had one.
+func createMember(dir, group string, id node.ID, fill func(node.Storage) error) error {
+	all := filepath.Join(escape(dir), "*")
+	before, _ := filepath.Glob(all) // the pattern is valid
+	_, missing := os.Stat(dir)
+	hadStore := hasStore(dir)
+	err := withStore(dir, func(s *persist.Store) error {
+		m, err := s.Open(group, id)
+		if err != nil {
+			return err
+		}
+		if err = fill(m); err == nil {
+			err = commit(m)
+		}
+		if err != nil {
+			return errors.Join(err, m.Close(), s.Delete(group, id))
+		}
+		return m.Close()
+	})
+	if err == nil || hadStore || errors.Is(err, persist.ErrLocked) {
 		return err
 	}
-	if err = install(m, c.ID, backup); err != nil {
-		return errors.Join(err, m.Close(), s.Delete(backup.Group, c.ID))
+	after, _ := filepath.Glob(all)
+	for _, name := range after {
+		isOurs := slices.Contains([]string{"LOCK", "snapshots"}, filepath.Base(name)) ||
+			slices.Contains([]string{".wal", ".spare", ".tmp"}, filepath.Ext(name))
+		if isOurs && !slices.Contains(before, name) {
+			_ = os.RemoveAll(name)
+		}
 	}
-	return m.Close()
+	if errors.Is(missing, os.ErrNotExist) {
+		_ = os.Remove(dir)
+	}
+	return err
 }
 
 // install makes a backup the content of an empty member, all at once. The configuration is a new
@@ -71,6 +96,15 @@ func install(m node.Storage, id node.ID, backup *persist.Backup) error {
 		{ID: id, Suffrage: node.Voter, Incarnation: log.Incarnation()},
 	}
 	meta.Configuration.Group = newGroupID()
+	if err := installSnapshot(m, meta, backup); err != nil {
+		return err
+	}
+	return errors.Join(log.SetFounders(node.Voters(id)),
+		log.SetHardState(node.HardState{Term: meta.Term}))
+}
+
+// installSnapshot copies the state in a backup, and makes it the start of a member's log.
+func installSnapshot(m node.Storage, meta node.SnapshotMeta, backup *persist.Backup) error {
 	w, err := m.CreateSnapshot(meta)
 	if err != nil {
 		return err
@@ -82,10 +116,5 @@ func install(m node.Storage, id node.ID, backup *persist.Backup) error {
 	if meta.Handle, err = w.Commit(); err != nil {
 		return err
 	}
-	err = errors.Join(log.SetFounders(node.Voters(id)),
-		log.SetHardState(node.HardState{Term: meta.Term}), log.Install(meta))
-	if err != nil {
-		return err
-	}
-	return commit(m)
+	return m.Log().Install(meta)
 }

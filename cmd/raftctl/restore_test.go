@@ -90,6 +90,10 @@ func TestRestoreErrors(t *testing.T) {
 			t.Errorf("got %d, %q and %q, want %q", code, out, errs, want)
 		}
 	}
+	expectOutput(t, exitFailed, "id that is not 0", "restore", file, dir, "-id", "0")
+	if names, _ := os.ReadDir(dir); len(names) != 2 {
+		t.Errorf("got %v in an existing directory, want only its former files", names)
+	}
 	// The new store is removed when the restoration fails.
 	isNew := filepath.Join(dir, "new")
 	if code, _, errs := ctl("restore", file, isNew, "-id", "0"); code != exitFailed || !strings.Contains(errs, "id that is not 0") {

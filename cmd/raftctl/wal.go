@@ -37,12 +37,14 @@ type dumpCommand struct {
 }
 
 func (c *dumpCommand) Run(out *printer) error {
+	isKnown := c.Group == ""
 	found, err := inspect(c.Dir, func(dir string) (*persist.Inspection, error) {
 		return persist.Dump(dir, func(r *persist.RecordInfo) error {
 			if command, ok := raft.DecodeCommand(r.Entry); ok && c.Commands {
 				r.Detail += " " + readable(command)
 			}
 			if c.Group == "" || r.Member.Group == c.Group {
+				isKnown = true
 				out.record(r)
 			}
 			return out.err
@@ -51,7 +53,21 @@ func (c *dumpCommand) Run(out *printer) error {
 	if err != nil {
 		return err
 	}
+	if !isKnown {
+		_ = out.faults(found)
+		return unknownGroup(found, c.Group)
+	}
 	return out.faults(found)
+}
+
+// unknownGroup returns the error for a store without members of a group.
+func unknownGroup(store *persist.Inspection, group string) error {
+	var groups []string
+	for _, m := range store.Members {
+		groups = append(groups, m.Group)
+	}
+	return fmt.Errorf("%s has no data of the group %q; it has members of: %s", store.Dir, group,
+		cmp.Or(strings.Join(slices.Compact(groups), ", "), "no group"))
 }
 
 // readable returns a command as it is if it is text, and otherwise in quotes with escapes.
@@ -107,9 +123,10 @@ func (c *repairCommand) Run(out *printer) error {
 	}
 	marker := filepath.Join(c.Dir, persist.RepairedFile)
 	out.line("\nThe store is repaired. All former files are in %[1]s.\n"+
-		"Next, start the process as before. Members without data get it from their groups again. "+
-		"If no other member has the data of a group, it is only in the former files: restore it "+
-		"with: raftctl restore %[1]s/snapshots/FILE NEW-DIR\n"+
+		"Next, start the process as before. Members without data get it from their groups again, "+
+		"if a majority of the voters still has its data.\n"+
+		"Otherwise, stop all members, and salvage the group from the files of all of them: "+
+		"raftctl recover %[1]s OTHER-DIR... --group G --into NEW-DIR\n"+
 		"To found the group without its data, delete %[2]s.", aside, marker)
 	return nil
 }
