@@ -47,6 +47,7 @@ var arrows = map[string]arrow{
 		noLibrary: []string{protoActor + "/remote", protoActor + "/cluster"},
 	},
 	"internal": {
+		ours:      []string{"actor"}, // only verdict: actor imports the others
 		libraries: []string{protoActor, "github.com/hashicorp/go-hclog"},
 		noLibrary: []string{protoActor + "/remote", protoActor + "/cluster"},
 	},
@@ -60,7 +61,7 @@ var arrows = map[string]arrow{
 		noLibrary: []string{protoActor + "/remote", protoActor + "/cluster"},
 	},
 	"admin": {
-		ours:      []string{"actor"},
+		ours:      []string{"actor", "internal/verdict"},
 		libraries: []string{protoActor + "/actor", "google.golang.org/protobuf"},
 	},
 	"persist": {
@@ -68,7 +69,7 @@ var arrows = map[string]arrow{
 		libraries: []string{"github.com/hashicorp/go-hclog"},
 	},
 	"cmd": {
-		ours: []string{"persist", "remote", "actor", "node"},
+		ours: []string{"persist", "remote", "actor", "node", "internal/verdict"},
 		libraries: []string{
 			protoActor, "google.golang.org/protobuf", "github.com/alecthomas/kong",
 			"github.com/willabides/kongplete", "github.com/hashicorp/go-hclog",

@@ -16,6 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
 )
 
 const (
@@ -163,8 +164,8 @@ type statusEvent struct {
 }
 
 type groupLink struct {
-	Name  string `json:"name"`
-	Level level  `json:"level"`
+	Name  string        `json:"name"`
+	Level verdict.Level `json:"level"`
 }
 
 func (h *handler) status(w http.ResponseWriter, r *http.Request) {

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
 )
 
 const (
@@ -63,13 +64,13 @@ type member struct {
 
 // A view is a group at one time.
 type view struct {
-	Group      string       `json:"group"`
-	TimeUnixMs int64        `json:"time_unix_ms"`
-	Verdict    verdict      `json:"verdict"`
-	Leader     uint64       `json:"leader"` // 0: none
-	Self       uint64       `json:"self"`   // the member in this process, or 0
-	Members    []memberView `json:"members"`
-	Leaders    []leadership `json:"leaders"`
+	Group      string          `json:"group"`
+	TimeUnixMs int64           `json:"time_unix_ms"`
+	Verdict    verdict.Verdict `json:"verdict"`
+	Leader     uint64          `json:"leader"` // 0: none
+	Self       uint64          `json:"self"`   // the member in this process, or 0
+	Members    []memberView    `json:"members"`
+	Leaders    []leadership    `json:"leaders"`
 }
 
 type memberView struct {
@@ -131,7 +132,7 @@ func (w *watcher) since(c *cursor) ([]sample, []record) {
 }
 
 // lastLevel returns the level of the latest view.
-func (w *watcher) lastLevel() level {
+func (w *watcher) lastLevel() verdict.Level {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.view == nil {
@@ -188,34 +189,22 @@ func (w *watcher) requestStatuses() (own *raft.Status, answers map[uint64]*raft.
 
 // update adds the answers to the known state, and returns the new view. The caller holds mu.
 func (w *watcher) update(now time.Time, own *raft.Status, answers map[uint64]*raft.Status) *view {
-	var best, leader *raft.Status
-	for _, s := range answers {
-		if best == nil || s.CommitIndex > best.CommitIndex {
-			best = s
-		}
-		if s.Role == raft.Status_LEADER && (leader == nil || s.Term > leader.Term) {
-			leader = s
-		}
+	g, result := verdict.NewGroup(own, answers), verdict.Disconnected(isClosed(w.group.Done()))
+	if own != nil {
+		result = g.Verdict()
 	}
-	if leader != nil {
-		best = leader
-	}
-	w.updateMembers(now, best, leader != nil, answers)
+	best, leader := g.Best, g.Leader
+	w.updateMembers(now, best, leader != nil, g.Answers)
 	members := slices.SortedFunc(maps.Values(w.members), func(a, b *member) int {
 		return cmp.Compare(a.id, b.id)
 	})
 	w.updateHistory(now, best, leader)
 	v := &view{
 		Group: w.group.Name(), TimeUnixMs: now.UnixMilli(), Leader: leader.GetId(),
-		Members: []memberView{}, Leaders: append([]leadership{}, w.leaders...),
+		Members: []memberView{}, Leaders: append([]leadership{}, w.leaders...), Verdict: result,
 	}
 	if w.group.PID().GetId() == raft.Name(v.Group, raft.ID(own.GetId())) {
 		v.Self = own.GetId()
-	}
-	if own != nil {
-		v.Verdict = newVerdict(own, leader, members)
-	} else {
-		v.Verdict = disconnected(isClosed(w.group.Done()))
 	}
 	for _, m := range members {
 		v.Members = append(v.Members, memberView{

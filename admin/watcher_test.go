@@ -45,6 +45,11 @@ func TestVerdict(t *testing.T) {
 		}
 		return a
 	}
+	with := func(change func(answers)) answers {
+		a := group(up, up, up)
+		change(a)
+		return a
+	}
 	got := ""
 	for _, a := range []answers{
 		nil,
@@ -60,6 +65,15 @@ func TestVerdict(t *testing.T) {
 		reports(3, raft.Problem_TRANSPORT),
 		reports(1, raft.Problem_OVERLOADED),
 		reports(2, raft.Problem_FOUNDING),
+		reports(2, raft.Problem_STORAGE_STALLED),
+		reports(3, raft.Problem_INCARNATION_REJECTED),
+		with(func(a answers) { a[1].Members[1].Incarnation, a[2].Incarnation = 5, 6 }),
+		with(func(a answers) { // member 1 is removed
+			a[1].Role, a[2].Role, a[2].Members = a[2].Role, a[1].Role, a[2].Members[1:]
+		}),
+		with(func(a answers) { a[2].Role = raft.Status_LEADER }),
+		reports(2, raft.Problem_GROUP_CONFLICT),
+		with(func(a answers) { a[1].GroupId, a[2].GroupId, a[2].Role = 7, 8, raft.Status_LEADER }),
 	} {
 		v := (&watcher{group: named{}}).update(time.Now(), a[1], a)
 		got += fmt.Sprintf("%s: %s %s\n", v.Verdict.Level, v.Verdict.Title, v.Verdict.Reason)
@@ -76,13 +90,20 @@ good: The group works, but may lose no members. Member 1 leads, and all 2 answer
 good: The group works, and may lose 2 members. Member 1 leads, and all 5 answer.
 warning: The group works, and may lose 1 more member. Member 5 does not answer.
 warning: The group works, but may lose no more members. Members 4 and 5 do not answer.
-bad: The group does not work. It needs 2 of its 3 voters, and has 1. Start member 2 or 3.
+bad: The group does not work. It needs 2 of its 3 voters, and has 1. Bring back member 2 or 3. ` +
+		`If their data is lost, see raftctl recover.
 bad: The group does not work. It has no leader. An election is in progress.
 warning: The leader does not answer this process. Member 2 leads. Others may reach it.
 warning: The group works, and may lose 1 member. Member 3 reports a problem.
 bad: The group does not work. Member 1 leads, but serves no requests.
 bad: The new group does not work yet. All its founders must be up at the same time once.
-`
+warning: The group works, but may lose no more members. Member 2 cannot vote now.
+warning: The group works, but may lose no more members. Member 3 cannot vote now.
+warning: The group works, but may lose no more members. Member 2 cannot vote now.
+warning: The group works, but may lose no members. Member 1, which was asked, is not in the group.
+bad: The group has more than one leader. Members 1 and 2 report that they lead.
+` + strings.Repeat("bad: Members of different groups have met. Clients may reach either group. "+
+		"Stop the members of the wrong one.\n", 2)
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

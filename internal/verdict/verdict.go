@@ -1,0 +1,233 @@
+package verdict
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A Level is the colour of a verdict.
+type Level string
+
+const (
+	good    Level = "good"
+	warning Level = "warning"
+	bad     Level = "bad"
+)
+
+// A Verdict has an operator's first answers: whether the group works, how many more members it may
+// lose, and the reason.
+type Verdict struct {
+	// Works is also false if the statuses leave it open.
+	Works  bool   `json:"works"`
+	Level  Level  `json:"level"`
+	Title  string `json:"title"`
+	Reason string `json:"reason"`
+	// Problems are those that the members report, without those in the reason.
+	Problems []Problem `json:"problems"`
+}
+
+// A Problem is a problem of a member.
+type Problem struct {
+	Member uint64 `json:"member"`
+	Kind   string `json:"kind"` // as in docs/operations.md, which has the remedies
+	Detail string `json:"detail"`
+}
+
+// A Group has the statuses of the members of one group.
+type Group struct {
+	// Own is the status of the member that was asked first. Leader is that of the leader with the
+	// highest term, or nil. Best has the newest list of members.
+	Own, Leader, Best *raft.Status
+	// Answers are the statuses by id, without those of other groups.
+	Answers   map[uint64]*raft.Status
+	strangers []uint64 // the members that answer with another group id
+	leaders   []string
+}
+
+// NewGroup returns the group of the member with the status own. The answers include that one.
+func NewGroup(own *raft.Status, answers map[uint64]*raft.Status) *Group {
+	g, groupID := &Group{Own: own, Answers: map[uint64]*raft.Status{}}, own.GetGroupId()
+	for _, id := range slices.Sorted(maps.Keys(answers)) {
+		s := answers[id]
+		if groupID = cmp.Or(groupID, s.GroupId); s.GroupId != 0 && s.GroupId != groupID {
+			g.strangers = append(g.strangers, id)
+			continue
+		}
+		g.Answers[id] = s
+		if len(g.Best.GetMembers()) == 0 || s.CommitIndex > g.Best.CommitIndex {
+			g.Best = s
+		}
+		if s.Role == raft.Status_LEADER {
+			g.leaders = append(g.leaders, fmt.Sprint(id))
+			if s.Term >= g.Leader.GetTerm() {
+				g.Leader = s
+			}
+		}
+	}
+	g.Best = cmp.Or(g.Leader, g.Best)
+	return g
+}
+
+// Disconnected is the verdict if no member answers this process, which may have none itself.
+func Disconnected(isClosed bool) Verdict {
+	v := Verdict{Level: bad, Problems: []Problem{}}
+	v.Title, v.Reason = "No member answers this process.", "Start one, or repair the network."
+	if isClosed {
+		v.Title = "The member in this process has stopped."
+		v.Reason = "Restart the process. The pages of other members still show the group."
+	}
+	return v
+}
+
+// Verdict returns the verdict. Own must not be nil.
+func (g *Group) Verdict() Verdict {
+	voters, lost, silent := g.count()
+	running, needed := voters-len(lost), voters/2+1
+	v := Verdict{Level: bad, Title: "The group does not work.", Problems: g.problems()}
+	isReported := func(kind raft.Problem_Kind) bool {
+		return slices.ContainsFunc(v.Problems, func(p Problem) bool {
+			return p.Kind == kind.String()
+		})
+	}
+	switch {
+	case isReported(raft.Problem_GROUP_CONFLICT):
+		v.Title = "Members of different groups have met."
+		v.Reason = "Clients may reach either group. Stop the members of the wrong one."
+	case len(g.leaders) > 1:
+		v.Title = "The group has more than one leader."
+		v.Reason = fmt.Sprintf("Members %s report that they lead.",
+			strings.Join(g.leaders, " and "))
+	case isReported(raft.Problem_FOUNDING):
+		v.Title = "The new group does not work yet."
+		v.Reason = "All its founders must be up at the same time once."
+	case voters == 0:
+		v.Title, v.Reason = "This member knows no group yet.", "The group has to add it."
+	case g.Leader == nil && g.isOutside():
+		v.Title = fmt.Sprintf("Member %d is not in the group.", g.Own.Id)
+		v.Reason = "It finds no leader. Ask another member."
+	case running < needed:
+		v.Reason = fmt.Sprintf("It needs %d of its %d voters, and has %d. Bring back member %s. "+
+			"If their data is lost, see raftctl recover.",
+			needed, voters, running, strings.Join(lost, " or "))
+	case g.Leader == nil && g.Own.Leader != 0:
+		v.Level, v.Title = warning, "The leader does not answer this process."
+		v.Reason = fmt.Sprintf("Member %d leads. Others may reach it.", g.Own.Leader)
+	case g.Leader == nil:
+		v.Reason = "It has no leader. An election is in progress."
+	case errors.Is(&raft.UnhealthyError{Problems: g.Leader.Problems}, raft.ErrNotReady):
+		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
+	default:
+		v.Works, v.Title = true, "The group works, "+tolerance(running-needed, len(lost) > 0)
+		v.Level, v.Reason = g.working(lost, silent, v.Problems)
+	}
+	return v
+}
+
+// CheckBackup returns an error if a backup from this member would wait, maybe forever.
+func CheckBackup(s *raft.Status) error {
+	if s.Leader == 0 || has(s, raft.Problem_REMOVED, raft.Problem_INCARNATION_REJECTED) {
+		return fmt.Errorf("member %d has no leader, or is not in the group: start the missing "+
+			"members, or ask another one", s.Id)
+	}
+	return nil
+}
+
+// has reports whether a member has one of these problems.
+func has(s *raft.Status, kinds ...raft.Problem_Kind) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *raft.Problem) bool {
+		return slices.Contains(kinds, p.Kind)
+	})
+}
+
+// isOutside reports whether the member that was asked first is removed, or not yet added.
+func (g *Group) isOutside() bool {
+	isOwn := func(m *raft.MemberInfo) bool { return m.Id == g.Own.Id }
+	return has(g.Own, raft.Problem_REMOVED) || !slices.ContainsFunc(g.Best.Members, isOwn)
+}
+
+// count returns the number of voters, those that do not count towards a majority now, and the
+// members that do not answer the leader or this process.
+func (g *Group) count() (voters int, lost, silent []string) {
+	for _, m := range g.Best.Members {
+		s := g.Answers[m.Id]
+		isDown := s == nil
+		if g.Leader != nil {
+			isDown = m.Contact != raft.MemberInfo_REACHABLE
+		}
+		if isDown || s == nil {
+			silent = append(silent, fmt.Sprint(m.Id))
+		}
+		if !m.Voter {
+			continue
+		}
+		voters++
+		isReplaced := s != nil && m.Incarnation != 0 && m.Incarnation != s.Incarnation
+		if isDown || isReplaced || has(s, raft.Problem_STALLED, raft.Problem_STORAGE_STALLED,
+			raft.Problem_STORAGE_OUTDATED, raft.Problem_INCARNATION_REJECTED) {
+			lost = append(lost, fmt.Sprint(m.Id))
+		}
+	}
+	return voters, lost, silent
+}
+
+// tolerance says how many more members a group may lose.
+func tolerance(spare int, hasLost bool) string {
+	more, members := "", "members"
+	if hasLost {
+		more = "more "
+	}
+	if spare == 1 {
+		members = "member"
+	}
+	if spare == 0 {
+		return fmt.Sprintf("but may lose no %smembers.", more)
+	}
+	return fmt.Sprintf("and may lose %d %s%s.", spare, more, members)
+}
+
+// working returns the level of a group that works, and the reason.
+func (g *Group) working(lost, silent []string, problems []Problem) (Level, string) {
+	switch members := len(g.Best.Members); {
+	case g.isOutside():
+		return warning, fmt.Sprintf("Member %d, which was asked, is not in the group.", g.Own.Id)
+	case len(silent) == 1:
+		return warning, fmt.Sprintf("Member %s does not answer.", silent[0])
+	case len(silent) > 1:
+		return warning, fmt.Sprintf("Members %s do not answer.", strings.Join(silent, " and "))
+	case len(lost) > 0:
+		return warning, fmt.Sprintf("Member %s cannot vote now.", lost[0])
+	case len(problems) > 0:
+		return warning, fmt.Sprintf("Member %d reports a problem.", problems[0].Member)
+	case members == 1:
+		return good, "It has only one."
+	default:
+		return good, fmt.Sprintf("Member %d leads, and all %d answer.", g.Leader.Id, members)
+	}
+}
+
+// problems returns the problems of the members, without those that the verdict has: silent voters,
+// and that there is no leader.
+func (g *Group) problems() []Problem {
+	problems := []Problem{}
+	for _, id := range g.strangers {
+		problems = append(problems, Problem{
+			id, raft.Problem_GROUP_CONFLICT.String(), "it has the id of another group",
+		})
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+		for _, p := range g.Answers[id].Problems {
+			isKnown := p.Kind == raft.Problem_VOTER_SILENT ||
+				p.Kind == raft.Problem_NO_LEADER && g.Leader == nil
+			if !isKnown {
+				problems = append(problems, Problem{id, p.Kind.String(), p.Detail})
+			}
+		}
+	}
+	return problems
+}
