@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -26,15 +27,16 @@ const (
 	updateInterval = time.Second
 	// writeTimeout ends the connection of a reader that is too slow.
 	writeTimeout = 10 * time.Second
-	// bodyBytesMax limits the body of a request.
-	bodyBytesMax = 64 << 10
 )
 
 // Options configure a handler.
 type Options struct {
-	// Authorize reports whether a request may do an action. The page has buttons for the actions
-	// that its own requests may do. Default: no request may do any.
-	Authorize func(r *http.Request, action Action) bool
+	// Authorize reports whether a request may do an action on a group. The page has buttons for
+	// the actions that its own requests may do. Default: no request may do any.
+	//
+	// Check a credential, not the client's address: with DNS rebinding, any web site can send
+	// requests from an operator's browser. The handler does not check the Host header.
+	Authorize func(r *http.Request, group string, action Action) bool
 }
 
 // An Action is an operation that needs permission.
@@ -92,7 +94,7 @@ func Handler(o Options, group Group, more ...Group) http.Handler {
 		panic(err) // the name is invalid
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET /", http.FileServerFS(page))
+	mux.Handle("GET /", h.page(http.FileServerFS(page)))
 	mux.HandleFunc("GET /livez", h.probe(raft.ErrNotLive))
 	mux.HandleFunc("GET /readyz", h.probe(raft.ErrNotReady))
 	mux.HandleFunc("GET /status", h.status)
@@ -117,9 +119,27 @@ func protect(next http.Handler) http.Handler {
 		header.Set("Cross-Origin-Resource-Policy", "same-origin")
 		header.Set("Referrer-Policy", "no-referrer")
 		header.Set("Cache-Control", "no-cache")
-		r.Body = http.MaxBytesReader(w, r.Body, bodyBytesMax)
+		if r.ContentLength != 0 { // a form could contradict the URL
+			http.Error(w, "admin: parameters belong in the URL, not in a body",
+				http.StatusBadRequest)
+			return
+		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// page returns a handler for the files of the page. With several groups, it redirects to the first
+// one: the page's requests repeat its parameters.
+func (h *handler) page(files http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/" || len(h.groups) == 1 || r.FormValue("group") != "" {
+			files.ServeHTTP(w, r)
+			return
+		}
+		// http.Redirect would drop the prefix of the path.
+		w.Header().Set("Location", "?group="+url.QueryEscape(h.groups[0].group.Name()))
+		w.WriteHeader(http.StatusFound)
+	}
 }
 
 // probe returns a handler that fails if a group has a problem of this kind.
@@ -127,8 +147,14 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), probeTimeout)
 		defer cancel()
+		groups := h.groups
+		if r.FormValue("group") != "" {
+			if groups = []*watcher{h.find(w, r)}; groups[0] == nil {
+				return
+			}
+		}
 		var reasons []string
-		for _, g := range h.groups {
+		for _, g := range groups {
 			if err := g.group.Health(ctx); errors.Is(err, problem) {
 				reasons = append(reasons, err.Error())
 			}
@@ -144,6 +170,11 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 // find returns the group of a request, or replies that there is none.
 func (h *handler) find(w http.ResponseWriter, r *http.Request) *watcher {
 	name := r.FormValue("group")
+	if name == "" && len(h.groups) > 1 {
+		http.Error(w, "admin: this process has several groups: add the parameter group",
+			http.StatusBadRequest)
+		return nil
+	}
 	for _, g := range h.groups {
 		if name == "" || name == g.group.Name() {
 			return g
@@ -199,7 +230,7 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 	}
 	ticker := time.NewTicker(updateInterval)
 	defer ticker.Stop()
-	allowed := h.allowed(r)
+	allowed := h.allowed(r, g.group.Name())
 	for seen := (cursor{}); ; {
 		status := statusEvent{view: g.currentView(), Allowed: allowed}
 		for _, other := range h.groups {

@@ -52,7 +52,7 @@ func newSystem() *actor.ActorSystem {
 	}))
 }
 
-func anyone(*http.Request, admin.Action) bool { return true }
+func anyone(*http.Request, string, admin.Action) bool { return true }
 
 // serve serves the handler below a path, as programs do.
 func serve(t *testing.T, o admin.Options, group admin.Group, more ...admin.Group) string {
@@ -246,8 +246,20 @@ func TestBackup(t *testing.T) {
 	}
 	url = serve(t, admin.Options{Authorize: anyone}, failing{Group: member})
 	expect(t, "POST", url+"backup", http.StatusServiceUnavailable, "not applied")
-	url = serve(t, admin.Options{Authorize: anyone}, failing{member, strings.Repeat("x", 1<<20)})
-	response, err := http.Post(url+"backup", "", nil)
+	h := admin.Handler(admin.Options{Authorize: anyone},
+		failing{member, strings.Repeat("x", 1<<20)})
+	recovering := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer func() { _ = recover() }() // as the middleware of many programs does
+		h.ServeHTTP(w, r)
+	})
+	old, reply := httptest.NewRequest("POST", "/backup", nil), httptest.NewRecorder()
+	old.ProtoMinor = 0
+	if recovering(reply, old); reply.Code != http.StatusHTTPVersionNotSupported {
+		t.Errorf("got %d for HTTP/1.0, which cannot mark the end of a backup", reply.Code)
+	}
+	server := httptest.NewServer(recovering)
+	defer server.Close()
+	response, err := http.Post(server.URL+"/backup", "", nil)
 	if err == nil {
 		defer response.Body.Close()
 		_, err = io.Copy(io.Discard, response.Body)
@@ -263,7 +275,7 @@ func TestRefusals(t *testing.T) {
 	member := openGroup(t, "bank")[0]
 	closed := serve(t, admin.Options{}, member)
 	open := serve(t, admin.Options{Authorize: anyone}, member)
-	some := serve(t, admin.Options{Authorize: func(r *http.Request, a admin.Action) bool {
+	some := serve(t, admin.Options{Authorize: func(r *http.Request, _ string, a admin.Action) bool {
 		return a == admin.TakeSnapshot
 	}}, member)
 	for _, test := range []struct {
@@ -319,5 +331,49 @@ func TestEvents(t *testing.T) {
 	start := time.Now()
 	if err := server.Config.Shutdown(t.Context()); err != nil || time.Since(start) > 3*time.Second {
 		t.Errorf("shutting down: %v after %v", err, time.Since(start))
+	}
+}
+
+// A removed group has a member that was removed, but still knows a leader.
+type removed struct{ admin.Group }
+
+func (removed) Status(context.Context) (*raft.Status, error) {
+	problems := []*raft.Problem{{Kind: raft.Problem_REMOVED}}
+	return &raft.Status{Id: 1, Leader: 2, Problems: problems}, nil
+}
+
+func TestRemovedMemberRejectsABackup(t *testing.T) {
+	t.Parallel()
+	url := serve(t, admin.Options{Authorize: anyone}, removed{openGroup(t, "bank")[0]})
+	expect(t, "POST", url+"backup", http.StatusServiceUnavailable, "not in the group")
+}
+
+func TestRequestsNameOneGroup(t *testing.T) {
+	t.Parallel()
+	h := admin.Handler(admin.Options{
+		Authorize: func(_ *http.Request, group string, _ admin.Action) bool {
+			return group == "orders"
+		},
+	}, openGroup(t, "bank")[0], openGroup(t, "orders")[0])
+	for _, test := range []struct {
+		method, path, form string
+		code               int
+	}{
+		{"DELETE", "/members?id=3", "group=orders", 400},
+		{"DELETE", "/members?id=3", "", 400},
+		{"POST", "/backup?group=orders", "group=bank", 400},
+		{"POST", "/backup?group=bank", "", 403},
+		{"POST", "/snapshot?group=orders", "", 204},
+		{"GET", "/readyz?group=no", "", 404},
+		{"GET", "/status", "", 400},
+		{"GET", "/", "", 302},
+		{"GET", "/?group=bank", "", 200},
+	} {
+		r := httptest.NewRequest(test.method, test.path, strings.NewReader(test.form))
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		w := httptest.NewRecorder()
+		if h.ServeHTTP(w, r); w.Code != test.code {
+			t.Errorf("%v: got %d, %.80q", test, w.Code, w.Body)
+		}
 	}
 }

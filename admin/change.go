@@ -11,16 +11,17 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
 )
 
 // changeTimeout limits the time of a change. A new voter has to catch up in it.
 const changeTimeout = 20 * time.Second
 
 // allowed returns the actions that a request may do.
-func (h *handler) allowed(r *http.Request) []Action {
+func (h *handler) allowed(r *http.Request, group string) []Action {
 	allowed := []Action{}
 	for _, a := range []Action{ChangeMembers, TransferLeadership, TakeSnapshot, Backup} {
-		if h.Authorize != nil && h.Authorize(r, a) {
+		if h.Authorize != nil && h.Authorize(r, group, a) {
 			allowed = append(allowed, a)
 		}
 	}
@@ -37,14 +38,16 @@ func (h *handler) allow(
 				http.StatusForbidden)
 			return
 		}
-		if !h.Authorize(r, action) {
+		g := h.find(w, r)
+		if g == nil {
+			return
+		}
+		if !h.Authorize(r, g.group.Name(), action) {
 			http.Error(w, fmt.Sprintf("admin: Options.Authorize does not allow %q", action),
 				http.StatusForbidden)
 			return
 		}
-		if g := h.find(w, r); g != nil {
-			do(w, r, g.group)
-		}
+		do(w, r, g.group)
 	}
 }
 
@@ -66,9 +69,24 @@ func (h *handler) change(
 // backup sends a backup. After an error in the middle, the connection breaks, so that the client
 // does not take a part for the whole.
 func backup(w http.ResponseWriter, r *http.Request, g Group) {
+	if !r.ProtoAtLeast(1, 1) { // a broken connection would look like the end
+		http.Error(w, "admin: a backup needs HTTP/1.1 or newer, also from a proxy",
+			http.StatusHTTPVersionNotSupported)
+		return
+	}
+	status, err := g.Status(r.Context())
+	if err == nil {
+		err = verdict.CheckBackup(status)
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
 	out := &download{ResponseWriter: w, name: g.Name() + ".backup"}
 	if err := g.Backup(r.Context(), out); err != nil {
 		if out.isStarted {
+			// The deadline also works if middleware recovers from the panic.
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Unix(1, 0))
 			panic(http.ErrAbortHandler)
 		}
 		fail(w, err)

@@ -17,6 +17,7 @@
 //	POST   /snapshot have the member in this process save a snapshot
 //	POST   /backup   download all data, for raftctl restore
 //
-// Parameters are in the query, or in a form. With several groups, the parameter group names one.
-// The last five need [Options.Authorize].
+// Parameters are in the URL; a request with a body is rejected. With several groups, the parameter
+// group is required, except that probes without it cover all. The last five need
+// [Options.Authorize].
 package admin

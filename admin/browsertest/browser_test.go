@@ -50,7 +50,7 @@ func runMember(address string) error {
 			_, _ = counter.Propose(context.Background(), 1)
 		}
 	}()
-	anyone := func(*http.Request, admin.Action) bool { return true }
+	anyone := func(*http.Request, string, admin.Action) bool { return true }
 	handler := admin.Handler(admin.Options{Authorize: anyone}, counter)
 	http.Handle("/raft/", http.StripPrefix("/raft", handler))
 	return http.ListenAndServe(address, nil)
