@@ -19,7 +19,7 @@ const certificateDays = 90
 type certsCommand struct {
 	Dir     string   `arg:"" help:"Directory for the certificates."`
 	Hosts   []string `arg:"" help:"Hosts of the members, for example: db1 db2 db3."`
-	Cluster string   `placeholder:"NAME" help:"Default: the cluster in the directory, or raftactor."`
+	Cluster string   `placeholder:"NAME" help:"Default: as in the directory, or raftactor."`
 }
 
 func (c *certsCommand) Run(out *printer) error {

@@ -3,27 +3,28 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"os"
+	"os/signal"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
-	"sync"
+	"syscall"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
-	"google.golang.org/protobuf/encoding/protojson"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
 	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
 )
 
 // A connection is how a command reaches a running group.
 type connection struct {
-	At       string        `required:"" placeholder:"HOST:PORT" help:"Address of any member."`
+	At       []string      `required:"" placeholder:"HOST:PORT" help:"Addresses of any members."`
 	Group    string        `required:"" placeholder:"G" help:"Name of the group."`
 	TLS      string        `placeholder:"FILE" env:"RAFTACTOR_TLS" help:"Certificate."`
 	Insecure bool          `env:"RAFTACTOR_INSECURE" help:"The members use no TLS."`
@@ -34,16 +35,28 @@ type connection struct {
 type groupClient struct {
 	*raft.Client
 	connection
-	ctx    context.Context
-	system *actor.ActorSystem
+	ctx context.Context // ends after the timeout
+	// status is Client.Status, except in tests.
+	status func(context.Context, *actor.PID) (*raft.Status, error)
+}
+
+// Validate checks the flags. The parser calls it.
+func (c connection) Validate() error {
+	if len(c.At) > 0 && c.Insecure == (c.TLS != "") {
+		return errors.New("use either --tls with a certificate, such as certs/db1, or --insecure")
+	}
+	return nil
 }
 
 // use calls a function with a client of the group.
 func (c connection) use(do func(*groupClient) error) (err error) {
+	if len(c.At) == 0 {
+		return errors.New("--at needs an address")
+	}
 	cfg := raftremote.Config{Insecure: c.Insecure, Logger: hclog.NewNullLogger()}
-	if c.TLS != "" {
-		authorities := filepath.Join(filepath.Dir(c.TLS), "ca.crt")
-		if cfg.TLS, err = raftremote.LoadTLS(c.TLS+".crt", c.TLS+".key", authorities); err != nil {
+	if name := strings.TrimSuffix(c.TLS, ".crt"); name != "" {
+		authorities := filepath.Join(filepath.Dir(name), "ca.crt")
+		if cfg.TLS, err = raftremote.LoadTLS(name+".crt", name+".key", authorities); err != nil {
 			return err
 		}
 	}
@@ -54,115 +67,39 @@ func (c connection) use(do func(*groupClient) error) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
 	defer cancel()
-	defer func() { err = errors.Join(err, remote.Stop(ctx)) }()
-	client := raft.NewClient(system, actor.NewPID(c.At, raft.Name(c.Group, 0)))
+	defer func() { _ = remote.Stop(ctx) }() // a long backup succeeds, although ctx has ended
+	var members []*actor.PID
+	for _, address := range c.At {
+		members = append(members, c.member(address, 0))
+	}
+	client := raft.NewClient(system, members...)
 	defer client.Close()
-	return do(&groupClient{client, c, ctx, system})
+	return do(&groupClient{client, c, ctx, client.Status})
 }
 
-// member returns the raft actor of a member in a status.
-func (c *groupClient) member(m *raft.MemberInfo) *actor.PID {
-	return actor.NewPID(m.Address, raft.Name(c.Group, raft.ID(m.Id)))
+// member returns the raft actor of a member. The id 0 is any member at the address.
+func (c connection) member(address string, id uint64) *actor.PID {
+	return actor.NewPID(address, raft.Name(c.Group, raft.ID(id)))
 }
 
-// statuses returns the status of the leader or, without one, of the member at --at, and the status
-// of each member that it lists. Members that do not reply are nil.
-func (c *groupClient) statuses() (group *raft.Status, members []*raft.Status, err error) {
-	group, err = c.Status(c.ctx, actor.NewPID(c.At, raft.Name(c.Group, 0)))
-	if err != nil {
-		return nil, nil, err
+// first returns the first member in --at that replies, and its status.
+func (c *groupClient) first() (*actor.PID, *raft.Status, error) {
+	var failures []error
+	for _, address := range c.At {
+		s, err := c.ask(c.member(address, 0), c.Timeout/time.Duration(len(c.At)))
+		if err == nil {
+			return c.member(address, s.Id), s, nil
+		}
+		failures = append(failures, err)
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, c.Timeout/4)
+	return nil, nil, errors.Join(failures...)
+}
+
+// ask requests a status with a timeout of its own, so that a frozen member fails alone.
+func (c *groupClient) ask(member *actor.PID, timeout time.Duration) (*raft.Status, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	for _, m := range group.Members {
-		if m.Id == group.Leader && m.Id != group.Id {
-			if leader, err := c.Status(ctx, c.member(m)); err == nil && leader.Leader == m.Id {
-				group = leader
-				break
-			}
-		}
-	}
-	members = make([]*raft.Status, len(group.Members))
-	var replies sync.WaitGroup
-	for i, m := range group.Members {
-		replies.Go(func() {
-			if s, err := c.Status(ctx, c.member(m)); err == nil && s.Id == m.Id {
-				members[i] = s
-			}
-		})
-	}
-	replies.Wait()
-	return group, members, nil
-}
-
-type statusCommand struct {
-	connection `embed:""`
-	JSON       bool `help:"Print the statuses of all members as JSON, a line each."`
-}
-
-func (c *statusCommand) Run(out *printer) error {
-	return c.use(func(client *groupClient) error {
-		group, members, err := client.statuses()
-		if err != nil {
-			return err
-		}
-		if c.JSON {
-			for _, m := range members {
-				if m != nil {
-					out.line("%s", protojson.MarshalOptions{}.Format(m))
-				}
-			}
-			return nil
-		}
-		return printStatus(out, group, members)
-	})
-}
-
-// printStatus prints a line for the group and one for each member. The error is errReported if the
-// group does not work.
-func printStatus(out *printer, group *raft.Status, members []*raft.Status) error {
-	voters, running := 0, 0
-	for _, m := range group.Members {
-		if m.Voter {
-			voters++
-			if slices.ContainsFunc(members, func(s *raft.Status) bool {
-				return s.GetId() == m.Id
-			}) {
-				running++
-			}
-		}
-	}
-	works := group.Leader != 0 && running > voters/2
-	if works {
-		out.line("group %s works; voters that may still fail: %d", group.Group, running-voters/2-1)
-	} else {
-		out.line("group %s does not work: %d of %d voters reply", group.Group, running, voters)
-	}
-	table := [][]string{
-		{"ID", "ADDRESS", "ROLE", "TERM", "LAST", "APPLIED", "SYNC P99", "PROBLEMS"},
-	}
-	for i, m := range group.Members {
-		line := []string{strconv.FormatUint(m.Id, 10), m.Address, "no reply"}
-		if s := members[i]; s != nil {
-			line[2] = strings.ToLower(s.Role.String())
-			if !m.Voter {
-				line[2] = "learner"
-			}
-			var problems []string
-			for _, p := range s.Problems {
-				problems = append(problems, p.Kind.String())
-			}
-			sync := time.Duration(s.SyncLatency.GetP99Us()) * time.Microsecond
-			line = append(line, strconv.FormatUint(s.Term, 10), strconv.FormatUint(s.LastIndex, 10),
-				strconv.FormatUint(s.AppliedIndex, 10), sync.String(), strings.Join(problems, " "))
-		}
-		table = append(table, line)
-	}
-	out.table(table)
-	if !works {
-		return errReported
-	}
-	return nil
+	return c.status(ctx, member)
 }
 
 type addCommand struct {
@@ -216,17 +153,24 @@ func (c *transferCommand) Run(*printer) error {
 
 type snapshotCommand struct {
 	connection `embed:""`
+	JSON       bool `help:"Print the member and the index as JSON."`
 }
+
+// snapshotJSON is the result of a snapshot or a backup, for scripts.
+const snapshotJSON = `{"member":%d,"index":%d}`
 
 func (c *snapshotCommand) Run(out *printer) error {
 	return c.use(func(client *groupClient) error {
-		status, err := client.Status(client.ctx, actor.NewPID(c.At, raft.Name(c.Group, 0)))
+		member, status, err := client.first()
 		if err != nil {
 			return err
 		}
-		index, err := client.TakeSnapshot(client.ctx, actor.NewPID(c.At,
-			raft.Name(c.Group, raft.ID(status.Id))))
-		if err == nil {
+		index, err := client.TakeSnapshot(client.ctx, member)
+		switch {
+		case err != nil:
+		case c.JSON:
+			out.line(snapshotJSON, status.Id, index)
+		default:
 			out.line("member %d has a snapshot of all commands up to index %d", status.Id, index)
 		}
 		return err
@@ -235,94 +179,71 @@ func (c *snapshotCommand) Run(out *printer) error {
 
 type backupCommand struct {
 	connection `embed:""`
-	File       string `arg:"" help:"New file for the backup."`
+	File       string `arg:"" help:"New file for the backup, or - for the standard output."`
+	JSON       bool   `help:"Print the member and the index as JSON, unless the file is -."`
 }
 
 func (c *backupCommand) Run(out *printer) error {
-	return c.use(func(client *groupClient) (err error) {
-		status, err := client.Status(client.ctx, actor.NewPID(c.At, raft.Name(c.Group, 0)))
+	return c.use(func(client *groupClient) error {
+		member, status, err := client.first()
 		if err != nil {
 			return err
 		}
-		if status.Leader == 0 {
-			return errors.New("the group has no leader: start the missing members first")
-		}
-		meta, state, err := client.OpenSnapshot(context.Background(), // it may take long
-			actor.NewPID(c.At, raft.Name(c.Group, raft.ID(status.Id))))
-		if err != nil {
+		if err := verdict.CheckBackup(status); err != nil {
 			return err
 		}
-		file, err := os.OpenFile(c.File, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-		if err != nil {
-			return err
+		var index raft.Index
+		write := func(ctx context.Context, w io.Writer) error { // without timeout: it may take long
+			meta, state, err := client.OpenSnapshot(ctx, member)
+			if err != nil {
+				return err
+			}
+			index = meta.Index
+			return persist.WriteBackup(w, c.Group, meta, state)
 		}
-		err = persist.WriteBackup(file, c.Group, meta, state)
-		if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-			return errors.Join(err, os.Remove(c.File))
+		if c.File == "-" {
+			return write(context.Background(), out.w)
 		}
-		out.line("%s has all commands up to index %d", c.File, meta.Index)
-		return nil
+		switch err = createFile(c.File, write); {
+		case err != nil:
+		case c.JSON:
+			out.line(snapshotJSON, status.Id, index)
+		default:
+			out.line("%s has all commands up to index %d", c.File, index)
+		}
+		return err
 	})
 }
 
-type eventsCommand struct {
-	connection `embed:""`
-	Follow     bool `short:"f" help:"Wait for further events."`
-	JSON       bool `help:"Print the events as JSON, a line each."`
-}
-
-// eventsPause is the time between two requests for new events.
-const eventsPause = time.Second
-
-func (c *eventsCommand) Run(out *printer) error {
-	printed := map[uint64]uint64{} // the last number of each member
-	for {
-		err := c.use(func(client *groupClient) error {
-			for {
-				_, members, err := client.statuses()
-				if err != nil {
-					return err
-				}
-				printEvents(out, members, printed, c.JSON)
-				if !c.Follow || out.flush() != nil || client.ctx.Err() != nil {
-					return nil
-				}
-				time.Sleep(eventsPause)
-			}
-		})
-		if !c.Follow || err != nil {
-			return err
+// createFile makes a new file, which gets its name only when it is complete and durable. A signal
+// ends the context of write.
+func createFile(name string, write func(context.Context, io.Writer) error) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	checkNew := func() error {
+		if _, err := os.Lstat(name); err == nil {
+			return fmt.Errorf("%s exists: choose a new file", name)
 		}
+		return nil
 	}
-}
-
-// printEvents prints the new events of all members in the order of their times.
-func printEvents(
-	out *printer, members []*raft.Status, printed map[uint64]uint64, asJSON bool,
-) {
-	type event struct {
-		*raft.Event
-		member uint64
+	if err := checkNew(); err != nil {
+		return err
 	}
-	var latest []event
-	for _, m := range members {
-		for _, e := range m.GetEvents() {
-			if e.Number > printed[m.Id] {
-				latest = append(latest, event{e, m.Id})
-				printed[m.Id] = e.Number
-			}
-		}
+	file, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.tmp")
+	if err != nil {
+		return err
 	}
-	slices.SortStableFunc(latest, func(a, b event) int { return int(a.TimeUnixMs - b.TimeUnixMs) })
-	for _, e := range latest {
-		if asJSON {
-			out.line(`{"member":%d,"event":%s}`, e.member,
-				protojson.MarshalOptions{}.Format(e.Event))
-			continue
-		}
-		out.line("%s member %d %s %s", time.UnixMilli(e.TimeUnixMs).Format(time.DateTime), e.member,
-			e.Level, e.Text)
+	defer os.Remove(file.Name())
+	if err := errors.Join(write(ctx, file), file.Sync(), file.Close(), checkNew()); err != nil {
+		return err
 	}
+	if err := os.Rename(file.Name(), name); err != nil {
+		return err
+	}
+	if dir, err := os.Open(filepath.Dir(name)); err == nil {
+		_, _ = dir.Sync(), dir.Close() // not every file system can sync a directory
+	}
+	return nil
 }
 
 // quiet is the logger of the client's actor system: errors are printed once, by the command.

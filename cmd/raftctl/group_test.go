@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -46,7 +47,14 @@ func TestRunningGroup(t *testing.T) {
 			t.Errorf("%v: got code %d and\n%s%s\nwant code %d and %q", args, got, stdout, stderr, code, want)
 		}
 	}
-	expect(exitOK, "group sum works; voters that may still fail: 1", "status")
+	status := []string{
+		"status", "--group", "sum", "--insecure",
+		"--at", proxytest.FreeAddress(t) + "," + addresses[0],
+	}
+	if code := awaitOutput(t, "works, and may lose 1 member.", status...); code != exitOK {
+		t.Errorf("got code %d", code)
+	}
+	expectOutput(t, exitUsage, "either --tls", "status", "--group", "sum", "--at", addresses[0])
 	for _, command := range []string{"status", "events"} {
 		_, stdout, _ := ctl(command, "--json", "--at", addresses[0], "--group", "sum", "--insecure")
 		lines := strings.Split(strings.TrimSpace(stdout), "\n")
@@ -59,6 +67,11 @@ func TestRunningGroup(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "backup")
 	expect(exitOK, "has all commands up to index", "backup", file)
 	expect(exitFailed, "exists", "backup", file)
+	expect(exitOK, "raftsnp\n", "backup", "-")
+	expect(exitOK, `{"member":1,"index":`, "backup", file+"2", "-json")
+	_, err = members[0].Propose(ctx, 0)
+	must(t, err)
+	expect(exitOK, `{"member":1,"index":`, "snapshot", "-json")
 	dir := t.TempDir()
 	if code, _, stderr := ctl("restore", file, dir); code != exitOK {
 		t.Fatalf("restoring: %s", stderr)
@@ -75,7 +88,8 @@ func TestRunningGroup(t *testing.T) {
 	expect(exitOK, "", "members", "add", "4", proxytest.FreeAddress(t))
 	expect(exitFailed, "no reply", "members", "promote", "4")
 	must(t, members[1].Close(ctx))
-	expect(exitFailed, "group sum does not work: 1 of 2 voters reply", "status")
+	awaitOutput(t, "It needs 2 of its 2 voters, and has 1.", status...)
+	expect(exitFailed, "{", "status", "--json")
 }
 
 // All commands in the guide for operators work, in the situations for which the guide has them.
@@ -121,7 +135,13 @@ func TestCommandsInTheGuide(t *testing.T) {
 			t.Errorf("%s: got code %d\n%s%s", command, code, stdout, stderr)
 		}
 	}
+	run("events --at db1:7001 --group bank --tls certs/db1.crt")
 	for _, command := range online {
+		if strings.HasPrefix(command, "status") { // the removal may have caused an election
+			args := strings.Fields(strings.ReplaceAll(command, "db1:7001", addresses[0]))
+			awaitOutput(t, "The group works", args...)
+			continue
+		}
 		run(command)
 	}
 	for _, m := range members {
@@ -132,5 +152,19 @@ func TestCommandsInTheGuide(t *testing.T) {
 			command = strings.Replace(command, " data ", " data/old-1 ", 1)
 		}
 		run(command)
+	}
+}
+
+func TestIncompleteBackupNeverHasItsName(t *testing.T) {
+	dir := t.TempDir()
+	name := filepath.Join(dir, "backup")
+	err := createFile(name, func(context.Context, io.Writer) error {
+		if _, err := os.Stat(name); err == nil {
+			t.Error("a kill would leave an incomplete backup under its name")
+		}
+		return context.Canceled
+	})
+	if files, _ := os.ReadDir(dir); err == nil || len(files) > 0 {
+		t.Errorf("got %v and %v, want an error and no files", err, files)
 	}
 }

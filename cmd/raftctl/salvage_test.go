@@ -73,8 +73,10 @@ func TestSalvageOfThreeDamagedLogs(t *testing.T) {
 	expectOutput(t, exitOK, "Member 2 in", "recover", former, options(1).Dir, options(3).Dir,
 		"-group", "list", "-into", into, "-yes")
 	address := proxytest.FreeAddress(t)
-	openList(t, raftactor.Options{ID: 2, Dir: into, Address: address})
-	joined := openList(t, raftactor.Options{ID: 4, Join: address, Address: proxytest.FreeAddress(t)})
+	expectList(t, openList(t, raftactor.Options{ID: 2, Dir: into, Address: address}), items...)
+	joined := openList(t, raftactor.Options{
+		ID: 4, Join: address, Address: proxytest.FreeAddress(t),
+	})
 	expectList(t, joined, items...)
 }
 
