@@ -203,7 +203,7 @@ func TestChanges(t *testing.T) {
 			func(s status) bool { return s.Leader == target },
 		},
 		{"POST", "snapshot", 204, "", nil},
-		{"POST", "snapshot", 409, "no snapshot needed", nil},
+		{"POST", "snapshot", 204, "", nil}, // the member has one already
 		{"POST", "members?id=4", 204, "", func(s status) bool { return len(s.Members) == 4 }},
 		{"DELETE", "members?id=4", 204, "", func(s status) bool { return len(s.Members) == 3 }},
 		{"POST", "members?id=0", 400, "want the number", nil},
