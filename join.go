@@ -77,6 +77,9 @@ func (v *Value[S, C, R]) join(o Options) (raft.ID, error) {
 	defer client.Close()
 	id := raft.ID(o.ID)
 	group, err := firstStatus(ctx, client, v.contacts)
+	if errors.Is(err, raft.ErrStopped) && sleep(ctx, settlePauseMax) == nil {
+		group, err = firstStatus(ctx, client, v.contacts) // its member may have been starting
+	}
 	switch {
 	case err != nil && hasData: // a founder that now starts with Join, before the others
 		return id, nil
