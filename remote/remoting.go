@@ -90,6 +90,9 @@ func (g grpcCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.Au
 		return nil, nil, ErrStopped
 	}
 	c, err := s.authenticate(raw)
+	if err == nil && !c.isLink() { // the link checks it, too, and sends the reason
+		err = s.checkCluster(c.identity)
+	}
 	if err != nil {
 		s.reject(raw, err)
 		return nil, nil, err
@@ -136,7 +139,19 @@ func (g grpcCredentials) ClientHandshake(ctx context.Context, address string, ra
 	net.Conn, credentials.AuthInfo, error,
 ) {
 	c, id, err := security{g.remote.cfg.TLS}.Client(ctx, raw, address)
+	if err == nil {
+		err = g.remote.checkCluster(id)
+	}
 	return c, newAuthInfo(id), err
+}
+
+// checkCluster returns an error for a certificate of another cluster. An authority may sign for
+// many.
+func (r *Remote) checkCluster(id Identity) error {
+	if r.cfg.TLS != nil && id.Cluster != r.cfg.ClusterID {
+		return fmt.Errorf("the certificate is for cluster %q, want %q", id.Cluster, r.cfg.ClusterID)
+	}
+	return nil
 }
 
 // Clone implements [credentials.TransportCredentials].

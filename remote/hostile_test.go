@@ -1,0 +1,130 @@
+package raftremote_test
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+	"github.com/hashicorp/go-hclog"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/protobuf/proto"
+
+	raft "example.com/raftactor/actor"
+	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/proxytest"
+)
+
+// A host is a system in this process, with TLS, remoting, and the only member of the group "g".
+type host struct {
+	*certificates
+	system *actor.ActorSystem
+	remote *raftremote.Remote
+	pid    *actor.PID
+	own    *raft.Client
+	log    logBuffer
+	ctx    context.Context
+}
+
+func startHost(t *testing.T, authorize func(raftremote.Identity, raftremote.Request) error) *host {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	t.Cleanup(cancel)
+	h := &host{certificates: newCertificates(t), system: newSystem(), ctx: ctx}
+	var err error
+	h.remote, err = startWithRemoting(h.system, raftremote.Config{
+		Listen: proxytest.FreeAddress(t), TLS: loadTLS(h.path("system1")), Authorize: authorize,
+		Logger: newTestLogger(&h.log), PeerTimeout: 4 * time.Second,
+	})
+	check(t, err)
+	t.Cleanup(func() { check(t, h.remote.Stop(ctx)) })
+	h.pid = h.spawn("g")
+	h.own = raft.NewClient(h.system, h.pid)
+	t.Cleanup(func() { h.own.Close() })
+	return h
+}
+
+func (h *host) spawn(group string) *actor.PID {
+	pid, err := raft.Spawn(h.system.Root, raft.Config{
+		Group: group, ID: 1, Members: []raft.Member{{ID: 1, Address: h.remote.Address()}},
+		Store: raft.NewMemoryStore(), Transport: h.remote.Transport(),
+		Logger: hclog.NewNullLogger(),
+	}, func() raft.Machine { return &counter{} })
+	check(h.t, err)
+	h.t.Cleanup(func() { _ = h.system.Root.StopFuture(pid).Wait() })
+	return pid
+}
+
+// address returns a PID of a member for another system: a used PID has its process cached.
+func (h *host) address(group string) *actor.PID {
+	return actor.NewPID(h.pid.Address, raft.Name(group, 1))
+}
+
+func (c *certificates) config(name string) *tls.Config {
+	material := loadTLS(c.path(name))
+	return &tls.Config{
+		Certificates: []tls.Certificate{material.Certificate}, RootCAs: material.Authorities,
+		ServerName: "127.0.0.1", MinVersion: tls.VersionTLS13,
+	}
+}
+
+func (h *host) dialRemoting(certificate string) remote.RemotingClient {
+	conn, err := grpc.NewClient(h.pid.Address,
+		grpc.WithTransportCredentials(credentials.NewTLS(h.config(certificate))))
+	check(h.t, err)
+	h.t.Cleanup(func() { conn.Close() })
+	return remote.NewRemotingClient(conn)
+}
+
+func batchOf(to string, from *actor.PID, m proto.Message) *remote.RemoteMessage {
+	data, _ := proto.Marshal(m)
+	b := &remote.MessageBatch{
+		TypeNames: []string{string(proto.MessageName(m))}, Targets: []*actor.PID{{Id: to}},
+		Envelopes: []*remote.MessageEnvelope{{MessageData: data}},
+	}
+	if from != nil {
+		b.Senders, b.Envelopes[0].Sender = []*actor.PID{from}, 1
+	}
+	return &remote.RemoteMessage{MessageType: &remote.RemoteMessage_MessageBatch{MessageBatch: b}}
+}
+
+// send sends batches on one stream of remoting, and waits until the host has handled them.
+func (h *host) send(certificate string, batches ...*remote.RemoteMessage) error {
+	stream, err := h.dialRemoting(certificate).Receive(h.ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range batches {
+		_ = stream.Send(b) // Recv returns the error
+	}
+	_ = stream.CloseSend()
+	if _, err := stream.Recv(); !errors.Is(err, io.EOF) {
+		return err
+	}
+	return nil
+}
+
+func TestRemotingRejectsOtherClusters(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, nil)
+	proposal := batchOf(h.pid.Id, nil, &raft.Propose{})
+	check(t, h.send("client", proposal))
+	if h.send("stranger", proposal) == nil {
+		t.Error("a certificate of another cluster has access")
+	}
+	listener, err := tls.Listen("tcp", "127.0.0.1:0", h.config("stranger"))
+	check(t, err)
+	defer listener.Close()
+	h.system.Root.Send(actor.NewPID(listener.Addr().String(), "echo"), &raft.Applied{})
+	conn, err := listener.Accept()
+	check(t, err)
+	defer conn.Close()
+	if n, _ := conn.Read(make([]byte, 1)); n > 0 {
+		t.Error("the system sends to another cluster")
+	}
+}
