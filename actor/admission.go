@@ -98,18 +98,27 @@ func (r *raftActor) admit(c *request) *Rejected {
 	if rejected := r.validate(c); rejected != nil {
 		return rejected
 	}
-	u, requestsMax := &r.admitted.usage[c.class()], r.cfg.PendingMax
+	u, requestsMax, bytesMax := &r.admitted.usage[c.class()], r.cfg.PendingMax,
+		r.cfg.PendingBytesMax
 	if c.class() == administration {
 		requestsMax = adminMax
 	}
-	if !u.hasRoom(c.bytes(), requestsMax, r.cfg.PendingBytesMax) {
+	// An index after the log may never come, so such reads leave half of the room to others.
+	isEarly := c.minIndex > 0 && c.minIndex > r.node.Status().LastIndex
+	if isEarly {
+		requestsMax, bytesMax = (requestsMax+1)/2, bytesMax/2
+	}
+	timeout := min(cmp.Or(c.timeout, r.cfg.RequestTimeout), timeoutMax)
+	if isEarly || c.sender == nil && c.responder == nil { // or no caller can abandon it
+		timeout = min(timeout, r.cfg.RequestTimeout)
+	}
+	if !u.hasRoom(c.bytes(), requestsMax, bytesMax) {
 		u.reject(r.clock)
 		return pendingFull
 	}
 	if len(r.admitted.open) >= max(r.admitted.compactAt, compactMin) {
 		r.admitted.compact()
 	}
-	timeout := min(cmp.Or(c.timeout, r.cfg.RequestTimeout), timeoutMax)
 	c.deadline = r.clock + int64(r.cfg.ticks(timeout)) + 1 // the first tick has partly passed
 	r.admitted.open = append(r.admitted.open, c)
 	u.requests.Add(1)
@@ -263,24 +272,6 @@ func (cs *admittedRequests) dropAbandoned(system *actor.ActorSystem) {
 			if _, hasEnded := sender.(interface{ HasEnded() }); hasEnded || !exists {
 				c.reject(system, rejectUnreachable())
 			}
-		}
-	}
-}
-
-// limitSystems rejects reads of another actor system that has more than half of the room: they may
-// wait for a long time, and keep out all others.
-func (cs *admittedRequests) limitSystems(system *actor.ActorSystem, requestsMax int) {
-	if cs.usage[reads].requests.Load() <= int64(requestsMax/2) {
-		return
-	}
-	counts := map[string]int{} // by address
-	for _, c := range cs.open {
-		if c.class() != reads || c.sender == nil || c.answered.Load() ||
-			c.sender.Address == system.Address() {
-			continue
-		}
-		if counts[c.sender.Address]++; counts[c.sender.Address] > requestsMax/2 {
-			c.reject(system, pendingFull)
 		}
 	}
 }

@@ -18,21 +18,24 @@ func TestWaitingReadsDoNotKeepProposalsOut(t *testing.T) {
 	f.apply(1, "a write")
 }
 
-// The waiting reads of one system leave room for those of others.
-func TestOneSystemLeavesRoomForOthers(t *testing.T) {
-	f, _, _ := spawnMembers(t, func(c *Config) { c.PendingMax = 10 }, 1)
-	process := &far{}
-	f.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
-		return process, pid.Address == "far.away:1"
-	})
-	for range 20 {
-		f.system.Root.RequestWithCustomSender(f.pids[1], &Query{Consistency: Consistency_LOCAL, MinIndex: 1000, TimeoutMs: timeoutMax.Milliseconds()},
-			actor.NewPID("far.away:1", "client"))
-	}
-	f.pass(int(time.Second/step) + 1)
-	done[*Answer](f, 1, &Query{Consistency: Consistency_LOCAL})
-	if len(process.got) != 15 {
-		t.Errorf("%d of 20 reads are rejected, want 15: half of the room stays free", len(process.got))
+// Reads of an index after the log leave room for others, in number and bytes, and end soon.
+func TestEarlyReadsLeaveRoomForOthers(t *testing.T) {
+	for _, size := range []int{0, 1 << 18} {
+		f, _, _ := spawnMembers(t, func(c *Config) {
+			c.PendingMax, c.PendingBytesMax = 10, 2<<20
+		}, 1)
+		early := &Query{
+			Payload: make([]byte, size), Consistency: Consistency_LOCAL, MinIndex: 1000,
+			TimeoutMs: timeoutMax.Milliseconds(),
+		}
+		first := f.ask(1, early)
+		for range 20 {
+			f.system.Root.Send(f.pids[1], early)
+		}
+		f.settle()
+		done[*Answer](f, 1, &Query{Payload: early.Payload, Consistency: Consistency_LOCAL})
+		f.pass(int(6 * time.Second / step))
+		f.rejected(first, Code_DEADLINE, Outcome_NOT_APPLIED)
 	}
 }
 
