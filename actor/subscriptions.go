@@ -134,6 +134,8 @@ func endOf(reason SubscriptionEnded_Reason, resume Index) *SubscriptionEnded {
 type chunk struct {
 	lo, hi   Index
 	commands []Command // aliases the log, whose data is immutable
+	// copies has the data of the commands that were sent. All subscribers share it.
+	copies [][]byte
 
 	// copied are the last messages, from command first on. Subscribers with the same number share
 	// them.
@@ -165,6 +167,7 @@ func (c *chunk) fill(m *logChunk) error {
 			})
 		}
 	}
+	c.copies = append(c.copies[:0], make([][]byte, len(c.commands))...)
 	return nil
 }
 
@@ -178,17 +181,18 @@ func (c *chunk) messages(first, end int, previous Index, number uint64) []Applie
 	}
 	c.copied, c.first = make([]Applied, count), first
 	size := 0
-	for _, command := range c.commands[first:end] {
-		size += len(command.Data)
+	for k := first; k < end; k++ {
+		size += len(c.commands[k].Data) - len(c.copies[k])
 	}
 	data := make([]byte, 0, size) // the log keeps the originals
 	for k := range c.copied {
 		command, m := &c.commands[first+k], &c.copied[k]
 		number++
-		from := len(data)
-		data = append(data, command.Data...)
-		m.Index, m.Term, m.Command = uint64(command.Index), uint64(command.Term),
-			data[from:len(data):len(data)]
+		if from := len(data); c.copies[first+k] == nil {
+			data = append(data, command.Data...)
+			c.copies[first+k] = slices.Clip(data[from:])
+		}
+		m.Index, m.Term, m.Command = uint64(command.Index), uint64(command.Term), c.copies[first+k]
 		m.TimeUnixNano = command.Time.UnixNano()
 		m.PreviousIndex, m.Number = uint64(previous), number
 		previous = command.Index
@@ -199,6 +203,7 @@ func (c *chunk) messages(first, end int, previous Index, number uint64) []Applie
 // clear drops the commands, and keeps the memory of the chunk.
 func (c *chunk) clear() {
 	clear(c.commands)
+	clear(c.copies)
 	c.copied = nil
 }
 

@@ -192,6 +192,9 @@ func (c *conn) encode(f *coder, i *item) {
 		f.encodePart(partAnswer, func() { f.answer(i.answer) })
 	case i.message != nil:
 		m := *i.message
+		if i.reply != nil {
+			m.name, m.data = encodeMessage(i.reply)
+		}
 		if c.isDialed {
 			m.from = c.peer.tag(m.from)
 		}

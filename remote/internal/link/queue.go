@@ -4,6 +4,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"example.com/raftactor/node"
 )
 
@@ -13,6 +15,9 @@ type item struct {
 	sender   *member // of the envelope
 	answer   *answer
 	message  *actorMessage
+	// reply is the content of message, or nil if that is encoded. The writer encodes one reply at a
+	// time, so that the subscribers of a command share its memory.
+	reply proto.Message
 	// bytes is the approximate size in memory.
 	bytes int
 }

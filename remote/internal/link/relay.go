@@ -506,8 +506,10 @@ func (t *Transport) memberNamed(name string) *member {
 
 var errFull = errors.New("the client does not read its replies")
 
-func (r *caller) reply(m *actorMessage) {
-	if !r.conn.queue.put(m.item(), true) {
+func (r *caller) reply(m *actorMessage) { r.put(m.item()) }
+
+func (r *caller) put(i item) {
+	if !r.conn.queue.put(i, true) {
 		r.conn.close(errFull)
 	}
 }
@@ -519,16 +521,16 @@ func (r *caller) SendUserMessage(pid *actor.PID, posted any) {
 	if !ok {
 		return
 	}
-	m := &actorMessage{to: pid.Id, requestID: pid.RequestId}
-	m.name, m.data = encodeMessage(message)
-	if len(m.data) > r.conn.itemBytesMax() {
-		m.name, m.data = encodeMessage(NewRejected(message, "TOO_LARGE", "UNKNOWN",
-			fmt.Sprintf("the reply has %d bytes, and the client's system accepts %d", len(m.data),
-				r.conn.itemBytesMax())))
+	size := proto.Size(message)
+	if size > r.conn.itemBytesMax() {
+		message = NewRejected(message, "TOO_LARGE", "UNKNOWN",
+			fmt.Sprintf("the reply has %d bytes, and the client's system accepts %d", size,
+				r.conn.itemBytesMax()))
+		size = proto.Size(message)
 	}
-	if m.name != "" {
-		r.reply(m)
-	}
+	i := (&actorMessage{to: pid.Id, requestID: pid.RequestId}).item()
+	i.reply, i.bytes = message, i.bytes+size
+	r.put(i)
 }
 
 // SendSystemMessage implements [actor.Process].

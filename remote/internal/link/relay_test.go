@@ -1,6 +1,10 @@
 package link
 
 import (
+	"errors"
+	"fmt"
+	"net"
+	"slices"
 	"testing"
 	"time"
 
@@ -38,4 +42,25 @@ func TestRequestsEndWithTheirConnection(t *testing.T) {
 	eventually(t, "the requests wait", has(1))
 	systems[0].proxy.Cut()
 	eventually(t, "the requests end", has(0))
+}
+
+// newCaller returns the caller of a connection whose replies stay in the queue.
+func newCaller(s *testSystem) *caller {
+	near, _ := net.Pipe()
+	c := s.newConn(near, &Activity{Conn: near}, Identity{})
+	c.queue, c.remote.frameBytesMax = newQueue(s.cfg.QueueBytesMax), FrameBytesMin
+	return s.addCaller(c)
+}
+
+func TestACommandIsNotEncodedForAllSubscribersAtOnce(t *testing.T) {
+	r, applied := newCaller(startSystem(t, nil)), &raft.Applied{Command: make([]byte, 1<<20)}
+	for i := range 100 {
+		r.SendUserMessage(r.pid(fmt.Sprint(i), 0), applied)
+	}
+	if !errors.Is(r.conn.err, errFull) {
+		t.Errorf("got %v, want %v", r.conn.err, errFull)
+	}
+	if slices.ContainsFunc(r.conn.queue.items, func(i item) bool { return i.message.data != nil }) {
+		t.Error("a waiting reply has a copy of the command")
+	}
 }
