@@ -238,7 +238,7 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	if e.SerializerId != 0 {
 		return fmt.Errorf("%s is not encoded as protobuf", name)
 	}
-	message, err := link.DecodeMessage(string(name), e.MessageData)
+	message, err := link.DecodeRequest(string(name), e.MessageData)
 	if err != nil {
 		return err
 	}

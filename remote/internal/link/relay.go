@@ -271,6 +271,17 @@ func (c *conn) receiveReply(m *actorMessage) {
 // messagePackage is the protobuf package of the messages of raft actors. Nothing else is decoded.
 const messagePackage protoreflect.FullName = "raftactor.v1"
 
+// DecodeRequest decodes a request to a raft actor. Unlike replies, requests have no lists, so they
+// need little more memory than bytes.
+func DecodeRequest(name string, data []byte) (proto.Message, error) {
+	switch protoreflect.FullName(name).Name() {
+	case "Propose", "OpenSession", "Query", "AwaitReady", "Subscribe", "GrantCredit", "Unsubscribe",
+		"ChangeMembers", "TransferLeadership", "TakeSnapshot", "ReadSnapshot", "GetStatus":
+		return DecodeMessage(name, data)
+	}
+	return nil, fmt.Errorf("%q is no request that this version knows", name)
+}
+
 // DecodeMessage decodes a message of a raft actor.
 func DecodeMessage(name string, data []byte) (proto.Message, error) {
 	fullName := protoreflect.FullName(name)
@@ -292,7 +303,7 @@ func DecodeMessage(name string, data []byte) (proto.Message, error) {
 // empty one needs 2 bytes there, and a hundred in memory.
 func CountParts(data []byte, depth int) (count int) {
 	for len(data) > 0 && depth > 0 {
-		_, kind, n := protowire.ConsumeTag(data)
+		number, kind, n := protowire.ConsumeTag(data)
 		if n < 0 {
 			return count // Unmarshal returns the error
 		}
@@ -301,7 +312,7 @@ func CountParts(data []byte, depth int) (count int) {
 			part, _ := protowire.ConsumeBytes(data)
 			count += 1 + CountParts(part, depth-1)
 		}
-		if n = protowire.ConsumeFieldValue(1, kind, data); n < 0 {
+		if n = protowire.ConsumeFieldValue(number, kind, data); n < 0 {
 			return count
 		}
 		data = data[n:]
@@ -421,7 +432,7 @@ func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
 	if m.from != "" {
 		sender = r.pid(m.from, m.requestID)
 	}
-	request, err := DecodeMessage(m.name, m.data)
+	request, err := DecodeRequest(m.name, m.data)
 	if named, ok := request.(interface{ GetSubscriber() *actor.PID }); ok &&
 		named.GetSubscriber() != nil {
 		err = errors.New("another system must send the subscriber as the sender")

@@ -64,3 +64,35 @@ func TestACommandIsNotEncodedForAllSubscribersAtOnce(t *testing.T) {
 		t.Error("a waiting reply has a copy of the command")
 	}
 }
+
+func TestGroupsDoNotHideParts(t *testing.T) {
+	const emptyGroup, emptyPart = "\xa3\x06\xa4\x06", "\x5a\x00"
+	if got := CountParts([]byte(emptyGroup+emptyPart+emptyPart), 1); got != 2 {
+		t.Errorf("got %d parts, want 2", got)
+	}
+}
+
+// A recorder is a process that records its messages.
+type recorder struct{ got []any }
+
+func (r *recorder) SendUserMessage(_ *actor.PID, m any)   { r.got = append(r.got, m) }
+func (r *recorder) SendSystemMessage(_ *actor.PID, m any) { r.got = append(r.got, m) }
+func (*recorder) Stop(*actor.PID)                         {}
+
+// startRecorder starts a system with a recorder as the actor raft/g/1.
+func startRecorder(t *testing.T) (*testSystem, *recorder) {
+	s, r := startSystem(t, nil), &recorder{}
+	register(t, s, 1)
+	s.cfg.Actors.ProcessRegistry.Add(r, "raft/g/1")
+	return s, r
+}
+
+func TestMembersDecodeOnlyRequests(t *testing.T) {
+	s, member := startRecorder(t)
+	for _, name := range []string{"Status", "Applied", "GetStatus"} {
+		newCaller(s).receiveRequest(&actorMessage{to: "raft/g/1", name: "raftactor.v1." + name})
+	}
+	if len(member.got) != 1 {
+		t.Errorf("the member got %d messages, want only the request", len(member.got))
+	}
+}
