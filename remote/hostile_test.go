@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -126,5 +128,26 @@ func TestRemotingRejectsOtherClusters(t *testing.T) {
 	defer conn.Close()
 	if n, _ := conn.Read(make([]byte, 1)); n > 0 {
 		t.Error("the system sends to another cluster")
+	}
+}
+
+func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, nil)
+	var batches []*remote.RemoteMessage
+	for i := range 100 {
+		text := strings.Repeat("a", i) + strings.Repeat("b", 150)
+		config := &tls.Config{NextProtos: slices.Repeat([]string{text}, 100)}
+		if _, err := tls.Dial("tcp", h.pid.Address, config); err == nil {
+			t.Fatal("a stranger has connected")
+		}
+		batches = append(batches, batchOf("raft/"+strings.Repeat(text, 100), nil, &actor.Stop{}))
+	}
+	check(t, h.send("client", batches...))
+	log := h.log.String()
+	for _, message := range []string{"connection rejected", "message dropped"} {
+		if n := strings.Count(log, message); n == 0 || n > 32 || len(log) > 64<<10 {
+			t.Errorf("the log has %d bytes, and %q %d times", len(log), message, n)
+		}
 	}
 }

@@ -169,17 +169,17 @@ func (r *Remote) filterStream(
 	if s == nil {
 		return ErrStopped
 	}
+	filtered := &filteredStream{ServerStream: stream, running: s}
 	defer func() {
 		if p := recover(); p != nil {
-			s.logger.Warn("remoting panicked because of a malformed message", "panic",
-				fmt.Sprint(p))
+			s.transport.Warn("remoting panicked because of a malformed message", filtered.from,
+				fmt.Errorf("%v", p))
 			err = status.Error(codes.InvalidArgument, "malformed message")
 		}
 	}()
-	filtered := &filteredStream{ServerStream: stream, running: s}
 	if p, ok := grpcpeer.FromContext(stream.Context()); ok {
 		info, _ := p.AuthInfo.(authInfo)
-		filtered.identity = info.identity
+		filtered.identity, filtered.from = info.identity, p.Addr.String()
 	}
 	return handler(server, filtered)
 }
@@ -187,6 +187,7 @@ func (r *Remote) filterStream(
 type filteredStream struct {
 	grpc.ServerStream
 	running  *running
+	from     string // the address
 	identity Identity
 }
 
@@ -200,7 +201,7 @@ func (f *filteredStream) RecvMsg(m any) error {
 		kept := batch.Envelopes[:0]
 		for _, e := range batch.Envelopes {
 			if err := f.check(batch, e); err != nil {
-				f.running.logger.Warn("message dropped", "error", err)
+				f.running.transport.Warn("message dropped", f.from, err)
 				continue
 			}
 			kept = append(kept, e)
@@ -220,7 +221,7 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	name, target := protoreflect.FullName(b.TypeNames[e.TypeId]), b.Targets[e.Target]
 	kind, err := protoregistry.GlobalTypes.FindMessageByName(name)
 	if err != nil {
-		return fmt.Errorf("%q is not a type of this program", name)
+		return fmt.Errorf("%.100q is not a type of this program", name)
 	}
 	target.Address = f.running.system.Address() // never another system, by way of this one
 	_, isSystem := kind.Zero().Interface().(actor.SystemMessage)
@@ -232,8 +233,8 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 		isRaft && isSystem && name != "actor.Stop":
 		return nil
 	case !isRaft || name.Parent() != "raftactor.v1":
-		return fmt.Errorf("%s for %q: other systems must not send this to internal actors", name,
-			target.Id)
+		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
+			name, target.Id)
 	}
 	if e.SerializerId != 0 {
 		return fmt.Errorf("%s is not encoded as protobuf", name)

@@ -86,7 +86,7 @@ type RefusedError struct{ Reason string }
 func (e *RefusedError) Error() string { return "connection refused by the protocol: " + e.Reason }
 
 func refuse(format string, args ...any) error {
-	return &RefusedError{Reason: fmt.Sprintf(format, args...)}
+	return &RefusedError{Reason: shorten(fmt.Sprintf(format, args...))}
 }
 
 // CertificateRefusal returns an error as a [*RefusedError] if one side rejects the other one's
@@ -224,9 +224,9 @@ func (c *conn) receiveHello() error {
 			f.hello(&c.remote)
 			isKnown = true
 		case partRefusal:
-			refused := &RefusedError{}
-			f.string(&refused.Reason)
-			err = refused
+			var reason string
+			f.string(&reason)
+			err = refuse("%s", reason)
 		}
 	})
 	if err == nil && (f.failed || !isKnown) {

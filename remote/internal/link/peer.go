@@ -188,7 +188,9 @@ func (p *peer) reportRefusal(err error) {
 	p.mu.Unlock()
 	if isNew {
 		p.t.metrics.refused.Add(1)
-		p.t.cfg.Logger.Error("peer refused", "address", p.address, "reason", refused.Reason)
+		if p.t.mayWarn("peer refused", p.address, refused.Reason) {
+			p.t.cfg.Logger.Error("peer refused", "address", p.address, "reason", refused.Reason)
+		}
 		p.t.cfg.Publish(PeerRefused{Address: p.address, Reason: refused.Reason})
 	}
 }
@@ -307,8 +309,7 @@ func (p *peer) answer(system string, a *answer) {
 		f.Drop()
 	default:
 		if err := f.Answer(slices.Clone(a.data)); err != nil {
-			p.t.cfg.Logger.Warn("invalid reply to a forwarded request", "address", p.address,
-				"error", err)
+			p.t.Warn("invalid reply to a forwarded request", p.address, err)
 		}
 	}
 }

@@ -73,8 +73,9 @@ type Transport struct {
 	// Close. It is taken after all other locks.
 	spawning sync.RWMutex
 
-	warningsMu sync.Mutex
-	warnings   map[string]time.Time // guarded by warningsMu; by host and reason
+	warningsMu    sync.Mutex
+	warnings      map[warning]int // guarded by warningsMu
+	warningsStart time.Time       // guarded by warningsMu
 
 	mu sync.RWMutex
 	// Guarded by mu.
@@ -102,7 +103,7 @@ func New(cfg Config) *Transport {
 		cfg: cfg, process: rand.Uint64() | 1, metrics: cfg.Metrics,
 		secret:  crand.Text(),
 		members: map[memberKey]*member{}, peers: map[string]*peer{}, conns: map[*conn]struct{}{},
-		callers: map[string]*caller{}, warnings: map[string]time.Time{},
+		callers: map[string]*caller{},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.spawn(t.tick)
@@ -329,8 +330,16 @@ func (c *conn) serve(welcomed func()) {
 		"address", c.remote.address, "kind", c.remote.kind.String(), "reason", err)
 }
 
-// warningInterval is the shortest time between two warnings about the same host and reason.
-const warningInterval = 10 * time.Second
+// In each warningInterval, a message is logged warningsMax times at most, sourceWarningsMax times
+// for one source, and once for one source and reason.
+const (
+	warningInterval   = 10 * time.Second
+	warningsMax       = 64
+	sourceWarningsMax = 8
+)
+
+// A warning is the key of a count. Empty fields stand for all values.
+type warning struct{ message, source, reason string }
 
 // WarnRejected logs that a connection was rejected. Systems try again and again, so it logs each
 // host and reason once in a while. It reports whether it has logged this one.
@@ -341,28 +350,54 @@ func (t *Transport) WarnRejected(from net.Addr, err error) (isNew bool) {
 		return false // perhaps by a load balancer that checks the port
 	}
 	t.metrics.refused.Add(1)
-	host, _, _ := net.SplitHostPort(from.String())
-	withoutNumbers := strings.Map(func(r rune) rune { // ports and times
-		if unicode.IsDigit(r) {
-			return -1
-		}
-		return r
-	}, err.Error())
-	key, now := host+" "+withoutNumbers, time.Now()
-	t.warningsMu.Lock()
-	defer t.warningsMu.Unlock()
-	if now.Sub(t.warnings[key]) < warningInterval {
+	return t.Warn("connection rejected", from.String(), err)
+}
+
+// Warn logs an error that the system at an address has caused, and reports whether it has done so.
+// That system may choose the text, so the number and the size of the records are limited.
+func (t *Transport) Warn(message, from string, err error) bool {
+	host, _, _ := net.SplitHostPort(from)
+	reason := shorten(err.Error())
+	if !t.mayWarn(message, host, reason) {
 		return false
 	}
-	if len(t.warnings) >= warningsMax {
-		clear(t.warnings)
-	}
-	t.warnings[key] = now
-	t.cfg.Logger.Warn("connection rejected", "from", from.String(), "error", err)
+	t.cfg.Logger.Warn(message, "from", from, "error", reason)
 	return true
 }
 
-const warningsMax = 256
+// mayWarn counts a warning, unless it exceeds a limit.
+func (t *Transport) mayWarn(message, source, reason string) bool {
+	withoutNumbers := strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "") // ports, times
+	all, ofSource := warning{message, "", ""}, warning{message, source, ""}
+	same := warning{message, source, withoutNumbers}
+	t.warningsMu.Lock()
+	defer t.warningsMu.Unlock()
+	if time.Since(t.warningsStart) >= warningInterval {
+		t.warnings, t.warningsStart = map[warning]int{}, time.Now()
+	}
+	counts := t.warnings
+	if counts[all] >= warningsMax || counts[ofSource] >= sourceWarningsMax || counts[same] > 0 {
+		return false
+	}
+	counts[all]++
+	counts[ofSource]++
+	counts[same]++
+	return true
+}
+
+// shorten makes the text of another system fit for a log record or a status.
+func shorten(text string) string {
+	const bytesMax = 512
+	if len(text) > bytesMax {
+		text = text[:bytesMax] + "..."
+	}
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, text)
+}
 
 // serverHandshake performs the handshake for a connection that another system has dialed.
 func (c *conn) serverHandshake() (err error) {
