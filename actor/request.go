@@ -460,6 +460,14 @@ func (f *forward) Drop() {
 		"this member cannot reach the leader; try again, or ask another member"))
 }
 
+// Request returns the request, so that the transport can authorize it.
+func (f *forward) Request() proto.Message { return f.message }
+
+// Deny rejects a request that the transport has not authorized.
+func (f *forward) Deny(reason error) {
+	f.reject(newRejected(Code_DENIED, Outcome_NOT_APPLIED, "%s", detailOf(reason)))
+}
+
 // TooLarge implements [node.ForwardedRequest].
 func (f *forward) TooLarge() {
 	f.reject(newRejected(Code_TOO_LARGE, Outcome_NOT_APPLIED, "the command is larger than the "+

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -149,5 +150,46 @@ func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
 		if n := strings.Count(log, message); n == 0 || n > 32 || len(log) > 64<<10 {
 			t.Errorf("the log has %d bytes, and %q %d times", len(log), message, n)
 		}
+	}
+}
+
+func TestAuthorizeSeesEveryRequest(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, func(from raftremote.Identity, r raftremote.Request) error {
+		return fmt.Errorf("no %T of %s to %s/%d", r.Message, from.System, r.Group, r.Member)
+	})
+	expectDenied := func(way string, request proto.Message, future *actor.Future) {
+		t.Helper()
+		reply, err := future.Result()
+		check(t, err)
+		r, _ := reply.(*raft.Rejected)
+		want := fmt.Sprintf("no %T of system2 to g/1", request)
+		if r.GetCode() != raft.Code_DENIED || r.Detail != want {
+			t.Errorf("%s: got %T %v, want %q", way, reply, reply, want)
+		}
+	}
+	other := newSystem()
+	r, err := raftremote.Start(other, raftremote.Config{
+		Listen: "127.0.0.1:0", TLS: loadTLS(h.path("system2")), PeerTimeout: 4 * time.Second,
+	})
+	check(t, err)
+	defer r.Stop(h.ctx)
+	for _, m := range []proto.Message{&raft.Propose{}, &raft.Query{}, &raft.Subscribe{}} {
+		expectDenied("link", m, other.Root.RequestFuture(h.address("g"), m, patience))
+		future := actor.NewFuture(h.system, patience)
+		check(t, h.send("system2", batchOf(h.pid.Id, future.PID(), m)))
+		expectDenied("remoting", m, future)
+	}
+	follower, err := raft.Spawn(other.Root, raft.Config{
+		Group: "g", ID: 2, Store: raft.NewMemoryStore(), Transport: r.Transport(),
+	}, func() raft.Machine { return &counter{} })
+	check(t, err)
+	defer func() { _ = other.Root.StopFuture(follower).Wait() }()
+	check(t, h.own.AddMember(h.ctx, 2, r.Address()))
+	_, err = raft.Ready(h.ctx, other, follower)
+	check(t, err)
+	add := &raft.ChangeMembers{Change: raft.ChangeMembers_ADD, Id: 7, Address: "127.0.0.1:1"}
+	for _, m := range []proto.Message{&raft.Propose{}, add} {
+		expectDenied("forwarded", m, other.Root.RequestFuture(follower, m, patience))
 	}
 }

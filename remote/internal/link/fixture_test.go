@@ -10,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
+	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
@@ -174,7 +175,7 @@ func (m *testMember) NewForward(request []byte, reply func([]byte)) (node.Forwar
 	if m.reply != nil {
 		reply(m.reply(request))
 	}
-	return &testForward{}, nil
+	return newTestForward(""), nil
 }
 
 // A testForward is a forwarded request that records its end.
@@ -190,6 +191,8 @@ func newTestForward(data string) *testForward {
 func (f *testForward) AppendRequest(b []byte) ([]byte, error) { return append(b, f.data...), nil }
 func (f *testForward) Bytes() int                             { return len(f.data) }
 func (f *testForward) Answer(reply []byte) error              { f.answers <- string(reply); return nil }
+func (f *testForward) Request() proto.Message                 { return nil }
+func (f *testForward) Deny(error)                             { f.answers <- "denied" }
 func (f *testForward) Drop()                                  { f.answers <- "dropped" }
 func (f *testForward) TooLarge()                              { f.answers <- "too large" }
 

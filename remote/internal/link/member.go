@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
+
 	"example.com/raftactor/node"
 )
 
@@ -295,22 +297,41 @@ func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
 		c.declineForwards(forwards) // they are checked by members only
 		forwards = nil
 	}
-	isDelivered := m.call(func(inbox node.Receiver) {
-		for i := range forwards {
-			f, err := inbox.NewForward(forwards[i].data, c.replyTo(forwards[i].number))
-			if err != nil {
-				c.t.cfg.Logger.Warn("invalid forwarded request", "address", c.remote.address,
-					"error", err)
-				c.declineForwards(forwards[i : i+1])
-				continue
-			}
+	for _, encoded := range forwards {
+		if f := c.acceptForward(m, encoded); f != nil {
 			e.Forwards = append(e.Forwards, f)
 		}
-		inbox.Deliver(e)
-	})
-	if !isDelivered {
-		c.declineForwards(forwards)
 	}
+	if !m.call(func(inbox node.Receiver) { inbox.Deliver(e) }) {
+		dropForwards(e)
+	}
+}
+
+// A checkedForward is a forwarded request that Config.Authorize can see. No other is delivered.
+type checkedForward interface {
+	Request() proto.Message
+	Deny(reason error)
+}
+
+// acceptForward decodes and authorizes a forwarded request, or answers it and returns nil.
+func (c *conn) acceptForward(m *member, encoded answer) (f node.ForwardedRequest) {
+	var err error
+	reply := c.replyTo(encoded.number)
+	m.call(func(inbox node.Receiver) { f, err = inbox.NewForward(encoded.data, reply) })
+	if err != nil {
+		c.t.Warn("invalid forwarded request", c.remote.address, err)
+	}
+	checked, ok := f.(checkedForward)
+	if !ok {
+		reply(nil)
+		return nil
+	}
+	if err := c.t.cfg.Authorize(c.identity, Request{m.group, m.id, checked.Request()}); err != nil {
+		c.t.metrics.drop(dropNotAuthorized, 1)
+		checked.Deny(err)
+		return nil
+	}
+	return f
 }
 
 // declineForwards reports that no member has received the requests.
