@@ -82,7 +82,8 @@ func (s *running) authenticate(raw net.Conn) (*authenticated, error) {
 	c.Conn = c.activity
 	if s.cfg.TLS != nil {
 		var err error
-		c.Conn, c.identity, err = s.cfg.TLS.server(ctx, c.activity)
+		c.Conn, c.identity, err = s.cfg.TLS.server(ctx, c.activity,
+			func() { s.handshakes.start(raw) })
 		if errors.As(err, new(tls.RecordHeaderError)) {
 			_, _ = raw.Write(link.EncodeRefusal("this system requires TLS"))
 			err = errors.New("the other system does not use TLS: set TLS there, or Insecure " +
@@ -100,6 +101,7 @@ func (s *running) authenticate(raw net.Conn) (*authenticated, error) {
 		return nil, errors.New("the other system uses TLS, and this one does not: set TLS here, " +
 			"or Insecure there")
 	}
+	s.handshakes.start(raw)
 	return c, nil
 }
 
@@ -110,16 +112,13 @@ const (
 	tlsAlertRecord = "\x15\x03\x03\x00\x02\x02\x28"
 )
 
-// handshakes are connections that are not authenticated yet. If there are too many, the oldest one
-// is closed: so connections that send nothing do not keep members apart.
+// handshakes are connections that are not authenticated yet. Those that have started the handshake
+// have room of their own: so connections that send nothing do not keep members apart.
 type handshakes struct {
-	mu     sync.Mutex
-	conns  []net.Conn // guarded by mu; in order
-	closed bool       // guarded by mu
+	mu              sync.Mutex
+	silent, started connList // guarded by mu
+	closed          bool     // guarded by mu
 }
-
-// handshakesMax limits the connections that are not authenticated yet.
-const handshakesMax = 256
 
 func (h *handshakes) add(c net.Conn) {
 	h.mu.Lock()
@@ -127,25 +126,64 @@ func (h *handshakes) add(c net.Conn) {
 	if h.closed {
 		c.Close()
 	}
-	if h.conns = append(h.conns, c); len(h.conns) > handshakesMax {
-		h.conns[0].Close()
-		h.conns = slices.Delete(h.conns, 0, 1)
+	h.silent.add(c)
+}
+
+// start records that a connection has sent its first message.
+func (h *handshakes) start(c net.Conn) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.silent.remove(c) {
+		h.started.add(c)
 	}
 }
 
 func (h *handshakes) remove(c net.Conn) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if i := slices.Index(h.conns, c); i >= 0 {
-		h.conns = slices.Delete(h.conns, i, i+1)
-	}
+	h.silent.remove(c)
+	h.started.remove(c)
 }
 
 func (h *handshakes) close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.closed = true
-	for _, c := range h.conns {
+	for _, c := range slices.Concat(h.silent, h.started) {
 		c.Close()
 	}
+}
+
+// A connList has up to handshakesMax connections, the oldest first.
+type connList []hostConn
+
+type hostConn struct {
+	net.Conn
+	host string
+}
+
+const handshakesMax = 256
+
+// add adds a connection. A full list evicts the oldest one of the host that has the most.
+func (l *connList) add(c net.Conn) {
+	host, _, _ := net.SplitHostPort(c.RemoteAddr().String())
+	if *l = append(*l, hostConn{c, host}); len(*l) <= handshakesMax {
+		return
+	}
+	counts := map[string]int{}
+	for _, c := range *l {
+		counts[c.host]++
+	}
+	evicted := slices.MaxFunc(*l, func(a, b hostConn) int {
+		return counts[a.host] - counts[b.host]
+	})
+	evicted.Close()
+	l.remove(evicted.Conn)
+}
+
+// remove reports whether the connection was in the list.
+func (l *connList) remove(c net.Conn) bool {
+	before := len(*l)
+	*l = slices.DeleteFunc(*l, func(other hostConn) bool { return other.Conn == c })
+	return len(*l) < before
 }

@@ -226,9 +226,15 @@ func (s security) Client(ctx context.Context, c net.Conn, address string) (net.C
 	return handshake(ctx, tls.Client(c, config))
 }
 
-// server secures a connection that another system has dialed.
-func (t *TLS) server(ctx context.Context, c net.Conn) (net.Conn, Identity, error) {
-	return handshake(ctx, tls.Server(c, t.config()))
+// server secures a connection that another system has dialed. It calls started after the first
+// message.
+func (t *TLS) server(ctx context.Context, c net.Conn, started func()) (net.Conn, Identity, error) {
+	config := t.config()
+	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		started()
+		return config, nil
+	}
+	return handshake(ctx, tls.Server(c, config))
 }
 
 func handshake(ctx context.Context, c *tls.Conn) (net.Conn, Identity, error) {
