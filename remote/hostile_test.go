@@ -193,3 +193,30 @@ func TestAuthorizeSeesEveryRequest(t *testing.T) {
 		expectDenied("forwarded", m, other.Root.RequestFuture(follower, m, patience))
 	}
 }
+
+func TestWatchesOfRemotingAreLimitedAndEndWithTheirStream(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, nil)
+	ended, open := actor.NewFuture(h.system, patience), actor.NewFuture(h.system, patience)
+	long := h.system.NewLocalPID(strings.Repeat("x", 4096))
+	check(t, h.send("client", batchOf(h.pid.Id, nil, &actor.Watch{Watcher: ended.PID()}),
+		batchOf(h.pid.Id, nil, &actor.Watch{Watcher: long}),
+		batchOf(h.pid.Id, long, &raft.Query{}),
+		batchOf(h.pid.Id, nil, &raft.Subscribe{Subscriber: long}),
+		batchOf(h.pid.Id, nil, &actor.Terminated{Who: ended.PID()})))
+	if n := strings.Count(h.log.String(), "message dropped"); n != 4 {
+		t.Errorf("%d messages were dropped, want 4", n)
+	}
+	stream, err := h.dialRemoting("client").Receive(h.ctx)
+	check(t, err)
+	status := actor.NewFuture(h.system, patience)
+	check(t, stream.Send(batchOf(h.pid.Id, nil, &actor.Watch{Watcher: open.PID()})))
+	check(t, stream.Send(batchOf(h.pid.Id, status.PID(), &raft.GetStatus{})))
+	check(t, status.Wait())
+	check(t, h.system.Root.StopFuture(h.pid).Wait())
+	check(t, open.Wait())
+	h.system.Root.Send(ended.PID(), "nothing")
+	if got, _ := ended.Result(); got != "nothing" {
+		t.Errorf("the watcher of a stream that has ended got %v", got)
+	}
+}

@@ -1,6 +1,7 @@
 package raftremote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,6 +62,8 @@ const (
 	// memory.
 	remotingFrameBytesMax = 8 << 20
 	remotingPartsMax      = 1 << 14
+	// remotingPIDBytesMax limits the PIDs in a request, which the raft actor keeps.
+	remotingPIDBytesMax = 2 << 10
 )
 
 // grpcCredentials authenticate the connections of gRPC, and take those of other Remotes away from
@@ -181,6 +184,7 @@ func (r *Remote) filterStream(
 		info, _ := p.AuthInfo.(authInfo)
 		filtered.identity, filtered.from = info.identity, p.Addr.String()
 	}
+	defer s.transport.Watches.RemoveAll(filtered)
 	return handler(server, filtered)
 }
 
@@ -200,11 +204,11 @@ func (f *filteredStream) RecvMsg(m any) error {
 		batch := m.GetMessageBatch()
 		kept := batch.Envelopes[:0]
 		for _, e := range batch.Envelopes {
-			if err := f.check(batch, e); err != nil {
+			if err := f.check(batch, e); err == nil {
+				kept = append(kept, e)
+			} else if !errors.Is(err, errHandled) {
 				f.running.transport.Warn("message dropped", f.from, err)
-				continue
 			}
-			kept = append(kept, e)
 		}
 		batch.Envelopes = kept
 	}
@@ -229,19 +233,32 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 	switch {
 	case isSystem && !isValidSystemMessage(name, e):
 		return fmt.Errorf("malformed %s", name)
+	case isRaft && (name == "actor.Watch" || name == "actor.Unwatch"):
+		return cmp.Or(f.watch(name, target.Id, e.MessageData), errHandled)
 	case !isInternal(target.Id), target.Id == "activator" && name.Parent() == "remote",
-		isRaft && isSystem && name != "actor.Stop":
+		isRaft && name == "actor.Terminated" && strings.HasSuffix(target.Id, "/subscriptions"):
 		return nil
 	case !isRaft || name.Parent() != "raftactor.v1":
 		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
 			name, target.Id)
 	}
+	return f.checkRequest(b, e)
+}
+
+// checkRequest returns an error if a raft actor must not get a request, and rejects it.
+func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
+	name, target := b.TypeNames[e.TypeId], b.Targets[e.Target]
 	if e.SerializerId != 0 {
 		return fmt.Errorf("%s is not encoded as protobuf", name)
 	}
-	message, err := link.DecodeRequest(string(name), e.MessageData)
+	message, err := link.DecodeRequest(name, e.MessageData)
 	if err != nil {
 		return err
+	}
+	named, ok := message.(interface{ GetSubscriber() *actor.PID })
+	if ok && proto.Size(named.GetSubscriber()) > remotingPIDBytesMax ||
+		e.Sender > 0 && proto.Size(b.Senders[e.Sender-1]) > remotingPIDBytesMax {
+		return fmt.Errorf("%s has a PID of more than %d bytes", name, remotingPIDBytesMax)
 	}
 	err = f.running.transport.Check(f.identity, target.Id, message)
 	if err == nil && isAdministrative(message) {
@@ -253,6 +270,22 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 		f.running.send(sender, link.NewRejected(message, "DENIED", "NOT_APPLIED", err.Error()))
 	}
 	return err
+}
+
+// errHandled marks a valid message that needs no delivery.
+var errHandled = errors.New("the filter has handled the message")
+
+// watch adds or removes a watch on a raft actor. The watch ends with the stream.
+func (f *filteredStream) watch(name protoreflect.FullName, watched string, data []byte) error {
+	m := &actor.Watch{} // Unwatch has the same fields
+	if err := proto.Unmarshal(data, m); err != nil {
+		return err
+	}
+	if name == "actor.Watch" {
+		return f.running.transport.Watches.Add(f, m.Watcher, watched)
+	}
+	f.running.transport.Watches.Remove(f, m.Watcher, watched)
+	return nil
 }
 
 // isValidSystemMessage reports whether a system message names an actor, if it has to. Otherwise its

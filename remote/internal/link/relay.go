@@ -327,9 +327,7 @@ type caller struct {
 	address string
 
 	mu sync.Mutex
-	// watches are those of the other system's actors, and watchers those of raft actors here that
-	// watch one of them. Guarded by mu.
-	watches  map[watch]struct{}
+	// watchers are the actors here that watch one of the other system. Guarded by mu.
 	watchers map[watch]*actor.PID
 	closed   bool // guarded by mu
 }
@@ -339,7 +337,7 @@ func (t *Transport) addCaller(c *conn) *caller {
 	defer t.mu.Unlock()
 	t.callerCount++
 	r := &caller{
-		conn: c, address: fmt.Sprint(callerPrefix, t.callerCount), watches: map[watch]struct{}{},
+		conn: c, address: fmt.Sprint(callerPrefix, t.callerCount),
 		watchers: map[watch]*actor.PID{},
 	}
 	t.callers[r.address] = r
@@ -354,12 +352,10 @@ func (r *caller) close() {
 	t.mu.Unlock()
 	r.mu.Lock()
 	r.closed = true
-	watches, watchers := r.watches, r.watchers
-	r.watches, r.watchers = nil, nil
+	watchers := r.watchers
+	r.watchers = nil
 	r.mu.Unlock()
-	for w := range watches {
-		r.sendSystem(w.watched, &actor.Unwatch{Watcher: r.pid(w.watcher, 0)})
-	}
+	t.Watches.RemoveAll(r)
 	for w, watcher := range watchers {
 		r.sendSystem(watcher.Id, &actor.Terminated{
 			Who: r.pid(w.watched, 0), Why: actor.TerminatedReason_AddressTerminated,
@@ -388,9 +384,12 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	}
 	process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(m.to)
 	switch {
-	case m.kind == terminatedMessage && strings.HasPrefix(m.to, raftPrefix):
-		r.forgetWatcher(watch{m.to, m.from})
-		r.sendSystem(m.to, &actor.Terminated{Who: r.pid(m.from, 0)})
+	case m.kind == terminatedMessage:
+		if r.forgetWatcher(watch{m.to, m.from}) {
+			r.sendSystem(m.to, &actor.Terminated{Who: r.pid(m.from, 0)})
+		}
+	case m.kind == unwatchMessage:
+		t.Watches.Remove(r, r.pid(m.from, 0), m.to)
 	case (member == nil || !exists) && m.kind == watchMessage:
 		r.reply(&actorMessage{kind: terminatedMessage, to: m.from, from: m.to})
 	case member == nil || !exists:
@@ -399,31 +398,13 @@ func (r *caller) receiveRequest(m *actorMessage) {
 			requestID: m.requestID,
 		})
 	case m.kind == watchMessage:
-		r.mu.Lock()
-		hasRoom := !r.closed && len(r.watches) < watchesMax
-		if hasRoom {
-			r.watches[watch{m.from, m.to}] = struct{}{}
+		if err := t.Watches.Add(r, r.pid(m.from, 0), m.to); err != nil {
+			r.conn.close(err)
 		}
-		r.mu.Unlock()
-		if !hasRoom {
-			r.conn.close(errTooManyWatches)
-			return
-		}
-		r.sendSystem(m.to, &actor.Watch{Watcher: r.pid(m.from, 0)})
-	case m.kind == unwatchMessage:
-		r.mu.Lock()
-		delete(r.watches, watch{m.from, m.to})
-		r.mu.Unlock()
-		r.sendSystem(m.to, &actor.Unwatch{Watcher: r.pid(m.from, 0)})
 	case m.kind == userMessage:
 		r.request(member, process, m)
 	}
 }
-
-// watchesMax limits the watches of one connection.
-const watchesMax = 1 << 14
-
-var errTooManyWatches = fmt.Errorf("the other system has more than %d watches", watchesMax)
 
 // request checks a request, and passes it to the raft actor or rejects it.
 func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
@@ -574,10 +555,13 @@ func (r *caller) SendSystemMessage(pid *actor.PID, message any) {
 	r.reply(m)
 }
 
-func (r *caller) forgetWatcher(w watch) {
+// forgetWatcher reports whether there was such a watch.
+func (r *caller) forgetWatcher(w watch) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	_, exists := r.watchers[w]
 	delete(r.watchers, w)
+	return exists
 }
 
 // Stop implements [actor.Process]. It does nothing: nothing here may stop the actor.

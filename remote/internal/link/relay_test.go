@@ -96,3 +96,41 @@ func TestMembersDecodeOnlyRequests(t *testing.T) {
 		t.Errorf("the member got %d messages, want only the request", len(member.got))
 	}
 }
+
+func TestSystemMessagesDoNotPileUp(t *testing.T) {
+	s, member := startRecorder(t)
+	r := newCaller(s)
+	for range 100 {
+		for _, kind := range []actorMessageKind{terminatedMessage, unwatchMessage, watchMessage} {
+			r.receiveRequest(&actorMessage{kind: kind, to: "raft/g/1", from: "x"})
+		}
+	}
+	if len(member.got) != 1 {
+		t.Fatalf("the member got %d messages, want one watch", len(member.got))
+	}
+	watcher := member.got[0].(*actor.Watch).Watcher
+	process, _ := s.cfg.Actors.ProcessRegistry.Get(watcher)
+	process.SendSystemMessage(watcher, &actor.Terminated{Who: s.localPID("raft/g/1", 0)})
+	if got := r.conn.queue.items; len(got) != 1 || got[0].message.to != "x" {
+		t.Errorf("got %v, want the end of the member", got)
+	}
+}
+
+func TestWatchesOfAllConnectionsAreLimited(t *testing.T) {
+	s, _ := startRecorder(t)
+	fill := func() *caller {
+		r := newCaller(s)
+		for i := range 1 << 14 {
+			r.receiveRequest(&actorMessage{kind: watchMessage, to: "raft/g/1", from: fmt.Sprint(i)})
+		}
+		return r
+	}
+	first, _, _, _, fifth := fill(), fill(), fill(), fill(), fill()
+	if first.conn.err != nil || fifth.conn.err == nil {
+		t.Errorf("got %v and %v, want only the second error", first.conn.err, fifth.conn.err)
+	}
+	first.close()
+	if err := fill().conn.err; err != nil {
+		t.Errorf("after the end of a connection: %v", err)
+	}
+}

@@ -21,6 +21,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/node"
+	"example.com/raftactor/remote/internal/watches"
 )
 
 // Config configures a [Transport].
@@ -62,6 +63,9 @@ type Security interface {
 // All methods are safe for concurrent use. The locks are taken in this order: Transport, peer,
 // outbound, queue. A member may be called with its own lock.
 type Transport struct {
+	// Watches are those of other systems on the raft actors here.
+	Watches *watches.Table
+
 	cfg     Config
 	process uint64
 	secret  string // for the tags of senders
@@ -101,7 +105,7 @@ const ticksPerTimeout = 5
 func New(cfg Config) *Transport {
 	t := &Transport{
 		cfg: cfg, process: rand.Uint64() | 1, metrics: cfg.Metrics,
-		secret:  crand.Text(),
+		secret: crand.Text(), Watches: watches.New(cfg.Actors),
 		members: map[memberKey]*member{}, peers: map[string]*peer{}, conns: map[*conn]struct{}{},
 		callers: map[string]*caller{},
 	}
@@ -127,6 +131,7 @@ func (t *Transport) spawn(run func()) bool {
 
 // Close sends what waits, and closes all connections. It takes until ctx is done at most.
 func (t *Transport) Close(ctx context.Context) {
+	defer t.Watches.Close()
 	t.mu.Lock()
 	t.closed = true
 	conns := make([]*conn, 0, len(t.conns))
