@@ -220,3 +220,18 @@ func TestWatchesOfRemotingAreLimitedAndEndWithTheirStream(t *testing.T) {
 		t.Errorf("the watcher of a stream that has ended got %v", got)
 	}
 }
+
+func TestStreamsOfRemotingAreLimited(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, nil)
+	client := h.dialRemoting("client")
+	for range 2 {
+		_, err := client.Receive(h.ctx)
+		check(t, err)
+	}
+	ctx, cancel := context.WithTimeout(h.ctx, 100*time.Millisecond)
+	defer cancel()
+	if _, err := client.Receive(ctx); err == nil {
+		t.Error("a connection has three streams")
+	}
+}

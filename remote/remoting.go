@@ -43,6 +43,8 @@ func (r *Remote) Options() []remote.ConfigOption {
 			grpc.StreamInterceptor(r.filterStream),
 			grpc.UnaryInterceptor(rejectUnary),
 			grpc.MaxRecvMsgSize(remotingFrameBytesMax),
+			grpc.MaxConcurrentStreams(remotingStreamsMax),
+			grpc.MaxHeaderListSize(remotingHeaderBytesMax),
 			grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: remotingIdleMax}),
 		),
 		remote.WithDialOptions(grpc.WithTransportCredentials(client)),
@@ -64,6 +66,10 @@ const (
 	remotingPartsMax      = 1 << 14
 	// remotingPIDBytesMax limits the PIDs in a request, which the raft actor keeps.
 	remotingPIDBytesMax = 2 << 10
+	// remotingStreamsMax limits the streams of a connection, and remotingHeaderBytesMax their
+	// headers. Remoting uses one stream.
+	remotingStreamsMax     = 2
+	remotingHeaderBytesMax = 64 << 10
 )
 
 // grpcCredentials authenticate the connections of gRPC, and take those of other Remotes away from

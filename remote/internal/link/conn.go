@@ -3,9 +3,12 @@ package link
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"example.com/raftactor/node"
 )
@@ -32,6 +35,8 @@ type conn struct {
 
 	// keepalive requests a frame even if nothing waits.
 	keepalive atomic.Bool
+	// isPaused: the reader waits for its turn, so silence means nothing.
+	isPaused atomic.Bool
 	// silentTicks counts the ticks without received bytes. Owned by the transport's ticker.
 	silentTicks int
 }
@@ -115,6 +120,31 @@ func (c *conn) read() error {
 			return fmt.Errorf("%w from %s", errMalformed, c.RemoteAddr())
 		}
 	}
+}
+
+// largeFramesMax limits the large frames that all clients send at a time, and largeFrameTimeout the
+// time for one.
+const (
+	largeFramesMax    = 16
+	largeFrameTimeout = time.Minute
+)
+
+// readLarge reads a client's large frame when it is its turn. So incomplete frames use little
+// memory, and delay only connections with other large ones.
+func (c *conn) readLarge(length int) (*coder, error) {
+	c.isPaused.Store(true)
+	select {
+	case c.t.largeFrames <- struct{}{}:
+		defer func() { <-c.t.largeFrames }()
+	case <-c.done:
+		return nil, c.err
+	}
+	c.isPaused.Store(false)
+	timeout := time.AfterFunc(largeFrameTimeout, func() { c.close(os.ErrDeadlineExceeded) })
+	defer timeout.Stop()
+	f := &coder{decodes: true, data: make([]byte, length)}
+	_, err := io.ReadFull(c.frames.in, f.data)
+	return f, err
 }
 
 // handle handles a part of a frame. What does not belong on this kind of connection is malformed.

@@ -204,10 +204,13 @@ type frameReader struct {
 	bytesMax int
 	limited  io.LimitedReader
 	buffer   bytes.Buffer
+	// readLarge reads a frame of more than smallBytesMax, unless it is nil.
+	readLarge func(length int) (*coder, error)
 }
 
 const (
 	readBufferBytes = 64 << 10
+	smallBytesMax   = 320 << 10 // more than any frame with several items
 	// keptBytesMax is the largest buffer that a connection keeps for the next frame.
 	keptBytesMax = 1 << 20
 )
@@ -228,6 +231,9 @@ func (r *frameReader) read() (*coder, error) {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", errMalformed, length, r.bytesMax)
 	}
 	_, _ = r.in.Discard(prefixBytes) // they are in the buffer
+	if length > smallBytesMax && r.readLarge != nil {
+		return r.readLarge(int(length))
+	}
 	if r.buffer.Reset(); r.buffer.Cap() > keptBytesMax {
 		r.buffer = bytes.Buffer{}
 	}

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -132,5 +133,39 @@ func TestWatchesOfAllConnectionsAreLimited(t *testing.T) {
 	first.close()
 	if err := fill().conn.err; err != nil {
 		t.Errorf("after the end of a connection: %v", err)
+	}
+}
+
+func TestLargeFramesOfClientsTakeTurns(t *testing.T) {
+	s := startSystem(t, func(c *Config) { c.PeerTimeout = time.Hour })
+	frame := append(binary.LittleEndian.AppendUint32(nil, 1<<20), make([]byte, 1<<19)...)
+	var conns []net.Conn
+	for range 17 {
+		near, far := net.Pipe()
+		defer far.Close()
+		s.Accept(near, &Activity{Conn: near}, Identity{}, func() {})
+		c, h := s.newConn(far, nil, Identity{}), s.hello(clientConn, "")
+		h.process++
+		if err := errors.Join(c.sendHello(h, nil), c.receiveHello()); err != nil {
+			t.Fatal(err)
+		}
+		conns = append(conns, far)
+	}
+	write := func(c net.Conn, data []byte, timeout time.Duration) (int, error) {
+		_ = c.SetWriteDeadline(time.Now().Add(timeout))
+		return c.Write(data)
+	}
+	for _, c := range conns[:16] {
+		if _, err := write(c, frame, time.Minute); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n, err := write(conns[16], frame, 100*time.Millisecond)
+	if err == nil {
+		t.Fatal("the system reads 17 large frames at a time")
+	}
+	conns[0].Close()
+	if _, err := write(conns[16], frame[n:], time.Minute); err != nil {
+		t.Errorf("after the end of another frame: %v", err)
 	}
 }

@@ -76,6 +76,8 @@ type Transport struct {
 	// spawning is held for reading while a goroutine is started, so that there are none after
 	// Close. It is taken after all other locks.
 	spawning sync.RWMutex
+	// largeFrames has a token for each large frame that a client is sending.
+	largeFrames chan struct{}
 
 	warningsMu    sync.Mutex
 	warnings      map[warning]int // guarded by warningsMu
@@ -107,7 +109,7 @@ func New(cfg Config) *Transport {
 		cfg: cfg, process: rand.Uint64() | 1, metrics: cfg.Metrics,
 		secret: crand.Text(), Watches: watches.New(cfg.Actors),
 		members: map[memberKey]*member{}, peers: map[string]*peer{}, conns: map[*conn]struct{}{},
-		callers: map[string]*caller{},
+		callers: map[string]*caller{}, largeFrames: make(chan struct{}, largeFramesMax),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.spawn(t.tick)
@@ -283,7 +285,7 @@ func (t *Transport) limitReplies(conns []*conn) {
 
 // tick closes a silent connection, and sends a frame if this side has sent nothing.
 func (c *conn) tick() {
-	if c.silentTicks++; c.activity.received.Swap(false) {
+	if c.silentTicks++; c.activity.received.Swap(false) || c.isPaused.Load() {
 		c.silentTicks = 0
 	}
 	if c.silentTicks > ticksPerTimeout {
@@ -314,7 +316,7 @@ func (c *conn) serve(welcomed func()) {
 	if err == nil {
 		c.queue = newQueue(t.cfg.QueueBytesMax)
 		if c.remote.kind == clientConn {
-			c.caller = t.addCaller(c)
+			c.caller, c.frames.readLarge = t.addCaller(c), c.readLarge
 			defer c.caller.close()
 		} else {
 			c.peer = t.peer(c.remote.address)
