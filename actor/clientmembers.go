@@ -353,7 +353,7 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 			}
 			return resume, nil
 		case *Rejected:
-			if m.Code != Code_OVERLOADED && m.Code != Code_STOPPED {
+			if m.Code != Code_OVERLOADED && m.Code != Code_STOPPED && m.Code != Code_UNREACHABLE {
 				return 0, m.Err()
 			}
 			return 0, nil

@@ -563,6 +563,9 @@ func newCallbackProcess(
 	return pid, func() { system.ProcessRegistry.Remove(pid) }
 }
 
+// IsDirect implements [async.DirectProcess]: the function must not block.
+func (callbackProcess) IsDirect() {}
+
 // SendUserMessage implements [actor.Process].
 func (f callbackProcess) SendUserMessage(_ *actor.PID, message any) {
 	f(actor.UnwrapEnvelopeMessage(message))

@@ -2,8 +2,12 @@ package raftremote_test
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"flag"
+	"fmt"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -11,6 +15,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	raftremote "example.com/raftactor/remote"
 )
 
 // A client in a process without a port uses a group in all ways.
@@ -122,5 +127,63 @@ func TestForwardedMessagesAreAnswered(t *testing.T) {
 	reply, err := g.system.Root.RequestFuture(forwarder, &raft.Propose{}, patience).Result()
 	if _, ok := reply.(*raft.Proposed); !ok {
 		t.Errorf("got %v, %v", reply, err)
+	}
+}
+
+func TestErrorsHaveTheCauseOfAFailedConnection(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, nil)
+	plain, err := raftremote.Start(newSystem(),
+		raftremote.Config{Listen: "127.0.0.1:0", Insecure: true})
+	check(t, err)
+	defer plain.Stop(h.ctx)
+	h.authority.Validity = -time.Second
+	check(t, h.authority.WriteFiles(h.dir, "old", "raft://c/old", "127.0.0.1"))
+	expired, err := tls.Listen("tcp", "127.0.0.1:0", h.config("old"))
+	check(t, err)
+	defer expired.Close()
+	go func() {
+		for c, err := expired.Accept(); err == nil; c, err = expired.Accept() {
+			_, _ = c.Read(make([]byte, 1))
+			c.Close()
+		}
+	}()
+	for cause, test := range map[string]struct{ certificate, address string }{
+		"unknown authority":  {newCertificates(t).path("client"), h.pid.Address},
+		"requires TLS":       {"", h.pid.Address},
+		"without TLS":        {h.path("client"), plain.Address()},
+		"was valid until":    {h.path("client"), expired.Addr().String()},
+		"belongs to cluster": {h.path("stranger"), h.pid.Address},
+		"connection refused": {"", "127.0.0.1:1"},
+	} {
+		pid := actor.NewPID(test.address, h.pid.Id)
+		_, _, client := startClient(t, test.certificate, pid)
+		if _, err := client.Status(h.ctx, pid); !strings.Contains(fmt.Sprint(err), cause) {
+			t.Fatalf("got %v, want %q", err, cause)
+		}
+		eventually(t, "the error of a proposal has "+cause, func() bool {
+			ctx, cancel := context.WithTimeout(h.ctx, 50*time.Millisecond)
+			defer cancel()
+			_, err := client.Propose(ctx, nil)
+			return errors.Is(err, raft.ErrNotApplied) && strings.Contains(err.Error(), cause)
+		})
+	}
+}
+
+func TestTheErrorForAnUnknownGroupListsAllowedOnes(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, func(_ raftremote.Identity, r raftremote.Request) error {
+		if r.Group == "secret" {
+			return errors.New("no access")
+		}
+		return nil
+	})
+	h.spawn("secret")
+	h.spawn("chat")
+	_, _, client := startClient(t, h.path("client"), h.address("typo"))
+	_, err := client.Status(h.ctx, h.address("typo"))
+	if !errors.Is(err, raft.ErrStopped) || !strings.Contains(err.Error(), `there: "chat", "g"`) ||
+		strings.Contains(err.Error(), "secret") {
+		t.Errorf("got %v, want the groups chat and g", err)
 	}
 }

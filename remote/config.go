@@ -34,7 +34,8 @@ type Config struct {
 	Insecure bool
 	// Authorize returns an error if another system must not send a request to a raft actor. It sees
 	// every request from other systems, on their connections' goroutines. If a follower forwards a
-	// request, the leader's system sees it with the identity of the follower's system. Default:
+	// request, the leader's system sees it with the identity of the follower's system. The reply
+	// for an unknown group lists only groups for which Authorize allows a GetStatus. Default:
 	// [AuthorizeByRole].
 	Authorize func(Identity, Request) error
 	// PeerTimeout is the silence after which another system counts as unreachable. Default 1 s.

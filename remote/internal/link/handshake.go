@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"time"
 )
 
@@ -103,6 +104,9 @@ func CertificateRefusal(err error) error {
 		return refuse("its certificate is not accepted here: %v: compare it with this system's "+
 			"authorities", invalid.Err)
 	case errors.As(err, &alert) && alert.Op == "remote error":
+		if strings.HasSuffix(alert.Err.Error(), "handshake failure") {
+			return refuse("%v: does it run without TLS?", alert.Err)
+		}
 		return refuse("it does not accept this system's certificate: %v: its log has the reason",
 			alert.Err)
 	default:

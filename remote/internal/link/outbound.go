@@ -1,9 +1,9 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -26,6 +26,7 @@ type outbound struct {
 	conn    *conn     // guarded by mu
 	used    time.Time // guarded by mu; of the last message
 	retryAt time.Time // guarded by mu; after a failed attempt
+	failure error     // guarded by mu; why there is no connection
 }
 
 // Pauses between attempts to connect.
@@ -122,8 +123,17 @@ func (o *outbound) isNeeded(pause time.Duration) bool {
 func (o *outbound) setConn(c *conn) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.conn = c
+	o.conn, o.failure = c, nil
 }
+
+// cause returns the reason why an item was not sent.
+func (o *outbound) cause() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return cmp.Or(o.failure, errNotQueued)
+}
+
+var errNotQueued = errors.New("QueueBytesMax is reached, or the message is invalid")
 
 // isUnused reports whether the connection can be closed.
 func (o *outbound) isUnused() bool {
@@ -159,7 +169,7 @@ func (o *outbound) dial() (*conn, error) {
 	}
 	if err != nil {
 		activity.Close()
-		return nil, fmt.Errorf("connecting to %s: %w", o.peer.address, CertificateRefusal(err))
+		return nil, CertificateRefusal(err)
 	}
 	return c, nil
 }
@@ -177,12 +187,9 @@ func (o *outbound) clientHandshake(ctx context.Context, activity *Activity) (c *
 		c = t.newConn(secured, activity, identity)
 	}
 	c.isDialed, c.queue, c.peer = true, o.queue, o.peer
-	if _, err := c.Write([]byte(Preamble)); err != nil {
-		return nil, err
-	}
-	if err := c.sendHello(t.hello(o.kind, o.peer.address), nil); err != nil {
-		return nil, err
-	}
+	// If a write fails, the read fails, too, and may return the other system's reason.
+	_, _ = c.Write([]byte(Preamble))
+	_ = c.sendHello(t.hello(o.kind, o.peer.address), nil)
 	if err := c.receiveHello(); err != nil {
 		return nil, err
 	}
@@ -193,6 +200,9 @@ func (o *outbound) clientHandshake(ctx context.Context, activity *Activity) (c *
 // messages until the next one.
 func (o *outbound) lose(reason error, hasFailed bool) {
 	p := o.peer
+	o.mu.Lock()
+	o.failure = reason
+	o.mu.Unlock()
 	items := o.queue.drain(hasFailed)
 	for _, i := range items {
 		switch {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 )
 
@@ -141,9 +142,22 @@ func (t *Transport) undelivered(address string, m *actorMessage) {
 			t.terminated(m.from, target, actor.TerminatedReason_AddressTerminated)
 		}
 	case m.kind == userMessage && m.from != "":
-		t.cfg.Send(t.localPID(m.from, m.requestID), &actor.DeadLetterResponse{Target: target})
+		t.replyUndelivered(t.localPID(m.from, m.requestID), target, "UNREACHABLE",
+			fmt.Sprintf("the actor system at %s cannot be reached: %v", address,
+				t.peer(address).outbound[clientConn].cause()))
 	case m.kind == userMessage:
 		t.cfg.Publish(&actor.DeadLetterEvent{PID: target, Message: Undelivered{Type: m.name}})
+	}
+}
+
+// replyUndelivered sends a rejection with the cause to a client. An actor gets Proto.Actor's usual
+// reply, which has no field for a cause.
+func (t *Transport) replyUndelivered(to, target *actor.PID, code protoreflect.Name, cause string) {
+	process, _ := t.cfg.Actors.ProcessRegistry.Get(to)
+	if _, isClient := process.(async.DirectProcess); isClient && cause != "" {
+		t.cfg.Send(to, NewRejected(nil, code, "NOT_APPLIED", shorten(cause)))
+	} else {
+		t.cfg.Send(to, &actor.DeadLetterResponse{Target: target})
 	}
 }
 
@@ -250,7 +264,7 @@ func (c *conn) receiveReply(m *actorMessage) {
 	case m.to == "":
 		t.metrics.drop(dropUnexpected, 1)
 	case m.kind == undeliveredMessage: // without a target: the system can be reached
-		t.cfg.Send(t.localPID(m.to, m.requestID), &actor.DeadLetterResponse{})
+		t.replyUndelivered(t.localPID(m.to, m.requestID), nil, "STOPPED", string(m.data))
 	case m.kind == terminatedMessage:
 		c.peer.removeWatch(watch{m.to, m.from})
 		t.terminated(m.to, from, actor.TerminatedReason_Stopped)
@@ -395,7 +409,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	case member == nil || !exists:
 		r.reply(&actorMessage{
 			kind: undeliveredMessage, to: m.from, from: m.to,
-			requestID: m.requestID,
+			requestID: m.requestID, data: r.describeMissing(m.to),
 		})
 	case m.kind == watchMessage:
 		if err := t.Watches.Add(r, r.pid(m.from, 0), m.to); err != nil {
@@ -404,6 +418,35 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	case m.kind == userMessage:
 		r.request(member, process, m)
 	}
+}
+
+// describeMissing returns the reason why a raft actor does not exist, with a few groups whose
+// status the caller may read. It returns nil if there are none, or if the group runs here.
+func (r *caller) describeMissing(name string) []byte {
+	const checkedMax, listedMax = 32, 5
+	t := r.conn.t
+	group, _, _ := strings.Cut(strings.TrimPrefix(name, raftPrefix), "/")
+	getStatus, err := DecodeRequest(string(messagePackage)+".GetStatus", nil)
+	members := t.allMembers()
+	if err != nil ||
+		slices.ContainsFunc(members, func(m *member) bool { return m.group == group }) {
+		return nil
+	}
+	var groups []string
+	for _, m := range members[:min(len(members), checkedMax)] {
+		if t.cfg.Authorize(r.conn.identity, Request{m.group, m.id, getStatus}) == nil {
+			groups = append(groups, strconv.Quote(m.group))
+		}
+	}
+	slices.Sort(groups)
+	if groups = slices.Compact(groups); len(groups) == 0 {
+		return nil
+	}
+	if len(groups) > listedMax {
+		groups = append(groups[:listedMax], "...")
+	}
+	return fmt.Appendf(nil, "no member of group %q is running at %s; groups there: %s", group,
+		t.cfg.Address, strings.Join(groups, ", "))
 }
 
 // request checks a request, and passes it to the raft actor or rejects it.
