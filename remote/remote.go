@@ -63,6 +63,7 @@ type running struct {
 	remotingConns atomic.Int64
 	stopped       chan struct{}          // closed by Stop
 	problem       atomic.Pointer[string] // with the certificate
+	reloadProblem atomic.Pointer[string] // with the TLS files
 }
 
 // Start connects an actor system with others. Call it before you spawn members and clients. After
@@ -302,8 +303,10 @@ func (t transport) Problems() []string {
 		return nil
 	}
 	problems := s.transport.Refusals()
-	if p := s.problem.Load(); p != nil {
-		problems = append(problems, *p)
+	for _, p := range []*string{s.problem.Load(), s.reloadProblem.Load()} {
+		if p != nil {
+			problems = append(problems, *p)
+		}
 	}
 	return problems
 }

@@ -264,6 +264,16 @@ func TestInvalidTLSFilesAreIgnored(t *testing.T) {
 	g.proxies[0].Cut()
 	g.propose()
 	eventually(t, "member 1 is connected again", func() bool { return g.status(1) != nil })
+	reports := func(want bool) func() bool {
+		return func() bool {
+			s := g.status(1)
+			return s != nil && strings.Contains(fmt.Sprint(s.Problems), "cannot reload") == want
+		}
+	}
+	eventually(t, "the status has the problem", reports(true))
+	c.authority.Validity = 0
+	c.writeFirst()
+	eventually(t, "the problem ends", reports(false))
 }
 
 // Nothing that strangers or clients send to the port stops a member or changes its term.

@@ -17,8 +17,13 @@ func (s *running) watchCertificate() {
 	for {
 		if err := current.files.reload(); err == nil {
 			failures = 0
-		} else if failures++; failures%60 == 2 { // at first, only some files may be replaced
-			s.logger.Error("cannot reload the TLS files; the old ones stay in use", "error", err)
+			s.reloadProblem.Store(nil)
+		} else if failures++; failures >= 2 { // at first, only some files may be replaced
+			const problem = "cannot reload the TLS files; the old ones stay in use"
+			s.reloadProblem.Store(new(fmt.Sprintf("%s: %v", problem, err)))
+			if failures%60 == 2 {
+				s.logger.Error(problem, "error", err)
+			}
 		}
 		if latest := current.current(); latest != current {
 			current = latest
