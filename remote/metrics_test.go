@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -69,4 +70,33 @@ func kindOf(t *testing.T, m metricdata.Metrics) string {
 	}
 	t.Errorf("%s is a %T", m.Name, m.Data)
 	return ""
+}
+
+func TestACertificateThatExpiresSoonIsReported(t *testing.T) {
+	material := loadTLS(newCertificates(t).path("client"))
+	leaf := material.Certificate.Leaf
+	leaf.NotBefore = leaf.NotAfter.Add(-5 * 24 * time.Hour) // one day of five is left
+	reader := sdkmetric.NewManualReader()
+	provider := sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))
+	var log logBuffer
+	r, err := raftremote.Start(actor.NewActorSystem(actor.WithMetricProviders(provider)),
+		raftremote.Config{TLS: material, Logger: newTestLogger(&log)})
+	check(t, err)
+	defer r.Stop(t.Context())
+	eventually(t, "the warning", func() bool {
+		return strings.Contains(log.String(), "the TLS certificate expires at")
+	})
+	var collected metricdata.ResourceMetrics
+	check(t, reader.Collect(t.Context(), &collected))
+	hours := 0.0
+	for _, scope := range collected.ScopeMetrics {
+		for _, m := range scope.Metrics {
+			if m.Name == "raftactor.tls.expiry" {
+				hours = m.Data.(metricdata.Gauge[float64]).DataPoints[0].Value / 3600
+			}
+		}
+	}
+	if hours < 23 || hours > 24 {
+		t.Errorf("the certificate expires in %v hours, want 24", hours)
+	}
 }

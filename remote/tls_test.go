@@ -1,11 +1,14 @@
 package raftremote_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/binary"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -15,6 +18,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
 	raftremote "example.com/raftactor/remote"
@@ -116,6 +120,14 @@ func TestClientsMayNotAdminister(t *testing.T) {
 	for name, administer := range map[string]func(*raft.Client) error{
 		"change members": func(client *raft.Client) error { return client.AddMember(ctx, 4, "127.0.0.1:1") },
 		"transfer":       func(client *raft.Client) error { return client.TransferLeadership(ctx, raft.ID(leader%3+1)) },
+		"read a snapshot": func(*raft.Client) error {
+			future := g.system.Root.RequestFuture(g.pid(leader), &raft.ReadSnapshot{}, patience)
+			reply, err := future.Result()
+			if rejected, ok := reply.(*raft.Rejected); ok {
+				return rejected.Err()
+			}
+			return err
+		},
 		"snapshot": func(client *raft.Client) error {
 			_, err := client.TakeSnapshot(ctx, g.pid(leader))
 			return err
@@ -283,21 +295,21 @@ func TestStormAtThePort(t *testing.T) {
 	g := startSecureGroup(t, c)
 	leader := g.leader()
 	term := g.status(leader).Term
-	material := loadTLS(c.path("client"))
 	r := rand.New(rand.NewPCG(1, 2))
 	starts := []string{
 		"", "RAFTLINK", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "GET / HTTP/1.1\r\n\r\n", "\x16\x03\x01\x02\x00\x01\x00",
 		"RAFTLINK\xff\xff\xff\xff", "RAFTLINK\x00\x00\x00\x00", "RAFTLINK\x00\x0f\x00\x00",
 	}
-	for range *storm {
+	config := c.config("client")
+	for i := range *storm {
+		if i%3 == 0 {
+			sendMutatedFrames(t, r, g.addresses[r.IntN(3)], config)
+			continue
+		}
 		conn, err := net.Dial("tcp", g.addresses[r.IntN(3)])
 		check(t, err)
 		if r.IntN(2) == 0 { // with a client's certificate
-			secured := tls.Client(conn, &tls.Config{
-				Certificates: []tls.Certificate{material.Certificate}, RootCAs: material.Authorities,
-				ServerName: "127.0.0.1", MinVersion: tls.VersionTLS13,
-			})
-			conn = secured
+			conn = tls.Client(conn, config)
 		}
 		garbage := make([]byte, r.IntN(5000))
 		for i := range garbage {
@@ -315,3 +327,72 @@ func TestStormAtThePort(t *testing.T) {
 }
 
 var storm = flag.Int("storm", 300, "number of hostile connections in TestStormAtThePort")
+
+// sendMutatedFrames completes a client's handshake, and sends damaged and repeated requests.
+func sendMutatedFrames(t *testing.T, r *rand.Rand, address string, config *tls.Config) {
+	section := func(s string) string {
+		return string(binary.LittleEndian.AppendUint32(nil, uint32(len(s)))) + s
+	}
+	text := func(s string) string { return string(binary.AppendUvarint(nil, uint64(len(s)))) + s }
+	conn, err := tls.Dial("tcp", address, config)
+	check(t, err)
+	defer conn.Close()
+	check(t, conn.SetDeadline(time.Now().Add(patience)))
+	const versionsAndKind, process, frameBytesMax = "\x02\x02\x03", "12345678", "\x80\x80\x80\x04"
+	_, err = io.WriteString(conn, "RAFTLINK"+section("\x01"+section(
+		versionsAndKind+text("c")+text("")+text("")+text(address)+process+frameBytesMax)))
+	check(t, err)
+	var reply [5]byte
+	if _, err := io.ReadFull(conn, reply[:]); err != nil || reply[4] != 1 {
+		t.Fatalf("got %v, %v, want a hello", reply, err)
+	}
+	requests := []proto.Message{
+		&raft.Propose{Command: []byte("command"), Session: 1, Sequence: 1}, &raft.GetStatus{},
+		&raft.Query{MinIndex: 1000}, &raft.Subscribe{FromIndex: 1}, &raft.GrantCredit{UpTo: 9},
+		&raft.TransferLeadership{Target: 2}, &raft.Status{Term: 9},
+	}
+	for range 20 {
+		m := requests[r.IntN(len(requests))]
+		data, _ := proto.Marshal(m)
+		kind := string(rune(max(0, r.IntN(12)-6)))
+		frame := []byte(section("\x05" + section(kind+text("raft/g/0")+text("sender")+"\x00"+
+			text(string(proto.MessageName(m)))+text(string(data)))))
+		for range r.IntN(3) {
+			frame[r.IntN(len(frame))] ^= 1 << r.IntN(8)
+		}
+		_, _ = conn.Write(bytes.Repeat(frame, 1+r.IntN(2)))
+	}
+	_ = conn.CloseWrite()
+	_, _ = io.Copy(io.Discard, conn) // until the member has handled them
+}
+
+// The authority is replaced without a restart, and open connections stay.
+func TestTheAuthorityIsReplaced(t *testing.T) {
+	t.Parallel()
+	h, next := startHost(t, nil), newCertificates(t)
+	both := append(h.authority.PEM(), next.authority.PEM()...)
+	for _, c := range []*certificates{h.certificates, next} {
+		check(t, os.WriteFile(c.path("ca.crt"), both, 0o600))
+	}
+	old := h.config("client")
+	_, _, before := startClient(t, h.path("client"), h.address("g"))
+	_, _, after := startClient(t, next.path("client"), h.address("g"))
+	works := func(c *raft.Client) bool {
+		_, err := c.Status(h.ctx, h.address("g"))
+		return err == nil
+	}
+	eventually(t, "both authorities count", func() bool { return works(before) && works(after) })
+	check(t, next.authority.WriteFiles(h.dir, "system1", "raft://c/system1", "127.0.0.1"))
+	check(t, os.WriteFile(h.path("ca.crt"), next.authority.PEM(), 0o600))
+	eventually(t, "the old authority is rejected", func() bool {
+		conn, err := tls.Dial("tcp", h.pid.Address, old)
+		check(t, err)
+		defer conn.Close()
+		_ = conn.CloseWrite()
+		_, err = conn.Read(make([]byte, 1))
+		return strings.Contains(fmt.Sprint(err), "remote error")
+	})
+	if !works(before) || !works(after) {
+		t.Error("an open connection was lost")
+	}
+}
