@@ -11,10 +11,8 @@ import (
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
@@ -282,58 +280,6 @@ func (c *conn) receiveReply(m *actorMessage) {
 	}
 }
 
-// messagePackage is the protobuf package of the messages of raft actors. Nothing else is decoded.
-const messagePackage protoreflect.FullName = "raftactor.v1"
-
-// DecodeRequest decodes a request to a raft actor. Unlike replies, requests have no lists, so they
-// need little more memory than bytes.
-func DecodeRequest(name string, data []byte) (proto.Message, error) {
-	switch protoreflect.FullName(name).Name() {
-	case "Propose", "OpenSession", "Query", "AwaitReady", "Subscribe", "GrantCredit", "Unsubscribe",
-		"ChangeMembers", "TransferLeadership", "TakeSnapshot", "ReadSnapshot", "GetStatus":
-		return DecodeMessage(name, data)
-	}
-	return nil, fmt.Errorf("%q is no request that this version knows", name)
-}
-
-// DecodeMessage decodes a message of a raft actor.
-func DecodeMessage(name string, data []byte) (proto.Message, error) {
-	fullName := protoreflect.FullName(name)
-	if fullName.Parent() != messagePackage {
-		return nil, fmt.Errorf("%q is no message of a raft actor", name)
-	}
-	kind, err := protoregistry.GlobalTypes.FindMessageByName(fullName)
-	if err != nil {
-		return nil, fmt.Errorf("%q is not known to this version", name)
-	}
-	if CountParts(data, 1) > partsMax {
-		return nil, fmt.Errorf("%q has more than %d parts", name, partsMax)
-	}
-	message := kind.New().Interface()
-	return message, proto.Unmarshal(data, message)
-}
-
-// CountParts counts the fields with a length in an encoded protobuf message, down to a depth. An
-// empty one needs 2 bytes there, and a hundred in memory.
-func CountParts(data []byte, depth int) (count int) {
-	for len(data) > 0 && depth > 0 {
-		number, kind, n := protowire.ConsumeTag(data)
-		if n < 0 {
-			return count // Unmarshal returns the error
-		}
-		data = data[n:]
-		if kind == protowire.BytesType {
-			part, _ := protowire.ConsumeBytes(data)
-			count += 1 + CountParts(part, depth-1)
-		}
-		if n = protowire.ConsumeFieldValue(number, kind, data); n < 0 {
-			return count
-		}
-		data = data[n:]
-	}
-	return count
-}
-
 // A caller is the process of all actors and clients in another system that send requests on one
 // connection. Their PIDs have its address.
 type caller struct {
@@ -473,30 +419,6 @@ func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
 	if sender != nil {
 		r.SendUserMessage(sender, NewRejected(request, "DENIED", "NOT_APPLIED", err.Error()))
 	}
-}
-
-// NewRejected returns a raftactor.v1.Rejected as the reply to a request, which may be nil.
-func NewRejected(request proto.Message, code, outcome protoreflect.Name,
-	detail string,
-) proto.Message {
-	kind, err := protoregistry.GlobalTypes.FindMessageByName(messagePackage + ".Rejected")
-	if err != nil {
-		return nil // there is no raft actor in this program
-	}
-	m := kind.New()
-	fields := m.Descriptor().Fields()
-	for name, value := range map[protoreflect.Name]protoreflect.Name{
-		"code":    code,
-		"outcome": outcome,
-	} {
-		f := fields.ByName(name)
-		m.Set(f, protoreflect.ValueOfEnum(f.Enum().Values().ByName(value).Number()))
-	}
-	m.Set(fields.ByName("detail"), protoreflect.ValueOfString(strings.ToValidUTF8(detail, "?")))
-	if tagged, ok := request.(interface{ GetTag() uint64 }); ok {
-		m.Set(fields.ByName("tag"), protoreflect.ValueOfUint64(tagged.GetTag()))
-	}
-	return m.Interface()
 }
 
 // Check returns an error if another system must not send a request to a raft actor.
