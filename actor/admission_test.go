@@ -39,6 +39,18 @@ func TestEarlyReadsLeaveRoomForOthers(t *testing.T) {
 	}
 }
 
+func TestARequestWithoutASenderEndsSoon(t *testing.T) {
+	f, _, _ := spawnMembers(t, func(*Config) {}, 1)
+	f.held[Name("g", 1)+"/applier"] = true
+	defer clear(f.held)
+	c := &request{kind: queryRequest, timeout: timeoutMax}
+	f.system.Root.Send(f.pids[1], c)
+	f.pass(int(6 * time.Second / step))
+	if !c.answered.Load() {
+		t.Error("the request still waits")
+	}
+}
+
 func TestAMinIndexFarBeyondTheLogIsRejected(t *testing.T) {
 	f, _, _ := spawnMembers(t, func(*Config) {}, 1)
 	in := f.ask(1, &Query{Consistency: Consistency_LOCAL, MinIndex: 1 << 40})

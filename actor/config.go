@@ -79,7 +79,8 @@ type Limits struct {
 	// [DiskStalled], a leader steps down unless it is the only voter, and the member does not
 	// campaign. [Unlimited] switches it off. Default: two election timeouts.
 	DiskStallTimeout time.Duration
-	// RequestTimeout is the timeout of requests without one. Default 5 s.
+	// RequestTimeout is the timeout of requests without one. It also limits requests without a
+	// sender, and reads of an index after the log; a Client repeats those. Default 5 s.
 	RequestTimeout time.Duration
 
 	// CommandBytesMax limits the size of a command. It must not exceed the transport's limit, which
