@@ -132,7 +132,7 @@ func TestNewerPeersAreUnderstood(t *testing.T) {
 			f.data = append(f.data, "a new field"...)
 		})
 		f.encodePart(8, func() { // without its last field
-			f.message(&node.HeartbeatReply{Round: 5, Commit: 1})
+			f.message(&node.HeartbeatReply{Round: 5, Version: 1})
 			f.data = f.data[:len(f.data)-1]
 		})
 	})
@@ -146,7 +146,7 @@ func TestNewerPeersAreUnderstood(t *testing.T) {
 			t.Fatalf("%d messages and %d unknown parts, want 2 and 1", len(e.Messages), unknown)
 		}
 		first, second := e.Messages[0].(*node.HeartbeatReply), e.Messages[1].(*node.HeartbeatReply)
-		if first.Round != 3 || first.Commit != 4 || second.Round != 5 || second.Commit != 0 {
+		if first.Round != 3 || first.Commit != 4 || second.Round != 5 || second.Version != 0 {
 			t.Errorf("got %+v and %+v", first, second)
 		}
 	})
