@@ -2,6 +2,7 @@ package link
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -43,7 +44,8 @@ func TestTheLastCommitIsPassedOn(t *testing.T) {
 
 // An envelope that may wait for others does not wait for long.
 func TestEnvelopesLingerBriefly(t *testing.T) {
-	_, b, one, two := startPair(t, nil)
+	// No keepalive takes the envelope along.
+	_, b, one, two := startPair(t, func(cfg *Config) { cfg.PeerTimeout = time.Hour })
 	for i := range node.Index(100) {
 		one.Send(2, b.cfg.Address, heartbeat(i, false))
 		if i%10 == 0 {
@@ -122,6 +124,34 @@ func TestASilentSystemGetsNoOldMessages(t *testing.T) {
 			return
 		case <-time.After(5 * time.Millisecond):
 		}
+	}
+}
+
+// When a connection times out, its queue is dropped. A request in an incomplete write may have
+// arrived.
+func TestASilentConnectionLosesItsQueue(t *testing.T) {
+	s := startSystem(t, func(cfg *Config) { cfg.PeerTimeout = time.Hour })
+	sender, o := register(t, s, 1).Link.(*member), &s.peer("127.0.0.1:1").outbound[entriesConn]
+	near, far := net.Pipe()
+	c := s.newConn(near, &Activity{Conn: near}, Identity{})
+	c.isDialed, c.queue, c.peer, c.remote.frameBytesMax = true, o.queue, o.peer, FrameBytesMin
+	put := func() *testForward {
+		f := newTestForward("request")
+		e := &node.PeerEnvelope{Forwards: []node.ForwardedRequest{f}}
+		o.queue.put(newEnvelopeItem(sender, e), true)
+		return f
+	}
+	sent, ended := put(), make(chan error)
+	go func() { ended <- c.run() }()
+	_, _ = far.Read(make([]byte, 1))
+	queued := put()
+	for range ticksPerTimeout + 1 {
+		c.tick()
+	}
+	o.lose(receive(t, "the timeout", ended), false)
+	if len(sent.answers) != 0 || len(queued.answers) != 1 || o.queue.size() != 0 {
+		t.Errorf("dropped %d sent and %d queued requests, and kept %d bytes, want 0, 1 and 0",
+			len(sent.answers), len(queued.answers), o.queue.size())
 	}
 }
 
