@@ -109,7 +109,8 @@ func (r *raftActor) admit(c *request) *Rejected {
 		requestsMax, bytesMax = (requestsMax+1)/2, bytesMax/2
 	}
 	timeout := min(cmp.Or(c.timeout, r.cfg.RequestTimeout), timeoutMax)
-	if isEarly || c.sender == nil && c.responder == nil { // or no caller can abandon it
+	// No caller can abandon a request without a sender.
+	if _, hasNoSender := c.responder.(*nilSender); isEarly || hasNoSender {
 		timeout = min(timeout, r.cfg.RequestTimeout)
 	}
 	if !u.hasRoom(c.bytes(), requestsMax, bytesMax) {
