@@ -254,7 +254,7 @@ type subscriptionHub struct {
 // subscriberKey identifies a subscriber.
 type subscriberKey struct{ address, id string }
 
-func keyOf(pid *actor.PID) subscriberKey { return subscriberKey{pid.Address, pid.Id} }
+func keyOf(pid *actor.PID) subscriberKey { return subscriberKey{pid.GetAddress(), pid.GetId()} }
 
 // probeSubscribers makes the hub watch the subscribers in other systems again, because a Terminated
 // may have been lost.
@@ -285,6 +285,10 @@ func (h *subscriptionHub) handleInline(message any, sender *actor.PID) bool {
 		h.subscribe(m, cmp.Or(m.Subscriber, sender))
 	case *Unsubscribe:
 		h.unsubscribe(cmp.Or(m.Subscriber, sender))
+	case *actor.Terminated: // from a transport, so that they cannot pile up in the hub's mailbox
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.removeTerminated(m.Who)
 	case *GrantCredit:
 		return h.grant(m, cmp.Or(m.Subscriber, sender))
 	default:
@@ -441,16 +445,22 @@ func (h *subscriptionHub) Receive(ctx actor.Context) {
 				process.SendSystemMessage(s.subscriber, &actor.Watch{Watcher: h.self})
 			}
 		}
-	case *actor.Terminated: // unless a new actor with this name has subscribed
-		if s := h.subscriptions[keyOf(m.Who)]; s != nil {
-			if _, exists := s.resolveProcess(); !exists || s.process == nil {
-				h.remove(s)
-			}
-		}
+	case *actor.Terminated:
+		h.removeTerminated(m.Who)
 	case *actor.Stopping:
 		h.open = false
 		for _, s := range h.inOrder() {
 			h.end(s, SubscriptionEnded_STOPPED, s.next)
+		}
+	}
+}
+
+// removeTerminated removes a subscriber, unless it is a new actor of that name. The caller holds
+// mu.
+func (h *subscriptionHub) removeTerminated(who *actor.PID) {
+	if s := h.subscriptions[keyOf(who)]; s != nil {
+		if _, exists := s.resolveProcess(); !exists || s.process == nil {
+			h.remove(s)
 		}
 	}
 }

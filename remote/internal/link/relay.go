@@ -346,7 +346,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	switch {
 	case m.kind == terminatedMessage:
 		if r.forgetWatcher(watch{m.to, m.from}) {
-			r.sendSystem(m.to, &actor.Terminated{Who: r.pid(m.from, 0)})
+			r.terminated(m.to, m.from)
 		}
 	case m.kind == unwatchMessage:
 		t.Watches.Remove(r, r.pid(m.from, 0), m.to)
@@ -363,6 +363,17 @@ func (r *caller) receiveRequest(m *actorMessage) {
 		}
 	case m.kind == userMessage:
 		r.request(member, process, m)
+	}
+}
+
+// terminated reports the end of one of the caller's actors. The end of a subscriber goes to its
+// raft actor, which handles it on this goroutine: system messages have no limit.
+func (r *caller) terminated(watcher, name string) {
+	t, message := r.conn.t, &actor.Terminated{Who: r.pid(name, 0)}
+	if member, ok := strings.CutSuffix(watcher, "/subscriptions"); ok {
+		async.Post(t.cfg.Actors, t.localPID(member, 0), message)
+	} else {
+		r.sendSystem(watcher, message)
 	}
 }
 

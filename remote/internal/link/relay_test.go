@@ -169,3 +169,17 @@ func TestLargeFramesOfClientsTakeTurns(t *testing.T) {
 		t.Errorf("after the end of another frame: %v", err)
 	}
 }
+
+func TestTheEndOfASubscriberIsNotQueued(t *testing.T) {
+	systems, clients, pids := startGroup(t, 1, nil)
+	r := newCaller(systems[0])
+	for range 100 {
+		r.receiveRequest(&actorMessage{to: pids[0].Id, from: "x", name: "raftactor.v1.Subscribe"})
+		r.receiveRequest(&actorMessage{
+			kind: terminatedMessage, to: pids[0].Id + "/subscriptions", from: "x",
+		})
+		if s, err := clients[0].Status(t.Context(), pids[0]); err != nil || s.GetSubscribers() > 0 {
+			t.Fatalf("got %d subscribers, %v, want none", s.GetSubscribers(), err)
+		}
+	}
+}
