@@ -131,7 +131,9 @@ func TestForwardedMessagesAreAnswered(t *testing.T) {
 }
 
 func TestErrorsHaveTheCauseOfAFailedConnection(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h := startHost(t, nil)
 	plain, err := raftremote.Start(newSystem(),
 		raftremote.Config{Listen: "127.0.0.1:0", Insecure: true})
@@ -171,7 +173,9 @@ func TestErrorsHaveTheCauseOfAFailedConnection(t *testing.T) {
 }
 
 func TestTheErrorForAnUnknownGroupListsAllowedOnes(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h := startHost(t, func(_ raftremote.Identity, r raftremote.Request) error {
 		if r.Group == "secret" {
 			return errors.New("no access")

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +34,22 @@ type host struct {
 	own    *raft.Client
 	log    logBuffer
 	ctx    context.Context
+}
+
+// inOwnProcess reports whether the test has the process to itself. Otherwise it runs the test in a
+// new one. A host needs this: the start of remoting sets gRPC's global logger, without a lock.
+func inOwnProcess(t *testing.T) bool {
+	const variable = "RAFTREMOTE_TEST_ALONE"
+	if os.Getenv(variable) != "" {
+		return true
+	}
+	t.Parallel()
+	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=2m")
+	cmd.Env = append(os.Environ(), variable+"=1", "GORACE=atexit_sleep_ms=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	return false
 }
 
 func startHost(t *testing.T, authorize func(raftremote.Identity, raftremote.Request) error) *host {
@@ -113,7 +131,9 @@ func (h *host) send(certificate string, batches ...*remote.RemoteMessage) error 
 }
 
 func TestRemotingRejectsOtherClusters(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h := startHost(t, nil)
 	proposal := batchOf(h.pid.Id, nil, &raft.Propose{})
 	check(t, h.send("client", proposal))
@@ -133,7 +153,9 @@ func TestRemotingRejectsOtherClusters(t *testing.T) {
 }
 
 func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h := startHost(t, nil)
 	var batches []*remote.RemoteMessage
 	for i := range 100 {
@@ -154,7 +176,9 @@ func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
 }
 
 func TestAuthorizeSeesEveryRequest(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h := startHost(t, func(from raftremote.Identity, r raftremote.Request) error {
 		return fmt.Errorf("no %T of %s to %s/%d", r.Message, from.System, r.Group, r.Member)
 	})
@@ -195,7 +219,9 @@ func TestAuthorizeSeesEveryRequest(t *testing.T) {
 }
 
 func TestWatchesOfRemotingAreLimitedAndEndWithTheirStream(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h := startHost(t, nil)
 	ended, open := actor.NewFuture(h.system, patience), actor.NewFuture(h.system, patience)
 	long := h.system.NewLocalPID(strings.Repeat("x", 4096))
@@ -222,7 +248,9 @@ func TestWatchesOfRemotingAreLimitedAndEndWithTheirStream(t *testing.T) {
 }
 
 func TestStreamsOfRemotingAreLimited(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h := startHost(t, nil)
 	client := h.dialRemoting("client")
 	for range 2 {

@@ -368,7 +368,9 @@ func sendMutatedFrames(t *testing.T, r *rand.Rand, address string, config *tls.C
 
 // The authority is replaced without a restart, and open connections stay.
 func TestTheAuthorityIsReplaced(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	h, next := startHost(t, nil), newCertificates(t)
 	both := append(h.authority.PEM(), next.authority.PEM()...)
 	for _, c := range []*certificates{h.certificates, next} {
