@@ -115,6 +115,9 @@ func (r *raftActor) admit(c *request) *Rejected {
 	}
 	if !u.hasRoom(c.bytes(), requestsMax, bytesMax) {
 		u.reject(r.clock)
+		if c.class() == administration {
+			return rejectOverloaded("too many administrative requests are pending")
+		}
 		return pendingFull
 	}
 	if len(r.admitted.open) >= max(r.admitted.compactAt, compactMin) {
@@ -171,7 +174,7 @@ func (r *raftActor) reportOverload() {
 			"all proposals, or all reads, have been rejected as OVERLOADED for %v",
 			r.cfg.RequestTimeout)
 	} else {
-		r.statusSnapshot.resolve(Problem_OVERLOADED)
+		r.publishedStatus.resolve(Problem_OVERLOADED)
 	}
 }
 

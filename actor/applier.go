@@ -77,7 +77,7 @@ type applier struct {
 	applied Index
 	term    Term
 	// unreportedBytes is the size of the entries since the last machineApplied.
-	unreportedBytes int64
+	unreportedBytes int
 
 	sessions *session.Table
 	// results is the checksum of the current block of the log.
@@ -164,7 +164,7 @@ func (a *applier) process(ctx actor.Context, item any) error {
 	case *logChunk:
 		a.publish(item)
 	default:
-		return fmt.Errorf("raft: applier: %T is no work", item)
+		return fmt.Errorf("raft: applier: unexpected work item %T", item)
 	}
 	return nil
 }
@@ -197,8 +197,8 @@ func (a *applier) apply(entries []node.Entry) error {
 	}
 	// The raft actor reads the applied index in each tick. It needs a turn before that only to pass
 	// more entries to the machine or to subscribers.
-	a.unreportedBytes += entriesBytes(entries)
-	if a.unreportedBytes > int64(a.cfg.UnappliedBytesMax/8) || a.hub.awaited.Load() != 0 {
+	a.unreportedBytes += node.EntriesBytes(entries)
+	if a.unreportedBytes > a.cfg.UnappliedBytesMax/8 || a.hub.awaited.Load() != 0 {
 		a.unreportedBytes = 0
 		a.ctx.Send(a.member, machineApplied{})
 	}

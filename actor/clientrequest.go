@@ -61,8 +61,8 @@ type clientRequest struct {
 	outcome  atomic.Uint32
 	hasEnded atomic.Bool
 	// The worker counts pauses, attempts that timed out, and retries without a pause.
-	pauses            int32
-	timeouts, prompts uint8
+	pauses                 int32
+	timeouts, quickRetries uint8
 }
 
 // Values of clientRequest.outcome.

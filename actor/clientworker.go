@@ -72,9 +72,9 @@ const (
 	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
 	// one is twice as long. A member may ask for a longer one.
 	pauseTicksMax = 10
-	// promptsMax limits the retries of a request without a pause. When a leader's process ends,
-	// another member holds the request until the next leader is elected.
-	promptsMax = 3
+	// quickRetriesMax limits the retries of a request without a pause. When a leader's process
+	// ends, another member holds the request until the next leader is elected.
+	quickRetriesMax = 3
 	// The members are asked for their status every discoverTicks, or every discoverTicksMin until
 	// the leader answers and after a rejection.
 	discoverTicks, discoverTicksMin = 1000, 100
@@ -182,13 +182,13 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 		o.outcome.CompareAndSwap(outcomeOpen, outcomeNotApplied)
 	}
 	w.discoverAt = min(w.discoverAt, w.clock.Load()+discoverTicksMin)
-	isPrompt := false
+	retryNow := false
 	switch rejected.Code {
 	case Code_UNREACHABLE, Code_STOPPED:
-		isPrompt = o.onlyMember == nil && o.prompts < promptsMax
+		retryNow = o.onlyMember == nil && o.quickRetries < quickRetriesMax
 		// A member that has just lost the leader names a pause, and holds the next attempt until
 		// there is another leader.
-		if rejected.RetryAfterMs == 0 || !isPrompt {
+		if rejected.RetryAfterMs == 0 || !retryNow {
 			w.tryNextMember(o.to)
 		}
 	case Code_NOT_LEADER, Code_DEADLINE:
@@ -206,8 +206,8 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
 		o == w.sessionRequest && !slices.ContainsFunc(w.paused, (*clientRequest).needsSession):
 		w.end(o, nil)
-	case isPrompt:
-		o.prompts++
+	case retryNow:
+		o.quickRetries++
 		o.send(o.newAttempt())
 	default:
 		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)

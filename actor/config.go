@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -46,9 +46,9 @@ type Config struct {
 	// Logger is the member's logger. Default: the actor system's.
 	Logger hclog.Logger
 
-	// OnFailure is called if the member fails, before it stops. OnStopped is called when the member
+	// OnFailure is called if the member fails. OnStopped is called when the member
 	// has stopped and no longer uses the store. Each is called at most once, on a goroutine of its
-	// own.
+	// own, so in any order.
 	OnFailure func(error)
 	OnStopped func()
 
@@ -70,7 +70,8 @@ type Limits struct {
 	// TickInterval is the unit of all other durations, which are rounded up to ticks. Default 50
 	// ms.
 	TickInterval time.Duration
-	// HeartbeatInterval is the time between a leader's heartbeats. Default 100 ms.
+	// HeartbeatInterval is the time between a leader's heartbeats. Default 100 ms. An idle group on
+	// a network uses 5 s.
 	HeartbeatInterval time.Duration
 	// ElectionTimeout is the minimum time without a leader after which a member campaigns. The
 	// actual time is random, up to twice as long. Default 500 ms.
@@ -179,10 +180,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// sharedTimer is the default timer. Its goroutine runs while there are members.
+// sharedTimer is the default timer. It serves all members of the process.
 var sharedTimer = sync.OnceValue(func() timer.Source { return timer.NewReal() })
-
-var groupName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}$`)
 
 // Validate returns an error with all faults of the configuration.
 func (c Config) Validate() error {
@@ -191,7 +190,7 @@ func (c Config) Validate() error {
 	fault := func(format string, args ...any) {
 		faults = append(faults, fmt.Errorf("raft: config: "+format, args...))
 	}
-	if !groupName.MatchString(c.Group) {
+	if !node.IsGroupName(c.Group) {
 		fault("Group is %q: it takes 1 to 128 letters, digits, '.', '_' or '-', and no '.' at the "+
 			"start", c.Group)
 	}
@@ -231,6 +230,11 @@ func (c Config) Validate() error {
 	if full.HeartbeatInterval >= full.ElectionTimeout {
 		fault("HeartbeatInterval (%v) must be less than ElectionTimeout (%v)",
 			full.HeartbeatInterval, full.ElectionTimeout)
+	}
+	isOwn := func(m Member) bool { return m.ID == c.ID }
+	if len(c.Members) > 0 && !slices.ContainsFunc(c.Members, isOwn) {
+		fault("Members does not contain member %d; to join an existing group, leave it empty", c.ID)
+		full.Members = nil // the node would report it in its own words
 	}
 	return errors.Join(append(faults, full.nodeConfig().Validate())...)
 }

@@ -47,7 +47,7 @@ func TestValidateNamesEveryFault(t *testing.T) {
 			c.CommandBytesMax, c.Transport = 1001, limitedTransport{c.Transport}
 		},
 		"CommandBytesMax is 1048576, but": func(c *Config) { c.Transport = limitedTransport{c.Transport} }, // by default
-		"at most 1073741824":              func(c *Config) { c.ElectionTimeout, c.TickInterval = 1<<62, time.Millisecond },
+		"1 to 1073741824":                 func(c *Config) { c.ElectionTimeout, c.TickInterval = 1<<62, time.Millisecond },
 	} {
 		c := valid
 		c.Members = append([]Member(nil), valid.Members...)

@@ -15,10 +15,10 @@
 //	}, newMachine)
 //
 // A member is an actor. It receives these requests: [OpenSession], [Propose], [Query],
-// [ChangeMembers], [TransferLeadership], [TakeSnapshot] and [GetStatus]. Each gets exactly one
-// reply: the one in its documentation, or [Rejected]. The reply to [Subscribe] is a stream of
-// [Applied], which ends with [Unsubscribe] or when the member stops. [GrantCredit] requests more of
-// the stream, and has no reply.
+// [ChangeMembers], [TransferLeadership], [TakeSnapshot], [ReadSnapshot], [AwaitReady] and
+// [GetStatus]. Each gets exactly one reply: the one in its documentation, or [Rejected]. The reply
+// to [Subscribe] is a stream of [Applied], which ends with [Unsubscribe] or when the member stops.
+// [GrantCredit] requests more of the stream, and has no reply.
 //
 // Goroutines use a [Client]. It proposes in a session, so that a command is applied once even if it
 // is sent several times. [Client.Applied] iterates over the applied commands. For typed
@@ -46,8 +46,8 @@
 //	  | subscriptions | -----> subscribers, as far as their credit goes
 //	  +---------------+
 //
-// The raft actor never waits for the disk, the network or the machine. Heartbeats and elections
-// continue, however long the machine takes.
+// The raft actor never waits for the disk, the network or the machine, except for a
+// [CommandChecker]. Heartbeats and elections continue, however long the machine takes.
 //
 // A member is never restarted in place. After a panic in the machine's Apply or Restore, a broken
 // invariant or a failure of the storage, it publishes [Failed] on the actor system's EventStream,

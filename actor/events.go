@@ -45,8 +45,9 @@ type SnapshotSaved struct {
 }
 
 // SnapshotFailed is published when a machine has not delivered a snapshot: Snapshot returned an
-// error or nil, or a method of the machine or its View panicked. The member continues with a longer
-// log, and takes the next snapshot after another Config.SnapshotEntries entries.
+// error or nil, or a method of the machine or its View panicked, or the store could not write it.
+// The member continues with a longer log, and takes the next snapshot after another
+// Config.SnapshotEntries entries.
 type SnapshotFailed struct {
 	Group  string
 	Member ID
@@ -145,23 +146,23 @@ type EventsDropped struct {
 	Count  int
 }
 
-// eventsMax is the number of log records in a [Status].
-const eventsMax = 64
+// logRecordsMax is the number of log records in a [Status].
+const logRecordsMax = 64
 
-// An eventRecorder is a slog.Handler that keeps the latest records from level Info on, and passes
+// An logRecorder is a slog.Handler that keeps the latest records from level Info on, and passes
 // on those that the next handler wants.
-type eventRecorder struct {
+type logRecorder struct {
 	slog.Handler
 	mu     sync.Mutex
 	latest []*Event // guarded by mu
 	number uint64   // of the last one; guarded by mu
 }
 
-func (e *eventRecorder) Enabled(ctx context.Context, level slog.Level) bool {
+func (e *logRecorder) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelInfo || e.Handler.Enabled(ctx, level)
 }
 
-func (e *eventRecorder) Handle(ctx context.Context, r slog.Record) error {
+func (e *logRecorder) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelInfo {
 		e.add(r)
 	}
@@ -171,7 +172,7 @@ func (e *eventRecorder) Handle(ctx context.Context, r slog.Record) error {
 	return e.Handler.Handle(ctx, r)
 }
 
-func (e *eventRecorder) add(r slog.Record) {
+func (e *logRecorder) add(r slog.Record) {
 	text := strings.Builder{}
 	text.WriteString(r.Message)
 	r.Attrs(func(a slog.Attr) bool {
@@ -185,12 +186,12 @@ func (e *eventRecorder) add(r slog.Record) {
 		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
 		Text: text.String(),
 	})
-	if len(e.latest) > eventsMax {
+	if len(e.latest) > logRecordsMax {
 		e.latest = slices.Delete(e.latest, 0, 1)
 	}
 }
 
-func (e *eventRecorder) events() []*Event {
+func (e *logRecorder) events() []*Event {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.latest)

@@ -182,8 +182,8 @@ func ExampleConfig_Validate() {
 	fmt.Println(err)
 	// Output:
 	// raft: config: Store is nil: without one the member would forget its vote; NewMemoryStore() makes one in memory
+	// raft: config: Members does not contain member 0; to join an existing group, leave it empty
 	// node: config: invalid ID 0: ids start at 1
-	// node: config: Bootstrap does not contain member 0; to join an existing group, leave it empty
 }
 
 // Many proposals are under way at once, without a goroutine each.

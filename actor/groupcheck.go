@@ -37,8 +37,8 @@ type peerFault struct {
 	fault node.Violation
 }
 
-// checkIdentity compares the configuration with the transport. It returns all faults.
-func (c Config) checkIdentity() error {
+// checkFounderAddresses compares the configuration with the transport. It returns all faults.
+func (c Config) checkFounderAddresses() error {
 	transport, ok := c.Transport.(node.AddressedTransport)
 	if !ok || len(c.Members) == 0 {
 		return nil
@@ -67,13 +67,13 @@ func (c Config) checkIdentity() error {
 	return errors.Join(faults...)
 }
 
-// watchIdentity reports missing founders whenever they change, and resolves a conflict that has
-// ended.
-func (r *raftActor) watchIdentity() {
+// updateGroupProblems reports missing founders whenever they change, and resolves a conflict that
+// has ended.
+func (r *raftActor) updateGroupProblems() {
 	age := r.clock - r.identity.conflict
 	if r.identity.conflict != 0 && age >= int64(r.cfg.ticks(faultInterval)) {
 		r.identity.conflict = 0
-		r.statusSnapshot.resolve(Problem_GROUP_CONFLICT)
+		r.publishedStatus.resolve(Problem_GROUP_CONFLICT)
 	}
 	if r.clock < int64(2*r.cfg.ticks(r.cfg.ElectionTimeout)) {
 		return // the other founders may just be starting
@@ -84,7 +84,7 @@ func (r *raftActor) watchIdentity() {
 	}
 	r.identity.missing = missing
 	if len(missing) == 0 {
-		r.statusSnapshot.resolve(Problem_FOUNDING)
+		r.publishedStatus.resolve(Problem_FOUNDING)
 		return
 	}
 	names := r.cfg.memberNames(missing)
@@ -215,9 +215,9 @@ func (r *raftActor) storageOutdated(a *node.StorageOutdated) {
 	r.publish(&StorageOutdated{Group: r.cfg.Group, Member: r.cfg.ID, Reason: a.Reason})
 }
 
-// misplacements returns differences between a member's configuration and its group that may become
+// configProblems returns differences between a member's configuration and its group that may become
 // faults.
-func (c Config) misplacements(s *Status) (found []*Problem) {
+func (c Config) configProblems(s *Status) (found []*Problem) {
 	if len(c.Members) == 1 && len(s.Members) > 1 {
 		found = append(found, newProblem(Problem_LONE_FOUNDER, s.Id,
 			"member %d has founded the group alone, and the group now has %d members: if this "+
@@ -246,8 +246,8 @@ type removalDetector struct {
 	// sender gets the replies, until cancel. Both are nil before the first request.
 	sender *actor.PID
 	cancel func()
-	// term and last are those of a leader whose last configuration did not have this member, and
-	// was not committed.
+	// term and lastIndex are those of a leader whose last configuration did not have this member,
+	// and was not committed.
 	term      Term
 	lastIndex Index
 }
@@ -261,7 +261,7 @@ func (r *raftActor) updateMembership(committed bool) {
 	switch _, ok := r.node.Configuration().Member(r.cfg.ID); {
 	case r.isIn(r.node.Configuration()):
 		r.removalDetector.isMember, r.removalDetector.reported = true, false
-		r.statusSnapshot.resolve(Problem_REMOVED)
+		r.publishedStatus.resolve(Problem_REMOVED)
 	case !ok && committed && r.removalDetector.isMember:
 		r.removed(r.node.Leader())
 	}
@@ -277,7 +277,7 @@ func (r *raftActor) removed(by ID) {
 	detail := "the group has removed this member: stop it, or add it again"
 	if r.node.Status().LastIndex <= 1 { // it has only the founding entry
 		detail = "the group exists without this member, and its founders cannot change: to add " +
-			"the member, start it with Options.Join instead of Founders"
+			"the member, start it with Options.Join, or without Config.Members"
 	}
 	r.logger.Warn("removed: "+detail, "by", uint64(by))
 	r.reportProblem(Problem_REMOVED, 0, "%s", detail)
@@ -342,14 +342,14 @@ func (s *removalDetector) stop() {
 // The status of another member names the leader, to which the next request goes.
 func (r *raftActor) onStatus(s *Status) {
 	m, isMember := r.node.Configuration().Member(ID(s.Id))
-	isSameGroup := s.GroupId == r.statusSnapshot.groupID
+	isSameGroup := s.GroupId == r.publishedStatus.groupHash
 	if isMember && m.ID != r.cfg.ID && isSameGroup && s.Address != "" {
 		r.moved[Member{m.ID, m.Address}] = s.Address
 		r.link.Configure(r.configuration())
 	}
 	switch {
 	case r.node.Leader() != node.None || s.Leader == 0 || Term(s.Term) < r.node.Term():
-	case !isSameGroup && r.statusSnapshot.groupID != 0:
+	case !isSameGroup && r.publishedStatus.groupHash != 0:
 	case s.Role != Status_LEADER:
 		if pid := r.pidAt(ID(s.Leader), s.member(ID(s.Leader)).GetAddress()); pid != nil {
 			r.requestStatus(pid)
@@ -430,7 +430,7 @@ type block struct {
 type memberSum struct {
 	id  ID
 	sum uint32
-	// isSameProgram reports whether the member runs the same version as this one.
+	// isSameProgram reports whether the member runs the same executable as this one.
 	isSameProgram bool
 }
 
@@ -519,7 +519,7 @@ func (r *raftActor) agree(id ID) {
 	}
 	s.differing = slices.DeleteFunc(s.differing, func(other ID) bool { return other == id })
 	if len(s.differing) == 0 {
-		r.statusSnapshot.resolve(Problem_DIVERGED)
+		r.publishedStatus.resolve(Problem_DIVERGED)
 	}
 }
 

@@ -449,7 +449,7 @@ func TestMetricsCostNothingWithoutAProvider(t *testing.T) {
 	c := &request{kind: proposeRequest, admitted: 1}
 	rejected := reply{rejected: rejectOverloaded("no room")}
 	n := testing.AllocsPerRun(100, func() {
-		v.recordAdmitted(c)
+		v.recordReceived(c)
 		v.recordAnswered(c, reply{})
 		v.recordAnswered(c, rejected)
 		m := v.metrics.Load()
@@ -485,7 +485,7 @@ func BenchmarkMetrics(b *testing.B) {
 			c := &request{kind: proposeRequest}
 			b.ReportAllocs()
 			for b.Loop() {
-				v.recordAdmitted(c)
+				v.recordReceived(c)
 				v.recordAnswered(c, reply{})
 			}
 		})

@@ -82,7 +82,7 @@ type heldMessages struct {
 	stats    *memberStats
 }
 
-// An inflightSync is a sync that started at a time of [now], or zero if there are no metrics.
+// An inflightSync is a sync that started at a time of [now].
 type inflightSync struct {
 	seq   uint64
 	start time.Duration
@@ -120,13 +120,13 @@ func (b *heldMessages) startSync(storage node.Storage) bool {
 // Messages are in ascending order of their syncs.
 func (b *heldMessages) complete(seq uint64, at time.Duration, out *peerMessages) {
 	b.completed = max(b.completed, seq)
-	landed := 0
-	for landed < len(b.inflight) && b.inflight[landed].seq <= b.completed {
-		b.stats.metrics.Load().synced(b.inflight[landed].start, at)
-		b.stats.syncTimes.add(at - b.inflight[landed].start)
-		landed++
+	completed := 0
+	for completed < len(b.inflight) && b.inflight[completed].seq <= b.completed {
+		b.stats.metrics.Load().synced(b.inflight[completed].start, at)
+		b.stats.syncTimes.add(at - b.inflight[completed].start)
+		completed++
 	}
-	b.inflight = slices.Delete(b.inflight, 0, landed)
+	b.inflight = slices.Delete(b.inflight, 0, completed)
 	released := 0
 	for released < len(b.messages) && b.messages[released].seq <= b.completed {
 		out.add(b.messages[released].message)
@@ -211,12 +211,12 @@ type (
 // A peerReceiver puts the messages from the transport into the mailbox.
 type peerReceiver struct {
 	mailbox     *mailbox.Mailbox
-	unreachable *unreachablePeers
+	unreachable *transportReports
 }
 
-// unreachablePeers are the members for which a peerUnreachable is in the mailbox, so that there is
+// transportReports are the members for which a peerUnreachable is in the mailbox, so that there is
 // one at most.
-type unreachablePeers struct {
+type transportReports struct {
 	mu  sync.Mutex
 	ids map[ID]bool // guarded by mu
 	// tooLarge has the last entry to a member that was too large for the transport. Guarded by mu.
@@ -229,7 +229,7 @@ type largeEntry struct {
 	bytes int
 }
 
-func (l *unreachablePeers) addTooLarge(m *node.AppendEntries) {
+func (l *transportReports) addTooLarge(m *node.AppendEntries) {
 	largest := slices.MaxFunc(m.Entries, func(a, b node.Entry) int {
 		return len(a.Data) - len(b.Data)
 	})
@@ -242,7 +242,7 @@ func (l *unreachablePeers) addTooLarge(m *node.AppendEntries) {
 }
 
 // problems returns the entries that a leader cannot send to the members that lack them.
-func (l *unreachablePeers) problems(s *Status) (found []*Problem) {
+func (l *transportReports) problems(s *Status) (found []*Problem) {
 	if s.Role != Status_LEADER {
 		return nil
 	}
@@ -260,7 +260,7 @@ func (l *unreachablePeers) problems(s *Status) (found []*Problem) {
 }
 
 // add adds a member, and reports whether it is new.
-func (l *unreachablePeers) add(id ID) bool {
+func (l *transportReports) add(id ID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	known := l.ids[id]
@@ -271,7 +271,7 @@ func (l *unreachablePeers) add(id ID) bool {
 	return !known
 }
 
-func (l *unreachablePeers) remove(id ID) {
+func (l *transportReports) remove(id ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.ids, id)
@@ -437,16 +437,8 @@ func envelopeBytes(e *node.PeerEnvelope) int {
 	}
 	for _, m := range e.Messages {
 		if m, ok := m.(*node.AppendEntries); ok {
-			bytes += int(entriesBytes(m.Entries))
+			bytes += node.EntriesBytes(m.Entries)
 		}
-	}
-	return bytes
-}
-
-// entriesBytes returns the approximate size of entries in memory.
-func entriesBytes(entries []node.Entry) (bytes int64) {
-	for i := range entries {
-		bytes += int64(len(entries[i].Data)) + 48
 	}
 	return bytes
 }

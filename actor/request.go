@@ -43,8 +43,8 @@ type request struct {
 	timeout  time.Duration
 	deadline int64
 
-	// sender gets the reply as a message with the tag, or responder gets it directly. Both are nil
-	// if no reply is needed.
+	// sender gets the reply as a message with the tag, or responder gets it directly. Without
+	// either, the member sets a nilSender.
 	sender    *actor.PID
 	tag       uint64
 	responder responder
@@ -54,7 +54,7 @@ type request struct {
 	// usage counts the request, until it is released.
 	usage atomic.Pointer[usage]
 	// member is the one that has admitted the request, or nil. admitted is the time of that, if
-	// there are metrics.
+	// there are metrics, or if it is the first request of its turn.
 	member   *memberStats
 	admitted time.Duration
 
@@ -64,11 +64,9 @@ type request struct {
 	// version is the oldest version of the machine that can apply the command.
 	version uint32
 	kind    requestKind
-	// forwardCount is the number of members that have forwarded the request, at most one.
-	// noForward forbids it.
-	forwardCount uint8
-	noForward    bool
-	allowStale   bool // the query need not be linearizable
+	// noForward: the sender forbids forwarding, or a follower has forwarded the request already.
+	noForward  bool
+	allowStale bool // the query need not be linearizable
 	// submitted: the node, or the leader, has received the command. Unless the node rejects it, it
 	// may be in the log, and may still be applied. Owned by the raft actor.
 	submitted bool
@@ -246,14 +244,14 @@ func (c *request) propose(m *Propose) *Rejected {
 		c.payload = session.EncodeCommand(m.Command)
 		return nil
 	}
-	place := session.CommandID{
+	id := session.CommandID{
 		Session: m.Session, Sequence: m.Sequence,
 		Lowest: max(m.LowestUnanswered, 1),
 	}
-	if err := place.Validate(); err != nil {
+	if err := id.Validate(); err != nil {
 		return rejectInvalid("%v", err)
 	}
-	c.payload = session.EncodeSessionCommand(place, m.Command)
+	c.payload = session.EncodeSessionCommand(id, m.Command)
 	return nil
 }
 
@@ -384,7 +382,7 @@ var (
 // forwarded.
 func (r *raftActor) forward(c *request) {
 	leader := r.node.Leader()
-	if c.noForward || c.forwardCount > 0 || leader == 0 || leader == r.cfg.ID {
+	if c.noForward || leader == 0 || leader == r.cfg.ID {
 		c.reject(r.system, r.notLeader())
 		return
 	}
@@ -494,7 +492,7 @@ func (f *forward) claim() (*request, *Rejected) {
 	if rejected != nil {
 		return nil, rejected
 	}
-	c.responder, c.forwardCount = f, 1
+	c.responder, c.noForward = f, true
 	return c, nil
 }
 
@@ -530,8 +528,8 @@ func (r *raftActor) rejection(err error) *Rejected {
 			rejected.Detail = fmt.Sprintf("the group is not founded yet: waiting for the "+
 				"founders %s", r.cfg.memberNames(missing))
 		}
-		if standing := r.statusSnapshot.standing(); standing != "" {
-			rejected.Detail = standing + "; ask another member"
+		if reason := r.publishedStatus.exclusionReason(); reason != "" {
+			rejected.Detail = reason + "; ask another member"
 		}
 	case errors.Is(err, node.ErrNotFounded):
 		rejected.Code, rejected.RetryAfterMs = Code_NOT_LEADER, retryAfterMs

@@ -111,3 +111,45 @@ func TestMiddlewareSeesNoInternalMessage(t *testing.T) {
 		t.Error("the middleware was not called")
 	}
 }
+
+// A blockingChecker keeps the raft actor from its next turn.
+type blockingChecker struct {
+	counter
+	entered, release chan struct{}
+}
+
+func (m *blockingChecker) CheckCommand([]byte) (uint32, error) {
+	m.entered <- struct{}{}
+	<-m.release
+	return 0, nil
+}
+
+// The caller's own goroutine must not put the rejections into its full mailbox.
+func TestRejectionsDoNotBlockACallerWithABoundedMailbox(t *testing.T) {
+	system := quietSystem()
+	machine := &blockingChecker{entered: make(chan struct{}), release: make(chan struct{})}
+	member, err := Spawn(system.Root, Config{
+		Group: "g", ID: 1, Members: []Member{{ID: 1}}, Store: NewMemoryStore(),
+		Transport: NewMemoryTransport(), Limits: Limits{RequestsMax: 1},
+	}, func() Machine { return machine })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = system.Root.StopFuture(member).Wait() }()
+	if _, err := Ready(t.Context(), system, member); err != nil {
+		t.Fatal(err)
+	}
+	system.Root.Send(member, &Propose{})
+	<-machine.entered
+	defer close(machine.release)
+	sent := newInbox(system)
+	system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Started); ok {
+			for range 20 {
+				ctx.Request(member, &Query{})
+			}
+			ctx.Send(sent.pid, "all")
+		}
+	}, actor.WithMailbox(actor.Bounded(4))))
+	sent.wait(t)
+}

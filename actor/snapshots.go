@@ -60,7 +60,7 @@ func (r *raftActor) snapshotEnded(m *snapshotEnded) {
 		r.snapshotFailed(m)
 		return
 	}
-	r.statusSnapshot.resolve(Problem_SNAPSHOT_FAILED)
+	r.publishedStatus.resolve(Problem_SNAPSHOT_FAILED)
 	r.stats.metrics.Load().count(snapshotsTaken)
 	r.stats.savedSnapshot.Store(&SavedSnapshot{
 		Index: uint64(m.meta.Index), Bytes: m.bytes, DurationMs: m.took.Milliseconds(),
@@ -114,11 +114,11 @@ func (r *raftActor) startSnapshotRead(m *ReadSnapshot, sender *actor.PID) {
 }
 
 func (r *raftActor) readSnapshot(m *ReadSnapshot) (reply any) {
-	latest := r.statusSnapshot.latestSnapshot()
+	latest := r.publishedStatus.latestSnapshot()
 	index := cmp.Or(Index(m.Index), latest.Index)
 	meta, size, data, err := r.readers.Read(r.storage, latest, index, m.Offset)
 	switch {
-	case err != nil && r.statusSnapshot.latestSnapshot().Index != latest.Index:
+	case err != nil && r.publishedStatus.latestSnapshot().Index != latest.Index:
 		return r.readSnapshot(m) // a newer one has just replaced it
 	case err != nil:
 		return withTag(newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", err), m.Tag)

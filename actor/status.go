@@ -19,10 +19,10 @@ import (
 	"example.com/raftactor/node"
 )
 
-// statusSnapshot is the published status of the raft actor. It is updated before each event and
+// publishedStatus is the published status of the raft actor. It is updated before each event and
 // before the applier gets the work of a turn. So a status that follows an event or a reply is not
 // older. Together with memberStats it answers GetStatus without a turn.
-type statusSnapshot struct {
+type publishedStatus struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
@@ -37,8 +37,8 @@ type statusSnapshot struct {
 	applied          Index
 	appliedAt, clock int64
 	stopped          bool
-	// groupID is a hash of the group's id. The id itself would let a stranger speak as a leader.
-	groupID uint64
+	// groupHash is a hash of the group's id. The id itself would let a stranger speak as a leader.
+	groupHash uint64
 	// snapshot is the latest one in the log.
 	snapshot node.SnapshotMeta
 	// leaderSince is the Unix time in milliseconds of the last change of leader, or zero.
@@ -49,7 +49,7 @@ type statusSnapshot struct {
 
 // reportProblem adds a problem to the status, and replaces one of the same kind.
 func (r *raftActor) reportProblem(kind Problem_Kind, member uint64, format string, args ...any) {
-	p := &r.statusSnapshot
+	p := &r.publishedStatus
 	p.resolve(kind)
 	p.mu.Lock()
 	p.problems = append(p.problems, newProblem(kind, member, format, args...))
@@ -57,14 +57,14 @@ func (r *raftActor) reportProblem(kind Problem_Kind, member uint64, format strin
 }
 
 // resolve removes a problem from the status.
-func (p *statusSnapshot) resolve(kind Problem_Kind) {
+func (p *publishedStatus) resolve(kind Problem_Kind) {
 	p.mu.Lock()
 	p.problems = slices.DeleteFunc(p.problems, func(p *Problem) bool { return p.Kind == kind })
 	p.mu.Unlock()
 }
 
-// standing returns the reason why the member does not belong to the group, or "".
-func (p *statusSnapshot) standing() string {
+// exclusionReason returns the reason why the member does not belong to the group, or "".
+func (p *publishedStatus) exclusionReason() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, problem := range p.problems {
@@ -75,13 +75,13 @@ func (p *statusSnapshot) standing() string {
 	return ""
 }
 
-func (p *statusSnapshot) latestSnapshot() node.SnapshotMeta {
+func (p *publishedStatus) latestSnapshot() node.SnapshotMeta {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.snapshot
 }
 
-func (p *statusSnapshot) stop() {
+func (p *publishedStatus) stop() {
 	p.mu.Lock()
 	p.stopped = true
 	p.mu.Unlock()
@@ -89,7 +89,7 @@ func (p *statusSnapshot) stop() {
 
 // updateStatus publishes the status of the node.
 func (r *raftActor) updateStatus() {
-	now, applied, p := r.node.Status(), r.machineApplied(), &r.statusSnapshot
+	now, applied, p := r.node.Status(), r.machineApplied(), &r.publishedStatus
 	if now.Role != p.now.Role { // elections that change no leader are for Debug
 		log := r.logger.Debug
 		if now.Role == node.Leader || p.now.Role == node.Leader {
@@ -104,7 +104,7 @@ func (r *raftActor) updateStatus() {
 	}
 	if now.Group != p.now.Group {
 		hash := sha256.Sum256(fmt.Append(nil, now.Group))
-		p.groupID = binary.BigEndian.Uint64(hash[:]) | 1
+		p.groupHash = binary.BigEndian.Uint64(hash[:]) | 1
 	}
 	if now.Leader != p.now.Leader {
 		if p.leaderSince = 0; now.Leader != node.None {
@@ -173,14 +173,14 @@ func (r *raftActor) status() *Status {
 	if transport, ok := r.cfg.Transport.(node.AddressedTransport); ok {
 		s.Address = transport.Address()
 	}
-	s.Problems = slices.Concat(s.Problems, r.cfg.problems(s), r.cfg.misplacements(s),
-		r.unreachablePeers.problems(s))
+	s.Problems = slices.Concat(s.Problems, r.cfg.problems(s), r.cfg.configProblems(s),
+		r.transportReports.problems(s))
 	return s
 }
 
 // ownStatus returns the published part of the status.
 func (r *raftActor) ownStatus() *Status {
-	p, tickMs := &r.statusSnapshot, r.cfg.TickInterval.Milliseconds()
+	p, tickMs := &r.publishedStatus, r.cfg.TickInterval.Milliseconds()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopped {
@@ -190,7 +190,7 @@ func (r *raftActor) ownStatus() *Status {
 	s := &Status{
 		Group: r.cfg.Group, Id: uint64(r.cfg.ID), Incarnation: uint64(now.Incarnation),
 		Role: Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
-		TransferTarget: uint64(now.TransferTarget), GroupId: p.groupID,
+		TransferTarget: uint64(now.TransferTarget), GroupId: p.groupHash,
 		Version: r.cfg.Version, GroupVersion: now.Configuration.Version,
 		FirstIndex: uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot),
@@ -217,7 +217,7 @@ func (r *raftActor) ownStatus() *Status {
 
 // memberInfo returns the status of a member as this one knows it. A follower knows only its leader,
 // whose heartbeats it receives. The caller holds mu.
-func (p *statusSnapshot) memberInfo(m node.Member, cfg *Config) *MemberInfo {
+func (p *publishedStatus) memberInfo(m node.Member, cfg *Config) *MemberInfo {
 	info := &MemberInfo{
 		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Address: m.Address,
 		Incarnation: uint64(m.Incarnation),
@@ -307,8 +307,8 @@ func (v *memberStats) recordDroppedNotice() {
 	v.metrics.Load().count(noticesDropped)
 }
 
-// recordAdmitted records that this member has admitted a request.
-func (v *memberStats) recordAdmitted(c *request) {
+// recordReceived records that this member has received a request.
+func (v *memberStats) recordReceived(c *request) {
 	if c.member = v; !v.isSampled || v.metrics.Load() != nil {
 		c.admitted, v.isSampled = now(), true
 	}
@@ -330,8 +330,8 @@ func now() time.Duration { return time.Since(processStart) }
 
 // Errors that an [*UnhealthyError] matches.
 var (
-	// ErrNotLive: the member has stopped or hangs, and will not recover. If a process has no live
-	// member, restart it.
+	// ErrNotLive: the member has stopped, or has had no turn for an election timeout. If a process
+	// has no live member, restart it.
 	ErrNotLive = errors.New("raft: the member is not live")
 	// ErrNotReady: the member cannot serve requests now, or its state is old. A member that is not
 	// live is not ready either.

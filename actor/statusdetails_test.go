@@ -33,12 +33,12 @@ func TestStatusHasDetails(t *testing.T) {
 
 func TestOldEventsAreDropped(t *testing.T) {
 	f, leader := newGroup(t)
-	for range eventsMax {
+	for range logRecordsMax {
 		done[*MembersChanged](f, leader, addLearner(7, ""))
 		done[*MembersChanged](f, leader, &ChangeMembers{Change: ChangeMembers_REMOVE, Id: 7})
 	}
 	events := done[*Status](f, leader, &GetStatus{Details: true}).Events
-	if len(events) != eventsMax || events[0].Number+eventsMax-1 != events[eventsMax-1].Number {
+	if len(events) != logRecordsMax || events[0].Number+logRecordsMax-1 != events[logRecordsMax-1].Number {
 		t.Errorf("got %d events from %d to %d", len(events), events[0].Number, events[len(events)-1].Number)
 	}
 }

@@ -187,7 +187,7 @@ func (m *Mailbox) reject(lane Lane, posted any, stopped bool, owner owner) {
 			m.deadLetter(owner, posted)
 		} else if reply != nil && owner != nil {
 			defer func() { _ = recover() }() // some processes panic on any message
-			owner.ActorSystem().Root.Send(sender, reply)
+			m.options.Reply(owner.ActorSystem(), sender, reply)
 		}
 	}
 }

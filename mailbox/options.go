@@ -73,9 +73,10 @@ type Options struct {
 	// RequestBytesMax limits the bytes that wait in the Request lane.
 	RequestBytesMax int
 
-	// BatchMessagesMax limits the messages of each lane in one batch.
+	// BatchMessagesMax limits the messages of each lane in one batch. Default 1,024.
 	BatchMessagesMax int
-	// BatchBytesMax limits the bytes of each lane in one batch. One message always fits.
+	// BatchBytesMax limits the bytes of each lane in one batch. One message always fits. Default 4
+	// MiB.
 	BatchBytesMax int
 
 	// DeadLetter makes a message to a stopped actor a dead letter. By default, the event handlers
@@ -85,6 +86,9 @@ type Options struct {
 	// Overloaded returns the reply to a request that the mailbox rejects because the lane is full.
 	// Nil means no reply. If there is a reply but no sender, the request becomes a dead letter.
 	Overloaded func(request any) (reply any)
+	// Reply sends the result of Overloaded. By default, the sender's own goroutine does, which
+	// blocks if the sender has a full bounded mailbox.
+	Reply func(system *actor.ActorSystem, to *actor.PID, reply any)
 	// Dropped is called for each peer message that the mailbox drops because the lane is full.
 	Dropped func(message any)
 }
@@ -133,6 +137,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Overloaded == nil {
 		o.Overloaded = func(any) any { return nil }
+	}
+	if o.Reply == nil {
+		o.Reply = func(s *actor.ActorSystem, to *actor.PID, reply any) { s.Root.Send(to, reply) }
 	}
 	if o.Dropped == nil {
 		o.Dropped = func(any) {}

@@ -3,7 +3,7 @@ package mailbox
 import "github.com/asynkron/protoactor-go/actor"
 
 // A turn is one call of the actor. next chooses its message, and deliver makes the call. Turns run
-// one at a time, on the runner's goroutine.
+// one at a time, on the goroutine of the mailbox or its scheduler.
 type turn struct {
 	kind    turnKind
 	message any // a system message, an exclusive message, or a *Batch

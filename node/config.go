@@ -123,7 +123,7 @@ func (c Config) Validate() error {
 	}
 	for _, l := range c.limits() {
 		if *l.value < l.min || *l.value > l.max {
-			fault("%s is %d: want 0 for the default, or at most %d", l.name, *l.value, l.max)
+			fault("%s is %d: want 0 for the default, or 1 to %d", l.name, *l.value, l.max)
 		}
 	}
 	if full := c.withDefaults(); full.HeartbeatTicks >= full.ElectionTicks {

@@ -80,7 +80,7 @@ func (b *EntryBuffer) Slice(lo, hi Index, bytesMax int) []Entry {
 // the entries, within limits, so that many small buffers need little memory.
 func (b *EntryBuffer) Append(entries []Entry) {
 	b.next += Index(len(entries))
-	b.bytes += entriesBytes(entries)
+	b.bytes += EntriesBytes(entries)
 	for len(entries) > 0 {
 		last := len(b.chunks) - 1
 		if last < 0 || len(b.chunks[last]) == cap(b.chunks[last]) {
@@ -100,7 +100,7 @@ func (b *EntryBuffer) Truncate(from Index) {
 		chunk := b.chunks[last]
 		keep := max(from, chunk[0].Index) - chunk[0].Index
 		b.next = chunk[0].Index + keep
-		b.bytes -= entriesBytes(chunk[keep:])
+		b.bytes -= EntriesBytes(chunk[keep:])
 		b.chunks[last] = chunk[:keep:keep] // messages in flight may refer to the removed entries
 		if keep == 0 {
 			b.chunks = slices.Delete(b.chunks, last, last+1)

@@ -45,7 +45,7 @@ func (n *Node) sendNext(p *progress) bool {
 func (n *Node) sendEntries(p *progress, prevTerm Term, entries []Entry) {
 	n.sendAppend(p, prevTerm, entries)
 	p.next += Index(len(entries))
-	p.inflights.add(p.next-1, entriesBytes(entries))
+	p.inflights.add(p.next-1, EntriesBytes(entries))
 }
 
 // sendAppend sends entries from next on.

@@ -1,7 +1,7 @@
 package node
 
-// propose appends commands and sends them to all members. It rejects the others. An overloaded
-// leader rejects all later commands of a batch, so that they are never reordered.
+// propose appends commands and sends them to all members. It rejects those that exceed a limit. An
+// overloaded leader rejects all later commands of a batch, so that they are never reordered.
 func (n *Node) propose(commands [][]byte) {
 	if err := n.checkProposal(); err != nil {
 		n.reject(0, len(commands), err)
@@ -60,7 +60,7 @@ func (n *Node) appendOwn(entries []Entry) {
 		entries[i].Term, entries[i].Time = n.hardState.Term, n.time
 	}
 	n.appendEntries(entries)
-	n.leaderState.proposed.add(n.last(), entriesBytes(entries))
+	n.leaderState.proposed.add(n.last(), EntriesBytes(entries))
 	clear(entries)
 	n.scratch = entries[:0]
 	for _, p := range n.leaderState.peers {

@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"math"
+	"regexp"
 )
 
 // ID identifies a member within its group. The first valid ID is 1.
@@ -83,7 +84,14 @@ const entryBytesOverhead = 32
 // bytes returns the size of the entry for limits in bytes.
 func (e *Entry) bytes() int { return len(e.Data) + entryBytesOverhead }
 
-func entriesBytes(entries []Entry) int {
+// IsGroupName reports whether a name has 1 to 128 letters, digits, '.', '_' and '-', and no '.' at
+// the start. Such a name is safe in the names of files and actors.
+func IsGroupName(name string) bool { return groupName.MatchString(name) }
+
+var groupName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}$`)
+
+// EntriesBytes returns the size of entries for limits in bytes.
+func EntriesBytes(entries []Entry) int {
 	bytes := len(entries) * entryBytesOverhead
 	for i := range entries {
 		bytes += len(entries[i].Data)

@@ -28,8 +28,8 @@ const RepairedFile = "repaired"
 // asidePrefix and a number are the name of a directory with former files of a store.
 const asidePrefix = "old-"
 
-// setAside keeps the files of a store in a new directory below it: it copies them, and then moves
-// those in moved instead, in this order. If copying fails, nothing has changed. For a repair, the
+// setAside keeps the files of a store in a new directory below it: it copies all but those in
+// moved, and then moves these in order. If copying fails, nothing has changed. For a repair, the
 // [RepairedFile] is durable before the store loses a file.
 func setAside(fs vfs.FS, dir string, moved []string, isRepair bool) (aside string, err error) {
 	files, err := storeFiles(fs, dir)

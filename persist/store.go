@@ -64,7 +64,7 @@ type Store struct {
 
 // Open opens the store in a directory, and creates it if there is none. It returns when everything
 // is recovered and durable. The directory belongs to the store until Close. Errors are [ErrLocked],
-// [ErrClusterMismatch], [ErrVersion], a [*DamageError], or those of the disk. After the last three,
+// [ErrClusterMismatch], [ErrVersion], a [*DamageError], or those of the disk. After the first four,
 // nothing in the directory has been changed.
 func Open(dir string, opts Options) (*Store, error) {
 	s, err := open(dir, opts)
@@ -102,9 +102,9 @@ func (s *Store) Members() []MemberName {
 // that is durable. If the member is open, or has pending writes, the error is [node.ErrInUse].
 func (s *Store) Open(group string, id node.ID) (node.Storage, error) {
 	name := MemberName{Group: group, ID: id}
-	if !snapshot.IsGroup(group) || id == node.None {
+	if !node.IsGroupName(group) || id == node.None {
 		return nil, fmt.Errorf("persist: opening member %v: want a group of 1 to 128 letters, "+
-			"digits, dots, hyphens and underscores, and an id that is not 0", name)
+			"digits, hyphens, underscores and inner dots, and an id that is not 0", name)
 	}
 	if err := s.failure(); err != nil {
 		return nil, err

@@ -1,7 +1,7 @@
-// Package timer provides ticks to many groups from one goroutine.
+// Package timer provides ticks to many groups from one runtime timer.
 //
 // A group subscribes to a [Source] with its tick interval and a function, which the source calls
-// when a tick has passed. One [Real] source serves an actor system: more groups need no more
+// when a tick has passed. One [Real] source serves a process: more groups need no more
 // goroutines or runtime timers.
 //
 //	source := timer.NewReal()

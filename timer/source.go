@@ -26,9 +26,8 @@ type Subscription struct {
 	cancelled bool
 }
 
-// Cancel ends the subscription: no call begins after Cancel has returned. Like [time.Timer.Stop],
-// it does not wait for a running call. So it never blocks, and a call may use it. Cancel may be
-// called again.
+// Cancel ends the subscription. One call that is already due may still run. Like [time.Timer.Stop],
+// it does not wait for that. So it never blocks, and a call may use it. Cancel may be called again.
 func (s *Subscription) Cancel() {
 	s.schedule.mu.Lock()
 	defer s.schedule.mu.Unlock()

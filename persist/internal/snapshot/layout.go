@@ -48,24 +48,12 @@ func (h *Header) Validate() error {
 	case h.Key == 0 || h.ID == node.None || h.Meta.Index == 0:
 		return fmt.Errorf("snapshot at index %d of member %d with incarnation %d: 0 is invalid",
 			h.Meta.Index, h.ID, h.Key)
-	case !IsGroup(h.Group):
+	case !node.IsGroupName(h.Group):
 		return fmt.Errorf("invalid name of a group: %q", h.Group)
 	case len(h.Meta.Configuration.Members) == 0: // stored as nothing
 		return nil
 	}
 	return h.Meta.Configuration.Validate()
-}
-
-// IsGroup reports whether a name is valid for a group: 1 to 128 letters, digits, dots, hyphens and
-// underscores.
-func IsGroup(name string) bool {
-	for _, c := range []byte(name) {
-		letter := c|0x20 >= 'a' && c|0x20 <= 'z'
-		if !letter && (c < '0' || c > '9') && c != '.' && c != '-' && c != '_' {
-			return false
-		}
-	}
-	return len(name) >= 1 && len(name) <= groupBytesMax
 }
 
 func (h *Header) append(b []byte) []byte {

@@ -43,9 +43,7 @@ func newEnvelopeItem(sender *member, e *node.PeerEnvelope) item {
 func messageBytes(m node.Message) int {
 	bytes := itemBytes
 	if m, ok := m.(*node.AppendEntries); ok {
-		for k := range m.Entries {
-			bytes += 32 + len(m.Entries[k].Data)
-		}
+		bytes += node.EntriesBytes(m.Entries)
 	}
 	return bytes
 }
