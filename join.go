@@ -83,10 +83,10 @@ func (v *Value[S, C, R]) join(o Options) (raft.ID, error) {
 	switch {
 	case err != nil && hasData: // a founder that now starts with Join, before the others
 		return id, nil
-	case err == nil:
-		id, err = addSelf(ctx, client, group, o, hasData)
+	case err != nil:
+		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", o.Join, err)
 	}
-	if err != nil {
+	if id, err = addSelf(ctx, client, group, o, hasData); err != nil {
 		return 0, fmt.Errorf("joining at %s: %w", o.Join, err)
 	}
 	if v.idFile != "" {

@@ -84,7 +84,7 @@ func TestVerdict(t *testing.T) {
 		}
 	}
 	want := `bad: No member answers this process. Start one, or repair the network.
-bad: This member knows no group yet. The group has to add it.
+bad: This member has no data and no leader. It waits for its group. If a majority was repaired, see raftctl recover --into.
 good: The group works, but may lose no members. It has only one.
 good: The group works, but may lose no members. Member 1 leads, and all 2 answer.
 good: The group works, and may lose 2 members. Member 1 leads, and all 5 answer.
@@ -103,7 +103,7 @@ warning: The group works, but may lose no more members. Member 2 cannot vote now
 warning: The group works, but may lose no members. Member 1, which was asked, is not in the group.
 bad: The group has more than one leader. Members 1 and 2 report that they lead.
 ` + strings.Repeat("bad: Members of different groups have met. Clients may reach either group. "+
-		"Stop the members of the wrong one.\n", 2)
+		"Stop the members of the wrong one. This report ends a minute later.\n", 2)
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

@@ -240,7 +240,9 @@ func (c *recoverCommand) recover(out *printer, survivors []survivor) error {
 	}
 	for _, other := range survivors[1:] {
 		err := withStore(other.dir, func(s *persist.Store) error {
-			return s.Delete(other.Group, other.ID)
+			// A Value that has joined keeps its ID in this file. It needs a new one.
+			idFile := filepath.Join(other.dir, other.Group+".member")
+			return errors.Join(s.Delete(other.Group, other.ID), os.RemoveAll(idFile))
 		})
 		if err != nil {
 			return fmt.Errorf("the new group exists, but the old member %v in %s does, too: %w",
@@ -278,7 +280,7 @@ func withStore(dir string, change func(*persist.Store) error) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(change(s), s.Close())
+	return cmp.Or(change(s), s.Close())
 }
 
 // newGroupID returns a random id.

@@ -292,3 +292,18 @@ func TestRepair(t *testing.T) {
 		t.Errorf("the repaired store: got %d and\n%s", code, out)
 	}
 }
+
+// The second survivor must not come back under its ID in the old group.
+func TestJoinedSurvivorJoinsTheRecoveredGroup(t *testing.T) {
+	first := raftactor.Options{Address: proxytest.FreeAddress(t), Dir: t.TempDir()}
+	second := raftactor.Options{
+		Join: first.Address, Address: proxytest.FreeAddress(t), Dir: t.TempDir(), Learner: true,
+	}
+	founder, joined := openList(t, first), openList(t, second)
+	propose(t, founder, "a")
+	expectList(t, joined, "a")
+	must(t, errors.Join(joined.Close(t.Context()), founder.Close(t.Context())))
+	expectOutput(t, exitOK, "is deleted", "recover", first.Dir, second.Dir, "-group", "list", "-yes", "-force")
+	openList(t, first)
+	expectList(t, openList(t, second), "a")
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -67,7 +68,7 @@ func createMember(dir, group string, id node.ID, fill func(node.Storage) error) 
 			err = commit(m)
 		}
 		if err != nil {
-			return errors.Join(err, m.Close(), s.Delete(group, id))
+			return cmp.Or(err, m.Close(), s.Delete(group, id)) // a failed store repeats its error
 		}
 		return m.Close()
 	})

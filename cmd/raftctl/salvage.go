@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -35,8 +36,9 @@ type salvage struct {
 	// previous has the term of the entry before, if a log has both without damage between them.
 	previous  map[entryID]node.Term
 	committed map[entryID]bool
-	newest    entryID // the newest entry that any record names
-	unnamed   int     // the number of entries of unknown groups
+	newest    entryID         // the newest entry that any record names
+	groups    map[string]bool // all that the directories name
+	unnamed   int             // the number of entries of unknown groups
 }
 
 // salvage founds a group in a new directory. It only reads the others.
@@ -46,22 +48,28 @@ func (c *recoverCommand) salvage(out *printer) error {
 	}
 	s := &salvage{
 		group: c.Group, entries: map[entryID]node.Entry{}, previous: map[entryID]node.Term{},
-		committed: map[entryID]bool{},
+		committed: map[entryID]bool{}, groups: map[string]bool{},
 	}
 	defer s.closeSnapshot()
-	survivors := make([]survivor, len(c.Dirs))
-	for i, dir := range c.Dirs {
+	dirs := withFormerFiles(c.Dirs)
+	survivors := make([]survivor, len(dirs))
+	for i, dir := range dirs {
 		v := &survivors[i]
 		v.dir = dir
 		if err := errors.Join(s.readSnapshots(v), s.readLog(v)); err != nil {
 			return err
 		}
+		out.line("%s: snapshot at %d, last intact entry %d", dir, v.Snapshot, v.Last)
 	}
 	if err := checkGroupIDs(survivors); err != nil {
 		return err
 	}
 	entries := s.newestLog()
 	last := s.base.index + node.Index(len(entries))
+	if last <= 1 && len(s.groups) > 0 && !s.groups[c.Group] {
+		return fmt.Errorf("the directories have no group %q; they have the groups: %s", c.Group,
+			strings.Join(slices.Sorted(maps.Keys(s.groups)), ", "))
+	}
 	if last <= 1 { // the first entry only has the founders
 		return fmt.Errorf("the directories have neither an intact snapshot of the group %q nor "+
 			"the start of its log: name more directories, or restore a backup", c.Group)
@@ -71,7 +79,10 @@ func (c *recoverCommand) salvage(out *printer) error {
 		out.line("\nNothing has been changed. To found the group, repeat the command with -yes.")
 		return nil
 	}
-	id := cmp.Or(survivors[0].ID, 1)
+	id := node.ID(1)
+	if k := slices.IndexFunc(survivors, func(v survivor) bool { return v.ID != 0 }); k >= 0 {
+		id = survivors[k].ID
+	}
 	err := createMember(c.Into, c.Group, id, func(m node.Storage) error {
 		return s.write(m, id, entries)
 	})
@@ -87,6 +98,19 @@ func (c *recoverCommand) salvage(out *printer) error {
 	}
 	out.describeJoining(id, old)
 	return nil
+}
+
+// withFormerFiles adds the former files of repaired directories, which may have the only copy of
+// the newest entries.
+func withFormerFiles(dirs []string) (all []string) {
+	for _, dir := range dirs {
+		all = append(all, dir)
+		if _, err := os.Stat(filepath.Join(dir, persist.RepairedFile)); err == nil {
+			former, _ := filepath.Glob(filepath.Join(escape(dir), "old-*")) // the pattern is valid
+			all = append(all, former...)
+		}
+	}
+	return all
 }
 
 func (s *salvage) describe(out *printer, last node.Index) {
@@ -148,7 +172,9 @@ func (s *salvage) readLog(v *survivor) error {
 	logs := map[node.Incarnation]map[node.Index]node.Term{}
 	return persist.Salvage(v.dir, func() { clear(logs) }, func(r *persist.RecordInfo) error {
 		name := names[r.Incarnation]
-		if name.Group == "" && r.Kind == "entry" {
+		if name.Group != "" {
+			s.groups[name.Group] = true
+		} else if r.Kind == "entry" {
 			s.unnamed++
 		}
 		if name.Group != s.group || deleted[r.Incarnation] {
@@ -175,13 +201,13 @@ func (s *salvage) add(v *survivor, terms map[node.Index]node.Term, r *persist.Re
 	if e.Kind == node.EntryConfiguration && e.Index > v.Snapshot {
 		v.Configuration, _ = node.DecodeConfiguration(e.Data) // a member has validated it
 	}
-	if e.Index <= s.base.index {
+	if v.Last = cmp.Or(e.Index, v.Last); e.Index <= s.base.index {
 		return nil
 	}
 	other, ok := s.entries[id]
 	if ok && e.Index > 1 && (other.Time != e.Time || !bytes.Equal(other.Data, e.Data)) {
 		return fmt.Errorf("entry %d differs in %s: the directories belong to different groups of "+
-			"the same name; name only those of one", e.Index, v.dir)
+			"the same name; name only those of one, or move it away", e.Index, v.dir)
 	}
 	e.Data = slices.Clone(e.Data)
 	s.entries[id] = e

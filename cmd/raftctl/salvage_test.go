@@ -153,3 +153,14 @@ func TestSalvageRespectsTerms(t *testing.T) {
 	expectOutput(t, exitFailed, "different groups", "recover", makeMember(t, 1, 7, 4, 3),
 		makeMember(t, 2, 8, 4, 3), "-group", "a", "-into", t.TempDir())
 }
+
+// The newest entries are only in the former files of a repaired directory.
+func TestSalvageReadsTheFormerFilesOfARepair(t *testing.T) {
+	lagging, repaired := writeLog(t, "2a 3a"), writeLog(t, "2a 3a 4a 5a+")
+	damageEntry(t, repaired, "2a")
+	expectOutput(t, exitOK, "", "wal", "repair", repaired, "-yes")
+	expectOutput(t, exitOK, "Entries up to 5 are intact", "recover", lagging, repaired,
+		"-group", "g", "-into", t.TempDir())
+	expectOutput(t, exitFailed, "they have the groups: g", "recover", lagging,
+		"-group", "typo", "-into", t.TempDir())
+}

@@ -98,7 +98,8 @@ func (g *Group) Verdict() Verdict {
 	switch {
 	case isReported(raft.Problem_GROUP_CONFLICT):
 		v.Title = "Members of different groups have met."
-		v.Reason = "Clients may reach either group. Stop the members of the wrong one."
+		v.Reason = "Clients may reach either group. Stop the members of the wrong one. This " +
+			"report ends a minute later."
 	case len(g.leaders) > 1:
 		v.Title = "The group has more than one leader."
 		v.Reason = fmt.Sprintf("Members %s report that they lead.",
@@ -107,7 +108,8 @@ func (g *Group) Verdict() Verdict {
 		v.Title = "The new group does not work yet."
 		v.Reason = "All its founders must be up at the same time once."
 	case voters == 0:
-		v.Title, v.Reason = "This member knows no group yet.", "The group has to add it."
+		v.Title = "This member has no data and no leader."
+		v.Reason = "It waits for its group. If a majority was repaired, see raftctl recover --into."
 	case g.Leader == nil && g.isOutside():
 		v.Title = fmt.Sprintf("Member %d is not in the group.", g.Own.Id)
 		v.Reason = "It finds no leader. Ask another member."
@@ -160,7 +162,7 @@ func (g *Group) count() (voters int, lost, silent []string) {
 		if g.Leader != nil {
 			isDown = m.Contact != raft.MemberInfo_REACHABLE
 		}
-		if isDown || s == nil {
+		if s == nil || isDown && !has(s, raft.Problem_STORAGE_STALLED) {
 			silent = append(silent, fmt.Sprint(m.Id))
 		}
 		if !m.Voter {
