@@ -169,14 +169,22 @@ func (v *Value[S, C, R]) StepDown(ctx context.Context) error {
 
 // Snapshot saves the state now, so that the log can be shortened. Members also do so by themselves.
 func (v *Value[S, C, R]) Snapshot(ctx context.Context) error {
-	_, err := v.client.TakeSnapshot(ctx, v.pid)
+	_, err := v.client.TakeSnapshot(ctx, v.runningMember(ctx))
 	return err
+}
+
+// runningMember returns the member in this process or, for a client, one that replies.
+func (v *Value[S, C, R]) runningMember(ctx context.Context) *actor.PID {
+	if status, err := v.Status(ctx); err == nil && v.isClient {
+		return membersAt(v.name, status.Address)[0]
+	}
+	return v.pid
 }
 
 // Backup writes a copy of the group's state, with all commands that were acknowledged before. The
 // group continues meanwhile. "raftctl restore" founds a new group from the copy.
 func (v *Value[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
-	meta, state, err := v.client.OpenSnapshot(ctx, v.pid)
+	meta, state, err := v.client.OpenSnapshot(ctx, v.runningMember(ctx))
 	if err != nil {
 		return v.explain(err)
 	}

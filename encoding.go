@@ -280,9 +280,16 @@ func marshalerFault(t part) string {
 	if t.isInMap && !encodes(t.Type) && encodes(reflect.PointerTo(t.Type)) {
 		return fmt.Sprintf("is encoded only by a pointer: use *%v in maps", t.Type)
 	}
-	if t.Kind() == reflect.Struct && t.NumField() > 1 {
+	if t.Kind() == reflect.Pointer {
+		t.Type = t.Elem()
+	}
+	if t.Kind() == reflect.Struct {
 		for f := range t.Fields() {
-			if f.Anonymous && (encodes(f.Type) || isMarshaler(f.Type)) {
+			switch {
+			case !f.Anonymous || !encodes(f.Type) && !isMarshaler(f.Type):
+			case t.NumField() == 1:
+				return marshalerFault(part{Type: f.Type})
+			default:
 				return fmt.Sprintf("inherits the encoding of %v: give that field a name", f.Type)
 			}
 		}

@@ -1,6 +1,7 @@
 package raftactor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,17 +44,27 @@ func membersAt(group string, addresses ...string) (members []*actor.PID) {
 	return members
 }
 
-// firstStatus returns the status of the first member that replies.
-func firstStatus(ctx context.Context, c *raft.Client, members []*actor.PID) (*raft.Status, error) {
-	var errs []error
-	for _, member := range members {
-		status, err := c.Status(ctx, member)
-		if err == nil {
+// firstStatus returns the status of the first member that knows a leader, or otherwise of any that
+// replies.
+func firstStatus(
+	ctx context.Context, c *raft.Client, members []*actor.PID,
+) (found *raft.Status, err error) {
+	for i, member := range members {
+		limited, cancel := context.WithTimeout(ctx, statusTimeout)
+		if i == len(members)-1 && found == nil {
+			limited = ctx
+		}
+		status, failure := c.Status(limited, member)
+		cancel()
+		if status.GetLeader() != 0 {
 			return status, nil
 		}
-		errs = append(errs, err)
+		found, err = cmp.Or(found, status), errors.Join(err, failure)
 	}
-	return nil, errors.Join(errs...)
+	if found != nil {
+		return found, nil
+	}
+	return nil, err
 }
 
 // join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
@@ -86,7 +97,9 @@ func (v *Value[S, C, R]) join(o Options) (raft.ID, error) {
 	case err != nil:
 		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", o.Join, err)
 	}
-	if id, err = addSelf(ctx, client, group, o, hasData); err != nil {
+	running := v.newClient(membersAt(v.name, group.Address)...)
+	defer running.Close()
+	if id, err = addSelf(ctx, running, group, o, hasData); err != nil {
 		return 0, fmt.Errorf("joining at %s: %w", o.Join, err)
 	}
 	if v.idFile != "" {
@@ -180,7 +193,7 @@ func (v *Value[S, C, R]) trySettle(ctx context.Context, isLearner bool) bool {
 	case known.Voter || isLearner || voters >= votersMax:
 		return true
 	}
-	_ = leader.Promote(ctx, v.id) // fails until this member has caught up
+	_ = leader.PromoteUpTo(ctx, v.id, votersMax) // fails until this member has caught up
 	return false
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -138,9 +139,10 @@ func TestMistakesOfNewMembers(t *testing.T) {
 		Join: address, Address: wrong, Listen: proxytest.FreeAddress(t), Version: 1,
 	}), "cannot reach this member at "+wrong)
 
-	client, err := raftactor.Connect(newSystem(), "bank", address, raftactor.Options{Insecure: true}, apply)
+	client, err := raftactor.Connect(newSystem(), "bank", wrong+","+address, raftactor.Options{Insecure: true}, apply)
 	must(t, err)
 	defer client.Close(context.Background())
+	must(t, client.Backup(patient(t), io.Discard))
 	if err := client.Leave(t.Context()); !strings.Contains(fmt.Sprint(err), "has no member") {
 		t.Errorf("got %v, want that a client cannot leave", err)
 	}

@@ -42,20 +42,21 @@ type VersionedCommand interface {
 }
 
 // CheckCommand implements [raft.CommandChecker].
-func (m *machine[S, C, R]) CheckCommand(data []byte) (version uint32, err error) {
+func (m *machine[S, C, R]) CheckCommand(data []byte, sender uint32) (version uint32, err error) {
 	command := new(C)
 	if err := m.codec.Unmarshal(data, command); err != nil {
 		return 0, err
 	}
 	versioned, ok := any(command).(VersionedCommand)
-	if v := reflect.ValueOf(command).Elem(); v.Kind() == reflect.Pointer {
+	v := reflect.ValueOf(command).Elem()
+	if v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 		if v.IsNil() { // apply would probably panic, on all members
 			return 0, errors.New("the command is nil")
 		}
 		versioned, ok = v.Interface().(VersionedCommand)
 	}
 	if !ok {
-		return m.version, nil
+		return sender, nil
 	}
 	if version = versioned.MinVersion(); version > m.version {
 		err = fmt.Errorf("MinVersion is %d, above Options.Version %d", version, m.version)

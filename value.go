@@ -117,7 +117,7 @@ func spawn[S, C, R any](
 	if err == nil {
 		// Events may use them before Spawn returns.
 		v.pid = system.NewLocalPID(raft.Name(name, v.id))
-		v.client = raft.NewClient(system, v.pid)
+		v.client = v.newClient(v.pid)
 		context.AfterFunc(v.running, v.client.Close) // requests end with those of a failed member
 		_, err = raft.Spawn(system.Root, raft.Config{
 			Group: name, ID: v.id, Members: members, Store: h.store, Transport: h.transport,
@@ -150,6 +150,13 @@ func newValue[S, C, R any](
 	v.running, v.stop = context.WithCancelCause(context.Background())
 	v.stopped = make(chan struct{})
 	return v
+}
+
+// newClient returns a client of at least one member, whose commands have this program's version.
+func (v *Value[S, C, R]) newClient(members ...*actor.PID) *raft.Client {
+	cfg := raft.ClientConfig{Members: members, Version: &v.machine.version}
+	client, _ := raft.NewClientWithConfig(v.system, cfg) // the configuration is valid
+	return client
 }
 
 // OpenLocal starts a group of several members in one process, for tests and examples. With
@@ -195,16 +202,16 @@ func OpenLocal[S, C, R any](
 
 // Connect returns a value of a group without a member in this process. members is the address of
 // one of its members, or of several, separated by commas. The client finds the others. Read and
-// Watch fetch the whole state, of at most 4 MB. Of the options, only TLS, Insecure, Codec, Remote
-// and Logger apply, and this process needs no port.
+// Watch fetch the whole state, of at most 4 MB. Of the options, only TLS, Insecure, Version, Codec,
+// Remote and Logger apply, and this process needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
 	err := errors.Join(checkApply(o.Codec, apply), checkAddresses(members))
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
-		o.Address != "" || o.Listen != "" || o.Version != 0 || o.Learner {
+		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
-			"Insecure, Codec, Remote and Logger"))
+			"Insecure, Version, Codec, Remote and Logger"))
 	}
 	pids := membersAt(name, splitAddresses(members)...)
 	h := &host{}
@@ -215,7 +222,7 @@ func Connect[S, C, R any](
 		return nil, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
 	}
 	v := newValue(system, name, o, h, apply)
-	v.pid, v.contacts, v.client, v.isClient = pids[0], pids, raft.NewClient(system, pids...), true
+	v.pid, v.contacts, v.client, v.isClient = pids[0], pids, v.newClient(pids...), true
 	return v, nil
 }
 
@@ -230,7 +237,7 @@ func (v *Value[S, C, R]) PID() *actor.PID { return v.pid }
 // once, however often it has to be sent. An error of the apply function is a [*CommandError]. Any
 // other error matches [raft.ErrNotApplied] or [raft.ErrUnknown].
 func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err error) {
-	encoded, err := v.machine.codec.Marshal(&command)
+	encoded, err := v.encode(command)
 	if err != nil {
 		return result, fmt.Errorf("raftactor: proposing: %w: %w", raft.ErrNotApplied, err)
 	}
@@ -239,6 +246,15 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 		return result, v.explain(err)
 	}
 	return decodeResult[R](v.machine.codec, reply.Data)
+}
+
+// encode encodes a command. A client also checks it, because its member may be older.
+func (v *Value[S, C, R]) encode(command C) ([]byte, error) {
+	encoded, err := v.machine.codec.Marshal(&command)
+	if err == nil && v.isClient {
+		_, err = v.machine.CheckCommand(encoded, v.machine.version)
+	}
+	return encoded, err
 }
 
 // CommandError is an error that the apply function has returned. It has only the text of the
@@ -256,7 +272,7 @@ func (e *CommandError) Is(target error) bool {
 // Ask is Propose for actors. It returns at once. done is called later, in a turn of the same actor.
 // The command times out after Options.Limits.RequestTimeout.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
-	encoded, err := v.machine.codec.Marshal(&command)
+	encoded, err := v.encode(command)
 	timeout, cancel := context.WithTimeout(context.Background(), v.askTimeout)
 	var future *actor.Future
 	if err == nil {

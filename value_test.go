@@ -384,7 +384,7 @@ func TestOpenErrors(t *testing.T) {
 		N int
 	}
 	_, err = raftactor.Open(system, "lossy", raftactor.Options{Founders: "1=a:1,1=b:99999", TLS: "missing", Dir: os.Args[0]},
-		func(*omitted, stamped) (map[string]big.Int, error) { return nil, nil })
+		func(*omitted, struct{ stamped }) (map[string]big.Int, error) { return nil, nil })
 	for _, want := range []string{
 		"use omitzero", "inherits the encoding of time.Time", "use *big.Int",
 		"repeats an ID", `invalid founder "1=b:99999"`, "missing.crt", "not a directory",

@@ -70,8 +70,11 @@ func (r *raftActor) validate(c *request) *Rejected {
 	if c.kind != proposeRequest {
 		return nil
 	}
+	if !c.hasVersion {
+		c.version, c.hasVersion = r.cfg.Version, true
+	}
 	checker := r.checker.Load()
-	if c.version = r.cfg.Version; checker == nil {
+	if checker == nil {
 		return rejectOverloaded("the member is starting")
 	}
 	if *checker == nil && len(c.payload) <= r.cfg.CommandBytesMax {
@@ -83,8 +86,8 @@ func (r *raftActor) validate(c *request) *Rejected {
 			"command of %d bytes exceeds the limit of %d", bytes, r.cfg.CommandBytesMax)
 	}
 	if err := callMachine("CheckCommand", func() (err error) {
-		if *checker != nil {
-			c.version, err = (*checker).CheckCommand(command.Data)
+		if *checker != nil && c.version <= r.cfg.Version { // dispatch rejects newer commands
+			c.version, err = (*checker).CheckCommand(command.Data, c.version)
 		}
 		return err
 	}); err != nil {

@@ -53,6 +53,11 @@ func (c *Client) Promote(ctx context.Context, id ID) error {
 	return c.change(ctx, changeRequest, &node.Promote{ID: id})
 }
 
+// PromoteUpTo is [Client.Promote], but fails if the group has votersMax voters.
+func (c *Client) PromoteUpTo(ctx context.Context, id ID, votersMax int) error {
+	return c.change(ctx, changeRequest, &node.Promote{ID: id, VotersMax: votersMax})
+}
+
 // Demote makes a voter a learner. It returns [ErrFailedPrecondition] if that leaves no majority of
 // live voters.
 func (c *Client) Demote(ctx context.Context, id ID) error {

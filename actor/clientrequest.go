@@ -153,6 +153,9 @@ func (o *clientRequest) send(attempt *request) {
 		to = c.resolve(o.onlyMember)
 	}
 	attempt.responder, attempt.payload, attempt.timeout = o, o.payload, o.timeout(to.isLocal)
+	if c.version != nil && attempt.kind == proposeRequest {
+		attempt.version, attempt.hasVersion = *c.version, true
+	}
 	o.to, o.time = to, c.worker.clock.Load()
 	o.outcome.CompareAndSwap(outcomeNotApplied, outcomeOpen)
 	o.attempt.Store(attempt) // from now on the worker may end this attempt, and make another one

@@ -339,11 +339,14 @@ func (w *clientWorker) onStatus(s *Status) {
 		}
 	}
 	fromIsLocal := from != nil && isLocal(c.system, from)
-	if fromIsLocal {
-		c.groupID.Store(s.GroupId)
+	isGiven := slices.ContainsFunc(c.members, func(m *actor.PID) bool {
+		return m.Address == from.GetAddress()
+	})
+	if (fromIsLocal || isGiven) && s.GroupId != 0 && c.groupID.Swap(s.GroupId) != s.GroupId {
+		w.term = 0
 	}
 	group := c.groupID.Load()
-	if from == nil || s.Term < w.term || group != 0 && group != s.GroupId {
+	if from == nil || s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
 		return
 	}
 	w.term = s.Term
@@ -356,7 +359,7 @@ func (w *clientWorker) onStatus(s *Status) {
 		}
 	}
 	if fromIsLocal && s.Version > s.GroupVersion {
-		return // older members would take this program's commands for their own version
+		return // older members do not know which version a command of this program needs
 	}
 	w.members = slices.Clip(c.members)
 	for _, m := range s.Members {

@@ -35,8 +35,9 @@ type Config struct {
 	// there and at the addresses in Members, in case the others have moved.
 	Contacts []string
 	// Version is the version of the machine. Raise it when older machines cannot apply all
-	// commands. The member then rejects commands until all voters have this version, unless a
-	// [CommandChecker] names an older one for them. After that, members of older versions fail.
+	// commands. Members then reject commands of this program until all voters have this version,
+	// unless a [CommandChecker] names an older one for them. After that, members of older versions
+	// fail.
 	Version uint32
 
 	// Store keeps the member's log. Required.

@@ -180,3 +180,29 @@ func TestAPeerOfAnotherGroupIsReportedOnce(t *testing.T) {
 		t.Errorf("a minute later the member still reports %v", p)
 	}
 }
+
+func TestTheStatusOfAnotherGroupMovesNoMember(t *testing.T) {
+	f, _ := newGroup(t)
+	f.system.Root.Send(f.pids[1], &memberStatus{&Status{Id: 2, GroupId: 5, Address: "other"}})
+	f.settle()
+	if m, _ := f.network.configured(1).Member(node.ID(2)); m.Address != "host-2" {
+		t.Error(m.Address)
+	}
+}
+
+func TestAMemberMovesBack(t *testing.T) {
+	f, leader := newGroup(t)
+	id := f.others(leader)[0]
+	s := f.status(id)
+	home := s.member(id).Address
+	s.Address = "elsewhere"
+	f.system.Root.Send(f.pids[leader], &memberStatus{s}) // the reply to probeRemoval
+	for _, address := range []string{"elsewhere", home} {
+		done[*MembersChanged](f, leader, &ChangeMembers{
+			Change: ChangeMembers_ADD, Id: s.Id, Address: address, Incarnation: s.Incarnation,
+		})
+	}
+	if m, _ := f.network.configured(leader).Member(id); m.Address != home {
+		t.Errorf("the transport has %q, want %q", m.Address, home)
+	}
+}

@@ -58,9 +58,10 @@ type View interface {
 // command as INVALID after an error or a panic. So a command that the program cannot decode does
 // not stop the members.
 type CommandChecker interface {
-	// CheckCommand returns the oldest Config.Version that can apply the command. It depends on the
-	// command only, and is safe for concurrent use. It must not block: the member waits for it.
-	CheckCommand(command []byte) (version uint32, err error)
+	// CheckCommand returns the oldest Config.Version that can apply the command or, if it does not
+	// know, the sender's version. It depends on its arguments only, and is safe for concurrent use.
+	// It must not block: the member waits for it.
+	CheckCommand(command []byte, senderVersion uint32) (version uint32, err error)
 }
 
 // DecodeCommand returns the command in an entry of a log, for tools that read a store. ok is false

@@ -232,3 +232,13 @@ func TestTheLifeThatIsMeantCanBeNamed(t *testing.T) {
 	f.pass(3)
 	f.agree(1, 2, 3, 4)
 }
+
+func TestAPromotionKeepsToItsLimitOfVoters(t *testing.T) {
+	f, leader := newGroup(t)
+	f.spawnJoiner(4, &journal{})
+	done[*MembersChanged](f, leader, addLearner(4, "host-4"))
+	f.pass(30)
+	follower := f.others(leader)[0]
+	done[*Rejected](f, follower, &ChangeMembers{Change: ChangeMembers_PROMOTE, Id: 4, VotersMax: 3})
+	done[*MembersChanged](f, follower, &ChangeMembers{Change: ChangeMembers_PROMOTE, Id: 4, VotersMax: 4})
+}

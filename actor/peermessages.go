@@ -354,7 +354,9 @@ func copyRequest(posted any) any {
 		r.Command, r.TimeoutMs, r.Tag, r.Direct = bytes.Clone(m.Command), m.TimeoutMs, m.Tag,
 			m.Direct
 		r.Session, r.Sequence, r.LowestUnanswered = m.Session, m.Sequence, m.LowestUnanswered
-		r.GroupId = m.GroupId
+		if r.GroupId = m.GroupId; m.Version != nil {
+			r.Version = new(*m.Version)
+		}
 		return envelop(&own.envelope, posted, r)
 	case *Query:
 		own := &struct {

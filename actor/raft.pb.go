@@ -673,6 +673,8 @@ type Propose struct {
 	Tag uint64 `protobuf:"varint,6,opt,name=tag,proto3" json:"tag,omitempty"`
 	// A member that is not the leader rejects the request with NOT_LEADER, instead of forwarding it.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
+	// The version of the sender's program, as in Config.Version. Default: that of the member.
+	Version *uint32 `protobuf:"varint,9,opt,name=version,proto3,oneof" json:"version,omitempty"`
 	// A member with another Status.group_id rejects the request with NOT_LEADER. 0: any group.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -756,6 +758,13 @@ func (x *Propose) GetDirect() bool {
 		return x.Direct
 	}
 	return false
+}
+
+func (x *Propose) GetVersion() uint32 {
+	if x != nil && x.Version != nil {
+		return *x.Version
+	}
+	return 0
 }
 
 func (x *Propose) GetGroupId() uint64 {
@@ -1619,7 +1628,9 @@ type ChangeMembers struct {
 	Incarnation uint64 `protobuf:"fixed64,4,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Allow DEMOTE and REMOVE although no majority of the voters is running afterwards. The group
 	// then stops until enough of them have started again.
-	Force     bool   `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`
+	Force bool `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`
+	// Reject PROMOTE if the group has this many voters. 0: no limit.
+	VotersMax uint32 `protobuf:"varint,9,opt,name=voters_max,json=votersMax,proto3" json:"voters_max,omitempty"`
 	TimeoutMs int64  `protobuf:"varint,6,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Tag       uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
@@ -1693,6 +1704,13 @@ func (x *ChangeMembers) GetForce() bool {
 		return x.Force
 	}
 	return false
+}
+
+func (x *ChangeMembers) GetVotersMax() uint32 {
+	if x != nil {
+		return x.VotersMax
+	}
+	return 0
 }
 
 func (x *ChangeMembers) GetTimeoutMs() int64 {
@@ -3175,7 +3193,7 @@ var File_actor_raft_proto protoreflect.FileDescriptor
 
 const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
-	"\x10actor/raft.proto\x12\fraftactor.v1\x1a\vactor.proto\"\xf0\x01\n" +
+	"\x10actor/raft.proto\x12\fraftactor.v1\x1a\vactor.proto\"\x9b\x02\n" +
 	"\aPropose\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\x12\x1d\n" +
 	"\n" +
@@ -3184,8 +3202,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12+\n" +
 	"\x11lowest_unanswered\x18\x05 \x01(\x04R\x10lowestUnanswered\x12\x10\n" +
 	"\x03tag\x18\x06 \x01(\x04R\x03tag\x12\x16\n" +
-	"\x06direct\x18\b \x01(\bR\x06direct\x12\x19\n" +
-	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdJ\x04\b\a\x10\b\"^\n" +
+	"\x06direct\x18\b \x01(\bR\x06direct\x12\x1d\n" +
+	"\aversion\x18\t \x01(\rH\x00R\aversion\x88\x01\x01\x12\x19\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdB\n" +
+	"\n" +
+	"\b_versionJ\x04\b\a\x10\b\"^\n" +
 	"\bProposed\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -3257,13 +3278,15 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"subscriber\x18\x01 \x01(\v2\n" +
 	".actor.PIDR\n" +
-	"subscriber\"\xee\x02\n" +
+	"subscriber\"\x8d\x03\n" +
 	"\rChangeMembers\x12:\n" +
 	"\x06change\x18\x01 \x01(\x0e2\".raftactor.v1.ChangeMembers.ChangeR\x06change\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x18\n" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12 \n" +
 	"\vincarnation\x18\x04 \x01(\x06R\vincarnation\x12\x14\n" +
 	"\x05force\x18\x05 \x01(\bR\x05force\x12\x1d\n" +
+	"\n" +
+	"voters_max\x18\t \x01(\rR\tvotersMax\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\x12\x10\n" +
 	"\x03tag\x18\a \x01(\x04R\x03tag\x12\x16\n" +
@@ -3573,6 +3596,7 @@ func file_actor_raft_proto_init() {
 	if File_actor_raft_proto != nil {
 		return
 	}
+	file_actor_raft_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

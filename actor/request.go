@@ -61,9 +61,10 @@ type request struct {
 	// Small fields stand together, because there is a request for each command in flight.
 
 	answered atomic.Bool
-	// version is the oldest version of the machine that can apply the command.
-	version uint32
-	kind    requestKind
+	// version is the one that the command needs, if hasVersion. At first, it is the sender's own.
+	version    uint32
+	hasVersion bool
+	kind       requestKind
 	// noForward: the sender forbids forwarding, or a follower has forwarded the request already.
 	noForward  bool
 	allowStale bool // the query need not be linearizable
@@ -237,6 +238,7 @@ func (c *request) decode(message any) *Rejected {
 
 func (c *request) propose(m *Propose) *Rejected {
 	c.kind, c.noForward = proposeRequest, m.Direct
+	c.version, c.hasVersion = m.GetVersion(), m.Version != nil
 	if m.Session == 0 {
 		if m.Sequence != 0 || m.LowestUnanswered != 0 {
 			return rejectInvalid("Propose has a sequence and no session: open one with OpenSession")
@@ -262,6 +264,9 @@ func (c *request) toMessage() proto.Message {
 	case proposeRequest:
 		f, _ := session.Decode(c.payload)
 		m := &Propose{Command: f.Data, TimeoutMs: ms, Tag: c.tag, Direct: c.noForward}
+		if c.hasVersion {
+			m.Version = &c.version
+		}
 		if f.Kind == session.KindSessionCommand {
 			m.Session, m.Sequence, m.LowestUnanswered = f.Session, f.Sequence, f.Lowest
 		}
@@ -330,7 +335,7 @@ func membershipEvent(m *ChangeMembers) (node.Event, *Rejected) {
 			Replace: m.Change == ChangeMembers_REPLACE,
 		}, nil
 	case ChangeMembers_PROMOTE:
-		return &node.Promote{ID: id}, nil
+		return &node.Promote{ID: id, VotersMax: int(m.VotersMax)}, nil
 	case ChangeMembers_DEMOTE:
 		return &node.Demote{ID: id, Force: m.Force}, nil
 	case ChangeMembers_REMOVE:
@@ -351,7 +356,7 @@ func membershipMessage(c *request, timeoutMs int64) proto.Message {
 			m.Change = ChangeMembers_REPLACE
 		}
 	case *node.Promote:
-		m.Change, m.Id = ChangeMembers_PROMOTE, uint64(e.ID)
+		m.Change, m.Id, m.VotersMax = ChangeMembers_PROMOTE, uint64(e.ID), uint32(e.VotersMax)
 	case *node.Demote:
 		m.Change, m.Id, m.Force = ChangeMembers_DEMOTE, uint64(e.ID), e.Force
 	case *node.RemoveMember:

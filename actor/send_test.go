@@ -118,7 +118,7 @@ type blockingChecker struct {
 	entered, release chan struct{}
 }
 
-func (m *blockingChecker) CheckCommand([]byte) (uint32, error) {
+func (m *blockingChecker) CheckCommand([]byte, uint32) (uint32, error) {
 	m.entered <- struct{}{}
 	<-m.release
 	return 0, nil

@@ -363,3 +363,24 @@ func TestASnapshotArrivesThroughASlowLink(t *testing.T) {
 		t.Errorf("no snapshot after twice its time; %d chunks wait", len(queue))
 	}
 }
+
+func TestASnapshotCanBeReadInManyParts(t *testing.T) {
+	f, leader := newGroup(t)
+	done[*SnapshotTaken](f, leader, &TakeSnapshot{})
+	for i := range 3 * snapshotReadsMax {
+		if r, ok := f.ask(leader, &ReadSnapshot{}).wait(t).(*Rejected); ok {
+			t.Fatal(i, r)
+		}
+	}
+}
+
+func TestAnOpenSnapshotOutlivesANewerOne(t *testing.T) {
+	f, leader := newGroup(t)
+	index := done[*SnapshotTaken](f, leader, &TakeSnapshot{}).Index
+	f.ask(leader, &ReadSnapshot{}).wait(t)
+	f.apply(leader, "x")
+	done[*SnapshotTaken](f, leader, &TakeSnapshot{})
+	if r, ok := f.ask(leader, &ReadSnapshot{Index: index}).wait(t).(*Rejected); ok {
+		t.Fatal(r)
+	}
+}

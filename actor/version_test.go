@@ -48,3 +48,48 @@ func TestAClientStaysWithItsUpgradedMember(t *testing.T) {
 		t.Errorf("got %v, %v before the upgrade of the others", proposal.result, proposal.err)
 	}
 }
+
+func TestTheVersionWaitsForARunningLearner(t *testing.T) {
+	f, leader := newGroup(t)
+	f.spawnJoiner(4, &journal{})
+	done[*MembersChanged](f, leader, &ChangeMembers{Change: ChangeMembers_ADD, Id: 4, Address: "host-4"})
+	f.configure = func(c *Config) { c.Version = 1 }
+	for id := range ID(3) {
+		f.stop(id + 1)
+		f.spawn(id+1, &journal{})
+		f.pass(100)
+	}
+	if v := f.status(1).GroupVersion; v != 0 {
+		t.Errorf("got version %d", v)
+	}
+}
+
+func TestTheVersionNeverFalls(t *testing.T) {
+	f := newFixture(t, 1, 2, 3)
+	f.configure = func(c *Config) { c.Version = 1 }
+	f.spawnFounders()
+	leader := f.elect()
+	f.pass(40)
+	f.stop(leader)
+	leader = f.elect()
+	if f.pass(40); f.status(leader).GroupVersion != 1 {
+		t.Error("the version has fallen")
+	}
+}
+
+// The version of a command is that of its sender, whichever member leads.
+func TestCommandsKeepTheirVersion(t *testing.T) {
+	f, leader := newGroup(t)
+	client := f.client(ClientConfig{Version: new(uint32(1))}, leader)
+	defer client.Close()
+	early := f.proposes(t.Context(), client, "new")
+	upgraded := f.others(leader)[0]
+	f.stop(upgraded)
+	f.configure = func(c *Config) { c.Version = 1 }
+	f.spawn(upgraded, &journal{})
+	f.pass(20)
+	done[*LeadershipTransferred](f, leader, &TransferLeadership{Target: uint64(upgraded)})
+	if f.apply(leader, "old"); early.ended > 0 {
+		t.Errorf("got %v, %v for a command of a newer client", early.result, early.err)
+	}
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -101,5 +102,20 @@ func TestRestoreErrors(t *testing.T) {
 	}
 	if _, err := os.Stat(isNew); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("got %v, want no directory", err)
+	}
+}
+
+func TestRestoreAndRecoverKeepTheVersion(t *testing.T) {
+	file, dir, backup := filepath.Join(t.TempDir(), "backup"), t.TempDir(), &bytes.Buffer{}
+	v := openList(t, raftactor.Options{Address: proxytest.FreeAddress(t), Version: 3})
+	propose(t, v, "a")
+	must(t, v.Backup(withDeadline(t), backup))
+	must(t, os.WriteFile(file, backup.Bytes(), 0o600))
+	expectOutput(t, exitOK, "", "restore", file, dir)
+	expectOutput(t, exitOK, "", "recover", dir, "-group", "list", "-yes", "-force")
+	store, err := persist.Inspect(dir)
+	must(t, err)
+	if got := store.Members[0].Configuration.Version; got != 3 {
+		t.Errorf("got version %d, want 3", got)
 	}
 }
