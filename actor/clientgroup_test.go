@@ -307,3 +307,28 @@ func TestAClientIgnoresAnotherGroupAtADiscoveredAddress(t *testing.T) {
 		}
 	}
 }
+
+// A silent leader's connection lasts longer than the election of the next one.
+func TestAClientLeavesASilentLeaderForTheNextOne(t *testing.T) {
+	f := newFixture(t)
+	members := map[string]*inbox{"a:1": newInbox(f.system), "b:1": newInbox(f.system)}
+	f.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
+		return members[pid.Address], members[pid.Address] != nil
+	})
+	f.pids[1], f.pids[2] = actor.NewPID("a:1", Name("g", 1)), actor.NewPID("b:1", Name("g", 2))
+	client := f.client(ClientConfig{}, 1, 2)
+	defer client.Close()
+	client.worker.session = 1
+	f.proposes(t.Context(), client, "x")
+	f.settle()
+	next := members["b:1"]
+	next.take()
+	if f.pass(6); len(next.take()) == 0 {
+		t.Error("the client has not asked the other member for its status")
+	}
+	client.worker.post(&Status{Group: "g", Id: 2, Term: 3, Role: Status_LEADER})
+	f.pass(3)
+	if !slices.ContainsFunc(next.take(), func(m any) bool { _, ok := m.(*Propose); return ok }) {
+		t.Error("the next leader has not received the command")
+	}
+}

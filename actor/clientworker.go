@@ -78,6 +78,9 @@ const (
 	// The members are asked for their status every discoverTicks, or every discoverTicksMin until
 	// the leader answers and after a rejection.
 	discoverTicks, discoverTicksMin = 1000, 100
+	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
+	// then asks the members at this interval: they elect another one before the connection ends.
+	lateTicks = 10
 )
 
 func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
@@ -356,6 +359,11 @@ func (w *clientWorker) onStatus(s *Status) {
 		isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
 		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
 			c.route.Store(c.resolve(from))
+			for _, o := range c.proposals.matching(w.isLate) {
+				if o.to == route {
+					o.abandonAttempt()
+				}
+			}
 		}
 	}
 	if fromIsLocal && s.Version > s.GroupVersion {
@@ -392,8 +400,18 @@ func (w *clientWorker) onTick(now int64) {
 		}
 	}
 	w.client.remoteRequests.reject("")
+	if w.discoverAt > now+lateTicks && !w.client.route.Load().isLocal &&
+		len(w.client.proposals.matching(w.isLate)) > 0 {
+		w.discoverAt = now + lateTicks
+	}
 	w.discover(now)
 	w.stopTicksIfIdle()
+}
+
+// isLate reports whether another system is late with an attempt that can be repeated.
+func (w *clientWorker) isLate(o *clientRequest) bool {
+	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
+		w.clock.Load()-o.time >= lateTicks
 }
 
 func (o *clientRequest) isOverdue(now int64) bool {
