@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/internal/session"
 )
@@ -229,8 +230,9 @@ func (o *clientRequest) failure(cause error) error {
 	if last == nil {
 		return fmt.Errorf("raft: %s: %w: %w", o.describe(), sentinel, cause)
 	}
-	rejected := last.err()
-	rejected.Outcome = outcome // of all attempts
+	last = proto.CloneOf(last)
+	last.Outcome = outcome // of all attempts
+	rejected := last.Err()
 	if cause == nil {
 		return fmt.Errorf("raft: %s: %w", o.describe(), rejected)
 	}

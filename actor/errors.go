@@ -4,103 +4,65 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/raftpb"
 )
 
 // Outcomes. The error of a request matches one of them.
 var (
 	// ErrNotApplied: the request has no effect, now or later. It is safe to send it again.
-	ErrNotApplied = errors.New("raft: not applied")
+	ErrNotApplied = raftpb.ErrNotApplied
 	// ErrUnknown: the request may have had its effect, or may still have it. To send it again,
 	// other than in its session, may apply it twice.
-	ErrUnknown = errors.New("raft: outcome unknown")
+	ErrUnknown = raftpb.ErrUnknown
 )
 
 // Reasons. A [*RejectedError] matches the one of its [Code].
 var (
 	// ErrNotLeader: the member is not the leader, and could not forward the request. A client tries
 	// the other members.
-	ErrNotLeader error = codeError(Code_NOT_LEADER)
+	ErrNotLeader = raftpb.ErrNotLeader
 	// ErrOverloaded: too many requests wait, in the member or in the client. Try again later.
-	ErrOverloaded error = codeError(Code_OVERLOADED)
+	ErrOverloaded = raftpb.ErrOverloaded
 	// ErrTooLarge: the command is larger than Config.CommandBytesMax.
-	ErrTooLarge error = codeError(Code_TOO_LARGE)
+	ErrTooLarge = raftpb.ErrTooLarge
 	// ErrTransferring: the leader is transferring its leadership. Try again.
-	ErrTransferring error = codeError(Code_TRANSFERRING)
+	ErrTransferring = raftpb.ErrTransferring
 	// ErrChangeInProgress: another membership change, or an upgrade, is in progress. Try again.
-	ErrChangeInProgress error = codeError(Code_CHANGE_IN_PROGRESS)
+	ErrChangeInProgress = raftpb.ErrChangeInProgress
 	// ErrFailedPrecondition: the state of the group does not allow the request. The detail has the
 	// reason.
-	ErrFailedPrecondition error = codeError(Code_FAILED_PRECONDITION)
+	ErrFailedPrecondition = raftpb.ErrFailedPrecondition
 	// ErrSuperseded: another entry was committed in place of the command.
-	ErrSuperseded error = codeError(Code_SUPERSEDED)
+	ErrSuperseded = raftpb.ErrSuperseded
 	// ErrDeadline: the request timed out in the member.
-	ErrDeadline error = codeError(Code_DEADLINE)
+	ErrDeadline = raftpb.ErrDeadline
 	// ErrOutcomeCompacted: the member has received a snapshot that covers the command's index, and
 	// does not know the command's outcome.
-	ErrOutcomeCompacted error = codeError(Code_OUTCOME_COMPACTED)
+	ErrOutcomeCompacted = raftpb.ErrOutcomeCompacted
 	// ErrStopped: the member has stopped or failed, or there is no such actor.
-	ErrStopped error = codeError(Code_STOPPED)
+	ErrStopped = raftpb.ErrStopped
 	// ErrInvalid: the request is invalid.
-	ErrInvalid error = codeError(Code_INVALID)
+	ErrInvalid = raftpb.ErrInvalid
 	// ErrQueryFailed: the machine returned an error for the query.
-	ErrQueryFailed error = codeError(Code_QUERY_FAILED)
+	ErrQueryFailed = raftpb.ErrQueryFailed
 	// ErrSessionExpired: the group has evicted the session. A client returns it only together with
 	// [ErrUnknown]. Otherwise it opens a new session, and proposes the command there.
-	ErrSessionExpired error = codeError(Code_SESSION_EXPIRED)
+	ErrSessionExpired = raftpb.ErrSessionExpired
 	// ErrUnreachable: the member cannot reach the leader, or the client cannot reach the member.
-	ErrUnreachable error = codeError(Code_UNREACHABLE)
+	ErrUnreachable = raftpb.ErrUnreachable
 	// ErrDenied: the client's system may not send this request to the member's system.
-	ErrDenied error = codeError(Code_DENIED)
+	ErrDenied = raftpb.ErrDenied
 )
 
 // ErrClosed: the client was closed.
 var ErrClosed = errors.New("raft: the client is closed")
 
-// A codeError is a code as an error to compare with.
-type codeError Code
-
-func (r codeError) Error() string { return fmt.Sprintf("raft: %v", Code(r)) }
-
 // RejectedError is a [Rejected] as an error. It matches [ErrNotApplied] or [ErrUnknown], and the
-// reason of its code: for example [ErrNotLeader] for NOT_LEADER.
-type RejectedError struct {
-	Code    Code
-	Outcome Outcome
-	// Leader is the leader, or zero. LeaderPID is its raft actor, or nil if there is no way to it
-	// from here.
-	Leader    ID
-	LeaderPID *actor.PID
-	// RetryAfter is the time to wait before the next attempt.
-	RetryAfter time.Duration
-	Detail     string
-}
-
-func (e *RejectedError) Error() string {
-	return fmt.Sprintf("raft: rejected (%v, %v): %s", e.Code, e.Outcome, e.Detail)
-}
-
-// Is compares the code and the outcome. An unknown outcome counts as [ErrUnknown].
-func (e *RejectedError) Is(target error) bool {
-	if code, ok := target.(codeError); ok {
-		return e.Code == Code(code)
-	}
-	return (target == ErrNotApplied && e.Outcome == Outcome_NOT_APPLIED) ||
-		(target == ErrUnknown && e.Outcome != Outcome_NOT_APPLIED)
-}
-
-// Err returns the rejection as a [*RejectedError].
-func (x *Rejected) Err() error { return x.err() }
-
-func (x *Rejected) err() *RejectedError {
-	return &RejectedError{
-		Code: x.Code, Outcome: x.Outcome, Leader: ID(x.Leader), LeaderPID: x.LeaderPid,
-		Detail:     x.Detail,
-		RetryAfter: time.Duration(x.RetryAfterMs) * time.Millisecond,
-	}
-}
+// reason of its code. [raftpb.RejectedError] has its fields.
+type RejectedError = raftpb.RejectedError
 
 // retryAfterMs is the hint for conditions that end soon.
 const retryAfterMs = 10

@@ -224,7 +224,7 @@ func (c Config) configProblems(s *Status) (found []*Problem) {
 				"storage were lost, the member would found a second group; start it with "+
 				"Options.ID and Options.Join, or without Config.Members", c.ID, len(s.Members)))
 	}
-	if m := s.member(c.ID); m != nil && s.Address != "" && m.Address != s.Address {
+	if m := memberIn(s, c.ID); m != nil && s.Address != "" && m.Address != s.Address {
 		found = append(found, newProblem(Problem_ADDRESS_CHANGED, s.Id,
 			"this member runs at %s, but the group knows it at %s until the leader has "+
 				"recorded the new address", s.Address, m.Address))
@@ -351,19 +351,19 @@ func (r *raftActor) onStatus(s *Status) {
 	case r.node.Leader() != node.None || s.Leader == 0 || Term(s.Term) < r.node.Term():
 	case !isSameGroup && r.publishedStatus.groupHash != 0:
 	case s.Role != Status_LEADER:
-		if pid := r.pidAt(ID(s.Leader), s.member(ID(s.Leader)).GetAddress()); pid != nil {
+		if pid := r.pidAt(ID(s.Leader), memberIn(s, ID(s.Leader)).GetAddress()); pid != nil {
 			r.requestStatus(pid)
 		}
 	case r.removalDetector.isConfirmed(r.cfg.ID, s) && r.node.Status().LastIndex > 0:
 		r.removed(ID(s.Id))
-	case s.member(r.cfg.ID).GetContact() == MemberInfo_UNREACHABLE && s.Address != "":
+	case memberIn(s, r.cfg.ID).GetContact() == MemberInfo_UNREACHABLE && s.Address != "":
 		r.reportProblem(Problem_TRANSPORT, s.Id, "the leader cannot reach this member at %s: "+
-			"check its ID, address, port and certificate", s.member(r.cfg.ID).Address)
+			"check its ID, address, port and certificate", memberIn(s, r.cfg.ID).Address)
 	}
 }
 
-// member returns a member of the configuration, or nil.
-func (x *Status) member(id ID) *MemberInfo {
+// memberIn returns a member of the configuration, or nil.
+func memberIn(x *Status, id ID) *MemberInfo {
 	for _, m := range x.Members {
 		if ID(m.Id) == id {
 			return m
@@ -374,7 +374,7 @@ func (x *Status) member(id ID) *MemberInfo {
 
 // isConfirmed reports whether a leader has committed a configuration without the member.
 func (s *removalDetector) isConfirmed(id ID, leader *Status) bool {
-	if leader.member(id) != nil {
+	if memberIn(leader, id) != nil {
 		s.term = 0
 		return false
 	}

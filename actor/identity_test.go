@@ -194,7 +194,7 @@ func TestAMemberMovesBack(t *testing.T) {
 	f, leader := newGroup(t)
 	id := f.others(leader)[0]
 	s := f.status(id)
-	home := s.member(id).Address
+	home := memberIn(s, id).Address
 	s.Address = "elsewhere"
 	f.system.Root.Send(f.pids[leader], &memberStatus{s}) // the reply to probeRemoval
 	for _, address := range []string{"elsewhere", home} {

@@ -496,7 +496,8 @@ func isLocal(system *actor.ActorSystem, pid *actor.PID) bool {
 // randomName returns the name of a process. A reply to a process of an earlier actor system must
 // not reach it.
 func randomName(system *actor.ActorSystem, name string) string {
-	return fmt.Sprintf("raft-%s%s-%016x", name, system.ProcessRegistry.NextId(), rand.Uint64())
+	return fmt.Sprintf("raft-%s$%d-%016x", name,
+		atomic.AddUint64(&system.ProcessRegistry.SequenceID, 1), rand.Uint64())
 }
 
 // statusRetryInterval is the time after which a request for a status is repeated.
@@ -537,9 +538,9 @@ func requestInline(
 		case reply := <-replies:
 			switch m := reply.(type) {
 			case *Rejected:
-				return nil, m.err()
+				return nil, m.Err()
 			case *actor.DeadLetterResponse:
-				return nil, rejectUndelivered(member, m.Target).err()
+				return nil, rejectUndelivered(member, m.Target).Err()
 			}
 			return reply, nil
 		case <-time.After(statusRetryInterval):

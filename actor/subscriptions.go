@@ -25,12 +25,7 @@ const (
 	creditBytesDefault = 4 << 20
 	// creditBytesMax limits the credit in bytes of a subscriber in another system.
 	creditBytesMax = 16 << 20
-	// creditBytesEach is the size of a command in addition to its data.
-	creditBytesEach = 64
 )
-
-// CreditBytes returns the size of the command for a credit in bytes.
-func (x *Applied) CreditBytes() uint64 { return creditBytesEach + uint64(len(x.GetCommand())) }
 
 // A subscription is a subscriber's position in the log. The hub's mutex guards it.
 type subscription struct {
@@ -110,7 +105,7 @@ func (s *subscription) publish(process actor.Process, c *chunk, countMax int) in
 	end := first
 	for ; end < len(c.commands) && end-first < countMax && !s.isOutOfCredit(); end++ {
 		s.number++
-		s.sentBytes += creditBytesEach + uint64(len(c.commands[end].Data))
+		s.sentBytes += (&Applied{Command: c.commands[end].Data}).CreditBytes()
 	}
 	messages := c.messages(first, end, s.previous, number)
 	for k := range messages {

@@ -80,7 +80,7 @@ func TestASubscriberInAnotherSystemSeesWhatIsMissing(t *testing.T) {
 
 // However much is granted, the bytes in flight are limited.
 func TestASubscriberInAnotherSystemIsGivenABoundedNumberOfBytes(t *testing.T) {
-	const size, each = 512 << 10, 512<<10 + creditBytesEach
+	const size, each = 512 << 10, 512<<10 + 64
 	f := newScattered(t, 1)
 	f.spawnFounders()
 	f.elect()

@@ -15,7 +15,7 @@
 // 	protoc        v3.21.12
 // source: actor/raft.proto
 
-package raft
+package raftpb
 
 import (
 	actor "github.com/asynkron/protoactor-go/actor"
@@ -3504,7 +3504,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vNOT_APPLIED\x10\x01\x12\v\n" +
-	"\aUNKNOWN\x10\x02B\"Z example.com/raftactor/actor;raftb\x06proto3"
+	"\aUNKNOWN\x10\x02B\x1eZ\x1cexample.com/raftactor/raftpbb\x06proto3"
 
 var (
 	file_actor_raft_proto_rawDescOnce sync.Once

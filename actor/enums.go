@@ -1,0 +1,154 @@
+package raft
+
+import (
+	"example.com/raftactor/raftpb"
+)
+
+// Consistency of a query.
+type Consistency = raftpb.Consistency
+
+// [raftpb.Consistency] describes these values.
+const (
+	Consistency_LINEARIZABLE = raftpb.Consistency_LINEARIZABLE
+	Consistency_LOCAL        = raftpb.Consistency_LOCAL
+)
+
+// Code is the reason of a rejection.
+type Code = raftpb.Code
+
+// [raftpb.Code] describes these values.
+const (
+	Code_CODE_UNSPECIFIED    = raftpb.Code_CODE_UNSPECIFIED
+	Code_NOT_LEADER          = raftpb.Code_NOT_LEADER
+	Code_OVERLOADED          = raftpb.Code_OVERLOADED
+	Code_TOO_LARGE           = raftpb.Code_TOO_LARGE
+	Code_TRANSFERRING        = raftpb.Code_TRANSFERRING
+	Code_CHANGE_IN_PROGRESS  = raftpb.Code_CHANGE_IN_PROGRESS
+	Code_FAILED_PRECONDITION = raftpb.Code_FAILED_PRECONDITION
+	Code_SUPERSEDED          = raftpb.Code_SUPERSEDED
+	Code_DEADLINE            = raftpb.Code_DEADLINE
+	Code_OUTCOME_COMPACTED   = raftpb.Code_OUTCOME_COMPACTED
+	Code_STOPPED             = raftpb.Code_STOPPED
+	Code_INVALID             = raftpb.Code_INVALID
+	Code_QUERY_FAILED        = raftpb.Code_QUERY_FAILED
+	Code_SESSION_EXPIRED     = raftpb.Code_SESSION_EXPIRED
+	Code_UNREACHABLE         = raftpb.Code_UNREACHABLE
+	Code_DENIED              = raftpb.Code_DENIED
+)
+
+// Outcome reports whether a rejected request may have an effect.
+type Outcome = raftpb.Outcome
+
+// [raftpb.Outcome] describes these values.
+const (
+	Outcome_OUTCOME_UNSPECIFIED = raftpb.Outcome_OUTCOME_UNSPECIFIED
+	Outcome_NOT_APPLIED         = raftpb.Outcome_NOT_APPLIED
+	Outcome_UNKNOWN             = raftpb.Outcome_UNKNOWN
+)
+
+// SubscriptionEnded_Reason is the reason in a [SubscriptionEnded].
+type SubscriptionEnded_Reason = raftpb.SubscriptionEnded_Reason
+
+// [raftpb.SubscriptionEnded_Reason] describes these values.
+const (
+	SubscriptionEnded_REASON_UNSPECIFIED = raftpb.SubscriptionEnded_REASON_UNSPECIFIED
+	SubscriptionEnded_UNSUBSCRIBED       = raftpb.SubscriptionEnded_UNSUBSCRIBED
+	SubscriptionEnded_STOPPED            = raftpb.SubscriptionEnded_STOPPED
+	SubscriptionEnded_SNAPSHOT           = raftpb.SubscriptionEnded_SNAPSHOT
+)
+
+// ChangeMembers_Change is the change in a [ChangeMembers].
+type ChangeMembers_Change = raftpb.ChangeMembers_Change
+
+// [raftpb.ChangeMembers_Change] describes these values.
+const (
+	ChangeMembers_CHANGE_UNSPECIFIED = raftpb.ChangeMembers_CHANGE_UNSPECIFIED
+	ChangeMembers_ADD                = raftpb.ChangeMembers_ADD
+	ChangeMembers_PROMOTE            = raftpb.ChangeMembers_PROMOTE
+	ChangeMembers_DEMOTE             = raftpb.ChangeMembers_DEMOTE
+	ChangeMembers_REMOVE             = raftpb.ChangeMembers_REMOVE
+	ChangeMembers_REPLACE            = raftpb.ChangeMembers_REPLACE
+)
+
+// Status_Role is the role in a [Status].
+type Status_Role = raftpb.Status_Role
+
+// [raftpb.Status_Role] describes these values.
+const (
+	Status_FOLLOWER      = raftpb.Status_FOLLOWER
+	Status_PRE_CANDIDATE = raftpb.Status_PRE_CANDIDATE
+	Status_CANDIDATE     = raftpb.Status_CANDIDATE
+	Status_LEADER        = raftpb.Status_LEADER
+)
+
+// Problem_Kind is the kind in a [Problem].
+type Problem_Kind = raftpb.Problem_Kind
+
+// [raftpb.Problem_Kind] describes these values.
+const (
+	Problem_KIND_UNSPECIFIED     = raftpb.Problem_KIND_UNSPECIFIED
+	Problem_STOPPED              = raftpb.Problem_STOPPED
+	Problem_STALLED              = raftpb.Problem_STALLED
+	Problem_NO_LEADER            = raftpb.Problem_NO_LEADER
+	Problem_MACHINE_STALLED      = raftpb.Problem_MACHINE_STALLED
+	Problem_MACHINE_BEHIND       = raftpb.Problem_MACHINE_BEHIND
+	Problem_VOTER_SILENT         = raftpb.Problem_VOTER_SILENT
+	Problem_QUEUE_NEARLY_FULL    = raftpb.Problem_QUEUE_NEARLY_FULL
+	Problem_STORAGE_STALLED      = raftpb.Problem_STORAGE_STALLED
+	Problem_FOUNDING             = raftpb.Problem_FOUNDING
+	Problem_STORAGE_OUTDATED     = raftpb.Problem_STORAGE_OUTDATED
+	Problem_GROUP_CONFLICT       = raftpb.Problem_GROUP_CONFLICT
+	Problem_LONE_FOUNDER         = raftpb.Problem_LONE_FOUNDER
+	Problem_ADDRESS_CHANGED      = raftpb.Problem_ADDRESS_CHANGED
+	Problem_SNAPSHOT_FAILED      = raftpb.Problem_SNAPSHOT_FAILED
+	Problem_REMOVED              = raftpb.Problem_REMOVED
+	Problem_INCARNATION_REJECTED = raftpb.Problem_INCARNATION_REJECTED
+	Problem_ENTRY_TOO_LARGE      = raftpb.Problem_ENTRY_TOO_LARGE
+	Problem_OVERLOADED           = raftpb.Problem_OVERLOADED
+	Problem_DIVERGED             = raftpb.Problem_DIVERGED
+	Problem_TRANSPORT            = raftpb.Problem_TRANSPORT
+	Problem_UPGRADING            = raftpb.Problem_UPGRADING
+)
+
+// MemberInfo_State is the state in a [MemberInfo].
+type MemberInfo_State = raftpb.MemberInfo_State
+
+// [raftpb.MemberInfo_State] describes these values.
+const (
+	MemberInfo_STATE_UNSPECIFIED = raftpb.MemberInfo_STATE_UNSPECIFIED
+	MemberInfo_PROBE             = raftpb.MemberInfo_PROBE
+	MemberInfo_REPLICATE         = raftpb.MemberInfo_REPLICATE
+	MemberInfo_SNAPSHOT          = raftpb.MemberInfo_SNAPSHOT
+)
+
+// MemberInfo_Contact is the contact in a [MemberInfo].
+type MemberInfo_Contact = raftpb.MemberInfo_Contact
+
+// [raftpb.MemberInfo_Contact] describes these values.
+const (
+	MemberInfo_CONTACT_UNSPECIFIED = raftpb.MemberInfo_CONTACT_UNSPECIFIED
+	MemberInfo_REACHABLE           = raftpb.MemberInfo_REACHABLE
+	MemberInfo_UNREACHABLE         = raftpb.MemberInfo_UNREACHABLE
+)
+
+// The names of the values, and the values of the names.
+var (
+	Consistency_name               = raftpb.Consistency_name
+	Consistency_value              = raftpb.Consistency_value
+	Code_name                      = raftpb.Code_name
+	Code_value                     = raftpb.Code_value
+	Outcome_name                   = raftpb.Outcome_name
+	Outcome_value                  = raftpb.Outcome_value
+	SubscriptionEnded_Reason_name  = raftpb.SubscriptionEnded_Reason_name
+	SubscriptionEnded_Reason_value = raftpb.SubscriptionEnded_Reason_value
+	ChangeMembers_Change_name      = raftpb.ChangeMembers_Change_name
+	ChangeMembers_Change_value     = raftpb.ChangeMembers_Change_value
+	Status_Role_name               = raftpb.Status_Role_name
+	Status_Role_value              = raftpb.Status_Role_value
+	Problem_Kind_name              = raftpb.Problem_Kind_name
+	Problem_Kind_value             = raftpb.Problem_Kind_value
+	MemberInfo_State_name          = raftpb.MemberInfo_State_name
+	MemberInfo_State_value         = raftpb.MemberInfo_State_value
+	MemberInfo_Contact_name        = raftpb.MemberInfo_Contact_name
+	MemberInfo_Contact_value       = raftpb.MemberInfo_Contact_value
+)
