@@ -2,7 +2,6 @@ package raft
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -73,11 +72,7 @@ func (r *raftActor) validate(c *request) *Rejected {
 	if !c.hasVersion {
 		c.version, c.hasVersion = r.cfg.Version, true
 	}
-	checker := r.checker.Load()
-	if checker == nil {
-		return rejectOverloaded("the member is starting")
-	}
-	if *checker == nil && len(c.payload) <= r.cfg.CommandBytesMax {
+	if len(c.payload) <= r.cfg.CommandBytesMax {
 		return nil
 	}
 	command, _ := session.Decode(c.payload)
@@ -85,10 +80,20 @@ func (r *raftActor) validate(c *request) *Rejected {
 		return newRejected(Code_TOO_LARGE, Outcome_NOT_APPLIED,
 			"command of %d bytes exceeds the limit of %d", bytes, r.cfg.CommandBytesMax)
 	}
+	return nil
+}
+
+// checkCommand has the machine check a command once, as soon as the machine exists. It returns the
+// rejection of an invalid one, or nil.
+func (r *raftActor) checkCommand(c *request) *Rejected {
+	isNewer := c.version > r.cfg.Version // dispatch rejects it
+	if r.checker == nil || c.kind != proposeRequest || c.isChecked || isNewer {
+		return nil
+	}
+	c.isChecked = true
+	command, _ := session.Decode(c.payload)
 	if err := callMachine("CheckCommand", func() (err error) {
-		if *checker != nil && c.version <= r.cfg.Version { // dispatch rejects newer commands
-			c.version, err = (*checker).CheckCommand(command.Data, c.version)
-		}
+		c.version, err = r.checker.CheckCommand(command.Data, c.version)
 		return err
 	}); err != nil {
 		return rejectInvalid("proposing: %s", detailOf(err))
@@ -337,68 +342,6 @@ func (q *queries) removeExpired(start int64) (unconfirmed []*request) {
 	}
 	maps.DeleteFunc(q.waiting, func(_ uint64, b queryBatch) bool { return len(b.requests) == 0 })
 	return unconfirmed
-}
-
-// leaderlessRequests are requests that wait for a leader. The next leader is often elected within
-// milliseconds, which is quicker than to reject a request and to try again. Owned by the raft
-// actor.
-type leaderlessRequests struct {
-	// waiting are the admitted requests that wait.
-	waiting []*request
-	// until is the time, in ticks, from which on requests are rejected: an election timeout after
-	// the member last reached a leader.
-	until int64
-}
-
-// reachesLeader reports whether the member knows a leader and has a connection to it.
-func (r *raftActor) reachesLeader() bool {
-	leader := r.node.Leader()
-	return leader != node.None && !slices.Contains(r.unreachable, leader)
-}
-
-// dispatch executes a request, forwards it to the leader, or holds it until there is a leader.
-func (r *raftActor) dispatch(c *request) {
-	needsLeader := c.class() != administration && !c.allowStale || c.isForLeader()
-	switch {
-	case needsLeader && !r.reachesLeader() && r.clock < r.leaderless.until:
-		r.leaderless.waiting = append(r.leaderless.waiting, c)
-	case c.version > 0 && c.version > r.node.Configuration().Version && r.node.Leader() != 0:
-		c.reject(r.system, newRejectedForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
-			"the command needs version %d, and the group has version %d: upgrade all members",
-			c.version, r.node.Configuration().Version))
-	case c.isForLeader() && r.node.Role() != node.Leader:
-		r.forward(c)
-	default:
-		r.execute(c)
-	}
-}
-
-// dispatchLeaderless dispatches the waiting requests when there is a leader, or when they have
-// waited long enough.
-func (r *raftActor) dispatchLeaderless() {
-	i := &r.leaderless
-	if len(i.waiting) == 0 || !r.reachesLeader() && r.clock < i.until {
-		return
-	}
-	waiting := i.waiting
-	i.waiting = nil
-	for _, c := range waiting {
-		if !c.answered.Load() {
-			r.dispatch(c)
-		}
-	}
-}
-
-// readFailed rejects linearizable queries, or holds them until there is a leader.
-func (r *raftActor) readFailed(a *node.ReadFailed) {
-	requests := r.queries.takeAnswered(a.ID)
-	if errors.Is(a.Err, node.ErrNotLeader) && r.clock < r.leaderless.until {
-		r.leaderless.waiting = append(r.leaderless.waiting, requests...)
-		return
-	}
-	for _, c := range requests {
-		c.reject(r.system, r.rejection(a.Err))
-	}
 }
 
 // mayLeadAtOnce reports whether the member may campaign when it starts. A lone founder on a network

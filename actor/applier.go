@@ -64,7 +64,6 @@ type applier struct {
 	// newMachine creates the machine when the applier starts.
 	newMachine func() Machine
 	machine    Machine
-	checker    *atomic.Pointer[CommandChecker] // the raft actor's
 	storage    node.Storage
 	system     *actor.ActorSystem
 	member     *actor.PID // the raft actor
@@ -101,7 +100,7 @@ type applier struct {
 
 func newApplier(r *raftActor) *applier {
 	return &applier{
-		cfg: r.cfg, newMachine: r.newMachine, checker: &r.checker, storage: r.storage,
+		cfg: r.cfg, newMachine: r.newMachine, storage: r.storage,
 		system: r.system,
 		member: r.self, hub: &r.hub, stats: &r.stats, logger: r.logger,
 		restoreIndex: &r.restoreIndex,
@@ -121,7 +120,7 @@ func (a *applier) Receive(ctx actor.Context) {
 			return
 		}
 		checker, _ := a.machine.(CommandChecker)
-		a.checker.Store(&checker)
+		ctx.Send(a.member, &machineStarted{checker})
 	case *applierWork:
 		for _, item := range m.items {
 			if a.hasFailed {

@@ -374,7 +374,7 @@ func TestAReadThatTheLeaderDoesNotConfirmIsRejected(t *testing.T) {
 	f, leader := newGroup(t)
 	follower := f.others(leader)[0]
 	f.network.cutWay(follower, leader)
-	in := f.ask(follower, &Query{TimeoutMs: time.Minute.Milliseconds()})
+	in := f.askAsClient(follower, &Query{TimeoutMs: time.Minute.Milliseconds()})
 	f.pass(int(3 * time.Second / step))
 	f.rejected(in, Code_NOT_LEADER, Outcome_NOT_APPLIED)
 }

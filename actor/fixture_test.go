@@ -343,6 +343,14 @@ func (f *fixture) ask(id ID, request any) *inbox {
 	return in
 }
 
+// askAsClient is ask under the name of a Client, whose requests do not wait long for a leader.
+func (f *fixture) askAsClient(id ID, request any) *inbox {
+	in := &inbox{arrived: make(chan struct{}, 1)}
+	in.pid, _ = f.home(id).ProcessRegistry.Add(in, randomName(f.home(id), "replies"))
+	f.home(id).Root.RequestWithCustomSender(f.pids[id], request, in.pid)
+	return in
+}
+
 // propose sends a command of that text.
 func (f *fixture) propose(id ID, command string) *inbox {
 	return f.ask(id, &Propose{Command: []byte(command)})

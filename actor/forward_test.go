@@ -168,7 +168,7 @@ func TestAForwardThatTheTransportDropsIsNotApplied(t *testing.T) {
 		}
 		return nil
 	}
-	in := f.propose(f.others(leader)[0], "lost")
+	in := f.askAsClient(f.others(leader)[0], &Propose{})
 	f.settle()
 	f.rejected(in, Code_UNREACHABLE, Outcome_NOT_APPLIED)
 }

@@ -29,7 +29,7 @@ func TestTheMissingFounderIsNamed(t *testing.T) {
 			t.Errorf("member %d reports %v, want FOUNDING with founder 3 and its address", id, p)
 		}
 	}
-	in := f.propose(1, "early")
+	in := f.askAsClient(1, &Propose{})
 	f.settle()
 	if r := f.rejected(in, Code_NOT_LEADER, Outcome_NOT_APPLIED); !strings.Contains(r.Detail, "waiting for the founders 3 (host-3)") {
 		t.Errorf("the rejection says %q, want the missing founder", r.Detail)

@@ -188,6 +188,8 @@ type (
 	compactionNeeded struct{}
 	// childFailed: the machine or the storage has failed.
 	childFailed struct{ err error }
+	// machineStarted: the machine exists. checker is the machine if it checks commands, or nil.
+	machineStarted struct{ checker CommandChecker }
 	// machineApplied: the machine has applied further entries.
 	machineApplied struct{}
 	// machineRestored: the machine has restored a snapshot.
@@ -318,6 +320,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		return mailbox.Peer, envelopeBytes(m)
 	case ticksPassed, compactionNeeded, peerUnreachable, *syncDone, *childFailed, machineApplied,
 		*machineRestored, *snapshotEnded, *entriesFetched, *logRequest,
+		*machineStarted, *returnedRequest,
 		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum:
 		return mailbox.Control, 0
 	case *request:
@@ -396,6 +399,8 @@ func (*entriesFetched) IgnoreDeadLetterLogging()  {}
 func (*logChunk) IgnoreDeadLetterLogging()        {}
 func (probeSubscribers) IgnoreDeadLetterLogging() {}
 
+func (*machineStarted) IgnoreDeadLetterLogging()  {}
+func (*returnedRequest) IgnoreDeadLetterLogging() {}
 func (*syncDone) IgnoreDeadLetterLogging()        {}
 func (machineApplied) IgnoreDeadLetterLogging()   {}
 func (*snapshotEnded) IgnoreDeadLetterLogging()   {}

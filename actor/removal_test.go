@@ -98,7 +98,7 @@ func (f *fixture) namesItsState(id ID, kind Problem_Kind, word string) {
 		"Propose": &Propose{}, "direct Propose": &Propose{Direct: true}, "OpenSession": &OpenSession{}, "Query": &Query{},
 		"AwaitReady": &AwaitReady{}, "ChangeMembers": remove(9), "TransferLeadership": &TransferLeadership{Target: 2},
 	} {
-		in := f.ask(id, request)
+		in := f.askAsClient(id, request)
 		f.until("an answer", func() bool { return len(in.all()) > 0 })
 		if r := f.rejected(in, Code_NOT_LEADER, Outcome_NOT_APPLIED); !strings.Contains(r.Detail, problems[0].Detail) {
 			f.Errorf("%s is turned down with %q, want %q in it", name, r.Detail, problems[0].Detail)

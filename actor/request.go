@@ -61,12 +61,17 @@ type request struct {
 	// Small fields stand together, because there is a request for each command in flight.
 
 	answered atomic.Bool
+	// ticket numbers a patient write among those that the member has sent to a leader.
+	ticket uint32
 	// version is the one that the command needs, if hasVersion. At first, it is the sender's own.
 	version    uint32
 	hasVersion bool
 	kind       requestKind
 	// noForward: the sender forbids forwarding, or a follower has forwarded the request already.
-	noForward  bool
+	noForward bool
+	// isPatient: the sender does not try another member, so the request waits for a leader.
+	isPatient  bool
+	isChecked  bool // by the machine's CheckCommand
 	allowStale bool // the query need not be linearizable
 	// submitted: the node, or the leader, has received the command. Unless the node rejects it, it
 	// may be in the log, and may still be applied. Owned by the raft actor.
@@ -202,8 +207,13 @@ func newRequest(message any, sender *actor.PID) (*request, *Rejected) {
 	if rejected := c.decode(message); rejected != nil {
 		return nil, withTag(rejected, c.tag)
 	}
+	c.isPatient = !c.noForward && !isClient(sender)
 	return c, nil
 }
+
+// isClient reports whether a sender is a Client in another system. Clients of all releases have
+// this name.
+func isClient(sender *actor.PID) bool { return strings.HasPrefix(sender.GetId(), "raft-replies$") }
 
 // decode decodes the message.
 func (c *request) decode(message any) *Rejected {
@@ -376,6 +386,8 @@ type forward struct {
 	followerRequest *request
 	// claimed: the request was executed or rejected. The transport may deliver it twice.
 	claimed atomic.Bool
+	// hasReply: the follower has received a reply, and ignores further ones.
+	hasReply atomic.Bool
 }
 
 var (
@@ -393,13 +405,18 @@ func (r *raftActor) forward(c *request) {
 	}
 	c.submitted, c.forwardedTo = true, leader
 	r.admitted.usage[c.class()].rejectedSince = 0
-	f := &forward{message: c.toMessage(), followerRequest: c, reply: func(m proto.Message) error {
+	f := &forward{message: c.toMessage(), followerRequest: c}
+	f.reply = func(m proto.Message) error {
 		reply, err := decodeReply(c.kind, m)
-		if err == nil && c.answered.CompareAndSwap(false, true) {
+		switch {
+		case err != nil || f.hasReply.Swap(true):
+		case c.isPatient && isTransient(reply.rejected):
+			r.mailbox.PostUserMessage(&returnedRequest{c, reply.rejected})
+		case c.answered.CompareAndSwap(false, true):
 			c.releaseAndDeliver(r.system, reply) // the leader has counted it in its metrics
 		}
 		return err
-	}}
+	}
 	e := r.peerMessages.envelope(leader)
 	e.Forwards = append(e.Forwards, f)
 }
@@ -497,7 +514,7 @@ func (f *forward) claim() (*request, *Rejected) {
 	if rejected != nil {
 		return nil, rejected
 	}
-	c.responder, c.noForward = f, true
+	c.responder, c.noForward, c.isPatient = f, true, false
 	return c, nil
 }
 

@@ -71,7 +71,7 @@ func TestRequestToASilentLeaderIsGivenUpForTheNext(t *testing.T) {
 func TestRequestsWaitForTheNextLeader(t *testing.T) {
 	f := newFixture(t, 1, 2, 3)
 	f.spawn(1, &journal{})
-	early := f.propose(1, "a")
+	early := f.askAsClient(1, &Propose{Command: []byte("a")})
 	f.settle()
 	f.rejected(early, Code_NOT_LEADER, Outcome_NOT_APPLIED)
 	f.spawn(2, &journal{})
@@ -81,8 +81,8 @@ func TestRequestsWaitForTheNextLeader(t *testing.T) {
 	f.network.isolate(other, 1, 2, 3) // so that no leader is elected
 	f.stop(leader)
 	asked := []*inbox{
-		f.propose(follower, "b"), f.ask(follower, &Query{}),
-		f.ask(follower, &Propose{Command: []byte("c"), Direct: true}),
+		f.askAsClient(follower, &Propose{Command: []byte("b")}), f.askAsClient(follower, &Query{}),
+		f.askAsClient(follower, &Propose{Command: []byte("c"), Direct: true}),
 	}
 	f.pass(8)
 	for _, in := range asked {

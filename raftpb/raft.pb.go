@@ -5,6 +5,9 @@
 // queries when they are sent, so the sender may reuse its buffer. Within a process, both sides
 // share the bytes in replies, and must not change them.
 //
+// A request waits for the member's start and for a leader until its timeout. Commands of one actor
+// to one member are applied in the order in which they were sent, as far as they are applied.
+//
 // Messages between actor systems can be lost, so the sender of a request needs a timeout. The
 // request_id of the sender's PID comes back with every reply, including DeadLetterResponse, which
 // has no tag.
@@ -672,6 +675,7 @@ type Propose struct {
 	// The reply has the same tag.
 	Tag uint64 `protobuf:"varint,6,opt,name=tag,proto3" json:"tag,omitempty"`
 	// A member that is not the leader rejects the request with NOT_LEADER, instead of forwarding it.
+	// The request waits for a leader for an election timeout at most.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
 	// The version of the sender's program, as in Config.Version. Default: that of the member.
 	Version *uint32 `protobuf:"varint,9,opt,name=version,proto3,oneof" json:"version,omitempty"`
