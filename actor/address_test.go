@@ -65,7 +65,7 @@ func TestADirectRequestIsNotPassedOn(t *testing.T) {
 		in := f.ask(follower, request)
 		f.settle()
 		r := f.rejected(in, Code_NOT_LEADER, Outcome_NOT_APPLIED)
-		if r.Leader != uint64(leader) || keyOf(r.LeaderPid) != keyOf(f.pids[leader]) || r.Tag != 7 {
+		if r.Leader != uint64(leader) || !proto.Equal(r.LeaderPid, f.pids[leader]) || r.Tag != 7 {
 			t.Errorf("%T: got %v", request, r)
 		}
 	}
@@ -108,7 +108,7 @@ func TestTheRejectionOfAForwardedRequestNamesTheLeader(t *testing.T) {
 			if r.GetCode() != Code_NOT_LEADER || r.Leader != uint64(leader) || (r.LeaderPid != nil) != c.named {
 				t.Fatalf("got %v", r)
 			}
-			if c.named && keyOf(r.LeaderPid) != keyOf(f.pids[leader]) {
+			if c.named && !proto.Equal(r.LeaderPid, f.pids[leader]) {
 				t.Errorf("got %v", r.LeaderPid)
 			}
 		})

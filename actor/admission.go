@@ -96,7 +96,7 @@ func (r *raftActor) checkCommand(c *request) *Rejected {
 		c.version, err = r.checker.CheckCommand(command.Data, c.version)
 		return err
 	}); err != nil {
-		return rejectInvalid("proposing: %s", detailOf(err))
+		return rejectInvalid("proposing: %v", err)
 	}
 	return nil
 }

@@ -341,7 +341,7 @@ func (a *applier) query(payload []byte) (result []byte, rejected *Rejected) {
 	if errors.As(err, &panicked) {
 		a.logger.Error("query panicked", "panic", panicked.value, "stack", panicked.stack)
 	}
-	return nil, newRejected(Code_QUERY_FAILED, Outcome_NOT_APPLIED, "%s", detailOf(err))
+	return nil, newRejected(Code_QUERY_FAILED, Outcome_NOT_APPLIED, "%v", err)
 }
 
 // takeSnapshot captures a view of the machine. A child writes it, while the applier applies further

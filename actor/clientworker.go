@@ -56,6 +56,8 @@ type clientWorker struct {
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64
+	// logging counts the goroutines that log.
+	logging atomic.Int32
 }
 
 // Messages to the worker, besides requests that it has to send, or whose attempt was answered.
@@ -81,6 +83,8 @@ const (
 	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
 	// then asks the members at this interval: they elect another one before the connection ends.
 	lateTicks = 10
+	// loggingMax limits the log records that wait for the logger.
+	loggingMax = 64
 )
 
 func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
@@ -99,7 +103,8 @@ func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
 		newMailbox = cfg.scheduler.New
 	}
 	producer := func() actor.Actor { return w }
-	props := actor.PropsFromProducer(producer, actor.WithMailbox(newMailbox(options)))
+	props := actor.PropsFromProducer(producer, actor.WithMailbox(newMailbox(options)),
+		actor.WithSpawnFunc(async.Spawn))
 	w.self = c.system.Root.SpawnPrefix(props, "raft-client")
 	return w
 }
@@ -256,10 +261,24 @@ func (w *clientWorker) complete(o *clientRequest) {
 	defer func() {
 		if p := recover(); p != nil {
 			err := fmt.Errorf("%v\n%s", p, debug.Stack())
-			w.client.logger.Error("callback panicked", "error", err)
+			w.logPanic(err)
 		}
 	}()
 	o.callback(o.result())
+}
+
+// logPanic logs on another goroutine, so that a blocked logger holds no answer up. It drops the
+// record while too many wait.
+func (w *clientWorker) logPanic(err error) {
+	if w.logging.Load() >= loggingMax {
+		return
+	}
+	w.logging.Add(1)
+	go func() {
+		defer w.logging.Add(-1)
+		defer func() { _ = recover() }() // the logger may panic, too
+		w.client.logger.Error("callback panicked", "error", err)
+	}()
 }
 
 func (w *clientWorker) openSession() {
@@ -400,7 +419,8 @@ func (w *clientWorker) onTick(now int64) {
 		}
 	}
 	w.client.remoteRequests.reject("")
-	if w.discoverAt > now+lateTicks && !w.client.route.Load().isLocal &&
+	route := w.client.route.Load() // nil without members
+	if w.discoverAt > now+lateTicks && route != nil && !route.isLocal &&
 		len(w.client.proposals.matching(w.isLate)) > 0 {
 		w.discoverAt = now + lateTicks
 	}

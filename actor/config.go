@@ -49,7 +49,7 @@ type Config struct {
 
 	// OnFailure is called if the member fails. OnStopped is called when the member
 	// has stopped and no longer uses the store. Each is called at most once, on a goroutine of its
-	// own, so in any order.
+	// own. OnStopped waits for OnFailure to return, for a second at most.
 	OnFailure func(error)
 	OnStopped func()
 

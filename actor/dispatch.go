@@ -18,7 +18,7 @@ func (r *raftActor) dispatch(c *request) {
 		r.waiting.held = append(r.waiting.held, c)
 		return
 	}
-	if c.isPatient && c.isForLeader() {
+	if c.isOrdered() {
 		r.waiting.tickets++
 		c.ticket = r.waiting.tickets
 	}
@@ -43,7 +43,7 @@ func (r *raftActor) mustWait(c *request) bool {
 	case needsLeader && !r.reachesLeader():
 		return r.clock < r.waiting.until || c.isPatient && !r.removalDetector.reported
 	default:
-		return c.isPatient && c.isForLeader() && len(r.waiting.returned) > 0
+		return c.isOrdered() && len(r.waiting.returned) > 0
 	}
 }
 
@@ -79,7 +79,7 @@ func (r *raftActor) dispatchWaiting() {
 	}
 	w.seen = state
 	mayReturn := func(c *request) bool {
-		return c.isPatient && c.forwardedTo == state.leader && !c.answered.Load()
+		return c.isOrdered() && c.forwardedTo == state.leader && !c.answered.Load()
 	}
 	if state.leader != node.None && (r.clock-w.returnedAt >= returnTicksMax ||
 		!slices.ContainsFunc(r.admitted.open, mayReturn)) {
@@ -104,7 +104,7 @@ func (r *raftActor) waitCause() string {
 	case len(r.waiting.returned) > 0:
 		return r.waiting.returned[0].rejected.Detail
 	default:
-		return fmt.Sprintf("member %d leads, and does not reply", r.node.Leader())
+		return fmt.Sprintf("member %d leads, and has not accepted the request", r.node.Leader())
 	}
 }
 

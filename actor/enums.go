@@ -55,6 +55,8 @@ const (
 	SubscriptionEnded_UNSUBSCRIBED       = raftpb.SubscriptionEnded_UNSUBSCRIBED
 	SubscriptionEnded_STOPPED            = raftpb.SubscriptionEnded_STOPPED
 	SubscriptionEnded_SNAPSHOT           = raftpb.SubscriptionEnded_SNAPSHOT
+	SubscriptionEnded_DISCONNECTED       = raftpb.SubscriptionEnded_DISCONNECTED
+	SubscriptionEnded_TOO_LARGE          = raftpb.SubscriptionEnded_TOO_LARGE
 )
 
 // ChangeMembers_Change is the change in a [ChangeMembers].

@@ -68,7 +68,8 @@ type RejectedError = raftpb.RejectedError
 const retryAfterMs = 10
 
 func newRejected(code Code, outcome Outcome, format string, args ...any) *Rejected {
-	return &Rejected{Code: code, Outcome: outcome, Detail: fmt.Sprintf(format, args...)}
+	detail := strings.ToValidUTF8(fmt.Sprintf(format, args...), "\uFFFD")
+	return &Rejected{Code: code, Outcome: outcome, Detail: detail}
 }
 
 // newRejectedForNow returns the rejection of a request that can succeed soon.
@@ -110,8 +111,16 @@ func rejectUnreachable() *Rejected {
 		"lost the connection to the leader, which may have received the request")
 }
 
-// detailOf returns the text of an error of the machine, fit for a protobuf message.
-func detailOf(err error) string { return strings.ToValidUTF8(fmt.Sprint(err), "\uFFFD") }
+// textBytesMax limits a text in a status, which has up to 64 log records.
+const textBytesMax = 8 << 10
+
+// wireText returns a text as a status can carry it: valid UTF-8 of a limited size.
+func wireText(text string) string {
+	if len(text) > textBytesMax {
+		text = text[:textBytesMax] + "..."
+	}
+	return strings.ToValidUTF8(text, "\uFFFD")
+}
 
 // rejectUndelivered is the rejection of a request that no member has received: there is no such
 // actor, or the client's actor system could not send the request. Then the dead letter has a

@@ -83,8 +83,7 @@ type DiskRecovered struct {
 	Duration time.Duration
 }
 
-// Failed is published when a member has failed, and stops. To restart it, call [Spawn] again when
-// its actor has terminated: watch the actor, or repeat the call while it returns [ErrInUse].
+// Failed is published when a member has failed, and stops. To restart it, call [Spawn] again.
 type Failed struct {
 	Group  string
 	Member ID
@@ -184,7 +183,7 @@ func (e *logRecorder) add(r slog.Record) {
 	e.number++
 	e.latest = append(e.latest, &Event{
 		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
-		Text: text.String(),
+		Text: wireText(text.String()),
 	})
 	if len(e.latest) > logRecordsMax {
 		e.latest = slices.Delete(e.latest, 0, 1)

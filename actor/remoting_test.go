@@ -207,7 +207,7 @@ func (p *parcel) message() proto.Message {
 func (w *remoting) unwatch(watcher, watchee *actor.PID) {
 	kept := w.watches[:0]
 	for _, x := range w.watches {
-		if keyOf(x.watcher) != keyOf(watcher) || keyOf(x.watchee) != keyOf(watchee) {
+		if [2]string{x.watcher.Address, x.watcher.Id} != [2]string{watcher.Address, watcher.Id} || [2]string{x.watchee.Address, x.watchee.Id} != [2]string{watchee.Address, watchee.Id} {
 			kept = append(kept, x)
 		}
 	}

@@ -61,7 +61,7 @@ type request struct {
 	// Small fields stand together, because there is a request for each command in flight.
 
 	answered atomic.Bool
-	// ticket numbers a patient write among those that the member has sent to a leader.
+	// ticket numbers an actor's command among those that the member has sent to a leader.
 	ticket uint32
 	// version is the one that the command needs, if hasVersion. At first, it is the sender's own.
 	version    uint32
@@ -173,6 +173,9 @@ func (c *request) isIdempotent() bool {
 	return c.kind == openSessionRequest || c.kind == changeRequest ||
 		c.kind == proposeRequest && len(c.payload) > 0 && c.payload[0] == session.KindSessionCommand
 }
+
+// isOrdered reports whether the request is an actor's command, which no later one may overtake.
+func (c *request) isOrdered() bool { return c.isPatient && c.kind == proposeRequest }
 
 // bytes returns the size of the request in memory.
 func (c *request) bytes() int { return requestBytesMin + len(c.payload) }
@@ -485,7 +488,7 @@ func (f *forward) Request() proto.Message { return f.message }
 
 // Deny rejects a request that the transport has not authorized.
 func (f *forward) Deny(reason error) {
-	f.reject(newRejected(Code_DENIED, Outcome_NOT_APPLIED, "%s", detailOf(reason)))
+	f.reject(newRejected(Code_DENIED, Outcome_NOT_APPLIED, "%v", reason))
 }
 
 // TooLarge implements [node.ForwardedRequest].

@@ -83,13 +83,13 @@ func (r *raftActor) snapshotFailed(m *snapshotEnded) {
 	}
 	r.logger.Error("snapshot failed", args...)
 	r.reportProblem(Problem_SNAPSHOT_FAILED, 0,
-		"no snapshot was taken, and the log keeps growing: %s", detailOf(m.err))
+		"no snapshot was taken, and the log keeps growing: %v", m.err)
 	r.publish(&SnapshotFailed{
 		Group: r.cfg.Group, Member: r.cfg.ID, Index: m.meta.Index,
 		Err: m.err,
 	})
 	r.step(&node.SnapshotFailed{Index: m.meta.Index})
-	rejected := newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%s", detailOf(m.err))
+	rejected := newRejected(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", m.err)
 	for _, c := range r.snapshots.requests {
 		c.reject(r.system, rejected)
 	}

@@ -219,7 +219,7 @@ func (r *raftActor) ownStatus() *Status {
 // whose heartbeats it receives. The caller holds mu.
 func (p *publishedStatus) memberInfo(m node.Member, cfg *Config) *MemberInfo {
 	info := &MemberInfo{
-		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Address: m.Address,
+		Id: uint64(m.ID), Voter: m.Suffrage == node.Voter, Address: wireText(m.Address),
 		Incarnation: uint64(m.Incarnation),
 	}
 	if m.ID == cfg.ID || m.ID == p.now.Leader {
@@ -477,7 +477,7 @@ func (c Config) problems(s *Status) (found []*Problem) {
 }
 
 func newProblem(kind Problem_Kind, member uint64, format string, args ...any) *Problem {
-	return &Problem{Kind: kind, Member: member, Detail: fmt.Sprintf(format, args...)}
+	return &Problem{Kind: kind, Member: member, Detail: wireText(fmt.Sprintf(format, args...))}
 }
 
 // nearlyFull reports whether more than 3/4 of a limit are used.

@@ -3,15 +3,18 @@ package raft
 import (
 	"cmp"
 	"container/list"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"sort"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/internal/async"
@@ -19,12 +22,11 @@ import (
 )
 
 const (
-	// creditDefault is the credit of a Subscribe without one. creditBytesDefault is the credit in
-	// bytes, for subscribers in other systems.
-	creditDefault      = 1024
-	creditBytesDefault = 4 << 20
-	// creditBytesMax limits the credit in bytes of a subscriber in another system.
-	creditBytesMax = 16 << 20
+	// creditDefault is the credit of a Subscribe without one.
+	creditDefault = 1024
+	// queuedBytesMax limits the commands that wait for the connection to a subscriber in another
+	// system, before the last one.
+	queuedBytesMax = 4 << 20
 )
 
 // A subscription is a subscriber's position in the log. The hub's mutex guards it.
@@ -41,13 +43,26 @@ type subscription struct {
 
 	// granted limits the number of messages, and grantedBytes their size before the last one.
 	granted, grantedBytes uint64
-	hasNamedBytes         bool // the Subscribe has named a credit in bytes
 	// number counts the messages, and sentBytes is their size.
 	number, sentBytes uint64
+	// passedBytes have been passed to the connection, if the subscriber is in another system.
+	passedBytes uint64
+	// oversized is the last command that remoting does not carry by default, or nil.
+	oversized *oversizedCommand
 
 	// next is the first index that was not sent, and previous that of the last command.
 	next, previous Index
-	started        bool // SubscriptionStarted was sent
+	first          Index // the index from which the subscription started
+	started        bool  // SubscriptionStarted was sent
+	// requester is the sender of the Subscribe until it has a reply, if it is another actor.
+	requester *actor.PID
+}
+
+// An oversizedCommand is sent nevertheless, because the subscriber may have raised gRPC's limit.
+type oversizedCommand struct {
+	index Index
+	bytes int
+	sent  time.Time
 }
 
 // resolveProcess finds the subscriber. It does not exist if another process has its name.
@@ -64,29 +79,31 @@ func (s *subscription) resolveProcess() (process actor.Process, exists bool) {
 // as a future, would receive the Watch as a message.
 func (s *subscription) isWatched() bool { return s.process != nil || !s.isLocal }
 
-// grant raises the credit. Commands are shared within a system, so there bytes are limited only if
-// the subscriber names them.
+// isFuture reports whether the subscriber is a future, which ends with its first message.
+func (s *subscription) isFuture() bool {
+	return s.process == nil && strings.HasPrefix(s.subscriber.Id, "future$")
+}
+
+// grant raises the credit.
 func (s *subscription) grant(upTo, upToBytes uint64) {
-	switch {
-	case upToBytes > 0 || s.hasNamedBytes:
-	case s.isLocal:
-		upToBytes = math.MaxUint64
-	default:
-		upToBytes = s.sentBytes + creditBytesDefault
-	}
-	if !s.isLocal {
-		upToBytes = min(upToBytes, s.sentBytes+creditBytesMax)
-	}
 	s.granted, s.grantedBytes = max(s.granted, upTo), max(s.grantedBytes, upToBytes)
 }
 
 // isOutOfCredit reports whether the subscription has no credit left.
 func (s *subscription) isOutOfCredit() bool {
-	return s.number >= s.granted || s.sentBytes >= s.grantedBytes
+	return s.number >= s.granted || s.sentBytes >= s.grantedBytes ||
+		!s.isLocal && s.sentBytes-s.passedBytes >= queuedBytesMax
 }
 
 func (s *subscription) send(process actor.Process, message any) {
 	async.SendToSubscriber(s.system, s.subscriber, process, message)
+	s.reply(message)
+}
+
+// reply replies to the sender of the Subscribe once.
+func (s *subscription) reply(message any) {
+	async.Send(s.system, s.requester, message)
+	s.requester = nil
 }
 
 // start sends SubscriptionStarted once.
@@ -109,7 +126,11 @@ func (s *subscription) publish(process actor.Process, c *chunk, countMax int) in
 	}
 	messages := c.messages(first, end, s.previous, number)
 	for k := range messages {
-		s.send(process, &messages[k])
+		m := &messages[k]
+		s.send(process, m)
+		if len(m.Command) > async.RemotingFrameBytesMax-1<<10 && s.oversizedNow() == nil {
+			s.oversized = &oversizedCommand{Index(m.Index), len(m.Command), time.Now()}
+		}
 	}
 	if end > first {
 		s.previous = c.commands[end-1].Index
@@ -118,6 +139,26 @@ func (s *subscription) publish(process actor.Process, c *chunk, countMax int) in
 		s.next = c.commands[end].Index
 	}
 	return end - first
+}
+
+// oversizedNow returns a command that may just have broken the connection, or nil.
+func (s *subscription) oversizedNow() *oversizedCommand {
+	if s.oversized == nil || time.Since(s.oversized.sent) > time.Minute {
+		return nil
+	}
+	return s.oversized
+}
+
+// disconnected returns the last message after the loss of a connection. The member does not know
+// which commands have arrived.
+func (s *subscription) disconnected() *SubscriptionEnded {
+	end := endOf(SubscriptionEnded_DISCONNECTED, s.first)
+	if c := s.oversizedNow(); c != nil {
+		end.Reason = SubscriptionEnded_TOO_LARGE
+		end.Detail = fmt.Sprintf("command %d has %d bytes, more than the subscriber's remoting "+
+			"accepts: raise grpc.MaxRecvMsgSize there, or use raftremote", c.index, c.bytes)
+	}
+	return end
 }
 
 // endOf returns the last message of a subscription.
@@ -249,11 +290,25 @@ type subscriptionHub struct {
 // subscriberKey identifies a subscriber.
 type subscriberKey struct{ address, id string }
 
-func keyOf(pid *actor.PID) subscriberKey { return subscriberKey{pid.GetAddress(), pid.GetId()} }
+// keyOf returns the key of a subscriber. A local one has several addresses.
+func (h *subscriptionHub) keyOf(pid *actor.PID) subscriberKey {
+	if pid == nil || isLocal(h.system, pid) {
+		return subscriberKey{id: pid.GetId()}
+	}
+	return subscriberKey{pid.Address, pid.Id}
+}
 
 // probeSubscribers makes the hub watch the subscribers in other systems again, because a Terminated
 // may have been lost.
 type probeSubscribers struct{}
+
+// commandsPassed: the connection has taken the first bytes of a subscription.
+type commandsPassed struct {
+	subscription *subscription
+	bytes        uint64
+}
+
+func (*commandsPassed) IgnoreDeadLetterLogging() {}
 
 const (
 	probeInterval = time.Minute
@@ -277,13 +332,13 @@ func (h *subscriptionHub) init(r *raftActor, applied Index) {
 func (h *subscriptionHub) handleInline(message any, sender *actor.PID) bool {
 	switch m := message.(type) {
 	case *Subscribe:
-		h.subscribe(m, cmp.Or(m.Subscriber, sender))
+		h.subscribe(m, cmp.Or(m.Subscriber, sender), h.requester(m.Subscriber, sender))
 	case *Unsubscribe:
-		h.unsubscribe(cmp.Or(m.Subscriber, sender))
+		h.unsubscribe(cmp.Or(m.Subscriber, sender), h.requester(m.Subscriber, sender))
 	case *actor.Terminated: // from a transport, so that they cannot pile up in the hub's mailbox
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.removeTerminated(m.Who)
+		h.removeTerminated(m)
 	case *GrantCredit:
 		return h.grant(m, cmp.Or(m.Subscriber, sender))
 	default:
@@ -292,11 +347,21 @@ func (h *subscriptionHub) handleInline(message any, sender *actor.PID) bool {
 	return true
 }
 
+// requester returns the sender of a request if it needs a reply of its own, or nil.
+func (h *subscriptionHub) requester(subscriber, sender *actor.PID) *actor.PID {
+	if subscriber == nil || sender == nil || h.keyOf(subscriber) == h.keyOf(sender) {
+		return nil
+	}
+	return sender
+}
+
 // subscribe starts a subscription, and replaces an earlier one of the same subscriber. Index 0
 // means after the last applied command, so the subscriber receives all its later proposals.
-func (h *subscriptionHub) subscribe(m *Subscribe, subscriber *actor.PID) {
+func (h *subscriptionHub) subscribe(m *Subscribe, subscriber, requester *actor.PID) {
 	process, exists := h.system.ProcessRegistry.Get(subscriber)
 	if !exists || async.RunsHandlers(subscriber) {
+		async.Send(h.system, requester, rejectInvalid("subscribing %q: there is no such actor",
+			subscriber.GetId()))
 		return
 	}
 	h.mu.Lock()
@@ -304,28 +369,32 @@ func (h *subscriptionHub) subscribe(m *Subscribe, subscriber *actor.PID) {
 	applied := Index(h.applied.Load())
 	s := &subscription{
 		system: h.system, subscriber: subscriber, next: Index(m.FromIndex),
-		order: h.started,
+		order: h.started, requester: requester,
 	}
 	s.process, _ = process.(*actor.ActorProcess)
 	s.isLocal = s.process != nil || isLocal(h.system, subscriber)
 	if s.next == 0 {
 		s.next = applied + 1
 	}
-	s.previous = s.next - 1
-	before := h.subscriptions[keyOf(subscriber)]
+	s.first, s.previous = s.next, s.next-1
+	before := h.subscriptions[h.keyOf(subscriber)]
 	switch {
 	case !h.open:
-		async.Send(h.system, subscriber, endOf(SubscriptionEnded_STOPPED, s.next))
+		h.reply(endOf(SubscriptionEnded_STOPPED, s.next), subscriber, requester)
 		return
 	case before != nil:
 		h.remove(before)
 	case len(h.subscriptions) >= h.subscribersMax:
 		h.stats.recordRejected(Code_OVERLOADED)
-		async.Send(h.system, subscriber, rejectOverloaded("Config.SubscribersMax reached"))
+		h.reply(rejectOverloaded("Config.SubscribersMax reached"), subscriber, requester)
+		return
+	}
+	if s.isFuture() {
+		s.start(process)
 		return
 	}
 	h.started++
-	h.subscriptions[keyOf(subscriber)] = s
+	h.subscriptions[h.keyOf(subscriber)] = s
 	h.count.Add(1)
 	if s.isWatched() {
 		process.SendSystemMessage(subscriber, &actor.Watch{Watcher: h.self})
@@ -333,24 +402,31 @@ func (h *subscriptionHub) subscribe(m *Subscribe, subscriber *actor.PID) {
 	if s.next > applied {
 		s.start(process)
 	}
-	s.hasNamedBytes = m.CreditBytes != 0
-	s.grant(cmp.Or(m.Credit, creditDefault), m.CreditBytes)
+	s.grant(cmp.Or(m.Credit, creditDefault), cmp.Or(m.CreditBytes, math.MaxUint64))
 	h.setReady(s)
 }
 
 // unsubscribe ends a subscription. It replies even if there is none.
-func (h *subscriptionHub) unsubscribe(subscriber *actor.PID) {
+func (h *subscriptionHub) unsubscribe(subscriber, requester *actor.PID) {
 	if subscriber == nil {
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if s := h.subscriptions[keyOf(subscriber)]; s != nil {
+	if s := h.subscriptions[h.keyOf(subscriber)]; s != nil {
 		h.end(s, SubscriptionEnded_UNSUBSCRIBED, s.next)
+		h.reply(endOf(SubscriptionEnded_UNSUBSCRIBED, s.next), requester)
 	} else if h.open {
-		async.Send(h.system, subscriber, endOf(SubscriptionEnded_UNSUBSCRIBED, 0))
+		h.reply(endOf(SubscriptionEnded_UNSUBSCRIBED, 0), subscriber, requester)
 	} else {
-		async.Send(h.system, subscriber, endOf(SubscriptionEnded_STOPPED, 0))
+		h.reply(endOf(SubscriptionEnded_STOPPED, 0), subscriber, requester)
+	}
+}
+
+// reply sends a message to each receiver that is not nil.
+func (h *subscriptionHub) reply(message proto.Message, receivers ...*actor.PID) {
+	for _, to := range receivers {
+		async.Send(h.system, to, message)
 	}
 }
 
@@ -361,7 +437,7 @@ func (h *subscriptionHub) grant(m *GrantCredit, subscriber *actor.PID) bool {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s := h.subscriptions[keyOf(subscriber)]
+	s := h.subscriptions[h.keyOf(subscriber)]
 	if s != nil {
 		s.grant(m.UpTo, m.UpToBytes)
 		h.setReady(s)
@@ -406,7 +482,8 @@ func (h *subscriptionHub) remove(s *subscription) {
 	if process, exists := s.resolveProcess(); exists && s.isWatched() {
 		process.SendSystemMessage(s.subscriber, &actor.Unwatch{Watcher: h.self})
 	}
-	delete(h.subscriptions, keyOf(s.subscriber))
+	s.reply(endOf(SubscriptionEnded_UNSUBSCRIBED, s.next))
+	delete(h.subscriptions, h.keyOf(s.subscriber))
 	h.count.Add(-1)
 	h.setUnready(s)
 }
@@ -414,6 +491,7 @@ func (h *subscriptionHub) remove(s *subscription) {
 // end removes a subscription, and sends the index from which to resume. The caller holds mu.
 func (h *subscriptionHub) end(s *subscription, reason SubscriptionEnded_Reason, resume Index) {
 	process, exists := s.resolveProcess()
+	s.reply(endOf(reason, resume))
 	h.remove(s)
 	if exists {
 		s.send(process, endOf(reason, resume))
@@ -434,6 +512,11 @@ func (h *subscriptionHub) Receive(ctx actor.Context) {
 			return
 		}
 		h.readMore()
+	case *commandsPassed:
+		if s := m.subscription; h.subscriptions[h.keyOf(s.subscriber)] == s {
+			s.passedBytes = m.bytes
+			h.setReady(s)
+		}
 	case probeSubscribers:
 		for _, s := range h.inOrder() {
 			if process, exists := s.resolveProcess(); exists && !s.isLocal {
@@ -441,7 +524,7 @@ func (h *subscriptionHub) Receive(ctx actor.Context) {
 			}
 		}
 	case *actor.Terminated:
-		h.removeTerminated(m.Who)
+		h.removeTerminated(m)
 	case *actor.Stopping:
 		h.open = false
 		for _, s := range h.inOrder() {
@@ -450,14 +533,21 @@ func (h *subscriptionHub) Receive(ctx actor.Context) {
 	}
 }
 
-// removeTerminated removes a subscriber, unless it is a new actor of that name. The caller holds
-// mu.
-func (h *subscriptionHub) removeTerminated(who *actor.PID) {
-	if s := h.subscriptions[keyOf(who)]; s != nil {
-		if _, exists := s.resolveProcess(); !exists || s.process == nil {
-			h.remove(s)
-		}
+// removeTerminated removes a subscriber, unless it is a new actor of that name. Remoting connects
+// again, so a subscriber that has only lost its connection learns of the end. The caller holds mu.
+func (h *subscriptionHub) removeTerminated(m *actor.Terminated) {
+	s := h.subscriptions[h.keyOf(m.Who)]
+	if s == nil {
+		return
 	}
+	process, exists := s.resolveProcess()
+	if exists && s.process != nil {
+		return
+	}
+	if m.Why == actor.TerminatedReason_AddressTerminated && async.IsRemoting(process) {
+		s.send(process, s.disconnected())
+	}
+	h.remove(s)
 }
 
 // inOrder returns the subscriptions in the order of their start. The caller holds mu.
@@ -495,7 +585,14 @@ func (h *subscriptionHub) publish(m *logChunk) error {
 			h.remove(s)
 			continue
 		}
+		before := s.sentBytes
 		left -= s.publish(process, &h.chunk, left)
+		if !s.isLocal && s.sentBytes/replayBytesMax != before/replayBytesMax {
+			passed := &commandsPassed{s, s.sentBytes}
+			async.AfterSent(h.system, s.subscriber, process, func() {
+				async.Post(h.system, h.self, passed)
+			})
+		}
 		if s.isOutOfCredit() {
 			h.setUnready(s)
 		} else {

@@ -78,8 +78,7 @@ func TestASubscriberInAnotherSystemSeesWhatIsMissing(t *testing.T) {
 	}
 }
 
-// However much is granted, the bytes in flight are limited.
-func TestASubscriberInAnotherSystemIsGivenABoundedNumberOfBytes(t *testing.T) {
+func TestOnlyItsOwnCreditStopsASubscriber(t *testing.T) {
 	const size, each = 512 << 10, 512<<10 + 64
 	f := newScattered(t, 1)
 	f.spawnFounders()
@@ -88,7 +87,6 @@ func TestASubscriberInAnotherSystemIsGivenABoundedNumberOfBytes(t *testing.T) {
 	for k := range count {
 		f.apply(1, string(bytes.Repeat([]byte{byte(k)}, size)))
 	}
-	ceil := func(limit int) int { return (limit + each - 1) / each }
 
 	s := f.subscribeAway(1, &Subscribe{FromIndex: 1})
 	got := func(want int) {
@@ -98,21 +96,7 @@ func TestASubscriberInAnotherSystemIsGivenABoundedNumberOfBytes(t *testing.T) {
 			t.Fatalf("%d commands came, want %d", len(s.commands), want)
 		}
 	}
-	got(ceil(creditBytesDefault))
-	given := len(s.commands)
-	s.grantAway(f, 1, &GrantCredit{UpTo: creditDefault}) // nothing new, but more bytes
-	got(ceil(given*each + creditBytesDefault))
-	given = len(s.commands)
-	s.grantAway(f, 1, &GrantCredit{UpToBytes: 1 << 60}) // only the member itself can say that
-	got(ceil(given*each + creditBytesMax))
-	f.pass(100)
-	given = len(s.commands)
-	got(given)
-	s.grantAway(f, 1, &GrantCredit{UpToBytes: uint64((given + 3) * each)})
-	got(given + 3)
-	s.grantAway(f, 1, &GrantCredit{UpToBytes: 1}) // nothing is taken back
-	s.grantAway(f, 1, &GrantCredit{UpTo: uint64(given + 4)})
-	got(ceil((given+3)*each + creditBytesDefault))
+	got(count)
 
 	// Who counts is held to what it has said.
 	s = f.subscribeAway(1, &Subscribe{FromIndex: 1, CreditBytes: 3 * each})
@@ -124,7 +108,7 @@ func TestASubscriberInAnotherSystemIsGivenABoundedNumberOfBytes(t *testing.T) {
 	s = f.subscribeAway(1, &Subscribe{FromIndex: 1, CreditBytes: 1}) // one is always sent
 	got(1)
 	s = f.subscribeAway(1, &Subscribe{FromIndex: 1, CreditBytes: 1 << 60})
-	got(ceil(creditBytesMax))
+	got(count)
 
 	// In the same system the commands are shared, and bytes are limited where that is wanted.
 	s = f.subscribe(1, 1)

@@ -18,11 +18,11 @@ import (
 type waitingRequests struct {
 	// held are the requests that were not sent, in the order of their arrival.
 	held []*request
-	// returned are the patient writes that were sent, and had no effect. Later ones wait for them.
+	// returned are the actors' commands that were sent, and had no effect. Later ones wait.
 	returned []returnedRequest
 	// returnedAt is the time of the last one, in ticks.
 	returnedAt int64
-	// tickets counts the patient writes that were sent.
+	// tickets counts the actors' commands that were sent.
 	tickets uint32
 	// until is the time, in ticks, from which on only patient requests wait: an election timeout
 	// after the member last reached a leader.
@@ -69,13 +69,14 @@ func (w *waitingRequests) holdOrReject(
 ) {
 	// A new leader needs a moment to learn of its members and their versions.
 	isLasting := rejected.Code == Code_CHANGE_IN_PROGRESS && clock >= w.settledAt
-	switch {
-	case !c.isPatient || !isTransient(rejected) || isLasting:
+	if !c.isPatient || !isTransient(rejected) || isLasting {
 		c.reject(system, rejected)
-	case c.isForLeader():
-		c.submitted, c.forwardedTo = false, node.None
+		return
+	}
+	c.submitted, c.forwardedTo = false, node.None
+	if c.isOrdered() {
 		w.returned, w.returnedAt = append(w.returned, returnedRequest{c, rejected}), clock
-	default:
+	} else {
 		w.held = append(w.held, c)
 	}
 }

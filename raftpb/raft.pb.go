@@ -254,6 +254,11 @@ const (
 	// The log no longer contains the index, because a snapshot covers it. Use a Query for the
 	// earlier state, and subscribe from resume_index.
 	SubscriptionEnded_SNAPSHOT SubscriptionEnded_Reason = 3
+	// Proto.Actor's remoting has lost the connection, and maybe commands with it. Subscribe again
+	// after the last command that has arrived. resume_index is the start of the subscription.
+	SubscriptionEnded_DISCONNECTED SubscriptionEnded_Reason = 4
+	// As DISCONNECTED, but the cause is a command that is too large for the subscriber's remoting.
+	SubscriptionEnded_TOO_LARGE SubscriptionEnded_Reason = 5
 )
 
 // Enum value maps for SubscriptionEnded_Reason.
@@ -263,12 +268,16 @@ var (
 		1: "UNSUBSCRIBED",
 		2: "STOPPED",
 		3: "SNAPSHOT",
+		4: "DISCONNECTED",
+		5: "TOO_LARGE",
 	}
 	SubscriptionEnded_Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED": 0,
 		"UNSUBSCRIBED":       1,
 		"STOPPED":            2,
 		"SNAPSHOT":           3,
+		"DISCONNECTED":       4,
+		"TOO_LARGE":          5,
 	}
 )
 
@@ -1236,7 +1245,8 @@ func (x *IsReady) GetTag() uint64 {
 // Applied for each command, in order, and SubscriptionEnded last. A second Subscribe replaces the
 // first one of the same subscriber. The reply is Rejected if the member has too many subscribers. A
 // member that stops ends all subscriptions, but a process that is killed does not: watch the
-// member, and handle DeadLetterResponse, to continue with another one.
+// member, and handle DeadLetterResponse, to continue with another one. A sender that is not the
+// subscriber gets the first message, too, as its reply.
 type Subscribe struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subscriber. Default: the sender.
@@ -1247,9 +1257,7 @@ type Subscribe struct {
 	// 1,024. A subscriber with a bounded mailbox must not grant more than its size.
 	Credit uint64 `protobuf:"varint,3,opt,name=credit,proto3" json:"credit,omitempty"`
 	// The same limit in bytes. The member sends the next Applied while the earlier ones are smaller
-	// than this; each counts the size of its command plus 64. 0 means no limit for a subscriber in
-	// the member's own actor system, and 4 MiB for others. The credit of a subscriber in another
-	// system is at most 16 MiB.
+	// than this; each counts the size of its command plus 64. 0 means no limit.
 	CreditBytes   uint64 `protobuf:"varint,4,opt,name=credit_bytes,json=creditBytes,proto3" json:"credit_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1322,10 +1330,7 @@ type GrantCredit struct {
 	// The number of Applied messages since the start of the subscription that the member may send. A
 	// lower number than before has no effect.
 	UpTo uint64 `protobuf:"varint,2,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
-	// The same limit in bytes, counted as in Subscribe.credit_bytes. 0 means no change. But if the
-	// Subscribe had no credit_bytes, and the subscriber is in another system, each GrantCredit allows
-	// 4 MiB more than was sent: so a subscriber that does not count bytes grants when it has handled
-	// all messages.
+	// The same limit in bytes, counted as in Subscribe.credit_bytes. 0 means no change.
 	UpToBytes     uint64 `protobuf:"varint,3,opt,name=up_to_bytes,json=upToBytes,proto3" json:"up_to_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1524,7 +1529,9 @@ type SubscriptionEnded struct {
 	Reason SubscriptionEnded_Reason `protobuf:"varint,1,opt,name=reason,proto3,enum=raftactor.v1.SubscriptionEnded_Reason" json:"reason,omitempty"`
 	// The index from which to subscribe again: the first one that was not sent, or the first in the
 	// log.
-	ResumeIndex   uint64 `protobuf:"varint,2,opt,name=resume_index,json=resumeIndex,proto3" json:"resume_index,omitempty"`
+	ResumeIndex uint64 `protobuf:"varint,2,opt,name=resume_index,json=resumeIndex,proto3" json:"resume_index,omitempty"`
+	// The command and the remedy, with TOO_LARGE.
+	Detail        string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1571,6 +1578,13 @@ func (x *SubscriptionEnded) GetResumeIndex() uint64 {
 		return x.ResumeIndex
 	}
 	return 0
+}
+
+func (x *SubscriptionEnded) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
 }
 
 // Unsubscribe ends a subscription. The reply is SubscriptionEnded.
@@ -3269,15 +3283,18 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0eprevious_index\x18\x03 \x01(\x04R\rpreviousIndex\x12\x18\n" +
 	"\acommand\x18\x04 \x01(\fR\acommand\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\x04R\x06number\x12$\n" +
-	"\x0etime_unix_nano\x18\x06 \x01(\x03R\ftimeUnixNano\"\xc5\x01\n" +
+	"\x0etime_unix_nano\x18\x06 \x01(\x03R\ftimeUnixNano\"\xfe\x01\n" +
 	"\x11SubscriptionEnded\x12>\n" +
 	"\x06reason\x18\x01 \x01(\x0e2&.raftactor.v1.SubscriptionEnded.ReasonR\x06reason\x12!\n" +
-	"\fresume_index\x18\x02 \x01(\x04R\vresumeIndex\"M\n" +
+	"\fresume_index\x18\x02 \x01(\x04R\vresumeIndex\x12\x16\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"n\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fUNSUBSCRIBED\x10\x01\x12\v\n" +
 	"\aSTOPPED\x10\x02\x12\f\n" +
-	"\bSNAPSHOT\x10\x03\"9\n" +
+	"\bSNAPSHOT\x10\x03\x12\x10\n" +
+	"\fDISCONNECTED\x10\x04\x12\r\n" +
+	"\tTOO_LARGE\x10\x05\"9\n" +
 	"\vUnsubscribe\x12*\n" +
 	"\n" +
 	"subscriber\x18\x01 \x01(\v2\n" +

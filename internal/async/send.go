@@ -44,6 +44,21 @@ func SendToSubscriber(system *actor.ActorSystem, to *actor.PID, process actor.Pr
 	queue(system, delivery{to, process, message}, false)
 }
 
+// AfterSent calls f when the earlier messages to a subscriber have been sent. f must not block.
+func AfterSent(system *actor.ActorSystem, to *actor.PID, process actor.Process, f func()) {
+	queue(system, delivery{to, process, callback(f)}, false)
+}
+
+// A callback is called in the place of a message.
+type callback func()
+
+// A BoundedProcess is an actor in another system whose connection has a limited queue.
+type BoundedProcess interface {
+	actor.Process
+	// SendWhenRoom waits until the queue has room or the connection has ended, and sends a message.
+	SendWhenRoom(to *actor.PID, message any)
+}
+
 // SendDeadLetter makes a message to an actor a dead letter.
 func SendDeadLetter(system *actor.ActorSystem, to *actor.PID, message any) {
 	queue(system, delivery{to, system.DeadLetter, message}, true)
@@ -58,7 +73,11 @@ type delivery struct {
 
 func (d delivery) run(system *actor.ActorSystem) {
 	defer func() { _ = recover() }() // a panic is no fault of the member
-	if d.process != nil {
+	if f, ok := d.message.(callback); ok {
+		f()
+	} else if bounded, ok := d.process.(BoundedProcess); ok {
+		bounded.SendWhenRoom(d.to, d.message)
+	} else if d.process != nil {
 		d.process.SendUserMessage(d.to, d.message)
 	} else if _, exists := system.ProcessRegistry.Get(d.to); exists && !RunsHandlers(d.to) {
 		system.Root.Send(d.to, d.message)
@@ -79,7 +98,8 @@ func queue(system *actor.ActorSystem, d delivery, mayDrop bool) {
 
 // A sender has a queue for each receiver to which messages wait, and a goroutine for each queue.
 type sender struct {
-	system *actor.ActorSystem
+	system  *actor.ActorSystem
+	windows windows
 
 	mu     sync.Mutex
 	queues map[receiver][]delivery // guarded by mu
@@ -107,7 +127,10 @@ func Start(system *actor.ActorSystem) {
 	registering.Lock()
 	defer registering.Unlock()
 	if system.Extensions.Get(senderID) == nil {
-		system.Extensions.Register(&sender{system: system, queues: map[receiver][]delivery{}})
+		system.Extensions.Register(&sender{
+			system: system, queues: map[receiver][]delivery{},
+			windows: windows{byAddress: map[string]*window{}},
+		})
 	}
 }
 
@@ -131,12 +154,12 @@ func (s *sender) add(d delivery, mayDrop bool) {
 	}
 	s.queues[to] = append(waiting, d)
 	if !isServed {
-		go s.run(to)
+		go s.run(to, local == nil && IsRemoting(process))
 	}
 }
 
 // run sends the messages to one receiver until none wait.
-func (s *sender) run(to receiver) {
+func (s *sender) run(to receiver, isRemoting bool) {
 	for {
 		s.mu.Lock()
 		waiting := s.queues[to]
@@ -149,7 +172,11 @@ func (s *sender) run(to receiver) {
 			return
 		}
 		for _, d := range waiting {
-			d.run(s.system)
+			if isRemoting {
+				s.windows.of(to.address).send(s.system, d)
+			} else {
+				d.run(s.system)
+			}
 		}
 	}
 }
