@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/feed"
 )
 
 // A machine is the [raft.Machine] of a [Value].
@@ -19,13 +20,16 @@ type machine[S, C, R any] struct {
 	apply   func(*S, C) (R, error)
 	codec   Codec
 	version uint32
+	feed    *feed.Feed // for subscribers
 
 	mu    sync.RWMutex
 	state S // guarded by mu
 }
 
 func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S, C, R] {
-	m := &machine[S, C, R]{apply: apply, codec: o.Codec, version: o.Version}
+	m := &machine[S, C, R]{
+		apply: apply, codec: o.Codec, version: o.Version, feed: feed.New(backlogBytesMax),
+	}
 	if m.codec == nil {
 		m.codec = defaultCodec{}
 	}
@@ -72,7 +76,13 @@ func (m *machine[S, C, R]) Apply(c raft.Command) ([]byte, error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.applySafely(command)
+	result, err := m.applySafely(command)
+	if err == nil {
+		m.feed.Append(feed.Item{
+			Index: uint64(c.Index), Time: c.Time, Command: c.Data, Result: result,
+		})
+	}
+	return result, err
 }
 
 // applySafely returns a panic of apply as an error, with its place.
@@ -134,5 +144,6 @@ func (m *machine[S, C, R]) Restore(r io.Reader) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.state = *state
+	m.feed.Skip()
 	return nil
 }

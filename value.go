@@ -18,6 +18,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/reenter"
 	"example.com/raftactor/persist"
 )
 
@@ -47,6 +48,14 @@ type Value[S, C, R any] struct {
 	stopped chan struct{}
 	// isClient: there is no member in this process, and pid is one in another.
 	isClient bool
+
+	// hasCaughtUp: the member has applied the commands from before its start.
+	hasCaughtUp atomic.Bool
+	// starts holds commands back while subscriptions look for their first index.
+	starts gate
+	// reading has the state that an actor sees in AskRead, and subscribers end its subscription.
+	reading     reenter.Table[raft.Result]
+	subscribers reenter.Table[context.CancelFunc]
 }
 
 // Open starts a member of the group called name, with the zero value of S at first. All members
@@ -122,7 +131,7 @@ func spawn[S, C, R any](
 		_, err = raft.Spawn(system.Root, raft.Config{
 			Group: name, ID: v.id, Members: members, Store: h.store, Transport: h.transport,
 			Contacts: contacts, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
-			OnFailure: v.stop, OnStopped: func() { close(v.stopped) },
+			OnFailure: v.stop, OnStopped: v.onStopped,
 		}, func() raft.Machine { return v.machine })
 		// Another member may have this name later.
 		v.process, _ = system.ProcessRegistry.GetLocal(v.pid.Id)
@@ -241,6 +250,7 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 	if err != nil {
 		return result, fmt.Errorf("raftactor: proposing: %w: %w", raft.ErrNotApplied, err)
 	}
+	v.starts.wait(ctx)
 	reply, err := v.client.Propose(ctx, encoded)
 	if err != nil {
 		return result, v.explain(err)
@@ -269,45 +279,40 @@ func (e *CommandError) Is(target error) bool {
 	return strings.Contains(": "+e.Reason+": ", ": "+target.Error()+": ")
 }
 
-// Ask is Propose for actors. It returns at once. done is called later, in a turn of the same actor.
-// The command times out after Options.Limits.RequestTimeout.
-func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
-	encoded, err := v.encode(command)
-	timeout, cancel := context.WithTimeout(context.Background(), v.askTimeout)
-	var future *actor.Future
-	if err == nil {
-		future = v.client.ProposeFuture(timeout, encoded)
-	} else {
-		future = actor.NewFuture(v.system, 0) // so that done is called in a later turn
-	}
-	ctx.ReenterAfter(future, func(reply any, _ error) {
-		cancel()
-		if err != nil {
-			done(*new(R), fmt.Errorf("raftactor: proposing: %w: %w", raft.ErrNotApplied, err))
-			return
-		}
-		if err, ok := reply.(error); ok {
-			done(*new(R), v.explain(err))
-			return
-		}
-		done(decodeResult[R](v.machine.codec, reply.(raft.Result).Data))
-	})
-}
-
 // Read calls see with the state, which contains all commands that were acknowledged to any client
 // before (it is linearizable). see must not change the state, or keep a part that apply changes. It
 // holds up further commands on this member, so it must be quick. An error means that see was not
 // called.
 func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
+	fetched, err := v.catchUp(ctx)
+	if err != nil {
+		return err
+	}
+	return v.show(fetched, see)
+}
+
+// catchUp waits until the member in this process has all acknowledged commands, and returns its
+// index. Without a member, it fetches the state, too.
+func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched raft.Result, err error) {
 	if v.isClient {
-		state, _, err := v.fetch(ctx)
+		return v.client.Query(ctx, nil)
+	}
+	if fetched.Index, err = v.client.Ready(ctx, v.pid); err != nil {
+		return fetched, v.explain(err)
+	}
+	v.hasCaughtUp.Store(true)
+	return fetched, nil
+}
+
+// show calls see with the state after catchUp.
+func (v *Value[S, C, R]) show(fetched raft.Result, see func(*S)) error {
+	if v.isClient {
+		state := new(S)
+		err := v.machine.codec.Unmarshal(fetched.Data, state)
 		if err == nil {
 			see(state)
 		}
 		return err
-	}
-	if _, err := v.client.Ready(ctx, v.pid); err != nil {
-		return v.explain(err)
 	}
 	v.machine.mu.RLock()
 	defer v.machine.mu.RUnlock()
@@ -335,7 +340,11 @@ type Change[S, C, R any] struct {
 func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], error] {
 	return func(yield func(Change[S, C, R], error) bool) {
 		for {
-			isLeft, err := v.watch(ctx, yield)
+			isLeft := false
+			fetched, err := v.client.Query(ctx, nil)
+			if err == nil {
+				isLeft, err = v.watch(ctx, fetched, yield)
+			}
 			if isLeft {
 				return
 			}
@@ -347,22 +356,12 @@ func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], e
 	}
 }
 
-// fetch returns a copy of the state, and the index of its last command.
-func (v *Value[S, C, R]) fetch(ctx context.Context) (*S, raft.Index, error) {
-	reply, err := v.client.Query(ctx, nil)
-	if err != nil {
-		return nil, 0, err
-	}
-	state := new(S)
-	return state, reply.Index, v.machine.codec.Unmarshal(reply.Data, state)
-}
-
-// watch yields the state and the following commands, and reports whether the loop was left.
+// watch yields a state and the following commands, and reports whether the loop was left.
 func (v *Value[S, C, R]) watch(
-	ctx context.Context, yield func(Change[S, C, R], error) bool,
+	ctx context.Context, fetched raft.Result, yield func(Change[S, C, R], error) bool,
 ) (isLeft bool, err error) {
-	state, index, err := v.fetch(ctx)
-	if err != nil {
+	state, index := new(S), fetched.Index
+	if err := v.machine.codec.Unmarshal(fetched.Data, state); err != nil {
 		return false, err
 	}
 	if !yield(Change[S, C, R]{Index: uint64(index), State: state}, nil) {
@@ -384,17 +383,27 @@ func (v *Value[S, C, R]) watch(
 	return false, ctx.Err()
 }
 
-// Done returns a channel that is closed when the member in this process has failed or is closed.
+// Done returns a channel that is closed when the member in this process has failed or has stopped.
 func (v *Value[S, C, R]) Done() <-chan struct{} { return v.running.Done() }
 
 // Err returns the reason of the failure after Done, or nil. A member fails when it could otherwise
 // have wrong data: apply has panicked, or the disk has failed. Its process should then end, and
-// start again.
+// start again. If the program has stopped the member's actor, the reason matches [raft.ErrStopped].
 func (v *Value[S, C, R]) Err() error {
 	if err := context.Cause(v.running); !errors.Is(err, context.Canceled) {
 		return err
 	}
 	return nil
+}
+
+var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
+
+// onStopped closes a value whose actor was stopped from outside.
+func (v *Value[S, C, R]) onStopped() {
+	if v.running.Err() == nil {
+		v.stop(errors.Join(errActorStopped, v.host.close(context.Background())))
+	}
+	close(v.stopped)
 }
 
 // explain returns the error of a request, and the failure of the member if that is the reason.

@@ -366,12 +366,11 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *takeSnapshot) error {
 	}
 	a.sessions.Suppressed.DropBefore(m.first)
 	header := session.EncodeHeader(a.sessions)
-	ctx.Spawn(a.cfg.criticalChildProps(a.member, func() actor.Actor {
-		return &snapshotWriterActor{
-			storage: a.storage, member: a.member, meta: meta,
-			header: header, view: view, isStopping: &a.isStopping,
-		}
-	}))
+	writer := &snapshotWriterActor{
+		storage: a.storage, member: a.member, meta: meta,
+		header: header, view: view, isStopping: &a.isStopping,
+	}
+	ctx.Spawn(a.cfg.criticalChildProps(a.member, func() actor.Actor { return writer }))
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (*bufferView) Release() {}
 func expectCollected[T any](t *testing.T, p weak.Pointer[T]) {
 	t.Helper()
 	for start := time.Now(); p.Value() != nil; runtime.GC() {
-		if time.Since(start) > hangTimeout {
+		if time.Since(start) > hangTimeout/4 {
 			t.Fatalf("the %T stays in memory", p.Value())
 		}
 	}

@@ -292,6 +292,7 @@ func (s *snapshotWriterActor) Receive(ctx actor.Context) {
 	case *actor.Started:
 		start := time.Now()
 		handle, bytes, err := s.write()
+		s.view, s.header = nil, nil // a parent still refers to its last child
 		s.meta.Handle = handle
 		ctx.Send(s.member, &snapshotEnded{s.meta, err, bytes, time.Since(start)})
 		ctx.Stop(ctx.Self())

@@ -30,7 +30,7 @@ func TestRequestsWaitForTheFounding(t *testing.T) {
 			f.spawn(id, &journal{})
 			proposals := []*inbox{f.propose(id, "a"), f.propose(id, "b")}
 			query, ready := f.ask(id, &Query{}), f.ask(id, &AwaitReady{})
-			session, change := f.ask(id, &OpenSession{}), f.ask(id, addLearner(4, ""))
+			session, change := f.ask(id, &OpenSession{}), f.ask(id, promote(id))
 			f.pass(40)
 			proposals = append(proposals, f.propose(id, "c"))
 			f.spawn(id%3+1, &journal{})

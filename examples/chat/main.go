@@ -28,11 +28,13 @@ const closeTimeout = 5 * time.Second
 func main() {
 	o, name, isPipe, err := parse(os.Args[1:])
 	exitAfter(err, 2)
-	c, err := raftactor.Open(newSystem(), "chat", o, say)
+	o.Limits.RequestTimeout = 24 * time.Hour // a line waits until there is a majority
+	system := newSystem()
+	c, err := raftactor.Open(system, "chat", o, say)
 	exitAfter(err, 2) // a flag does not fit the others, this machine or the group
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err = run(ctx, newScreen(c, name, isPipe))
+	err = run(ctx, system, newScreen(c, name, isPipe))
 	stop() // a second Ctrl-C ends the process at once
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/charmbracelet/bubbles/textinput"
 	"github.com/charmbracelet/bubbles/viewport"
 	tea "github.com/charmbracelet/bubbletea"
@@ -27,6 +27,7 @@ const help = `Enter sends the line. Up and down recall earlier ones, page up and
 // A screen is the model of the terminal. A script has a screen, too, which prints the lines.
 type screen struct {
 	chat     *chat
+	tell     func(message) // sends to the participant
 	name     string
 	isPipe   bool
 	err      error // why this member has stopped
@@ -73,14 +74,18 @@ func newScreen(c *chat, name string, isPipe bool) *screen {
 }
 
 // run shows the chat until the user leaves it, ctx is done, or this member stops.
-func run(ctx context.Context, s *screen) error {
+func run(ctx context.Context, system *actor.ActorSystem, s *screen) error {
 	options := []tea.ProgramOption{tea.WithoutSignalHandler(), tea.WithAltScreen()}
 	if s.isPipe {
 		options = append(options, tea.WithoutRenderer(), tea.WithInput(nil))
 	}
 	program := tea.NewProgram(s, options...)
 	context.AfterFunc(ctx, program.Quit)
-	go watch(s.chat, program)
+	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
+		return &participant{chat: s.chat, show: program.Send}
+	}))
+	defer system.Root.Stop(pid)
+	s.tell = func(m message) { system.Root.Send(pid, m) }
 	if s.isPipe {
 		go readInput(program)
 	}
@@ -91,23 +96,6 @@ func run(ctx context.Context, s *screen) error {
 		fmt.Fprintf(os.Stderr, "not acknowledged: %q\n", text)
 	}
 	return s.err
-}
-
-// watch shows each line once, until the chat is closed.
-func watch(c *chat, program *tea.Program) {
-	shown := 0
-	for change, err := range c.Watch(context.Background()) {
-		if err != nil {
-			program.Send(err)
-			return
-		}
-		// The state has old lines, too. Several are new at first, and after a gap in the log.
-		lines := change.State.Lines
-		if k := slices.IndexFunc(lines, func(l line) bool { return l.Number > shown }); k >= 0 {
-			shown = lines[len(lines)-1].Number
-			program.Send(slices.Clone(lines[k:]))
-		}
-	}
 }
 
 func readInput(program *tea.Program) {
@@ -233,12 +221,12 @@ func (s *screen) enter(text string) tea.Cmd {
 	return nil
 }
 
-// send proposes the first text in the outbox. That takes as long as there is no majority.
+// send has the first text in the outbox proposed. That takes as long as there is no majority.
 func (s *screen) send() tea.Cmd {
 	m := message{s.name, s.outbox[0]}
 	return func() tea.Msg {
-		number, err := s.chat.Propose(context.Background(), m)
-		return outcome{number, err}
+		s.tell(m)
+		return nil
 	}
 }
 

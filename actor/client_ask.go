@@ -1,0 +1,24 @@
+package raft
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/reenter"
+)
+
+// askTimeout limits the time of [Client.Ask].
+const askTimeout = 5 * time.Second
+
+// Ask is [Client.Propose] for actors, with a timeout of 5 s. It returns at once. done is called in
+// a later turn of the same actor, with the present message and sender in ctx. If the actor has
+// stopped or restarted by then, done is not called; the command may be applied nevertheless.
+func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
+	timeout, cancel := context.WithTimeout(context.Background(), askTimeout)
+	finish := reenter.Callback(ctx, cancel, done)
+	if err := c.TryProposeAsync(timeout, command, finish); err != nil {
+		finish(Result{}, err)
+	}
+}

@@ -1,0 +1,61 @@
+package main
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+	tea "github.com/charmbracelet/bubbletea"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+// A participant is the actor between the screen and the group. It proposes the user's messages, and
+// subscribes to those of all users.
+type participant struct {
+	chat *chat
+	show func(tea.Msg)
+	// shown is the number of the last line that the screen has.
+	shown int
+}
+
+// Receive implements [actor.Actor].
+func (p *participant) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		p.follow(ctx)
+	case message:
+		p.chat.Ask(ctx, m, func(number int, err error) { p.show(outcome{number, err}) })
+	case *raftactor.Applied[message, int]:
+		if m.Err == nil {
+			p.showNew([]line{{m.Result, m.Command.Name, m.Command.Text}})
+		}
+	case *raftactor.SubscriptionEnded:
+		if errors.Is(m.Err, raft.ErrCompacted) { // this member was away for long
+			p.follow(ctx)
+		} else {
+			p.show(m.Err)
+		}
+	}
+}
+
+// follow shows the lines in the room, and subscribes to the following ones.
+func (p *participant) follow(ctx actor.Context) {
+	p.chat.AskRead(ctx, func(r *room, err error) {
+		if err != nil {
+			p.show(err)
+			return
+		}
+		p.showNew(r.Lines)
+		p.chat.Subscribe(ctx)
+	})
+}
+
+// showNew shows the lines that the screen lacks.
+func (p *participant) showNew(lines []line) {
+	if k := slices.IndexFunc(lines, func(l line) bool { return l.Number > p.shown }); k >= 0 {
+		p.shown = lines[len(lines)-1].Number
+		p.show(slices.Clone(lines[k:]))
+	}
+}

@@ -1,0 +1,104 @@
+package reenter
+
+import (
+	"context"
+	"unsafe"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
+)
+
+// An Instance is an actor from one start to its next restart or its end. Only Life is safe for
+// concurrent use: call the other methods in the actor's turns.
+type Instance struct {
+	ctx actor.Context
+	// actor is the value that the producer has returned.
+	actor actor.Actor
+	// process is nil if the actor had stopped already.
+	process *actor.ActorProcess
+	// watcher gets the actor's Terminated.
+	watcher *actor.PID
+	life    context.Context
+	end     context.CancelFunc
+}
+
+// Of returns the instance whose turn it is.
+func Of(ctx actor.Context) *Instance {
+	system := ctx.ActorSystem()
+	all, process := instancesOf(system), processOf(system, ctx.Self())
+	if i := all.get(process); i != nil && i.isAlive() {
+		return i
+	}
+	i := &Instance{ctx: ctx, actor: ctx.Actor(), process: process}
+	i.life, i.end = context.WithCancel(context.Background())
+	all.add(i)
+	return i
+}
+
+// Life returns a context that ends with the instance.
+func (i *Instance) Life() context.Context { return i.life }
+
+// Callback returns a function that calls release, and has done called in a later turn of the actor,
+// unless the instance has ended by then. Call finish exactly once, on any goroutine. It does not
+// block, and the turns follow in the order of the calls.
+func Callback[T any](
+	ctx actor.Context, release func(), done func(T, error),
+) (finish func(T, error)) {
+	var result T
+	var failure error
+	i, system := Of(ctx), ctx.ActorSystem()
+	c := i.await(func() {
+		if done != nil {
+			done(result, failure)
+		}
+	})
+	return func(r T, err error) {
+		release()
+		result, failure = r, err
+		async.AfterSent(system, i.watcher, c.process, c.complete)
+	}
+}
+
+// A continuation is a future that leads to a turn.
+type continuation struct {
+	pid     *actor.PID
+	process actor.Process
+}
+
+// complete may run the turn on the caller's goroutine, depending on the actor's dispatcher.
+func (c continuation) complete() { c.process.Stop(c.pid) }
+
+func (i *Instance) await(then func()) continuation {
+	system := i.ctx.ActorSystem()
+	future := actor.NewFuture(system, -1)
+	i.ctx.ReenterAfter(future, func(any, error) {
+		if i.isAlive() {
+			then()
+		}
+	})
+	process, _ := system.ProcessRegistry.GetLocal(future.PID().Id)
+	return continuation{future.PID(), process}
+}
+
+// isAlive reports whether the instance lives. It ends one whose restart no event has announced: that
+// of a sibling, or by a supervisor of the application.
+func (i *Instance) isAlive() bool {
+	if isReplaced(i.actor, i.ctx.Actor()) {
+		i.end()
+	}
+	return i.life.Err() == nil
+}
+
+// isReplaced reports whether the producer has returned another actor. It compares the addresses in
+// the interfaces, because == panics for functions and for some structs.
+func isReplaced(old, now actor.Actor) bool {
+	type words [2]unsafe.Pointer
+	return *(*words)(unsafe.Pointer(&old)) != *(*words)(unsafe.Pointer(&now))
+}
+
+func processOf(system *actor.ActorSystem, pid *actor.PID) *actor.ActorProcess {
+	found, _ := system.ProcessRegistry.GetLocal(pid.GetId())
+	process, _ := found.(*actor.ActorProcess)
+	return process
+}

@@ -1,0 +1,45 @@
+package raftactor
+
+import (
+	"fmt"
+
+	raft "example.com/raftactor/actor"
+)
+
+// Messages converts between the commands and results of a [Value] and the plain messages of its
+// raft actor. It is for actors that have only the PID, for example in a system with nothing but
+// Proto.Actor's remoting. The zero value fits a value without Options.Codec.
+type Messages[C, R any] struct {
+	// Codec is the Options.Codec of the members.
+	Codec Codec
+}
+
+// Propose returns the request for a command.
+func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
+	encoded, err := m.codec().Marshal(&command)
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: encoding a command: %w", err)
+	}
+	return &raft.Propose{Command: encoded}, nil
+}
+
+// Result returns the result in a reply. An error of the apply function is a [*CommandError].
+func (m Messages[C, R]) Result(reply *raft.Proposed) (R, error) {
+	return decodeResult[R](m.codec(), reply.GetResult())
+}
+
+// Command returns the command in a message to a subscriber. The apply function may have refused it:
+// only [Value.Subscribe] and [Value.Watch] have the results of other senders' commands.
+func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
+	if err := m.codec().Unmarshal(applied.GetCommand(), &command); err != nil {
+		return command, fmt.Errorf("raftactor: decoding command %d: %w", applied.GetIndex(), err)
+	}
+	return command, nil
+}
+
+func (m Messages[C, R]) codec() Codec {
+	if m.Codec == nil {
+		return defaultCodec{}
+	}
+	return m.Codec
+}

@@ -1,0 +1,172 @@
+package raftactor_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"go.uber.org/goleak"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/remote/proxytest"
+)
+
+func TestASubscriberGetsResultsAndErrors(t *testing.T) {
+	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
+		addAll(t, v, 100)
+		p := newProbe(system)
+		p.do(func(ctx actor.Context) {
+			v.Subscribe(ctx)
+			v.Ask(ctx, 5, nil)
+			v.Ask(ctx, -1, nil)
+		})
+		a, b := nextOf[*sumApplied](t, p.got), nextOf[*sumApplied](t, p.got)
+		if *a != (sumApplied{Group: "sum", Index: a.Index, Command: 5, Result: 105}) {
+			t.Errorf("got %+v, want the command 5 with the result 105", a)
+		}
+		if b.Command != -1 || !errors.Is(b.Err, errNegative) || b.Index <= a.Index {
+			t.Errorf("got %+v, want the refused command", b)
+		}
+		v.Close(t.Context())
+		if m := nextOf[*raftactor.SubscriptionEnded](t, p.got); !errors.Is(m.Err, raft.ErrClosed) {
+			t.Errorf("got %v, want ErrClosed", m.Err)
+		}
+	})
+}
+
+func TestASubscriptionContinuesTheStateOfAskRead(t *testing.T) {
+	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
+		go func() {
+			for t.Context().Err() == nil {
+				v.Propose(t.Context(), 1)
+			}
+		}()
+		for range 30 {
+			p := newProbe(system)
+			p.do(func(ctx actor.Context) {
+				v.AskRead(ctx, func(total *int, err error) {
+					if err != nil {
+						p.got <- err
+						return
+					}
+					p.got <- *total
+					v.Subscribe(ctx)
+				})
+			})
+			total := nextOf[int](t, p.got)
+			p.expectTotals(t, total+1, total+2)
+			system.Root.Stop(p.pid)
+		}
+	})
+}
+
+func TestASubscriberGetsNoCommandFromBeforeARestart(t *testing.T) {
+	system, o := newSystem(), raftactor.Options{Dir: t.TempDir()}
+	v := closing(t)(raftactor.Open(system, "sum", o, addUp))
+	addAll(t, v, 1)
+	if err := v.Snapshot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	addAll(t, v, 1, 1)
+	v.Close(t.Context())
+	subscribed, p := make(chan struct{}), newProbe(system)
+	v = closing(t)(raftactor.Open(system, "sum", o, func(total *int, n int) (int, error) {
+		<-subscribed
+		return addUp(total, n)
+	}))
+	p.do(func(ctx actor.Context) { v.Subscribe(ctx) })
+	close(subscribed)
+	addAll(t, v, 10)
+	p.expectTotals(t, 13)
+}
+
+type decorated struct{ actor.Context }
+
+func TestAnyKindOfActorCanSubscribe(t *testing.T) {
+	for name, option := range map[string]actor.PropsOption{
+		"dropping mailbox": actor.WithMailbox(actor.BoundedDropping(2)),
+		"synchronized":     actor.WithDispatcher(actor.NewSynchronizedDispatcher(10)),
+		"decorator": actor.WithContextDecorator(
+			func(next actor.ContextDecoratorFunc) actor.ContextDecoratorFunc {
+				return func(ctx actor.Context) actor.Context { return next(decorated{ctx}) }
+			}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			system := newSystem()
+			v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
+			p := newProbe(system, option)
+			p.do(func(ctx actor.Context) { // the actor is busy while the commands are applied
+				v.Subscribe(ctx)
+				addAll(t, v, slices.Repeat([]int{1}, 2000)...)
+			})
+			for total := range 2000 {
+				p.expectTotals(t, total+1)
+			}
+		})
+	}
+}
+
+func TestNoMessageFollowsTheEndOfASubscription(t *testing.T) {
+	for name, end := range map[string]func(stop func()){
+		"stop": func(stop func()) { stop() }, "restart": func(func()) { panic("restart") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			system := newSystem()
+			v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
+			addAll(t, v, 0)
+			defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+			p := newProbe(system)
+			defer system.Root.Stop(p.pid)
+			p.do(func(ctx actor.Context) {
+				stop := v.Subscribe(ctx)
+				addAll(t, v, 1, 1, 1)
+				end(stop)
+			})
+			p.do(func(ctx actor.Context) {
+				v.Subscribe(ctx)
+				v.Subscribe(ctx) // replaces the other one
+			})
+			addAll(t, v, 10, 10)
+			p.expectTotals(t, 13, 23)
+		})
+	}
+}
+
+func TestASubscriptionSurvivesAPanicThatIsResumed(t *testing.T) {
+	system := newSystem()
+	v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
+	resume := actor.NewOneForOneStrategy(9, time.Hour,
+		func(any) actor.Directive { return actor.ResumeDirective })
+	p := newProbe(system, actor.WithGuardian(resume), actor.WithReceiverMiddleware(
+		func(next actor.ReceiverFunc) actor.ReceiverFunc {
+			return func(ctx actor.ReceiverContext, e *actor.MessageEnvelope) {
+				if m, ok := e.Message.(*sumApplied); ok && m.Result == 2 {
+					panic("two")
+				}
+				next(ctx, e)
+			}
+		}))
+	p.do(func(ctx actor.Context) { v.Subscribe(ctx) })
+	addAll(t, v, 1, 1, 1)
+	p.expectTotals(t, 1, 3)
+}
+
+func TestTheSubscriberOfAClientSurvivesItsMember(t *testing.T) {
+	a, b, c := proxytest.FreeAddress(t), proxytest.FreeAddress(t), proxytest.FreeAddress(t)
+	o := raftactor.Options{Founders: "1=" + a + ",2=" + b + ",3=" + c, Insecure: true}
+	var members []*sumValue
+	for o.ID = 1; o.ID <= 3; o.ID++ {
+		members = append(members, closing(t)(raftactor.Open(newSystem(), "sum", o, addUp)))
+	}
+	p := newProbe(newSystem())
+	v := closing(t)(raftactor.Connect(p.system, "sum", a, raftactor.Options{Insecure: true}, addUp))
+	p.do(func(ctx actor.Context) { v.Subscribe(ctx) })
+	addAll(t, v, 1)
+	p.expectTotals(t, 1)
+	members[0].Close(t.Context())
+	addAll(t, members[1], 1, 1)
+	p.expectTotals(t, 2, 3)
+}
