@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
-	"example.com/raftactor/actor/internal/session"
-
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor/actor/internal/session"
 )
 
 // A done context ends a proposal at every stage, with its true outcome.
@@ -176,8 +177,10 @@ func TestOneSlowProposalDelaysOthersAfterManySequences(t *testing.T) {
 func TestCallbacksProposeAndPanic(t *testing.T) {
 	f := newFixture(t)
 	var logged strings.Builder
+	var logging sync.Mutex
 	f.newStub(1, nil)
-	client := f.client(ClientConfig{InFlightMax: 1, Logger: hclog.New(&hclog.LoggerOptions{Output: &logged})}, 1)
+	logger := hclog.New(&hclog.LoggerOptions{Output: &logged, Mutex: &logging})
+	client := f.client(ClientConfig{InFlightMax: 1, Logger: logger}, 1)
 	defer client.Close()
 	left, ended := 10, make(chan struct{})
 	var next func(Result, error)
@@ -203,9 +206,11 @@ func TestCallbacksProposeAndPanic(t *testing.T) {
 	default:
 		t.Errorf("%d proposals are left", left)
 	}
-	if n := strings.Count(logged.String(), "callback's own"); n < 9 {
-		t.Errorf("%d panics are logged:\n%s", n, &logged)
-	}
+	await(t, "the panics are logged", func() bool {
+		logging.Lock()
+		defer logging.Unlock()
+		return strings.Count(logged.String(), "callback's own") >= 9
+	})
 	if got := f.end(f.proposes(context.Background(), client, "x")); got.err != nil {
 		t.Error(got.err)
 	}

@@ -310,7 +310,7 @@ func TestChunksLeaveOutWhatIsNotPublished(t *testing.T) {
 	system := quietSystem()
 	in := newInbox(system)
 	sub := &subscription{system: system, subscriber: in.pid, isLocal: true, next: 5, previous: 3}
-	sub.grant(10, 0)
+	sub.grant(10, 1<<20)
 	if n := sub.publish(in, &c, 10); n != 2 || sub.next != 11 {
 		t.Errorf("%d were given, up to %d, want 2 up to 11", n, sub.next)
 	}

@@ -46,7 +46,10 @@ func TestAMeterProviderKeepsNoEndedActor(t *testing.T) {
 		t.Fatal(err)
 	}
 	client := NewClient(system, pid)
-	if _, _, err := client.OpenSnapshot(t.Context(), pid); err != nil {
+	if _, err := client.Propose(t.Context(), nil); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := client.TakeSnapshot(t.Context(), pid); err != nil {
 		t.Fatal(err)
 	}
 	expectCollected(t, <-views)
