@@ -1,14 +1,12 @@
-package raftactor_test
+package repotest_test
 
 import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,51 +14,23 @@ import (
 	"example.com/raftactor/remote/proxytest"
 )
 
-// readmeProgramLinesMax is how long the program in the README may be: it is there to be read.
-const readmeProgramLinesMax = 40
-
-// The program in the README runs, and prints what the README says.
-func TestReadmeProgram(t *testing.T) {
-	readme, err := os.ReadFile("README.md")
+// testService runs the service that counts visits in three processes, with the commands in start.
+// Its module is set up as README.md describes. The service continues when a process is killed.
+func testService(t *testing.T, program, start string) {
+	var install string
+	for _, b := range readBlocks(t, "README.md") {
+		for line := range strings.Lines(b.text) {
+			if strings.HasPrefix(line, "go mod edit") || strings.HasPrefix(line, "go mod tidy") {
+				install += line
+			}
+		}
+	}
+	clone, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := blocksOf(string(readme))
-	k := slices.IndexFunc(blocks, func(b block) bool { return b.language == "go" })
-	if k < 0 {
-		t.Fatal("README.md has no block of Go")
-	}
-	program := blocks[k].text
-	if lines := strings.Count(program, "\n"); lines > readmeProgramLinesMax {
-		t.Errorf("the program has %d lines, want at most %d", lines, readmeProgramLinesMax)
-	}
-	_, rest, _ := strings.Cut(string(readme), "It prints `")
-	want, _, _ := strings.Cut(rest, "`")
-	if got := runProgram(t, program); got != want || want == "" {
-		t.Errorf("the program prints %q, want %q", got, want)
-	}
-}
-
-// The service in the README runs in three processes, in a module and with the commands as they are
-// there. It continues when one of them is killed.
-func TestReadmeService(t *testing.T) {
-	if testing.Short() {
-		t.Skip("building a program takes seconds")
-	}
-	readme, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := blocksOf(string(readme))
-	install, program, start := blocks[0].text, blocks[2].text, blocks[3].text
-	root, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(program), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	install = strings.ReplaceAll(install, "../raftactor", clone)
+	dir := writeProgram(t, program)
 	bash := func(line string) *exec.Cmd {
 		command := exec.Command("bash", "-c", line)
 		command.Dir, command.Stderr = dir, t.Output()
@@ -72,7 +42,7 @@ func TestReadmeService(t *testing.T) {
 			t.Fatalf("%s: %v", lines, err)
 		}
 	}
-	run("go mod init service\n" + strings.ReplaceAll(install, "../raftactor", root) + "go build -o program .")
+	run("go mod init service\n" + install + "go build -o program .")
 	start = strings.ReplaceAll(start, "go run .", "exec ./program")
 	for _, address := range regexp.MustCompile(`localhost:\d+`).FindAllString(start, -1) {
 		start = strings.ReplaceAll(start, address, proxytest.FreeAddress(t))

@@ -1,0 +1,141 @@
+package repotest_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	root   = "../.."
+	module = "example.com/raftactor"
+)
+
+// imports has the packages of this module and the libraries that a directory may import, besides
+// its own packages and the standard library. A name includes the packages below it, and a directory
+// without a row uses that of its parent. Tests and examples may import anything.
+var imports = map[string]string{
+	".":                 "actor raftpb persist remote node internal protoactor protobuf hclog",
+	"actor":             "raftpb node mailbox timer internal protoactor protobuf hclog otel",
+	"admin":             "actor raftpb internal/verdict protoactor protobuf",
+	"cmd":               "actor raftpb persist remote node internal protoactor protobuf hclog kong",
+	"internal/async":    "protoactor hclog",
+	"internal/codec":    "protobuf",
+	"internal/group":    "actor raftpb persist node internal/host protoactor hclog",
+	"internal/host":     "actor persist remote node internal/logging protoactor hclog",
+	"internal/logging":  "internal/async protoactor hclog",
+	"internal/repotest": "",
+	"internal/rescue":   "persist node",
+	"internal/verdict":  "actor raftpb",
+	"mailbox":           "protoactor",
+	"node":              "",
+	"persist":           "node hclog",
+	"raftpb":            "node protoactor protobuf",
+	"remote":            "raftpb node internal protoactor remoting protobuf hclog otel",
+	"timer":             "",
+}
+
+const protoActor = "github.com/asynkron/protoactor-go/"
+
+// libraries defines the short names in imports.
+var libraries = map[string][]string{
+	"hclog": {"github.com/hashicorp/go-hclog"},
+	"kong":  {"github.com/alecthomas/kong", "github.com/willabides/kongplete"},
+	"otel":  {"go.opentelemetry.io/otel"},
+	"protoactor": { // without the packages that link gRPC
+		protoActor + "actor", protoActor + "eventstream",
+		protoActor + "extensions", protoActor + "ctxext",
+	},
+	"protobuf": {"google.golang.org/protobuf"},
+	"remoting": {protoActor + "remote", "google.golang.org/grpc"},
+}
+
+func TestImportsFollowTheTable(t *testing.T) {
+	for name, file := range sources(t) {
+		for _, spec := range file.Imports {
+			if !mayImport(path.Dir(name), importPath(spec)) {
+				t.Errorf("%s imports %s, which the table does not allow", name, spec.Path.Value)
+			}
+		}
+	}
+}
+
+func TestNodeIsDeterministic(t *testing.T) {
+	forbidden := strings.Fields("C context crypto/rand log math/rand net os sync syscall time")
+	for name, file := range sources(t) {
+		if !isBelow(name, "node") || isHarness(path.Dir(name)) {
+			continue
+		}
+		for n := range ast.Preorder(file) {
+			switch n := n.(type) {
+			case *ast.GoStmt:
+				t.Errorf("%s starts a goroutine", name)
+			case *ast.ImportSpec:
+				if isBelow(importPath(n), forbidden...) {
+					t.Errorf("%s imports %s", name, n.Path.Value)
+				}
+			}
+		}
+	}
+}
+
+func mayImport(dir, imported string) bool {
+	row := dir
+	for strings.Contains(row, "/") {
+		if _, ok := imports[row]; ok {
+			break
+		}
+		row = path.Dir(row)
+	}
+	allowed := []string{module + "/" + row}
+	for name := range strings.FieldsSeq(imports[row]) {
+		allowed = append(append(allowed, module+"/"+name), libraries[name]...)
+	}
+	if isBelow(imported, module) {
+		return isBelow(imported, allowed...) && (isHarness(dir) || !isHarness(imported))
+	}
+	host, _, _ := strings.Cut(imported, "/")
+	isStandard := !strings.Contains(host, ".")
+	return isStandard || isHarness(dir) || isBelow(imported, allowed...)
+}
+
+// isHarness reports whether a package serves tests, as nodetest does. It may use any library.
+func isHarness(dir string) bool { return strings.HasSuffix(dir, "test") }
+
+func isBelow(name string, parents ...string) bool {
+	return slices.ContainsFunc(parents, func(parent string) bool {
+		return strings.HasPrefix(name+"/", parent+"/")
+	})
+}
+
+func importPath(spec *ast.ImportSpec) string { return strings.Trim(spec.Path.Value, `"`) }
+
+// sources returns the Go files of this module by name, without tests and examples.
+func sources(t *testing.T) map[string]*ast.File {
+	t.Helper()
+	tree, files := os.DirFS(root), map[string]*ast.File{}
+	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || name == ".":
+		case entry.IsDir():
+			_, noModule := fs.Stat(tree, name+"/go.mod")
+			base := entry.Name()
+			if noModule == nil || base[0] == '.' || base == "testdata" || name == "examples" {
+				return fs.SkipDir
+			}
+		case path.Ext(name) == ".go" && !strings.HasSuffix(name, "_test.go"):
+			files[name], err = parser.ParseFile(token.NewFileSet(), path.Join(root, name), nil, 0)
+		}
+		return err
+	})
+	if err != nil || len(files) == 0 {
+		t.Fatalf("got %d files and the error %v", len(files), err)
+	}
+	return files
+}
