@@ -89,22 +89,31 @@ func Handler(o Options, group Group, more ...Group) http.Handler {
 		h.groups = append(h.groups, w)
 		go w.run()
 	}
+	mux := http.NewServeMux()
+	for pattern, route := range h.routes() {
+		mux.Handle(pattern, route)
+	}
+	return protect(http.NewCrossOriginProtection().Handler(mux))
+}
+
+// routes returns the handler for each pattern.
+func (h *handler) routes() map[string]http.HandlerFunc {
 	page, err := fs.Sub(files, "page")
 	if err != nil {
 		panic(err) // the name is invalid
 	}
-	mux := http.NewServeMux()
-	mux.Handle("GET /", h.page(http.FileServerFS(page)))
-	mux.HandleFunc("GET /livez", h.probe(raft.ErrNotLive))
-	mux.HandleFunc("GET /readyz", h.probe(raft.ErrNotReady))
-	mux.HandleFunc("GET /status", h.status)
-	mux.HandleFunc("GET /events", h.events)
-	mux.HandleFunc("POST /members", h.change(ChangeMembers, addMember))
-	mux.HandleFunc("DELETE /members", h.change(ChangeMembers, removeMember))
-	mux.HandleFunc("POST /transfer", h.change(TransferLeadership, transferLeadership))
-	mux.HandleFunc("POST /snapshot", h.change(TakeSnapshot, takeSnapshot))
-	mux.HandleFunc("POST /backup", h.allow(Backup, backup))
-	return protect(http.NewCrossOriginProtection().Handler(mux))
+	return map[string]http.HandlerFunc{
+		"GET /":           h.page(http.FileServerFS(page)),
+		"GET /livez":      h.probe(raft.ErrNotLive),
+		"GET /readyz":     h.probe(raft.ErrNotReady),
+		"GET /status":     h.status,
+		"GET /events":     h.events,
+		"POST /members":   h.change(ChangeMembers, addMember),
+		"DELETE /members": h.change(ChangeMembers, removeMember),
+		"POST /transfer":  h.change(TransferLeadership, transferLeadership),
+		"POST /snapshot":  h.change(TakeSnapshot, takeSnapshot),
+		"POST /backup":    h.allow(Backup, backup),
+	}
 }
 
 // protect limits what a browser and a client may do with the handler.
