@@ -2,22 +2,16 @@ package admin
 
 import (
 	"context"
-	"embed"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
-	"net/url"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/verdict"
 )
 
 const (
@@ -66,9 +60,6 @@ type Group interface {
 	Backup(ctx context.Context, w io.Writer) error
 	Done() <-chan struct{}
 }
-
-//go:embed page
-var files embed.FS
 
 type handler struct {
 	Options
@@ -137,45 +128,6 @@ func protect(next http.Handler) http.Handler {
 	})
 }
 
-// page returns a handler for the files of the page. With several groups, it redirects to the first
-// one: the page's requests repeat its parameters.
-func (h *handler) page(files http.Handler) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/" || len(h.groups) == 1 || r.FormValue("group") != "" {
-			files.ServeHTTP(w, r)
-			return
-		}
-		// http.Redirect would drop the prefix of the path.
-		w.Header().Set("Location", "?group="+url.QueryEscape(h.groups[0].group.Name()))
-		w.WriteHeader(http.StatusFound)
-	}
-}
-
-// probe returns a handler that fails if a group has a problem of this kind.
-func (h *handler) probe(problem error) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), probeTimeout)
-		defer cancel()
-		groups := h.groups
-		if r.FormValue("group") != "" {
-			if groups = []*watcher{h.find(w, r)}; groups[0] == nil {
-				return
-			}
-		}
-		var reasons []string
-		for _, g := range groups {
-			if err := g.group.Health(ctx); errors.Is(err, problem) {
-				reasons = append(reasons, err.Error())
-			}
-		}
-		if len(reasons) > 0 {
-			http.Error(w, strings.Join(reasons, "\n"), http.StatusServiceUnavailable)
-			return
-		}
-		fmt.Fprintln(w, "ok")
-	}
-}
-
 // find returns the group of a request, or replies that there is none.
 func (h *handler) find(w http.ResponseWriter, r *http.Request) *watcher {
 	name := r.FormValue("group")
@@ -191,76 +143,4 @@ func (h *handler) find(w http.ResponseWriter, r *http.Request) *watcher {
 	}
 	http.Error(w, fmt.Sprintf("admin: no group %q in this process", name), http.StatusNotFound)
 	return nil
-}
-
-// A statusEvent is the data of a server-sent event "status".
-type statusEvent struct {
-	*view
-	// Samples are those since the last event.
-	Samples []sample `json:"samples"`
-	Allowed []Action `json:"allowed"`
-	// Groups are the groups in this process.
-	Groups []groupLink `json:"groups"`
-}
-
-type groupLink struct {
-	Name  string        `json:"name"`
-	Level verdict.Level `json:"level"`
-}
-
-func (h *handler) status(w http.ResponseWriter, r *http.Request) {
-	if g := h.find(w, r); g != nil {
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(g.currentView()) // an error means that the client has left
-	}
-}
-
-// events sends the status each second, and new log records.
-func (h *handler) events(w http.ResponseWriter, r *http.Request) {
-	g := h.find(w, r)
-	if g == nil {
-		return
-	}
-	if server, ok := r.Context().Value(http.ServerContextKey).(*http.Server); ok {
-		if _, isKnown := h.servers.LoadOrStore(server, true); !isKnown {
-			server.RegisterOnShutdown(h.stop)
-		}
-	}
-	stream := http.NewResponseController(w)
-	_ = stream.SetReadDeadline(time.Time{}) // the server's deadline would end the request
-	w.Header().Set("Content-Type", "text/event-stream")
-	send := func(event string, data any) {
-		text, err := json.Marshal(data)
-		if err != nil {
-			panic(err) // all types are ours
-		}
-		_ = stream.SetWriteDeadline(time.Now().Add(writeTimeout))
-		fmt.Fprintf(w, "event: %s\ndata: %s\n\n", event, text)
-	}
-	ticker := time.NewTicker(updateInterval)
-	defer ticker.Stop()
-	allowed := h.allowed(r, g.group.Name())
-	for seen := (cursor{}); ; {
-		status := statusEvent{view: g.currentView(), Allowed: allowed}
-		for _, other := range h.groups {
-			status.Groups = append(status.Groups,
-				groupLink{other.group.Name(), other.lastLevel()})
-		}
-		var records []record
-		status.Samples, records = g.since(&seen)
-		send("status", status)
-		if len(records) > 0 {
-			send("log", records)
-		}
-		if stream.Flush() != nil {
-			return
-		}
-		select {
-		case <-ticker.C:
-		case <-r.Context().Done():
-			return
-		case <-h.stopping.Done():
-			return
-		}
-	}
 }

@@ -3,14 +3,10 @@ package admin
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"sync"
 	"time"
-
-	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/verdict"
@@ -62,51 +58,6 @@ type member struct {
 	lastTimeMs int64
 }
 
-// A view is a group at one time.
-type view struct {
-	Group      string          `json:"group"`
-	TimeUnixMs int64           `json:"time_unix_ms"`
-	Verdict    verdict.Verdict `json:"verdict"`
-	Leader     uint64          `json:"leader"` // 0: none
-	Self       uint64          `json:"self"`   // the member in this process, or 0
-	Members    []memberView    `json:"members"`
-	Leaders    []leadership    `json:"leaders"`
-}
-
-type memberView struct {
-	ID             uint64          `json:"id"`
-	IsAnswering    bool            `json:"is_answering"`
-	AnsweredUnixMs int64           `json:"answered_unix_ms"` // 0: never
-	LeaderView     json.RawMessage `json:"leader_view"`      // a MemberInfo
-	Status         json.RawMessage `json:"status"`           // a Status, without members and events
-}
-
-// A leadership is the time of a leader. It ends with the next one.
-type leadership struct {
-	Leader      uint64 `json:"leader"` // 0: none
-	Term        uint64 `json:"term"`   // 0: none
-	SinceUnixMs int64  `json:"since_unix_ms"`
-}
-
-// A sample is a point in the charts. The latencies are those of the leader, or null.
-type sample struct {
-	TimeUnixMs       int64         `json:"time_unix_ms"`
-	CommitsPerSecond float64       `json:"commits_per_second"`
-	Proposals        *raft.Latency `json:"proposals"`
-	Syncs            *raft.Latency `json:"syncs"`
-}
-
-// A record is a log record of a member.
-type record struct {
-	Member     uint64 `json:"member"`
-	TimeUnixMs int64  `json:"time_unix_ms"`
-	Level      string `json:"level"`
-	Text       string `json:"text"`
-}
-
-// A cursor is the number of samples and records that a page has.
-type cursor struct{ samples, records int }
-
 // run keeps the history until the group is closed.
 func (w *watcher) run() {
 	ticker := time.NewTicker(idleInterval)
@@ -119,16 +70,6 @@ func (w *watcher) run() {
 			return
 		}
 	}
-}
-
-// since returns the samples and records after a cursor, and moves it.
-func (w *watcher) since(c *cursor) ([]sample, []record) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	samples := w.samples[max(0, len(w.samples)-(w.sampleCount-c.samples)):]
-	records := w.records[max(0, len(w.records)-(w.recordCount-c.records)):]
-	*c = cursor{w.sampleCount, w.recordCount}
-	return append([]sample{}, samples...), slices.Clone(records) // an empty list in JSON, not null
 }
 
 // lastLevel returns the level of the latest view.
@@ -250,60 +191,4 @@ func (w *watcher) updateMembers(
 			m.status, m.answeredMs = s, now.UnixMilli()
 		}
 	}
-}
-
-func (w *watcher) addRecords(m *member, events []*raft.Event) {
-	for _, e := range events {
-		// The numbers begin again with each start of the member.
-		if e.Number <= m.lastNumber && e.TimeUnixMs <= m.lastTimeMs {
-			continue
-		}
-		m.lastNumber, m.lastTimeMs = e.Number, e.TimeUnixMs
-		w.records = append(w.records, record{m.id, e.TimeUnixMs, e.Level, e.Text})
-		w.recordCount++
-	}
-	w.records = w.records[max(0, len(w.records)-recordsMax):]
-}
-
-// updateHistory adds the leader and a sample, and drops old ones. The caller holds mu.
-func (w *watcher) updateHistory(now time.Time, best, leader *raft.Status) {
-	if best == nil {
-		return
-	}
-	nowMs, oldestMs := now.UnixMilli(), now.Add(-historyMax).UnixMilli()
-	// A term has one leader at most. Term 0 stands for none.
-	if n := len(w.leaders); n == 0 || w.leaders[n-1].Term != leader.GetTerm() {
-		since := cmp.Or(leader.GetLeaderSinceUnixMs(), nowMs)
-		w.leaders = append(w.leaders, leadership{leader.GetId(), leader.GetTerm(), since})
-	}
-	for len(w.leaders) > 1 && w.leaders[1].SinceUnixMs < oldestMs {
-		w.leaders = w.leaders[1:]
-	}
-
-	if w.commitMs > 0 {
-		s := sample{TimeUnixMs: nowMs, Syncs: leader.GetSyncLatency()}
-		if best.CommitIndex > w.commit {
-			seconds := float64(nowMs-w.commitMs) / 1000
-			s.CommitsPerSecond = float64(best.CommitIndex-w.commit) / seconds
-			s.Proposals = leader.GetProposalLatency()
-		}
-		w.samples = append(w.samples, s)
-		w.sampleCount++
-	}
-	w.commit, w.commitMs = max(w.commit, best.CommitIndex), nowMs
-	for len(w.samples) > 0 && w.samples[0].TimeUnixMs < oldestMs {
-		w.samples = w.samples[1:]
-	}
-}
-
-// encode returns a message as JSON, with the names of its definition.
-func encode(m proto.Message) json.RawMessage {
-	if !m.ProtoReflect().IsValid() {
-		return nil
-	}
-	text, err := protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true}.Marshal(m)
-	if err != nil {
-		return nil // invalid UTF-8
-	}
-	return text
 }

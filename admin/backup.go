@@ -1,0 +1,54 @@
+package admin
+
+import (
+	"mime"
+	"net/http"
+	"time"
+
+	"example.com/raftactor/internal/verdict"
+)
+
+// backup sends a backup. After an error in the middle, the connection breaks, so that the client
+// does not take a part for the whole.
+func backup(w http.ResponseWriter, r *http.Request, g Group) {
+	if !r.ProtoAtLeast(1, 1) { // a broken connection would look like the end
+		http.Error(w, "admin: a backup needs HTTP/1.1 or newer, also from a proxy",
+			http.StatusHTTPVersionNotSupported)
+		return
+	}
+	status, err := g.Status(r.Context())
+	if err == nil {
+		err = verdict.CheckBackup(status)
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	out := &download{ResponseWriter: w, name: g.Name() + ".backup"}
+	if err := g.Backup(r.Context(), out); err != nil {
+		if out.isStarted {
+			// The deadline also works if middleware recovers from the panic.
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Unix(1, 0))
+			panic(http.ErrAbortHandler)
+		}
+		fail(w, err)
+	}
+}
+
+// A download is a response of any length. It fails when the client has stopped reading.
+type download struct {
+	http.ResponseWriter
+	name      string
+	isStarted bool
+}
+
+func (d *download) Write(data []byte) (int, error) {
+	if !d.isStarted {
+		d.isStarted = true
+		d.Header().Set("Content-Type", "application/octet-stream")
+		d.Header().Set("Content-Disposition",
+			mime.FormatMediaType("attachment", map[string]string{"filename": d.name}))
+	}
+	_ = http.NewResponseController(d.ResponseWriter).SetWriteDeadline(time.Now().Add(writeTimeout))
+	return d.ResponseWriter.Write(data)
+}

@@ -1,0 +1,35 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+
+	raft "example.com/raftactor/actor"
+)
+
+// fail replies with an error.
+func fail(w http.ResponseWriter, err error) {
+	text := err.Error()
+	if rejected := (*raft.RejectedError)(nil); errors.As(err, &rejected) {
+		text = cmp.Or(rejected.Detail, text) // for people
+	}
+	http.Error(w, text, statusCode(err))
+}
+
+// errParameter is the error of a request with an invalid parameter.
+var errParameter = errors.New("admin: invalid parameter")
+
+// statusCode returns 504 if the change may still happen.
+func statusCode(err error) int {
+	switch {
+	case errors.Is(err, errParameter), errors.Is(err, raft.ErrInvalid):
+		return http.StatusBadRequest
+	case errors.Is(err, raft.ErrFailedPrecondition):
+		return http.StatusConflict
+	case errors.Is(err, raft.ErrNotApplied):
+		return http.StatusServiceUnavailable
+	default:
+		return http.StatusGatewayTimeout
+	}
+}

@@ -1,0 +1,66 @@
+package admin
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A cursor is the number of samples and records that a page has.
+type cursor struct{ samples, records int }
+
+// since returns the samples and records after a cursor, and moves it.
+func (w *watcher) since(c *cursor) ([]sample, []record) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	samples := w.samples[max(0, len(w.samples)-(w.sampleCount-c.samples)):]
+	records := w.records[max(0, len(w.records)-(w.recordCount-c.records)):]
+	*c = cursor{w.sampleCount, w.recordCount}
+	return append([]sample{}, samples...), slices.Clone(records) // an empty list in JSON, not null
+}
+
+func (w *watcher) addRecords(m *member, events []*raft.Event) {
+	for _, e := range events {
+		// The numbers begin again with each start of the member.
+		if e.Number <= m.lastNumber && e.TimeUnixMs <= m.lastTimeMs {
+			continue
+		}
+		m.lastNumber, m.lastTimeMs = e.Number, e.TimeUnixMs
+		w.records = append(w.records, record{m.id, e.TimeUnixMs, e.Level, e.Text})
+		w.recordCount++
+	}
+	w.records = w.records[max(0, len(w.records)-recordsMax):]
+}
+
+// updateHistory adds the leader and a sample, and drops old ones. The caller holds mu.
+func (w *watcher) updateHistory(now time.Time, best, leader *raft.Status) {
+	if best == nil {
+		return
+	}
+	nowMs, oldestMs := now.UnixMilli(), now.Add(-historyMax).UnixMilli()
+	// A term has one leader at most. Term 0 stands for none.
+	if n := len(w.leaders); n == 0 || w.leaders[n-1].Term != leader.GetTerm() {
+		since := cmp.Or(leader.GetLeaderSinceUnixMs(), nowMs)
+		w.leaders = append(w.leaders, leadership{leader.GetId(), leader.GetTerm(), since})
+	}
+	for len(w.leaders) > 1 && w.leaders[1].SinceUnixMs < oldestMs {
+		w.leaders = w.leaders[1:]
+	}
+
+	if w.commitMs > 0 {
+		s := sample{TimeUnixMs: nowMs, Syncs: leader.GetSyncLatency()}
+		if best.CommitIndex > w.commit {
+			seconds := float64(nowMs-w.commitMs) / 1000
+			s.CommitsPerSecond = float64(best.CommitIndex-w.commit) / seconds
+			s.Proposals = leader.GetProposalLatency()
+		}
+		w.samples = append(w.samples, s)
+		w.sampleCount++
+	}
+	w.commit, w.commitMs = max(w.commit, best.CommitIndex), nowMs
+	for len(w.samples) > 0 && w.samples[0].TimeUnixMs < oldestMs {
+		w.samples = w.samples[1:]
+	}
+}

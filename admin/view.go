@@ -1,0 +1,73 @@
+package admin
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
+)
+
+// A view is a group at one time.
+type view struct {
+	Group      string          `json:"group"`
+	TimeUnixMs int64           `json:"time_unix_ms"`
+	Verdict    verdict.Verdict `json:"verdict"`
+	Leader     uint64          `json:"leader"` // 0: none
+	Self       uint64          `json:"self"`   // the member in this process, or 0
+	Members    []memberView    `json:"members"`
+	Leaders    []leadership    `json:"leaders"`
+}
+
+type memberView struct {
+	ID             uint64          `json:"id"`
+	IsAnswering    bool            `json:"is_answering"`
+	AnsweredUnixMs int64           `json:"answered_unix_ms"` // 0: never
+	LeaderView     json.RawMessage `json:"leader_view"`      // a MemberInfo
+	Status         json.RawMessage `json:"status"`           // a Status, without members and events
+}
+
+// A leadership is the time of a leader. It ends with the next one.
+type leadership struct {
+	Leader      uint64 `json:"leader"` // 0: none
+	Term        uint64 `json:"term"`   // 0: none
+	SinceUnixMs int64  `json:"since_unix_ms"`
+}
+
+// A sample is a point in the charts. The latencies are those of the leader, or null.
+type sample struct {
+	TimeUnixMs       int64         `json:"time_unix_ms"`
+	CommitsPerSecond float64       `json:"commits_per_second"`
+	Proposals        *raft.Latency `json:"proposals"`
+	Syncs            *raft.Latency `json:"syncs"`
+}
+
+// A record is a log record of a member.
+type record struct {
+	Member     uint64 `json:"member"`
+	TimeUnixMs int64  `json:"time_unix_ms"`
+	Level      string `json:"level"`
+	Text       string `json:"text"`
+}
+
+// encode returns a message as JSON, with the names of its definition.
+func encode(m proto.Message) json.RawMessage {
+	if !m.ProtoReflect().IsValid() {
+		return nil
+	}
+	text, err := protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true}.Marshal(m)
+	if err != nil {
+		return nil // invalid UTF-8
+	}
+	return text
+}
+
+func (h *handler) status(w http.ResponseWriter, r *http.Request) {
+	if g := h.find(w, r); g != nil {
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(g.currentView()) // an error means that the client has left
+	}
+}

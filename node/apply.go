@@ -1,0 +1,95 @@
+package node
+
+import "fmt"
+
+// applyBytesMax limits one run of entries to apply. A single entry may exceed it.
+const applyBytesMax = 4 << 20
+
+// An applyTracker records how far the driver's machine is.
+type applyTracker struct {
+	// bytesMax is Config.UnappliedBytesMax.
+	bytesMax int
+	// applied is the highest index that the machine has applied.
+	applied Index
+	// The inflights are entries that the machine has received, but not applied.
+	inflights
+	// throttled is set when the machine has received bytesMax, until it has applied half of that.
+	// So a slow machine receives large runs instead of single entries.
+	throttled bool
+}
+
+// budget returns the maximum size of the next run. It is positive unless throttled.
+func (m *applyTracker) budget() int { return min(applyBytesMax, m.bytesMax-m.bytes) }
+
+// received records entries that the machine receives.
+func (m *applyTracker) received(last Index, bytes int) {
+	m.add(last, bytes)
+	m.throttled = m.bytes >= m.bytesMax
+}
+
+// advance records that the machine has applied all entries up to index.
+func (m *applyTracker) advance(index Index) {
+	m.applied = max(m.applied, index)
+	m.ackTo(index)
+	m.throttled = m.throttled && m.bytes > m.bytesMax/2
+}
+
+// machineApplied handles a [MachineApplied]. The end of the step sends more entries.
+func (n *Node) machineApplied(index Index) {
+	if index > n.applied {
+		n.invariantFailed("MachineApplied %d: only %d was handed over", index, n.applied)
+	}
+	n.machine.advance(index)
+}
+
+// advanceApplied sends entries to the machine that are committed, and durable here, until the
+// machine is throttled. It requests entries that are not in memory, one read at a time.
+func (n *Node) advanceApplied() {
+	target := min(n.commit, n.disk.durable)
+	for n.err == nil && n.applied < target && !n.readingForApply && !n.machine.throttled {
+		entries, err := n.log.Entries(n.applied+1, target+1, n.machine.budget())
+		if err == ErrNotInMemory { //nolint:errorlint // documented to be returned as it is
+			n.readingForApply = true
+			emit(n, ReadEntries{
+				Requester: n.id, Lo: n.applied + 1, Hi: target + 1, BytesMax: n.machine.budget(),
+			})
+			return
+		}
+		if err != nil {
+			n.fail("reading entries to apply", err)
+			return
+		}
+		n.apply(entries)
+	}
+}
+
+func (n *Node) apply(entries []Entry) {
+	last := entries[len(entries)-1].Index
+	if entries[0].Index != n.applied+1 || last > min(n.commit, n.disk.durable) {
+		n.invariantFailed("applying %d to %d after %d, with %d committed and %d durable",
+			entries[0].Index, last, n.applied, n.commit, n.disk.durable)
+	}
+	n.applied, n.appliedTime = last, entries[len(entries)-1].Time
+	n.machine.received(last, EntriesBytes(entries))
+	if n.leaderState != nil {
+		n.leaderState.proposed.ackTo(last)
+	}
+	emit(n, Apply{Entries: entries})
+}
+
+// applyRead continues with entries that the driver has read.
+func (n *Node) applyRead(e *EntriesRead) {
+	if !n.readingForApply || e.Lo != n.applied+1 {
+		return // a snapshot has been installed since
+	}
+	n.readingForApply = false
+	if !n.matchesLog(e) {
+		n.fail("reading entries to apply", fmt.Errorf(
+			"the storage returned other entries for %d to %d than the log contains", e.Lo, e.Hi-1))
+		return
+	}
+	if count := min(n.commit, n.disk.durable) - n.applied; Index(len(e.Entries)) > count {
+		e.Entries = e.Entries[:count]
+	}
+	n.apply(e.Entries)
+}

@@ -1,0 +1,208 @@
+package node
+
+import "fmt"
+
+// checkChange returns the reason why no membership change can begin now, or nil.
+func (n *Node) checkChange() error {
+	switch {
+	case n.role != Leader:
+		return n.notLeader()
+	case n.transfer.target != None:
+		return ErrTransferring
+	case n.isBeingFounded() && n.members.newest.index > n.commit:
+		return ErrNotFounded
+	case n.commit < n.leaderState.firstIndex:
+		return ErrNotReady
+	case n.members.newest.index > n.commit:
+		return ErrChangeInProgress
+	}
+	return nil
+}
+
+// changeMembership handles a request for a membership change. If the configuration is in effect
+// already, the node accepts it at its index, so that clients can repeat a request.
+func (n *Node) changeMembership(event Event) {
+	err := n.checkChange()
+	c := n.members.newest.configuration
+	if err == nil {
+		switch e := event.(type) {
+		case *AddMember:
+			c, err = n.addMember(c, e)
+		case *Promote:
+			c, err = n.promote(c, e.ID, e.VotersMax)
+		case *Demote:
+			c, err = n.demote(c, e)
+		case *RemoveMember:
+			c, err = n.removeMember(c, e)
+		}
+	}
+	if err != nil {
+		n.reject(0, 1, err)
+		return
+	}
+	if !c.Equal(n.members.newest.configuration) {
+		n.appendConfiguration(c)
+	}
+	index := n.members.newest.index
+	term, _ := n.term(index)
+	emit(n, Accepted{Count: 1, First: index, Term: term})
+}
+
+func membershipError(id ID, format string, args ...any) error {
+	return fmt.Errorf("node: membership change of member %d: "+format,
+		append([]any{id}, args...)...)
+}
+
+// addMember adds a learner. A learner can be promoted to a voter when it has caught up. If a new
+// member could vote at once and did not reply, the group might be unable to commit anything, not
+// even this change.
+func (n *Node) addMember(c Configuration, e *AddMember) (Configuration, error) {
+	for _, m := range c.Members {
+		if m.ID != e.ID && m.Address == e.Address && e.Address != "" {
+			return c, membershipError(e.ID, "member %d has the address %s", m.ID, e.Address)
+		}
+	}
+	if m, isMember := c.Member(e.ID); isMember {
+		// The leader does not know the incarnation of a silent learner, which may have moved.
+		known := n.peerIncarnation(e.ID)
+		isSame := e.Incarnation != 0 &&
+			(e.Incarnation == known || known == 0 && m.Suffrage == Learner && !e.Replace)
+		switch {
+		case e.Incarnation != 0 && !isSame && e.Replace && n.isRunning(e.ID):
+			return c, membershipError(e.ID, "the member is running with its own storage: another "+
+				"process may have the same ID")
+		case e.Incarnation != 0 && !isSame && e.Replace:
+			c = c.with(Member{
+				ID: e.ID, Suffrage: Learner, Address: e.Address, Incarnation: e.Incarnation,
+				System: m.System, // no other system may take over the member
+			})
+			return c, n.checkReduction(c, e.ID, false)
+		case e.Incarnation != 0 && !isSame:
+			return c, membershipError(e.ID, "already a member, with incarnation %x; remove it "+
+				"first", uint64(known))
+		case m.Address != e.Address && !isSame:
+			return c, membershipError(e.ID, "already a member, with address %q", m.Address)
+		}
+		m.Address = e.Address // it may have moved
+		return c.with(m), nil
+	}
+	if n.isBeingFounded() {
+		return c, ErrNotFounded
+	}
+	if e.Replace {
+		return c, membershipError(e.ID, "not a member: its storage cannot be replaced")
+	}
+	c = c.with(Member{
+		ID: e.ID, Suffrage: Learner, Address: e.Address, Incarnation: e.Incarnation,
+	})
+	if err := c.Validate(); err != nil {
+		return c, membershipError(e.ID, "%v", err)
+	}
+	return c, nil
+}
+
+// isRunning reports whether a member is this leader, or may have sent a message within the last
+// election timeout.
+func (n *Node) isRunning(id ID) bool {
+	p := n.leaderState.progress(id)
+	return id == n.id || p != nil && n.isActive(p)
+}
+
+// promote makes a learner a voter. The learner must reply and be almost up to date, or the group
+// would wait for it (§4.2.1).
+func (n *Node) promote(c Configuration, id ID, votersMax int) (Configuration, error) {
+	m, ok := c.Member(id)
+	switch {
+	case !ok:
+		return c, membershipError(id, "not a member; add it first")
+	case m.Suffrage == Voter:
+		return c, nil
+	case votersMax > 0 && c.VoterCount() >= votersMax:
+		return c, membershipError(id, "the group has %d voters already", c.VoterCount())
+	case n.isUnproven(id):
+		return c, ErrNoContact
+	case !n.isResponsive(id):
+		return c, membershipError(id, "no reply within an election timeout")
+	}
+	p := n.leaderState.progress(id)
+	if p.match < n.leaderState.ends[0] {
+		return c, membershipError(id, "its log has not caught up; try again later")
+	}
+	m.Suffrage, m.Incarnation, m.System = Voter, p.incarnation, n.systemOf(p.incarnation)
+	return c.with(m), nil
+}
+
+func (n *Node) demote(c Configuration, e *Demote) (Configuration, error) {
+	m, ok := c.Member(e.ID)
+	switch {
+	case !ok:
+		return c, membershipError(e.ID, "not a member")
+	case m.Suffrage == Learner:
+		return c, nil
+	}
+	m.Suffrage = Learner
+	return c.with(m), n.checkReduction(c.with(m), e.ID, e.Force)
+}
+
+func (n *Node) removeMember(c Configuration, e *RemoveMember) (Configuration, error) {
+	if _, ok := c.Member(e.ID); ok {
+		return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force)
+	}
+	if n.members.hasMember(e.ID) {
+		return c, nil // the client repeats a request
+	}
+	return c, membershipError(e.ID, "not a member")
+}
+
+// checkReduction checks a configuration without the vote of member id. A majority of its voters
+// must be responsive, or the group could not commit it.
+func (n *Node) checkReduction(c Configuration, id ID, force bool) error {
+	silent, unproven := []ID{}, false
+	for _, m := range c.Members {
+		if m.Suffrage == Voter && m.ID != n.id && !n.isResponsive(m.ID) {
+			silent = append(silent, m.ID)
+			unproven = unproven || n.isUnproven(m.ID)
+		}
+	}
+	live := c.VoterCount() - len(silent)
+	switch {
+	case c.VoterCount() == 0:
+		return membershipError(id, "the last voter")
+	case live > c.VoterCount()/2 || force:
+		return nil
+	case unproven:
+		return ErrNoContact
+	}
+	return membershipError(id, "only %d of the remaining %d voters reply: remove %v first, or "+
+		"force the change", live, c.VoterCount(), silent)
+}
+
+// completeConfiguration records the system of each member that the leader has heard from, and the
+// lowest version of the voters and the running learners. So a later leader knows them while members
+// are down.
+func (n *Node) completeConfiguration() {
+	if n.isBeingFounded() || n.checkChange() != nil {
+		return
+	}
+	c, version := n.members.newest.configuration, n.cfg.Version
+	for _, m := range c.Members {
+		if system := n.systemOf(n.peerIncarnation(m.ID)); m.System == "" && system != "" {
+			m.System = system
+			c = c.with(m)
+		}
+		if p := n.leaderState.progress(m.ID); p != nil && (m.Suffrage == Voter || n.isActive(p)) {
+			version = min(version, p.version)
+		}
+	}
+	if c.Version = max(c.Version, version); !c.Equal(n.members.newest.configuration) {
+		n.appendConfiguration(c)
+	}
+}
+
+// appendConfiguration appends c and sends it to all members.
+func (n *Node) appendConfiguration(c Configuration) {
+	if c.Group == 0 { // any membership change ends the founding
+		c.Group = n.newGroupID()
+	}
+	n.appendOwn(append(n.scratch[:0], Entry{Kind: EntryConfiguration, Data: c.Encode()}))
+}

@@ -1,0 +1,87 @@
+package node
+
+// PeerEnvelope contains the messages and forwarded requests of one turn from one member to another,
+// or a chunk of a snapshot.
+type PeerEnvelope struct {
+	Group    string
+	From, To ID
+	// FromAddress is the sender's address, if there is one. The receiver's transport sets it.
+	FromAddress string
+	Messages    []Message
+	// Forwards are requests for the leader.
+	Forwards []ForwardedRequest
+	// Chunk is a part of a snapshot, and Ack the reply to one. Both may be nil.
+	Chunk *SnapshotChunk
+	Ack   *SnapshotAck
+	// Checksum covers the results of a block of commands. It may be nil.
+	Checksum *ResultChecksum
+	// Stopped reports that From was stopped, or that its process has ended. The transport creates
+	// this envelope, and delivers it after all others from From. Silence is no reason for it.
+	Stopped bool
+}
+
+// IgnoreDeadLetterLogging keeps the envelope out of Proto.Actor's logs.
+func (*PeerEnvelope) IgnoreDeadLetterLogging() {}
+
+// A ForwardedRequest is a request that a follower forwards to its leader, in a [PeerEnvelope]. It
+// is delivered at most once, and may be lost. A transport that knows of the loss calls Drop.
+// Otherwise the request times out.
+//
+// Within a process, the leader replies directly. A transport to another process sends the result of
+// AppendRequest, decodes it there with [Receiver.NewForward], and passes the reply to Answer.
+type ForwardedRequest interface {
+	// AppendRequest appends the encoded request to b.
+	AppendRequest(b []byte) ([]byte, error)
+	// Bytes returns the approximate size of the request in memory.
+	Bytes() int
+	// Answer delivers the encoded reply to the client, unless it already has one. An invalid reply
+	// is an error.
+	Answer(reply []byte) error
+	// Drop reports that the request did not reach the leader and never will.
+	Drop()
+	// TooLarge is like Drop, for a request that exceeds the limits of the transport.
+	TooLarge()
+}
+
+// SnapshotChunk is a part of a snapshot.
+type SnapshotChunk struct {
+	// Snapshot is the leader's offer of the snapshot. The receiver ignores its handle.
+	Snapshot *InstallSnapshot
+	// Transfer numbers the sender's attempts.
+	Transfer uint64
+	// Data starts at Offset. The whole data has Size bytes.
+	Offset, Size int64
+	Data         []byte
+	// Checksum is the CRC-32C of the whole data, in the last chunk.
+	Checksum uint32
+}
+
+// IgnoreDeadLetterLogging keeps the chunk out of Proto.Actor's logs.
+func (*SnapshotChunk) IgnoreDeadLetterLogging() {}
+
+// ResultChecksum is the CRC-32C of the results of the commands in a block of the log. Members
+// compare theirs.
+type ResultChecksum struct {
+	// Group is the id of the group, and Incarnation that of the member's storage.
+	Group       GroupID
+	Incarnation Incarnation
+	// Program identifies the member's program. Another version of it may return other results.
+	Program uint32
+	// First and Last are the indexes of the block.
+	First, Last Index
+	Checksum    uint32
+}
+
+// SnapshotAck is the reply to a chunk.
+type SnapshotAck struct {
+	Transfer uint64
+	// Received is the number of received bytes from the start.
+	Received int64
+	// Done reports that the snapshot is durable at the receiver, or not needed.
+	Done bool
+	// Failed reports that the receiver has stopped the transfer.
+	Failed bool
+}
+
+// IgnoreDeadLetterLogging keeps the reply out of Proto.Actor's logs.
+func (*SnapshotAck) IgnoreDeadLetterLogging() {}

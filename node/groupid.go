@@ -1,0 +1,44 @@
+package node
+
+import "fmt"
+
+// newGroupID returns a random group id, which is never zero.
+func (n *Node) newGroupID() GroupID { return GroupID(n.rng.next() | 1) }
+
+// updateGroup sets the group id when a configuration is committed. Only one with this member
+// counts: the log of a group that was recovered begins with configurations of the old group.
+// The node fails if its machine is too old for the commands that may follow.
+func (n *Node) updateGroup(c Configuration) {
+	if c.Version > n.cfg.Version {
+		n.fail("checking the version", fmt.Errorf("this program has version %d, and the group "+
+			"has reached version %d: upgrade the program", n.cfg.Version, c.Version))
+	}
+	m, ok := c.Member(n.id)
+	if ok && (m.Incarnation == 0 || m.Incarnation == n.incarnation) {
+		n.group = c.Group
+	}
+}
+
+// acceptGroup reports whether a message comes from this group, or from a member that does not know
+// its group id. A stranger that does not know it gets no reply: from one, it would learn the id. A
+// founder with only the founding entry learns from a group id that the group exists.
+func (n *Node) acceptGroup(m Message) bool {
+	group := m.Head().Group
+	if group != 0 && n.group != 0 && group != n.group {
+		n.reportViolation(m, OtherGroup, "the group ids differ: one group was recovered, or the "+
+			"groups were founded separately")
+		if !isReply(m) { // so that the sender reports it, too
+			h := n.replyTo(m)
+			if !n.isKnownPeer(h.To) {
+				h.Group = group ^ 2 | 1 // any other id, which does not reveal this one
+			}
+			send(n, HeartbeatReply{Header: h})
+		}
+		return false
+	}
+	if n.group == 0 {
+		n.groupExists = n.groupExists || group != 0
+		return true
+	}
+	return group != 0 || n.isKnownPeer(m.Head().From)
+}

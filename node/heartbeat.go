@@ -1,0 +1,85 @@
+package node
+
+// broadcastHeartbeat starts a heartbeat round.
+func (n *Node) broadcastHeartbeat() {
+	n.leaderState.round++
+	if n.canServeReads() {
+		n.reads.startRound(n.leaderState.round, n.commit)
+	}
+	for _, p := range n.leaderState.peers {
+		n.forgetSilentLearner(p)
+		commit := min(n.commit, p.match)
+		p.commitSent = max(p.commitSent, commit)
+		send(n, Heartbeat{
+			Header: n.header(p.id, p.incarnation), Round: n.leaderState.round,
+			Commit: commit, Match: p.match, Pause: uint64(n.leaderState.pause),
+		})
+	}
+	n.confirmReads()
+}
+
+// nextPause returns the pause after the next heartbeat. The leader only pauses if all members have
+// everything, and have replied.
+func (n *Node) nextPause() int {
+	l := n.leaderState
+	isIdle := n.cfg.IdleHeartbeatTicks > n.cfg.HeartbeatTicks && n.commit == n.last() &&
+		!n.isBeingFounded() && n.transfer.target == None &&
+		n.clock-l.activeAt >= uint64(2*n.cfg.ElectionTicks)
+	for _, p := range l.peers {
+		isIdle = isIdle && p.removedAt == 0 && p.match == n.last() && p.commitAcked == n.commit &&
+			n.isActive(p)
+	}
+	if !isIdle {
+		return 0
+	}
+	return n.cfg.IdleHeartbeatTicks
+}
+
+// endPause returns to normal heartbeats, because the leader has something to do.
+func (n *Node) endPause() {
+	l := n.leaderState
+	if l.activeAt = n.clock; l.pause == 0 {
+		return
+	}
+	n.setPause(0)
+	l.sinceHeartbeat = n.cfg.HeartbeatTicks // the next tick sends one
+}
+
+// setPause sets the pause after the next heartbeat. After a long one, the members have an election
+// timeout to reply.
+func (n *Node) setPause(pause int) {
+	for _, p := range n.leaderState.peers {
+		if pause < n.leaderState.pause && n.isActive(p) {
+			p.lastContact = n.clock
+		}
+	}
+	n.leaderState.pause = pause
+}
+
+// TicksUntilDue returns the number of ticks after which the node has something to do, unless there
+// is another event. The caller may collect these ticks, and pass them one by one before that event.
+func (n *Node) TicksUntilDue() int {
+	due := 1
+	switch {
+	case n.disk.pending.count > 0 || n.transfer.target != None:
+	case n.role == Leader:
+		due = max(n.cfg.HeartbeatTicks, n.leaderState.pause) - n.leaderState.sinceHeartbeat
+	case n.role == Follower && n.leader != None && n.reads.queue.count == 0:
+		due = n.election.timeout - n.election.elapsed
+	}
+	return max(due, 1)
+}
+
+// handleHeartbeatReply records that the follower is alive. It also repairs lost messages: it
+// continues a probe, and checks whether entries in flight have arrived.
+func (n *Node) handleHeartbeatReply(p *progress, m *HeartbeatReply) {
+	p.round, p.version = max(p.round, m.Round), m.Version
+	n.confirmReads()
+	p.paused = false
+	n.replicateTo(p)
+	// Reads cause many rounds, but one check per tick is enough.
+	if p.state == replicating && p.match+1 < p.next && p.nextCheck <= n.clock {
+		p.nextCheck = n.clock + 1
+		n.sendEmptyAppend(p)
+	}
+}

@@ -1,0 +1,167 @@
+package node
+
+import "fmt"
+
+// transfer is a leadership transfer in progress (§3.10). It may end after the leadership, when the
+// next leader is known.
+type transfer struct {
+	// target is the new leader, or None without a transfer.
+	target ID
+	// id numbers this member's transfers.
+	id uint64
+	// deadline is the node's clock when the transfer fails.
+	deadline uint64
+	// sent reports that the leader has sent TimeoutNow.
+	sent bool
+	// confirmed reports that the target has asked for confirmation. From then on, it may campaign.
+	confirmed bool
+	// automatic reports that the leader began the transfer itself, because it was removed.
+	automatic bool
+}
+
+func (n *Node) transferLeadership(target ID) {
+	reject := func(reason string) { n.reject(0, 1, &TransferError{Target: target, Reason: reason}) }
+	switch {
+	case n.role != Leader:
+		n.reject(0, 1, n.notLeader())
+	case n.transfer.target != None || n.leaderState.removed:
+		n.reject(0, 1, ErrTransferring)
+	case target == n.id:
+		emit(n, TransferEnded{Target: target})
+	case !n.members.voters.contains(target):
+		reject("not a voter")
+	case n.isUnproven(target):
+		n.reject(0, 1, ErrNoContact)
+	case !n.isResponsive(target):
+		reject("no reply within an election timeout")
+	default:
+		n.beginTransfer(target, false)
+	}
+}
+
+func (n *Node) isResponsive(id ID) bool {
+	p := n.leaderState.progress(id)
+	return p != nil && p.recentlyActive && n.isActive(p)
+}
+
+// isUnproven reports whether the member is new, so that the leader has not heard from it yet.
+func (n *Node) isUnproven(id ID) bool {
+	p := n.leaderState.progress(id)
+	return p != nil && !p.recentlyActive && n.isActive(p)
+}
+
+// transferToMostUpToDate transfers the leadership of a removed leader to the most up-to-date voter.
+func (n *Node) transferToMostUpToDate() {
+	if n.transfer.target != None {
+		return
+	}
+	var best *progress
+	for _, p := range n.leaderState.peers {
+		canLead := n.members.voters.contains(p.id) && n.isResponsive(p.id)
+		if canLead && (best == nil || p.match > best.match) {
+			best = p
+		}
+	}
+	if best == nil {
+		n.stepDown()
+		return
+	}
+	n.beginTransfer(best.id, true)
+}
+
+func (n *Node) beginTransfer(target ID, automatic bool) {
+	n.transfer = transfer{
+		target: target, id: n.transfer.id + 1, automatic: automatic,
+		deadline: n.clock + uint64(n.cfg.ElectionTicks),
+	}
+	n.endPause()
+	n.replicateTo(n.leaderState.progress(target))
+	n.sendTimeoutNow()
+}
+
+// sendTimeoutNow asks the target to campaign if it has the whole log.
+func (n *Node) sendTimeoutNow() {
+	if p := n.leaderState.progress(n.transfer.target); p != nil && p.match == n.last() {
+		n.transfer.sent = true
+		send(n, TimeoutNow{
+			Header: n.header(p.id, p.incarnation), Transfer: n.transfer.id, LastIndex: n.last(),
+		})
+	}
+}
+
+// handleTimeoutNow asks the leader to confirm the transfer, because the message may be old: it must
+// not depose a healthy leader. After the confirmation, the member campaigns. A member that does not
+// vote, or whose log differs from the leader's, ignores the message.
+func (n *Node) handleTimeoutNow(m *TimeoutNow) {
+	if m.LastIndex == n.last() && n.members.voters.contains(n.id) && n.mayCampaign() {
+		n.election.round, n.election.confirmationSent = m.Transfer, n.clock
+		n.sendPreVote(m.From)
+	}
+}
+
+// isConfirmation reports whether a message is the leader's reply about a transfer. The leader may
+// not be a member any more, since a removed leader transfers its leadership.
+func (n *Node) isConfirmation(m Message) bool {
+	reply, ok := m.(*PreVoteReply)
+	return ok && n.role == Follower && reply.From == n.leader &&
+		reply.Round != 0 && reply.Round == n.election.round &&
+		n.clock-n.election.confirmationSent < uint64(n.cfg.ElectionTicks)
+}
+
+// confirmTransfer reports whether a PreVote comes from the target of the current transfer.
+func (n *Node) confirmTransfer(m *PreVote) bool {
+	if n.role != Leader || n.transfer.target != m.From || n.transfer.id != m.Round {
+		return false
+	}
+	n.transfer.confirmed = true
+	return true
+}
+
+// expireTransfer ends the transfer at its deadline. Then the leader accepts proposals again, unless
+// it was removed.
+func (n *Node) expireTransfer() {
+	if n.transfer.target == None || n.clock < n.transfer.deadline {
+		return
+	}
+	var reason string
+	switch {
+	case n.role != Leader:
+		reason = "no known leader after an election timeout"
+	case n.transfer.confirmed:
+		reason = "not the leader within an election timeout, but it may still become the leader"
+	case n.transfer.sent:
+		reason = "no reply within an election timeout"
+	default:
+		reason = "its log has not caught up within an election timeout"
+	}
+	n.endTransfer(&TransferError{
+		Target: n.transfer.target, Reason: reason, OutcomeUnknown: n.transfer.confirmed,
+	})
+	if n.role == Leader && n.leaderState.removed {
+		n.stepDown()
+	}
+}
+
+// resolveTransfer ends a transfer when the next leader is known.
+func (n *Node) resolveTransfer() {
+	switch {
+	case n.transfer.target == None || n.leader == None:
+	case n.leader == n.transfer.target:
+		n.endTransfer(nil)
+	default:
+		n.endTransfer(&TransferError{
+			Target: n.transfer.target,
+			Reason: fmt.Sprintf("member %d is the leader instead", n.leader),
+		})
+	}
+}
+
+// endTransfer reports the outcome, unless the transfer was automatic.
+func (n *Node) endTransfer(err error) {
+	ended := TransferEnded{Target: n.transfer.target, Err: err}
+	automatic := n.transfer.automatic
+	n.transfer = transfer{id: n.transfer.id}
+	if !automatic {
+		emit(n, ended)
+	}
+}
