@@ -3,8 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
+	"time"
 )
 
 // isFailover reports whether a series is of the workload failover.
@@ -13,7 +13,7 @@ func isFailover(s *series) bool { return workloadNamed(s.Cell.Workload).kind == 
 // failoverTable writes the table of the workload failover, the same in text and in Markdown.
 func failoverTable(w io.Writer, all []*series) {
 	rounds := 0
-	var syncs []float64
+	syncs := newLatencies()
 	fmt.Fprintf(w, "| %-57s | median | maximum |\n|%s|-------:|--------:|\n",
 		"Milliseconds without writes", strings.Repeat("-", 59))
 	for _, name := range byRole(all) {
@@ -26,23 +26,16 @@ func failoverTable(w io.Writer, all []*series) {
 			fmt.Fprintf(w, "| %-57s | %6s | %7s |\n", title, millis(f.median), millis(f.most))
 			rounds = max(rounds, len(s.Rounds))
 			for _, m := range s.Rounds {
-				syncs = append(syncs, m.SyncMicros...)
+				for _, micros := range m.SyncMicros {
+					recordLatency(syncs, time.Duration(micros*1e3))
+				}
 			}
 		}
 	}
-	slices.Sort(syncs)
-	fmt.Fprintf(w, "\n%d rounds, from the signal to the first acknowledged write in a later term. "+
+	fmt.Fprintf(w, "\n%d rounds, from the signal to the first acknowledged write in a later term.\n"+
 		"The client writes by way of a follower.\nA sync of the disk (fdatasync of 4 KiB) took "+
 		"%s ms (p50) and %s ms (p99) in these rounds.\n\n",
-		rounds, millis(quantileOf(syncs, 0.5)/1e3), millis(quantileOf(syncs, 0.99)/1e3))
-}
-
-// quantileOf is a quantile of sorted figures, or 0 if there are none.
-func quantileOf(sorted []float64, q float64) float64 {
-	if len(sorted) == 0 {
-		return 0
-	}
-	return sorted[int(q*float64(len(sorted)-1))]
+		rounds, millis(percentileMicros(syncs, 50)/1e3), millis(percentileMicros(syncs, 99)/1e3))
 }
 
 // millis has decimals only where they count.

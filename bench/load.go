@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
 // The phases of a load: only what ends while it is measured counts.
@@ -31,14 +33,14 @@ type worker struct {
 	proposer     uint64
 	acknowledged uint64 // the place of the newest command that was acknowledged
 	err          error  // why it stopped before its time
-	latency      histogram
+	latency      hdrhistogram.Histogram
 	_            [64]byte // the next one's numbers are on another line of the cache
 }
 
 func newLoad(leader replica, reads bool, payloadBytes, outstanding int) *load {
 	l := &load{leader: leader, reads: reads, payloadBytes: payloadBytes}
 	for proposer := range outstanding {
-		l.workers = append(l.workers, &worker{proposer: uint64(proposer)})
+		l.workers = append(l.workers, &worker{proposer: uint64(proposer), latency: *newLatencies()})
 	}
 	return l
 }
@@ -136,17 +138,17 @@ func (w *worker) run(ctx context.Context, l *load) {
 			w.acknowledged++
 		}
 		if l.phase.Load() == phaseMeasure {
-			w.latency.add(now.Sub(before))
+			recordLatency(&w.latency, now.Sub(before))
 		}
 		before = now
 	}
 }
 
 // latencies are those of all workers.
-func (l *load) latencies() *histogram {
-	var all histogram
+func (l *load) latencies() *hdrhistogram.Histogram {
+	all := newLatencies()
 	for _, w := range l.workers {
-		all.merge(&w.latency)
+		all.Merge(&w.latency)
 	}
-	return &all
+	return all
 }

@@ -10,15 +10,37 @@ import (
 	"strings"
 )
 
-// writeMarkdown writes the tables of bench/README.md to a file, or to standard output if that is "-".
+// The lines of a page between which its results stand.
+const (
+	resultsBegin = "<!-- begin results -->\n"
+	resultsEnd   = "<!-- end results -->\n"
+)
+
+// writeMarkdown writes the tables to a file, or to standard output if that is "-". In a page that
+// marks its results, it replaces only these.
 func writeMarkdown(name string, r report, stdout io.Writer) error {
 	var text strings.Builder
 	renderMarkdown(&text, r)
 	if name == "-" {
-		_, err := io.WriteString(stdout, text.String())
+		_, err := io.WriteString(stdout, text.String()+markdownSettings(r))
 		return err
 	}
-	return os.WriteFile(name, []byte(text.String()), 0o644)
+	var page []byte
+	if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+		if page, err = os.ReadFile(name); err != nil {
+			return err
+		}
+	}
+	before, rest, isPage := strings.Cut(string(page), resultsBegin)
+	if !isPage {
+		return os.WriteFile(name, []byte(text.String()+markdownSettings(r)), 0o644)
+	}
+	_, after, hasEnd := strings.Cut(rest, resultsEnd)
+	if !hasEnd {
+		return fmt.Errorf("-markdown: the results in %s have no end: add %q", name, resultsEnd)
+	}
+	results := resultsBegin + "\n" + text.String() + "\n" + resultsEnd
+	return os.WriteFile(name, []byte(before+results+after), 0o644)
 }
 
 // renderMarkdown shows what users compare first: throughput, a table for each payload, one for reads, and idle groups. The
@@ -134,13 +156,10 @@ func ratio(cell []*series, to role) string {
 		return ""
 	}
 	v, found := against(own, cell, to)
-	switch {
-	case !found:
+	if !found {
 		return ""
-	case v.tie && to == rolePeer:
-		return fmt.Sprintf("%.2f tie", v.ratio)
 	}
-	return fmt.Sprintf("%.2f", v.ratio)
+	return v.String()
 }
 
 // markdownIdle has a row for each contender.
@@ -156,9 +175,9 @@ func markdownIdle(w io.Writer, all []*series) {
 	fmt.Fprintln(w)
 }
 
-// markdownNotes says what the columns are, how the contenders were set up, and where this was.
+// markdownNotes says what the columns are, and where this was.
 func markdownNotes(w io.Writer, r report) {
-	var names, loads []string
+	var loads []string
 	rounds := 0
 	for _, s := range good(r) {
 		if isFailover(s) { // its table says it all
@@ -169,17 +188,22 @@ func markdownNotes(w io.Writer, r report) {
 		}
 		rounds = max(rounds, len(s.Rounds))
 	}
-	names = byRole(good(r))
 	if rounds > 0 {
-		fmt.Fprintf(w, "%s. Medians of %d rounds. A *tie*: they differ by less than the rounds do. Floors are not Raft, and say what "+
-			"the hardware leaves; `null` is what the harness itself reaches.\n\n", strings.Join(loads, "; "), rounds)
+		fmt.Fprintf(w, "%s.\nMedians of %d rounds.\n%s\n\n",
+			strings.Join(loads, ".\n"), rounds, verdictLegend)
 	}
-	for _, name := range names {
+	fmt.Fprintf(w, "`%s` on %v.\n", r.Command, r.Machine)
+}
+
+// markdownSettings lists the set-up of each contender.
+func markdownSettings(r report) string {
+	text := "\n"
+	for _, name := range byRole(good(r)) {
 		if c, err := contenderNamed(name); err == nil {
-			fmt.Fprintf(w, "- %s: %s.\n", name, strings.TrimSuffix(c.settings, "."))
+			text += fmt.Sprintf("- %s: %s.\n", name, strings.TrimSuffix(c.settings, "."))
 		}
 	}
-	fmt.Fprintf(w, "\n`%s` on %v.\n", r.Command, r.Machine)
+	return text
 }
 
 // byRole are the names of contenders: raftactor, the libraries, the floors, and null, otherwise in order.

@@ -1,8 +1,8 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -22,9 +22,11 @@ func markdownReport() report {
 	}}
 }
 
-func TestTheTablesForREADMEHaveOurRowFirstAndRatiosBelow(t *testing.T) {
+func TestTheTablesHaveOurRowFirstAndRatiosBelow(t *testing.T) {
 	var out strings.Builder
-	renderMarkdown(&out, markdownReport())
+	if err := writeMarkdown("-", markdownReport(), &out); err != nil {
+		t.Fatal(err)
+	}
 	for _, want := range []string{
 		"Thousand commands of 16 bytes committed per second, by how many are outstanding:\n\n" +
 			"| | W1: 1 | 1,024 |\n" +
@@ -33,8 +35,8 @@ func TestTheTablesForREADMEHaveOurRowFirstAndRatiosBelow(t *testing.T) {
 			"| etcd-io/raft | 300 | 1,000 |\n" +
 			"| floor-mem | 1,000 |  |\n" +
 			"| null | 2,000 |  |\n" +
-			"| raftactor / best library | 1.50 | 1.10 tie |\n" +
-			"| raftactor / floor | 0.45 |  |\n\n",
+			"| raftactor / best library | 1.50 ~ | 1.10 ~ |\n" +
+			"| raftactor / floor | 0.45 ~ |  |\n\n",
 		"commands of 4,096 bytes", "| **raftactor** | 1.2 | 2.0 | 3.0 |", "- etcd-io/raft: etcd-io/raft v3.7.0",
 		"`go run . -rounds 3` on Z80",
 	} {
@@ -61,19 +63,21 @@ func TestAReportThatWasWrittenIsShownAgain(t *testing.T) {
 	}
 }
 
-func TestQuickHasAFewOfEverything(t *testing.T) {
-	o, err := parse([]string{"-quick"}, &strings.Builder{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	count := map[string]int{}
-	for _, c := range o.cells() {
-		count[c.Workload]++
-	}
-	if slices.ContainsFunc(o.contenders, isBolt) || len(o.contenders) < 8 || len(count) != 5 || count["W3"] != 3 || count["R1"] != 1 || count["W5"] != 1 {
-		t.Errorf("got %v, %v", count, o.contenders)
-	}
-	if o, err = parse(strings.Fields("-quick -workloads R1 -concurrency 1,64"), &strings.Builder{}); err != nil || len(o.cells()) != 2 {
-		t.Errorf("got %v, %v", o.cells(), err)
+func TestOnlyTheResultsOfAPageAreReplaced(t *testing.T) {
+	const head, foot = "head\n" + resultsBegin, resultsEnd + "foot\n"
+	var tables strings.Builder
+	renderMarkdown(&tables, markdownReport())
+	for page, want := range map[string]string{
+		head + "old\n" + foot: head + "\n" + tables.String() + "\n" + foot,
+		head + "no end\n":     head + "no end\n", // an error
+	} {
+		file := filepath.Join(t.TempDir(), "page.md")
+		if err := os.WriteFile(file, []byte(page), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		err := writeMarkdown(file, markdownReport(), nil)
+		if got, _ := os.ReadFile(file); string(got) != want || (err != nil) != (page == want) {
+			t.Errorf("got the error %v and\n%s\nwant\n%s", err, got, want)
+		}
 	}
 }

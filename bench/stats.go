@@ -1,10 +1,15 @@
 package main
 
-import "slices"
+import (
+	"fmt"
+
+	"golang.org/x/perf/benchmath"
+)
 
 // A figure is the median over the rounds, and what they spread.
 type figure struct {
 	median, least, most float64
+	sample              *benchmath.Sample
 }
 
 // figureOf gathers one figure of each round; there is at least one.
@@ -13,22 +18,28 @@ func figureOf(rounds []measurement, of func(measurement) float64) figure {
 	for _, m := range rounds {
 		all = append(all, of(m))
 	}
-	slices.Sort(all)
-	middle := len(all) / 2
-	f := figure{median: all[middle], least: all[0], most: all[len(all)-1]}
-	if len(all)%2 == 0 {
-		f.median = (all[middle-1] + all[middle]) / 2
+	sample := benchmath.NewSample(all, &benchmath.DefaultThresholds) // sorts the values
+	return figure{
+		median: benchmath.AssumeNothing.Summary(sample, 0.95).Center,
+		least:  sample.Values[0], most: sample.Values[len(all)-1], sample: sample,
 	}
-	return f
 }
-
-// spread is the distance between the extremes.
-func (f figure) spread() float64 { return f.most - f.least }
 
 // A verdict compares a contender with the best of some others.
 type verdict struct {
 	ratio float64 // of the medians
-	tie   bool    // they differ by less than the larger spread
+	test  benchmath.Comparison
+}
+
+// verdictLegend explains the result of String.
+const verdictLegend = "~ marks a ratio that may be chance (Mann-Whitney U test, p > 0.05), " +
+	"as any may with fewer than 4 rounds."
+
+func (v verdict) String() string {
+	if v.test.P > v.test.Alpha {
+		return fmt.Sprintf("%.2f ~", v.ratio)
+	}
+	return fmt.Sprintf("%.2f", v.ratio)
 }
 
 func perSecond(m measurement) float64 { return m.PerSecond }
@@ -49,6 +60,6 @@ func against(s *series, cellmates []*series, r role) (verdict, bool) {
 	if best == nil || best.median == 0 {
 		return verdict{}, false
 	}
-	distance := max(own.median, best.median) - min(own.median, best.median)
-	return verdict{ratio: own.median / best.median, tie: distance < max(own.spread(), best.spread())}, true
+	test := benchmath.AssumeNothing.Compare(own.sample, best.sample)
+	return verdict{ratio: own.median / best.median, test: test}, true
 }

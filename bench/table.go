@@ -65,13 +65,10 @@ func showThroughput(s *series, cellmates, _ []*series) string {
 	}
 	for _, other := range []role{rolePeer, roleFloor} {
 		v, found := against(s, cellmates, other)
-		switch {
-		case !found || other == roleFloor && roleOf(s.Contender) == roleFloor:
+		if !found || other == roleFloor && roleOf(s.Contender) == roleFloor {
 			text += "  -"
-		case v.tie && other == rolePeer:
-			text += fmt.Sprintf("  %.2f tie", v.ratio)
-		default:
-			text += fmt.Sprintf("  %.2f", v.ratio)
+		} else {
+			text += "  " + v.String()
 		}
 	}
 	return text
@@ -183,12 +180,8 @@ func renderNotes(w io.Writer, r report) {
 		}
 	}
 	if rounds > 0 {
-		fmt.Fprintf(w, "\nMedians of %d rounds. A peer is another library. A tie: the medians differ by less than the larger spread, "+
-			"least to most", rounds)
-		if rounds == 1 {
-			fmt.Fprint(w, ", which one round does not have: -rounds 3 or more shows it")
-		}
-		fmt.Fprint(w, ".\n")
+		fmt.Fprintf(w, "\nMedians of %d rounds. A peer is another library.\n", rounds)
+		fmt.Fprintln(w, verdictLegend)
 	}
 	fmt.Fprint(w, "All were held to what they acknowledged: after each turn the replicas had the same commands, in order.\n")
 	for _, name := range names {

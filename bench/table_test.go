@@ -23,7 +23,7 @@ func TestTheTableShowsMediansSpreadAndRatios(t *testing.T) {
 	}})
 	for _, want := range []string{
 		"W1: three replicas in one process, in memory; 16 bytes", "64 outstanding", "1024 outstanding",
-		"450 (400 to 500)  1.50  0.45", "300 (300 to 310)  -  0.30", "2.22 (1.72)", "etcd-io/raft: etcd-io/raft v3.7.0", "go run .",
+		"450 (400 to 500)  1.50 ~  0.45 ~", "300 (300 to 310)  -  0.30", "2.22 (1.72)", "etcd-io/raft: etcd-io/raft v3.7.0", "go run .",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("there is no %q in\n%s", want, &out)
@@ -31,33 +31,17 @@ func TestTheTableShowsMediansSpreadAndRatios(t *testing.T) {
 	}
 }
 
-func TestMediansThatDifferByLessThanTheSpreadAreATie(t *testing.T) {
-	own, peer := seriesOf(ownName, 1, 100, 110, 120), seriesOf("etcd-io/raft", 1, 90, 105, 106)
-	v, found := against(own, []*series{own, peer}, rolePeer)
-	if !found || !v.tie {
-		t.Errorf("got %+v, %v", v, found)
-	}
-	far := seriesOf("etcd-io/raft", 1, 50, 51, 52)
-	if v, _ := against(own, []*series{own, far}, rolePeer); v.tie || v.ratio < 2 {
-		t.Errorf("got %+v", v)
-	}
-}
-
-func TestQuantilesAreAtMostThreePercentTooHigh(t *testing.T) {
-	for _, ns := range []uint64{0, 1, 31, 32, 33, 63, 64, 65, 1000, 123_456, 1 << 40, 1<<63 - 1} {
-		got := upper(bucketOf(ns))
-		if got < ns || float64(got-ns) > float64(ns)/31+1 {
-			t.Errorf("%d became %d", ns, got)
+func TestARatioIsMarkedIfItMayBeChance(t *testing.T) {
+	peer := seriesOf("etcd-io/raft", 1, 90, 95, 100, 105, 110)
+	for want, rounds := range map[string][]float64{
+		"1.85":   {120, 150, 185, 250, 400}, // a wide spread, but ahead in each round
+		"1.02 ~": {91, 96, 102, 106, 111},
+		"0.50":   {40, 45, 50, 55, 60},
+		"2.00 ~": {200},
+	} {
+		if got := ratio([]*series{seriesOf(ownName, 1, rounds...), peer}, rolePeer); got != want {
+			t.Errorf("%v: got %q, want %q", rounds, got, want)
 		}
-	}
-	var h, other histogram
-	for i := range 100 {
-		(map[bool]*histogram{true: &h, false: &other})[i%2 == 0].add(1000)
-	}
-	other.add(1_000_000)
-	h.merge(&other)
-	if p50, p100 := h.quantile(0.5), h.quantile(1); p50 < 1000 || p50 > 1032 || p100 < 1_000_000 || p100 > 1_032_000 {
-		t.Errorf("got %v and %v", p50, p100)
 	}
 }
 

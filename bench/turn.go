@@ -11,6 +11,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
 // Limits of the phases that are not measured.
@@ -209,13 +211,15 @@ func (d *deployment) busy(ctx context.Context, j job, reads bool) (m measurement
 	return summarize(l.latencies(), took, before, after), nil
 }
 
-func summarize(latencies *histogram, took time.Duration, before, after usage) measurement {
-	each := 1 / float64(max(1, latencies.count))
+func summarize(
+	latencies *hdrhistogram.Histogram, took time.Duration, before, after usage,
+) measurement {
+	each := 1 / float64(max(1, latencies.TotalCount()))
 	return measurement{
-		Requests: latencies.count, Seconds: took.Seconds(),
-		PerSecond:   float64(latencies.count) / took.Seconds(),
-		P50Micros:   float64(latencies.quantile(0.5).Nanoseconds()) / 1e3,
-		P99Micros:   float64(latencies.quantile(0.99).Nanoseconds()) / 1e3,
+		Requests: uint64(latencies.TotalCount()), Seconds: took.Seconds(),
+		PerSecond:   float64(latencies.TotalCount()) / took.Seconds(),
+		P50Micros:   percentileMicros(latencies, 50),
+		P99Micros:   percentileMicros(latencies, 99),
 		CPUMicros:   (after.CPUSeconds - before.CPUSeconds) * 1e6 * each,
 		Allocations: float64(after.Allocations-before.Allocations) * each,
 		AllocBytes:  float64(after.AllocBytes-before.AllocBytes) * each,
