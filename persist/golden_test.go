@@ -1,7 +1,6 @@
 package persist
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,10 +12,7 @@ import (
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay/replaytest"
 	"example.com/raftactor/persist/internal/snapshot"
-	"example.com/raftactor/persist/internal/vfs"
 )
-
-var update = flag.Bool("update", false, "write the golden store again: only ever for a new version of the format")
 
 const goldenDir = "testdata/golden-v1"
 
@@ -108,28 +104,6 @@ func goldenVoters() node.Configuration {
 	return c
 }
 
-// writeGolden writes the golden store.
-func writeGolden(t *testing.T, dir string) {
-	t.Helper()
-	must(t, os.RemoveAll(dir))
-	must(t, os.MkdirAll(filepath.Join(dir, snapshotsDir), 0o700))
-	d := snapshot.NewDir(vfs.OS{}, filepath.Join(dir, snapshotsDir), replaytest.TestStoreID, nil)
-	d.Random = func() uint64 { return 0x1234 }
-	meta := node.SnapshotMeta{
-		Index: 10, Term: 4, Time: timeOf(10, 4), ConfigurationIndex: 9, Configuration: goldenVoters(),
-	}
-	w, err := d.Create(snapshot.Owner{Key: goldenH, Group: "h", ID: 2}, meta)
-	must(t, err)
-	_, err = w.Write([]byte("the state of h at 10"))
-	must(t, err)
-	handle, err := w.Commit()
-	must(t, err)
-	for name, data := range goldenStore(handle.(string)).Files {
-		must(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
-	}
-	must(t, os.WriteFile(dir+".txt", []byte(describe(t, dir)), 0o600))
-}
-
 // describe is all that a store says of itself, but for whether its tail is of this boot.
 func describe(t *testing.T, dir string) string {
 	t.Helper()
@@ -158,9 +132,6 @@ func describe(t *testing.T, dir string) string {
 // Every later version of the format must read what version 1 has written. These files are never
 // written again.
 func TestTheGoldenStoreOfVersion1IsRead(t *testing.T) {
-	if *update {
-		writeGolden(t, goldenDir)
-	}
 	want, err := os.ReadFile(goldenDir + ".txt")
 	must(t, err)
 	if got := describe(t, goldenDir); got != string(want) {

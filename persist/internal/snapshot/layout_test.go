@@ -3,16 +3,12 @@ package snapshot
 import (
 	"bytes"
 	"encoding/binary"
-	"flag"
 	"os"
-	"path/filepath"
 	"reflect"
 	"testing"
 
 	"example.com/raftactor/persist/internal/format"
 )
-
-var update = flag.Bool("update", false, "write the golden files again")
 
 const golden = "testdata/version1.snap"
 
@@ -37,10 +33,6 @@ func goldenState() []byte {
 // Version 1 is always readable, and it is written as long as it is the newest.
 func TestVersion1StaysReadable(t *testing.T) {
 	written := fileOf(t, header(), goldenState())
-	if *update {
-		mustDo(t, os.MkdirAll(filepath.Dir(golden), 0o755))
-		mustDo(t, os.WriteFile(golden, written, 0o644))
-	}
 	file, err := os.ReadFile(golden)
 	mustDo(t, err)
 	r, err := newReader(&memoryFile{file})

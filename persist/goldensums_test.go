@@ -1,0 +1,60 @@
+package persist
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// goldenSums has the first half of the SHA-256 of each golden file, and its name. Lines are added,
+// and never changed or removed: users have files like these.
+const goldenSums = `
+2ef932222245483e83b8686b20fee665 internal/snapshot/testdata/version1.snap
+79e27bf10df47bbb9dcd88e2a69d02c3 testdata/22dacac/value.zip
+05ac348742320881cd5f89fbf58e05c7 testdata/4b782e1/golden-v1.txt
+6a8c1f39b47d71df4a61c7541fea7e0e testdata/4b782e1/golden-v1/0000000000000001.wal
+88527242007d20627ff310a28141e051 testdata/4b782e1/golden-v1/0000000000000002.wal
+19bb4ed75cf44178527eee2d299905fc testdata/4b782e1/golden-v1/0000000000000003.wal
+b7af0a40ac9e576193c32dd44eba2c27 testdata/4b782e1/golden-v1/0000000000000004.wal
+dd4e643cb027b4518d84ff52a36ce870
+	testdata/4b782e1/golden-v1/snapshots/h-2-b2b2b2b2b2b2b2b2-10-0000000000001234.snap
+dc7e09332d593190812d20b54573c2be testdata/4b782e1/groups.zip
+a99836d6efcaf25e9ac1bc1ab148a3f4 testdata/4b782e1/stores.zip
+d579d9026ec3d9792010dcf826a725ac testdata/4b782e1/version1.snap
+28604d8d4f9dd1a6afb8801aa2fb3361 testdata/golden-v1.txt
+7e0415e99fa8f549baa65e6145a077a8 testdata/golden-v1/0000000000000001.wal
+84f92683164f9a24bc0424a9aa6a236b testdata/golden-v1/0000000000000002.wal
+42cfff6d8dbcedcc50262b6cdc5312ae testdata/golden-v1/0000000000000003.wal
+3a8863ba435e4c6e8b107fb6cc222b22 testdata/golden-v1/0000000000000004.wal
+a9e0ef91b2876d55021654ebf3bb4d91
+	testdata/golden-v1/snapshots/h-2-b2b2b2b2b2b2b2b2-10-0000000000001234.snap
+`
+
+func TestGoldenFilesNeverChange(t *testing.T) {
+	isPinned := map[string]bool{"testdata/README.md": true}
+	for fields := strings.Fields(goldenSums); len(fields) > 0; fields = fields[2:] {
+		want, name := fields[0], fields[1]
+		isPinned[name] = true
+		data, err := os.ReadFile(name)
+		must(t, err)
+		if got := fmt.Sprintf("%.16x", sha256.Sum256(data)); got != want {
+			t.Errorf("%s: got checksum %s, want %s: restore the file", name, got, want)
+		}
+	}
+	for _, dir := range []string{"testdata", "internal/snapshot/testdata"} {
+		must(t, filepath.WalkDir(dir, func(name string, file fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+			case file.Name() == "fuzz" || file.Name() == "rapid": // inputs of failed tests
+				return fs.SkipDir
+			case !file.IsDir() && !isPinned[name]:
+				t.Errorf("%s has no checksum in goldenSums", name)
+			}
+			return err
+		}))
+	}
+}
