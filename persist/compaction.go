@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 )
 
@@ -121,10 +122,15 @@ func (m *member) copyNext() (batch *writeBatch, more bool, err error) {
 		return nil, false, err
 	}
 	batch = newWriteBatch()
-	batch.add(func(b []byte) []byte { return format.AppendCopy(b, m.state.key, next) })
-	for i := range entries {
-		batch.add(func(b []byte) []byte { return format.AppendEntry(b, m.state.key, &entries[i]) })
-	}
+	batch.addCopies(m.state.key, next, entries)
 	batch.addWaiter(waiter{member: m})
 	return batch, entries[len(entries)-1].Index < next.Last, nil
+}
+
+// addCopies adds the next copies of a member's entries.
+func (b *recordBuffer) addCopies(key node.Incarnation, next format.Copy, entries []node.Entry) {
+	b.add(func(b []byte) []byte { return format.AppendCopy(b, key, next) })
+	for i := range entries {
+		b.add(func(b []byte) []byte { return format.AppendEntry(b, key, &entries[i]) })
+	}
 }

@@ -153,6 +153,7 @@ func Dump(dir string, visit func(*RecordInfo) error) (*Inspection, error) {
 // where batches are missing. Only records of the kind member have a Member. The Index of a
 // checkpoint is that of the last released entry. It changes nothing.
 func Salvage(dir string, gap func(), visit func(*RecordInfo) error) error {
+	layout, _ := replay.DetectLayout(vfs.OS{}, dir) // the readable parts decide
 	var chain uint32
 	return replay.Salvage(vfs.OS{}, dir, func(b *replay.Batch) (err error) {
 		if b.Header.Previous != chain {
@@ -162,6 +163,7 @@ func Salvage(dir string, gap func(), visit func(*RecordInfo) error) error {
 		end := b.Offset + format.BatchHeaderBytes + int64(len(b.Payload))
 		for records := b.Payload; len(records) > 0 && err == nil; {
 			r, rest, _ := format.Split(records) // the batch is verified
+			r.IsEarly = layout.IsEarlySegment(b.Segment.Number)
 			info := newRecordInfo(r, b, end-int64(len(records)), MemberName{})
 			switch r.Kind {
 			case format.KindMember:
@@ -171,6 +173,12 @@ func Salvage(dir string, gap func(), visit func(*RecordInfo) error) error {
 				info.Index = c.Through
 			}
 			records, err = rest, visit(info)
+			if index, ok := r.EarlyCommit(); ok && err == nil {
+				commit := *info
+				commit.Kind, commit.Index = format.KindCommit.String(), index
+				commit.Term, commit.Detail = 0, ""
+				err = visit(&commit)
+			}
 		}
 		return err
 	})
@@ -188,7 +196,8 @@ func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspect
 		}
 		return visit(newRecordInfo(r, b, offset, members.names[r.Key]))
 	}
-	log, err := replay.Read(fs, dir, members.apply)
+	layout, unreadable := replay.DetectLayout(fs, dir)
+	log, err := members.read(fs, dir, layout.IsEarly())
 	if err != nil {
 		return nil, err
 	}
@@ -199,6 +208,9 @@ func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspect
 		} else {
 			i.Unreadable = append(i.Unreadable, err)
 		}
+	}
+	if unreadable != nil && len(i.Unreadable) == 0 { // otherwise it was reported above
+		i.Unreadable = append(i.Unreadable, unreadable)
 	}
 	if log.Next == 1 && i.OK() {
 		return nil, fmt.Errorf("%w: %s has no segments of a log", ErrNoStore, dir)
@@ -245,7 +257,7 @@ func newRecordInfo(r format.Record, b *replay.Batch, offset int64, member Member
 	index, term, detail, _ := r.Summarize() // it was applied, so it is valid
 	info := &RecordInfo{
 		File: b.Segment.Name, Segment: b.Segment.Number, Offset: offset,
-		Sequence: b.Header.Sequence, Kind: r.Kind.String(), Member: member, Incarnation: r.Key,
+		Sequence: b.Header.Sequence, Kind: r.KindName(), Member: member, Incarnation: r.Key,
 		Index: index, Term: term, Bytes: len(r.Body), Detail: detail,
 	}
 	if r.Kind == format.KindEntry {

@@ -304,13 +304,13 @@ type shiftingFS struct {
 }
 
 func (s *shiftingFS) ReadDir(dir string) ([]string, error) {
-	if filepath.Base(dir) == snapshotsDir {
+	if filepath.Base(dir) == snapshotsDir { // the end of a look
+		if len(s.rounds) > 1 {
+			s.rounds = s.rounds[1:]
+		}
 		return nil, os.ErrNotExist
 	}
 	s.Files = s.rounds[0]
-	if len(s.rounds) > 1 {
-		s.rounds = s.rounds[1:]
-	}
 	return s.ReadFS.ReadDir(dir)
 }
 

@@ -264,6 +264,7 @@ func (m *member) readRun(r run, lo, last node.Index) (entries []node.Entry, err 
 	}
 	for i, rest := r.first, data; i <= last; i++ {
 		record, after, err := format.Next(rest)
+		record.IsEarly = g.isEarly
 		var e node.Entry
 		if err == nil {
 			e, err = record.Entry()

@@ -97,6 +97,10 @@ func lock(fs vfs.FS, dir string) (io.Closer, error) {
 func (s *Store) recover() error {
 	started := time.Now()
 	s.logger.Info("recovering", "dir", s.dir)
+	earlyTail, err := s.migrate()
+	if err != nil {
+		return err
+	}
 	members, unproven := newRecoveredMembers(), newRecordBuffer()
 	log, err := replay.Read(s.opts.fs, s.dir, func(b *replay.Batch) error {
 		if !b.Durable {
@@ -153,11 +157,11 @@ func (s *Store) recover() error {
 	}
 	s.recovery = Recovery{
 		Members: len(s.members), Segments: len(log.Segments), Batches: log.Batches,
-		Bytes: log.Bytes, Took: time.Since(started), TailDropped: log.Tail,
+		Bytes: log.Bytes, Took: time.Since(started), TailDropped: cmp.Or(earlyTail, log.Tail),
 	}
 	s.logger.Info("store opened", "dir", s.dir, "members", len(s.members),
 		"segments", len(log.Segments), "bytes", log.Bytes, "took", s.recovery.Took)
-	if t := log.Tail; t != nil {
+	if t := s.recovery.TailDropped; t != nil {
 		s.logger.Warn("dropped the incomplete end of the log",
 			"dir", s.dir, "file", t.File, "offset", t.Offset, "bytes", t.Bytes)
 	}
@@ -296,12 +300,26 @@ type recoveredMembers struct {
 	segments []*logSegment
 	// sequence is that of the last batch.
 	sequence uint64
+	// isEarly: the log has the early layout. Its hard states have the earlyCommits.
+	isEarly      bool
+	earlyCommits map[node.Incarnation]node.Index
 	// onRecord is called after each record. It may be nil.
 	onRecord func(r format.Record, b *replay.Batch, offset int64) error
 }
 
 func newRecoveredMembers() *recoveredMembers {
 	return &recoveredMembers{states: map[node.Incarnation]*state{}, names: memberNames{}}
+}
+
+// read applies all batches of the log in a directory, including an unproven one.
+func (m *recoveredMembers) read(fs vfs.FS, dir string, isEarly bool) (*replay.Log, error) {
+	m.isEarly, m.earlyCommits = isEarly, map[node.Incarnation]node.Index{}
+	log, err := replay.Read(fs, dir, m.apply)
+	// An early hard state may come before the entries that it commits, so it counts only now.
+	for key, s := range m.states {
+		s.commit = max(s.commit, min(m.earlyCommits[key], s.last))
+	}
+	return log, err
 }
 
 // state returns the state with a key, and creates it.
@@ -334,7 +352,7 @@ func (m *recoveredMembers) apply(b *replay.Batch) error {
 	}
 	if n := len(m.segments); n == 0 || m.segments[n-1].number != b.Segment.Number {
 		g := newSegment(b.Segment.Number)
-		g.size = b.Segment.Size
+		g.size, g.isEarly = b.Segment.Size, m.isEarly
 		m.segments = append(m.segments, g)
 	}
 	at := position{m.segments[len(m.segments)-1], b.Offset + format.BatchHeaderBytes}
@@ -349,6 +367,7 @@ func (m *recoveredMembers) apply(b *replay.Batch) error {
 func (m *recoveredMembers) applyRecords(records []byte, at position, b *replay.Batch) error {
 	for len(records) > 0 {
 		r, rest, err := format.Split(records)
+		r.IsEarly = m.isEarly
 		if err == nil {
 			err = m.applyRecord(r, at)
 		}
@@ -379,6 +398,13 @@ func (m *recoveredMembers) applyRecord(r format.Record, at position) error {
 		s.name, m.names[r.Key] = name, name
 	} else if !s.isNamed && r.Key != 0 {
 		return fmt.Errorf("record of kind %v for an unknown member", r.Kind)
+	}
+	if r.IsMet() { // only configurations name the incarnations of peers now
+		_, _, _, err := r.Summarize()
+		return err
+	}
+	if commit, ok := r.EarlyCommit(); ok {
+		m.earlyCommits[r.Key] = commit
 	}
 	return s.apply(r, at)
 }

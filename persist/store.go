@@ -66,6 +66,9 @@ type Store struct {
 // is recovered and durable. The directory belongs to the store until Close. Errors are [ErrLocked],
 // [ErrClusterMismatch], [ErrVersion], a [*DamageError], or those of the disk. After the first four,
 // nothing in the directory has been changed.
+//
+// Open migrates a store of commit 4b782e1. That needs room for a copy of the log, and is safe
+// against a crash at any point. Afterwards, that commit cannot read the store.
 func Open(dir string, opts Options) (*Store, error) {
 	s, err := open(dir, opts)
 	if err != nil {

@@ -18,6 +18,8 @@ type logSegment struct {
 	size   int64
 	// before is the size of all segments before it.
 	before int64
+	// isEarly: the records have the early layout. Only a migration reads entries from them.
+	isEarly bool
 
 	mu sync.RWMutex
 	// file is nil once the segment has been released. Readers hold mu. Guarded by mu.

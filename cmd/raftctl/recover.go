@@ -192,10 +192,9 @@ func (c *recoverCommand) describe(out *printer, survivors []survivor) {
 		{"MEMBER", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "DIRECTORY"},
 	}
 	for _, s := range survivors {
-		age := time.Since(s.Time).Round(time.Second)
 		lines = append(lines, []string{
 			s.String(), fmt.Sprint(s.Last), fmt.Sprint(s.LastTerm), fmt.Sprint(s.Commit),
-			fmt.Sprintf("%s (%v ago)", s.Time.UTC().Format(time.DateTime), age), s.dir,
+			lastWrite(s.Time), s.dir,
 		})
 	}
 	out.table(lines)
@@ -220,6 +219,15 @@ func (c *recoverCommand) describe(out *printer, survivors []survivor) {
 		out.line("Entries %d to %d are kept, although they may never have been acknowledged.",
 			newest.Commit+1, newest.Last)
 	}
+}
+
+// lastWrite describes the time of an entry. Entries of the early layout have none.
+func lastWrite(t time.Time) string {
+	if t.UnixNano() == 0 {
+		return "unknown"
+	}
+	age := time.Since(t).Round(time.Second)
+	return fmt.Sprintf("%s (%v ago)", t.UTC().Format(time.DateTime), age)
 }
 
 // recover makes the first survivor the only member of a new group, and deletes the others.

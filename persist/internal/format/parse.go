@@ -39,12 +39,12 @@ func Split(b []byte) (Record, []byte, error) {
 		return Record{}, nil, fmt.Errorf("%w: reserved bytes are set", ErrRecord)
 	}
 	key := node.Incarnation(binary.LittleEndian.Uint64(b[12:]))
-	return Record{RecordKind(b), key, b[RecordHeaderBytes:length]}, b[length:], nil
+	return Record{Kind: RecordKind(b), Key: key, Body: b[RecordHeaderBytes:length]}, b[length:], nil
 }
 
 // Member parses a [KindMember].
 func (r Record) Member() (Member, error) {
-	d := decoder{b: r.Body}
+	d := r.decoder()
 	m := Member{ID: node.ID(d.uint())}
 	m.Group, d.b = string(d.b), nil
 	return m, d.end(r.Kind)
@@ -52,6 +52,9 @@ func (r Record) Member() (Member, error) {
 
 // Entry parses a [KindEntry]. The data is part of the body.
 func (r Record) Entry() (node.Entry, error) {
+	if r.IsEarly {
+		return r.earlyEntry()
+	}
 	if len(r.Body) < EntryHeaderBytes {
 		return node.Entry{}, fmt.Errorf("%w: %v: too short", ErrRecord, r.Kind)
 	}
@@ -89,43 +92,46 @@ func (r Record) Cluster() string { return string(r.Body) }
 
 // HardState parses a [KindHardState].
 func (r Record) HardState() (node.HardState, error) {
-	d := decoder{b: r.Body}
+	d := r.decoder()
 	s := node.HardState{Term: node.Term(d.uint()), Vote: node.ID(d.uint())}
 	s.VoteIncarnation = node.Incarnation(d.uint())
+	if r.IsEarly {
+		d.uint() // see EarlyCommit
+	}
 	return s, d.end(r.Kind)
 }
 
 // Founders parses a [KindFounders].
 func (r Record) Founders() (node.Configuration, error) {
-	d := decoder{b: r.Body}
+	d := r.decoder()
 	c := d.configuration()
 	return c, d.end(r.Kind)
 }
 
 // Compaction parses a [KindCompact].
 func (r Record) Compaction() (Compaction, error) {
-	d := decoder{b: r.Body}
+	d := r.decoder()
 	c := Compaction{node.Index(d.uint()), node.Term(d.uint()), d.snapshot()}
 	return c, d.end(r.Kind)
 }
 
 // Install parses a [KindInstall].
 func (r Record) Install() (node.SnapshotMeta, error) {
-	d := decoder{b: r.Body}
+	d := r.decoder()
 	meta := d.snapshot()
 	return meta, d.end(r.Kind)
 }
 
 // Checkpoint parses a [KindCheckpoint].
 func (r Record) Checkpoint() (Checkpoint, error) {
-	d := decoder{b: r.Body}
+	d := r.decoder()
 	c := Checkpoint{node.Index(d.uint()), node.Term(d.uint()), node.Index(d.uint()), d.snapshot()}
 	return c, d.end(r.Kind)
 }
 
 // Copy parses a [KindCopy].
 func (r Record) Copy() (Copy, error) {
-	d := decoder{b: r.Body}
+	d := r.decoder()
 	c := Copy{First: node.Index(d.uint()), Last: node.Index(d.uint())}
 	return c, d.end(r.Kind)
 }
@@ -144,9 +150,17 @@ func (r Record) Summarize() (index node.Index, term node.Term, detail string, er
 		index, err = r.Truncate()
 	case KindHardState:
 		h, err := r.HardState()
-		return 0, h.Term, fmt.Sprintf("vote=%d", h.Vote), err
+		detail = fmt.Sprintf("vote=%d", h.Vote)
+		if commit, ok := r.EarlyCommit(); ok {
+			detail += fmt.Sprintf(" commit=%d", commit)
+		}
+		return 0, h.Term, detail, err
 	case KindCommit:
-		index, err = r.Commit()
+		if r.IsMet() {
+			detail, err = r.summarizeMet()
+		} else {
+			index, err = r.Commit()
+		}
 	case KindFounders:
 		c, err := r.Founders()
 		return 0, 0, fmt.Sprintf("members=%d", len(c.Members)), err
@@ -180,9 +194,12 @@ func (r Record) Summarize() (index node.Index, term node.Term, detail string, er
 
 // A decoder reads from b. After an error it returns zeros.
 type decoder struct {
-	b   []byte
-	err error
+	b       []byte
+	err     error
+	isEarly bool
 }
+
+func (r Record) decoder() decoder { return decoder{b: r.Body, isEarly: r.IsEarly} }
 
 func (d *decoder) bytes(n uint64) []byte {
 	if n > uint64(len(d.b)) {
@@ -206,7 +223,10 @@ func (d *decoder) snapshot() node.SnapshotMeta {
 	if meta.Index == 0 {
 		return meta
 	}
-	meta.Term, meta.Time = node.Term(d.uint()), int64(d.uint())
+	meta.Term = node.Term(d.uint())
+	if !d.isEarly {
+		meta.Time = int64(d.uint())
+	}
 	meta.ConfigurationIndex = node.Index(d.uint())
 	if length := d.bytes(4); length != nil {
 		meta.Handle = string(d.bytes(uint64(binary.LittleEndian.Uint32(length))))
@@ -217,7 +237,11 @@ func (d *decoder) snapshot() node.SnapshotMeta {
 
 // configuration decodes the rest.
 func (d *decoder) configuration() (c node.Configuration) {
-	if d.err == nil && len(d.b) > 0 {
+	switch {
+	case d.err != nil || len(d.b) == 0:
+	case d.isEarly:
+		c, d.err = DecodeEarlyConfiguration(d.b)
+	default:
 		c, d.err = node.DecodeConfiguration(d.b)
 	}
 	d.b = nil

@@ -73,6 +73,8 @@ type Record struct {
 	Key node.Incarnation
 	// Body is part of the parsed data.
 	Body []byte
+	// IsEarly makes the methods parse the body in the early layout. The caller sets it.
+	IsEarly bool
 }
 
 // Member is the body of a [KindMember].

@@ -89,6 +89,10 @@ func parseHeader(b []byte) (Header, error) {
 	if v := binary.LittleEndian.Uint32(b[8:]); v != Version {
 		return Header{}, fmt.Errorf("%w: version %d, want %d", format.ErrVersion, v, Version)
 	}
+	decode := node.DecodeConfiguration
+	if isEarlyHeader(b[:end]) {
+		b, end, decode = withZeroTime(b), end+timeBytes, format.DecodeEarlyConfiguration
+	}
 	if end < fixedBytes {
 		return Header{}, damaged(12, "a header of %d bytes is too short", len(b))
 	}
@@ -111,7 +115,7 @@ func parseHeader(b []byte) (Header, error) {
 	}
 	var err error
 	if configuration > 0 {
-		h.Meta.Configuration, err = node.DecodeConfiguration(b[fixedBytes+group : end])
+		h.Meta.Configuration, err = decode(b[fixedBytes+group : end])
 	}
 	if err == nil {
 		err = h.Validate()
