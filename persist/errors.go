@@ -1,13 +1,10 @@
 package persist
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
-	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay"
 )
@@ -28,19 +25,10 @@ var (
 	ErrClusterMismatch = errors.New("persist: the store belongs to another cluster")
 )
 
-// A MemberName identifies a member of a store by Group and ID.
-type MemberName = format.Member
-
-func compareNames(a, b MemberName) int {
-	return cmp.Or(strings.Compare(a.Group, b.Group), cmp.Compare(a.ID, b.ID))
-}
-
 // A DamageError reports damaged data: it was durable, and is not as it was written. It has the
 // directory Dir, the File in it, the Offset in bytes, a Detail, and the Members that may be
 // affected. It matches [ErrDamaged].
 type DamageError = format.DamageError
-
-type memberNames map[node.Incarnation]MemberName
 
 // newDamageError reports damage to the user. names are those of all members, by key. If the keys of
 // the damage are unknown, all members may be affected.

@@ -10,65 +10,6 @@ import (
 	"example.com/raftactor/persist/internal/snapshot"
 )
 
-// A logState is the state of a log apart from its entries. A member has two: the durable one, and
-// the one with the staged records.
-type logState struct {
-	incarnation node.Incarnation
-	founders    node.Configuration
-	hard        node.HardState
-	commit      node.Index
-	snapshot    node.SnapshotMeta
-	// time is at least that of the snapshot and of each entry.
-	time int64
-	// compactedIndex and compactedTerm are those of the last released entry.
-	compactedIndex node.Index
-	compactedTerm  node.Term
-	// last is the index of the last entry.
-	last node.Index
-	// configurations are the configuration entries after the snapshot.
-	configurations []node.Entry
-}
-
-func (s *logState) String() string {
-	return fmt.Sprintf("the log has entries %d to %d, a snapshot at %d and commit index %d",
-		s.compactedIndex+1, s.last, s.snapshot.Index, s.commit)
-}
-
-func (s *logState) truncate(from node.Index) error {
-	if from <= max(s.compactedIndex, s.snapshot.Index, s.commit) || from > s.last {
-		return fmt.Errorf("truncating from %d: %v", from, s)
-	}
-	s.last = from - 1
-	truncated := func(e node.Entry) bool { return e.Index >= from }
-	s.configurations = slices.DeleteFunc(s.configurations, truncated)
-	return nil
-}
-
-func (s *logState) compact(c format.Compaction) error {
-	if c.Through < s.compactedIndex || c.Through > c.Snapshot.Index || c.Snapshot.Index > s.last {
-		return fmt.Errorf("compacting %d, snapshot at %d: %v", c.Through, c.Snapshot.Index, s)
-	}
-	s.setSnapshot(c.Snapshot)
-	s.compactedIndex, s.compactedTerm = c.Through, c.ThroughTerm
-	return nil
-}
-
-func (s *logState) install(meta node.SnapshotMeta) error {
-	if meta.Index < max(s.snapshot.Index, s.commit) {
-		return fmt.Errorf("installing a snapshot at %d: %v", meta.Index, s)
-	}
-	s.setSnapshot(meta)
-	s.configurations = nil
-	s.compactedIndex, s.compactedTerm, s.last = meta.Index, meta.Term, meta.Index
-	return nil
-}
-
-func (s *logState) setSnapshot(meta node.SnapshotMeta) {
-	s.snapshot, s.time = meta, max(s.time, meta.Time)
-	covered := func(e node.Entry) bool { return e.Index <= meta.Index }
-	s.configurations = slices.DeleteFunc(s.configurations, covered)
-}
-
 // A state is the durable state of a member: the result of its records in order. Recovery and the
 // writer use the same methods.
 type state struct {
@@ -273,40 +214,4 @@ func (s *state) lastMissing() node.Index {
 		return s.entries[0].first - 1
 	}
 	return 0
-}
-
-// copies are copies of a member's entries in newer segments. When they are complete, they replace
-// the entries, so that old segments can be released. A truncation, a release or a snapshot
-// meanwhile ends the copying.
-type copies struct {
-	entries entryIndex
-	// next and last are the indices of the next copy and of the last one. next is zero if no copy
-	// is expected.
-	next, last node.Index
-}
-
-func (s *state) startCopies(r format.Record) error {
-	c, err := r.Copy()
-	if err != nil {
-		return err
-	}
-	if c.First <= s.compactedIndex || c.First > c.Last || c.Last > s.last {
-		return fmt.Errorf("copying entries %d to %d: %v", c.First, c.Last, &s.logState)
-	}
-	// In the first segment, copies may begin in the middle: the entries before were released since,
-	// or are copied again later.
-	if c.First != s.copies.next || c.Last != s.copies.last {
-		s.copies = copies{next: c.First, last: c.Last}
-	}
-	return nil
-}
-
-func (s *state) addCopy(i node.Index, term node.Term, at position, bytes int64) {
-	c := &s.copies
-	c.entries.append(i, term, at, bytes)
-	if c.next++; i == c.last {
-		s.entries.release(c.last, s.last)
-		s.entries = append(c.entries, s.entries...)
-		*c = copies{}
-	}
 }

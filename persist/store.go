@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -60,30 +61,6 @@ type Store struct {
 	// wake tells the writer that the queue is not empty. done is closed when the writer has ended.
 	wake, done chan struct{}
 	background background
-}
-
-// Open opens the store in a directory, and creates it if there is none. It returns when everything
-// is recovered and durable. The directory belongs to the store until Close. Errors are [ErrLocked],
-// [ErrClusterMismatch], [ErrVersion], a [*DamageError], or those of the disk. After the first four,
-// nothing in the directory has been changed.
-//
-// Open migrates a store of commit 4b782e1. That needs room for a copy of the log, and is safe
-// against a crash at any point. Afterwards, that commit cannot read the store.
-func Open(dir string, opts Options) (*Store, error) {
-	s, err := open(dir, opts)
-	if err != nil {
-		return nil, err
-	}
-	if !s.opts.synchronous {
-		go s.run()
-		s.prepareSpare() // for the next segment or the next opening
-	}
-	if s.opts.ClusterID != "" {
-		if err := s.BindCluster(s.opts.ClusterID); err != nil {
-			return nil, errors.Join(err, s.Close())
-		}
-	}
-	return s, nil
 }
 
 // Recovery describes the recovery when the store was opened.
@@ -152,34 +129,6 @@ func (s *Store) Delete(group string, id node.ID) error {
 	return m.write(func(b []byte) []byte { return format.AppendDelete(b, m.state.key) })
 }
 
-// BindCluster binds the store to a cluster. If it belongs to another one, the error is
-// [ErrClusterMismatch].
-func (s *Store) BindCluster(cluster string) error {
-	s.clusterMu.Lock()
-	defer s.clusterMu.Unlock()
-	if err := s.failure(); err != nil {
-		return err
-	}
-	if err := s.checkCluster(cluster); err != nil || s.clusterID() == cluster {
-		return err
-	}
-	return s.system.write(func(b []byte) []byte { return format.AppendCluster(b, cluster) })
-}
-
-func (s *Store) checkCluster(cluster string) error {
-	if owner := s.clusterID(); owner != "" && owner != cluster {
-		return fmt.Errorf("%w: %s belongs to %q, not to %q; use another directory or name",
-			ErrClusterMismatch, s.dir, owner, cluster)
-	}
-	return nil
-}
-
-func (s *Store) clusterID() string {
-	s.system.mu.Lock()
-	defer s.system.mu.Unlock()
-	return s.system.state.cluster
-}
-
 // Close closes the store. It writes the submitted records first. Stop the members that use the
 // store before. Later calls return the same error.
 func (s *Store) Close() error { return s.closeOnce() }
@@ -228,57 +177,16 @@ func (s *Store) recentBytes() int {
 	return max(s.opts.RecentBytesMax/int(max(s.memberCount.Load(), 1)), recentBytesMin)
 }
 
-// dropSnapshot deletes an unused snapshot.
-func (s *Store) dropSnapshot(name string) {
-	s.background.start(func() {
-		if err := s.snapshots.Remove(name); err != nil {
-			s.logger.Warn("cannot delete an unused snapshot", "file", name, "error", err)
-		}
-	})
-}
-
-// prepareSpare prepares the file for the next segment.
-func (s *Store) prepareSpare() {
-	s.background.start(func() {
-		err := s.pool.prepare()
-		if isFull(err) { // there may be room when the segment is needed
-			s.logger.Warn("no room for the next segment of the log", "dir", s.dir, "error", err)
-			return
-		}
-		if err != nil {
-			s.fail(fmt.Errorf("persist: preparing the next segment: %w", err))
-		}
-	})
-}
-
-// background runs slow operations on files beside the writer.
-type background struct {
-	// synchronous: the caller runs them. Never changed.
-	synchronous bool
-
-	mu      sync.Mutex
-	stopped bool // guarded by mu
-	work    sync.WaitGroup
-}
-
-// start starts f, unless the background has been stopped.
-func (b *background) start(f func()) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	switch {
-	case b.stopped:
-	case b.synchronous:
-		f()
-	default:
-		b.work.Go(f)
+// sortedMembers returns the members by name.
+func (s *Store) sortedMembers() []*member {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	members := make([]*member, 0, len(s.members))
+	for _, m := range s.members {
+		members = append(members, m)
 	}
-}
-
-// stop waits for all operations, and starts no further ones: the directory may belong to another
-// store then.
-func (b *background) stop() {
-	b.mu.Lock()
-	b.stopped = true
-	b.mu.Unlock()
-	b.work.Wait()
+	slices.SortFunc(members, func(a, b *member) int {
+		return compareNames(a.state.name, b.state.name)
+	})
+	return members
 }

@@ -3,7 +3,6 @@ package persist
 import (
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"example.com/raftactor/persist/internal/format"
@@ -161,98 +160,4 @@ func (s *Store) checkpoint() *recordBuffer {
 		}
 	}
 	return b
-}
-
-// sortedMembers returns the members by name.
-func (s *Store) sortedMembers() []*member {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	members := make([]*member, 0, len(s.members))
-	for _, m := range s.members {
-		members = append(members, m)
-	}
-	slices.SortFunc(members, func(a, b *member) int {
-		return compareNames(a.state.name, b.state.name)
-	})
-	return members
-}
-
-// complete applies the records of a durable batch, which begin at a position, and notifies the
-// waiters.
-func (s *Store) complete(b *writeBatch, at position) error {
-	release := false
-	for i := range b.waiters {
-		w := &b.waiters[i]
-		released, err := w.member.applyDurable(b, w, at)
-		if err != nil {
-			return fmt.Errorf("persist: invalid record of member %v: %w", w.member.state.name, err)
-		}
-		release = release || released
-		if w.member.state.deleted {
-			s.mu.Lock()
-			delete(s.members, w.member.state.name)
-			s.memberCount.Store(int64(len(s.members)))
-			s.mu.Unlock()
-		}
-	}
-	for i := range b.waiters {
-		if w := &b.waiters[i]; w.done != nil {
-			w.done(w.seq, nil)
-		}
-	}
-	b.free()
-	if release {
-		s.releaseSegments()
-	}
-	return nil
-}
-
-// applyDurable applies the member's records of a batch. It deletes the snapshot that they replace,
-// and reports whether they release entries.
-func (m *member) applyDurable(b *writeBatch, w *waiter, at position) (released bool, err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.pending == b {
-		m.pending = nil
-	}
-	at.offset += int64(w.begin)
-	for rest := b.records()[w.begin:w.end]; len(rest) > 0; {
-		r, after, err := format.Split(rest)
-		snapshot, _ := m.state.snapshot.Handle.(string)
-		if err == nil {
-			err = m.state.apply(r, at)
-		}
-		if err != nil {
-			return false, err
-		}
-		if r.Kind == format.KindTruncate || r.Kind == format.KindInstall {
-			if m.truncations--; m.truncations == 0 {
-				m.truncatedFrom = 0
-			}
-		}
-		if r.Kind == format.KindCompact || r.Kind == format.KindInstall || m.state.deleted {
-			released = true
-			if snapshot != "" && m.state.snapshot.Handle != snapshot {
-				m.store.dropSnapshot(snapshot)
-			}
-		}
-		at.offset += int64(len(rest) - len(after))
-		rest = after
-	}
-	return released, nil
-}
-
-// failAll notifies all waiters that the store has failed: those of the batch being written, which
-// may be nil, and those in the queue.
-func (s *Store) failAll(b *writeBatch) {
-	if b == nil {
-		b = s.queue.take()
-	}
-	for ; b != nil; b = s.queue.take() {
-		for _, w := range b.waiters {
-			if w.done != nil {
-				w.done(w.seq, s.failure())
-			}
-		}
-	}
 }

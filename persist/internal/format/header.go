@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"strconv"
 	"strings"
 )
 
@@ -29,14 +28,6 @@ const (
 	footerMagic  = 0x444e4552 // "REND"
 	bootIDMax    = 40
 )
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// Checksum is CRC-32C.
-func Checksum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
-
-// Extend returns the checksum of more data, from the checksum of the data before it.
-func Extend(sum uint32, data []byte) uint32 { return crc32.Update(sum, castagnoli, data) }
 
 // Errors of the decoders.
 var (
@@ -214,16 +205,3 @@ func BatchBytes(payload int64) int64 {
 
 // RoundUp rounds up to whole blocks.
 func RoundUp(n int64) int64 { return (n + BlockBytes - 1) / BlockBytes * BlockBytes }
-
-// SegmentSuffix is the ending of the names of segments.
-const SegmentSuffix = ".wal"
-
-// SegmentName returns the name of the file of a segment.
-func SegmentName(number uint64) string { return fmt.Sprintf("%016x%s", number, SegmentSuffix) }
-
-// ParseSegmentName parses a [SegmentName]. It reports false for other names.
-func ParseSegmentName(name string) (uint64, bool) {
-	digits, ok := strings.CutSuffix(name, SegmentSuffix)
-	number, err := strconv.ParseUint(digits, 16, 63)
-	return number, ok && err == nil && number != 0 && SegmentName(number) == name
-}

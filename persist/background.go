@@ -1,0 +1,61 @@
+package persist
+
+import (
+	"fmt"
+	"sync"
+)
+
+// background runs slow operations on files beside the writer.
+type background struct {
+	// synchronous: the caller runs them. Never changed.
+	synchronous bool
+
+	mu      sync.Mutex
+	stopped bool // guarded by mu
+	work    sync.WaitGroup
+}
+
+// start starts f, unless the background has been stopped.
+func (b *background) start(f func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case b.stopped:
+	case b.synchronous:
+		f()
+	default:
+		b.work.Go(f)
+	}
+}
+
+// stop waits for all operations, and starts no further ones: the directory may belong to another
+// store then.
+func (b *background) stop() {
+	b.mu.Lock()
+	b.stopped = true
+	b.mu.Unlock()
+	b.work.Wait()
+}
+
+// dropSnapshot deletes an unused snapshot.
+func (s *Store) dropSnapshot(name string) {
+	s.background.start(func() {
+		if err := s.snapshots.Remove(name); err != nil {
+			s.logger.Warn("cannot delete an unused snapshot", "file", name, "error", err)
+		}
+	})
+}
+
+// prepareSpare prepares the file for the next segment.
+func (s *Store) prepareSpare() {
+	s.background.start(func() {
+		err := s.pool.prepare()
+		if isFull(err) { // there may be room when the segment is needed
+			s.logger.Warn("no room for the next segment of the log", "dir", s.dir, "error", err)
+			return
+		}
+		if err != nil {
+			s.fail(fmt.Errorf("persist: preparing the next segment: %w", err))
+		}
+	})
+}

@@ -1,0 +1,104 @@
+package persist
+
+import (
+	"time"
+
+	"example.com/raftactor/node"
+)
+
+// An Inspection describes the directory of a store.
+type Inspection struct {
+	Dir     string
+	StoreID uint64
+	// Cluster is the cluster of the store, or empty.
+	Cluster string
+	// Segments are ordered by number, Members and Snapshots by name.
+	Segments  []SegmentInfo
+	Members   []MemberInfo
+	Snapshots []SnapshotInfo
+	// Batches, Records and Bytes count the data that was read from the log.
+	Batches, Records, Bytes int64
+	// Tail is the incomplete end of the log, or nil.
+	Tail *TailInfo
+	// Damage has the first damage of each segment, and damaged snapshots, in the order of reading.
+	Damage []*DamageError
+	// Unreadable are the errors of failed reads.
+	Unreadable []error
+}
+
+// OK reports whether nothing is damaged or unreadable. A torn tail is no damage: it was never
+// acknowledged.
+func (i *Inspection) OK() bool { return len(i.Damage) == 0 && len(i.Unreadable) == 0 }
+
+// SegmentInfo describes a segment.
+type SegmentInfo struct {
+	Number uint64
+	// File is the name, and Bytes the size of the file.
+	File  string
+	Bytes int64
+	// Used is the part with data, including header and padding.
+	Used int64
+	// First and Last are the sequences of its first and last batch, or zero.
+	First, Last uint64
+	// BootID is the boot id of the machine when the segment was started.
+	BootID string
+	// Unused reports that the segment is not part of the log. The next store removes it.
+	Unused bool
+}
+
+// MemberInfo describes a member, as recorded in the log.
+type MemberInfo struct {
+	MemberName
+	Incarnation node.Incarnation
+	Term        node.Term
+	// Vote is the candidate that it has voted for in the term, or zero.
+	Vote node.ID
+	// First and Last are the first and the last entry. Without entries, First is Last+1.
+	First, Last node.Index
+	// LastTerm is the term of the last entry. Time is the leader's clock when it proposed the
+	// newest entry that the member has had.
+	LastTerm node.Term
+	Time     time.Time
+	// Commit is the last recorded commit index.
+	Commit node.Index
+	// Configuration is the newest one, which may not be committed.
+	Configuration node.Configuration
+	// Snapshot is the index of the newest snapshot, or zero, and SnapshotFile its name.
+	Snapshot     node.Index
+	SnapshotFile string
+	// Bytes is the length of its records in the log.
+	Bytes int64
+}
+
+// SnapshotInfo describes a file in the directory of snapshots.
+type SnapshotInfo struct {
+	File  string
+	Bytes int64
+	// Member is the member that needs the snapshot, or nil. The next store removes the others.
+	Member *MemberName
+}
+
+// RecordInfo describes a record of the log.
+type RecordInfo struct {
+	// File, Segment and Offset are the position of the record, and Sequence is that of its batch.
+	File     string
+	Segment  uint64
+	Offset   int64
+	Sequence uint64
+	// Kind is the kind of the record: entry, truncate, hard-state and so on.
+	Kind string
+	// Member is the member of the record, or zero for records of the store. Incarnation is its
+	// first one.
+	Member      MemberName
+	Incarnation node.Incarnation
+	// Index and Term are those of an entry, of the end of a truncation or a release, or of a
+	// snapshot, or zero.
+	Index node.Index
+	Term  node.Term
+	// Bytes is the length of the record's body, or for an entry that of its data.
+	Bytes int
+	// Entry is the content of an entry record. Its data is valid only during the visit.
+	Entry node.Entry
+	// Detail has more about some kinds.
+	Detail string
+}

@@ -1,0 +1,77 @@
+package persist
+
+import "example.com/raftactor/persist/internal/format"
+
+// chooseLaggards chooses the members whose entries are copied to the newest segment, so that old
+// segments can be released: those that are not open, and after some more segments also those that
+// do not release their entries. The copies take at most half of the released bytes, or half a
+// segment.
+func (s *Store) chooseLaggards() {
+	segments := s.wal.segments
+	closed := len(segments) - s.opts.SegmentsMax
+	if len(s.laggards) > 0 || closed <= 0 {
+		return
+	}
+	open := max(0, closed-max(1, s.opts.SegmentsMax/2))
+	var laggards []*member
+	var bytes int64
+	for _, m := range s.sortedMembers() {
+		oldest := segments[closed].number
+		m.mu.Lock()
+		if m.open {
+			oldest = segments[open].number
+		}
+		m.mu.Unlock()
+		if entries := m.state.entries; len(entries) > 0 && entries.oldestSegment().number < oldest {
+			laggards = append(laggards, m)
+			bytes += entries.bytes()
+		}
+	}
+	if 2*bytes <= max(segments[closed].before-segments[0].before, s.opts.SegmentBytes) {
+		s.laggards = laggards
+	}
+}
+
+// copySome copies some entries of a laggard, and reports whether there were any. The writer calls
+// it between two batches, so nothing else is being written.
+func (s *Store) copySome() bool {
+	for ; len(s.laggards) > 0; s.laggards = s.laggards[1:] {
+		m := s.laggards[0]
+		batch, more, err := m.copyNext()
+		if err != nil { // the segments stay, and reading the entries fails too
+			s.logger.Warn("cannot copy the entries in old segments",
+				"member", m.state.name.String(), "error", err)
+			continue
+		}
+		if batch == nil {
+			continue
+		}
+		if err := s.write(batch); err != nil {
+			s.fail(err)
+			return false
+		}
+		if !more {
+			s.laggards = s.laggards[1:]
+			s.releaseSegments()
+		}
+		return true
+	}
+	return false
+}
+
+// copyNext returns a batch with the next copies, or nil if there are none, and whether there are
+// more.
+func (m *member) copyNext() (batch *writeBatch, more bool, err error) {
+	next := format.Copy{First: m.state.compactedIndex + 1, Last: m.state.last}
+	if c := &m.state.copies; c.next != 0 {
+		next = format.Copy{First: c.next, Last: c.last}
+	}
+	entries, err := m.ReadEntries(next.First, next.Last+1, m.store.opts.copyBytes)
+	if err != nil || len(entries) == 0 { // none: they are about to be truncated
+		return nil, false, err
+	}
+	batch = newWriteBatch()
+	batch.addCopies(m.state.key, next, entries)
+	batch.addWaiter(waiter{member: m})
+	return batch, entries[len(entries)-1].Index < next.Last, nil
+}

@@ -1,0 +1,90 @@
+package persist
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"sync"
+
+	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// Names in the directory of a store.
+const (
+	lockName     = "LOCK"
+	snapshotsDir = "snapshots"
+	// lostLog is the file in the [DamageError] for a store without segments.
+	lostLog = "*" + format.SegmentSuffix
+)
+
+// Open opens the store in a directory, and creates it if there is none. It returns when everything
+// is recovered and durable. The directory belongs to the store until Close. Errors are [ErrLocked],
+// [ErrClusterMismatch], [ErrVersion], a [*DamageError], or those of the disk. After the first four,
+// nothing in the directory has been changed.
+//
+// Open migrates a store of commit 4b782e1. That needs room for a copy of the log, and is safe
+// against a crash at any point. Afterwards, that commit cannot read the store.
+func Open(dir string, opts Options) (*Store, error) {
+	s, err := open(dir, opts)
+	if err != nil {
+		return nil, err
+	}
+	if !s.opts.synchronous {
+		go s.run()
+		s.prepareSpare() // for the next segment or the next opening
+	}
+	if s.opts.ClusterID != "" {
+		if err := s.BindCluster(s.opts.ClusterID); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	return s, nil
+}
+
+func open(dir string, opts Options) (*Store, error) {
+	if dir == "" {
+		return nil, errors.New(`persist: opening a store: want a directory, such as "."`)
+	}
+	if err := opts.Validate(); err != nil {
+		return nil, err
+	}
+	opts = opts.withDefaults()
+	dir = filepath.Clean(dir)
+	s := &Store{
+		dir: dir, opts: opts, logger: opts.Logger.Named("persist"),
+		pool: &segmentPool{fs: opts.fs, dir: dir, size: opts.SegmentBytes},
+		wal:  &wal{fs: opts.fs, dir: dir, random: opts.randomNonZero},
+		wake: make(chan struct{}, 1), done: make(chan struct{}),
+	}
+	s.wal.pool, s.background.synchronous = s.pool, opts.synchronous
+	s.closeOnce = sync.OnceValue(s.close)
+	err := opts.fs.MkdirAll(dir)
+	if err == nil {
+		s.lock, err = lock(opts.fs, dir)
+	}
+	if errors.Is(err, ErrLocked) {
+		return nil, err
+	}
+	if err != nil {
+		return nil, fmt.Errorf("persist: opening the store in %s: %w", dir, err)
+	}
+	if err := s.recover(); err != nil {
+		s.background.stop()
+		return nil, errors.Join(err, s.wal.close(), s.lock.Close())
+	}
+	return s, nil
+}
+
+// Lock keeps stores from using a directory until the result is closed. The error for a directory in
+// use is [ErrLocked].
+func Lock(dir string) (io.Closer, error) { return lock(vfs.OS{}, filepath.Clean(dir)) }
+
+func lock(fs vfs.FS, dir string) (io.Closer, error) {
+	l, err := fs.Lock(filepath.Join(dir, lockName))
+	if errors.Is(err, vfs.ErrLocked) {
+		return nil, fmt.Errorf("%w: %s", ErrLocked, dir)
+	}
+	return l, err
+}

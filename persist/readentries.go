@@ -1,0 +1,93 @@
+package persist
+
+import (
+	"fmt"
+
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist/internal/format"
+)
+
+// entryBytes is about the memory of an entry without its data.
+const entryBytes = 32
+
+// ReadEntries implements [node.Storage]. It reads run by run.
+func (m *member) ReadEntries(lo, hi node.Index, bytesMax int) ([]node.Entry, error) {
+	var entries []node.Entry
+	for bytes := 0; lo < hi; {
+		r, last, ok := m.findRun(lo)
+		if !ok {
+			return entries, nil
+		}
+		read, err := m.readRun(r, lo, min(last, hi-1))
+		if err != nil {
+			return nil, err
+		}
+		if len(read) == 0 { // released, copied to another segment, or closed with the store
+			if err := m.store.failure(); err != nil {
+				return entries, err
+			}
+			continue
+		}
+		for _, e := range read {
+			if bytes += len(e.Data) + entryBytes; bytes > bytesMax && len(entries) > 0 {
+				return entries, nil
+			}
+			entries = append(entries, e)
+		}
+		lo = entries[len(entries)-1].Index + 1
+	}
+	return entries, nil
+}
+
+// findRun returns the run with the durable entry i and the index of its last entry.
+func (m *member) findRun(i node.Index) (r run, last node.Index, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	entries, last := m.state.entries, m.durableLast()
+	n := entries.upTo(i)
+	if n == 0 || i <= m.state.compactedIndex || i > last {
+		return run{}, 0, false
+	}
+	if n < len(entries) {
+		last = min(last, entries[n].first-1)
+	}
+	return entries[n-1], last, true
+}
+
+// readRun reads the entries lo to last of a run, or none if the segment has been released.
+func (m *member) readRun(r run, lo, last node.Index) (entries []node.Entry, err error) {
+	g := r.segment
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	if g.file == nil {
+		return nil, nil
+	}
+	data := make([]byte, r.bytes)
+	if _, err := g.file.ReadAt(data, r.offset); err != nil {
+		return nil, fmt.Errorf("persist: reading entries %d to %d of member %v: %w", lo, last,
+			m.state.name, err)
+	}
+	for i, rest := r.first, data; i <= last; i++ {
+		record, after, err := format.Next(rest)
+		record.IsEarly = g.isEarly
+		var e node.Entry
+		if err == nil {
+			e, err = record.Entry()
+		}
+		entry := record.Kind == format.KindEntry && record.Key == m.state.key
+		if err == nil && (!entry || e.Index != i || e.Term != r.term) {
+			err = fmt.Errorf("got a %v with index %d and term %d", record.Kind, e.Index, e.Term)
+		}
+		if err != nil {
+			return nil, &DamageError{
+				Dir: m.store.dir, File: g.name, Offset: r.offset + int64(len(data)-len(rest)),
+				Detail: fmt.Sprintf("entry %d: %v", i, err), Members: []MemberName{m.state.name},
+			}
+		}
+		if i >= lo {
+			entries = append(entries, e)
+		}
+		rest = after
+	}
+	return entries, nil
+}
