@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/remote/certs"
 )
 
@@ -67,7 +68,7 @@ func (c *certsCommand) write() error {
 
 // clusterIn returns the cluster of the certificates in a directory, or "" if there are none.
 func clusterIn(dir string) string {
-	files, _ := filepath.Glob(filepath.Join(escape(dir), "*.crt")) // the pattern is valid
+	files, _ := filepath.Glob(filepath.Join(rescue.Escape(dir), "*.crt")) // the pattern is valid
 	for _, file := range files {
 		text, _ := os.ReadFile(file)
 		if block, _ := pem.Decode(text); block != nil {

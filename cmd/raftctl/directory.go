@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/persist"
 )
 
@@ -36,7 +37,8 @@ const storesMax = 5
 
 // storesBelow names some directories in this one that have stores.
 func storesBelow(dir string) string {
-	segments, _ := filepath.Glob(filepath.Join(escape(dir), "*", "*.wal")) // the pattern is valid
+	pattern := filepath.Join(rescue.Escape(dir), "*", "*.wal")
+	segments, _ := filepath.Glob(pattern) // the pattern is valid
 	var stores []string
 	for _, segment := range segments {
 		if store := filepath.Dir(segment); !slices.Contains(stores, store) {
@@ -50,11 +52,6 @@ func storesBelow(dir string) string {
 		stores = append(stores[:storesMax], "others")
 	}
 	return ", but there are stores in " + strings.Join(stores, ", ")
-}
-
-// escape returns a pattern that matches only the path.
-func escape(path string) string {
-	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 
 // unknownGroup returns the error for a store without members of a group.

@@ -14,6 +14,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -133,9 +134,7 @@ func TestRecoveryOfAnEarlyStore(t *testing.T) {
 func TestSalvageCombinesEarlyAndMigratedStores(t *testing.T) {
 	early, migrated := earlyMembers(t)
 	want, into := lastCommands(t, early), t.TempDir()
-	store, err := persist.Open(migrated, persist.Options{SegmentBytes: 1 << 16})
-	must(t, err)
-	must(t, store.Close())
+	must(t, rescue.WithStore(migrated, func(*persist.Store) error { return nil }))
 	damageEntry(t, early, want[10])
 	expectOutput(t, exitFailed, "damaged", "wal", "verify", early)
 	args := []string{"recover", "--group", "journal", "--into", into, early}

@@ -1,18 +1,15 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -36,12 +33,6 @@ func (*recoverCommand) Help() string {
 		"command only reads them, and combines their intact snapshots and entries."
 }
 
-// A survivor is a member of the group in a directory.
-type survivor struct {
-	persist.MemberInfo
-	dir string
-}
-
 func (c *recoverCommand) Run(out *printer) (err error) {
 	var locks []io.Closer
 	unlock := func() (err error) {
@@ -58,7 +49,7 @@ func (c *recoverCommand) Run(out *printer) (err error) {
 			return fmt.Errorf("the directory %s is named twice", dir)
 		}
 		store, err := inspect(dir, func(dir string) (*persist.Inspection, error) {
-			if !hasStore(dir) { // the lock would leave a file
+			if !rescue.HasStore(dir) { // the lock would leave a file
 				return nil, persist.ErrNoStore
 			}
 			lock, err := persist.Lock(dir)
@@ -90,18 +81,11 @@ func isSame(a, b string) bool {
 	return os.SameFile(first, second)
 }
 
-// hasStore reports whether a directory has segments or snapshots.
-func hasStore(dir string) bool {
-	segments, _ := filepath.Glob(filepath.Join(escape(dir), "*.wal")) // the patterns are valid
-	snapshots, _ := filepath.Glob(filepath.Join(escape(dir), "snapshots", "*.snap"))
-	return len(segments)+len(snapshots) > 0
-}
-
 // recoverInPlace continues with the newest log in the locked stores.
 func (c *recoverCommand) recoverInPlace(
 	out *printer, stores []*persist.Inspection, unlock func() error,
 ) error {
-	var survivors []survivor
+	var survivors []rescue.Survivor
 	for _, store := range stores {
 		found, err := c.survivorsIn(store)
 		if err != nil {
@@ -109,10 +93,8 @@ func (c *recoverCommand) recoverInPlace(
 		}
 		survivors = append(survivors, found...)
 	}
-	slices.SortStableFunc(survivors, func(a, b survivor) int {
-		return cmp.Or(cmp.Compare(b.LastTerm, a.LastTerm), cmp.Compare(b.Last, a.Last))
-	})
-	if err := checkGroupIDs(survivors); err != nil {
+	rescue.SortNewestFirst(survivors)
+	if err := rescue.CheckGroupIDs(survivors); err != nil {
 		return err
 	}
 	c.describe(out, survivors)
@@ -144,7 +126,9 @@ func (c *recoverCommand) recoverInPlace(
 }
 
 // survivorsIn returns the members of the group in a directory.
-func (c *recoverCommand) survivorsIn(store *persist.Inspection) (found []survivor, err error) {
+func (c *recoverCommand) survivorsIn(
+	store *persist.Inspection,
+) (found []rescue.Survivor, err error) {
 	if !store.OK() {
 		return nil, fmt.Errorf("%s is damaged: add --into NEW-DIR to salvage its intact parts, "+
 			"or leave it out", store.Dir)
@@ -153,7 +137,7 @@ func (c *recoverCommand) survivorsIn(store *persist.Inspection) (found []survivo
 	for _, m := range store.Members {
 		isKnown = isKnown || m.Group == c.Group
 		if m.Group == c.Group && m.Last > 1 { // the first entry only has the founders
-			found = append(found, survivor{m, store.Dir})
+			found = append(found, rescue.Survivor{MemberInfo: m, Dir: store.Dir})
 		}
 	}
 	switch {
@@ -167,34 +151,16 @@ func (c *recoverCommand) survivorsIn(store *persist.Inspection) (found []survivo
 	return found, nil
 }
 
-// checkGroupIDs returns an error if the logs are not of one group, so that comparing them makes no
-// sense.
-func checkGroupIDs(survivors []survivor) error {
-	first := survivors[0]
-	for _, s := range survivors[1:] {
-		if first.Configuration.Group == 0 {
-			first = s
-		}
-		a, b := first.Configuration.Group, s.Configuration.Group
-		if a != b && a != 0 && b != 0 {
-			return fmt.Errorf("%s and %s belong to different groups of the same name, for example "+
-				"because one was recovered before: name only the directories of one", first.dir,
-				s.dir)
-		}
-	}
-	return nil
-}
-
 // describe prints the survivors, and the missing entries. The first survivor has
 // the newest log.
-func (c *recoverCommand) describe(out *printer, survivors []survivor) {
+func (c *recoverCommand) describe(out *printer, survivors []rescue.Survivor) {
 	lines := [][]string{
 		{"MEMBER", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "DIRECTORY"},
 	}
 	for _, s := range survivors {
 		lines = append(lines, []string{
 			s.String(), fmt.Sprint(s.Last), fmt.Sprint(s.LastTerm), fmt.Sprint(s.Commit),
-			lastWrite(s.Time), s.dir,
+			lastWrite(s.Time), s.Dir,
 		})
 	}
 	out.table(lines)
@@ -203,7 +169,8 @@ func (c *recoverCommand) describe(out *printer, survivors []survivor) {
 	for _, m := range newest.Configuration.Members {
 		if m.Suffrage == node.Voter {
 			voters++
-			if slices.ContainsFunc(survivors, func(s survivor) bool { return s.ID == m.ID }) {
+			isVoter := func(s rescue.Survivor) bool { return s.ID == m.ID }
+			if slices.ContainsFunc(survivors, isVoter) {
 				surviving++
 			}
 		}
@@ -231,32 +198,17 @@ func lastWrite(t time.Time) string {
 }
 
 // recover makes the first survivor the only member of a new group, and deletes the others.
-func (c *recoverCommand) recover(out *printer, survivors []survivor) error {
+func (c *recoverCommand) recover(out *printer, survivors []rescue.Survivor) error {
 	newest := survivors[0]
-	err := withStore(newest.dir, func(s *persist.Store) error {
-		m, err := s.Open(newest.Group, newest.ID)
-		if err != nil {
-			return err
-		}
-		if err = node.Recover(m.Log(), newest.ID, newGroupID()); err == nil {
-			err = commit(m)
-		}
-		return errors.Join(err, m.Close())
-	})
-	if err != nil {
+	if err := rescue.Recover(newest); err != nil {
 		return err
 	}
 	for _, other := range survivors[1:] {
-		err := withStore(other.dir, func(s *persist.Store) error {
-			// A Value that has joined keeps its ID in this file. It needs a new one.
-			idFile := filepath.Join(other.dir, other.Group+".member")
-			return errors.Join(s.Delete(other.Group, other.ID), os.RemoveAll(idFile))
-		})
-		if err != nil {
+		if err := rescue.Delete(other); err != nil {
 			return fmt.Errorf("the new group exists, but the old member %v in %s does, too: %w",
-				other, other.dir, err)
+				other, other.Dir, err)
 		}
-		out.line("The old member %d is deleted from %s.", other.ID, other.dir)
+		out.line("The old member %d is deleted from %s.", other.ID, other.Dir)
 	}
 	out.line("Member %d is the only member of the new group.\n\nNext steps:\n"+
 		"1. Start member %d as before.", newest.ID, newest.ID)
@@ -275,30 +227,4 @@ func (p *printer) describeJoining(first node.ID, old node.Configuration) {
 		"with the address of member %d as Options.Join, and with Options.ID from %d on.\n"+
 		"A member of the old group that comes back cannot join the new one. Both report "+
 		"GROUP_CONFLICT.", first, last+1)
-}
-
-// segmentBytes is small, because the disk may be almost full. The next process uses its own size.
-const segmentBytes = 1 << 20
-
-// withStore opens a store for a change.
-func withStore(dir string, change func(*persist.Store) error) error {
-	s, err := persist.Open(dir, persist.Options{
-		Logger: hclog.NewNullLogger(), SegmentBytes: segmentBytes,
-	})
-	if err != nil {
-		return err
-	}
-	return cmp.Or(change(s), s.Close())
-}
-
-// newGroupID returns a random id.
-func newGroupID() node.GroupID { return node.GroupID(rand.Uint64() | 1) }
-
-// commit waits until the writes to a log are durable.
-func commit(m node.Storage) error {
-	done := make(chan error, 1)
-	if m.Sync(1, func(_ uint64, err error) { done <- err }) {
-		return nil
-	}
-	return <-done
 }

@@ -17,6 +17,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/proxytest"
@@ -175,7 +176,7 @@ func TestRecoverAfterALostMajority(t *testing.T) {
 func makeMember(t *testing.T, id node.ID, group node.GroupID, term node.Term, last node.Index) string {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, withStore(dir, func(s *persist.Store) error {
+	must(t, rescue.WithStore(dir, func(s *persist.Store) error {
 		for _, name := range []string{"a", "b"} {
 			m, err := s.Open(name, id)
 			must(t, err)
@@ -188,7 +189,7 @@ func makeMember(t *testing.T, id node.ID, group node.GroupID, term node.Term, la
 			must(t, m.Log().SetHardState(node.HardState{Term: term}))
 			must(t, m.Log().Append(entries))
 			m.Log().SetCommit(last - 1)
-			must(t, commit(m))
+			must(t, rescue.Commit(m))
 			must(t, m.Close())
 		}
 		return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/proxytest"
@@ -23,7 +24,7 @@ func backUp(t *testing.T, dir, group string) string {
 	name := filepath.Join(t.TempDir(), "backup")
 	file, err := os.Create(name)
 	must(t, err)
-	must(t, withStore(dir, func(s *persist.Store) error {
+	must(t, rescue.WithStore(dir, func(s *persist.Store) error {
 		m, err := s.Open(group, 1)
 		must(t, err)
 		meta := m.Log().Snapshot()
@@ -75,7 +76,9 @@ func TestRestoreErrors(t *testing.T) {
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "cut"), content[:len(content)-1], 0o600))
 	used, running := makeStore(t), t.TempDir()
-	s, err := persist.Open(running, persist.Options{Logger: hclog.NewNullLogger(), SegmentBytes: segmentBytes})
+	s, err := persist.Open(running, persist.Options{
+		Logger: hclog.NewNullLogger(), SegmentBytes: rescue.SegmentBytes,
+	})
 	must(t, err)
 	defer s.Close()
 	for want, args := range map[string][]string{

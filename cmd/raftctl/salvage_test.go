@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/proxytest"
@@ -101,13 +102,13 @@ func TestSalvageContinuesASnapshot(t *testing.T) {
 // entries from 3 on. With "+" it is committed, and with "!" damaged.
 func writeLog(t *testing.T, words string) string {
 	dir := t.TempDir()
-	must(t, createMember(dir, "g", 1, func(m node.Storage) error {
+	must(t, rescue.CreateMember(dir, "g", 1, func(m node.Storage) error {
 		log := m.Log()
 		must(t, log.Append([]node.Entry{
 			{Index: 1, Term: 1, Kind: node.EntryConfiguration, Data: node.Voters(1, 2).Encode()},
 		}))
 		for word := range strings.FieldsSeq(words) {
-			must(t, commit(m))
+			must(t, rescue.Commit(m))
 			e := node.Entry{
 				Index: node.Index(word[0] - '0'), Term: node.Term(word[1]),
 				Kind: node.EntryCommand, Data: []byte(strings.TrimSuffix(word, "+")),

@@ -1,0 +1,144 @@
+package rescue
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// An entryID identifies an entry and all entries before it, in every log of a group (§3.5).
+type entryID struct {
+	index node.Index
+	term  node.Term
+}
+
+// compareIDs orders the ends of logs as an election does.
+func compareIDs(a, b entryID) int {
+	return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.index, b.index))
+}
+
+// A Salvage is the intact data of a group in several directories, which may all be damaged.
+type Salvage struct {
+	group    string
+	snapshot *persist.Backup // the newest intact one, or nil
+	base     entryID         // of the snapshot
+	// entries are those after the snapshot, including truncated ones.
+	entries map[entryID]node.Entry
+	// previous has the term of the entry before, if a log has both without damage between them.
+	previous  map[entryID]node.Term
+	committed map[entryID]bool
+	newest    entryID         // the newest entry that any record names
+	groups    map[string]bool // all that the directories name
+	unnamed   int             // the number of entries of unknown groups
+}
+
+// NewSalvage returns an empty salvage. The caller closes it.
+func NewSalvage(group string) *Salvage {
+	return &Salvage{
+		group: group, entries: map[entryID]node.Entry{}, previous: map[entryID]node.Term{},
+		committed: map[entryID]bool{}, groups: map[string]bool{},
+	}
+}
+
+// Read adds the intact data in a directory, and returns the member that it belongs to.
+func (s *Salvage) Read(dir string) (Survivor, error) {
+	v := Survivor{Dir: dir}
+	err := errors.Join(s.readSnapshots(&v), s.readLog(&v))
+	return v, err
+}
+
+// Close closes the snapshot that the salvage has chosen.
+func (s *Salvage) Close() {
+	if s.snapshot != nil {
+		s.snapshot.Close()
+	}
+}
+
+// readSnapshots keeps the newest intact snapshot.
+func (s *Salvage) readSnapshots(v *Survivor) error {
+	files, _ := filepath.Glob(Escape(filepath.Join(v.Dir, "snapshots", s.group)) + "-*.snap")
+	for _, file := range files {
+		b, err := persist.OpenBackup(file)
+		if errors.Is(err, persist.ErrDamaged) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		if b.Group == s.group && b.Meta.Index > v.Snapshot {
+			v.Snapshot, v.Configuration = b.Meta.Index, b.Meta.Configuration
+		}
+		if b.Group != s.group || b.Meta.Index <= s.base.index {
+			b.Close()
+			continue
+		}
+		s.Close()
+		s.snapshot, s.base = b, entryID{b.Meta.Index, b.Meta.Term}
+	}
+	return nil
+}
+
+// readLog adds the intact records of a directory.
+func (s *Salvage) readLog(v *Survivor) error {
+	names, deleted := map[node.Incarnation]persist.MemberName{}, map[node.Incarnation]bool{}
+	err := persist.Salvage(v.Dir, func() {}, func(r *persist.RecordInfo) error {
+		names[r.Incarnation] = cmp.Or(r.Member, names[r.Incarnation])
+		deleted[r.Incarnation] = r.Kind == "delete" // the last record of a member
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	// logs has the terms in the log of each member. A gap may hide a truncation, so it clears them.
+	logs := map[node.Incarnation]map[node.Index]node.Term{}
+	return persist.Salvage(v.Dir, func() { clear(logs) }, func(r *persist.RecordInfo) error {
+		name := names[r.Incarnation]
+		if name.Group != "" {
+			s.groups[name.Group] = true
+		} else if r.Kind == "entry" {
+			s.unnamed++
+		}
+		if name.Group != s.group || deleted[r.Incarnation] {
+			return nil
+		}
+		if logs[r.Incarnation] == nil || r.Kind == "install" {
+			logs[r.Incarnation] = map[node.Index]node.Term{0: 0}
+		}
+		v.MemberName = name
+		return s.add(v, logs[r.Incarnation], r)
+	})
+}
+
+// add adds a record of a member, whose log has these terms.
+func (s *Salvage) add(v *Survivor, terms map[node.Index]node.Term, r *persist.RecordInfo) error {
+	id, e := entryID{r.Index, r.Term}, r.Entry
+	switch r.Kind {
+	case "commit":
+		s.committed[entryID{r.Index, terms[r.Index]}] = true
+	case "entry", "install", "compact", "checkpoint":
+		terms[r.Index] = r.Term
+		s.newest = slices.MaxFunc([]entryID{s.newest, id}, compareIDs)
+	}
+	if e.Kind == node.EntryConfiguration && e.Index > v.Snapshot {
+		v.Configuration, _ = node.DecodeConfiguration(e.Data) // a member has validated it
+	}
+	if v.Last = cmp.Or(e.Index, v.Last); e.Index <= s.base.index {
+		return nil
+	}
+	other, ok := s.entries[id]
+	if ok && e.Index > 1 && (other.Time != e.Time || !bytes.Equal(other.Data, e.Data)) {
+		return fmt.Errorf("entry %d differs in %s: the directories belong to different groups of "+
+			"the same name; name only those of one, or move it away", e.Index, v.Dir)
+	}
+	e.Data = slices.Clone(e.Data)
+	s.entries[id] = e
+	if term, ok := terms[e.Index-1]; ok {
+		s.previous[id] = term
+	}
+	return nil
+}

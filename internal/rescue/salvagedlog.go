@@ -1,0 +1,97 @@
+package rescue
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/node"
+)
+
+// A SalvagedLog is the newest log that a [Salvage] can prove. It is valid until that is closed.
+type SalvagedLog struct {
+	// Snapshot is the index of its snapshot, or zero, and Last that of its last entry. Newest is
+	// that of the newest entry that any record names.
+	Snapshot, Last, Newest node.Index
+	// Unnamed is the number of entries that were ignored because their group is unknown.
+	Unnamed int
+
+	salvage *Salvage
+	entries []node.Entry
+}
+
+// Log combines the data that was read. It returns an error if that is too little for a group.
+func (s *Salvage) Log() (*SalvagedLog, error) {
+	entries := s.newestLog()
+	last := s.base.index + node.Index(len(entries))
+	if last <= 1 && len(s.groups) > 0 && !s.groups[s.group] {
+		return nil, fmt.Errorf("the directories have no group %q; they have the groups: %s",
+			s.group, strings.Join(slices.Sorted(maps.Keys(s.groups)), ", "))
+	}
+	if last <= 1 { // the first entry only has the founders
+		return nil, fmt.Errorf("the directories have neither an intact snapshot of the group %q "+
+			"nor the start of its log: name more directories, or restore a backup", s.group)
+	}
+	return &SalvagedLog{
+		Snapshot: s.base.index, Last: last, Newest: s.newest.index, Unnamed: s.unnamed,
+		salvage: s, entries: entries,
+	}, nil
+}
+
+// Found founds a group with this log and one member in a directory.
+func (l *SalvagedLog) Found(dir string, id node.ID) error {
+	return CreateMember(dir, l.salvage.group, id, func(m node.Storage) error {
+		return l.salvage.write(m, id, l.entries)
+	})
+}
+
+// newestLog returns the newest log that provably continues the snapshot. The highest term at each
+// index would be wrong: an entry of an older term can replace one of a newer term (figure 3.7).
+func (s *Salvage) newestLog() (entries []node.Entry) {
+	before := func(id entryID) entryID {
+		if term, ok := s.previous[id]; ok {
+			return entryID{id.index - 1, term}
+		}
+		return entryID{id.index - 1, id.term} // if it exists, one leader has appended both
+	}
+	last, connected := s.base, map[entryID]bool{s.base: true}
+	for _, id := range slices.SortedFunc(maps.Keys(s.entries), compareIDs) {
+		if connected[before(id)] {
+			last, connected[id] = id, true
+		}
+	}
+	// A later leader, whose entries are not connected, may have replaced uncommitted entries.
+	if last.term < s.newest.term {
+		last = s.base
+		for id := range s.committed {
+			if connected[id] && id.index > last.index {
+				last = id
+			}
+		}
+	}
+	for id := last; id != s.base; id = before(id) {
+		entries = append(entries, s.entries[id])
+	}
+	slices.Reverse(entries)
+	return entries
+}
+
+// write fills an empty member. Only the last write makes it the voter of a group.
+func (s *Salvage) write(m node.Storage, id node.ID, entries []node.Entry) error {
+	log := m.Log()
+	err := log.SetHardState(node.HardState{Term: max(s.newest.term, s.base.term)})
+	if err == nil && s.snapshot != nil {
+		err = installSnapshot(m, s.snapshot.Meta, s.snapshot)
+	}
+	for part := range slices.Chunk(entries, 256) { // the size of a batch is limited
+		if err == nil {
+			err = errors.Join(log.Append(part), Commit(m))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(log.SetFounders(node.Voters(id)), node.Recover(log, id, newGroupID()))
+}
