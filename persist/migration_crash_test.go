@@ -129,3 +129,28 @@ func TestEarlyFilesStayUnlessTheNewSegmentIsVerified(t *testing.T) {
 		expectSameFiles(t, image, disk)
 	}
 }
+
+// The killed process of 4b782e1 has left its newest batch, which replaces a snapshot, in the page
+// cache. Once the new segment has its name, a recovery may remove the replaced snapshot.
+func TestTheEarlyLogIsDurableBeforeItIsReplaced(t *testing.T) {
+	disk, want := earlyStore(t, "unproven-tail")
+	const offset, length = 2 * format.BlockBytes, 2 * format.BlockBytes
+	name := earlyDir + "/" + format.SegmentName(10)
+	batch := disk.Content(name)[offset : offset+length]
+	must(t, disk.Zero(name, offset, length))
+	f, err := disk.OpenWritable(name)
+	must(t, err)
+	_, err = f.WriteAt(batch, offset)
+	must(t, errors.Join(err, f.Close()))
+	if storeContent(t, disk.PowerLoss(simfs.CrashPoint{})) == want {
+		t.Fatal("the newest batch is durable already")
+	}
+	var image *simfs.FS
+	disk.OnOperation(func(op simfs.Op) {
+		if op.Kind == simfs.Rename && image == nil {
+			image = disk.PowerLoss(simfs.CrashPoint{})
+		}
+	})
+	expectMigrated(t, disk, want)
+	expectMigrated(t, image, want)
+}
