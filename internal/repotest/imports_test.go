@@ -32,7 +32,7 @@ var imports = map[string]string{
 	"internal/logging":  "internal/async protoactor hclog",
 	"internal/reenter":  "internal/async protoactor",
 	"internal/repotest": "",
-	"internal/rescue":   "persist node",
+	"internal/rescue":   "persist node hclog",
 	"internal/verdict":  "actor raftpb",
 	"mailbox":           "protoactor",
 	"node":              "",
@@ -107,7 +107,7 @@ func mayImport(dir, imported string) bool {
 }
 
 // isHarness reports whether a package serves tests, as nodetest does. It may use any library.
-func isHarness(dir string) bool { return strings.HasSuffix(dir, "test") }
+func isHarness(dir string) bool { return strings.Contains(dir+"/", "test/") }
 
 func isBelow(name string, parents ...string) bool {
 	return slices.ContainsFunc(parents, func(parent string) bool {
