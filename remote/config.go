@@ -3,14 +3,9 @@ package raftremote
 import (
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"google.golang.org/protobuf/proto"
-
-	"example.com/raftactor/remote/internal/link"
 )
 
 // Config configures the connections of an actor system. The zero value of a field means its
@@ -150,68 +145,4 @@ func orDefault[T comparable](value *T, otherwise T) {
 	if *value == *new(T) {
 		*value = otherwise
 	}
-}
-
-// Identity is the verified identity of another system. It is empty with Config.Insecure.
-type Identity = link.Identity
-
-// Request is a request from another system to a raft actor.
-type Request = link.Request
-
-// AuthorizeByRole is the default of Config.Authorize. Members and clients may use a group: propose,
-// query, subscribe, and read its status. Only systems with a member's certificate may change the
-// members, transfer the leadership, and take and read snapshots.
-func AuthorizeByRole(from Identity, r Request) error {
-	if from.System != "" || !isAdministrative(r.Message) {
-		return nil
-	}
-	return fmt.Errorf("%s needs a member's certificate, with the URI raft://%s/SYSTEM; or set "+
-		"Config.Authorize at the member's system", proto.MessageName(r.Message).Name(),
-		from.Cluster)
-}
-
-func isAdministrative(m proto.Message) bool {
-	switch proto.MessageName(m) {
-	case "raftactor.v1.ChangeMembers", "raftactor.v1.TransferLeadership",
-		"raftactor.v1.TakeSnapshot", "raftactor.v1.ReadSnapshot":
-		return true
-	default:
-		return false
-	}
-}
-
-func splitAddress(address string) (host string, port uint16, err error) {
-	host, digits, err := net.SplitHostPort(address)
-	if err != nil {
-		return "", 0, errors.New("want HOST:PORT")
-	}
-	number, err := strconv.ParseUint(digits, 10, 16)
-	if err != nil || strconv.FormatUint(number, 10) != digits {
-		return "", 0, fmt.Errorf("invalid port %q: want a number from 0 to 65535", digits)
-	}
-	return host, uint16(number), nil
-}
-
-// isHost reports whether other systems can reach a host of this name.
-func isHost(host string) bool {
-	ip := net.ParseIP(host)
-	return host != "" && (ip == nil || !ip.IsUnspecified())
-}
-
-// checkAddress returns an error if an address is not that of another system.
-func checkAddress(address string) error {
-	host, port, err := splitAddress(address)
-	switch {
-	case err != nil:
-		return fmt.Errorf("invalid address %q: %w", address, err)
-	case port == 0 || !isHost(host):
-		return fmt.Errorf("invalid address %q: want a host and a port that other systems can reach",
-			address)
-	}
-	for _, b := range []byte(host) {
-		if b <= ' ' || b >= 0x7f || b == '/' || b == '@' {
-			return fmt.Errorf("invalid address %q: invalid character in the host name", address)
-		}
-	}
-	return nil
 }

@@ -47,34 +47,6 @@ var (
 	errUnused  = errors.New("the connection is not needed any more")
 )
 
-// An Activity is a connection that records whether it has received and sent anything. It is below
-// TLS, so that a large frame on a slow connection is no silence.
-type Activity struct {
-	net.Conn
-	received, sent atomic.Bool
-}
-
-// Read implements [net.Conn].
-func (a *Activity) Read(b []byte) (int, error) {
-	n, err := a.Conn.Read(b)
-	if n > 0 && !a.received.Load() {
-		a.received.Store(true)
-	}
-	return n, err
-}
-
-// Write implements [net.Conn].
-func (a *Activity) Write(b []byte) (int, error) {
-	n, err := a.Conn.Write(b)
-	if n > 0 && !a.sent.Load() {
-		a.sent.Store(true)
-	}
-	return n, err
-}
-
-// CloseWrite ends the outgoing direction.
-func (a *Activity) CloseWrite() error { return closeWrite(a.Conn) }
-
 func closeWrite(c net.Conn) error {
 	if half, ok := c.(interface{ CloseWrite() error }); ok {
 		return half.CloseWrite()
@@ -262,5 +234,21 @@ func (c *conn) rejectTooLarge(i *item) {
 		for _, m := range i.envelope.Messages {
 			i.sender.call(func(inbox node.Receiver) { inbox.TooLarge(m) })
 		}
+	}
+}
+
+// relay handles a message on a clientConn.
+func (c *conn) relay(m *actorMessage) {
+	if c.isDialed {
+		c.receiveReply(m)
+	} else {
+		c.caller.receiveRequest(m)
+	}
+}
+
+func (t *Transport) newConn(secured net.Conn, activity *Activity, identity Identity) *conn {
+	return &conn{
+		Conn: secured, t: t, activity: activity, identity: identity, done: make(chan struct{}),
+		frames: newFrameReader(secured, t.frameBytesMax()),
 	}
 }

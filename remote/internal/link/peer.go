@@ -1,12 +1,8 @@
 package link
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
@@ -38,35 +34,6 @@ type peer struct {
 	// watches are the watched raft actors of the peer. Guarded by mu.
 	watches map[watch]struct{}
 }
-
-// A forwardKey identifies a forwarded request. Only the system that received it may reply.
-type forwardKey struct {
-	system string
-	number uint64
-}
-
-type contact uint8
-
-const (
-	contactUnknown contact = iota
-	contactReachable
-	contactUnreachable
-)
-
-// forwardsAge is the time after which forwarded requests are older, or removed.
-const forwardsAge = 24 * time.Hour
-
-// Events on the event stream of the actor system.
-type (
-	// PeerReachable is published when another system is reached for the first time, or again.
-	PeerReachable struct{ System, Address string }
-	// PeerUnreachable is published when another system cannot be reached, for the first time or
-	// after it was reachable.
-	PeerUnreachable struct{ Address string }
-	// PeerRefused is published when this system or another one refuses a connection, once for each
-	// reason.
-	PeerRefused struct{ Address, Reason string }
-)
 
 // peer returns the system at an address.
 func (t *Transport) peer(address string) *peer {
@@ -146,83 +113,6 @@ func (t *Transport) removeUnused(p *peer) {
 	}
 }
 
-// setReachable reports that the peer is reached. A peer that refuses this system's members may
-// accept its clients.
-func (p *peer) setReachable(kind connKind, system string) {
-	p.mu.Lock()
-	if kind == clientConn && p.refusal != "" && time.Since(p.refusedAt) < refusalAge {
-		p.mu.Unlock()
-		return
-	}
-	before := p.contact
-	p.contact, p.refusal = contactReachable, ""
-	p.mu.Unlock()
-	if before != contactReachable {
-		p.t.cfg.Logger.Info("peer is reachable", "system", system, "address", p.address)
-		p.t.cfg.Publish(PeerReachable{System: system, Address: p.address})
-	}
-}
-
-// setUnreachable reports that the peer could not be reached.
-func (p *peer) setUnreachable(reason error) {
-	p.mu.Lock()
-	before := p.contact
-	p.contact = contactUnreachable
-	p.mu.Unlock()
-	if before != contactUnreachable {
-		p.t.cfg.Logger.Warn("peer is unreachable", "address", p.address, "error", reason)
-		p.t.cfg.Publish(PeerUnreachable{Address: p.address})
-	}
-	p.reportRefusal(reason)
-}
-
-// reportRefusal reports that this system or the peer refuses something, once for each reason.
-func (p *peer) reportRefusal(err error) {
-	var refused *RefusedError
-	if !errors.As(err, &refused) {
-		return
-	}
-	p.mu.Lock()
-	isNew := p.refusal != refused.Reason
-	p.refusal, p.refusedAt = refused.Reason, time.Now()
-	p.mu.Unlock()
-	if isNew {
-		p.t.metrics.refused.Add(1)
-		if p.t.mayWarn("peer refused", p.address, refused.Reason) {
-			p.t.cfg.Logger.Error("peer refused", "address", p.address, "reason", refused.Reason)
-		}
-		p.t.cfg.Publish(PeerRefused{Address: p.address, Reason: refused.Reason})
-	}
-}
-
-// refusalAge is the time after which a reason that was not repeated does not apply any more.
-const refusalAge = 5 * refusedPause
-
-// Refusals returns the current reasons for which there is no connection to other systems.
-func (t *Transport) Refusals() (reasons []string) {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	for address, p := range t.peers {
-		p.mu.Lock()
-		if p.refusal != "" && time.Since(p.refusedAt) < refusalAge {
-			reasons = append(reasons, fmt.Sprintf("the connection with %s is refused: %s", address,
-				p.refusal))
-		}
-		p.mu.Unlock()
-	}
-	for _, m := range t.members {
-		m.mu.RLock()
-		own, _ := m.configured.Member(m.id)
-		m.mu.RUnlock()
-		if t.cfg.Security != nil && own.System != "" && own.System != t.cfg.System {
-			reasons = append(reasons, fmt.Sprintf("member %d of group %q belongs to system %q, "+
-				"and this is system %q: the other members refuse it; check the certificate", m.id,
-				m.group, own.System, t.cfg.System))
-		}
-	}
-	return reasons
-}
-
 // eachMember calls a function for each member here that knows a member of the peer.
 func (p *peer) eachMember(call func(m *member, id node.ID)) {
 	for _, m := range p.t.allMembers() {
@@ -269,47 +159,4 @@ func (p *peer) processEnded(process uint64) {
 		e := &node.PeerEnvelope{Group: m.group, From: id, To: m.id, Stopped: true}
 		m.call(func(inbox node.Receiver) { inbox.Deliver(e) })
 	})
-}
-
-// encodeForwards encodes forwarded requests, and gives them numbers for their replies.
-func (p *peer) encodeForwards(system string, forwards []node.ForwardedRequest) (encoded []answer) {
-	for _, f := range forwards {
-		data, err := f.AppendRequest(nil)
-		if err != nil {
-			f.Drop()
-			continue
-		}
-		p.mu.Lock()
-		if now := time.Now(); now.Sub(p.rotated) > forwardsAge {
-			p.forwards, p.olderForwards, p.rotated = nil, p.forwards, now
-		}
-		if p.forwards == nil {
-			p.forwards = map[forwardKey]node.ForwardedRequest{}
-		}
-		p.lastForward++
-		p.forwards[forwardKey{system, p.lastForward}] = f
-		encoded = append(encoded, answer{p.lastForward, data})
-		p.mu.Unlock()
-	}
-	return encoded
-}
-
-// answer passes on the reply to a forwarded request.
-func (p *peer) answer(system string, a *answer) {
-	key := forwardKey{system, a.number}
-	p.mu.Lock()
-	f := cmp.Or(p.forwards[key], p.olderForwards[key])
-	delete(p.forwards, key)
-	delete(p.olderForwards, key)
-	p.mu.Unlock()
-	switch {
-	case f == nil:
-		p.t.metrics.drop(dropUnexpected, 1)
-	case len(a.data) == 0:
-		f.Drop()
-	default:
-		if err := f.Answer(slices.Clone(a.data)); err != nil {
-			p.t.Warn("invalid reply to a forwarded request", p.address, err)
-		}
-	}
 }

@@ -1,0 +1,45 @@
+package raftremote
+
+import (
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+// identityScheme is the scheme of the URI in a certificate.
+const identityScheme = "raft"
+
+// identityOf returns the identity in a certificate, which has exactly one.
+func identityOf(c *x509.Certificate) (id Identity, err error) {
+	for _, uri := range c.URIs {
+		if uri.Scheme != identityScheme {
+			continue
+		}
+		if id.Certificate != nil {
+			return Identity{}, errors.New("the certificate has two identities, want one URI " +
+				"raft://CLUSTER/SYSTEM")
+		}
+		if id, err = parseIdentity(uri); err != nil {
+			return Identity{}, err
+		}
+		id.Certificate = c
+	}
+	if id.Certificate == nil {
+		return Identity{}, errors.New("the certificate has no identity: want the URI " +
+			"raft://CLUSTER/SYSTEM for a system with members, or raft://CLUSTER for a client")
+	}
+	return id, nil
+}
+
+func parseIdentity(uri *url.URL) (Identity, error) {
+	system := strings.TrimPrefix(uri.Path, "/")
+	isPlain := uri.Opaque == "" && uri.User == nil && uri.RawQuery == "" && uri.Fragment == ""
+	if !isPlain || uri.Host == "" || strings.Contains(system, "/") ||
+		len(uri.String()) > nameBytesMax {
+		return Identity{}, fmt.Errorf("invalid URI %q in a certificate: want "+
+			"raft://CLUSTER/SYSTEM, or raft://CLUSTER for a client", uri)
+	}
+	return Identity{Cluster: uri.Host, System: system}, nil
+}

@@ -1,0 +1,126 @@
+package link
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+)
+
+// Accept serves a connection that another system has dialed, after the [Preamble]. It does not
+// wait, and calls welcomed after the handshake.
+func (t *Transport) Accept(secured net.Conn, activity *Activity, identity Identity,
+	welcomed func(),
+) {
+	c := t.newConn(secured, activity, identity)
+	if !t.spawn(func() { c.serve(welcomed) }) {
+		welcomed()
+		c.close(errStopped)
+	}
+}
+
+func (c *conn) serve(welcomed func()) {
+	t := c.t
+	err := c.serverHandshake()
+	welcomed()
+	if err == nil {
+		c.queue = newQueue(t.cfg.QueueBytesMax)
+		if c.remote.kind == clientConn {
+			c.caller, c.frames.readLarge = t.addCaller(c), c.readLarge
+			defer c.caller.close()
+		} else {
+			c.peer = t.peer(c.remote.address)
+			defer c.peer.notifyLost()
+		}
+		err = c.run()
+	}
+	var refused *RefusedError
+	if errors.As(err, &refused) || errors.Is(err, errMalformed) {
+		isNew := t.WarnRejected(c.RemoteAddr(), fmt.Errorf("%q at %q: %w", c.remote.system,
+			c.remote.address, err))
+		if isNew && refused != nil && c.remote.address != "" {
+			t.cfg.Publish(PeerRefused{Address: c.remote.address, Reason: refused.Reason})
+		}
+		return
+	}
+	t.cfg.Logger.Debug("connection from another system closed", "from", c.RemoteAddr().String(),
+		"address", c.remote.address, "kind", c.remote.kind.String(), "reason", err)
+}
+
+// serverHandshake performs the handshake for a connection that another system has dialed.
+func (c *conn) serverHandshake() (err error) {
+	t := c.t
+	ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout)
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { c.close(errHandshakeTimeout) })
+	defer func() {
+		if !stop() || err != nil {
+			c.close(err)
+			err = cmp.Or(err, c.err)
+		}
+	}()
+	c.frames.bytesMax = helloBytesMax
+	if err := c.receiveHello(); err != nil {
+		return err
+	}
+	c.frames.bytesMax = t.frameBytesMax()
+	refusal := cmp.Or(t.checkPeer(&c.remote, c.identity), t.checkMember(&c.remote),
+		t.checkRoom(c))
+	if err := c.sendHello(t.hello(c.remote.kind, c.remote.address), refusal); err != nil {
+		return err
+	}
+	if refusal != nil && closeWrite(c.Conn) == nil {
+		_, _ = io.Copy(io.Discard, c.Conn) // until the other system has read the reason
+	}
+	return refusal
+}
+
+var errHandshakeTimeout = fmt.Errorf("the handshake took longer than %v", handshakeTimeout)
+
+func (t *Transport) checkRoom(c *conn) error {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return t.checkRoomLocked(c)
+}
+
+// checkRoomLocked returns an error if there are too many connections like one that another system
+// dials, or if its members have another address already.
+func (t *Transport) checkRoomLocked(c *conn) error {
+	if c.isDialed {
+		return nil
+	}
+	limit, count := t.cfg.MembersMax, 0
+	if !c.isOfMembers() {
+		limit = t.cfg.ClientsMax
+	}
+	for other := range t.conns {
+		switch {
+		case other.isDialed || other.isOfMembers() != c.isOfMembers():
+		case c.isSuccessorOf(other):
+		case c.remote.address != "" && other.remote.address != "" &&
+			other.remote.system == c.remote.system && other.remote.address != c.remote.address:
+			return refuse("%q is connected from address %s already: each system needs a name of "+
+				"its own", c.remote.system, other.remote.address)
+		default:
+			count++
+		}
+	}
+	if count >= limit {
+		return refuse("%s has %d connections like this one already, the limit", t.cfg.System, count)
+	}
+	return nil
+}
+
+// isOfMembers reports whether the other system has members, or a certificate for them.
+func (c *conn) isOfMembers() bool { return c.remote.address != "" || c.identity.System != "" }
+
+// isSuccessorOf reports whether a system has dialed c in place of other.
+func (c *conn) isSuccessorOf(other *conn) bool {
+	return !c.isDialed && !other.isDialed && c.remote.kind != clientConn &&
+		c.remote.kind == other.remote.kind && c.remote.system == other.remote.system &&
+		c.remote.address == other.remote.address
+}
+
+var errReplaced = errors.New("the other system has dialed again")

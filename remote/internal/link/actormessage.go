@@ -1,0 +1,44 @@
+package link
+
+// An actorMessage is a message between an actor or client and a raft actor in another system.
+type actorMessage struct {
+	kind actorMessageKind
+	// to is the receiver's name, and from that of the sender or the watcher, or empty. Both sides
+	// know each other by these names, and not by addresses. requestID belongs to the PID of the
+	// client's actor.
+	to, from  string
+	requestID uint32
+	// name is the full name of the protobuf message, and data the encoded message.
+	name string
+	data []byte
+}
+
+type actorMessageKind uint8
+
+const (
+	userMessage actorMessageKind = iota
+	watchMessage
+	unwatchMessage
+	terminatedMessage
+	// undeliveredMessage reports that there is no such raft actor.
+	undeliveredMessage
+)
+
+func (c *coder) actorMessage(m *actorMessage) {
+	uvarint(c, &m.kind)
+	c.string(&m.to)
+	c.string(&m.from)
+	uvarint(c, &m.requestID)
+	c.string(&m.name)
+	c.bytes(&m.data)
+	if max(len(m.to), len(m.from), len(m.name)) > nameBytesMax {
+		c.fail()
+	}
+}
+
+// nameBytesMax limits the name of an actor or a message.
+const nameBytesMax = 1 << 10
+
+func (m *actorMessage) item() item {
+	return item{message: m, bytes: itemBytes + len(m.to) + len(m.from) + len(m.data)}
+}

@@ -1,0 +1,265 @@
+package link
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/async"
+)
+
+// A caller is the process of all actors and clients in another system that send requests on one
+// connection. Their PIDs have its address.
+type caller struct {
+	conn    *conn
+	address string
+
+	mu sync.Mutex
+	// watchers are the actors here that watch one of the other system. Guarded by mu.
+	watchers map[watch]*actor.PID
+	closed   bool // guarded by mu
+}
+
+// An endedCaller is the process of all actors whose connection has ended.
+type endedCaller struct{ actor.Process }
+
+// HasEnded shows the raft actor that no caller waits for a reply.
+func (endedCaller) HasEnded() {}
+
+func (t *Transport) addCaller(c *conn) *caller {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.callerCount++
+	r := &caller{
+		conn: c, address: fmt.Sprint(callerPrefix, t.callerCount),
+		watchers: map[watch]*actor.PID{},
+	}
+	t.callers[r.address] = r
+	return r
+}
+
+// close reports the end of all the other system's actors.
+func (r *caller) close() {
+	t := r.conn.t
+	t.mu.Lock()
+	delete(t.callers, r.address)
+	t.mu.Unlock()
+	r.mu.Lock()
+	r.closed = true
+	watchers := r.watchers
+	r.watchers = nil
+	r.mu.Unlock()
+	t.Watches.RemoveAll(r)
+	for w, watcher := range watchers {
+		r.sendSystem(watcher.Id, &actor.Terminated{
+			Who: r.pid(w.watched, 0), Why: actor.TerminatedReason_AddressTerminated,
+		})
+	}
+}
+
+func (r *caller) pid(name string, requestID uint32) *actor.PID {
+	return &actor.PID{Address: r.address, Id: name, RequestId: requestID}
+}
+
+func (r *caller) sendSystem(to string, message any) {
+	t := r.conn.t
+	if process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(to); exists {
+		process.SendSystemMessage(t.localPID(to, 0), message)
+	}
+}
+
+// receiveRequest delivers a message to a raft actor.
+func (r *caller) receiveRequest(m *actorMessage) {
+	t := r.conn.t
+	member := t.memberNamed(m.to)
+	if member != nil {
+		// the message may be for any member of the group
+		m.to = fmt.Sprint(raftPrefix, member.group, "/", member.id)
+	}
+	process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(m.to)
+	switch {
+	case m.kind == terminatedMessage:
+		if r.forgetWatcher(watch{m.to, m.from}) {
+			r.terminated(m.to, m.from)
+		}
+	case m.kind == unwatchMessage:
+		t.Watches.Remove(r, r.pid(m.from, 0), m.to)
+	case (member == nil || !exists) && m.kind == watchMessage:
+		r.reply(&actorMessage{kind: terminatedMessage, to: m.from, from: m.to})
+	case member == nil || !exists:
+		r.reply(&actorMessage{
+			kind: undeliveredMessage, to: m.from, from: m.to,
+			requestID: m.requestID, data: r.describeMissing(m.to),
+		})
+	case m.kind == watchMessage:
+		if err := t.Watches.Add(r, r.pid(m.from, 0), m.to); err != nil {
+			r.conn.close(err)
+		}
+	case m.kind == userMessage:
+		r.request(member, process, m)
+	}
+}
+
+// terminated reports the end of one of the caller's actors. The end of a subscriber goes to its
+// raft actor, which handles it on this goroutine: system messages have no limit.
+func (r *caller) terminated(watcher, name string) {
+	t, message := r.conn.t, &actor.Terminated{Who: r.pid(name, 0)}
+	if member, ok := strings.CutSuffix(watcher, "/subscriptions"); ok {
+		async.Post(t.cfg.Actors, t.localPID(member, 0), message)
+	} else {
+		r.sendSystem(watcher, message)
+	}
+}
+
+// describeMissing returns the reason why a raft actor does not exist, with a few groups whose
+// status the caller may read. It returns nil if there are none, or if the group runs here.
+func (r *caller) describeMissing(name string) []byte {
+	const checkedMax, listedMax = 32, 5
+	t := r.conn.t
+	group, _, _ := strings.Cut(strings.TrimPrefix(name, raftPrefix), "/")
+	getStatus, err := DecodeRequest(string(messagePackage)+".GetStatus", nil)
+	members := t.allMembers()
+	if err != nil ||
+		slices.ContainsFunc(members, func(m *member) bool { return m.group == group }) {
+		return nil
+	}
+	var groups []string
+	for _, m := range members[:min(len(members), checkedMax)] {
+		if t.cfg.Authorize(r.conn.identity, Request{m.group, m.id, getStatus}) == nil {
+			groups = append(groups, strconv.Quote(m.group))
+		}
+	}
+	slices.Sort(groups)
+	if groups = slices.Compact(groups); len(groups) == 0 {
+		return nil
+	}
+	if len(groups) > listedMax {
+		groups = append(groups[:listedMax], "...")
+	}
+	return fmt.Appendf(nil, "no member of group %q is running at %s; groups there: %s", group,
+		t.cfg.Address, strings.Join(groups, ", "))
+}
+
+// request checks a request, and passes it to the raft actor or rejects it.
+func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
+	t := r.conn.t
+	var sender *actor.PID
+	if m.from != "" {
+		sender = r.pid(m.from, m.requestID)
+	}
+	request, err := DecodeRequest(m.name, m.data)
+	if named, ok := request.(interface{ GetSubscriber() *actor.PID }); ok &&
+		named.GetSubscriber() != nil {
+		err = errors.New("another system must send the subscriber as the sender")
+	}
+	if err == nil {
+		err = t.cfg.Authorize(r.conn.identity, Request{to.group, to.id, request})
+	}
+	if err == nil {
+		process.SendUserMessage(t.localPID(m.to, 0),
+			&actor.MessageEnvelope{Message: request, Sender: sender})
+		return
+	}
+	t.metrics.drop(dropNotAuthorized, 1)
+	if sender != nil {
+		r.SendUserMessage(sender, NewRejected(request, "DENIED", "NOT_APPLIED", err.Error()))
+	}
+}
+
+var errFull = errors.New("the client does not read its replies")
+
+func (r *caller) reply(m *actorMessage) { r.put(m.item()) }
+
+func (r *caller) put(i item) {
+	if !r.conn.queue.put(i, true) {
+		r.conn.close(errFull)
+	}
+}
+
+// SendUserMessage implements [actor.Process]. A client that does not read its replies loses the
+// connection.
+func (r *caller) SendUserMessage(pid *actor.PID, posted any) {
+	message, ok := actor.UnwrapEnvelopeMessage(posted).(proto.Message)
+	if !ok {
+		return
+	}
+	size := proto.Size(message)
+	if size > r.conn.itemBytesMax() {
+		message = NewRejected(message, "TOO_LARGE", "UNKNOWN",
+			fmt.Sprintf("the reply has %d bytes, and the client's system accepts %d", size,
+				r.conn.itemBytesMax()))
+		size = proto.Size(message)
+	}
+	i := (&actorMessage{to: pid.Id, requestID: pid.RequestId}).item()
+	i.reply, i.bytes = message, i.bytes+size
+	r.put(i)
+}
+
+// SendSystemMessage implements [actor.Process].
+func (r *caller) SendSystemMessage(pid *actor.PID, message any) {
+	m := &actorMessage{to: pid.Id}
+	switch message := message.(type) {
+	case *actor.Watch:
+		m.kind, m.from = watchMessage, message.Watcher.Id
+		r.mu.Lock()
+		closed := r.closed
+		if !closed {
+			r.watchers[watch{m.from, m.to}] = message.Watcher
+		}
+		r.mu.Unlock()
+		if closed {
+			r.sendSystem(m.from, &actor.Terminated{
+				Who: pid,
+				Why: actor.TerminatedReason_AddressTerminated,
+			})
+			return
+		}
+	case *actor.Unwatch:
+		m.kind, m.from = unwatchMessage, message.Watcher.Id
+		r.forgetWatcher(watch{m.from, m.to})
+	case *actor.Terminated:
+		m.kind, m.from = terminatedMessage, message.Who.Id
+	default:
+		return
+	}
+	r.reply(m)
+}
+
+// forgetWatcher reports whether there was such a watch.
+func (r *caller) forgetWatcher(w watch) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, exists := r.watchers[w]
+	delete(r.watchers, w)
+	return exists
+}
+
+// Stop implements [actor.Process]. It does nothing: nothing here may stop the actor.
+func (*caller) Stop(*actor.PID) {}
+
+// limitReplies closes the connections of the clients with the most waiting replies, while those of
+// all clients together exceed the limit for one queue.
+func (t *Transport) limitReplies(conns []*conn) {
+	clients := slices.DeleteFunc(conns, func(c *conn) bool { return c.caller == nil })
+	sum, sizes := 0, map[*conn]int{}
+	for _, c := range clients {
+		sizes[c] = c.queue.size()
+		sum += sizes[c]
+	}
+	if sum <= t.cfg.QueueBytesMax {
+		return
+	}
+	slices.SortFunc(clients, func(a, b *conn) int { return sizes[b] - sizes[a] })
+	for _, c := range clients {
+		if sum > t.cfg.QueueBytesMax {
+			c.close(errFull)
+			sum -= sizes[c]
+		}
+	}
+}

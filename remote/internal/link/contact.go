@@ -1,0 +1,104 @@
+package link
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+type contact uint8
+
+const (
+	contactUnknown contact = iota
+	contactReachable
+	contactUnreachable
+)
+
+// Events on the event stream of the actor system.
+type (
+	// PeerReachable is published when another system is reached for the first time, or again.
+	PeerReachable struct{ System, Address string }
+	// PeerUnreachable is published when another system cannot be reached, for the first time or
+	// after it was reachable.
+	PeerUnreachable struct{ Address string }
+	// PeerRefused is published when this system or another one refuses a connection, once for each
+	// reason.
+	PeerRefused struct{ Address, Reason string }
+)
+
+// setReachable reports that the peer is reached. A peer that refuses this system's members may
+// accept its clients.
+func (p *peer) setReachable(kind connKind, system string) {
+	p.mu.Lock()
+	if kind == clientConn && p.refusal != "" && time.Since(p.refusedAt) < refusalAge {
+		p.mu.Unlock()
+		return
+	}
+	before := p.contact
+	p.contact, p.refusal = contactReachable, ""
+	p.mu.Unlock()
+	if before != contactReachable {
+		p.t.cfg.Logger.Info("peer is reachable", "system", system, "address", p.address)
+		p.t.cfg.Publish(PeerReachable{System: system, Address: p.address})
+	}
+}
+
+// setUnreachable reports that the peer could not be reached.
+func (p *peer) setUnreachable(reason error) {
+	p.mu.Lock()
+	before := p.contact
+	p.contact = contactUnreachable
+	p.mu.Unlock()
+	if before != contactUnreachable {
+		p.t.cfg.Logger.Warn("peer is unreachable", "address", p.address, "error", reason)
+		p.t.cfg.Publish(PeerUnreachable{Address: p.address})
+	}
+	p.reportRefusal(reason)
+}
+
+// reportRefusal reports that this system or the peer refuses something, once for each reason.
+func (p *peer) reportRefusal(err error) {
+	var refused *RefusedError
+	if !errors.As(err, &refused) {
+		return
+	}
+	p.mu.Lock()
+	isNew := p.refusal != refused.Reason
+	p.refusal, p.refusedAt = refused.Reason, time.Now()
+	p.mu.Unlock()
+	if isNew {
+		p.t.metrics.refused.Add(1)
+		if p.t.mayWarn("peer refused", p.address, refused.Reason) {
+			p.t.cfg.Logger.Error("peer refused", "address", p.address, "reason", refused.Reason)
+		}
+		p.t.cfg.Publish(PeerRefused{Address: p.address, Reason: refused.Reason})
+	}
+}
+
+// refusalAge is the time after which a reason that was not repeated does not apply any more.
+const refusalAge = 5 * refusedPause
+
+// Refusals returns the current reasons for which there is no connection to other systems.
+func (t *Transport) Refusals() (reasons []string) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	for address, p := range t.peers {
+		p.mu.Lock()
+		if p.refusal != "" && time.Since(p.refusedAt) < refusalAge {
+			reasons = append(reasons, fmt.Sprintf("the connection with %s is refused: %s", address,
+				p.refusal))
+		}
+		p.mu.Unlock()
+	}
+	for _, m := range t.members {
+		m.mu.RLock()
+		own, _ := m.configured.Member(m.id)
+		m.mu.RUnlock()
+		if t.cfg.Security != nil && own.System != "" && own.System != t.cfg.System {
+			reasons = append(reasons, fmt.Sprintf("member %d of group %q belongs to system %q, "+
+				"and this is system %q: the other members refuse it; check the certificate", m.id,
+				m.group, own.System, t.cfg.System))
+		}
+	}
+	return reasons
+}

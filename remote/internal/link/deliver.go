@@ -1,0 +1,88 @@
+package link
+
+import (
+	"cmp"
+
+	"example.com/raftactor/node"
+)
+
+// deliver delivers an envelope from another system to its member.
+func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
+	m := c.t.member(e.Group, e.To)
+	if m == nil {
+		c.t.metrics.drop(dropNoMember, 1)
+		c.declineForwards(forwards)
+		return
+	}
+	if err := m.admit(e, c); err != nil {
+		c.t.metrics.drop(dropNotAdmitted, 1)
+		c.declineForwards(forwards)
+		c.peer.reportRefusal(err)
+		return
+	}
+	e.FromAddress = c.remote.address
+	for _, message := range e.Messages {
+		message.Head().FromSystem = c.identity.System
+	}
+	if !m.isConfigured(e.From) {
+		c.declineForwards(forwards) // they are checked by members only
+		forwards = nil
+	}
+	for _, encoded := range forwards {
+		if f := c.acceptForward(m, encoded); f != nil {
+			e.Forwards = append(e.Forwards, f)
+		}
+	}
+	if !m.call(func(inbox node.Receiver) { inbox.Deliver(e) }) {
+		dropForwards(e)
+	}
+}
+
+// admit checks whether another system may speak for the sender of an envelope, and records the
+// address of a member that has moved.
+func (m *member) admit(e *node.PeerEnvelope, c *conn) error {
+	from, address := e.From, c.remote.address
+	m.mu.RLock()
+	known, _ := m.configured.Member(from)
+	route := cmp.Or(m.moved[from], known.Address)
+	m.mu.RUnlock()
+	switch {
+	case known.System != "" && known.System != c.identity.System:
+		return refuse("%q at %s speaks for member %d of group %q, which belongs to system %q: to "+
+			"move a member to another system, remove it and add it again",
+			c.remote.system, address, from, m.group, known.System)
+	case known.Address != "" && known.Address != address && !hasMoved(e, known, route == address):
+		return refuse("%q at %s speaks for member %d of group %q, whose address is %s: check the "+
+			"members' addresses", c.remote.system, address, from, m.group, known.Address)
+	case route == address:
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.moved, from)
+	if known.Address != address && len(m.moved) < movedMax {
+		if m.moved == nil {
+			m.moved = map[node.ID]string{}
+		}
+		m.moved[from] = address
+	}
+	return nil
+}
+
+func (m *member) isConfigured(id node.ID) bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	_, isConfigured := m.configured.Member(id)
+	return isConfigured
+}
+
+// hasMoved reports whether the sender of an envelope is a member that has moved to another address:
+// it knows the incarnation of the member's storage.
+func hasMoved(e *node.PeerEnvelope, known node.Member, isAdmitted bool) bool {
+	for _, m := range e.Messages {
+		if m.Head().FromIncarnation != known.Incarnation {
+			return false
+		}
+	}
+	return known.Incarnation != 0 && (isAdmitted || len(e.Messages) > 0)
+}

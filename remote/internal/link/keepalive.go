@@ -1,0 +1,82 @@
+package link
+
+import (
+	"maps"
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// ticksPerTimeout is the number of ticks in PeerTimeout.
+const ticksPerTimeout = 5
+
+// tick checks all connections at regular intervals. It counts ticks and not time: after this
+// process was suspended, the others have time to send something.
+func (t *Transport) tick() {
+	ticker := time.NewTicker(t.cfg.PeerTimeout / ticksPerTimeout)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-t.ctx.Done():
+			return
+		}
+		t.mu.RLock()
+		conns := make([]*conn, 0, len(t.conns))
+		for c := range t.conns {
+			conns = append(conns, c)
+		}
+		peers := slices.Collect(maps.Values(t.peers))
+		t.mu.RUnlock()
+		for _, c := range conns {
+			c.tick()
+		}
+		t.limitReplies(conns)
+		for _, p := range peers {
+			t.removeUnused(p)
+		}
+	}
+}
+
+// tick closes a silent connection, and sends a frame if this side has sent nothing.
+func (c *conn) tick() {
+	if c.silentTicks++; c.activity.received.Swap(false) || c.isPaused.Load() {
+		c.silentTicks = 0
+	}
+	if c.silentTicks > ticksPerTimeout {
+		c.close(errTimeout)
+	}
+	if !c.activity.sent.Swap(false) {
+		c.keepalive.Store(true)
+		c.queue.notify()
+	}
+}
+
+// An Activity is a connection that records whether it has received and sent anything. It is below
+// TLS, so that a large frame on a slow connection is no silence.
+type Activity struct {
+	net.Conn
+	received, sent atomic.Bool
+}
+
+// Read implements [net.Conn].
+func (a *Activity) Read(b []byte) (int, error) {
+	n, err := a.Conn.Read(b)
+	if n > 0 && !a.received.Load() {
+		a.received.Store(true)
+	}
+	return n, err
+}
+
+// Write implements [net.Conn].
+func (a *Activity) Write(b []byte) (int, error) {
+	n, err := a.Conn.Write(b)
+	if n > 0 && !a.sent.Load() {
+		a.sent.Store(true)
+	}
+	return n, err
+}
+
+// CloseWrite ends the outgoing direction.
+func (a *Activity) CloseWrite() error { return closeWrite(a.Conn) }

@@ -1,0 +1,83 @@
+package link
+
+import "example.com/raftactor/node"
+
+// split passes on the parts of an envelope for each kind of connection. A part has frameBytes at
+// most, or one message or request. After one that was not sent, there are no more of its kind.
+func (m *member) split(e *node.PeerEnvelope, send func(connKind, *node.PeerEnvelope) bool) {
+	if len(e.Messages) == 1 && len(e.Forwards) == 0 && e.Chunk == nil && e.Ack == nil &&
+		e.Checksum == nil { // most envelopes
+		send(connFor(e.Messages[0]), e)
+		return
+	}
+	var parts [connKinds]*node.PeerEnvelope
+	var sizes [connKinds]int
+	var failed [connKinds]bool
+	flush := func(kind connKind) {
+		if parts[kind] != nil && failed[kind] {
+			dropForwards(parts[kind])
+		} else if parts[kind] != nil {
+			failed[kind] = !send(kind, parts[kind])
+		}
+		parts[kind], sizes[kind] = nil, 0
+	}
+	part := func(kind connKind, bytes int) *node.PeerEnvelope {
+		if sizes[kind]+bytes > frameBytes {
+			flush(kind)
+		}
+		if parts[kind] == nil {
+			parts[kind] = &node.PeerEnvelope{Group: e.Group, From: e.From, To: e.To}
+		}
+		sizes[kind] += bytes
+		return parts[kind]
+	}
+	for _, message := range e.Messages {
+		p := part(connFor(message), messageBytes(message))
+		p.Messages = append(p.Messages, message)
+	}
+	for _, f := range e.Forwards {
+		p := part(entriesConn, itemBytes+f.Bytes())
+		p.Forwards = append(p.Forwards, f)
+	}
+	if e.Chunk != nil {
+		part(snapshotConn, 0).Chunk = e.Chunk
+	}
+	if e.Ack != nil {
+		part(controlConn, 0).Ack = e.Ack
+	}
+	if e.Checksum != nil {
+		part(controlConn, 0).Checksum = e.Checksum
+	}
+	for kind := range connKinds {
+		flush(kind)
+	}
+}
+
+// connFor returns the kind of connection for a message.
+func connFor(m node.Message) connKind {
+	switch m.(type) {
+	case *node.AppendEntries, *node.TimeoutNow:
+		return entriesConn
+	}
+	if isCommitNotice(m) {
+		return entriesConn
+	}
+	return controlConn
+}
+
+// isCommitNotice reports whether a message only has the commit index. Under load, entries follow
+// within microseconds, and it shares their frame. A frame of its own would wake both processes.
+func isCommitNotice(m node.Message) bool {
+	h, ok := m.(*node.Heartbeat)
+	return ok && h.Round == 0
+}
+
+// isUrgent reports whether an envelope must not wait for others.
+func isUrgent(e *node.PeerEnvelope) bool {
+	for _, m := range e.Messages {
+		if !isCommitNotice(m) {
+			return true
+		}
+	}
+	return len(e.Messages) == 0 || len(e.Forwards) > 0
+}

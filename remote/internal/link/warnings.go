@@ -1,0 +1,80 @@
+package link
+
+import (
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"time"
+	"unicode"
+)
+
+// In each warningInterval, a message is logged warningsMax times at most, sourceWarningsMax times
+// for one source, and once for one source and reason.
+const (
+	warningInterval   = 10 * time.Second
+	warningsMax       = 64
+	sourceWarningsMax = 8
+)
+
+// A warning is the key of a count. Empty fields stand for all values.
+type warning struct{ message, source, reason string }
+
+// WarnRejected logs that a connection was rejected. Systems try again and again, so it logs each
+// host and reason once in a while. It reports whether it has logged this one.
+func (t *Transport) WarnRejected(from net.Addr, err error) (isNew bool) {
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		t.cfg.Logger.Debug("connection closed during the handshake", "from", from.String(), "error",
+			err)
+		return false // perhaps by a load balancer that checks the port
+	}
+	t.metrics.refused.Add(1)
+	return t.Warn("connection rejected", from.String(), err)
+}
+
+// Warn logs an error that the system at an address has caused, and reports whether it has done so.
+// That system may choose the text, so the number and the size of the records are limited.
+func (t *Transport) Warn(message, from string, err error) bool {
+	host, _, _ := net.SplitHostPort(from)
+	reason := shorten(err.Error())
+	if !t.mayWarn(message, host, reason) {
+		return false
+	}
+	t.cfg.Logger.Warn(message, "from", from, "error", reason)
+	return true
+}
+
+// mayWarn counts a warning, unless it exceeds a limit.
+func (t *Transport) mayWarn(message, source, reason string) bool {
+	withoutNumbers := strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "") // ports, times
+	all, ofSource := warning{message, "", ""}, warning{message, source, ""}
+	same := warning{message, source, withoutNumbers}
+	t.warningsMu.Lock()
+	defer t.warningsMu.Unlock()
+	if time.Since(t.warningsStart) >= warningInterval {
+		t.warnings, t.warningsStart = map[warning]int{}, time.Now()
+	}
+	counts := t.warnings
+	if counts[all] >= warningsMax || counts[ofSource] >= sourceWarningsMax || counts[same] > 0 {
+		return false
+	}
+	counts[all]++
+	counts[ofSource]++
+	counts[same]++
+	return true
+}
+
+// shorten makes the text of another system fit for a log record or a status.
+func shorten(text string) string {
+	const bytesMax = 512
+	if len(text) > bytesMax {
+		text = text[:bytesMax] + "..."
+	}
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, text)
+}

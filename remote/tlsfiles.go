@@ -1,0 +1,122 @@
+package raftremote
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// tlsFiles are files that are read again when they change.
+type tlsFiles struct {
+	names  [3]string // certificate, key and authorities
+	latest atomic.Pointer[TLS]
+
+	mu       sync.Mutex
+	contents [3][]byte // guarded by mu
+	// validate returns why other systems would reject new contents. Guarded by mu.
+	validate func(*TLS) error
+}
+
+// reloadInterval is the time between two checks of the files.
+const reloadInterval = time.Second
+
+// LoadTLS reads PEM files: this system's certificate with its chain, its private key, and the
+// certificates of the authorities. When the files change, new connections use the new contents, and
+// existing connections stay. If the new contents are invalid, the old ones stay in use.
+func LoadTLS(certificateFile, keyFile, authoritiesFile string) (*TLS, error) {
+	f := &tlsFiles{names: [3]string{certificateFile, keyFile, authoritiesFile}}
+	if err := f.reload(); err != nil {
+		return nil, fmt.Errorf("raftremote: loading TLS files: %w", err)
+	}
+	return f.latest.Load(), nil
+}
+
+// reload reads the files. It does nothing if there are none.
+func (f *tlsFiles) reload() (err error) {
+	if f == nil {
+		return nil
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	changed := false
+	var contents [3][]byte
+	for i, name := range f.names {
+		if contents[i], err = os.ReadFile(name); err != nil {
+			return err
+		}
+		changed = changed || !bytes.Equal(contents[i], f.contents[i])
+	}
+	if !changed {
+		return nil
+	}
+	certificate, err := tls.X509KeyPair(contents[0], contents[1])
+	if err != nil {
+		return fmt.Errorf("certificate %q with key %q: %w", f.names[0], f.names[1], err)
+	}
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(contents[2]) {
+		return fmt.Errorf("authorities %q: no certificate in PEM format", f.names[2])
+	}
+	latest := &TLS{Certificate: certificate, Authorities: authorities, files: f}
+	if f.validate != nil {
+		if err := f.validate(latest); err != nil {
+			return err
+		}
+	}
+	f.contents = contents
+	f.latest.Store(latest)
+	return nil
+}
+
+// current returns the newest certificates.
+func (t *TLS) current() *TLS {
+	if t.files == nil {
+		return t
+	}
+	return t.files.latest.Load()
+}
+
+// validateReloads has the contents of changed files validated for this system.
+func (t *TLS) validateReloads(c Config) {
+	if t.files != nil {
+		t.files.mu.Lock()
+		defer t.files.mu.Unlock()
+		t.files.validate = func(latest *TLS) error { return latest.validate(c) }
+	}
+}
+
+// watchCertificate reads the TLS files again when they change, and warns before the certificate
+// expires.
+func (s *running) watchCertificate() {
+	ticker := time.NewTicker(reloadInterval)
+	defer ticker.Stop()
+	current, failures := s.cfg.TLS.current(), 0
+	for {
+		if err := current.files.reload(); err == nil {
+			failures = 0
+			s.reloadProblem.Store(nil)
+		} else if failures++; failures >= 2 { // at first, only some files may be replaced
+			const problem = "cannot reload the TLS files; the old ones stay in use"
+			s.reloadProblem.Store(new(fmt.Sprintf("%s: %v", problem, err)))
+			if failures%60 == 2 {
+				s.logger.Error(problem, "error", err)
+			}
+		}
+		if latest := current.current(); latest != current {
+			current = latest
+			end, _ := current.expiry()
+			s.logger.Info("TLS files loaded", "valid-until", end)
+		}
+		s.checkExpiry(current)
+		select {
+		case <-ticker.C:
+		case <-s.stopped:
+			return
+		}
+	}
+}

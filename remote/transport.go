@@ -1,0 +1,74 @@
+package raftremote
+
+import (
+	"fmt"
+
+	"example.com/raftactor/node"
+)
+
+// Transport returns the transport for the members in this actor system.
+func (r *Remote) Transport() node.Transport { return transport{r} }
+
+type transport struct{ remote *Remote }
+
+var (
+	_ node.AddressValidator       = transport{}
+	_ node.AddressedTransport     = transport{}
+	_ node.AuthenticatedTransport = transport{}
+	_ node.CommandLimiter         = transport{}
+	_ node.ProblemReporter        = transport{}
+)
+
+// Address implements [node.AddressedTransport].
+func (t transport) Address() string { return t.remote.Address() }
+
+// System implements [node.AuthenticatedTransport].
+func (t transport) System() string {
+	if t.remote.cfg.TLS == nil {
+		return ""
+	}
+	return t.remote.cfg.System
+}
+
+// CommandBytesMax implements [node.CommandLimiter].
+func (t transport) CommandBytesMax() int { return t.remote.cfg.CommandBytesMax }
+
+// CheckAddress implements [node.AddressValidator].
+func (transport) CheckAddress(address string) error {
+	if err := checkAddress(address); err != nil {
+		return fmt.Errorf("raftremote: %w, for example 10.0.0.7:7001 or db-7.example.com:7001", err)
+	}
+	return nil
+}
+
+// Problems implements [node.ProblemReporter].
+func (t transport) Problems() []string {
+	s := t.remote.running.Load()
+	if s == nil {
+		return nil
+	}
+	problems := s.transport.Refusals()
+	for _, p := range []*string{s.problem.Load(), s.reloadProblem.Load()} {
+		if p != nil {
+			problems = append(problems, *p)
+		}
+	}
+	return problems
+}
+
+// Register implements [node.Transport].
+func (t transport) Register(group string, id node.ID, inbox node.Receiver) (node.Link, error) {
+	s := t.remote.running.Load()
+	if s == nil {
+		return nil, ErrStopped
+	}
+	if s.address == "" {
+		return nil, fmt.Errorf("raftremote: member %d of group %q: Config.Listen is empty, so "+
+			"this system only has clients", id, group)
+	}
+	l, err := s.transport.Register(group, id, inbox)
+	if err != nil {
+		return nil, fmt.Errorf("raftremote: %w", err)
+	}
+	return l, nil
+}
