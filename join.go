@@ -79,7 +79,7 @@ func (v *Value[S, C, R]) join(o Options) (raft.ID, error) {
 			return raft.ID(number), nil
 		}
 	}
-	store, isDurable := v.host.store.(*persist.Store)
+	store, isDurable := v.host.Store.(*persist.Store)
 	hasData := isDurable &&
 		slices.Contains(store.Members(), persist.MemberName{Group: v.name, ID: raft.ID(o.ID)})
 	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)

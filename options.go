@@ -10,13 +10,18 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	raftremote "example.com/raftactor/remote"
 )
 
 // Options configure a member. The zero value is a group of one member, in memory.
+//
+// The groups in an actor system share its connections. An Address, Listen, TLS or Insecure that
+// differs from that of an open group is an error.
 type Options struct {
 	// Dir is the directory of the member's data, which survives restarts. Groups in one actor
 	// system can share it. Empty: the data is in memory.
@@ -61,7 +66,8 @@ type Options struct {
 	Remote *raftremote.Remote
 	// Limits are times and sizes that few programs change. They are the same on all members.
 	Limits raft.Limits
-	// Logger gets the log records. Default: the actor system's logger.
+	// Logger gets the log records. Default: the actor system's logger. A shared store or connection
+	// logs to the logger of the group that has opened it.
 	Logger hclog.Logger
 }
 
@@ -237,4 +243,26 @@ func (o Options) address(members []raft.Member) string {
 		}
 	}
 	return o.Address
+}
+
+// openHost opens the host of a member, whose address may be empty.
+func (o Options) openHost(system *actor.ActorSystem, address string) (*host.Host, error) {
+	return o.openHostWith(system, host.Config{
+		Dir: o.Dir, Store: o.Store, Address: address, Listen: o.Listen,
+	})
+}
+
+// openClientHost opens the host of a value without a member.
+func (o Options) openClientHost(system *actor.ActorSystem) (*host.Host, error) {
+	return o.openHostWith(system, host.Config{IsClient: true})
+}
+
+func (o Options) openHostWith(system *actor.ActorSystem, cfg host.Config) (*host.Host, error) {
+	certificates, err := o.loadTLS()
+	if err != nil {
+		return nil, err
+	}
+	cfg.TLS, cfg.Insecure, cfg.Remote = certificates, o.Insecure, o.Remote
+	cfg.CommandBytesMax, cfg.Logger = o.Limits.CommandBytesMax, o.Logger
+	return host.Open(system, cfg)
 }

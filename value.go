@@ -17,6 +17,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/internal/reenter"
 	"example.com/raftactor/persist"
@@ -33,7 +35,7 @@ type Value[S, C, R any] struct {
 	contacts []*actor.PID
 	client   *raft.Client
 	machine  *machine[S, C, R]
-	host     *host
+	host     *host.Host
 	// rejectedBy is the address of a member that expects the former storage of this one, or nil.
 	rejectedBy atomic.Pointer[string]
 	askTimeout time.Duration
@@ -75,7 +77,7 @@ func Open[S, C, R any](
 	if err := errors.Join(err, checkApply(o.Codec, apply), checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
-	h, err := openHost(system, o, o.address(members))
+	h, err := o.openHost(system, o.address(members))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
@@ -92,7 +94,7 @@ func checkName(system *actor.ActorSystem, name string) error {
 
 // spawn starts a member, or closes its host.
 func spawn[S, C, R any](
-	system *actor.ActorSystem, name string, o Options, members []raft.Member, h *host,
+	system *actor.ActorSystem, name string, o Options, members []raft.Member, h *host.Host,
 	apply func(*S, C) (R, error),
 ) (_ *Value[S, C, R], err error) {
 	v := newValue(system, name, o, h, apply)
@@ -125,11 +127,11 @@ func spawn[S, C, R any](
 	context.AfterFunc(v.running, func() { system.EventStream.Unsubscribe(events) })
 	if err == nil {
 		// Events may use them before Spawn returns.
-		v.pid = system.NewLocalPID(raft.Name(name, v.id))
+		v.pid = actor.NewPID(async.Address(system), raft.Name(name, v.id))
 		v.client = v.newClient(v.pid)
 		context.AfterFunc(v.running, v.client.Close) // requests end with those of a failed member
 		_, err = raft.Spawn(system.Root, raft.Config{
-			Group: name, ID: v.id, Members: members, Store: h.store, Transport: h.transport,
+			Group: name, ID: v.id, Members: members, Store: h.Store, Transport: h.Transport,
 			Contacts: contacts, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 			OnFailure: v.stop, OnStopped: v.onStopped,
 		}, func() raft.Machine { return v.machine })
@@ -139,10 +141,12 @@ func spawn[S, C, R any](
 	if err != nil {
 		v.stop(nil)
 		err = fmt.Errorf("raftactor: opening %q: %w", name, err)
-		return nil, errors.Join(err, h.close(context.Background()))
+		return nil, errors.Join(err, h.Close(context.Background()))
 	}
 	if o.Dir == "" && o.Store == nil && o.hasAddress() {
-		logging.New(o.Logger, system).Warn("this member keeps its data in memory only: set " +
+		logger := logging.NewQueue(o.Logger, system)
+		defer logger.Flush()
+		logger.Warn("this member keeps its data in memory only: set " +
 			"Options.Dir, unless the group may lose everything when a majority stops")
 	}
 	go v.settle(o.Learner)
@@ -150,7 +154,7 @@ func spawn[S, C, R any](
 }
 
 func newValue[S, C, R any](
-	system *actor.ActorSystem, name string, o Options, h *host, apply func(*S, C) (R, error),
+	system *actor.ActorSystem, name string, o Options, h *host.Host, apply func(*S, C) (R, error),
 ) *Value[S, C, R] {
 	v := &Value[S, C, R]{
 		system: system, name: name, machine: newMachine(o, apply), host: h, id: o.id(),
@@ -192,9 +196,9 @@ func OpenLocal[S, C, R any](
 		if o.ID = uint64(m.ID); dir != "" {
 			o.Dir = filepath.Join(dir, strconv.FormatUint(o.ID, 10))
 		}
-		h, err := openHost(system, o, "")
+		h, err := o.openHost(system, "")
 		if err == nil {
-			h.transport = transport
+			h.Transport = transport
 			var v *Value[S, C, R]
 			if v, err = spawn(system, name, o, members, h, apply); err == nil {
 				all = append(all, v)
@@ -223,9 +227,9 @@ func Connect[S, C, R any](
 			"Insecure, Version, Codec, Remote and Logger"))
 	}
 	pids := membersAt(name, splitAddresses(members)...)
-	h := &host{}
+	var h *host.Host
 	if err == nil {
-		h, err = openHost(system, o, clientOnly)
+		h, err = o.openClientHost(system)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
@@ -425,18 +429,18 @@ func (v *Value[S, C, R]) Close(ctx context.Context) error {
 	v.stop(nil)
 	v.client.Close()
 	if v.isClient {
-		return v.host.close(ctx)
+		return v.host.Close(ctx)
 	}
 	if v.process != nil {
 		v.process.Stop(v.pid)
 	}
 	select {
 	case <-v.stopped:
-		return v.host.close(ctx)
+		return v.host.Close(ctx)
 	case <-ctx.Done():
 		go func() {
 			<-v.stopped
-			_ = v.host.close(context.Background())
+			_ = v.host.Close(context.Background())
 		}()
 		return ctx.Err()
 	}

@@ -490,7 +490,7 @@ func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Mill
 
 // isLocal reports whether a PID belongs to an actor system.
 func isLocal(system *actor.ActorSystem, pid *actor.PID) bool {
-	return pid.Address == localAddress || pid.Address == system.Address()
+	return async.IsLocal(system, pid)
 }
 
 // randomName returns the name of a process. A reply to a process of an earlier actor system must

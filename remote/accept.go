@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"time"
 
 	"example.com/raftactor/remote/internal/link"
@@ -33,16 +34,47 @@ func (s *running) accept() {
 const acceptPause = 50 * time.Millisecond
 
 func (s *running) serve(raw net.Conn) {
+	if c, _ := s.admit(raw); c != nil {
+		s.gateway.serve(c)
+	}
+}
+
+// admit passes a connection to the link, or rejects it, or returns it as one of remoting.
+func (s *running) admit(raw net.Conn) (*admittedConn, error) {
 	c, err := s.authenticate(raw)
-	if err == nil && !c.isLink() {
-		err = fmt.Errorf("%q is no message of raftactor: this port is not shared with "+
-			"Proto.Actor's remoting; New explains how", c.start)
+	if err == nil && c.isLink() {
+		s.transport.Accept(c.Conn, c.activity, c.identity, func() { s.handshakes.remove(raw) })
+		return nil, nil
+	}
+	if err == nil {
+		err = s.countRemoting(c)
 	}
 	if err != nil {
 		s.reject(raw, err)
-		return
+		return nil, err
 	}
-	s.transport.Accept(c.Conn, c.activity, c.identity, func() { s.handshakes.remove(raw) })
+	s.handshakes.remove(raw)
+	return &admittedConn{c, sync.OnceFunc(func() { s.remotingConns.Add(-1) })}, nil
+}
+
+// http2Start is the start of a connection of Proto.Actor's remoting.
+const http2Start = "PRI * HT"
+
+// countRemoting counts a connection of remoting, or returns why it is not accepted.
+func (s *running) countRemoting(c *authenticated) error {
+	if s.listener != nil && (string(c.start) != http2Start || !s.transport.HasRemoting()) {
+		return fmt.Errorf("%q is no message of raftactor: this port is not shared with "+
+			"Proto.Actor's remoting; New explains how", c.start)
+	}
+	if err := s.checkCluster(c.identity); err != nil {
+		return err
+	}
+	if s.remotingConns.Add(1) > int64(s.cfg.ClientConnectionsMax) {
+		s.remotingConns.Add(-1)
+		return fmt.Errorf("there are %d connections of Proto.Actor's remoting already, the limit",
+			s.cfg.ClientConnectionsMax)
+	}
+	return nil
 }
 
 func (s *running) reject(raw net.Conn, err error) {

@@ -16,22 +16,12 @@ type Request = link.Request
 
 // AuthorizeByRole is the default of Config.Authorize. Members and clients may use a group: propose,
 // query, subscribe, and read its status. Only systems with a member's certificate may change the
-// members, transfer the leadership, and take and read snapshots.
+// members, transfer the leadership, take and read snapshots, and send any other message.
 func AuthorizeByRole(from Identity, r Request) error {
-	if from.System != "" || !isAdministrative(r.Message) {
+	if from.System != "" || !link.NeedsMember(r.Message) {
 		return nil
 	}
 	return fmt.Errorf("%s needs a member's certificate, with the URI raft://%s/SYSTEM; or set "+
 		"Config.Authorize at the member's system", proto.MessageName(r.Message).Name(),
 		from.Cluster)
-}
-
-func isAdministrative(m proto.Message) bool {
-	switch proto.MessageName(m) {
-	case "raftactor.v1.ChangeMembers", "raftactor.v1.TransferLeadership",
-		"raftactor.v1.TakeSnapshot", "raftactor.v1.ReadSnapshot":
-		return true
-	default:
-		return false
-	}
 }

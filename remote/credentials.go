@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"sync"
 
 	"google.golang.org/grpc/credentials"
 )
@@ -31,47 +30,35 @@ func newAuthInfo(id Identity) authInfo {
 
 // ServerHandshake implements [credentials.TransportCredentials].
 func (g grpcCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	s := g.remote.running.Load()
+	if c, ok := raw.(*admittedConn); ok { // from the gateway
+		return c, newAuthInfo(c.identity), nil
+	}
+	s := g.remote.latest.Load()
 	if s == nil {
 		return nil, nil, ErrStopped
 	}
-	c, err := s.authenticate(raw)
-	if err == nil && !c.isLink() { // the link checks it, too, and sends the reason
-		err = s.checkCluster(c.identity)
-	}
+	c, err := s.admit(raw)
 	if err != nil {
-		s.reject(raw, err)
 		return nil, nil, err
 	}
-	if c.isLink() {
-		s.transport.Accept(c.Conn, c.activity, c.identity, func() { s.handshakes.remove(raw) })
+	if c == nil {
 		return nil, nil, credentials.ErrConnDispatched
 	}
-	s.handshakes.remove(raw)
-	if s.remotingConns.Add(1) > int64(s.cfg.ClientConnectionsMax) {
-		s.remotingConns.Add(-1)
-		err := fmt.Errorf("there are %d connections of Proto.Actor's remoting already, the limit",
-			s.cfg.ClientConnectionsMax)
-		s.reject(raw, err)
-		return nil, nil, err
-	}
-	closed := sync.OnceFunc(func() { s.remotingConns.Add(-1) })
-	return &startedConn{c.Conn, c.start, closed}, newAuthInfo(c.identity), nil
+	return c, newAuthInfo(c.identity), nil
 }
 
-// A startedConn is a connection whose first bytes were read already.
-type startedConn struct {
-	net.Conn
-	start  []byte
+// An admittedConn is a connection of Proto.Actor's remoting. It repeats its first bytes.
+type admittedConn struct {
+	*authenticated
 	closed func() // called by Close
 }
 
-func (c *startedConn) Close() error {
+func (c *admittedConn) Close() error {
 	c.closed()
 	return c.Conn.Close()
 }
 
-func (c *startedConn) Read(b []byte) (int, error) {
+func (c *admittedConn) Read(b []byte) (int, error) {
 	if len(c.start) == 0 {
 		return c.Conn.Read(b)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -17,6 +18,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/remote/internal/link"
 )
 
@@ -31,7 +33,7 @@ type filteredStream struct {
 func (r *Remote) filterStream(
 	server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler,
 ) (err error) {
-	s := r.running.Load()
+	s := r.latest.Load()
 	if s == nil {
 		return ErrStopped
 	}
@@ -47,7 +49,7 @@ func (r *Remote) filterStream(
 		info, _ := p.AuthInfo.(authInfo)
 		filtered.identity, filtered.from = info.identity, p.Addr.String()
 	}
-	defer s.transport.Watches.RemoveAll(filtered)
+	defer func() { filtered.running.transport.Watches.RemoveAll(filtered) }()
 	return handler(server, filtered)
 }
 
@@ -61,6 +63,7 @@ func (f *filteredStream) RecvMsg(m any) error {
 		return err
 	}
 	if m, ok := m.(*remote.RemoteMessage); ok && m.GetMessageBatch() != nil {
+		f.running = f.running.latest.Load() // the Remote may have been attached again
 		batch := m.GetMessageBatch()
 		kept := batch.Envelopes[:0]
 		for _, e := range batch.Envelopes {
@@ -79,35 +82,45 @@ func (f *filteredStream) RecvMsg(m any) error {
 func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
 	inRange := func(i int32, length int) bool { return i >= 0 && int(i) < length }
 	if e == nil || !inRange(e.TypeId, len(b.TypeNames)) || !inRange(e.Target, len(b.Targets)) ||
-		b.Targets[e.Target] == nil || e.Sender < 0 || int(e.Sender) > len(b.Senders) {
+		targetOf(b, e) == nil || e.Sender < 0 || int(e.Sender) > len(b.Senders) {
 		return errors.New("malformed envelope")
 	}
-	name, target := protoreflect.FullName(b.TypeNames[e.TypeId]), b.Targets[e.Target]
+	name, target := protoreflect.FullName(b.TypeNames[e.TypeId]), targetOf(b, e)
 	kind, err := protoregistry.GlobalTypes.FindMessageByName(name)
 	if err != nil {
 		return fmt.Errorf("%.100q is not a type of this program", name)
 	}
-	target.Address = f.running.system.Address() // never another system, by way of this one
+	if !async.IsLocal(f.running.system, target) { // never another system, by way of this one
+		target.Address = f.running.portAddress()
+	}
 	_, isSystem := kind.Zero().Interface().(actor.SystemMessage)
-	isRaft := strings.HasPrefix(target.Id, "raft/")
+	_, isMember := link.ParseName(target.Id)
+	_, isHub := link.ParseName(strings.TrimSuffix(target.Id, link.HubSuffix))
 	switch {
 	case isSystem && !isValidSystemMessage(name, e):
 		return fmt.Errorf("malformed %s", name)
-	case isRaft && (name == "actor.Watch" || name == "actor.Unwatch"):
-		return cmp.Or(f.watch(name, target.Id, e.MessageData), errHandled)
-	case !isInternal(target.Id), target.Id == "activator" && name.Parent() == "remote",
-		isRaft && name == "actor.Terminated" && strings.HasSuffix(target.Id, "/subscriptions"):
+	case link.IsOfMember(target.Id) && (name == "actor.Watch" || name == "actor.Unwatch"):
+		return cmp.Or(f.watch(name, target, e.MessageData), errHandled)
+	case isMember && name.Parent() == link.MessagePackage:
+		return f.checkRequest(b, e)
+	case isHub && !isMember && name == "actor.Terminated":
 		return nil
-	case !isRaft || name.Parent() != "raftactor.v1":
+	case f.running.gateway != nil:
+		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name, target.Id)
+	case !isInternal(target.Id), target.Id == "activator" && name.Parent() == "remote":
+		return nil
+	case f.running.cfg.Insecure && clientNames.MatchString(target.Id) &&
+		(name.Parent() == link.MessagePackage || name == "actor.Terminated"):
+		return nil // from a member that only remoting reaches
+	default:
 		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
 			name, target.Id)
 	}
-	return f.checkRequest(b, e)
 }
 
 // checkRequest returns an error if a raft actor must not get a request, and rejects it.
 func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
-	name, target := b.TypeNames[e.TypeId], b.Targets[e.Target]
+	name, target := b.TypeNames[e.TypeId], targetOf(b, e)
 	if e.SerializerId != 0 {
 		return fmt.Errorf("%s is not encoded as protobuf", name)
 	}
@@ -115,19 +128,16 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 	if err != nil {
 		return err
 	}
-	named, ok := message.(interface{ GetSubscriber() *actor.PID })
-	if ok && proto.Size(named.GetSubscriber()) > remotingPIDBytesMax ||
-		e.Sender > 0 && proto.Size(b.Senders[e.Sender-1]) > remotingPIDBytesMax {
+	sender := senderOf(b, e)
+	if max(proto.Size(link.SubscriberOf(message)), proto.Size(sender)) > remotingPIDBytesMax {
 		return fmt.Errorf("%s has a PID of more than %d bytes", name, remotingPIDBytesMax)
 	}
 	err = f.running.transport.Check(f.identity, target.Id, message)
-	if err == nil && isAdministrative(message) {
+	if err == nil && link.NeedsMember(message) {
 		err = fmt.Errorf("%s is not accepted from Proto.Actor's remoting: use a Client", name)
 	}
-	if err != nil && e.Sender > 0 {
-		sender := proto.Clone(b.Senders[e.Sender-1]).(*actor.PID)
-		sender.RequestId = e.SenderRequestId
-		f.running.send(sender, link.NewRejected(message, "DENIED", "NOT_APPLIED", err.Error()))
+	if err != nil && sender != nil {
+		f.running.send(sender, link.Deny(message, err))
 	}
 	return err
 }
@@ -136,13 +146,14 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 var errHandled = errors.New("the filter has handled the message")
 
 // watch adds or removes a watch on a raft actor. The watch ends with the stream.
-func (f *filteredStream) watch(name protoreflect.FullName, watched string, data []byte) error {
+func (f *filteredStream) watch(name protoreflect.FullName, watched *actor.PID, data []byte) error {
 	m := &actor.Watch{} // Unwatch has the same fields
 	if err := proto.Unmarshal(data, m); err != nil {
 		return err
 	}
 	if name == "actor.Watch" {
-		return f.running.transport.Watches.Add(f, m.Watcher, watched)
+		own := cmp.Or(f.running.transport.ActorName(watched.Id), watched.Id)
+		return f.running.transport.Watches.Add(f, m.Watcher, watched, own)
 	}
 	f.running.transport.Watches.Remove(f, m.Watcher, watched)
 	return nil
@@ -164,15 +175,41 @@ func isValidSystemMessage(name protoreflect.FullName, e *remote.MessageEnvelope)
 	}
 }
 
-// isInternal reports whether an actor belongs to raftactor or Proto.Actor.
+var (
+	// clientNames match the generated names of the actors and processes of clients.
+	clientNames = regexp.MustCompile(`^raft-(client\$[\w~+]+|[a-z]+(\$[\w~+]+)?-[0-9a-f]{16})$`)
+	// remoteNames match the names of the actors of this package, and of Proto.Actor's remoting.
+	remoteNames = regexp.MustCompile(
+		`^(raft-remote/(events|watches)/\$[\w~+]+|activator|EndpointSupervisor(/\$.*)?)$`)
+)
+
+// isInternal reports whether an actor belongs to raftactor or to Proto.Actor's remoting.
 func isInternal(name string) bool {
-	for _, prefix := range []string{
-		"raft/", "raft-", "activator", "Endpoint", "eventstream",
-		"deadletter",
-	} {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
+	return link.IsOfMember(name) || clientNames.MatchString(name) || remoteNames.MatchString(name)
+}
+
+// portAddress returns the address by which remoting in other systems knows the port.
+func (s *running) portAddress() string {
+	if s.listener != nil {
+		return s.address
 	}
-	return false
+	return s.system.Address()
+}
+
+// targetOf returns the receiver of a message. Newer versions of Proto.Actor only send its name.
+func targetOf(b *remote.MessageBatch, e *remote.MessageEnvelope) *actor.PID {
+	if name, ok := any(b.Targets[e.Target]).(string); ok {
+		return &actor.PID{Id: name}
+	}
+	return any(b.Targets[e.Target]).(*actor.PID)
+}
+
+// senderOf returns the sender of a message, or nil.
+func senderOf(b *remote.MessageBatch, e *remote.MessageEnvelope) *actor.PID {
+	if e.Sender == 0 {
+		return nil
+	}
+	sender := proto.CloneOf(b.Senders[e.Sender-1])
+	sender.RequestId = e.SenderRequestId
+	return sender
 }

@@ -42,20 +42,27 @@ type Remote struct {
 	cfg     Config
 	metrics link.Metrics
 
+	// isShared: package raftactor has started it, and its last user stops it.
+	isShared bool
+
 	starting sync.Mutex
+	latest   atomic.Pointer[running] // nil before the start; it filters a shared port after the end
 	running  atomic.Pointer[running] // nil before the start, and after the end
 }
 
 // running is the state between start and stop.
 type running struct {
 	*Remote
-	address    string
-	system     *actor.ActorSystem
-	transport  *link.Transport
-	logger     hclog.Logger
-	events     *async.Queue
-	listener   net.Listener // nil if Proto.Actor's remoting listens
-	unregister func() error
+	address      string
+	system       *actor.ActorSystem
+	transport    *link.Transport
+	logger       hclog.Logger
+	events       *async.Queue
+	listener     net.Listener   // nil if Proto.Actor's remoting listens
+	gateway      *gateway       // nil without a listener
+	records      *logging.Queue // of logger
+	unregistered chan struct{}  // closed when the metrics are removed
+	users        int            // of package raftactor; guarded by the mutex of the remotes
 	// handshakes are the connections that are not authenticated yet.
 	handshakes handshakes
 	// remotingConns counts the connections of Proto.Actor's remoting.
@@ -75,24 +82,33 @@ func Start(system *actor.ActorSystem, cfg Config) (*Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	address := r.cfg.Advertise
+	all := remotesOf(system)
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if err := r.listen(system, all); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// listen starts the Remote with a port of its own, if it needs one. The caller holds all.mu.
+func (r *Remote) listen(system *actor.ActorSystem, all *remotes) (err error) {
+	cfg, address := r.cfg, r.cfg.Advertise
 	var listener net.Listener
 	if cfg.Listen != "" {
 		if listener, err = net.Listen("tcp", cfg.Listen); err != nil {
-			return nil, &StartError{Listen: cfg.Listen, Err: err}
+			return &StartError{Listen: cfg.Listen, Err: err}
 		}
 		if host, _, _ := net.SplitHostPort(cfg.Listen); address == "" {
 			_, port, _ := net.SplitHostPort(listener.Addr().String())
 			address = net.JoinHostPort(host, port)
 		}
 	}
-	if err := r.start(system, address, listener); err != nil {
-		if listener != nil {
-			listener.Close()
-		}
-		return nil, err
+	err = r.start(system, all, address, listener)
+	if err != nil && listener != nil {
+		listener.Close()
 	}
-	return r, nil
+	return err
 }
 
 // A StartError is the reason why a Remote could not listen.
@@ -133,24 +149,33 @@ func (r *Remote) Attach(system *actor.ActorSystem) error {
 	if err := checkAddress(address); err != nil {
 		return fmt.Errorf("raftremote: attaching: set Listen or Advertise: %w", err)
 	}
-	return r.start(system, address, nil)
+	all := remotesOf(system)
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return r.start(system, all, address, nil)
 }
 
-// remotes has the running Remote of each actor system.
-var remotes sync.Map
-
-func (r *Remote) start(system *actor.ActorSystem, address string, listener net.Listener) error {
+// start starts the Remote. The caller holds all.mu.
+func (r *Remote) start(
+	system *actor.ActorSystem, all *remotes, address string, listener net.Listener,
+) error {
 	r.starting.Lock()
 	defer r.starting.Unlock()
-	if _, taken := remotes.LoadOrStore(system, r); taken || r.running.Load() != nil {
-		return ErrStarted
+	if err := all.checkRoom(r, address); err != nil {
+		return err
 	}
 	orDefault(&r.cfg.System, address)
 	async.Start(system)
 	s := &running{
 		Remote: r, address: address, system: system, listener: listener,
-		logger:  logging.New(r.cfg.Logger, system).Named("remote"),
-		stopped: make(chan struct{}),
+		records: logging.NewQueue(r.cfg.Logger, system),
+		stopped: make(chan struct{}), unregistered: make(chan struct{}),
+	}
+	s.logger = s.records.Named("remote")
+	own, other := all.slot(address)
+	// The registry's address has no lock, and the clients of another Remote read it.
+	if listener != nil && other == nil && system.Address() == async.NoAddress {
+		system.ProcessRegistry.Address = address
 	}
 	s.events = &async.Queue{
 		Deliver: func(event any) { system.EventStream.Publish(event) },
@@ -178,23 +203,23 @@ func (r *Remote) start(system *actor.ActorSystem, address string, listener net.L
 	}
 	s.transport = link.New(cfg)
 	s.exportMetrics()
-	addResolver(system, s.transport.Resolve)
+	*own = s
+	r.latest.Store(s)
 	r.running.Store(s)
 	if listener != nil {
-		if system.Address() == localAddress {
-			system.ProcessRegistry.Address = address
-		}
+		s.gateway = &gateway{running: s, conns: make(chan net.Conn)}
 		go s.accept()
 	}
 	s.logger.Info("started", "address", address, "system", r.cfg.System, "cluster", r.cfg.ClusterID,
 		"insecure", r.cfg.Insecure)
+	s.records.Flush()
 	return nil
 }
 
 // send sends a message to an actor of the application, without waiting for it. A client gets it at
 // once: after [node.AddressUnreachable], it would no longer learn that a request was not delivered.
 func (s *running) send(to *actor.PID, message any) {
-	process, _ := s.system.ProcessRegistry.Get(to)
+	process, _ := async.Find(s.system, to)
 	if direct, ok := process.(async.DirectProcess); ok {
 		direct.SendUserMessage(to, message)
 		return
@@ -205,47 +230,41 @@ func (s *running) send(to *actor.PID, message any) {
 // EventsDropped is published when the handlers of events were too slow, and events were dropped.
 type EventsDropped struct{ Count int }
 
-// localAddress is the address of an actor system that has no other one.
-const localAddress = "nonhost"
-
-// addResolver makes a resolver the first one: that of Proto.Actor's remoting claims all addresses.
-func addResolver(system *actor.ActorSystem, resolve actor.AddressResolver) {
-	registry := system.ProcessRegistry
-	if len(registry.RemoteHandlers) == 0 {
-		registry.RegisterAddressResolver(resolve)
-		return
-	}
-	next := registry.RemoteHandlers[0]
-	registry.RemoteHandlers[0] = func(pid *actor.PID) (actor.Process, bool) {
-		if process, ok := resolve(pid); ok {
-			return process, true
-		}
-		return next(pid)
-	}
-}
-
-// Stop sends what waits, and closes all connections. Stop the members before. It can be called
-// again. The error is that of ctx.
+// Stop sends what waits, for half a second or until ctx is done, and then closes all connections.
+// Stop the members before. Proto.Actor's remoting on a shared port continues. Stop can be called
+// again. The error is always nil.
 func (r *Remote) Stop(ctx context.Context) error {
-	s := r.running.Swap(nil)
+	s := r.running.Load()
 	if s == nil {
 		return nil
 	}
+	all := remotesOf(s.system)
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	s.stop(ctx, all)
+	all.stopUnused(ctx)
+	return nil
+}
+
+// stop stops the Remote, unless it has stopped. The caller holds all.mu.
+func (s *running) stop(ctx context.Context, all *remotes) {
+	if !s.running.CompareAndSwap(s, nil) {
+		return
+	}
+	own, _ := all.slot(s.address)
+	*own = nil
 	close(s.stopped)
 	if s.listener != nil {
 		s.listener.Close()
+		s.handshakes.close()
 	}
-	s.handshakes.close()
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	s.transport.Close(ctx)
-	if s.unregister != nil {
-		_ = s.unregister()
-	}
+	awaitMeter(s.unregistered)
 	s.logger.Info("stopped")
 	s.events.Close()
-	remotes.Delete(s.system)
-	return nil
+	s.records.Flush()
 }
 
 // stopTimeout limits the time of Stop, if another system does not read.
@@ -259,3 +278,5 @@ func (r *Remote) Address() string {
 	}
 	return ""
 }
+
+func (s *running) isRunning() bool { return s.running.Load() == s }

@@ -24,22 +24,26 @@ func (r *Remote) Options() []remote.ConfigOption {
 		client = grpcCredentials{client, r}
 	}
 	options := []remote.ConfigOption{
-		remote.WithServerOptions(
-			grpc.Creds(grpcCredentials{insecure.NewCredentials(), r}),
-			grpc.ForceServerCodecV2(remotingCodec{}),
-			grpc.StreamInterceptor(r.filterStream),
-			grpc.UnaryInterceptor(rejectUnary),
-			grpc.MaxRecvMsgSize(remotingFrameBytesMax),
-			grpc.MaxConcurrentStreams(remotingStreamsMax),
-			grpc.MaxHeaderListSize(remotingHeaderBytesMax),
-			grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: remotingIdleMax}),
-		),
+		remote.WithServerOptions(r.serverOptions()...),
 		remote.WithDialOptions(grpc.WithTransportCredentials(client)),
 	}
 	if r.cfg.Advertise != "" {
 		options = append(options, remote.WithAdvertisedHost(r.cfg.Advertise))
 	}
 	return options
+}
+
+func (r *Remote) serverOptions() []grpc.ServerOption {
+	return []grpc.ServerOption{
+		grpc.Creds(grpcCredentials{insecure.NewCredentials(), r}),
+		grpc.ForceServerCodecV2(remotingCodec{}),
+		grpc.StreamInterceptor(r.filterStream),
+		grpc.UnaryInterceptor(rejectUnary),
+		grpc.MaxRecvMsgSize(remotingFrameBytesMax),
+		grpc.MaxConcurrentStreams(remotingStreamsMax),
+		grpc.MaxHeaderListSize(remotingHeaderBytesMax),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: remotingIdleMax}),
+	}
 }
 
 const (

@@ -86,7 +86,9 @@ func (t *TLS) validateReloads(c Config) {
 	if t.files != nil {
 		t.files.mu.Lock()
 		defer t.files.mu.Unlock()
-		t.files.validate = func(latest *TLS) error { return latest.validate(c) }
+		if t.files.validate == nil || c.Listen != "" { // members need more than clients
+			t.files.validate = func(latest *TLS) error { return latest.validate(c) }
+		}
 	}
 }
 

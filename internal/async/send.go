@@ -2,6 +2,7 @@ package async
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/extensions"
@@ -14,7 +15,7 @@ const queuedMax = 1 << 16
 // message and returns false if there is no such actor: a dead letter would run the application's
 // handlers on this goroutine.
 func Post(system *actor.ActorSystem, to *actor.PID, message any) bool {
-	process, exists := system.ProcessRegistry.Get(to)
+	process, exists := Find(system, to)
 	if exists {
 		process.SendUserMessage(to, message)
 	}
@@ -79,7 +80,7 @@ func (d delivery) run(system *actor.ActorSystem) {
 		bounded.SendWhenRoom(d.to, d.message)
 	} else if d.process != nil {
 		d.process.SendUserMessage(d.to, d.message)
-	} else if _, exists := system.ProcessRegistry.Get(d.to); exists && !RunsHandlers(d.to) {
+	} else if _, exists := Find(system, d.to); exists && !RunsHandlers(d.to) {
 		system.Root.Send(d.to, d.message)
 	}
 }
@@ -100,6 +101,7 @@ func queue(system *actor.ActorSystem, d delivery, mayDrop bool) {
 type sender struct {
 	system  *actor.ActorSystem
 	windows windows
+	ports   atomic.Pointer[ports]
 
 	mu     sync.Mutex
 	queues map[receiver][]delivery // guarded by mu
@@ -137,7 +139,7 @@ func Start(system *actor.ActorSystem) {
 func (s *sender) add(d delivery, mayDrop bool) {
 	process := d.process
 	if process == nil {
-		process, _ = s.system.ProcessRegistry.Get(d.to)
+		process, _ = Find(s.system, d.to)
 	}
 	local, _ := process.(*actor.ActorProcess)
 	to := receiver{d.to.Address, d.to.Id, local}

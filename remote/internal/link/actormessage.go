@@ -11,6 +11,8 @@ type actorMessage struct {
 	// name is the full name of the protobuf message, and data the encoded message.
 	name string
 	data []byte
+	// posted is the original on the side of the sender, in case remoting has to carry it.
+	posted any
 }
 
 type actorMessageKind uint8

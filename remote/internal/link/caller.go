@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/raftpb"
 )
 
 // A caller is the process of all actors and clients in another system that send requests on one
@@ -26,18 +27,11 @@ type caller struct {
 	closed   bool // guarded by mu
 }
 
-// An endedCaller is the process of all actors whose connection has ended.
-type endedCaller struct{ actor.Process }
-
-// HasEnded shows the raft actor that no caller waits for a reply.
-func (endedCaller) HasEnded() {}
-
 func (t *Transport) addCaller(c *conn) *caller {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.callerCount++
 	r := &caller{
-		conn: c, address: fmt.Sprint(callerPrefix, t.callerCount),
+		conn: c, address: fmt.Sprint(callerPrefix, t.router.callerCount.Add(1)),
 		watchers: map[watch]*actor.PID{},
 	}
 	t.callers[r.address] = r
@@ -77,19 +71,18 @@ func (r *caller) sendSystem(to string, message any) {
 // receiveRequest delivers a message to a raft actor.
 func (r *caller) receiveRequest(m *actorMessage) {
 	t := r.conn.t
-	member := t.memberNamed(m.to)
+	member, name := t.memberNamed(m.to), m.to
 	if member != nil {
-		// the message may be for any member of the group
-		m.to = fmt.Sprint(raftPrefix, member.group, "/", member.id)
+		name = member.name // the message may be for any member of the group
 	}
-	process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(m.to)
+	process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(name)
 	switch {
 	case m.kind == terminatedMessage:
 		if r.forgetWatcher(watch{m.to, m.from}) {
 			r.terminated(m.to, m.from)
 		}
 	case m.kind == unwatchMessage:
-		t.Watches.Remove(r, r.pid(m.from, 0), m.to)
+		t.Watches.Remove(r, r.pid(m.from, 0), &actor.PID{Id: m.to})
 	case (member == nil || !exists) && m.kind == watchMessage:
 		r.reply(&actorMessage{kind: terminatedMessage, to: m.from, from: m.to})
 	case member == nil || !exists:
@@ -98,7 +91,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 			requestID: m.requestID, data: r.describeMissing(m.to),
 		})
 	case m.kind == watchMessage:
-		if err := t.Watches.Add(r, r.pid(m.from, 0), m.to); err != nil {
+		if err := t.Watches.Add(r, r.pid(m.from, 0), &actor.PID{Id: m.to}, name); err != nil {
 			r.conn.close(err)
 		}
 	case m.kind == userMessage:
@@ -110,7 +103,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 // raft actor, which handles it on this goroutine: system messages have no limit.
 func (r *caller) terminated(watcher, name string) {
 	t, message := r.conn.t, &actor.Terminated{Who: r.pid(name, 0)}
-	if member, ok := strings.CutSuffix(watcher, "/subscriptions"); ok {
+	if member, ok := strings.CutSuffix(watcher, HubSuffix); ok {
 		async.Post(t.cfg.Actors, t.localPID(member, 0), message)
 	} else {
 		r.sendSystem(watcher, message)
@@ -123,10 +116,9 @@ func (r *caller) describeMissing(name string) []byte {
 	const checkedMax, listedMax = 32, 5
 	t := r.conn.t
 	group, _, _ := strings.Cut(strings.TrimPrefix(name, raftPrefix), "/")
-	getStatus, err := DecodeRequest(string(messagePackage)+".GetStatus", nil)
+	getStatus := &raftpb.GetStatus{}
 	members := t.allMembers()
-	if err != nil ||
-		slices.ContainsFunc(members, func(m *member) bool { return m.group == group }) {
+	if slices.ContainsFunc(members, func(m *member) bool { return m.group == group }) {
 		return nil
 	}
 	var groups []string
@@ -154,21 +146,20 @@ func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
 		sender = r.pid(m.from, m.requestID)
 	}
 	request, err := DecodeRequest(m.name, m.data)
-	if named, ok := request.(interface{ GetSubscriber() *actor.PID }); ok &&
-		named.GetSubscriber() != nil {
+	if SubscriberOf(request) != nil {
 		err = errors.New("another system must send the subscriber as the sender")
 	}
 	if err == nil {
 		err = t.cfg.Authorize(r.conn.identity, Request{to.group, to.id, request})
 	}
 	if err == nil {
-		process.SendUserMessage(t.localPID(m.to, 0),
+		process.SendUserMessage(t.localPID(to.name, 0),
 			&actor.MessageEnvelope{Message: request, Sender: sender})
 		return
 	}
 	t.metrics.drop(dropNotAuthorized, 1)
 	if sender != nil {
-		r.SendUserMessage(sender, NewRejected(request, "DENIED", "NOT_APPLIED", err.Error()))
+		r.SendUserMessage(sender, Deny(request, err))
 	}
 }
 
@@ -187,13 +178,16 @@ func (r *caller) put(i item) {
 func (r *caller) SendUserMessage(pid *actor.PID, posted any) {
 	message, ok := actor.UnwrapEnvelopeMessage(posted).(proto.Message)
 	if !ok {
+		message = lostReply(nil, raftpb.Code_INVALID, "the reply is a %T, want a protobuf message",
+			actor.UnwrapEnvelopeMessage(posted))
+	}
+	if _, isDead := message.(*actor.DeadLetterResponse); isDead {
+		r.reply(&actorMessage{kind: undeliveredMessage, to: pid.Id, requestID: pid.RequestId})
 		return
 	}
 	size := proto.Size(message)
 	if size > r.conn.itemBytesMax() {
-		message = NewRejected(message, "TOO_LARGE", "UNKNOWN",
-			fmt.Sprintf("the reply has %d bytes, and the client's system accepts %d", size,
-				r.conn.itemBytesMax()))
+		message = r.conn.replyTooLarge(message, size)
 		size = proto.Size(message)
 	}
 	i := (&actorMessage{to: pid.Id, requestID: pid.RequestId}).item()

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
 )
 
 // A conn is a connection to another system. One goroutine reads it, and another one writes what
@@ -195,9 +195,12 @@ func (c *conn) encode(f *coder, i *item) {
 	case i.message != nil:
 		m := *i.message
 		if i.reply != nil {
-			m.name, m.data = encodeMessage(i.reply)
+			if err := m.encode(i.reply); err != nil {
+				_ = m.encode(lostReply(i.reply, raftpb.Code_INVALID, "encoding the reply: %v", err))
+			}
 		}
 		if c.isDialed {
+			c.peer.markSent(&m)
 			m.from = c.peer.tag(m.from)
 		}
 		f.encodePart(partActorMessage, func() { f.actorMessage(&m) })
@@ -210,32 +213,15 @@ func (c *conn) encode(f *coder, i *item) {
 		f.encodeEnvelope(i.envelope,
 			c.peer.encodeForwards(c.remote.system, i.envelope.Forwards))
 	}
-	if len(f.data)-start > c.itemBytesMax() {
+	if size := len(f.data) - start; size > c.itemBytesMax() {
 		f.data = f.data[:start]
 		c.t.metrics.drop(dropTooLarge, 1)
-		c.rejectTooLarge(i)
+		c.rejectTooLarge(f, i, size)
 	}
 }
 
 // itemBytesMax is the size of the largest item that the other side accepts.
 func (c *conn) itemBytesMax() int { return int(c.remote.frameBytesMax) - frameRestBytes }
-
-func (c *conn) rejectTooLarge(i *item) {
-	switch {
-	case i.message != nil && i.message.from != "":
-		request, _ := DecodeMessage(i.message.name, i.message.data)
-		c.t.cfg.Send(c.t.localPID(i.message.from, i.message.requestID), NewRejected(request,
-			"TOO_LARGE", "NOT_APPLIED", fmt.Sprintf("the request has %d bytes, and the other "+
-				"system accepts %d", len(i.message.data), c.itemBytesMax())))
-	case i.envelope != nil:
-		for _, f := range i.envelope.Forwards {
-			f.TooLarge()
-		}
-		for _, m := range i.envelope.Messages {
-			i.sender.call(func(inbox node.Receiver) { inbox.TooLarge(m) })
-		}
-	}
-}
 
 // relay handles a message on a clientConn.
 func (c *conn) relay(m *actorMessage) {

@@ -63,7 +63,6 @@ func startSystem(t testing.TB, change func(*Config)) *testSystem {
 		change(&cfg)
 	}
 	s.Transport = New(cfg)
-	system.ProcessRegistry.RegisterAddressResolver(s.Resolve)
 	go func() {
 		for {
 			raw, err := listener.Accept()

@@ -11,6 +11,7 @@ type member struct {
 	t     *Transport
 	group string
 	id    node.ID
+	name  string // of the raft actor
 	inbox node.Receiver
 
 	// mu is held for reading during calls of inbox, so that there are none after Leave.
@@ -104,9 +105,7 @@ func (m *member) Leave() {
 		m.t.peer(address).outbound[entriesConn].send(newEnvelopeItem(m, stopped), true)
 	}
 	m.Configure(node.Configuration{})
-	m.t.mu.Lock()
-	defer m.t.mu.Unlock()
-	delete(m.t.members, memberKey{m.group, m.id})
+	m.t.unregister(m)
 }
 
 // addresses returns the other members' addresses in other systems.

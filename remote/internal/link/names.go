@@ -4,12 +4,12 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 )
 
@@ -19,32 +19,76 @@ const callerPrefix = "raft-caller/"
 // raftPrefix is the start of the name of a raft actor: raft/GROUP/ID.
 const raftPrefix = "raft/"
 
-// memberNamed returns the member with the name of a raft actor, or nil. Id 0 is any member of the
-// group.
+// HubSuffix follows the name of a raft actor in that of its child that watches the subscribers.
+const HubSuffix = "/subscriptions"
+
+// A MemberName is the name of a raft actor. Id 0 is any member of the group.
+type MemberName struct {
+	Group string
+	ID    node.ID
+}
+
+// ParseName reports whether a name is that of a raft actor.
+func ParseName(name string) (MemberName, bool) {
+	member, isChild, ok := parsePath(name)
+	return member, ok && !isChild
+}
+
+// IsOfMember reports whether a name is that of a raft actor, or of an actor below it.
+func IsOfMember(name string) bool {
+	_, _, ok := parsePath(name)
+	return ok
+}
+
+func parsePath(name string) (member MemberName, isChild, ok bool) {
+	path, ok := strings.CutPrefix(name, raftPrefix)
+	if !ok {
+		return MemberName{}, false, false
+	}
+	group, path, _ := strings.Cut(path, "/")
+	number, _, isChild := strings.Cut(path, "/")
+	id, err := strconv.ParseUint(number, 10, 64)
+	return MemberName{group, node.ID(id)}, isChild, err == nil
+}
+
+func (n MemberName) String() string {
+	return raftPrefix + n.Group + "/" + strconv.FormatUint(uint64(n.ID), 10)
+}
+
+// matches reports whether two names may mean the same member of a system.
+func (n MemberName) matches(other MemberName) bool {
+	return n.Group == other.Group && (n.ID == other.ID || n.ID == 0 || other.ID == 0)
+}
+
+// memberNamed returns the member with the name of a raft actor, or nil.
 func (t *Transport) memberNamed(name string) *member {
-	path := strings.Split(name, "/")
-	if len(path) != 3 || path[0]+"/" != raftPrefix {
+	n, ok := ParseName(name)
+	if !ok {
 		return nil
 	}
-	id, err := strconv.ParseUint(path[2], 10, 64)
-	if err != nil {
-		return nil
+	if n.ID != 0 {
+		return t.member(n.Group, n.ID)
 	}
-	if id != 0 {
-		return t.member(path[1], node.ID(id))
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	if members := t.groups[n.Group]; len(members) > 0 {
+		return members[0]
 	}
-	members := t.allMembers()
-	k := slices.IndexFunc(members, func(m *member) bool { return m.group == path[1] })
-	if k < 0 {
-		return nil
+	return nil
+}
+
+// ActorName returns the name of the raft actor here that a name means, or "".
+func (t *Transport) ActorName(name string) string {
+	if m := t.memberNamed(name); m != nil {
+		return m.name
 	}
-	return members[k]
+	return ""
 }
 
 // senderName returns the name by which the other system knows a sender. It contains the address if
 // an actor here forwards a message of another system.
 func (t *Transport) senderName(sender *actor.PID) string {
-	if address := sender.GetAddress(); address != "" && address != t.cfg.Actors.Address() {
+	if address := sender.GetAddress(); address != "" && !async.IsLocal(t.cfg.Actors, sender) {
 		return sender.Id + addressSeparator + address
 	}
 	return sender.GetId()

@@ -67,7 +67,13 @@ func (o *outbound) run() {
 	pause := dialPauseMin
 	process := uint64(0) // of the last control connection, until it is known to have ended
 	for {
-		c, err := o.dial()
+		c, err := o.connect()
+		if o.relayByRemoting(err) {
+			if !o.isNeeded(0) {
+				return
+			}
+			continue
+		}
 		isConnected, start := err == nil, time.Now()
 		if isConnected {
 			if process != 0 && process != c.remote.process {
@@ -151,19 +157,27 @@ func (o *outbound) close() {
 	}
 }
 
-// dial connects to the peer.
-func (o *outbound) dial() (*conn, error) {
+// connect connects to the peer.
+func (o *outbound) connect() (*conn, error) {
+	c, err := o.dial(o.peer.address)
+	if address := o.locate(err); address != "" {
+		return o.dial(address)
+	}
+	return c, err
+}
+
+func (o *outbound) dial(address string) (*conn, error) {
 	t := o.peer.t
 	t.metrics.dials.Add(1)
 	ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout)
 	defer cancel()
-	raw, err := dialTCP(ctx, o.peer.address, t.cfg.PeerTimeout)
+	raw, err := dialTCP(ctx, address, t.cfg.PeerTimeout)
 	if err != nil {
 		return nil, err
 	}
 	activity := &Activity{Conn: raw}
 	stop := context.AfterFunc(ctx, func() { activity.Close() })
-	c, err := o.clientHandshake(ctx, activity)
+	c, err := o.clientHandshake(ctx, activity, address)
 	if !stop() {
 		err = errors.Join(err, errHandshakeTimeout)
 	}
@@ -175,12 +189,14 @@ func (o *outbound) dial() (*conn, error) {
 }
 
 // clientHandshake performs the handshake.
-func (o *outbound) clientHandshake(ctx context.Context, activity *Activity) (c *conn, err error) {
+func (o *outbound) clientHandshake(ctx context.Context, activity *Activity, address string) (
+	c *conn, err error,
+) {
 	t := o.peer.t
 	if t.cfg.Security == nil {
 		c = t.newConn(activity, activity, Identity{})
 	} else {
-		secured, identity, err := t.cfg.Security.Client(ctx, activity, o.peer.address)
+		secured, identity, err := t.cfg.Security.Client(ctx, activity, address)
 		if err != nil {
 			return nil, err
 		}
@@ -189,7 +205,10 @@ func (o *outbound) clientHandshake(ctx context.Context, activity *Activity) (c *
 	c.isDialed, c.queue, c.peer = true, o.queue, o.peer
 	// If a write fails, the read fails, too, and may return the other system's reason.
 	_, _ = c.Write([]byte(Preamble))
-	_ = c.sendHello(t.hello(o.kind, o.peer.address), nil)
+	_ = c.sendHello(t.hello(o.kind, address), nil)
+	if err := c.checkNotRemoting(); err != nil {
+		return nil, err
+	}
 	if err := c.receiveHello(); err != nil {
 		return nil, err
 	}
@@ -207,12 +226,17 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 	for _, i := range items {
 		switch {
 		case i.message != nil:
-			p.t.undelivered(p.address, i.message)
+			p.undelivered(i.message)
 		case i.envelope != nil:
 			dropForwards(i.envelope)
 		}
 	}
 	p.t.metrics.drop(dropUnreachable, len(items))
+	if o.kind == clientConn {
+		p.endSubscriptions()
+		p.endWatches()
+		p.t.cfg.Publish(&node.AddressUnreachable{Address: p.address})
+	}
 	if p.t.ctx.Err() != nil {
 		return
 	}
@@ -223,10 +247,7 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 		p.t.cfg.Logger.Debug("connection lost", "address", p.address, "kind", o.kind.String(),
 			"error", reason)
 	}
-	if o.kind == clientConn {
-		p.endWatches()
-		p.t.cfg.Publish(&node.AddressUnreachable{Address: p.address})
-	} else if !hasFailed || len(items) > 0 {
+	if o.kind != clientConn && (!hasFailed || len(items) > 0) {
 		p.notifyLost()
 	}
 }

@@ -33,6 +33,9 @@ type peer struct {
 	refusedAt time.Time
 	// watches are the watched raft actors of the peer. Guarded by mu.
 	watches map[watch]struct{}
+	// subscriptions are those at the peer's members, by the subscriber's name. Guarded by mu.
+	subscriptions    map[string][]*subscription
+	lastSubscription uint32 // guarded by mu
 }
 
 // peer returns the system at an address.
@@ -52,6 +55,7 @@ func (t *Transport) peerLocked(address string) *peer {
 	p := t.peers[address]
 	if p == nil {
 		p = &peer{t: t, address: address, lastForward: rand.Uint64N(1 << 48)}
+		p.subscriptions = map[string][]*subscription{}
 		for kind := range p.outbound {
 			p.outbound[kind] = outbound{
 				peer: p, kind: connKind(kind),

@@ -2,7 +2,6 @@ package link
 
 import (
 	"fmt"
-	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -10,13 +9,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// messagePackage is the protobuf package of the messages of raft actors. Nothing else is decoded.
-const messagePackage protoreflect.FullName = "raftactor.v1"
+// MessagePackage is the protobuf package of the messages of raft actors. Nothing else is decoded.
+const MessagePackage protoreflect.FullName = "raftactor.v1"
 
 // DecodeMessage decodes a message of a raft actor.
 func DecodeMessage(name string, data []byte) (proto.Message, error) {
 	fullName := protoreflect.FullName(name)
-	if fullName.Parent() != messagePackage {
+	if fullName.Parent() != MessagePackage {
 		return nil, fmt.Errorf("%q is no message of a raft actor", name)
 	}
 	kind, err := protoregistry.GlobalTypes.FindMessageByName(fullName)
@@ -51,34 +50,9 @@ func CountParts(data []byte, depth int) (count int) {
 	return count
 }
 
-// NewRejected returns a raftactor.v1.Rejected as the reply to a request, which may be nil.
-func NewRejected(request proto.Message, code, outcome protoreflect.Name,
-	detail string,
-) proto.Message {
-	kind, err := protoregistry.GlobalTypes.FindMessageByName(messagePackage + ".Rejected")
-	if err != nil {
-		return nil // there is no raft actor in this program
-	}
-	m := kind.New()
-	fields := m.Descriptor().Fields()
-	for name, value := range map[protoreflect.Name]protoreflect.Name{
-		"code":    code,
-		"outcome": outcome,
-	} {
-		f := fields.ByName(name)
-		m.Set(f, protoreflect.ValueOfEnum(f.Enum().Values().ByName(value).Number()))
-	}
-	m.Set(fields.ByName("detail"), protoreflect.ValueOfString(strings.ToValidUTF8(detail, "?")))
-	if tagged, ok := request.(interface{ GetTag() uint64 }); ok {
-		m.Set(fields.ByName("tag"), protoreflect.ValueOfUint64(tagged.GetTag()))
-	}
-	return m.Interface()
-}
-
-func encodeMessage(m proto.Message) (name string, data []byte) {
-	data, err := proto.Marshal(m)
-	if err != nil {
-		return "", nil
-	}
-	return string(proto.MessageName(m)), data
+// encode sets the content of an actor message.
+func (m *actorMessage) encode(message proto.Message) (err error) {
+	m.name = string(proto.MessageName(message))
+	m.data, err = proto.Marshal(message)
+	return err
 }

@@ -134,6 +134,16 @@ func (q *queue) take(last []item, bytesMax int) []item {
 	return last
 }
 
+// first returns the first item, or an empty one.
+func (q *queue) first() item {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.items) == 0 {
+		return item{}
+	}
+	return q.items[0]
+}
+
 // drain removes all items. A closed queue rejects further ones.
 func (q *queue) drain(closed bool) []item {
 	q.mu.Lock()

@@ -3,10 +3,12 @@ package link
 import (
 	"fmt"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
 )
 
 // A Request is a request of an actor or client in another system to a raft actor.
@@ -27,13 +29,61 @@ func (t *Transport) Check(from Identity, to string, request proto.Message) error
 	return t.cfg.Authorize(from, Request{m.group, m.id, request})
 }
 
+// rights are what the sender of a request needs by default.
+type rights uint8
+
+const (
+	ofMember rights = iota // the zero value, for messages that are not classified
+	ofClient
+)
+
+// requests are the messages that other systems can send to a raft actor.
+var requests = map[protoreflect.FullName]rights{
+	proto.MessageName(&raftpb.Propose{}):     ofClient,
+	proto.MessageName(&raftpb.OpenSession{}): ofClient,
+	proto.MessageName(&raftpb.Query{}):       ofClient,
+	proto.MessageName(&raftpb.AwaitReady{}):  ofClient,
+	proto.MessageName(&raftpb.Subscribe{}):   ofClient,
+	proto.MessageName(&raftpb.GrantCredit{}): ofClient,
+	proto.MessageName(&raftpb.Unsubscribe{}): ofClient,
+	proto.MessageName(&raftpb.GetStatus{}):   ofClient,
+
+	proto.MessageName(&raftpb.ChangeMembers{}):      ofMember,
+	proto.MessageName(&raftpb.TransferLeadership{}): ofMember,
+	proto.MessageName(&raftpb.TakeSnapshot{}):       ofMember,
+	proto.MessageName(&raftpb.ReadSnapshot{}):       ofMember,
+}
+
+// NeedsMember reports whether a message needs a member's rights.
+func NeedsMember(m proto.Message) bool { return requests[proto.MessageName(m)] == ofMember }
+
 // DecodeRequest decodes a request to a raft actor. Unlike replies, requests have no lists, so they
 // need little more memory than bytes.
 func DecodeRequest(name string, data []byte) (proto.Message, error) {
-	switch protoreflect.FullName(name).Name() {
-	case "Propose", "OpenSession", "Query", "AwaitReady", "Subscribe", "GrantCredit", "Unsubscribe",
-		"ChangeMembers", "TransferLeadership", "TakeSnapshot", "ReadSnapshot", "GetStatus":
-		return DecodeMessage(name, data)
+	if _, isRequest := requests[protoreflect.FullName(name)]; !isRequest {
+		return nil, fmt.Errorf("%q is no request that this version knows", name)
 	}
-	return nil, fmt.Errorf("%q is no request that this version knows", name)
+	return DecodeMessage(name, data)
+}
+
+// SubscriberOf returns the subscriber that a request names, or nil.
+func SubscriberOf(request proto.Message) *actor.PID {
+	if named, ok := request.(interface{ GetSubscriber() *actor.PID }); ok {
+		return named.GetSubscriber()
+	}
+	return nil
+}
+
+// withoutSubscriber returns a copy of a request that names no subscriber.
+func withoutSubscriber(request proto.Message) proto.Message {
+	request = proto.Clone(request)
+	switch m := request.(type) {
+	case *raftpb.Subscribe:
+		m.Subscriber = nil
+	case *raftpb.GrantCredit:
+		m.Subscriber = nil
+	case *raftpb.Unsubscribe:
+		m.Subscriber = nil
+	}
+	return request
 }

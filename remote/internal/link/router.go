@@ -1,9 +1,15 @@
 package link
 
 import (
+	"cmp"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/extensions"
+
+	"example.com/raftactor/internal/async"
 )
 
 // Actors and clients send to raft actors in other systems by PID, as to those in their own. The
@@ -16,19 +22,163 @@ import (
 //
 // In the member's system, the sender has a PID with the address of its caller.
 
-// Resolve returns the process of a raft actor in another system, or of the sender of a request. The
-// process registry calls it for each PID with another address than this system's.
-func (t *Transport) Resolve(pid *actor.PID) (actor.Process, bool) {
+// A router finds the processes of PIDs with other addresses than the registry's. It lives as long
+// as its actor system, because a PID keeps its process while transports come and go.
+type router struct {
+	system *actor.ActorSystem
+	// next is the resolver whose place the router has taken, or nil.
+	next actor.AddressResolver
+	// members is the running transport with an address, and clients the one without. Each may be
+	// nil.
+	members, clients atomic.Pointer[Transport]
+	// callerCount numbers the callers.
+	callerCount atomic.Uint64
+}
+
+var (
+	routerID    = extensions.NextExtensionID()
+	registering sync.Mutex
+)
+
+// ExtensionID makes the router an extension of its actor system.
+func (*router) ExtensionID() extensions.ExtensionID { return routerID }
+
+// routerOf returns the router of an actor system. It is the first resolver there: that of
+// Proto.Actor's remoting claims all addresses.
+func routerOf(system *actor.ActorSystem) *router {
+	registering.Lock()
+	defer registering.Unlock()
+	if r, ok := system.Extensions.Get(routerID).(*router); ok {
+		return r
+	}
+	r, registry := &router{system: system}, system.ProcessRegistry
+	system.Extensions.Register(r)
+	if len(registry.RemoteHandlers) == 0 {
+		registry.RegisterAddressResolver(r.resolve)
+	} else {
+		r.next, registry.RemoteHandlers[0] = registry.RemoteHandlers[0], r.resolve
+	}
+	return r
+}
+
+func (r *router) add(t *Transport) {
+	if t.cfg.Address == "" {
+		r.clients.Store(t)
+		return
+	}
+	r.members.Store(t)
+	async.SetMemberAddress(r.system, t.cfg.Address)
+}
+
+func (r *router) remove(t *Transport) {
+	r.clients.CompareAndSwap(t, nil)
+	if r.members.CompareAndSwap(t, nil) {
+		async.SetMemberAddress(r.system, "")
+	}
+}
+
+func (r *router) resolve(pid *actor.PID) (actor.Process, bool) {
 	if strings.HasPrefix(pid.Address, callerPrefix) {
+		return r.caller(pid.Address), true
+	}
+	isOwn := async.IsMemberAddress(r.system, pid.Address)
+	_, isMember := ParseName(pid.Id)
+	isRunning := r.members.Load() != nil || r.clients.Load() != nil
+	switch {
+	case isOwn && !isMember:
+		if process, exists := r.system.ProcessRegistry.GetLocal(pid.Id); exists {
+			return process, true
+		}
+		return localActor{r}, true
+	case isOwn, isRunning && IsOfMember(pid.Id):
+		return routedActor{r}, true
+	case r.next != nil:
+		return r.next(pid)
+	}
+	return nil, false
+}
+
+func (r *router) caller(address string) actor.Process {
+	if t := r.members.Load(); t != nil {
 		t.mu.RLock()
 		defer t.mu.RUnlock()
-		if c := t.callers[pid.Address]; c != nil {
-			return c, true
+		if c := t.callers[address]; c != nil {
+			return c
 		}
-		return endedCaller{t.cfg.Actors.DeadLetter}, true // not Proto.Actor's remoting
 	}
-	if !strings.HasPrefix(pid.Id, raftPrefix) || t.ctx.Err() != nil {
-		return nil, false
-	}
-	return remoteActor{t, pid.Address}, true
+	return missingActor{r.system}
 }
+
+// remoting returns the process that Proto.Actor's remoting has for a PID.
+func (r *router) remoting(pid *actor.PID) (actor.Process, bool) {
+	if r.next != nil {
+		if process, ok := r.next(pid); ok {
+			return process, true
+		}
+	}
+	for _, resolve := range r.system.ProcessRegistry.RemoteHandlers[1:] {
+		if process, ok := resolve(pid); ok {
+			return process, true
+		}
+	}
+	return nil, false
+}
+
+// route returns the process that reaches a raft actor now.
+func (r *router) route(pid *actor.PID) actor.Process {
+	if async.IsLocal(r.system, pid) {
+		return localActor{r}
+	}
+	if t := r.transportTo(pid.Address); t != nil {
+		return remoteActor{t.peer(pid.Address)}
+	}
+	if !async.IsMemberAddress(r.system, pid.Address) {
+		if process, exists := r.remoting(pid); exists {
+			return process
+		}
+	}
+	return missingActor{r.system}
+}
+
+// transportTo returns the transport for requests to an address, or nil. That of the clients lives
+// longer, but watches and subscriptions must stay with their connection.
+func (r *router) transportTo(address string) *Transport {
+	members, clients := r.members.Load(), r.clients.Load()
+	switch {
+	case members == nil || clients == nil:
+		return cmp.Or(members, clients)
+	case members.isFollowing(address),
+		members.frameBytesMax() > clients.frameBytesMax() && !clients.isFollowing(address):
+		return members
+	}
+	return clients
+}
+
+// isFollowing reports whether there are watches or subscriptions at an address.
+func (t *Transport) isFollowing(address string) bool {
+	t.mu.RLock()
+	p := t.peers[address]
+	t.mu.RUnlock()
+	if p == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.watches) > 0 || len(p.subscriptions) > 0
+}
+
+// A routedActor is the process of raft actors. It finds the route for each message.
+type routedActor struct{ router *router }
+
+// SendUserMessage implements [actor.Process].
+func (a routedActor) SendUserMessage(pid *actor.PID, message any) {
+	a.router.route(pid).SendUserMessage(pid, message)
+}
+
+// SendSystemMessage implements [actor.Process].
+func (a routedActor) SendSystemMessage(pid *actor.PID, message any) {
+	a.router.route(pid).SendSystemMessage(pid, message)
+}
+
+// Stop implements [actor.Process].
+func (a routedActor) Stop(pid *actor.PID) { a.router.route(pid).Stop(pid) }

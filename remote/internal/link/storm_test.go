@@ -42,7 +42,7 @@ func hostileFrames(r *rand.Rand, kind connKind, target string) (frames []byte) {
 			m := actorMessage{
 				kind: actorMessageKind(r.IntN(6)), to: []string{"raft/g/1", "raft/g/2", "raft/g/1/log", "x"}[r.IntN(4)],
 				from: string(randomBytes(r)), requestID: r.Uint32(), data: request,
-				name: string(messagePackage) + "." + names[r.IntN(len(names))],
+				name: string(MessagePackage) + "." + names[r.IntN(len(names))],
 			}
 			f.encodePart(partActorMessage, func() { f.actorMessage(&m) })
 		}

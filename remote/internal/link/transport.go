@@ -61,6 +61,7 @@ type Transport struct {
 	Watches *watches.Table
 
 	cfg     Config
+	router  *router
 	process uint64
 	secret  string // for the tags of senders
 	metrics *Metrics
@@ -85,8 +86,8 @@ type Transport struct {
 	peers   map[string]*peer // by address
 	conns   map[*conn]struct{}
 	callers map[string]*caller // by address
-	// callerCount numbers the callers.
-	callerCount uint64
+	// groups has the members of each group. Id 0 means the first one.
+	groups map[string][]*member
 }
 
 type memberKey struct {
@@ -94,18 +95,24 @@ type memberKey struct {
 	id    node.ID
 }
 
-// New returns a transport, which connects to other systems when they are needed.
+// New returns a transport, which connects to other systems when they are needed. An actor system
+// has one with an address and one without at most.
 func New(cfg Config) *Transport {
 	t := &Transport{
 		cfg: cfg, process: rand.Uint64() | 1, metrics: cfg.Metrics,
 		secret: crand.Text(), Watches: watches.New(cfg.Actors),
 		members: map[memberKey]*member{}, peers: map[string]*peer{}, conns: map[*conn]struct{}{},
 		callers: map[string]*caller{}, largeFrames: make(chan struct{}, largeFramesMax),
+		groups: map[string][]*member{}, router: routerOf(cfg.Actors),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.spawn(t.tick)
+	t.router.add(t)
 	return t
 }
+
+// CommandBytesMin is the size of the commands that each transport carries.
+const CommandBytesMin = FrameBytesMin - 1<<20
 
 func (t *Transport) frameBytesMax() int {
 	return max(FrameBytesMin, t.cfg.CommandBytesMax+1<<20)
@@ -125,6 +132,7 @@ func (t *Transport) spawn(run func()) bool {
 // Close sends what waits, and closes all connections. It takes until ctx is done at most.
 func (t *Transport) Close(ctx context.Context) {
 	defer t.Watches.Close()
+	defer t.router.remove(t)
 	t.mu.Lock()
 	t.closed = true
 	conns := make([]*conn, 0, len(t.conns))
@@ -191,9 +199,21 @@ func (t *Transport) Register(group string, id node.ID, inbox node.Receiver) (nod
 		return nil, fmt.Errorf("registering member %d of group %q: it is registered already: stop "+
 			"its actor first", id, group)
 	}
-	m := &member{t: t, group: group, id: id, inbox: inbox}
-	t.members[key] = m
+	m := &member{t: t, group: group, id: id, inbox: inbox, name: MemberName{group, id}.String()}
+	t.members[key], t.groups[group] = m, append(t.groups[group], m)
+	t.cfg.Actors.ProcessRegistry.Add(localActor{t.router}, MemberName{Group: group}.String())
 	return m, nil
+}
+
+func (t *Transport) unregister(m *member) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.members, memberKey{m.group, m.id})
+	t.groups[m.group] = slices.DeleteFunc(t.groups[m.group], func(o *member) bool { return o == m })
+	if len(t.groups[m.group]) == 0 {
+		delete(t.groups, m.group)
+		t.cfg.Actors.ProcessRegistry.Remove(&actor.PID{Id: MemberName{Group: m.group}.String()})
+	}
 }
 
 func (t *Transport) member(group string, id node.ID) *member {

@@ -1,6 +1,10 @@
 package link
 
-import "github.com/asynkron/protoactor-go/actor"
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
+)
 
 // A watch is a raft actor in another system, and the actor that watches it.
 type watch struct{ watcher, watched string }
@@ -39,5 +43,33 @@ func (p *peer) endWatches() {
 func (t *Transport) terminated(watcher string, who *actor.PID, why actor.TerminatedReason) {
 	if process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(watcher); exists {
 		process.SendSystemMessage(t.localPID(watcher, 0), &actor.Terminated{Who: who, Why: why})
+	}
+}
+
+// endWatch reports that a raft actor has stopped. An older peer names the member itself, even if
+// the watch was for any member of its group.
+func (p *peer) endWatch(watcher, watched string) {
+	member, _ := ParseName(watched)
+	for _, name := range []string{watched, MemberName{Group: member.Group}.String()} {
+		if p.removeWatch(watch{watcher, name}) {
+			p.t.terminated(watcher, actor.NewPID(p.address, name), actor.TerminatedReason_Stopped)
+			return
+		}
+	}
+}
+
+// watchSubscriber starts or ends the watch of a member on its subscriber. Only actors here are
+// watched: a future would take the Watch for its reply.
+func (p *peer) watchSubscriber(m *actorMessage) {
+	subscriber, hub := p.t.localPID(m.to, 0), actor.NewPID(p.address, m.from)
+	process, exists := async.Find(p.t.cfg.Actors, subscriber)
+	_, isActor := process.(*actor.ActorProcess)
+	switch {
+	case isActor && m.kind == watchMessage:
+		process.SendSystemMessage(subscriber, &actor.Watch{Watcher: hub})
+	case isActor:
+		process.SendSystemMessage(subscriber, &actor.Unwatch{Watcher: hub})
+	case !exists && m.kind == watchMessage:
+		remoteActor{p}.SendSystemMessage(hub, &actor.Terminated{Who: subscriber})
 	}
 }

@@ -2,9 +2,13 @@ package watches
 
 import (
 	"errors"
+	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
 )
 
 // A Table has watches by their owner, which is a connection or a stream. It is safe for concurrent
@@ -13,14 +17,26 @@ type Table struct {
 	system *actor.ActorSystem
 	self   *actor.PID
 
-	mu      sync.Mutex
-	owners  map[any]map[watch]bool // guarded by mu
-	count   int                    // guarded by mu; of all owners
-	watched map[string]bool        // guarded by mu; the actors that the table watches
+	mu       sync.Mutex
+	owners   map[any]map[watch]string // guarded by mu; with the name of the actor here
+	count    int                      // guarded by mu; of all owners
+	watched  map[string]bool          // guarded by mu; the actors that the table watches
+	isClosed bool                     // guarded by mu
 }
 
-// A watch is the address and the id of a watcher, and the name of an actor here.
-type watch struct{ address, id, watched string }
+// A watch is a watcher, and the PID by which it knows an actor here.
+type watch struct{ watcher, known pid }
+
+type pid struct{ address, id string }
+
+func newWatch(watcher, known *actor.PID) watch {
+	return watch{pid{watcher.Address, watcher.Id}, pid{known.Address, known.Id}}
+}
+
+func (p pid) bytes() int { return len(p.address) + len(p.id) }
+
+// tables numbers the tables.
+var tables atomic.Uint64
 
 const (
 	// countMax limits the watches of all owners, ownerCountMax those of one, and watchBytesMax the
@@ -34,49 +50,72 @@ var errLimit = errors.New("too many watches, or too long a name in one")
 
 // New returns a table, which is a process of the system until Close.
 func New(system *actor.ActorSystem) *Table {
-	t := &Table{system: system, owners: map[any]map[watch]bool{}, watched: map[string]bool{}}
+	t := &Table{system: system, owners: map[any]map[watch]string{}, watched: map[string]bool{}}
 	registry := system.ProcessRegistry
-	t.self, _ = registry.Add(t, "raft-remote/watches/"+registry.NextId())
+	t.self, _ = registry.Add(t, fmt.Sprint("raft-remote/watches/$", tables.Add(1)))
 	return t
 }
 
-// Close removes the process.
-func (t *Table) Close() { t.system.ProcessRegistry.Remove(t.self) }
-
-// Add adds a watch, unless it exceeds a limit.
-func (t *Table) Add(owner any, watcher *actor.PID, watched string) error {
-	isFirst, err := t.record(owner, watch{watcher.Address, watcher.Id, watched})
-	if isFirst {
-		process, _ := t.system.ProcessRegistry.GetLocal(watched) // or the dead letters, which reply
-		process.SendSystemMessage(t.system.NewLocalPID(watched),
-			&actor.Watch{Watcher: t.system.NewLocalPID(t.self.Id)})
-	}
-	return err
-}
-
-func (t *Table) record(owner any, w watch) (isFirst bool, err error) {
+// Close removes the process when the watched actors have ended.
+func (t *Table) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch own := t.owners[owner]; {
-	case own[w]:
+	t.isClosed = true
+	t.removeIfDone()
+}
+
+func (t *Table) removeIfDone() {
+	if t.isClosed && len(t.watched) == 0 {
+		t.system.ProcessRegistry.Remove(t.self)
+	}
+}
+
+// Add adds a watch on the actor with a name, unless it exceeds a limit. The watcher's Terminated
+// has the PID by which it knows the actor.
+func (t *Table) Add(owner any, watcher, known *actor.PID, name string) error {
+	isFirst, err := t.record(owner, newWatch(watcher, known), name)
+	if !isFirst {
+		return err
+	}
+	watched := actor.NewPID(async.NoAddress, name)
+	if process, exists := t.system.ProcessRegistry.GetLocal(name); exists {
+		process.SendSystemMessage(watched,
+			&actor.Watch{Watcher: actor.NewPID(async.NoAddress, t.self.Id)})
+	} else {
+		t.SendSystemMessage(t.self,
+			&actor.Terminated{Who: watched, Why: actor.TerminatedReason_NotFound})
+	}
+	return nil
+}
+
+func (t *Table) record(owner any, w watch, name string) (isFirst bool, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	own := t.owners[owner]
+	switch _, exists := own[w]; {
+	case exists:
 		return false, nil
 	case t.count >= countMax, len(own) >= ownerCountMax,
-		len(w.address)+len(w.id)+len(w.watched) > watchBytesMax:
+		w.watcher.bytes()+w.known.bytes() > watchBytesMax:
 		return false, errLimit
 	case own == nil:
-		t.owners[owner] = map[watch]bool{}
+		t.owners[owner] = map[watch]string{}
 	}
-	isFirst = !t.watched[w.watched]
-	t.owners[owner][w], t.watched[w.watched] = true, true
+	if t.isClosed {
+		t.system.ProcessRegistry.Add(t, t.self.Id) // until this watch has ended
+	}
+	isFirst = !t.watched[name]
+	t.owners[owner][w], t.watched[name] = name, true
 	t.count++
 	return isFirst, nil
 }
 
 // Remove removes a watch, if it exists.
-func (t *Table) Remove(owner any, watcher *actor.PID, watched string) {
+func (t *Table) Remove(owner any, watcher, known *actor.PID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if w := (watch{watcher.Address, watcher.Id, watched}); t.owners[owner][w] {
+	w := newWatch(watcher, known)
+	if _, exists := t.owners[owner][w]; exists {
 		delete(t.owners[owner], w)
 		t.count--
 	}
@@ -93,29 +132,36 @@ func (t *Table) RemoveAll(owner any) {
 // SendSystemMessage implements [actor.Process]. It reports the end of an actor to its watchers.
 func (t *Table) SendSystemMessage(_ *actor.PID, message any) {
 	if terminated, ok := message.(*actor.Terminated); ok {
-		for _, watcher := range t.take(terminated.Who.GetId()) {
-			if process, exists := t.system.ProcessRegistry.Get(watcher); exists {
-				process.SendSystemMessage(watcher, terminated)
-			}
+		for _, w := range t.take(terminated.Who.GetId()) {
+			Notify(t.system, actor.NewPID(w.watcher.address, w.watcher.id),
+				actor.NewPID(w.known.address, w.known.id), terminated.Why)
 		}
 	}
 }
 
-// take removes the watchers of an actor, and returns them.
-func (t *Table) take(watched string) (watchers []*actor.PID) {
+// Notify sends Terminated to a watcher, if that exists.
+func Notify(system *actor.ActorSystem, watcher, who *actor.PID, why actor.TerminatedReason) {
+	if process, exists := async.Find(system, watcher); exists {
+		process.SendSystemMessage(watcher, &actor.Terminated{Who: who, Why: why})
+	}
+}
+
+// take removes the watches on an actor, and returns them.
+func (t *Table) take(name string) (taken []watch) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.watched, watched)
+	delete(t.watched, name)
 	for _, own := range t.owners {
-		for w := range own {
-			if w.watched == watched {
+		for w, watched := range own {
+			if watched == name {
 				delete(own, w)
-				watchers = append(watchers, actor.NewPID(w.address, w.id))
+				taken = append(taken, w)
 			}
 		}
 	}
-	t.count -= len(watchers)
-	return watchers
+	t.count -= len(taken)
+	t.removeIfDone()
+	return taken
 }
 
 // SendUserMessage implements [actor.Process]. It does nothing.

@@ -1,0 +1,4 @@
+// Package host gives a member what it shares with the others in its actor system: the store of a
+// directory, and the connections to other systems. The last user closes them. A setting that they
+// cannot honour is an error.
+package host

@@ -1,0 +1,104 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	raftremote "example.com/raftactor/remote"
+)
+
+// Config has the settings of a member or a client. Most are those of raftactor.Options.
+type Config struct {
+	// Dir is the directory of the store, unless Store is set. Without both, the data is in memory.
+	Dir   string
+	Store raft.Store
+	// Address is that of the member. Without one, only a client gets connections.
+	Address, Listen string
+	IsClient        bool
+	TLS             *raftremote.TLS
+	Insecure        bool
+	// Remote has the connections, or is nil. The host does not stop it.
+	Remote          *raftremote.Remote
+	CommandBytesMax int
+	// Logger gets the records of the store and the connections, if this host opens them.
+	Logger hclog.Logger
+}
+
+// A Host has what a member needs.
+type Host struct {
+	Store     raft.Store
+	Transport raft.Transport
+
+	// releases are in the order of their calls. Each has an effect only once.
+	releases []func(context.Context) error
+}
+
+// A sharer is the transport of a Remote. The method is no part of the API of package raftremote,
+// which documents it.
+type sharer interface {
+	Share(*actor.ActorSystem, raftremote.Config) (raft.Transport, func(context.Context), error)
+}
+
+// Open opens the connections and the store. After an error, nothing is left open.
+func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
+	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport()}
+	if cfg.Remote != nil || cfg.Address != "" || cfg.IsClient {
+		if err := h.connect(system, cfg); err != nil {
+			return nil, err
+		}
+	}
+	if cfg.Dir != "" {
+		store, err := acquireStore(system, cfg.Dir, cfg.Logger)
+		if err != nil {
+			return nil, errors.Join(err, h.Close(context.Background()))
+		}
+		h.Store = store.store
+		h.onClose(func(context.Context) error { return store.release() })
+	}
+	if h.Store == nil {
+		h.Store = raft.NewMemoryStore()
+	}
+	return h, nil
+}
+
+func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
+	if cfg.Remote != nil && !cfg.IsClient && cfg.Remote.Address() == "" {
+		return errors.New("the Remote has no address: set its Listen, and call Start or Attach " +
+			"first")
+	}
+	transport, release, err := cfg.Remote.Transport().(sharer).Share(system, raftremote.Config{
+		Listen: cfg.Listen, Advertise: cfg.Address, TLS: cfg.TLS, Insecure: cfg.Insecure,
+		CommandBytesMax: cfg.CommandBytesMax, Logger: cfg.Logger,
+	})
+	if err != nil {
+		return err
+	}
+	h.Transport = transport
+	h.onClose(func(ctx context.Context) error {
+		release(ctx)
+		return nil
+	})
+	return nil
+}
+
+func (h *Host) onClose(release func(context.Context) error) {
+	var once sync.Once
+	h.releases = append(h.releases, func(ctx context.Context) (err error) {
+		once.Do(func() { err = release(ctx) })
+		return err
+	})
+}
+
+// Close releases the connections and the store. Further calls do nothing.
+func (h *Host) Close(ctx context.Context) error {
+	var errs []error
+	for _, release := range h.releases {
+		errs = append(errs, release(ctx))
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,27 @@
+package logging
+
+import (
+	"bufio"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+func TestABlockedLoggerGetsTheNumberOfDroppedRecords(t *testing.T) {
+	in, out := io.Pipe()
+	q := NewQueue(hclog.New(&hclog.LoggerOptions{Output: out, DisableTime: true}), nil)
+	q.Named("part").With("key", 1).Info("first")
+	_, _ = in.Read(make([]byte, 1)) // the logger is now blocked in this record
+	for range waitingMax + 3 {
+		q.Debug("below the level")
+	}
+	q.Flush()
+	lines := bufio.NewScanner(in)
+	for _, want := range []string{"part: first: key=1", "log records dropped: count=3"} {
+		if !lines.Scan() || !strings.HasSuffix(lines.Text(), want) {
+			t.Errorf("got %q, want %q", lines.Text(), want)
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package raftremote
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/remote/internal/link"
+)
+
+// checkHonours returns an error if a further user of the Remote wants other settings. Empty ones
+// accept those of the Remote.
+func (r *Remote) checkHonours(system *actor.ActorSystem, want Config) error {
+	s := r.latest.Load()
+	switch {
+	case s == nil: // a client may connect before Attach
+	case !s.isRunning():
+		return fmt.Errorf("%w: start another one", ErrStopped)
+	case s.system != system:
+		return fmt.Errorf("the Remote belongs to actor system %s, not to %s: start one in each "+
+			"system", s.system.ID, system.ID)
+	case want.Advertise != "" && want.Advertise != s.address:
+		return fmt.Errorf("this actor system has the address %q already, want %q for all its "+
+			"members", s.address, want.Advertise)
+	case want.Listen != "" && !isSameListen(want.Listen, r.cfg.Listen):
+		return fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+
+			"value for all its members", r.cfg.Listen, want.Listen)
+	}
+	if want.CommandBytesMax > max(r.cfg.CommandBytesMax, link.CommandBytesMin) {
+		return fmt.Errorf("CommandBytesMax is %d, but %d for the connections of this actor "+
+			"system: start them with the largest value", want.CommandBytesMax,
+			r.cfg.CommandBytesMax)
+	}
+	return r.cfg.checkSameTrust(want)
+}
+
+// isSameListen reports whether two addresses are spellings of the same port and interfaces.
+func isSameListen(a, b string) bool {
+	if a == b {
+		return true
+	}
+	x, errX := net.ResolveTCPAddr("tcp", a)
+	y, errY := net.ResolveTCPAddr("tcp", b)
+	isAll := func(ip net.IP) bool { return ip == nil || ip.IsUnspecified() }
+	return errX == nil && errY == nil && x.Port == y.Port &&
+		(x.IP.Equal(y.IP) || isAll(x.IP) && isAll(y.IP))
+}
+
+// checkSameTrust returns an error if want names other certificates, or none instead of some.
+func (c Config) checkSameTrust(want Config) error {
+	switch {
+	case want.TLS != nil && want.Insecure:
+		return want.validateTrust()
+	case want.Insecure && !c.Insecure, want.TLS != nil && !want.TLS.isSame(c.TLS):
+		return fmt.Errorf("the connections of this actor system have %s already, so they cannot "+
+			"have %s: use the same setting, or another actor system", c.trust(), want.trust())
+	}
+	return nil
+}
+
+// trust describes the setting of TLS or Insecure.
+func (c Config) trust() string {
+	switch {
+	case c.TLS == nil:
+		return "Insecure"
+	case c.TLS.files != nil:
+		return fmt.Sprintf("TLS %q", c.TLS.files.names[0])
+	}
+	id := c.TLS.identity()
+	return fmt.Sprintf("TLS for raft://%s/%s", id.Cluster, id.System)
+}
+
+// isSame reports whether other, which may be nil, has the same files or the same certificates.
+func (t *TLS) isSame(other *TLS) bool {
+	if other == nil {
+		return false
+	}
+	if t.files != nil && other.files != nil && t.files.names == other.files.names {
+		return true // even if they were renewed a moment ago
+	}
+	a, b := t.current(), other.current()
+	return a.Authorities.Equal(b.Authorities) &&
+		slices.EqualFunc(a.Certificate.Certificate, b.Certificate.Certificate, bytes.Equal)
+}

@@ -1,0 +1,96 @@
+package raftremote
+
+import (
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/grpc"
+
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/remote/internal/link"
+)
+
+// A gateway receives the messages of Proto.Actor's remoting on a port that is not shared with it.
+// So a PID with the address of this port also works from systems that only have remoting. Only
+// members can be reached. They reply by this system's remoting.
+type gateway struct {
+	remote.UnimplementedRemotingServer
+	running *running
+
+	starting sync.Once
+	conns    chan net.Conn
+}
+
+// serve passes a connection to the server, which starts with the first one.
+func (g *gateway) serve(c *admittedConn) {
+	g.starting.Do(func() {
+		server := grpc.NewServer(g.running.serverOptions()...)
+		remote.RegisterRemotingServer(server, g)
+		go func() {
+			_ = server.Serve(g) // until the Remote stops
+			server.Stop()
+		}()
+	})
+	select {
+	case g.conns <- c:
+	case <-g.running.stopped:
+		c.Close()
+	}
+}
+
+// Accept implements [net.Listener].
+func (g *gateway) Accept() (net.Conn, error) {
+	select {
+	case c := <-g.conns:
+		return c, nil
+	case <-g.running.stopped:
+		return nil, net.ErrClosed
+	}
+}
+
+// Addr implements [net.Listener].
+func (g *gateway) Addr() net.Addr { return g.running.listener.Addr() }
+
+// Close implements [net.Listener]. It does nothing: the Remote owns the port.
+func (*gateway) Close() error { return nil }
+
+// Receive implements [remote.RemotingServer]. The stream is filtered.
+func (g *gateway) Receive(stream remote.Remoting_ReceiveServer) error {
+	for {
+		m, err := stream.Recv()
+		if err == nil && m.GetConnectRequest() != nil {
+			err = stream.Send(&remote.RemoteMessage{
+				MessageType: &remote.RemoteMessage_ConnectResponse{
+					ConnectResponse: &remote.ConnectResponse{MemberId: g.running.system.ID},
+				},
+			})
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		for _, e := range m.GetMessageBatch().GetEnvelopes() {
+			g.deliver(m.GetMessageBatch(), e)
+		}
+	}
+}
+
+// deliver sends a request, or the end of a subscriber, to its raft actor.
+func (g *gateway) deliver(b *remote.MessageBatch, e *remote.MessageEnvelope) {
+	message, err := remote.Deserialize(e.MessageData, b.TypeNames[e.TypeId], e.SerializerId)
+	if err != nil {
+		return // the filter has decoded it before
+	}
+	name, isForHub := strings.CutSuffix(targetOf(b, e).Id, link.HubSuffix)
+	if !isForHub {
+		message = &actor.MessageEnvelope{Message: message, Sender: senderOf(b, e)}
+	}
+	async.Post(g.running.system, g.running.system.NewLocalPID(name), message)
+}

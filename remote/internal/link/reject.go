@@ -1,0 +1,69 @@
+package link
+
+import (
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// NewRejected returns a rejection with the tag of a message, which may be nil.
+func NewRejected(message proto.Message, code raftpb.Code, outcome raftpb.Outcome,
+	detail string,
+) *raftpb.Rejected {
+	r := &raftpb.Rejected{Code: code, Outcome: outcome, Detail: strings.ToValidUTF8(detail, "?")}
+	if tagged, ok := message.(interface{ GetTag() uint64 }); ok {
+		r.Tag = tagged.GetTag()
+	}
+	return r
+}
+
+// Deny returns the rejection of a request that its sender must not send.
+func Deny(request proto.Message, reason error) *raftpb.Rejected {
+	return NewRejected(request, raftpb.Code_DENIED, raftpb.Outcome_NOT_APPLIED, reason.Error())
+}
+
+// lostReply returns the rejection that takes the place of a reply. The request may have had its
+// effect.
+func lostReply(reply proto.Message, code raftpb.Code, format string, args ...any) *raftpb.Rejected {
+	return NewRejected(reply, code, raftpb.Outcome_UNKNOWN, fmt.Sprintf(format, args...))
+}
+
+func (c *conn) replyTooLarge(reply proto.Message, size int) *raftpb.Rejected {
+	return lostReply(reply, raftpb.Code_TOO_LARGE, "the reply has %d bytes, and the receiving "+
+		"system accepts %d: raise its CommandBytesMax", size, c.itemBytesMax())
+}
+
+// forwardedRejected is the first byte of a Rejected as the reply to a forwarded request.
+const forwardedRejected = 4
+
+// rejectTooLarge reports an item that the other side does not accept. A rejection takes the place
+// of a reply in the frame.
+func (c *conn) rejectTooLarge(f *coder, i *item, size int) {
+	switch {
+	case i.reply != nil:
+		c.encode(f, &item{message: i.message, reply: c.replyTooLarge(i.reply, size)})
+	case i.answer != nil:
+		data, _ := proto.MarshalOptions{}.MarshalAppend([]byte{forwardedRejected},
+			c.replyTooLarge(nil, size)) // its text is valid
+		c.encode(f, &item{answer: &answer{i.answer.number, data}})
+	case i.message != nil && c.isDialed && i.message.from != "":
+		request, _ := DecodeMessage(i.message.name, i.message.data)
+		c.peer.deliverReply(i.message.from, i.message.requestID, NewRejected(request,
+			raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED,
+			fmt.Sprintf("the request has %d bytes, and the other system accepts %d",
+				len(i.message.data), c.itemBytesMax())))
+	case i.message != nil && c.isDialed:
+		c.peer.undelivered(i.message)
+	case i.envelope != nil:
+		for _, forward := range i.envelope.Forwards {
+			forward.TooLarge()
+		}
+		for _, m := range i.envelope.Messages {
+			i.sender.call(func(inbox node.Receiver) { inbox.TooLarge(m) })
+		}
+	}
+}

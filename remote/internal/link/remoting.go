@@ -1,0 +1,101 @@
+package link
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/raftpb"
+)
+
+// A member's PID may have the address of a port that only Proto.Actor's remoting serves. If this
+// system has remoting, too, the messages still arrive. Without TLS, remoting carries them. With TLS
+// it must not, so it only asks the member for the address of its own port.
+
+var errRemoting = errors.New("this is a port of Proto.Actor's remoting: use the address that the " +
+	"member has in its group, or start remoting in this system")
+
+// remotingInterval is the time after which a port of remoting is dialed again.
+const remotingInterval = 10 * time.Second
+
+// checkNotRemoting returns errRemoting if the other side starts with the settings of HTTP/2.
+func (c *conn) checkNotRemoting() error {
+	const settingsFrame = 4 // the type, after three bytes of length
+	start, err := c.frames.in.Peek(prefixBytes)
+	if err == nil && start[0] == 0 && start[1] == 0 && start[3] == settingsFrame {
+		return errRemoting
+	}
+	return err
+}
+
+// HasRemoting reports whether Proto.Actor's remoting has started in the actor system.
+func (t *Transport) HasRemoting() bool {
+	_, exists := t.router.remoting(actor.NewPID(t.cfg.Address, ""))
+	return exists
+}
+
+// relayByRemoting passes the messages of the queue to remoting for a while, if a failed attempt
+// calls for that. It reports whether it has done so.
+func (o *outbound) relayByRemoting(failure error) bool {
+	p, t := o.peer, o.peer.t
+	if o.kind != clientConn || t.cfg.Security != nil || !errors.Is(failure, errRemoting) {
+		return false
+	}
+	process, exists := t.router.remoting(actor.NewPID(p.address, ""))
+	if !exists {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(t.ctx, remotingInterval)
+	defer cancel()
+	for isLast := false; !isLast; {
+		isLast = ctx.Err() != nil
+		for _, i := range o.queue.drain(false) {
+			p.sendBy(process, i.message)
+		}
+		select {
+		case <-o.queue.wake:
+		case <-ctx.Done():
+		}
+	}
+	return true
+}
+
+// sendBy sends a message by another process, which also takes over its watch or subscription.
+func (p *peer) sendBy(process actor.Process, m *actorMessage) {
+	to := actor.NewPID(p.address, m.to)
+	if m.kind == userMessage {
+		p.takeReceivers(m.from, m.requestID)
+		if m.posted != nil {
+			process.SendUserMessage(to, m.posted)
+		}
+		return
+	}
+	p.removeWatch(watch{m.from, m.to})
+	process.SendSystemMessage(to, m.posted)
+}
+
+// locate returns the address of the members' port, if an attempt with TLS has failed at a port of
+// remoting. Otherwise it returns "". The certificate at that address is checked as usual.
+func (o *outbound) locate(failure error) string {
+	t, first := o.peer.t, o.queue.first().message
+	isOtherServer := errors.Is(failure, errRemoting) ||
+		errors.As(failure, new(tls.RecordHeaderError))
+	if t.cfg.Security == nil || first == nil || !isOtherServer {
+		return ""
+	}
+	member := actor.NewPID(o.peer.address, strings.TrimSuffix(first.to, HubSuffix))
+	process, exists := t.router.remoting(member)
+	if !exists {
+		return ""
+	}
+	future := actor.NewFuture(t.cfg.Actors, handshakeTimeout)
+	process.SendUserMessage(member,
+		&actor.MessageEnvelope{Message: &raftpb.GetStatus{}, Sender: future.PID()})
+	reply, _ := future.Result()
+	answer, _ := reply.(*raftpb.Status)
+	return answer.GetAddress()
+}

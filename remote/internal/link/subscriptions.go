@@ -1,0 +1,214 @@
+package link
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/raftpb"
+)
+
+// A subscription is that of an actor here at a member of a peer. The member knows the subscriber as
+// the sender. So this side copies the replies to the real senders, and ends the subscription when
+// the connection ends. The peer's mutex guards it.
+type subscription struct {
+	subscriber *actor.PID
+	member     MemberName
+	// number is the request id on the connection. The member repeats it in each message.
+	number uint32
+	// next is the first index that the subscriber has not received.
+	next uint64
+	// starters wait for the reply to their Subscribe, and enders for that to their Unsubscribe.
+	starters, enders []*actor.PID
+
+	isSent   bool // it belongs to the current connection
+	isEnding bool // an Unsubscribe is in flight
+	isBroken bool // a command could not be delivered
+}
+
+// subscriptionBit keeps the numbers of subscriptions apart from their subscribers' request ids.
+const subscriptionBit = 1 << 31
+
+func (s *subscription) receivers() []*actor.PID {
+	return slices.Concat([]*actor.PID{s.subscriber}, s.starters, s.enders)
+}
+
+func (s *subscription) ended(reason raftpb.SubscriptionEnded_Reason) proto.Message {
+	return &raftpb.SubscriptionEnded{Reason: reason, ResumeIndex: s.next}
+}
+
+// recordSubscription gives a Subscribe or an Unsubscribe the number of its subscription.
+func (p *peer) recordSubscription(m *actorMessage, request proto.Message, sender *actor.PID) {
+	subscribe, isStart := request.(*raftpb.Subscribe)
+	if _, isEnd := request.(*raftpb.Unsubscribe); !isStart && !isEnd || m.from == "" {
+		return
+	}
+	var senders []*actor.PID
+	if sender != nil && p.t.senderName(sender) != m.from {
+		senders = append(senders, sender)
+	}
+	member, _ := ParseName(m.to)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.findSubscription(m.from, func(s *subscription) bool {
+		return !s.isEnding && s.member.matches(member)
+	})
+	if s != nil && isStart { // the member replaces it
+		p.removeSubscription(m.from, s)
+		s, senders = nil, append(s.starters, senders...)
+	}
+	if s == nil {
+		p.lastSubscription++
+		s = &subscription{
+			subscriber: p.t.localPID(m.from, m.requestID), member: member,
+			number: p.lastSubscription | subscriptionBit, next: subscribe.GetFromIndex(),
+		}
+		p.subscriptions[m.from] = append(p.subscriptions[m.from], s)
+	}
+	if isStart {
+		s.starters = senders
+	} else {
+		s.enders, s.isEnding = senders, true
+	}
+	m.requestID = s.number
+}
+
+// markSent records that a message is written to the connection.
+func (p *peer) markSent(m *actorMessage) {
+	p.withSubscription(m.from, m.requestID, func(s *subscription) { s.isSent = true })
+}
+
+// takeReceivers returns the actors that wait for a request that gets no reply on the connection.
+func (p *peer) takeReceivers(name string, requestID uint32) []*actor.PID {
+	receivers := []*actor.PID{p.t.localPID(name, requestID)}
+	p.withSubscription(name, requestID, func(s *subscription) {
+		p.removeSubscription(name, s)
+		receivers = s.receivers()
+	})
+	return receivers
+}
+
+// deliverReply sends a message of a member to the actors that wait for it.
+func (p *peer) deliverReply(name string, requestID uint32, message proto.Message) {
+	var receivers []*actor.PID
+	var unsubscribe *actorMessage
+	isKnown := p.withSubscription(name, requestID, func(s *subscription) {
+		wasEnding := s.isEnding
+		receivers, message = p.advance(name, s, message)
+		if s.isEnding && !wasEnding {
+			unsubscribe = &actorMessage{to: s.member.String(), from: name, requestID: requestID}
+			unsubscribe.name = string(proto.MessageName(&raftpb.Unsubscribe{}))
+		}
+	})
+	if !isKnown {
+		p.t.cfg.Send(p.t.localPID(name, requestID), message)
+	}
+	if unsubscribe != nil { // before the subscriber can subscribe again
+		p.send(unsubscribe)
+	}
+	for _, to := range receivers {
+		p.t.cfg.Send(to, message)
+	}
+}
+
+// advance applies a message to its subscription, and returns what to send to which actors.
+func (p *peer) advance(name string, s *subscription, message proto.Message) (
+	receivers []*actor.PID, _ proto.Message,
+) {
+	switch m := message.(type) {
+	case *raftpb.SubscriptionStarted:
+		receivers, s.starters, s.next = s.starters, nil, m.PreviousIndex+1
+	case *raftpb.Applied:
+		if s.isBroken {
+			return nil, nil
+		}
+		s.next = m.Index + 1
+	case *raftpb.SubscriptionEnded:
+		p.removeSubscription(name, s)
+		if s.isBroken {
+			message = s.ended(raftpb.SubscriptionEnded_STOPPED)
+		}
+		return s.receivers(), message
+	case *raftpb.Rejected:
+		if m.Outcome != raftpb.Outcome_UNKNOWN {
+			p.removeSubscription(name, s)
+			return s.receivers(), message
+		}
+		s.isBroken, s.isEnding = true, true // it replaces a message of the stream
+	}
+	return append(receivers, s.subscriber), message
+}
+
+// endSubscriptions ends the subscriptions of a connection that has ended.
+func (p *peer) endSubscriptions() {
+	var ended []*subscription
+	p.mu.Lock()
+	for name := range p.subscriptions {
+		ended = append(ended,
+			p.takeSubscriptions(name, func(s *subscription) bool { return s.isSent })...)
+	}
+	p.mu.Unlock()
+	for _, s := range ended {
+		for _, to := range s.receivers() {
+			p.t.cfg.Send(to, s.ended(raftpb.SubscriptionEnded_STOPPED))
+		}
+	}
+}
+
+// forgetSubscriber removes the subscriptions at a member of an actor that has terminated.
+func (p *peer) forgetSubscriber(name string, member MemberName) {
+	p.mu.Lock()
+	ended := p.takeSubscriptions(name,
+		func(s *subscription) bool { return s.member.matches(member) })
+	p.mu.Unlock()
+	for _, s := range ended {
+		for _, to := range slices.Concat(s.starters, s.enders) {
+			p.t.cfg.Send(to, s.ended(raftpb.SubscriptionEnded_UNSUBSCRIBED))
+		}
+	}
+}
+
+// withSubscription calls use under the mutex, and reports whether there is such a subscription.
+func (p *peer) withSubscription(name string, number uint32, use func(*subscription)) bool {
+	if number&subscriptionBit == 0 {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.findSubscription(name, func(s *subscription) bool { return s.number == number })
+	if s != nil {
+		use(s)
+	}
+	return s != nil
+}
+
+// The callers of the remaining methods hold the mutex.
+
+func (p *peer) findSubscription(name string, matches func(*subscription) bool) *subscription {
+	if k := slices.IndexFunc(p.subscriptions[name], matches); k >= 0 {
+		return p.subscriptions[name][k]
+	}
+	return nil
+}
+
+func (p *peer) removeSubscription(name string, s *subscription) {
+	p.takeSubscriptions(name, func(other *subscription) bool { return other == s })
+}
+
+func (p *peer) takeSubscriptions(name string, matches func(*subscription) bool) []*subscription {
+	var taken, kept []*subscription
+	for _, s := range p.subscriptions[name] {
+		if matches(s) {
+			taken = append(taken, s)
+		} else {
+			kept = append(kept, s)
+		}
+	}
+	if len(kept) == 0 {
+		delete(p.subscriptions, name)
+	} else {
+		p.subscriptions[name] = kept
+	}
+	return taken
+}

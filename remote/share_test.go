@@ -1,0 +1,124 @@
+package raftremote_test
+
+import (
+	"cmp"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/proxytest"
+)
+
+func wantWords(t *testing.T, err error, words ...string) {
+	t.Helper()
+	for _, word := range words {
+		if err == nil || !strings.Contains(err.Error(), word) {
+			t.Errorf("got %v, want an error with %q", err, word)
+		}
+	}
+}
+
+func TestAClientKeepsItsConnectionWhileMembersComeAndGo(t *testing.T) {
+	far, s, first := ownPort(t), newSystem(), ownPort(t)
+	openSum(t, newSystem(), "g", far)
+	client, p := connectSum(t, s, far.Address, raftactor.Options{Insecure: true}), newProbe(s)
+	p.watch(t, client.PID())
+	for _, o := range []raftactor.Options{first, ownPort(t), first} {
+		member := openSum(t, s, "h", o)
+		if got := member.PID().Address; got != o.Address {
+			t.Errorf("got a PID at %s, want %s", got, o.Address)
+		}
+		check(t, member.Close(patient(t)))
+		increment(t, client)
+		p.watch(t, client.PID()) // fails after a Terminated
+	}
+}
+
+func TestConnectReachesAMemberInItsOwnSystem(t *testing.T) {
+	s, o := newSystem(), ownPort(t)
+	member := openSum(t, s, "g", o)
+	client := connectSum(t, s, o.Address, raftactor.Options{})
+	check(t, member.Close(patient(t)))
+	openSum(t, s, "g", o)
+	newProbe(s).watch(t, client.PID())
+}
+
+func TestValuesUseTheRemoteOfTheApplication(t *testing.T) {
+	s, o := newSystem(), ownPort(t)
+	r, err := raftremote.Start(s, raftremote.Config{Listen: o.Address, Insecure: true})
+	check(t, err)
+	defer r.Stop(patient(t))
+	check(t, openSum(t, s, "g", o).Close(patient(t)))
+	if r.Address() == "" {
+		t.Error("Close has stopped the application's Remote")
+	}
+	_, err = raftactor.Open(newSystem(), "g", raftactor.Options{Remote: r}, addTo)
+	wantWords(t, err, "belongs to actor system", s.ID)
+	_, err = raftactor.Connect(newSystem(), "g", o.Address, raftactor.Options{Remote: r}, addTo)
+	wantWords(t, err, "belongs to actor system", s.ID)
+}
+
+func TestAPIDSurvivesItsRemote(t *testing.T) {
+	o, p := ownPort(t), newProbe(newSystem())
+	openSum(t, newSystem(), "g", o)
+	kept := actor.NewPID(o.Address, "raft/g/1")
+	for range 2 {
+		r := startLink(t, p.system)
+		p.request(kept, &raft.GetStatus{})
+		expect[*raft.Status](t, p)
+		check(t, r.Stop(patient(t)))
+		p.request(kept, &raft.GetStatus{})
+		expect[*actor.DeadLetterResponse](t, p)
+	}
+}
+
+func TestConflictingOptionsNameBothValues(t *testing.T) {
+	type options = raftactor.Options
+	one, two := twoCertificates(t)
+	address, other := proxytest.FreeAddress(t), proxytest.FreeAddress(t)
+	insecure, large := options{Insecure: true}, raft.Limits{CommandBytesMax: 5 << 20}
+	for name, c := range map[string]struct {
+		first, second options
+		words         []string
+	}{
+		"TLS":         {insecure, options{TLS: one}, []string{"Insecure", one}},
+		"Insecure":    {options{TLS: one}, insecure, []string{"Insecure", one}},
+		"certificate": {options{TLS: one}, options{TLS: two}, []string{one, two}},
+		"Address":     {insecure, options{Insecure: true, Address: other}, []string{address, other}},
+		"Listen":      {insecure, options{Insecure: true, Listen: other}, []string{address, other}},
+		"size":        {insecure, options{Insecure: true, Limits: large}, []string{"5242880", "3145728"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSystem()
+			c.first.Address = address
+			first := openSum(t, s, "g", c.first)
+			if c.first.TLS != c.second.TLS {
+				_, err := raftactor.Connect(s, "g", address, c.second, addTo)
+				wantWords(t, err, c.words...)
+			}
+			c.second.Address = cmp.Or(c.second.Address, address)
+			_, err := raftactor.Open(s, "h", c.second, addTo)
+			wantWords(t, err, c.words...)
+			increment(t, first)
+			check(t, first.Close(patient(t)))
+			openSum(t, s, "h", c.second)
+		})
+	}
+}
+
+func TestCompatibleOptionsShareTheConnections(t *testing.T) {
+	one, _ := twoCertificates(t)
+	s, address := newSystem(), proxytest.FreeAddress(t)
+	openSum(t, s, "g", raftactor.Options{
+		Address: address, Listen: address, TLS: one, Limits: raft.Limits{CommandBytesMax: 1000},
+	})
+	openSum(t, s, "h", raftactor.Options{
+		Address: address, TLS: filepath.Dir(one) + "/./one.crt", Logger: hclog.NewNullLogger(),
+	})
+}
