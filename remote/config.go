@@ -28,10 +28,10 @@ type Config struct {
 	// Insecure allows everyone who reaches the port to speak for any member.
 	Insecure bool
 	// Authorize returns an error if another system must not send a request to a raft actor. It sees
-	// every request from other systems, on their connections' goroutines. If a follower forwards a
+	// every request to this Remote's port, on its connection's goroutine. If a follower forwards a
 	// request, the leader's system sees it with the identity of the follower's system. The reply
 	// for an unknown group lists only groups for which Authorize allows a GetStatus. Default:
-	// [AuthorizeByRole].
+	// [AuthorizeByRole], and with Insecure everything is allowed.
 	Authorize func(Identity, Request) error
 	// PeerTimeout is the silence after which another system counts as unreachable. Default 1 s.
 	PeerTimeout time.Duration
@@ -41,10 +41,11 @@ type Config struct {
 	// QueueBytesMax limits the messages that wait for one connection. There are up to four to each
 	// system. Default 16 MiB.
 	QueueBytesMax int
-	// MemberConnectionsMax limits the connections that other systems open for their members, three
-	// each, and ClientConnectionsMax those for clients. Defaults 1,024 each.
+	// MemberConnectionsMax limits the connections that other systems open if they have members, up
+	// to four each, and ClientConnectionsMax those of all others. Defaults 1,024 each.
 	MemberConnectionsMax, ClientConnectionsMax int
-	// Logger gets the log records. Default: the actor system's logger.
+	// Logger gets the log records. Default: the actor system's logger. One that blocks loses
+	// records, and holds up no connection.
 	Logger hclog.Logger
 }
 

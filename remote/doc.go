@@ -34,6 +34,6 @@
 //
 // # Proto.Actor's remoting
 //
-// This package does not use Proto.Actor's remoting, and does not change it. An application can have
-// both, each with its own port, or on one port: see [New].
+// Members do not need Proto.Actor's remoting. An application can have both, each with its own port,
+// or on one port: see [New]. Systems that only have remoting then reach the members on either port.
 package raftremote

@@ -102,12 +102,30 @@ func (h *host) dialRemoting(certificate string) remote.RemotingClient {
 	return remote.NewRemotingClient(conn)
 }
 
+// awaitLog returns how often the log has a message, as soon as that is at least count.
+func (h *host) awaitLog(message string, count int) int {
+	for strings.Count(h.log.String(), message) < count && h.ctx.Err() == nil {
+		time.Sleep(time.Millisecond)
+	}
+	return strings.Count(h.log.String(), message)
+}
+
+// addTarget adds a receiver to a batch. Newer versions of Proto.Actor only have its name there.
+func addTarget[T *actor.PID | string](targets *[]T, pid *actor.PID) {
+	target, isPID := any(pid).(T)
+	if !isPID {
+		target = any(pid.Id).(T)
+	}
+	*targets = append(*targets, target)
+}
+
 func batchOf(to string, from *actor.PID, m proto.Message) *remote.RemoteMessage {
 	data, _ := proto.Marshal(m)
 	b := &remote.MessageBatch{
-		TypeNames: []string{string(proto.MessageName(m))}, Targets: []*actor.PID{{Id: to}},
+		TypeNames: []string{string(proto.MessageName(m))},
 		Envelopes: []*remote.MessageEnvelope{{MessageData: data}},
 	}
+	addTarget(&b.Targets, &actor.PID{Id: to})
 	if from != nil {
 		b.Senders, b.Envelopes[0].Sender = []*actor.PID{from}, 1
 	}
@@ -164,9 +182,10 @@ func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
 		if _, err := tls.Dial("tcp", h.pid.Address, config); err == nil {
 			t.Fatal("a stranger has connected")
 		}
-		batches = append(batches, batchOf("raft/"+strings.Repeat(text, 100), nil, &actor.Stop{}))
+		batches = append(batches, batchOf("raft/g/1/"+strings.Repeat(text, 100), nil, &actor.Stop{}))
 	}
 	check(t, h.send("client", batches...))
+	h.awaitLog("message dropped", 1)
 	log := h.log.String()
 	for _, message := range []string{"connection rejected", "message dropped"} {
 		if n := strings.Count(log, message); n == 0 || n > 32 || len(log) > 64<<10 {
@@ -182,7 +201,8 @@ func TestAuthorizeSeesEveryRequest(t *testing.T) {
 	h := startHost(t, func(from raftremote.Identity, r raftremote.Request) error {
 		return fmt.Errorf("no %T of %s to %s/%d", r.Message, from.System, r.Group, r.Member)
 	})
-	expectDenied := func(way string, request proto.Message, future *actor.Future) {
+	type awaited interface{ Result() (any, error) }
+	expectDenied := func(way string, request proto.Message, future awaited) {
 		t.Helper()
 		reply, err := future.Result()
 		check(t, err)
@@ -230,7 +250,7 @@ func TestWatchesOfRemotingAreLimitedAndEndWithTheirStream(t *testing.T) {
 		batchOf(h.pid.Id, long, &raft.Query{}),
 		batchOf(h.pid.Id, nil, &raft.Subscribe{Subscriber: long}),
 		batchOf(h.pid.Id, nil, &actor.Terminated{Who: ended.PID()})))
-	if n := strings.Count(h.log.String(), "message dropped"); n != 4 {
+	if n := h.awaitLog("message dropped", 4); n != 4 {
 		t.Errorf("%d messages were dropped, want 4", n)
 	}
 	stream, err := h.dialRemoting("client").Receive(h.ctx)

@@ -1,47 +1,74 @@
 package raftremote_test
 
 import (
-	"flag"
-	"fmt"
-	"os"
-	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/node"
+	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/proxytest"
 )
 
-var idleGroups = flag.Int("idle", 100, "number of idle groups in TestIdleGroupsAreCheap")
-
-// cpu returns the CPU time that a process has used.
-func (p *process) cpu() time.Duration {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
-	check(p, err)
-	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')'):]))
-	var user, system int
-	_, err = fmt.Sscan(fields[12]+" "+fields[13], &user, &system)
-	check(p, err)
-	return time.Duration(user+system) * 10 * time.Millisecond
+// A countingTransport counts the messages that its members send.
+type countingTransport struct {
+	node.Transport
+	address string
+	sent    *atomic.Int64
 }
 
-// Idle groups use little CPU time: a leader that has nothing to do pauses between its heartbeats, and
-// a member without work is not woken. With -idle 1000, each process must use at most 0.1 cores.
+func (c countingTransport) Address() string { return c.address }
+
+func (c countingTransport) Register(group string, id node.ID, r node.Receiver) (node.Link, error) {
+	l, err := c.Transport.Register(group, id, r)
+	return countingLink{l, c.sent}, err
+}
+
+type countingLink struct {
+	node.Link
+	sent *atomic.Int64
+}
+
+func (c countingLink) Send(to node.ID, address string, e *node.PeerEnvelope) {
+	c.sent.Add(int64(len(e.Messages)))
+	c.Link.Send(to, address, e)
+}
+
+// A leader that has nothing to do pauses between its heartbeats.
 func TestIdleGroupsAreCheap(t *testing.T) {
-	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		t.Skip("this system does not show the CPU time of processes")
-	}
 	t.Parallel()
-	g := startGroup(t, func(cfg *memberConfig) { cfg.Groups = *idleGroups })
-	time.Sleep(8 * time.Second) // until all groups are founded and idle
-	const interval = 4 * time.Second
-	before := make([]time.Duration, len(g.processes))
-	for i, p := range g.processes {
-		before[i] = p.cpu()
+	var members []raft.Member
+	for id := range raft.ID(3) {
+		members = append(members, raft.Member{ID: id + 1, Address: proxytest.FreeAddress(t)})
 	}
-	time.Sleep(interval)
-	for i, p := range g.processes {
-		cores := (p.cpu() - before[i]).Seconds() / interval.Seconds()
-		t.Logf("%d groups: process %d uses %.3f cores", *idleGroups, i+1, cores)
-		if cores > 0.12 {
-			t.Errorf("process %d uses %.3f cores, want at most 0.1", i+1, cores)
+	var sent atomic.Int64
+	for _, m := range members {
+		system := newSystem()
+		r, err := raftremote.Start(system, raftremote.Config{Listen: m.Address, Insecure: true})
+		check(t, err)
+		defer r.Stop(t.Context())
+		pid, err := raft.Spawn(system.Root, raft.Config{
+			Group: "g", ID: m.ID, Members: members, Store: raft.NewMemoryStore(),
+			Transport: countingTransport{r.Transport(), m.Address, &sent},
+		}, func() raft.Machine { return &counter{} })
+		check(t, err)
+		defer func() { _ = system.Root.StopFuture(pid).Wait() }()
+	}
+	_, _, client := startClient(t, "", actor.NewPID(members[0].Address, "raft/g/1"))
+	_, err := client.Propose(patient(t), nil)
+	check(t, err)
+
+	const window, round = 2 * time.Second, 4 // 20 usual intervals; two heartbeats with their replies
+	for ctx := patient(t); ; {
+		sent.Store(0)
+		time.Sleep(window)
+		if got := sent.Load(); got <= round {
+			return
+		} else if ctx.Err() != nil {
+			t.Fatalf("got %d messages in %v, want at most %d", got, window, round)
 		}
 	}
 }

@@ -32,7 +32,7 @@ type (
 var (
 	// ErrStarted is the error of a second start in an actor system.
 	ErrStarted = errors.New("raftremote: the actor system has a Remote already")
-	// ErrStopped is the error of a member that starts before the Remote, or after its end.
+	// ErrStopped is the error of using a Remote before its start, or after its end.
 	ErrStopped = errors.New("raftremote: the Remote is not running")
 )
 
@@ -76,7 +76,8 @@ type running struct {
 // an error, nothing is left running.
 //
 // The actor system may also have Proto.Actor's remoting, for its other actors: on a port of its
-// own, started before or after this, or on the same port; see [New].
+// own, started before or after this, or on the same port; see [New]. Remoting changes the
+// system's address without a lock, so the race detector reports a start beside running actors.
 func Start(system *actor.ActorSystem, cfg Config) (*Remote, error) {
 	r, err := New(cfg)
 	if err != nil {

@@ -90,10 +90,12 @@ func TestRemotingIsFiltered(t *testing.T) {
 	check(t, err)
 	defer conn.Close()
 	batch := func(name, target string, data []byte) *remote.MessageBatch {
-		return &remote.MessageBatch{
-			TypeNames: []string{name}, Targets: []*actor.PID{actor.NewPID(address, target)},
+		b := &remote.MessageBatch{
+			TypeNames: []string{name},
 			Envelopes: []*remote.MessageEnvelope{{MessageData: data}},
 		}
+		addTarget(&b.Targets, actor.NewPID(address, target))
+		return b
 	}
 	remove, err := proto.Marshal(&raft.ChangeMembers{Change: raft.ChangeMembers_REMOVE, Id: 1})
 	check(t, err)

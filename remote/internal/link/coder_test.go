@@ -3,16 +3,15 @@ package link
 import (
 	"bytes"
 	"errors"
-	"flag"
 	"io"
 	"math/rand/v2"
 	"reflect"
+	"runtime"
+	"slices"
 	"testing"
 
 	"example.com/raftactor/node"
 )
-
-var mutations = flag.Int("mutations", 50_000, "number of frames in TestMutatedFramesAreHarmless")
 
 // fill sets the fields of a value to random ones.
 func fill(r *rand.Rand, v reflect.Value) {
@@ -194,17 +193,37 @@ func TestFramesAreLimited(t *testing.T) {
 	}
 }
 
-// Mutated frames neither panic nor use much more memory than their size.
-func TestMutatedFramesAreHarmless(t *testing.T) {
+// No frame causes a panic, or needs memory out of proportion to its size.
+func FuzzFramesAreHarmless(f *testing.F) {
 	r := rand.New(rand.NewPCG(5, 6))
-	for range *mutations {
+	for range 50 {
 		frame := newFrame(nil)
 		frame.encodeEnvelope(randomEnvelope(r), nil)
 		data := frame.frame()[prefixBytes:]
-		for range 1 + r.IntN(4) {
-			data[r.IntN(len(data))] = byte(r.Uint32())
-		}
-		c := &coder{decodes: true, data: data[:r.IntN(len(data)+1)]}
-		c.decodeParts(func(uint8) { c.decodeEnvelope() })
+		f.Add(slices.Clone(data))
+		data[r.IntN(len(data))] = byte(r.Uint32())
+		f.Add(data)
 	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		c := &coder{decodes: true, data: data}
+		c.decodeParts(func(kind uint8) {
+			switch kind {
+			case partHello:
+				c.hello(&hello{})
+			case partEnvelope:
+				c.decodeEnvelope()
+			case partAnswer:
+				c.answer(&answer{})
+			case partActorMessage:
+				c.actorMessage(&actorMessage{})
+			}
+		})
+		runtime.ReadMemStats(&after)
+		got, want := after.TotalAlloc-before.TotalAlloc, uint64(1<<20+100*len(data))
+		if got > want {
+			t.Errorf("got %d allocated bytes for %d, want at most %d", got, len(data), want)
+		}
+	})
 }

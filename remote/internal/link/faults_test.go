@@ -95,24 +95,17 @@ func TestPeersThatDialAreKept(t *testing.T) {
 	}
 }
 
+// The transport's lock comes before that of an outbound, so sending must not need it.
 func TestTheOrderOfLocks(t *testing.T) {
-	a := startSystem(t, nil)
-	var all sync.WaitGroup
-	all.Go(func() {
-		for range 100_000 {
-			o := &a.peer("127.0.0.1:1").outbound[entriesConn]
-			o.send(item{bytes: 1}, true)
-			o.mu.Lock()
-			o.retryAt = time.Time{} // as if the pause were over
-			o.mu.Unlock()
-		}
-	})
-	all.Go(func() {
-		for range 100_000 {
-			a.removeUnused(a.peer("127.0.0.1:1"))
-		}
-	})
-	all.Wait()
+	a, b := startSystem(t, nil), startSystem(t, nil)
+	o := &a.peer(b.cfg.Address).outbound[entriesConn]
+	a.mu.Lock() // as in removeUnused, which takes the lock of the outbound next
+	defer a.mu.Unlock()
+	queued := make(chan bool, 1)
+	go func() { queued <- o.send(item{bytes: 1}, true) }()
+	if !receive(t, "sending while the transport is locked", queued) {
+		t.Error("the item was not queued")
+	}
 }
 
 // A member has moved, was removed, and is added again at a third address.
