@@ -105,8 +105,11 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 		return f.checkRequest(b, e)
 	case isHub && !isMember && name == "actor.Terminated":
 		return nil
+	case isSystem && target.Id == "eventstream":
+		return errHandled // it ignores them; members send them to pace their messages
 	case f.running.gateway != nil:
-		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name, target.Id)
+		return fmt.Errorf("%s for %.100q: this port only takes requests to members", name,
+			target.Id)
 	case !isInternal(target.Id), target.Id == "activator" && name.Parent() == "remote":
 		return nil
 	case f.running.cfg.Insecure && clientNames.MatchString(target.Id) &&

@@ -187,7 +187,9 @@ func (r *Remote) start(
 		Dropped: func(count int) any { return &EventsDropped{Count: count} },
 		OnDrop:  func() {},
 	}
-	props := func(p actor.Producer) *actor.Props { return actor.PropsFromProducer(p) }
+	props := func(p actor.Producer) *actor.Props {
+		return actor.PropsFromProducer(p, actor.WithSpawnFunc(async.Spawn))
+	}
 	s.events.Start(system, props, "raft-remote/events/")
 	cfg := link.Config{
 		Cluster: r.cfg.ClusterID, System: r.cfg.System, Address: address,

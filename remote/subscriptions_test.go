@@ -92,5 +92,36 @@ func TestTooLargeACommandEndsASubscription(t *testing.T) {
 	if got := expect[*raft.Rejected](t, p); got.Code != raft.Code_TOO_LARGE {
 		t.Errorf("got %v, want TOO_LARGE", got)
 	}
-	expectStopped(t, p, applied.Index+1)
+	end := expect[*raft.SubscriptionEnded](t, p)
+	if end.Reason != raft.SubscriptionEnded_TOO_LARGE || end.ResumeIndex != applied.Index+1 {
+		t.Errorf("got %v, want TOO_LARGE after index %d", end, applied.Index)
+	}
+}
+
+func TestABacklogLargerThanTheQueueArrives(t *testing.T) {
+	const count = 100
+	far, s := newSystem(), newSystem()
+	r, err := raftremote.Start(far,
+		raftremote.Config{Listen: "127.0.0.1:0", Insecure: true, QueueBytesMax: 256 << 10})
+	check(t, err)
+	defer r.Stop(patient(t))
+	v, err := raftactor.Open(far, "g", raftactor.Options{Remote: r},
+		func(*int, string) (int, error) { return 0, nil })
+	check(t, err)
+	defer v.Close(patient(t))
+	for range count {
+		_, err := v.Propose(patient(t), strings.Repeat("x", 60<<10))
+		check(t, err)
+	}
+	startLink(t, s)
+	probes := []*probe{newProbe(s), newProbe(s), newProbe(s)}
+	for _, p := range probes {
+		p.request(actor.NewPID(r.Address(), "raft/g/1"), &raft.Subscribe{FromIndex: 1})
+	}
+	for _, p := range probes {
+		expect[*raft.SubscriptionStarted](t, p)
+		for range count {
+			expect[*raft.Applied](t, p)
+		}
+	}
 }

@@ -183,9 +183,9 @@ func TestBothSidesLogWhyTheyDoNotConnect(t *testing.T) {
 				t.Error("the client has access")
 			}
 			eventually(t, "the member logs the cause", func() bool { return strings.Contains(p.log.String(), test.logged) })
-			if !strings.Contains(log.String(), test.caused) {
-				t.Errorf("the client's log does not contain %q:\n%s", test.caused, log.String())
-			}
+			eventually(t, "the client logs "+test.caused, func() bool {
+				return strings.Contains(log.String(), test.caused)
+			})
 		})
 	}
 }

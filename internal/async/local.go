@@ -3,6 +3,7 @@ package async
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
@@ -63,7 +64,7 @@ func WithAddress() actor.PropsOption {
 }
 
 // IsLocal reports whether a PID belongs to an actor system. Another system may have a former
-// address by now, so that counts only for actors that exist here.
+// address by now, so a member with that address is local only if it exists here.
 func IsLocal(system *actor.ActorSystem, pid *actor.PID) bool {
 	if pid.Address == NoAddress || pid.Address == system.Address() {
 		return true
@@ -73,7 +74,7 @@ func IsLocal(system *actor.ActorSystem, pid *actor.PID) bool {
 		return false
 	}
 	_, exists := system.ProcessRegistry.GetLocal(pid.Id)
-	return exists || pid.Address == p.current
+	return exists || pid.Address == p.current || !strings.HasPrefix(pid.Id, "raft/")
 }
 
 // Find returns the process of a PID, which may be nil. Unlike the process registry, it reports a

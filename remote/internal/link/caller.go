@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/raftpb"
@@ -20,6 +19,8 @@ import (
 type caller struct {
 	conn    *conn
 	address string
+	// streaming is held by the subscription that waits for room in the queue.
+	streaming sync.Mutex
 
 	mu sync.Mutex
 	// watchers are the actors here that watch one of the other system. Guarded by mu.
@@ -163,38 +164,6 @@ func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
 	}
 }
 
-var errFull = errors.New("the client does not read its replies")
-
-func (r *caller) reply(m *actorMessage) { r.put(m.item()) }
-
-func (r *caller) put(i item) {
-	if !r.conn.queue.put(i, true) {
-		r.conn.close(errFull)
-	}
-}
-
-// SendUserMessage implements [actor.Process]. A client that does not read its replies loses the
-// connection.
-func (r *caller) SendUserMessage(pid *actor.PID, posted any) {
-	message, ok := actor.UnwrapEnvelopeMessage(posted).(proto.Message)
-	if !ok {
-		message = lostReply(nil, raftpb.Code_INVALID, "the reply is a %T, want a protobuf message",
-			actor.UnwrapEnvelopeMessage(posted))
-	}
-	if _, isDead := message.(*actor.DeadLetterResponse); isDead {
-		r.reply(&actorMessage{kind: undeliveredMessage, to: pid.Id, requestID: pid.RequestId})
-		return
-	}
-	size := proto.Size(message)
-	if size > r.conn.itemBytesMax() {
-		message = r.conn.replyTooLarge(message, size)
-		size = proto.Size(message)
-	}
-	i := (&actorMessage{to: pid.Id, requestID: pid.RequestId}).item()
-	i.reply, i.bytes = message, i.bytes+size
-	r.put(i)
-}
-
 // SendSystemMessage implements [actor.Process].
 func (r *caller) SendSystemMessage(pid *actor.PID, message any) {
 	m := &actorMessage{to: pid.Id}
@@ -236,24 +205,3 @@ func (r *caller) forgetWatcher(w watch) bool {
 
 // Stop implements [actor.Process]. It does nothing: nothing here may stop the actor.
 func (*caller) Stop(*actor.PID) {}
-
-// limitReplies closes the connections of the clients with the most waiting replies, while those of
-// all clients together exceed the limit for one queue.
-func (t *Transport) limitReplies(conns []*conn) {
-	clients := slices.DeleteFunc(conns, func(c *conn) bool { return c.caller == nil })
-	sum, sizes := 0, map[*conn]int{}
-	for _, c := range clients {
-		sizes[c] = c.queue.size()
-		sum += sizes[c]
-	}
-	if sum <= t.cfg.QueueBytesMax {
-		return
-	}
-	slices.SortFunc(clients, func(a, b *conn) int { return sizes[b] - sizes[a] })
-	for _, c := range clients {
-		if sum > t.cfg.QueueBytesMax {
-			c.close(errFull)
-			sum -= sizes[c]
-		}
-	}
-}

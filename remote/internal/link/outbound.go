@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 )
 
@@ -235,7 +236,9 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 	if o.kind == clientConn {
 		p.endSubscriptions()
 		p.endWatches()
-		p.t.cfg.Publish(&node.AddressUnreachable{Address: p.address})
+		lost := &node.AddressUnreachable{Address: p.address}
+		async.Notices(p.t.cfg.Actors).Publish(lost)
+		p.t.cfg.Publish(lost)
 	}
 	if p.t.ctx.Err() != nil {
 		return

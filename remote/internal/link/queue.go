@@ -54,6 +54,8 @@ type queue struct {
 	bytesMax int
 	// wake has a token when there is something to send.
 	wake chan struct{}
+	// taken has a token when the writer has taken items.
+	taken chan struct{}
 
 	mu     sync.Mutex
 	items  []item // guarded by mu
@@ -70,7 +72,7 @@ type queue struct {
 const coalesceTime = time.Millisecond
 
 func newQueue(bytesMax int) *queue {
-	return &queue{bytesMax: bytesMax, wake: make(chan struct{}, 1)}
+	return &queue{bytesMax: bytesMax, wake: make(chan struct{}, 1), taken: make(chan struct{}, 1)}
 }
 
 // put adds an item, and reports whether there was room. An empty queue takes an item of any size.
@@ -124,6 +126,10 @@ func (q *queue) take(last []item, bytesMax int) []item {
 		n++
 	}
 	q.bytes -= bytes
+	select {
+	case q.taken <- struct{}{}:
+	default:
+	}
 	if n == len(q.items) {
 		q.items, last = last, q.items
 		return last

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -192,5 +193,27 @@ func TestAnOlderPeerEndsAWatchOnAnyMember(t *testing.T) {
 	p.endWatch("watcher", "raft/g/3")
 	if len(watcher.got) != 1 || watcher.got[0].(*actor.Terminated).Who.Id != "raft/g/0" {
 		t.Errorf("got %v, want the end of raft/g/0", watcher.got)
+	}
+}
+
+// The systems of these tests publish no events, as if a handler of the application were blocked.
+func TestAClientLearnsOfALossWithoutTheEventStream(t *testing.T) {
+	s, other := startSystem(t, nil), startSystem(t, nil)
+	register(t, s, 1)
+	_, _ = s.cfg.Actors.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*raft.Propose); ok {
+			s.proxy.Cut()
+		}
+	}), "raft/g/1")
+	client, err := raft.NewClientWithConfig(other.cfg.Actors, raft.ClientConfig{
+		Members: []*actor.PID{actor.NewPID(s.cfg.Address, "raft/g/1")}, NoSession: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	_, err = client.Propose(t.Context(), nil)
+	if err == nil || !strings.Contains(err.Error(), "lost the connection") {
+		t.Errorf("got %v, want the loss of the connection", err)
 	}
 }

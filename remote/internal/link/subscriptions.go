@@ -2,6 +2,7 @@ package link
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -24,7 +25,8 @@ type subscription struct {
 
 	isSent   bool // it belongs to the current connection
 	isEnding bool // an Unsubscribe is in flight
-	isBroken bool // a command could not be delivered
+	// lost has replaced a command that could not be delivered, or is nil.
+	lost *raftpb.Rejected
 }
 
 // subscriptionBit keeps the numbers of subscriptions apart from their subscribers' request ids.
@@ -35,7 +37,12 @@ func (s *subscription) receivers() []*actor.PID {
 }
 
 func (s *subscription) ended(reason raftpb.SubscriptionEnded_Reason) proto.Message {
-	return &raftpb.SubscriptionEnded{Reason: reason, ResumeIndex: s.next}
+	if s.lost.GetCode() == raftpb.Code_TOO_LARGE {
+		reason = raftpb.SubscriptionEnded_TOO_LARGE
+	}
+	return &raftpb.SubscriptionEnded{
+		Reason: reason, ResumeIndex: s.next, Detail: s.lost.GetDetail(),
+	}
 }
 
 // recordSubscription gives a Subscribe or an Unsubscribe the number of its subscription.
@@ -119,14 +126,17 @@ func (p *peer) advance(name string, s *subscription, message proto.Message) (
 	switch m := message.(type) {
 	case *raftpb.SubscriptionStarted:
 		receivers, s.starters, s.next = s.starters, nil, m.PreviousIndex+1
+		if strings.HasPrefix(name, "future$") { // it ends with its first message
+			p.removeSubscription(name, s)
+		}
 	case *raftpb.Applied:
-		if s.isBroken {
+		if s.lost != nil {
 			return nil, nil
 		}
 		s.next = m.Index + 1
 	case *raftpb.SubscriptionEnded:
 		p.removeSubscription(name, s)
-		if s.isBroken {
+		if s.lost != nil {
 			message = s.ended(raftpb.SubscriptionEnded_STOPPED)
 		}
 		return s.receivers(), message
@@ -135,7 +145,7 @@ func (p *peer) advance(name string, s *subscription, message proto.Message) (
 			p.removeSubscription(name, s)
 			return s.receivers(), message
 		}
-		s.isBroken, s.isEnding = true, true // it replaces a message of the stream
+		s.lost, s.isEnding = m, true // it replaces a message of the stream
 	}
 	return append(receivers, s.subscriber), message
 }
