@@ -405,7 +405,7 @@ var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w"
 // onStopped closes a value whose actor was stopped from outside.
 func (v *Value[S, C, R]) onStopped() {
 	if v.running.Err() == nil {
-		v.stop(errors.Join(errActorStopped, v.host.close(context.Background())))
+		v.stop(errors.Join(errActorStopped, v.host.Close(context.Background())))
 	}
 	close(v.stopped)
 }

@@ -182,7 +182,8 @@ func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
 		if _, err := tls.Dial("tcp", h.pid.Address, config); err == nil {
 			t.Fatal("a stranger has connected")
 		}
-		batches = append(batches, batchOf("raft/g/1/"+strings.Repeat(text, 100), nil, &actor.Stop{}))
+		batches = append(batches,
+			batchOf("raft/g/1/"+strings.Repeat(text, 100), nil, &actor.Stop{}))
 	}
 	check(t, h.send("client", batches...))
 	h.awaitLog("message dropped", 1)

@@ -61,7 +61,7 @@ func TestIdleGroupsAreCheap(t *testing.T) {
 	_, err := client.Propose(patient(t), nil)
 	check(t, err)
 
-	const window, round = 2 * time.Second, 4 // 20 usual intervals; two heartbeats with their replies
+	const window, round = 2 * time.Second, 4 // 20 usual intervals; two heartbeats and replies
 	for ctx := patient(t); ; {
 		sent.Store(0)
 		time.Sleep(window)

@@ -177,7 +177,8 @@ func TestAParentGetsThePIDOfSpawn(t *testing.T) {
 	pid := expect[*actor.PID](t, parent)
 	start()
 	s.Root.Stop(pid)
-	if got := expect[*actor.Terminated](t, parent).Who; !got.Equal(pid) || got.Address != r.Address() {
+	got := expect[*actor.Terminated](t, parent).Who
+	if !got.Equal(pid) || got.Address != r.Address() {
 		t.Errorf("got %v, want %v at %s", got, pid, r.Address())
 	}
 	check(t, s.Root.StopFuture(parent.pid).Wait())

@@ -90,9 +90,13 @@ func TestConflictingOptionsNameBothValues(t *testing.T) {
 		"TLS":         {insecure, options{TLS: one}, []string{"Insecure", one}},
 		"Insecure":    {options{TLS: one}, insecure, []string{"Insecure", one}},
 		"certificate": {options{TLS: one}, options{TLS: two}, []string{one, two}},
-		"Address":     {insecure, options{Insecure: true, Address: other}, []string{address, other}},
-		"Listen":      {insecure, options{Insecure: true, Listen: other}, []string{address, other}},
-		"size":        {insecure, options{Insecure: true, Limits: large}, []string{"5242880", "3145728"}},
+		"Address": {
+			insecure, options{Insecure: true, Address: other}, []string{address, other},
+		},
+		"Listen": {insecure, options{Insecure: true, Listen: other}, []string{address, other}},
+		"size": {
+			insecure, options{Insecure: true, Limits: large}, []string{"5242880", "3145728"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSystem()
