@@ -53,7 +53,7 @@ const (
 	// remotingFrameBytesMax limits the frames of Proto.Actor's remoting, and remotingPartsMax the
 	// messages, names and actors in one: an empty one needs 2 bytes in the frame, and a hundred in
 	// memory.
-	remotingFrameBytesMax = 8 << 20
+	remotingFrameBytesMax = 32 << 20 // a batch of 1,000 commands of 32 KiB
 	remotingPartsMax      = 1 << 14
 	// remotingPIDBytesMax limits the PIDs in a request, which the raft actor keeps.
 	remotingPIDBytesMax = 2 << 10
