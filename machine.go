@@ -27,13 +27,10 @@ type machine[S, C, R any] struct {
 }
 
 func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S, C, R] {
-	m := &machine[S, C, R]{
-		apply: apply, codec: o.Codec, version: o.Version, feed: feed.New(backlogBytesMax),
+	return &machine[S, C, R]{
+		apply: apply, codec: orDefault(o.Codec), version: o.Version,
+		feed: feed.New(backlogBytesMax),
 	}
-	if m.codec == nil {
-		m.codec = defaultCodec{}
-	}
-	return m
 }
 
 var _ raft.CommandChecker = (*machine[int, int, int])(nil)

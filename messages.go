@@ -16,7 +16,7 @@ type Messages[C, R any] struct {
 
 // Propose returns the request for a command.
 func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
-	encoded, err := m.codec().Marshal(&command)
+	encoded, err := orDefault(m.Codec).Marshal(&command)
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: encoding a command: %w", err)
 	}
@@ -25,21 +25,14 @@ func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
 
 // Result returns the result in a reply. An error of the apply function is a [*CommandError].
 func (m Messages[C, R]) Result(reply *raft.Proposed) (R, error) {
-	return decodeResult[R](m.codec(), reply.GetResult())
+	return decodeResult[R](orDefault(m.Codec), reply.GetResult())
 }
 
 // Command returns the command in a message to a subscriber. The apply function may have refused it:
 // only [Value.Subscribe] and [Value.Watch] have the results of other senders' commands.
 func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
-	if err := m.codec().Unmarshal(applied.GetCommand(), &command); err != nil {
+	if err := orDefault(m.Codec).Unmarshal(applied.GetCommand(), &command); err != nil {
 		return command, fmt.Errorf("raftactor: decoding command %d: %w", applied.GetIndex(), err)
 	}
 	return command, nil
-}
-
-func (m Messages[C, R]) codec() Codec {
-	if m.Codec == nil {
-		return defaultCodec{}
-	}
-	return m.Codec
 }

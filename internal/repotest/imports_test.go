@@ -27,7 +27,7 @@ var imports = map[string]string{
 	"cmd":               "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":    "protoactor protobuf hclog",
 	"internal/codec":    "protobuf",
-	"internal/group":    "actor raftpb persist node internal/host protoactor hclog",
+	"internal/group":    "actor raftpb persist node internal/host internal/async protoactor hclog",
 	"internal/host":     "actor persist remote node internal/logging protoactor hclog",
 	"internal/logging":  "internal/async protoactor hclog",
 	"internal/reenter":  "internal/async protoactor",

@@ -1,4 +1,4 @@
-package raftactor
+package codec
 
 import (
 	"strings"
@@ -18,7 +18,7 @@ func TestUnknownFieldsAreFoundEverywhere(t *testing.T) {
 	for name, command := range map[string][]byte{
 		"in the command": unknown, "in a map": within(1, within(2, unknown)), "in a list": within(1, within(2, list)),
 	} {
-		err := defaultCodec{}.Unmarshal(command, new(structpb.Struct))
+		err := Default{}.Unmarshal(command, new(structpb.Struct))
 		if err == nil || !strings.Contains(err.Error(), "field 99 of ") {
 			t.Errorf("%s: got %v, want an error that names the field", name, err)
 		}
@@ -30,7 +30,7 @@ func TestInvalidUTF8IsAnError(t *testing.T) {
 	for value, isValid := range map[string]bool{
 		"plain": true, "\ufffd": true, `\ufffd`: true, `\\ufffd`: true, "cut \xe2\x82": false, "\\\xff": false,
 	} {
-		if _, err := (defaultCodec{}).Marshal(&value); (err == nil) != isValid {
+		if _, err := (Default{}).Marshal(&value); (err == nil) != isValid {
 			t.Errorf("%q: got %v", value, err)
 		}
 	}
@@ -49,7 +49,7 @@ func TestZeroFieldsOfANewerProgram(t *testing.T) {
 		`{"Name":"a","Limits":{"Max":1}}`:        false,
 	} {
 		var c command
-		err := defaultCodec{}.Unmarshal([]byte(data), &c)
+		err := Default{}.Unmarshal([]byte(data), &c)
 		if (err == nil) != isAccepted || isAccepted && (c.Name != "a" || c.Parts[0].Size != 1) {
 			t.Errorf("%s: got %+v, %v", data, c, err)
 		}

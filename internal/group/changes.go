@@ -1,0 +1,78 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	raft "example.com/raftactor/actor"
+)
+
+// promotionPause is the pause between attempts to promote a new member.
+const promotionPause = 100 * time.Millisecond
+
+// AddLearner adds a member that receives all commands, but does not vote.
+func (m *Member) AddLearner(ctx context.Context, id uint64, address string) error {
+	return m.client.AddMember(ctx, raft.ID(id), address)
+}
+
+// AddVoter adds a member, waits until it has caught up, and makes it a voter.
+func (m *Member) AddVoter(ctx context.Context, id uint64, address string) error {
+	if err := m.AddLearner(ctx, id, address); err != nil {
+		return err
+	}
+	for {
+		err := m.client.Promote(ctx, raft.ID(id))
+		if !errors.Is(err, raft.ErrFailedPrecondition) {
+			return err
+		}
+		if sleep(ctx, promotionPause) != nil {
+			return fmt.Errorf("raftactor: member %d is only a learner: %w: %w", id, ctx.Err(), err)
+		}
+	}
+}
+
+// Remove removes a member from the group.
+func (m *Member) Remove(ctx context.Context, id uint64) error {
+	return m.client.RemoveMember(ctx, raft.ID(id))
+}
+
+// Leave removes this member from the group, and closes it.
+func (m *Member) Leave(ctx context.Context) error {
+	if m.isClient {
+		return errors.New("raftactor: leaving: this process has no member: use Close")
+	}
+	if err := m.Remove(ctx, uint64(m.id)); err != nil {
+		return err
+	}
+	err := m.Close(ctx)
+	if m.idFile != "" {
+		err = errors.Join(err, os.RemoveAll(m.idFile))
+	}
+	return err
+}
+
+// TransferLeadership makes another voter the leader, and returns when it leads.
+func (m *Member) TransferLeadership(ctx context.Context, id uint64) error {
+	return m.client.TransferLeadership(ctx, raft.ID(id))
+}
+
+// StepDown transfers the leadership to another voter, if this member leads.
+func (m *Member) StepDown(ctx context.Context) error {
+	status, err := m.Status(ctx)
+	if err != nil || status.Role != raft.Status_LEADER {
+		return err
+	}
+	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter",
+		raft.ErrFailedPrecondition)
+	for _, peer := range status.Members {
+		if peer.Voter && peer.Id != status.Id {
+			if err = m.TransferLeadership(ctx, peer.Id); err == nil {
+				return nil
+			}
+		}
+	}
+	return err
+}

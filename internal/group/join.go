@@ -1,0 +1,94 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/persist"
+)
+
+const (
+	// joinTimeout limits the time in which a new member is added to the group.
+	joinTimeout = 10 * time.Second
+	// joinersMax limits the IDs that a new member tries.
+	joinersMax = 32
+)
+
+// join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
+func (m *Member) join(cfg Config) (raft.ID, error) {
+	// A crash may leave the file empty. Then the group knows the ID by the address.
+	if text, _ := os.ReadFile(m.idFile); len(text) > 0 {
+		number, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+		if err != nil {
+			return 0, fmt.Errorf("%s contains %q, want the number of this member", m.idFile, text)
+		}
+		if cfg.ID == 0 || cfg.ID == number {
+			return raft.ID(number), nil
+		}
+	}
+	store, isDurable := m.host.Store.(*persist.Store)
+	hasData := isDurable &&
+		slices.Contains(store.Members(), persist.MemberName{Group: m.name, ID: raft.ID(cfg.ID)})
+	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
+	defer cancel()
+	client := raft.NewClient(m.system, m.contacts...)
+	defer client.Close()
+	id := raft.ID(cfg.ID)
+	group, err := firstStatus(ctx, client, m.contacts)
+	if errors.Is(err, raft.ErrStopped) && sleep(ctx, settlePauseMax) == nil {
+		group, err = firstStatus(ctx, client, m.contacts) // its member may have been starting
+	}
+	switch {
+	case err != nil && hasData: // a founder that now starts with Join, before the others
+		return id, nil
+	case err != nil:
+		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", cfg.Join, err)
+	}
+	running := m.newClient(membersAt(m.name, group.Address)...)
+	defer running.Close()
+	if id, err = addSelf(ctx, running, group, cfg, hasData); err != nil {
+		return 0, fmt.Errorf("joining at %s: %w", cfg.Join, err)
+	}
+	if m.idFile != "" {
+		err = os.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
+	}
+	return id, err
+}
+
+// addSelf returns the ID of this member in a group, and adds the member if necessary.
+func addSelf(
+	ctx context.Context, client *raft.Client, group *raft.Status, cfg Config, hasData bool,
+) (raft.ID, error) {
+	if group.GroupVersion > cfg.Version {
+		return 0, fmt.Errorf("this program has version %d, and the group has reached version %d: "+
+			"upgrade the program", cfg.Version, group.GroupVersion)
+	}
+	address := cfg.Address
+	newest := raft.ID(group.LastIndex) // so that no removed member had the next ID
+	for _, peer := range group.Members {
+		switch {
+		case peer.Id == cfg.ID && peer.Address != address && !hasData:
+			return 0, fmt.Errorf("ID %d belongs to the member at %s: set no ID, or remove that "+
+				"member first", peer.Id, peer.Address)
+		case peer.Id == cfg.ID, cfg.ID == 0 && peer.Address == address:
+			return raft.ID(peer.Id), nil
+		}
+		newest = max(newest, raft.ID(peer.Id))
+	}
+	if cfg.ID != 0 {
+		return raft.ID(cfg.ID), client.AddMember(ctx, raft.ID(cfg.ID), address)
+	}
+	for id := newest + 1; ; id++ { // other new members may just have taken IDs
+		err := client.AddMember(ctx, id, address)
+		if !errors.Is(err, raft.ErrFailedPrecondition) || id == newest+joinersMax {
+			return id, err
+		}
+	}
+}

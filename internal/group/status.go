@@ -1,0 +1,119 @@
+package group
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+)
+
+// Status returns the group's status as this member sees it.
+func (m *Member) Status(ctx context.Context) (*raft.Status, error) {
+	if m.isClient {
+		return firstStatus(ctx, m.client, m.contacts)
+	}
+	return m.client.Status(ctx, m.pid)
+}
+
+// statusOf returns the status of another member of the same group.
+func (m *Member) statusOf(
+	ctx context.Context, own *raft.Status, member *actor.PID,
+) (*raft.Status, error) {
+	s, err := m.client.Status(ctx, member)
+	if err == nil && s.GroupId != own.GroupId && s.GroupId != 0 && own.GroupId != 0 {
+		return nil, fmt.Errorf("raftactor: %s has another group of this name", member.Address)
+	}
+	return s, err
+}
+
+// LeaderStatus returns the group's status as the leader sees it.
+func (m *Member) LeaderStatus(ctx context.Context) (*raft.Status, error) {
+	status, err := m.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	own, others := status, slices.Clone(m.contacts)
+	if address := m.rejectedBy.Load(); address != nil {
+		others = append(others, membersAt(m.name, splitAddresses(*address)...)...)
+	}
+	for _, peer := range status.Members {
+		if peer.Id != status.Id {
+			others = append(others, m.peer(status, peer.Id))
+		}
+	}
+	for _, other := range others {
+		if status.Leader != 0 { // this member may not know the leader yet
+			break
+		}
+		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+		if s, err := m.statusOf(ctx, own, other); err == nil {
+			status = s
+		}
+		cancel()
+	}
+	switch status.Leader {
+	case 0:
+		return nil, errors.New("raftactor: the group has no leader")
+	case status.Id:
+		return status, nil
+	}
+	return m.statusOf(ctx, own, m.peer(status, status.Leader))
+}
+
+// MemberStatus returns the group's status as another member sees it.
+func (m *Member) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	status, err := m.Status(ctx)
+	if err != nil || status.Id == id {
+		return status, err
+	}
+	return m.statusOf(ctx, status, m.peer(status, id))
+}
+
+// statusTimeout limits the time for the status of one of several members.
+const statusTimeout = time.Second
+
+// peer returns a member in a status.
+func (m *Member) peer(status *raft.Status, id uint64) *actor.PID {
+	address := m.pid.Address
+	for _, peer := range status.Members {
+		if peer.Id == id {
+			address = cmp.Or(peer.Address, address)
+		}
+	}
+	return actor.NewPID(address, raft.Name(status.Group, raft.ID(id)))
+}
+
+// Health returns nil if the member in this process has no problems, and [raft.Health]'s error
+// otherwise.
+func (m *Member) Health(ctx context.Context) error {
+	return raft.Health(ctx, m.system, m.pid)
+}
+
+// firstStatus returns the status of the first member that knows a leader, or otherwise of any that
+// replies.
+func firstStatus(
+	ctx context.Context, c *raft.Client, members []*actor.PID,
+) (found *raft.Status, err error) {
+	for i, member := range members {
+		limited, cancel := context.WithTimeout(ctx, statusTimeout)
+		if i == len(members)-1 && found == nil {
+			limited = ctx
+		}
+		status, failure := c.Status(limited, member)
+		cancel()
+		if status.GetLeader() != 0 {
+			return status, nil
+		}
+		found, err = cmp.Or(found, status), errors.Join(err, failure)
+	}
+	if found != nil {
+		return found, nil
+	}
+	return nil, err
+}

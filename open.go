@@ -1,0 +1,172 @@
+package raftactor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/logging"
+)
+
+// Open starts a member of the group called name, with the zero value of S at first. All members
+// call apply with the same commands in the same order.
+//
+// apply must be deterministic: the same state and command always have the same effect and result,
+// in every process. It must not use the time, random numbers or the order of a map. An error is a
+// result like any other. It does not undo changes, so check the command before you change anything.
+//
+// S, C and R are protobuf messages, or types that encoding/json restores completely. With
+// Options.Codec, they are types that it restores. An encoded command has at most 1 MiB, unless
+// Options.Limits allow more.
+func Open[S, C, R any](
+	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
+) (*Value[S, C, R], error) {
+	members, err := o.members()
+	if err := errors.Join(err, checkApply(o.Codec, apply), checkName(system, name)); err != nil {
+		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
+	}
+	h, err := o.openHost(system, o.address(members))
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
+	}
+	return spawn(system, name, o, members, h, apply)
+}
+
+func checkName(system *actor.ActorSystem, name string) error {
+	if slices.Contains(raft.Groups(system), name) {
+		return errors.New("this actor system has a group of this name already: close it, or " +
+			"choose another name")
+	}
+	return nil
+}
+
+// spawn starts a member, or closes its host.
+func spawn[S, C, R any](
+	system *actor.ActorSystem, name string, o Options, members []raft.Member, h *host.Host,
+	apply func(*S, C) (R, error),
+) (*Value[S, C, R], error) {
+	m := newMachine(o, apply)
+	member, err := group.Start(system, h, group.Config{
+		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
+		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
+	}, func() raft.Machine { return m })
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
+	}
+	if o.Dir == "" && o.Store == nil && o.hasAddress() {
+		logger := logging.NewQueue(o.Logger, system)
+		defer logger.Flush()
+		logger.Warn("this member keeps its data in memory only: set " +
+			"Options.Dir, unless the group may lose everything when a majority stops")
+	}
+	return newValue(member, o, m), nil
+}
+
+// OpenLocal starts a group of several members in one process, for tests and examples. With
+// Options.Dir, each member has a directory in it.
+func OpenLocal[S, C, R any](
+	system *actor.ActorSystem, name string, count int, o Options, apply func(*S, C) (R, error),
+) (all []*Value[S, C, R], err error) {
+	_, err = o.members()
+	if o.hasAddress() || o.ID != 0 {
+		err = errors.Join(err, errors.New("a local group has no ID, Founders, Join and addresses"))
+	}
+	if count < 1 {
+		err = errors.Join(err, fmt.Errorf("count is %d, want at least 1", count))
+	}
+	if err := errors.Join(err, checkApply(o.Codec, apply), checkName(system, name)); err != nil {
+		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
+	}
+	var members []raft.Member
+	for i := range count {
+		members = append(members, raft.Member{ID: raft.ID(i + 1)})
+	}
+	transport, dir := raft.NewMemoryTransport(), o.Dir
+	for _, m := range members {
+		if o.ID = uint64(m.ID); dir != "" {
+			o.Dir = filepath.Join(dir, strconv.FormatUint(o.ID, 10))
+		}
+		h, err := o.openHost(system, "")
+		if err == nil {
+			h.Transport = transport
+			var v *Value[S, C, R]
+			if v, err = spawn(system, name, o, members, h, apply); err == nil {
+				all = append(all, v)
+				continue
+			}
+		}
+		for _, v := range all {
+			err = errors.Join(err, v.Close(context.Background()))
+		}
+		return nil, err
+	}
+	return all, nil
+}
+
+// Connect returns a value of a group without a member in this process. members is the address of
+// one of its members, or of several, separated by commas. The client finds the others. Read and
+// Watch fetch the whole state, of at most 4 MB. Of the options, only TLS, Insecure, Version, Codec,
+// Remote and Logger apply, and this process needs no port.
+func Connect[S, C, R any](
+	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
+) (*Value[S, C, R], error) {
+	err := errors.Join(checkApply(o.Codec, apply), checkAddresses(members))
+	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
+		o.Address != "" || o.Listen != "" || o.Learner {
+		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
+			"Insecure, Version, Codec, Remote and Logger"))
+	}
+	var h *host.Host
+	if err == nil {
+		h, err = o.openClientHost(system)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
+	}
+	v := newValue(group.Connect(system, h, name, members, o.Version), o, newMachine(o, apply))
+	v.isClient = true
+	return v, nil
+}
+
+// checkApply returns errors if apply is nil, or if the default codec does not restore its types.
+func checkApply[S, C, R any](own Codec, apply func(*S, C) (R, error)) (err error) {
+	if apply == nil {
+		err = errors.New("apply is nil")
+	}
+	if own != nil {
+		return err
+	}
+	return errors.Join(err, codec.Check[S]("state"), codec.Check[C]("command"),
+		codec.Check[R]("result"))
+}
+
+// openHost opens the host of a member, whose address may be empty.
+func (o Options) openHost(system *actor.ActorSystem, address string) (*host.Host, error) {
+	return o.openHostWith(system, host.Config{
+		Dir: o.Dir, Store: o.Store, Address: address, Listen: o.Listen,
+	})
+}
+
+// openClientHost opens the host of a value without a member.
+func (o Options) openClientHost(system *actor.ActorSystem) (*host.Host, error) {
+	return o.openHostWith(system, host.Config{IsClient: true})
+}
+
+func (o Options) openHostWith(system *actor.ActorSystem, cfg host.Config) (*host.Host, error) {
+	certificates, err := o.loadTLS()
+	if err != nil {
+		return nil, err
+	}
+	cfg.TLS, cfg.Insecure, cfg.Remote = certificates, o.Insecure, o.Remote
+	cfg.CommandBytesMax, cfg.Logger = o.Limits.CommandBytesMax, o.Logger
+	return host.Open(system, cfg)
+}

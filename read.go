@@ -1,0 +1,48 @@
+package raftactor
+
+import (
+	"context"
+
+	raft "example.com/raftactor/actor"
+)
+
+// Read calls see with the state, which contains all commands that were acknowledged to any client
+// before (it is linearizable). see must not change the state, or keep a part that apply changes. It
+// holds up further commands on this member, so it must be quick. An error means that see was not
+// called.
+func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
+	fetched, err := v.catchUp(ctx)
+	if err != nil {
+		return err
+	}
+	return v.show(fetched, see)
+}
+
+// catchUp waits until the member in this process has all acknowledged commands, and returns its
+// index. Without a member, it fetches the state, too.
+func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched raft.Result, err error) {
+	if v.isClient {
+		return v.client.Query(ctx, nil)
+	}
+	if fetched.Index, err = v.client.Ready(ctx, v.PID()); err != nil {
+		return fetched, v.member.Explain(err)
+	}
+	v.hasCaughtUp.Store(true)
+	return fetched, nil
+}
+
+// show calls see with the state after catchUp.
+func (v *Value[S, C, R]) show(fetched raft.Result, see func(*S)) error {
+	if v.isClient {
+		state := new(S)
+		err := v.machine.codec.Unmarshal(fetched.Data, state)
+		if err == nil {
+			see(state)
+		}
+		return err
+	}
+	v.machine.mu.RLock()
+	defer v.machine.mu.RUnlock()
+	see(&v.machine.state)
+	return nil
+}

@@ -1,0 +1,149 @@
+package raftactor
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/feed"
+	"example.com/raftactor/internal/reenter"
+)
+
+// A subscription passes commands to one actor. After prepare, it belongs to its goroutine.
+type subscription[S, C, R any] struct {
+	value  *Value[S, C, R]
+	stream *reenter.Stream
+	// reader is nil without a member in this process.
+	reader *feed.Reader
+	// start is the state after which the subscription begins, and since the time of Subscribe.
+	start raft.Result
+	since time.Time
+	// started lets the value's commands pass. It is nil if the start was known at once.
+	started func()
+}
+
+// prepare fixes the start, or holds the value's commands back until run has found it. seen is the
+// state that the actor is reading, or nil.
+func (s *subscription[S, C, R]) prepare(seen *raft.Result) {
+	v := s.value
+	if !v.isClient {
+		s.reader = v.machine.feed.NewReader()
+	}
+	switch {
+	case v.hasCaughtUp.Load():
+		s.reader.Start()
+	case seen != nil:
+		s.start = *seen
+	default:
+		_, s.started = v.starts.hold()
+	}
+}
+
+func (s *subscription[S, C, R]) run(life context.Context) {
+	v := s.value
+	ctx, cancel := context.WithCancel(life)
+	defer cancel()
+	defer context.AfterFunc(v.member.Running(), cancel)()
+	err := s.follow(ctx)
+	if v.member.Running().Err() != nil {
+		err = errors.Join(raft.ErrClosed, v.Err())
+	}
+	err = fmt.Errorf("raftactor: following %q: %w", v.Name(), err)
+	s.stream.Send(&SubscriptionEnded{Group: v.Name(), Err: err})
+}
+
+// follow sends commands until the subscription ends.
+func (s *subscription[S, C, R]) follow(ctx context.Context) (err error) {
+	defer func() {
+		if p := recover(); p != nil { // of the codec, or of apply on a copy
+			err = fmt.Errorf("panic%s: %v", panicPlace(), p)
+		}
+	}()
+	if s.reader != nil {
+		defer s.reader.Close()
+	}
+	if err := s.findStart(ctx); err != nil {
+		return err
+	}
+	if s.reader != nil {
+		return s.followMember(ctx)
+	}
+	return s.followCopy(ctx)
+}
+
+func (s *subscription[S, C, R]) findStart(ctx context.Context) (err error) {
+	if s.started == nil {
+		return nil
+	}
+	defer s.started()
+	if s.start, err = s.value.catchUp(ctx); s.reader != nil {
+		s.reader.Start()
+	}
+	return err
+}
+
+// followMember sends the commands that the member in this process applies.
+func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
+	for {
+		item, err := s.reader.Next(ctx)
+		if err != nil {
+			return &missedError{err}
+		}
+		// A member that starts applies old commands again. Until it has caught up, only their time
+		// distinguishes them from the new ones of other processes.
+		if item.Index <= uint64(s.start.Index) && item.Time.Before(s.since) {
+			continue
+		}
+		if err := s.send(item.Index, item.Command, item.Result); err != nil {
+			return err
+		}
+	}
+}
+
+// followCopy sends the commands in the group's log, with their results on a copy of the state.
+func (s *subscription[S, C, R]) followCopy(ctx context.Context) error {
+	v := s.value
+	replica := newMachine(Options{Codec: v.machine.codec}, v.machine.apply)
+	if err := replica.Restore(bytes.NewReader(s.start.Data)); err != nil {
+		return err
+	}
+	s.start.Data = nil
+	for c, err := range v.client.Applied(ctx, s.start.Index+1) {
+		if err != nil {
+			return err
+		}
+		result, err := replica.Apply(c)
+		if err != nil {
+			return err
+		}
+		if err := s.send(uint64(c.Index), c.Data, result); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (s *subscription[S, C, R]) send(index uint64, command, result []byte) error {
+	v := s.value
+	m := &Applied[C, R]{Group: v.Name(), Index: index}
+	if err := v.machine.codec.Unmarshal(command, &m.Command); err != nil {
+		return err
+	}
+	m.Result, m.Err = decodeResult[R](v.machine.codec, result)
+	if !s.stream.Send(m) {
+		return context.Canceled
+	}
+	return nil
+}
+
+// A missedError is the reason why a member cannot pass the next command to a subscriber.
+type missedError struct{ reason error }
+
+func (e *missedError) Error() string {
+	return e.reason.Error() + ": read the state, and subscribe again"
+}
+
+func (*missedError) Is(target error) bool { return target == raft.ErrCompacted }
