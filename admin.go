@@ -7,43 +7,43 @@ import (
 
 // AddLearner adds a member that receives all commands, but does not vote. Its process starts with
 // Options.Join, ID and Learner, or as a raft actor.
-func (h handle) AddLearner(ctx context.Context, id uint64, address string) error {
+func (h *handle) AddLearner(ctx context.Context, id uint64, address string) error {
 	return h.member.AddLearner(ctx, id, address)
 }
 
 // AddVoter adds a member, waits until it has caught up, and makes it a voter.
-func (h handle) AddVoter(ctx context.Context, id uint64, address string) error {
+func (h *handle) AddVoter(ctx context.Context, id uint64, address string) error {
 	return h.member.AddVoter(ctx, id, address)
 }
 
 // Remove removes a member from the group. Its process runs until it is stopped.
-func (h handle) Remove(ctx context.Context, id uint64) error {
+func (h *handle) Remove(ctx context.Context, id uint64) error {
 	return h.member.Remove(ctx, id)
 }
 
 // Leave removes this member from the group, and closes it. If it is opened again with Options.Join,
 // it is a new member.
-func (h handle) Leave(ctx context.Context) error {
+func (h *handle) Leave(ctx context.Context) error {
 	return h.member.Leave(ctx)
 }
 
 // TransferLeadership makes another voter the leader, and returns when it leads.
-func (h handle) TransferLeadership(ctx context.Context, id uint64) error {
+func (h *handle) TransferLeadership(ctx context.Context, id uint64) error {
 	return h.member.TransferLeadership(ctx, id)
 }
 
 // StepDown transfers the leadership to another voter, if this member leads.
-func (h handle) StepDown(ctx context.Context) error {
+func (h *handle) StepDown(ctx context.Context) error {
 	return h.member.StepDown(ctx)
 }
 
 // Snapshot saves the state now, so that the log can be shortened. Members also do so by themselves.
-func (h handle) Snapshot(ctx context.Context) error {
+func (h *handle) Snapshot(ctx context.Context) error {
 	return h.member.Snapshot(ctx)
 }
 
 // Backup writes a copy of the group's state, with all commands that were acknowledged before. The
 // group continues meanwhile. "raftctl restore" founds a new group from the copy.
-func (h handle) Backup(ctx context.Context, w io.Writer) error {
+func (h *handle) Backup(ctx context.Context, w io.Writer) error {
 	return h.member.Backup(ctx, w)
 }

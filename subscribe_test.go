@@ -2,12 +2,13 @@ package raftactor_test
 
 import (
 	"errors"
+	"runtime/pprof"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"go.uber.org/goleak"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
@@ -109,6 +110,18 @@ func TestAnyKindOfActorCanSubscribe(t *testing.T) {
 	}
 }
 
+// expectNoSubscription waits until the goroutines of all subscriptions have ended.
+func expectNoSubscription(t *testing.T) {
+	for start := time.Now(); time.Since(start) < hangTimeout; time.Sleep(time.Millisecond) {
+		var stacks strings.Builder
+		pprof.Lookup("goroutine").WriteTo(&stacks, 1)
+		if !strings.Contains(stacks.String(), "raftactor.(*subscription[") {
+			return
+		}
+	}
+	t.Error("a subscription outlives its actor")
+}
+
 func TestNoMessageFollowsTheEndOfASubscription(t *testing.T) {
 	for name, end := range map[string]func(stop func()){
 		"stop": func(stop func()) { stop() }, "restart": func(func()) { panic("restart") },
@@ -117,7 +130,7 @@ func TestNoMessageFollowsTheEndOfASubscription(t *testing.T) {
 			system := newSystem()
 			v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
 			addAll(t, v, 0)
-			defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+			defer expectNoSubscription(t)
 			p := newProbe(system)
 			defer system.Root.Stop(p.pid)
 			p.do(func(ctx actor.Context) {

@@ -55,6 +55,10 @@ func Callback[T any](
 	})
 	return func(r T, err error) {
 		release()
+		if i.life.Err() != nil { // the turn could become a dead letter in the application's log
+			system.ProcessRegistry.Remove(c.pid)
+			return
+		}
 		result, failure = r, err
 		async.AfterSent(system, i.watcher, c.process, c.complete)
 	}
