@@ -48,6 +48,11 @@ func twoCertificates(t *testing.T) (one, two string) {
 
 func openSum(t *testing.T, s *actor.ActorSystem, name string, o raftactor.Options) *sum {
 	t.Helper()
+	if o.Founders == "" { // a single founder waits for one election timeout
+		o.Limits.ElectionTimeout = 200 * time.Millisecond
+		o.Limits.HeartbeatInterval = 20 * time.Millisecond
+		o.Limits.TickInterval = 10 * time.Millisecond
+	}
 	v, err := raftactor.Open(s, name, o, addTo)
 	check(t, err)
 	t.Cleanup(func() { check(t, v.Close(patient(t))) })
