@@ -94,8 +94,11 @@ func TestRunningGroup(t *testing.T) {
 
 // All commands in the guide for operators work, in the situations for which the guide has them.
 func TestCommandsInTheGuide(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/operations.md")
+	guide, err := os.ReadFile("../../docs/problems.md")
 	must(t, err)
+	everyDay, err := os.ReadFile("../../docs/operations.md")
+	must(t, err)
+	guide = append(guide, everyDay...)
 	t.Chdir(t.TempDir())
 	var hosts, addresses []string
 	for id := range 3 {

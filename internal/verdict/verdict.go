@@ -35,7 +35,7 @@ type Verdict struct {
 // A Problem is a problem of a member.
 type Problem struct {
 	Member uint64 `json:"member"`
-	Kind   string `json:"kind"` // as in docs/operations.md, which has the remedies
+	Kind   string `json:"kind"` // as in docs/problems.md, which has the remedies
 	Detail string `json:"detail"`
 }
 
