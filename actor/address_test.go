@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 )
 
@@ -88,14 +89,14 @@ func TestTheRejectionOfAForwardedRequestNamesTheLeader(t *testing.T) {
 			f.spawnFounders()
 			leader := f.elect()
 			follower, other := f.others(leader)[0], f.others(leader)[1]
-			request, err := (&forward{message: &Propose{}}).AppendRequest(nil)
+			encoded, err := (&request.Forward{Message: &Propose{}}).AppendRequest(nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			box := f.network.links[memberKey{"g", follower}].inbox
 			var got proto.Message
-			there, err := box.NewForward(request, func(reply []byte) {
-				if got, err = decodeForwarded(reply); err != nil {
+			there, err := box.NewForward(encoded, func(reply []byte) {
+				if got, err = request.DecodeForwarded(reply); err != nil {
 					t.Error(err)
 				}
 			})

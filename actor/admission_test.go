@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/request"
 )
 
 // Each kind of request has a limit of its own, so that reads for an index that does not come do not stop all writes.
 func TestWaitingReadsDoNotKeepProposalsOut(t *testing.T) {
 	f, _, _ := spawnMembers(t, func(c *Config) { c.PendingMax = 10 }, 1)
 	for range 20 {
-		f.ask(1, &Query{Consistency: Consistency_LOCAL, MinIndex: 1000, TimeoutMs: timeoutMax.Milliseconds()})
+		f.ask(1, &Query{Consistency: Consistency_LOCAL, MinIndex: 1000, TimeoutMs: request.TimeoutMax.Milliseconds()})
 	}
 	f.pass(2)
 	f.apply(1, "a write")
@@ -26,7 +28,7 @@ func TestEarlyReadsLeaveRoomForOthers(t *testing.T) {
 		}, 1)
 		early := &Query{
 			Payload: make([]byte, size), Consistency: Consistency_LOCAL, MinIndex: 1000,
-			TimeoutMs: timeoutMax.Milliseconds(),
+			TimeoutMs: request.TimeoutMax.Milliseconds(),
 		}
 		first := f.ask(1, early)
 		for range 20 {
@@ -43,10 +45,10 @@ func TestARequestWithoutASenderEndsSoon(t *testing.T) {
 	f, _, _ := spawnMembers(t, func(*Config) {}, 1)
 	f.held[Name("g", 1)+"/applier"] = true
 	defer clear(f.held)
-	c := &request{kind: queryRequest, timeout: timeoutMax}
+	c := &request.Request{Kind: request.Query, Timeout: request.TimeoutMax}
 	f.system.Root.Send(f.pids[1], c)
 	f.pass(int(6 * time.Second / step))
-	if !c.answered.Load() {
+	if !c.Answered.Load() {
 		t.Error("the request still waits")
 	}
 }

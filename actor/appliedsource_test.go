@@ -9,6 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/async"
 )
 
@@ -111,10 +113,10 @@ func TestAppliedYieldsNoGap(t *testing.T) {
 // The stream tries one member after the other.
 func TestAppliedAsksTheOtherMembers(t *testing.T) {
 	for name, answer := range map[string]func() []any{
-		"STOPPED at once":       func() []any { return []any{endOf(SubscriptionEnded_STOPPED, 5)} },
-		"STOPPED after a start": func() []any { return []any{startedAt(5), endOf(SubscriptionEnded_STOPPED, 5)} },
-		"a snapshot":            func() []any { return []any{endOf(SubscriptionEnded_SNAPSHOT, 50)} },
-		"overloaded":            func() []any { return []any{rejectOverloaded("")} },
+		"STOPPED at once":       func() []any { return []any{subscribe.EndOf(SubscriptionEnded_STOPPED, 5)} },
+		"STOPPED after a start": func() []any { return []any{startedAt(5), subscribe.EndOf(SubscriptionEnded_STOPPED, 5)} },
+		"a snapshot":            func() []any { return []any{subscribe.EndOf(SubscriptionEnded_SNAPSHOT, 50)} },
+		"overloaded":            func() []any { return []any{reject.Overloaded("")} },
 		"a dead letter":         func() []any { return []any{&actor.DeadLetterResponse{}} },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -152,7 +154,7 @@ func TestAppliedIgnoresMessagesAfterTheEnd(t *testing.T) {
 	system := quietSystem()
 	member := newScripted(system, func(attempt int, tell func(...any)) {
 		from := uint64(4 + attempt)
-		tell(startedAt(from), appliedAt(from, from-1, 1), endOf(SubscriptionEnded_STOPPED, Index(from+1)), appliedAt(from+1, from, 2))
+		tell(startedAt(from), appliedAt(from, from-1, 1), subscribe.EndOf(SubscriptionEnded_STOPPED, Index(from+1)), appliedAt(from+1, from, 2))
 	})
 	c := NewClient(system, member.pid)
 	defer c.Close()
@@ -167,13 +169,13 @@ func TestAppliedForgetsAGapAfterANewStart(t *testing.T) {
 	system := quietSystem()
 	first := newScripted(system, func(attempt int, tell func(...any)) {
 		if attempt == 1 {
-			tell(endOf(SubscriptionEnded_SNAPSHOT, 50))
+			tell(subscribe.EndOf(SubscriptionEnded_SNAPSHOT, 50))
 		} else {
 			tell(startedAt(6), appliedAt(6, 5, 1))
 		}
 	})
 	second := newScripted(system, func(_ int, tell func(...any)) {
-		tell(startedAt(5), appliedAt(5, 4, 1), endOf(SubscriptionEnded_STOPPED, 6))
+		tell(startedAt(5), appliedAt(5, 4, 1), subscribe.EndOf(SubscriptionEnded_STOPPED, 6))
 	})
 	c := NewClient(system, first.pid, second.pid)
 	defer c.Close()
@@ -184,7 +186,7 @@ func TestAppliedForgetsAGapAfterANewStart(t *testing.T) {
 func TestAppliedRemembersWhereItStarted(t *testing.T) {
 	system := quietSystem()
 	first := newScripted(system, func(_ int, tell func(...any)) {
-		tell(startedAt(7), endOf(SubscriptionEnded_STOPPED, 7))
+		tell(startedAt(7), subscribe.EndOf(SubscriptionEnded_STOPPED, 7))
 	})
 	second := newScripted(system, func(_ int, tell func(...any)) { tell(startedAt(7), appliedAt(9, 6, 1)) })
 	c := NewClient(system, first.pid, second.pid)
@@ -199,7 +201,7 @@ func TestAppliedRemembersWhereItStarted(t *testing.T) {
 func TestAppliedEndsOnlyIfASnapshotCoversItEverywhere(t *testing.T) {
 	system := quietSystem()
 	at := func(resume Index) *scripted {
-		return newScripted(system, func(_ int, tell func(...any)) { tell(endOf(SubscriptionEnded_SNAPSHOT, resume)) })
+		return newScripted(system, func(_ int, tell func(...any)) { tell(subscribe.EndOf(SubscriptionEnded_SNAPSHOT, resume)) })
 	}
 	members := []*scripted{at(50), at(40), at(60)}
 	c := NewClient(system, members[0].pid, members[1].pid, members[2].pid, actor.NewPID(system.Address(), "gone"))
@@ -219,7 +221,7 @@ func TestAppliedEndsOnlyIfASnapshotCoversItEverywhere(t *testing.T) {
 // A gap is reported only after all members.
 func TestAppliedCountsMembersAndNotAttempts(t *testing.T) {
 	system := quietSystem()
-	gap := endOf(SubscriptionEnded_SNAPSHOT, 50)
+	gap := subscribe.EndOf(SubscriptionEnded_SNAPSHOT, 50)
 	first := newScripted(system, func(attempt int, tell func(...any)) {
 		if attempt == 1 {
 			tell(appliedAt(5, 4, 1)) // without a start: broken
@@ -238,7 +240,7 @@ func TestAppliedCountsMembersAndNotAttempts(t *testing.T) {
 
 func TestAppliedReturnsARejection(t *testing.T) {
 	system := quietSystem()
-	member := newScripted(system, func(_ int, tell func(...any)) { tell(rejectInvalid("no")) })
+	member := newScripted(system, func(_ int, tell func(...any)) { tell(reject.Invalid("no")) })
 	c := NewClient(system, member.pid)
 	defer c.Close()
 	_, err := collect(within(t, hangTimeout), c, 5, 1)

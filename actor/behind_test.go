@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -19,17 +20,17 @@ func (f *fixture) catchUp(id ID) (bytes, largest int) {
 	name := Name("g", id) + "/applier"
 	trace := f.scheduler.Trace
 	f.scheduler.Trace = func(_ *actor.PID, message any) {
-		w, ok := actor.UnwrapEnvelopeMessage(message).(*applierWork)
+		w, ok := actor.UnwrapEnvelopeMessage(message).(*apply.Work)
 		if !ok {
 			return
 		}
-		for _, item := range w.items {
-			run, ok := item.(*applyRun)
+		for _, item := range w.Items {
+			run, ok := item.(*apply.Run)
 			if !ok {
 				continue
 			}
-			for i := range run.entries {
-				counted := len(run.entries[i].Data) + 32
+			for i := range run.Entries {
+				counted := len(run.Entries[i].Data) + 32
 				bytes, largest = bytes+counted, max(largest, counted)
 			}
 		}
@@ -131,7 +132,7 @@ func (f *fixture) reported() *int {
 			return
 		}
 		for _, m := range batch.Control {
-			if _, ok := actor.UnwrapEnvelopeMessage(m).(machineApplied); ok {
+			if _, ok := actor.UnwrapEnvelopeMessage(m).(apply.Progressed); ok {
 				*reports++
 			}
 		}

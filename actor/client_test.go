@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/request"
 )
 
 // hangTimeout ends a test that hangs. It is long, since the machine may be busy.
@@ -295,4 +297,4 @@ func TestACanceledRequestIsNotPending(t *testing.T) {
 // ignoringAsker ignores replies.
 type ignoringAsker struct{}
 
-func (ignoringAsker) onReply(*request, reply) {}
+func (ignoringAsker) OnReply(*request.Request, request.Reply) {}

@@ -11,16 +11,17 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
 )
 
 // A done context ends a proposal at every stage, with its true outcome.
 func TestADoneContextEndsAProposalAtEachStage(t *testing.T) {
 	for name, c := range map[string]struct {
-		answer func(c *request) *reply
+		answer func(c *request.Request) *request.Reply
 		want   error
 	}{
-		"while a session is opened": {func(*request) *reply { return nil }, ErrNotApplied},
+		"while a session is opened": {func(*request.Request) *request.Reply { return nil }, ErrNotApplied},
 		"while an attempt is out":   {script(nil), ErrUnknown},
 		"between two attempts":      {script(rejects(Code_OVERLOADED, Outcome_NOT_APPLIED)), ErrNotApplied},
 		"between two, one in doubt": {script(rejects(Code_DEADLINE, Outcome_UNKNOWN)), ErrUnknown},
@@ -72,11 +73,11 @@ func TestARequestWithADoneContextIsNotSent(t *testing.T) {
 
 func TestRequestsWaitForRoom(t *testing.T) {
 	f := newFixture(t)
-	var kept []*request
+	var kept []*request.Request
 	s := f.newStub(1, nil)
-	s.answer = func(c *request) *reply {
-		if c.kind == openSessionRequest {
-			return &reply{index: 1}
+	s.answer = func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
+			return &request.Reply{Index: 1}
 		}
 		kept = append(kept, c)
 		return nil
@@ -115,7 +116,7 @@ func TestRequestsWaitForRoom(t *testing.T) {
 	if err := <-gaveUp; !errors.Is(err, context.Canceled) || !errors.Is(err, ErrNotApplied) {
 		t.Errorf("got %v", err)
 	}
-	kept[1].answer(f.system, *applied)
+	kept[1].Answer(f.system, *applied)
 	f.settle()
 	if err := <-entered; err != nil {
 		t.Fatal(err)
@@ -125,7 +126,7 @@ func TestRequestsWaitForRoom(t *testing.T) {
 		t.Errorf("proposed at %v", got)
 	}
 	for _, c := range kept {
-		c.answer(f.system, *applied)
+		c.Answer(f.system, *applied)
 	}
 	for _, a := range append(all, last) {
 		if f.end(a); a.err != nil {
@@ -138,10 +139,10 @@ func TestRequestsWaitForRoom(t *testing.T) {
 func TestOneSlowProposalDelaysOthersAfterManySequences(t *testing.T) {
 	f := newFixture(t)
 	f.scheduler.Trace = nil
-	var slow *request
-	f.newStub(1, func(c *request) *reply {
-		if c.kind == openSessionRequest {
-			return &reply{index: 1}
+	var slow *request.Request
+	f.newStub(1, func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
+			return &request.Reply{Index: 1}
 		}
 		if slow == nil {
 			slow = c
@@ -166,7 +167,7 @@ func TestOneSlowProposalDelaysOthersAfterManySequences(t *testing.T) {
 	if ended != session.SequencesMax-1 || refused != 101 {
 		t.Errorf("%d proposals ended, and %d were refused", ended, refused)
 	}
-	slow.answer(f.system, *applied)
+	slow.Answer(f.system, *applied)
 	f.end(first)
 	if got := f.end(f.proposes(context.Background(), client, "next")); got.err != nil {
 		t.Error(got.err)
@@ -221,12 +222,12 @@ func TestCloseEndsRequestsInFlight(t *testing.T) {
 	f := newFixture(t)
 	s := f.newStub(1, nil)
 	opened := false
-	s.answer = func(c *request) *reply {
-		if c.kind == openSessionRequest && !opened {
+	s.answer = func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession && !opened {
 			opened = true
-			return &reply{index: 1}
+			return &request.Reply{Index: 1}
 		}
-		if fr, _ := session.Decode(c.payload); string(fr.Data) == "lost" {
+		if fr, _ := session.Decode(c.Payload); string(fr.Data) == "lost" {
 			return rejects(Code_SESSION_EXPIRED, Outcome_NOT_APPLIED)
 		}
 		return nil
@@ -256,7 +257,7 @@ func TestCloseEndsRequestsInFlight(t *testing.T) {
 		t.Errorf("it waited for a session: got %v", parked.err)
 	}
 	for _, c := range s.requests {
-		c.answer(f.system, *applied)
+		c.Answer(f.system, *applied)
 	}
 	f.pass(100)
 	if out.ended != 1 || parked.ended != 1 {
@@ -291,7 +292,7 @@ func TestAProposalNeedsNoCallback(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.settle()
-	if n := s.count(proposeRequest); n != 1 || logged.Len() > 0 {
+	if n := s.count(request.Propose); n != 1 || logged.Len() > 0 {
 		t.Errorf("%d commands were proposed:\n%s", n, &logged)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/mailbox"
 )
 
@@ -118,8 +119,8 @@ func spawnAnswerer(system *actor.ActorSystem) *actor.PID {
 	return system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 		if batch, ok := ctx.Message().(*mailbox.Batch); ok {
 			for _, m := range batch.Requests {
-				if c, ok := m.(*request); ok {
-					c.answer(system, reply{index: 1, term: 1})
+				if c, ok := m.(*request.Request); ok {
+					c.Answer(system, request.Reply{Index: 1, Term: 1})
 				}
 			}
 		}

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/actor/internal/session"
-
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/mailbox"
 )
 
@@ -67,16 +67,16 @@ func (f *fixture) end(a *promise) *promise {
 type stub struct {
 	f        *fixture
 	pid      *actor.PID
-	requests []*request
+	requests []*request.Request
 	// frames are the payloads of calls, parsed, as they were.
 	frames []session.Command
 	// answer says what a call is answered with; nil leaves it unanswered. Unset: everything
 	// succeeds.
-	answer func(c *request) *reply
+	answer func(c *request.Request) *request.Reply
 }
 
 // newStub spawns a stub, as the actor of that member.
-func (f *fixture) newStub(id ID, answer func(c *request) *reply) *stub {
+func (f *fixture) newStub(id ID, answer func(c *request.Request) *request.Reply) *stub {
 	f.Helper()
 	s := &stub{f: f, answer: answer}
 	props := actor.PropsFromFunc(s.receive, actor.WithMailbox(f.scheduler.New(mailbox.Options{})))
@@ -94,19 +94,19 @@ func (s *stub) receive(ctx actor.Context) {
 		return
 	}
 	for _, m := range batch.Requests {
-		c, ok := m.(*request)
-		if !ok || c.answered.Load() {
+		c, ok := m.(*request.Request)
+		if !ok || c.Answered.Load() {
 			continue
 		}
 		s.requests = append(s.requests, c)
-		f, _ := session.Decode(c.payload)
+		f, _ := session.Decode(c.Payload)
 		s.frames = append(s.frames, f)
-		r := &reply{index: Index(1000 + len(s.requests)), term: 1, result: f.Data}
+		r := &request.Reply{Index: Index(1000 + len(s.requests)), Term: 1, Result: f.Data}
 		if s.answer != nil {
 			r = s.answer(c)
 		}
 		if r != nil {
-			c.answer(s.f.system, *r)
+			c.Answer(s.f.system, *r)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (s *stub) receive(ctx actor.Context) {
 // proposals are the frames of commands that came.
 func (s *stub) proposals() (frames []session.Command) {
 	for i, c := range s.requests {
-		if c.kind == proposeRequest {
+		if c.Kind == request.Propose {
 			frames = append(frames, s.frames[i])
 		}
 	}
@@ -122,34 +122,34 @@ func (s *stub) proposals() (frames []session.Command) {
 }
 
 // count is how many calls of a kind came.
-func (s *stub) count(kind requestKind) (n int) {
+func (s *stub) count(kind request.Kind) (n int) {
 	for _, c := range s.requests {
-		if c.kind == kind {
+		if c.Kind == kind {
 			n++
 		}
 	}
 	return n
 }
 
-func rejects(code Code, outcome Outcome) *reply {
-	return &reply{rejected: &Rejected{Code: code, Outcome: outcome, Detail: "by the test"}}
+func rejects(code Code, outcome Outcome) *request.Reply {
+	return &request.Reply{Rejected: &Rejected{Code: code, Outcome: outcome, Detail: "by the test"}}
 }
 
 // script answers proposals one after the other, the last answer for ever, and all others with
 // success. The name of a session is how many have been opened.
-func script(answers ...*reply) func(*request) *reply {
+func script(answers ...*request.Reply) func(*request.Request) *request.Reply {
 	sessions, attempts := Index(0), 0
-	return func(c *request) *reply {
-		if c.kind == openSessionRequest {
+	return func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
 			sessions++
-			return &reply{index: sessions}
+			return &request.Reply{Index: sessions}
 		}
 		attempts++
 		return answers[min(attempts, len(answers))-1]
 	}
 }
 
-var applied = &reply{index: 7, term: 3, result: []byte("done")}
+var applied = &request.Reply{Index: 7, Term: 3, Result: []byte("done")}
 
 func places(frames []session.Command) (all []string) {
 	for _, f := range frames {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
-
 	"example.com/raftactor/timer/timertest"
 )
 
@@ -94,10 +94,10 @@ func TestACanceledProposalThatWasAcceptedIsUnknown(t *testing.T) {
 	f.scheduler.Trace = nil
 	var rejected, accepted map[string]bool
 	rejectsFirst := false
-	f.newStub(1, func(c *request) *reply {
-		frame, _ := session.Decode(c.payload)
+	f.newStub(1, func(c *request.Request) *request.Reply {
+		frame, _ := session.Decode(c.Payload)
 		command := string(frame.Data)
-		if rejectsFirst && c.kind == proposeRequest && !rejected[command] {
+		if rejectsFirst && c.Kind == request.Propose && !rejected[command] {
 			rejected[command] = true
 			return rejects(Code_OVERLOADED, Outcome_NOT_APPLIED)
 		}

@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
 )
 
 // commandsOf are the commands that a member has applied.
@@ -98,7 +101,7 @@ func TestARequestSkipsMembersThatDoNotExist(t *testing.T) {
 // gone, or be that leader.
 func TestAClientStaysWithAMemberThatLostTheLeader(t *testing.T) {
 	f := newFixture(t)
-	lost := &reply{rejected: rejectUnreachable()}
+	lost := &request.Reply{Rejected: reject.Unreachable()}
 	first, second := f.newStub(1, script(lost, applied)), f.newStub(2, nil)
 	client := f.client(ClientConfig{}, 1, 2)
 	defer client.Close()

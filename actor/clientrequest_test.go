@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
 )
 
@@ -35,7 +36,7 @@ func TestAnEndedRequestMakesNoAttempt(t *testing.T) {
 	s := f.newStub(1, nil)
 	c := f.client(ClientConfig{NoSession: true}, 1)
 	defer c.Close()
-	o := &clientRequest{first: request{kind: proposeRequest}, inflight: &c.proposals, ctx: context.Background()}
+	o := &clientRequest{first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: context.Background()}
 	o.callback = func(Result, error) {}
 	if err := c.proposals.acquire(o, false); err != nil {
 		t.Fatal(err)

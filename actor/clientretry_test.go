@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
 )
 
@@ -100,7 +101,7 @@ func TestManyProposalsOpenOneSession(t *testing.T) {
 		all = append(all, f.proposes(context.Background(), client, fmt.Sprint(100+i)))
 	}
 	f.settle()
-	if n := s.count(openSessionRequest); n != 1 {
+	if n := s.count(request.OpenSession); n != 1 {
 		t.Errorf("%d sessions were opened", n)
 	}
 	for i, p := range s.proposals() {
@@ -117,7 +118,7 @@ func TestManyProposalsOpenOneSession(t *testing.T) {
 
 func TestProposalsFailIfTheirSessionCannotBeOpened(t *testing.T) {
 	f := newFixture(t)
-	s := f.newStub(1, func(*request) *reply { return rejects(Code_INVALID, Outcome_NOT_APPLIED) })
+	s := f.newStub(1, func(*request.Request) *request.Reply { return rejects(Code_INVALID, Outcome_NOT_APPLIED) })
 	client := f.client(ClientConfig{}, 1)
 	defer client.Close()
 	a, b := f.proposes(context.Background(), client, "a"), f.proposes(context.Background(), client, "b")
@@ -137,12 +138,12 @@ func TestALostSessionIsReplacedOnce(t *testing.T) {
 	f := newFixture(t)
 	sessions := Index(0)
 	s := f.newStub(1, nil)
-	s.answer = func(c *request) *reply {
-		if c.kind == openSessionRequest {
+	s.answer = func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
 			sessions++
-			return &reply{index: sessions}
+			return &request.Reply{Index: sessions}
 		}
-		if fr, _ := session.Decode(c.payload); fr.Session == 1 && string(fr.Data) != "first" {
+		if fr, _ := session.Decode(c.Payload); fr.Session == 1 && string(fr.Data) != "first" {
 			return rejects(Code_SESSION_EXPIRED, Outcome_NOT_APPLIED)
 		}
 		return applied
@@ -194,11 +195,11 @@ func TestACommandInDoubtStaysInItsSession(t *testing.T) {
 // The lowest unanswered sequence rises with replies and canceled proposals.
 func TestTheLowestUnansweredSequenceMoves(t *testing.T) {
 	f := newFixture(t)
-	var kept []*request
+	var kept []*request.Request
 	s := f.newStub(1, nil)
-	s.answer = func(c *request) *reply {
-		if c.kind == openSessionRequest {
-			return &reply{index: 1}
+	s.answer = func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
+			return &request.Reply{Index: 1}
 		}
 		kept = append(kept, c)
 		return nil
@@ -220,13 +221,13 @@ func TestTheLowestUnansweredSequenceMoves(t *testing.T) {
 	f.proposes(context.Background(), client, "3")
 	f.settle()
 	lowest(1)
-	kept[2].answer(f.system, *applied)
+	kept[2].Answer(f.system, *applied)
 	f.settle()
 	lowest(1)
 	cancel()
 	f.pass(1)
 	lowest(1)
-	kept[0].answer(f.system, *applied)
+	kept[0].Answer(f.system, *applied)
 	f.settle()
 	lowest(4)
 }
@@ -237,13 +238,13 @@ func TestPausesBetweenAttempts(t *testing.T) {
 	attempts := []int64{}
 	patience := int64(0)
 	s := f.newStub(1, nil)
-	s.answer = func(c *request) *reply {
-		if c.kind == openSessionRequest {
-			return &reply{index: 1}
+	s.answer = func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
+			return &request.Reply{Index: 1}
 		}
 		attempts = append(attempts, f.clock.Now().Milliseconds())
 		r := rejects(Code_OVERLOADED, Outcome_NOT_APPLIED)
-		r.rejected.RetryAfterMs = patience
+		r.Rejected.RetryAfterMs = patience
 		return r
 	}
 	client := f.client(ClientConfig{}, 1)
@@ -276,9 +277,9 @@ func TestPausesBetweenAttempts(t *testing.T) {
 func TestTheClientLeavesAMemberThatHangs(t *testing.T) {
 	f := newFixture(t)
 	hangs := f.newStub(1, nil)
-	hangs.answer = func(c *request) *reply {
-		if c.kind == openSessionRequest {
-			return &reply{index: 1}
+	hangs.answer = func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
+			return &request.Reply{Index: 1}
 		}
 		return nil
 	}
@@ -296,10 +297,10 @@ func TestTheClientLeavesAMemberThatHangs(t *testing.T) {
 	if a, b := hangs.proposals()[0].CommandID, other.proposals()[0].CommandID; a != b {
 		t.Errorf("proposed at %v, and then at %v", a, b)
 	}
-	if !hangs.requests[1].answered.Load() {
+	if !hangs.requests[1].Answered.Load() {
 		t.Error("the abandoned attempt is still open")
 	}
-	hangs.requests[1].answer(f.system, reply{index: 99}) // much too late
+	hangs.requests[1].Answer(f.system, request.Reply{Index: 99}) // much too late
 	f.pass(50)
 	if got.ended != 1 || got.result.Index == 99 {
 		t.Errorf("ended %d times, with %+v", got.ended, got.result)
@@ -309,7 +310,7 @@ func TestTheClientLeavesAMemberThatHangs(t *testing.T) {
 // Without a session the command could be applied twice, so the client waits.
 func TestWithoutASessionAMemberMayTakeItsTime(t *testing.T) {
 	f := newFixture(t)
-	s := f.newStub(1, func(*request) *reply { return nil })
+	s := f.newStub(1, func(*request.Request) *request.Reply { return nil })
 	client := f.client(ClientConfig{NoSession: true}, 1)
 	defer client.Close()
 	got := f.proposes(context.Background(), client, "x")
@@ -317,7 +318,7 @@ func TestWithoutASessionAMemberMayTakeItsTime(t *testing.T) {
 	if got.ended != 0 || len(s.requests) != 1 {
 		t.Fatalf("ended %d times after %d attempts", got.ended, len(s.requests))
 	}
-	s.requests[0].answer(f.system, *applied)
+	s.requests[0].Answer(f.system, *applied)
 	if f.end(got); got.err != nil || s.frames[0].Kind != session.KindCommand {
 		t.Errorf("got %v, frame %+v", got.err, s.frames[0])
 	}
@@ -326,9 +327,9 @@ func TestWithoutASessionAMemberMayTakeItsTime(t *testing.T) {
 // Each attempt executes the query again, so a slow query would never succeed in short attempts.
 func TestAQueryMayTakeAsLongAsItsContext(t *testing.T) {
 	f := newFixture(t)
-	queries := make(chan *request, 10)
-	f.newStub(1, func(c *request) *reply {
-		if c.kind == queryRequest {
+	queries := make(chan *request.Request, 10)
+	f.newStub(1, func(c *request.Request) *request.Reply {
+		if c.Kind == request.Query {
 			queries <- c
 		}
 		return nil
@@ -336,12 +337,12 @@ func TestAQueryMayTakeAsLongAsItsContext(t *testing.T) {
 	client := f.client(ClientConfig{}, 1)
 	defer client.Close()
 	var err error
-	var c *request
+	var c *request.Request
 	ended := make(chan struct{})
 	go func() { _, err = client.Query(context.Background(), nil); close(ended) }()
 	f.doing(func() { c = <-queries })
 	f.pass(int(2 * time.Minute / step))
-	c.answer(f.system, *applied)
+	c.Answer(f.system, *applied)
 	f.doing(func() { <-ended })
 	if err != nil || len(queries) > 0 {
 		t.Errorf("got %v, and %d more attempts", err, len(queries))
@@ -387,11 +388,11 @@ func TestAClientThatLosesItsSessionsPauses(t *testing.T) {
 	defer client.Close()
 	a := f.proposes(context.Background(), client, "x")
 	f.settle() // without a pause it would not come to rest
-	if got := s.count(openSessionRequest); got > 2 {
+	if got := s.count(request.OpenSession); got > 2 {
 		t.Errorf("%d sessions were opened at once", got)
 	}
 	f.pass(100)
-	if got := s.count(openSessionRequest); got < 20 || got > 60 {
+	if got := s.count(request.OpenSession); got < 20 || got > 60 {
 		t.Errorf("%d sessions were opened in 5 s, want some, and not many", got)
 	}
 	s.answer = script(applied)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/actor/internal/memory"
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
@@ -292,57 +291,32 @@ func (c Config) ticks(d time.Duration) int {
 	return max(1, ticks)
 }
 
-// Name returns the name of a member's actor. A client in another actor system can use id 0 for any
-// member of the group in that system.
-func Name(group string, id ID) string { return fmt.Sprintf("raft/%s/%d", group, id) }
-
-// localAddress is the address of an actor system without remoting.
-const localAddress = "nonhost"
-
-// Types of package node.
-type (
-	// ID identifies a member in its group, from 1 up.
-	ID = node.ID
-	// Index is a position in the log, from 1 up.
-	Index = node.Index
-	// Term is the number of a leader's term, from 1 up.
-	Term = node.Term
-)
-
-// Unlimited switches off a limit of [Config], if its comment says so.
-const Unlimited = node.Unlimited
-
-// ErrFounding matches a [*FoundingError].
-var ErrFounding = node.ErrFoundersMismatch
-
-// FoundingError reports that [Config].Members differ from the founders in the member's storage.
-type FoundingError = node.FoundersMismatchError
-
-// ErrInUse is the error of a store for a member that is open already.
-var ErrInUse = node.ErrInUse
-
-// A Store has the storages of the members in one actor system. It outlives their actors, and is
-// safe for concurrent use. [MemoryStore] is a store in memory, and package persist has a durable
-// one.
-type Store interface {
-	// Open returns the storage of a member, and creates it at the first call. It returns [ErrInUse]
-	// if the member is open, or if its last writes are not complete. Open may wait for the disk.
-	Open(group string, id ID) (node.Storage, error)
+// checkFounderAddresses compares the configuration with the transport. It returns all faults.
+func (c Config) checkFounderAddresses() error {
+	transport, ok := c.Transport.(node.AddressedTransport)
+	if !ok || len(c.Members) == 0 {
+		return nil
+	}
+	var faults []error
+	address := transport.Address()
+	for i, m := range c.Members {
+		for _, other := range c.Members[:i] {
+			if m.Address == other.Address {
+				faults = append(faults, fmt.Errorf("raft: the founders %d and %d have the same "+
+					"address %s", other.ID, m.ID, m.Address))
+			}
+		}
+		if m.ID != c.ID || m.Address == address {
+			continue
+		}
+		hint := "correct the ID or an address"
+		hasAddress := func(m Member) bool { return m.Address == address }
+		if k := slices.IndexFunc(c.Members, hasAddress); k >= 0 {
+			hint = fmt.Sprintf("that is the address of member %d: is the ID wrong?",
+				c.Members[k].ID)
+		}
+		faults = append(faults, fmt.Errorf("raft: founder %d has the address %s, but this actor "+
+			"system has the address %s: %s", c.ID, m.Address, address, hint))
+	}
+	return errors.Join(faults...)
 }
-
-// MemoryStore is a [Store] in memory. It survives the actors that use it, but not the process. Use
-// it if the loss of all members at once may lose the state.
-type MemoryStore = memory.Store
-
-// NewMemoryStore returns an empty store.
-func NewMemoryStore() *MemoryStore { return memory.NewStore() }
-
-// Transport connects the members. [MemoryTransport] is one within a process, and package remote has
-// one between processes. Package node documents what a transport does.
-type Transport = node.Transport
-
-// MemoryTransport is a [Transport] between the members in one process, in any of its actor systems.
-type MemoryTransport = memory.Transport
-
-// NewMemoryTransport returns a transport without members.
-func NewMemoryTransport() *MemoryTransport { return memory.NewTransport() }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/request"
 )
 
 // An unknown outcome counts as ErrUnknown: a later version may have more outcomes.
@@ -21,7 +23,7 @@ func TestEveryErrorOfARequestMatchesOneOutcome(t *testing.T) {
 
 func TestAClientWithoutRoomSaysSo(t *testing.T) {
 	f := newFixture(t)
-	f.newStub(1, func(*request) *reply { return nil })
+	f.newStub(1, func(*request.Request) *request.Reply { return nil })
 	c := f.client(ClientConfig{InFlightMax: 1}, 1)
 	defer c.Close()
 	f.proposes(context.Background(), c, "first")
@@ -64,13 +66,13 @@ func TestTheStatusOfAMemberThatIsGoneIsAnError(t *testing.T) {
 // A command that waits for a session has had no answer yet when the opening fails.
 func TestARequestThatWasNeverAnsweredSaysWhyItFails(t *testing.T) {
 	f := newFixture(t)
-	f.newStub(1, func(*request) *reply { return nil })
+	f.newStub(1, func(*request.Request) *request.Reply { return nil })
 	c := f.client(ClientConfig{}, 1)
 	defer c.Close()
 	a := f.proposes(context.Background(), c, "first")
 	f.run()
 	opening := c.worker.sessionRequest
-	opening.lastRejection.Store(rejects(Code_INVALID, Outcome_NOT_APPLIED).rejected)
+	opening.lastRejection.Store(rejects(Code_INVALID, Outcome_NOT_APPLIED).Rejected)
 	c.worker.end(opening, nil)
 	if a.ended != 1 || !errors.Is(a.err, ErrNotApplied) || !errors.Is(a.err, ErrInvalid) {
 		t.Errorf("ended %d times: %v", a.ended, a.err)

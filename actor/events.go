@@ -1,18 +1,8 @@
 package raft
 
 import (
-	"context"
-	"fmt"
-	"log/slog"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-	"github.com/hashicorp/go-hclog"
-
-	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/node"
 )
 
@@ -143,79 +133,4 @@ type EventsDropped struct {
 	Group  string
 	Member ID
 	Count  int
-}
-
-// logRecordsMax is the number of log records in a [Status].
-const logRecordsMax = 64
-
-// An logRecorder is a slog.Handler that keeps the latest records from level Info on, and passes
-// on those that the next handler wants.
-type logRecorder struct {
-	slog.Handler
-	mu     sync.Mutex
-	latest []*Event // guarded by mu
-	number uint64   // of the last one; guarded by mu
-}
-
-func (e *logRecorder) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelInfo || e.Handler.Enabled(ctx, level)
-}
-
-func (e *logRecorder) Handle(ctx context.Context, r slog.Record) error {
-	if r.Level >= slog.LevelInfo {
-		e.add(r)
-	}
-	if !e.Handler.Enabled(ctx, r.Level) {
-		return nil
-	}
-	return e.Handler.Handle(ctx, r)
-}
-
-func (e *logRecorder) add(r slog.Record) {
-	text := strings.Builder{}
-	text.WriteString(r.Message)
-	r.Attrs(func(a slog.Attr) bool {
-		fmt.Fprintf(&text, " %s=%v", a.Key, a.Value)
-		return true
-	})
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.number++
-	e.latest = append(e.latest, &Event{
-		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
-		Text: wireText(text.String()),
-	})
-	if len(e.latest) > logRecordsMax {
-		e.latest = slices.Delete(e.latest, 0, 1)
-	}
-}
-
-func (e *logRecorder) events() []*Event {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return slices.Clone(e.latest)
-}
-
-// NewSlogHandler returns a slog.Handler that logs to an hclog.Logger. Proto.Actor logs to slog.
-// With this handler, its records appear in the program's hclog.Logger:
-//
-//	actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-//		return slog.New(raft.NewSlogHandler(logger.Named("actors")))
-//	}))
-//
-// A level between two of hclog's levels becomes the lower one, and a level below Debug becomes
-// Trace. An attribute "a" in a group "g" gets the key "g.a". hclog writes its own time; a record
-// that is more than a second older has its time under the key "logged-at". If the hclog.Logger has
-// IncludeLocation, set AdditionalLocationOffset to 3.
-func NewSlogHandler(logger hclog.Logger) slog.Handler { return logging.NewHandler(logger) }
-
-// newLogger returns the configured logger, or otherwise the actor system's, with a name and
-// attributes.
-func newLogger(
-	configured hclog.Logger, system *actor.ActorSystem, name string, attributes ...any,
-) *slog.Logger {
-	if configured != nil {
-		return slog.New(NewSlogHandler(configured.Named(name).With(attributes...)))
-	}
-	return system.Logger().With("logger", name).With(attributes...)
 }

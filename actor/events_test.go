@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/internal/async"
 )
 
@@ -64,7 +65,7 @@ func TestAMemberThatEndsKnowsNoLeaderAnyMore(t *testing.T) {
 	for name, end := range map[string]func(f *fixture, id ID){
 		"Stop":   func(f *fixture, id ID) { f.system.Root.Stop(f.pids[id]) },
 		"Poison": func(f *fixture, id ID) { f.system.Root.Poison(f.pids[id]) },
-		"failed": func(f *fixture, id ID) { f.system.Root.Send(f.pids[id], &childFailed{err: errTest}) },
+		"failed": func(f *fixture, id ID) { f.system.Root.Send(f.pids[id], &process.Failed{Err: errTest}) },
 		"failed in a step": func(f *fixture, id ID) {
 			f.system.Root.Send(f.pids[id], &syncDone{seq: 1 << 40}) // more than was ever asked for
 		},
@@ -131,7 +132,7 @@ func TestAHandlerThatPanicsLosesNoLaterEvent(t *testing.T) {
 	for id := ID(11); id < 30; id++ {
 		done[*MembersChanged](f, leader, addLearner(id, ""))
 	}
-	f.system.Root.Send(f.pids[1], &childFailed{err: errTest})
+	f.system.Root.Send(f.pids[1], &process.Failed{Err: errTest})
 	f.settle()
 	if panics < 20 {
 		t.Errorf("the handler was called %d times", panics)

@@ -14,6 +14,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/actor/internal/apply"
+	"example.com/raftactor/actor/internal/logread"
+	"example.com/raftactor/actor/internal/process"
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 )
 
@@ -76,7 +80,7 @@ func TestAMachineThatFailsEndsItsMember(t *testing.T) {
 func TestFailureAnswersAllThatIsPending(t *testing.T) {
 	f, leader := newGroup(t)
 	p := askAll(f, leader)
-	f.system.Root.Send(f.pids[leader], &childFailed{err: errTest})
+	f.system.Root.Send(f.pids[leader], &process.Failed{Err: errTest})
 	f.settle()
 	clear(f.held)
 	f.settle()
@@ -465,9 +469,9 @@ func TestCommandsAreNeverLogged(t *testing.T) {
 	for _, m := range []any{
 		&Propose{Command: []byte(secret)}, &Query{Payload: []byte(secret)}, &Proposed{Result: []byte(secret)},
 		&Answer{Result: []byte(secret)}, &Applied{Command: []byte(secret)},
-		&request{payload: []byte(secret)}, &applierWork{items: []any{&applyRun{entries: []node.Entry{{Data: []byte(secret)}}}}},
+		&request.Request{Payload: []byte(secret)}, &apply.Work{Items: []any{&apply.Run{Entries: []node.Entry{{Data: []byte(secret)}}}}},
 		&node.PeerEnvelope{Messages: []node.Message{&node.AppendEntries{Entries: []node.Entry{{Data: []byte(secret)}}}}},
-		&entriesFetched{event: node.EntriesRead{Entries: []node.Entry{{Data: []byte(secret)}}}},
+		&logread.Result{Event: node.EntriesRead{Entries: []node.Entry{{Data: []byte(secret)}}}},
 	} {
 		before := logged.Len()
 		f.system.Root.Send(f.pids[1], m)
@@ -507,7 +511,7 @@ func TestADeadLetterHandlerCannotHurtAMember(t *testing.T) {
 // Entries that cannot be read for another member are a storage error.
 func TestAReadErrorForAPeerIsFinal(t *testing.T) {
 	f, leader := newGroup(t)
-	f.system.Root.Send(f.pids[leader], &entriesFetched{err: errTest})
+	f.system.Root.Send(f.pids[leader], &logread.Result{Err: errTest})
 	f.settle()
 	f.failure(leader, errTest.Error())
 }

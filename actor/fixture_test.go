@@ -14,6 +14,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/actor/internal/apply"
+	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"
@@ -346,7 +348,7 @@ func (f *fixture) ask(id ID, request any) *inbox {
 // askAsClient is ask under the name of a Client, whose requests do not wait long for a leader.
 func (f *fixture) askAsClient(id ID, request any) *inbox {
 	in := &inbox{arrived: make(chan struct{}, 1)}
-	in.pid, _ = f.home(id).ProcessRegistry.Add(in, randomName(f.home(id), "replies"))
+	in.pid, _ = f.home(id).ProcessRegistry.Add(in, process.RandomName(f.home(id), "replies"))
 	f.home(id).Root.RequestWithCustomSender(f.pids[id], request, in.pid)
 	return in
 }
@@ -499,9 +501,9 @@ func describe(message any) string {
 		return fmt.Sprintf("%T%+v %d/%d", m, m.Header, m.Meta.Index, m.Meta.Term)
 	case node.Message:
 		return fmt.Sprintf("%T%+v", m, reflect.ValueOf(m).Elem())
-	case *applierWork:
+	case *apply.Work:
 		var all []string
-		for _, item := range m.items {
+		for _, item := range m.Items {
 			all = append(all, fmt.Sprintf("%T", item))
 		}
 		return "work " + strings.Join(all, " ")

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 )
 
@@ -48,8 +49,8 @@ func TestAFollowerForwardsWhatTheLeaderAnswers(t *testing.T) {
 }
 
 // newForward returns a forwarded request that does not come from a follower.
-func newForward(request proto.Message, reply func(proto.Message)) *forward {
-	return &forward{message: request, reply: func(m proto.Message) error { reply(m); return nil }}
+func newForward(message proto.Message, reply func(proto.Message)) *request.Forward {
+	return &request.Forward{Message: message, Reply: func(m proto.Message) error { reply(m); return nil }}
 }
 
 // throughBytes makes of each forwarded request and its reply what a transport between processes would.
@@ -271,10 +272,10 @@ func TestALeaderThatStopsAnswersForwards(t *testing.T) {
 }
 
 func TestOnlyWhatTheLeaderDoesCanBeForwarded(t *testing.T) {
-	if _, err := encodeForwarded(nil, &Query{}); err == nil {
+	if _, err := request.EncodeForwarded(nil, &Query{}); err == nil {
 		t.Error("a query can be forwarded")
 	}
-	encoded, err := encodeForwarded(nil, &Propose{Command: []byte("x")})
+	encoded, err := request.EncodeForwarded(nil, &Propose{Command: []byte("x")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -283,9 +284,9 @@ func TestOnlyWhatTheLeaderDoesCanBeForwarded(t *testing.T) {
 			t.Errorf("%s can be forwarded", name)
 		}
 	}
-	f := &forward{reply: func(m proto.Message) error { _, err := decodeReply(proposeRequest, m); return err }}
+	f := &request.Forward{Reply: func(m proto.Message) error { _, err := request.DecodeReply(request.Propose, m); return err }}
 	for _, reply := range []proto.Message{nil, &Propose{}, &MembersChanged{}} {
-		if err := f.reply(reply); err == nil {
+		if err := f.Reply(reply); err == nil {
 			t.Errorf("%v is taken for a reply", reply)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 )
 
@@ -119,26 +120,26 @@ func (t *trial) peek(id ID) {
 
 // carry makes of each forwarded request and its reply what a transport between processes would, which may lose a
 // reply or take its time with it.
-func (t *trial) carry(carried map[*forward]bool) func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+func (t *trial) carry(carried map[*request.Forward]bool) func(e *node.PeerEnvelope) []*node.PeerEnvelope {
 	return func(e *node.PeerEnvelope) []*node.PeerEnvelope {
 		copied := *e
 		copied.Forwards = nil
 		for _, f := range e.Forwards {
-			f := f.(*forward)
+			f := f.(*request.Forward)
 			if carried[f] && !t.hooks.forwardTwice {
 				continue
 			}
 			carried[f] = true
-			there := newForward(copyOf(f.message), func(reply proto.Message) { t.carryBack(f, copyOf(reply)) })
+			there := newForward(copyOf(f.Message), func(reply proto.Message) { t.carryBack(f, copyOf(reply)) })
 			copied.Forwards = append(copied.Forwards, there)
 		}
 		return []*node.PeerEnvelope{&copied}
 	}
 }
 
-func (t *trial) carryBack(f *forward, reply proto.Message) {
+func (t *trial) carryBack(f *request.Forward, reply proto.Message) {
 	answer := func() {
-		if err := f.reply(reply); err != nil {
+		if err := f.Reply(reply); err != nil {
 			panic(err)
 		}
 	}

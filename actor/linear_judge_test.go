@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor/actor/internal/memory"
 	"example.com/raftactor/actor/internal/session"
-
-	"github.com/asynkron/protoactor-go/actor"
 )
 
 // end takes all troubles away, sees that the group gets on, and lets the clients come to their ends.

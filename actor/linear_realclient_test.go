@@ -5,10 +5,10 @@ import (
 	"errors"
 	"strings"
 
-	"example.com/raftactor/actor/internal/session"
-
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/mailbox"
 )
 
@@ -78,7 +78,7 @@ func (c *realClient) begin(o *operation) {
 	var err error
 	if o.verb == get {
 		read := &clientRequest{
-			first: request{kind: queryRequest, allowStale: c.hooks.consistency == Consistency_LOCAL}, payload: []byte(o.key),
+			first: request.Request{Kind: request.Query, AllowStale: c.hooks.consistency == Consistency_LOCAL}, payload: []byte(o.key),
 			inflight: &c.client.queries, ctx: ctx, callback: done,
 		}
 		err = c.client.start(read, nil, false)
@@ -129,11 +129,11 @@ func (t *trial) watchAttempts(message any) {
 		return
 	}
 	for _, m := range batch.Requests {
-		c, ok := m.(*request)
+		c, ok := m.(*request.Request)
 		if !ok {
 			continue
 		}
-		o, ok := c.responder.(*clientRequest)
+		o, ok := c.Responder.(*clientRequest)
 		if !ok || c == &o.first {
 			continue
 		}
@@ -141,7 +141,7 @@ func (t *trial) watchAttempts(message any) {
 		if last := o.lastRejection.Load(); last != nil && strings.HasSuffix(last.Detail, "has not answered") {
 			t.counts["attempts of Clients after one that was overdue"]++
 		}
-		if before, _ := session.Decode(o.first.payload); before.Session != 0 && before.Session != o.id.Session {
+		if before, _ := session.Decode(o.first.Payload); before.Session != 0 && before.Session != o.id.Session {
 			t.counts["attempts of Clients in another session"]++
 		}
 	}

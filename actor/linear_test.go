@@ -12,6 +12,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer/timertest"
 )
@@ -219,7 +220,7 @@ func (t *trial) begin() {
 		}
 	}
 	if w.betweenProcesses {
-		t.network.fault = t.carry(map[*forward]bool{})
+		t.network.fault = t.carry(map[*request.Forward]bool{})
 		t.connectAbroad()
 	}
 	for id := ID(1); id <= ID(w.members); id++ {

@@ -1,72 +1,19 @@
 package raft
 
 import (
-	"io"
-	"time"
-
-	"example.com/raftactor/actor/internal/session"
-	"example.com/raftactor/node"
+	"example.com/raftactor/actor/machine"
 )
 
-// A Machine is your replicated state machine. It must be deterministic: the same commands in the
-// same order must lead to the same results and the same state on every member. So it must not use a
-// clock, random numbers, the order of a map, or anything outside itself. Each start of a member
-// uses a new machine in its initial state. The member restores its snapshot into it, and applies
-// the later entries.
-//
-// One goroutine at a time calls the methods. Leadership and replication continue, however long a
-// method takes. Only this member's commands and queries wait.
-type Machine interface {
-	// Apply applies a committed command, and returns its result for the client. The machine must
-	// neither keep nor change command.Data, and must not change the result later: the group keeps
-	// it for repeated attempts. A rejected command needs a result, too. An error means that the
-	// machine cannot continue: the member fails, and so do all others.
-	Apply(command Command) (result []byte, err error)
-	// Query answers a query, and changes nothing. The machine must not change the result later. An
-	// error or a panic fails this query only, with QUERY_FAILED.
-	Query(payload []byte) (result []byte, err error)
-	// Snapshot returns a view of the current state, for example a copy-on-write one. It must be
-	// quick, because no command is applied meanwhile. The member writes the view while it applies
-	// later commands. If Snapshot or the View fails, or panics, the member continues without this
-	// snapshot, and publishes [SnapshotFailed].
-	Snapshot() (View, error)
-	// Restore replaces the state by that of a View. An error fails the member.
-	Restore(state io.Reader) error
-}
+// A Machine is your replicated state machine. It must be deterministic. [machine.Machine] has its
+// methods: Apply, Query, Snapshot and Restore.
+type Machine = machine.Machine
 
-// Command is a committed command.
-type Command struct {
-	Index Index
-	Term  Term
-	// Time is the time when the leader accepted the command, in UTC. It is the same on every
-	// member, and never decreases from one command to the next.
-	Time time.Time
-	Data []byte
-}
+// Command is a committed command. [machine.Command] has its fields.
+type Command = machine.Command
 
-// timeOf converts the time of an entry.
-func timeOf(nanoseconds int64) time.Time { return time.Unix(0, nanoseconds).UTC() }
+// A View is the state of a machine at one time. [machine.View] has its methods.
+type View = machine.View
 
-// A View is the state of a machine at one time. One goroutine uses it, while the machine continues.
-type View interface {
-	io.WriterTo
-	// Release is called once, when the view is no longer needed.
-	Release()
-}
-
-// A CommandChecker is a [Machine] that checks commands before they enter the log. Members reject a
-// command as INVALID after an error or a panic. So a command that the program cannot decode does
-// not stop the members.
-type CommandChecker interface {
-	// CheckCommand returns the oldest Config.Version that can apply the command or, if it does not
-	// know, the sender's version. It depends on its arguments only, and is safe for concurrent use.
-	// It must not block: the member waits for it.
-	CheckCommand(command []byte, senderVersion uint32) (version uint32, err error)
-}
-
-// DecodeCommand returns the command in an entry of a log, for tools that read a store. ok is false
-// if the entry has none.
-func DecodeCommand(e node.Entry) (command []byte, ok bool) {
-	c, err := session.Decode(e.Data)
-	return c.Data, e.Kind == node.EntryCommand && err == nil && c.Kind != session.KindOpenSession
-}
+// A CommandChecker is a [Machine] that checks commands before they enter the log.
+// [machine.CommandChecker] has its method.
+type CommandChecker = machine.CommandChecker

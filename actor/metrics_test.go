@@ -20,6 +20,10 @@ import (
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/stats"
 )
 
 // A collector is what metrics are read with.
@@ -445,17 +449,16 @@ func TestACollectionThatHangsHoldsNobodyUp(t *testing.T) {
 
 // Without a provider there are no allocations or actors.
 func TestMetricsCostNothingWithoutAProvider(t *testing.T) {
-	var v memberStats
-	c := &request{kind: proposeRequest, admitted: 1}
-	rejected := reply{rejected: rejectOverloaded("no room")}
+	var v stats.Member
+	c := &request.Request{Kind: request.Propose, Admitted: 1}
+	rejected := request.Reply{Rejected: reject.Overloaded("no room")}
 	n := testing.AllocsPerRun(100, func() {
-		v.recordReceived(c)
-		v.recordAnswered(c, reply{})
-		v.recordAnswered(c, rejected)
-		m := v.metrics.Load()
-		m.count(leaderChanges)
-		m.synced(0, v.syncDone(1))
-		m.stop()
+		c.RecordReceived(&v)
+		c.RecordAnswered(request.Reply{})
+		c.RecordAnswered(rejected)
+		v.Count(stats.LeaderChanges)
+		v.RecordSync(0, v.SyncDone(1))
+		new(stats.Meter).Stop()
 	})
 	if n > 0 {
 		t.Errorf("%v allocations", n)
@@ -474,19 +477,21 @@ func TestMetricsCostNothingWithoutAProvider(t *testing.T) {
 func BenchmarkMetrics(b *testing.B) {
 	for _, name := range []string{"none", "otel"} {
 		b.Run(name, func(b *testing.B) {
-			var v memberStats
+			var v stats.Member
 			if name == "otel" {
-				made, err := newMetrics(newCollector().provider, Config{Group: "g", ID: 1}, func() *Status { return nil })
-				if err != nil {
+				meter := stats.Meter{
+					Provider: newCollector().provider, Group: "g", ID: 1, Stats: &v,
+					Status: func() *Status { return nil },
+				}
+				if err := meter.Start(); err != nil {
 					b.Fatal(err)
 				}
-				v.metrics.Store(made)
 			}
-			c := &request{kind: proposeRequest}
+			c := &request.Request{Kind: request.Propose}
 			b.ReportAllocs()
 			for b.Loop() {
-				v.recordReceived(c)
-				v.recordAnswered(c, reply{})
+				c.RecordReceived(&v)
+				c.RecordAnswered(request.Reply{})
 			}
 		})
 	}
@@ -595,9 +600,9 @@ func TestARefusedCopyOfAForwardIsNotMeasured(t *testing.T) {
 	r := &raftActor{}
 	f := newForward(&Propose{}, func(proto.Message) {})
 	for range 3 {
-		r.rejectUnqueued(f)
+		request.RejectUnqueued(&r.stats, f)
 	}
-	if n := r.stats.overloaded.Load(); n != 1 {
+	if n := r.stats.Overloaded.Load(); n != 1 {
 		t.Errorf("%d refusals are counted, want 1", n)
 	}
 }

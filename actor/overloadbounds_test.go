@@ -9,6 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/transfer"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
@@ -145,7 +146,7 @@ func TestWhatRunsTheGroupHasRoomOfItsOwn(t *testing.T) {
 			f.rejected(in, Code_OVERLOADED, Outcome_NOT_APPLIED)
 		}
 	}
-	if got := members[leader].admitted.usage[administration].requests.Load(); got != adminMax {
+	if got := members[leader].admitted.usage[request.Administration].Requests.Load(); got != adminMax {
 		t.Errorf("%d are pending, want %d", got, adminMax)
 	}
 	f.store(leader).slow = false
@@ -154,7 +155,7 @@ func TestWhatRunsTheGroupHasRoomOfItsOwn(t *testing.T) {
 	for _, in := range changes[:adminMax] {
 		only[*MembersChanged](f, in)
 	}
-	if got := members[leader].admitted.usage[administration].requests.Load(); got != 0 {
+	if got := members[leader].admitted.usage[request.Administration].Requests.Load(); got != 0 {
 		t.Errorf("%d are pending although all are answered", got)
 	}
 	done[*LeadershipTransferred](f, f.leader(), &TransferLeadership{Target: uint64(f.others(f.leader())[0])})
@@ -279,9 +280,9 @@ func TestReceiversThatHangAreBounded(t *testing.T) {
 
 func TestAClientBoundsWhatItHasUnderWayInBytes(t *testing.T) {
 	f := newFixture(t)
-	s := f.newStub(1, func(c *request) *reply {
-		if c.kind == openSessionRequest {
-			return &reply{index: 1}
+	s := f.newStub(1, func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
+			return &request.Reply{Index: 1}
 		}
 		return nil
 	})
@@ -304,7 +305,7 @@ func TestAClientBoundsWhatItHasUnderWayInBytes(t *testing.T) {
 	}
 	f.settle()
 	for _, c := range slices.Clone(s.requests) {
-		c.answer(f.system, *applied)
+		c.Answer(f.system, *applied)
 	}
 	f.settle()
 	if err := try(5000); err != nil {
@@ -320,8 +321,8 @@ func TestTheSizeOfARequestIsKnown(t *testing.T) {
 	large := make([]byte, 1000)
 	for name, request := range map[string]any{
 		"Propose": &Propose{Command: large}, "Query": &Query{Payload: large}, "ChangeMembers": addLearner(4, string(large)),
-		"call":    &request{payload: large},
-		"Forward": &forward{message: &Propose{Command: large}}, "unknown": &Proposed{Result: large},
+		"call":    &request.Request{Payload: large},
+		"Forward": &request.Forward{Message: &Propose{Command: large}}, "unknown": &Proposed{Result: large},
 	} {
 		if lane, bytes := classify(request); lane != mailbox.Request || bytes < 1000 {
 			t.Errorf("%s is %d bytes in the lane %v, want more than 1000", name, bytes, lane)

@@ -7,11 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/actor/internal/session"
-
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/node"
+	"example.com/raftactor/actor/internal/subscribe"
 )
 
 func TestThousandsOfSubscribersEachGetEverything(t *testing.T) {
@@ -184,10 +182,10 @@ func TestWhatIsTooMuchForOneTurnIsGivenInSeveral(t *testing.T) {
 			t.Fatalf("%d commands, want %d", len(s.commands), commands)
 		}
 	}
-	if most > chunkMessagesMax+2*subscribers {
-		t.Errorf("%d messages in one turn, want about %d at most", most, chunkMessagesMax)
+	if most > subscribe.ChunkMessagesMax+2*subscribers {
+		t.Errorf("%d messages in one turn, want about %d at most", most, subscribe.ChunkMessagesMax)
 	}
-	if commands*subscribers < 2*chunkMessagesMax {
+	if commands*subscribers < 2*subscribe.ChunkMessagesMax {
 		t.Error("one turn could have given all: this proves nothing")
 	}
 }
@@ -290,37 +288,6 @@ func TestTheHubSleepsWithoutSubscribers(t *testing.T) {
 	f.settle()
 	if turns > 0 {
 		t.Errorf("%d turns without subscribers", turns)
-	}
-}
-
-// Subscribers do not receive suppressed commands, and the links skip them.
-func TestChunksLeaveOutWhatIsNotPublished(t *testing.T) {
-	entries := []node.Entry{
-		{Index: 5, Term: 2, Kind: node.EntryCommand, Data: session.EncodeCommand([]byte("a"))},
-		{Index: 6, Term: 2, Kind: node.EntryCommand, Data: session.EncodeCommand([]byte("twice"))},
-		{Index: 7, Term: 3, Kind: node.EntryEmpty},
-		{Index: 8, Term: 3, Kind: node.EntryCommand, Data: session.EncodeOpenSession(7, 1, 1)},
-		{Index: 9, Term: 3, Kind: node.EntryCommand, Data: session.EncodeSessionCommand(session.CommandID{Session: 8, Sequence: 1, Lowest: 1}, []byte("b"))},
-		{Index: 10, Term: 3, Kind: node.EntryCommand, Data: session.EncodeSessionCommand(session.CommandID{Session: 8, Sequence: 1, Lowest: 1}, []byte("b again"))},
-	}
-	var c chunk
-	if err := c.fill(&logChunk{entries: entries, suppressed: []Index{2, 6, 10, 11}}); err != nil {
-		t.Fatal(err)
-	}
-	system := quietSystem()
-	in := newInbox(system)
-	sub := &subscription{system: system, subscriber: in.pid, isLocal: true, next: 5, previous: 3}
-	sub.grant(10, 1<<20)
-	if n := sub.publish(in, &c, 10); n != 2 || sub.next != 11 {
-		t.Errorf("%d were given, up to %d, want 2 up to 11", n, sub.next)
-	}
-	s := newStreamFrom(t, in)
-	s.expect("a", "b")
-	if !slices.Equal(s.indices, []uint64{5, 9}) {
-		t.Errorf("got %v", s.indices)
-	}
-	if err := c.fill(&logChunk{entries: []node.Entry{{Index: 1, Kind: node.EntryCommand}}}); err == nil {
-		t.Error("an entry that is no frame was taken")
 	}
 }
 

@@ -1,8 +1,6 @@
 package raft
 
 import (
-	"fmt"
-	"hash/crc32"
 	"slices"
 	"strings"
 	"testing"
@@ -137,23 +135,5 @@ func TestChecksumsOfOthersDoNotCount(t *testing.T) {
 	}
 	if deliver(func(*node.ResultChecksum) {}) == 0 {
 		t.Error("a real difference was not reported")
-	}
-}
-
-// TestAChecksumCoversAWholeBlock: a member that restores a snapshot begins with the next block.
-func TestAChecksumCoversAWholeBlock(t *testing.T) {
-	b := blockChecksum{entries: 4}
-	var got []string
-	for _, index := range []Index{1, 2, 3, 4, 7, 8, 9, 10, 11, 12} {
-		if c := b.add(index, []byte{byte(index)}); c != nil {
-			got = append(got, fmt.Sprint(c.First, c.Last, c.Checksum))
-		}
-	}
-	want := []string{
-		fmt.Sprint(1, 4, crc32.Checksum([]byte{1, 2, 3, 4}, castagnoli)),
-		fmt.Sprint(9, 12, crc32.Checksum([]byte{9, 10, 11, 12}, castagnoli)),
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"example.com/raftactor/actor/internal/session"
-
-	"example.com/raftactor/node"
 )
 
 // openSession opens a session through a member.
@@ -213,18 +211,6 @@ func TestAPlaceInASessionIsChecked(t *testing.T) {
 	}
 }
 
-func TestAFrameThatIsNotKnownStopsTheMember(t *testing.T) {
-	for name, data := range map[string][]byte{
-		"empty": {}, "unknown kind": {200}, "cut off": {session.KindSessionCommand, 1}, "no sequence": {session.KindSessionCommand, 1, 0, 0},
-		"below zero": {session.KindSessionCommand, 1, 2, 2}, "no limits": {session.KindOpenSession},
-	} {
-		a := &applier{machine: &journal{}, hub: new(subscriptionHub)}
-		if err := a.apply([]node.Entry{{Index: 1, Term: 1, Kind: 1, Data: data}}); err == nil {
-			t.Errorf("%s: applied", name)
-		}
-	}
-}
-
 // No subscriber receives suppressed commands: neither during their application, nor later from the
 // log, nor after a restart, nor on a member with a snapshot from another one.
 func TestDuplicatesAreNotPublished(t *testing.T) {
@@ -249,16 +235,5 @@ func TestDuplicatesAreNotPublished(t *testing.T) {
 		f.spawn(id, &journal{})
 		f.elect()
 		f.subscribe(id, 1).expect("1", "2", "3")
-	}
-}
-
-func TestWhatIsNotKnownToHaveBeenAppliedIsNotPublished(t *testing.T) {
-	system := quietSystem()
-	a := &applier{machine: &journal{}, system: system, sessions: &session.Table{}, hub: &subscriptionHub{self: newInbox(system).pid}}
-	a.sessions.Suppressed.From = 5
-	m := &logChunk{entries: []node.Entry{{Index: 4, Kind: node.EntryCommand, Data: session.EncodeCommand(nil)}}}
-	a.publish(m)
-	if m.first != 5 || len(m.entries) > 0 {
-		t.Errorf("got %+v, want no entry before 5", m)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/node"
 )
 
@@ -187,7 +188,7 @@ func TestABarrierTakesWhateverASyncMayDo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			reported = nil
 			begun := 0
-			b := heldMessages{stats: &memberStats{}, onSynced: func(seq uint64, _ error) { reported = append(reported, seq) }}
+			b := heldMessages{stats: &stats.Member{}, onSynced: func(seq uint64, _ error) { reported = append(reported, seq) }}
 			storage := scriptedStorage{sync: func(seq uint64, done func(uint64, error)) bool {
 				begun++
 				return c.sync(seq, done)

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/node"
 )
 
@@ -66,7 +67,7 @@ func TestStatusIsNotOlderThanAReply(t *testing.T) {
 	f.network.isolate(target, f.others(target)...)
 	f.system.Root.RequestWithCustomSender(f.pids[target], &Propose{}, failure.pid)
 	f.run()
-	f.system.Root.Send(f.pids[target], &childFailed{err: errTest})
+	f.system.Root.Send(f.pids[target], &process.Failed{Err: errTest})
 	f.run()
 	if len(failure.read) != 1 || failure.read[0] != nil {
 		t.Errorf("after %v the status of a member that has failed is %v, want none", failure.replies, failure.read)

@@ -3,6 +3,8 @@ package raft
 import (
 	"strings"
 	"testing"
+
+	"example.com/raftactor/actor/internal/stats"
 )
 
 // The status has the latest log records, also if the logger drops them, and the latencies.
@@ -33,12 +35,12 @@ func TestStatusHasDetails(t *testing.T) {
 
 func TestOldEventsAreDropped(t *testing.T) {
 	f, leader := newGroup(t)
-	for range logRecordsMax {
+	for range stats.LogRecordsMax {
 		done[*MembersChanged](f, leader, addLearner(7, ""))
 		done[*MembersChanged](f, leader, &ChangeMembers{Change: ChangeMembers_REMOVE, Id: 7})
 	}
 	events := done[*Status](f, leader, &GetStatus{Details: true}).Events
-	if len(events) != logRecordsMax || events[0].Number+logRecordsMax-1 != events[logRecordsMax-1].Number {
+	if len(events) != stats.LogRecordsMax || events[0].Number+stats.LogRecordsMax-1 != events[stats.LogRecordsMax-1].Number {
 		t.Errorf("got %d events from %d to %d", len(events), events[0].Number, events[len(events)-1].Number)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/transfer"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
@@ -83,10 +84,10 @@ func TestASnapshotThatComesTooLateIsGivenBack(t *testing.T) {
 	meta := store.storage.log.Snapshot()
 	for name, message := range map[string]func(handle any) any{
 		"own": func(handle any) any {
-			return &snapshotEnded{meta: node.SnapshotMeta{Index: 1, Term: 1, Handle: handle}}
+			return &apply.SnapshotEnded{Meta: node.SnapshotMeta{Index: 1, Term: 1, Handle: handle}}
 		},
 		"own, again": func(handle any) any {
-			return &snapshotEnded{meta: node.SnapshotMeta{Index: meta.Index, Term: meta.Term, Handle: handle}}
+			return &apply.SnapshotEnded{Meta: node.SnapshotMeta{Index: meta.Index, Term: meta.Term, Handle: handle}}
 		},
 		"of a leader": func(handle any) any {
 			head := node.Header{

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/async"
 )
 
@@ -72,7 +73,7 @@ func TestCommandsForAStuckConnectionStayInTheLog(t *testing.T) {
 	f.system.Root.Send(f.pids[1], &Subscribe{Subscriber: subscriber, FromIndex: 1})
 	f.pass(5)
 	end := f.ask(1, &Unsubscribe{Subscriber: subscriber}).wait(t).(*SubscriptionEnded)
-	if queued := count - (last + 1 - end.ResumeIndex); queued != queuedBytesMax/size {
-		t.Errorf("%d commands have left the log, want %d", queued, queuedBytesMax/size)
+	if queued := count - (last + 1 - end.ResumeIndex); queued != subscribe.QueuedBytesMax/size {
+		t.Errorf("%d commands have left the log, want %d", queued, subscribe.QueuedBytesMax/size)
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/node"
 )
 
 func TestSubscribersMax(t *testing.T) {
@@ -222,17 +220,4 @@ func TestASubscribeMayComeBeforeTheMemberHasStarted(t *testing.T) {
 	in := f.ask(1, &Subscribe{FromIndex: 1})
 	f.elect()
 	newStreamFrom(t, in).expect("a")
-}
-
-// A command is copied once, even if each subscriber has another number for it.
-func TestSubscribersShareOneCopy(t *testing.T) {
-	var c chunk
-	entry := node.Entry{Index: 9, Kind: node.EntryCommand, Data: []byte("\x00command")}
-	if err := c.fill(&logChunk{entries: []node.Entry{entry}}); err != nil {
-		t.Fatal(err)
-	}
-	a, b := c.messages(0, 1, 8, 0), c.messages(0, 1, 8, 5)
-	if &a[0].Command[0] != &b[0].Command[0] {
-		t.Error("each subscriber has a copy")
-	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/subscribe"
 )
 
 // A stream checks the messages to a subscriber: the stream has a start, there is no gap, there are
@@ -23,7 +25,7 @@ type stream struct {
 }
 
 func newStream(tb testing.TB, in *inbox) *stream {
-	return &stream{TB: tb, in: in, credit: creditDefault}
+	return &stream{TB: tb, in: in, credit: subscribe.CreditDefault}
 }
 
 // take looks at what has arrived since.
@@ -58,7 +60,7 @@ func (s *stream) take() {
 
 func (f *fixture) subscribe(id ID, from uint64) *stream {
 	f.Helper()
-	return f.subscribeFor(id, from, creditDefault)
+	return f.subscribeFor(id, from, subscribe.CreditDefault)
 }
 
 // subscribeFor subscribes with a credit.

@@ -7,6 +7,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"example.com/raftactor/actor/internal/subscribe"
 )
 
 // subscribeAway subscribes in the fixture's own system.
@@ -101,7 +103,7 @@ func TestOnlyItsOwnCreditStopsASubscriber(t *testing.T) {
 	// Who counts is held to what it has said.
 	s = f.subscribeAway(1, &Subscribe{FromIndex: 1, CreditBytes: 3 * each})
 	got(3)
-	s.grantAway(f, 1, &GrantCredit{UpTo: 2 * creditDefault})
+	s.grantAway(f, 1, &GrantCredit{UpTo: 2 * subscribe.CreditDefault})
 	got(3)
 	s.grantAway(f, 1, &GrantCredit{UpToBytes: 4 * each})
 	got(4)
@@ -206,7 +208,7 @@ func TestASubscriptionEndsWithEitherProcess(t *testing.T) {
 	t.Run("the subscriber's", func(t *testing.T) {
 		f, leader := newScatteredGroup(t)
 		f.subscribeAway(leader, &Subscribe{})
-		_, _, unsubscribe := subscribe(f.system, f.pid(leader), 0)
+		_, _, unsubscribe := subscribeTo(f.system, f.pid(leader), 0)
 		f.settle()
 		if n := f.subscribersOf(leader); n != 2 {
 			t.Fatalf("there are %d subscribers", n)
@@ -220,7 +222,7 @@ func TestASubscriptionEndsWithEitherProcess(t *testing.T) {
 	})
 	t.Run("the member's", func(t *testing.T) {
 		f, leader := newScatteredGroup(t)
-		_, messages, unsubscribe := subscribe(f.system, f.pid(leader), 0)
+		_, messages, unsubscribe := subscribeTo(f.system, f.pid(leader), 0)
 		defer unsubscribe()
 		f.settle()
 		if m, ok := (<-messages).(*SubscriptionStarted); !ok || len(messages) > 0 {
@@ -244,7 +246,7 @@ func TestASubscriberThatIsGoneUnheardIsFound(t *testing.T) {
 	f, leader := newScatteredGroup(t)
 	here := f.subscribe(leader, 0)
 	stays := f.subscribeAway(leader, &Subscribe{})
-	_, _, unsubscribe := subscribe(f.system, f.pid(leader), 0)
+	_, _, unsubscribe := subscribeTo(f.system, f.pid(leader), 0)
 	f.settle()
 	f.remoting.silence("client:1")
 	unsubscribe()
@@ -253,7 +255,7 @@ func TestASubscriberThatIsGoneUnheardIsFound(t *testing.T) {
 	if n := f.subscribersOf(leader); n != 3 {
 		t.Fatalf("there are %d subscribers", n)
 	}
-	f.pass(int(probeInterval/step) + 2)
+	f.pass(int(subscribe.ProbeInterval/step) + 2)
 	if n := f.subscribersOf(leader); n != 2 {
 		t.Errorf("there are %d subscribers left, want two", n)
 	}

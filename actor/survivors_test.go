@@ -7,21 +7,21 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/actor/internal/session"
-	"example.com/raftactor/node"
-
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/node"
 	"example.com/raftactor/timer/timertest"
 )
 
 // The answer may wait for the worker when the attempt counts as overdue.
 func TestAnAttemptThatWasAnsweredIsNotGivenUp(t *testing.T) {
 	f := newFixture(t)
-	var open *request
-	s := f.newStub(1, func(c *request) *reply {
-		if c.kind == openSessionRequest {
-			return &reply{index: 1}
+	var open *request.Request
+	s := f.newStub(1, func(c *request.Request) *request.Reply {
+		if c.Kind == request.OpenSession {
+			return &request.Reply{Index: 1}
 		}
 		open = c
 		return nil
@@ -32,12 +32,12 @@ func TestAnAttemptThatWasAnsweredIsNotGivenUp(t *testing.T) {
 	f.settle()
 	f.held[client.worker.self.Id] = true
 	f.clock.Advance(2 * attemptMax)
-	open.answer(f.system, *applied)
+	open.Answer(f.system, *applied)
 	clear(f.held)
-	if f.end(got); got.err != nil || got.result.Index != applied.index {
+	if f.end(got); got.err != nil || got.result.Index != applied.Index {
 		t.Errorf("got %+v, %v, want the answer", got.result, got.err)
 	}
-	if n := s.count(proposeRequest); n != 1 {
+	if n := s.count(request.Propose); n != 1 {
 		t.Errorf("%d attempts were made, want 1", n)
 	}
 }
@@ -79,7 +79,7 @@ func TestAClientTakesAReplyOnce(t *testing.T) {
 	defer client.Close()
 	for range timertest.Rounds(t, 200) {
 		var answers answerCount
-		sender := client.remoteRequests.add(&request{kind: openSessionRequest, responder: &answers}, actor.NewPID("elsewhere:1", Name("g", 1)))
+		sender := client.remoteRequests.add(&request.Request{Kind: request.OpenSession, Responder: &answers}, actor.NewPID("elsewhere:1", Name("g", 1)))
 		var both sync.WaitGroup
 		for range 2 {
 			both.Go(func() { client.remoteRequests.SendUserMessage(sender, &SessionOpened{}) })
@@ -93,7 +93,7 @@ func TestAClientTakesAReplyOnce(t *testing.T) {
 
 type answerCount struct{ atomic.Int32 }
 
-func (n *answerCount) onReply(*request, reply) { n.Add(1) }
+func (n *answerCount) OnReply(*request.Request, request.Reply) { n.Add(1) }
 
 // The list of suppressed commands is part of every snapshot, and must not grow for ever.
 func TestSuppressedDuplicatesAreForgottenWithTheirEntries(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
-
 	"example.com/raftactor/node"
 )
 
@@ -16,7 +16,7 @@ import (
 func (w *network) carriesUpTo(bytes int) {
 	w.fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
 		e.Forwards = slices.DeleteFunc(e.Forwards, func(f node.ForwardedRequest) bool {
-			isTooLarge := f.Bytes() > bytes+requestBytesMin+session.OverheadMax
+			isTooLarge := f.Bytes() > bytes+request.BytesMin+session.OverheadMax
 			if isTooLarge {
 				f.TooLarge()
 			}

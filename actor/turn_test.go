@@ -25,12 +25,12 @@ func TestTicksWithoutTheOthersDoNotCount(t *testing.T) {
 func TestTicksAreCountedOnce(t *testing.T) {
 	_, leader, members := spawnMembers(t, func(*Config) {}, 1, 2, 3)
 	r := members[leader]
-	r.ticksDue.Store(100)
+	r.ticks.due.Store(100)
 	round := func(calls, elapsed int64) (last uint64) {
-		r.tickEvents.Store(calls)
-		r.ticks.Store(elapsed)
+		r.ticks.calls.Store(calls)
+		r.ticks.elapsed.Store(elapsed)
 		r.handleTicks()
-		for _, e := range r.peerMessages.envelopes {
+		for _, e := range r.outbox.peerMessages.envelopes {
 			for _, m := range e.Messages {
 				if h, ok := m.(*node.Heartbeat); ok {
 					last = max(last, h.Round)

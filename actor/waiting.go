@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/asynkron/protoactor-go/actor"
-
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 )
 
@@ -16,10 +16,13 @@ import (
 // returns it without an effect. A client's request, and a direct one, wait only for an election
 // timeout, because their sender asks another member then.
 type waitingRequests struct {
+	*core
+	removalDetector *removalDetector
+
 	// held are the requests that were not sent, in the order of their arrival.
-	held []*request
+	held []*request.Request
 	// returned are the actors' commands that were sent, and had no effect. Later ones wait.
-	returned []returnedRequest
+	returned []request.Returned
 	// returnedAt is the time of the last one, in ticks.
 	returnedAt int64
 	// tickets counts the actors' commands that were sent.
@@ -31,12 +34,6 @@ type waitingRequests struct {
 	settledAt int64
 	// seen is the state in which the requests were last examined.
 	seen waitState
-}
-
-// A returnedRequest is a request with the reason why a leader could not execute it.
-type returnedRequest struct {
-	request  *request
-	rejected *Rejected
 }
 
 // returnTicksMax limits the time for which returned requests wait for later ones to return, too.
@@ -52,30 +49,21 @@ type waitState struct {
 	isStarted bool
 }
 
-// isTransient reports whether a rejection may be due to a change of the leader.
-func isTransient(rejected *Rejected) bool {
-	switch rejected.GetCode() {
-	case Code_NOT_LEADER, Code_UNREACHABLE, Code_TRANSFERRING, Code_CHANGE_IN_PROGRESS:
-		return rejected.Outcome == Outcome_NOT_APPLIED
-	}
-	return false
-}
-
 func (w *waitingRequests) isEmpty() bool { return len(w.held)+len(w.returned) == 0 }
 
 // holdOrReject keeps a patient request whose rejection is transient, and rejects any other.
-func (w *waitingRequests) holdOrReject(
-	system *actor.ActorSystem, clock int64, c *request, rejected *Rejected,
-) {
+// A removed member gets no leader.
+func (w *waitingRequests) holdOrReject(c *request.Request, rejected *Rejected) {
 	// A new leader needs a moment to learn of its members and their versions.
-	isLasting := rejected.Code == Code_CHANGE_IN_PROGRESS && clock >= w.settledAt
-	if !c.isPatient || !isTransient(rejected) || isLasting {
-		c.reject(system, rejected)
+	isLasting := rejected.Code == Code_CHANGE_IN_PROGRESS && w.clock >= w.settledAt
+	if !c.IsPatient || !reject.IsTransient(rejected) || isLasting || w.removalDetector.reported {
+		c.Reject(w.system, rejected)
 		return
 	}
-	c.submitted, c.forwardedTo = false, node.None
-	if c.isOrdered() {
-		w.returned, w.returnedAt = append(w.returned, returnedRequest{c, rejected}), clock
+	c.Submitted, c.ForwardedTo = false, node.None
+	if c.IsOrdered() {
+		w.returned = append(w.returned, request.Returned{Request: c, Rejected: rejected})
+		w.returnedAt = w.clock
 	} else {
 		w.held = append(w.held, c)
 	}
@@ -83,17 +71,17 @@ func (w *waitingRequests) holdOrReject(
 
 // requeue puts the returned requests before the held ones. It rejects those that a later request
 // has overtaken, because an actor's commands are applied in the order in which it has sent them.
-func (w *waitingRequests) requeue(system *actor.ActorSystem) {
-	slices.SortFunc(w.returned, func(a, b returnedRequest) int { // the newest first
-		return cmp.Compare(w.tickets-a.request.ticket, w.tickets-b.request.ticket)
+func (w *waitingRequests) requeue() {
+	slices.SortFunc(w.returned, func(a, b request.Returned) int { // the newest first
+		return cmp.Compare(w.tickets-a.Request.Ticket, w.tickets-b.Request.Ticket)
 	})
-	var again []*request
+	var again []*request.Request
 	for _, r := range w.returned {
-		if r.request.ticket == w.tickets {
-			again = append(again, r.request)
+		if r.Request.Ticket == w.tickets {
+			again = append(again, r.Request)
 			w.tickets--
 		} else {
-			r.request.reject(system, r.rejected)
+			r.Request.Reject(w.system, r.Rejected)
 		}
 	}
 	slices.Reverse(again)
@@ -101,18 +89,46 @@ func (w *waitingRequests) requeue(system *actor.ActorSystem) {
 }
 
 // expire rejects the requests that have timed out, with the cause of their wait.
-func (w *waitingRequests) expire(system *actor.ActorSystem, clock int64, cause func() string) {
-	reject := func(c *request, cause string) {
-		c.reject(system, newRejected(Code_DEADLINE, Outcome_NOT_APPLIED, "timed out: %s", cause))
+func (w *waitingRequests) expire(cause func() string) {
+	timeOut := func(c *request.Request, cause string) {
+		c.Reject(w.system, reject.New(Code_DEADLINE, Outcome_NOT_APPLIED, "timed out: %s", cause))
 	}
 	for _, r := range w.returned {
-		if r.request.deadline <= clock {
-			reject(r.request, r.rejected.Detail)
+		if r.Request.Deadline <= w.clock {
+			timeOut(r.Request, r.Rejected.Detail)
 		}
 	}
 	for _, c := range w.held {
-		if c.deadline <= clock {
-			reject(c, cause())
+		if c.Deadline <= w.clock {
+			timeOut(c, cause())
 		}
 	}
+}
+
+// tick extends the times for which requests wait.
+func (w *waitingRequests) tick(reachesLeader bool) {
+	if reachesLeader {
+		w.until = w.clock + int64(w.cfg.ticks(w.cfg.ElectionTimeout))
+	}
+	if w.node.Configuration().Group == 0 { // the founding lasts
+		w.unsettle()
+	}
+}
+
+// number gives an actor's command its ticket.
+func (w *waitingRequests) number(c *request.Request) {
+	if c.IsOrdered() {
+		w.tickets++
+		c.Ticket = w.tickets
+	}
+}
+
+// hold keeps requests that were not sent.
+func (w *waitingRequests) hold(requests ...*request.Request) {
+	w.held = append(w.held, requests...)
+}
+
+// unsettle lets the leader count as new for an election timeout.
+func (w *waitingRequests) unsettle() {
+	w.settledAt = w.clock + int64(w.cfg.ticks(w.cfg.ElectionTimeout))
 }

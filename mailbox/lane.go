@@ -1,7 +1,5 @@
 package mailbox
 
-import "slices"
-
 // A laneQueue holds the messages of one lane, in two buffers: senders append to one while turns
 // take messages from the other. When that one is used up, the buffers are exchanged. So a turn
 // takes many messages at the price of one, and allocates nothing in steady state.
@@ -81,57 +79,4 @@ func (q *laneQueue) sizes() []int {
 		q.delivered, q.borrowed = 0, 0
 	}
 	return q.taking.bytes[q.delivered:]
-}
-
-// A Batch contains the messages that an actor receives in one turn: those that were waiting in each
-// lane, within the limits of [Options]. At least one lane is not empty.
-//
-// An element is a message as it was posted: bare, or in an *actor.MessageEnvelope if it has a
-// sender or a header. [actor.UnwrapEnvelope], [actor.UnwrapEnvelopeMessage] and
-// [actor.UnwrapEnvelopeSender] accept either. The actor's context knows only the batch. So Sender,
-// Respond, Forward, Stash and ReenterAfter are of no use in a turn: reply to the element's sender
-// instead.
-//
-// The mailbox owns the batch and its slices, which are valid until Receive returns. It does not
-// modify the messages. If Receive panics, the batch is not delivered again.
-type Batch struct {
-	Control  []any
-	Peer     []any
-	Requests []any
-}
-
-// Len returns the number of messages in all lanes.
-func (b *Batch) Len() int { return len(b.Control) + len(b.Peer) + len(b.Requests) }
-
-func (b *Batch) clone() *Batch {
-	return &Batch{
-		Control:  slices.Clone(b.Control),
-		Peer:     slices.Clone(b.Peer),
-		Requests: slices.Clone(b.Requests),
-	}
-}
-
-// Stats are a mailbox's counters.
-type Stats struct{ Control, Peer, Requests LaneStats }
-
-// LaneStats are the counters of one lane.
-type LaneStats struct {
-	Waiting  int    // queued messages
-	Bytes    int    // their size, at least MessageBytesMin each
-	Rejected uint64 // messages that were dropped or rejected because the lane was full
-}
-
-// Stats returns the mailbox's counters.
-func (m *Mailbox) Stats() Stats {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return Stats{
-		Control:  m.lanes[Control].stats(),
-		Peer:     m.lanes[Peer].stats(),
-		Requests: m.lanes[Request].stats(),
-	}
-}
-
-func (q *laneQueue) stats() LaneStats {
-	return LaneStats{Waiting: q.waiting, Bytes: q.bytes, Rejected: q.rejected}
 }

@@ -40,6 +40,20 @@ var imports = map[string]string{
 	"raftpb":            "node protoactor protobuf",
 	"remote":            "raftpb node internal protoactor remoting protobuf hclog otel",
 	"timer":             "",
+
+	"actor/machine":          "node",
+	"actor/internal/process": "internal/async protoactor",
+	"actor/internal/logread": "node protoactor",
+	"actor/internal/reject":  "raftpb protoactor protobuf",
+	"actor/internal/stats":   "raftpb node internal/async protoactor otel",
+	"actor/internal/request": "actor/internal/process actor/internal/reject " +
+		"actor/internal/session actor/internal/stats raftpb node internal/async protoactor protobuf",
+	"actor/internal/subscribe": "actor/internal/process actor/internal/reject " +
+		"actor/internal/session actor/internal/stats actor/machine raftpb node internal/async " +
+		"protoactor protobuf",
+	"actor/internal/apply": "actor/internal/logread actor/internal/process " +
+		"actor/internal/reject actor/internal/request actor/internal/session actor/internal/stats " +
+		"actor/internal/subscribe actor/machine raftpb node internal/async protoactor",
 }
 
 const protoActor = "github.com/asynkron/protoactor-go/"

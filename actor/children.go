@@ -1,0 +1,70 @@
+package raft
+
+import (
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/process"
+	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/internal/async"
+)
+
+// children spawns the other actors of a member.
+type children struct {
+	*core
+
+	ctx actor.Context // the raft actor's
+	// metricsActor is nil if the actor system has no metrics.
+	metricsActor *actor.PID
+}
+
+// spawnChild spawns a child that lives as long as the raft actor.
+func (c *children) spawnChild(name string, producer actor.Producer) *actor.PID {
+	pid, err := c.ctx.SpawnNamed(c.cfg.criticalChildProps(c.self, producer), name)
+	if err != nil {
+		panic(fmt.Errorf("raft: spawning %s: %w", name, err))
+	}
+	return pid
+}
+
+// spawnMeter spawns the metrics actor, if the actor system has metrics. It is no child, so that
+// stopping does not wait for the metrics provider.
+func (c *children) spawnMeter(status func() *Status) {
+	provider := c.system.Config.MetricsProvider
+	if provider == nil {
+		return
+	}
+	c.metricsActor = c.system.Root.SpawnPrefix(c.cfg.childProps(func() actor.Actor {
+		return &stats.Meter{
+			Provider: provider, Group: c.cfg.Group, ID: c.cfg.ID, Stats: &c.stats, Logger: c.logger,
+			Status: status,
+		}
+	}), Name(c.cfg.Group, c.cfg.ID)+"/meter/")
+}
+
+// childProps returns the props of an actor of this package, other than the raft actor.
+func (c Config) childProps(producer actor.Producer) *actor.Props {
+	if c.scheduler != nil {
+		return actor.PropsFromProducer(producer, actor.WithMailbox(c.scheduler.NewSingleLane()))
+	}
+	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(async.Spawn), async.WithAddress())
+}
+
+// criticalChildProps returns the props of a child whose panic fails the member.
+func (c Config) criticalChildProps(owner *actor.PID, producer actor.Producer) *actor.Props {
+	return c.childProps(func() actor.Actor {
+		return &process.Guard{Actor: producer(), Member: owner}
+	})
+}
+
+func (c *children) spawnTransfer(child actor.Actor) *actor.PID {
+	return c.ctx.Spawn(c.cfg.criticalChildProps(c.self, func() actor.Actor { return child }))
+}
+
+// stopMeter stops the metrics actor, if there is one.
+func (c *children) stopMeter() {
+	if c.metricsActor != nil {
+		c.system.Root.Stop(c.metricsActor)
+	}
+}

@@ -1,0 +1,88 @@
+package raft
+
+import (
+	"context"
+
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/node"
+)
+
+// Membership changes name the desired configuration, and the group accepts one that was made
+// already. So they are sent again until there is an answer. If several clients change the same
+// member at the same time, a change can undo a later one: leave that to one client.
+
+// AddMember adds a learner to the group. Start its actor, with no Config.Members, before or after.
+func (c *Client) AddMember(ctx context.Context, id ID, address string) error {
+	return c.change(ctx, request.Change, &node.AddMember{ID: id, Address: address})
+}
+
+// AddIncarnation adds a learner whose storage is known: the group rejects one of another
+// incarnation. The learner's Status has its incarnation, also after the group has rejected it. Zero
+// accepts the first one, as AddMember does.
+func (c *Client) AddIncarnation(
+	ctx context.Context, id ID, address string, incarnation uint64,
+) error {
+	return c.change(ctx, request.Change, &node.AddMember{
+		ID: id, Address: address, Incarnation: node.Incarnation(incarnation),
+	})
+}
+
+// ReplaceMember makes a member that has lost its storage a learner with its new incarnation, which
+// is in its Status. Promote it when it has caught up.
+func (c *Client) ReplaceMember(
+	ctx context.Context, id ID, address string, incarnation uint64,
+) error {
+	return c.change(ctx, request.Change, &node.AddMember{
+		ID: id, Address: address, Incarnation: node.Incarnation(incarnation), Replace: true,
+	})
+}
+
+// Promote makes a learner a voter. It returns [ErrFailedPrecondition] until the learner has caught
+// up.
+func (c *Client) Promote(ctx context.Context, id ID) error {
+	return c.change(ctx, request.Change, &node.Promote{ID: id})
+}
+
+// PromoteUpTo is [Client.Promote], but fails if the group has votersMax voters.
+func (c *Client) PromoteUpTo(ctx context.Context, id ID, votersMax int) error {
+	return c.change(ctx, request.Change, &node.Promote{ID: id, VotersMax: votersMax})
+}
+
+// Demote makes a voter a learner. It returns [ErrFailedPrecondition] if that leaves no majority of
+// live voters.
+func (c *Client) Demote(ctx context.Context, id ID) error {
+	return c.change(ctx, request.Change, &node.Demote{ID: id})
+}
+
+// RemoveMember removes a member from the group. The member's actor runs until it is stopped.
+// RemoveMember returns [ErrFailedPrecondition] if that leaves no majority of live voters: remove
+// the members that are down first.
+func (c *Client) RemoveMember(ctx context.Context, id ID) error {
+	return c.change(ctx, request.Change, &node.RemoveMember{ID: id})
+}
+
+// ForceDemote is [Client.Demote], even if no majority of live voters is left. The group then stops
+// until enough of its voters are up again.
+func (c *Client) ForceDemote(ctx context.Context, id ID) error {
+	return c.change(ctx, request.Change, &node.Demote{ID: id, Force: true})
+}
+
+// ForceRemoveMember is [Client.RemoveMember], even if no majority of live voters is left. The group
+// then stops until enough of its voters are up again.
+func (c *Client) ForceRemoveMember(ctx context.Context, id ID) error {
+	return c.change(ctx, request.Change, &node.RemoveMember{ID: id, Force: true})
+}
+
+// TransferLeadership transfers leadership to a voter, and returns when that leads. After
+// [ErrUnknown] it may still become the leader. The client does not try again, because another
+// client may have transferred leadership since.
+func (c *Client) TransferLeadership(ctx context.Context, target ID) error {
+	return c.change(ctx, request.Transfer, &node.TransferLeadership{Target: target})
+}
+
+func (c *Client) change(ctx context.Context, kind request.Kind, change node.Event) error {
+	_, err := c.run(&clientRequest{
+		first: request.Request{Kind: kind, Change: change}, inflight: &c.queries, ctx: ctx,
+	}, nil)
+	return err
+}

@@ -1,0 +1,234 @@
+package raft
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/process"
+	"example.com/raftactor/internal/async"
+)
+
+// ErrCompacted matches every [*CompactedError].
+var ErrCompacted = errors.New("raft: the requested commands were compacted into a snapshot")
+
+// CompactedError ends a stream of applied commands when no member's log has the next command any
+// more. Query the machine for the state before FirstAvailable, and continue the stream from there.
+type CompactedError struct {
+	// Requested is the first index that was not delivered, and FirstAvailable the first available
+	// one.
+	Requested, FirstAvailable Index
+}
+
+func (e *CompactedError) Error() string {
+	return fmt.Sprintf("raft: the commands from index %d were compacted into a snapshot: "+
+		"query the machine for its state, and continue from index %d",
+		e.Requested, e.FirstAvailable)
+}
+
+// Is matches [ErrCompacted].
+func (e *CompactedError) Is(target error) bool { return target == ErrCompacted }
+
+const (
+	// creditWindow limits the commands that wait for the loop, and creditWindowBytes their size
+	// before the last one.
+	creditWindow      = 1024
+	creditWindowBytes = 4 << 20
+	// appliedTimeout is how long a stream waits for a message of its member before it subscribes at
+	// the next one. Silence after the start is normal in this process, where no message is lost.
+	appliedTimeout = 10 * time.Second
+	// Pauses after failed subscriptions.
+	appliedPauseMin = 5 * time.Millisecond
+	appliedPauseMax = 200 * time.Millisecond
+)
+
+// Applied yields the applied commands from an index, in order, each once and without a gap. From
+// index 0 it yields the commands that are applied from now on. They come from the first of the
+// client's members, and when that stops, from another one whose log has the next command.
+//
+// The last element is an error: the context's, wrapped; [ErrClosed] when the client is closed; or a
+// [*CompactedError] when no available member has the next command in its log. Leaving the loop ends
+// the subscription. A slow loop delays no other subscriber: the stream buffers up to 1,024
+// commands, or 4 MiB of them and one more, and the others stay in the log until that is compacted.
+//
+// The data of a command is shared with the log and must not be changed. To keep many commands, copy
+// the parts that you need. Each loop over the sequence is a stream of its own.
+func (c *Client) Applied(ctx context.Context, from Index) iter.Seq2[Command, error] {
+	return func(yield func(Command, error) bool) {
+		s := appliedStream{client: c, next: from, yield: yield, timeout: appliedTimeout}
+		if err := s.run(ctx); err != nil {
+			err = fmt.Errorf("raft: receiving applied commands from index %d: %w", s.next, err)
+			yield(Command{}, err)
+		}
+	}
+}
+
+// appliedStream is one loop over applied commands. Its fields belong to the loop's goroutine.
+type appliedStream struct {
+	client  *Client
+	yield   func(Command, error) bool
+	timeout time.Duration
+	isEnded bool // the loop was left
+
+	// next is the first index that was not received. Zero: the stream has not started yet.
+	next Index
+	// failures counts the members that were tried since the last start, and resume is the lowest
+	// index that one of them has offered instead of next, or zero.
+	failures int
+	resume   Index
+
+	// messages come from the present member. number and bytes count its commands, up to granted and
+	// grantedBytes.
+	messages              chan any
+	number, bytes         uint64
+	granted, grantedBytes uint64
+}
+
+// run subscribes at one member after the other.
+func (s *appliedStream) run(ctx context.Context) error {
+	if s.client.unusable != nil {
+		return s.client.unusable
+	}
+	for attempt := 0; ; attempt++ {
+		s.client.worker.post(membersNeeded{})
+		members := *s.client.known.Load()
+		resume, err := s.stream(ctx, members[attempt%len(members)])
+		if err != nil || s.isEnded {
+			return err
+		}
+		s.failures++
+		if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
+			s.resume = resume
+		}
+		if s.resume != 0 && s.failures >= len(members) {
+			return &CompactedError{Requested: s.next, FirstAvailable: s.resume}
+		}
+		s.messages = nil
+		pause := min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax)
+		if _, err := s.receive(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+// stream yields the commands from one member until the subscription fails. Then resume is the first
+// index in the member's log, if that is the reason. An error ends the stream.
+func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume Index, err error) {
+	subscriber, messages, unsubscribe := subscribeTo(s.client.system, member, s.next)
+	defer unsubscribe()
+	s.messages, s.number, s.bytes = messages, 0, 0
+	s.granted, s.grantedBytes = creditWindow, creditWindowBytes
+	previous, isStarted := uint64(0), false
+	for {
+		message, err := s.receive(ctx, s.timeout)
+		if err != nil {
+			return 0, err
+		}
+		switch m := message.(type) {
+		case *SubscriptionStarted:
+			if isStarted || s.next != 0 && uint64(s.next) != m.PreviousIndex+1 {
+				return 0, nil
+			}
+			isStarted, previous, s.next = true, m.PreviousIndex, Index(m.PreviousIndex+1)
+			s.failures, s.resume = 0, 0
+		case *Applied:
+			if !isStarted || m.PreviousIndex != previous || m.Index <= previous ||
+				m.Number != s.number+1 {
+				return 0, nil // a message was lost
+			}
+			previous, s.next, s.number = m.Index, Index(m.Index+1), m.Number
+			s.bytes += m.CreditBytes()
+			s.isEnded = !s.yield(Command{
+				Index: s.next - 1, Term: Term(m.Term), Time: time.Unix(0, m.TimeUnixNano).UTC(),
+				Data: m.Command,
+			}, nil)
+			if s.isEnded {
+				return 0, nil
+			}
+			s.grantCredit(member, subscriber)
+		case *SubscriptionEnded:
+			if m.Reason == SubscriptionEnded_SNAPSHOT {
+				resume = Index(m.ResumeIndex)
+			}
+			return resume, nil
+		case *Rejected:
+			if m.Code != Code_OVERLOADED && m.Code != Code_STOPPED && m.Code != Code_UNREACHABLE {
+				return 0, m.Err()
+			}
+			return 0, nil
+		case nil:
+			if !isStarted || !async.IsLocal(s.client.system, member) {
+				return 0, nil
+			}
+		default: // the member has terminated, or does not exist
+			return 0, nil
+		}
+	}
+}
+
+// subscribeTo subscribes at a member, with a window of credit.
+func subscribeTo(
+	system *actor.ActorSystem, member *actor.PID, from Index,
+) (subscriber *actor.PID, messages chan any, unsubscribe func()) {
+	messages = make(chan any, creditWindow+8)
+	subscriber, remove := process.NewCallback(system, "applied", func(message any) {
+		select {
+		case messages <- message:
+		default: // the member ignores its credit
+		}
+	})
+	process, exists := system.ProcessRegistry.Get(member)
+	if !exists {
+		messages <- &actor.Terminated{Who: member}
+		return subscriber, messages, remove
+	}
+	process.SendSystemMessage(member, &actor.Watch{Watcher: subscriber})
+	system.Root.RequestWithCustomSender(member, &Subscribe{
+		FromIndex: uint64(from), Credit: creditWindow, CreditBytes: creditWindowBytes,
+	}, subscriber)
+	return subscriber, messages, func() {
+		remove()
+		process.SendSystemMessage(member, &actor.Unwatch{Watcher: subscriber})
+		async.Post(system, member, &Unsubscribe{Subscriber: subscriber})
+	}
+}
+
+// receive returns the next message, or nil after a timeout.
+func (s *appliedStream) receive(ctx context.Context, timeout time.Duration) (any, error) {
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-s.client.closed:
+		return nil, ErrClosed
+	default:
+	}
+	if len(s.messages) > 0 {
+		return <-s.messages, nil
+	}
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	select {
+	case message := <-s.messages:
+		return message, nil
+	case <-timer.C:
+		return nil, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-s.client.closed:
+		return nil, ErrClosed
+	}
+}
+
+// grantCredit grants another window when half of the last one is used up.
+func (s *appliedStream) grantCredit(member, subscriber *actor.PID) {
+	if s.number+creditWindow/2 >= s.granted || s.bytes+creditWindowBytes/2 >= s.grantedBytes {
+		s.granted, s.grantedBytes = s.number+creditWindow, s.bytes+creditWindowBytes
+		async.Post(s.client.system, member, &GrantCredit{
+			Subscriber: subscriber, UpTo: s.granted, UpToBytes: s.grantedBytes,
+		})
+	}
+}

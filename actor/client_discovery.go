@@ -1,0 +1,106 @@
+package raft
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
+)
+
+// tryNextMember selects the next member, unless another request has done so.
+func (w *clientWorker) tryNextMember(from *destination) {
+	if w.client.route.Load() != from {
+		return
+	}
+	w.discoverTerm.Store(0)
+	w.next++
+	if w.members[w.next%len(w.members)].Equal(from.pid) {
+		w.next++
+	}
+	w.client.route.Store(w.client.resolve(w.members[w.next%len(w.members)]))
+}
+
+// onResult looks for the leader after the first result of a term or of a member. The way through a
+// follower is slower. It is safe for concurrent use.
+func (w *clientWorker) onResult(term Term) {
+	if uint64(term) >= w.discoverTerm.Load() {
+		w.discoverTerm.Store(uint64(term) + 1)
+		w.post(membersNeeded{})
+	}
+}
+
+// discover asks the known members for their status. This also connects to them before the leader
+// ends.
+func (w *clientWorker) discover(now int64) {
+	if now < w.discoverAt {
+		return
+	}
+	w.discoverAt = now + discoverTicksMin
+	system := w.client.system
+	for _, member := range w.members {
+		self := actor.NewPID(system.Address(), w.self.Id)
+		async.Post(system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: self})
+	}
+}
+
+// onStatus learns the leader and the voters. A client stays with its member if it only reads, and
+// with local members in any case: they forward requests to a leader elsewhere.
+func (w *clientWorker) onStatus(s *Status) {
+	c := w.client
+	var from *actor.PID
+	for _, member := range w.members {
+		switch isThere := member.Address == s.Address; member.Id {
+		case Name(s.Group, ID(s.Id)):
+			if from == nil || isThere { // it may have moved
+				from = member
+			}
+		case Name(s.Group, 0): // any member there
+			if isThere {
+				from = member
+			}
+		}
+	}
+	fromIsLocal := from != nil && async.IsLocal(c.system, from)
+	isGiven := slices.ContainsFunc(c.members, func(m *actor.PID) bool {
+		return m.Address == from.GetAddress()
+	})
+	if (fromIsLocal || isGiven) && s.GroupId != 0 && c.groupID.Swap(s.GroupId) != s.GroupId {
+		w.term = 0
+	}
+	group := c.groupID.Load()
+	if from == nil || s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
+		return
+	}
+	w.term = s.Term
+	if s.Role == Status_LEADER {
+		w.discoverAt = w.clock.Load() + discoverTicks
+		route := c.route.Load()
+		isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
+		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
+			c.route.Store(c.resolve(from))
+			for _, o := range c.proposals.matching(w.isLate) {
+				if o.to == route {
+					o.abandonAttempt()
+				}
+			}
+		}
+	}
+	if fromIsLocal && s.Version > s.GroupVersion {
+		return // older members do not know which version a command of this program needs
+	}
+	w.members = slices.Clip(c.members)
+	for _, m := range s.Members {
+		member := actor.NewPID(m.Address, Name(s.Group, ID(m.Id)))
+		if _, exists := c.system.ProcessRegistry.GetLocal(member.Id); exists {
+			member.Address = c.system.Address()
+		} else if _, exists := c.system.ProcessRegistry.Get(member); m.Address == "" || !exists {
+			continue // this system has no connections to others
+		}
+		if m.Voter && !slices.ContainsFunc(c.members, member.Equal) {
+			w.members = append(w.members, member)
+		}
+	}
+	known := w.members
+	c.known.Store(&known)
+}

@@ -1,0 +1,26 @@
+package raft
+
+import (
+	"bytes"
+	"context"
+
+	"example.com/raftactor/actor/internal/request"
+)
+
+// Query asks the machine of a member. The answer includes all commands that were acknowledged to
+// any client before the call (linearizable).
+func (c *Client) Query(ctx context.Context, payload []byte) (Result, error) {
+	return c.run(&clientRequest{
+		first: request.Request{Kind: request.Query}, inflight: &c.queries, ctx: ctx,
+		payload: bytes.Clone(payload),
+	}, nil)
+}
+
+// QueryLocal asks the machine of a member about the commands that this member has applied, at least
+// up to minIndex. The answer may be out of date.
+func (c *Client) QueryLocal(ctx context.Context, payload []byte, minIndex Index) (Result, error) {
+	return c.run(&clientRequest{
+		first:    request.Request{Kind: request.Query, AllowStale: true, MinIndex: minIndex},
+		inflight: &c.queries, ctx: ctx, payload: bytes.Clone(payload),
+	}, nil)
+}

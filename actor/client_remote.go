@@ -1,0 +1,96 @@
+package raft
+
+import (
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/actor/internal/process"
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/async"
+)
+
+// remoteRequests are the requests of a client to members in other actor systems. A request cannot
+// leave its process, so it is sent as a message. This process is the sender of the messages, and
+// the RequestId of its PID says which request a reply belongs to. It is safe for concurrent use.
+type remoteRequests struct {
+	system *actor.ActorSystem
+	id     string
+
+	mu     sync.Mutex
+	open   map[uint32]remoteRequest // guarded by mu; also those answered since the last tick
+	lastID uint32                   // guarded by mu
+}
+
+type remoteRequest struct {
+	*request.Request
+	member *actor.PID
+}
+
+var _ async.DirectProcess = (*remoteRequests)(nil)
+
+func newRemoteRequests(system *actor.ActorSystem) *remoteRequests {
+	r := &remoteRequests{
+		system: system, id: process.RandomName(system, "replies"), open: map[uint32]remoteRequest{},
+	}
+	system.ProcessRegistry.Add(r, r.id)
+	return r
+}
+
+// add returns the sender of a request.
+func (r *remoteRequests) add(c *request.Request, member *actor.PID) *actor.PID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lastID++
+	r.open[r.lastID] = remoteRequest{c, member}
+	return &actor.PID{Address: r.system.Address(), Id: r.id, RequestId: r.lastID}
+}
+
+// SendUserMessage receives a reply. It ignores one that belongs to no request, or is of the wrong
+// kind.
+func (r *remoteRequests) SendUserMessage(sender *actor.PID, message any) {
+	r.mu.Lock()
+	c, isOpen := r.open[sender.GetRequestId()]
+	r.mu.Unlock()
+	if !isOpen {
+		return
+	}
+	switch m := actor.UnwrapEnvelopeMessage(message).(type) {
+	case *actor.DeadLetterResponse:
+		c.Reject(r.system, reject.Undelivered(c.member, m.Target))
+	case proto.Message:
+		if answer, err := request.DecodeReply(c.Kind, m); err == nil {
+			c.Answer(r.system, answer)
+		}
+	}
+}
+
+// IsDirect implements [async.DirectProcess].
+func (*remoteRequests) IsDirect() {}
+
+// SendSystemMessage does nothing: this process watches no other.
+func (*remoteRequests) SendSystemMessage(*actor.PID, any) {}
+
+// Stop does nothing: the client removes the process.
+func (*remoteRequests) Stop(*actor.PID) {}
+
+// reject removes the requests that were answered or given up, and rejects those to an address that
+// cannot be reached any more.
+func (r *remoteRequests) reject(address string) {
+	var lost []remoteRequest
+	r.mu.Lock()
+	for number, c := range r.open {
+		if c.Answered.Load() {
+			delete(r.open, number)
+		} else if c.member.Address == address {
+			lost = append(lost, c)
+		}
+	}
+	r.mu.Unlock()
+	for _, c := range lost {
+		c.Reject(r.system, reject.New(Code_UNREACHABLE, c.LostOutcome(),
+			"lost the connection to %s before a reply", address))
+	}
+}

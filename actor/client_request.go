@@ -1,0 +1,253 @@
+package raft
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
+)
+
+// A clientRequest is one request of a client, from its start to its one outcome. It takes any
+// number of attempts, one at a time, and each attempt is a request to a member. The goroutine that
+// starts the request makes the first one, and the client's worker makes all others.
+//
+// If a goroutine waits for the request, the first of these ends it: a successful attempt, the
+// context, or the worker. Any other request is ended by the worker.
+type clientRequest struct {
+	// first is the first attempt. All others ask for the same.
+	first    request.Request
+	inflight *inflightRequests
+	// onlyMember is the only one to ask, or nil.
+	onlyMember *actor.PID
+
+	ctx context.Context
+	// done gets a token when the request has ended, for the goroutine that waits. If it is nil,
+	// callback is called.
+	done     chan struct{}
+	callback func(Result, error)
+
+	// older and newer are the neighbors in flight. Guarded by inflight.mu.
+	older, newer *clientRequest
+	// bytes is the size of the command or the question. Constant.
+	bytes int
+
+	// The fields from here to err pass from the goroutine that starts the request to the one that
+	// answers the attempt, to the worker, and so on. attempt publishes them to the worker's checks.
+
+	// id identifies a command in its session. Every request in flight has a sequence.
+	id session.CommandID
+	// payload is the encoded command, or the question.
+	payload []byte
+	to      *destination
+	// time is when the attempt was sent, or when the next one is due, by the worker's clock.
+	time  int64
+	reply request.Reply
+	// err is the error of a request that has ended, or nil. An error itself would make the request
+	// larger than 384 bytes, which is a size class of the allocator.
+	err *error
+
+	// attempt is the one in flight, or nil.
+	attempt       atomic.Pointer[request.Request]
+	lastRejection atomic.Pointer[Rejected]
+
+	// Small fields stand together, as in a request.
+
+	outcome  atomic.Uint32
+	hasEnded atomic.Bool
+	// The worker counts pauses, attempts that timed out, and retries without a pause.
+	pauses                 int32
+	timeouts, quickRetries uint8
+}
+
+// IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
+func (*clientRequest) IgnoreDeadLetterLogging() {}
+
+// Values of clientRequest.outcome.
+const (
+	// outcomeNotApplied: no attempt had an effect, or will have one.
+	outcomeNotApplied uint32 = iota
+	// outcomeOpen: an attempt is in flight, and no attempt before it had an effect.
+	outcomeOpen
+	// outcomeUnknown: an attempt may have had an effect, and its reply is lost.
+	outcomeUnknown
+)
+
+var _ request.Responder = (*clientRequest)(nil)
+
+// donePool has channels with room for a token, all empty.
+var donePool = sync.Pool{New: func() any { return make(chan struct{}, 1) }}
+
+const (
+	// attemptMax is the timeout of an attempt that can be repeated. attemptPerByte is added for a
+	// command: a second copy of a large one would make a slow link slower. The machine executes
+	// each attempt of a query. So a query has no such limit in this actor system, where no message
+	// is lost. Elsewhere, each attempt has twice the time of the one before.
+	attemptMax     = 2 * time.Second
+	attemptPerByte = 10 * time.Microsecond
+	// lostAttemptMax is the time after which any other attempt counts as lost.
+	lostAttemptMax = time.Minute
+)
+
+// isIdempotent reports whether the request can be sent again after an attempt of unknown outcome.
+// The group applies a command once in a session, and accepts a membership change that was made
+// already.
+func (o *clientRequest) isIdempotent() bool {
+	if o.first.Kind == request.Propose {
+		return o.inflight.sessions
+	}
+	return o.first.Kind != request.Transfer && o.first.Kind != request.Snapshot
+}
+
+// needsSession reports whether the request is a command that waits for a session.
+func (o *clientRequest) needsSession() bool { return o.inflight.sessions && o.id.Session == 0 }
+
+// encode sets the payload of a proposal. The worker encodes the command again for another session.
+func (o *clientRequest) encode(command []byte) {
+	switch {
+	case o.first.Kind != request.Propose:
+	case o.needsSession() || !o.inflight.sessions:
+		o.payload = session.EncodeCommand(command)
+	default:
+		o.payload = session.EncodeSessionCommand(o.id, command)
+	}
+}
+
+// timeout returns the timeout of an attempt that begins now. Zero is the member's default.
+func (o *clientRequest) timeout(isLocal bool) time.Duration {
+	limit := time.Duration(0)
+	switch isRead := !o.first.IsWrite(); {
+	case isRead && isLocal, o.first.Kind == request.Snapshot:
+		limit = request.TimeoutMax
+	case isRead:
+		limit = attemptMax << min(o.timeouts, 10)
+	case o.isIdempotent():
+		limit = attemptMax + time.Duration(o.bytes)*attemptPerByte
+	}
+	if deadline, ok := o.ctx.Deadline(); ok {
+		if left := max(time.Until(deadline), time.Millisecond); limit == 0 || left < limit {
+			return left
+		}
+	}
+	return limit
+}
+
+// newAttempt returns another attempt: a member may still hold the one before.
+func (o *clientRequest) newAttempt() *request.Request {
+	return &request.Request{
+		Kind: o.first.Kind, Change: o.first.Change,
+		AllowStale: o.first.AllowStale, MinIndex: o.first.MinIndex,
+	}
+}
+
+// send makes an attempt.
+func (o *clientRequest) send(attempt *request.Request) {
+	c := o.inflight.client
+	to := c.route.Load()
+	if o.onlyMember != nil {
+		to = c.resolve(o.onlyMember)
+	}
+	attempt.Responder, attempt.Payload, attempt.Timeout = o, o.payload, o.timeout(to.isLocal)
+	if c.version != nil && attempt.Kind == request.Propose {
+		attempt.Version, attempt.HasVersion = *c.version, true
+	}
+	o.to, o.time = to, c.worker.clock.Load()
+	o.outcome.CompareAndSwap(outcomeNotApplied, outcomeOpen)
+	o.attempt.Store(attempt) // from now on the worker may end this attempt, and make another one
+	if !o.hasEnded.Load() {  // otherwise its error may say that no attempt was made
+		to.send(attempt)
+	}
+}
+
+// OnReply implements responder.
+func (o *clientRequest) OnReply(_ *request.Request, r request.Reply) {
+	if r.Rejected == nil {
+		o.inflight.client.worker.onResult(r.Term)
+	}
+	if r.Rejected != nil || o.done == nil {
+		if !o.hasEnded.Load() {
+			o.reply = r
+			o.inflight.client.worker.post(o)
+		}
+		return
+	}
+	if o.hasEnded.CompareAndSwap(false, true) {
+		o.reply = r
+		o.done <- struct{}{}
+	}
+}
+
+// wait waits for the end, or ends the request when its context is done.
+func (o *clientRequest) wait() {
+	canceled := o.ctx.Done()
+	if canceled == nil {
+		<-o.done
+		return
+	}
+	select {
+	case <-o.done:
+	case <-canceled:
+		if !o.end(o.ctx.Err()) {
+			<-o.done
+		}
+	}
+}
+
+// end ends the request with an error, and reports whether it had not ended before. The error is
+// about cause, or about the last rejection if that is nil. Ended is set before the outcome is read:
+// an attempt that begins at the same time is either counted in the outcome, or not sent.
+func (o *clientRequest) end(cause error) bool {
+	if !o.hasEnded.CompareAndSwap(false, true) {
+		return false
+	}
+	if attempt := o.attempt.Load(); attempt != nil {
+		attempt.Answered.CompareAndSwap(false, true) // the member drops it
+	}
+	o.err = new(o.failure(cause))
+	return true
+}
+
+// result returns the outcome of a request that has ended.
+func (o *clientRequest) result() (Result, error) {
+	if o.err != nil {
+		return Result{}, *o.err
+	}
+	return Result{Index: o.reply.Index, Term: o.reply.Term, Data: o.reply.Result}, nil
+}
+
+func (o *clientRequest) failure(cause error) error {
+	outcome, sentinel := Outcome_NOT_APPLIED, ErrNotApplied
+	if o.outcome.Load() != outcomeNotApplied && o.first.IsWrite() {
+		outcome, sentinel = Outcome_UNKNOWN, ErrUnknown
+	}
+	last := o.lastRejection.Load()
+	if last == nil {
+		return fmt.Errorf("raft: %s: %w: %w", o.describe(), sentinel, cause)
+	}
+	last = proto.CloneOf(last)
+	last.Outcome = outcome // of all attempts
+	rejected := last.Err()
+	if cause == nil {
+		return fmt.Errorf("raft: %s: %w", o.describe(), rejected)
+	}
+	return fmt.Errorf("raft: %s: %w; last rejection: %w", o.describe(), cause, rejected)
+}
+
+// describe names the operation in errors.
+func (o *clientRequest) describe() string {
+	return [...]string{
+		request.Propose:     "proposing",
+		request.OpenSession: "proposing",
+		request.Query:       "querying",
+		request.Ready:       "waiting for a member to be ready",
+		request.Change:      "changing members",
+		request.Transfer:    "transferring leadership",
+		request.Snapshot:    "taking a snapshot",
+	}[o.first.Kind]
+}

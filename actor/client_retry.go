@@ -1,0 +1,97 @@
+package raft
+
+import (
+	"slices"
+	"time"
+
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
+)
+
+// sendDue makes the attempts that are due, and opens a session if a command needs one.
+func (w *clientWorker) sendDue() {
+	now := w.clock.Load()
+	w.paused = slices.DeleteFunc(w.paused, func(o *clientRequest) bool {
+		switch {
+		case o.hasEnded.Load():
+			return true
+		case o.time > now:
+			return false
+		case o.needsSession() && w.session == 0:
+			w.openSession()
+			if last := w.sessionRequest.lastRejection.Load(); last != nil {
+				o.lastRejection.Store(last)
+			}
+			return false
+		case o.needsSession():
+			o.inflight.join(o, w.session)
+			c, _ := session.Decode(o.payload)
+			o.encode(c.Data)
+		}
+		o.send(o.newAttempt())
+		return true
+	})
+}
+
+// onRejected sends a request again, or ends it.
+func (w *clientWorker) onRejected(o *clientRequest) {
+	rejected := o.reply.Rejected
+	isUnknown := rejected.Outcome != Outcome_NOT_APPLIED
+	o.attempt.Store(nil)
+	o.lastRejection.Store(rejected)
+	if isUnknown {
+		o.outcome.Store(outcomeUnknown)
+	} else {
+		o.outcome.CompareAndSwap(outcomeOpen, outcomeNotApplied)
+	}
+	w.discoverAt = min(w.discoverAt, w.clock.Load()+discoverTicksMin)
+	retryNow := false
+	switch rejected.Code {
+	case Code_UNREACHABLE, Code_STOPPED:
+		retryNow = o.onlyMember == nil && o.quickRetries < quickRetriesMax
+		// A member that has just lost the leader names a pause, and holds the next attempt until
+		// there is another leader.
+		if rejected.RetryAfterMs == 0 || !retryNow {
+			w.tryNextMember(o.to)
+		}
+	case Code_NOT_LEADER, Code_DEADLINE:
+		w.tryNextMember(o.to)
+	case Code_SESSION_EXPIRED:
+		if o.outcome.Load() != outcomeNotApplied {
+			break
+		}
+		if w.session == o.id.Session {
+			w.session = 0
+		}
+		o.id.Session = 0
+	}
+	switch {
+	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
+		o == w.sessionRequest && !slices.ContainsFunc(w.paused, (*clientRequest).needsSession):
+		w.end(o, nil)
+	case retryNow:
+		o.quickRetries++
+		o.send(o.newAttempt())
+	default:
+		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)
+		ticks := max(min(int64(1)<<min(o.pauses, 16), pauseTicksMax), hint)
+		o.pauses++
+		o.time = w.clock.Load() + ticks + int64(w.jitter*float64(ticks+1))
+		w.paused = append(w.paused, o)
+	}
+}
+
+// isRetryable reports whether another attempt can succeed.
+func (o *clientRequest) isRetryable(code Code) bool {
+	switch code {
+	case Code_STOPPED:
+		return o.onlyMember == nil || o.first.Kind == request.Ready
+	case Code_SESSION_EXPIRED:
+		return o.needsSession()
+	case Code_NOT_LEADER, Code_OVERLOADED, Code_TRANSFERRING, Code_CHANGE_IN_PROGRESS,
+		Code_SUPERSEDED, Code_DEADLINE, Code_OUTCOME_COMPACTED, Code_UNREACHABLE:
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,44 @@
+package raft
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/async"
+)
+
+// A destination is a member that gets requests.
+type destination struct {
+	client  *Client
+	pid     *actor.PID
+	process actor.Process // nil if there is no such actor
+	isLocal bool          // in the client's actor system
+}
+
+func (c *Client) resolve(member *actor.PID) *destination {
+	d := &destination{client: c, pid: member, isLocal: async.IsLocal(c.system, member)}
+	if process, exists := c.system.ProcessRegistry.Get(member); exists {
+		d.process = process
+	}
+	return d
+}
+
+func (d *destination) send(attempt *request.Request) {
+	switch {
+	case d.process == nil:
+		attempt.Reject(d.client.system, reject.Undelivered(d.pid, nil))
+	case d.isLocal:
+		d.process.SendUserMessage(d.pid, attempt)
+	default:
+		m := attempt.ToMessage().ProtoReflect()
+		field := m.Descriptor().Fields().ByName("group_id")
+		if group := d.client.groupID.Load(); group != 0 && field != nil {
+			m.Set(field, protoreflect.ValueOfUint64(group))
+		}
+		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
+			Message: m.Interface(), Sender: d.client.remoteRequests.add(attempt, d.pid),
+		})
+	}
+}

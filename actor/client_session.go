@@ -1,0 +1,33 @@
+package raft
+
+import (
+	"context"
+
+	"example.com/raftactor/actor/internal/request"
+)
+
+func (w *clientWorker) openSession() {
+	if w.sessionRequest != nil {
+		return
+	}
+	w.sessionRequest = &clientRequest{
+		first: request.Request{Kind: request.OpenSession}, inflight: &w.client.openings,
+		ctx: context.Background(), callback: w.onSessionOpened,
+	}
+	_ = w.client.start(w.sessionRequest, nil, false) // an error means that the client is closed
+}
+
+func (w *clientWorker) onSessionOpened(r Result, err error) {
+	opening := w.sessionRequest
+	w.sessionRequest = nil
+	if err == nil {
+		w.session = uint64(r.Index)
+		return
+	}
+	for _, o := range w.paused {
+		if o.needsSession() {
+			o.lastRejection.Store(opening.lastRejection.Load())
+			w.end(o, nil)
+		}
+	}
+}

@@ -1,0 +1,203 @@
+package raft
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/timer"
+)
+
+// A clientWorker is the actor of a client. It sends requests again, opens sessions, discovers
+// members, checks timeouts, and calls callbacks. Its fields belong to its mailbox's goroutine,
+// except where stated otherwise.
+type clientWorker struct {
+	client *Client
+	self   *actor.PID
+	timer  timer.Source
+	random *rand.Rand
+
+	// clock counts ticks. Only the worker writes it. elapsed are those that it has not counted yet.
+	clock, elapsed atomic.Int64
+	// ticking: the worker gets ticks, as long as requests are in flight, and for idleTicks
+	// afterwards.
+	ticking atomic.Bool
+	ticks   *timer.Subscription
+	idle    int
+
+	// paused are the requests that wait for their next attempt, or for a session, in order.
+	paused []*clientRequest
+	// jitter lengthens the pauses that begin in this turn: all by the same, which keeps their
+	// order.
+	jitter float64
+	// session is the open one, or zero, and opening is the request for the next one, or nil.
+	// queued counts the commands that came in this turn to wait for a session.
+	session        uint64
+	sessionRequest *clientRequest
+	queued         int
+
+	// members are the known ones: those from the configuration, and the voters that they name. next
+	// is the index of the one to try next. They are asked for their status at discoverAt. term is
+	// the highest one in a status.
+	members    []*actor.PID
+	next       int
+	discoverAt int64
+	term       uint64
+	// discoverTerm is the term from which on a result shows that another member may lead. Any
+	// goroutine uses it.
+	discoverTerm atomic.Uint64
+	// logging counts the goroutines that log.
+	logging atomic.Int32
+}
+
+// Messages to the worker, besides requests that it has to send, or whose attempt was answered.
+type (
+	ticksNeeded struct{}
+	// membersNeeded: the client needs the leader, or the members that it was not given.
+	membersNeeded struct{}
+	ticked        struct{}
+)
+
+const (
+	clientTick = 10 * time.Millisecond
+	idleTicks  = 100
+	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
+	// one is twice as long. A member may ask for a longer one.
+	pauseTicksMax = 10
+	// quickRetriesMax limits the retries of a request without a pause. When a leader's process
+	// ends, another member holds the request until the next leader is elected.
+	quickRetriesMax = 3
+	// The members are asked for their status every discoverTicks, or every discoverTicksMin until
+	// the leader answers and after a rejection.
+	discoverTicks, discoverTicksMin = 1000, 100
+	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
+	// then asks the members at this interval: they elect another one before the connection ends.
+	lateTicks = 10
+	// loggingMax limits the log records that wait for the logger.
+	loggingMax = 64
+)
+
+func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
+	seed := cmp.Or(cfg.seed, rand.Uint64())
+	w := &clientWorker{
+		client: c, members: c.members, timer: cfg.timer, random: rand.New(rand.NewPCG(seed, seed)),
+	}
+	if w.timer == nil {
+		w.timer = sharedTimer()
+	}
+	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
+		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },
+	}
+	newMailbox := mailbox.New
+	if cfg.scheduler != nil {
+		newMailbox = cfg.scheduler.New
+	}
+	producer := func() actor.Actor { return w }
+	props := actor.PropsFromProducer(producer, actor.WithMailbox(newMailbox(options)),
+		actor.WithSpawnFunc(async.Spawn))
+	w.self = c.system.Root.SpawnPrefix(props, "raft-client")
+	return w
+}
+
+// post sends the worker a message. It is safe for concurrent use.
+func (w *clientWorker) post(message any) { async.Post(w.client.system, w.self, message) }
+
+// Receive implements [actor.Actor].
+func (w *clientWorker) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *mailbox.Batch:
+		w.jitter = w.random.Float64()
+		for _, message := range m.Control {
+			w.handle(actor.UnwrapEnvelopeMessage(message))
+		}
+		w.sendDue()
+		w.client.proposals.setSession(w.session, w.queued)
+		w.queued = 0
+	case *actor.Stopping:
+		w.stop()
+	}
+}
+
+func (w *clientWorker) handle(message any) {
+	switch m := message.(type) {
+	case *clientRequest:
+		switch {
+		case m.attempt.Load() == nil:
+			w.queued++
+			w.paused = append(w.paused, m)
+		case m.hasEnded.Load():
+		case m.reply.Rejected != nil:
+			w.onRejected(m)
+		case m.hasEnded.CompareAndSwap(false, true):
+			w.complete(m)
+		}
+	case ticked:
+		w.onTick(w.clock.Add(w.elapsed.Swap(0)))
+	case membersNeeded:
+		w.discoverAt = 0
+		w.discover(w.clock.Load())
+	case ticksNeeded:
+		w.startTicks()
+	case *Status:
+		w.onStatus(m)
+	}
+}
+
+// end ends a request with an error, unless it has ended.
+func (w *clientWorker) end(o *clientRequest, cause error) {
+	if o.end(cause) {
+		w.complete(o)
+	}
+}
+
+// complete reports the result of a request that has just ended.
+func (w *clientWorker) complete(o *clientRequest) {
+	if o.done != nil {
+		o.done <- struct{}{}
+		return
+	}
+	o.inflight.release(o) // first: the callback may propose
+	if o.callback == nil {
+		return
+	}
+	defer func() {
+		if p := recover(); p != nil {
+			err := fmt.Errorf("%v\n%s", p, debug.Stack())
+			w.logPanic(err)
+		}
+	}()
+	o.callback(o.result())
+}
+
+// logPanic logs on another goroutine, so that a blocked logger holds no answer up. It drops the
+// record while too many wait.
+func (w *clientWorker) logPanic(err error) {
+	if w.logging.Load() >= loggingMax {
+		return
+	}
+	w.logging.Add(1)
+	go func() {
+		defer w.logging.Add(-1)
+		defer func() { _ = recover() }() // the logger may panic, too
+		w.client.logger.Error("callback panicked", "error", err)
+	}()
+}
+
+// stop ends all requests. No further ones are admitted.
+func (w *clientWorker) stop() {
+	if w.ticking.Load() {
+		w.ticks.Cancel()
+	}
+	for _, f := range w.client.inflight() {
+		for _, o := range f.matching(func(*clientRequest) bool { return true }) {
+			w.end(o, ErrClosed)
+		}
+	}
+}

@@ -1,0 +1,13 @@
+package raft
+
+import (
+	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/node"
+)
+
+// DecodeCommand returns the command in an entry of a log, for tools that read a store. ok is false
+// if the entry has none.
+func DecodeCommand(e node.Entry) (command []byte, ok bool) {
+	c, err := session.Decode(e.Data)
+	return c.Data, e.Kind == node.EntryCommand && err == nil && c.Kind != session.KindOpenSession
+}

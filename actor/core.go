@@ -1,0 +1,63 @@
+package raft
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/node"
+)
+
+// core is what all parts of a member share. The raft actor sets the fields. Its mailbox's goroutine
+// owns them and the parts, except where a comment says otherwise.
+type core struct {
+	cfg     Config
+	system  *actor.ActorSystem
+	self    *actor.PID
+	mailbox *mailbox.Mailbox
+	storage node.Storage
+	// node is for reading. A part that has events for it is handed the raft actor's step.
+	node *node.Node
+	// clock counts the handled ticks.
+	clock  int64
+	random *rand.Rand
+	// failure is the reason why the member has failed, or nil.
+	failure error
+	stopped bool
+
+	// events and logger outlive the raft actor, because they report how it ended.
+	events   *async.Queue
+	logger   *async.Logger
+	stats    stats.Member
+	problems reportedProblems
+}
+
+func (c *core) publish(event any) { c.events.Post(event) }
+
+// time returns the wall clock in nanoseconds since 1970. Under a test's scheduler, it returns the
+// time in ticks.
+func (c *core) time() int64 {
+	if c.cfg.scheduler != nil {
+		return c.clock * int64(c.cfg.TickInterval)
+	}
+	return time.Now().UnixNano()
+}
+
+// isStopped reports whether the member has failed or is stopping.
+func (c *core) isStopped() bool { return c.failure != nil || c.stopped }
+
+// rejectSender sends a rejection that belongs to no admitted request.
+func (c *core) rejectSender(sender *actor.PID, rejected *Rejected) {
+	c.stats.RecordRejected(rejected.Code)
+	async.Send(c.system, sender, rejected)
+}
+
+// isIn reports whether a configuration has this incarnation of the member.
+func (c *core) isIn(members node.Configuration) bool {
+	m, ok := members.Member(c.cfg.ID)
+	return ok && (m.Incarnation == 0 || m.Incarnation == c.node.Status().Incarnation)
+}

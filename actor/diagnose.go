@@ -1,0 +1,105 @@
+package raft
+
+import (
+	"time"
+
+	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/node"
+)
+
+// configProblems returns differences between a member's configuration and its group that may become
+// faults.
+func (c Config) configProblems(s *Status) (found []*Problem) {
+	if len(c.Members) == 1 && len(s.Members) > 1 {
+		found = append(found, newProblem(Problem_LONE_FOUNDER, s.Id,
+			"member %d has founded the group alone, and the group now has %d members: if this "+
+				"storage were lost, the member would found a second group; start it with "+
+				"Options.ID and Options.Join, or without Config.Members", c.ID, len(s.Members)))
+	}
+	if m := memberIn(s, c.ID); m != nil && s.Address != "" && m.Address != s.Address {
+		found = append(found, newProblem(Problem_ADDRESS_CHANGED, s.Id,
+			"this member runs at %s, but the group knows it at %s until the leader has "+
+				"recorded the new address", s.Address, m.Address))
+	}
+	return found
+}
+
+// applyLagMax is the number of committed entries from which on a machine counts as behind.
+const applyLagMax = 1 << 16
+
+// problems returns the problems that a status shows.
+func (c Config) problems(s *Status) (found []*Problem) {
+	add := func(kind Problem_Kind, member uint64, format string, args ...any) {
+		found = append(found, newProblem(kind, member, format, args...))
+	}
+	if s.StalledMs >= c.ElectionTimeout.Milliseconds() {
+		add(Problem_STALLED, 0, "the raft actor has not had a turn for %v",
+			milliseconds(s.StalledMs))
+	}
+	if s.Leader == 0 {
+		add(Problem_NO_LEADER, 0, "no leader")
+	} else if s.Version > s.GroupVersion {
+		add(Problem_UPGRADING, 0, "this member has version %d, and the group has version %d until "+
+			"all members are upgraded", s.Version, s.GroupVersion)
+	}
+	if transport, ok := c.Transport.(node.ProblemReporter); ok {
+		for _, problem := range transport.Problems() {
+			add(Problem_TRANSPORT, 0, "%s", problem)
+		}
+	}
+	if s.UnsyncedMs >= c.DiskStallTimeout.Milliseconds() {
+		add(Problem_STORAGE_STALLED, 0, "the oldest write has not been durable for %v",
+			milliseconds(s.UnsyncedMs))
+	}
+	if s.MachineStalledMs >= c.RequestTimeout.Milliseconds() {
+		add(Problem_MACHINE_STALLED, 0, "the machine has applied nothing for %v, and %d "+
+			"committed entries wait",
+			milliseconds(s.MachineStalledMs), stats.Unapplied(s))
+	}
+	if s.AppliedIndex < s.SnapshotIndex {
+		add(Problem_MACHINE_BEHIND, 0, "the machine has not restored the snapshot at %d yet",
+			s.SnapshotIndex)
+	} else if behind := stats.Unapplied(s); behind > applyLagMax ||
+		nearlyFull(s.Queues.UnappliedBytes, c.UnappliedBytesMax) {
+		add(Problem_MACHINE_BEHIND, 0, "the machine has %d committed entries to apply, of %d "+
+			"bytes in memory",
+			behind, s.Queues.UnappliedBytes)
+	}
+	for _, m := range s.Members {
+		if m.Voter && m.LastContactMs >= c.ElectionTimeout.Milliseconds() {
+			add(Problem_VOTER_SILENT, m.Id, "voter %d has not been heard from for %v", m.Id,
+				milliseconds(m.LastContactMs))
+		}
+	}
+	for _, q := range []struct {
+		limit   string
+		waiting uint64
+		max     int
+	}{
+		{"RequestsMax", s.Queues.Requests, c.RequestsMax},
+		{"RequestBytesMax", s.Queues.RequestBytes, c.RequestBytesMax},
+		{"PeerBytesMax", s.Queues.PeerBytes, c.PeerBytesMax},
+		{"PendingMax", s.Queues.Pending, c.PendingMax},
+		{"PendingBytesMax", s.Queues.PendingBytes, c.PendingBytesMax},
+		{"UncommittedBytesMax", s.Queues.UncommittedBytes, c.UncommittedBytesMax},
+	} {
+		if nearlyFull(q.waiting, q.max) {
+			add(Problem_QUEUE_NEARLY_FULL, 0, "%d of Config.%s = %d", q.waiting, q.limit, q.max)
+		}
+	}
+	if nearlyFull(s.Queues.LogRecords, async.QueueMax) {
+		add(Problem_QUEUE_NEARLY_FULL, 0, "%d log records wait: the logger is slow or blocked",
+			s.Queues.LogRecords)
+	}
+	if nearlyFull(s.Queues.Events, async.QueueMax) {
+		add(Problem_QUEUE_NEARLY_FULL, 0, "%d events wait: a handler of events is slow or blocked",
+			s.Queues.Events)
+	}
+	return found
+}
+
+// nearlyFull reports whether more than 3/4 of a limit are used.
+func nearlyFull(waiting uint64, limit int) bool { return waiting > uint64(limit-limit/4) }
+
+func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }

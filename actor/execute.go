@@ -1,0 +1,122 @@
+package raft
+
+import (
+	"errors"
+
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/node"
+)
+
+// An executor runs the requests that this member handles itself.
+type executor struct {
+	*core
+	step      func(node.Event) []node.Action
+	admitted  *admittedRequests
+	waiting   *waitingRequests
+	queries   *queries
+	snapshots *ownSnapshots
+	feed      *applierFeed
+	rejecter  *rejecter
+
+	// turnProposals are the proposals of the turn, and stepRequests are the requests for the event
+	// of the current step.
+	turnProposals, stepRequests []*request.Request
+	// transfer is the request that waits for the end of a leadership transfer.
+	transfer *request.Request
+	propose  node.Propose // reused
+}
+
+// execute starts a request that this member handles itself.
+func (e *executor) execute(c *request.Request) {
+	switch c.Kind {
+	case request.Propose, request.OpenSession:
+		command := c.Payload
+		if c.Kind == request.OpenSession {
+			command = session.EncodeOpenSession(e.random.Uint64(), e.cfg.SessionsMax,
+				e.cfg.SessionBytesMax)
+		}
+		c.Submitted = true
+		e.turnProposals = append(e.turnProposals, c)
+		e.propose.Commands = append(e.propose.Commands, command)
+	case request.Query, request.Ready:
+		if c.AllowStale {
+			e.passToApplier(c, c.MinIndex, 0)
+		} else {
+			e.queries.pending = append(e.queries.pending, c)
+		}
+	case request.Snapshot:
+		e.snapshots.take(c)
+	default:
+		if c.Kind == request.Transfer && e.transfer == nil {
+			e.transfer = c
+		}
+		e.stepRequests, c.Submitted = []*request.Request{c}, true
+		e.step(c.Change)
+		e.stepRequests = nil
+	}
+}
+
+// submitProposals passes all proposals of the turn to the node as one event.
+func (e *executor) submitProposals() {
+	if len(e.turnProposals) == 0 {
+		return
+	}
+	e.propose.Time, e.stepRequests = e.time(), e.turnProposals
+	e.step(&e.propose)
+	e.stepRequests = nil
+	clear(e.propose.Commands)
+	e.propose.Commands = e.propose.Commands[:0]
+	clear(e.turnProposals)
+	e.turnProposals = e.turnProposals[:0]
+}
+
+// passToApplier passes a request to the applier, which replies when it has applied index. For a
+// command, that is the index of its entry, which has the term.
+func (e *executor) passToApplier(c *request.Request, index Index, term Term) {
+	c.Index, c.Term, c.AtApplier = index, term, true
+	e.admitted.accepted(c)
+	e.feed.work.Add(c)
+}
+
+func (e *executor) onRejected(a *node.Rejected) {
+	if errors.Is(a.Err, node.ErrNothingToSnapshot) {
+		return // the requests wait for the snapshot in progress
+	}
+	rejected := e.rejecter.rejection(a.Err)
+	if rejected.Code == Code_OVERLOADED {
+		e.admitted.usage[request.Proposals].Reject(e.clock)
+	}
+	for _, c := range e.stepRequests[a.Offset:][:a.Count] {
+		if c == e.transfer {
+			e.transfer = nil
+		}
+		e.waiting.holdOrReject(c, rejected)
+	}
+}
+
+func (e *executor) transferEnded(a *node.TransferEnded) {
+	c := e.transfer
+	e.transfer = nil
+	switch {
+	case c == nil: // no request waits
+	case a.Err != nil:
+		c.Reject(e.system, e.rejecter.rejection(a.Err))
+	default:
+		c.Answer(e.system, request.Reply{})
+	}
+}
+
+// onAccepted passes the requests whose entries are in the log to the applier.
+func (e *executor) onAccepted(a *node.Accepted) {
+	for i, c := range e.stepRequests[a.Offset:][:a.Count] {
+		e.passToApplier(c, a.First+Index(i), a.Term)
+	}
+}
+
+// onReadReady passes the queries that have their read index to the applier.
+func (e *executor) onReadReady(a *node.ReadReady) {
+	for _, c := range e.queries.takeAnswered(a.ID) {
+		e.passToApplier(c, max(a.Index, c.MinIndex), 0)
+	}
+}

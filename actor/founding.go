@@ -1,0 +1,52 @@
+package raft
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// founding reports the founders that a new group waits for.
+type founding struct {
+	*core
+
+	// missing are the founders that the founding waits for.
+	missing []ID
+}
+
+// tick reports missing founders whenever they change.
+func (f *founding) tick() {
+	if f.clock < int64(2*f.cfg.ticks(f.cfg.ElectionTimeout)) {
+		return // the other founders may just be starting
+	}
+	missing := f.node.AppendMissingFounders(nil)
+	if slices.Equal(missing, f.missing) {
+		return
+	}
+	f.missing = missing
+	if len(missing) == 0 {
+		f.problems.resolve(Problem_FOUNDING)
+		return
+	}
+	names := f.cfg.memberNames(missing)
+	f.logger.Warn("waiting for founders: a new group accepts commands when all of them are up",
+		"missing", names)
+	f.problems.report(Problem_FOUNDING, uint64(missing[0]),
+		"the group is not founded yet: it waits for the founders %s; all founders must be up "+
+			"once. If one of them is gone for good, found the group again, with empty stores",
+		names)
+}
+
+// memberNames lists founders with their addresses.
+func (c Config) memberNames(ids []ID) string {
+	names := make([]string, 0, len(ids))
+	for _, id := range ids {
+		name := fmt.Sprint(id)
+		if k := slices.IndexFunc(c.Members, func(m Member) bool { return m.ID == id }); k >= 0 &&
+			c.Members[k].Address != "" {
+			name += " (" + c.Members[k].Address + ")"
+		}
+		names = append(names, name)
+	}
+	return strings.Join(names, ", ")
+}

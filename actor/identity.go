@@ -1,0 +1,42 @@
+package raft
+
+import (
+	"example.com/raftactor/node"
+)
+
+// identity reports that the group does not accept this member's storage.
+type identity struct {
+	*core
+
+	// outdated: the group has newer information than the storage.
+	outdated bool
+	// senderAddress is the address of the sender of the current envelope.
+	senderAddress string
+}
+
+// storageOutdated reports that the group has newer information about this member than its storage.
+func (i *identity) storageOutdated(a *node.StorageOutdated) {
+	i.outdated = true
+	i.logger.Error("storage outdated: this member does not count until the leader has removed it "+
+		"and added it again",
+		"peer", uint64(a.Peer), "reason", a.Reason)
+	i.problems.report(Problem_STORAGE_OUTDATED, uint64(i.cfg.ID),
+		"%s; have the leader remove member %d and add it again",
+		a.Reason, i.cfg.ID)
+	i.publish(&StorageOutdated{Group: i.cfg.Group, Member: i.cfg.ID, Reason: a.Reason})
+}
+
+// incarnationMismatch reports that a peer expects another storage of this member.
+func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
+	if i.outdated {
+		return // storageOutdated has reported it, with the reason
+	}
+	i.logger.Warn("the group expects the former storage of this member", "by", uint64(a.By))
+	// otherwise the leader's information is newer than the sender's
+	if i.node.Leader() == node.None {
+		i.problems.report(Problem_INCARNATION_REJECTED, uint64(a.By), "the group expects the "+
+			"former storage of this member, which was lost or replaced; at its old address, "+
+			"a Value returns by itself, and others need Client.ReplaceMember")
+	}
+	i.publish(&IncarnationRejected{i.cfg.Group, i.cfg.ID, a.By, i.senderAddress})
+}

@@ -1,0 +1,49 @@
+package raft
+
+import (
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/mailbox"
+	"example.com/raftactor/node"
+)
+
+// peerUnreachable: the transport has lost the connection to a member.
+type peerUnreachable struct{ id ID }
+
+func (peerUnreachable) IgnoreDeadLetterLogging() {}
+
+// A peerReceiver puts the messages from the transport into the mailbox.
+type peerReceiver struct {
+	mailbox     *mailbox.Mailbox
+	unreachable *transportReports
+}
+
+// Deliver puts requests into the request lane, so that they get a reply if it is full.
+func (i peerReceiver) Deliver(e *node.PeerEnvelope) {
+	for _, f := range e.Forwards {
+		i.mailbox.PostUserMessage(f.(*request.Forward))
+	}
+	if len(e.Messages) > 0 || e.Chunk != nil || e.Ack != nil || e.Checksum != nil || e.Stopped {
+		i.mailbox.PostUserMessage(e)
+	}
+}
+
+// NewForward implements [node.Receiver].
+func (i peerReceiver) NewForward(
+	encoded []byte, reply func([]byte),
+) (node.ForwardedRequest, error) {
+	return request.DecodeForward(encoded, reply)
+}
+
+// Unreachable implements [node.Receiver].
+func (i peerReceiver) Unreachable(id ID) {
+	if i.unreachable.add(id) {
+		i.mailbox.PostUserMessage(peerUnreachable{id: id})
+	}
+}
+
+// TooLarge records an entry for the status.
+func (i peerReceiver) TooLarge(m node.Message) {
+	if m, ok := m.(*node.AppendEntries); ok && len(m.Entries) > 0 {
+		i.unreachable.addTooLarge(m)
+	}
+}

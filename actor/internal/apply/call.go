@@ -1,0 +1,24 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"runtime/debug"
+)
+
+// A MachinePanic is a panic in a method of the machine or its view. The member survives it.
+type MachinePanic struct{ method, value, Stack string }
+
+func (e *MachinePanic) Error() string { return fmt.Sprintf("%s panicked: %s", e.method, e.value) }
+
+// CallMachine calls a method of the machine or its view, and returns a panic as a [*MachinePanic].
+func CallMachine(method string, call func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = &MachinePanic{method, fmt.Sprint(p), string(debug.Stack())}
+		}
+	}()
+	err = call()
+	_ = errors.Is(err, errStopping) // panics here if it is an invalid error, such as a nil pointer
+	return err
+}

@@ -1,0 +1,37 @@
+package apply
+
+import (
+	"hash/crc32"
+
+	"example.com/raftactor/node"
+)
+
+// Machines must return the same results for the same commands. Members compare a checksum of the
+// results in each block of the log. A difference in their states appears in the results sooner or
+// later.
+
+// A blockChecksum is the checksum of the results in the current block. Owned by the applier.
+type blockChecksum struct {
+	// entries is the length of a block. Constant. Block k ends at k * entries.
+	entries node.Index
+	// first is the first index in sum, next the one to add, and end the last one of the block.
+	first, next, end node.Index
+	sum              uint32
+}
+
+// add adds the result of an entry. It returns the checksum at the end of a block, unless the
+// machine restored a snapshot within the block.
+func (b *blockChecksum) add(index node.Index, result []byte) *node.ResultChecksum {
+	if index != b.next || index > b.end {
+		b.first, b.end, b.sum = index, (index+b.entries-1)/b.entries*b.entries, 0
+	}
+	if b.next = index + 1; len(result) > 0 {
+		b.sum = crc32.Update(b.sum, castagnoli, result)
+	}
+	if b.next-b.first != b.entries {
+		return nil
+	}
+	return &node.ResultChecksum{First: b.first, Last: index, Checksum: b.sum}
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)

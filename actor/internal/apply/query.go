@@ -1,0 +1,45 @@
+package apply
+
+import (
+	"errors"
+	"slices"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/raftpb"
+)
+
+// serveQueries answers the queries whose index is applied.
+func (a *applier) serveQueries() {
+	a.queries = slices.DeleteFunc(a.queries, func(c *request.Request) bool {
+		isReady := c.Index <= a.applied
+		if isReady {
+			a.serve(c)
+		}
+		return isReady
+	})
+}
+
+func (a *applier) serve(c *request.Request) {
+	r := request.Reply{Index: a.applied}
+	if c.Kind != request.Ready && !c.Answered.Load() { // it may have timed out just now
+		r.Result, r.Rejected = a.query(c.Payload)
+	}
+	a.complete(c, r)
+}
+
+// query queries the machine. An error or a panic fails this query only.
+func (a *applier) query(payload []byte) (result []byte, rejected *raftpb.Rejected) {
+	err := CallMachine("Query", func() (err error) {
+		result, err = a.machine.Query(payload)
+		return err
+	})
+	if err == nil {
+		return result, nil
+	}
+	var panicked *MachinePanic
+	if errors.As(err, &panicked) {
+		a.Logger.Error("query panicked", "panic", panicked.value, "stack", panicked.Stack)
+	}
+	return nil, reject.New(raftpb.Code_QUERY_FAILED, raftpb.Outcome_NOT_APPLIED, "%v", err)
+}

@@ -1,0 +1,89 @@
+package apply
+
+import (
+	"slices"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// suppressedReply returns the reply to a command that its session keeps from the machine.
+func suppressedReply(
+	id session.CommandID, verdict session.Verdict, known session.Result,
+) request.Reply {
+	switch verdict {
+	case session.Duplicate:
+		return request.Reply{Index: known.Index, Term: known.Term, Result: known.Data}
+	case session.Skipped:
+		return request.Reply{Rejected: reject.New(
+			raftpb.Code_SESSION_EXPIRED, raftpb.Outcome_UNKNOWN,
+			"sequence %d is below the lowest unanswered one of its session: its result was dropped",
+			id.Sequence)}
+	default:
+		return request.Reply{Rejected: reject.New(
+			raftpb.Code_SESSION_EXPIRED, raftpb.Outcome_NOT_APPLIED,
+			"session %d has expired; this attempt had no effect, but earlier ones may have had; "+
+				"open a new session", id.Session)}
+	}
+}
+
+// accept answers a request, or queues it until its index is applied. The entry of a repeated
+// membership change may be applied already.
+func (a *applier) accept(c *request.Request) {
+	switch isWaiting := c.Index > a.applied; {
+	case c.Answered.Load(): // it would otherwise stay until its index is applied
+		c.Release()
+	case c.IsWrite() && isWaiting:
+		a.awaited = append(a.awaited, c)
+	case c.IsWrite():
+		a.complete(c, request.Reply{Index: c.Index, Term: c.Term})
+	case isWaiting || a.isSkipping:
+		a.queries = append(a.queries, c)
+	default:
+		a.serve(c)
+	}
+}
+
+// answer replies to the requests for an entry. A command has one request, which is the first that
+// waits. A membership change may have several, because it was repeated.
+func (a *applier) answer(e *node.Entry, r request.Reply) {
+	isAnswered := func(c *request.Request) bool { return c.Index == e.Index && c.Term == e.Term }
+	if e.Kind != node.EntryCommand {
+		a.resolve(r, isAnswered)
+	} else if isAnswered(a.awaited[0]) {
+		a.complete(a.awaited[0], r)
+		a.awaited[0] = nil
+		a.awaited = a.awaited[1:]
+	}
+}
+
+// resolve replies to the requests that match, and whose entries need not be awaited any more.
+func (a *applier) resolve(r request.Reply, matches func(*request.Request) bool) {
+	a.awaited = slices.DeleteFunc(a.awaited, func(c *request.Request) bool {
+		isMatch := matches(c)
+		if isMatch {
+			a.complete(c, r)
+		}
+		return isMatch
+	})
+}
+
+// complete releases a request and replies to it.
+func (a *applier) complete(c *request.Request, r request.Reply) {
+	c.Release()
+	c.Answer(a.System, r)
+}
+
+// removeAnswered drops the answered requests, and returns the others in the same slice.
+func removeAnswered(requests []*request.Request) []*request.Request {
+	return slices.DeleteFunc(requests, func(c *request.Request) bool {
+		answered := c.Answered.Load()
+		if answered {
+			c.Release()
+		}
+		return answered
+	})
+}

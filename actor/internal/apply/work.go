@@ -1,0 +1,48 @@
+package apply
+
+import (
+	"sync"
+
+	"example.com/raftactor/node"
+)
+
+// Work is the work that one turn of the raft actor has for the applier, in order.
+type Work struct {
+	Items     []any
+	applyRuns []Run // the ones in items; their memory is reused, too
+}
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (*Work) IgnoreDeadLetterLogging() {}
+
+// applierWorks has finished work for reuse.
+var applierWorks = sync.Pool{New: func() any { return &Work{} }}
+
+// NewWork returns empty work. The applier reuses it when it is done.
+func NewWork() *Work { return applierWorks.Get().(*Work) }
+
+// Add adds a pointer to a request.Request, a logread.Request, a subscribe.LogChunk, a
+// [TakeSnapshot] or a [RestoreSnapshot], or the value [DropAnswered].
+func (w *Work) Add(item any) { w.Items = append(w.Items, item) }
+
+// AddRun adds committed entries.
+func (w *Work) AddRun(entries []node.Entry) {
+	w.applyRuns = append(w.applyRuns, Run{entries})
+	w.Add(&w.applyRuns[len(w.applyRuns)-1])
+}
+
+// Run is a run of committed entries.
+type Run struct{ Entries []node.Entry }
+
+// RestoreSnapshot has the machine restore a snapshot.
+type RestoreSnapshot struct{ Meta node.SnapshotMeta }
+
+// TakeSnapshot requests a snapshot. First is the first index in the log.
+type TakeSnapshot struct {
+	Meta  node.SnapshotMeta
+	First node.Index
+}
+
+// DropAnswered drops the requests that have timed out, or whose clients have canceled them. Their
+// index may never be applied.
+type DropAnswered struct{}

@@ -1,0 +1,2 @@
+// Package reject builds the rejections of requests.
+package reject

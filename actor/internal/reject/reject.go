@@ -1,0 +1,99 @@
+package reject
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/raftpb"
+)
+
+// RetryAfterMs is the hint for conditions that end soon.
+const RetryAfterMs = 10
+
+// New returns a rejection with a formatted detail.
+func New(code raftpb.Code, outcome raftpb.Outcome, format string, args ...any) *raftpb.Rejected {
+	detail := strings.ToValidUTF8(fmt.Sprintf(format, args...), "\uFFFD")
+	return &raftpb.Rejected{Code: code, Outcome: outcome, Detail: detail}
+}
+
+// ForNow returns the rejection of a request that can succeed soon.
+func ForNow(code raftpb.Code, outcome raftpb.Outcome, format string, args ...any) *raftpb.Rejected {
+	rejected := New(code, outcome, format, args...)
+	rejected.RetryAfterMs = RetryAfterMs
+	return rejected
+}
+
+// Invalid returns the rejection of an invalid request.
+func Invalid(format string, args ...any) *raftpb.Rejected {
+	return New(raftpb.Code_INVALID, raftpb.Outcome_NOT_APPLIED, format, args...)
+}
+
+// Overloaded returns the rejection of a request that exceeds a limit.
+func Overloaded(detail string) *raftpb.Rejected {
+	return ForNow(raftpb.Code_OVERLOADED, raftpb.Outcome_NOT_APPLIED, "%s; try again later", detail)
+}
+
+// Rejections that are shared, because they may be many.
+var (
+	MailboxFull = Overloaded("Config.RequestsMax or RequestBytesMax reached")
+	PendingFull = Overloaded("Config.PendingMax or PendingBytesMax reached")
+	LogFull     = Overloaded("Config.UncommittedBytesMax or UnappliedBytesMax reached, or " +
+		"too many reads")
+)
+
+// Stopped returns the rejection by a member that has stopped.
+func Stopped(outcome raftpb.Outcome) *raftpb.Rejected {
+	return New(raftpb.Code_STOPPED, outcome, "the member has stopped; ask another one")
+}
+
+// TimedOut returns the rejection of a request whose deadline has passed.
+func TimedOut(outcome raftpb.Outcome) *raftpb.Rejected {
+	if outcome == raftpb.Outcome_UNKNOWN {
+		return New(raftpb.Code_DEADLINE, outcome, "timed out; the request may still be applied")
+	}
+	return New(raftpb.Code_DEADLINE, outcome, "timed out")
+}
+
+// Unreachable returns the rejection of a request whose reply from the leader is lost.
+func Unreachable() *raftpb.Rejected {
+	return ForNow(raftpb.Code_UNREACHABLE, raftpb.Outcome_UNKNOWN,
+		"lost the connection to the leader, which may have received the request")
+}
+
+// Undelivered is the rejection of a request that no member has received: there is no such
+// actor, or the client's actor system could not send the request. Then the dead letter has a
+// target.
+func Undelivered(member, target *actor.PID) *raftpb.Rejected {
+	if target == nil {
+		group, id, _ := strings.Cut(strings.TrimPrefix(member.Id, "raft/"), "/")
+		return New(raftpb.Code_STOPPED, raftpb.Outcome_NOT_APPLIED,
+			"no %s of group %q is running at %s",
+			strings.TrimSuffix("member "+id, " 0"), group, member.Address)
+	}
+	return New(raftpb.Code_UNREACHABLE, raftpb.Outcome_NOT_APPLIED,
+		"the actor system at %s cannot be reached", member.Address)
+}
+
+// WithTag returns the rejection with the tag of a request. Several requests may share one
+// rejection.
+func WithTag(rejected *raftpb.Rejected, tag uint64) *raftpb.Rejected {
+	if tag == 0 {
+		return rejected
+	}
+	own := proto.Clone(rejected).(*raftpb.Rejected)
+	own.Tag = tag
+	return own
+}
+
+// IsTransient reports whether a rejection may be due to a change of the leader.
+func IsTransient(rejected *raftpb.Rejected) bool {
+	switch rejected.GetCode() {
+	case raftpb.Code_NOT_LEADER, raftpb.Code_UNREACHABLE, raftpb.Code_TRANSFERRING,
+		raftpb.Code_CHANGE_IN_PROGRESS:
+		return rejected.Outcome == raftpb.Outcome_NOT_APPLIED
+	}
+	return false
+}

@@ -1,0 +1,22 @@
+package request
+
+import (
+	"example.com/raftactor/actor/internal/stats"
+)
+
+// RecordReceived records that a member has received the request.
+func (c *Request) RecordReceived(member *stats.Member) {
+	if c.member = member; member.Sample() {
+		c.Admitted = stats.Now()
+	}
+}
+
+// RecordAnswered records the reply at the member that has received the request.
+func (c *Request) RecordAnswered(r Reply) {
+	switch {
+	case r.Rejected != nil:
+		c.member.RecordRejected(r.Rejected.Code)
+	case c.Kind == Propose && c.Admitted > 0:
+		c.member.RecordProposal(c.Admitted)
+	}
+}

@@ -1,0 +1,73 @@
+package request
+
+import (
+	"sync/atomic"
+)
+
+// A Class has its own limits. So waiting reads do not block proposals, and an overloaded
+// leader can still transfer its leadership.
+type Class uint8
+
+// The classes of requests, and their number.
+const (
+	Proposals Class = iota
+	Reads
+	Administration
+
+	Classes
+)
+
+// Class returns the class of the request.
+func (c *Request) Class() Class {
+	switch c.Kind {
+	case Propose, OpenSession:
+		return Proposals
+	case Query, Ready:
+		return Reads
+	default:
+		return Administration
+	}
+}
+
+// A Usage counts the admitted requests of one class and their bytes. A request counts until it is
+// answered or, if the applier has it, until the applier drops it. So a machine that hangs holds no
+// more than the limit.
+type Usage struct {
+	Requests, Bytes atomic.Int64
+
+	// RejectedSince is the tick of the first rejection since a request was last accepted, or zero,
+	// and RejectedLast that of the last one. Owned by the raft actor.
+	RejectedSince, RejectedLast int64
+}
+
+// HasRoom reports whether another request fits. A single one always does, whatever its size.
+func (u *Usage) HasRoom(bytes, requestsMax, bytesMax int) bool {
+	n := u.Requests.Load()
+	return n < int64(requestsMax) && (n == 0 || u.Bytes.Load()+int64(bytes) <= int64(bytesMax))
+}
+
+// Add counts a request until its Release.
+func (u *Usage) Add(c *Request) {
+	u.Requests.Add(1)
+	u.Bytes.Add(int64(c.Bytes()))
+	c.usage.Store(u)
+}
+
+// IsCounted reports whether a [Usage] counts the request.
+func (c *Request) IsCounted() bool { return c.usage.Load() != nil }
+
+// Release stops counting a request. Only the first call has an effect.
+func (c *Request) Release() {
+	if u := c.usage.Swap(nil); u != nil {
+		u.Requests.Add(-1)
+		u.Bytes.Add(-int64(c.Bytes()))
+	}
+}
+
+// Reject records a rejection at a tick.
+func (u *Usage) Reject(clock int64) {
+	if u.RejectedSince == 0 {
+		u.RejectedSince = clock
+	}
+	u.RejectedLast = clock
+}

@@ -1,0 +1,3 @@
+// Package stats measures a member for its status and its metrics. [Member] has the counters, and a
+// [Meter] exports them to OpenTelemetry.
+package stats

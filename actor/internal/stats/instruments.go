@@ -1,0 +1,125 @@
+package stats
+
+import (
+	"strconv"
+
+	"go.opentelemetry.io/otel/metric"
+
+	"example.com/raftactor/raftpb"
+)
+
+// An instrument is a row of the table in docs/metrics.md.
+type instrument struct{ name, unit, description string }
+
+func (i instrument) options() (unit, description metric.InstrumentOption) {
+	return metric.WithUnit(i.unit), metric.WithDescription(i.description)
+}
+
+// A Counter is an index into counters.
+type Counter int
+
+// The counted events.
+const (
+	LeaderChanges Counter = iota
+	PeerDropped
+	noticesDropped
+	SnapshotsTaken
+	SnapshotsInstalled
+	SnapshotsSent
+	rejections
+)
+
+var counters = [...]instrument{
+	LeaderChanges: {"raftactor.leader.changes", "{change}", "New leaders."},
+	PeerDropped: {
+		"raftactor.peer.dropped", "{envelope}", "Dropped messages from other members.",
+	},
+	noticesDropped: {
+		"raftactor.notices.dropped", "{notice}", "Dropped log records and events.",
+	},
+	SnapshotsTaken:     {"raftactor.snapshot.taken", "{snapshot}", "Snapshots of the own machine."},
+	SnapshotsInstalled: {"raftactor.snapshot.installed", "{snapshot}", "Snapshots from a leader."},
+	SnapshotsSent:      {"raftactor.snapshot.sent", "{snapshot}", "Snapshots sent to followers."},
+	rejections:         {"raftactor.rejections", "{request}", "Rejected requests, by code."},
+}
+
+var durations = [...]instrument{
+	{"raftactor.proposal.duration", "s", "From the admission of a proposal to its reply."},
+	{"raftactor.sync.duration", "s", "From the end of a turn until its writes are durable."},
+}
+
+var secondsBounds = metric.WithExplicitBucketBoundaries(
+	0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10)
+
+// A statusMetric is read from the status when it is collected.
+type statusMetric struct {
+	instrument
+	isSum bool // an up-down counter, not a gauge
+	read  func(*raftpb.Status, observer)
+}
+
+// An observer gets a value, and the key and value of an attribute if there is one.
+type observer func(value int64, attribute ...string)
+
+func gauge(name, unit, description string, value func(*raftpb.Status) int64) statusMetric {
+	read := func(s *raftpb.Status, o observer) { o(value(s)) }
+	return statusMetric{instrument{name, unit, description}, false, read}
+}
+
+func sum(name, unit, description string, read func(*raftpb.Status, observer)) statusMetric {
+	return statusMetric{instrument{name, unit, description}, true, read}
+}
+
+var statusMetrics = []statusMetric{
+	gauge("raftactor.term", "{term}", "The current term.",
+		func(s *raftpb.Status) int64 { return int64(s.Term) }),
+	gauge("raftactor.role", "", "0: follower, 1: pre-candidate, 2: candidate, 3: leader.",
+		func(s *raftpb.Status) int64 { return int64(s.Role) }),
+	gauge("raftactor.commit.index", "{entry}", "The commit index.",
+		func(s *raftpb.Status) int64 { return int64(s.CommitIndex) }),
+	gauge("raftactor.applied.index", "{entry}", "The applied index.",
+		func(s *raftpb.Status) int64 { return int64(s.AppliedIndex) }),
+	gauge("raftactor.apply.lag", "{entry}", "Committed entries that wait for the machine.",
+		func(s *raftpb.Status) int64 { return int64(Unapplied(s)) }),
+	gauge("raftactor.stalled", "ms", "The time since the last turn with a tick.",
+		func(s *raftpb.Status) int64 { return s.StalledMs }),
+	gauge("raftactor.unsynced", "ms", "The age of the oldest write that is not durable.",
+		func(s *raftpb.Status) int64 { return s.UnsyncedMs }),
+	sum("raftactor.storage.pinned", "By", "Size of the files with entries of the member.",
+		func(s *raftpb.Status, o observer) { o(s.PinnedBytes) }),
+	sum("raftactor.sessions", "{session}", "Sessions.",
+		func(s *raftpb.Status, o observer) { o(int64(s.Sessions)) }),
+	sum("raftactor.subscribers", "{subscriber}", "Subscribers of this member.",
+		func(s *raftpb.Status, o observer) { o(int64(s.Subscribers)) }),
+	{
+		instrument{"raftactor.peer.lag", "{entry}", "Entries that a follower lacks. Leader only."},
+		false, func(s *raftpb.Status, o observer) {
+			for _, peer := range s.Members {
+				if s.Role == raftpb.Status_LEADER && peer.Id != s.Id {
+					o(int64(peer.Lag), "peer", strconv.FormatUint(peer.Id, 10))
+				}
+			}
+		},
+	},
+	sum("raftactor.queue.messages", "{message}", "Messages in a queue.",
+		func(s *raftpb.Status, o observer) {
+			o(int64(s.Queues.Requests), "queue", "request")
+			o(int64(s.Queues.PeerMessages), "queue", "peer")
+			o(int64(s.Queues.Pending), "queue", "pending")
+			o(int64(s.Queues.LogRecords), "queue", "log")
+			o(int64(s.Queues.Events), "queue", "event")
+		}),
+	sum("raftactor.queue.bytes", "By", "The size of a queue in memory.",
+		func(s *raftpb.Status, o observer) {
+			o(int64(s.Queues.RequestBytes), "queue", "request")
+			o(int64(s.Queues.PeerBytes), "queue", "peer")
+			o(int64(s.Queues.PendingBytes), "queue", "pending")
+			o(int64(s.Queues.UncommittedBytes), "queue", "uncommitted")
+			o(int64(s.Queues.UnappliedBytes), "queue", "unapplied")
+		}),
+}
+
+// Unapplied returns the number of committed entries that the machine has not applied.
+func Unapplied(s *raftpb.Status) uint64 {
+	return s.CommitIndex - min(s.CommitIndex, s.AppliedIndex)
+}

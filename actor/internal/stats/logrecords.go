@@ -1,0 +1,66 @@
+package stats
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+
+	"example.com/raftactor/raftpb"
+)
+
+// LogRecordsMax is the number of log records in a [Status].
+const LogRecordsMax = 64
+
+// A LogRecorder is a slog.Handler that keeps the latest records from level Info on, and passes
+// on those that the next handler wants.
+type LogRecorder struct {
+	slog.Handler
+	mu     sync.Mutex
+	latest []*raftpb.Event // guarded by mu
+	number uint64          // of the last one; guarded by mu
+}
+
+// Enabled implements [slog.Handler].
+func (e *LogRecorder) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo || e.Handler.Enabled(ctx, level)
+}
+
+// Handle implements [slog.Handler].
+func (e *LogRecorder) Handle(ctx context.Context, r slog.Record) error {
+	if r.Level >= slog.LevelInfo {
+		e.add(r)
+	}
+	if !e.Handler.Enabled(ctx, r.Level) {
+		return nil
+	}
+	return e.Handler.Handle(ctx, r)
+}
+
+func (e *LogRecorder) add(r slog.Record) {
+	text := strings.Builder{}
+	text.WriteString(r.Message)
+	r.Attrs(func(a slog.Attr) bool {
+		fmt.Fprintf(&text, " %s=%v", a.Key, a.Value)
+		return true
+	})
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.number++
+	e.latest = append(e.latest, &raftpb.Event{
+		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
+		Text: WireText(text.String()),
+	})
+	if len(e.latest) > LogRecordsMax {
+		e.latest = slices.Delete(e.latest, 0, 1)
+	}
+}
+
+// Events returns the latest records.
+func (e *LogRecorder) Events() []*raftpb.Event {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Clone(e.latest)
+}

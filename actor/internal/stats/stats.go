@@ -1,0 +1,91 @@
+package stats
+
+import (
+	"sync/atomic"
+	"time"
+
+	"example.com/raftactor/raftpb"
+)
+
+// Member has the counters of a member. Any goroutine may update and read them, so that status
+// and metrics need no turn.
+type Member struct {
+	// IsRestoring: the machine has not yet restored the snapshot from which it starts. Cleared by
+	// the applier.
+	IsRestoring atomic.Bool
+	// Sessions is the number of sessions. Written by the applier.
+	Sessions atomic.Int64
+	// Overloaded counts the requests that were rejected because of a full queue.
+	Overloaded atomic.Uint64
+	// Synced is the newest completed sync.
+	Synced atomic.Uint64
+	// NoticesDropped counts the dropped log records and events.
+	NoticesDropped atomic.Uint64
+	// metrics are set soon after the start, if the actor system has metrics.
+	metrics atomic.Pointer[metrics]
+	// isSampled: a proposal of this turn is measured. One is enough, since reading the clock takes
+	// time. Owned by the raft actor.
+	isSampled                bool
+	proposalTimes, syncTimes latencies
+	SavedSnapshot            atomic.Pointer[raftpb.SavedSnapshot]
+}
+
+// RecordRejected records a rejection.
+func (v *Member) RecordRejected(code raftpb.Code) {
+	if code == raftpb.Code_OVERLOADED {
+		v.Overloaded.Add(1)
+	}
+	v.metrics.Load().rejected(code)
+}
+
+// RecordDroppedNotice records a dropped log record or event.
+func (v *Member) RecordDroppedNotice() {
+	v.NoticesDropped.Add(1)
+	v.Count(noticesDropped)
+}
+
+// SyncDone records a completed sync, and returns its time.
+func (v *Member) SyncDone(seq uint64) (at time.Duration) {
+	for old := v.Synced.Load(); seq > old && !v.Synced.CompareAndSwap(old, seq); {
+		old = v.Synced.Load()
+	}
+	return Now()
+}
+
+// Count counts an event in the metrics.
+func (v *Member) Count(c Counter) { v.metrics.Load().count(c) }
+
+// RecordSync records the duration of a sync between two times of [Now].
+func (v *Member) RecordSync(start, done time.Duration) {
+	v.metrics.Load().synced(start, done)
+	v.syncTimes.add(done - start)
+}
+
+// StartTurn has the next request measured. The raft actor calls it.
+func (v *Member) StartTurn() { v.isSampled = false }
+
+// Sample reports whether to measure a request. The raft actor calls it.
+func (v *Member) Sample() bool {
+	if v.isSampled && v.metrics.Load() == nil {
+		return false
+	}
+	v.isSampled = true
+	return true
+}
+
+// RecordProposal records the duration of a proposal that was admitted at a time of [Now].
+func (v *Member) RecordProposal(admitted time.Duration) {
+	v.metrics.Load().applied(admitted)
+	v.proposalTimes.add(Now() - admitted)
+}
+
+// Latencies returns the quantiles of the latest measurements, or nil where there are none.
+func (v *Member) Latencies() (proposals, syncs *raftpb.Latency) {
+	return v.proposalTimes.summary(), v.syncTimes.summary()
+}
+
+var processStart = time.Now()
+
+// Now returns the time since the start of the process. Each request has one, and it is smaller than
+// a time.Time.
+func Now() time.Duration { return time.Since(processStart) }

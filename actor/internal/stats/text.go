@@ -1,0 +1,16 @@
+package stats
+
+import (
+	"strings"
+)
+
+// textBytesMax limits a text in a status, which has up to 64 log records.
+const textBytesMax = 8 << 10
+
+// WireText returns a text as a status can carry it: valid UTF-8 of a limited size.
+func WireText(text string) string {
+	if len(text) > textBytesMax {
+		text = text[:textBytesMax] + "..."
+	}
+	return strings.ToValidUTF8(text, "\uFFFD")
+}

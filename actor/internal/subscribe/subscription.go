@@ -1,0 +1,159 @@
+package subscribe
+
+import (
+	"container/list"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+const (
+	// CreditDefault is the credit of a Subscribe without one.
+	CreditDefault = 1024
+	// QueuedBytesMax limits the commands that wait for the connection to a subscriber in another
+	// system, before the last one.
+	QueuedBytesMax = 4 << 20
+)
+
+// A subscription is a subscriber's position in the log. The hub's mutex guards it.
+type subscription struct {
+	system     *actor.ActorSystem
+	subscriber *actor.PID
+	// process is the subscriber, if it is an actor of this system. A later one of the same name is
+	// another subscriber.
+	process *actor.ActorProcess
+	isLocal bool   // it lives in this system
+	order   uint64 // in which subscriptions began
+	// ready is the element in the hub's list, or nil without credit.
+	ready *list.Element
+
+	// granted limits the number of messages, and grantedBytes their size before the last one.
+	granted, grantedBytes uint64
+	// number counts the messages, and sentBytes is their size.
+	number, sentBytes uint64
+	// passedBytes have been passed to the connection, if the subscriber is in another system.
+	passedBytes uint64
+	// oversized is the last command that remoting does not carry by default, or nil.
+	oversized *oversizedCommand
+
+	// next is the first index that was not sent, and previous that of the last command.
+	next, previous node.Index
+	first          node.Index // the index from which the subscription started
+	started        bool       // SubscriptionStarted was sent
+	// requester is the sender of the Subscribe until it has a reply, if it is another actor.
+	requester *actor.PID
+}
+
+// An oversizedCommand is sent nevertheless, because the subscriber may have raised gRPC's limit.
+type oversizedCommand struct {
+	index node.Index
+	bytes int
+	sent  time.Time
+}
+
+// resolveProcess finds the subscriber. It does not exist if another process has its name.
+func (s *subscription) resolveProcess() (process actor.Process, exists bool) {
+	process, exists = s.system.ProcessRegistry.Get(s.subscriber)
+	if s.process != nil && exists {
+		found, _ := process.(*actor.ActorProcess)
+		exists = found == s.process
+	}
+	return process, exists
+}
+
+// isWatched reports whether the hub watches the subscriber. A local process that is no actor, such
+// as a future, would receive the Watch as a message.
+func (s *subscription) isWatched() bool { return s.process != nil || !s.isLocal }
+
+// isFuture reports whether the subscriber is a future, which ends with its first message.
+func (s *subscription) isFuture() bool {
+	return s.process == nil && strings.HasPrefix(s.subscriber.Id, "future$")
+}
+
+// grant raises the credit.
+func (s *subscription) grant(upTo, upToBytes uint64) {
+	s.granted, s.grantedBytes = max(s.granted, upTo), max(s.grantedBytes, upToBytes)
+}
+
+// isOutOfCredit reports whether the subscription has no credit left.
+func (s *subscription) isOutOfCredit() bool {
+	return s.number >= s.granted || s.sentBytes >= s.grantedBytes ||
+		!s.isLocal && s.sentBytes-s.passedBytes >= QueuedBytesMax
+}
+
+func (s *subscription) send(process actor.Process, message any) {
+	async.SendToSubscriber(s.system, s.subscriber, process, message)
+	s.reply(message)
+}
+
+// reply replies to the sender of the Subscribe once.
+func (s *subscription) reply(message any) {
+	async.Send(s.system, s.requester, message)
+	s.requester = nil
+}
+
+// start sends SubscriptionStarted once.
+func (s *subscription) start(process actor.Process) {
+	if !s.started {
+		s.started = true
+		s.send(process, &raftpb.SubscriptionStarted{PreviousIndex: uint64(s.previous)})
+	}
+}
+
+// publish sends the commands of a chunk that the subscriber lacks, within its credit, and at most
+// countMax. It returns their number.
+func (s *subscription) publish(process actor.Process, c *chunk, countMax int) int {
+	s.start(process)
+	first, number := c.search(s.next), s.number
+	end := first
+	for ; end < len(c.commands) && end-first < countMax && !s.isOutOfCredit(); end++ {
+		s.number++
+		s.sentBytes += (&raftpb.Applied{Command: c.commands[end].Data}).CreditBytes()
+	}
+	messages := c.messages(first, end, s.previous, number)
+	for k := range messages {
+		m := &messages[k]
+		s.send(process, m)
+		if len(m.Command) > async.RemotingFrameBytesMax-1<<10 && s.oversizedNow() == nil {
+			s.oversized = &oversizedCommand{node.Index(m.Index), len(m.Command), time.Now()}
+		}
+	}
+	if end > first {
+		s.previous = c.commands[end-1].Index
+	}
+	if s.next = c.hi; end < len(c.commands) {
+		s.next = c.commands[end].Index
+	}
+	return end - first
+}
+
+// oversizedNow returns a command that may just have broken the connection, or nil.
+func (s *subscription) oversizedNow() *oversizedCommand {
+	if s.oversized == nil || time.Since(s.oversized.sent) > time.Minute {
+		return nil
+	}
+	return s.oversized
+}
+
+// disconnected returns the last message after the loss of a connection. The member does not know
+// which commands have arrived.
+func (s *subscription) disconnected() *raftpb.SubscriptionEnded {
+	end := EndOf(raftpb.SubscriptionEnded_DISCONNECTED, s.first)
+	if c := s.oversizedNow(); c != nil {
+		end.Reason = raftpb.SubscriptionEnded_TOO_LARGE
+		end.Detail = fmt.Sprintf("command %d has %d bytes, more than the subscriber's remoting "+
+			"accepts: raise grpc.MaxRecvMsgSize there, or use raftremote", c.index, c.bytes)
+	}
+	return end
+}
+
+// EndOf returns the last message of a subscription.
+func EndOf(reason raftpb.SubscriptionEnded_Reason, resume node.Index) *raftpb.SubscriptionEnded {
+	return &raftpb.SubscriptionEnded{Reason: reason, ResumeIndex: uint64(resume)}
+}

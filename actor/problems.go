@@ -1,0 +1,54 @@
+package raft
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"example.com/raftactor/actor/internal/stats"
+)
+
+// reportedProblems are the problems that the parts of a member have reported, one of each kind.
+type reportedProblems struct {
+	mu       sync.Mutex
+	problems []*Problem // guarded by mu
+}
+
+func (p *reportedProblems) all() []*Problem {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.problems)
+}
+
+// report adds a problem to the status, and replaces one of the same kind.
+func (p *reportedProblems) report(kind Problem_Kind, member uint64, format string, args ...any) {
+	p.resolve(kind)
+	p.mu.Lock()
+	p.problems = append(p.problems, newProblem(kind, member, format, args...))
+	p.mu.Unlock()
+}
+
+// resolve removes a problem from the status.
+func (p *reportedProblems) resolve(kind Problem_Kind) {
+	p.mu.Lock()
+	p.problems = slices.DeleteFunc(p.problems, func(p *Problem) bool { return p.Kind == kind })
+	p.mu.Unlock()
+}
+
+// exclusionReason returns the reason why the member does not belong to the group, or "".
+func (p *reportedProblems) exclusionReason() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, problem := range p.problems {
+		if problem.Kind == Problem_REMOVED || problem.Kind == Problem_INCARNATION_REJECTED {
+			return problem.Detail
+		}
+	}
+	return ""
+}
+
+func newProblem(kind Problem_Kind, member uint64, format string, args ...any) *Problem {
+	return &Problem{
+		Kind: kind, Member: member, Detail: stats.WireText(fmt.Sprintf(format, args...)),
+	}
+}

@@ -1,0 +1,83 @@
+package raft
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/node"
+)
+
+// queries are the queries that need a read index. Owned by the raft actor.
+type queries struct {
+	*core
+	retries  *waitingRequests
+	rejecter *rejecter
+
+	pending []*request.Request
+	// waiting are the batches for which the node determines a read index, by the ID of the
+	// ReadIndex.
+	waiting map[uint64]queryBatch
+	id      uint64
+}
+
+type queryBatch struct {
+	requests []*request.Request
+	start    int64 // in ticks
+}
+
+// takeBatch assigns an ID to the pending queries.
+func (q *queries) takeBatch(clock int64) (id uint64) {
+	if q.waiting == nil {
+		q.waiting = map[uint64]queryBatch{}
+	}
+	q.id++
+	q.waiting[q.id], q.pending = queryBatch{q.pending, clock}, nil
+	return q.id
+}
+
+// takeAnswered removes a batch, and returns its queries.
+func (q *queries) takeAnswered(id uint64) []*request.Request {
+	batch := q.waiting[id]
+	delete(q.waiting, id)
+	return batch.requests
+}
+
+// removeExpired removes the answered queries. It returns those that have waited since before start:
+// the leader may not receive this member's messages.
+func (q *queries) removeExpired(start int64) (unconfirmed []*request.Request) {
+	for id, batch := range q.waiting {
+		if batch.start < start {
+			unconfirmed = append(unconfirmed, q.takeAnswered(id)...)
+			continue
+		}
+		batch.requests = slices.DeleteFunc(batch.requests,
+			func(c *request.Request) bool { return c.Answered.Load() })
+		q.waiting[id] = batch
+	}
+	maps.DeleteFunc(q.waiting, func(_ uint64, b queryBatch) bool { return len(b.requests) == 0 })
+	return unconfirmed
+}
+
+// readFailed rejects linearizable queries, or holds them until there is a leader.
+func (q *queries) readFailed(a *node.ReadFailed) {
+	requests := q.takeAnswered(a.ID)
+	if errors.Is(a.Err, node.ErrNotLeader) && q.clock < q.retries.until {
+		q.retries.hold(requests...)
+		return
+	}
+	for _, c := range requests {
+		q.retries.holdOrReject(c, q.rejecter.rejection(a.Err))
+	}
+}
+
+// expire gives up the batches that the leader has not confirmed in time.
+func (q *queries) expire() {
+	start := q.clock - int64(4*q.cfg.ticks(q.cfg.ElectionTimeout))
+	for _, c := range q.removeExpired(start) {
+		q.retries.holdOrReject(c, reject.ForNow(Code_NOT_LEADER, Outcome_NOT_APPLIED,
+			"the leader has not confirmed the read to this member; ask another member"))
+	}
+}

@@ -1,0 +1,159 @@
+package raft
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/actor/internal/process"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/node"
+)
+
+// A removalDetector detects that the group has removed this member. A running member finds that in
+// the log. A member that was down does not, because the others no longer send to it. So a member
+// without a leader asks the others for their status, and trusts that of the leader.
+type removalDetector struct {
+	*core
+	addresses       *addressBook
+	publishedStatus *publishedStatus
+
+	// isMember: the newest configuration has this incarnation of the member, or had it until
+	// reported.
+	isMember bool
+	// reported: Removed has been published.
+	reported bool
+	// leaderless counts the ticks without a leader since the last request for a status.
+	leaderless int64
+	// sender gets the replies, until cancel. Both are nil before the first request.
+	sender *actor.PID
+	cancel func()
+	// term and lastIndex are those of a leader whose last configuration did not have this member,
+	// and was not committed.
+	term      Term
+	lastIndex Index
+}
+
+// A memberStatus is the reply of another member.
+type memberStatus struct{ *Status }
+
+func (*memberStatus) IgnoreDeadLetterLogging() {}
+
+// updateMembership looks for this member in its newest configuration. committed reports that a
+// configuration was committed.
+func (d *removalDetector) updateMembership(committed bool) {
+	switch _, ok := d.node.Configuration().Member(d.cfg.ID); {
+	case d.isIn(d.node.Configuration()):
+		d.isMember, d.reported = true, false
+		d.problems.resolve(Problem_REMOVED)
+	case !ok && committed && d.isMember:
+		d.removed(d.node.Leader())
+	}
+}
+
+// removed reports once that the group has removed this member.
+func (d *removalDetector) removed(by ID) {
+	d.isMember = false
+	if d.reported {
+		return
+	}
+	d.reported = true
+	detail := "the group has removed this member: stop it, or add it again"
+	if d.node.Status().LastIndex <= 1 { // it has only the founding entry
+		detail = "the group exists without this member, and its founders cannot change: to add " +
+			"the member, start it with Options.Join, or without Config.Members"
+	}
+	d.logger.Warn("removed: "+detail, "by", uint64(by))
+	d.problems.report(Problem_REMOVED, 0, "%s", detail)
+	d.publish(&Removed{Group: d.cfg.Group, Member: d.cfg.ID})
+}
+
+// probeRemoval requests the status of another member, and of the contacts, after two election
+// timeouts without a leader.
+func (d *removalDetector) probeRemoval(elapsed int64) {
+	if d.leaderless += elapsed; d.node.Leader() != node.None || d.reported {
+		d.leaderless = 0
+	}
+	if d.leaderless < int64(2*d.cfg.ticks(d.cfg.ElectionTimeout)) || d.isStopped() {
+		return
+	}
+	d.leaderless = 0
+	var others []*actor.PID
+	for _, m := range d.node.Configuration().Members {
+		if m.ID != d.cfg.ID && !slices.Contains(d.addresses.unreachable, m.ID) {
+			if pid := d.addresses.pidAt(m.ID, d.addresses.addressOf(m.ID)); pid != nil {
+				others = append(others, pid)
+			}
+		}
+	}
+	if len(others) > 0 {
+		d.requestStatus(others[d.random.IntN(len(others))])
+	}
+	if _, hasAddresses := d.cfg.Transport.(node.AddressedTransport); !hasAddresses {
+		return
+	}
+	contacts := slices.Clone(d.cfg.Contacts)
+	for _, m := range d.cfg.Members {
+		contacts = append(contacts, m.Address)
+	}
+	for _, address := range contacts {
+		if address != d.self.Address {
+			d.requestStatus(actor.NewPID(address, Name(d.cfg.Group, 0)))
+		}
+	}
+}
+
+func (d *removalDetector) requestStatus(member *actor.PID) {
+	if d.sender == nil {
+		d.sender, d.cancel = process.NewCallback(d.system, "status", func(reply any) {
+			if s, ok := reply.(*Status); ok {
+				d.mailbox.PostUserMessage(&memberStatus{s})
+			}
+		})
+	}
+	async.Send(d.system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: d.sender})
+}
+
+func (d *removalDetector) stop() {
+	if d.cancel != nil {
+		d.cancel()
+	}
+}
+
+// onStatus records the address of a member that has moved, and evaluates the status of a leader.
+// The status of another member names the leader, to which the next request goes.
+func (d *removalDetector) onStatus(s *Status) {
+	m, isMember := d.node.Configuration().Member(ID(s.Id))
+	isSameGroup := s.GroupId == d.publishedStatus.groupHash
+	if isMember && m.ID != d.cfg.ID && isSameGroup && s.Address != "" {
+		d.addresses.move(m, s.Address)
+	}
+	switch {
+	case d.node.Leader() != node.None || s.Leader == 0 || Term(s.Term) < d.node.Term():
+	case !isSameGroup && d.publishedStatus.groupHash != 0:
+	case s.Role != Status_LEADER:
+		address := memberIn(s, ID(s.Leader)).GetAddress()
+		if pid := d.addresses.pidAt(ID(s.Leader), address); pid != nil {
+			d.requestStatus(pid)
+		}
+	case d.isConfirmed(d.cfg.ID, s) && d.node.Status().LastIndex > 0:
+		d.removed(ID(s.Id))
+	case memberIn(s, d.cfg.ID).GetContact() == MemberInfo_UNREACHABLE && s.Address != "":
+		d.problems.report(Problem_TRANSPORT, s.Id, "the leader cannot reach this member at %s: "+
+			"check its ID, address, port and certificate", memberIn(s, d.cfg.ID).Address)
+	}
+}
+
+// isConfirmed reports whether a leader has committed a configuration without the member.
+func (d *removalDetector) isConfirmed(id ID, leader *Status) bool {
+	if memberIn(leader, id) != nil {
+		d.term = 0
+		return false
+	}
+	if leader.CommitIndex == leader.LastIndex ||
+		d.term == Term(leader.Term) && Index(leader.CommitIndex) >= d.lastIndex {
+		return true
+	}
+	d.term, d.lastIndex = Term(leader.Term), Index(leader.LastIndex)
+	return false
+}

@@ -1,0 +1,52 @@
+package raft
+
+import (
+	"slices"
+
+	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/node"
+)
+
+// A statusReporter completes the published status with current measurements.
+type statusReporter struct {
+	*core
+	publishedStatus  *publishedStatus
+	admitted         *admittedRequests
+	hub              *subscribe.Hub
+	transportReports *transportReports
+
+	recorded *stats.LogRecorder
+}
+
+// status returns the status of the member, or nil if it has stopped. It is safe for concurrent use,
+// and needs no turn.
+func (r *statusReporter) status() *Status {
+	s := r.publishedStatus.ownStatus()
+	if s == nil {
+		return nil
+	}
+	box := r.mailbox.Stats()
+	s.Sessions, s.Subscribers = uint64(r.stats.Sessions.Load()), uint64(r.hub.Count.Load())
+	s.PinnedBytes = r.storage.Stats().RetainedBytes
+	q := s.Queues
+	q.Requests, q.RequestBytes = uint64(box.Requests.Waiting), uint64(box.Requests.Bytes)
+	q.PeerMessages, q.PeerBytes, q.PeerDropped = uint64(box.Peer.Waiting), uint64(box.Peer.Bytes),
+		box.Peer.Rejected
+	pending, pendingBytes := r.admitted.pending()
+	q.Pending, q.PendingBytes = uint64(pending), uint64(pendingBytes)
+	q.LogRecords, q.Events = uint64(r.logger.Len()), uint64(r.events.Len())
+	q.RequestsRejected, q.NoticesDropped = r.stats.Overloaded.Load(), r.stats.NoticesDropped.Load()
+	if transport, ok := r.cfg.Transport.(node.AddressedTransport); ok {
+		s.Address = transport.Address()
+	}
+	s.Problems = slices.Concat(s.Problems, r.cfg.problems(s), r.cfg.configProblems(s),
+		r.transportReports.problems(s))
+	return s
+}
+
+// addDetails adds what GetStatus.Details asks for.
+func (r *statusReporter) addDetails(s *Status) {
+	s.ProposalLatency, s.SyncLatency = r.stats.Latencies()
+	s.Snapshot, s.Events = r.stats.SavedSnapshot.Load(), r.recorded.Events()
+}

@@ -1,0 +1,161 @@
+package raft
+
+import (
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/actor/internal/transfer"
+	"example.com/raftactor/node"
+)
+
+// receiversMax limits the receivers of snapshots, including the stopped ones whose storage hangs.
+const receiversMax = 2
+
+// snapshotTransfers are the transfers of a member: at most one to each peer, and one from a peer.
+// Owned by the raft actor.
+type snapshotTransfers struct {
+	*core
+	step      func(node.Event) []node.Action
+	children  *children
+	addresses *addressBook
+	outbox    *outbox
+	snapshots *ownSnapshots
+
+	senders map[ID]*transfer.Transfer
+	// receiver is the running receiver, or nil. newest is the last one that was started.
+	receiver, newest *transfer.Transfer
+	// running counts the receivers that have not stopped.
+	running atomic.Int64
+	// lastID numbers the senders. It starts at a random number, so that a peer does not confuse
+	// them with those before a restart.
+	lastID uint64
+}
+
+// sendSnapshot starts to send a snapshot, and ends an earlier attempt.
+func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
+	if old := s.senders[a.To]; old != nil {
+		s.children.ctx.Stop(old.PID)
+	}
+	s.lastID++
+	address := s.addresses.addressOf(a.To)
+	t := &transfer.Transfer{Peer: a.To, ID: s.lastID}
+	snapshot := node.Clone(a.Message).(*node.InstallSnapshot)
+	t.PID = s.children.spawnTransfer(&transfer.Sender{
+		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
+		Send: func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
+	})
+	if s.senders == nil {
+		s.senders = map[ID]*transfer.Transfer{}
+	}
+	s.senders[a.To] = t
+	s.logger.Info("sending a snapshot", "to", uint64(a.To), "index", uint64(snapshot.Meta.Index))
+}
+
+// snapshotSent handles the end of a sender, unless another one has replaced it.
+func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
+	peer := m.Transfer.Peer
+	if s.senders[peer] != m.Transfer {
+		return
+	}
+	delete(s.senders, peer)
+	if m.Err != nil {
+		s.logger.Warn("sending a snapshot failed", "to", uint64(peer), "error", m.Err)
+	} else {
+		s.stats.Count(stats.SnapshotsSent)
+	}
+	s.step(&node.SnapshotSent{Peer: peer, OK: m.Err == nil})
+}
+
+// onAck delivers an acknowledgement to its sender.
+func (s *snapshotTransfers) onAck(e *node.PeerEnvelope) {
+	if t := s.senders[e.From]; t != nil && t.ID == e.Ack.Transfer {
+		t.Deliver(s.system, e.Ack)
+	}
+}
+
+// tick delivers a tick to all transfers, in a fixed order.
+func (s *snapshotTransfers) tick() {
+	for _, id := range slices.Sorted(maps.Keys(s.senders)) { // including removed members
+		s.senders[id].Deliver(s.system, transfer.Tick{})
+	}
+	if s.receiver != nil {
+		s.receiver.Deliver(s.system, transfer.Tick{})
+	}
+}
+
+// isBusy reports whether a transfer is running.
+func (s *snapshotTransfers) isBusy() bool { return len(s.senders) > 0 || s.receiver != nil }
+
+// onChunk delivers a chunk to the receiver. With the first chunk, the node decides whether the
+// member needs the snapshot.
+func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
+	c := e.Chunk
+	if c.Snapshot == nil || c.Snapshot.From != e.From {
+		return
+	}
+	if !s.receiver.Matches(e) && c.Offset == 0 {
+		if s.running.Load() >= receiversMax {
+			return // the storage hangs; the sender repeats the chunk
+		}
+		for _, a := range s.step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
+			if _, ok := a.(*node.AcceptSnapshot); ok {
+				s.receiveSnapshot(e)
+			}
+		}
+	}
+	switch {
+	case s.failure != nil:
+	case s.receiver.Matches(e):
+		s.receiver.Deliver(s.system, c)
+	// the first chunk is late; the sender repeats this one
+	case c.Offset > 0 && !s.newest.Matches(e):
+	default: // the snapshot is not needed, is durable, or has failed
+		done := c.Offset == 0 || s.newest.IsDone
+		s.outbox.send(&node.PeerEnvelope{To: e.From, Ack: &node.SnapshotAck{
+			Transfer: c.Transfer, Done: done,
+			Failed: !done,
+		}})
+	}
+}
+
+// receiveSnapshot starts to receive a snapshot, and ends an earlier attempt.
+func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
+	if s.receiver != nil {
+		s.children.ctx.Stop(s.receiver.PID)
+	}
+	s.running.Add(1)
+	t := &transfer.Transfer{Peer: first.From, ID: first.Chunk.Transfer}
+	snapshot := node.Clone(first.Chunk.Snapshot).(*node.InstallSnapshot)
+	address := s.addresses.addressOf(t.Peer)
+	t.PID = s.children.spawnTransfer(&transfer.Receiver{
+		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
+		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
+		Running: &s.running,
+	})
+	s.receiver, s.newest = t, t
+	s.logger.Info("receiving a snapshot", "from", uint64(t.Peer), "index",
+		uint64(snapshot.Meta.Index))
+}
+
+// snapshotReceived installs a snapshot, and then acknowledges all of it.
+func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
+	t := m.Transfer
+	t.IsDone = m.Err == nil
+	if s.receiver == t {
+		s.receiver = nil
+	}
+	if m.Err != nil {
+		s.logger.Warn("receiving a snapshot failed", "from", uint64(t.Peer), "error", m.Err)
+	} else {
+		s.stats.Count(stats.SnapshotsInstalled)
+		s.step(&node.SnapshotReceived{Message: m.Snapshot, Handle: m.Handle})
+		s.snapshots.keepSnapshot(m.Handle)
+	}
+	if s.failure == nil {
+		s.outbox.send(&node.PeerEnvelope{To: t.Peer, Ack: &node.SnapshotAck{
+			Transfer: t.ID, Received: m.Bytes, Done: m.Err == nil, Failed: m.Err != nil,
+		}})
+	}
+}
