@@ -87,7 +87,7 @@ func (f *inflightRequests) cancel(a *admission, err error) error {
 
 // hasRoom is called with mu held, as are lowest, admit and admitWaiting.
 func (f *inflightRequests) hasRoom(o *clientRequest) bool {
-	return f.count < f.countMax && (f.count == 0 || f.bytes+o.bytes <= f.bytesMax) &&
+	return f.count < f.countMax && (f.count == 0 || f.bytes+int(o.bytes) <= f.bytesMax) &&
 		(!f.sessions || f.next-f.lowestSequence() < session.SequencesMax)
 }
 
@@ -103,7 +103,7 @@ func (f *inflightRequests) admit(o *clientRequest) {
 	o.id.Sequence = f.next
 	f.next++
 	f.count++
-	f.bytes += o.bytes
+	f.bytes += int(o.bytes)
 	if o.older = f.newest; o.older == nil {
 		f.oldest = o
 	} else {
@@ -134,7 +134,7 @@ func (f *inflightRequests) release(o *clientRequest) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.count--
-	f.bytes -= o.bytes
+	f.bytes -= int(o.bytes)
 	if o.older == nil {
 		f.oldest = o.newer
 	} else {

@@ -35,8 +35,6 @@ type clientRequest struct {
 
 	// older and newer are the neighbors in flight. Guarded by inflight.mu.
 	older, newer *clientRequest
-	// bytes is the size of the command or the question. Constant.
-	bytes int
 
 	// The fields from here to err pass from the goroutine that starts the request to the one that
 	// answers the attempt, to the worker, and so on. attempt publishes them to the worker's checks.
@@ -61,9 +59,10 @@ type clientRequest struct {
 
 	outcome  atomic.Uint32
 	hasEnded atomic.Bool
+	// bytes is the size of the command or the question, counted up to 2 GiB. Constant.
+	bytes int32
 	// The worker counts pauses, attempts that timed out, and retries without a pause.
-	pauses                 int32
-	timeouts, quickRetries uint8
+	pauses, timeouts, quickRetries uint8
 }
 
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.

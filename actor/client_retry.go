@@ -74,8 +74,8 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 		o.send(o.newAttempt())
 	default:
 		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)
-		ticks := max(min(int64(1)<<min(o.pauses, 16), pauseTicksMax), hint)
-		o.pauses++
+		ticks := max(min(int64(1)<<o.pauses, pauseTicksMax), hint)
+		o.pauses = min(o.pauses+1, 16)
 		o.time = w.clock.Load() + ticks + int64(w.jitter*float64(ticks+1))
 		w.paused = append(w.paused, o)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"reflect"
 	"testing"
 )
 
@@ -62,5 +63,12 @@ func TestAllocationsPerProposalOfAClient(t *testing.T) {
 	}
 	if ended != (runs+1)*inFlight || machines[1].applied < runs*inFlight {
 		t.Errorf("%d proposals ended, and %d were applied", ended, machines[1].applied)
+	}
+}
+
+// There is a request for each command in flight, and the allocator's next size class is 416 bytes.
+func TestAClientRequestFitsItsSizeClass(t *testing.T) {
+	if size := reflect.TypeFor[clientRequest]().Size(); size > 384 {
+		t.Errorf("got %d bytes, want at most 384", size)
 	}
 }

@@ -112,7 +112,7 @@ func TestNoRequestWaitsWhileThereIsRoom(t *testing.T) {
 func TestACanceledRequestAdmitsTheNext(t *testing.T) {
 	f := newInflightRequests(nil, 10, 100, false)
 	ctx := within(t, hangTimeout)
-	newRequest := func(ctx context.Context, bytes int) *clientRequest { return &clientRequest{ctx: ctx, bytes: bytes} }
+	newRequest := func(ctx context.Context, bytes int32) *clientRequest { return &clientRequest{ctx: ctx, bytes: bytes} }
 	if err := f.acquire(newRequest(ctx, 60), false); err != nil {
 		t.Fatal(err)
 	}
