@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/actor/internal/request"
 )
 
 // hangTimeout ends a test that hangs. It is long, since the machine may be busy.
@@ -293,8 +291,3 @@ func TestACanceledRequestIsNotPending(t *testing.T) {
 	f.settle()
 	f.noReply(in)
 }
-
-// ignoringAsker ignores replies.
-type ignoringAsker struct{}
-
-func (ignoringAsker) OnReply(*request.Request, request.Reply) {}
