@@ -31,7 +31,10 @@ func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) 
 		return
 	}
 	v.starts.after(timeout, func() {
-		if err := v.client.TryProposeAsync(timeout, encoded, finish); err != nil {
+		if err := timeout.Err(); err != nil {
+			finish(raft.Result{}, fmt.Errorf("raftactor: proposing: %w: no leader has confirmed "+
+				"the start of a subscription: %w", raft.ErrNotApplied, err))
+		} else if err := v.client.TryProposeAsync(timeout, encoded, finish); err != nil {
 			finish(raft.Result{}, err)
 		}
 	})

@@ -4,27 +4,36 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
+
+	"example.com/raftactor/internal/host"
 )
+
+// serviceVariable matches the variables that Kubernetes sets for a Service whose name starts with
+// "raftactor", such as RAFTACTOR_KV_SERVICE_HOST and RAFTACTOR_KV_PORT_7001_TCP.
+var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)`)
 
 // OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_ID,
 // RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN, RAFTACTOR_TLS and
-// RAFTACTOR_INSECURE. An unknown variable with this prefix is an error.
+// RAFTACTOR_INSECURE. An unknown variable with this prefix is an error. Spaces and quotes around a
+// value are ignored.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
 	for _, variable := range os.Environ() {
-		name, value, _ := strings.Cut(variable, "=")
-		// Kubernetes sets RAFTACTOR_SERVICE_HOST, RAFTACTOR_PORT and others for a service with this
-		// name.
-		isService := strings.Contains(name, "_SERVICE_") || strings.HasPrefix(name, prefix+"PORT")
-		if !strings.HasPrefix(name, prefix) || value == "" || isService {
+		name, raw, _ := strings.Cut(variable, "=")
+		value := host.Trim(raw)
+		if !strings.HasPrefix(name, prefix) || value == "" || serviceVariable.MatchString(name) {
 			continue
 		}
 		switch strings.TrimPrefix(name, prefix) {
 		case "DIR":
 			o.Dir = value
+			if _, missing := os.Stat(raw); missing == nil { // it has the data
+				o.Dir = raw
+			}
 		case "ID":
 			o.ID, err = strconv.ParseUint(value, 10, 64)
 		case "FOUNDERS":

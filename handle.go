@@ -17,7 +17,7 @@ func (h *handle) Name() string {
 }
 
 // PID returns the raft actor. It accepts the messages Propose, Query and Subscribe of package raft,
-// also from other systems.
+// also from other systems. After [Connect], it is the member at the first address, running or not.
 func (h *handle) PID() *actor.PID {
 	return h.member.PID()
 }

@@ -33,6 +33,9 @@ func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S
 	}
 }
 
+// self is the newMachine function of a value, whose member starts once.
+func (m *machine[S, C, R]) self() raft.Machine { return m }
+
 var _ raft.CommandChecker = (*machine[int, int, int])(nil)
 
 // A VersionedCommand is a command that knows which programs can apply it. With it, a rolling

@@ -4,8 +4,11 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/remote/proxytest"
 )
 
 func TestPlainMessagesWorkRightAfterOpen(t *testing.T) {
@@ -48,5 +51,17 @@ func TestAValueEndsWithItsActor(t *testing.T) {
 	v = closing(t)(raftactor.Open(newSystem(), "sum", o, addUp)) // the directory is free
 	if got, err := v.Propose(t.Context(), 1); got != 2 {
 		t.Errorf("got %d, %v, want 2", got, err)
+	}
+}
+
+func TestThePIDGetsTheAddressOfALaterPort(t *testing.T) {
+	system := newSystem()
+	v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
+	o := raftactor.Options{Address: proxytest.FreeAddress(t), Insecure: true}
+	closing(t)(raftactor.Open(system, "other", o, addUp))
+	pid := v.PID()
+	reply, err := system.Root.PoisonFuture(pid).Result()
+	if err != nil || pid.Address != o.Address || !reply.(*actor.Terminated).Who.Equal(pid) {
+		t.Errorf("got the PID %v, and %v, %v, want the address %s", pid, reply, err, o.Address)
 	}
 }

@@ -30,15 +30,27 @@ import (
 func Open[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
+	m := newMachine(o, apply)
+	member, err := o.open(system, name, checkApply(o.Codec, apply), m.self)
+	if err != nil {
+		return nil, err
+	}
+	return newValue(member, o, m), nil
+}
+
+// open starts a member, unless the options have faults, or the machine has.
+func (o Options) open(
+	system *actor.ActorSystem, name string, faults error, newMachine func() raft.Machine,
+) (*group.Member, error) {
 	members, err := o.members()
-	if err := errors.Join(err, checkApply(o.Codec, apply), checkName(system, name)); err != nil {
+	if err := errors.Join(err, faults, checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
 	h, err := o.openHost(system, o.address(members))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
-	return spawn(system, name, o, members, h, apply)
+	return o.spawn(system, name, members, h, newMachine)
 }
 
 func checkName(system *actor.ActorSystem, name string) error {
@@ -50,15 +62,17 @@ func checkName(system *actor.ActorSystem, name string) error {
 }
 
 // spawn starts a member, or closes its host.
-func spawn[S, C, R any](
-	system *actor.ActorSystem, name string, o Options, members []raft.Member, h *host.Host,
-	apply func(*S, C) (R, error),
-) (*Value[S, C, R], error) {
-	m := newMachine(o, apply)
+func (o Options) spawn(
+	system *actor.ActorSystem, name string, members []raft.Member, h *host.Host,
+	newMachine func() raft.Machine,
+) (*group.Member, error) {
+	if own := o.founder(members); own != nil {
+		o.ID = uint64(own.ID)
+	}
 	member, err := group.Start(system, h, group.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
-	}, func() raft.Machine { return m })
+	}, newMachine)
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
@@ -68,7 +82,7 @@ func spawn[S, C, R any](
 		logger.Warn("this member keeps its data in memory only: set " +
 			"Options.Dir, unless the group may lose everything when a majority stops")
 	}
-	return newValue(member, o, m), nil
+	return member, nil
 }
 
 // OpenLocal starts a group of several members in one process, for tests and examples. With
@@ -98,9 +112,10 @@ func OpenLocal[S, C, R any](
 		h, err := o.openHost(system, "")
 		if err == nil {
 			h.Transport = transport
-			var v *Value[S, C, R]
-			if v, err = spawn(system, name, o, members, h, apply); err == nil {
-				all = append(all, v)
+			var member *group.Member
+			machine := newMachine(o, apply)
+			if member, err = o.spawn(system, name, members, h, machine.self); err == nil {
+				all = append(all, newValue(member, o, machine))
 				continue
 			}
 		}
@@ -115,7 +130,7 @@ func OpenLocal[S, C, R any](
 // Connect returns a value of a group without a member in this process. members is the address of
 // one of its members, or of several, separated by commas. The client finds the others. Read and
 // Watch fetch the whole state, of at most 4 MB. Of the options, only TLS, Insecure, Version, Codec,
-// Remote and Logger apply, and this process needs no port.
+// Remote, Limits and Logger apply, and this process needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
@@ -123,7 +138,7 @@ func Connect[S, C, R any](
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
 		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
-			"Insecure, Version, Codec, Remote and Logger"))
+			"Insecure, Version, Codec, Remote, Limits and Logger"))
 	}
 	var h *host.Host
 	if err == nil {

@@ -19,21 +19,23 @@ type Options struct {
 	// system can share it. Empty: the data is in memory.
 	Dir string
 
-	// ID is the number of this member. Required with several Founders. Default 1, and with Join one
-	// that the group gives.
+	// ID is the number of this member. Default: that of the founder at Address, or with Join one
+	// that the group gives, or 1.
 	ID uint64
 	// Founders are all members of a new group with their addresses:
 	// "1=db1:7001,2=db2:7001,3=db3:7001". They are the same on all members, and at every start, but
-	// their addresses may change. Empty: this member founds the group alone.
+	// their addresses may change. A member with data stays in the group of its data, and an empty
+	// one that finds its group joins it. Without Founders and Join, this member founds the group
+	// alone.
 	Founders string
 	// Join is the address of a member of an existing group: "db1:7001", or several with commas. The
-	// new member becomes a voter when it has caught up, unless there are five. Use the same options
-	// at every start.
+	// new member becomes a voter when it has caught up, and the group has fewer than five. With
+	// Founders, only the other processes join. Use the same options at every start.
 	Join string
 	// Learner keeps the member from voting. It receives all commands.
 	Learner bool
 	// Address is the address at which the others reach this member, as HOST:PORT. Default: that in
-	// Founders. Required with Join.
+	// Founders. Required for a member that joins, unless Remote is set.
 	Address string
 	// Listen is the address to listen on, if it differs: ":7001" means all interfaces.
 	Listen string
@@ -74,15 +76,25 @@ func (o Options) loadTLS() (*raftremote.TLS, error) {
 	return raftremote.LoadTLS(name+".crt", name+".key", filepath.Join(filepath.Dir(name), "ca.crt"))
 }
 
-// address returns this member's address, or "".
-func (o Options) address(members []raft.Member) string {
-	if o.Founders == "" && o.Remote != nil {
-		return o.Remote.Address()
-	}
-	for _, m := range members {
-		if m.ID == o.id() {
-			return m.Address
+// founder returns the founder that this process is, or nil.
+func (o Options) founder(founders []raft.Member) *raft.Member {
+	isOnly := len(founders) == 1 && o.Join == ""
+	for _, m := range founders {
+		hasID := m.ID == o.id() && (o.ID != 0 || isOnly)
+		if hasID || o.ID == 0 && m.Address == o.address(nil) {
+			return &m
 		}
+	}
+	return nil
+}
+
+// address returns this member's address, or "".
+func (o Options) address(founders []raft.Member) string {
+	if own := o.founder(founders); own != nil {
+		return own.Address
+	}
+	if o.Remote != nil {
+		return o.Remote.Address()
 	}
 	return o.Address
 }

@@ -24,7 +24,7 @@ func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched raft.Result, err 
 	if v.isClient {
 		return v.client.Query(ctx, nil)
 	}
-	if fetched.Index, err = v.client.Ready(ctx, v.PID()); err != nil {
+	if fetched.Index, err = v.member.Ready(ctx); err != nil {
 		return fetched, v.member.Explain(err)
 	}
 	v.hasCaughtUp.Store(true)

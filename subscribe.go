@@ -41,7 +41,8 @@ const backlogBytesMax = 64 << 20
 //
 // The actor gets one message at a time, so a slow one holds up no other. It may fall 64 MiB behind
 // a member in this process. A value of [Connect] keeps a copy of the state for each subscription,
-// as [Value.Watch] does, and continues at another member after a failure.
+// as [Value.Watch] does, and continues at another member after a failure. Outside AskRead, it begins
+// when a leader has answered, and may lack the commands of other processes until then.
 //
 // No message follows after stop, after another Subscribe of the actor to this value, or after the
 // actor has stopped or restarted. So subscribe when the actor gets Started.

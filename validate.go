@@ -23,43 +23,54 @@ func (o Options) members() (members []raft.Member, err error) {
 		faults = append(faults, errors.New("set Dir or Store, not both"))
 	}
 	if o.Join != "" {
-		if o.Founders != "" {
-			faults = append(faults, errors.New("set Join or Founders, not both: Join is for "+
-				"members that are added later"))
+		faults = append(faults, checkAddresses(o.Join))
+	}
+	switch {
+	case o.Founders != "":
+		if members, err = parseFounders(o.Founders); err != nil {
+			return nil, errors.Join(append(faults, err)...)
 		}
-		if o.Store != nil && o.ID == 0 {
-			faults = append(faults, errors.New("a member with Join and Store needs an ID"))
-		}
-		return nil, errors.Join(append(faults, checkAddresses(o.Join))...)
+	case o.Join == "":
+		members = []raft.Member{{ID: o.id(), Address: o.address(nil)}}
+	}
+	if o.Join != "" && o.founder(members) == nil {
+		return members, errors.Join(append(faults, o.checkJoiner())...)
+	}
+	return members, errors.Join(append(faults, o.checkFounder(members))...)
+}
+
+func (o Options) checkJoiner() (err error) {
+	if o.Store != nil && o.ID == 0 {
+		err = errors.New("a member with Join and Store needs an ID")
+	}
+	if o.Address == "" && o.Remote == nil {
+		err = errors.Join(err, errors.New("a member with Join needs an Address, at which the "+
+			"others reach it"))
+	}
+	return err
+}
+
+func (o Options) checkFounder(founders []raft.Member) (err error) {
+	switch own := o.founder(founders); {
+	case own == nil && o.ID == 0 && len(founders) > 1:
+		err = fmt.Errorf("ID is missing: which of the Founders %q is this process?", o.Founders)
+	case own == nil:
+		err = fmt.Errorf("member %d is not one of the Founders %q: check ID, or set Join", o.id(),
+			o.Founders)
+	case o.Address != "" && o.Address != own.Address:
+		err = fmt.Errorf("the Address is %q, but %q in Founders: use one address", o.Address,
+			own.Address)
 	}
 	if o.Learner {
-		faults = append(faults, errors.New("founders vote: a Learner needs Join"))
+		err = errors.Join(err, errors.New("founders vote: a Learner needs Join, and is no founder"))
 	}
-	if o.Founders == "" {
-		return []raft.Member{{ID: o.id(), Address: o.address(nil)}}, errors.Join(faults...)
-	}
-	if members, err = parseFounders(o.Founders); err != nil {
-		return nil, errors.Join(append(faults, err)...)
-	}
-	isFounder := slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == o.id() })
-	if address := o.address(members); isFounder && o.Address != "" && o.Address != address {
-		faults = append(faults, fmt.Errorf("the Address is %q, but %q in Founders: use one address",
-			o.Address, address))
-	}
-	if o.ID == 0 && len(members) > 1 {
-		return members, errors.Join(append(faults, fmt.Errorf("ID is missing: which of the "+
-			"Founders %q is this process?", o.Founders))...)
-	}
-	if !isFounder {
-		faults = append(faults, fmt.Errorf("member %d is not one of the Founders %q: check ID",
-			o.id(), o.Founders))
-	}
-	return members, errors.Join(faults...)
+	return err
 }
 
 func parseFounders(list string) (members []raft.Member, err error) {
-	for founder := range strings.SplitSeq(list, ",") {
-		number, address, _ := strings.Cut(strings.TrimSpace(founder), "=")
+	for _, founder := range splitList(list) {
+		number, address, _ := strings.Cut(founder, "=")
+		number, address = strings.TrimSpace(number), strings.TrimSpace(address)
 		id, invalid := strconv.ParseUint(number, 10, 64)
 		if invalid != nil || id == 0 || checkAddresses(address) != nil {
 			err = errors.Join(err, fmt.Errorf("invalid founder %q: want ID=HOST:PORT, for "+
@@ -74,10 +85,23 @@ func parseFounders(list string) (members []raft.Member, err error) {
 	return members, err
 }
 
+// splitList returns the elements of a list with commas or lines, or the list itself if it has none.
+func splitList(list string) (elements []string) {
+	for e := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == '\n' }) {
+		if e = strings.TrimSpace(e); e != "" {
+			elements = append(elements, e)
+		}
+	}
+	if len(elements) == 0 {
+		return []string{list}
+	}
+	return elements
+}
+
 // checkAddresses returns the errors of a list with commas.
 func checkAddresses(list string) (err error) {
-	for address := range strings.SplitSeq(list, ",") {
-		host, port, _ := net.SplitHostPort(strings.TrimSpace(address))
+	for _, address := range splitList(list) {
+		host, port, _ := net.SplitHostPort(address)
 		_, invalid := strconv.ParseUint(port, 10, 16)
 		if invalid != nil || host == "" || strings.Contains(host, "=") {
 			err = errors.Join(err, fmt.Errorf("invalid address %q: want HOST:PORT", address))
@@ -109,10 +133,6 @@ func (o Options) checkNetwork() error {
 			"Address, or no Listen, TLS and Insecure"))
 	case isNetwork && !isSecured:
 		faults = append(faults, errors.New("members with addresses need TLS, or Insecure: true"))
-	}
-	if o.Join != "" && o.Address == "" {
-		faults = append(faults, errors.New("a member with Join needs an Address, at which the "+
-			"others reach it"))
 	}
 	return errors.Join(faults...)
 }

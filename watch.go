@@ -52,10 +52,11 @@ func (v *Value[S, C, R]) watch(
 	if err := v.machine.codec.Unmarshal(fetched.Data, state); err != nil {
 		return false, err
 	}
+	commands := v.client.Applied(ctx, index+1) // of the group that has this state
 	if !yield(Change[S, C, R]{Index: uint64(index), State: state}, nil) {
 		return true, nil
 	}
-	for c, err := range v.client.Applied(ctx, index+1) {
+	for c, err := range commands {
 		if err != nil {
 			return false, err
 		}

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,16 @@ func (e *CompactedError) Error() string {
 // Is matches [ErrCompacted].
 func (e *CompactedError) Is(target error) bool { return target == ErrCompacted }
 
+// An otherGroupError has the remedy of a [CompactedError], but no index to continue from.
+type otherGroupError struct{}
+
+func (otherGroupError) Error() string {
+	return "the group was restored or recovered: query the machine for its state, and continue " +
+		"after the index of the answer"
+}
+
+func (otherGroupError) Is(target error) bool { return target == ErrCompacted }
+
 const (
 	// creditWindow limits the commands that wait for the loop, and creditWindowBytes their size
 	// before the last one.
@@ -55,11 +66,18 @@ const (
 // the subscription. A slow loop delays no other subscriber: the stream buffers up to 1,024
 // commands, or 4 MiB of them and one more, and the others stay in the log until that is compacted.
 //
+// A stream does not continue in a restored or recovered group. Its error matches [ErrCompacted].
+//
 // The data of a command is shared with the log and must not be changed. To keep many commands, copy
 // the parts that you need. Each loop over the sequence is a stream of its own.
 func (c *Client) Applied(ctx context.Context, from Index) iter.Seq2[Command, error] {
+	group := uint64(0)
+	if from > 1 {
+		group = c.groupID.Load()
+	}
 	return func(yield func(Command, error) bool) {
 		s := appliedStream{client: c, next: from, yield: yield, timeout: appliedTimeout}
+		s.group = group
 		if err := s.run(ctx); err != nil {
 			err = fmt.Errorf("raft: receiving applied commands from index %d: %w", s.next, err)
 			yield(Command{}, err)
@@ -80,6 +98,11 @@ type appliedStream struct {
 	// index that one of them has offered instead of next, or zero.
 	failures int
 	resume   Index
+
+	// group is the id of the group to which next belongs, or zero. metOtherGroup: a member that was
+	// tried since the last start has another one.
+	group         uint64
+	metOtherGroup bool
 
 	// messages come from the present member. number and bytes count its commands, up to granted and
 	// grantedBytes.
@@ -107,6 +130,9 @@ func (s *appliedStream) run(ctx context.Context) error {
 		if s.resume != 0 && s.failures >= len(members) {
 			return &CompactedError{Requested: s.next, FirstAvailable: s.resume}
 		}
+		if s.metOtherGroup && s.failures >= len(members) {
+			return otherGroupError{}
+		}
 		s.messages = nil
 		pause := min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax)
 		if _, err := s.receive(ctx, pause); err != nil {
@@ -130,17 +156,19 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 		}
 		switch m := message.(type) {
 		case *SubscriptionStarted:
-			if isStarted || s.next != 0 && uint64(s.next) != m.PreviousIndex+1 {
+			if isStarted || s.next != 0 && uint64(s.next) != m.PreviousIndex+1 ||
+				m.GroupId != nil && !s.acceptGroup(*m.GroupId) {
 				return 0, nil
 			}
 			isStarted, previous, s.next = true, m.PreviousIndex, Index(m.PreviousIndex+1)
-			s.failures, s.resume = 0, 0
+			s.failures, s.resume, s.metOtherGroup = 0, 0, false
 		case *Applied:
 			if !isStarted || m.PreviousIndex != previous || m.Index <= previous ||
 				m.Number != s.number+1 {
 				return 0, nil // a message was lost
 			}
 			previous, s.next, s.number = m.Index, Index(m.Index+1), m.Number
+			s.group = cmp.Or(s.group, m.GroupId)
 			s.bytes += m.CreditBytes()
 			s.isEnded = !s.yield(Command{
 				Index: s.next - 1, Term: Term(m.Term), Time: time.Unix(0, m.TimeUnixNano).UTC(),
@@ -221,6 +249,13 @@ func (s *appliedStream) receive(ctx context.Context, timeout time.Duration) (any
 	case <-s.client.closed:
 		return nil, ErrClosed
 	}
+}
+
+// acceptGroup reports whether the indices of a member's group continue the stream.
+func (s *appliedStream) acceptGroup(id uint64) bool {
+	s.group = cmp.Or(s.group, id)
+	s.metOtherGroup = s.metOtherGroup || id != 0 && id != s.group
+	return id == s.group
 }
 
 // grantCredit grants another window when half of the last one is used up.

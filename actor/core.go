@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -20,6 +21,7 @@ type core struct {
 	self    *actor.PID
 	mailbox *mailbox.Mailbox
 	storage node.Storage
+	keeper  keeper.Keeper // or nil
 	// node is for reading. A part that has events for it is handed the raft actor's step.
 	node *node.Node
 	// clock counts the handled ticks.
@@ -36,7 +38,17 @@ type core struct {
 	problems reportedProblems
 }
 
-func (c *core) publish(event any) { c.events.Post(event) }
+func (c *core) publish(event any) {
+	c.events.Post(event)
+	c.notify(event)
+}
+
+// notify passes an event to the keeper only.
+func (c *core) notify(event any) {
+	if c.keeper != nil {
+		c.keeper.OnEvent(event)
+	}
+}
 
 // time returns the wall clock in nanoseconds since 1970. Under a test's scheduler, it returns the
 // time in ticks.

@@ -110,6 +110,8 @@ const (
 	Problem_DIVERGED             = raftpb.Problem_DIVERGED
 	Problem_TRANSPORT            = raftpb.Problem_TRANSPORT
 	Problem_UPGRADING            = raftpb.Problem_UPGRADING
+	Problem_CATCHING_UP          = raftpb.Problem_CATCHING_UP
+	Problem_AWAITING_VOTE        = raftpb.Problem_AWAITING_VOTE
 )
 
 // MemberInfo_State is the state in a [MemberInfo].

@@ -45,7 +45,7 @@ func (e *UnhealthyError) Is(target error) bool {
 				return true
 			}
 		case Problem_NO_LEADER, Problem_MACHINE_STALLED, Problem_MACHINE_BEHIND,
-			Problem_STORAGE_STALLED,
+			Problem_STORAGE_STALLED, Problem_CATCHING_UP, Problem_AWAITING_VOTE,
 			Problem_REMOVED, Problem_INCARNATION_REJECTED, Problem_OVERLOADED:
 			if target == ErrNotReady {
 				return true

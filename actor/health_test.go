@@ -166,7 +166,7 @@ func TestAMachineThatHasASnapshotToRestoreIsBehind(t *testing.T) {
 	f.hold(leader, "/applier")
 	f.spawn(leader, &journal{})
 	f.pass(10)
-	f.unwell(leader, Problem_MACHINE_BEHIND)
+	f.unwell(leader, Problem_MACHINE_BEHIND, Problem_CATCHING_UP)
 	f.bad(leader, true, false)
 	if s := f.status(leader); s.AppliedIndex != 0 || s.Leader != uint64(next) {
 		t.Errorf("%d is applied, and %d leads", s.AppliedIndex, s.Leader)

@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -36,7 +37,7 @@ func (r *raftActor) recoverPanic() {
 // start opens the member and starts its children. An error fails the member.
 func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
-	r.self = ctx.Self()
+	r.self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
 	if r.cfg.scheduler == nil {
 		running.add(&r.core)
 	}
@@ -47,7 +48,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.stats.IsRestoring.Store(from > 0)
 	r.hub.Start(subscribe.Config{
 		System: r.system, Member: r.self, Stats: &r.stats, SubscribersMax: r.cfg.SubscribersMax,
-		Applied: from,
+		Applied: from, GroupID: r.publishedStatus.groupID,
 	}, func(hub actor.Producer) *actor.PID { return r.children.spawnChild("subscriptions", hub) })
 	r.mailbox = mailbox.FromContext(ctx)
 	r.mailbox.Intercept(r.inline.handle)
@@ -117,7 +118,7 @@ func (r *raftActor) fail(err error) {
 		}()
 	}
 	r.disconnect()
-	r.children.ctx.Stop(r.self)
+	r.children.ctx.Stop(r.children.ctx.Self())
 }
 
 // stop rejects all pending requests.
@@ -149,6 +150,7 @@ func (r *raftActor) close() {
 			r.logger.Error("closing the storage", "error", err)
 		}
 	}
+	r.notify(keeper.Stopped{Self: r.children.ctx.Self()})
 	r.children.stopMeter()
 	r.events.Close()
 	r.logger.Close()

@@ -41,6 +41,7 @@ func (r *raftActor) perform(actions []node.Action) {
 		case *node.Accepted:
 			r.executor.onAccepted(a)
 		case *node.ReadReady:
+			r.catchUp.onReadIndex(a.Index)
 			r.executor.onReadReady(a)
 		case *node.ReadEntries:
 			r.feed.readEntries(a)
@@ -84,6 +85,7 @@ func (r *raftActor) performNotification(a node.Action) {
 	case *node.ProtocolViolation:
 		r.faults.reportFault(a)
 	case *node.StorageOutdated:
+		r.catchUp.restart()
 		r.identity.storageOutdated(a)
 	case *node.DiskStalled:
 		r.notices.diskStalled(a)

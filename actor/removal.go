@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 )
 
@@ -127,6 +128,9 @@ func (d *removalDetector) onStatus(s *Status) {
 	isSameGroup := s.GroupId == d.publishedStatus.groupHash
 	if isMember && m.ID != d.cfg.ID && isSameGroup && s.Address != "" {
 		d.addresses.move(m, s.Address)
+	}
+	if s.Role == Status_LEADER && (isSameGroup || d.publishedStatus.groupHash == 0) {
+		d.notify(keeper.LeaderFound{Address: s.Address})
 	}
 	switch {
 	case d.node.Leader() != node.None || s.Leader == 0 || Term(s.Term) < d.node.Term():

@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/mailbox"
 )
 
@@ -46,6 +47,7 @@ func trySpawn(
 	if err != nil {
 		return nil, err
 	}
+	r.keeper, _ = parent.(keeper.Keeper)
 	if err := r.open(); err != nil {
 		return nil, err
 	}
@@ -102,7 +104,10 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 	options := mailbox.Options{
 		Classify: classify, Copy: request.Copy,
 		Overloaded: func(m any) any { return request.RejectUnqueued(&r.stats, m) },
-		DeadLetter: async.SendDeadLetter, Reply: async.Send,
+		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
+			async.SendDeadLetter(system, actor.NewPID(async.Address(system), self.Id), message)
+		},
+		Reply:        async.Send,
 		Dropped:      func(any) { r.stats.Count(stats.PeerDropped) },
 		PeerBytesMax: r.cfg.PeerBytesMax,
 		RequestsMax:  r.cfg.RequestsMax, RequestBytesMax: r.cfg.RequestBytesMax,

@@ -56,7 +56,7 @@ func TestALeaderWhoseDiskStallsGivesUpAndSaysSo(t *testing.T) {
 			f.bad(leader, true, false)
 			f.until("another leader", func() bool { l := f.leader(); return l != 0 && l != leader })
 			f.apply(f.leader(), "b")
-			f.unwell(leader, Problem_STORAGE_STALLED)
+			f.unwell(leader, Problem_STORAGE_STALLED, Problem_CATCHING_UP)
 			f.noReply(in)
 
 			f.store(leader).slow = false

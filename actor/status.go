@@ -49,6 +49,13 @@ func (p *publishedStatus) latestSnapshot() node.SnapshotMeta {
 	return p.snapshot
 }
 
+// groupID returns Status.GroupId. It is safe for concurrent use.
+func (p *publishedStatus) groupID() uint64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.groupHash
+}
+
 func (p *publishedStatus) stop() {
 	p.mu.Lock()
 	p.hasEnded = true

@@ -15,6 +15,7 @@ type statusReporter struct {
 	admitted         *admittedRequests
 	hub              *subscribe.Hub
 	transportReports *transportReports
+	catchUp          *catchUp
 
 	recorded *stats.LogRecorder
 }
@@ -41,7 +42,10 @@ func (r *statusReporter) status() *Status {
 		s.Address = transport.Address()
 	}
 	s.Problems = slices.Concat(s.Problems, r.cfg.problems(s), r.cfg.configProblems(s),
-		r.transportReports.problems(s))
+		r.transportReports.problems(s), r.catchUp.problemsOf(s))
+	if r.keeper != nil {
+		s.Problems = append(s.Problems, r.keeper.Problems(s)...)
+	}
 	return s
 }
 

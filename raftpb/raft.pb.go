@@ -477,6 +477,10 @@ const (
 	Problem_TRANSPORT Problem_Kind = 20
 	// This member has a newer version than other members. Commands that need it are rejected.
 	Problem_UPGRADING Problem_Kind = 21
+	// The member has not reached the leader's commit index since its start, or since it was cut off.
+	Problem_CATCHING_UP Problem_Kind = 22
+	// The member is meant to vote, and does not yet. Do not stop another member.
+	Problem_AWAITING_VOTE Problem_Kind = 23
 )
 
 // Enum value maps for Problem_Kind.
@@ -504,6 +508,8 @@ var (
 		19: "DIVERGED",
 		20: "TRANSPORT",
 		21: "UPGRADING",
+		22: "CATCHING_UP",
+		23: "AWAITING_VOTE",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":     0,
@@ -528,6 +534,8 @@ var (
 		"DIVERGED":             19,
 		"TRANSPORT":            20,
 		"UPGRADING":            21,
+		"CATCHING_UP":          22,
+		"AWAITING_VOTE":        23,
 	}
 )
 
@@ -1392,6 +1400,9 @@ type SubscriptionStarted struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The first Applied has a higher index than this, and has it as its previous_index.
 	PreviousIndex uint64 `protobuf:"varint,1,opt,name=previous_index,json=previousIndex,proto3" json:"previous_index,omitempty"`
+	// As in Status. After a restore or a recovery, the group has another id, and its indices mean
+	// other commands: get its state again. Unset from members of older releases.
+	GroupId       *uint64 `protobuf:"fixed64,2,opt,name=group_id,json=groupId,proto3,oneof" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1433,6 +1444,13 @@ func (x *SubscriptionStarted) GetPreviousIndex() uint64 {
 	return 0
 }
 
+func (x *SubscriptionStarted) GetGroupId() uint64 {
+	if x != nil && x.GroupId != nil {
+		return *x.GroupId
+	}
+	return 0
+}
+
 // Applied is an applied command. Entries that are no commands have no Applied, so indices may skip
 // numbers. If previous_index is not the index of the last message, a message was lost. Several
 // subscribers in a process may receive the same message.
@@ -1446,7 +1464,9 @@ type Applied struct {
 	Number uint64 `protobuf:"varint,5,opt,name=number,proto3" json:"number,omitempty"`
 	// The time when the leader accepted the command, in nanoseconds since 1970, UTC. It never
 	// decreases.
-	TimeUnixNano  int64 `protobuf:"varint,6,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
+	TimeUnixNano int64 `protobuf:"varint,6,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
+	// As in SubscriptionStarted.
+	GroupId       uint64 `protobuf:"fixed64,7,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1519,6 +1539,13 @@ func (x *Applied) GetNumber() uint64 {
 func (x *Applied) GetTimeUnixNano() int64 {
 	if x != nil {
 		return x.TimeUnixNano
+	}
+	return 0
+}
+
+func (x *Applied) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
 	}
 	return 0
 }
@@ -3274,16 +3301,19 @@ const file_actor_raft_proto_rawDesc = "" +
 	".actor.PIDR\n" +
 	"subscriber\x12\x13\n" +
 	"\x05up_to\x18\x02 \x01(\x04R\x04upTo\x12\x1e\n" +
-	"\vup_to_bytes\x18\x03 \x01(\x04R\tupToBytes\"<\n" +
+	"\vup_to_bytes\x18\x03 \x01(\x04R\tupToBytes\"i\n" +
 	"\x13SubscriptionStarted\x12%\n" +
-	"\x0eprevious_index\x18\x01 \x01(\x04R\rpreviousIndex\"\xb2\x01\n" +
+	"\x0eprevious_index\x18\x01 \x01(\x04R\rpreviousIndex\x12\x1e\n" +
+	"\bgroup_id\x18\x02 \x01(\x06H\x00R\agroupId\x88\x01\x01B\v\n" +
+	"\t_group_id\"\xcd\x01\n" +
 	"\aApplied\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12%\n" +
 	"\x0eprevious_index\x18\x03 \x01(\x04R\rpreviousIndex\x12\x18\n" +
 	"\acommand\x18\x04 \x01(\fR\acommand\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\x04R\x06number\x12$\n" +
-	"\x0etime_unix_nano\x18\x06 \x01(\x03R\ftimeUnixNano\"\xfe\x01\n" +
+	"\x0etime_unix_nano\x18\x06 \x01(\x03R\ftimeUnixNano\x12\x19\n" +
+	"\bgroup_id\x18\a \x01(\x06R\agroupId\"\xfe\x01\n" +
 	"\x11SubscriptionEnded\x12>\n" +
 	"\x06reason\x18\x01 \x01(\x0e2&.raftactor.v1.SubscriptionEnded.ReasonR\x06reason\x12!\n" +
 	"\fresume_index\x18\x02 \x01(\x04R\vresumeIndex\x12\x16\n" +
@@ -3416,11 +3446,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\x84\x04\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xa8\x04\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x98\x03\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xbc\x03\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3445,7 +3475,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"OVERLOADED\x10\x12\x12\f\n" +
 	"\bDIVERGED\x10\x13\x12\r\n" +
 	"\tTRANSPORT\x10\x14\x12\r\n" +
-	"\tUPGRADING\x10\x15\"\x9b\x04\n" +
+	"\tUPGRADING\x10\x15\x12\x0f\n" +
+	"\vCATCHING_UP\x10\x16\x12\x11\n" +
+	"\rAWAITING_VOTE\x10\x17\"\x9b\x04\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -3618,6 +3650,7 @@ func file_actor_raft_proto_init() {
 		return
 	}
 	file_actor_raft_proto_msgTypes[0].OneofWrappers = []any{}
+	file_actor_raft_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -72,3 +72,6 @@ func (t transport) Register(group string, id node.ID, inbox node.Receiver) (node
 	}
 	return l, nil
 }
+
+// Cluster returns the name of the cluster, to which a value binds its directory.
+func (t transport) Cluster() string { return t.remote.cfg.ClusterID }

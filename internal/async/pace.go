@@ -108,7 +108,7 @@ func (w *window) drain(system *actor.ActorSystem, address string) {
 	w.isGone.Store(true)
 }
 
-// A marker is a message without an effect that reports when it is encoded.
+// A marker is a message that reports when it is encoded.
 type marker struct {
 	message  proto.Message
 	onEncode func()

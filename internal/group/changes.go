@@ -36,7 +36,26 @@ func (m *Member) AddVoter(ctx context.Context, id uint64, address string) error 
 
 // Remove removes a member from the group.
 func (m *Member) Remove(ctx context.Context, id uint64) error {
-	return m.client.RemoveMember(ctx, raft.ID(id))
+	if m.isClient || raft.ID(id) != m.id {
+		return m.client.RemoveMember(ctx, raft.ID(id))
+	}
+	// A member that is removed may get no reply, and has no leader to ask again.
+	for {
+		own, err := m.Status(ctx)
+		if err == nil && has(own, raft.Problem_REMOVED) {
+			return nil
+		}
+		limited, cancel := context.WithTimeout(ctx, stepTimeout)
+		err = m.client.RemoveMember(limited, m.id)
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
+		if ctx.Err() != nil { // an earlier attempt may have arrived
+			return fmt.Errorf("raftactor: removing this member: %w: %w (%v)", raft.ErrUnknown,
+				ctx.Err(), err)
+		}
+	}
 }
 
 // Leave removes this member from the group, and closes it.
@@ -44,8 +63,11 @@ func (m *Member) Leave(ctx context.Context) error {
 	if m.isClient {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
 	}
-	if err := m.Remove(ctx, uint64(m.id)); err != nil {
-		return err
+	if !m.hasLeft.Load() {
+		if err := m.Remove(ctx, uint64(m.id)); err != nil {
+			return err
+		}
+		m.hasLeft.Store(true)
 	}
 	err := m.Close(ctx)
 	if m.idFile != "" {

@@ -1,17 +1,16 @@
 package group
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/persist"
 )
 
 const (
@@ -33,23 +32,18 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 			return raft.ID(number), nil
 		}
 	}
-	store, isDurable := m.host.Store.(*persist.Store)
-	hasData := isDurable &&
-		slices.Contains(store.Members(), persist.MemberName{Group: m.name, ID: raft.ID(cfg.ID)})
+	id := raft.ID(cfg.ID)
+	hasData := id != 0 && m.host.Stored(m.name, id).LastIndex > 0
 	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
 	defer cancel()
-	client := raft.NewClient(m.system, m.contacts...)
-	defer client.Close()
-	id := raft.ID(cfg.ID)
-	group, err := firstStatus(ctx, client, m.contacts)
-	if errors.Is(err, raft.ErrStopped) && sleep(ctx, settlePauseMax) == nil {
-		group, err = firstStatus(ctx, client, m.contacts) // its member may have been starting
-	}
+	group, err := m.findGroup(ctx)
 	switch {
-	case err != nil && hasData: // a founder that now starts with Join, before the others
-		return id, nil
+	case err != nil && (hasData || id != 0 && len(cfg.Founders) > 0):
+		return id, nil // processes start in any order, and the member joins later
 	case err != nil:
 		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", cfg.Join, err)
+	case group.Role != raft.Status_LEADER && id != 0 && len(cfg.Founders) > 0:
+		return id, nil
 	}
 	running := m.newClient(membersAt(m.name, group.Address)...)
 	defer running.Close()
@@ -60,6 +54,22 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 		err = os.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
 	}
 	return id, err
+}
+
+// findGroup returns the leader's status, because another member may have missed a removal. Without
+// a leader, it returns the status of any contact.
+func (m *Member) findGroup(ctx context.Context) (*raft.Status, error) {
+	outsider := m.outsider()
+	defer outsider.client.Close()
+	status, err := outsider.Status(ctx)
+	if errors.Is(err, raft.ErrStopped) && sleep(ctx, pauseMax) == nil {
+		status, err = outsider.Status(ctx) // its member may have been starting
+	}
+	if err != nil {
+		return nil, err
+	}
+	leader, _ := outsider.findLeader(ctx, status)
+	return cmp.Or(leader, status), nil
 }
 
 // addSelf returns the ID of this member in a group, and adds the member if necessary.
@@ -90,5 +100,15 @@ func addSelf(
 		if !errors.Is(err, raft.ErrFailedPrecondition) || id == newest+joinersMax {
 			return id, err
 		}
+	}
+}
+
+// sleep waits for a duration, or returns the context's error.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }

@@ -1,12 +1,14 @@
 package group
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/host"
 )
 
@@ -17,16 +19,17 @@ type Member struct {
 	name   string // of the group
 	id     raft.ID
 	pid    *actor.PID
+	// addressed replaces a pid without an address, once the program has received it.
+	addressed atomic.Pointer[actor.PID]
 	// contacts are members of the group at the addresses given to Connect or Options.Join.
 	contacts []*actor.PID
 	client   *raft.Client
 	version  uint32
 	host     *host.Host
-	// rejectedBy is the address of a member that expects the former storage of this one, or nil.
-	rejectedBy atomic.Pointer[string]
-	// isSettling: a goroutine brings this member into the group.
-	isSettling atomic.Bool
-	idFile     string // empty if the member has no directory, or has not joined
+	// lastHeard is the address of a member that runs without this one, or nil.
+	lastHeard atomic.Pointer[string]
+	hasLeft   atomic.Bool
+	idFile    string // empty if the member has no directory, or has not joined
 	// running is done when the member in this process fails or is closed. Its cause is the failure.
 	running context.Context
 	stop    context.CancelCauseFunc
@@ -40,8 +43,20 @@ type Member struct {
 // Name returns the name of the group.
 func (m *Member) Name() string { return m.name }
 
-// PID returns the raft actor.
-func (m *Member) PID() *actor.PID { return m.pid }
+// PID returns the raft actor. If that has started without an address, it gets the first one that
+// its actor system has.
+func (m *Member) PID() *actor.PID {
+	if m.pid.Address != async.NoAddress {
+		return m.pid
+	}
+	if address := async.Address(m.system); address != async.NoAddress && m.running.Err() == nil {
+		m.addressed.CompareAndSwap(nil, actor.NewPID(address, m.pid.Id))
+	}
+	return cmp.Or(m.addressed.Load(), m.pid)
+}
+
+// Ready waits until the member has applied all acknowledged commands, and returns its index.
+func (m *Member) Ready(ctx context.Context) (raft.Index, error) { return m.client.Ready(ctx, m.pid) }
 
 // Client returns the client whose requests end with the member.
 func (m *Member) Client() *raft.Client { return m.client }

@@ -3,16 +3,12 @@ package group
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/persist"
 )
 
 // Config has the settings of a member, as in raftactor.Options. They are valid.
@@ -38,7 +34,6 @@ func Start(
 		m.stop(nil)
 		return nil, errors.Join(err, h.Close(context.Background()))
 	}
-	go m.settle(cfg.Learner)
 	return m, nil
 }
 
@@ -48,8 +43,15 @@ func Connect(
 ) *Member {
 	m := newMember(system, h, name, version)
 	m.contacts = membersAt(name, splitAddresses(addresses)...)
-	m.pid, m.client, m.isClient = m.contacts[0], m.newClient(m.contacts...), true
-	return m
+	return m.outsider()
+}
+
+// outsider returns the way to the contacts that does not lead through this member.
+func (m *Member) outsider() *Member {
+	o := newMember(m.system, m.host, m.name, m.version)
+	o.contacts, o.isClient = m.contacts, true
+	o.pid, o.client = m.contacts[0], m.newClient(m.contacts...)
+	return o
 }
 
 func newMember(system *actor.ActorSystem, h *host.Host, name string, version uint32) *Member {
@@ -59,35 +61,33 @@ func newMember(system *actor.ActorSystem, h *host.Host, name string, version uin
 	return m
 }
 
-func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
-	founders, contacts := cfg.Founders, splitAddresses(cfg.Join)
-	if _, err := os.Stat(filepath.Join(cfg.Dir, persist.RepairedFile)); err == nil && cfg.Dir != "" {
-		for _, founder := range founders {
-			contacts = append(contacts, founder.Address)
-		}
-		founders = nil // the member founds no group, because others may have its data
+func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
+	contacts := cfg.contacts()
+	m.contacts = membersAt(m.name, contacts...)
+	founders, err := m.identify(cfg)
+	if err != nil {
+		return err
 	}
-	m.id, m.contacts = raft.ID(max(cfg.ID, 1)), membersAt(m.name, contacts...)
-	if cfg.Join != "" {
-		if cfg.Dir != "" {
-			m.idFile = filepath.Join(cfg.Dir, m.name+".member")
-		}
-		if m.id, err = m.join(cfg); err != nil {
-			return err
-		}
-	}
-	// Events may use them before Spawn returns.
-	m.pid = actor.NewPID(async.Address(m.system), raft.Name(m.name, m.id))
-	m.client = m.newClient(m.pid)
-	context.AfterFunc(m.running, m.client.Close) // requests end with those of a failed member
-	m.settleOnEvents(cfg.Learner)
-	_, err = raft.Spawn(m.system.Root, raft.Config{
+	life := newLife(m, cfg.Learner)
+	m.pid, err = raft.Spawn(life, raft.Config{
 		Group: m.name, ID: m.id, Members: founders, Contacts: contacts,
 		Store: m.host.Store, Transport: m.host.Transport,
 		Version: cfg.Version, Limits: cfg.Limits, Logger: cfg.Logger,
 		OnFailure: m.stop, OnStopped: m.onStopped,
 	}, newMachine)
+	if err != nil {
+		return err
+	}
+	m.pid = actor.NewPID(m.pid.Address, m.pid.Id)
 	// Another member may have this name later.
 	m.process, _ = m.system.ProcessRegistry.GetLocal(m.pid.Id)
-	return err
+	m.client = m.newClient(m.pid)
+	context.AfterFunc(m.running, m.client.Close) // requests end with those of a failed member
+	if founders == nil && cfg.isFounder() {
+		if err := m.checkRivals(cfg); err != nil {
+			return errors.Join(err, m.Close(context.Background()))
+		}
+	}
+	go life.run(m.running)
+	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -18,7 +17,11 @@ func (m *Member) Status(ctx context.Context) (*raft.Status, error) {
 	if m.isClient {
 		return firstStatus(ctx, m.client, m.contacts)
 	}
-	return m.client.Status(ctx, m.pid)
+	status, err := m.client.Status(ctx, m.pid)
+	if failure := m.Err(); err != nil && failure != nil {
+		err = fmt.Errorf("%w: the member has failed: %w", raft.ErrStopped, failure)
+	}
+	return status, err
 }
 
 // statusOf returns the status of another member of the same group.
@@ -34,36 +37,11 @@ func (m *Member) statusOf(
 
 // LeaderStatus returns the group's status as the leader sees it.
 func (m *Member) LeaderStatus(ctx context.Context) (*raft.Status, error) {
-	status, err := m.Status(ctx)
+	own, err := m.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	own, others := status, slices.Clone(m.contacts)
-	if address := m.rejectedBy.Load(); address != nil {
-		others = append(others, membersAt(m.name, splitAddresses(*address)...)...)
-	}
-	for _, peer := range status.Members {
-		if peer.Id != status.Id {
-			others = append(others, m.peer(status, peer.Id))
-		}
-	}
-	for _, other := range others {
-		if status.Leader != 0 { // this member may not know the leader yet
-			break
-		}
-		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-		if s, err := m.statusOf(ctx, own, other); err == nil {
-			status = s
-		}
-		cancel()
-	}
-	switch status.Leader {
-	case 0:
-		return nil, errors.New("raftactor: the group has no leader")
-	case status.Id:
-		return status, nil
-	}
-	return m.statusOf(ctx, own, m.peer(status, status.Leader))
+	return m.findLeader(ctx, own)
 }
 
 // MemberStatus returns the group's status as another member sees it.
@@ -80,6 +58,9 @@ const statusTimeout = time.Second
 
 // peer returns a member in a status.
 func (m *Member) peer(status *raft.Status, id uint64) *actor.PID {
+	if id == status.Id && status.Address != "" { // the configuration may have a former one
+		return actor.NewPID(status.Address, raft.Name(status.Group, raft.ID(id)))
+	}
 	address := m.pid.Address
 	for _, peer := range status.Members {
 		if peer.Id == id {
@@ -92,6 +73,11 @@ func (m *Member) peer(status *raft.Status, id uint64) *actor.PID {
 // Health returns nil if the member in this process has no problems, and [raft.Health]'s error
 // otherwise.
 func (m *Member) Health(ctx context.Context) error {
+	if failure := m.Err(); failure != nil {
+		return &raft.UnhealthyError{Member: m.pid, Problems: []*raft.Problem{{
+			Kind: raft.Problem_STOPPED, Detail: "it has failed: " + failure.Error(),
+		}}}
+	}
 	return raft.Health(ctx, m.system, m.pid)
 }
 

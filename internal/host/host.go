@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -33,6 +34,7 @@ type Config struct {
 type Host struct {
 	Store     raft.Store
 	Transport raft.Transport
+	own       *persist.Store // that of Config.Dir, or nil
 
 	// releases are in the order of their calls. Each has an effect only once.
 	releases []func(context.Context) error
@@ -57,8 +59,13 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		if err != nil {
 			return nil, errors.Join(err, h.Close(context.Background()))
 		}
-		h.Store = store.store
+		h.Store, h.own = store.store, store.store
 		h.onClose(func(context.Context) error { return store.release() })
+		if t, ok := h.Transport.(interface{ Cluster() string }); ok && t.Cluster() != "" {
+			if err := h.own.BindCluster(t.Cluster()); err != nil {
+				return nil, errors.Join(err, h.Close(context.Background()))
+			}
+		}
 	}
 	if h.Store == nil {
 		h.Store = raft.NewMemoryStore()

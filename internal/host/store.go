@@ -45,6 +45,10 @@ func acquireStore(system *actor.ActorSystem, dir string, to hclog.Logger) (*shar
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.users == 0 {
+		if err := checkSpelling(dir); err != nil {
+			s.unhold()
+			return nil, err
+		}
 		s.logger = logging.NewQueue(to, system)
 		defer s.logger.Flush()
 		if s.store, err = persist.Open(dir, persist.Options{Logger: s.logger}); err != nil {

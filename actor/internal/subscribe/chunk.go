@@ -15,6 +15,7 @@ import (
 type chunk struct {
 	lo, hi   node.Index
 	commands []machine.Command // aliases the log, whose data is immutable
+	group    uint64
 	// copies has the data of the commands that were sent. All subscribers share it.
 	copies [][]byte
 
@@ -74,7 +75,7 @@ func (c *chunk) messages(first, end int, previous node.Index, number uint64) []r
 			c.copies[first+k] = slices.Clip(data[from:])
 		}
 		m.Index, m.Term, m.Command = uint64(command.Index), uint64(command.Term), c.copies[first+k]
-		m.TimeUnixNano = command.Time.UnixNano()
+		m.TimeUnixNano, m.GroupId = command.Time.UnixNano(), c.group
 		m.PreviousIndex, m.Number = uint64(previous), number
 		previous = command.Index
 	}

@@ -52,7 +52,7 @@ func TestChunksLeaveOutWhatIsNotPublished(t *testing.T) {
 		t.Errorf("%d were given, up to %d, want 2 up to 11", n, sub.next)
 	}
 	want := []proto.Message{
-		&raftpb.SubscriptionStarted{PreviousIndex: 3},
+		&raftpb.SubscriptionStarted{PreviousIndex: 3, GroupId: new(uint64(0))},
 		&raftpb.Applied{Index: 5, Term: 2, PreviousIndex: 3, Number: 1, Command: []byte("a")},
 		&raftpb.Applied{Index: 9, Term: 3, PreviousIndex: 5, Number: 2, Command: []byte("b")},
 	}

@@ -25,6 +25,7 @@ import (
 // sends the chunk to all subscriptions whose next index is in it. So it has one chunk in memory,
 // and each subscriber has what its credit allows.
 type Hub struct {
+	groupID        func() uint64
 	system         *actor.ActorSystem
 	stats          *stats.Member
 	member, self   *actor.PID // the raft actor and this one
@@ -92,6 +93,9 @@ const (
 
 // Config has what a hub needs of its member.
 type Config struct {
+	// GroupID returns Status.GroupId. It is safe for concurrent use.
+	GroupID func() uint64
+
 	System         *actor.ActorSystem
 	Member         *actor.PID // the raft actor
 	Stats          *stats.Member
@@ -102,6 +106,7 @@ type Config struct {
 
 // Start opens the hub, and has spawn start its actor.
 func (h *Hub) Start(cfg Config, spawn func(actor.Producer) *actor.PID) {
+	h.groupID = cfg.GroupID
 	h.system, h.stats, h.member = cfg.System, cfg.Stats, cfg.Member
 	h.subscribersMax, h.open = cfg.SubscribersMax, true
 	h.subscriptions = map[subscriberKey]*subscription{}
@@ -209,7 +214,13 @@ func (h *Hub) removeTerminated(m *actor.Terminated) {
 		return
 	}
 	if m.Why == actor.TerminatedReason_AddressTerminated && async.IsRemoting(process) {
-		s.send(process, s.disconnected())
+		end := s.disconnected()
+		s.reply(end)
+		async.SendUntilConnected(h.system, s.subscriber, process, end, func() bool {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			return h.subscriptions[h.keyOf(s.subscriber)] == nil
+		})
 	}
 	h.remove(s)
 }
@@ -236,6 +247,7 @@ func (h *Hub) publish(m *LogChunk) error {
 	if err := h.chunk.fill(m); err != nil {
 		return err
 	}
+	h.chunk.group = h.groupID()
 	defer h.chunk.clear()
 	left := ChunkMessagesMax
 	for e, rest := h.ready.Front(), h.ready.Len(); rest > 0 && left > 0; rest-- {

@@ -46,6 +46,7 @@ type subscription struct {
 	next, previous node.Index
 	first          node.Index // the index from which the subscription started
 	started        bool       // SubscriptionStarted was sent
+	group          uint64     // the id at that time
 	// requester is the sender of the Subscribe until it has a reply, if it is another actor.
 	requester *actor.PID
 }
@@ -102,7 +103,9 @@ func (s *subscription) reply(message any) {
 func (s *subscription) start(process actor.Process) {
 	if !s.started {
 		s.started = true
-		s.send(process, &raftpb.SubscriptionStarted{PreviousIndex: uint64(s.previous)})
+		s.send(process, &raftpb.SubscriptionStarted{
+			PreviousIndex: uint64(s.previous), GroupId: new(s.group),
+		})
 	}
 }
 

@@ -1,0 +1,64 @@
+package raft
+
+import (
+	"sync/atomic"
+
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/node"
+)
+
+// catchUp finds out when the machine has reached the leader's commit index, after the start and
+// after each longer time without a leader. A heartbeat does not show that: it has no index beyond
+// the follower's log. A read index does.
+type catchUp struct {
+	*core
+	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
+	target atomic.Uint64
+	isDone bool
+	// askAt is the time of the next request for a read index, in ticks.
+	askAt int64
+}
+
+func (c *catchUp) restart() {
+	c.target.Store(0)
+	c.isDone = false
+}
+
+// needsReadIndex reports whether the member has to ask for a read index now.
+func (c *catchUp) needsReadIndex() bool {
+	if c.target.Load() != 0 || c.clock < c.askAt || c.node.Leader() == node.None ||
+		c.node.Configuration().Group == 0 {
+		return false
+	}
+	c.askAt = c.clock + int64(c.cfg.ticks(c.cfg.HeartbeatInterval))
+	return true
+}
+
+func (c *catchUp) onReadIndex(index Index) {
+	if !c.isDone {
+		c.target.CompareAndSwap(0, uint64(index))
+	}
+}
+
+// update notifies the keeper when the machine has reached the target.
+func (c *catchUp) update(applied Index) {
+	if target := c.target.Load(); !c.isDone && target != 0 && uint64(applied) >= target {
+		c.isDone = true
+		c.notify(keeper.CaughtUp{})
+	}
+}
+
+// problemsOf returns the problem of a member that has a leader, and has not caught up. It is safe
+// for concurrent use.
+func (c *catchUp) problemsOf(s *Status) []*Problem {
+	switch target := c.target.Load(); {
+	case s.Leader == 0:
+	case target == 0:
+		return []*Problem{newProblem(Problem_CATCHING_UP, 0,
+			"catching up: the leader has not confirmed its commit index yet")}
+	case s.AppliedIndex < target:
+		return []*Problem{newProblem(Problem_CATCHING_UP, 0,
+			"catching up: %d of %d entries are applied", s.AppliedIndex, target)}
+	}
+	return nil
+}

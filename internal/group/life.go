@@ -1,0 +1,160 @@
+package group
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
+)
+
+const (
+	// pauseMin and pauseMax are the pauses before a step is tried again.
+	pauseMin, pauseMax = 20 * time.Millisecond, time.Second
+	// stepTimeout limits a request to the leader, which may have changed meanwhile.
+	stepTimeout = 2 * time.Second
+)
+
+// A life takes the steps of a member from its start to its end. It is the parent for raft.Spawn, so
+// the member's events wake it. It does not poll while there is nothing to do.
+type life struct {
+	actor.SpawnerContext
+	member    *Member
+	isLearner bool
+	woken     chan struct{}
+
+	hasNews, hasJoined atomic.Bool
+	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
+	// learner now, an operator has demoted it, which holds until the next start.
+	votedAs atomic.Uint64
+	// failure is the error of the last step, or nil.
+	failure atomic.Pointer[error]
+}
+
+var _ keeper.Keeper = (*life)(nil)
+
+func newLife(m *Member, isLearner bool) *life {
+	return &life{
+		SpawnerContext: m.system.Root, member: m, isLearner: isLearner,
+		woken: make(chan struct{}, 1),
+	}
+}
+
+// OnEvent implements [keeper.Keeper].
+func (l *life) OnEvent(event any) {
+	switch e := event.(type) {
+	case *raft.IncarnationRejected:
+		l.onNews(e.Address)
+	case keeper.LeaderFound:
+		l.onNews(e.Address)
+	case keeper.Stopped:
+		if pid := l.member.addressed.Load(); pid != nil {
+			e.Self.Address = pid.Address
+		}
+	case *raft.Removed:
+		l.votedAs.Store(0)
+	case *raft.LeaderChanged, *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
+	default:
+		return
+	}
+	select {
+	case l.woken <- struct{}{}:
+	default:
+	}
+}
+
+func (l *life) onNews(from string) {
+	l.member.lastHeard.Store(&from)
+	l.hasNews.Store(true)
+}
+
+// Problems implements [keeper.Keeper]. So readiness follows from the same state as the steps.
+func (l *life) Problems(own *raft.Status) []*raft.Problem {
+	if !l.observe(own).awaitsVote() {
+		return nil
+	}
+	detail := "this member is meant to vote, and does not yet: stop no other member"
+	if failure := l.failure.Load(); failure != nil {
+		detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
+	}
+	return []*raft.Problem{{Kind: raft.Problem_AWAITING_VOTE, Detail: detail}}
+}
+
+// observe records what the member has reached, and returns its situation.
+func (l *life) observe(own *raft.Status) situation {
+	s := situation{own: own}
+	if s.isFollowing() && s.self().Voter && !has(own, raft.Problem_CATCHING_UP) {
+		l.votedAs.Store(own.Incarnation)
+	}
+	s.mayJoin = !l.hasJoined.Load()
+	s.wantsVote = !l.isLearner && l.votedAs.Load() != own.Incarnation
+	return s
+}
+
+func (l *life) run(ctx context.Context) {
+	for pause := pauseMin; ctx.Err() == nil; pause = min(2*pause, pauseMax) {
+		var again <-chan time.Time
+		next, err := l.takeStep(ctx)
+		if err != nil {
+			l.failure.Store(new(fmt.Errorf("it could not %s: %w", next, err)))
+		} else {
+			l.failure.Store(nil)
+		}
+		if next == rest {
+			pause = pauseMin / 2
+		} else {
+			again = time.After(pause)
+		}
+		select {
+		case <-l.woken:
+		case <-again:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// takeStep takes the next step, and returns it.
+func (l *life) takeStep(ctx context.Context) (step, error) {
+	m, hasNews := l.member, l.hasNews.Swap(false)
+	own, err := m.Status(ctx)
+	if err != nil { // the member has ended
+		return rest, nil
+	}
+	s := l.observe(own)
+	s.hasNews = hasNews
+	if s.next() == askLeader {
+		if s.leader, err = m.findLeader(ctx, own); err != nil {
+			return askLeader, err
+		}
+		if memberIn(s.leader, own.Id) != nil {
+			l.hasJoined.Store(true)
+		}
+	}
+	return s.next(), l.take(ctx, s)
+}
+
+func (l *life) take(ctx context.Context, s situation) error {
+	m, client, next := l.member, l.member.client, s.next()
+	if next == rest {
+		return nil
+	}
+	if s.leader != nil { // the member cannot forward the request
+		client = m.newClient(m.peer(s.leader, s.leader.Id))
+		defer client.Close()
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	switch next {
+	case replace:
+		return client.ReplaceMember(ctx, m.id, s.own.Address, s.own.Incarnation)
+	case promote:
+		return client.PromoteUpTo(ctx, m.id, votersMax)
+	default: // join and move
+		return client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
+	}
+}

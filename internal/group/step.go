@@ -1,0 +1,126 @@
+package group
+
+import (
+	"slices"
+
+	raft "example.com/raftactor/actor"
+)
+
+// votersMax is the number of voters from which on a member stays a learner. More voters would make
+// commits slower, and the group hardly safer.
+const votersMax = 5
+
+// A step brings a member closer to what it should be: in the group, at this address, with this
+// storage, and a voter if a vote is free.
+type step string
+
+const (
+	rest      step = "rest"
+	askLeader step = "ask the leader"
+	join      step = "join"
+	replace   step = "replace the former storage"
+	move      step = "record the address"
+	promote   step = "take a free vote"
+)
+
+// A situation has all that the next step depends on.
+type situation struct {
+	own *raft.Status
+	// leader is the leader's status, or nil before askLeader.
+	leader *raft.Status
+	// hasNews: there is a sign that the group runs without this member.
+	hasNews bool
+	// mayJoin: since its start, the member has not been in the group. So no operator has removed it.
+	mayJoin bool
+	// wantsVote: the member is not configured as a learner, and no operator has demoted it.
+	wantsVote bool
+}
+
+// next returns the next step. A member that follows a leader needs only its own status, and so does
+// one that waits for an election.
+func (s situation) next() step {
+	switch {
+	case s.isFollowing() && s.awaitsVote() && !has(s.own, raft.Problem_CATCHING_UP):
+		return promote
+	case s.isFollowing():
+		return rest
+	case s.leader != nil:
+		return s.nextByLeader()
+	case s.hasNews || s.isOutside():
+		return askLeader
+	}
+	return rest
+}
+
+func (s situation) nextByLeader() step {
+	known := memberIn(s.leader, s.own.Id)
+	switch {
+	case known == nil && s.mayJoin && s.isEmpty():
+		return join
+	case known == nil: // the group has removed this member
+		return rest
+	}
+	hasLostStorage, hasMoved := !isIncarnation(known, s.own), known.Address != s.own.Address
+	switch {
+	case hasLostStorage && hasMoved: // two processes may have the same ID
+		return rest
+	case hasLostStorage: // only one process listens at an address, so the earlier one has ended
+		return replace
+	case hasMoved:
+		return move
+	}
+	return rest
+}
+
+// self returns this incarnation of the member in its own configuration, or nil.
+func (s situation) self() *raft.MemberInfo {
+	if m := memberIn(s.own, s.own.Id); m != nil && isIncarnation(m, s.own) {
+		return m
+	}
+	return nil
+}
+
+// isFollowing reports whether the member is in the group, and hears from a leader.
+func (s situation) isFollowing() bool { return s.own.Leader != 0 && s.self() != nil }
+
+// isOutside reports whether the member knows that no leader will contact it as it is.
+func (s situation) isOutside() bool {
+	if has(s.own, raft.Problem_REMOVED) || s.own.LastIndex == 0 {
+		return s.mayJoin && s.isEmpty() || has(s.own, raft.Problem_INCARNATION_REJECTED)
+	}
+	return s.self() == nil || has(s.own, raft.Problem_INCARNATION_REJECTED) ||
+		s.self().Address != s.own.Address
+}
+
+// isEmpty reports whether the log has the founding entry at most.
+func (s situation) isEmpty() bool { return s.own.LastIndex <= 1 }
+
+// awaitsVote reports whether the member is meant to vote, and does not.
+func (s situation) awaitsVote() bool {
+	others := 0
+	for _, m := range s.own.Members {
+		if m.Voter && m.Id != s.own.Id {
+			others++
+		}
+	}
+	return s.wantsVote && !s.self().GetVoter() && others < votersMax &&
+		!has(s.own, raft.Problem_REMOVED)
+}
+
+func isIncarnation(m *raft.MemberInfo, own *raft.Status) bool {
+	return m.Incarnation == 0 || m.Incarnation == own.Incarnation
+}
+
+// memberIn returns a member of a configuration, or nil.
+func memberIn(s *raft.Status, id uint64) *raft.MemberInfo {
+	for _, m := range s.GetMembers() {
+		if m.Id == id {
+			return m
+		}
+	}
+	return nil
+}
+
+func has(s *raft.Status, kind raft.Problem_Kind) bool {
+	return slices.ContainsFunc(s.Problems, func(p *raft.Problem) bool { return p.Kind == kind })
+}

@@ -1,0 +1,44 @@
+package host
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Trim removes what an editor, a shell or a manifest leaves around a value: spaces, the end of a
+// line, a byte order mark and quotes.
+func Trim(value string) string {
+	return strings.TrimFunc(value, func(r rune) bool {
+		return unicode.IsSpace(r) || strings.ContainsRune("\"'\uFEFF", r)
+	})
+}
+
+// checkSpelling returns an error if a directory is empty, and one with data differs from it only in
+// stray characters. A member would start without that data.
+func checkSpelling(dir string) error {
+	if hasFiles(dir) {
+		return nil
+	}
+	clean := filepath.Clean(Trim(dir))
+	twins := []string{clean}
+	siblings, _ := os.ReadDir(filepath.Dir(clean)) // there may be none
+	for _, sibling := range siblings {
+		if Trim(sibling.Name()) == Trim(filepath.Base(clean)) {
+			twins = append(twins, filepath.Join(filepath.Dir(clean), sibling.Name()))
+		}
+	}
+	if k := slices.IndexFunc(twins, hasFiles); k >= 0 && twins[k] != filepath.Clean(dir) {
+		return fmt.Errorf("the Dir %q is empty, and %q has data: correct the Dir, or rename the "+
+			"directory", dir, twins[k])
+	}
+	return nil
+}
+
+func hasFiles(dir string) bool {
+	entries, _ := os.ReadDir(dir) // the store reports an error
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != "lost+found" })
+}

@@ -1,0 +1,26 @@
+// Package keeper connects a raft actor with the loop that looks after it, without public API and
+// without the event stream, where the application's handlers may delay or drop events.
+package keeper
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/raftpb"
+)
+
+// A Keeper is a parent for raft.Spawn that looks after its member. No method may block.
+type Keeper interface {
+	// OnEvent gets each event of the member when it happens, and those of this package.
+	OnEvent(event any)
+	// Problems returns further problems for a status. Any goroutine calls it.
+	Problems(*raftpb.Status) []*raftpb.Problem
+}
+
+// CaughtUp is the end of the problem CATCHING_UP.
+type CaughtUp struct{}
+
+// LeaderFound reports that the group has a leader, although the member has none.
+type LeaderFound struct{ Address string }
+
+// Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.
+type Stopped struct{ Self *actor.PID }
