@@ -13,6 +13,7 @@ import (
 type logState struct {
 	incarnation node.Incarnation
 	founders    node.Configuration
+	memo        []byte
 	hard        node.HardState
 	commit      node.Index
 	snapshot    node.SnapshotMeta

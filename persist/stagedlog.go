@@ -164,6 +164,23 @@ func (l *stagedLog) SetFounders(c node.Configuration) error {
 	return l.stage(func(b []byte) []byte { return format.AppendFounders(b, l.key, c) })
 }
 
+// Memo implements [node.MemoLog].
+func (l *stagedLog) Memo() []byte { return l.memo }
+
+// SetMemo implements [node.MemoLog].
+func (l *stagedLog) SetMemo(memo []byte) error {
+	if len(memo) == 0 || len(memo) > format.MemoBytesMax {
+		return l.invalid(fmt.Errorf("memo of %d bytes, want 1 to %d", len(memo),
+			format.MemoBytesMax))
+	}
+	l.memo = memo
+	err := l.stage(func(b []byte) []byte { return format.AppendMemo(b, l.key, memo) })
+	if err != nil {
+		return err
+	}
+	return l.SetFounders(l.founders)
+}
+
 func (l *stagedLog) Compact(meta node.SnapshotMeta, through node.Index) error {
 	c := format.Compaction{Through: through, Snapshot: meta}
 	err := checkHandle(meta)

@@ -67,7 +67,7 @@ func (s *state) apply(r format.Record, at position) (err error) {
 	case format.KindIncarnation:
 		s.incarnation, err = r.Incarnation()
 	case format.KindFounders:
-		s.founders, err = r.Founders()
+		return s.applyFounders(r)
 	case format.KindCompact:
 		return s.applyCompact(r)
 	case format.KindInstall:
@@ -115,6 +115,16 @@ func (s *state) append(r format.Record, at position) error {
 		}
 	}
 	return nil
+}
+
+func (s *state) applyFounders(r format.Record) error {
+	c, err := r.Founders()
+	if memo := format.Memo(c); memo != nil {
+		s.memo = memo
+	} else {
+		s.founders = c
+	}
+	return err
 }
 
 func (s *state) applyTruncate(r format.Record) error {
@@ -168,7 +178,10 @@ func (s *state) addCheckpoint(b *recordBuffer) {
 	if s.incarnation != s.key {
 		b.add(func(b []byte) []byte { return format.AppendIncarnation(b, s.key, s.incarnation) })
 	}
-	if len(s.founders.Members) > 0 {
+	if s.memo != nil {
+		b.add(func(b []byte) []byte { return format.AppendMemo(b, s.key, s.memo) })
+	}
+	if len(s.founders.Members) > 0 || s.memo != nil {
 		b.add(func(b []byte) []byte { return format.AppendFounders(b, s.key, s.founders) })
 	}
 	b.add(func(b []byte) []byte { return format.AppendHardState(b, s.key, s.hard) })

@@ -33,6 +33,9 @@ func (r Record) Summarize() (index node.Index, term node.Term, detail string, er
 		}
 	case KindFounders:
 		c, err := r.Founders()
+		if memo := Memo(c); memo != nil {
+			return 0, 0, fmt.Sprintf("memo of %d bytes", len(memo)), err
+		}
 		return 0, 0, fmt.Sprintf("members=%d", len(c.Members)), err
 	case KindCompact:
 		c, err := r.Compaction()
