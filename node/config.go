@@ -34,8 +34,8 @@ type Config struct {
 	HeartbeatTicks int
 
 	// IdleHeartbeatTicks is the heartbeat interval while the group is idle. It needs a caller that
-	// reports the loss of connections with [Unreachable]: otherwise a silent leader is replaced
-	// later. Default 2.
+	// reports the loss of connections with [Unreachable], and silence with [PeerSilent]: otherwise
+	// a silent leader is replaced later. Default 2.
 	IdleHeartbeatTicks int
 
 	// DiskStallTicks is the maximum duration of a write. After that, the disk counts as stalled: a

@@ -63,6 +63,7 @@ func (n *Node) handleHeartbeat(m *Heartbeat) {
 	if m.Round == 0 {
 		return
 	}
+	n.announceStart(&m.Header)
 	reply := HeartbeatReply{
 		Header: n.replyTo(m), Round: m.Round, Commit: n.commit, Version: n.cfg.Version,
 	}

@@ -19,12 +19,27 @@ func (n *Node) updateGroup(c Configuration) {
 	}
 }
 
+// isOfGroup reports whether the sender is a known peer, or knows the group id. An old log may lack
+// all present members.
+func (n *Node) isOfGroup(h *Header) bool {
+	return n.isKnownPeer(h.From) || h.Group != 0 && h.Group == n.group
+}
+
 // acceptGroup reports whether a message comes from this group, or from a member that does not know
 // its group id. A stranger that does not know it gets no reply: from one, it would learn the id. A
 // founder with only the founding entry learns from a group id that the group exists.
 func (n *Node) acceptGroup(m Message) bool {
 	group := m.Head().Group
+	if n.isSuperseded() {
+		if group == n.superseded.group && !isReply(m) {
+			n.sendSuperseded(n.replyTo(m), group)
+		}
+		return false
+	}
 	if group != 0 && n.group != 0 && group != n.group {
+		if n.handleDescent(m) {
+			return false
+		}
 		n.reportViolation(m, OtherGroup, "the group ids differ: one group was recovered, or the "+
 			"groups were founded separately")
 		if !isReply(m) { // so that the sender reports it, too

@@ -56,6 +56,20 @@ func (n *Node) setPause(pause int) {
 	n.leaderState.pause = pause
 }
 
+// onPeerSilent ends a pause. A follower continues as if it had missed heartbeats during the
+// silence. It requests a read index, for which a live leader sends a heartbeat, and leaves it a
+// heartbeat interval for that.
+func (n *Node) onPeerSilent(e *PeerSilent) {
+	missed := min(e.Ticks, n.cfg.ElectionTicks-n.cfg.HeartbeatTicks)
+	switch {
+	case n.role == Leader:
+		n.endPause()
+	case n.leader != None && e.Peer == n.leader && n.election.elapsed < missed:
+		n.election.elapsed = missed
+		send(n, ReadIndexRequest{Header: n.header(n.leader, 0)}) // no read waits for batch 0
+	}
+}
+
 // TicksUntilDue returns the number of ticks after which the node has something to do, unless there
 // is another event. The caller may collect these ticks, and pass them one by one before that event.
 func (n *Node) TicksUntilDue() int {

@@ -31,70 +31,6 @@ func (n *Node) checkIncarnation(m Message) bool {
 	return false
 }
 
-// peerStart is the newest known start of a peer's storage.
-type peerStart struct {
-	id          ID
-	incarnation Incarnation
-	start       Start
-	lastContact uint64
-	// system is the name of the peer's system, or empty without TLS.
-	system string
-}
-
-// systemOf returns the system of an incarnation, or "" if it is not known.
-func (n *Node) systemOf(i Incarnation) string {
-	if i == n.incarnation {
-		return n.cfg.System
-	}
-	if known := n.peerStart(i); known != nil {
-		return known.system
-	}
-	return ""
-}
-
-// peerStart returns the newest known start of an incarnation, or nil.
-func (n *Node) peerStart(of Incarnation) *peerStart {
-	for i := range n.starts {
-		if n.starts[i].incarnation == of {
-			return &n.starts[i]
-		}
-	}
-	return nil
-}
-
-// acceptStart reports whether a message comes from the newest known start of the sender's
-// storage. Otherwise the message is late, or the sender uses a copy or an old backup. Such a sender
-// learns that from the header of the reply to its [PreVote].
-func (n *Node) acceptStart(m Message) bool {
-	h := m.Head()
-	_, preVote := m.(*PreVote)
-	known := n.peerStart(h.FromIncarnation)
-	isNew := known == nil || h.FromStart.Number() > known.start.Number()
-	switch {
-	case isNew && preVote && n.hasLiveLeader():
-		return true // a copy of a healthy member also sends pre-votes
-	case known == nil:
-		if n.isKnownPeer(h.From) {
-			if len(n.starts) == 2*membersMax {
-				n.starts = n.starts[membersMax:]
-			}
-			n.starts = append(n.starts, peerStart{
-				h.From, h.FromIncarnation, h.FromStart, n.clock, h.FromSystem,
-			})
-		}
-		return true
-	case isNew || h.FromStart == known.start:
-		known.start, known.lastContact, known.system = h.FromStart, n.clock, h.FromSystem
-		return true
-	case h.FromStart.Number() == known.start.Number():
-		n.reportViolation(m, CopiedStorage, "two processes use copies of the same storage")
-	}
-	if m, ok := m.(*PreVote); ok {
-		send(n, PreVoteReply{Header: n.replyTo(m), Round: m.Round})
-	}
-	return false
-}
-
 // forgetSilentLearner forgets the incarnation of a learner that does not reply, if the
 // configuration does not name it: the learner may have a new one.
 func (n *Node) forgetSilentLearner(p *progress) {
@@ -115,7 +51,7 @@ func (n *Node) acceptIncarnation(m Message) bool {
 		return true
 	}
 	if h.ToIncarnation == n.incarnation {
-		if h.ToStart.Number() < n.start.Number() || h.ToStart == n.start || !n.isKnownPeer(h.From) {
+		if h.ToStart.Number() < n.start.Number() || h.ToStart == n.start || !n.isOfGroup(h) {
 			return true
 		}
 		n.renewIncarnation(h.From,

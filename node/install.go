@@ -33,6 +33,8 @@ func (n *Node) snapshotSent(id ID, ok bool) {
 	var next Index
 	if ok {
 		next = p.snapshot + 1
+	} else {
+		n.recordLoss(p)
 	}
 	p.enter(probing, next)
 	p.paused = true
@@ -64,7 +66,7 @@ func (n *Node) snapshotReceived(m *InstallSnapshot, handle any) {
 		n.reportViolation(m, MalformedMessage, "%s", detail)
 		return
 	}
-	if n.conflictsWithLeader(m) {
+	if n.isSuperseded() || n.conflictsWithLeader(m) {
 		return
 	}
 	if m.Term > n.hardState.Term {

@@ -68,3 +68,16 @@ func TestLateMessagesOfAStoppedLeader(t *testing.T) {
 	late()
 	equal(t, "leader after a heartbeat interval", s.leader, ID(1))
 }
+
+func TestTheSilenceOfAnIdleLeaderCountsTowardsTheTimeout(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 5, Pause: 100})
+	want(t, s.does(&PeerSilent{Peer: 3, Ticks: 6}))
+	want(t, s.does(&PeerSilent{Peer: 1, Ticks: 6}), "->1 ReadIndexRequest t2 0")
+	equal(t, "ticks until the election", s.TicksUntilDue(), s.election.timeout-6)
+}
+
+func TestAnIdleLeaderRefutesAReportOfSilence(t *testing.T) {
+	s := pausedLeader(t)
+	wantSome(t, s.gets(&ReadIndexRequest{Header: s.from(2, s.Term())}), "->2 Heartbeat")
+}

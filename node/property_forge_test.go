@@ -24,6 +24,11 @@ func (s *simulation) attack() {
 	if !m.Up() || c.Err() != nil {
 		return
 	}
+	h := f.Message.Head()
+	if h.FromStart != node.RememberedStart(m.Log().Memo(), h.FromIncarnation) &&
+		h.FromStart.Number() > 1 || s.copied[m.ID()] {
+		return // the true part of the header has an effect
+	}
 	message := node.Clone(f.Message)
 	if !forge(&s.random, m, message) {
 		return

@@ -143,6 +143,9 @@ func (n *Node) follower(m Message, match, commit Index, round uint64) *progress 
 	}
 	p := n.leaderState.progress(m.Head().From)
 	p.incarnation = m.Head().FromIncarnation // checkIncarnation has checked it
+	if !n.isActive(p) {
+		p.losses = losses{} // the peer was down
+	}
 	p.lastContact, p.recentlyActive = n.clock, true
 	p.commitAcked = max(p.commitAcked, commit)
 	return p
@@ -184,6 +187,7 @@ func (n *Node) checkLeader(m Message) bool {
 		n.becomeFollower(h.Term, h.From)
 		n.resetElectionTimer()
 	}
+	n.recordJoining(h)
 	n.election.elapsed = min(n.election.elapsed, 0) // in a pause, the leader sends nothing
 	return true
 }

@@ -1,8 +1,9 @@
 package node
 
 // Recover founds a new group from the log of one member, after the majority of its group was lost
-// for good. The group id is random. The member becomes the only voter, and all entries of its log
-// are committed. No node uses the log meanwhile. The caller makes the writes durable, all at once.
+// for good. The group id is a [GroupID.Successor] of the old one, or random. The member becomes the
+// only voter, and all entries of its log are committed. No node uses the log meanwhile. The caller
+// makes the writes durable, all at once.
 func Recover(log Log, id ID, group GroupID) error {
 	var members membership
 	if err := members.load(log); err != nil {

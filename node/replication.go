@@ -95,6 +95,9 @@ func (n *Node) handleAppendEntriesReply(p *progress, m *AppendEntriesReply) {
 	late := m.Rejected <= p.match || m.Rejected >= p.next ||
 		(p.state == probing && m.Rejected+1 != p.next)
 	if !late && p.state != snapshotting {
+		if p.state == replicating {
+			n.recordLoss(p)
+		}
 		p.enter(probing, n.nextIndexAfterRejection(m))
 		n.replicateTo(p)
 	}
@@ -103,7 +106,9 @@ func (n *Node) handleAppendEntriesReply(p *progress, m *AppendEntriesReply) {
 // onAcknowledged records that a member's log is durable up to match.
 func (n *Node) onAcknowledged(p *progress, match Index) {
 	p.inflights.ackTo(match)
-	p.match = max(p.match, match)
+	if match > p.match {
+		p.match, p.losses = match, losses{}
+	}
 	p.next = max(p.next, p.match+1)
 	if p.state != replicating && p.match+1 >= n.log.FirstIndex() {
 		p.enter(replicating, 0)
@@ -178,7 +183,12 @@ func (n *Node) unreachable(id ID) {
 	case id == n.leader: // its heartbeats may be lost
 		n.election.elapsed = max(n.election.elapsed, 0)
 	}
-	if p := n.leaderState.progress(id); p != nil && p.state == replicating {
+	p := n.leaderState.progress(id)
+	if p == nil {
+		return
+	}
+	n.recordLoss(p)
+	if p.state == replicating {
 		p.enter(probing, 0)
 		p.paused = true
 	}

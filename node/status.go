@@ -34,6 +34,13 @@ type Status struct {
 	// Peers are the other members and those that were removed recently, on the leader. They are
 	// valid until the next call of [Node.Status].
 	Peers []PeerStatus
+	// ReplicationStalled reports that this leader's entries have reached no majority for ten
+	// election timeouts, or that it has stepped down because they were lost. It ends with a commit,
+	// or with another leader.
+	ReplicationStalled bool
+	// SupersededBy is the peer that has proved that the group has a [GroupID.Successor], or None.
+	// A superseded member keeps its log, but never leads, follows or votes again.
+	SupersededBy ID
 }
 
 // PeerStatus is the leader's view of another member.
@@ -62,6 +69,7 @@ func (n *Node) Status() Status {
 		Applied: n.applied, MachineApplied: n.machine.applied,
 		Configuration: n.members.newest.configuration, TransferTarget: n.transfer.target,
 		UnappliedBytes: n.machine.bytes, Group: n.group,
+		ReplicationStalled: n.isReplicationStalled(), SupersededBy: n.superseded.by,
 	}
 	if n.disk.pending.count > 0 {
 		oldest := n.disk.pending.at(0)

@@ -1,6 +1,7 @@
 package rescue
 
 import (
+	"cmp"
 	"errors"
 	"math/rand/v2"
 	"os"
@@ -17,7 +18,7 @@ func Recover(newest Survivor) error {
 		if err != nil {
 			return err
 		}
-		if err = node.Recover(m.Log(), newest.ID, newGroupID()); err == nil {
+		if err = recoverLog(m.Log(), newest.ID); err == nil {
 			err = Commit(m)
 		}
 		return errors.Join(err, m.Close())
@@ -33,5 +34,20 @@ func Delete(other Survivor) error {
 	})
 }
 
-// newGroupID returns a random id.
-func newGroupID() node.GroupID { return node.GroupID(rand.Uint64() | 1) }
+// recoverLog founds the successor of the group in the newest configuration of a log.
+func recoverLog(log node.Log, id node.ID) error {
+	newest := log.Snapshot().Configuration
+	entries, err := log.Configurations()
+	if err == nil && len(entries) > 0 {
+		newest, err = node.DecodeConfiguration(entries[len(entries)-1].Data)
+	}
+	if err != nil {
+		return err
+	}
+	return node.Recover(log, id, successorOf(newest.Group))
+}
+
+// successorOf returns a new id, which proves the descent from a group if that had an id.
+func successorOf(old node.GroupID) node.GroupID {
+	return cmp.Or(old, node.GroupID(rand.Uint64())).Successor(rand.Uint32())
+}

@@ -31,7 +31,7 @@ func install(m node.Storage, id node.ID, backup *persist.Backup) error {
 	meta.Configuration.Members = []node.Member{
 		{ID: id, Suffrage: node.Voter, Incarnation: log.Incarnation()},
 	}
-	meta.Configuration.Group = newGroupID()
+	meta.Configuration.Group = successorOf(meta.Configuration.Group)
 	if err := installSnapshot(m, meta, backup); err != nil {
 		return err
 	}

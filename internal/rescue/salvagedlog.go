@@ -93,5 +93,5 @@ func (s *Salvage) write(m node.Storage, id node.ID, entries []node.Entry) error 
 	if err != nil {
 		return err
 	}
-	return errors.Join(log.SetFounders(node.Voters(id)), node.Recover(log, id, newGroupID()))
+	return errors.Join(log.SetFounders(node.Voters(id)), recoverLog(log, id))
 }

@@ -11,6 +11,10 @@ import (
 // them until [Log.Complete].
 type Log struct {
 	written, durable *node.MemoryLog
+	// memo and durableMemo belong to these images.
+	memo, durableMemo []byte
+	// outdated is the incarnation of which this log is an old copy, or zero.
+	outdated node.Incarnation
 	// pending are the writes that are not durable, oldest first.
 	pending []write
 	// fresh counts the writes at the end of pending that no Sync has named yet.
@@ -38,6 +42,7 @@ type write struct {
 	commit node.Index
 	// founding is the configuration of a writeFounding.
 	founding node.Configuration
+	memo     []byte
 }
 
 type writeKind uint8
@@ -50,6 +55,7 @@ const (
 	writeFounding
 	writeCompaction
 	writeInstallation
+	writeMemo
 )
 
 var _ node.Log = (*Log)(nil)
@@ -85,7 +91,7 @@ func (l *Log) Sync(seq uint64) {
 func (l *Log) Complete(seq uint64) {
 	done := 0
 	for done < len(l.pending)-l.fresh && l.pending[done].seq <= seq {
-		if err := l.pending[done].to(l.durable); err != nil {
+		if err := l.pending[done].to(l.durable, &l.durableMemo); err != nil {
 			panic(fmt.Sprintf("nodetest: a write that could be staged cannot be completed: %v",
 				err))
 		}
@@ -100,7 +106,7 @@ func (l *Log) Complete(seq uint64) {
 func (l *Log) PartialSync(n int) {
 	n = min(n, len(l.pending))
 	for i := range n {
-		if err := l.pending[i].to(l.durable); err != nil {
+		if err := l.pending[i].to(l.durable, &l.durableMemo); err != nil {
 			panic(fmt.Sprintf("nodetest: a write that could be staged cannot be completed: %v",
 				err))
 		}
@@ -114,7 +120,7 @@ func (l *Log) Pending() int { return len(l.pending) }
 
 // Crash discards all writes that are not durable. Numbers start anew with the next node.
 func (l *Log) Crash() {
-	l.written = l.durable.Clone()
+	l.written, l.memo = l.durable.Clone(), l.durableMemo
 	l.written.SetStart(node.NewStart(l.written.Start().Number()+1,
 		uint32(l.written.Start())*0x9e3779b1+1))
 	l.durable.SetStart(l.written.Start())
@@ -209,6 +215,12 @@ func (l *Log) SetFounders(c node.Configuration) error {
 	return l.stage(write{kind: writeFounding, founding: c})
 }
 
+// Memo implements [node.MemoLog].
+func (l *Log) Memo() []byte { return l.memo }
+
+// SetMemo implements [node.MemoLog].
+func (l *Log) SetMemo(memo []byte) error { return l.stage(write{kind: writeMemo, memo: memo}) }
+
 // Compact implements [node.Log].
 func (l *Log) Compact(meta node.SnapshotMeta, through node.Index) error {
 	return l.stage(write{kind: writeCompaction, meta: meta, index: through})
@@ -226,7 +238,7 @@ func (l *Log) stage(w write) error {
 	if l.failAfter > 0 {
 		l.failAfter--
 	}
-	if err := w.to(l.written); err != nil {
+	if err := w.to(l.written, &l.memo); err != nil {
 		return err
 	}
 	w.commit = l.written.Commit()
@@ -238,7 +250,7 @@ func (l *Log) stage(w write) error {
 // unnamed are the writes since the last Sync.
 func (l *Log) unnamed() []write { return l.pending[len(l.pending)-l.fresh:] }
 
-func (w *write) to(image *node.MemoryLog) error {
+func (w *write) to(image *node.MemoryLog, memo *[]byte) error {
 	image.SetCommit(max(w.commit, image.Commit()))
 	switch w.kind {
 	case writeEntries:
@@ -251,6 +263,9 @@ func (w *write) to(image *node.MemoryLog) error {
 		return image.SetIncarnation(w.incarnation)
 	case writeFounding:
 		return image.SetFounders(w.founding)
+	case writeMemo:
+		*memo = w.memo
+		return nil
 	case writeCompaction:
 		return image.Compact(w.meta, w.index)
 	default:

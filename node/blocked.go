@@ -1,0 +1,63 @@
+package node
+
+// A network may deliver heartbeats and lose entries, for example with a wrong MTU. Then the leader
+// commits nothing, and its heartbeats prevent the election of another one. Time alone does not
+// distinguish this from a large entry on a slow link. Repeated losses without progress do.
+
+// Durations in election timeouts.
+const (
+	// blockedTimeouts is the duration of losses after which a peer is blocked.
+	blockedTimeouts = 4
+	// abstainTimeouts delays the next campaign of a blocked leader, whose longer log would win.
+	abstainTimeouts = 4
+	// commitStallTimeouts is the time without a commit after which a leader reports a stall.
+	commitStallTimeouts = 10
+)
+
+// losses are the times of the first and the last loss of entries since a peer's last progress.
+type losses struct {
+	exist       bool
+	first, last uint64
+}
+
+// recordLoss records that entries or a snapshot have not reached a peer.
+func (n *Node) recordLoss(p *progress) {
+	switch {
+	case p.match == n.last():
+	case p.losses.exist:
+		p.losses.last = n.clock
+	default:
+		p.losses = losses{exist: true, first: n.clock, last: n.clock}
+	}
+}
+
+// stepDownIfBlocked steps down if the leader's entries reach no majority, and reports that.
+func (n *Node) stepDownIfBlocked() bool {
+	l := n.leaderState
+	if n.commit >= n.disk.durable {
+		l.uncommittedTicks = 0
+		return false
+	}
+	l.uncommittedTicks++
+	if n.members.voters.hasMajority(n.receivesEntries) {
+		return false
+	}
+	n.stepDown()
+	n.election.timeout += abstainTimeouts * n.cfg.ElectionTicks
+	n.wasBlocked = true
+	return true
+}
+
+func (n *Node) receivesEntries(id ID) bool {
+	if id == n.id {
+		return true
+	}
+	p := n.leaderState.progress(id)
+	return n.isActive(p) &&
+		p.losses.last-p.losses.first < blockedTimeouts*uint64(n.cfg.ElectionTicks)
+}
+
+func (n *Node) isReplicationStalled() bool {
+	return n.wasBlocked || n.leaderState != nil &&
+		n.leaderState.uncommittedTicks >= commitStallTimeouts*uint64(n.cfg.ElectionTicks)
+}

@@ -1,0 +1,72 @@
+package node
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+)
+
+// A group that is recovered or restored supersedes the old one, whose members must stop serving.
+// The successor's id is derived from the old id, so each of its members recognizes a request of the
+// old group. It replies with a proof, which is another hash of the old id: a stranger can compute
+// neither. A member that receives the proof from a peer stops for good, and passes it on.
+//
+// The successor only replies. So it stops the old group only if it runs where that group looks for
+// one of its members, and a drill at other addresses stops nothing.
+
+// supersession records that a group has a successor, and which peer has proved that.
+type supersession struct {
+	group GroupID
+	by    ID
+}
+
+// Successor returns the id for a group that continues with the data of g. The members of g stop
+// when they find that group in the place of a peer.
+func (g GroupID) Successor(random uint32) GroupID {
+	return GroupID(random)<<32 | g.hash("successor", random)>>32 | 1
+}
+
+func (g GroupID) isSuccessorOf(old GroupID) bool { return g == old.Successor(uint32(g>>32)) }
+
+// supersededProof takes the place of the group id in a message that stops the members of g.
+func (g GroupID) supersededProof() GroupID { return g.hash("superseded", 0) | 1 }
+
+func (g GroupID) hash(purpose string, random uint32) GroupID {
+	data := binary.BigEndian.AppendUint64([]byte(purpose), uint64(g))
+	sum := sha256.Sum256(binary.BigEndian.AppendUint32(data, random))
+	return GroupID(binary.BigEndian.Uint64(sum[:]))
+}
+
+func (n *Node) isSuperseded() bool { return n.superseded.group != 0 }
+
+// handleDescent handles a request of the predecessor, or the proof of a successor. It reports
+// whether the message, which has another group id, was one of these.
+func (n *Node) handleDescent(m Message) bool {
+	switch h := m.Head(); {
+	case n.group.isSuccessorOf(h.Group) && !isReply(m):
+		n.reportViolation(m, OtherGroup, "it belongs to the group from which this one was "+
+			"recovered or restored")
+		n.sendSuperseded(n.replyTo(m), h.Group)
+	case h.Group == n.group.supersededProof() && n.isKnownPeer(h.From):
+		n.supersede(h.From)
+	default:
+		return false
+	}
+	return true
+}
+
+// supersede ends this member's part in its group. It keeps its log.
+func (n *Node) supersede(by ID) {
+	n.superseded = supersession{n.group, by}
+	n.saveMemo()
+	for _, m := range n.members.newest.configuration.Members {
+		if known := n.peerIncarnation(m.ID); m.ID != n.id && m.ID != by && known != 0 {
+			n.sendSuperseded(n.header(m.ID, known), n.group)
+		}
+	}
+	n.stepDown()
+}
+
+func (n *Node) sendSuperseded(h Header, old GroupID) {
+	h.Group = old.supersededProof()
+	n.sendHeader(h)
+}

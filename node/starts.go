@@ -1,0 +1,111 @@
+package node
+
+// peerStart is the newest known start of a peer's storage.
+type peerStart struct {
+	id          ID
+	incarnation Incarnation
+	start       Start
+	lastContact uint64
+	// system is the name of the peer's system, or empty without TLS.
+	system string
+}
+
+// systemOf returns the system of an incarnation, or "" if it is not known.
+func (n *Node) systemOf(i Incarnation) string {
+	if i == n.incarnation {
+		return n.cfg.System
+	}
+	if known := n.peerStart(i); known != nil {
+		return known.system
+	}
+	return ""
+}
+
+// peerStart returns the newest known start of an incarnation, or nil.
+func (n *Node) peerStart(of Incarnation) *peerStart {
+	for i := range n.starts {
+		if n.starts[i].incarnation == of {
+			return &n.starts[i]
+		}
+	}
+	return nil
+}
+
+// acceptStart reports whether a message comes from the newest known start of the sender's
+// storage. Otherwise the message is late, or the sender uses a copy or an old backup. Such a sender
+// learns that from the header of a heartbeat, or of the reply to its [PreVote].
+func (n *Node) acceptStart(m Message) bool {
+	h := m.Head()
+	_, preVote := m.(*PreVote)
+	known := n.peerStart(h.FromIncarnation)
+	isNew := known == nil || h.FromStart.Number() > known.start.Number()
+	switch {
+	case isNew && preVote && n.hasLiveLeader():
+		return true // a copy of a healthy member also sends pre-votes
+	case known == nil:
+		if n.isKnownPeer(h.From) {
+			if len(n.starts) == 2*membersMax {
+				n.starts = n.starts[membersMax:]
+			}
+			n.starts = append(n.starts, peerStart{
+				h.From, h.FromIncarnation, h.FromStart, n.clock, h.FromSystem,
+			})
+			n.rememberStart(h.FromStart)
+		}
+		return true
+	case isNew || h.FromStart == known.start:
+		known.start, known.lastContact, known.system = h.FromStart, n.clock, h.FromSystem
+		if isNew {
+			n.rememberStart(h.FromStart)
+		}
+		return true
+	case h.FromStart.Number() == known.start.Number():
+		n.reportViolation(m, CopiedStorage, "two processes use copies of the same storage")
+	}
+	switch m := m.(type) {
+	case *PreVote:
+		send(n, PreVoteReply{Header: n.replyTo(m), Round: m.Round})
+	case *HeartbeatReply:
+		if m.Round != 0 && n.peerIncarnation(h.From) == 0 { // heartbeats to it contain no start
+			n.sendHeader(n.replyTo(m))
+		}
+	}
+	return false
+}
+
+// isRestart reports whether the storage had an earlier start, after which it may have been copied.
+func (s Start) isRestart() bool { return s.Number() > 1 }
+
+// rememberStart makes a peer's new start durable. The peer may have missed this member's start
+// while it was down.
+func (n *Node) rememberStart(s Start) {
+	if s.isRestart() {
+		n.isStartAnnounced = false
+		n.saveMemo()
+	}
+}
+
+// announceStart sends a voter's start to the other followers, once the leader has accepted it. They
+// get no other messages from it, and must recognize an old copy when the leader is gone.
+func (n *Node) announceStart(leader *Header) {
+	if n.isStartAnnounced || leader.ToStart != n.start || !n.start.isRestart() {
+		return
+	}
+	n.isStartAnnounced = true
+	c := n.members.newest.configuration
+	if own, _ := c.Member(n.id); own.Suffrage != Voter || own.Incarnation != n.incarnation {
+		return
+	}
+	for _, m := range c.Members {
+		if m.ID != n.id && m.ID != leader.From && m.Incarnation != 0 {
+			n.sendHeader(n.header(m.ID, m.Incarnation))
+		}
+	}
+}
+
+// sendHeader sends a message whose only content is the starts and the group id in its header. It is
+// a reply without a term, so the receiver neither counts nor answers it.
+func (n *Node) sendHeader(h Header) {
+	h.Term = 0
+	send(n, HeartbeatReply{Header: h})
+}
