@@ -47,7 +47,8 @@ func (c *conn) tick() {
 	if c.silentTicks > ticksPerTimeout {
 		c.close(errTimeout)
 	}
-	if !c.activity.sent.Swap(false) {
+	c.reportSilence()
+	if !c.activity.sent.Swap(false) || c.sendsHeartbeats() {
 		c.keepalive.Store(true)
 		c.queue.notify()
 	}

@@ -1,0 +1,58 @@
+package raftremote_test
+
+import (
+	"flag"
+	"math/rand/v2"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	raft "example.com/raftactor/actor"
+)
+
+var failovers = flag.Int("failovers", 1, "number of idle and of busy failovers to measure")
+
+// The leader's process is suspended, so its connections stay open. The test logs the time until a
+// command is applied, through a client of the other members.
+func TestFailoverAfterASilentLoss(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, nil)
+	var idle, busy []time.Duration
+	for range *failovers {
+		idle = append(idle, g.failOver(func() {}))
+		busy = append(busy, g.failOver(func() { g.propose() }))
+	}
+	median := func(name string, times []time.Duration) float64 {
+		slices.Sort(times)
+		t.Logf("%s: median %v, from %v to %v", name, times[len(times)/2], times[0], slices.Max(times))
+		return times[len(times)/2].Seconds()
+	}
+	t.Logf("idle/busy: %.2f", median("idle", idle)/median("busy", busy))
+}
+
+// failOver repeats work until an idle leader would pause, and then measures a failover.
+func (g *group) failOver(work func()) time.Duration {
+	end := time.Now().Add(1500*time.Millisecond + rand.N(200*time.Millisecond))
+	leader := g.leader()
+	client := raft.NewClient(g.system, slices.Delete(g.pids(), leader-1, leader)...)
+	defer client.Close()
+	_, err := client.Propose(patient(g.T), nil)
+	check(g, err)
+	for ; time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+		work()
+	}
+	process := g.processes[leader-1].cmd.Process
+	check(g, process.Signal(syscall.SIGSTOP))
+	begin := time.Now()
+	_, err = syscall.Wait4(process.Pid, nil, syscall.WUNTRACED, nil)
+	check(g, err)
+	result, err := client.Propose(patient(g.T), nil)
+	check(g, err)
+	took := time.Since(begin)
+	check(g, process.Signal(syscall.SIGCONT))
+	eventually(g, "the former leader catches up", func() bool {
+		return g.status(leader).GetAppliedIndex() >= uint64(result.Index)
+	})
+	return took.Round(time.Millisecond)
+}
