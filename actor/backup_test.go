@@ -57,6 +57,9 @@ func TestAMemberOnAnOldBackupDoesNotCount(t *testing.T) {
 	g.must(g.client.AddIncarnation(g.ctx, 3, "", g.status(3).Incarnation))
 	g.promote(3)
 	g.expect(15)
+	if p := g.problem(3, raft.Problem_STORAGE_OUTDATED); p != nil {
+		t.Errorf("the member votes again, and reports %v", p)
+	}
 }
 
 // TestTheLastCopySurvives: two of three members return with empty directories and their usual configuration. They found no

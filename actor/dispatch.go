@@ -18,6 +18,7 @@ type dispatcher struct {
 	executor        *executor
 	rejecter        *rejecter
 	addresses       *addressBook
+	standing        *standing
 	outbox          *outbox
 	removalDetector *removalDetector
 }
@@ -39,6 +40,10 @@ func (d *dispatcher) forward(c *request.Request) {
 
 // dispatch executes a request, forwards it to the leader, or holds it until that is possible.
 func (d *dispatcher) dispatch(c *request.Request) {
+	if d.standing.isSuperseded {
+		c.Reject(d.system, reject.New(Code_NOT_LEADER, Outcome_NOT_APPLIED, supersededDetail))
+		return
+	}
 	if rejected := d.validator.checkCommand(c); rejected != nil {
 		c.Reject(d.system, rejected)
 		return

@@ -103,6 +103,8 @@ const (
 	Problem_LONE_FOUNDER         = raftpb.Problem_LONE_FOUNDER
 	Problem_ADDRESS_CHANGED      = raftpb.Problem_ADDRESS_CHANGED
 	Problem_SNAPSHOT_FAILED      = raftpb.Problem_SNAPSHOT_FAILED
+	Problem_SUPERSEDED           = raftpb.Problem_SUPERSEDED
+	Problem_REPLICATION_STALLED  = raftpb.Problem_REPLICATION_STALLED
 	Problem_REMOVED              = raftpb.Problem_REMOVED
 	Problem_INCARNATION_REJECTED = raftpb.Problem_INCARNATION_REJECTED
 	Problem_ENTRY_TOO_LARGE      = raftpb.Problem_ENTRY_TOO_LARGE

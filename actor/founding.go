@@ -12,6 +12,8 @@ type founding struct {
 
 	// missing are the founders that the founding waits for.
 	missing []ID
+	// hasData: the log had more than the founding entry at the last report.
+	hasData bool
 }
 
 // tick reports missing founders whenever they change.
@@ -20,10 +22,11 @@ func (f *founding) tick() {
 		return // the other founders may just be starting
 	}
 	missing := f.node.AppendMissingFounders(nil)
-	if slices.Equal(missing, f.missing) {
+	hasData := f.storage.Log().LastIndex() > 1
+	if slices.Equal(missing, f.missing) && hasData == f.hasData {
 		return
 	}
-	f.missing = missing
+	f.missing, f.hasData = missing, hasData
 	if len(missing) == 0 {
 		f.problems.resolve(Problem_FOUNDING)
 		return
@@ -31,10 +34,14 @@ func (f *founding) tick() {
 	names := f.cfg.memberNames(missing)
 	f.logger.Warn("waiting for founders: a new group accepts commands when all of them are up",
 		"missing", names)
+	remedy := " and no member has data, found the group again, with empty stores"
+	if hasData { // a migrated group has commands before its founding ends
+		remedy = ", remove it with raftctl members remove, or without a majority use raftctl " +
+			"recover; keep all stores"
+	}
 	f.problems.report(Problem_FOUNDING, uint64(missing[0]),
 		"the group is not founded yet: it waits for the founders %s; all founders must be up "+
-			"once. If one of them is gone for good, found the group again, with empty stores",
-		names)
+			"once. If one of them is gone for good%s", names, remedy)
 }
 
 // memberNames lists founders with their addresses.

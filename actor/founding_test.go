@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/node"
 )
 
 // TestOtherFoundingMembersAreRefusedBySpawn: nothing has been started then, and the store is free for a start with the
@@ -45,4 +47,34 @@ func TestAJoinerThatComesBackAsAFounderIsRefusedBySpawn(t *testing.T) {
 		t.Fatalf("got %v, want ErrFounding", err)
 	}
 	f.spawnJoiner(4, &journal{})
+}
+
+// A migrated group has entries, but no group id yet.
+func TestAFoundingWithEntriesAdvisesToRemoveTheMissingMember(t *testing.T) {
+	f := newFixture(t, 1, 2, 3)
+	for _, id := range []ID{1, 2} {
+		f.spawn(id, &journal{})
+		f.settle()
+		f.stop(id)
+		storage, err := f.store(id).Open("g", id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = storage.Log().Append([]node.Entry{{Index: 2, Term: 1, Kind: node.EntryEmpty}})
+		storage.Sync(1, func(uint64, error) {})
+		f.settle()
+		if err := errors.Join(err, storage.Close()); err != nil {
+			t.Fatal(err)
+		}
+		f.spawn(id, &journal{})
+	}
+	f.until("a leader", func() bool { return f.leader() != 0 })
+	f.pass(60)
+	leader := f.leader()
+	detail := f.problemOf(leader, Problem_FOUNDING).GetDetail()
+	if !strings.Contains(detail, "members remove") || strings.Contains(detail, "empty") {
+		t.Errorf("got %q, want the advice to remove member 3", detail)
+	}
+	done[*MembersChanged](f, leader, &ChangeMembers{Change: ChangeMembers_REMOVE, Id: 3})
+	f.apply(leader, "next")
 }

@@ -10,6 +10,8 @@ type identity struct {
 
 	// outdated: the group has newer information than the storage.
 	outdated bool
+	// rejected: the group expects another incarnation.
+	rejected bool
 	// senderAddress is the address of the sender of the current envelope.
 	senderAddress string
 }
@@ -34,9 +36,20 @@ func (i *identity) incarnationMismatch(a *node.IncarnationMismatch) {
 	i.logger.Warn("the group expects the former storage of this member", "by", uint64(a.By))
 	// otherwise the leader's information is newer than the sender's
 	if i.node.Leader() == node.None {
+		i.rejected = true
 		i.problems.report(Problem_INCARNATION_REJECTED, uint64(a.By), "the group expects the "+
 			"former storage of this member, which was lost or replaced; at its old address, "+
 			"a Value returns by itself, and others need Client.ReplaceMember")
 	}
 	i.publish(&IncarnationRejected{i.cfg.Group, i.cfg.ID, a.By, i.senderAddress})
+}
+
+// update ends both problems when the group no longer expects another storage. A member follows only
+// a leader that accepts its present incarnation.
+func (i *identity) update(isRemoved bool) {
+	if (i.outdated || i.rejected) && (i.node.Leader() != node.None || isRemoved) {
+		i.outdated, i.rejected = false, false
+		i.problems.resolve(Problem_STORAGE_OUTDATED)
+		i.problems.resolve(Problem_INCARNATION_REJECTED)
+	}
 }

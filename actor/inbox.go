@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"time"
+
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
@@ -10,6 +12,14 @@ import (
 type peerUnreachable struct{ id ID }
 
 func (peerUnreachable) IgnoreDeadLetterLogging() {}
+
+// peerSilent: the system of a member has sent nothing for a duration.
+type peerSilent struct {
+	id       ID
+	duration time.Duration
+}
+
+func (peerSilent) IgnoreDeadLetterLogging() {}
 
 // A peerReceiver puts the messages from the transport into the mailbox.
 type peerReceiver struct {
@@ -39,6 +49,12 @@ func (i peerReceiver) Unreachable(id ID) {
 	if i.unreachable.add(id) {
 		i.mailbox.PostUserMessage(peerUnreachable{id: id})
 	}
+}
+
+// Silent implements [node.SilenceReceiver]. The report is in the bounded lane of the peer's
+// messages, so it overtakes no heartbeat.
+func (i peerReceiver) Silent(id ID, duration time.Duration) {
+	i.mailbox.PostUserMessage(peerSilent{id, duration})
 }
 
 // TooLarge records an entry for the status.

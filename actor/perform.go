@@ -70,11 +70,11 @@ func (r *raftActor) performNotification(a node.Action) {
 		r.removalDetector.updateMembership(a.Committed)
 	case *node.LeaderChanged:
 		if a.Leader != node.None {
-			r.problems.resolve(Problem_INCARNATION_REJECTED)
 			r.problems.resolve(Problem_TRANSPORT)
 			r.stats.Count(stats.LeaderChanges)
 			r.waiting.unsettle()
 		}
+		r.identity.update(r.removalDetector.reported)
 		r.notices.leaderChanged(a)
 	case *node.Rejected:
 		r.executor.onRejected(a)

@@ -47,6 +47,7 @@ func (n *Node) handleDescent(m Message) bool {
 			"recovered or restored")
 		n.sendSuperseded(n.replyTo(m), h.Group)
 	case h.Group == n.group.supersededProof() && n.isKnownPeer(h.From):
+		n.reportViolation(m, OtherGroup, "the group was recovered or restored without this member")
 		n.supersede(h.From)
 	default:
 		return false

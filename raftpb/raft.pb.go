@@ -481,6 +481,12 @@ const (
 	Problem_CATCHING_UP Problem_Kind = 22
 	// The member is meant to vote, and does not yet. Do not stop another member.
 	Problem_AWAITING_VOTE Problem_Kind = 23
+	// The group was recovered or restored without this member, which keeps its data and serves no
+	// requests any more.
+	Problem_SUPERSEDED Problem_Kind = 24
+	// This leader's entries reach no majority although its heartbeats do, or it has stepped down
+	// for that reason.
+	Problem_REPLICATION_STALLED Problem_Kind = 25
 )
 
 // Enum value maps for Problem_Kind.
@@ -510,6 +516,8 @@ var (
 		21: "UPGRADING",
 		22: "CATCHING_UP",
 		23: "AWAITING_VOTE",
+		24: "SUPERSEDED",
+		25: "REPLICATION_STALLED",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":     0,
@@ -536,6 +544,8 @@ var (
 		"UPGRADING":            21,
 		"CATCHING_UP":          22,
 		"AWAITING_VOTE":        23,
+		"SUPERSEDED":           24,
+		"REPLICATION_STALLED":  25,
 	}
 )
 
@@ -3446,11 +3456,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xa8\x04\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xd1\x04\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xbc\x03\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xe5\x03\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3477,7 +3487,10 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\tTRANSPORT\x10\x14\x12\r\n" +
 	"\tUPGRADING\x10\x15\x12\x0f\n" +
 	"\vCATCHING_UP\x10\x16\x12\x11\n" +
-	"\rAWAITING_VOTE\x10\x17\"\x9b\x04\n" +
+	"\rAWAITING_VOTE\x10\x17\x12\x0e\n" +
+	"\n" +
+	"SUPERSEDED\x10\x18\x12\x17\n" +
+	"\x13REPLICATION_STALLED\x10\x19\"\x9b\x04\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +

@@ -225,6 +225,6 @@ func (p *printer) describeJoining(first node.ID, old node.Configuration) {
 	}
 	p.line("2. Start the other members as new ones: with directories without data of this group, "+
 		"with the address of member %d as Options.Join, and with Options.ID from %d on.\n"+
-		"A member of the old group that comes back cannot join the new one. Both report "+
-		"GROUP_CONFLICT.", first, last+1)
+		"A member of the old group that comes back cannot join the new one. When they meet, "+
+		"it stops serving, and reports SUPERSEDED and GROUP_CONFLICT.", first, last+1)
 }

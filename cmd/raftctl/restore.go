@@ -15,7 +15,8 @@ type restoreCommand struct {
 // Help implements [kong.HelpProvider].
 func (*restoreCommand) Help() string {
 	return "The group has one member, with the state in the backup. It is a new group, also if " +
-		"the old one still exists. Other groups in the directory stay as they are."
+		"the old one still exists. Started with the ID and address of an old member, it stops " +
+		"the old group. Other groups in the directory stay as they are."
 }
 
 func (c *restoreCommand) Run(out *printer) error {
