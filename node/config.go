@@ -23,7 +23,7 @@ type Config struct {
 	// Bootstrap is the first configuration of a new group, with this member. It must be the same on
 	// all founders, and is written to an empty log as the first entry. Later it must not change,
 	// except for addresses, which have no effect, or it may be empty. A member that joins an
-	// existing group has none.
+	// existing group has none. A lone founder needs it until it has led once.
 	Bootstrap Configuration
 
 	// ElectionTicks is the minimum election timeout. Each timeout is random, up to twice as long.

@@ -50,3 +50,12 @@ func TestTheLeaderRecordsMissingIncarnationsOfUpToDateVoters(t *testing.T) {
 	s.ticks(1)
 	equal(t, "members", renderConfiguration(s.Configuration()), "{1 2 3}")
 }
+
+// A lone founder has lost its storage, and was started once more with its old configuration.
+func TestALoneFounderThatRestartsAsAJoinerDoesNotFound(t *testing.T) {
+	log := NewMemoryLog(incarnationOf(1))
+	startOn(t, Config{ID: 1, Bootstrap: Voters(1)}, log)
+	s := startOn(t, Config{ID: 1}, log)
+	s.does(&Campaign{})
+	equal(t, "role", s.role, Follower)
+}
