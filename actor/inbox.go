@@ -53,8 +53,8 @@ func (i peerReceiver) Unreachable(id ID) {
 
 // Silent implements [node.SilenceReceiver]. The report is in the bounded lane of the peer's
 // messages, so it overtakes no heartbeat.
-func (i peerReceiver) Silent(id ID, duration time.Duration) {
-	i.mailbox.PostUserMessage(peerSilent{id, duration})
+func (i peerReceiver) Silent(id ID, nanoseconds int64) {
+	i.mailbox.PostUserMessage(peerSilent{id, time.Duration(nanoseconds)})
 }
 
 // TooLarge records an entry for the status.

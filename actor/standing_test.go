@@ -2,7 +2,6 @@ package raft
 
 import (
 	"testing"
-	"time"
 
 	"example.com/raftactor/node"
 )
@@ -39,7 +38,7 @@ func TestAnIdleGroupReplacesASilentLeader(t *testing.T) {
 	others := f.others(leader)
 	f.network.isolate(leader, others...)
 	for _, id := range others {
-		f.network.links[memberKey{"g", id}].inbox.(node.SilenceReceiver).Silent(leader, time.Second)
+		f.network.links[memberKey{"g", id}].inbox.(node.SilenceReceiver).Silent(leader, 1e9)
 	}
 	f.pass(timeout * 3 / 2)
 	if got := ID(f.status(others[0]).Leader); got == leader {

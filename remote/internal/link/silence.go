@@ -21,7 +21,7 @@ func (c *conn) reportSilence() {
 	c.peer.eachMember(func(m *member, id node.ID) {
 		m.call(func(inbox node.Receiver) {
 			if inbox, ok := inbox.(node.SilenceReceiver); ok {
-				inbox.Silent(id, silence)
+				inbox.Silent(id, silence.Nanoseconds())
 			}
 		})
 	})

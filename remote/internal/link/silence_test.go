@@ -13,7 +13,9 @@ type silenceRecorder struct {
 	silences chan time.Duration
 }
 
-func (r silenceRecorder) Silent(_ node.ID, duration time.Duration) { r.silences <- duration }
+func (r silenceRecorder) Silent(_ node.ID, nanoseconds int64) {
+	r.silences <- time.Duration(nanoseconds)
+}
 
 func TestMembersLearnOfASilentSystem(t *testing.T) {
 	t.Parallel()
