@@ -190,7 +190,10 @@ func (n *Node) completeConfiguration() {
 			m.Incarnation = n.upToDateIncarnation(m.ID)
 			c = c.with(m)
 		}
-		if system := n.systemOf(n.peerIncarnation(m.ID)); m.System == "" && system != "" {
+		// The transport admits a member under a new name only with proof of its storage.
+		system := n.systemOf(n.peerIncarnation(m.ID))
+		if system != "" && system != m.System &&
+			(m.System == "" || m.ID == n.id || n.isResponsive(m.ID)) {
 			m.System = system
 			c = c.with(m)
 		}

@@ -62,9 +62,14 @@ const http2Start = "PRI * HT"
 
 // countRemoting counts a connection of remoting, or returns why it is not accepted.
 func (s *running) countRemoting(c *authenticated) error {
-	if s.listener != nil && (string(c.start) != http2Start || !s.transport.HasRemoting()) {
-		return fmt.Errorf("%q is no message of raftactor: this port is not shared with "+
-			"Proto.Actor's remoting; New explains how", c.start)
+	switch {
+	case s.listener == nil:
+	case string(c.start) != http2Start:
+		return fmt.Errorf("%q is no message of raftactor: check the port that the sender uses",
+			c.start)
+	case !s.transport.HasRemoting():
+		return errors.New("the sender seems to use Proto.Actor's remoting, which this system " +
+			"lacks: start remoting here, on any port, or call raftremote.Start at the sender")
 	}
 	if err := s.checkCluster(c.identity); err != nil {
 		return err
@@ -94,14 +99,11 @@ type authenticated struct {
 // isLink reports whether raftactor has dialed, as opposed to Proto.Actor's remoting.
 func (c *authenticated) isLink() bool { return string(c.start) == link.Preamble }
 
-// authenticateTimeout limits the time until the first bytes.
-const authenticateTimeout = 2 * time.Second
-
 // authenticate performs the TLS handshake, if there is TLS, and reads the first bytes. The caller
 // removes the connection from s.handshakes.
 func (s *running) authenticate(raw net.Conn) (*authenticated, error) {
 	s.handshakes.add(raw)
-	ctx, cancel := context.WithTimeout(context.Background(), authenticateTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), s.transport.HandshakeTimeout())
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	defer stop()

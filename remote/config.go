@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor/remote/internal/link"
 )
 
 // Config configures the connections of an actor system. The zero value of a field means its
@@ -33,7 +35,8 @@ type Config struct {
 	// for an unknown group lists only groups for which Authorize allows a GetStatus. Default:
 	// [AuthorizeByRole], and with Insecure everything is allowed.
 	Authorize func(Identity, Request) error
-	// PeerTimeout is the silence after which another system counts as unreachable. Default 1 s.
+	// PeerTimeout is the silence after which another system counts as unreachable. Systems may
+	// differ in it. Default 1 s.
 	PeerTimeout time.Duration
 	// CommandBytesMax is the largest Config.CommandBytesMax of the members. Use the same value on
 	// all systems. Default 1 MiB.
@@ -51,7 +54,7 @@ type Config struct {
 
 // Defaults of [Config].
 const (
-	defaultPeerTimeout     = time.Second
+	defaultPeerTimeout     = link.DefaultPeerTimeout
 	defaultCommandBytesMax = 1 << 20
 	defaultQueueBytesMax   = 16 << 20
 	defaultConnectionsMax  = 1024

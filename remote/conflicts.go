@@ -2,6 +2,7 @@ package raftremote
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -57,6 +58,9 @@ func (c Config) checkSameTrust(want Config) error {
 	case want.Insecure && !c.Insecure, want.TLS != nil && !want.TLS.isSame(c.TLS):
 		return fmt.Errorf("the connections of this actor system have %s already, so they cannot "+
 			"have %s: use the same setting, or another actor system", c.trust(), want.trust())
+	case want.TLS != nil && want.TLS.accepted() != c.TLS.accepted():
+		return fmt.Errorf("the connections of this actor system accept %s already, so they cannot "+
+			"accept %s: use the same settings", c.TLS.accepted(), want.TLS.accepted())
 	}
 	return nil
 }
@@ -71,6 +75,12 @@ func (c Config) trust() string {
 	}
 	id := c.TLS.identity()
 	return fmt.Sprintf("TLS for raft://%s/%s", id.Cluster, id.System)
+}
+
+// accepted describes which certificates are accepted.
+func (t *TLS) accepted() string {
+	return fmt.Sprintf("the members %q and clients %q of cluster %q (shared: %t)", t.Members,
+		t.Clients, cmp.Or(t.Cluster, defaultCluster), t.Shared)
 }
 
 // isSame reports whether other, which may be nil, has the same files or the same certificates.

@@ -1,34 +1,46 @@
 package raftremote
 
 import (
+	"crypto/x509"
 	"fmt"
+	"slices"
 	"time"
 )
 
-// checkExpiry sets or clears the problem of a certificate that expires soon.
-func (s *running) checkExpiry(t *TLS) {
-	end, isSoon := t.expiry()
-	if !isSoon {
+// checkExpiry sets or clears the problem of a certificate with less than a quarter of its time left.
+func (s *running) checkExpiry() {
+	c := s.expiring.Load()
+	if time.Until(c.NotAfter) >= c.NotAfter.Sub(c.NotBefore)/4 {
 		s.problem.Store(nil)
 		return
 	}
-	problem := fmt.Sprintf("the TLS certificate expires at %s: replace its file in time",
-		end.UTC().Format(time.RFC3339))
-	if end.Before(time.Now()) {
-		problem = fmt.Sprintf("the TLS certificate has expired at %s: replace its file",
-			end.UTC().Format(time.RFC3339))
+	subject, end := "the TLS certificate", c.NotAfter.UTC().Format(time.RFC3339)
+	if c.IsCA {
+		subject += fmt.Sprintf(" of the authority %q", c.Subject)
+	}
+	problem := fmt.Sprintf("%s expires at %s: replace its file in time", subject, end)
+	if c.NotAfter.Before(time.Now()) {
+		problem = fmt.Sprintf("%s has expired at %s: replace its file", subject, end)
 	}
 	if before := s.problem.Swap(&problem); before == nil || *before != problem {
 		s.logger.Warn(problem)
 	}
 }
 
-// expiry returns the end of the certificate's validity, and whether less than a quarter is left.
-func (t *TLS) expiry() (end time.Time, isSoon bool) {
-	leaf, err := t.leaf()
-	if err != nil {
-		return time.Time{}, false
+// firstToExpire returns the certificate that ends the validity of this system's chain. Of several
+// chains, the one that lasts longest counts. The certificates have been validated.
+func (t *TLS) firstToExpire() *x509.Certificate {
+	leaf, _ := t.leaf()
+	chains, err := t.chains(leaf, t.intermediates(), x509.ExtKeyUsageClientAuth)
+	if invalid, ok := err.(x509.CertificateInvalidError); ok { // it has expired since
+		return invalid.Cert
+	} else if err != nil {
+		return leaf
 	}
-	quarter := leaf.NotAfter.Sub(leaf.NotBefore) / 4
-	return leaf.NotAfter, time.Until(leaf.NotAfter) < quarter
+	byEnd := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	var firsts []*x509.Certificate
+	for _, chain := range chains {
+		firsts = append(firsts, slices.MinFunc(chain, byEnd))
+	}
+	return slices.MaxFunc(firsts, byEnd)
 }

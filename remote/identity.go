@@ -12,7 +12,7 @@ import (
 const identityScheme = "raft"
 
 // identityOf returns the identity in a certificate, which has exactly one.
-func identityOf(c *x509.Certificate) (id Identity, err error) {
+func (t *TLS) identityOf(c *x509.Certificate) (id Identity, err error) {
 	for _, uri := range c.URIs {
 		if uri.Scheme != identityScheme {
 			continue
@@ -27,8 +27,7 @@ func identityOf(c *x509.Certificate) (id Identity, err error) {
 		id.Certificate = c
 	}
 	if id.Certificate == nil {
-		return Identity{}, errors.New("the certificate has no identity: want the URI " +
-			"raft://CLUSTER/SYSTEM for a system with members, or raft://CLUSTER for a client")
+		return t.identityByName(c)
 	}
 	return id, nil
 }

@@ -51,7 +51,7 @@ func (s *running) registerMetrics(meter metric.Meter) func() error {
 			metric.WithDescription("Time until the TLS certificate expires."),
 			metric.WithFloat64Callback(func(_ context.Context, o metric.Float64Observer) error {
 				if s.isRunning() {
-					end, _ := s.cfg.TLS.current().expiry()
+					end := s.expiring.Load().NotAfter
 					o.Observe(time.Until(end).Seconds())
 				}
 				return nil

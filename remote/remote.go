@@ -2,6 +2,7 @@ package raftremote
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -70,6 +71,8 @@ type running struct {
 	stopped       chan struct{}          // closed by Stop
 	problem       atomic.Pointer[string] // with the certificate
 	reloadProblem atomic.Pointer[string] // with the TLS files
+	// expiring is the first certificate of the chain to expire. Nil without TLS.
+	expiring atomic.Pointer[x509.Certificate]
 }
 
 // Start connects an actor system with others. Call it before you spawn members and clients. After
@@ -201,8 +204,10 @@ func (r *Remote) start(
 		Publish: s.events.Post,
 	}
 	if r.cfg.TLS != nil {
-		cfg.Security = security{r.cfg.TLS}
-		go s.watchCertificate()
+		cfg.Security, cfg.IsNameShared = security{r.cfg.TLS}, r.cfg.TLS.Shared
+		current := r.cfg.TLS.current()
+		s.expiring.Store(current.firstToExpire())
+		go s.watchCertificate(current)
 	}
 	s.transport = link.New(cfg)
 	s.exportMetrics()

@@ -9,12 +9,27 @@ import (
 
 // TLS has the certificates for mutual TLS 1.3. The certificate of a system with members has the URI
 // raft://CLUSTER/SYSTEM, and the host of the system's address. That of a client has the URI
-// raft://CLUSTER. Both must be valid for servers and for clients.
+// raft://CLUSTER. Members and Clients accept certificates without such a URI. A member's
+// certificate must be valid for servers and for clients. Set all fields before the first use.
 type TLS struct {
 	// Certificate is that of this system, with its private key.
 	Certificate tls.Certificate
 	// Authorities sign the certificates of all systems.
 	Authorities *x509.CertPool
+
+	// Members are patterns for the certificates of systems with members, such as
+	// "db-*.example.com" or "spiffe://example.com/db/*". They apply to URIs, DNS names, IP
+	// addresses and the common name. A star stays within one label, or one segment of a URI. The
+	// first match is the name of the system. Unless that is a URI, the certificate must also be
+	// valid for the system's host.
+	Members []string
+	// Clients are such patterns for clients. A certificate that matches no pattern is rejected.
+	Clients []string
+	// Cluster is the cluster of the certificates that match a pattern. Default "raftactor".
+	Cluster string
+	// Shared allows systems to have the same name, as with one certificate for all. Each holder of
+	// such a certificate can then speak for all their members.
+	Shared bool
 
 	files *tlsFiles // nil unless LoadTLS has read them
 }
@@ -41,7 +56,7 @@ func (t *TLS) identity() Identity {
 	if err != nil {
 		return Identity{}
 	}
-	id, _ := identityOf(leaf)
+	id, _ := t.identityOf(leaf)
 	return id
 }
 
@@ -54,11 +69,14 @@ func (t *TLS) validate(c Config) error {
 	if err != nil {
 		return err
 	}
-	id, err := identityOf(leaf)
+	if err := c.TLS.validatePatterns(); err != nil {
+		return err
+	}
+	id, err := c.TLS.identityOf(leaf) // t lacks the patterns if it was reloaded
 	if err != nil {
 		return err
 	}
-	faults := []error{t.verify(leaf)}
+	faults := []error{t.verify(leaf, c.Listen != "")}
 	if c.ClusterID != "" && c.ClusterID != id.Cluster {
 		faults = append(faults, fmt.Errorf("ClusterID is %q, but the certificate is for cluster %q",
 			c.ClusterID, id.Cluster))
@@ -68,36 +86,52 @@ func (t *TLS) validate(c Config) error {
 	}
 	if id.System == "" {
 		faults = append(faults, fmt.Errorf("the certificate is a client's: a system that listens "+
-			"needs the URI raft://%s/SYSTEM", id.Cluster))
+			"needs the URI raft://%s/SYSTEM, or a name among the TLS members", id.Cluster))
 	} else if c.System != "" && c.System != id.System {
 		faults = append(faults, fmt.Errorf("System is %q, but the certificate is for system %q",
 			c.System, id.System))
 	}
 	address := c.Advertise
 	orDefault(&address, c.Listen)
-	if host, _, err := splitAddress(address); err == nil && leaf.VerifyHostname(host) != nil {
+	if host, _, err := splitAddress(address); err == nil && checkHost(id, host) != nil {
 		faults = append(faults, fmt.Errorf("the certificate is not valid for the host of %s: %w",
-			address, leaf.VerifyHostname(host)))
+			address, checkHost(id, host)))
 	}
 	return errors.Join(faults...)
 }
 
 // verify checks the certificate as the other systems will.
-func (t *TLS) verify(leaf *x509.Certificate) error {
-	intermediates := x509.NewCertPool()
-	for _, der := range t.Certificate.Certificate[1:] {
-		if c, err := x509.ParseCertificate(der); err == nil {
-			intermediates.AddCert(c)
-		}
+func (t *TLS) verify(leaf *x509.Certificate, isServer bool) error {
+	_, err := t.chains(leaf, t.intermediates(), x509.ExtKeyUsageClientAuth)
+	if err == nil && isServer {
+		_, err = t.chains(leaf, t.intermediates(), x509.ExtKeyUsageServerAuth)
 	}
-	for _, use := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		_, err := leaf.Verify(x509.VerifyOptions{
-			Roots: t.Authorities, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{use},
-		})
-		if err != nil {
-			return fmt.Errorf("other systems would reject TLS.Certificate, which must be signed "+
-				"by one of TLS.Authorities, and be valid for servers and clients: %w", err)
-		}
+	if err != nil {
+		return fmt.Errorf("other systems would reject TLS.Certificate, which must be signed by "+
+			"one of TLS.Authorities and, for members, be valid for servers and clients: %w", err)
 	}
 	return nil
+}
+
+// intermediates returns the certificates that this system sends after its own.
+func (t *TLS) intermediates() (all []*x509.Certificate) {
+	for _, der := range t.Certificate.Certificate[1:] {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// chains returns the valid chains from a certificate to the authorities.
+func (t *TLS) chains(leaf *x509.Certificate, others []*x509.Certificate, use x509.ExtKeyUsage) (
+	[][]*x509.Certificate, error,
+) {
+	intermediates := x509.NewCertPool()
+	for _, c := range others {
+		intermediates.AddCert(c)
+	}
+	return leaf.Verify(x509.VerifyOptions{
+		Roots: t.Authorities, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{use},
+	})
 }

@@ -5,10 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/remote/internal/pemfile"
 )
 
 // tlsFiles are files that are read again when they change.
@@ -46,7 +47,7 @@ func (f *tlsFiles) reload() (err error) {
 	changed := false
 	var contents [3][]byte
 	for i, name := range f.names {
-		if contents[i], err = os.ReadFile(name); err != nil {
+		if contents[i], err = pemfile.Read(name); err != nil {
 			return err
 		}
 		changed = changed || !bytes.Equal(contents[i], f.contents[i])
@@ -94,10 +95,10 @@ func (t *TLS) validateReloads(c Config) {
 
 // watchCertificate reads the TLS files again when they change, and warns before the certificate
 // expires.
-func (s *running) watchCertificate() {
+func (s *running) watchCertificate(current *TLS) {
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
-	current, failures := s.cfg.TLS.current(), 0
+	failures := 0
 	for {
 		if err := current.files.reload(); err == nil {
 			failures = 0
@@ -111,10 +112,10 @@ func (s *running) watchCertificate() {
 		}
 		if latest := current.current(); latest != current {
 			current = latest
-			end, _ := current.expiry()
-			s.logger.Info("TLS files loaded", "valid-until", end)
+			s.expiring.Store(current.firstToExpire())
+			s.logger.Info("TLS files loaded", "valid-until", s.expiring.Load().NotAfter)
 		}
-		s.checkExpiry(current)
+		s.checkExpiry()
 		select {
 		case <-ticker.C:
 		case <-s.stopped:

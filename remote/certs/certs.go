@@ -2,10 +2,10 @@ package certs
 
 import (
 	"cmp"
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -33,7 +33,7 @@ type Authority struct {
 	Validity time.Duration
 
 	certificate *x509.Certificate
-	key         *ecdsa.PrivateKey
+	key         crypto.PrivateKey
 }
 
 // NewAuthority returns a new authority.
@@ -60,9 +60,9 @@ func NewAuthority() (*Authority, error) {
 // its certificate is DIR/ca.crt, and its private key DIR/authority/ca.key.
 func OpenAuthority(dir string) (*Authority, error) {
 	keyFile := filepath.Join(dir, "authority", "ca.key")
-	pair, err := tls.LoadX509KeyPair(filepath.Join(dir, "ca.crt"), keyFile)
+	a, err := loadAuthority(filepath.Join(dir, "ca.crt"), keyFile)
 	if err == nil {
-		return &Authority{certificate: pair.Leaf, key: pair.PrivateKey.(*ecdsa.PrivateKey)}, nil
+		return a, nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("certs: opening the authority in %s: %w", dir, err)
@@ -71,7 +71,11 @@ func OpenAuthority(dir string) (*Authority, error) {
 		return nil, fmt.Errorf("certs: %s has ca.crt, but %s is missing: choose another directory",
 			dir, keyFile)
 	}
-	a, err := NewAuthority()
+	if _, err := os.Stat(keyFile); err == nil {
+		return nil, fmt.Errorf("certs: %s exists, but ca.crt is missing in %s: copy it from a "+
+			"member, or choose another directory", keyFile, dir)
+	}
+	a, err = NewAuthority()
 	if err != nil {
 		return nil, err
 	}
@@ -131,9 +135,12 @@ func (a *Authority) Issue(identity string, hosts ...string) (certificate, key []
 	return encode("CERTIFICATE", der), encode("PRIVATE KEY", text), err
 }
 
-// WriteFiles issues a certificate, and writes it to dir as NAME.crt and NAME.key, and the
-// authority's as ca.crt.
+// WriteFiles issues a certificate, and writes it to dir as NAME.crt and NAME.key, and adds the
+// authority's to ca.crt, unless it is there.
 func (a *Authority) WriteFiles(dir, name, identity string, hosts ...string) error {
+	if name == "ca" {
+		return errors.New(`certs: the name "ca" would replace ca.crt: choose another one`)
+	}
 	certificate, key, err := a.Issue(identity, hosts...)
 	if err != nil {
 		return err
@@ -141,9 +148,10 @@ func (a *Authority) WriteFiles(dir, name, identity string, hosts ...string) erro
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	for file, text := range map[string][]byte{
-		"ca.crt": a.PEM(), name + ".crt": certificate, name + ".key": key,
-	} {
+	if err := a.addTo(filepath.Join(dir, "ca.crt")); err != nil {
+		return err
+	}
+	for file, text := range map[string][]byte{name + ".crt": certificate, name + ".key": key} {
 		if err := os.WriteFile(filepath.Join(dir, file), text, 0o600); err != nil {
 			return err
 		}

@@ -52,7 +52,7 @@ func (c *conn) serve(welcomed func()) {
 // serverHandshake performs the handshake for a connection that another system has dialed.
 func (c *conn) serverHandshake() (err error) {
 	t := c.t
-	ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout)
+	ctx, cancel := context.WithTimeout(t.ctx, t.HandshakeTimeout())
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { c.close(errHandshakeTimeout) })
 	defer func() {
@@ -77,7 +77,8 @@ func (c *conn) serverHandshake() (err error) {
 	return refusal
 }
 
-var errHandshakeTimeout = fmt.Errorf("the handshake took longer than %v", handshakeTimeout)
+var errHandshakeTimeout = errors.New("the handshake took too long: on a slow network, raise " +
+	"PeerTimeout")
 
 func (t *Transport) checkRoom(c *conn) error {
 	t.mu.RLock()
@@ -99,10 +100,10 @@ func (t *Transport) checkRoomLocked(c *conn) error {
 		switch {
 		case other.isDialed || other.isOfMembers() != c.isOfMembers():
 		case c.isSuccessorOf(other):
-		case c.remote.address != "" && other.remote.address != "" &&
+		case !t.cfg.IsNameShared && c.remote.address != "" && other.remote.address != "" &&
 			other.remote.system == c.remote.system && other.remote.address != c.remote.address:
 			return refuse("%q is connected from address %s already: each system needs a name of "+
-				"its own", c.remote.system, other.remote.address)
+				"its own, unless TLS is set to shared", c.remote.system, other.remote.address)
 		default:
 			count++
 		}

@@ -136,6 +136,11 @@ func (c *conn) handle(f *coder, kind uint8) {
 		if f.answer(&a); !f.failed {
 			c.peer.answer(c.remote.system, &a)
 		}
+	case kind == partClaim && isForMembers:
+		var cl claim
+		if f.claim(&cl); !f.failed {
+			c.receiveClaim(&cl)
+		}
 	case kind == partActorMessage && c.remote.kind == clientConn:
 		var m actorMessage
 		if f.actorMessage(&m); !f.failed {
@@ -157,6 +162,7 @@ const (
 func (c *conn) write() error {
 	var items []item
 	var buffer []byte
+	keepalives := c.extraKeepalives()
 	for {
 		items = c.queue.take(items, frameBytes)
 		if len(items) == 0 && c.queue.isFinished() {
@@ -168,6 +174,7 @@ func (c *conn) write() error {
 			select {
 			case <-c.queue.wake:
 				continue
+			case <-keepalives:
 			case <-c.done:
 				return c.err
 			}
@@ -192,6 +199,8 @@ func (c *conn) encode(f *coder, i *item) {
 	switch {
 	case i.answer != nil:
 		f.encodePart(partAnswer, func() { f.answer(i.answer) })
+	case i.claim != nil:
+		f.encodePart(partClaim, func() { f.claim(i.claim) })
 	case i.message != nil:
 		m := *i.message
 		if i.reply != nil {
@@ -205,7 +214,7 @@ func (c *conn) encode(f *coder, i *item) {
 		}
 		f.encodePart(partActorMessage, func() { f.actorMessage(&m) })
 	case i.envelope != nil:
-		if !i.sender.isReceiver(i.envelope.To, c.identity.System) {
+		if !c.introduce(f, i.sender, i.envelope.To) {
 			c.t.metrics.drop(dropNotAdmitted, 1)
 			dropForwards(i.envelope)
 			return

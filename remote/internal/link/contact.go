@@ -96,7 +96,8 @@ func (t *Transport) Refusals() (reasons []string) {
 		m.mu.RUnlock()
 		if t.cfg.Security != nil && own.System != "" && own.System != t.cfg.System {
 			reasons = append(reasons, fmt.Sprintf("member %d of group %q belongs to system %q, "+
-				"and this is system %q: the other members refuse it; check the certificate", m.id,
+				"and this is system %q: no leader has recorded that yet; if this lasts, check "+
+				"the certificate, and upgrade the other members", m.id,
 				m.group, own.System, t.cfg.System))
 		}
 	}

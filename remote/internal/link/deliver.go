@@ -47,9 +47,10 @@ func (m *member) admit(e *node.PeerEnvelope, c *conn) error {
 	route := cmp.Or(m.moved[from], known.Address)
 	m.mu.RUnlock()
 	switch {
-	case known.System != "" && known.System != c.identity.System:
+	case !m.mayRunIn(from, c.identity.System):
+		c.peer.sendClaim(m.newClaim(from, true))
 		return refuse("%q at %s speaks for member %d of group %q, which belongs to system %q: to "+
-			"move a member to another system, remove it and add it again",
+			"move a member to another system without its data, remove it and add it again",
 			c.remote.system, address, from, m.group, known.System)
 	case known.Address != "" && known.Address != address && !hasMoved(e, known, route == address):
 		return refuse("%q at %s speaks for member %d of group %q, whose address is %s: check the "+

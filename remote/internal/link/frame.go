@@ -25,6 +25,7 @@ const (
 	partEnvelope
 	partAnswer
 	partActorMessage
+	partClaim
 )
 
 // encodePart appends a part to a frame or an envelope.

@@ -14,6 +14,7 @@ import (
 // TLS.
 type Identity struct {
 	// Cluster and System are those of the URI raft://CLUSTER/SYSTEM. System is empty for a client.
+	// Without such a URI, they are TLS.Cluster and the name that matches TLS.Members.
 	Cluster, System string
 	// Certificate is the whole certificate, or nil without TLS.
 	Certificate *x509.Certificate
@@ -58,6 +59,8 @@ type hello struct {
 	process uint64
 	// frameBytesMax is the largest frame that the sender accepts.
 	frameBytesMax uint32
+	// peerTimeoutMs is the sender's PeerTimeout. Older systems send none.
+	peerTimeoutMs uint32
 }
 
 func (c *coder) hello(h *hello) {
@@ -70,16 +73,20 @@ func (c *coder) hello(h *hello) {
 	c.string(&h.dialed)
 	fixed(c, &h.process)
 	uvarint(c, &h.frameBytesMax)
+	uvarint(c, &h.peerTimeoutMs)
 }
 
 const (
-	// handshakeTimeout limits the time of a handshake, with TLS.
-	handshakeTimeout = 2 * time.Second
 	// helloBytesMax limits the frames before the end of the handshake.
 	helloBytesMax = 4 << 10
 	// FrameBytesMin is the frame size that each system must accept.
 	FrameBytesMin = 4 << 20
 )
+
+// HandshakeTimeout limits the time of a handshake, which has two round trips with TLS.
+func (t *Transport) HandshakeTimeout() time.Duration {
+	return 2 * max(t.cfg.PeerTimeout, DefaultPeerTimeout)
+}
 
 // A RefusedError is the reason why one of two systems refuses a connection.
 type RefusedError struct{ Reason string }
@@ -98,6 +105,10 @@ func CertificateRefusal(err error) error {
 	var alert *net.OpError
 	switch {
 	case errors.As(err, &expired) && expired.Reason == x509.Expired:
+		if start := expired.Cert.NotBefore; time.Now().Before(start) {
+			return refuse("its certificate is not valid before %v: check this machine's clock",
+				start.UTC().Format(time.RFC3339))
+		}
 		return refuse("its certificate was valid until %v: replace its file",
 			expired.Cert.NotAfter.UTC().Format(time.RFC3339))
 	case errors.As(err, &invalid):
@@ -119,6 +130,7 @@ func (t *Transport) hello(kind connKind, dialed string) *hello {
 		versionMin: versionMin, versionMax: versionMax, kind: kind, cluster: t.cfg.Cluster,
 		system: t.cfg.System, address: t.cfg.Address, dialed: dialed, process: t.process,
 		frameBytesMax: uint32(t.frameBytesMax()),
+		peerTimeoutMs: uint32(t.cfg.PeerTimeout.Milliseconds()),
 	}
 }
 
@@ -160,11 +172,12 @@ func (t *Transport) checkIdentity(h *hello, id Identity) error {
 	}
 	if id.System == "" || id.System != h.system {
 		return refuse("%q at %s has a certificate for system %q: a member's certificate needs "+
-			"the URI raft://%s/%s", h.system, h.address, id.System, h.cluster, h.system)
+			"the URI raft://%s/%s, or a name among the TLS members", h.system, h.address,
+			id.System, h.cluster, h.system)
 	}
 	host, _, err := net.SplitHostPort(h.address)
 	if err == nil {
-		err = id.Certificate.VerifyHostname(host)
+		err = t.cfg.Security.CheckHost(id, host)
 	}
 	if err != nil {
 		return refuse("the certificate of %q is not valid for its address %s: %v", h.system,
@@ -188,9 +201,10 @@ func (t *Transport) checkMember(h *hello) error {
 			"all systems", h.system, h.dialed, t.cfg.Address)
 	case h.address == t.cfg.Address:
 		return refuse("%s has the same address as %s: %s", h.system, t.cfg.System, h.address)
-	case h.system == t.cfg.System:
+	case h.system == t.cfg.System && !t.cfg.IsNameShared:
 		return refuse("the systems at %s and %s have the same name %q: each needs a "+
-			"certificate of its own", h.address, t.cfg.Address, h.system)
+			"certificate of its own, unless TLS is set to shared", h.address, t.cfg.Address,
+			h.system)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"maps"
 	"net"
 	"slices"
@@ -10,6 +11,21 @@ import (
 
 // ticksPerTimeout is the number of ticks in PeerTimeout.
 const ticksPerTimeout = 5
+
+// DefaultPeerTimeout is also assumed of a system whose hello has none.
+const DefaultPeerTimeout = time.Second
+
+// keepaliveIntervalMin limits the work that another system can ask for.
+const keepaliveIntervalMin = 10 * time.Millisecond
+
+// extraKeepalives returns the ticks for a system with a shorter PeerTimeout than this one, or nil.
+func (c *conn) extraKeepalives() <-chan time.Time {
+	timeout := cmp.Or(time.Duration(c.remote.peerTimeoutMs)*time.Millisecond, DefaultPeerTimeout)
+	if timeout >= c.t.cfg.PeerTimeout {
+		return nil
+	}
+	return time.Tick(max(timeout/ticksPerTimeout, keepaliveIntervalMin))
+}
 
 // tick checks all connections at regular intervals. It counts ticks and not time: after this
 // process was suspended, the others have time to send something.

@@ -21,6 +21,8 @@ type member struct {
 	// moved has the addresses of members that differ from the configuration, or are not in it: the
 	// member has sent something from there. Guarded by mu.
 	moved map[node.ID]string
+	// claimed has the systems that members have proven with a [claim]. Guarded by mu.
+	claimed map[node.ID]string
 }
 
 // movedMax limits the known addresses of members that are not in the configuration.
@@ -80,6 +82,12 @@ func (m *member) Configure(c node.Configuration) {
 		c = node.Configuration{}
 	}
 	m.configured = c
+	for id := range m.claimed {
+		old, _ := before.Member(id)
+		if now, isMember := c.Member(id); !isMember || now.System != old.System {
+			delete(m.claimed, id)
+		}
+	}
 	for _, other := range c.Members {
 		old, _ := before.Member(other.ID)
 		if m.moved[other.ID] == other.Address || old.Address != other.Address {
@@ -125,13 +133,4 @@ func (m *member) addresses() map[node.ID]string {
 		}
 	}
 	return addresses
-}
-
-// isReceiver reports whether another member may belong to a system. The system at its address may
-// be another one by now.
-func (m *member) isReceiver(id node.ID, system string) bool {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	known, _ := m.configured.Member(id)
-	return known.System == "" || known.System == system
 }

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
-	"syscall"
 	"time"
 
 	"example.com/raftactor/internal/async"
@@ -170,12 +169,12 @@ func (o *outbound) connect() (*conn, error) {
 func (o *outbound) dial(address string) (*conn, error) {
 	t := o.peer.t
 	t.metrics.dials.Add(1)
-	ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout)
-	defer cancel()
-	raw, err := dialTCP(ctx, address, t.cfg.PeerTimeout)
+	raw, err := dialTCP(t.ctx, net.DefaultResolver, address, t.cfg.PeerTimeout)
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(t.ctx, t.HandshakeTimeout())
+	defer cancel()
 	activity := &Activity{Conn: raw}
 	stop := context.AfterFunc(ctx, func() { activity.Close() })
 	c, err := o.clientHandshake(ctx, activity, address)
@@ -266,18 +265,4 @@ func (p *peer) closeConns(reason error) {
 		}
 		o.mu.Unlock()
 	}
-}
-
-// isNoProcess reports whether a host has answered, but no process. A host that is down or cut off
-// does not answer.
-func isNoProcess(err error) bool {
-	var op *net.OpError
-	isDial := errors.As(err, &op) && op.Op == "dial"
-	return isDial && (errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET))
-}
-
-// dialTCP connects to an address.
-func dialTCP(ctx context.Context, address string, timeout time.Duration) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: timeout}
-	return dialer.DialContext(ctx, "tcp", address)
 }

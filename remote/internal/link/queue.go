@@ -9,8 +9,9 @@ import (
 	"example.com/raftactor/node"
 )
 
-// An item is an envelope, an answer or an actor message that waits for a connection.
+// An item is a claim, an envelope, an answer or an actor message that waits for a connection.
 type item struct {
+	claim    *claim
 	envelope *node.PeerEnvelope
 	sender   *member // of the envelope
 	answer   *answer

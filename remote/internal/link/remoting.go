@@ -92,7 +92,7 @@ func (o *outbound) locate(failure error) string {
 	if !exists {
 		return ""
 	}
-	future := actor.NewFuture(t.cfg.Actors, handshakeTimeout)
+	future := actor.NewFuture(t.cfg.Actors, o.peer.t.HandshakeTimeout())
 	process.SendUserMessage(member,
 		&actor.MessageEnvelope{Message: &raftpb.GetStatus{}, Sender: future.PID()})
 	reply, _ := future.Result()

@@ -23,6 +23,8 @@ type Config struct {
 	// Cluster, System and Address identify this actor system. A system without an address only has
 	// clients.
 	Cluster, System, Address string
+	// IsNameShared allows several systems to have the same name.
+	IsNameShared bool
 	// Security authenticates connections. Nil: they are plain TCP connections.
 	Security Security
 	// Authorize returns an error if another system must not send a request to a raft actor.
@@ -46,6 +48,8 @@ type Config struct {
 
 // Security authenticates the systems at both ends of a connection.
 type Security interface {
+	// CheckHost returns an error if a system must not be at a host.
+	CheckHost(id Identity, host string) error
 	// Client secures a connection to an address.
 	Client(ctx context.Context, c net.Conn, address string) (net.Conn, Identity, error)
 }

@@ -1,0 +1,97 @@
+package link
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+
+	"example.com/raftactor/node"
+)
+
+// A claim shows that a member runs in another system than the configuration names, because its
+// storage has moved or its certificate has a new name. The proof needs the group id, which only the
+// members' storage has. It does not reveal the id, and is of no use to a third system.
+type claim struct {
+	group    string
+	from, to node.ID
+	proof    string
+	// wantsReply asks for the receiver's claim.
+	wantsReply bool
+}
+
+func (c *coder) claim(cl *claim) {
+	c.string(&cl.group)
+	uvarint(c, &cl.from)
+	uvarint(c, &cl.to)
+	c.string(&cl.proof)
+	c.bool(&cl.wantsReply)
+}
+
+func proofOf(group node.GroupID, id node.ID, system string) []byte {
+	mac := hmac.New(sha256.New, binary.LittleEndian.AppendUint64(nil, uint64(group)))
+	fmt.Fprintf(mac, "%d %s", id, system)
+	return mac.Sum(nil)
+}
+
+// newClaim returns this member's claim, or nil if it can prove nothing.
+func (m *member) newClaim(to node.ID, wantsReply bool) *claim {
+	m.mu.RLock()
+	group := m.configured.Group
+	m.mu.RUnlock()
+	if group == 0 || m.t.cfg.Security == nil {
+		return nil
+	}
+	return &claim{m.group, m.id, to, string(proofOf(group, m.id, m.t.cfg.System)), wantsReply}
+}
+
+// mayRunIn reports whether a member may belong to a system. The system at its address may be
+// another one by now.
+func (m *member) mayRunIn(id node.ID, system string) bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	known, _ := m.configured.Member(id)
+	return known.System == "" || known.System == system || system != "" && m.claimed[id] == system
+}
+
+// introduce reports whether a member may send an envelope on the connection. If the configuration
+// has another system for the sender or the receiver, it adds a claim to the frame.
+func (c *conn) introduce(f *coder, sender *member, to node.ID) bool {
+	isReceiver := sender.mayRunIn(to, c.identity.System)
+	if !isReceiver || !sender.mayRunIn(sender.id, c.t.cfg.System) {
+		if cl := sender.newClaim(to, !isReceiver); cl != nil {
+			f.encodePart(partClaim, func() { f.claim(cl) })
+		}
+	}
+	return isReceiver
+}
+
+// sendClaim sends a claim, which may be nil. A lost one is repeated with the next envelope.
+func (p *peer) sendClaim(cl *claim) {
+	if cl != nil {
+		p.outbound[controlConn].send(item{claim: cl, bytes: itemBytes}, false)
+	}
+}
+
+// receiveClaim records the system of the sending member, if the proof is right.
+func (c *conn) receiveClaim(cl *claim) {
+	m := c.t.member(cl.group, cl.to)
+	if m == nil {
+		return
+	}
+	system := c.identity.System
+	m.mu.Lock()
+	group := m.configured.Group
+	_, isMember := m.configured.Member(cl.from)
+	isProven := group != 0 && hmac.Equal([]byte(cl.proof), proofOf(group, cl.from, system))
+	if isProven && isMember {
+		if m.claimed == nil {
+			m.claimed = map[node.ID]string{}
+		}
+		m.claimed[cl.from] = system
+	}
+	m.mu.Unlock()
+	if isProven && cl.wantsReply {
+		c.peer.sendClaim(m.newClaim(cl.from, false))
+	}
+}

@@ -1,0 +1,2 @@
+// Package pemfile reads PEM files as editors and shells leave them.
+package pemfile
