@@ -117,7 +117,8 @@ func protect(next http.Handler) http.Handler {
 		header.Set("X-Frame-Options", "DENY")
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Cross-Origin-Resource-Policy", "same-origin")
-		header.Set("Referrer-Policy", "no-referrer")
+		// With no-referrer, a form has the origin null, which is all that plain HTTP shows of it.
+		header.Set("Referrer-Policy", "same-origin")
 		header.Set("Cache-Control", "no-cache")
 		if r.ContentLength != 0 { // a form could contradict the URL
 			http.Error(w, "admin: parameters belong in the URL, not in a body",

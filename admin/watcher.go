@@ -34,6 +34,9 @@ type watcher struct {
 	at      time.Time // of the view
 	view    *view
 	members map[uint64]*member
+	// ownErr and errs are the errors of the latest requests, to this process and to other members.
+	ownErr  error
+	errs    map[uint64]error
 	leaders []leadership
 	samples []sample
 	records []record
@@ -101,6 +104,7 @@ func (w *watcher) requestStatuses() (own *raft.Status, answers map[uint64]*raft.
 	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
 	defer cancel()
 	own, err := w.group.Status(ctx)
+	w.ownErr, w.errs = err, map[uint64]error{}
 	if err != nil {
 		return nil, nil
 	}
@@ -117,11 +121,14 @@ func (w *watcher) requestStatuses() (own *raft.Status, answers map[uint64]*raft.
 	var all sync.WaitGroup
 	for id := range ids {
 		all.Go(func() {
-			if s, err := w.group.MemberStatus(ctx, id); err == nil {
-				mu.Lock()
-				answers[id] = s
-				mu.Unlock()
+			s, err := w.group.MemberStatus(ctx, id)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				w.errs[id] = err
+				return
 			}
+			answers[id] = s
 		})
 	}
 	all.Wait()
@@ -130,7 +137,9 @@ func (w *watcher) requestStatuses() (own *raft.Status, answers map[uint64]*raft.
 
 // update adds the answers to the known state, and returns the new view. The caller holds mu.
 func (w *watcher) update(now time.Time, own *raft.Status, answers map[uint64]*raft.Status) *view {
-	g, result := verdict.NewGroup(own, answers), verdict.Disconnected(isClosed(w.group.Done()))
+	g := verdict.NewGroup(own, answers)
+	g.Errors = w.errs
+	result := verdict.Disconnected(isClosed(w.group.Done()), w.ownErr)
 	if own != nil {
 		result = g.Verdict()
 	}

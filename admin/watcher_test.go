@@ -84,14 +84,14 @@ func TestVerdict(t *testing.T) {
 		}
 	}
 	want := `bad: No member answers this process. Start one, or repair the network.
-bad: This member has no data and no leader. It waits for its group. If a majority was repaired, see raftctl recover --into.
+bad: This member has no data and no leader. It waits for its group. Ask another member.
 good: The group works, but may lose no members. It has only one.
 good: The group works, but may lose no members. Member 1 leads, and all 2 answer.
 good: The group works, and may lose 2 members. Member 1 leads, and all 5 answer.
 warning: The group works, and may lose 1 more member. Member 5 does not answer.
 warning: The group works, but may lose no more members. Members 4 and 5 do not answer.
-bad: The group does not work. It needs 2 of its 3 voters, and has 1. Bring back member 2 or 3. ` +
-		`If their data is lost, see raftctl recover.
+bad: The group does not work. It needs 2 of its 3 voters, and has 1. Bring back member 2 or 3, ` +
+		`or repair the network.
 bad: The group does not work. It has no leader. An election is in progress.
 warning: The leader does not answer this process. Member 2 leads. Others may reach it.
 warning: The group works, and may lose 1 member. Member 3 reports a problem.

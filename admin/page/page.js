@@ -42,6 +42,13 @@ function role({ is_answering, status, leader_view }) {
 	return leader_view.voter ? 'Follower' : 'Learner';
 }
 
+const waits = { CATCHING_UP: 'catching up', AWAITING_VOTE: 'awaits its vote', STOPPED: 'failed' };
+
+// roleDetail returns why a member does not fill its role.
+function roleDetail({ id }, { verdict }) {
+	return waits[verdict.problems.find((p) => p.member === id && waits[p.kind])?.kind] ?? '';
+}
+
 function lastContact(m, { leader, time_unix_ms: now }) {
 	if (!m.is_answering) return m.answered_unix_ms ? duration(now - m.answered_unix_ms) : '–';
 	return leader && leader !== m.id ? duration(m.leader_view.last_contact_ms) : '–';
@@ -89,6 +96,7 @@ function showMembers(status) {
 		const place = m.id === status.self ? 'this process' : '';
 		put(name.lastChild, [m.leader_view.address, place].filter(Boolean).join(', '));
 		put(roleCell.firstChild, role(m));
+		put(roleCell.lastChild, roleDetail(m, status));
 		row.dataset.role = role(m);
 		const facts = [m.status, m.leader_view, m, status];
 		Object.values(columns).forEach((column, i) => {

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,13 +44,16 @@ type Group struct {
 	// highest term, or nil. Best has the newest list of members.
 	Own, Leader, Best *raft.Status
 	// Answers are the statuses by id, without those of other groups.
-	Answers   map[uint64]*raft.Status
+	Answers map[uint64]*raft.Status
+	// Errors are those of the requests for a status, by id. The caller sets them.
+	Errors    map[uint64]error
 	strangers []uint64 // the members that answer with another group id
 	leaders   []string
 }
 
 // NewGroup returns the group of the member with the status own. The answers include that one.
-func NewGroup(own *raft.Status, answers map[uint64]*raft.Status) *Group {
+// Others are further statuses, whose ids may repeat those of the answers.
+func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft.Status) *Group {
 	g, groupID := &Group{Own: own, Answers: map[uint64]*raft.Status{}}, own.GetGroupId()
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
 		s := answers[id]
@@ -70,17 +72,27 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status) *Group {
 			}
 		}
 	}
+	for _, s := range others {
+		isStranger := groupID != 0 && s.GroupId != 0 && s.GroupId != groupID
+		if isStranger && !slices.Contains(g.strangers, s.Id) {
+			g.strangers = append(g.strangers, s.Id)
+		}
+	}
 	g.Best = cmp.Or(g.Leader, g.Best)
 	return g
 }
 
-// Disconnected is the verdict if no member answers this process, which may have none itself.
-func Disconnected(isClosed bool) Verdict {
+// Disconnected is the verdict if no member answers this process, which may have none itself. The
+// cause is the error of the request.
+func Disconnected(isClosed bool, cause error) Verdict {
 	v := Verdict{Level: bad, Problems: []Problem{}}
 	v.Title, v.Reason = "No member answers this process.", "Start one, or repair the network."
 	if isClosed {
 		v.Title = "The member in this process has stopped."
 		v.Reason = "Restart the process. The pages of other members still show the group."
+		if cause != nil {
+			v.Reason = fmt.Sprintf("%s. %s", firstLine(cause.Error()), v.Reason)
+		}
 	}
 	return v
 }
@@ -109,20 +121,19 @@ func (g *Group) Verdict() Verdict {
 		v.Reason = "All its founders must be up at the same time once."
 	case voters == 0:
 		v.Title = "This member has no data and no leader."
-		v.Reason = "It waits for its group. If a majority was repaired, see raftctl recover --into."
+		v.Reason = "It waits for its group. Ask another member."
 	case g.Leader == nil && g.isOutside():
 		v.Title = fmt.Sprintf("Member %d is not in the group.", g.Own.Id)
 		v.Reason = "It finds no leader. Ask another member."
-	case running < needed:
-		v.Reason = fmt.Sprintf("It needs %d of its %d voters, and has %d. Bring back member %s. "+
-			"If their data is lost, see raftctl recover.",
-			needed, voters, running, strings.Join(lost, " or "))
-	case g.Leader == nil && g.Own.Leader != 0:
+	case g.Leader == nil && g.followed() != 0:
 		v.Level, v.Title = warning, "The leader does not answer this process."
-		v.Reason = fmt.Sprintf("Member %d leads. Others may reach it.", g.Own.Leader)
+		v.Reason = fmt.Sprintf("Member %d leads. Others may reach it.", g.followed())
+	case running < needed:
+		v.Reason = fmt.Sprintf("It needs %d of its %d voters, and has %d. %s", needed, voters,
+			running, g.remedy(lost, voters-needed))
 	case g.Leader == nil:
 		v.Reason = "It has no leader. An election is in progress."
-	case errors.Is(&raft.UnhealthyError{Problems: g.Leader.Problems}, raft.ErrNotReady):
+	case !isReady(g.Leader):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
 		v.Works, v.Title = true, "The group works, "+tolerance(running-needed, len(lost) > 0)
@@ -169,9 +180,8 @@ func (g *Group) count() (voters int, lost, silent []string) {
 			continue
 		}
 		voters++
-		isReplaced := s != nil && m.Incarnation != 0 && m.Incarnation != s.Incarnation
-		if isDown || isReplaced || has(s, raft.Problem_STALLED, raft.Problem_STORAGE_STALLED,
-			raft.Problem_STORAGE_OUTDATED, raft.Problem_INCARNATION_REJECTED) {
+		isStalled := has(s, raft.Problem_STALLED, raft.Problem_STORAGE_STALLED)
+		if isDown || isStalled || hasLostStorage(m, s) {
 			lost = append(lost, fmt.Sprint(m.Id))
 		}
 	}
@@ -204,6 +214,9 @@ func (g *Group) working(lost, silent []string, problems []Problem) (Level, strin
 		return warning, fmt.Sprintf("Members %s do not answer.", strings.Join(silent, " and "))
 	case len(lost) > 0:
 		return warning, fmt.Sprintf("Member %s cannot vote now.", lost[0])
+	case g.firstUnready() != nil:
+		return warning, fmt.Sprintf("Member %d is not ready: wait before you stop another one.",
+			g.firstUnready().Id)
 	case len(problems) > 0:
 		return warning, fmt.Sprintf("Member %d reports a problem.", problems[0].Member)
 	case members == 1:
@@ -231,5 +244,5 @@ func (g *Group) problems() []Problem {
 			}
 		}
 	}
-	return problems
+	return append(problems, g.failures()...)
 }

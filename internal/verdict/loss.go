@@ -1,0 +1,64 @@
+package verdict
+
+import (
+	"fmt"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+)
+
+// hasLostStorage reports whether a member answers from another storage than the group counts on.
+// The incarnations decide if they are known: older members report a problem after its end.
+func hasLostStorage(m *raft.MemberInfo, s *raft.Status) bool {
+	if s != nil && m.Incarnation != 0 {
+		return m.Incarnation != s.Incarnation
+	}
+	return has(s, raft.Problem_STORAGE_OUTDATED, raft.Problem_INCARNATION_REJECTED)
+}
+
+// remedy returns the advice for a group that lacks more than its spare voters. Recovery discards
+// data, so it needs proof: silent members may be a working majority beyond a broken network.
+func (g *Group) remedy(lost []string, spare int) string {
+	gone := 0
+	for _, m := range g.Best.Members {
+		if m.Voter && hasLostStorage(m, g.Answers[m.Id]) {
+			gone++
+		}
+	}
+	if g.Leader == nil && gone > spare {
+		return "Too many have lost their data. Give them their directories back, or see " +
+			"raftctl recover."
+	}
+	return fmt.Sprintf("Bring back member %s, or repair the network.", strings.Join(lost, " or "))
+}
+
+// followed returns the leader that the members follow in the highest term, or 0.
+func (g *Group) followed() uint64 {
+	newest := g.Own
+	for _, s := range g.Answers {
+		if s.Leader != 0 && (newest.Leader == 0 || s.Term > newest.Term) {
+			newest = s
+		}
+	}
+	return newest.Leader
+}
+
+// failureMark precedes the reason when a system replies for a member that has failed. It is part of
+// the protocol between systems.
+const failureMark = "the member has failed: "
+
+// failures returns a problem for each member whose process has reported its failure.
+func (g *Group) failures() (problems []Problem) {
+	for _, m := range g.Best.Members {
+		if _, reason, ok := strings.Cut(fmt.Sprint(g.Errors[m.Id]), failureMark); ok {
+			problems = append(problems, Problem{m.Id, raft.Problem_STOPPED.String(), reason})
+		}
+	}
+	return problems
+}
+
+// firstLine returns the text of an error without the stack of a panic.
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
+}

@@ -1,0 +1,45 @@
+package verdict
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+)
+
+// CheckReady returns an error unless the group works, and all its members are ready. So must be
+// any other member that has answered and is not removed: it may be about to join.
+func (g *Group) CheckReady() error {
+	if v := g.Verdict(); !v.Works {
+		return errors.New(v.Title + " " + v.Reason)
+	}
+	_, lost, silent := g.count()
+	switch s := g.firstUnready(); {
+	case len(silent) > 0:
+		return fmt.Errorf("member %s does not answer", silent[0])
+	case s != nil:
+		var kinds []string
+		for _, p := range s.Problems {
+			kinds = append(kinds, p.Kind.String())
+		}
+		return fmt.Errorf("member %d reports %s", s.Id, strings.Join(kinds, ", "))
+	case len(lost) > 0:
+		return fmt.Errorf("member %s cannot vote now", lost[0])
+	}
+	return nil
+}
+
+// firstUnready returns the member with the lowest id that is neither ready nor removed, or nil.
+func (g *Group) firstUnready() (first *raft.Status) {
+	for _, s := range g.Answers {
+		if !isReady(s) && !has(s, raft.Problem_REMOVED) && (first == nil || s.Id < first.Id) {
+			first = s
+		}
+	}
+	return first
+}
+
+func isReady(s *raft.Status) bool {
+	return !errors.Is(&raft.UnhealthyError{Problems: s.Problems}, raft.ErrNotReady)
+}
