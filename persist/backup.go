@@ -1,10 +1,12 @@
 package persist
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/snapshot"
@@ -42,6 +44,10 @@ func backupOwner(group string) snapshot.Owner { return snapshot.Owner{Group: gro
 // OpenBackup opens a backup. It reads all of it first: if anything is damaged or missing, the error
 // matches [ErrDamaged], and for a newer version [ErrVersion].
 func OpenBackup(name string) (*Backup, error) {
+	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("persist: the backup %s is a directory, a pipe or a device: want "+
+			"a file", name)
+	}
 	file, err := vfs.OS{}.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("persist: opening a backup: %w", err)
@@ -50,10 +56,33 @@ func OpenBackup(name string) (*Backup, error) {
 	if err == nil {
 		return &Backup{SnapshotReader: reader, Group: h.Group, Meta: h.Meta}, nil
 	}
-	file.Close()
+	defer file.Close()
+	if packer := packerOf(file); packer != "" {
+		return nil, fmt.Errorf("%w: backup %s is packed with %s: unpack it", ErrDamaged, name,
+			packer)
+	}
 	if d := (*DamageError)(nil); errors.As(err, &d) {
 		return nil, fmt.Errorf("%w: backup %s at offset %d: %s", ErrDamaged, name, d.Offset,
 			d.Detail)
 	}
 	return nil, fmt.Errorf("persist: reading the backup %s: %w", name, err)
+}
+
+// packerOf returns the program that has packed a file, or "".
+func packerOf(file io.ReaderAt) string {
+	const tarMagicOffset = 257
+	start := make([]byte, 512)
+	_, _ = file.ReadAt(start, 0) // zeros match nothing
+	for packer, magic := range map[string]string{
+		"gzip": "\x1f\x8b", "zstd": "\x28\xb5\x2f\xfd", "xz": "\xfd7zXZ", "bzip2": "BZh",
+		"zip": "PK\x03\x04",
+	} {
+		if bytes.HasPrefix(start, []byte(magic)) {
+			return packer
+		}
+	}
+	if bytes.HasPrefix(start[tarMagicOffset:], []byte("ustar")) {
+		return "tar"
+	}
+	return ""
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,9 @@ import (
 	"os/signal"
 	"path/filepath"
 	"syscall"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/verdict"
@@ -23,21 +27,14 @@ type backupCommand struct {
 
 func (c *backupCommand) Run(out *printer) error {
 	return c.use(func(client *groupClient) error {
-		member, status, err := client.first()
+		member, status, err := client.first(verdict.CheckBackup)
 		if err != nil {
 			return err
 		}
-		if err := verdict.CheckBackup(status); err != nil {
-			return err
-		}
 		var index raft.Index
-		write := func(ctx context.Context, w io.Writer) error { // without timeout: it may take long
-			meta, state, err := client.OpenSnapshot(ctx, member)
-			if err != nil {
-				return err
-			}
-			index = meta.Index
-			return persist.WriteBackup(w, c.Group, meta, state)
+		write := func(ctx context.Context, w io.Writer) (err error) {
+			index, err = client.backUp(ctx, member, w)
+			return err
 		}
 		if c.File == "-" {
 			return write(context.Background(), out.w)
@@ -53,7 +50,42 @@ func (c *backupCommand) Run(out *printer) error {
 	})
 }
 
-// createFile makes a new file, which gets its name only when it is complete and durable. A signal
+// backUp writes a member's backup, and returns its index. A backup may take long, so the timeout
+// applies to each wait for the member.
+func (c *groupClient) backUp(
+	ctx context.Context, member *actor.PID, w io.Writer,
+) (raft.Index, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(c.Timeout, func() {
+		cancel(fmt.Errorf("backing up: %s has sent nothing for %v: raise --timeout, or ask "+
+			"another member", member.Address, c.Timeout))
+	})
+	meta, state, err := c.OpenSnapshot(ctx, member)
+	silence.Stop()
+	if err == nil {
+		err = persist.WriteBackup(w, c.Group, meta, timedReader{state, silence, c.Timeout})
+	}
+	if err != nil {
+		return 0, cmp.Or(context.Cause(ctx), err)
+	}
+	return meta.Index, nil
+}
+
+// A timedReader runs a timer during each read.
+type timedReader struct {
+	from    io.Reader
+	timer   *time.Timer
+	timeout time.Duration
+}
+
+func (r timedReader) Read(b []byte) (int, error) {
+	r.timer.Reset(r.timeout)
+	defer r.timer.Stop()
+	return r.from.Read(b)
+}
+
+// createFile makes a new backup, which gets its name only when it is durable and verified. A signal
 // ends the context of write.
 func createFile(name string, write func(context.Context, io.Writer) error) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -75,6 +107,11 @@ func createFile(name string, write func(context.Context, io.Writer) error) error
 	if err := errors.Join(write(ctx, file), file.Sync(), file.Close(), checkNew()); err != nil {
 		return err
 	}
+	written, err := persist.OpenBackup(file.Name())
+	if err != nil {
+		return err
+	}
+	written.Close()
 	if err := os.Rename(file.Name(), name); err != nil {
 		return err
 	}

@@ -1,15 +1,20 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
+	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/remote/certs"
 )
@@ -24,6 +29,10 @@ type certsCommand struct {
 }
 
 func (c *certsCommand) Run(out *printer) error {
+	c.Hosts = host.SplitList(c.Hosts...)
+	if err := checkHosts(c.Hosts); err != nil {
+		return err
+	}
 	if err := c.write(); err != nil {
 		return fmt.Errorf("making certificates: %w", err)
 	}
@@ -33,6 +42,18 @@ func (c *certsCommand) Run(out *printer) error {
 		c.Dir, certificateDays, filepath.Join(c.Dir, "authority"))
 	if host := c.Hosts[0]; host != "client" {
 		out.line("Start the member on %s with TLS: %q", host, filepath.Join(c.Dir, host))
+	}
+	return nil
+}
+
+func checkHosts(hosts []string) error {
+	if len(hosts) == 0 {
+		return errors.New("missing hosts, for example: db1 db2 db3")
+	}
+	for _, name := range hosts {
+		if net.ParseIP(name) == nil && strings.ContainsAny(name, `:/\=?#@%"'`) {
+			return fmt.Errorf("invalid host %q: want a name or an IP address, without a port", name)
+		}
 	}
 	return nil
 }
@@ -71,7 +92,7 @@ func clusterIn(dir string) string {
 	files, _ := filepath.Glob(filepath.Join(rescue.Escape(dir), "*.crt")) // the pattern is valid
 	for _, file := range files {
 		text, _ := os.ReadFile(file)
-		if block, _ := pem.Decode(text); block != nil {
+		if block, _ := pem.Decode(bytes.TrimPrefix(text, []byte("\ufeff"))); block != nil {
 			c, err := x509.ParseCertificate(block.Bytes)
 			if err == nil && len(c.URIs) > 0 && c.URIs[0].Scheme == "raft" {
 				return c.URIs[0].Host

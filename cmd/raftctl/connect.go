@@ -3,15 +3,15 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -22,6 +22,21 @@ type connection struct {
 	TLS      string        `placeholder:"FILE" env:"RAFTACTOR_TLS" help:"Certificate."`
 	Insecure bool          `env:"RAFTACTOR_INSECURE" help:"The members use no TLS."`
 	Timeout  time.Duration `default:"10s" help:"Longest time to wait."`
+
+	TLSCert string `placeholder:"FILE" env:"RAFTACTOR_TLS_CERT" help:"Certificate of any name."`
+	TLSKey  string `placeholder:"FILE" env:"RAFTACTOR_TLS_KEY" help:"Its private key."`
+	TLSCA   string `name:"tls-ca" placeholder:"FILE" env:"RAFTACTOR_TLS_CA" help:"Authorities."`
+
+	TLSMembers string `placeholder:"NAMES" env:"RAFTACTOR_TLS_MEMBERS" help:"As at the members."`
+	TLSClients string `placeholder:"NAMES" env:"RAFTACTOR_TLS_CLIENTS" help:"As at the members."`
+	TLSCluster string `placeholder:"NAME" env:"RAFTACTOR_TLS_CLUSTER" help:"As at the members."`
+}
+
+func (c connection) tls() host.TLS {
+	return host.TLS{
+		Name: c.TLS, Cert: c.TLSCert, Key: c.TLSKey, CA: c.TLSCA, Members: c.TLSMembers,
+		Clients: c.TLSClients, Cluster: c.TLSCluster,
+	}
 }
 
 // A groupClient is a client of a running group.
@@ -35,7 +50,7 @@ type groupClient struct {
 
 // Validate checks the flags. The parser calls it.
 func (c connection) Validate() error {
-	if len(c.At) > 0 && c.Insecure == (c.TLS != "") {
+	if len(c.At) > 0 && c.Insecure == c.tls().IsSet() {
 		return errors.New("use either --tls with a certificate, such as certs/db1, or --insecure")
 	}
 	return nil
@@ -43,15 +58,16 @@ func (c connection) Validate() error {
 
 // use calls a function with a client of the group.
 func (c connection) use(do func(*groupClient) error) (err error) {
+	c.At = host.SplitList(c.At...)
 	if len(c.At) == 0 {
 		return errors.New("--at needs an address")
 	}
+	if c.Timeout <= 0 {
+		return fmt.Errorf("--timeout is %v, want a time such as 30s", c.Timeout)
+	}
 	cfg := raftremote.Config{Insecure: c.Insecure, Logger: hclog.NewNullLogger()}
-	if name := strings.TrimSuffix(c.TLS, ".crt"); name != "" {
-		authorities := filepath.Join(filepath.Dir(name), "ca.crt")
-		if cfg.TLS, err = raftremote.LoadTLS(name+".crt", name+".key", authorities); err != nil {
-			return err
-		}
+	if cfg.TLS, err = c.tls().Load(); err != nil {
+		return err
 	}
 	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
 	remote, err := raftremote.Start(system, cfg)
@@ -73,26 +89,6 @@ func (c connection) use(do func(*groupClient) error) (err error) {
 // member returns the raft actor of a member. The id 0 is any member at the address.
 func (c connection) member(address string, id uint64) *actor.PID {
 	return actor.NewPID(address, raft.Name(c.Group, raft.ID(id)))
-}
-
-// first returns the first member in --at that replies, and its status.
-func (c *groupClient) first() (*actor.PID, *raft.Status, error) {
-	var failures []error
-	for _, address := range c.At {
-		s, err := c.ask(c.member(address, 0), c.Timeout/time.Duration(len(c.At)))
-		if err == nil {
-			return c.member(address, s.Id), s, nil
-		}
-		failures = append(failures, err)
-	}
-	return nil, nil, errors.Join(failures...)
-}
-
-// ask requests a status with a timeout of its own, so that a frozen member fails alone.
-func (c *groupClient) ask(member *actor.PID, timeout time.Duration) (*raft.Status, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	return c.status(ctx, member)
 }
 
 // quiet is the logger of the client's actor system: errors are printed once, by the command.

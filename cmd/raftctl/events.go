@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -33,7 +34,7 @@ func (c *eventsCommand) Run(out *printer) error {
 // print prints the new events until next returns false. After a first reply, it outlasts the
 // failure of any members.
 func (c *eventsCommand) print(out *printer, client *groupClient, next func() bool) error {
-	g, err := client.statuses()
+	g, err := client.statuses(context.Background())
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func (c *eventsCommand) print(out *printer, client *groupClient, next func() boo
 			return nil
 		}
 		hadReply := err == nil
-		if g, err = client.statuses(); err != nil && hadReply && !c.JSON {
+		if g, err = client.statuses(context.Background()); err != nil && hadReply && !c.JSON {
 			out.line("%s no member replies; waiting", time.Now().Format(time.DateTime))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -16,6 +17,8 @@ import (
 // commands are the commands of raftctl. The Run method of a command gets the [printer] for its
 // output. An error is printed, and ends the process with exitFailed.
 type commands struct {
+	Version kong.VersionFlag `help:"Show the version."`
+
 	WAL struct {
 		Ls     listCommand   `cmd:"" help:"List the segments, the members and the snapshots."`
 		Dump   dumpCommand   `cmd:"" help:"List every record of the log."`
@@ -35,6 +38,8 @@ type commands struct {
 	Recover  recoverCommand  `cmd:"" help:"Found a group again after the loss of a majority."`
 	Restore  restoreCommand  `cmd:"" help:"Found a group from a backup."`
 	Certs    certsCommand    `cmd:"" help:"Make certificates for a first try of TLS."`
+
+	Verify verifyBackupCommand `cmd:"" help:"Read a backup, and report damage."`
 
 	Completion kongplete.InstallCompletions `cmd:"" help:"Show how to complete arguments."`
 }
@@ -58,6 +63,7 @@ func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 func run(args []string, stdout, stderr io.Writer) int {
 	isHelp := false
 	parser := kong.Must(&commands{}, kong.Name("raftctl"), kong.Description(description),
+		kong.Vars{"version": version()},
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { isHelp = true }))
 	kongplete.Complete(parser)
 	command, err := parser.Parse(withLongFlags(args))
@@ -82,6 +88,15 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	return exitOK
+}
+
+// version returns the versions of the module and of Go.
+func version() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "raftctl (unknown)"
+	}
+	return fmt.Sprintf("raftctl %s %s", info.Main.Version, info.GoVersion)
 }
 
 // withLongFlags replaces -flag by --flag, so that both work, as in other Go programs.

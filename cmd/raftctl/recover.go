@@ -33,7 +33,16 @@ func (*recoverCommand) Help() string {
 		"command only reads them, and combines their intact snapshots and entries."
 }
 
-func (c *recoverCommand) Run(out *printer) (err error) {
+func (c *recoverCommand) Run(out *printer) error {
+	run := func() error { return c.lockAndRecover(out) }
+	for _, dir := range c.Dirs {
+		inner := run
+		run = func() error { return rescue.KeepOwner(dir, inner) }
+	}
+	return run()
+}
+
+func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 	var locks []io.Closer
 	unlock := func() (err error) {
 		for _, lock := range locks {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/persist"
 )
 
@@ -14,6 +15,10 @@ type repairCommand struct {
 }
 
 func (c *repairCommand) Run(out *printer) error {
+	return rescue.KeepOwner(c.Dir, func() error { return c.repair(out) })
+}
+
+func (c *repairCommand) repair(out *printer) error {
 	found, err := inspect(c.Dir, persist.Inspect)
 	if err != nil {
 		return err

@@ -3,11 +3,10 @@ package main
 import (
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
-	"example.com/raftactor/persist"
 )
 
 type restoreCommand struct {
-	File string  `arg:"" help:"Backup of the group."`
+	File string  `arg:"" help:"Backup of the group, also in gzip, or - for the standard input."`
 	Dir  string  `arg:"" help:"New directory, or that of a stopped process."`
 	ID   node.ID `default:"1" placeholder:"N" help:"ID of the member."`
 }
@@ -20,7 +19,7 @@ func (*restoreCommand) Help() string {
 }
 
 func (c *restoreCommand) Run(out *printer) error {
-	backup, err := persist.OpenBackup(c.File)
+	backup, err := rescue.OpenBackup(c.File, c.Dir)
 	if err != nil {
 		return err
 	}

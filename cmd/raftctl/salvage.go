@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"os"
 	"slices"
 
 	"example.com/raftactor/internal/rescue"
@@ -11,8 +9,8 @@ import (
 
 // salvage founds a group in a new directory. It only reads the others.
 func (c *recoverCommand) salvage(out *printer) error {
-	if names, _ := os.ReadDir(c.Into); len(names) > 0 {
-		return fmt.Errorf("%s is not empty: choose a new directory", c.Into)
+	if err := rescue.CheckEmpty(c.Into); err != nil {
+		return err
 	}
 	s := rescue.NewSalvage(c.Group)
 	defer s.Close()

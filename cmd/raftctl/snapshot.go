@@ -1,5 +1,7 @@
 package main
 
+import raft "example.com/raftactor/actor"
+
 type snapshotCommand struct {
 	connection `embed:""`
 	JSON       bool `help:"Print the member and the index as JSON."`
@@ -10,7 +12,7 @@ const snapshotJSON = `{"member":%d,"index":%d}`
 
 func (c *snapshotCommand) Run(out *printer) error {
 	return c.use(func(client *groupClient) error {
-		member, status, err := client.first()
+		member, status, err := client.first(func(*raft.Status) error { return nil })
 		if err != nil {
 			return err
 		}

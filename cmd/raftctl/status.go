@@ -1,69 +1,66 @@
 package main
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/verdict"
 )
 
-// statuses asks a member in --at, and then all members in the newest list, until none is new.
-func (c *groupClient) statuses() (*verdict.Group, error) {
-	_, own, err := c.first()
-	if err != nil {
-		return nil, err
-	}
-	answers, asked := map[uint64]*raft.Status{own.Id: own}, map[string]bool{}
-	for {
-		g, before := verdict.NewGroup(own, answers), len(asked)
-		var mu sync.Mutex
-		var replies sync.WaitGroup
-		for _, m := range g.Best.Members {
-			key := fmt.Sprint(m.Id, " ", m.Address)
-			if g.Answers[m.Id] != nil || asked[key] {
-				continue
-			}
-			asked[key] = true
-			replies.Go(func() {
-				if s, err := c.ask(c.member(m.Address, m.Id), c.Timeout/4); err == nil {
-					mu.Lock()
-					defer mu.Unlock()
-					answers[m.Id] = s
-				}
-			})
-		}
-		if replies.Wait(); len(asked) == before {
-			return g, nil
-		}
-	}
-}
-
 type statusCommand struct {
 	connection `embed:""`
-	JSON       bool `help:"Print the statuses of all members as JSON, a line each."`
+	JSON       bool `help:"Print each member's status as a line of JSON, with the verdict."`
+	Wait       bool `help:"Wait until all members are ready, for the time of --timeout."`
 }
+
+// waitPause is the time between two checks of --wait.
+const waitPause = 200 * time.Millisecond
 
 func (c *statusCommand) Run(out *printer) error {
 	return c.use(func(client *groupClient) error { return c.print(out, client) })
 }
 
-// print returns errReported unless the group works.
+// print returns an error unless the group works and, with --wait, all members are ready.
 func (c *statusCommand) print(out *printer, client *groupClient) error {
-	g, err := client.statuses()
+	ctx, cancel := context.WithTimeout(context.Background(), client.Timeout)
+	defer cancel()
+	g, err := client.statuses(ctx)
+	for c.Wait && (err != nil || g.CheckReady() != nil) {
+		select {
+		case <-time.After(waitPause):
+		case <-ctx.Done():
+			if err == nil {
+				_, err = c.describe(out, g), g.CheckReady()
+			}
+			return fmt.Errorf("not ready after --timeout %v: %w", client.Timeout, err)
+		}
+		// A check that the timeout cuts short would blame members that are well.
+		if next, failed := client.statuses(ctx); ctx.Err() == nil {
+			g, err = next, failed
+		}
+	}
 	if err != nil {
 		return err
 	}
+	return c.describe(out, g)
+}
+
+// describe returns errReported unless the group works.
+func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 	v := g.Verdict()
 	if c.JSON {
+		text, _ := json.Marshal(v) // has no error for this type
 		for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
-			out.line("%s", protojson.MarshalOptions{}.Format(g.Answers[id]))
+			// The verdict is a further field, because scripts take each line for a member.
+			status := protojson.MarshalOptions{}.Format(g.Answers[id])
+			out.line(`%s,"verdict":%s}`, strings.TrimSuffix(status, "}"), text)
 		}
 	} else {
 		out.line("%s %s", v.Title, v.Reason)

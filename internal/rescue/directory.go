@@ -1,6 +1,7 @@
 package rescue
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -31,4 +32,25 @@ func WithFormerFiles(dirs []string) (all []string) {
 // Escape returns a pattern that matches only the path.
 func Escape(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
+}
+
+// CheckEmpty returns an error if a directory has more than a new volume has.
+func CheckEmpty(dir string) error {
+	entries, _ := os.ReadDir(dir) // opening the store reports an error
+	for _, e := range entries {
+		isOfVolume := e.IsDir() && (e.Name() == "lost+found" || strings.HasPrefix(e.Name(), "."))
+		if !isOfVolume {
+			return fmt.Errorf("%s is not empty: it has %s; choose a new directory", dir, e.Name())
+		}
+	}
+	return nil
+}
+
+// nearestExisting returns a path if it exists, and otherwise its nearest parent that does.
+func nearestExisting(path string) string {
+	for path = filepath.Clean(path); ; path = filepath.Dir(path) {
+		if _, err := os.Stat(path); err == nil || path == filepath.Dir(path) {
+			return path
+		}
+	}
 }

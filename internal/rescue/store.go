@@ -30,6 +30,10 @@ func WithStore(dir string, change func(*persist.Store) error) error {
 // CreateMember makes a durable member with the writes of fill. After an error, there is no member,
 // and no store unless the directory had one.
 func CreateMember(dir, group string, id node.ID, fill func(node.Storage) error) error {
+	return KeepOwner(dir, func() error { return createMember(dir, group, id, fill) })
+}
+
+func createMember(dir, group string, id node.ID, fill func(node.Storage) error) error {
 	all := filepath.Join(Escape(dir), "*")
 	before, _ := filepath.Glob(all) // the pattern is valid
 	_, missing := os.Stat(dir)

@@ -1,0 +1,58 @@
+package rescue
+
+import (
+	"bufio"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"example.com/raftactor/persist"
+)
+
+const gzipMagic = "\x1f\x8b"
+
+// OpenBackup opens and verifies a backup, which may be a pipe or in gzip. The name "-" is the
+// standard input. Such a backup needs a temporary copy, in dir or its nearest existing parent: a
+// container may have no other place to write to.
+func OpenBackup(name, dir string) (*persist.Backup, error) {
+	file := os.Stdin
+	if name != "-" {
+		var err error
+		if file, err = os.Open(name); err != nil {
+			return nil, fmt.Errorf("opening a backup: %w", err)
+		}
+		defer file.Close()
+	}
+	in := bufio.NewReader(file)
+	if start, _ := in.Peek(len(gzipMagic)); string(start) == gzipMagic {
+		plain, err := gzip.NewReader(in)
+		if err != nil {
+			return nil, fmt.Errorf("unpacking the backup %s: %w", file.Name(), err)
+		}
+		return openCopy(plain, file.Name(), dir)
+	}
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && name != "-" {
+		return persist.OpenBackup(name)
+	}
+	return openCopy(in, file.Name(), dir)
+}
+
+func openCopy(in io.Reader, name, dir string) (*persist.Backup, error) {
+	file, err := os.CreateTemp(nearestExisting(dir), "backup-*.part")
+	if err != nil {
+		return nil, fmt.Errorf("making a temporary copy of the backup %s: %w", name, err)
+	}
+	defer os.Remove(file.Name()) // the open backup keeps the data
+	_, err = io.Copy(file, in)
+	if err = errors.Join(err, file.Close()); err != nil {
+		return nil, fmt.Errorf("reading the backup %s: %w", name, err)
+	}
+	backup, err := persist.OpenBackup(file.Name())
+	if err != nil {
+		return nil, errors.New(strings.ReplaceAll(err.Error(), file.Name(), name))
+	}
+	return backup, nil
+}

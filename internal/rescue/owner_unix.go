@@ -1,0 +1,69 @@
+//go:build unix
+
+package rescue
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// KeepOwner makes a change in a directory, and gives the files that root creates to the directory's
+// owner, also after an error. Otherwise the member could not open them. A new directory gets the
+// owner of its parent.
+func KeepOwner(dir string, change func() error) error {
+	base := nearestExisting(dir)
+	owner := ownerOf(base, dir)
+	if os.Geteuid() != 0 || owner == nil {
+		return change()
+	}
+	root, err := os.OpenRoot(base) // no link leads out of it
+	if err != nil {
+		return change() // which reports the cause
+	}
+	defer root.Close()
+	top, _ := filepath.Rel(base, dir) // base is a prefix
+	for filepath.Dir(top) != "." {
+		top = filepath.Dir(top)
+	}
+	before := filesOfRoot(root, top)
+	err = change()
+	for name := range filesOfRoot(root, top) {
+		if before[name] {
+			continue
+		}
+		if failed := root.Lchown(name, int(owner.Uid), int(owner.Gid)); failed != nil {
+			return errors.Join(err, fmt.Errorf("giving the new files in %s to user %d: %w", dir,
+				owner.Uid, failed))
+		}
+	}
+	return err
+}
+
+// ownerOf returns the owner of base or, if that is root as in many volumes, of the segments in dir.
+// It returns nil if root owns all of them.
+func ownerOf(base, dir string) *syscall.Stat_t {
+	segments, _ := filepath.Glob(filepath.Join(Escape(dir), "*.wal")) // the pattern is valid
+	for _, name := range append([]string{base}, segments...) {
+		var owner syscall.Stat_t
+		if syscall.Stat(name, &owner) == nil && owner.Uid != 0 {
+			return &owner
+		}
+	}
+	return nil
+}
+
+// filesOfRoot returns the files and directories from top down that the user root owns.
+func filesOfRoot(root *os.Root, top string) map[string]bool {
+	names := map[string]bool{}
+	_ = fs.WalkDir(root.FS(), top, func(name string, _ fs.DirEntry, _ error) error {
+		if info, err := root.Lstat(name); err == nil && info.Sys().(*syscall.Stat_t).Uid == 0 {
+			names[name] = true
+		}
+		return nil
+	})
+	return names
+}
