@@ -3,10 +3,12 @@ FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \
-    CGO_ENABLED=0 go -C examples/kv build -trimpath -buildvcs=false -o /kv .
+    CGO_ENABLED=0 go -C examples/kv build -trimpath -buildvcs=false -o /out/ \
+    . example.com/raftactor/cmd/raftctl
 
-# The program is static, and needs no other file.
+# The programs are static, and need no other file.
 FROM scratch
-COPY --from=build /kv /kv
+COPY --from=build /out/ /
+ENV PATH=/
 USER 65532:65532
 ENTRYPOINT ["/kv"]

@@ -15,8 +15,11 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/admin"
 )
 
 const (
@@ -43,6 +46,9 @@ func (a *api) handler() http.Handler {
 	mux.HandleFunc("GET /watch/{prefix...}", a.watch)
 	mux.HandleFunc("GET /livez", a.probe(raft.ErrNotLive))
 	mux.HandleFunc("GET /readyz", a.probe(raft.ErrNotReady))
+	mux.Handle("GET /metrics", promhttp.Handler())
+	// Without Options.Authorize, the page only shows the group.
+	mux.Handle("/raft/", http.StripPrefix("/raft", admin.Handler(admin.Options{}, a.kv)))
 	return mux
 }
 

@@ -6,7 +6,9 @@
 #   kubectl apply -f examples/kv/kubernetes.yaml
 #
 # The nodes must be able to get the image. The certificates are for a first try. Other pods reach
-# the store at http://kv-http/kv/KEY.
+# the store at http://kv-http/kv/KEY, the status page at /raft/, and the metrics at /metrics.
+#
+#   kubectl exec kv-1 -- raftctl status --at kv-1.kv:7001 --group kv --wait --timeout 5m
 
 # The members find each other by the names kv-1.kv, kv-2.kv and kv-3.kv.
 apiVersion: v1
@@ -52,7 +54,8 @@ metadata:
   name: kv
 spec:
   serviceName: kv
-  # Do not scale: RAFTACTOR_FOUNDERS has exactly these members.
+  # Further pods join: add their certificates first. Before you scale down, remove their members
+  # with "raftctl members remove", and afterwards delete their volumes.
   replicas: 3
   # The number of a pod is the ID of its member, and IDs start at 1.
   ordinals:
@@ -87,6 +90,8 @@ spec:
       containers:
         - name: kv
           image: kv:1
+          # "kubectl describe pod" then shows why a member has failed.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:
@@ -96,21 +101,35 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            # These stay the same when the group grows, or is restored.
             - name: RAFTACTOR_FOUNDERS
               value: 1=kv-1.kv:7001,2=kv-2.kv:7001,3=kv-3.kv:7001
+            - name: RAFTACTOR_JOIN
+              value: kv-1.kv:7001,kv-2.kv:7001,kv-3.kv:7001
+            - name: RAFTACTOR_ADDRESS
+              value: $(POD_NAME).kv:7001
             # A pod starts before DNS knows its name, so it listens on all addresses.
             - name: RAFTACTOR_LISTEN
               value: :7001
-            # Some file systems have a directory lost+found in the root of a new volume.
             - name: RAFTACTOR_DIR
               value: /data/kv
             - name: RAFTACTOR_TLS
               value: /certs/$(POD_NAME).kv
+            # Below the memory limit, so that Go collects garbage before the kernel ends the pod.
+            - name: GOMEMLIMIT
+              value: 400MiB
           ports:
             - name: raft
               containerPort: 7001
             - name: http
               containerPort: 8080
+          # The process answers when it has read its directory, for which it gets ten minutes.
+          startupProbe:
+            httpGet:
+              path: /livez
+              port: http
+            periodSeconds: 2
+            failureThreshold: 300
           # A member that waits for other founders is live, but not ready.
           livenessProbe:
             httpGet:

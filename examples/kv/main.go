@@ -20,6 +20,8 @@
 //	curl -i -X PUT -d hi -H 'If-Match: "1"' localhost:8003/kv/greeting
 //	curl -i -X DELETE localhost:8001/kv/greeting
 //
+// The status page is at http://localhost:8001/raft/, and the metrics are at /metrics.
+//
 // Dockerfile and kubernetes.yaml run it in a cluster.
 package main
 
@@ -35,6 +37,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/exporters/prometheus"
+	"go.opentelemetry.io/otel/sdk/metric"
 
 	"example.com/raftactor"
 )
@@ -90,13 +94,18 @@ func main() {
 	}
 }
 
-// run serves the store until ctx is done.
+// run serves the store until ctx is done, or the member fails.
 func run(ctx context.Context, address string) error {
 	options, err := raftactor.OptionsFromEnv()
 	if err != nil {
 		return err
 	}
-	system := actor.NewActorSystem(actor.WithLoggerFactory(
+	exporter, err := prometheus.New()
+	if err != nil {
+		return err
+	}
+	meters := metric.NewMeterProvider(metric.WithReader(exporter))
+	system := actor.NewActorSystem(actor.WithMetricProviders(meters), actor.WithLoggerFactory(
 		func(*actor.ActorSystem) *slog.Logger { return slog.Default() }))
 	kv, err := raftactor.Open(system, "kv", options, apply)
 	if err != nil {
@@ -110,6 +119,8 @@ func run(ctx context.Context, address string) error {
 	go func() { failed <- server.ListenAndServe() }()
 	select {
 	case err = <-failed:
+	case <-kv.Done(): // only a new process brings the member back
+		err = kv.Err()
 	case <-ctx.Done():
 	}
 	stopping, cancel := context.WithTimeout(context.Background(), 20*time.Second)
