@@ -129,7 +129,8 @@ func (b browser) click(selector string) {
 func TestPage(t *testing.T) {
 	processes := startGroup(t)
 	ctx, cancel := chromedp.NewContext(context.Background(),
-		chromedp.WithAllocatorOptions(chromedp.NoSandbox))
+		chromedp.WithAllocatorOptions(chromedp.NoSandbox, chromedp.Flag("no-proxy-server", true),
+			chromedp.Flag("host-resolver-rules", "MAP page.test "+processes[0].page)))
 	defer cancel()
 	b := browser{t, ctx}
 	if err := chromedp.Do(ctx, chromedp.EmulateViewport(1200, 900)); err != nil {
@@ -150,7 +151,8 @@ func TestPage(t *testing.T) {
 			break
 		}
 	}
-	if err := chromedp.Do(ctx, chromedp.Navigate(home)); err != nil {
+	// Browsers treat localhost like HTTPS, so the page gets another name.
+	if err := chromedp.Do(ctx, chromedp.Navigate("http://page.test/raft/")); err != nil {
 		t.Fatal(err)
 	}
 

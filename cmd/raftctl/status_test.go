@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
 )
 
 // fakeGroup returns a client, and the statuses by address. Member 2 leads. Members without a status
@@ -79,6 +80,50 @@ func TestEventsOutlastTimeoutsAndRestarts(t *testing.T) {
 			if strings.Count(out.buf.String(), want) != 1 {
 				t.Errorf("want %q once in\n%s", want, &out.buf)
 			}
+		}
+	})
+}
+
+func TestStatusWaitsUntilAllAreReady(t *testing.T) {
+	for readyAfter, want := range map[time.Duration]string{
+		5 * time.Second: "5s <nil>",
+		time.Minute:     "10s not ready after --timeout 10s: member 3 reports MACHINE_BEHIND",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			client, s := fakeGroup("db1")
+			s["db3"].Problems = []*raft.Problem{{Kind: raft.Problem_MACHINE_BEHIND}}
+			start, status := time.Now(), client.status
+			client.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+				if member.Address == "db3" && time.Since(start) >= readyAfter {
+					s["db3"].Problems = nil
+				}
+				return status(ctx, member)
+			}
+			err := (&statusCommand{Wait: true}).print(&printer{}, client)
+			if got := fmt.Sprint(time.Since(start), err); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestEveryAddressCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, s := fakeGroup("frozen", "empty", "db1")
+		client.ctx, s["empty"] = t.Context(), &raft.Status{Id: 4}
+		if member, _, err := client.first(verdict.CheckBackup); member.GetAddress() != "db1" {
+			t.Errorf("got %v, %v for a backup, want db1", member, err)
+		}
+		out := &printer{}
+		must(t, (&statusCommand{JSON: true}).print(out, client))
+		if got := out.buf.String(); strings.Count(got, `"verdict":{"works":true`) != 4 {
+			t.Errorf("got %s, want the verdict in four lines", got)
+		}
+		s["db1"].GroupId, s["twin"] = 7, &raft.Status{Id: 1, GroupId: 8}
+		client.At = []string{"db1", "twin"}
+		err := (&statusCommand{}).print(out, client)
+		if err == nil || !strings.Contains(out.buf.String(), "GROUP_CONFLICT") {
+			t.Errorf("got %v and %s, want a conflict", err, &out.buf)
 		}
 	})
 }

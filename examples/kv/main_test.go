@@ -63,6 +63,15 @@ func TestAPI(t *testing.T) {
 	expect(t, tag, two)
 	expect(t, next(), `id: 2 event: change data: {"fruit/apple":{"value":"Z3JlZW4=","revision":2}}`)
 
+	for path, want := range map[string]string{
+		"/raft/": "<title>", "/raft/status": `"group":"kv"`, "/metrics": "raftactor_term",
+	} {
+		got, _ := io.ReadAll(a.send("GET", path, "").Body)
+		if !strings.Contains(string(got), want) {
+			t.Errorf("%s: got %s, want %q", path, got, want)
+		}
+	}
+
 	c.stop()
 	a.expect(201, "", "PUT", "/kv/other", "")
 	a.expect(204, "", "DELETE", "/kv/fruit/apple", "")
@@ -93,16 +102,16 @@ func TestAPI(t *testing.T) {
 	}
 }
 
-// The manifest's pods found a group, whichever is first.
+// The manifest's pods found a group, whichever is first, and a further one joins.
 func TestKubernetes(t *testing.T) {
 	t.Parallel()
 	set := readManifest(t)
 	var hosts []string // the names of the pods in DNS
-	for i := range int(*set.Spec.Replicas) {
+	for i := range int(*set.Spec.Replicas) + 1 {
 		hosts = append(hosts, podName(set, i)+"."+set.Spec.ServiceName)
 	}
 	certs := certificates(t, hosts...)
-	for _, order := range [][]int{{0, 1, 2}, {2, 0, 1}, {1, 2, 0}} {
+	for _, order := range [][]int{{0, 1, 2}, {2, 0, 1, 3}, {3, 1, 2, 0}} {
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
 			var here []string // replaces names by addresses of this machine
 			for _, host := range hosts {
@@ -126,6 +135,26 @@ func TestKubernetes(t *testing.T) {
 				m.expect(200, "", "GET", "/readyz", "")
 			}
 		})
+	}
+}
+
+func TestTheProcessEndsWhenItsMemberFails(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "data")
+	p := start(t, "RAFTACTOR_DIR="+dir)
+	p.expect(201, "", "PUT", "/kv/apple", "red")
+	if err := os.Rename(dir, dir+"-gone"); err != nil {
+		t.Fatal(err)
+	}
+	defer time.AfterFunc(time.Minute, func() { _ = p.command.Process.Kill() }).Stop()
+	for { // the next segment cannot be created
+		r, err := p.do("PUT", "/kv/apple", strings.Repeat("m", valueBytesMax))
+		if err != nil || r.StatusCode != http.StatusNoContent {
+			break
+		}
+	}
+	if err := p.command.Wait(); p.command.ProcessState.ExitCode() != 1 {
+		t.Errorf("got %v, want exit code 1", err)
 	}
 }
 

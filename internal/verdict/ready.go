@@ -3,6 +3,7 @@ package verdict
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	raft "example.com/raftactor/actor"
@@ -33,7 +34,9 @@ func (g *Group) CheckReady() error {
 // firstUnready returns the member with the lowest id that is neither ready nor removed, or nil.
 func (g *Group) firstUnready() (first *raft.Status) {
 	for _, s := range g.Answers {
-		if !isReady(s) && !has(s, raft.Problem_REMOVED) && (first == nil || s.Id < first.Id) {
+		isListed := func(m *raft.MemberInfo) bool { return m.Id == s.Id }
+		isRemoved := has(s, raft.Problem_REMOVED) && !slices.ContainsFunc(g.Best.Members, isListed)
+		if !isReady(s) && !isRemoved && (first == nil || s.Id < first.Id) {
 			first = s
 		}
 	}

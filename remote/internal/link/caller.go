@@ -115,6 +115,9 @@ func (r *caller) terminated(watcher, name string) {
 // status the caller may read. It returns nil if there are none, or if the group runs here.
 func (r *caller) describeMissing(name string) []byte {
 	const checkedMax, listedMax = 32, 5
+	if reason := r.describeFailure(name); reason != nil {
+		return reason
+	}
 	t := r.conn.t
 	group, _, _ := strings.Cut(strings.TrimPrefix(name, raftPrefix), "/")
 	getStatus := &raftpb.GetStatus{}

@@ -91,7 +91,8 @@ type Transport struct {
 	conns   map[*conn]struct{}
 	callers map[string]*caller // by address
 	// groups has the members of each group. Id 0 means the first one.
-	groups map[string][]*member
+	groups   map[string][]*member
+	failures map[string]failure // by group
 }
 
 type memberKey struct {
@@ -108,6 +109,7 @@ func New(cfg Config) *Transport {
 		members: map[memberKey]*member{}, peers: map[string]*peer{}, conns: map[*conn]struct{}{},
 		callers: map[string]*caller{}, largeFrames: make(chan struct{}, largeFramesMax),
 		groups: map[string][]*member{}, router: routerOf(cfg.Actors),
+		failures: map[string]failure{},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.spawn(t.tick)
