@@ -1,0 +1,170 @@
+package main
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	"example.com/raftactor/admin"
+	"example.com/raftactor/persist"
+	"example.com/raftactor/remote/certs"
+	"example.com/raftactor/remote/proxytest"
+)
+
+type sum = raftactor.Value[int, int, int]
+
+// certifiedFounders returns three founders at new addresses, with the certificates PREFIX1 to
+// PREFIX3, and the directories 1 to 3.
+func certifiedFounders(t *testing.T, prefix string) []raftactor.Options {
+	all, founders := make([]raftactor.Options, 3), make([]string, 3)
+	for i := range all {
+		_, port, _ := strings.Cut(proxytest.FreeAddress(t), ":")
+		name := fmt.Sprint(prefix, i+1)
+		expectOutput(t, exitOK, "", "certs", ".", name)
+		all[i] = raftactor.Options{
+			ID: uint64(i + 1), Dir: fmt.Sprint(i + 1), TLS: name, Address: "localhost:" + port,
+		}
+		founders[i] = fmt.Sprint(i+1, "=", all[i].Address)
+	}
+	for i := range all {
+		all[i].Founders = strings.Join(founders, ",")
+	}
+	return all
+}
+
+// openSums opens members, and adds 1 through each. Member 3 fails at a negative number.
+func openSums(t *testing.T, all ...raftactor.Options) (members []*sum, closeAll func()) {
+	t.Helper()
+	closeAll = func() {
+		for _, m := range members {
+			_ = m.Close(withDeadline(t))
+		}
+	}
+	for _, o := range all {
+		system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+		m, err := raftactor.Open(system, "sum", o, func(total *int, n int) (int, error) {
+			if n < 0 && o.ID == 3 {
+				panic("out of widgets")
+			}
+			*total += n
+			return *total, nil
+		})
+		must(t, err)
+		members = append(members, m)
+	}
+	for _, m := range members {
+		_, err := m.Propose(withDeadline(t), 1)
+		must(t, err)
+	}
+	return members, closeAll
+}
+
+func awaitReady(t *testing.T, address, flags string) {
+	t.Helper()
+	expectOutput(t, exitOK, "The group works", append(strings.Fields(
+		"status --group sum --wait --timeout 1m "+flags), "--at", " "+address+", ")...)
+}
+
+func TestMembersMoveToHostsWithOtherCertificates(t *testing.T) {
+	t.Chdir(t.TempDir())
+	_, closeAll := openSums(t, certifiedFounders(t, "old")...)
+	closeAll()
+
+	moved := certifiedFounders(t, "new")
+	members, closeAll := openSums(t, moved...)
+	for _, m := range members {
+		for ctx := withDeadline(t); m.Health(ctx) != nil; time.Sleep(10 * time.Millisecond) {
+			must(t, ctx.Err())
+		}
+	}
+	for range 2000 { // a new member needs several messages for the old group's entries
+		if _, err := members[0].Propose(withDeadline(t), 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	closeAll()
+	store, err := persist.Inspect("1")
+	must(t, err)
+	if got := store.Members[0].Configuration.Members[0].System; got != "new1" {
+		t.Errorf("the group has the system %q, want new1", got)
+	}
+
+	expectOutput(t, exitOK, "", "recover", "1", "--group", "sum", "--yes")
+	last := certifiedFounders(t, "last")
+	last[1].ID, last[1].Dir, last[1].Founders, last[1].Join = 4, "4", "", last[0].Address
+	members, closeAll = openSums(t, last[:2]...)
+	defer closeAll()
+	awaitReady(t, last[1].Address, "--tls client")
+	if got, err := members[1].Propose(withDeadline(t), 0); got != 8 {
+		t.Errorf("got %d, %v, want 8", got, err)
+	}
+}
+
+// A group changes to one certificate of another issuer, and keeps its data.
+func TestOneCertificateForAllMembers(t *testing.T) {
+	for pattern, names := range map[string][]string{
+		"local*": {"", "localhost"}, "spiffe://x/db/*": {"spiffe://x/db/sum"},
+	} {
+		t.Chdir(t.TempDir())
+		all := certifiedFounders(t, "old")
+		_, closeAll := openSums(t, all...)
+		closeAll()
+		issuer, err := certs.NewAuthority()
+		must(t, err)
+		must(t, issuer.WriteFiles("x", "db", names[0], names[1:]...))
+		must(t, issuer.WriteFiles("x", "app", "", "app"))
+		must(t, issuer.WriteFiles("x", "web", "", "web"))
+		for _, name := range []string{"db.crt", "db.key", "ca.crt"} {
+			must(t, os.Rename("x/"+name, name+".pem"))
+		}
+		for i := range all {
+			o := &all[i]
+			o.TLS, o.TLSCert, o.TLSKey, o.TLSCA = "", "db.crt.pem", "db.key.pem", "ca.crt.pem"
+			o.TLSMembers, o.TLSClients, o.TLSShared = pattern, "other, app,", true
+		}
+		_, closeAll = openSums(t, all...)
+		flags := "--tls-ca ca.crt.pem --tls-clients app,web --tls-members " + pattern
+		awaitReady(t, all[0].Address, flags+" --tls x/app")
+		snapshot := "snapshot --group sum --at " + all[0].Address + " " + flags
+		expect := func(code int, want, more string) {
+			expectOutput(t, code, want, strings.Fields(snapshot+" "+more)...)
+		}
+		expect(exitOK, "has a snapshot", "--tls-cert db.crt.pem --tls-key db.key.pem")
+		expect(exitFailed, "needs a member's certificate", "--tls x/app")
+		expect(exitFailed, "does not accept this system's certificate", "--tls x/web")
+		closeAll()
+	}
+}
+
+func TestTheReasonOfAFailureIsShownEverywhere(t *testing.T) {
+	t.Chdir(t.TempDir())
+	all := certifiedFounders(t, "db")
+	members, closeAll := openSums(t, all...)
+	defer closeAll()
+	_, err := members[0].Propose(withDeadline(t), -1)
+	must(t, err)
+	<-members[2].Done()
+	for _, i := range []int{0, 2} {
+		awaitOutput(t, "out of widgets", "status", "--group", "sum", "--tls", "client", "--at",
+			all[i].Address)
+	}
+	for _, page := range []struct {
+		of   *sum
+		path string
+	}{{members[0], "/status"}, {members[2], "/status"}, {members[2], "/livez"}} {
+		handler, reply := admin.Handler(admin.Options{}, page.of), httptest.NewRecorder()
+		for ctx := withDeadline(t); !strings.Contains(reply.Body.String(), "out of widgets"); {
+			if time.Sleep(10 * time.Millisecond); ctx.Err() != nil {
+				t.Fatalf("%s: got %s, want the reason", page.path, reply.Body)
+			}
+			reply = httptest.NewRecorder()
+			handler.ServeHTTP(reply, httptest.NewRequest("GET", page.path, nil))
+		}
+	}
+}
