@@ -100,4 +100,11 @@ func (b *addressBook) move(m node.Member, address string) {
 }
 
 // configureLink passes the members with their current addresses to the transport.
-func (b *addressBook) configureLink() { b.link.Configure(b.configuration()) }
+func (b *addressBook) configureLink() {
+	c := b.configuration()
+	if !b.isIn(c) && b.node.Status().Group == 0 {
+		// A new member catches up. Its leader may have had another address or system back then.
+		c = node.Configuration{}
+	}
+	b.link.Configure(c)
+}

@@ -117,6 +117,9 @@ func (r *raftActor) fail(err error) {
 			r.cfg.OnFailure(err)
 		}()
 	}
+	if link, ok := r.outbox.link.(interface{ RecordFailure(error) }); ok {
+		link.RecordFailure(err) // for requests from other systems
+	}
 	r.disconnect()
 	r.children.ctx.Stop(r.children.ctx.Self())
 }

@@ -206,6 +206,7 @@ func (t *Transport) Register(group string, id node.ID, inbox node.Receiver) (nod
 			"its actor first", id, group)
 	}
 	m := &member{t: t, group: group, id: id, inbox: inbox, name: MemberName{group, id}.String()}
+	delete(t.failures, group)
 	t.members[key], t.groups[group] = m, append(t.groups[group], m)
 	t.cfg.Actors.ProcessRegistry.Add(localActor{t.router}, MemberName{Group: group}.String())
 	return m, nil
