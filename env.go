@@ -17,8 +17,8 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 
 // OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_ID,
 // RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN, RAFTACTOR_TLS and
-// RAFTACTOR_INSECURE. An unknown variable with this prefix is an error. Spaces and quotes around a
-// value are ignored.
+// RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. An unknown
+// variable with this prefix is an error. Spaces and quotes around a value are ignored.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -46,6 +46,20 @@ func OptionsFromEnv() (o Options, err error) {
 			o.Listen = value
 		case "TLS":
 			o.TLS = value
+		case "TLS_CERT":
+			o.TLSCert = value
+		case "TLS_KEY":
+			o.TLSKey = value
+		case "TLS_CA":
+			o.TLSCA = value
+		case "TLS_MEMBERS":
+			o.TLSMembers = value
+		case "TLS_CLIENTS":
+			o.TLSClients = value
+		case "TLS_CLUSTER":
+			o.TLSCluster = value
+		case "TLS_SHARED":
+			o.TLSShared, err = strconv.ParseBool(value)
 		case "INSECURE":
 			o.Insecure, err = strconv.ParseBool(value)
 		default:

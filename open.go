@@ -177,7 +177,7 @@ func (o Options) openClientHost(system *actor.ActorSystem) (*host.Host, error) {
 }
 
 func (o Options) openHostWith(system *actor.ActorSystem, cfg host.Config) (*host.Host, error) {
-	certificates, err := o.loadTLS()
+	certificates, err := o.tls().Load()
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,10 @@
 package raftactor
 
 import (
-	"path/filepath"
-	"strings"
-
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -45,6 +43,15 @@ type Options struct {
 	// any member. "raftctl certs" makes certificates for a first try.
 	TLS      string
 	Insecure bool
+	// TLSCert, TLSKey and TLSCA each replace one of the three files of TLS. With TLSCert, TLS may
+	// be empty.
+	TLSCert, TLSKey, TLSCA string
+	// TLSMembers and TLSClients accept certificates without a raft:// URI by their names. They are
+	// patterns with commas: "db-*.example.com" or "spiffe://example.com/db/*". TLSCluster is the
+	// cluster of these certificates, by default "raftactor". See [raftremote.TLS].
+	TLSMembers, TLSClients, TLSCluster string
+	// TLSShared allows one certificate for all members. Each holder can then speak for all of them.
+	TLSShared bool
 
 	// Version is the version of the apply function. Raise it when older programs cannot apply all
 	// commands. Commands of this process then wait until all members have this version, unless they
@@ -67,13 +74,11 @@ type Options struct {
 
 func (o Options) id() raft.ID { return raft.ID(max(o.ID, 1)) }
 
-// loadTLS returns the certificates, or nil if there are none.
-func (o Options) loadTLS() (*raftremote.TLS, error) {
-	if o.TLS == "" {
-		return nil, nil
+func (o Options) tls() host.TLS {
+	return host.TLS{
+		Name: o.TLS, Cert: o.TLSCert, Key: o.TLSKey, CA: o.TLSCA, Members: o.TLSMembers,
+		Clients: o.TLSClients, Cluster: o.TLSCluster, Shared: o.TLSShared,
 	}
-	name := strings.TrimSuffix(o.TLS, ".crt")
-	return raftremote.LoadTLS(name+".crt", name+".key", filepath.Join(filepath.Dir(name), "ca.crt"))
 }
 
 // founder returns the founder that this process is, or nil.

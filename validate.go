@@ -14,7 +14,7 @@ import (
 
 // members returns the founders, or all errors of the options.
 func (o Options) members() (members []raft.Member, err error) {
-	_, err = o.loadTLS()
+	_, err = o.tls().Load()
 	faults := []error{o.checkNetwork(), err}
 	if info, err := os.Stat(o.Dir); err == nil && !info.IsDir() {
 		faults = append(faults, fmt.Errorf("the Dir %q is not a directory", o.Dir))
@@ -116,7 +116,7 @@ func (o Options) hasAddress() bool {
 
 // checkNetwork returns the errors of the options for the network.
 func (o Options) checkNetwork() error {
-	isSecured := o.TLS != "" || o.Insecure
+	isSecured := o.tls().IsSet() || o.Insecure
 	if o.Remote != nil {
 		if o.Address != "" || o.Listen != "" || isSecured {
 			return errors.New("with Remote, set no Address, Listen, TLS and Insecure")
@@ -126,7 +126,7 @@ func (o Options) checkNetwork() error {
 	var faults []error
 	isNetwork := o.hasAddress()
 	switch {
-	case o.TLS != "" && o.Insecure:
+	case o.tls().IsSet() && o.Insecure:
 		faults = append(faults, errors.New("set TLS or Insecure, not both"))
 	case !isNetwork && (isSecured || o.Listen != ""):
 		faults = append(faults, errors.New("the member has no address: set Founders, Join or "+

@@ -63,6 +63,8 @@ func TestVerdict(t *testing.T) {
 		withoutLeader(0),
 		withoutLeader(2),
 		reports(3, raft.Problem_TRANSPORT),
+		reports(3, raft.Problem_CATCHING_UP),
+		reports(3, raft.Problem_AWAITING_VOTE),
 		reports(1, raft.Problem_OVERLOADED),
 		reports(2, raft.Problem_FOUNDING),
 		reports(2, raft.Problem_STORAGE_STALLED),
@@ -95,6 +97,8 @@ bad: The group does not work. It needs 2 of its 3 voters, and has 1. Bring back 
 bad: The group does not work. It has no leader. An election is in progress.
 warning: The leader does not answer this process. Member 2 leads. Others may reach it.
 warning: The group works, and may lose 1 member. Member 3 reports a problem.
+warning: The group works, and may lose 1 member. Member 3 is not ready: stop no other one.
+warning: The group works, and may lose 1 member. Member 3 is not ready: stop no other one.
 bad: The group does not work. Member 1 leads, but serves no requests.
 bad: The new group does not work yet. All its founders must be up at the same time once.
 warning: The group works, but may lose no more members. Member 2 cannot vote now.

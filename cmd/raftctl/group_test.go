@@ -171,3 +171,29 @@ func TestIncompleteBackupNeverHasItsName(t *testing.T) {
 		t.Errorf("got %v and %v, want an error and no files", err, files)
 	}
 }
+
+// A stuck state blocks its snapshot until the channel is closed.
+type stuck struct{ until chan struct{} }
+
+func (s stuck) MarshalJSON() ([]byte, error) {
+	if s.until != nil {
+		<-s.until
+	}
+	return []byte("0"), nil
+}
+
+func (*stuck) UnmarshalJSON([]byte) error { return nil }
+
+func TestTimeoutEndsAStalledBackup(t *testing.T) {
+	address, until := proxytest.FreeAddress(t), make(chan struct{})
+	v, err := raftactor.Open(actor.NewActorSystem(actor.WithLoggerFactory(quiet)), "g",
+		raftactor.Options{Address: address, Insecure: true},
+		func(s *stuck, n int) (int, error) { s.until = until; return n, nil })
+	must(t, err)
+	defer v.Close(context.Background())
+	defer close(until)
+	_, err = v.Propose(withDeadline(t), 1)
+	must(t, err)
+	awaitOutput(t, "has sent nothing for 300ms", "backup", "-", "--at", address, "--group", "g",
+		"--insecure", "--timeout", "300ms")
+}

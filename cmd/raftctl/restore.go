@@ -28,7 +28,7 @@ func (c *restoreCommand) Run(out *printer) error {
 		return err
 	}
 	out.line("The group %q is restored as of index %d, with member %d in %s.\n\nNext steps:\n"+
-		"1. Start member %d with Options.Dir, ID and Address, and without Founders.",
+		"1. Start member %d on this directory, with its usual options.",
 		backup.Group, backup.Meta.Index, c.ID, c.Dir, c.ID)
 	out.describeJoining(c.ID, backup.Meta.Configuration)
 	return nil

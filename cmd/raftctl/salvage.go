@@ -44,8 +44,7 @@ func (c *recoverCommand) salvage(out *printer) error {
 		return err
 	}
 	out.line("\nMember %d in %s is the only member of the new group.\n\nNext steps:\n1. Start "+
-		"member %[1]d with its certificate, with Options.Dir, ID and Address, and without "+
-		"Founders or Join.", id, c.Into)
+		"member %[1]d on this directory, with its usual options.", id, c.Into)
 	var old node.Configuration
 	for _, v := range survivors {
 		old.Members = append(old.Members, v.Configuration.Members...)

@@ -87,11 +87,11 @@ func TestEventsOutlastTimeoutsAndRestarts(t *testing.T) {
 func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 	for readyAfter, want := range map[time.Duration]string{
 		5 * time.Second: "5s <nil>",
-		time.Minute:     "10s not ready after --timeout 10s: member 3 reports MACHINE_BEHIND",
+		time.Minute:     "10s not ready after --timeout 10s: member 3 reports CATCHING_UP",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			client, s := fakeGroup("db1")
-			s["db3"].Problems = []*raft.Problem{{Kind: raft.Problem_MACHINE_BEHIND}}
+			s["db3"].Problems = []*raft.Problem{{Kind: raft.Problem_CATCHING_UP}}
 			start, status := time.Now(), client.status
 			client.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 				if member.Address == "db3" && time.Since(start) >= readyAfter {

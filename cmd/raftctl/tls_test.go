@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/alecthomas/kong"
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
@@ -17,7 +18,12 @@ import (
 	"example.com/raftactor/remote/proxytest"
 )
 
-type sum = raftactor.Value[int, int, int]
+type addition struct {
+	N       int
+	Padding []byte
+}
+
+type sum = raftactor.Value[int, addition, int]
 
 // certifiedFounders returns three founders at new addresses, with the certificates PREFIX1 to
 // PREFIX3, and the directories 1 to 3.
@@ -48,18 +54,18 @@ func openSums(t *testing.T, all ...raftactor.Options) (members []*sum, closeAll 
 	}
 	for _, o := range all {
 		system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
-		m, err := raftactor.Open(system, "sum", o, func(total *int, n int) (int, error) {
-			if n < 0 && o.ID == 3 {
+		m, err := raftactor.Open(system, "sum", o, func(total *int, a addition) (int, error) {
+			if a.N < 0 && o.ID == 3 {
 				panic("out of widgets")
 			}
-			*total += n
+			*total += a.N
 			return *total, nil
 		})
 		must(t, err)
 		members = append(members, m)
 	}
 	for _, m := range members {
-		_, err := m.Propose(withDeadline(t), 1)
+		_, err := m.Propose(withDeadline(t), addition{N: 1})
 		must(t, err)
 	}
 	return members, closeAll
@@ -83,10 +89,9 @@ func TestMembersMoveToHostsWithOtherCertificates(t *testing.T) {
 			must(t, ctx.Err())
 		}
 	}
-	for range 2000 { // a new member needs several messages for the old group's entries
-		if _, err := members[0].Propose(withDeadline(t), 0); err != nil {
-			t.Fatal(err)
-		}
+	for range 16 { // a new member needs several messages for the old group's entries
+		_, err := members[0].Propose(withDeadline(t), addition{Padding: make([]byte, 512<<10)})
+		must(t, err)
 	}
 	closeAll()
 	store, err := persist.Inspect("1")
@@ -101,7 +106,7 @@ func TestMembersMoveToHostsWithOtherCertificates(t *testing.T) {
 	members, closeAll = openSums(t, last[:2]...)
 	defer closeAll()
 	awaitReady(t, last[1].Address, "--tls client")
-	if got, err := members[1].Propose(withDeadline(t), 0); got != 8 {
+	if got, err := members[1].Propose(withDeadline(t), addition{}); got != 8 {
 		t.Errorf("got %d, %v, want 8", got, err)
 	}
 }
@@ -147,7 +152,7 @@ func TestTheReasonOfAFailureIsShownEverywhere(t *testing.T) {
 	all := certifiedFounders(t, "db")
 	members, closeAll := openSums(t, all...)
 	defer closeAll()
-	_, err := members[0].Propose(withDeadline(t), -1)
+	_, err := members[0].Propose(withDeadline(t), addition{N: -1})
 	must(t, err)
 	<-members[2].Done()
 	for _, i := range []int{0, 2} {
@@ -165,6 +170,27 @@ func TestTheReasonOfAFailureIsShownEverywhere(t *testing.T) {
 			}
 			reply = httptest.NewRecorder()
 			handler.ServeHTTP(reply, httptest.NewRequest("GET", page.path, nil))
+		}
+	}
+}
+
+func TestMembersAndRaftctlReadTheSameVariables(t *testing.T) {
+	for _, name := range strings.Fields("CERT KEY CA MEMBERS CLIENTS CLUSTER") {
+		t.Setenv("RAFTACTOR_TLS_"+name, name)
+	}
+	t.Setenv("RAFTACTOR_TLS_SHARED", "true")
+	o, err := raftactor.OptionsFromEnv()
+	must(t, err)
+	var all commands
+	_, err = kong.Must(&all).Parse(strings.Fields("status --at db1:1 --group g"))
+	must(t, err)
+	c := all.Status.tls()
+	for _, got := range [][]string{
+		{o.TLSCert, o.TLSKey, o.TLSCA, o.TLSMembers, o.TLSClients, o.TLSCluster},
+		{c.Cert, c.Key, c.CA, c.Members, c.Clients, c.Cluster},
+	} {
+		if strings.Join(got, " ") != "CERT KEY CA MEMBERS CLIENTS CLUSTER" || !o.TLSShared {
+			t.Errorf("got %q and %v, want each variable's name and true", got, o.TLSShared)
 		}
 	}
 }

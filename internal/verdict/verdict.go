@@ -215,7 +215,7 @@ func (g *Group) working(lost, silent []string, problems []Problem) (Level, strin
 	case len(lost) > 0:
 		return warning, fmt.Sprintf("Member %s cannot vote now.", lost[0])
 	case g.firstUnready() != nil:
-		return warning, fmt.Sprintf("Member %d is not ready: wait before you stop another one.",
+		return warning, fmt.Sprintf("Member %d is not ready: stop no other one.",
 			g.firstUnready().Id)
 	case len(problems) > 0:
 		return warning, fmt.Sprintf("Member %d reports a problem.", problems[0].Member)
