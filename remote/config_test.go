@@ -86,3 +86,22 @@ func TestStartErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestAPortWithoutRemotingLogsTheRemedy(t *testing.T) {
+	var log logBuffer
+	r, err := raftremote.Start(newSystem(), raftremote.Config{
+		Listen: "127.0.0.1:0", Insecure: true, Logger: newTestLogger(&log),
+	})
+	check(t, err)
+	defer r.Stop(t.Context())
+	for start, want := range map[string]string{
+		"PRI * HTTP/2.0": "start remoting here, on any port", "GET / HTTP/1.1": "check the port",
+	} {
+		c, err := net.Dial("tcp", r.Address())
+		check(t, err)
+		defer c.Close()
+		_, err = c.Write([]byte(start))
+		check(t, err)
+		eventually(t, want, func() bool { return strings.Contains(log.String(), want) })
+	}
+}

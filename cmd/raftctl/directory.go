@@ -22,7 +22,7 @@ func inspect(
 	case err != nil:
 		return nil, err
 	case !info.IsDir():
-		return nil, fmt.Errorf("%s is no directory", dir)
+		return nil, fmt.Errorf("%s is no directory; for a backup, use raftctl verify", dir)
 	}
 	found, err := read(dir)
 	if errors.Is(err, persist.ErrNoStore) {

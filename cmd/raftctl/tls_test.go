@@ -111,6 +111,20 @@ func TestMembersMoveToHostsWithOtherCertificates(t *testing.T) {
 	}
 }
 
+func TestMembersGetNewNamesOneAfterTheOther(t *testing.T) {
+	t.Chdir(t.TempDir())
+	all, renamed := certifiedFounders(t, "old"), certifiedFounders(t, "new")
+	members, closeAll := openSums(t, all...)
+	defer closeAll()
+	for i := range all {
+		must(t, members[i].Close(withDeadline(t)))
+		all[i].TLS = renamed[i].TLS
+		_, closeOne := openSums(t, all[i])
+		defer closeOne()
+		awaitReady(t, all[i].Address, "--tls client")
+	}
+}
+
 // A group changes to one certificate of another issuer, and keeps its data.
 func TestOneCertificateForAllMembers(t *testing.T) {
 	for pattern, names := range map[string][]string{
