@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// checkExpiry sets or clears the problem of a certificate with less than a quarter of its time left.
+// checkExpiry sets or clears the problem of a certificate in the last quarter of its time.
 func (s *running) checkExpiry() {
 	c := s.expiring.Load()
 	if time.Until(c.NotAfter) >= c.NotAfter.Sub(c.NotBefore)/4 {

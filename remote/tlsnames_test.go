@@ -14,7 +14,9 @@ import (
 )
 
 // issue returns a certificate with its chain. One without a name is that of an authority.
-func issue(t *testing.T, by *tls.Certificate, name string, from, to time.Duration) *tls.Certificate {
+func issue(
+	t *testing.T, by *tls.Certificate, name string, from, to time.Duration,
+) *tls.Certificate {
 	t.Helper()
 	public, key, _ := ed25519.GenerateKey(nil)
 	c := &x509.Certificate{NotBefore: time.Now().Add(from), NotAfter: time.Now().Add(to)}
