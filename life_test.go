@@ -182,12 +182,14 @@ func TestARestoredGroupStartsWithUnchangedOptions(t *testing.T) {
 			f.options[k].Join = ""
 		}
 	}
+	f.must(f.values[0].TransferLeadership(t.Context(), 1))
 	f.wipe(1)
 	f.options[1].Dir = restore(t, f.values[0], 2)
 	_, err := raftactor.Open(newSystem(), "sum", f.options[1], addUp)
 	if !errors.Is(err, raft.ErrFounding) {
 		t.Errorf("with a second restored directory: got %v, want ErrFounding", err)
 	}
+	f.expectTotal(0, 42)
 }
 
 func TestAdministrativeCallsCanBeRepeated(t *testing.T) {

@@ -1,14 +1,12 @@
 package raft
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 )
 
@@ -78,8 +76,7 @@ func (p *publishedStatus) update() {
 		p.snapshot = p.storage.Log().Snapshot()
 	}
 	if now.Group != p.now.Group {
-		hash := sha256.Sum256(fmt.Append(nil, now.Group))
-		p.groupHash = binary.BigEndian.Uint64(hash[:]) | 1
+		p.groupHash = keeper.PublicGroupID(now.Group)
 	}
 	if now.Leader != p.now.Leader {
 		if p.leaderSince = 0; now.Leader != node.None {

@@ -54,7 +54,10 @@ func (n *Node) acceptStart(m Message) bool {
 		}
 		return true
 	case isNew || h.FromStart == known.start:
-		known.start, known.lastContact, known.system = h.FromStart, n.clock, h.FromSystem
+		known.start, known.lastContact = h.FromStart, n.clock
+		if h.From == known.id { // the transport vouches only for the sender's own system
+			known.system = h.FromSystem
+		}
 		if isNew {
 			n.rememberStart(h.FromStart)
 		}

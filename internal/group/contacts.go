@@ -2,18 +2,12 @@ package group
 
 import (
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 )
-
-// splitAddresses returns the addresses in a list with commas.
-func splitAddresses(list string) []string {
-	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
-}
 
 // membersAt returns any member of a group at each address.
 func membersAt(group string, addresses ...string) (members []*actor.PID) {
@@ -25,7 +19,7 @@ func membersAt(group string, addresses ...string) (members []*actor.PID) {
 
 // contacts returns the addresses at which other members may run.
 func (cfg Config) contacts() []string {
-	addresses := splitAddresses(cfg.Join)
+	addresses := host.SplitList(cfg.Join)
 	for _, founder := range cfg.Founders {
 		if founder.Address != cfg.Address && !slices.Contains(addresses, founder.Address) {
 			addresses = append(addresses, founder.Address)

@@ -9,6 +9,8 @@ import (
 	"sync"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -25,14 +27,14 @@ func (m *Member) identify(cfg Config) (founders []raft.Member, err error) {
 	}
 	m.id = raft.ID(max(cfg.ID, 1))
 	stored := m.host.Stored(m.name, m.id)
-	hasJoined := stored.LastIndex > 0 && len(stored.Founders) == 0
-	isFromElsewhere := hasJoined ||
-		stored.HasData() && !isSameFounding(stored.Founders, cfg.Founders) // as after a restore
+	hasNetwork := cfg.Address != "" // otherwise Spawn reports data of other founders
 	switch {
 	case isRepaired(cfg.Dir): // others may have its data
 		return nil, nil
-	case isFromElsewhere && cfg.Address != "": // without one, it could not reach its group
+	case hasNetwork && stored.LastIndex > 0 && len(stored.Founders) == 0: // it has joined
 		return nil, nil
+	case hasNetwork && stored.HasData() && !isSameFounding(stored.Founders, cfg.Founders):
+		return nil, m.checkRivals(cfg, stored) // as after a restore
 	case stored.HasData():
 		return cfg.Founders, nil
 	}
@@ -47,18 +49,16 @@ func (m *Member) identify(cfg Config) (founders []raft.Member, err error) {
 	return cfg.Founders, nil
 }
 
-// checkRivals returns an error if a founder runs another group of this name. Otherwise directories
-// that were founded or restored separately would serve side by side.
-func (m *Member) checkRivals(cfg Config) error {
-	own, err := m.Status(m.running)
-	if err != nil || own.GroupId == 0 || len(own.Members) > 1 {
-		return nil // only a lone member can serve without meeting the others
-	}
+// checkRivals returns an error if another group of this name works at the contacts. A directory that
+// was restored by mistake would supersede that group, or serve beside it.
+func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 	for _, other := range m.groupsAtContacts(cfg.Address) {
-		if other.GroupId != own.GroupId {
-			return fmt.Errorf("%w: the data of this member is from another founding, and %s runs "+
-				"another group of this name: stop one of them, and give it an empty directory",
-				raft.ErrFounding, other.Address)
+		isSame := other.GroupId == keeper.PublicGroupID(stored.SnapshotGroup) ||
+			memberIn(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
+		if !isSame && other.Leader != 0 {
+			return fmt.Errorf("%w: this member's data was restored or founded separately, and %s "+
+				"has a working group of this name: to join that, use an empty directory; to "+
+				"replace it, stop its members first", raft.ErrFounding, other.Address)
 		}
 	}
 	return nil

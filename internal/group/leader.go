@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 )
 
 var errNoLeader = errors.New("raftactor: the group has no leader")
@@ -18,7 +19,7 @@ var errNoLeader = errors.New("raftactor: the group has no leader")
 func (m *Member) findLeader(ctx context.Context, first *raft.Status) (*raft.Status, error) {
 	unasked := slices.Clone(m.contacts)
 	if address := m.lastHeard.Load(); address != nil {
-		unasked = append(membersAt(m.name, splitAddresses(*address)...), unasked...)
+		unasked = append(membersAt(m.name, host.SplitList(*address)...), unasked...)
 	}
 	asked, status := []*actor.PID{m.peer(first, first.Id)}, first
 	failure := errNoLeader

@@ -42,7 +42,7 @@ func Connect(
 	system *actor.ActorSystem, h *host.Host, name, addresses string, version uint32,
 ) *Member {
 	m := newMember(system, h, name, version)
-	m.contacts = membersAt(name, splitAddresses(addresses)...)
+	m.contacts = membersAt(name, host.SplitList(addresses)...)
 	return m.outsider()
 }
 
@@ -83,11 +83,6 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 	m.process, _ = m.system.ProcessRegistry.GetLocal(m.pid.Id)
 	m.client = m.newClient(m.pid)
 	context.AfterFunc(m.running, m.client.Close) // requests end with those of a failed member
-	if founders == nil && cfg.isFounder() {
-		if err := m.checkRivals(cfg); err != nil {
-			return errors.Join(err, m.Close(context.Background()))
-		}
-	}
 	go life.run(m.running)
 	return nil
 }

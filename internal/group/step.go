@@ -40,6 +40,8 @@ type situation struct {
 // one that waits for an election.
 func (s situation) next() step {
 	switch {
+	case has(s.own, raft.Problem_SUPERSEDED):
+		return rest
 	case s.isFollowing() && s.awaitsVote() && !has(s.own, raft.Problem_CATCHING_UP):
 		return promote
 	case s.isFollowing():

@@ -52,6 +52,7 @@ func TestNextStep(t *testing.T) {
 		"elsewhere":   {situation{own: s(moved, 2, alone)}, askLeader},
 		"left out":    {situation{own: s(voter, 2, empty, removed), mayJoin: true}, askLeader},
 		"removed":     {situation{own: s(nil, 2, alone, removed), mayJoin: true}, rest},
+		"superseded":  {situation{own: s(moved, 2, alone, with(raft.Problem_SUPERSEDED))}, rest},
 
 		"emptied":   {situation{own: s(voter, 2, empty), leader: s(former, 2)}, replace},
 		"moved":     {situation{own: s(moved, 2, alone), leader: s(moved, 2)}, move},

@@ -5,17 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"unicode"
 )
-
-// Trim removes what an editor, a shell or a manifest leaves around a value: spaces, the end of a
-// line, a byte order mark and quotes.
-func Trim(value string) string {
-	return strings.TrimFunc(value, func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune("\"'\uFEFF", r)
-	})
-}
 
 // checkSpelling returns an error if a directory is empty, and one with data differs from it only in
 // stray characters. A member would start without that data.

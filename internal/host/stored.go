@@ -12,8 +12,11 @@ import (
 // Stored is what a store has of a member before it starts.
 type Stored struct {
 	// Founders are empty if the member has joined its group.
-	Founders  []node.Member
-	LastIndex node.Index
+	Founders    []node.Member
+	LastIndex   node.Index
+	Incarnation node.Incarnation
+	// SnapshotGroup is the group of the snapshot, or zero.
+	SnapshotGroup node.GroupID
 }
 
 // HasData reports whether the log has more than the founding entry.
@@ -36,7 +39,11 @@ func (h *Host) Stored(group string, id node.ID) Stored {
 		return Stored{}
 	}
 	defer storage.Close()
-	return Stored{storage.Log().Founders().Members, storage.Log().LastIndex()}
+	log := storage.Log()
+	return Stored{
+		Founders: log.Founders().Members, LastIndex: log.LastIndex(),
+		Incarnation: log.Incarnation(), SnapshotGroup: log.Snapshot().Configuration.Group,
+	}
 }
 
 // OtherMember returns another member of a group whose data is in the directory, or zero. A store of

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"path/filepath"
 	"strings"
-	"unicode"
 
 	raftremote "example.com/raftactor/remote"
 )
@@ -43,11 +42,4 @@ func (t TLS) Load() (*raftremote.TLS, error) {
 	loaded.Members, loaded.Clients = SplitList(t.Members), SplitList(t.Clients)
 	loaded.Cluster, loaded.Shared = t.Cluster, t.Shared
 	return loaded, nil
-}
-
-// SplitList returns the items of lists in which commas or white space separate them.
-func SplitList(lists ...string) []string {
-	return strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool {
-		return r == ',' || unicode.IsSpace(r)
-	})
 }

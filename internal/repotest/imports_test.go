@@ -29,7 +29,7 @@ var imports = map[string]string{
 	"internal/codec":       "protobuf",
 	"internal/group":       "actor raftpb persist node internal protoactor hclog",
 	"internal/host":        "actor persist remote node internal/logging protoactor hclog",
-	"internal/keeper":      "raftpb protoactor",
+	"internal/keeper":      "raftpb node protoactor",
 	"internal/logging":     "internal/async protoactor hclog",
 	"internal/outsidetest": "actor persist remote",
 	"internal/reenter":     "internal/async protoactor",

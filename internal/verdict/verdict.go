@@ -108,6 +108,10 @@ func (g *Group) Verdict() Verdict {
 		})
 	}
 	switch {
+	case has(g.Own, raft.Problem_SUPERSEDED):
+		v.Title = "A recovered or restored group has replaced this one."
+		v.Reason = "Its members serve nothing, and keep their data. To join the new group, start " +
+			"them with other, empty directories."
 	case isReported(raft.Problem_GROUP_CONFLICT):
 		v.Title = "Members of different groups have met."
 		v.Reason = "Clients may reach either group. Stop the members of the wrong one. This " +

@@ -1,0 +1,15 @@
+package keeper
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+
+	"example.com/raftactor/node"
+)
+
+// PublicGroupID returns the id of a group as a status has it.
+func PublicGroupID(group node.GroupID) uint64 {
+	hash := sha256.Sum256(fmt.Append(nil, group))
+	return binary.BigEndian.Uint64(hash[:]) | 1
+}
