@@ -115,6 +115,13 @@ type Limits struct {
 	// RetainEntries is the number of entries that stay in the log although the snapshot covers
 	// them, unless the store needs their files. A negative number means none. Default 4,096.
 	RetainEntries int
+	// SnapshotBytes is the size of the applied entries after which a snapshot is due before
+	// SnapshotEntries. If the last snapshot is larger, its size applies. Default 64 MiB, or
+	// [Unlimited] if SnapshotEntries is.
+	SnapshotBytes int
+	// RetainBytes limits the size of the RetainEntries. Default 32 MiB, or [Unlimited] if
+	// RetainEntries is set.
+	RetainBytes int
 }
 
 // checksumEntriesDefault is the default of checksumEntries. A checksum per 4,096 commands has no
@@ -265,7 +272,7 @@ func (c Config) nodeConfig() node.Config {
 			Unlimited-session.OverheadMax) + session.OverheadMax,
 		UncommittedBytesMax: c.UncommittedBytesMax,
 		UnappliedBytesMax:   c.UnappliedBytesMax, SnapshotEntries: c.SnapshotEntries,
-		RetainEntries: c.RetainEntries,
+		RetainEntries: c.RetainEntries, SnapshotBytes: c.SnapshotBytes, RetainBytes: c.RetainBytes,
 	}
 	if _, ok := c.Transport.(node.AddressedTransport); ok { // which reports lost connections
 		n.IdleHeartbeatTicks = c.ticks(idleHeartbeatInterval)

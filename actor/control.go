@@ -27,7 +27,7 @@ func (r *raftActor) handleControl(message any) {
 		}
 		r.completeSync(m.seq, m.time)
 	case compactionNeeded:
-		r.step(&node.RequestCompaction{Through: Index(r.snapshots.compactIndex.Swap(0))})
+		r.snapshots.compact()
 	case *process.Failed:
 		r.fail(m.Err)
 	case *node.ResultChecksum:

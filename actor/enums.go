@@ -97,6 +97,7 @@ const (
 	Problem_VOTER_SILENT         = raftpb.Problem_VOTER_SILENT
 	Problem_QUEUE_NEARLY_FULL    = raftpb.Problem_QUEUE_NEARLY_FULL
 	Problem_STORAGE_STALLED      = raftpb.Problem_STORAGE_STALLED
+	Problem_DISK_NEARLY_FULL     = raftpb.Problem_DISK_NEARLY_FULL
 	Problem_FOUNDING             = raftpb.Problem_FOUNDING
 	Problem_STORAGE_OUTDATED     = raftpb.Problem_STORAGE_OUTDATED
 	Problem_GROUP_CONFLICT       = raftpb.Problem_GROUP_CONFLICT

@@ -122,7 +122,7 @@ func TestMetricsTellWhatTheStatusTells(t *testing.T) {
 	f.settle()
 	f.pass(3)
 	f.hold(f.others(leader)[0], "")
-	f.store(leader).set(func(s *testStore) { s.slow, s.pinned = true, 12345 })
+	f.store(leader).set(func(s *testStore) { s.slow, s.pinned, s.diskAdded = true, 12345, 54321 })
 	f.propose(leader, "d")
 	f.pass(2)
 	for name, of := range map[string]func(s *Status) int64{
@@ -136,6 +136,8 @@ func TestMetricsTellWhatTheStatusTells(t *testing.T) {
 		"raftactor.sessions":       func(s *Status) int64 { return int64(s.Sessions) },
 		"raftactor.unsynced":       func(s *Status) int64 { return s.UnsyncedMs },
 		"raftactor.storage.pinned": func(s *Status) int64 { return s.PinnedBytes },
+		"raftactor.disk.size":      (*Status).GetDiskBytes,
+		"raftactor.disk.free":      (*Status).GetDiskFreeBytes,
 	} {
 		want := memberKey3(func(id ID) int64 { return of(f.status(id)) })
 		c.expect(t, name, want)

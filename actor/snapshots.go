@@ -34,6 +34,13 @@ func (s *ownSnapshots) onCompactionNeeded(through Index) {
 	}
 }
 
+// compact handles a compactionNeeded.
+func (s *ownSnapshots) compact() {
+	s.step(&node.RequestCompaction{
+		Through: Index(s.compactIndex.Swap(0)), Urgent: s.storage.Stats().DiskNearlyFull,
+	})
+}
+
 // compactionNeeded: compactIndex is not zero.
 type compactionNeeded struct{}
 
@@ -67,7 +74,7 @@ func (s *ownSnapshots) snapshotEnded(m *apply.SnapshotEnded) {
 		Index: uint64(m.Meta.Index), Bytes: m.Bytes, DurationMs: m.Took.Milliseconds(),
 		TimeUnixMs: time.Now().UnixMilli(),
 	})
-	s.step(&node.SnapshotSaved{Meta: m.Meta})
+	s.step(&node.SnapshotSaved{Meta: m.Meta, Bytes: int64(m.Bytes)})
 	s.serveSnapshotRequests()
 	if s.keepSnapshot(m.Meta.Handle) {
 		s.publish(&SnapshotSaved{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index})

@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -195,4 +197,18 @@ func TestASyncOfAnEarlierLifeCompletesNoneOfThisOne(t *testing.T) {
 	}
 	f.store(1).complete(1000)
 	f.until("it leads", func() bool { return f.leader() == 1 })
+}
+
+func TestANearlyFullDiskIsAWarningWhileItLasts(t *testing.T) {
+	f, leader := newGroup(t)
+	f.store(leader).set(func(s *testStore) { s.diskUsed = 95 << 20 })
+	err := &UnhealthyError{Problems: f.status(leader).Problems}
+	if len(err.Problems) != 1 || err.Problems[0].Kind != Problem_DISK_NEARLY_FULL ||
+		!strings.Contains(err.Error(), "5 of 100 MiB") || errors.Is(err, ErrNotReady) {
+		t.Errorf("got %v, want a warning of the disk", err)
+	}
+	f.store(leader).set(func(s *testStore) { s.diskUsed = 0 })
+	if got := f.status(leader).Problems; len(got) > 0 {
+		t.Errorf("got %v, want no problems", got)
+	}
 }

@@ -36,6 +36,8 @@ type testStore struct {
 	// want has entries released, and pinned is what they take.
 	want   func(Index)
 	pinned int64
+	// The disk has 100 MiB and diskAdded. It is nearly full if diskUsed is above 90 MiB.
+	diskAdded, diskUsed int64
 }
 
 func newTestStore(incarnation node.Incarnation) *testStore {
@@ -183,7 +185,11 @@ func (s *testStorage) OnFailure(func(error)) {}
 func (s *testStorage) Stats() node.StorageStats {
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()
-	return node.StorageStats{RetainedBytes: s.store.pinned}
+	return node.StorageStats{
+		RetainedBytes: s.store.pinned, DiskBytes: 100<<20 + s.store.diskAdded,
+		DiskFreeBytes:  100<<20 + s.store.diskAdded - s.store.diskUsed,
+		DiskNearlyFull: s.store.diskUsed > 90<<20,
+	}
 }
 
 func (s *testStorage) Close() error {

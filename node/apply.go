@@ -70,7 +70,9 @@ func (n *Node) apply(entries []Entry) {
 			entries[0].Index, last, n.applied, n.commit, n.disk.durable)
 	}
 	n.applied, n.appliedTime = last, entries[len(entries)-1].Time
-	n.machine.received(last, EntriesBytes(entries))
+	bytes := EntriesBytes(entries)
+	n.machine.received(last, bytes)
+	n.snapshots.applied.add(last, bytes, n.cfg.RetainBytes)
 	if n.leaderState != nil {
 		n.leaderState.proposed.ackTo(last)
 	}

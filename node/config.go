@@ -69,6 +69,13 @@ type Config struct {
 	// them, for followers that are slightly behind. [RequestCompaction] overrides it. Default 4096.
 	// A negative value means none.
 	RetainEntries int
+	// SnapshotBytes is the size of the applied entries after which a snapshot is due before
+	// SnapshotEntries. If the last snapshot is larger, its size applies. Default 64 MiB, or
+	// [Unlimited] if SnapshotEntries is.
+	SnapshotBytes int
+	// RetainBytes limits the size of the RetainEntries. Default 32 MiB, or [Unlimited] if
+	// RetainEntries is set.
+	RetainBytes int
 	// SnapshotHoldEntries limits the number of entries that stay in the log because a member is
 	// receiving an older snapshot. Default 1048576.
 	SnapshotHoldEntries int
@@ -85,6 +92,13 @@ type configLimit struct {
 }
 
 func (c *Config) limits() []configLimit {
+	snapshotBytes, retainBytes := 64<<20, 32<<20
+	if c.SnapshotEntries == Unlimited {
+		snapshotBytes = Unlimited
+	}
+	if c.RetainEntries != 0 {
+		retainBytes = Unlimited
+	}
 	return []configLimit{
 		{"ElectionTicks", &c.ElectionTicks, 10, 0, 1 << 30},
 		{"HeartbeatTicks", &c.HeartbeatTicks, 2, 0, 1 << 30},
@@ -99,6 +113,8 @@ func (c *Config) limits() []configLimit {
 		{"ReadsMax", &c.ReadsMax, 1 << 16, 0, Unlimited},
 		{"SnapshotEntries", &c.SnapshotEntries, 1 << 16, 0, Unlimited},
 		{"RetainEntries", &c.RetainEntries, 4096, -Unlimited, Unlimited},
+		{"SnapshotBytes", &c.SnapshotBytes, snapshotBytes, 0, Unlimited},
+		{"RetainBytes", &c.RetainBytes, retainBytes, 0, Unlimited},
 		{"SnapshotHoldEntries", &c.SnapshotHoldEntries, 1 << 20, 0, Unlimited},
 	}
 }

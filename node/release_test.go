@@ -136,6 +136,8 @@ func TestReceiverOfASnapshotHoldsBackWhatTheStorageWantsReleased(t *testing.T) {
 			equal(t, "first index before", s.store.FirstIndex(), 4)
 			s.wants(7)
 			equal(t, "first index", s.store.FirstIndex(), c.first)
+			s.does(&RequestCompaction{Through: 7, Urgent: true})
+			equal(t, "first index on a nearly full disk", s.store.FirstIndex(), 8)
 		})
 	}
 }

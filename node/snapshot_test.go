@@ -327,3 +327,54 @@ func TestContradictingSnapshotChangesNothing(t *testing.T) {
 	s.does(&SnapshotReceived{Message: m, Handle: 1})
 	equal(t, "term", s.hardState.Term, 2)
 }
+
+// fedBytes is the size of an entry of feed.
+var fedBytes = EntriesBytes([]Entry{command(1, 1, "x")})
+
+// takingOnRequest is like taking, but keeps SnapshotEntries.
+func takingOnRequest(t *testing.T, cfg Config) *subject {
+	s := start(t, given{id: 2, terms: []Term{1, 2}, cfg: cfg}).follows(1, 2)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Commit: 3, Match: 3})
+	wantSome(t, s.does(&RequestSnapshot{}), "take snapshot 3@2")
+	return s
+}
+
+func TestSnapshotIsDueByBytesInRelationToTheState(t *testing.T) {
+	for name, c := range map[string]struct {
+		result  Event
+		entries int
+	}{
+		"small state": {&SnapshotSaved{Meta: metaAt(3, 2), Bytes: 1}, 20},
+		"large state": {&SnapshotSaved{Meta: metaAt(3, 2), Bytes: int64(50 * fedBytes)}, 50},
+		"failure":     {&SnapshotFailed{Index: 3}, 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := takingOnRequest(t, Config{SnapshotBytes: 20 * fedBytes})
+			s.does(c.result)
+			wantNo(t, s.feed(c.entries-1), "take")
+			wantSome(t, s.feed(1), "take")
+		})
+	}
+}
+
+func TestRetainedEntriesAreBoundedInBytes(t *testing.T) {
+	for fitting, retained := range map[int]Index{1: 1, 4: 4, 32: 28, 1000: 100} {
+		s := takingOnRequest(t, Config{RetainBytes: fitting * fedBytes})
+		s.does(&SnapshotFailed{Index: 3})
+		for range 97 {
+			s.feed(1)
+		}
+		s.does(&RequestSnapshot{})
+		s.does(&SnapshotSaved{Meta: metaAt(100, 2)})
+		if got := 101 - s.store.FirstIndex(); got < retained || got > Index(fitting) {
+			t.Errorf("got %d entries, want %d to %d", got, retained, fitting)
+		}
+	}
+}
+
+func TestDefaultsInBytesYieldToExplicitNumbersOfEntries(t *testing.T) {
+	c := Config{}.withDefaults()
+	equal(t, "defaults", [2]int{c.SnapshotBytes, c.RetainBytes}, [2]int{64 << 20, 32 << 20})
+	c = Config{SnapshotEntries: Unlimited, RetainEntries: 1 << 20}.withDefaults()
+	equal(t, "limits", [2]int{c.SnapshotBytes, c.RetainBytes}, [2]int{Unlimited, Unlimited})
+}

@@ -55,6 +55,11 @@ type StorageStats struct {
 	// RetainedBytes is the size of the files that the store keeps because of this member's entries,
 	// except for the current one.
 	RetainedBytes int64
+	// DiskBytes is the size of the store's file system, and DiskFreeBytes its free space. Both are
+	// zero if they are unknown.
+	DiskBytes, DiskFreeBytes int64
+	// DiskNearlyFull reports whether the store is about to lack room for its log or its snapshots.
+	DiskNearlyFull bool
 }
 
 // A SnapshotWriter writes the data of a snapshot.

@@ -6,7 +6,6 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/snapshot"
@@ -90,7 +89,7 @@ func storeFiles(fs vfs.FS, dir string) ([]string, error) {
 	}
 	snapshots, err := fs.ReadDir(filepath.Join(dir, snapshotsDir))
 	for _, name := range snapshots {
-		if strings.HasSuffix(name, snapshot.Suffix) {
+		if snapshot.IsComplete(name) {
 			files = append(files, filepath.Join(snapshotsDir, name))
 		}
 	}

@@ -31,11 +31,16 @@ func (s *Store) releaseSegments() {
 	})
 }
 
-// requestCompaction asks members to release their entries in segments that are too old.
+// requestCompaction asks members to release their entries in segments that are too old. When room
+// is short, these are all but the newest, unless the member's snapshot would only fill the disk.
 func (s *Store) requestCompaction() {
-	segments := s.wal.segments
-	oldest := segments[max(0, len(segments)-s.opts.SegmentsMax)].number
+	segments, room := s.wal.segments, s.room.Load()
 	for _, m := range s.sortedMembers() {
+		oldest := segments[max(0, len(segments)-s.opts.SegmentsMax)].number
+		snapshot, _ := m.state.snapshot.Handle.(string)
+		if room.isShort() && room.fits(room.snapshots.sizes[snapshot]) {
+			oldest = s.wal.segment.number
+		}
 		m.mu.Lock()
 		request := m.onCompactionNeeded
 		m.mu.Unlock()

@@ -32,6 +32,9 @@ func (s *Store) complete(b *writeBatch, at position) error {
 	b.free()
 	if release {
 		s.releaseSegments()
+		if s.room.Load().isShort() { // few entries may be left in the old segments now
+			s.chooseLaggards()
+		}
 	}
 	return nil
 }

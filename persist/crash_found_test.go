@@ -94,7 +94,7 @@ func TestASpareWithTheHeaderOfAnotherSegmentIsNotUsed(t *testing.T) {
 	m := mustMember(t, s, "g", 1)
 	must(t, m.Log().Append(commands(1, 1, 1)))
 	syncNow(t, s, m)
-	spare := filepath.Join(storeDir, "0taken"+spareSuffix)
+	spare := filepath.Join(storeDir, "0000000000000000"+spareSuffix)
 	f, err := disk.Create(spare)
 	must(t, err)
 	must(t, f.Close())

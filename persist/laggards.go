@@ -7,12 +7,15 @@ import "example.com/raftactor/persist/internal/format"
 // do not release their entries. The copies take at most half of the released bytes, or half a
 // segment.
 func (s *Store) chooseLaggards() {
-	segments := s.wal.segments
-	closed := len(segments) - s.opts.SegmentsMax
+	segments, room, segmentsMax := s.wal.segments, s.room.Load(), s.opts.SegmentsMax
+	if room.isShort() {
+		segmentsMax = 1
+	}
+	closed := len(segments) - segmentsMax
 	if len(s.laggards) > 0 || closed <= 0 {
 		return
 	}
-	open := max(0, closed-max(1, s.opts.SegmentsMax/2))
+	open := max(0, closed-max(1, segmentsMax/2))
 	var laggards []*member
 	var bytes int64
 	for _, m := range s.sortedMembers() {
@@ -27,7 +30,8 @@ func (s *Store) chooseLaggards() {
 			bytes += entries.bytes()
 		}
 	}
-	if 2*bytes <= max(segments[closed].before-segments[0].before, s.opts.SegmentBytes) {
+	released := segments[closed].before - segments[0].before
+	if 2*bytes <= s.opts.SegmentBytes || 2*bytes <= released && room.fits(bytes) {
 		s.laggards = laggards
 	}
 }

@@ -183,11 +183,16 @@ func (m *member) DropSnapshot(handle any) {
 func (m *member) Stats() node.StorageStats {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	room := m.store.room.Load()
+	stats := node.StorageStats{
+		DiskBytes: room.TotalBytes, DiskFreeBytes: room.FreeBytes, DiskNearlyFull: room.isLow(),
+	}
 	if len(m.state.entries) == 0 {
-		return node.StorageStats{}
+		return stats
 	}
 	newest, oldest := m.store.wal.written.Load(), m.state.entries.oldestSegment()
-	return node.StorageStats{RetainedBytes: newest.before - oldest.before}
+	stats.RetainedBytes = newest.before - oldest.before
+	return stats
 }
 
 // Close implements [node.Storage]. It submits the staged records.

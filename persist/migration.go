@@ -113,7 +113,7 @@ func (m *migration) run() error {
 func (m *migration) removeSpares() error {
 	names, err := m.fs.ReadDir(m.dir)
 	for _, name := range names {
-		if ending := filepath.Ext(name); ending == spareSuffix || ending == spareTemporarySuffix {
+		if isScratchName(name) {
 			err = errors.Join(err, m.fs.Remove(m.path(name)))
 		}
 	}

@@ -24,6 +24,9 @@ const (
 // [ErrClusterMismatch], [ErrVersion], a [*DamageError], or those of the disk. After the first four,
 // nothing in the directory has been changed.
 //
+// Other files in the directory stay as they are. If a file of the open store is deleted, moved or
+// replaced, the store fails after about a second.
+//
 // Open migrates a store of commit 4b782e1. That needs room for a copy of the log, and is safe
 // against a crash at any point. Afterwards, that commit cannot read the store.
 func Open(dir string, opts Options) (*Store, error) {
@@ -34,6 +37,9 @@ func Open(dir string, opts Options) (*Store, error) {
 	if !s.opts.synchronous {
 		go s.run()
 		s.prepareSpare() // for the next segment or the next opening
+		if s.monitor != nil {
+			s.background.start(s.monitor.run)
+		}
 	}
 	if s.opts.ClusterID != "" {
 		if err := s.BindCluster(s.opts.ClusterID); err != nil {
@@ -50,8 +56,13 @@ func open(dir string, opts Options) (*Store, error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
+	hasSegmentBytes := opts.SegmentBytes != 0
 	opts = opts.withDefaults()
 	dir = filepath.Clean(dir)
+	err := opts.fs.MkdirAll(dir)
+	if !hasSegmentBytes {
+		opts.SegmentBytes = segmentBytesFor(opts.fs, dir)
+	}
 	s := &Store{
 		dir: dir, opts: opts, logger: opts.Logger.Named("persist"),
 		pool: &segmentPool{fs: opts.fs, dir: dir, size: opts.SegmentBytes},
@@ -60,7 +71,7 @@ func open(dir string, opts Options) (*Store, error) {
 	}
 	s.wal.pool, s.background.synchronous = s.pool, opts.synchronous
 	s.closeOnce = sync.OnceValue(s.close)
-	err := opts.fs.MkdirAll(dir)
+	s.room.Store(&room{})
 	if err == nil {
 		s.lock, err = lock(opts.fs, dir)
 	}
@@ -73,6 +84,10 @@ func open(dir string, opts Options) (*Store, error) {
 	if err := s.recover(); err != nil {
 		s.background.stop()
 		return nil, errors.Join(err, s.wal.close(), s.lock.Close())
+	}
+	s.monitor = newMonitor(s)
+	if s.monitor != nil {
+		s.monitor.check()
 	}
 	return s, nil
 }

@@ -20,7 +20,8 @@ type Options struct {
 	// Logger is the logger. Default: [hclog.Default].
 	Logger hclog.Logger
 	// SegmentBytes is the size of a segment of the log, a multiple of 4 KiB. There are at least
-	// two. It may change from one opening to the next. Default 64 MiB, at least 16 KiB.
+	// two. It may change from one opening to the next. At least 16 KiB. Default 64 MiB, halved
+	// until the file system holds 16.
 	SegmentBytes int64
 	// BatchBytesMax is about the largest write. Default 8 MiB, at most 1 GiB.
 	BatchBytesMax int
@@ -29,7 +30,7 @@ type Options struct {
 	RecentBytesMax int
 	// SegmentsMax is the number of segments from which on members are asked to take a snapshot and
 	// release their entries in older ones. If they do not, or are not open, these entries are
-	// copied to the newest segment. Default 16.
+	// copied to the newest segment. When room is short, that happens at once. Default 16.
 	SegmentsMax int
 
 	// copyBytes limits how much is copied at once, between two writes of members.

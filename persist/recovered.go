@@ -137,7 +137,7 @@ func (m *recoveredMembers) faults(log *replay.Log, snapshots *snapshot.Dir, all 
 		names, err := snapshots.List()
 		if err != nil {
 			faults = append(faults, err)
-		} else if slices.ContainsFunc(names, snapshot.IsHandle) && len(faults) == 0 {
+		} else if slices.ContainsFunc(names, snapshot.IsComplete) && len(faults) == 0 {
 			faults = append(faults, &replay.Damage{
 				File: lostLog, Detail: "there are snapshots, but no log",
 			})

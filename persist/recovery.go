@@ -226,9 +226,11 @@ func (s *Store) startSegment(log *replay.Log, opening *recordBuffer) error {
 func (s *Store) snapshotNames() map[string]bool {
 	names := map[string]bool{}
 	for _, m := range s.sortedMembers() {
+		m.mu.Lock()
 		if name, ok := m.state.snapshot.Handle.(string); ok {
 			names[name] = true
 		}
+		m.mu.Unlock()
 	}
 	return names
 }

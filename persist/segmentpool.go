@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +21,11 @@ const (
 	spareSuffix          = ".spare"
 	spareTemporarySuffix = ".tmp"
 )
+
+// isScratchName reports whether a store gives this name to a file whose content does not matter.
+// The ending alone does not decide that: the directory may have files of the application.
+var isScratchName = regexp.MustCompile(
+	`^(new-\d+\.(tmp|spare)|[0-9a-f]{16}\.spare|migration\.tmp)$`).MatchString
 
 // sparesMax is the number of spares. A group that takes a snapshot releases several segments at
 // once, and needs as many until the next one: five with the default number of entries between them,
@@ -63,7 +69,7 @@ func (p *segmentPool) init(next uint64) error {
 		return err
 	}
 	for _, name := range names {
-		if !strings.HasSuffix(name, spareSuffix) && !strings.HasSuffix(name, spareTemporarySuffix) {
+		if !isScratchName(name) {
 			continue
 		}
 		if size := p.usableBytes(name, names, next); size > 0 && len(p.ready) < sparesMax {
@@ -79,8 +85,11 @@ func (p *segmentPool) init(next uint64) error {
 // header of a segment that exists or is yet to come: then it was taken, and a crash has undone the
 // renaming. Until it has a new header, it would be mistaken for that segment.
 func (p *segmentPool) usableBytes(name string, names []string, next uint64) int64 {
+	if !strings.HasSuffix(name, spareSuffix) {
+		return 0
+	}
 	f, err := p.fs.Open(p.path(name))
-	if err != nil || !strings.HasSuffix(name, spareSuffix) {
+	if err != nil {
 		return 0
 	}
 	defer f.Close()

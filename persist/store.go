@@ -58,6 +58,12 @@ type Store struct {
 	// memberCount is the number of members, which share the memory.
 	memberCount atomic.Int64
 
+	// monitor is nil on a simulated disk. room is its latest measurement, and never nil.
+	monitor *monitor
+	room    atomic.Pointer[room]
+	// needsRoom asks the writer to release segments now.
+	needsRoom atomic.Bool
+
 	// wake tells the writer that the queue is not empty. done is closed when the writer has ended.
 	wake, done chan struct{}
 	background background

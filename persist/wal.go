@@ -3,6 +3,7 @@ package persist
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -50,6 +51,8 @@ type wal struct {
 
 	// segments are the existing ones, oldest first.
 	segments []*logSegment
+	// published is a copy of segments for other goroutines. It may have released ones.
+	published atomic.Pointer[[]*logSegment]
 	// next is the next segment. No number is used twice.
 	next *logSegment
 	// tip is the end of the newest segment.
@@ -115,6 +118,7 @@ func (w *wal) addSegment(g *logSegment) {
 		g.before = last.before + last.size
 	}
 	w.segments = append(w.segments, g)
+	w.published.Store(new(slices.Clone(w.segments)))
 	w.written.Store(g)
 }
 

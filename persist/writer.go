@@ -28,6 +28,10 @@ func (s *Store) run() {
 		case <-s.wake:
 		case <-idle.C:
 			s.writeWatermark()
+			s.needsRoom.Store(true)
+		}
+		if s.needsRoom.Load() {
+			s.needsRoom.Store(false)
 			s.requestCompaction()
 			s.chooseLaggards()
 		}
@@ -129,6 +133,11 @@ func (s *Store) writeWatermark() {
 
 // rotate begins a new segment, with room for a batch of so many bytes.
 func (s *Store) rotate(room int64) error {
+	if s.monitor != nil {
+		if err := s.monitor.checkOpenFiles(); err != nil { // another store may be there now
+			return err
+		}
+	}
 	w, end := s.wal, s.wal.tip
 	opening := s.checkpoint()
 	if err := w.begin(end, opening.bytes()+room); err != nil {
@@ -141,6 +150,9 @@ func (s *Store) rotate(room int64) error {
 		return err
 	}
 	s.nextPrepared = false
+	if s.monitor != nil {
+		s.monitor.measureRoom() // a fast log fills several segments between two checks
+	}
 	s.releaseSegments()
 	s.requestCompaction()
 	s.chooseLaggards()

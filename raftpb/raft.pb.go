@@ -487,6 +487,8 @@ const (
 	// This leader's entries reach no majority although its heartbeats do, or it has stepped down
 	// for that reason.
 	Problem_REPLICATION_STALLED Problem_Kind = 25
+	// The store is about to lack room for its log or its snapshots.
+	Problem_DISK_NEARLY_FULL Problem_Kind = 30
 )
 
 // Enum value maps for Problem_Kind.
@@ -518,6 +520,7 @@ var (
 		23: "AWAITING_VOTE",
 		24: "SUPERSEDED",
 		25: "REPLICATION_STALLED",
+		30: "DISK_NEARLY_FULL",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":     0,
@@ -546,6 +549,7 @@ var (
 		"AWAITING_VOTE":        23,
 		"SUPERSEDED":           24,
 		"REPLICATION_STALLED":  25,
+		"DISK_NEARLY_FULL":     30,
 	}
 )
 
@@ -2347,6 +2351,9 @@ type Status struct {
 	// The size of the files that the store keeps because of this member's entries, without the
 	// current file.
 	PinnedBytes int64 `protobuf:"varint,22,opt,name=pinned_bytes,json=pinnedBytes,proto3" json:"pinned_bytes,omitempty"`
+	// The size of the store's file system, and its free space. Both 0: unknown, or there is no disk.
+	DiskBytes     int64 `protobuf:"varint,40,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`
+	DiskFreeBytes int64 `protobuf:"varint,41,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	// The time at which this member learnt of the leader. 0: no leader is known.
 	LeaderSinceUnixMs int64 `protobuf:"varint,24,opt,name=leader_since_unix_ms,json=leaderSinceUnixMs,proto3" json:"leader_since_unix_ms,omitempty"`
 	// The version of this member's machine, and the one that all voters have reached.
@@ -2552,6 +2559,20 @@ func (x *Status) GetAddress() string {
 func (x *Status) GetPinnedBytes() int64 {
 	if x != nil {
 		return x.PinnedBytes
+	}
+	return 0
+}
+
+func (x *Status) GetDiskBytes() int64 {
+	if x != nil {
+		return x.DiskBytes
+	}
+	return 0
+}
+
+func (x *Status) GetDiskFreeBytes() int64 {
+	if x != nil {
+		return x.DiskFreeBytes
 	}
 	return 0
 }
@@ -3397,7 +3418,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xc4\t\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\x8b\n" +
+	"\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -3426,7 +3448,10 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\vunsynced_ms\x18\x15 \x01(\x03R\n" +
 	"unsyncedMs\x12\x18\n" +
 	"\aaddress\x18\x17 \x01(\tR\aaddress\x12!\n" +
-	"\fpinned_bytes\x18\x16 \x01(\x03R\vpinnedBytes\x12/\n" +
+	"\fpinned_bytes\x18\x16 \x01(\x03R\vpinnedBytes\x12\x1d\n" +
+	"\n" +
+	"disk_bytes\x18( \x01(\x03R\tdiskBytes\x12&\n" +
+	"\x0fdisk_free_bytes\x18) \x01(\x03R\rdiskFreeBytes\x12/\n" +
 	"\x14leader_since_unix_ms\x18\x18 \x01(\x03R\x11leaderSinceUnixMs\x12\x18\n" +
 	"\aversion\x18\x1d \x01(\rR\aversion\x12#\n" +
 	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12\x19\n" +
@@ -3456,11 +3481,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xd1\x04\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xe7\x04\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xe5\x03\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xfb\x03\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3490,7 +3515,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\rAWAITING_VOTE\x10\x17\x12\x0e\n" +
 	"\n" +
 	"SUPERSEDED\x10\x18\x12\x17\n" +
-	"\x13REPLICATION_STALLED\x10\x19\"\x9b\x04\n" +
+	"\x13REPLICATION_STALLED\x10\x19\x12\x14\n" +
+	"\x10DISK_NEARLY_FULL\x10\x1e\"\x9b\x04\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +

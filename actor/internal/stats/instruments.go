@@ -70,6 +70,16 @@ func sum(name, unit, description string, read func(*raftpb.Status, observer)) st
 	return statusMetric{instrument{name, unit, description}, true, read}
 }
 
+// diskGauge has no value for a member without a disk: zero free bytes would raise an alarm.
+func diskGauge(name, description string, value func(*raftpb.Status) int64) statusMetric {
+	read := func(s *raftpb.Status, o observer) {
+		if s.DiskBytes > 0 {
+			o(value(s))
+		}
+	}
+	return statusMetric{instrument{name, "By", description}, false, read}
+}
+
 var statusMetrics = []statusMetric{
 	gauge("raftactor.term", "{term}", "The current term.",
 		func(s *raftpb.Status) int64 { return int64(s.Term) }),
@@ -87,6 +97,10 @@ var statusMetrics = []statusMetric{
 		func(s *raftpb.Status) int64 { return s.UnsyncedMs }),
 	sum("raftactor.storage.pinned", "By", "Size of the files with entries of the member.",
 		func(s *raftpb.Status, o observer) { o(s.PinnedBytes) }),
+	diskGauge("raftactor.disk.size", "Size of the store's file system.",
+		(*raftpb.Status).GetDiskBytes),
+	diskGauge("raftactor.disk.free", "Free space in the store's file system.",
+		(*raftpb.Status).GetDiskFreeBytes),
 	sum("raftactor.sessions", "{session}", "Sessions.",
 		func(s *raftpb.Status, o observer) { o(int64(s.Sessions)) }),
 	sum("raftactor.subscribers", "{subscriber}", "Subscribers of this member.",

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"example.com/raftactor/node"
@@ -134,12 +135,11 @@ func (d *Dir) remove(name string) error {
 }
 
 // RemoveOrphans deletes the snapshots that are incomplete or not in keep. No snapshot may be
-// written meanwhile. Files with other endings stay.
+// written meanwhile. Files with other names stay.
 func (d *Dir) RemoveOrphans(keep map[string]bool) error {
 	names, err := d.List()
 	for _, name := range names {
-		orphan := strings.HasSuffix(name, Suffix) && !keep[name]
-		if err == nil && (orphan || strings.HasSuffix(name, TemporarySuffix)) {
+		if err == nil && IsOwnName(name) && !keep[name] {
 			err = d.remove(name)
 		}
 	}
@@ -155,7 +155,15 @@ func (d *Dir) List() ([]string, error) {
 	return names, nil
 }
 
-// name returns a new file name without ending: GROUP-ID-KEY-INDEX-RANDOM. It is for people.
+var ownName = regexp.MustCompile(`^.+-\d+-[0-9a-f]{16}-\d+-[0-9a-f]{16}\.(snap|tmp)$`)
+
+// IsOwnName reports whether a store gives this name to a snapshot, complete or not.
+func IsOwnName(name string) bool { return ownName.MatchString(name) }
+
+// IsComplete reports whether a store gives this name to a complete snapshot.
+func IsComplete(name string) bool { return IsOwnName(name) && IsHandle(name) }
+
+// name returns a new file name without ending: GROUP-ID-KEY-INDEX-RANDOM.
 func (o Owner) name(index node.Index, random uint64) string {
 	return fmt.Sprintf("%s-%d-%016x-%d-%016x", o.Group, o.ID, uint64(o.Key), index, random)
 }

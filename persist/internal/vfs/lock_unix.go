@@ -19,6 +19,10 @@ func lock(f *os.File) error {
 	return err
 }
 
+func unlock(f *os.File) error {
+	return control(f, "flock", func(fd int) error { return syscall.Flock(fd, syscall.LOCK_UN) })
+}
+
 // control runs a system call. If the file is closed meanwhile, it keeps its descriptor until the
 // call has ended.
 func control(f *os.File, name string, call func(fd int) error) error {

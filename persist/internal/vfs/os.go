@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 )
 
 // Permissions of new directories and files.
@@ -36,11 +37,18 @@ func (o OS) MkdirAll(dir string) error {
 		return err
 	}
 	// An existing directory may not be durable: an earlier process may have been killed. But then
-	// the user can read the parent.
-	if err := o.SyncDir(parent); isNew || !errors.Is(err, fs.ErrPermission) {
-		return err
+	// the user can sync the parent. That of a mount point may be in a file system without syncs.
+	err = o.SyncDir(parent)
+	if !isNew && cannotSync(err) {
+		return nil
 	}
-	return nil
+	return err
+}
+
+// cannotSync reports whether a sync failed because it is not possible there, not because of a disk.
+func cannotSync(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) ||
+		errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EROFS)
 }
 
 // Create implements [FS].
@@ -98,8 +106,13 @@ func (OS) Lock(name string) (io.Closer, error) {
 		f.Close()
 		return nil, err
 	}
-	return f, nil
+	return lockedFile{f}, nil
 }
+
+type lockedFile struct{ *os.File }
+
+// Close ends the lock. Closing alone would not: a child process shares it between fork and exec.
+func (f lockedFile) Close() error { return errors.Join(unlock(f.File), f.File.Close()) }
 
 // BootID implements [FS].
 func (OS) BootID() string {

@@ -1,0 +1,37 @@
+package node
+
+// appliedBytes counts the bytes of the entries that were applied since the start, or since the last
+// installed snapshot. A [Log] does not know the size of entries that have left its memory.
+type appliedBytes struct {
+	total int64
+	// marks are the latest ones, oldest first. They divide Config.RetainBytes into equal parts.
+	marks [8]byteMark
+}
+
+// A byteMark is the total after the entry at index.
+type byteMark struct {
+	index Index
+	total int64
+}
+
+// add counts a run of entries that ends at last.
+func (a *appliedBytes) add(last Index, bytes, retainBytes int) {
+	a.total += int64(bytes)
+	newest := &a.marks[len(a.marks)-1]
+	if a.total-newest.total >= int64(retainBytes/len(a.marks)) {
+		copy(a.marks[:], a.marks[1:])
+		*newest = byteMark{last, a.total}
+	}
+}
+
+// excess returns an index after which at most retainBytes were applied, or zero if all entries fit.
+func (a *appliedBytes) excess(retainBytes int) Index {
+	if a.total <= int64(retainBytes) {
+		return 0
+	}
+	marks := a.marks[:]
+	for a.total-marks[0].total > int64(retainBytes) { // never true of the newest one
+		marks = marks[1:]
+	}
+	return marks[0].index
+}

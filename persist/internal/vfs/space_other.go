@@ -1,0 +1,8 @@
+//go:build !linux && !darwin && !freebsd
+
+package vfs
+
+import "errors"
+
+// Space implements [Volume].
+func (OS) Space(string) (Space, error) { return Space{}, errors.ErrUnsupported }

@@ -1,0 +1,51 @@
+package vfs
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// A Volume is an [FS] that other programs use, too. They may fill it, or delete files.
+type Volume interface {
+	FS
+	// Space returns the space of the file system that has a directory.
+	Space(dir string) (Space, error)
+	// Stat describes a file or a directory.
+	Stat(name string) (fs.FileInfo, error)
+	// HasLostName reports whether it is certain that name no longer leads to an open file or lock.
+	HasLostName(file io.Closer, name string) bool
+}
+
+// Space is the size of a file system, and the part that this user can still fill.
+type Space struct{ TotalBytes, FreeBytes int64 }
+
+var _ Volume = OS{}
+
+// Stat implements [Volume].
+func (OS) Stat(name string) (fs.FileInfo, error) { return os.Stat(name) }
+
+// HasLostName implements [Volume].
+func (OS) HasLostName(file io.Closer, name string) bool {
+	named, err := os.Stat(name)
+	if err != nil {
+		return IsGone(err)
+	}
+	f, ok := file.(fs.File)
+	if !ok {
+		return false
+	}
+	opened, err := f.Stat()
+	if err != nil {
+		return IsGone(err)
+	}
+	return !os.SameFile(named, opened)
+}
+
+// IsGone reports whether an operation failed because a file or its directory no longer exists.
+func IsGone(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) ||
+		errors.Is(err, syscall.ESTALE)
+}

@@ -1,0 +1,183 @@
+package persist
+
+import (
+	"fmt"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"example.com/raftactor/persist/internal/snapshot"
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// monitorInterval is the time between two checks of the volume.
+const monitorInterval = time.Second
+
+// A monitor notices changes that other programs make to the volume of a store. Writes do not reveal
+// them: a segment has its room in advance, and a deleted file accepts writes as long as it is open.
+type monitor struct {
+	store  *Store
+	volume vfs.Volume
+	// dir is absolute, because the process may change its working directory.
+	dir string
+
+	// snapshots is the latest listing. It is never nil.
+	snapshots atomic.Pointer[snapshotListing]
+	// wasLow is the state that was logged last. Owned by check.
+	wasLow bool
+}
+
+// A snapshotListing describes the directory of snapshots. It is immutable.
+type snapshotListing struct {
+	// modified is the time of the directory, or zero if the listing must be repeated.
+	modified time.Time
+	// sizes are those of the snapshots in use, by name, and bytes is their sum.
+	sizes map[string]int64
+	bytes int64
+	// transientBytes is the size of the snapshots that are being written or deleted.
+	transientBytes int64
+}
+
+// newMonitor returns nil for a file system that only the store uses.
+func newMonitor(s *Store) *monitor {
+	volume, ok := s.opts.fs.(vfs.Volume)
+	if !ok {
+		return nil
+	}
+	m := &monitor{store: s, volume: volume, dir: s.dir}
+	if absolute, err := filepath.Abs(s.dir); err == nil {
+		m.dir = absolute
+	}
+	m.snapshots.Store(&snapshotListing{})
+	return m
+}
+
+// run checks the volume until the writer has ended.
+func (m *monitor) run() {
+	ticker := time.NewTicker(monitorInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			m.check()
+		case <-m.store.done:
+			return
+		}
+	}
+}
+
+// check fails a store that has lost a file, and makes room if there is little.
+func (m *monitor) check() {
+	s := m.store
+	err := m.checkOpenFiles()
+	if err == nil {
+		err = m.checkSnapshots()
+	}
+	if err != nil {
+		s.fail(err)
+		return
+	}
+	before, now := s.room.Load(), m.measureRoom()
+	if now.hasCostlySpares() {
+		s.pool.shrink()
+	}
+	if now.isShort() && !before.isShort() {
+		s.needsRoom.Store(true)
+		s.wakeWriter()
+	}
+	if now.isLow() && !m.wasLow {
+		s.logger.Warn("the disk is nearly full", "dir", s.dir, "free-bytes", now.FreeBytes)
+	}
+	m.wasLow = now.isLow()
+}
+
+// checkOpenFiles returns an error if the lock or a segment has lost its name.
+func (m *monitor) checkOpenFiles() error {
+	for _, g := range *m.store.wal.published.Load() {
+		g.mu.RLock() // the store releases a segment before it renames the file
+		isLost := g.file != nil && m.volume.HasLostName(g.file, filepath.Join(m.dir, g.name))
+		g.mu.RUnlock()
+		if isLost {
+			return lostFileError(g.name)
+		}
+	}
+	if m.volume.HasLostName(m.store.lock, filepath.Join(m.dir, lockName)) {
+		return lostFileError(lockName)
+	}
+	return nil
+}
+
+// checkSnapshots lists the snapshots if their directory has changed. It returns an error if one in
+// use is missing. Other errors, such as too many open files, leave the work to the next check.
+func (m *monitor) checkSnapshots() error {
+	dir := filepath.Join(m.dir, snapshotsDir)
+	info, err := m.volume.Stat(dir)
+	if vfs.IsGone(err) {
+		return lostFileError(snapshotsDir)
+	}
+	if err != nil || info.ModTime().Equal(m.snapshots.Load().modified) {
+		return nil
+	}
+	used := m.store.snapshotNames()
+	listing, err := m.listSnapshots(dir, used)
+	if err != nil {
+		return nil
+	}
+	for name := range m.store.snapshotNames() { // a member may have replaced its snapshot since
+		if _, exists := listing.sizes[name]; used[name] && !exists {
+			return lostFileError(filepath.Join(snapshotsDir, name))
+		}
+	}
+	// The times of files are coarse: another change may follow with the same one.
+	if listing.transientBytes == 0 && time.Since(info.ModTime()) > 2*time.Second {
+		listing.modified = info.ModTime()
+	}
+	m.snapshots.Store(listing)
+	return nil
+}
+
+func (m *monitor) listSnapshots(dir string, used map[string]bool) (*snapshotListing, error) {
+	names, err := m.volume.ReadDir(dir)
+	known, listing := m.snapshots.Load().sizes, &snapshotListing{sizes: map[string]int64{}}
+	for _, name := range names {
+		size := known[name]
+		if size == 0 && snapshot.IsOwnName(name) {
+			size = m.size(filepath.Join(dir, name))
+		}
+		if used[name] {
+			listing.sizes[name] = size
+			listing.bytes += size
+		} else {
+			listing.transientBytes += size
+		}
+	}
+	return listing, err
+}
+
+// measureRoom updates the room of the store, and returns it. It is safe for concurrent use.
+func (m *monitor) measureRoom() *room {
+	r := &room{segmentBytes: m.store.opts.SegmentBytes, snapshots: *m.snapshots.Load()}
+	r.Space, _ = m.volume.Space(m.dir)  // zero means unknown
+	names, _ := m.volume.ReadDir(m.dir) // without spares, the estimate is on the safe side
+	for _, name := range names {
+		if isScratchName(name) {
+			r.spareBytes += m.size(filepath.Join(m.dir, name))
+		}
+	}
+	m.store.room.Store(r)
+	return r
+}
+
+// size returns the size of a file, or zero if it is gone.
+func (m *monitor) size(path string) int64 {
+	info, err := m.volume.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
+func lostFileError(name string) error {
+	return fmt.Errorf("persist: %s or its directory was deleted, moved or replaced while in use",
+		name)
+}

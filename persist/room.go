@@ -1,0 +1,57 @@
+package persist
+
+import "example.com/raftactor/persist/internal/vfs"
+
+// room is a measurement of the space on a store's volume. It is immutable. The zero value means
+// that the space is unknown.
+type room struct {
+	vfs.Space
+	// spareBytes is the size of the spares, which the store can fill or delete.
+	spareBytes   int64
+	segmentBytes int64
+	snapshots    snapshotListing
+}
+
+// usable returns the space for new segments and snapshots.
+func (r *room) usable() int64 { return r.FreeBytes + r.spareBytes }
+
+// reserve returns the space that the store should always have: for two more segments, and for the
+// next snapshots, which are written before the old ones are deleted. On a large volume that would
+// leave an operator no time, so it is at least a twentieth of the volume, up to 1 GiB.
+func (r *room) reserve() int64 {
+	snapshots := max(0, r.snapshots.bytes-r.snapshots.transientBytes)
+	return max(2*r.segmentBytes+snapshots, min(r.TotalBytes/20, 1<<30))
+}
+
+// comfortable returns the reserve, and room for the log to grow while members take snapshots.
+func (r *room) comfortable() int64 { return r.reserve() + 3*r.segmentBytes }
+
+// isLow reports whether an operator has to make room.
+func (r *room) isLow() bool { return r.TotalBytes > 0 && r.usable() < r.reserve() }
+
+// isShort reports whether the store should keep as little log as it can.
+func (r *room) isShort() bool { return r.TotalBytes > 0 && r.usable() < r.comfortable() }
+
+// hasCostlySpares reports whether several spares take space that the volume lacks.
+func (r *room) hasCostlySpares() bool {
+	return r.TotalBytes > 0 && r.FreeBytes < r.comfortable() && r.spareBytes > r.segmentBytes
+}
+
+// fits reports whether so many bytes can be written without taking the log's next segment.
+func (r *room) fits(bytes int64) bool {
+	return r.TotalBytes == 0 || bytes <= max(r.FreeBytes, r.usable()-r.segmentBytes)
+}
+
+// segmentBytesFor returns the default size of segments in a directory: at most a sixteenth of the
+// volume, because the log is released in whole segments.
+func segmentBytesFor(fs vfs.FS, dir string) int64 {
+	var space vfs.Space
+	if volume, ok := fs.(vfs.Volume); ok {
+		space, _ = volume.Space(dir) // zero means unknown
+	}
+	size := int64(segmentBytesDefault)
+	for space.TotalBytes > 0 && size > max(space.TotalBytes/16, segmentBytesMin) {
+		size /= 2
+	}
+	return size
+}

@@ -1,0 +1,89 @@
+package persist
+
+import (
+	"io/fs"
+	"path/filepath"
+	"testing"
+
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// A smallVolume has only the store, and otherBytes of other programs.
+type smallVolume struct {
+	vfs.OS
+	bytes, otherBytes int64
+}
+
+func (v *smallVolume) Space(dir string) (vfs.Space, error) {
+	space := vfs.Space{TotalBytes: v.bytes, FreeBytes: v.bytes - v.otherBytes}
+	err := filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() {
+			space.FreeBytes -= info.Size()
+		}
+		return err
+	})
+	return space, err
+}
+
+// onSmallVolume opens a store on a volume with room for 12 segments.
+func onSmallVolume(t *testing.T) (*smallVolume, *Store) {
+	opts := quiet()
+	volume := &smallVolume{bytes: 12 * opts.SegmentBytes}
+	opts.fs = volume
+	s := mustOpen(t, t.TempDir(), opts)
+	t.Cleanup(func() { must(t, s.Close()) })
+	return volume, s
+}
+
+func TestTheLogStaysWithinItsVolume(t *testing.T) {
+	_, s := onSmallVolume(t)
+	busy, closed := mustMember(t, s, "busy", 1), mustMember(t, s, "closed", 1)
+	appendSome(t, closed, 1, 1, 100, node.EntryCommand)
+	must(t, closed.Close())
+	var through node.Index
+	busy.OnCompactionNeeded(func(i node.Index) { through = i })
+	for s.wal.segment.number < 30 {
+		appendSome(t, busy, 1, 4, 5000, node.EntryCommand)
+		if through >= busy.Log().FirstIndex() {
+			must(t, busy.Log().Compact(makeSnapshot(t, busy, through, 1, 70_000), through))
+		}
+		commitAll(t, s, busy)
+		s.monitor.check()
+		if stats := busy.Stats(); stats.DiskNearlyFull || stats.DiskFreeBytes <= 0 {
+			t.Fatalf("segment %d: got %+v, want room", s.wal.segment.number, stats)
+		}
+	}
+}
+
+func TestADiskIsNearlyFullWithoutRoomForTheNextSnapshot(t *testing.T) {
+	volume, s := onSmallVolume(t)
+	m, segment := mustMember(t, s, "g", 1), s.opts.SegmentBytes
+	growSegments(t, s, m, 2)
+	must(t, m.Log().Compact(makeSnapshot(t, m, 1, 1, 2*int(segment)), 1))
+	commitAll(t, s, m)
+	for _, want := range []struct {
+		otherSegments         int64
+		isAsked, isNearlyFull bool
+	}{{0, false, false}, {2, true, false}, {4, true, true}, {6, false, true}, {0, false, false}} {
+		got := want
+		got.isAsked, volume.otherBytes = false, want.otherSegments*segment
+		m.OnCompactionNeeded(func(node.Index) { got.isAsked = true })
+		s.monitor.check()
+		s.requestCompaction()
+		got.isNearlyFull = m.Stats().DiskNearlyFull
+		if got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+}
+
+func TestSegmentsAreSmallerOnASmallVolume(t *testing.T) {
+	for bytes, want := range map[int64]int64{
+		0: 64 << 20, 1 << 40: 64 << 20, 1 << 30: 64 << 20, 100 << 20: 4 << 20, 1000: segmentBytesMin,
+	} {
+		if got := segmentBytesFor(&smallVolume{bytes: bytes}, t.TempDir()); got != want {
+			t.Errorf("a volume of %d bytes: got %d, want %d", bytes, got, want)
+		}
+	}
+}
