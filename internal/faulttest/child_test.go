@@ -1,0 +1,118 @@
+//go:build unix
+
+package faulttest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/rpc"
+	"os"
+	"os/signal"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor"
+)
+
+// childVariable has a childConfig as JSON, and turns the test binary into a user's program.
+const childVariable = "FAULTTEST_CHILD"
+
+type childConfig struct {
+	Options raftactor.Options
+	// Connect has the addresses of members, for a process without one.
+	Connect    string
+	IsDiskFull bool
+}
+
+// A child is the program under test. It serves the test on its standard input and output.
+type child struct {
+	values [len(groups)]*raftactor.Value[list, int, digest]
+	// watched are the latest states of Watch. A gap or a repetition changes all later ones.
+	watched [len(groups)]atomic.Pointer[digest]
+}
+
+// pipes are both directions between the test and a child.
+type pipes struct {
+	io.Reader
+	io.WriteCloser
+}
+
+// runChild runs until the test closes the standard input.
+func runChild(encoded string) error {
+	var cfg childConfig
+	err := json.Unmarshal([]byte(encoded), &cfg)
+	if err == nil && cfg.IsDiskFull {
+		err = fillDisk()
+	}
+	c := new(child)
+	if err == nil {
+		err = c.open(cfg)
+	}
+	if err == nil {
+		err = rpc.RegisterName("child", c)
+	}
+	if err != nil {
+		return err
+	}
+	rpc.ServeConn(pipes{os.Stdin, os.Stdout})
+	return nil
+}
+
+func (c *child) open(cfg childConfig) (err error) {
+	cfg.Options.Logger = hclog.New(&hclog.LoggerOptions{DisableTime: true})
+	system := actor.NewActorSystem()
+	for group, name := range groups {
+		if cfg.Connect != "" {
+			c.values[group], err = raftactor.Connect(system, name, cfg.Connect, cfg.Options, apply)
+		} else {
+			c.values[group], err = raftactor.Open(system, name, cfg.Options, apply)
+		}
+		if err != nil {
+			return err
+		}
+		c.watched[group].Store(new(digest))
+		go c.watch(group)
+		go func() {
+			<-c.values[group].Done()
+			if err := c.values[group].Err(); err != nil {
+				exit(err)
+			}
+		}()
+	}
+	return nil
+}
+
+func (c *child) watch(group int) {
+	for change, err := range c.values[group].Watch(context.Background()) {
+		if err != nil { // the test notices a Watch that stays behind
+			fmt.Fprintln(os.Stderr, "Watch has ended:", err)
+			return
+		}
+		now := change.State.Digest
+		if before := c.watched[group].Swap(&now); now.Length < before.Length {
+			exit(fmt.Errorf("watching: got %v after %v", now, *before))
+		}
+	}
+}
+
+// fillDisk makes every write after the first blocks of a file fail.
+func fillDisk() error {
+	signal.Ignore(syscall.SIGXFSZ)
+	return syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 8192, Max: 8192})
+}
+
+// failurePrefix marks the line with the reason for which a child ends.
+const failurePrefix = "exit: "
+
+func exit(err error) {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s%q\n", failurePrefix, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}

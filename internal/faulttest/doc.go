@@ -1,0 +1,13 @@
+// Package faulttest runs real processes of the root package under random faults. It has only tests.
+//
+//	go test ./internal/faulttest -run TestRandomFaults -for 30m -timeout 0
+//
+// A round founds a cluster, causes each fault once in a random order, and checks the history. Each
+// process is a copy of the test binary, with a member of every group, a directory and TLS:
+//
+//	test ── pipes ──> process ──> proxy ──> process
+//
+// Rounds share nothing, so a long run needs no more memory than a short one. The flag -seed repeats
+// the faults of a round, but not the timing of its processes. -faults and -skipfaults select faults
+// by name. -artifacts keeps the log of a round that has failed.
+package faulttest

@@ -1,0 +1,95 @@
+//go:build unix
+
+package faulttest
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.com/raftactor/timer/timertest"
+)
+
+var (
+	seedFlag   = flag.Uint64("seed", 0, "the seed of all rounds; 0: first 1, then random ones")
+	faultsFlag = flag.String("faults", "", "the faults to cause, with commas; empty: all")
+	skipFlag   = flag.String("skipfaults", "", "the faults to leave out, with commas")
+)
+
+func TestMain(m *testing.M) {
+	config := os.Getenv(childVariable)
+	if config == "" {
+		os.Exit(m.Run())
+	}
+	exit(runChild(config))
+}
+
+func TestRandomFaultsBreakNoPromise(t *testing.T) {
+	names := selectFaults(t)
+	for round := range timertest.Rounds(t, 1) {
+		seed := max(*seedFlag, 1)
+		if *seedFlag == 0 && round > 0 {
+			seed = rand.Uint64()
+		}
+		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { runRound(t, seed, names) }) {
+			t.Logf("repeat: go test ./internal/faulttest -run %s -artifacts -seed %d -faults %s",
+				t.Name(), seed, strings.Join(names, ","))
+		}
+	}
+}
+
+func runRound(t *testing.T, seed uint64, names []string) {
+	c := newCluster(t, seed)
+	size := 3
+	if seed%4 == 0 {
+		size = 5
+	}
+	c.found(size)
+	c.heal()
+	for _, k := range c.random.Perm(len(names)) {
+		c.journal.record("fault %s", names[k])
+		faults[names[k]](c)
+		c.heal()
+	}
+	c.checkHistories()
+	for _, m := range c.members {
+		c.terminate(m)
+	}
+}
+
+func selectFaults(t *testing.T) []string {
+	all := slices.Sorted(maps.Keys(faults))
+	parse := func(list string) []string {
+		names := strings.Fields(strings.ReplaceAll(list, ",", " "))
+		for _, name := range names {
+			if faults[name] == nil {
+				t.Fatalf("unknown fault %q, want one of %v", name, all)
+			}
+		}
+		return names
+	}
+	switch skipped := parse(*skipFlag); {
+	case *faultsFlag != "":
+		return without(parse(*faultsFlag), skipped...)
+	case testing.Short():
+		return without([]string{"kill", "wipe"}, skipped...)
+	default:
+		return without(all, skipped...)
+	}
+}
+
+func without[T comparable](all []T, some ...T) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return slices.Contains(some, x) })
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

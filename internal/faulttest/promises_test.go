@@ -1,0 +1,137 @@
+//go:build unix
+
+package faulttest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+)
+
+// patience is the time in which anything must happen that no fault prevents, on a busy machine.
+const patience = 30 * time.Second
+
+// await waits until check has returned nil for each group.
+func (c *cluster) await(m *machine, goal string, check func(group int) error) {
+	deadline := time.Now().Add(patience)
+	for group, name := range groups {
+		for err := check(group); err != nil; err = check(group) {
+			c.checkProcesses()
+			if time.Now().After(deadline) {
+				c.t.Fatalf("%s at %v is not %s after %v: %v", name, m, goal, patience, err)
+			}
+			time.Sleep(20 * time.Millisecond)
+		}
+	}
+}
+
+// probe returns the health of a member. A ready one must have its data and its vote.
+func (c *cluster) probe(m *machine, group int) Reply {
+	r := m.process.call(Request{Verb: probe, Group: group, Timeout: patience})
+	if !r.IsReady {
+		return r
+	}
+	s := r.Status
+	s.Events = nil // the journal has them
+	if want := m.committedAtStart[group]; s.CommitIndex < want {
+		c.t.Fatalf("%v is ready without the entries up to %d: %v", m, want, s)
+	}
+	isOwn := func(v *raft.MemberInfo) bool { return v.Id == s.Id }
+	if all := voters(s); len(all) < votersMax && !slices.ContainsFunc(all, isOwn) {
+		c.t.Fatalf("%v is ready without its vote: %v", m, s)
+	}
+	c.committed[group] = max(c.committed[group], s.CommitIndex)
+	if s.Role == raft.Status_LEADER {
+		c.leaders[group] = m
+	}
+	return r
+}
+
+// votersMax is the number of votes that members take by themselves.
+const votersMax = 5
+
+func voters(s *raft.Status) []*raft.MemberInfo {
+	isLearner := func(m *raft.MemberInfo) bool { return !m.Voter }
+	return slices.DeleteFunc(slices.Clone(s.Members), isLearner)
+}
+
+func (c *cluster) awaitReady(m *machine) {
+	c.await(m, "ready", func(group int) error {
+		if r := c.probe(m, group); !r.IsReady {
+			return errors.New(r.Error)
+		}
+		return nil
+	})
+}
+
+// awaitUnready is for a member that cannot serve.
+func (c *cluster) awaitUnready(m *machine) {
+	c.await(m, "unready", func(group int) error {
+		if r := c.probe(m, group); r.IsReady {
+			return fmt.Errorf("its status is %v", r.Status)
+		}
+		return nil
+	})
+}
+
+// checkServes requires that a command and a read succeed at the first attempt.
+func (c *cluster) checkServes(m *machine) {
+	for group, name := range groups {
+		for _, v := range []verb{propose, read} {
+			if r := c.workload.do(m.process, v, group, patience); r.Outcome != acknowledged {
+				c.t.Fatalf("%s at %v does not serve: %s: %s", name, m, v, r.Error)
+			}
+		}
+	}
+}
+
+// heal ends all faults. Then all members must get ready, serve, vote and lose their problems.
+func (c *cluster) heal() {
+	c.endFaults()
+	for _, m := range c.members {
+		c.awaitReady(m)
+		c.checkServes(m)
+	}
+	for _, m := range c.members {
+		c.await(m, "healthy", func(group int) error {
+			r, size := c.probe(m, group), len(c.members)
+			if r.Outcome != acknowledged {
+				return errors.New(r.Error)
+			}
+			if len(r.Status.Members) != size || len(voters(r.Status)) != min(size, votersMax) {
+				return fmt.Errorf("got the members %v, want %v", r.Status.Members, c.members)
+			}
+			return nil
+		})
+	}
+	c.checkServes(c.client)
+}
+
+// checkHistories ends the workload, and compares its results with the final lists.
+func (c *cluster) checkHistories() {
+	w := c.workload
+	w.stop()
+	for _, m := range append([]*machine{c.client}, c.members...) {
+		c.await(m, "watched to its end", func(group int) error {
+			want := w.do(m.process, read, group, patience).List.Digest
+			if got := w.do(m.process, watch, group, patience).List.Digest; got != want {
+				return fmt.Errorf("got %v, want %v", got, want)
+			}
+			return nil
+		})
+	}
+	for group, name := range groups {
+		final := w.do(c.members[0].process, readAll, group, patience)
+		if final.Outcome != acknowledged {
+			c.t.Fatalf("reading %s: %s", name, final.Error)
+		}
+		if err := checkHistory(w.histories[group], final.List.Values); err != nil {
+			c.t.Errorf("%s: %v", name, err)
+		}
+		c.t.Logf("%s: %d operations, %d applied commands", name, len(w.histories[group]),
+			len(final.List.Values))
+	}
+}

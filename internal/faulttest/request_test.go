@@ -1,0 +1,105 @@
+//go:build unix
+
+package faulttest
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A verb names a call in a child.
+type verb string
+
+const (
+	propose    verb = "propose"
+	read       verb = "read"
+	readAll    verb = "read all"
+	watch      verb = "watch"
+	probe      verb = "probe"
+	stepDown   verb = "step down"
+	leave      verb = "leave"
+	closeValue verb = "close"
+	failWrites verb = "fail writes"
+)
+
+type outcome string
+
+const (
+	acknowledged outcome = "acknowledged"
+	notApplied   outcome = "not applied"
+	unknown      outcome = "unknown"
+	unclassified outcome = "unclassified"
+)
+
+// A Request is a call of one group's value. Package rpc needs exported types.
+type Request struct {
+	Verb         verb
+	Group, Value int
+	Timeout      time.Duration
+}
+
+// A Reply is the result of a Request.
+type Reply struct {
+	Outcome outcome
+	Error   string
+	List    list // with Values only for readAll
+	IsReady bool
+	Status  *raft.Status
+}
+
+// Serve runs in the child.
+func (c *child) Serve(q Request, r *Reply) error {
+	ctx, cancel := context.WithTimeout(context.Background(), q.Timeout)
+	defer cancel()
+	err := c.perform(ctx, q, r)
+	r.Outcome = outcomeOf(err)
+	if err != nil {
+		r.Error = err.Error()
+	}
+	return nil
+}
+
+func (c *child) perform(ctx context.Context, q Request, r *Reply) (err error) {
+	switch v := c.values[q.Group]; q.Verb {
+	case propose:
+		r.List.Digest, err = v.Propose(ctx, q.Value)
+	case read:
+		err = v.Read(ctx, func(l *list) { r.List.Digest = l.Digest })
+	case readAll:
+		err = v.Read(ctx, func(l *list) { r.List = list{slices.Clone(l.Values), l.Digest} })
+	case watch:
+		r.List.Digest = *c.watched[q.Group].Load()
+	case probe:
+		health := v.Health(ctx)
+		r.Status, err = v.Status(ctx)
+		later := &raft.UnhealthyError{Problems: r.Status.GetProblems()}
+		r.IsReady = err == nil && !errors.Is(errors.Join(health, later), raft.ErrNotReady)
+		err = errors.Join(health, err)
+	case stepDown:
+		err = v.StepDown(ctx)
+	case leave:
+		err = v.Leave(ctx)
+	case closeValue:
+		err = v.Close(ctx)
+	case failWrites:
+		err = fillDisk()
+	}
+	return err
+}
+
+func outcomeOf(err error) outcome {
+	switch {
+	case err == nil:
+		return acknowledged
+	case errors.Is(err, raft.ErrNotApplied) == errors.Is(err, raft.ErrUnknown):
+		return unclassified
+	case errors.Is(err, raft.ErrNotApplied):
+		return notApplied
+	default:
+		return unknown
+	}
+}
