@@ -12,7 +12,8 @@ func TestOpenLeavesOtherFilesAlone(t *testing.T) {
 		"snapshots/upload.tmp", "snapshots/app.snap",
 	}
 	for name, source := range map[string]string{
-		"a new store": t.TempDir(), "a store": goldenDir, "a migration": "testdata/4b782e1/golden-v1",
+		"a new store": t.TempDir(), "a store": goldenDir,
+		"a migration": "testdata/4b782e1/golden-v1",
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, content := t.TempDir(), make([]byte, segmentBytesMin)

@@ -80,7 +80,8 @@ func TestADiskIsNearlyFullWithoutRoomForTheNextSnapshot(t *testing.T) {
 
 func TestSegmentsAreSmallerOnASmallVolume(t *testing.T) {
 	for bytes, want := range map[int64]int64{
-		0: 64 << 20, 1 << 40: 64 << 20, 1 << 30: 64 << 20, 100 << 20: 4 << 20, 1000: segmentBytesMin,
+		0: 64 << 20, 1 << 40: 64 << 20, 1 << 30: 64 << 20, 100 << 20: 4 << 20,
+		1000: segmentBytesMin,
 	} {
 		if got := segmentBytesFor(&smallVolume{bytes: bytes}, t.TempDir()); got != want {
 			t.Errorf("a volume of %d bytes: got %d, want %d", bytes, got, want)
