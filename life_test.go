@@ -1,12 +1,10 @@
 package raftactor_test
 
 import (
-	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"iter"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,107 +12,9 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/rescue"
-	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/proxytest"
 )
-
-// A fleet is a number of processes with one template of options. The first three are founders.
-type fleet struct {
-	*testing.T
-	options []raftactor.Options
-	values  []*sumValue
-}
-
-func newFleet(t *testing.T, size int) *fleet {
-	t.Parallel()
-	f := &fleet{T: t, values: make([]*sumValue, size)}
-	var a []string
-	for range size {
-		a = append(a, proxytest.FreeAddress(t))
-	}
-	for k := range size {
-		f.options = append(f.options, raftactor.Options{
-			ID: uint64(k + 1), Address: a[k], Dir: t.TempDir(), Insecure: true,
-			Founders: fmt.Sprintf("1=%s, 2 = %s,\r\n3=%s,", a[0], a[1], a[2]),
-			Join:     strings.Join(a, ", ") + ",",
-		})
-	}
-	return f
-}
-
-func (f *fleet) start(members ...int) {
-	f.Helper()
-	for _, k := range members {
-		f.values[k] = closing(f.T)(raftactor.Open(newSystem(), "sum", f.options[k], addUp))
-	}
-	for _, k := range members {
-		f.await(k, "is ready", func(*raft.Status) bool {
-			return !errors.Is(f.values[k].Health(f.Context()), raft.ErrNotReady)
-		})
-	}
-}
-
-// wipe stops members, and gives them empty directories.
-func (f *fleet) wipe(members ...int) {
-	for _, k := range members {
-		f.values[k].Close(f.Context())
-		f.options[k].Dir = f.TempDir()
-	}
-}
-
-func (f *fleet) status(k int) *raft.Status {
-	f.Helper()
-	s, err := f.values[k].Status(f.Context())
-	f.must(err)
-	return s
-}
-
-func (f *fleet) await(k int, what string, holds func(*raft.Status) bool) {
-	f.Helper()
-	for start := time.Now(); !holds(f.status(k)); time.Sleep(time.Millisecond) {
-		if time.Since(start) > hangTimeout {
-			f.Fatalf("member %d never %s: %v", k+1, what, f.status(k))
-		}
-	}
-}
-
-func (f *fleet) must(err error) {
-	f.Helper()
-	if err != nil {
-		f.Fatal(err)
-	}
-}
-
-func (f *fleet) expectTotal(k, want int) {
-	f.Helper()
-	if got, err := f.values[k].Propose(f.Context(), 0); got != want {
-		f.Fatalf("member %d has %d, %v, want %d", k+1, got, err, want)
-	}
-}
-
-// restore returns a new directory with a backup of a value, for the member with this ID.
-func restore(t *testing.T, v *sumValue, id raft.ID) string {
-	t.Helper()
-	var data bytes.Buffer
-	file, dir := filepath.Join(t.TempDir(), "backup"), t.TempDir()
-	err := errors.Join(v.Backup(t.Context(), &data), os.WriteFile(file, data.Bytes(), 0o600))
-	backup, openErr := persist.OpenBackup(file)
-	if err = errors.Join(err, openErr); err == nil {
-		err = errors.Join(rescue.Restore(dir, id, backup), backup.Close())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
-func isVoter(s *raft.Status) bool {
-	return slices.ContainsFunc(s.Members, func(m *raft.MemberInfo) bool {
-		return m.Id == s.Id && m.Voter && m.Incarnation == s.Incarnation
-	})
-}
 
 func TestAReadyMemberHasItsDataAndItsVote(t *testing.T) {
 	f := newFleet(t, 3)
@@ -190,6 +90,69 @@ func TestARestoredGroupStartsWithUnchangedOptions(t *testing.T) {
 		t.Errorf("with a second restored directory: got %v, want ErrFounding", err)
 	}
 	f.expectTotal(0, 42)
+}
+
+func TestEmptyFoundersDoNotReplaceTheGroupOfOthers(t *testing.T) {
+	f := newFleet(t, 4)
+	for k := range f.options {
+		f.options[k].Join = f.options[0].Address
+	}
+	f.start(0, 1, 2, 3)
+	addAll(t, f.values[3], 42)
+	dir := restore(t, f.values[3], 4)
+	f.wipe(0, 1, 2)
+	f.open(0, 1, 2)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
+	defer cancel()
+	if _, err := f.values[0].Propose(ctx, 1); err == nil {
+		t.Fatal("the founders have founded a second group")
+	}
+	f.wipe(0, 1, 2, 3)
+	f.options[3].Dir = dir
+	f.start(3)
+	f.start(0, 1, 2)
+	f.expectTotal(0, 42)
+}
+
+func TestAJoinerWithAWrongDirectoryHarmsNoGroup(t *testing.T) {
+	f := newFleet(t, 4)
+	f.start(3, 0, 1, 2) // the joiner first
+	addAll(t, f.values[0], 42)
+	f.must(f.values[0].TransferLeadership(t.Context(), 1))
+	f.values[3].Close(t.Context())
+	restored, swapped := f.options[3], f.options[3]
+	restored.Dir, swapped.ID = restore(t, f.values[0], 4), 5
+	for want, o := range map[string]raftactor.Options{"restored": restored, "member 4,": swapped} {
+		_, err := raftactor.Open(newSystem(), "sum", o, addUp)
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q in it", err, want)
+		}
+	}
+	f.must(f.values[0].Remove(t.Context(), 4))
+	f.open(3)
+	f.await(3, "learns of its removal", reports(raft.Problem_REMOVED))
+	f.expectTotal(0, 42)
+}
+
+func TestARestoredGroupThatHasServedSupersedesTheOldOne(t *testing.T) {
+	f := newFleet(t, 3)
+	f.start(0, 1, 2)
+	f.options[0].Dir = restore(t, f.values[0], 1)
+	for _, v := range f.values {
+		v.Close(t.Context())
+	}
+	f.start(0)
+	addAll(t, f.values[0], 42)
+	f.values[0].Close(t.Context())
+	f.start(1, 2)
+	f.start(0)
+	f.await(1, "stops", reports(raft.Problem_SUPERSEDED))
+	f.wipe(1, 2)
+	f.start(1, 2)
+	f.expectTotal(1, 42)
+	if s := f.status(0); reports(raft.Problem_GROUP_CONFLICT)(s) {
+		t.Errorf("the conflict outlives its cause: %v", s.Problems)
+	}
 }
 
 func TestAdministrativeCallsCanBeRepeated(t *testing.T) {

@@ -27,7 +27,7 @@ func (c *catchUp) restart() {
 // needsReadIndex reports whether the member has to ask for a read index now.
 func (c *catchUp) needsReadIndex() bool {
 	if c.target.Load() != 0 || c.clock < c.askAt || c.node.Leader() == node.None ||
-		c.node.Configuration().Group == 0 {
+		c.node.Status().Group == 0 {
 		return false
 	}
 	c.askAt = c.clock + int64(c.cfg.ticks(c.cfg.HeartbeatInterval))

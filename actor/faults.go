@@ -12,8 +12,8 @@ type peerFaults struct {
 
 	// faults has the time of the last report for each fault of a peer, in ticks.
 	faults map[peerFault]int64
-	// conflict is the last time when a peer contradicted this member's group, in ticks, or zero.
-	conflict int64
+	// conflicts has the last time when each peer contradicted this member's group, in ticks.
+	conflicts map[peerFault]int64
 }
 
 // A peerFault is a kind of fault of one peer.
@@ -35,7 +35,10 @@ func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
 	key := peerFault{a.Peer, a.Kind}
 	isConflict := a.Kind == node.OtherGroup || a.Kind == node.ConflictingEntry
 	if isConflict {
-		f.conflict = max(f.clock, 1)
+		if f.conflicts == nil || len(f.conflicts) == faultsMax {
+			f.conflicts = map[peerFault]int64{}
+		}
+		f.conflicts[key] = f.clock
 	}
 	if last, ok := f.faults[key]; ok && f.clock-last < int64(f.cfg.ticks(faultInterval)) {
 		return
@@ -62,11 +65,26 @@ func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
 	f.publish(&GroupConflict{Group: f.cfg.Group, Member: f.cfg.ID, Peer: a.Peer, Detail: a.Detail})
 }
 
-// tick resolves a conflict that has ended.
+// onMessage ends the conflict with a peer that is in this group now.
+func (f *peerFaults) onMessage(h *node.Header) {
+	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
+		f.endConflict(peerFault{h.From, node.OtherGroup})
+	}
+}
+
+// tick ends the conflicts with peers that have fallen silent.
 func (f *peerFaults) tick() {
-	age := f.clock - f.conflict
-	if f.conflict != 0 && age >= int64(f.cfg.ticks(faultInterval)) {
-		f.conflict = 0
+	for key, last := range f.conflicts {
+		if f.clock-last >= int64(f.cfg.ticks(faultInterval)) {
+			f.endConflict(key)
+		}
+	}
+}
+
+func (f *peerFaults) endConflict(key peerFault) {
+	delete(f.conflicts, key)
+	delete(f.faults, key) // so that a new conflict is reported at once
+	if len(f.conflicts) == 0 {
 		f.problems.resolve(Problem_GROUP_CONFLICT)
 	}
 }

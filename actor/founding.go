@@ -57,3 +57,10 @@ func (c Config) memberNames(ids []ID) string {
 	}
 	return strings.Join(names, ", ")
 }
+
+// isDelayed reports whether an empty founder does not campaign yet. Members of an existing group
+// campaign at least twice in that time, so they contact it.
+func (f *founding) isDelayed() bool {
+	return f.keeper != nil && f.clock < int64(4*f.cfg.ticks(f.cfg.ElectionTimeout)) &&
+		f.keeper.DelaysFounding() && f.node.Status().LastIndex == 1
+}

@@ -70,7 +70,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.storage.OnFailure(func(err error) { r.mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
 	r.step(&node.Tick{}) // restores the snapshot, and syncs the founding entry
-	if r.mayLeadAtOnce() {
+	if r.mayLeadAtOnce() && !r.founding.isDelayed() {
 		r.step(&node.Campaign{Yield: true})
 	}
 	r.endTurn()

@@ -113,3 +113,14 @@ func TestFounderThatLostItsStorageIsMissing(t *testing.T) {
 	s.gets(s.preVoteOf(2, 1, 1, 1))
 	equal(t, "missing", fmt.Sprint(s.AppendMissingFounders(nil)), "[]")
 }
+
+// TestAFounderThatKnowsOfTheGroupVotesForNoFounding: the group may have contacted only this one.
+func TestAFounderThatKnowsOfTheGroupVotesForNoFounding(t *testing.T) {
+	s := startOn(t, Config{ID: 1, Bootstrap: Voters(1, 2, 3)}, NewMemoryLog(incarnationOf(1)))
+	equal(t, "before", s.isUpToDate(1, 1), true)
+	survivor := s.preVoteOf(4, 1, 1, 1)
+	survivor.Head().Group = 77
+	s.gets(survivor)
+	equal(t, "a founder", s.isUpToDate(1, 1), false)
+	equal(t, "a member", s.isUpToDate(2, 9), true)
+}

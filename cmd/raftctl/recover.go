@@ -187,6 +187,7 @@ func (c *recoverCommand) describe(out *printer, survivors []rescue.Survivor) {
 	out.line("\nThe group has %s, of which %d survived.", count(voters, "voter"), surviving)
 	if c.hasMajority = surviving > voters/2; c.hasMajority {
 		out.line("That is a majority: just start these members, and the group continues.")
+		out.line("Only if they report SUPERSEDED, recover them with --force.")
 	}
 	out.line("Member %d has the newest log, and becomes the only member of a new group.", newest.ID)
 	out.line("Entries after %d are missing, if the lost members have acknowledged any.",
@@ -233,7 +234,8 @@ func (p *printer) describeJoining(first node.ID, old node.Configuration) {
 		last = max(last, m.ID)
 	}
 	p.line("2. Start the other members as new ones: with directories without data of this group, "+
-		"with the address of member %d as Options.Join, and with Options.ID from %d on.\n"+
+		"with the address of member %d as Options.Join, and with Options.ID from %d on. "+
+		"Processes with Options.Founders can keep their options: start member %[1]d first.\n"+
 		"A member of the old group that comes back cannot join the new one. When they meet, "+
 		"it stops serving, and reports SUPERSEDED and GROUP_CONFLICT.", first, last+1)
 }

@@ -1,7 +1,9 @@
 package group
 
 import (
+	"context"
 	"slices"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -26,4 +28,21 @@ func (cfg Config) contacts() []string {
 		}
 	}
 	return addresses
+}
+
+// groupsAtContacts returns the statuses of the contacts that belong to a founded group.
+func (m *Member) groupsAtContacts(own string) []*raft.Status {
+	ctx, cancel := context.WithTimeout(m.running, statusTimeout)
+	defer cancel()
+	client := raft.NewClient(m.system)
+	defer client.Close()
+	found := make([]*raft.Status, len(m.contacts))
+	var asking sync.WaitGroup
+	for k, contact := range m.contacts {
+		if contact.Address != own {
+			asking.Go(func() { found[k], _ = client.Status(ctx, contact) })
+		}
+	}
+	asking.Wait()
+	return slices.DeleteFunc(found, func(s *raft.Status) bool { return s.GetGroupId() == 0 })
 }

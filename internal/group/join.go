@@ -38,22 +38,31 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 	defer cancel()
 	group, err := m.findGroup(ctx)
 	switch {
-	case err != nil && (hasData || id != 0 && len(cfg.Founders) > 0):
-		return id, nil // processes start in any order, and the member joins later
+	case group.GetRole() != raft.Status_LEADER && id != 0 && len(cfg.Founders) > 0:
+		return id, m.keepID(id) // processes start in any order, and the loop joins later
+	case err != nil && hasData: // a founder that now starts with Join, before the others
+		return id, nil
 	case err != nil:
 		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", cfg.Join, err)
-	case group.Role != raft.Status_LEADER && id != 0 && len(cfg.Founders) > 0:
-		return id, nil
+	}
+	other := m.host.OtherMember(m.name, id)
+	if id != 0 && !hasData && memberIn(group, uint64(other)) != nil {
+		return 0, wrongDirError(cfg.Dir, other, id)
 	}
 	running := m.newClient(membersAt(m.name, group.Address)...)
 	defer running.Close()
 	if id, err = addSelf(ctx, running, group, cfg, hasData); err != nil {
 		return 0, fmt.Errorf("joining at %s: %w", cfg.Join, err)
 	}
-	if m.idFile != "" {
-		err = os.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
+	return id, m.keepID(id)
+}
+
+// keepID records that the member has its ID, so that a restart does not undo a removal.
+func (m *Member) keepID(id raft.ID) error {
+	if m.idFile == "" {
+		return nil
 	}
-	return id, err
+	return os.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
 }
 
 // findGroup returns the leader's status, because another member may have missed a removal. Without

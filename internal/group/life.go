@@ -2,6 +2,7 @@ package group
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -24,9 +25,12 @@ const (
 // the member's events wake it. It does not poll while there is nothing to do.
 type life struct {
 	actor.SpawnerContext
-	member    *Member
-	isLearner bool
-	woken     chan struct{}
+	member *Member
+	cfg    Config
+	woken  chan struct{}
+
+	// uninvited are the founders that the member has yet to add. Owned by run.
+	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
@@ -38,9 +42,9 @@ type life struct {
 
 var _ keeper.Keeper = (*life)(nil)
 
-func newLife(m *Member, isLearner bool) *life {
+func newLife(m *Member, cfg Config) *life {
 	return &life{
-		SpawnerContext: m.system.Root, member: m, isLearner: isLearner,
+		SpawnerContext: m.system.Root, member: m, cfg: cfg,
 		woken: make(chan struct{}, 1),
 	}
 }
@@ -85,6 +89,10 @@ func (l *life) Problems(own *raft.Status) []*raft.Problem {
 	return []*raft.Problem{{Kind: raft.Problem_AWAITING_VOTE, Detail: detail}}
 }
 
+// DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are no
+// founders, and that have outlived them.
+func (l *life) DelaysFounding() bool { return l.cfg.Join != "" }
+
 // observe records what the member has reached, and returns its situation.
 func (l *life) observe(own *raft.Status) situation {
 	s := situation{own: own}
@@ -92,11 +100,15 @@ func (l *life) observe(own *raft.Status) situation {
 		l.votedAs.Store(own.Incarnation)
 	}
 	s.mayJoin = !l.hasJoined.Load()
-	s.wantsVote = !l.isLearner && l.votedAs.Load() != own.Incarnation
+	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
 	return s
 }
 
 func (l *life) run(ctx context.Context) {
+	own, err := l.member.Status(ctx)
+	if err == nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
+		l.uninvited = l.cfg.Founders
+	}
 	for pause := pauseMin; ctx.Err() == nil; pause = min(2*pause, pauseMax) {
 		var again <-chan time.Time
 		next, err := l.takeStep(ctx)
@@ -126,7 +138,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 		return rest, nil
 	}
 	s := l.observe(own)
-	s.hasNews = hasNews
+	s.hasNews, s.mayInvite = hasNews, len(l.uninvited) > 0
 	if s.next() == askLeader {
 		if s.leader, err = m.findLeader(ctx, own); err != nil {
 			return askLeader, err
@@ -143,6 +155,11 @@ func (l *life) take(ctx context.Context, s situation) error {
 	if next == rest {
 		return nil
 	}
+	if next == move {
+		if err := l.checkNoTwin(ctx, s); err != nil {
+			return err
+		}
+	}
 	if s.leader != nil { // the member cannot forward the request
 		client = m.newClient(m.peer(s.leader, s.leader.Id))
 		defer client.Close()
@@ -154,7 +171,24 @@ func (l *life) take(ctx context.Context, s situation) error {
 		return client.ReplaceMember(ctx, m.id, s.own.Address, s.own.Incarnation)
 	case promote:
 		return client.PromoteUpTo(ctx, m.id, votersMax)
+	case invite:
+		err := client.AddMember(ctx, l.uninvited[0].ID, l.uninvited[0].Address)
+		if err == nil || errors.Is(err, raft.ErrFailedPrecondition) { // its ID or address is taken
+			l.uninvited = l.uninvited[1:]
+		}
+		return err
 	default: // join and move
 		return client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
 	}
+}
+
+// checkNoTwin returns an error if the member still runs at the address that the leader knows.
+func (l *life) checkNoTwin(ctx context.Context, s situation) error {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	twin, err := l.member.statusOf(ctx, s.own, l.member.peer(s.leader, s.own.Id))
+	if err == nil && twin.Address != s.own.Address {
+		return fmt.Errorf("the member runs at %s, so this storage is a copy", twin.Address)
+	}
+	return nil
 }

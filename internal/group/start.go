@@ -68,7 +68,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 	if err != nil {
 		return err
 	}
-	life := newLife(m, cfg.Learner)
+	life := newLife(m, cfg)
 	m.pid, err = raft.Spawn(life, raft.Config{
 		Group: m.name, ID: m.id, Members: founders, Contacts: contacts,
 		Store: m.host.Store, Transport: m.host.Transport,

@@ -21,6 +21,7 @@ const (
 	replace   step = "replace the former storage"
 	move      step = "record the address"
 	promote   step = "take a free vote"
+	invite    step = "add the founders"
 )
 
 // A situation has all that the next step depends on.
@@ -34,6 +35,9 @@ type situation struct {
 	mayJoin bool
 	// wantsVote: the member is not configured as a learner, and no operator has demoted it.
 	wantsVote bool
+	// mayInvite: the member knows founders, is none of them, and has started as the only member,
+	// as after a recovery. Empty founders would not find it, and found another group.
+	mayInvite bool
 }
 
 // next returns the next step. A member that follows a leader needs only its own status, and so does
@@ -44,6 +48,8 @@ func (s situation) next() step {
 		return rest
 	case s.isFollowing() && s.awaitsVote() && !has(s.own, raft.Problem_CATCHING_UP):
 		return promote
+	case s.isFollowing() && s.mayInvite && s.own.Role == raft.Status_LEADER:
+		return invite
 	case s.isFollowing():
 		return rest
 	case s.leader != nil:

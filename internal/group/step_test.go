@@ -29,6 +29,7 @@ func TestNextStep(t *testing.T) {
 	moved := &raft.MemberInfo{Id: 1, Incarnation: 7, Address: "there", Voter: true}
 	twin := &raft.MemberInfo{Id: 1, Incarnation: 6, Address: "there", Voter: true}
 	alone := func(s *raft.Status) { s.Leader = 0 }
+	leads := func(s *raft.Status) { s.Leader, s.Role = 1, raft.Status_LEADER }
 	empty := func(s *raft.Status) { s.Leader, s.LastIndex = 0, 1 }
 	with := func(kind raft.Problem_Kind) func(*raft.Status) {
 		return func(s *raft.Status) { s.Problems = []*raft.Problem{{Kind: kind}} }
@@ -53,6 +54,7 @@ func TestNextStep(t *testing.T) {
 		"left out":    {situation{own: s(voter, 2, empty, removed), mayJoin: true}, askLeader},
 		"removed":     {situation{own: s(nil, 2, alone, removed), mayJoin: true}, rest},
 		"superseded":  {situation{own: s(moved, 2, alone, with(raft.Problem_SUPERSEDED))}, rest},
+		"recovered":   {situation{own: s(voter, 0, leads), mayInvite: true}, invite},
 
 		"emptied":   {situation{own: s(voter, 2, empty), leader: s(former, 2)}, replace},
 		"moved":     {situation{own: s(moved, 2, alone), leader: s(moved, 2)}, move},

@@ -17,6 +17,8 @@ type Stored struct {
 	Incarnation node.Incarnation
 	// SnapshotGroup is the group of the snapshot, or zero.
 	SnapshotGroup node.GroupID
+	// IsJustRestored: the member has not run since a backup was restored.
+	IsJustRestored bool
 }
 
 // HasData reports whether the log has more than the founding entry.
@@ -40,9 +42,13 @@ func (h *Host) Stored(group string, id node.ID) Stored {
 	}
 	defer storage.Close()
 	log := storage.Log()
+	snapshot := log.Snapshot()
+	members := snapshot.Configuration.Members
 	return Stored{
 		Founders: log.Founders().Members, LastIndex: log.LastIndex(),
-		Incarnation: log.Incarnation(), SnapshotGroup: log.Snapshot().Configuration.Group,
+		Incarnation: log.Incarnation(), SnapshotGroup: snapshot.Configuration.Group,
+		IsJustRestored: log.LastIndex() == snapshot.Index && len(members) == 1 &&
+			members[0].Address == "",
 	}
 }
 

@@ -14,6 +14,8 @@ type Keeper interface {
 	OnEvent(event any)
 	// Problems returns further problems for a status. Any goroutine calls it.
 	Problems(*raftpb.Status) []*raftpb.Problem
+	// DelaysFounding reports whether an empty founder first listens for an existing group.
+	DelaysFounding() bool
 }
 
 // CaughtUp is the end of the problem CATCHING_UP.

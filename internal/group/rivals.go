@@ -1,0 +1,31 @@
+package group
+
+import (
+	"fmt"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
+)
+
+// checkRivals returns an error if this member has not served since it was restored, or was founded
+// separately, and the contacts have another group of this name. The member would supersede that
+// group with older data, or serve beside it.
+func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
+	isSeparate := stored.HasData() && stored.SnapshotGroup == 0 && len(stored.Founders) > 0 &&
+		cfg.isFounder() && !isSameFounding(stored.Founders, cfg.Founders)
+	if !stored.IsJustRestored && !isSeparate {
+		return nil
+	}
+	for _, other := range m.groupsAtContacts(cfg.Address) {
+		isSame := other.GroupId == keeper.PublicGroupID(stored.SnapshotGroup) ||
+			memberIn(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
+		if !isSame && !has(other, raft.Problem_SUPERSEDED) {
+			return fmt.Errorf("this member's data was restored or founded separately, and %s has "+
+				"another group of this name: to replace that group, stop all its members first; "+
+				"to join it, start with another, empty directory (%w)", other.Address,
+				raft.ErrFounding)
+		}
+	}
+	return nil
+}
