@@ -3,81 +3,128 @@ package link
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"net"
-	"os"
-	"slices"
-	"syscall"
 	"time"
 )
 
-// nextAddressDelay is the head start of each address of a host before the next one (RFC 8305).
-const nextAddressDelay = 250 * time.Millisecond
+// Pauses between attempts to connect.
+const (
+	dialPauseMin = 10 * time.Millisecond
+	dialPauseMax = 200 * time.Millisecond
+	refusedPause = time.Second
+)
 
-// dialTCP connects to HOST:PORT. The timeout applies to each address of the host, and not to the
-// resolver, which has its own: a slow name server does not show that the peer is silent.
-func dialTCP(ctx context.Context, resolver *net.Resolver, address string, timeout time.Duration) (
-	net.Conn, error,
-) {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, err
-	}
-	ips := []string{host}
-	if host != "" { // otherwise this machine
-		if ips, err = resolver.LookupHost(ctx, host); err != nil {
-			return nil, err
-		}
-	}
-	return dialFirst(ctx, ips, func(ctx context.Context, ip string) (net.Conn, error) {
-		dialer := net.Dialer{Timeout: timeout}
-		return dialer.DialContext(ctx, "tcp", net.JoinHostPort(ip, port))
-	})
+// dialNow starts to dial, unless there is a connection.
+func (o *outbound) dialNow() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.dialLocked()
 }
 
-// dialFirst returns the first connection to one of the addresses, of which there is at least one.
-func dialFirst(
-	ctx context.Context, ips []string, dial func(context.Context, string) (net.Conn, error),
-) (net.Conn, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	connected, failed := make(chan net.Conn), make(chan error, len(ips))
-	attempt := func(ip string) {
-		c, err := dial(ctx, ip)
-		if err != nil {
-			failed <- err
+// dialLocked starts to dial, unless there is a connection or the last attempt has just failed. It
+// returns false if nothing can be sent.
+func (o *outbound) dialLocked() bool {
+	o.used = time.Now()
+	if !o.running && !o.used.Before(o.retryAt) {
+		if o.running = o.peer.t.spawn(o.run); o.running {
+			o.queue.reopen()
+		}
+	}
+	return o.running
+}
+
+// run dials, and serves the connections until there is no need for another one.
+func (o *outbound) run() {
+	pause := dialPauseMin
+	process := uint64(0) // of the last control connection, until it is known to have ended
+	for {
+		c, err := o.connect()
+		if o.relayByRemoting(err) {
+			if !o.isNeeded(0) {
+				return
+			}
+			continue
+		}
+		isConnected, start := err == nil, time.Now()
+		if isConnected {
+			if process != 0 && process != c.remote.process {
+				o.peer.processEnded(process)
+			}
+			if o.kind == controlConn {
+				process = c.remote.process
+			}
+			o.peer.setReachable(o.kind, c.remote.system)
+			o.setConn(c)
+			err = c.run()
+			o.setConn(nil)
+		}
+		o.lose(err, !isConnected)
+		if isConnected && time.Since(start) > dialPauseMax {
+			pause = dialPauseMin
+			if !o.isNeeded(0) {
+				return
+			}
+			continue // at once: a refusal shows that the process has ended
+		}
+		if !isConnected && process != 0 && isNoProcess(err) {
+			o.peer.processEnded(process)
+			process = 0
+		}
+		wait := pause + rand.N(pause)
+		if errors.As(err, new(*RefusedError)) {
+			wait = refusedPause
+			o.peer.closeConns(err)
+		}
+		pause = min(2*pause, dialPauseMax)
+		if !o.isNeeded(wait) {
 			return
 		}
 		select {
-		case connected <- c:
-		case <-ctx.Done():
-			c.Close()
-			failed <- ctx.Err()
+		case <-time.After(wait):
+			o.queue.reopen()
+		case <-o.peer.t.ctx.Done():
 		}
 	}
-	var failures []error
-	for next := 0; len(failures) < len(ips); next++ {
-		if next < len(ips) {
-			go attempt(ips[next])
-		}
-		select {
-		case c := <-connected:
-			return c, nil
-		case err := <-failed:
-			failures = append(failures, err)
-		case <-time.After(nextAddressDelay):
-		}
-	}
-	// The process may run at a silent address, although another one refuses.
-	if i := slices.IndexFunc(failures, os.IsTimeout); i >= 0 {
-		return nil, failures[i]
-	}
-	return nil, failures[max(0, slices.IndexFunc(failures, isNoProcess))]
 }
 
-// isNoProcess reports whether a host has answered, but no process. A host that is down or cut off
-// does not answer.
-func isNoProcess(err error) bool {
-	var op *net.OpError
-	isDial := errors.As(err, &op) && op.Op == "dial"
-	return isDial && (errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET))
+// isNeeded reports whether run must dial again after a pause. Otherwise the next message starts it.
+func (o *outbound) isNeeded(pause time.Duration) bool {
+	isUsed := o.kind == controlConn && o.peer.isUsed()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.running = (isUsed || o.queue.size() > 0) && o.peer.t.ctx.Err() == nil
+	o.retryAt = time.Now().Add(pause)
+	return o.running
+}
+
+// connect connects to the peer.
+func (o *outbound) connect() (*conn, error) {
+	c, err := o.dial(o.peer.address)
+	if address := o.locate(err); address != "" {
+		return o.dial(address)
+	}
+	return c, err
+}
+
+func (o *outbound) dial(address string) (*conn, error) {
+	t := o.peer.t
+	t.metrics.dials.Add(1)
+	raw, err := dialTCP(t.ctx, net.DefaultResolver, address, t.cfg.PeerTimeout)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(t.ctx, t.HandshakeTimeout())
+	defer cancel()
+	activity := &Activity{Conn: raw}
+	stop := context.AfterFunc(ctx, func() { activity.Close() })
+	c, err := o.clientHandshake(ctx, activity, address)
+	if !stop() {
+		err = errors.Join(err, errHandshakeTimeout)
+	}
+	if err != nil {
+		activity.Close()
+		return nil, CertificateRefusal(err)
+	}
+	return c, nil
 }

@@ -1,0 +1,66 @@
+package link
+
+// A connKind is the kind of a connection. Each kind is a connection of its own, so that heartbeats
+// do not wait behind entries, and entries not behind snapshots.
+type connKind uint8
+
+const (
+	// controlConn has everything that is not on another one.
+	controlConn connKind = iota
+	// entriesConn has the entries, what must not overtake them, and forwarded requests.
+	entriesConn
+	snapshotConn
+	// clientConn has the requests of clients and actors, and the replies.
+	clientConn
+
+	connKinds
+)
+
+var connKindNames = [connKinds]string{"control", "entries", "snapshots", "client"}
+
+func (k connKind) String() string {
+	if k >= connKinds {
+		return "unknown"
+	}
+	return connKindNames[k]
+}
+
+// A hello is the first frame of each direction.
+type hello struct {
+	// versionMin and versionMax are the supported versions of the protocol. Both sides use the
+	// highest common one.
+	versionMin, versionMax uint32
+	kind                   connKind
+	cluster, system        string
+	// address is the sender's own one, under which its members are known. It is empty if the system
+	// only has clients. dialed is the address that the sender has dialed.
+	address, dialed string
+	// process is a random number that identifies the sender's process.
+	process uint64
+	// frameBytesMax is the largest frame that the sender accepts.
+	frameBytesMax uint32
+	// peerTimeoutMs is the sender's PeerTimeout. Older systems send none.
+	peerTimeoutMs uint32
+}
+
+func (c *coder) hello(h *hello) {
+	uvarint(c, &h.versionMin)
+	uvarint(c, &h.versionMax)
+	uvarint(c, &h.kind)
+	c.string(&h.cluster)
+	c.string(&h.system)
+	c.string(&h.address)
+	c.string(&h.dialed)
+	fixed(c, &h.process)
+	uvarint(c, &h.frameBytesMax)
+	uvarint(c, &h.peerTimeoutMs)
+}
+
+func (t *Transport) hello(kind connKind, dialed string) *hello {
+	return &hello{
+		versionMin: versionMin, versionMax: versionMax, kind: kind, cluster: t.cfg.Cluster,
+		system: t.cfg.System, address: t.cfg.Address, dialed: dialed, process: t.process,
+		frameBytesMax: uint32(t.frameBytesMax()),
+		peerTimeoutMs: uint32(t.cfg.PeerTimeout.Milliseconds()),
+	}
+}

@@ -1,0 +1,48 @@
+package link
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+)
+
+// A RefusedError is the reason why one of two systems refuses a connection.
+type RefusedError struct{ Reason string }
+
+func (e *RefusedError) Error() string { return "connection refused by the protocol: " + e.Reason }
+
+func refuse(format string, args ...any) error {
+	return &RefusedError{Reason: shorten(fmt.Sprintf(format, args...))}
+}
+
+// CertificateRefusal returns an error as a [*RefusedError] if one side rejects the other one's
+// certificate.
+func CertificateRefusal(err error) error {
+	var expired x509.CertificateInvalidError
+	var invalid *tls.CertificateVerificationError
+	var alert *net.OpError
+	switch {
+	case errors.As(err, &expired) && expired.Reason == x509.Expired:
+		if start := expired.Cert.NotBefore; time.Now().Before(start) {
+			return refuse("its certificate is not valid before %v: check this machine's clock",
+				start.UTC().Format(time.RFC3339))
+		}
+		return refuse("its certificate was valid until %v: replace its file",
+			expired.Cert.NotAfter.UTC().Format(time.RFC3339))
+	case errors.As(err, &invalid):
+		return refuse("its certificate is not accepted here: %v: compare it with this system's "+
+			"authorities", invalid.Err)
+	case errors.As(err, &alert) && alert.Op == "remote error":
+		if strings.HasSuffix(alert.Err.Error(), "handshake failure") {
+			return refuse("%v: does it run without TLS?", alert.Err)
+		}
+		return refuse("it does not accept this system's certificate: %v: its log has the reason",
+			alert.Err)
+	default:
+		return err
+	}
+}

@@ -1,0 +1,83 @@
+package link
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// nextAddressDelay is the head start of each address of a host before the next one (RFC 8305).
+const nextAddressDelay = 250 * time.Millisecond
+
+// dialTCP connects to HOST:PORT. The timeout applies to each address of the host, and not to the
+// resolver, which has its own: a slow name server does not show that the peer is silent.
+func dialTCP(ctx context.Context, resolver *net.Resolver, address string, timeout time.Duration) (
+	net.Conn, error,
+) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	ips := []string{host}
+	if host != "" { // otherwise this machine
+		if ips, err = resolver.LookupHost(ctx, host); err != nil {
+			return nil, err
+		}
+	}
+	return dialFirst(ctx, ips, func(ctx context.Context, ip string) (net.Conn, error) {
+		dialer := net.Dialer{Timeout: timeout}
+		return dialer.DialContext(ctx, "tcp", net.JoinHostPort(ip, port))
+	})
+}
+
+// dialFirst returns the first connection to one of the addresses, of which there is at least one.
+func dialFirst(
+	ctx context.Context, ips []string, dial func(context.Context, string) (net.Conn, error),
+) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	connected, failed := make(chan net.Conn), make(chan error, len(ips))
+	attempt := func(ip string) {
+		c, err := dial(ctx, ip)
+		if err != nil {
+			failed <- err
+			return
+		}
+		select {
+		case connected <- c:
+		case <-ctx.Done():
+			c.Close()
+			failed <- ctx.Err()
+		}
+	}
+	var failures []error
+	for next := 0; len(failures) < len(ips); next++ {
+		if next < len(ips) {
+			go attempt(ips[next])
+		}
+		select {
+		case c := <-connected:
+			return c, nil
+		case err := <-failed:
+			failures = append(failures, err)
+		case <-time.After(nextAddressDelay):
+		}
+	}
+	// The process may run at a silent address, although another one refuses.
+	if i := slices.IndexFunc(failures, os.IsTimeout); i >= 0 {
+		return nil, failures[i]
+	}
+	return nil, failures[max(0, slices.IndexFunc(failures, isNoProcess))]
+}
+
+// isNoProcess reports whether a host has answered, but no process. A host that is down or cut off
+// does not answer.
+func isNoProcess(err error) bool {
+	var op *net.OpError
+	isDial := errors.As(err, &op) && op.Op == "dial"
+	return isDial && (errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET))
+}
