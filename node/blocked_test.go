@@ -53,3 +53,19 @@ func TestALeaderStaysOnALossyLinkWithProgress(t *testing.T) {
 	equal(t, "role", s.role, Leader)
 	equal(t, "stalled", s.Status().ReplicationStalled, false)
 }
+
+func TestALeaderForgetsTheLossesOfAPeerThatWasDown(t *testing.T) {
+	s := start(t, given{}).leads()
+	s.proposes("a")
+	s.syncs()
+	for range 2 * blockedTimeouts * s.cfg.ElectionTicks { // member 2 is down
+		s.does(&Unreachable{Peer: 2})
+		s.gets(s.pulse(3))
+		s.ticks(1)
+	}
+	for range 2 * s.cfg.ElectionTicks { // member 2 has returned, and member 3 is down
+		s.gets(s.pulse(2))
+		s.ticks(1)
+	}
+	equal(t, "role", s.role, Leader)
+}
