@@ -53,6 +53,7 @@ func (n *Node) acceptGroup(m Message) bool {
 	}
 	if n.group == 0 {
 		n.groupExists = n.groupExists || group != 0
+		n.groupHasGrown = n.groupHasGrown || group != 0 && !n.isKnownPeer(m.Head().From)
 		return true
 	}
 	return group != 0 || n.isKnownPeer(m.Head().From)
