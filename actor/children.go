@@ -20,8 +20,11 @@ type children struct {
 }
 
 // spawnChild spawns a child that lives as long as the raft actor.
-func (c *children) spawnChild(name string, producer actor.Producer) *actor.PID {
-	pid, err := c.ctx.SpawnNamed(c.cfg.criticalChildProps(c.self, producer), name)
+func (c *children) spawnChild(
+	name string, producer actor.Producer, options ...actor.PropsOption,
+) *actor.PID {
+	props := c.cfg.criticalChildProps(c.self, producer).Configure(options...)
+	pid, err := c.ctx.SpawnNamed(props, name)
 	if err != nil {
 		panic(fmt.Errorf("raft: spawning %s: %w", name, err))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/logread"
+	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
@@ -17,6 +18,8 @@ type applierFeed struct {
 	*core
 	fail func(error)
 	hub  *subscribe.Hub
+	// runner has the applier's goroutine.
+	runner *process.Dispatcher
 
 	// work is that of the current turn.
 	work *apply.Work
@@ -37,7 +40,7 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
 			ChildProps: f.cfg.criticalChildProps,
 		})
-	})
+	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)
 	f.logReader = children.spawnChild("reader", func() actor.Actor {
 		return &logread.Reader{Storage: f.storage, Member: f.self}

@@ -154,6 +154,7 @@ func (r *raftActor) close() {
 		}
 	}
 	r.notify(keeper.Stopped{Self: r.children.ctx.Self()})
+	r.feed.runner.Close()
 	r.children.stopMeter()
 	r.events.Close()
 	r.logger.Close()
