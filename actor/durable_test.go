@@ -238,6 +238,16 @@ func hasFailed(group string) func(event any) bool {
 // acknowledged commands.
 func TestAStoreThatFailsFailsAllItsGroups(t *testing.T) {
 	t.Parallel()
+	for name, writes := range map[string]bool{"busy": true, "idle": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			testAStoreThatLosesItsDirectory(t, writes)
+		})
+	}
+}
+
+// Either a write or the store's periodic check notices the loss. Without writes, it is the check.
+func testAStoreThatLosesItsDirectory(t *testing.T, writes bool) {
 	g := newDiskGroup(t)
 	g.options.SegmentBytes = 64 << 10
 	groups := []string{"a", "b", "c"}
@@ -249,7 +259,9 @@ func TestAStoreThatFailsFailsAllItsGroups(t *testing.T) {
 		acknowledged[group]++
 	}
 	g.must(os.Rename(g.path(0), g.path(1))) // no file can be made in it
-	acknowledged["a"] += g.proposeUntilItFails("a", clients["a"])
+	if writes {
+		acknowledged["a"] += g.proposeUntilItFails("a", clients["a"])
+	}
 	for _, group := range groups { // also those that had nothing to write
 		g.await(fmt.Sprintf("group %q has failed", group), hasFailed(group))
 		g.stopLonely(group, clients[group]) // a failed member is stopping already

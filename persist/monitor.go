@@ -1,7 +1,7 @@
 package persist
 
 import (
-	"fmt"
+	"io/fs"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -177,7 +177,12 @@ func (m *monitor) size(path string) int64 {
 	return info.Size()
 }
 
-func lostFileError(name string) error {
-	return fmt.Errorf("persist: %s or its directory was deleted, moved or replaced while in use",
-		name)
+// A lostFileError is the name of a file that the store has lost. It matches [fs.ErrNotExist], like
+// the error of a write that notices the loss first.
+type lostFileError string
+
+func (e lostFileError) Error() string {
+	return "persist: " + string(e) + " or its directory was deleted, moved or replaced while in use"
 }
+
+func (lostFileError) Is(target error) bool { return target == fs.ErrNotExist }

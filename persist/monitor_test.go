@@ -46,7 +46,8 @@ func TestAStoreFailsWhenItLosesAFile(t *testing.T) {
 			must(t, s.failure())
 			must(t, lose(dir))
 			s.monitor.check()
-			if err := s.Close(); err == nil || !strings.Contains(err.Error(), "was deleted") {
+			err := s.Close()
+			if !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "was deleted") {
 				t.Errorf("got %v, want a lost file", err)
 			}
 		})
