@@ -172,7 +172,7 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 			s.bytes += m.CreditBytes()
 			s.isEnded = !s.yield(Command{
 				Index: s.next - 1, Term: Term(m.Term), Time: time.Unix(0, m.TimeUnixNano).UTC(),
-				Data: m.Command,
+				Data: m.Command, Version: m.Version,
 			}, nil)
 			if s.isEnded {
 				return 0, nil

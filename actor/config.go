@@ -30,9 +30,13 @@ type Config struct {
 	Contacts []string
 	// Version is the version of the machine. Raise it when older machines cannot apply all
 	// commands. Members then reject commands of this program until all voters have this version,
-	// unless a [CommandChecker] names an older one for them. After that, members of older versions
-	// fail.
+	// unless a [CommandChecker] names an older one for them. The first command that needs the
+	// version raises that of the group. After that, members of older versions fail.
 	Version uint32
+	// Skip are the indices of commands that the machine does not get, because it fails at them. Set
+	// the same ones on all members, and keep them until a snapshot of each member covers them. The
+	// proposer gets the code SKIPPED, and subscribers do not get the command.
+	Skip []Index
 
 	// Store keeps the member's log. Required.
 	Store Store

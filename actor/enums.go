@@ -34,6 +34,7 @@ const (
 	Code_SESSION_EXPIRED     = raftpb.Code_SESSION_EXPIRED
 	Code_UNREACHABLE         = raftpb.Code_UNREACHABLE
 	Code_DENIED              = raftpb.Code_DENIED
+	Code_SKIPPED             = raftpb.Code_SKIPPED
 )
 
 // Outcome reports whether a rejected request may have an effect.
@@ -115,6 +116,8 @@ const (
 	Problem_UPGRADING            = raftpb.Problem_UPGRADING
 	Problem_CATCHING_UP          = raftpb.Problem_CATCHING_UP
 	Problem_AWAITING_VOTE        = raftpb.Problem_AWAITING_VOTE
+	Problem_CLOCK_SKEW           = raftpb.Problem_CLOCK_SKEW
+	Problem_SKIPPING             = raftpb.Problem_SKIPPING
 )
 
 // MemberInfo_State is the state in a [MemberInfo].

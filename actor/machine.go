@@ -17,3 +17,15 @@ type View = machine.View
 // A CommandChecker is a [Machine] that checks commands before they enter the log.
 // [machine.CommandChecker] has its method.
 type CommandChecker = machine.CommandChecker
+
+// A StateHasher is a [Machine] whose members compare their states. [machine.StateHasher] has its
+// method.
+type StateHasher = machine.StateHasher
+
+// A DurableMachine is a [Machine] whose state outlives its process. [machine.DurableMachine] has
+// its method.
+type DurableMachine = machine.DurableMachine
+
+// A BatchMachine is a [Machine] that applies several commands at once. [machine.BatchMachine] has
+// its method.
+type BatchMachine = machine.BatchMachine

@@ -109,9 +109,10 @@ func (p *publishedStatus) ownStatus() *Status {
 		FirstIndex: uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot),
 		CommitIndex:   uint64(now.Commit), AppliedIndex: uint64(applied),
-		StalledMs: max(0, ticks+1-p.ticks.due.Load()) * tickMs,
-		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
-		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
+		StalledMs:    max(0, ticks+1-p.ticks.due.Load()) * tickMs,
+		Queues:       &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
+		TimeUnixNano: time.Now().UnixNano(),
+		Problems:     p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)

@@ -122,6 +122,8 @@ const (
 	Code_UNREACHABLE Code = 14
 	// The sender's system may not send this request. The detail has the remedy.
 	Code_DENIED Code = 15
+	// The command is in the log, but the operator has had the members skip it: see Config.Skip.
+	Code_SKIPPED Code = 20
 )
 
 // Enum value maps for Code.
@@ -143,6 +145,7 @@ var (
 		13: "SESSION_EXPIRED",
 		14: "UNREACHABLE",
 		15: "DENIED",
+		20: "SKIPPED",
 	}
 	Code_value = map[string]int32{
 		"CODE_UNSPECIFIED":    0,
@@ -161,6 +164,7 @@ var (
 		"SESSION_EXPIRED":     13,
 		"UNREACHABLE":         14,
 		"DENIED":              15,
+		"SKIPPED":             20,
 	}
 )
 
@@ -470,8 +474,8 @@ const (
 	Problem_ENTRY_TOO_LARGE Problem_Kind = 17
 	// The member has rejected all proposals, or all reads, as OVERLOADED for Config.RequestTimeout.
 	Problem_OVERLOADED Problem_Kind = 18
-	// The machines of this member and another one have returned different results for the same
-	// commands.
+	// The machines of this member and another one have different results or states after the same
+	// commands, or only one of them has skipped a command.
 	Problem_DIVERGED Problem_Kind = 19
 	// The transport has a problem, for example a certificate that expires soon.
 	Problem_TRANSPORT Problem_Kind = 20
@@ -489,6 +493,10 @@ const (
 	Problem_REPLICATION_STALLED Problem_Kind = 25
 	// The store is about to lack room for its log or its snapshots.
 	Problem_DISK_NEARLY_FULL Problem_Kind = 30
+	// This member's clock and the time of the group's commands are far apart.
+	Problem_CLOCK_SKEW Problem_Kind = 40
+	// Config.Skip has an index that no snapshot of this member covers yet.
+	Problem_SKIPPING Problem_Kind = 41
 )
 
 // Enum value maps for Problem_Kind.
@@ -521,6 +529,8 @@ var (
 		24: "SUPERSEDED",
 		25: "REPLICATION_STALLED",
 		30: "DISK_NEARLY_FULL",
+		40: "CLOCK_SKEW",
+		41: "SKIPPING",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":     0,
@@ -550,6 +560,8 @@ var (
 		"SUPERSEDED":           24,
 		"REPLICATION_STALLED":  25,
 		"DISK_NEARLY_FULL":     30,
+		"CLOCK_SKEW":           40,
+		"SKIPPING":             41,
 	}
 )
 
@@ -1480,7 +1492,9 @@ type Applied struct {
 	// decreases.
 	TimeUnixNano int64 `protobuf:"varint,6,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// As in SubscriptionStarted.
-	GroupId       uint64 `protobuf:"fixed64,7,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	GroupId uint64 `protobuf:"fixed64,7,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	// The group's version at this index, as in Command.Version. 0 from members of older releases.
+	Version       uint32 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1560,6 +1574,13 @@ func (x *Applied) GetTimeUnixNano() int64 {
 func (x *Applied) GetGroupId() uint64 {
 	if x != nil {
 		return x.GroupId
+	}
+	return 0
+}
+
+func (x *Applied) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
 	}
 	return 0
 }
@@ -2359,6 +2380,11 @@ type Status struct {
 	// The version of this member's machine, and the one that all voters have reached.
 	Version      uint32 `protobuf:"varint,29,opt,name=version,proto3" json:"version,omitempty"`
 	GroupVersion uint32 `protobuf:"varint,30,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"`
+	// The highest version that a command has needed. Members of older versions fail. Unset from
+	// members of older releases, for which it is group_version.
+	RequiredVersion *uint32 `protobuf:"varint,50,opt,name=required_version,json=requiredVersion,proto3,oneof" json:"required_version,omitempty"`
+	// The time that a command would get now, as far as this member knows: see Command.Time.
+	TimeUnixNano int64 `protobuf:"varint,51,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// Distinguishes groups of the same name, for example after a recovery. 0: not known yet.
 	GroupId uint64 `protobuf:"fixed64,31,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
@@ -2594,6 +2620,20 @@ func (x *Status) GetVersion() uint32 {
 func (x *Status) GetGroupVersion() uint32 {
 	if x != nil {
 		return x.GroupVersion
+	}
+	return 0
+}
+
+func (x *Status) GetRequiredVersion() uint32 {
+	if x != nil && x.RequiredVersion != nil {
+		return *x.RequiredVersion
+	}
+	return 0
+}
+
+func (x *Status) GetTimeUnixNano() int64 {
+	if x != nil {
+		return x.TimeUnixNano
 	}
 	return 0
 }
@@ -3336,7 +3376,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x13SubscriptionStarted\x12%\n" +
 	"\x0eprevious_index\x18\x01 \x01(\x04R\rpreviousIndex\x12\x1e\n" +
 	"\bgroup_id\x18\x02 \x01(\x06H\x00R\agroupId\x88\x01\x01B\v\n" +
-	"\t_group_id\"\xcd\x01\n" +
+	"\t_group_id\"\xe7\x01\n" +
 	"\aApplied\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12%\n" +
@@ -3344,7 +3384,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\acommand\x18\x04 \x01(\fR\acommand\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\x04R\x06number\x12$\n" +
 	"\x0etime_unix_nano\x18\x06 \x01(\x03R\ftimeUnixNano\x12\x19\n" +
-	"\bgroup_id\x18\a \x01(\x06R\agroupId\"\xfe\x01\n" +
+	"\bgroup_id\x18\a \x01(\x06R\agroupId\x12\x18\n" +
+	"\aversion\x18\b \x01(\rR\aversion\"\xfe\x01\n" +
 	"\x11SubscriptionEnded\x12>\n" +
 	"\x06reason\x18\x01 \x01(\x0e2&.raftactor.v1.SubscriptionEnded.ReasonR\x06reason\x12!\n" +
 	"\fresume_index\x18\x02 \x01(\x04R\vresumeIndex\x12\x16\n" +
@@ -3418,7 +3459,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\x8b\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xf6\n" +
 	"\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
@@ -3454,7 +3495,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0fdisk_free_bytes\x18) \x01(\x03R\rdiskFreeBytes\x12/\n" +
 	"\x14leader_since_unix_ms\x18\x18 \x01(\x03R\x11leaderSinceUnixMs\x12\x18\n" +
 	"\aversion\x18\x1d \x01(\rR\aversion\x12#\n" +
-	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12\x19\n" +
+	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12.\n" +
+	"\x10required_version\x182 \x01(\rH\x00R\x0frequiredVersion\x88\x01\x01\x12$\n" +
+	"\x0etime_unix_nano\x183 \x01(\x03R\ftimeUnixNano\x12\x19\n" +
 	"\bgroup_id\x18\x1f \x01(\x06R\agroupId\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
@@ -3465,7 +3508,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\rPRE_CANDIDATE\x10\x01\x12\r\n" +
 	"\tCANDIDATE\x10\x02\x12\n" +
 	"\n" +
-	"\x06LEADER\x10\x03\"7\n" +
+	"\x06LEADER\x10\x03B\x13\n" +
+	"\x11_required_version\"7\n" +
 	"\aLatency\x12\x15\n" +
 	"\x06p50_us\x18\x01 \x01(\x03R\x05p50Us\x12\x15\n" +
 	"\x06p99_us\x18\x02 \x01(\x03R\x05p99Us\"~\n" +
@@ -3481,11 +3525,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xe7\x04\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\x85\x05\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xfb\x03\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x99\x04\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3516,7 +3560,10 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"SUPERSEDED\x10\x18\x12\x17\n" +
 	"\x13REPLICATION_STALLED\x10\x19\x12\x14\n" +
-	"\x10DISK_NEARLY_FULL\x10\x1e\"\x9b\x04\n" +
+	"\x10DISK_NEARLY_FULL\x10\x1e\x12\x0e\n" +
+	"\n" +
+	"CLOCK_SKEW\x10(\x12\f\n" +
+	"\bSKIPPING\x10)\"\x9b\x04\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -3570,7 +3617,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\a \x01(\x04R\x03tag**\n" +
 	"\vConsistency\x12\x10\n" +
 	"\fLINEARIZABLE\x10\x00\x12\t\n" +
-	"\x05LOCAL\x10\x01*\xa1\x02\n" +
+	"\x05LOCAL\x10\x01*\xae\x02\n" +
 	"\x04Code\x12\x14\n" +
 	"\x10CODE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -3592,7 +3639,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0fSESSION_EXPIRED\x10\r\x12\x0f\n" +
 	"\vUNREACHABLE\x10\x0e\x12\n" +
 	"\n" +
-	"\x06DENIED\x10\x0f*@\n" +
+	"\x06DENIED\x10\x0f\x12\v\n" +
+	"\aSKIPPED\x10\x14*@\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vNOT_APPLIED\x10\x01\x12\v\n" +
@@ -3690,6 +3738,7 @@ func file_actor_raft_proto_init() {
 	}
 	file_actor_raft_proto_msgTypes[0].OneofWrappers = []any{}
 	file_actor_raft_proto_msgTypes[10].OneofWrappers = []any{}
+	file_actor_raft_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

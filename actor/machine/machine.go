@@ -38,9 +38,14 @@ type Command struct {
 	Index node.Index
 	Term  node.Term
 	// Time is the time when the leader accepted the command, in UTC. It is the same on every
-	// member, and never decreases from one command to the next.
+	// member, and never decreases from one command to the next. After a wrong clock has moved it
+	// ahead, it stays ahead, and keeps advancing.
 	Time time.Time
 	Data []byte
+	// Version is the group's version at Index: the highest Config.Version that a command has needed
+	// so far. It is the same on every member, also after a restart. So a release can change the
+	// effect of commands from its own version on, while older commands keep theirs.
+	Version uint32
 }
 
 // A View is the state of a machine at one time. One goroutine uses it, while the machine continues.

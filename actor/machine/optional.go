@@ -1,0 +1,34 @@
+package machine
+
+import "example.com/raftactor/node"
+
+// A StateHasher is a [Machine] whose members compare their states. They report a difference as the
+// problem DIVERGED, and continue. Only members with the same executable and Config.Version compare.
+type StateHasher interface {
+	// HashState captures the state, like Snapshot: no command is applied meanwhile. The member
+	// calls sum exactly once, on another goroutine, while it applies later commands. Equal states
+	// must have equal sums. After an error or a panic, there is no comparison.
+	//
+	// The longer both calls take, the more rarely the member makes them.
+	HashState() (sum func() (uint64, error))
+}
+
+// A DurableMachine is a [Machine] whose state outlives its process, for example in a database. At a
+// start, it gets neither the commands that it has already nor a snapshot that it does not need.
+//
+// The machine stores Command.Index in the same transaction as the effect of the command. A View
+// includes this index, and Restore replaces both atomically.
+type DurableMachine interface {
+	// AppliedIndex returns the index of the last command in the state, or 0 if there is none.
+	AppliedIndex() node.Index
+}
+
+// A BatchMachine is a [Machine] that applies several commands at once, for example in one
+// transaction. Each member forms other batches, so the effect must be that of Apply for each
+// command in turn.
+type BatchMachine interface {
+	// ApplyBatch returns one result for each command. It must not keep the slice. An error fails
+	// the member, like one of Apply. But if the AppliedIndex of a [DurableMachine] shows that the
+	// batch has had no effect, the member first calls Apply for each command, to find the cause.
+	ApplyBatch(commands []Command) (results [][]byte, err error)
+}
