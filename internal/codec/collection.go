@@ -1,0 +1,75 @@
+package codec
+
+import "reflect"
+
+// A Collection is an ordered map. It is encoded as a Go map of the same types is, in its own order,
+// so the two read each other's data. An empty one is written as {}, and also read from null.
+type Collection interface {
+	// Types returns the types of keys and values. It works on a nil pointer.
+	Types() (key, value reflect.Type)
+	Len() int
+	// Entries yields in ascending order. Both are addressable, and valid only during the call.
+	Entries(yield func(key, value reflect.Value) bool)
+	// Insert makes a plain copy of both. The caller gives up the memory that they refer to.
+	Insert(key, value reflect.Value)
+	// Freeze takes constant time. frozen never changes, and is safe for concurrent reads.
+	Freeze() (frozen Collection, release func())
+	// Copy returns an independent deep copy.
+	Copy() Collection
+}
+
+// A Slot holds a Collection. The codec treats a struct whose only field is an embedded Slot as that
+// Collection, and ignores its methods. Tree is nil or empty if there are no entries.
+type Slot[T any, P interface {
+	*T
+	Collection
+}] struct{ Tree P }
+
+// A slot is a pointer to a Slot of any type.
+type slot interface {
+	types() (key, value reflect.Type)
+	// filled returns the Collection, or nil if it has no entries.
+	filled() Collection
+	// created returns the Collection, which it allocates if necessary.
+	created() Collection
+	// detach replaces the Collection by a copy.
+	detach()
+}
+
+func (*Slot[T, P]) types() (key, value reflect.Type) { return P(nil).Types() }
+
+func (s *Slot[T, P]) filled() Collection {
+	if s.Tree == nil || s.Tree.Len() == 0 {
+		return nil
+	}
+	return s.Tree
+}
+
+func (s *Slot[T, P]) created() Collection {
+	if s.Tree == nil {
+		s.Tree = new(T)
+	}
+	return s.Tree
+}
+
+func (s *Slot[T, P]) detach() {
+	if s.Tree != nil {
+		s.Tree = s.Tree.Copy().(P)
+	}
+}
+
+// hasSlot reports whether a type is a Slot, or embeds one at any depth.
+func hasSlot(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && reflect.PointerTo(t).Implements(reflect.TypeFor[slot]())
+}
+
+// isCollection reports whether the only field of a type is an embedded Slot.
+func isCollection(t reflect.Type) bool {
+	if !hasSlot(t) || t.NumField() != 1 {
+		return false
+	}
+	inner := t.Field(0).Type
+	return hasSlot(inner) && inner.NumField() == 1 && !inner.Field(0).Anonymous
+}
+
+func slotOf(v reflect.Value) slot { return v.Addr().Interface().(slot) }
