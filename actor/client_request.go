@@ -3,7 +3,6 @@ package raft
 import (
 	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -79,9 +78,6 @@ const (
 )
 
 var _ request.Responder = (*clientRequest)(nil)
-
-// donePool has channels with room for a token, all empty.
-var donePool = sync.Pool{New: func() any { return make(chan struct{}, 1) }}
 
 const (
 	// attemptMax is the timeout of an attempt that can be repeated. attemptPerByte is added for a

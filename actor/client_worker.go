@@ -90,7 +90,7 @@ func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
 		client: c, members: c.members, timer: cfg.timer, random: rand.New(rand.NewPCG(seed, seed)),
 	}
 	if w.timer == nil {
-		w.timer = sharedTimer()
+		w.timer = timerOf(c.system)
 	}
 	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
 		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },

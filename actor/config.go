@@ -3,7 +3,6 @@ package raft
 import (
 	"cmp"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -54,12 +53,14 @@ type Config struct {
 	// Limits are the times and sizes that few programs change.
 	Limits
 
-	// timer is the source of ticks. Nil means a common one for all members in the process.
+	// timer is the source of ticks. Nil means a common one for all members in the system.
 	timer timer.Source
 	// seed is the seed of the node's random numbers. Zero means a random one.
 	seed uint64
 	// checksumEntries is the number of entries between two checksums of the results.
 	checksumEntries Index
+	// wallClock is the member's clock under the scheduler, in nanoseconds since 1970.
+	wallClock func() int64
 	// scheduler runs the member's actors in tests.
 	scheduler *mailbox.Scheduler
 }
@@ -180,11 +181,5 @@ func (c Config) withDefaults() Config {
 	}
 	c.checksumEntries = cmp.Or(c.checksumEntries, checksumEntriesDefault)
 	c.seed = cmp.Or(c.seed, rand.Uint64())
-	if c.timer == nil {
-		c.timer = sharedTimer()
-	}
 	return c
 }
-
-// sharedTimer is the default timer. It serves all members of the process.
-var sharedTimer = sync.OnceValue(func() timer.Source { return timer.NewReal() })

@@ -2,7 +2,6 @@ package raft
 
 import (
 	"math/rand/v2"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -48,15 +47,6 @@ func (c *core) notify(event any) {
 	if c.keeper != nil {
 		c.keeper.OnEvent(event)
 	}
-}
-
-// time returns the wall clock in nanoseconds since 1970. Under a test's scheduler, it returns the
-// time in ticks.
-func (c *core) time() int64 {
-	if c.cfg.scheduler != nil {
-		return c.clock * int64(c.cfg.TickInterval)
-	}
-	return time.Now().UnixNano()
 }
 
 // isStopped reports whether the member has failed or is stopping.

@@ -54,15 +54,27 @@ func (d *dispatcher) dispatch(c *request.Request) {
 	}
 	d.waiting.number(c)
 	switch {
-	case c.Version > 0 && c.Version > d.node.Configuration().Version && d.node.Leader() != 0:
+	case c.Version > 0 && d.node.Leader() != 0 && !d.allowVersion(c.Version):
 		d.waiting.holdOrReject(c, reject.ForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
 			"the command needs version %d, and the group has version %d: upgrade all members",
-			c.Version, d.node.Configuration().Version))
+			c.Version, d.node.ReachedVersion()))
 	case c.IsForLeader() && d.node.Role() != node.Leader:
 		d.forward(c)
 	default:
 		d.executor.execute(c)
 	}
+}
+
+// allowVersion reports whether a command that needs a version may continue. A leader raises the
+// group's version for it, if it can.
+func (d *dispatcher) allowVersion(version uint32) bool {
+	if d.node.Role() != node.Leader {
+		return version <= d.node.ReachedVersion()
+	}
+	if version > d.node.Configuration().Version {
+		d.executor.step(&node.RequireVersion{Version: version})
+	}
+	return version <= d.node.Configuration().Version
 }
 
 // mustWait reports whether a request has to wait for the machine, for a leader, or for earlier

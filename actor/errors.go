@@ -51,6 +51,8 @@ var (
 	ErrUnreachable = raftpb.ErrUnreachable
 	// ErrDenied: the client's system may not send this request to the member's system.
 	ErrDenied = raftpb.ErrDenied
+	// ErrSkipped: the operator has had the members skip the command, with Config.Skip.
+	ErrSkipped = raftpb.ErrSkipped
 )
 
 // ErrClosed: the client was closed.

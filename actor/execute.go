@@ -18,6 +18,7 @@ type executor struct {
 	snapshots *ownSnapshots
 	feed      *applierFeed
 	rejecter  *rejecter
+	time      *commandTime
 
 	// turnProposals are the proposals of the turn, and stepRequests are the requests for the event
 	// of the current step.
@@ -62,7 +63,7 @@ func (e *executor) submitProposals() {
 	if len(e.turnProposals) == 0 {
 		return
 	}
-	e.propose.Time, e.stepRequests = e.time(), e.turnProposals
+	e.propose.Time, e.stepRequests = e.time.now(), e.turnProposals
 	e.step(&e.propose)
 	e.stepRequests = nil
 	clear(e.propose.Commands)

@@ -100,6 +100,7 @@ func (f *fixture) config(id ID) Config {
 		Group: "g", ID: id, Members: f.founders, Store: f.store(id), Transport: f.network, timer: f.clock,
 		Logger: hclog.NewNullLogger(), Limits: Limits{SnapshotEntries: node.Unlimited},
 		seed: f.seed<<16 + f.starts, scheduler: f.scheduler,
+		wallClock: func() int64 { return int64(f.clock.Now()) },
 	}
 	f.configure(&cfg)
 	return cfg

@@ -69,7 +69,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
 	r.storage.OnFailure(func(err error) { r.mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
-	r.step(&node.Tick{}) // restores the snapshot, and syncs the founding entry
+	r.step(&node.Tick{Time: r.time.now()}) // restores the snapshot, and syncs the founding entry
 	if r.mayLeadAtOnce() && !r.founding.isDelayed() {
 		r.step(&node.Campaign{Yield: true})
 	}

@@ -28,6 +28,7 @@ func (r *raftActor) perform(actions []node.Action) {
 		switch a := a.(type) {
 		case *node.Send:
 			m := node.Clone(a.Message)
+			r.time.stamp(m)
 			if afterSeq > r.held.completed {
 				r.held.add(afterSeq, m)
 			} else {
@@ -74,6 +75,7 @@ func (r *raftActor) performNotification(a node.Action) {
 			r.stats.Count(stats.LeaderChanges)
 			r.waiting.unsettle()
 		}
+		r.time.now() // for the status
 		r.identity.update(r.removalDetector.reported)
 		r.notices.leaderChanged(a)
 	case *node.Rejected:

@@ -105,14 +105,14 @@ func (p *publishedStatus) ownStatus() *Status {
 		Group: p.cfg.Group, Id: uint64(p.cfg.ID), Incarnation: uint64(now.Incarnation),
 		Role: Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
 		TransferTarget: uint64(now.TransferTarget), GroupId: p.groupHash,
-		Version: p.cfg.Version, GroupVersion: now.Configuration.Version,
-		FirstIndex: uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
+		Version: p.cfg.Version, GroupVersion: now.ReachedVersion,
+		RequiredVersion: new(now.Configuration.Version),
+		FirstIndex:      uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot),
 		CommitIndex:   uint64(now.Commit), AppliedIndex: uint64(applied),
-		StalledMs:    max(0, ticks+1-p.ticks.due.Load()) * tickMs,
-		Queues:       &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
-		TimeUnixNano: time.Now().UnixNano(),
-		Problems:     p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
+		StalledMs: max(0, ticks+1-p.ticks.due.Load()) * tickMs,
+		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
+		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)

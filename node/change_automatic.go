@@ -1,13 +1,13 @@
 package node
 
-// completeConfiguration records the system of each member that the leader has heard from, and the
-// lowest version of the voters and the running learners. So a later leader knows them while members
-// are down. It also records the missing incarnations of voters, which a migrated group may have.
+// completeConfiguration records the system of each member that the leader has heard from. So a
+// later leader knows them while members are down. It also records the missing incarnations of
+// voters, which a migrated group may have, and a version for which older releases wait.
 func (n *Node) completeConfiguration() {
 	if n.isBeingFounded() || n.checkChange() != nil {
 		return
 	}
-	c, version := n.members.newest.configuration, n.cfg.Version
+	c := n.members.newest.configuration
 	for _, m := range c.Members {
 		if m.Suffrage == Voter && m.Incarnation == 0 {
 			m.Incarnation = n.upToDateIncarnation(m.ID)
@@ -20,11 +20,11 @@ func (n *Node) completeConfiguration() {
 			m.System = system
 			c = c.with(m)
 		}
-		if p := n.leaderState.progress(m.ID); p != nil && (m.Suffrage == Voter || n.isActive(p)) {
-			version = min(version, p.version)
-		}
 	}
-	if c.Version = max(c.Version, version); !c.Equal(n.members.newest.configuration) {
+	if version, isKnown := n.lowestVersion(); isKnown && n.isVersionAwaited() {
+		c.Version = max(c.Version, version)
+	}
+	if !c.Equal(n.members.newest.configuration) {
 		n.appendConfiguration(c)
 	}
 }

@@ -70,7 +70,29 @@ type ResultChecksum struct {
 	// First and Last are the indexes of the block.
 	First, Last Index
 	Checksum    uint32
+	// Comparison, unless it is zero, replaces the block. Then First and Last are zero, so that an
+	// older release ignores the checksum.
+	Comparison Comparison
 }
+
+// A Comparison is a value that must be the same on all members at an index.
+type Comparison struct {
+	Subject Subject
+	Index   Index
+	Value   uint64
+	// IsReply reports that the sender has the receiver's value already.
+	IsReply bool
+}
+
+// A Subject is the kind of value in a [Comparison].
+type Subject uint8
+
+const (
+	// SubjectState is a hash of the machine's state.
+	SubjectState Subject = iota + 1
+	// SubjectSkipped is 0 if the machine has got the command, and 1 otherwise.
+	SubjectSkipped
+)
 
 // SnapshotAck is the reply to a chunk.
 type SnapshotAck struct {

@@ -63,9 +63,11 @@ func (n *Node) handleHeartbeat(m *Heartbeat) {
 	if m.Round == 0 {
 		return
 	}
+	n.reachedVersion = m.Version
 	n.announceStart(&m.Header)
 	reply := HeartbeatReply{
 		Header: n.replyTo(m), Round: m.Round, Commit: n.commit, Version: n.cfg.Version,
+		RequiresVersion: n.cfg.Version > 0,
 	}
 	if n.disk.hardSeq > n.disk.synced {
 		sendAfterSync(n, reply)

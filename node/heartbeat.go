@@ -13,6 +13,7 @@ func (n *Node) broadcastHeartbeat() {
 		send(n, Heartbeat{
 			Header: n.header(p.id, p.incarnation), Round: n.leaderState.round,
 			Commit: commit, Match: p.match, Pause: uint64(n.leaderState.pause),
+			Version: n.reachedVersion,
 		})
 	}
 	n.confirmReads()
@@ -87,7 +88,8 @@ func (n *Node) TicksUntilDue() int {
 // handleHeartbeatReply records that the follower is alive. It also repairs lost messages: it
 // continues a probe, and checks whether entries in flight have arrived.
 func (n *Node) handleHeartbeatReply(p *progress, m *HeartbeatReply) {
-	p.round, p.version = max(p.round, m.Round), m.Version
+	p.round, p.version, p.awaitsVersion = max(p.round, m.Round), m.Version, !m.RequiresVersion
+	n.updateReachedVersion()
 	n.confirmReads()
 	p.paused = false
 	n.replicateTo(p)

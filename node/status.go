@@ -25,6 +25,8 @@ type Status struct {
 	UnsyncedSeq   uint64
 	// Configuration is the newest one in the log, which is in effect, committed or not.
 	Configuration Configuration
+	// ReachedVersion is that of [Node.ReachedVersion].
+	ReachedVersion uint32
 	// TransferTarget is the target of a leadership transfer in progress, or None.
 	TransferTarget ID
 	// UncommittedBytes is the size of the leader's own entries that the machine has not received.
@@ -68,7 +70,7 @@ func (n *Node) Status() Status {
 		Snapshot: n.snapshots.index, Commit: n.commit, Durable: n.disk.durable,
 		Applied: n.applied, MachineApplied: n.machine.applied,
 		Configuration: n.members.newest.configuration, TransferTarget: n.transfer.target,
-		UnappliedBytes: n.machine.bytes, Group: n.group,
+		UnappliedBytes: n.machine.bytes, Group: n.group, ReachedVersion: n.ReachedVersion(),
 		ReplicationStalled: n.isReplicationStalled(), SupersededBy: n.superseded.by,
 	}
 	if n.disk.pending.count > 0 {

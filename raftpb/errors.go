@@ -55,6 +55,8 @@ var (
 	ErrUnreachable error = codeError(Code_UNREACHABLE)
 	// ErrDenied: the client's system may not send this request to the member's system.
 	ErrDenied error = codeError(Code_DENIED)
+	// ErrSkipped: the operator has had the members skip the command, with Config.Skip.
+	ErrSkipped error = codeError(Code_SKIPPED)
 )
 
 // A codeError is a code as an error to compare with.

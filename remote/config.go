@@ -80,6 +80,10 @@ func (c Config) Validate() error {
 			faults = append(faults, fmt.Errorf("%s is %d, want 0 (default) or more", name, value))
 		}
 	}
+	if c.PeerTimeout > 0 && c.PeerTimeout < time.Millisecond {
+		faults = append(faults, fmt.Errorf("PeerTimeout is %v, want 1ms or more: is a unit such "+
+			"as time.Second missing?", c.PeerTimeout))
+	}
 	if len(c.System) > nameBytesMax || len(c.ClusterID) > nameBytesMax {
 		faults = append(faults, fmt.Errorf("names in System and ClusterID have at most %d bytes",
 			nameBytesMax))

@@ -22,6 +22,7 @@ var _ Source = (*Real)(nil)
 func NewReal() *Real {
 	r := &Real{start: time.Now()}
 	r.timer = time.AfterFunc(intervalMax, r.run)
+	r.timer.Stop() // a pending timer would keep an unused source in memory
 	return r
 }
 

@@ -85,9 +85,13 @@ func (m *Member) findGroup(ctx context.Context) (*raft.Status, error) {
 func addSelf(
 	ctx context.Context, client *raft.Client, group *raft.Status, cfg Config, hasData bool,
 ) (raft.ID, error) {
-	if group.GroupVersion > cfg.Version {
+	required := group.GroupVersion // of an older release
+	if group.RequiredVersion != nil {
+		required = *group.RequiredVersion
+	}
+	if required > cfg.Version {
 		return 0, fmt.Errorf("this program has version %d, and the group has reached version %d: "+
-			"upgrade the program", cfg.Version, group.GroupVersion)
+			"upgrade the program", cfg.Version, required)
 	}
 	address := cfg.Address
 	newest := raft.ID(group.LastIndex) // so that no removed member had the next ID

@@ -50,6 +50,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		return 3
 	case *node.RequestVoteReply:
 		c.bool(&m.Granted)
+		c.int(&m.Time)
 		return 4
 	case *node.AppendEntries:
 		uvarint(c, &m.PrevIndex)
@@ -70,11 +71,15 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		uvarint(c, &m.Commit)
 		uvarint(c, &m.Match)
 		uvarint(c, &m.Pause)
+		uvarint(c, &m.Version)
+		c.int(&m.Time)
 		return 7
 	case *node.HeartbeatReply:
 		uvarint(c, &m.Round)
 		uvarint(c, &m.Commit)
 		uvarint(c, &m.Version)
+		c.bool(&m.RequiresVersion)
+		c.int(&m.Time)
 		return 8
 	case *node.InstallSnapshot:
 		c.snapshotMeta(&m.Meta)
@@ -180,4 +185,8 @@ func (c *coder) checksum(s *node.ResultChecksum) {
 	uvarint(c, &s.First)
 	uvarint(c, &s.Last)
 	uvarint(c, &s.Checksum)
+	uvarint(c, &s.Comparison.Subject)
+	uvarint(c, &s.Comparison.Index)
+	fixed(c, &s.Comparison.Value)
+	c.bool(&s.Comparison.IsReply)
 }
