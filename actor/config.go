@@ -3,6 +3,7 @@ package raft
 import (
 	"cmp"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -179,6 +180,7 @@ func (c Config) withDefaults() Config {
 	for _, limit := range c.limits() {
 		*limit.value = cmp.Or(*limit.value, limit.defaultValue)
 	}
+	c.Skip = slices.Clone(c.Skip)
 	c.checksumEntries = cmp.Or(c.checksumEntries, checksumEntriesDefault)
 	c.seed = cmp.Or(c.seed, rand.Uint64())
 	return c

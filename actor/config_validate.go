@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/node"
 )
 
@@ -31,6 +32,10 @@ func (c Config) Validate() error {
 		if err := c.checkAddress(m.Address); err != nil {
 			fault("Members: the address of member %d: %w", m.ID, err)
 		}
+	}
+	if slices.Contains(c.Skip, 0) || len(c.Skip) > apply.SkipMax {
+		fault("Skip takes up to %d indices from 1 up, as in the error of the failed member",
+			apply.SkipMax)
 	}
 	for _, d := range full.durations() {
 		if *d.value < time.Millisecond {

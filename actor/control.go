@@ -34,6 +34,11 @@ func (r *raftActor) handleControl(message any) {
 		r.results.shareResults(m)
 	case *apply.Started:
 		r.validator.hasMachine, r.validator.checker = true, m.Checker
+		r.comparisons.hashesState = m.HashesState
+	case *apply.Found:
+		r.comparisons.onFound(m)
+	case *apply.SnapshotDeferred:
+		r.snapshots.snapshotDeferred(m)
 	case *request.Returned:
 		r.waiting.holdOrReject(m.Request, m.Rejected)
 	case apply.Progressed:
@@ -42,8 +47,7 @@ func (r *raftActor) handleControl(message any) {
 		r.step(&node.Restored{Index: m.Index})
 		r.feed.work.Add(&subscribe.LogChunk{First: r.storage.Log().FirstIndex()})
 		r.feed.readLogForHub()
-		r.publish(&SnapshotRestored{Group: r.cfg.Group, Member: r.cfg.ID, Index: m.Index})
-		r.snapshots.serveSnapshotRequests()
+		r.snapshots.restored(m)
 	case *apply.SnapshotEnded:
 		r.snapshots.snapshotEnded(m)
 	case *logread.Result:

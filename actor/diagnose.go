@@ -22,6 +22,13 @@ func (c Config) configProblems(s *Status) (found []*Problem) {
 			"this member runs at %s, but the group knows it at %s until the leader has "+
 				"recorded the new address", s.Address, m.Address))
 	}
+	for _, index := range c.Skip {
+		if uint64(index) > s.SnapshotIndex {
+			found = append(found, newProblem(Problem_SKIPPING, 0, "index %d is set to be skipped, "+
+				"and no snapshot of this member covers it: when the members agree, take one on "+
+				"each (raftctl snapshot), and only then remove the setting", index))
+		}
+	}
 	return found
 }
 

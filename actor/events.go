@@ -115,7 +115,8 @@ type GroupConflict struct {
 type Diverged struct {
 	Group        string
 	Member, Peer ID
-	// First and Last are the first and the last index of the commands with different results.
+	// First and Last are the first and the last index of the commands with different results. For a
+	// different state or a skipped command, both are its index.
 	First, Last Index
 }
 

@@ -29,15 +29,23 @@ type applierFeed struct {
 	// restoreIndex is the index of the newest snapshot that the machine must restore. The applier
 	// reads it.
 	restoreIndex atomic.Uint64
+	// isLeader is for the applier, too.
+	isLeader atomic.Bool
+	// hasRestore reports that the work restores a snapshot. Such work waits for the sync heldSeq:
+	// after a crash, a durable machine must not be ahead of the log.
+	hasRestore bool
+	heldSeq    uint64
 }
 
 // start spawns the applier and the reader of the log.
 func (f *applierFeed) start(children *children, newMachine func() Machine) {
+	lastIndex := f.storage.Log().LastIndex()
 	applier := children.spawnChild("applier", func() actor.Actor {
 		return apply.New(apply.Config{
 			NewMachine: newMachine, Storage: f.storage, System: f.system, Member: f.self,
 			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
+			Skip: f.cfg.Skip, IsLeader: &f.isLeader, LastIndex: lastIndex,
 			ChildProps: f.cfg.criticalChildProps,
 		})
 	}, actor.WithDispatcher(f.runner))
@@ -46,14 +54,21 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 		return &logread.Reader{Storage: f.storage, Member: f.self}
 	})
 	f.work = apply.NewWork()
+	for _, index := range f.cfg.Skip {
+		f.work.Add(&apply.Compare{Subject: node.SubjectSkipped, Index: index})
+	}
 }
 
 // flush sends the work to the applier.
-func (f *applierFeed) flush() {
+func (f *applierFeed) flush(syncs *heldMessages) {
+	if f.hasRestore {
+		f.hasRestore, f.heldSeq = false, syncs.requested
+	}
 	w := f.work
-	if len(w.Items) == 0 {
+	if len(w.Items) == 0 || syncs.completed < f.heldSeq {
 		return
 	}
+	f.isLeader.Store(f.node.Role() == node.Leader)
 	f.work = apply.NewWork()
 	f.applier.SendUserMessage(nil, w)
 }
@@ -81,5 +96,12 @@ func (f *applierFeed) machineApplied() Index {
 // restore has the machine restore a snapshot, and skip older ones.
 func (f *applierFeed) restore(meta node.SnapshotMeta) {
 	f.restoreIndex.Store(uint64(meta.Index))
-	f.work.Add(&apply.RestoreSnapshot{Meta: meta})
+	log := f.storage.Log()
+	m := &apply.RestoreSnapshot{Meta: meta, First: log.FirstIndex()}
+	if m.First <= meta.Index {
+		// after an error, the applier reads them from the disk if it needs them
+		m.InMemory, _ = log.Entries(m.First, meta.Index+1, Unlimited)
+	}
+	f.work.Add(m)
+	f.hasRestore = true
 }

@@ -21,6 +21,8 @@ type ownSnapshots struct {
 
 	// requests wait for a snapshot that covers their index.
 	requests []*request.Request
+	// owedAt is the index from which on a snapshot is to be taken out of turn, or zero.
+	owedAt Index
 	// compactIndex is the index up to which the storage needs compaction, or zero if that is
 	// handled. The storage writes it.
 	compactIndex atomic.Uint64
@@ -102,6 +104,35 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 		c.Reject(s.system, rejected)
 	}
 	s.requests = nil
+}
+
+// snapshotDeferred ends an attempt that has come too early for a durable machine.
+func (s *ownSnapshots) snapshotDeferred(m *apply.SnapshotDeferred) {
+	s.owedAt = m.Until
+	s.step(&node.SnapshotFailed{Index: m.Index})
+}
+
+// restored reports how the machine has got the state of a snapshot.
+func (s *ownSnapshots) restored(m *apply.Restored) {
+	switch {
+	case m.Err != nil:
+		s.logger.Error("the snapshot does not restore; built its state from the log",
+			"index", uint64(m.Index), "error", m.Err)
+		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d does not restore, so "+
+			"the member has built its state from the log: %v", m.Index, m.Err)
+		s.owedAt = m.Index + 1
+	case !m.IsKept:
+		s.publish(&SnapshotRestored{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Index})
+	}
+	s.serveSnapshotRequests()
+}
+
+// takeIfOwed takes the snapshot that has waited for the machine.
+func (s *ownSnapshots) takeIfOwed(applied Index) {
+	if s.owedAt != 0 && applied >= s.owedAt {
+		s.owedAt = 0
+		s.step(&node.RequestSnapshot{})
+	}
 }
 
 // keepSnapshot reports whether the log uses a snapshot that the node has just received.

@@ -16,6 +16,7 @@ type statusReporter struct {
 	hub              *subscribe.Hub
 	transportReports *transportReports
 	catchUp          *catchUp
+	comparisons      *comparisons
 	time             *commandTime
 
 	recorded *stats.LogRecorder
@@ -45,6 +46,7 @@ func (r *statusReporter) status() *Status {
 	s.Problems = slices.Concat(s.Problems, r.cfg.problems(s), r.cfg.configProblems(s),
 		r.transportReports.problems(s), r.catchUp.problemsOf(s))
 	r.time.addTo(s)
+	s.Problems = append(s.Problems, r.comparisons.reported.all()...)
 	if r.keeper != nil {
 		s.Problems = append(s.Problems, r.keeper.Problems(s)...)
 	}

@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/internal/logread"
 	"example.com/raftactor/actor/internal/process"
-	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/actor/internal/stats"
@@ -18,7 +16,6 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
-	"example.com/raftactor/raftpb"
 )
 
 // Config has what an applier needs of its member.
@@ -39,6 +36,12 @@ type Config struct {
 	UnappliedBytesMax int
 	// ChecksumEntries is the number of entries between two checksums of the results.
 	ChecksumEntries node.Index
+	// Skip are the indices of the commands that the machine does not get.
+	Skip []node.Index
+	// IsLeader reports whether the member leads. Written by the raft actor.
+	IsLeader *atomic.Bool
+	// LastIndex is the last index of the log at the member's start.
+	LastIndex node.Index
 	// ChildProps returns the props of a child whose panic is reported to owner.
 	ChildProps func(owner *actor.PID, producer actor.Producer) *actor.Props
 }
@@ -61,6 +64,19 @@ type applier struct {
 	// applied is the last applied index, and term is its term.
 	applied node.Index
 	term    node.Term
+	// lastCommand is at least the index of the last command that the machine has.
+	lastCommand node.Index
+	// storedIndex is the AppliedIndex of a durable machine at its start. Until the applier has
+	// reached it, the state of the machine is ahead.
+	storedIndex node.Index
+	// versions are those since the last restored snapshot. versionFrom is the index from which all
+	// commands have the newest one.
+	versions    subscribe.Versions
+	versionFrom node.Index
+	batch       batch
+	hashes      stateHashes
+	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
+	skipQuestions []node.Index
 	// unreportedBytes is the size of the entries since the last Progressed.
 	unreportedBytes int
 
@@ -84,32 +100,74 @@ func (a *applier) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		a.ctx = ctx
-		if a.machine = a.NewMachine(); a.machine == nil {
-			a.hasFailed = true
-			process.Fail(ctx, a.Member, errNoMachine)
-			return
-		}
-		checker, _ := a.machine.(machine.CommandChecker)
-		ctx.Send(a.Member, &Started{checker})
+		a.check(a.start())
 	case *Work:
 		for _, item := range m.Items {
 			if a.hasFailed {
 				return
 			}
-			if err := a.process(ctx, item); err != nil {
-				a.hasFailed = true
-				process.Fail(ctx, a.Member, err)
-			}
+			a.check(a.process(ctx, item))
 		}
 		clear(m.Items)
 		clear(m.applyRuns)
 		m.Items, m.applyRuns = m.Items[:0], m.applyRuns[:0]
 		applierWorks.Put(m)
+	case applyCollected:
+		if a.batch.isScheduled = false; !a.hasFailed {
+			a.check(a.applyCollected())
+		}
+	case *actor.Terminated: // a child may have computed a hash, for which the next one has waited
+		if !a.hasFailed && !a.isStopping.Load() {
+			a.hashIfWanted()
+		}
 	case *actor.Stopping:
 		a.isStopping.Store(true)
 	}
 	a.Stats.Sessions.Store(int64(a.sessions.Len()))
 }
+
+// check fails the member after an error.
+func (a *applier) check(err error) {
+	if err != nil {
+		a.hasFailed = true
+		process.Fail(a.ctx, a.Member, err)
+	}
+}
+
+// start creates the machine.
+func (a *applier) start() error {
+	if err := a.setMachine(a.NewMachine()); err != nil {
+		return err
+	}
+	if a.storedIndex > a.LastIndex {
+		return fmt.Errorf("raft: the machine's AppliedIndex is %d, but the member's log ends at "+
+			"%d: the log was emptied, restored or kept in memory, or the machine's data belongs "+
+			"to another member; start with the matching log, or delete the machine's data, which "+
+			"the member then builds again from the group", a.storedIndex, a.LastIndex)
+	}
+	return nil
+}
+
+// setMachine finds out what a new machine implements, and reports it to the member.
+func (a *applier) setMachine(m machine.Machine) error {
+	if m == nil {
+		return errNoMachine
+	}
+	a.machine = m
+	a.batch.machine, _ = m.(machine.BatchMachine)
+	a.hashes.machine, _ = m.(machine.StateHasher)
+	durable, isDurable := m.(machine.DurableMachine)
+	if isDurable {
+		a.storedIndex = durable.AppliedIndex()
+	}
+	a.sessions.DropsData = isDurable || a.batch.machine != nil
+	checker, _ := m.(machine.CommandChecker)
+	a.ctx.Send(a.Member, &Started{Checker: checker, HashesState: a.hashes.machine != nil})
+	return nil
+}
+
+// isAhead reports whether a durable machine has commands after the applied index.
+func (a *applier) isAhead() bool { return a.applied < a.storedIndex }
 
 var errNoMachine = errors.New("raft: the newMachine function returned nil")
 
@@ -119,6 +177,10 @@ func (a *applier) process(ctx actor.Context, item any) error {
 		if a.isSkipping {
 			return nil // the newest snapshot covers the entries
 		}
+		if a.batch.machine != nil {
+			a.collect(item.Entries)
+			return nil
+		}
 		return a.apply(item.Entries)
 	case *request.Request:
 		a.accept(item)
@@ -127,81 +189,21 @@ func (a *applier) process(ctx actor.Context, item any) error {
 	case *logread.Request:
 		logread.Read(ctx, a.Storage, a.Member, item)
 	case *TakeSnapshot:
+		if err := a.applyCollected(); err != nil {
+			return err
+		}
 		return a.takeSnapshot(ctx, item)
 	case *RestoreSnapshot:
-		return a.restore(ctx, item.Meta)
+		if err := a.applyCollected(); err != nil {
+			return err
+		}
+		return a.restore(ctx, item)
+	case *Compare:
+		a.compare(item)
 	case *subscribe.LogChunk:
 		a.publish(item)
 	default:
 		return fmt.Errorf("raft: applier: unexpected work item %T", item)
-	}
-	return nil
-}
-
-func (a *applier) apply(entries []node.Entry) error {
-	for i := range entries {
-		e := &entries[i]
-		if e.Index != a.applied+1 {
-			return fmt.Errorf("raft: applying index %d after %d", e.Index, a.applied)
-		}
-		if e.Term > a.term { // terms never decrease, so entries of earlier terms cannot follow
-			a.term = e.Term
-			superseded := reject.New(raftpb.Code_SUPERSEDED, raftpb.Outcome_NOT_APPLIED,
-				"another entry was committed in place of the command")
-			a.resolve(request.Reply{Rejected: superseded}, func(c *request.Request) bool {
-				return c.Term < e.Term
-			})
-		}
-		r := request.Reply{Index: e.Index, Term: e.Term}
-		if e.Kind == node.EntryCommand {
-			if err := a.applyCommand(e, &r); err != nil {
-				return err
-			}
-		}
-		if block := a.results.add(e.Index, r.Result); block != nil {
-			a.ctx.Send(a.Member, block)
-		}
-		a.setApplied(e.Index)
-		if len(a.awaited) > 0 {
-			a.answer(e, r)
-		}
-	}
-	// The raft actor reads the applied index in each tick. It needs a turn before that only to pass
-	// more entries to the machine or to subscribers.
-	a.unreportedBytes += node.EntriesBytes(entries)
-	if a.unreportedBytes > a.UnappliedBytesMax/8 || a.Hub.Awaited.Load() != 0 {
-		a.unreportedBytes = 0
-		a.ctx.Send(a.Member, Progressed{})
-	}
-	a.serveQueries()
-	return nil
-}
-
-// applyCommand applies a command, unless its session has its result, and completes the reply.
-func (a *applier) applyCommand(e *node.Entry, r *request.Reply) error {
-	c, err := session.Decode(e.Data)
-	switch {
-	case err != nil:
-		return err
-	case c.Kind == session.KindOpenSession:
-		r.Index = node.Index(a.sessions.Open(&c))
-		return nil
-	case c.Kind == session.KindSessionCommand:
-		if verdict, known := a.sessions.Check(&c.CommandID); verdict != session.Apply {
-			a.sessions.Suppressed.Add(e.Index)
-			*r = suppressedReply(c.CommandID, verdict, known)
-			return nil
-		}
-	}
-	r.Result, err = a.machine.Apply(machine.Command{
-		Index: e.Index, Term: e.Term, Time: time.Unix(0, e.Time).UTC(), Data: c.Data,
-	})
-	if err != nil {
-		return fmt.Errorf("raft: the machine failed to apply index %d: %w", e.Index, err)
-	}
-	if c.Kind == session.KindSessionCommand {
-		result := session.Result{Index: e.Index, Term: e.Term, Data: r.Result}
-		a.sessions.SetResult(&c.CommandID, result)
 	}
 	return nil
 }
@@ -214,7 +216,7 @@ func (a *applier) publish(m *subscribe.LogChunk) {
 		if lo < known.From {
 			m.Entries, m.First = nil, known.From
 		} else {
-			m.Suppressed = known.Between(lo, hi)
+			m.Suppressed, m.Versions = known.Between(lo, hi), a.versions
 		}
 	}
 	a.Hub.Post(m)

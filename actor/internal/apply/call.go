@@ -22,3 +22,11 @@ func CallMachine(method string, call func() error) (err error) {
 	_ = errors.Is(err, errStopping) // panics here if it is an invalid error, such as a nil pointer
 	return err
 }
+
+// stackOf returns the stack of a [*MachinePanic] after a line break, and "" for other errors.
+func stackOf(err error) string {
+	if panicked, ok := errors.AsType[*MachinePanic](err); ok {
+		return "\n" + panicked.Stack
+	}
+	return ""
+}

@@ -13,21 +13,35 @@ import (
 // suppressedReply returns the reply to a command that its session keeps from the machine.
 func suppressedReply(
 	id session.CommandID, verdict session.Verdict, known session.Result,
-) request.Reply {
-	switch verdict {
-	case session.Duplicate:
-		return request.Reply{Index: known.Index, Term: known.Term, Result: known.Data}
-	case session.Skipped:
-		return request.Reply{Rejected: reject.New(
-			raftpb.Code_SESSION_EXPIRED, raftpb.Outcome_UNKNOWN,
-			"sequence %d is below the lowest unanswered one of its session: its result was dropped",
-			id.Sequence)}
-	default:
-		return request.Reply{Rejected: reject.New(
-			raftpb.Code_SESSION_EXPIRED, raftpb.Outcome_NOT_APPLIED,
-			"session %d has expired; this attempt had no effect, but earlier ones may have had; "+
-				"open a new session", id.Session)}
+) (stepKind, request.Reply) {
+	expired := func(outcome raftpb.Outcome, format string, number uint64) request.Reply {
+		return request.Reply{
+			Rejected: reject.New(raftpb.Code_SESSION_EXPIRED, outcome, format, number),
+		}
 	}
+	switch {
+	case verdict == session.Skipped:
+		return stepDone, expired(raftpb.Outcome_UNKNOWN,
+			"sequence %d is below the lowest unanswered one of its session: its result was dropped",
+			id.Sequence)
+	case verdict == session.Expired:
+		return stepDone, expired(raftpb.Outcome_NOT_APPLIED,
+			"session %d has expired; this attempt had no effect, but earlier ones may have had; "+
+				"open a new session", id.Session)
+	case known.Term == session.TermSkipped:
+		return stepDone, skippedReply(known.Index)
+	case known.Term == session.TermLost:
+		return stepResultLost, expired(raftpb.Outcome_UNKNOWN,
+			"the command was applied once, at index %d, but this member no longer has its result",
+			uint64(known.Index))
+	default:
+		return stepDuplicate, request.Reply{Index: known.Index, Term: known.Term, Result: known.Data}
+	}
+}
+
+func skippedReply(index node.Index) request.Reply {
+	return request.Reply{Rejected: reject.New(raftpb.Code_SKIPPED, raftpb.Outcome_NOT_APPLIED,
+		"the operator has had the command at index %d skipped: do not send it again", index)}
 }
 
 // accept answers a request, or queues it until its index is applied. The entry of a repeated
@@ -40,7 +54,7 @@ func (a *applier) accept(c *request.Request) {
 		a.awaited = append(a.awaited, c)
 	case c.IsWrite():
 		a.complete(c, request.Reply{Index: c.Index, Term: c.Term})
-	case isWaiting || a.isSkipping:
+	case isWaiting || a.isSkipping || a.isAhead():
 		a.queries = append(a.queries, c)
 	default:
 		a.serve(c)

@@ -8,7 +8,10 @@ import (
 )
 
 // Started: the machine exists. Checker is the machine if it checks commands, or nil.
-type Started struct{ Checker machine.CommandChecker }
+type Started struct {
+	Checker     machine.CommandChecker
+	HashesState bool
+}
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (*Started) IgnoreDeadLetterLogging() {}
@@ -19,8 +22,34 @@ type Progressed struct{}
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (Progressed) IgnoreDeadLetterLogging() {}
 
-// Restored: the machine has restored a snapshot.
-type Restored struct{ Index node.Index }
+// Restored: the machine has the state of a snapshot, or a later one.
+type Restored struct {
+	Index node.Index
+	// IsKept reports that a durable machine has not needed the snapshot.
+	IsKept bool
+	// Err is the reason why the state was built from the log instead, or nil.
+	Err error
+}
+
+// Found has this member's value for a comparison with the others. It is immutable.
+type Found struct {
+	Subject node.Subject
+	Index   node.Index
+	Value   uint64
+	// Cost is the time that a hash has taken. After Err, there is no value.
+	Cost time.Duration
+	Err  error
+}
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (*Found) IgnoreDeadLetterLogging() {}
+
+// SnapshotDeferred: there is no snapshot at Index, because a durable machine is ahead of it. There
+// can be one from Until on.
+type SnapshotDeferred struct{ Index, Until node.Index }
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (*SnapshotDeferred) IgnoreDeadLetterLogging() {}
 
 // SnapshotEnded: a snapshot of the machine is durable, or has failed with Err.
 type SnapshotEnded struct {

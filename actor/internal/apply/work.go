@@ -22,7 +22,7 @@ var applierWorks = sync.Pool{New: func() any { return &Work{} }}
 func NewWork() *Work { return applierWorks.Get().(*Work) }
 
 // Add adds a pointer to a request.Request, a logread.Request, a subscribe.LogChunk, a
-// [TakeSnapshot] or a [RestoreSnapshot], or the value [DropAnswered].
+// [TakeSnapshot], a [RestoreSnapshot] or a [Compare], or the value [DropAnswered].
 func (w *Work) Add(item any) { w.Items = append(w.Items, item) }
 
 // AddRun adds committed entries.
@@ -35,7 +35,19 @@ func (w *Work) AddRun(entries []node.Entry) {
 type Run struct{ Entries []node.Entry }
 
 // RestoreSnapshot has the machine restore a snapshot.
-type RestoreSnapshot struct{ Meta node.SnapshotMeta }
+type RestoreSnapshot struct {
+	Meta node.SnapshotMeta
+	// First is the first index in the log. InMemory are the entries from there on, as far as the
+	// snapshot covers them and they are in memory.
+	First    node.Index
+	InMemory []node.Entry
+}
+
+// Compare requests a [Found] for an index. There is none if the value is not known.
+type Compare struct {
+	Subject node.Subject
+	Index   node.Index
+}
 
 // TakeSnapshot requests a snapshot. First is the first index in the log.
 type TakeSnapshot struct {

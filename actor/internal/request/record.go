@@ -16,7 +16,7 @@ func (c *Request) RecordAnswered(r Reply) {
 	switch {
 	case r.Rejected != nil:
 		c.member.RecordRejected(r.Rejected.Code)
-	case c.Kind == Propose && c.Admitted > 0:
+	case c.Kind == Propose && c.Admitted != 0:
 		c.member.RecordProposal(c.Admitted)
 	}
 }

@@ -9,8 +9,8 @@ import (
 )
 
 // SuppressedIndices are the commands of the log that the machine has not applied, because they are
-// duplicates or belong to an unknown session. Subscribers do not receive them. An entry does not
-// show whether it is a duplicate, so the indices are kept as long as the log.
+// duplicates, belong to an unknown session, or were skipped. Subscribers do not receive them. An
+// entry does not show whether it is a duplicate, so the indices are kept as long as the log.
 type SuppressedIndices struct {
 	// From is the first index from which the list is complete.
 	From    node.Index
@@ -22,6 +22,9 @@ func (s *SuppressedIndices) Add(i node.Index) { s.indices = append(s.indices, i)
 
 // Len returns the number of indices.
 func (s *SuppressedIndices) Len() int { return len(s.indices) }
+
+// Contains reports whether the list has an index.
+func (s *SuppressedIndices) Contains(i node.Index) bool { return len(s.Between(i, i+1)) > 0 }
 
 // DropBefore drops the indices below first.
 func (s *SuppressedIndices) DropBefore(first node.Index) {

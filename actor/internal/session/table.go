@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"encoding/binary"
 	"errors"
+	"math"
 
 	"example.com/raftactor/node"
 )
@@ -16,6 +17,12 @@ type Table struct {
 	// sessionsMax and bytesMax are the limits of the newest session. bytes is the size of all
 	// results.
 	sessionsMax, bytesMax, bytes uint64
+	// dataBytes is the part of bytes that the results' Data has.
+	dataBytes uint64
+	// DropsData is for members that do not know the size of each result when they need the next
+	// verdict. The Data of results then evicts no session, so that all members evict the same
+	// ones. The table drops it instead, when it alone exceeds the limit.
+	DropsData bool
 	// Suppressed are the commands that were not applied.
 	Suppressed SuppressedIndices
 }
@@ -37,6 +44,14 @@ type Result struct {
 	Term  node.Term
 	Data  []byte
 }
+
+// These values of Result.Term mark a command without a result. No entry has them.
+const (
+	// TermLost: the command was applied, but this member does not have its result.
+	TermLost node.Term = 0
+	// TermSkipped: the operator has had the command skipped.
+	TermSkipped node.Term = math.MaxUint64
+)
 
 // The sizes of a session and of a result, in addition to the result's Data.
 const (
@@ -81,14 +96,67 @@ func (t *Table) add(s *session) {
 	}
 	t.sessions[s.id] = t.byUse.PushBack(s)
 	t.bytes += s.bytes
+	t.dataBytes += s.dataBytes()
+}
+
+// dataBytes returns the size of the Data of the session's results.
+func (s *session) dataBytes() uint64 {
+	return s.bytes - sessionBytes - resultBytes*uint64(len(s.results)-s.first)
 }
 
 // evict removes the sessions that have not been used for the longest time, until the limits hold.
 func (t *Table) evict() {
-	for t.Len() > 0 && (uint64(t.Len()) > t.sessionsMax || t.bytes > t.bytesMax) {
+	for t.Len() > 0 && (uint64(t.Len()) > t.sessionsMax || t.countedBytes() > t.bytesMax) {
 		s := t.byUse.Remove(t.byUse.Front()).(*session)
 		delete(t.sessions, s.id)
 		t.bytes -= s.bytes
+		t.dataBytes -= s.dataBytes()
+	}
+	if t.dataBytes > t.bytesMax {
+		t.dropData()
+	}
+}
+
+func (t *Table) countedBytes() uint64 {
+	if t.DropsData {
+		return t.bytes - t.dataBytes
+	}
+	return t.bytes
+}
+
+// dropData drops the results of the least recently used sessions. It makes room for many more, so
+// that it runs rarely.
+func (t *Table) dropData() {
+	for e := t.byUse.Front(); t.dataBytes > t.bytesMax/2; e = e.Next() {
+		s := e.Value.(*session)
+		for i := s.first; i < len(s.results) && t.dataBytes > t.bytesMax/2; i++ {
+			if r := &s.results[i]; len(r.Data) > 0 {
+				t.setData(s, r, nil)
+				r.Term = TermLost
+			}
+		}
+	}
+}
+
+func (t *Table) setData(s *session, r *Result, data []byte) {
+	growth := uint64(len(data) - len(r.Data))
+	r.Data = data
+	s.bytes += growth
+	t.bytes += growth
+	t.dataBytes += growth
+}
+
+// SetData completes a result that SetResult has stored without Data, unless it has been dropped
+// since. It needs DropsData.
+func (t *Table) SetData(id *CommandID, data []byte) {
+	element := t.sessions[id.Session]
+	if element == nil {
+		return
+	}
+	s := element.Value.(*session)
+	if k := id.Sequence - s.firstSequence; k < uint64(len(s.results)-s.first) {
+		t.setData(s, &s.results[s.first+int(k)], data)
+		t.evict()
 	}
 }
 
@@ -122,6 +190,7 @@ func (t *Table) SetResult(id *CommandID, r Result) {
 	s.results[s.first+k] = r
 	s.bytes += uint64(len(r.Data))
 	t.bytes += s.bytes - before
+	t.dataBytes += uint64(len(r.Data))
 	t.evict()
 }
 
@@ -136,6 +205,7 @@ func (t *Table) dropAcked(s *session, lowest uint64) {
 		freed := resultBytes + uint64(len(acked[i].Data))
 		s.bytes -= freed
 		t.bytes -= freed
+		t.dataBytes -= uint64(len(acked[i].Data))
 	}
 	clear(acked)
 	s.first += len(acked)

@@ -45,7 +45,7 @@ func (c *chunk) fill(m *LogChunk) error {
 		if f.Kind != session.KindOpenSession {
 			c.commands = append(c.commands, machine.Command{
 				Index: e.Index, Term: e.Term,
-				Time: time.Unix(0, e.Time).UTC(), Data: f.Data,
+				Time: time.Unix(0, e.Time).UTC(), Data: f.Data, Version: m.Versions.At(e.Index),
 			})
 		}
 	}
@@ -75,7 +75,7 @@ func (c *chunk) messages(first, end int, previous node.Index, number uint64) []r
 			c.copies[first+k] = slices.Clip(data[from:])
 		}
 		m.Index, m.Term, m.Command = uint64(command.Index), uint64(command.Term), c.copies[first+k]
-		m.TimeUnixNano, m.GroupId = command.Time.UnixNano(), c.group
+		m.TimeUnixNano, m.GroupId, m.Version = command.Time.UnixNano(), c.group, command.Version
 		m.PreviousIndex, m.Number = uint64(previous), number
 		previous = command.Index
 	}
@@ -107,6 +107,7 @@ type LogChunk struct {
 	// Suppressed are the indices of duplicates, in ascending order. The machine has not applied
 	// them.
 	Suppressed []node.Index
+	Versions   Versions
 	// First is the first index in the log, if it has changed.
 	First node.Index
 }

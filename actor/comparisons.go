@@ -1,0 +1,246 @@
+package raft
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/raftactor/actor/internal/apply"
+	"example.com/raftactor/node"
+)
+
+const (
+	// pauseMin is the time without entries after which all members probably are at the same index.
+	pauseMin = 200 * time.Millisecond
+	// A hash in a pause is paid for by the entries since the last one, and by 0.2 % of the time.
+	pauseHashCostPerEntry, pauseHashTimeDivisor = 20 * time.Microsecond, 500
+	// A member sends a value again after repeatInterval to those that have not answered. It gives
+	// up on a state after stateRepeatsMax times: older releases never answer.
+	repeatInterval, stateRepeatsMax = time.Second, 3
+	// valuesMax limits the hashes that a member keeps, and the values of others that wait for one.
+	valuesMax = 32
+)
+
+// comparisons compares this member's state, and the commands that it has skipped, with those of the
+// others. A member sends each value that it finds to all. They reply with their own for the index,
+// which they look for if they have not passed it. A difference stops no member.
+type comparisons struct {
+	*core
+	outbox *outbox
+	feed   *applierFeed
+
+	hashesState   bool
+	states, skips []*ownValue
+	// early are the values of other members for which this one has none yet.
+	early       []peerValue
+	differences []peerValue
+	repeatAt    int64 // in ticks
+	// reported has the problem. It is apart from that of different results, which may end sooner.
+	reported reportedProblems
+
+	// applied has not changed since the tick appliedAt.
+	applied   Index
+	appliedAt int64
+	// hashed is the index of the last attempt to hash, hashedAt its tick, and cost its duration.
+	hashed   Index
+	hashedAt int64
+	cost     time.Duration
+}
+
+type ownValue struct {
+	node.Comparison
+	answered []ID
+	repeats  int
+}
+
+type peerValue struct {
+	node.Comparison
+	peer        ID
+	incarnation node.Incarnation
+}
+
+// awaitsPause reports whether the member needs ticks, to notice a pause after its last entry.
+func (c *comparisons) awaitsPause(applied Index) bool {
+	return c.hashesState && (applied != c.applied || !c.isInPause())
+}
+
+func (c *comparisons) isInPause() bool {
+	return c.clock-c.appliedAt >= int64(c.cfg.ticks(pauseMin))
+}
+
+// tick requests a hash in a pause, and repeats values. The first hash after a start is free.
+func (c *comparisons) tick(hasCaughtUp bool) {
+	now := c.node.Status()
+	if now.Applied != c.applied {
+		c.applied, c.appliedAt = now.Applied, c.clock
+	}
+	if c.hashesState && hasCaughtUp && c.applied > c.hashed && c.isInPause() &&
+		len(now.Configuration.Members) > 1 && c.credit() >= c.cost {
+		c.hashed, c.hashedAt = c.applied, c.clock
+		c.feed.work.Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
+	}
+	if c.clock < c.repeatAt {
+		return
+	}
+	c.repeatAt = c.clock + int64(c.cfg.ticks(repeatInterval))
+	if n := len(c.states); n > 0 && c.states[n-1].repeats < stateRepeatsMax {
+		c.states[n-1].repeats++
+		c.broadcast(c.states[n-1])
+	}
+	for _, own := range c.skips {
+		if slices.Contains(c.cfg.Skip, own.Index) {
+			c.broadcast(own)
+		}
+	}
+	c.resolve(func(d peerValue) bool { return !c.isMember(d.peer, d.incarnation) })
+}
+
+func (c *comparisons) credit() time.Duration {
+	return time.Duration(c.applied-c.hashed)*pauseHashCostPerEntry +
+		time.Duration(c.clock-c.hashedAt)*c.cfg.TickInterval/pauseHashTimeDivisor
+}
+
+// onFound records a value of this member, and sends it to the others.
+func (c *comparisons) onFound(m *apply.Found) {
+	if m.Subject == node.SubjectState {
+		c.hashed, c.hashedAt, c.cost = max(c.hashed, m.Index), c.clock, m.Cost
+	}
+	if panicked, ok := errors.AsType[*apply.MachinePanic](m.Err); ok {
+		c.logger.Error("hashing the state panicked", "error", m.Err, "stack", panicked.Stack)
+	}
+	own := &ownValue{Comparison: node.Comparison{Subject: m.Subject, Index: m.Index, Value: m.Value}}
+	if m.Err != nil || c.find(own.Comparison) != nil {
+		return
+	}
+	if m.Subject == node.SubjectState {
+		c.states = appendBounded(c.states, own, valuesMax)
+	} else {
+		c.skips = appendBounded(c.skips, own, apply.SkipMax)
+	}
+	c.early = slices.DeleteFunc(c.early, func(v peerValue) bool {
+		isMatch := v.Subject == own.Subject && v.Index == own.Index
+		if isMatch {
+			c.compare(own, v)
+		}
+		return isMatch
+	})
+	c.broadcast(own)
+}
+
+// onPeer handles the value of another member. Another program may encode the same state
+// differently.
+func (c *comparisons) onPeer(from ID, m *node.ResultChecksum) {
+	if m.Group != c.node.Configuration().Group || !c.isMember(from, m.Incarnation) {
+		return
+	}
+	v := peerValue{m.Comparison, from, m.Incarnation}
+	switch own := c.find(v.Comparison); {
+	case v.Subject == node.SubjectState && m.Program != c.program():
+		c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
+	case own != nil:
+		c.compare(own, v)
+	default:
+		c.early = appendBounded(c.early, v, valuesMax)
+		c.feed.work.Add(&apply.Compare{Subject: v.Subject, Index: v.Index})
+	}
+}
+
+func (c *comparisons) compare(own *ownValue, v peerValue) {
+	if !slices.Contains(own.answered, v.peer) {
+		own.answered = append(own.answered, v.peer)
+	}
+	if !v.IsReply {
+		c.send(v.peer, own, true)
+	}
+	isSameMatter := func(d peerValue) bool {
+		return d.peer == v.peer && d.Subject == v.Subject &&
+			(d.Subject == node.SubjectState || d.Index == v.Index)
+	}
+	if own.Value == v.Value {
+		c.resolve(func(d peerValue) bool { return isSameMatter(d) && d.Index <= v.Index })
+	} else if !slices.ContainsFunc(c.differences, isSameMatter) {
+		c.differences = append(c.differences, v)
+		c.logger.Error("members have diverged", "peer", uint64(v.peer), "detail", v.difference())
+		c.report()
+		c.publish(&Diverged{
+			Group: c.cfg.Group, Member: c.cfg.ID, Peer: v.peer, First: v.Index, Last: v.Index,
+		})
+	}
+}
+
+// resolve drops the differences that have ended.
+func (c *comparisons) resolve(hasEnded func(peerValue) bool) {
+	if slices.ContainsFunc(c.differences, hasEnded) {
+		c.differences = slices.DeleteFunc(c.differences, hasEnded)
+		c.report()
+	}
+}
+
+func (c *comparisons) report() {
+	if len(c.differences) == 0 {
+		c.reported.resolve(Problem_DIVERGED)
+		return
+	}
+	d := c.differences[0]
+	c.reported.report(Problem_DIVERGED, uint64(d.peer), "%s", d.difference())
+}
+
+// difference describes a value that differs from this member's.
+func (v peerValue) difference() string {
+	if v.Subject == node.SubjectState {
+		return fmt.Sprintf("member %d has another state at index %d: applying is not "+
+			"deterministic, a release has changed the effect of old commands, or a snapshot "+
+			"restores another state", v.peer, v.Index)
+	}
+	verbs := "applied the command at index %d, and this member has skipped it"
+	if v.Value != 0 {
+		verbs = "skipped the command at index %d, and this member has applied it"
+	}
+	return fmt.Sprintf("member %d has "+verbs+": Skip is only for a command that fails, and must "+
+		"be the same on all members", v.peer, v.Index)
+}
+
+func (c *comparisons) find(v node.Comparison) *ownValue {
+	for _, values := range [][]*ownValue{c.states, c.skips} {
+		for _, own := range values {
+			if own.Subject == v.Subject && own.Index == v.Index {
+				return own
+			}
+		}
+	}
+	return nil
+}
+
+func (c *comparisons) broadcast(own *ownValue) {
+	for _, m := range c.node.Configuration().Members {
+		if m.ID != c.cfg.ID && !slices.Contains(own.answered, m.ID) {
+			c.send(m.ID, own, false)
+		}
+	}
+}
+
+func (c *comparisons) send(to ID, own *ownValue, isReply bool) {
+	m := &node.ResultChecksum{
+		Group: c.node.Configuration().Group, Incarnation: c.node.Status().Incarnation,
+		Program: c.program(), Comparison: own.Comparison,
+	}
+	m.Comparison.IsReply = isReply
+	c.outbox.send(&node.PeerEnvelope{To: to, Checksum: m})
+}
+
+// program identifies the executable together with the version of its machine.
+func (c *comparisons) program() uint32 { return program() + c.cfg.Version }
+
+func (c *comparisons) isMember(id ID, incarnation node.Incarnation) bool {
+	m, ok := c.node.Configuration().Member(id)
+	return ok && (m.Incarnation == 0 || m.Incarnation == incarnation)
+}
+
+// appendBounded appends an element, and drops the oldest one beyond a limit.
+func appendBounded[T any](list []T, element T, limit int) []T {
+	if len(list) == limit {
+		list = slices.Delete(list, 0, 1)
+	}
+	return append(list, element)
+}

@@ -1,0 +1,40 @@
+package apply
+
+import (
+	"slices"
+
+	"example.com/raftactor/node"
+)
+
+// SkipMax limits the indices of skipped commands that a member compares.
+const SkipMax = 1024
+
+// compare finds the value for a Compare, now or when its index is applied.
+func (a *applier) compare(c *Compare) {
+	switch c.Subject {
+	case node.SubjectState:
+		if c.Index >= a.applied {
+			a.hashes.wanted = c.Index
+			a.hashIfWanted()
+		}
+	case node.SubjectSkipped:
+		if len(a.skipQuestions) < SkipMax && !slices.Contains(a.skipQuestions, c.Index) {
+			a.skipQuestions = append(a.skipQuestions, c.Index)
+			a.answerSkipQuestions()
+		}
+	}
+}
+
+// answerSkipQuestions reports whether the machine has got the commands, as far as that is known.
+func (a *applier) answerSkipQuestions() {
+	a.skipQuestions = slices.DeleteFunc(a.skipQuestions, func(index node.Index) bool {
+		if known := &a.sessions.Suppressed; index <= a.applied && index >= known.From {
+			found := &Found{Subject: node.SubjectSkipped, Index: index}
+			if known.Contains(index) {
+				found.Value = 1
+			}
+			a.ctx.Send(a.Member, found)
+		}
+		return index <= a.applied
+	})
+}

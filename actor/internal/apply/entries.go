@@ -1,0 +1,188 @@
+package apply
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A step is the handling of one entry: prepare decides, the machine applies the command if it is to
+// get it, and finish replies.
+type step struct {
+	kind  stepKind
+	reply request.Reply
+	// command and id are those of a stepApply. id is zero without a session.
+	command machine.Command
+	id      session.CommandID
+}
+
+type stepKind uint8
+
+const (
+	stepDone       stepKind = iota // the reply is complete
+	stepApply                      // the machine gets the command
+	stepDuplicate                  // the reply is that of an earlier entry
+	stepResultLost                 // other members have a result that this one lacks
+)
+
+// apply applies committed entries.
+func (a *applier) apply(entries []node.Entry) error {
+	if len(entries) > 0 && entries[0].Index != a.applied+1 {
+		return fmt.Errorf("raft: applying index %d after %d", entries[0].Index, a.applied)
+	}
+	applyRun := a.applyEach
+	if a.batch.machine != nil {
+		applyRun = a.applyBatch
+	}
+	for rest := entries; len(rest) > 0; {
+		count := min(len(rest), int(a.nextStop()-a.applied))
+		if err := applyRun(rest[:count]); err != nil {
+			return err
+		}
+		rest = rest[count:]
+		a.hashIfDue()
+	}
+	// The raft actor reads the applied index in each tick. It needs a turn before that only to pass
+	// more entries to the machine or to subscribers.
+	a.unreportedBytes += node.EntriesBytes(entries)
+	if a.unreportedBytes > a.UnappliedBytesMax/8 || a.Hub.Awaited.Load() != 0 {
+		a.unreportedBytes = 0
+		a.ctx.Send(a.Member, Progressed{})
+	}
+	a.answerSkipQuestions()
+	if !a.isAhead() {
+		a.serveQueries()
+	}
+	return nil
+}
+
+func (a *applier) applyEach(entries []node.Entry) (err error) {
+	for i := range entries {
+		var s step
+		if err = a.prepare(&entries[i], &s); err != nil {
+			return err
+		}
+		if s.kind == stepApply {
+			if s.reply.Result, err = a.applyCommand(&s.command); err != nil {
+				return err
+			}
+			a.setResult(&s.id, s.command.Index, s.command.Term, s.reply.Result)
+		}
+		a.finish(&entries[i], &s)
+	}
+	return nil
+}
+
+// applyCommand has the machine apply a command.
+func (a *applier) applyCommand(c *machine.Command) (result []byte, err error) {
+	if err := CallMachine("Apply", func() (err error) {
+		result, err = a.machine.Apply(*c)
+		return err
+	}); err != nil {
+		return nil, applyFailed(fmt.Sprintf("index %d", c.Index), err)
+	}
+	return result, nil
+}
+
+// applyFailed returns the error of a machine with the way out, and the stack of a panic.
+func applyFailed(indices string, err error) error {
+	return fmt.Errorf("raft: the machine failed to apply %s: %w; \"raftctl wal dump DIR "+
+		"--commands\" shows the command; remove the cause, or restart all members with its index "+
+		"in Options.Skip or Config.Skip%s", indices, err, stackOf(err))
+}
+
+// prepare updates the sessions and the version, and decides what the machine gets of an entry.
+func (a *applier) prepare(e *node.Entry, s *step) error {
+	s.reply = request.Reply{Index: e.Index, Term: e.Term}
+	if e.Kind != node.EntryCommand {
+		return a.updateVersion(e)
+	}
+	c, err := session.Decode(e.Data)
+	switch {
+	case err != nil:
+		return err
+	case c.Kind == session.KindOpenSession:
+		s.reply.Index = node.Index(a.sessions.Open(&c))
+		return nil
+	case c.Kind == session.KindSessionCommand:
+		if verdict, known := a.sessions.Check(&c.CommandID); verdict != session.Apply {
+			a.sessions.Suppressed.Add(e.Index)
+			s.kind, s.reply = suppressedReply(c.CommandID, verdict, known)
+			return nil
+		}
+	}
+	if slices.Contains(a.Skip, e.Index) {
+		a.Logger.Warn("command skipped", "index", uint64(e.Index))
+		a.sessions.Suppressed.Add(e.Index)
+		a.setResult(&c.CommandID, e.Index, session.TermSkipped, nil)
+		s.reply = skippedReply(e.Index)
+		return nil
+	}
+	a.lastCommand = e.Index
+	if e.Index <= a.storedIndex {
+		a.setResult(&c.CommandID, e.Index, session.TermLost, nil)
+		s.kind = stepResultLost
+		return nil
+	}
+	s.kind, s.id, s.command = stepApply, c.CommandID, a.commandOf(e, c.Data)
+	return nil
+}
+
+func (a *applier) commandOf(e *node.Entry, data []byte) machine.Command {
+	return machine.Command{
+		Index: e.Index, Term: e.Term, Time: time.Unix(0, e.Time).UTC(), Data: data,
+		Version: a.versions.At(e.Index),
+	}
+}
+
+// updateVersion records the version in a configuration entry.
+func (a *applier) updateVersion(e *node.Entry) error {
+	if e.Kind != node.EntryConfiguration {
+		return nil
+	}
+	c, err := node.DecodeConfiguration(e.Data)
+	if err != nil {
+		return fmt.Errorf("raft: applying index %d: %w", e.Index, err)
+	}
+	if c.Version != a.versions.At(e.Index) {
+		a.versions = append(a.versions, subscribe.Version{From: e.Index, Number: c.Version})
+		a.versionFrom = a.lastCommand + 1
+	}
+	return nil
+}
+
+// setResult stores the result of a command, if that has a session.
+func (a *applier) setResult(id *session.CommandID, index node.Index, term node.Term, data []byte) {
+	if id.Sequence != 0 {
+		a.sessions.SetResult(id, session.Result{Index: index, Term: term, Data: data})
+	}
+}
+
+// finish records that an entry is applied, and replies to its requests.
+func (a *applier) finish(e *node.Entry, s *step) {
+	if e.Term > a.term { // terms never decrease, so entries of earlier terms cannot follow
+		a.term = e.Term
+		superseded := reject.New(raftpb.Code_SUPERSEDED, raftpb.Outcome_NOT_APPLIED,
+			"another entry was committed in place of the command")
+		a.resolve(request.Reply{Rejected: superseded}, func(c *request.Request) bool {
+			return c.Term < e.Term
+		})
+	}
+	if s.kind != stepResultLost { // a block with a gap has no checksum
+		if block := a.results.add(e.Index, s.reply.Result); block != nil {
+			a.ctx.Send(a.Member, block)
+		}
+	}
+	a.setApplied(e.Index)
+	if len(a.awaited) > 0 {
+		a.answer(e, s.reply)
+	}
+}
