@@ -6,13 +6,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 )
 
 // Check returns an error if JSON does not restore all values of a type.
 func Check[T any](role string) error {
 	t := reflect.TypeFor[T]()
-	if message(new(T)) != nil {
+	if planOf(t).asMessage() != nil {
 		return nil
 	}
 	finder := lossFinder{isState: role == "state", seen: map[part]bool{}}
@@ -40,17 +41,21 @@ func (l lossFinder) find(t part, path string) (lost, reason string) {
 	if l.seen[t] {
 		return "", ""
 	}
-	if l.seen[t] = true; isMarshaler(t.Type) {
+	switch l.seen[t] = true; {
+	case isCollection(t.Type):
+		return l.find(part{Type: within(t.Type)[1]}, path+"[]")
+	case isMarshaler(t.Type):
 		return path, marshalerFault(t)
+	case isMessage(t.Type):
+		return "", ""
+	case isForeign(t.Kind()):
+		return path, fmt.Sprintf("is of kind %v", t.Kind())
 	}
 	switch t.Kind() {
-	case reflect.Func, reflect.Chan, reflect.Interface, reflect.Complex64, reflect.Complex128,
-		reflect.UnsafePointer, reflect.Uintptr:
-		return path, fmt.Sprintf("is of kind %v", t.Kind())
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		return l.find(part{t.Elem(), t.isInMap && t.Kind() == reflect.Array}, path)
 	case reflect.Map:
-		if kind := t.Key().Kind(); kind != reflect.String && !isInteger(kind) && !isText(t.Key()) {
+		if !isKey(t.Key()) {
 			return path, fmt.Sprintf("has keys of type %v: use strings or integers", t.Key())
 		}
 		return l.find(part{t.Elem(), true}, path+"[]")
@@ -61,13 +66,16 @@ func (l lossFinder) find(t part, path string) (lost, reason string) {
 }
 
 func (l lossFinder) findInFields(t part, path string) (lost, reason string) {
+	if embedsItself(t.Type, nil) {
+		return path, "embeds itself: give that field a name"
+	}
 	if name := duplicateName(t.Type, map[string]bool{}); name != "" {
 		return path, fmt.Sprintf("has two fields with the JSON name %q", name)
 	}
 	for f := range t.Fields() {
 		field, tag := path+"."+f.Name, f.Tag.Get("json")
 		switch {
-		case !f.IsExported() && (!f.Anonymous || f.Type.Kind() != reflect.Struct):
+		case isHidden(f):
 			return field, "is not exported"
 		case tag == "-":
 			return field, `has the tag json:"-"`
@@ -97,6 +105,8 @@ func marshalerFault(t part) string {
 		for f := range t.Fields() {
 			switch {
 			case !f.Anonymous || !encodes(f.Type) && !isMarshaler(f.Type):
+			case t.NumField() == 1 && embedsItself(t.Type, nil):
+				return "embeds itself: give that field a name"
 			case t.NumField() == 1:
 				return marshalerFault(part{Type: f.Type})
 			default:
@@ -112,12 +122,8 @@ func duplicateName(t reflect.Type, names map[string]bool) string {
 	for i := range t.NumField() {
 		f := t.Field(i)
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		embedded := f.Type
-		if embedded.Kind() == reflect.Pointer {
-			embedded = embedded.Elem()
-		}
-		if f.Anonymous && name == "" && embedded.Kind() == reflect.Struct {
-			if name := duplicateName(embedded, names); name != "" {
+		if name == "" && isFlattened(f) {
+			if name := duplicateName(pointedAt(f.Type), names); name != "" {
 				return name
 			}
 			continue
@@ -130,7 +136,22 @@ func duplicateName(t reflect.Type, names map[string]bool) string {
 	return ""
 }
 
-func isInteger(kind reflect.Kind) bool { return kind >= reflect.Int && kind <= reflect.Uint64 }
+// embedsItself reports whether the flattening of a struct never ends. chain has the outer structs.
+func embedsItself(t reflect.Type, chain []reflect.Type) bool {
+	if slices.Contains(chain, t) {
+		return true
+	}
+	for f := range t.Fields() {
+		if isFlattened(f) && embedsItself(pointedAt(f.Type), append(chain, t)) {
+			return true
+		}
+	}
+	return false
+}
+
+func isKey(t reflect.Type) bool {
+	return t.Kind() == reflect.String || isInteger(t.Kind()) || isText(t)
+}
 
 // isText reports whether a type has its own encoding as text, also as the key of a map.
 func isText(t reflect.Type) bool {
@@ -139,8 +160,4 @@ func isText(t reflect.Type) bool {
 }
 
 // isMarshaler reports whether a type has its own encoding.
-func isMarshaler(t reflect.Type) bool {
-	p := reflect.PointerTo(t)
-	return p.Implements(reflect.TypeFor[json.Unmarshaler]()) ||
-		p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
-}
+func isMarshaler(t reflect.Type) bool { return methodsOf(t).unmarshals() }

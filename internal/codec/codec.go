@@ -1,88 +1,147 @@
-// Package codec is the default encoding of states, commands and results.
 package codec
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"reflect"
-	"strings"
-
-	"google.golang.org/protobuf/proto"
 )
 
-// Default encodes messages as protobuf, and other values as JSON.
+// Default is the default raftactor.Codec. Like all functions of this package, its methods take a
+// pointer to the value.
 type Default struct{}
 
-// message returns the protobuf message that v points to, or nil. v can also point to a pointer to
-// the message.
-func message(v any) proto.Message {
-	if m, ok := v.(proto.Message); ok {
-		return m
+// Marshal writes plain JSON or protobuf. Its bytes never change between releases, because members
+// compare the checksums of results.
+func (Default) Marshal(v any) ([]byte, error) { return marshal(v, modePlain) }
+
+// Unmarshal decodes a command of the log, or a result at a member. An unknown field is an error
+// unless it is zero, because the members would otherwise have different states.
+func (Default) Unmarshal(data []byte, v any) error { return unmarshal(data, nil, v, storedRules) }
+
+// MarshalCommand encodes a command. Unlike Default.Marshal, it rejects a value that would arrive
+// changed, and marks zeros with a meaning, so that a program without their fields rejects them.
+func MarshalCommand(v any) ([]byte, error) { return marshal(v, modeCommand) }
+
+// UnmarshalProposed decodes a command that is not in the log yet. Unlike Default.Unmarshal, which
+// must accept all stored commands, it rejects an unknown {} and extended forms.
+func UnmarshalProposed(data []byte, v any) error { return unmarshal(data, nil, v, proposedRules) }
+
+// UnmarshalLenient decodes a result or an answer for a client. It skips unknown fields.
+func UnmarshalLenient(data []byte, v any) error { return unmarshal(data, nil, v, lenientRules) }
+
+// Decode reads a state into a zero value. Unless the state is one protobuf message, it holds only
+// a small part of the input at a time. With lenient, it skips unknown fields.
+func Decode(r io.Reader, state any, lenient bool) error {
+	rules := stateRules
+	if lenient {
+		rules.rejects = 0
 	}
-	elem := reflect.ValueOf(v).Elem()
-	if elem.Kind() != reflect.Pointer || !elem.Type().Implements(reflect.TypeFor[proto.Message]()) {
-		return nil
-	}
-	if elem.IsNil() {
-		elem.Set(reflect.New(elem.Type().Elem()))
-	}
-	return elem.Interface().(proto.Message)
+	return unmarshal(nil, r, state, rules)
 }
 
-// Marshal implements raftactor.Codec.
-func (Default) Marshal(v any) ([]byte, error) {
-	if m := message(v); m != nil {
-		return proto.MarshalOptions{Deterministic: true}.Marshal(m)
+// rootOf returns the value that v points to.
+func rootOf(v any) (*plan, reflect.Value, error) {
+	pointer := reflect.ValueOf(v)
+	if pointer.Kind() != reflect.Pointer || pointer.IsNil() {
+		return nil, pointer, fmt.Errorf("the codec needs a pointer to a value, got %T", v)
 	}
-	data, err := json.Marshal(v)
-	if err == nil && hasInvalidUTF8(data) {
-		err = fmt.Errorf("encoding %v: a string is not valid UTF-8: use []byte",
-			reflect.TypeOf(v).Elem())
-	}
-	return data, err
+	return planOf(pointer.Type().Elem()), pointer.Elem(), nil
 }
 
-// hasInvalidUTF8 reports whether json.Marshal has replaced a part of a string. It writes the
-// replacement as an escape sequence, and a replacement character in the string as it is.
-func hasInvalidUTF8(data []byte) bool {
-	for {
-		i := bytes.Index(data, []byte(`\ufffd`))
-		if i < 0 {
-			return false
-		}
-		backslashes := i - len(bytes.TrimRight(data[:i], `\`))
-		if backslashes%2 == 0 { // otherwise they are a part of the string
-			return true
-		}
-		data = data[i+1:]
-	}
-}
-
-// Unmarshal implements raftactor.Codec. A field that this program does not know is an error, because the
-// members would otherwise have different states.
-func (Default) Unmarshal(data []byte, v any) error {
-	if m := message(v); m != nil {
-		if err := proto.Unmarshal(data, m); err != nil {
-			return err
-		}
-		return checkFields(m.ProtoReflect())
-	}
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()
-	err := d.Decode(v)
-	if err != nil && strings.Contains(err.Error(), "unknown field") {
-		if unmarshalNewer(data, v) {
-			return nil
-		}
-	}
+func marshal(value any, m mode) ([]byte, error) {
+	p, v, err := rootOf(value)
 	if err != nil {
-		return fmt.Errorf("decoding %v: %w", reflect.TypeOf(v).Elem(), err)
+		return nil, err
 	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("decoding %v: data after the value", reflect.TypeOf(v).Elem())
+	e := newEncoder(m, p.t.String())
+	defer e.release()
+	if err := e.whole(p, v); err != nil {
+		return nil, e.wrap("encoding", err)
+	}
+	return bytes.Clone(e.buf), nil
+}
+
+func unmarshal(data []byte, r io.Reader, value any, rules rules) error {
+	p, v, err := rootOf(value)
+	if err != nil {
+		return err
+	}
+	d := newDecoder(data, p.t.String(), rules)
+	defer d.release()
+	if d.reader = r; p.asMessage() != nil {
+		return d.wrap("decoding", d.wholeMessage(p, v))
+	}
+	return d.wrap("decoding", d.whole(p, v))
+}
+
+// asMessage returns the plan of the struct that makes a whole value a protobuf message, or nil. The
+// struct is a message or embeds one, and the value is that struct or points to it.
+func (p *plan) asMessage() *plan {
+	if p.kind == reflect.Pointer {
+		p = p.elem
+	}
+	if p.form == formMessage || p.message != nil {
+		return p
 	}
 	return nil
+}
+
+// whole encodes a whole state, command or result. A message is plain protobuf if that has all of it.
+func (e *encoder) whole(p *plan, v reflect.Value) error {
+	outer := p.asMessage()
+	if outer == nil {
+		return e.value(p, v)
+	}
+	if v = reflect.Indirect(v); !v.IsValid() {
+		if e.mode == modeState {
+			e.buf = append(append(e.buf, signWhole), "null"...)
+		}
+		return nil
+	}
+	if m := reflect.Indirect(find(v, outer.message)); e.isOnlyMessage(outer, v, m) {
+		if !m.IsValid() {
+			return nil
+		}
+		x, err := marshalMessage(planOf(m.Type()), m, e.mode)
+		if err != nil || x.Blanks == nil {
+			e.buf = append(e.buf, x.Message...)
+			return err
+		}
+	}
+	e.buf = append(e.buf, signWhole)
+	return e.rescue(outer, v)
+}
+
+// isOnlyMessage reports whether a struct has nothing to encode besides m, which is invalid for nil.
+func (e *encoder) isOnlyMessage(p *plan, v, m reflect.Value) bool {
+	if p.message != nil && (e.mode == modeHash || e.mode == modeState && !m.IsValid()) {
+		return false
+	}
+	for _, index := range p.message {
+		if v = reflect.Indirect(v); !v.IsValid() {
+			break
+		}
+		for _, f := range planOf(v.Type()).parts {
+			if f.index[0] != index && !v.Field(f.index[0]).IsZero() {
+				return false
+			}
+		}
+		v = fieldOf(v, index)
+	}
+	return true
+}
+
+func (d *decoder) wholeMessage(p *plan, v reflect.Value) error {
+	if d.follows(signWhole) {
+		d.next++
+		d.rules.isExtended = true
+		return d.whole(p, v)
+	}
+	for d.fill() {
+	}
+	if d.readErr != nil && d.readErr != io.EOF {
+		return d.readErr
+	}
+	return unmarshalMessage(d.buf, allocated(create(v, p.asMessage().message)), d.rules)
 }

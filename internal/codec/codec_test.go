@@ -1,11 +1,19 @@
 package codec
 
 import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"math/big"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 // Unknown fields are errors also within a message, because members of two versions would diverge.
@@ -53,5 +61,156 @@ func TestZeroFieldsOfANewerProgram(t *testing.T) {
 		if (err == nil) != isAccepted || isAccepted && (c.Name != "a" || c.Parts[0].Size != 1) {
 			t.Errorf("%s: got %+v, %v", data, c, err)
 		}
+	}
+}
+
+func TestOlderProgramRejectsZerosWithAMeaning(t *testing.T) {
+	type limits struct {
+		Max int `json:",omitempty"`
+	}
+	type newer struct {
+		Add      int
+		Purge    *struct{}
+		Expected *int
+		Counts   map[string]int
+		Tags     []string
+		Limits   limits
+		Inner    struct{ Flag *bool }
+		Table    table[string, int]
+	}
+	var older struct{ Add int }
+	for name, c := range map[string]newer{
+		"zero": {Add: 1}, "a kind": {Purge: &struct{}{}}, "a pointer": {Expected: new(0)},
+		"a map": {Counts: map[string]int{"a": 0}}, "a list": {Tags: []string{}},
+		"within":  {Inner: struct{ Flag *bool }{new(false)}},
+		"a table": {Table: tableOf(map[string]int{"a": 0})},
+	} {
+		data, err := MarshalCommand(&c)
+		must(t, err)
+		errs := []error{Default{}.Unmarshal(data, &older), UnmarshalProposed(data, &older)}
+		if name != "a list" {
+			errs = append(errs, Decode(bytes.NewReader(snapshot(t, &c)), &older, false))
+		}
+		for i, err := range errs {
+			if (err == nil) != (name == "zero") {
+				t.Errorf("%s, decoder %d: got %v for %q", name, i, err, data)
+			}
+		}
+		must(t, UnmarshalLenient(data, &older))
+		must(t, Decode(bytes.NewReader(snapshot(t, &c)), &older, true))
+		var again newer
+		if must(t, UnmarshalProposed(data, &again)); !json.Valid(data) || Diff(&c, &again) != "" {
+			t.Errorf("%s: got %+v from %q", name, again, data)
+		}
+	}
+}
+
+// Without marks, a log must still be applied. A new command and a state get more scrutiny.
+func TestUnknownFieldsWithoutMarks(t *testing.T) {
+	for data, want := range map[string][3]bool{ // stored, proposed, state
+		`{"Old":0,"Older":{"Max":0.0}}`: {true, true, true},
+		`{"Purge":{}}`:                  {true, false, true},
+		`{"Banned":{"eve":{}}}`:         {true, false, false},
+		`{"Pair":[1,2,3]}`:              {true, true, false},
+		`{"Pair":[1,2,0]}`:              {true, true, true},
+		`{"List":[0]}`:                  {false, false, false},
+		`{"Pair":![1,2]}`:               {true, false, true},
+	} {
+		var v struct{ Pair [2]int }
+		got := [3]bool{
+			Default{}.Unmarshal([]byte(data), &v) == nil, UnmarshalProposed([]byte(data), &v) == nil,
+			Decode(strings.NewReader(data), &v, false) == nil,
+		}
+		if got != want {
+			t.Errorf("%s: got %v, want %v", data, got, want)
+		}
+	}
+}
+
+func TestComputedFieldsAreKnown(t *testing.T) {
+	data, err := MarshalCommand(&order{Price: 2, Count: 3})
+	must(t, err)
+	must(t, UnmarshalProposed(data, new(order)))
+	wantError(t, UnmarshalProposed([]byte(`{"Total":1,"Rebate":1}`), new(order)), "unknown field")
+}
+
+func TestClientsSkipUnknownFieldsOfMessages(t *testing.T) {
+	data := protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1)
+	must(t, UnmarshalLenient(data, new(*wrapperspb.StringValue)))
+}
+
+func TestCommandsThatWouldChangeAreRejected(t *testing.T) {
+	for path, command := range map[string]any{
+		".Password":  &struct{ Password secret }{"swordfish"},
+		"[1]":        &[]*phase{nil, new(phase)},
+		`["a"].Mean`: &map[string]struct{ Mean float64 }{"a": {math.NaN()}},
+		`["id\xff"]`: &map[string]int{"id\xff": 1},
+		".Until":     &struct{ Until time.Time }{time.UnixMilli(1 << 50)},
+		".Names":     &struct{ Names set }{setOf("\xff")},
+		".Document":  &struct{ Document json.RawMessage }{[]byte("{")},
+	} {
+		_, err := MarshalCommand(command)
+		wantError(t, err, path+": ")
+	}
+}
+
+// These arrive changed in ways that programs have come to expect.
+func TestCommandsKeepTheirBytes(t *testing.T) {
+	for want, command := range map[string]any{
+		`"1970-01-01T01:00:00+01:00"`:    new(time.Unix(0, 0).In(berlin(t))),
+		`["\ufffd",{"a":"\u003c"},null]`: &[]json.RawMessage{[]byte(`"\ufffd"`), []byte(`{"a": "<"}`), nil},
+		`"0.1"`:                          big.NewFloat(0.1),
+		`"b"`:                            new(folded("B")),
+		`{"Names":null}`:                 &catalog{},
+		``:                               new(*wrapperspb.StringValue),
+	} {
+		if got, err := MarshalCommand(command); string(got) != want || err != nil {
+			t.Errorf("got %s, %v, want %s", got, err, want)
+		}
+	}
+}
+
+func TestTimesDoNotDependOnTheProcess(t *testing.T) {
+	if os.Getenv("TZ") != "Europe/Berlin" {
+		child := exec.Command(os.Args[0], "-test.run=Times|Survive")
+		child.Env = append(os.Environ(), "TZ=Europe/Berlin")
+		if out, err := child.CombinedOutput(); err != nil {
+			t.Errorf("in Berlin: %v\n%s", err, out)
+		}
+	}
+	var got struct {
+		Time  time.Time
+		Date  date
+		Dates map[time.Time]date
+	}
+	data := strings.ReplaceAll(`{"Time":@,"Date":@,"Dates":{@:@}}`, "@", `"2026-03-15T12:00:00+01:00"`)
+	must(t, Default{}.Unmarshal([]byte(data), &got))
+	for _, at := range []time.Time{got.Time, got.Date.Time, got.Dates[got.Time].Time} {
+		if later := at.AddDate(0, 1, 0).UTC(); later.Hour() != 11 {
+			t.Errorf("got %v a month after %v", later, at)
+		}
+	}
+	const want = 0x806c725bb8e98006
+	if got := hashOf(t, &[]time.Time{time.Unix(1e9, 1)}); got != want {
+		t.Errorf("got the hash %#x, want %#x", got, want)
+	}
+}
+
+func TestSmallValuesAllocateLittle(t *testing.T) {
+	in, out := put{"key", "value", 7}, new(put)
+	data, err := MarshalCommand(&in)
+	must(t, err)
+	least := func(f func()) float64 { // the race detector empties pools at random
+		n := math.Inf(1)
+		for range 50 {
+			n = min(n, testing.AllocsPerRun(1, f))
+		}
+		return n
+	}
+	if n := least(func() { _, _ = MarshalCommand(&in) }); n > 1 {
+		t.Errorf("got %v allocations, want one for the bytes", n)
+	}
+	if n := least(func() { _ = Default{}.Unmarshal(data, out) }); n > 2 {
+		t.Errorf("got %v allocations, want one for each string", n)
 	}
 }

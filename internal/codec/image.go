@@ -2,93 +2,203 @@ package codec
 
 import (
 	"bytes"
-	"encoding/json"
-	"hash/crc64"
+	"errors"
 	"io"
 	"reflect"
 )
 
-// MarshalCommand encodes a command. Unlike Default.Marshal, it rejects a value that would arrive
-// changed, and marks zeros with a meaning, so that a program without their fields rejects them.
-func MarshalCommand(v any) ([]byte, error) { return Default{}.Marshal(v) }
-
-// UnmarshalProposed decodes a command that is not in the log yet, and is stricter than
-// Default.Unmarshal, which must accept all stored commands.
-func UnmarshalProposed(data []byte, v any) error { return Default{}.Unmarshal(data, v) }
-
-// UnmarshalLenient skips unknown fields.
-func UnmarshalLenient(data []byte, v any) error {
-	if message(v) != nil {
-		return Default{}.Unmarshal(data, v)
-	}
-	return json.Unmarshal(data, v)
-}
-
-// Warnings returns the risks of a type.
-func Warnings[T any](role string) []string { return nil }
-
-// An Image is a state at one moment.
+// An Image is a state at one moment. Its methods may be called concurrently, until Release.
 type Image struct {
+	plan   *plan
+	pieces []piece
+	// hasOwnBytes is set if a method has encoded a part. The encoder has read each of those back.
+	hasOwnBytes bool
+}
+
+// A piece is a part of an encoding, or a collection that is still to be encoded.
+type piece struct {
 	data []byte
-	t    reflect.Type
+	*frozen
 }
 
-// Capture returns an image of the state that a pointer refers to.
+// A frozen is a collection that does not change until its release.
+type frozen struct {
+	Collection
+	release func()
+	plan    *plan
+	path    string
+	isField bool
+}
+
+func (e *encoder) freeze(p *plan, c Collection) *frozen {
+	f := &frozen{plan: p, path: e.path(), isField: e.isAtField()}
+	f.Collection, f.release = c.Freeze()
+	return f
+}
+
+// encode writes the entries.
+func (f *frozen) encode(w io.Writer, m mode) error {
+	e := newEncoder(m, f.path)
+	defer e.release()
+	e.sink = w
+	if err := e.entries(f.plan, f.Collection, f.isField); err != nil {
+		return e.wrap("encoding", err)
+	}
+	return e.flush()
+}
+
+// A writerFunc is an io.Writer that writes all or fails.
+type writerFunc func([]byte) error
+
+func (f writerFunc) Write(data []byte) (int, error) {
+	if err := f(data); err != nil {
+		return 0, err
+	}
+	return len(data), nil
+}
+
+// Capture returns an image of a state, which must not change during the call. It only freezes the
+// collections, and encodes the rest.
 func Capture(state any) (*Image, error) {
-	data, err := Default{}.Marshal(state)
-	return &Image{data, reflect.TypeOf(state).Elem()}, err
-}
-
-// WriteTo writes the encoding.
-func (m *Image) WriteTo(w io.Writer) (int64, error) { return bytes.NewReader(m.data).WriteTo(w) }
-
-// Verify reads the encoding back.
-func (m *Image) Verify() error { return Default{}.Unmarshal(m.data, reflect.New(m.t).Interface()) }
-
-// Release frees the image.
-func (m *Image) Release() { m.data = nil }
-
-// Decode reads a state.
-func Decode(r io.Reader, state any, lenient bool) error {
-	data, err := io.ReadAll(r)
+	p, v, err := rootOf(state)
 	if err != nil {
+		return nil, err
+	}
+	m := &Image{plan: p}
+	e := newEncoder(modeState, p.t.String())
+	defer e.release()
+	e.sink = writerFunc(func(data []byte) error {
+		m.pieces = append(m.pieces, piece{data: bytes.Clone(data)})
+		return nil
+	})
+	e.postpone = func(p *plan, c Collection) error {
+		err := e.flush()
+		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c)})
 		return err
 	}
-	if lenient {
-		return UnmarshalLenient(data, state)
+	if err := errors.Join(e.whole(p, v), e.flush()); err != nil {
+		m.Release()
+		return nil, e.wrap("encoding", err)
 	}
-	return Default{}.Unmarshal(data, state)
+	m.hasOwnBytes = e.hasOwnBytes
+	return m, nil
 }
 
-// Hash returns a function that returns the hash of the present state.
-func Hash(state any) (sum func() (uint64, error)) {
-	data, err := Default{}.Marshal(state)
-	return func() (uint64, error) { return crc64.Checksum(data, crc64.MakeTable(crc64.ECMA)), err }
-}
-
-// HashOutside returns a hash of a value.
-func HashOutside(state any) uint64 {
-	sum, _ := Hash(state)()
-	return sum
-}
-
-// Clone returns a deep copy.
-func Clone[T any](v T) (clone T) {
-	data, _ := Default{}.Marshal(&v)
-	_ = Default{}.Unmarshal(data, &clone)
-	return clone
-}
-
-// HasReferences reports whether a plain copy of a T may share mutable memory.
-func HasReferences[T any]() bool {
-	kind := reflect.TypeFor[T]().Kind()
-	return kind > reflect.Complex128 && kind != reflect.String
-}
-
-// Diff returns the path of a difference between the states that a and b point to, or "".
-func Diff(a, b any) (path string) {
-	if reflect.DeepEqual(a, b) {
-		return ""
+// WriteTo writes the encoding, and holds only a small part of each collection at a time.
+func (m *Image) WriteTo(w io.Writer) (written int64, err error) {
+	counter := writerFunc(func(data []byte) error {
+		if len(data) == 0 {
+			return nil
+		}
+		n, err := w.Write(data)
+		written += int64(n)
+		return err
+	})
+	for _, p := range m.pieces {
+		if p.frozen != nil {
+			err = p.encode(counter, modeState)
+		} else {
+			err = counter(p.data)
+		}
+		if err != nil {
+			break
+		}
 	}
-	return reflect.TypeOf(a).Elem().String()
+	return written, err
+}
+
+// Release frees the image. Another call does nothing.
+func (m *Image) Release() {
+	for _, p := range m.pieces {
+		if p.frozen != nil {
+			p.release()
+		}
+	}
+	m.pieces = nil
+}
+
+// Verify reads the encoding back, and returns an error with the path if it restores another state.
+// It holds the part outside of the collections, and one of their entries at a time.
+func (m *Image) Verify() error {
+	if err := m.verifyOutside(); err != nil {
+		return err
+	}
+	for _, p := range m.pieces {
+		if p.frozen == nil {
+			continue
+		}
+		if err := p.verify(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// outside returns the encoding with empty collections.
+func (m *Image) outside() io.Reader {
+	readers := make([]io.Reader, len(m.pieces))
+	for i, p := range m.pieces {
+		if p.frozen != nil {
+			p.data = []byte("{}")
+		}
+		readers[i] = bytes.NewReader(p.data)
+	}
+	return io.MultiReader(readers...)
+}
+
+// verifyOutside decodes the part outside of the collections. The original has changed since, so it
+// encodes the result again, and compares the encodings without their marks.
+func (m *Image) verifyOutside() error {
+	again := reflect.New(m.plan.t)
+	if err := Decode(m.outside(), again.Interface(), false); err != nil || m.hasOwnBytes {
+		return err
+	}
+	original := scanner{reader: m.outside()}
+	e := newEncoder(modeState, m.plan.t.String())
+	defer e.release()
+	e.flushBytes = 0 // so that the path is that of the difference
+	e.sink = writerFunc(func(data []byte) error {
+		for _, c := range data {
+			if !isSpace(c) && !original.accept(c) {
+				return errDiffers
+			}
+		}
+		return nil
+	})
+	err := e.whole(m.plan, again.Elem())
+	if err == nil && (e.flush() != nil || original.end() != nil) {
+		err = errDiffers
+	}
+	return e.wrap("reading back", err)
+}
+
+// verify encodes and decodes each entry, and compares the result with the original.
+func (f *frozen) verify() (err error) {
+	e, d := newEncoder(modeState, f.path), newDecoder(nil, f.path, stateRules)
+	defer e.release()
+	defer d.release()
+	e.isInMap = true
+	c := differ{trail: trail{root: f.path, depthMax: stateDepthMax}}
+	newKey, newValue := reflect.New(f.plan.key.t).Elem(), reflect.New(f.plan.elem.t).Elem()
+	f.Entries(func(key, value reflect.Value) bool {
+		var text keyText
+		e.buf = e.buf[:0]
+		if text, err = e.keyText(f.plan.key, key); err == nil {
+			err = e.entry(f.plan, text, key, value)
+		}
+		if err = e.wrap("encoding", err); err != nil {
+			return false
+		}
+		d.buf, d.next = e.buf, 0
+		if err = d.wrap("reading back", d.entry(f.plan, newKey, newValue)); err != nil {
+			return false
+		}
+		c.seen = nil // the addresses of an earlier entry may be in use again
+		if err = c.child(step{key: key}, f.plan.key, key, newKey); err == nil {
+			err = c.child(step{key: key}, f.plan.elem, value, newValue)
+		}
+		err = c.wrap("reading back", err)
+		return err == nil
+	})
+	return err
 }

@@ -4,21 +4,177 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-
-	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/reflect/protoreflect"
+	"strconv"
 )
 
-// unmarshalNewer decodes the JSON of a newer program, and reports whether all fields that this
-// program does not know are zero. They have no effect then.
-func unmarshalNewer(data []byte, v any) bool {
-	var before, after any
-	reflect.ValueOf(v).Elem().SetZero()
-	if json.Unmarshal(data, v) != nil || json.Unmarshal(data, &before) != nil {
-		return false
+// content describes a value that was skipped. Without any of these, it is Go's zero value.
+type content uint8
+
+const (
+	hasValue       content = 1 << iota // a value that is not zero, or is marked
+	hasEmptyObject                     // {}, which an older program also writes for a pointer
+	hasSet                             // {} as a member
+)
+
+// unknown skips a field after its name. It returns an error if the field may have a meaning.
+func (d *decoder) unknown(name string) error {
+	if err := d.expect(':'); err != nil {
+		return err
 	}
-	again, err := json.Marshal(v)
-	return err == nil && json.Unmarshal(again, &after) == nil && contains(after, before)
+	found, err := d.skipChild()
+	if err != nil || found&d.rules.rejects == 0 {
+		return err
+	}
+	err = fmt.Errorf("unknown field %.80q: update all members before a client uses a field, and "+
+		"never delete or rename one", name)
+	if !d.isTolerant {
+		return err
+	}
+	if d.tolerated == nil {
+		d.tolerated = err
+	}
+	return nil
+}
+
+// surplus skips an element after the end of an array. Stored commands may have any.
+func (d *decoder) surplus(index int) error {
+	found, err := d.skipChild()
+	if err == nil && d.rules.isState && found&d.rules.rejects != 0 {
+		return fmt.Errorf("element %d is beyond the array: never shorten one", index)
+	}
+	return err
+}
+
+// raw returns the next value as it is.
+func (d *decoder) raw() ([]byte, error) {
+	start := d.hold()
+	_, err := d.skip()
+	return d.held(start), err
+}
+
+// checkJSON returns an error unless data is one value of standard JSON.
+func checkJSON(data []byte) error {
+	d := newDecoder(data, "", proposedRules)
+	defer d.release()
+	if _, err := d.skip(); err != nil {
+		return err
+	}
+	return d.end()
+}
+
+func (d *decoder) skipChild() (found content, err error) {
+	if err := d.push(step{index: -1}); err != nil {
+		return 0, err
+	}
+	if d.isStackFull() {
+		found, err = d.skipOnNewStack()
+	} else {
+		found, err = d.skip()
+	}
+	if d.pop(); d.follows(mark) {
+		found |= hasValue
+	}
+	return found, err
+}
+
+func (d *decoder) skipOnNewStack() (found content, err error) {
+	err = onNewStack(func() (err error) {
+		found, err = d.skip()
+		return err
+	})
+	return found, err
+}
+
+func (d *decoder) skip() (found content, err error) {
+	for d.acceptSign(signStructure) || d.acceptSign(signScalar) || d.acceptSign(signPointer) {
+		found = hasValue
+	}
+	var inner content
+	isZero := true
+	switch d.peek() {
+	case '{':
+		inner, err = d.skipContainer('}')
+	case '[':
+		inner, err = d.skipContainer(']')
+	case 'n':
+		err = d.word("null")
+	case 'f':
+		err = d.word("false")
+	case 't':
+		isZero, err = false, d.word("true")
+	case '"':
+		var text []byte
+		text, err = d.string()
+		isZero = len(text) == 0
+	default:
+		var text []byte
+		if text, err = d.number(); err == nil {
+			f, _ := strconv.ParseFloat(string(text), 64)
+			isZero = f == 0
+		}
+	}
+	if !isZero {
+		found = hasValue
+	}
+	return found | inner, err
+}
+
+func (d *decoder) skipContainer(end byte) (found content, err error) {
+	if d.next++; len(d.steps) >= d.depthMax {
+		return 0, d.tooDeep()
+	}
+	if end == '}' && d.follows(end) {
+		found = hasEmptyObject
+	}
+	for isFirst := true; ; isFirst = false {
+		if more, err := d.more(end, isFirst); !more {
+			return found, err
+		}
+		if end == ']' {
+			found |= hasValue
+		} else if err := d.skipKey(); err != nil {
+			return 0, err
+		}
+		isEmpty := d.peek() == '{' && d.has(1) && d.buf[d.next+1] == '}'
+		inner, err := d.skipChild()
+		if err != nil {
+			return 0, err
+		}
+		if found |= inner; isEmpty {
+			found |= hasSet
+		}
+	}
+}
+
+func (d *decoder) skipKey() (err error) {
+	if d.acceptSign(signStructure) {
+		_, err = d.skipChild()
+	} else {
+		_, err = d.string()
+	}
+	if err != nil {
+		return err
+	}
+	return d.expect(':')
+}
+
+// computed decodes the structure of a type that can only marshal itself. Its method may add fields
+// that are computed from the others. They are not unknown if the decoded value has them again.
+func (d *decoder) computed(p *plan, v reflect.Value) error {
+	start := d.hold()
+	d.isTolerant = true
+	err := d.structure(p, v)
+	data, unknown := d.held(start), d.tolerated
+	if d.isTolerant, d.tolerated = false, nil; err != nil || unknown == nil {
+		return err
+	}
+	var before, after any
+	again, err := appendOwn(nil, p, v, false)
+	if err != nil || json.Unmarshal(data, &before) != nil || json.Unmarshal(again, &after) != nil ||
+		!contains(after, before) {
+		return unknown
+	}
+	return nil
 }
 
 // contains reports whether JSON has all values of another one, except zeros.
@@ -42,33 +198,4 @@ func contains(all, some any) bool {
 		return true
 	}
 	return all != nil || some == nil || reflect.ValueOf(some).IsZero()
-}
-
-// checkFields returns an error if a message, or one within it, has an unknown field.
-func checkFields(m protoreflect.Message) (err error) {
-	if unknown := m.GetUnknown(); len(unknown) > 0 {
-		number, _, _ := protowire.ConsumeTag(unknown)
-		return fmt.Errorf("field %d of %s is not known to this program: update all members before "+
-			"a client uses the field, and never delete a field", number, m.Descriptor().FullName())
-	}
-	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
-		switch {
-		case field.IsMap():
-			if field.MapValue().Message() != nil {
-				value.Map().Range(func(_ protoreflect.MapKey, value protoreflect.Value) bool {
-					err = checkFields(value.Message())
-					return err == nil
-				})
-			}
-		case field.Message() == nil:
-		case field.IsList():
-			for i := 0; i < value.List().Len() && err == nil; i++ {
-				err = checkFields(value.List().Get(i).Message())
-			}
-		default:
-			err = checkFields(value.Message())
-		}
-		return err == nil
-	})
-	return err
 }

@@ -1,0 +1,189 @@
+package codec
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// Clone returns a deep copy, also of unexported fields. Pointers and maps that are the same in v
+// are the same in the copy. It shares functions, channels, errors and the keys of maps.
+func Clone[T any](v T) T {
+	if !HasReferences[T]() {
+		return v
+	}
+	clone := new(T)
+	*clone = v
+	var c cloner
+	c.detach(reflect.ValueOf(clone).Elem(), 1)
+	return *clone
+}
+
+// HasReferences reports whether a plain copy of a T shares mutable memory with the original.
+func HasReferences[T any]() bool {
+	t := reflect.TypeFor[T]()
+	return !isScalar(t.Kind()) && layoutOf(t).hasReferences
+}
+
+// A layout is what a cloner knows about a type.
+type layout struct {
+	hasReferences bool
+	form          form
+	fields        []int // of a struct: those with references
+}
+
+var layouts sync.Map // reflect.Type to *layout
+
+func layoutOf(t reflect.Type) *layout {
+	if l, ok := layouts.Load(t); ok {
+		return l.(*layout)
+	}
+	l := &layout{form: formOf(t)}
+	switch kind := t.Kind(); {
+	case isImmutable(t):
+	case kind == reflect.Struct:
+		for i := range t.NumField() {
+			if layoutOf(t.Field(i).Type).hasReferences {
+				l.hasReferences, l.fields = true, append(l.fields, i)
+			}
+		}
+	case kind == reflect.Array:
+		l.hasReferences = t.Len() > 0 && layoutOf(t.Elem()).hasReferences
+	default:
+		l.hasReferences = slices.Contains(
+			[]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface}, kind)
+	}
+	layouts.Store(t, l)
+	return l
+}
+
+// isImmutable reports whether a type only refers to memory that never changes, and whose address
+// may have a meaning.
+func isImmutable(t reflect.Type) bool {
+	switch t {
+	case reflect.TypeFor[time.Time](), reflect.TypeFor[*time.Location](), reflect.TypeFor[error](),
+		reflect.TypeFor[reflect.Type]():
+		return true
+	}
+	return t.PkgPath() == "unique" || t.PkgPath() == "weak"
+}
+
+// A cloner replaces the references in a plain copy.
+type cloner struct {
+	// The first copy needs no map, and most values have only one pointer.
+	first     reference
+	firstCopy reflect.Value
+	copies    map[reference]reflect.Value
+}
+
+func (c *cloner) detach(v reflect.Value, depth int) {
+	l := layoutOf(v.Type())
+	switch {
+	case !l.hasReferences:
+	case depth%stackDepthMax == 0:
+		c.detachOnNewStack(v, depth+1)
+	case l.form == formCollection:
+		slotOf(v).detach()
+	case l.form == formMessage:
+		cloneMessage(v, addressable(v))
+	case v.Kind() == reflect.Struct:
+		for _, i := range l.fields {
+			c.detach(fieldOf(v, i), depth+1)
+		}
+	case v.Kind() == reflect.Array:
+		c.detachElements(v, depth+1)
+	case v.IsNil():
+	case v.Kind() == reflect.Interface:
+		inner := addressable(v.Elem())
+		c.detach(inner, depth+1)
+		v.Set(inner)
+	default:
+		c.detachReference(v, depth+1)
+	}
+}
+
+func (c *cloner) detachOnNewStack(v reflect.Value, depth int) {
+	err := onNewStack(func() error {
+		c.detach(v, depth)
+		return nil
+	})
+	if err != nil {
+		panic(err)
+	}
+}
+
+func (c *cloner) detachElements(v reflect.Value, depth int) {
+	for i := range v.Len() {
+		c.detach(v.Index(i), depth)
+	}
+}
+
+func (c *cloner) detachReference(v reflect.Value, depth int) {
+	t, r := v.Type(), referenceOf(v)
+	elem := layoutOf(t.Elem())
+	if copied, ok := c.copies[r]; ok {
+		v.Set(copied)
+		return
+	}
+	switch {
+	case r == c.first:
+		v.Set(c.firstCopy)
+	case v.Kind() == reflect.Slice:
+		copied := reflect.MakeSlice(t, v.Len(), v.Len())
+		reflect.Copy(copied, v)
+		if v.Set(copied); elem.hasReferences { // otherwise it cannot be a part of a cycle
+			c.record(r, copied)
+			c.detachElements(copied, depth)
+		}
+	case v.Kind() == reflect.Map:
+		copied := reflect.MakeMapWithSize(t, v.Len())
+		c.record(r, copied)
+		key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+		for iter := v.MapRange(); iter.Next(); {
+			key.SetIterKey(iter)
+			value.SetIterValue(iter)
+			c.detach(value, depth)
+			copied.SetMapIndex(key, value)
+		}
+		v.Set(copied)
+	default:
+		copied := reflect.New(t.Elem())
+		if c.record(r, copied); elem.form == formMessage {
+			cloneMessage(copied.Elem(), v.Elem())
+		} else {
+			copied.Elem().Set(v.Elem())
+			c.detach(copied.Elem(), depth)
+		}
+		v.Set(copied)
+	}
+}
+
+func (c *cloner) record(r reference, copied reflect.Value) {
+	switch {
+	case c.first.t == nil:
+		c.first, c.firstCopy = r, copied
+	case c.copies == nil:
+		c.copies = map[reference]reflect.Value{r: copied}
+	default:
+		c.copies[r] = copied
+	}
+}
+
+// cloneMessage copies through protobuf, because readers of a message write to its hidden fields.
+func cloneMessage(to, from reflect.Value) {
+	var blanks []string
+	var err error
+	if p := planOf(from.Type()); p.hasContainers || p.isRecursive {
+		blanks, err = blanksOf(from)
+	}
+	if err != nil { // it has a cycle or is too deep, and no encoding
+		to.Set(from)
+		return
+	}
+	to.SetZero()
+	proto.Merge(messageOf(to), messageOf(from))
+	_ = restoreBlanks(to, blanks) // the same walk has just succeeded
+}

@@ -1,0 +1,355 @@
+package codec
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// rules are what a decoder accepts.
+type rules struct {
+	depthMax   int
+	isExtended bool    // it accepts extended forms
+	isState    bool    // the input was written from a state
+	rejects    content // in an unknown field
+}
+
+var (
+	proposedRules = rules{depthMax: commandDepthMax, rejects: hasValue | hasSet | hasEmptyObject}
+	storedRules   = rules{depthMax: commandDepthMax, isExtended: true, rejects: hasValue}
+	lenientRules  = rules{depthMax: stateDepthMax, isExtended: true}
+	stateRules    = rules{
+		depthMax: stateDepthMax, isExtended: true, isState: true, rejects: hasValue | hasSet,
+	}
+)
+
+// A decoder sets values from its input.
+type decoder struct {
+	scanner
+	trail
+	rules rules
+
+	isTolerant bool  // unknown fields do not end the decoding
+	tolerated  error // the first of them
+}
+
+var decoders = sync.Pool{New: func() any { return new(decoder) }}
+
+func newDecoder(data []byte, root string, r rules) *decoder {
+	d := decoders.Get().(*decoder)
+	d.buf, d.rules = data, r
+	d.start(root, r.depthMax)
+	return d
+}
+
+func (d *decoder) release() {
+	if cap(d.unescaped) > chunkBytes || len(d.steps) > 0 {
+		return
+	}
+	d.start("", 0)
+	*d = decoder{trail: d.trail, scanner: scanner{unescaped: d.unescaped}}
+	decoders.Put(d)
+}
+
+// whole decodes all of the input.
+func (d *decoder) whole(p *plan, v reflect.Value) error {
+	if err := d.value(p, v); err != nil {
+		return err
+	}
+	return d.end()
+}
+
+func (d *decoder) acceptSign(sign byte) bool { return d.rules.isExtended && d.accept(sign) }
+
+// open consumes the start of an object or an array.
+func (d *decoder) open(c byte, p *plan) error {
+	if !d.accept(c) {
+		return d.unexpected(fmt.Sprintf("%q for %v", c, p.t))
+	}
+	if len(d.steps) >= d.depthMax {
+		return d.tooDeep()
+	}
+	return nil
+}
+
+// child decodes a value within the present one.
+func (d *decoder) child(s step, p *plan, v reflect.Value) error {
+	err := d.push(s)
+	switch {
+	case err != nil:
+	case d.isStackFull():
+		err = onNewStack(func() error { return d.value(p, v) })
+	default:
+		err = d.value(p, v)
+	}
+	if err == nil {
+		d.pop()
+	}
+	return err
+}
+
+func (d *decoder) value(p *plan, v reflect.Value) error {
+	switch next := d.peek(); {
+	case p.kind == reflect.Pointer:
+		return d.pointer(p, v)
+	case next == signStructure && d.acceptSign(next):
+		return d.rescued(p, v)
+	case p.form == formTime && next == '"':
+		text, err := d.string()
+		if err != nil {
+			return err
+		}
+		return d.setTime(v, text)
+	case p.isOwn:
+		return d.own(p, v)
+	}
+	return d.structure(p, v)
+}
+
+func (d *decoder) pointer(p *plan, v reflect.Value) error {
+	if !d.acceptSign(signPointer) && d.peek() == 'n' {
+		return d.null(p, v)
+	}
+	if p.elem.kind == reflect.Pointer && p.isRecursive { // it could be an endless chain
+		return d.child(step{index: -1}, p.elem, allocated(v))
+	}
+	return d.value(p.elem, allocated(v))
+}
+
+// null sets a value to nil, if it has one.
+func (d *decoder) null(p *plan, v reflect.Value) error {
+	switch p.kind {
+	case reflect.Pointer, reflect.Map, reflect.Slice, reflect.Interface:
+		v.SetZero()
+	}
+	if p.form == formCollection {
+		v.SetZero()
+	}
+	return d.word("null")
+}
+
+// structure decodes a value without the methods of its type.
+func (d *decoder) structure(p *plan, v reflect.Value) error {
+	switch next := d.peek(); {
+	case next == 'n':
+		return d.null(p, v)
+	case p.form == formCollection || p.kind == reflect.Map:
+		return d.entries(p, v)
+	case p.form == formMessage:
+		return d.message(v)
+	case p.kind == reflect.Struct:
+		return d.object(p, p.fields, v)
+	case p.kind == reflect.Slice && p.elem.kind == reflect.Uint8 && next == '"':
+		data, err := d.bytes()
+		v.SetBytes(data)
+		return err
+	case p.kind == reflect.Slice || p.kind == reflect.Array:
+		return d.array(p, v)
+	case p.kind == reflect.Interface:
+		data, err := d.raw()
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(data, v.Addr().Interface())
+	case next == signScalar && d.acceptSign(next):
+		return d.extendedScalar(p, v)
+	}
+	return d.scalar(p, v)
+}
+
+func (d *decoder) scalar(p *plan, v reflect.Value) error {
+	switch next := d.peek(); {
+	case p.kind == reflect.Bool:
+		v.SetBool(next == 't')
+		return d.word(strconv.FormatBool(next == 't'))
+	case p.kind == reflect.String && (p.form != formNumber || next == '"'):
+		text, err := d.string()
+		if err == nil && p.form == formNumber && !isNumber(text) {
+			return fmt.Errorf("%.40q is not a number", text)
+		}
+		v.SetString(string(text))
+		return err
+	}
+	text, err := d.number()
+	if err != nil {
+		return err
+	}
+	return setNumber(v, text)
+}
+
+func (d *decoder) extendedScalar(p *plan, v reflect.Value) error {
+	if p.kind == reflect.String {
+		data, err := d.bytes()
+		v.SetString(string(data))
+		return err
+	}
+	text, err := d.string()
+	if err != nil {
+		return err
+	}
+	return setNumber(v, text)
+}
+
+func (d *decoder) bytes() ([]byte, error) {
+	text, err := d.string()
+	if err != nil {
+		return nil, err
+	}
+	return base64.StdEncoding.AppendDecode([]byte{}, text)
+}
+
+func setNumber(v reflect.Value, text []byte) error {
+	switch {
+	case v.CanInt():
+		if n, err := strconv.ParseInt(string(text), 10, 64); err == nil && !v.OverflowInt(n) {
+			v.SetInt(n)
+			return nil
+		}
+	case v.CanUint():
+		if n, err := strconv.ParseUint(string(text), 10, 64); err == nil && !v.OverflowUint(n) {
+			v.SetUint(n)
+			return nil
+		}
+	case v.CanFloat():
+		if f, err := strconv.ParseFloat(string(text), v.Type().Bits()); err == nil {
+			v.SetFloat(f)
+			return nil
+		}
+	case v.Kind() == reflect.String: // a json.Number
+		v.SetString(string(text))
+		return nil
+	}
+	return fmt.Errorf("%.40q is not a value of %v", text, v.Type())
+}
+
+func (d *decoder) array(p *plan, v reflect.Value) error {
+	if err := d.open('[', p); err != nil {
+		return err
+	}
+	for n := 0; ; n++ {
+		more, err := d.more(']', n == 0)
+		if !more {
+			truncate(v, n)
+			return err
+		}
+		if p.kind == reflect.Slice && n == v.Len() {
+			v.Grow(1)
+			v.SetLen(n + 1)
+		}
+		if n < v.Len() {
+			err = d.child(step{index: n}, p.elem, v.Index(n))
+		} else {
+			err = d.surplus(n)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// truncate removes the elements of a slice after the first n, or zeroes those of an array.
+func truncate(v reflect.Value, n int) {
+	switch {
+	case v.Kind() == reflect.Array:
+		for i := n; i < v.Len(); i++ {
+			v.Index(i).SetZero()
+		}
+	case n == 0:
+		v.Set(reflect.MakeSlice(v.Type(), 0, 0))
+	default:
+		v.SetLen(n)
+	}
+}
+
+func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
+	if err := d.open('{', p); err != nil {
+		return err
+	}
+	for isFirst, i := true, -1; ; isFirst = false {
+		if more, err := d.more('}', isFirst); !more {
+			return err
+		}
+		name, err := d.string()
+		if err != nil {
+			return err
+		}
+		if i = lookUp(fields, name, i+1); i < 0 {
+			err = d.unknown(string(name))
+		} else {
+			err = d.field(&fields[i], v)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// lookUp returns the index of the field with a name, or else with that name in another case, or -1.
+// It starts at the likely index.
+func lookUp(fields []field, name []byte, likely int) int {
+	for n := range fields {
+		i := likely + n
+		if i >= len(fields) {
+			i -= len(fields)
+		}
+		if fields[i].name == string(name) {
+			return i
+		}
+	}
+	for i := range fields {
+		if strings.EqualFold(fields[i].name, string(name)) {
+			return i
+		}
+	}
+	return -1
+}
+
+func (d *decoder) field(f *field, outer reflect.Value) error {
+	if err := d.expect(':'); err != nil {
+		return err
+	}
+	s, v := step{name: f.goName}, create(outer, f.index)
+	if !f.isQuoted || d.peek() != '"' {
+		return d.child(s, f.plan, v)
+	}
+	if err := d.push(s); err != nil {
+		return err
+	}
+	if err := d.quoted(f.plan, v); err != nil {
+		return err
+	}
+	d.pop()
+	return nil
+}
+
+// quoted decodes the string of a field with the option string.
+func (d *decoder) quoted(p *plan, v reflect.Value) error {
+	text, err := d.string()
+	if err != nil {
+		return err
+	}
+	target := p
+	if p.kind == reflect.Pointer {
+		target = p.elem
+	}
+	isNumeric := len(text) > 0 && (isDigit(text[0]) || text[0] == '-')
+	isString := target.kind == reflect.String && target.form != formNumber
+	if isNumeric && !isString && !target.unmarshals() {
+		return setNumber(allocated(v), text) // also with leading zeros
+	}
+	if err = decodeJSON(text, p, v, d.rules); err != nil && target.isOwn {
+		return decodeJSON(appendString(nil, string(text)), p, v, d.rules) // the type's own string
+	}
+	return err
+}
+
+// decodeJSON decodes a part that is at hand.
+func decodeJSON(data []byte, p *plan, v reflect.Value, r rules) error {
+	d := newDecoder(data, "", r)
+	defer d.release()
+	return d.whole(p, v)
+}

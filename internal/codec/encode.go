@@ -1,0 +1,334 @@
+package codec
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"reflect"
+	"strconv"
+	"sync"
+	"unicode/utf8"
+)
+
+// A mode is the purpose of an encoding.
+type mode uint8
+
+const (
+	// modePlain writes the bytes of encoding/json, and fails where that would replace a character.
+	modePlain mode = iota
+	// modeCommand also marks zeros with a meaning, and fails on a value that cannot be read back.
+	modeCommand
+	// modeState loses nothing, and uses extended forms where necessary.
+	modeState
+	// modeHash is never decoded. It leaves out what may differ between two healthy members.
+	modeHash
+)
+
+// chunkBytes is the size of the pieces in which a stream is written and read.
+const chunkBytes = 64 << 10
+
+var errInvalidUTF8 = errors.New("the string is not valid UTF-8: use []byte")
+
+// An encoder appends values to its buffer.
+type encoder struct {
+	trail
+	mode mode
+	buf  []byte
+
+	sink       io.Writer // if not nil, it gets the buffer whenever that has flushBytes
+	flushBytes int
+	flushes    int
+	// postpone, if not nil, is called in place of encoding a collection that has entries.
+	postpone func(*plan, Collection) error
+
+	nonZeros    int  // the values so far that an unknown field must not have
+	isInMap     bool // encoding/json would not have the address of the present value
+	isInRescue  bool // the present value is within the structure of one whose own encoding failed
+	hasOwnBytes bool // a method has written a part, maybe in a random order
+}
+
+var encoders = sync.Pool{New: func() any { return new(encoder) }}
+
+func newEncoder(m mode, root string) *encoder {
+	e := encoders.Get().(*encoder)
+	e.mode, e.flushBytes = m, chunkBytes
+	if e.start(root, stateDepthMax); m == modeCommand {
+		e.depthMax = commandDepthMax
+	}
+	return e
+}
+
+func (e *encoder) release() {
+	if cap(e.buf) > 4*chunkBytes || len(e.steps) > 0 {
+		return
+	}
+	e.start("", 0)
+	*e = encoder{trail: e.trail, buf: e.buf[:0]}
+	encoders.Put(e)
+}
+
+func (e *encoder) flush() error {
+	_, err := e.sink.Write(e.buf)
+	e.buf = e.buf[:0]
+	e.flushes++
+	return err
+}
+
+func (e *encoder) write(s string) { e.buf = append(e.buf, s...) }
+
+// isExtended reports whether the encoder may use extended forms.
+func (e *encoder) isExtended() bool { return e.mode >= modeState }
+
+// child encodes a value within the present one.
+func (e *encoder) child(s step, p *plan, v reflect.Value) error {
+	err := e.push(s)
+	if err == nil && p.isRecursive {
+		err = e.checkCycle(v)
+	}
+	switch {
+	case err != nil:
+	case e.isStackFull():
+		err = onNewStack(func() error { return e.value(p, v) })
+	default:
+		err = e.value(p, v)
+	}
+	if err == nil && e.sink != nil && len(e.buf) >= e.flushBytes {
+		err = e.flush()
+	}
+	if err == nil {
+		e.pop()
+	}
+	return err
+}
+
+func (e *encoder) value(p *plan, v reflect.Value) error {
+	switch {
+	case p.form == formTime:
+		return e.time(v)
+	case p.form == formRaw && e.isExtended():
+		return e.raw(p, v)
+	case p.isOwn:
+		return e.own(p, v)
+	}
+	return e.structure(p, v)
+}
+
+// structure encodes a value without the methods of its type.
+func (e *encoder) structure(p *plan, v reflect.Value) error {
+	if p.form == formCollection {
+		return e.collection(p, slotOf(v).filled())
+	}
+	switch p.kind {
+	case reflect.Struct:
+		if p.form == formMessage {
+			return e.message(p, v)
+		}
+		return e.object(p.fields, v)
+	case reflect.Array:
+		return e.array(p, v)
+	case reflect.Slice, reflect.Map, reflect.Pointer, reflect.Interface:
+		return e.reference(p, v)
+	}
+	if !v.IsZero() {
+		e.nonZeros++
+	}
+	return e.scalar(p, v)
+}
+
+func (e *encoder) scalar(p *plan, v reflect.Value) error {
+	switch {
+	case p.form == formNumber:
+		return e.number(v.String())
+	case p.kind == reflect.String:
+		return e.string(v.String())
+	case p.kind == reflect.Bool:
+		e.buf = strconv.AppendBool(e.buf, v.Bool())
+	case v.CanInt():
+		e.buf = strconv.AppendInt(e.buf, v.Int(), 10)
+	case v.CanUint():
+		e.buf = strconv.AppendUint(e.buf, v.Uint(), 10)
+	case v.CanFloat():
+		return e.float(v.Float(), p.t.Bits())
+	default:
+		return fmt.Errorf("JSON has no values of kind %v", p.kind)
+	}
+	return nil
+}
+
+func (e *encoder) string(s string) error {
+	switch {
+	case utf8.ValidString(s):
+		e.buf = appendString(e.buf, s)
+	case e.isExtended():
+		e.buf = appendBytes(append(e.buf, signScalar), []byte(s))
+	default:
+		return errInvalidUTF8
+	}
+	return nil
+}
+
+func (e *encoder) float(f float64, bits int) error {
+	switch {
+	case !math.IsNaN(f) && !math.IsInf(f, 0):
+		e.buf = appendFloat(e.buf, f, bits)
+	case e.isExtended():
+		e.buf = appendString(append(e.buf, signScalar), fmt.Sprint(f))
+	default:
+		return fmt.Errorf("JSON has no number %v", f)
+	}
+	return nil
+}
+
+// number encodes a json.Number.
+func (e *encoder) number(s string) error {
+	switch {
+	case isNumber(s) || s == "" && e.mode != modeState:
+		e.write(cmp.Or(s, "0"))
+	case e.isExtended():
+		e.buf = appendBytes(append(e.buf, signScalar), []byte(s))
+	default:
+		return fmt.Errorf("%.40q is not a number", s)
+	}
+	return nil
+}
+
+// reference encodes a value that may be nil.
+func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
+	isContainer := p.kind == reflect.Slice || p.kind == reflect.Map
+	if v.IsNil() && (e.mode != modeHash || !isContainer) {
+		e.write("null")
+		return nil
+	}
+	nonZeros, wasInMap := e.nonZeros, e.isInMap
+	e.isInMap = p.kind == reflect.Map || p.kind == reflect.Interface
+	switch {
+	case p.form == formBytes || p.form == formRaw:
+		e.buf = appendBytes(e.buf, v.Bytes())
+		e.nonZeros += min(v.Len(), 1)
+	case p.kind == reflect.Slice:
+		err = e.array(p, v)
+	case p.kind == reflect.Map:
+		err = e.goMap(p, v)
+	case p.kind == reflect.Pointer:
+		err = e.pointer(p, v)
+	default:
+		err = e.child(step{index: -1}, planOf(v.Elem().Type()), addressable(v.Elem()))
+	}
+	// In a command, an empty list may mean "remove all". In a state, it has nothing to lose.
+	if e.isAtField() && (e.mode == modeCommand || !isContainer || v.Len() > 0) {
+		e.markIfZero(nonZeros)
+	}
+	e.isInMap = wasInMap
+	return err
+}
+
+// markIfZero marks the last value if it looks like zero. nonZeros is the count before that value.
+func (e *encoder) markIfZero(nonZeros int) {
+	if e.nonZeros == nonZeros && (e.mode == modeCommand || e.mode == modeState) {
+		e.buf = append(e.buf, mark)
+		e.nonZeros++
+	}
+}
+
+func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
+	start, flushes := len(e.buf), e.flushes
+	if p.elem.kind == reflect.Pointer && p.isRecursive { // it could be an endless chain
+		err = e.child(step{index: -1}, p.elem, v.Elem())
+	} else {
+		err = e.value(p.elem, v.Elem())
+	}
+	if err != nil || e.mode != modeState || e.flushes != flushes {
+		return err
+	}
+	if target := e.buf[start:]; target[0] == signPointer || target[0] == 'n' {
+		e.buf = append(e.buf[:start+1], target...)
+		e.buf[start] = signPointer
+		e.nonZeros++
+	}
+	return nil
+}
+
+func (e *encoder) array(p *plan, v reflect.Value) error {
+	e.write("[")
+	for i := range v.Len() {
+		if e.nonZeros++; i > 0 {
+			e.write(",")
+		}
+		if err := e.child(step{index: i}, p.elem, v.Index(i)); err != nil {
+			return err
+		}
+	}
+	e.write("]")
+	return nil
+}
+
+func (e *encoder) object(fields []field, v reflect.Value) error {
+	separator, wasInMap := "{", e.isInMap
+	for i := range fields {
+		f := &fields[i]
+		value := find(v, f.index)
+		if !value.IsValid() || e.omits(f, value) {
+			continue
+		}
+		e.write(separator)
+		e.write(f.prefix)
+		separator, e.isInMap = ",", wasInMap && !f.isIndirect
+		encode := e.child
+		if f.isQuoted && e.mode != modeHash {
+			encode = e.quoted
+		}
+		if err := encode(step{name: f.goName}, f.plan, value); err != nil {
+			return err
+		}
+	}
+	if e.isInMap = wasInMap; separator == "{" {
+		e.empty()
+	} else {
+		e.write("}")
+	}
+	return nil
+}
+
+// empty writes an object that has no members and is Go's zero value. In a command, a space
+// distinguishes it from the {} of an older program, which may be a pointer.
+func (e *encoder) empty() {
+	if e.mode == modeCommand && e.isAtField() {
+		e.write("{ }")
+	} else {
+		e.write("{}")
+	}
+}
+
+// omits reports whether a field is left out. In a state, only a field that is restored as it is.
+func (e *encoder) omits(f *field, v reflect.Value) bool {
+	switch {
+	case !e.isExtended():
+		return f.isOmitted(v)
+	case e.mode == modeHash || f.isIndirect || f.plan.form == formCollection:
+		return false
+	case f.plan.form == formRaw: // null would be restored as four bytes
+		return v.IsNil()
+	}
+	return f.isOmitted(v) && v.IsZero() && !(v.CanFloat() && math.Signbit(v.Float()))
+}
+
+// quoted encodes a field with the option string.
+func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
+	start, sink, nonZeros := len(e.buf), e.sink, e.nonZeros
+	e.sink = nil
+	err := e.child(s, p, v)
+	if e.sink = sink; p.kind == reflect.Pointer {
+		p = p.elem
+	}
+	if err != nil || e.callsMarshaler(p) {
+		return err
+	}
+	if text := e.buf[start:]; bytes.IndexAny(text[:1], "n!#&") < 0 {
+		e.buf = appendString(e.buf[:start], string(bytes.TrimRight(text, string(mark))))
+		e.nonZeros = nonZeros + 1
+	}
+	return nil
+}

@@ -1,0 +1,64 @@
+package codec
+
+import (
+	"errors"
+	"hash/crc32"
+)
+
+// A digest is two checksums with different polynomials. Processors have instructions for both.
+type digest struct{ ieee, castagnoli uint32 }
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+func (d *digest) Write(data []byte) (int, error) {
+	d.ieee = crc32.Update(d.ieee, crc32.IEEETable, data)
+	d.castagnoli = crc32.Update(d.castagnoli, castagnoli, data)
+	return len(data), nil
+}
+
+func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli) }
+
+// Hash hashes a state, which must not change during the call. It only freezes the collections. sum
+// hashes and releases them: call it exactly once, on any goroutine.
+//
+// The hash is the same in all processes of one program. It does not cover the zones of times, and
+// whether an empty map or slice is nil.
+func Hash(state any) (sum func() (uint64, error)) {
+	var all []*frozen
+	d, err := hashOutside(state, func(e *encoder, p *plan, c Collection) {
+		all = append(all, e.freeze(p, c))
+		e.write("{...}")
+	})
+	return func() (uint64, error) {
+		for _, f := range all {
+			if err == nil {
+				err = f.encode(d, modeHash)
+			}
+			f.release()
+		}
+		return d.sum(), err
+	}
+}
+
+// HashOutside hashes a state without the contents of its collections. If the state cannot be
+// encoded, it hashes the part before the fault.
+func HashOutside(state any) uint64 {
+	d, _ := hashOutside(state, func(e *encoder, _ *plan, _ Collection) { e.empty() })
+	return d.sum()
+}
+
+func hashOutside(state any, found func(*encoder, *plan, Collection)) (*digest, error) {
+	d := new(digest)
+	p, v, err := rootOf(state)
+	if err != nil {
+		return d, err
+	}
+	e := newEncoder(modeHash, p.t.String())
+	defer e.release()
+	e.sink = d
+	e.postpone = func(p *plan, c Collection) error {
+		found(e, p, c)
+		return nil
+	}
+	return d, e.wrap("encoding", errors.Join(e.whole(p, v), e.flush()))
+}

@@ -1,0 +1,242 @@
+package codec
+
+import (
+	"encoding"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// A keyText is a key as the name of a member, or its extended form.
+type keyText struct {
+	text       string
+	isExtended bool
+}
+
+// goMap encodes a map in the order of the texts of its keys.
+func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
+	if v.Len() == 0 {
+		e.write("{}")
+		return nil
+	}
+	type entry struct {
+		keyText
+		index int
+	}
+	keys := reflect.MakeSlice(reflect.SliceOf(p.key.t), v.Len(), v.Len())
+	values := reflect.MakeSlice(reflect.SliceOf(p.elem.t), v.Len(), v.Len())
+	entries := make([]entry, v.Len())
+	for i, iter := 0, v.MapRange(); iter.Next(); i++ {
+		keys.Index(i).SetIterKey(iter)
+		values.Index(i).SetIterValue(iter)
+		entries[i].index = i
+		if entries[i].keyText, err = e.keyText(p.key, keys.Index(i)); err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.text, b.text) })
+	separator := "{"
+	for _, m := range entries {
+		e.write(separator)
+		separator = ","
+		if err := e.entry(p, m.keyText, keys.Index(m.index), values.Index(m.index)); err != nil {
+			return err
+		}
+	}
+	e.write("}")
+	return nil
+}
+
+// collection encodes a collection, which is nil if it is empty.
+func (e *encoder) collection(p *plan, c Collection) error {
+	switch {
+	case c == nil:
+		e.empty()
+		return nil
+	case e.postpone != nil:
+		e.nonZeros++
+		return e.postpone(p, c)
+	}
+	return e.entries(p, c, e.isAtField())
+}
+
+func (e *encoder) entries(p *plan, c Collection, isField bool) (err error) {
+	separator, nonZeros, wasInMap := "{", e.nonZeros, e.isInMap
+	e.isInMap = true
+	c.Entries(func(key, value reflect.Value) bool {
+		e.write(separator)
+		separator = ","
+		var text keyText
+		if text, err = e.keyText(p.key, key); err == nil {
+			err = e.entry(p, text, key, value)
+		}
+		if err != nil {
+			e.keepKeys()
+		}
+		return err == nil
+	})
+	if e.write("}"); isField {
+		e.markIfZero(nonZeros)
+	}
+	e.isInMap = wasInMap
+	return err
+}
+
+// keepKeys copies the keys of a trail, because those of a collection are valid only for a moment.
+func (t *trail) keepKeys() {
+	for i := len(t.steps) - 1; i >= 0 && !t.steps[i].isKept; i-- {
+		if t.steps[i].isKept = true; t.steps[i].key.IsValid() {
+			t.steps[i].key = addressable(t.steps[i].key)
+		}
+	}
+}
+
+func (e *encoder) entry(p *plan, k keyText, key, value reflect.Value) error {
+	if k.isExtended {
+		e.write(k.text)
+	} else {
+		e.buf = appendString(e.buf, k.text)
+	}
+	e.write(":")
+	return e.child(step{key: key}, p.elem, value)
+}
+
+func (e *encoder) keyText(p *plan, key reflect.Value) (keyText, error) {
+	text, err := e.plainKey(p, key)
+	if err == nil && p.isOwn && p.form != formTime && e.readsBack(p) {
+		err = checkKey(p, key, text)
+	}
+	if err == nil && (e.mode != modeHash || !p.isOwn) {
+		return keyText{text: text}, nil
+	}
+	if e.isExtended() {
+		inner := newEncoder(e.mode, "")
+		defer inner.release()
+		inner.buf = append(inner.buf, signStructure)
+		if err = inner.value(p, key); err == nil {
+			return keyText{string(inner.buf), true}, nil
+		}
+	}
+	return keyText{}, errors.Join(e.push(step{key: key}), fmt.Errorf("as a key: %w", err))
+}
+
+func (e *encoder) plainKey(p *plan, key reflect.Value) (text string, err error) {
+	switch {
+	case p.kind == reflect.String:
+		text = key.String()
+	case p.form == formTime:
+		data, err := appendTime(nil, key, e.mode)
+		return string(data), err
+	case p.valueMarshalsText:
+		data, err := marshalText(key)
+		if text = string(data); err != nil {
+			return "", err
+		}
+	case key.CanInt():
+		text = strconv.FormatInt(key.Int(), 10)
+	case key.CanUint():
+		text = strconv.FormatUint(key.Uint(), 10)
+	case key.CanFloat():
+		text = strconv.FormatFloat(key.Float(), 'g', -1, p.t.Bits())
+	default:
+		return "", fmt.Errorf("%v has no text: use strings or integers", p.t)
+	}
+	if !utf8.ValidString(text) {
+		return "", errInvalidUTF8
+	}
+	return text, nil
+}
+
+func marshalText(v reflect.Value) (text []byte, err error) {
+	if v.Kind() == reflect.Pointer && v.IsNil() {
+		return nil, nil
+	}
+	if v.Kind() != reflect.Pointer && v.Kind() != reflect.Interface {
+		v = v.Addr()
+	}
+	err = guarded(func() (err error) {
+		text, err = v.Interface().(encoding.TextMarshaler).MarshalText()
+		return err
+	})
+	return text, err
+}
+
+// checkKey returns an error if a text is decoded as another key.
+func checkKey(p *plan, key reflect.Value, text string) error {
+	d := newDecoder(nil, "", stateRules)
+	defer d.release()
+	again := reflect.New(p.t).Elem()
+	if err := d.setKey(p, again, []byte(text)); err != nil {
+		return notRestored(p, err)
+	}
+	return checkSame(p, key, again, false)
+}
+
+// entries decodes an object into a map or a collection.
+func (d *decoder) entries(p *plan, v reflect.Value) error {
+	if err := d.open('{', p); err != nil {
+		return err
+	}
+	if p.kind == reflect.Map && v.IsNil() {
+		v.Set(reflect.MakeMap(p.t))
+	}
+	var key, value reflect.Value
+	for isFirst := true; ; isFirst = false {
+		if more, err := d.more('}', isFirst); !more {
+			return err
+		}
+		if isFirst {
+			key, value = reflect.New(p.key.t).Elem(), reflect.New(p.elem.t).Elem()
+		}
+		if err := d.entry(p, key, value); err != nil {
+			return err
+		}
+		if p.kind == reflect.Map {
+			v.SetMapIndex(key, value)
+		} else {
+			slotOf(v).created().Insert(key, value)
+		}
+	}
+}
+
+func (d *decoder) entry(p *plan, key, value reflect.Value) error {
+	key.SetZero()
+	value.SetZero()
+	if err := d.key(p.key, key); err != nil {
+		return err
+	}
+	if err := d.expect(':'); err != nil {
+		return err
+	}
+	return d.child(step{key: key}, p.elem, value)
+}
+
+func (d *decoder) key(p *plan, key reflect.Value) error {
+	if d.acceptSign(signStructure) {
+		return d.child(step{index: -1}, p, key)
+	}
+	text, err := d.string()
+	if err != nil {
+		return err
+	}
+	return d.setKey(p, key, text)
+}
+
+func (d *decoder) setKey(p *plan, key reflect.Value, text []byte) error {
+	switch {
+	case p.form == formTime:
+		return d.setTime(key, text)
+	case p.unmarshalsText && p.unmarshalsJSON:
+		return unmarshalJSON(p, key, appendString(nil, string(text)))
+	case p.unmarshalsText:
+		return unmarshalText(p, key, text)
+	case p.kind == reflect.String:
+		key.SetString(string(text))
+		return nil
+	}
+	return setNumber(key, text)
+}

@@ -1,0 +1,144 @@
+package codec
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// messageDepthMax limits the fields, elements and keys on a path within a message. A level of
+// messages has up to three, and protobuf decodes 10,000 levels.
+const messageDepthMax = 3 * commandDepthMax
+
+// An extendedMessage is the extended form of a message.
+type extendedMessage struct {
+	Message []byte
+	// Blanks has the paths of empty maps, which protobuf restores as nil, and of nil messages in
+	// lists and maps, which it restores as empty.
+	Blanks []string
+}
+
+// isMessage reports whether a pointer to a type is a protobuf message, and not by embedding one.
+func isMessage(t reflect.Type) bool { return hasMessage(t) && embeddedMessage(t) == nil }
+
+func hasMessage(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct &&
+		reflect.PointerTo(t).Implements(reflect.TypeFor[proto.Message]())
+}
+
+// embeddedMessage returns the index of the message whose methods a struct inherits, or nil.
+func embeddedMessage(t reflect.Type) []int {
+	if !hasMessage(t) {
+		return nil
+	}
+	for _, f := range reflect.VisibleFields(t) {
+		inner := pointedAt(f.Type)
+		isWrapper := inner.Kind() == reflect.Struct && slices.ContainsFunc(
+			slices.Collect(inner.Fields()),
+			func(f reflect.StructField) bool { return f.Anonymous && hasMessage(pointedAt(f.Type)) })
+		if f.Anonymous && hasMessage(inner) && !isWrapper {
+			return f.Index
+		}
+	}
+	return nil
+}
+
+func messageOf(v reflect.Value) proto.Message { return v.Addr().Interface().(proto.Message) }
+
+// marshalMessage returns a message as protobuf. For a state, it also returns the blanks.
+func marshalMessage(p *plan, v reflect.Value, m mode) (x extendedMessage, err error) {
+	if p.isRecursive || p.hasContainers && m == modeState {
+		if x.Blanks, err = blanksOf(v); err != nil {
+			return x, err
+		}
+	}
+	if m != modeState {
+		x.Blanks = nil
+	}
+	x.Message, err = proto.MarshalOptions{Deterministic: true}.Marshal(messageOf(v))
+	return x, err
+}
+
+func unmarshalMessage(data []byte, v reflect.Value, r rules) error {
+	options, m := proto.UnmarshalOptions{DiscardUnknown: r.rejects == 0}, messageOf(v)
+	if r.isState {
+		options.RecursionLimit = messageDepthMax
+	}
+	if err := options.Unmarshal(data, m); err != nil || options.DiscardUnknown {
+		return err
+	}
+	return checkFields(m.ProtoReflect())
+}
+
+// message encodes a message within JSON.
+func (e *encoder) message(p *plan, v reflect.Value) error {
+	x, err := marshalMessage(p, v, e.mode)
+	if err != nil {
+		return err
+	}
+	if e.nonZeros += min(len(x.Message), 1); x.Blanks != nil {
+		return e.extended(&extendedMessage{x.Message, x.Blanks})
+	}
+	e.buf = appendBytes(e.buf, x.Message)
+	return nil
+}
+
+func (e *encoder) extendedMessage(p *plan, v reflect.Value) error {
+	x, err := marshalMessage(p, v, e.mode)
+	if err != nil {
+		return err
+	}
+	return e.extended(&x)
+}
+
+func (d *decoder) message(v reflect.Value) error {
+	data, err := d.bytes()
+	if err != nil {
+		return err
+	}
+	return unmarshalMessage(data, v, d.rules)
+}
+
+func (d *decoder) extendedMessage(v reflect.Value) error {
+	var x extendedMessage
+	if err := d.extended(&x); err != nil {
+		return err
+	}
+	if err := unmarshalMessage(x.Message, v, d.rules); err != nil {
+		return err
+	}
+	return restoreBlanks(v, x.Blanks)
+}
+
+// checkFields returns an error if a message, or one within it, has an unknown field.
+func checkFields(m protoreflect.Message) (err error) {
+	if unknown := m.GetUnknown(); len(unknown) > 0 {
+		number, _, _ := protowire.ConsumeTag(unknown)
+		return fmt.Errorf("field %d of %s is not known to this program: update all members before "+
+			"a client uses the field, and never delete a field", number, m.Descriptor().FullName())
+	}
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		switch {
+		case field.IsMap():
+			if field.MapValue().Message() != nil {
+				value.Map().Range(func(_ protoreflect.MapKey, value protoreflect.Value) bool {
+					err = checkFields(value.Message())
+					return err == nil
+				})
+			}
+		case field.Message() == nil:
+		case field.IsList():
+			for i := 0; i < value.List().Len() && err == nil; i++ {
+				err = checkFields(value.List().Get(i).Message())
+			}
+		default:
+			err = checkFields(value.Message())
+		}
+		return err == nil
+	})
+	return err
+}

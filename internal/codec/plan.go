@@ -1,0 +1,247 @@
+package codec
+
+import (
+	"encoding"
+	"encoding/json"
+	"math/big"
+	"reflect"
+	"sync"
+	"time"
+)
+
+// A form selects the code for a type.
+type form uint8
+
+const (
+	formKind form = iota // the reflect.Kind selects it
+	formBytes
+	formNumber
+	formRaw
+	formTime
+	formBigFloat
+	formMessage
+	formCollection
+)
+
+// A plan describes how values of a type are encoded. It does not change after planOf returns it.
+type plan struct {
+	t    reflect.Type
+	kind reflect.Kind
+	form form
+	methods
+
+	key, elem *plan
+	fields    []field // of a struct, as in JSON
+	parts     []field // of a struct, by their Go names and without flattening
+
+	// isOwn is set if the JSON of a value may differ from its structure: the type has methods for
+	// that, or it flattens a struct that has them.
+	isOwn bool
+	// isOpen is set if the structure has the whole value, so that it can replace the own encoding.
+	isOpen        bool
+	isRecursive   bool // a value may be arbitrarily deep
+	hasTimes      bool
+	hasContainers bool // it may have a map, or a slice of pointers
+	// message is the path of fields to the protobuf message that a struct embeds.
+	message []int
+}
+
+// methods records the methods of a pointer to a type.
+type methods struct {
+	marshalsJSON, marshalsText     bool
+	unmarshalsJSON, unmarshalsText bool
+	// The type itself has these, so encoding/json also calls them on values in a map.
+	valueMarshalsJSON, valueMarshalsText bool
+}
+
+func (m methods) marshals() bool   { return m.marshalsJSON || m.marshalsText }
+func (m methods) unmarshals() bool { return m.unmarshalsJSON || m.unmarshalsText }
+
+var plans sync.Map // reflect.Type to *plan
+
+func planOf(t reflect.Type) *plan {
+	if p, ok := plans.Load(t); ok {
+		return p.(*plan)
+	}
+	made := planner{}
+	p := made.plan(t)
+	for t, p := range made {
+		plans.LoadOrStore(t, p)
+	}
+	return p
+}
+
+// A planner holds the plans that are not complete yet.
+type planner map[reflect.Type]*plan
+
+func (made planner) plan(t reflect.Type) *plan {
+	if p, ok := plans.Load(t); ok {
+		return p.(*plan)
+	}
+	if p := made[t]; p != nil {
+		return p
+	}
+	p := &plan{t: t, kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
+	made[t] = p
+	p.isOwn = p.marshals() || p.unmarshals()
+	p.isOpen = isOpen(t, map[reflect.Type]bool{})
+	p.isRecursive = isRecursive(t, map[reflect.Type]bool{})
+	p.hasTimes = reaches(t, func(t reflect.Type) bool {
+		return formOf(t) == formTime || t.Kind() == reflect.Interface
+	})
+	p.hasContainers = reaches(t, func(t reflect.Type) bool {
+		return t.Kind() == reflect.Map || t.Kind() == reflect.Interface ||
+			t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Pointer
+	})
+	switch {
+	case p.form == formCollection || p.kind == reflect.Map:
+		types := within(t)
+		p.key, p.elem = made.plan(types[0]), made.plan(types[1])
+	case p.kind == reflect.Pointer || p.kind == reflect.Slice || p.kind == reflect.Array:
+		p.elem = made.plan(t.Elem())
+	case p.kind == reflect.Struct && p.form == formKind:
+		p.message = embeddedMessage(t)
+		made.planFields(p)
+	}
+	return p
+}
+
+func formOf(t reflect.Type) form {
+	switch t {
+	case reflect.TypeFor[json.Number]():
+		return formNumber
+	case reflect.TypeFor[json.RawMessage]():
+		return formRaw
+	case reflect.TypeFor[time.Time]():
+		return formTime
+	case reflect.TypeFor[big.Float]():
+		return formBigFloat
+	}
+	switch {
+	case isCollection(t):
+		return formCollection
+	case isMessage(t):
+		return formMessage
+	case t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8 &&
+		!methodsOf(t.Elem()).marshals():
+		return formBytes
+	}
+	return formKind
+}
+
+func methodsOf(t reflect.Type) methods {
+	// The methods of a collection are for other encoders. Some versions of Go give json.Number some.
+	if hasSlot(t) || t == reflect.TypeFor[json.Number]() {
+		return methods{}
+	}
+	p := reflect.PointerTo(t)
+	return methods{
+		marshalsJSON:      p.Implements(reflect.TypeFor[json.Marshaler]()),
+		marshalsText:      p.Implements(reflect.TypeFor[encoding.TextMarshaler]()),
+		unmarshalsJSON:    p.Implements(reflect.TypeFor[json.Unmarshaler]()),
+		unmarshalsText:    p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()),
+		valueMarshalsJSON: t.Implements(reflect.TypeFor[json.Marshaler]()),
+		valueMarshalsText: t.Implements(reflect.TypeFor[encoding.TextMarshaler]()),
+	}
+}
+
+// within returns the types of the values directly within a value. A key comes before its value.
+func within(t reflect.Type) (types []reflect.Type) {
+	switch form, kind := formOf(t), t.Kind(); {
+	case form == formCollection:
+		key, value := slotOf(reflect.New(t).Elem()).types()
+		return []reflect.Type{key, value}
+	case kind == reflect.Map:
+		return []reflect.Type{t.Key(), t.Elem()}
+	case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Array:
+		return []reflect.Type{t.Elem()}
+	case kind == reflect.Struct && (form == formKind || form == formMessage):
+		for f := range t.Fields() {
+			if f.IsExported() || form == formKind {
+				types = append(types, f.Type)
+			}
+		}
+	}
+	return types
+}
+
+// reaches reports whether a type matches, or one at any depth within it.
+func reaches(t reflect.Type, matches func(reflect.Type) bool) bool {
+	seen := map[reflect.Type]bool{}
+	for queue := []reflect.Type{t}; len(queue) > 0; queue = queue[1:] {
+		if t := queue[0]; !seen[t] {
+			if seen[t] = true; matches(t) {
+				return true
+			}
+			queue = append(queue, within(t)...)
+		}
+	}
+	return false
+}
+
+// isRecursive reports whether a type has a cycle or an interface. isActive has the visited types,
+// and is true for those on the path to t.
+func isRecursive(t reflect.Type, isActive map[reflect.Type]bool) bool {
+	if active, isSeen := isActive[t]; isSeen {
+		return active
+	}
+	isActive[t] = true
+	for _, inner := range within(t) {
+		if isRecursive(inner, isActive) {
+			return true
+		}
+	}
+	isActive[t] = false
+	return t.Kind() == reflect.Interface
+}
+
+// isOpen reports whether a type can be restored without its own methods.
+func isOpen(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] {
+		return true
+	}
+	seen[t] = true
+	if form := formOf(t); form != formKind && form != formCollection {
+		return true
+	} else if form == formKind && t.Kind() == reflect.Struct {
+		for f := range t.Fields() {
+			if isHidden(f) || f.Tag.Get("json") == "-" {
+				return false
+			}
+		}
+	}
+	for _, inner := range within(t) {
+		if !isEncodable(inner, seen) {
+			return false
+		}
+	}
+	return !isForeign(t.Kind())
+}
+
+// isEncodable reports whether a type can be restored, with or without its own methods.
+func isEncodable(t reflect.Type, seen map[reflect.Type]bool) bool {
+	return methodsOf(t).unmarshals() || isOpen(t, seen)
+}
+
+// isForeign reports whether JSON cannot restore a kind.
+func isForeign(kind reflect.Kind) bool {
+	switch kind {
+	case reflect.Func, reflect.Chan, reflect.Interface, reflect.Complex64, reflect.Complex128,
+		reflect.UnsafePointer, reflect.Uintptr:
+		return true
+	}
+	return false
+}
+
+func isInteger(kind reflect.Kind) bool { return kind >= reflect.Int && kind <= reflect.Uintptr }
+func isFloat(kind reflect.Kind) bool   { return kind == reflect.Float32 || kind == reflect.Float64 }
+
+// pointerTo returns the address of a value of type T.
+func pointerTo[T any](v reflect.Value) *T { return (*T)(v.Addr().UnsafePointer()) }
+
+// addressable returns a plain copy of a value.
+func addressable(v reflect.Value) reflect.Value {
+	copied := reflect.New(v.Type()).Elem()
+	copied.Set(v)
+	return copied
+}

@@ -1,0 +1,251 @@
+package codec
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// A scanner reads the tokens of JSON from a buffer, which it refills from a reader if it has one.
+// The bytes that a method returns are valid until the next call.
+type scanner struct {
+	buf     []byte
+	next    int // in buf
+	dropped int // the bytes of the input before buf
+
+	reader  io.Reader
+	readErr error
+
+	holds     int // while there are any, the input from heldFrom on stays in buf
+	heldFrom  int
+	unescaped []byte
+}
+
+// fill reads more input, and reports whether there was any. It may move the contents of buf.
+func (s *scanner) fill() bool {
+	if s.reader == nil || s.readErr != nil {
+		return false
+	}
+	used := s.next
+	if s.holds > 0 {
+		used = s.heldFrom - s.dropped
+	}
+	if used > 0 {
+		s.buf = s.buf[:copy(s.buf, s.buf[used:])]
+		s.next, s.dropped = s.next-used, s.dropped+used
+	}
+	if cap(s.buf)-len(s.buf) < chunkBytes/2 {
+		s.buf = slices.Grow(s.buf, max(chunkBytes, len(s.buf)))
+	}
+	for range 100 {
+		n, err := s.reader.Read(s.buf[len(s.buf):cap(s.buf)])
+		if s.buf, s.readErr = s.buf[:len(s.buf)+n], err; n > 0 || err != nil {
+			return n > 0
+		}
+	}
+	s.readErr = io.ErrNoProgress
+	return false
+}
+
+// has reports whether there is a byte at an offset from the next one.
+func (s *scanner) has(offset int) bool {
+	return s.next+offset < len(s.buf) || s.fillTo(offset)
+}
+
+func (s *scanner) fillTo(offset int) bool {
+	for s.fill() {
+		if s.next+offset < len(s.buf) {
+			return true
+		}
+	}
+	return false
+}
+
+// follows reports whether the very next byte is c.
+func (s *scanner) follows(c byte) bool { return s.has(0) && s.buf[s.next] == c }
+
+// peek skips white space, and returns the next byte, or 0 at the end.
+func (s *scanner) peek() byte {
+	for ; s.has(0); s.next++ {
+		if c := s.buf[s.next]; c > ' ' || !isSpace(c) {
+			return c
+		}
+	}
+	return 0
+}
+
+// accept consumes c if it is the next token.
+func (s *scanner) accept(c byte) bool {
+	if s.peek() != c {
+		return false
+	}
+	s.next++
+	return true
+}
+
+func (s *scanner) expect(c byte) error {
+	if !s.accept(c) {
+		return s.unexpected(strconv.QuoteRune(rune(c)))
+	}
+	return nil
+}
+
+// unexpected returns the error for the next byte.
+func (s *scanner) unexpected(want string) error {
+	if !s.has(0) {
+		return s.endError()
+	}
+	return fmt.Errorf("found %q at byte %d, want %s", s.buf[s.next], s.dropped+s.next, want)
+}
+
+func (s *scanner) endError() error {
+	if s.readErr != nil && s.readErr != io.EOF {
+		return s.readErr
+	}
+	return io.ErrUnexpectedEOF
+}
+
+// end returns an error unless only white space is left.
+func (s *scanner) end() error {
+	if s.peek(); s.has(0) {
+		return errors.New("data after the value")
+	}
+	if s.readErr != io.EOF {
+		return s.readErr
+	}
+	return nil
+}
+
+// hold keeps the input from the next token on, and returns its position for held.
+func (s *scanner) hold() (start int) {
+	s.peek()
+	start = s.dropped + s.next
+	if s.holds++; s.holds == 1 {
+		s.heldFrom = start
+	}
+	return start
+}
+
+// held ends a hold, and returns the input since its start.
+func (s *scanner) held(start int) []byte {
+	s.holds--
+	return s.buf[start-s.dropped : s.next]
+}
+
+// more reports whether an object or an array has another element, and consumes the comma or the end.
+func (s *scanner) more(end byte, isFirst bool) (bool, error) {
+	if s.accept(end) {
+		return false, nil
+	}
+	if isFirst || s.accept(',') {
+		return true, nil
+	}
+	return false, s.unexpected(fmt.Sprintf("',' or %q", end))
+}
+
+// word consumes true, false or null.
+func (s *scanner) word(word string) error {
+	for i := range len(word) {
+		if !s.follows(word[i]) {
+			return s.unexpected(word)
+		}
+		s.next++
+	}
+	return nil
+}
+
+func (s *scanner) number() ([]byte, error) {
+	s.peek()
+	n := 0
+	for ; s.has(n); n++ {
+		if c := s.buf[s.next+n]; !isDigit(c) && c != '-' && c != '+' && c != '.' && c|0x20 != 'e' {
+			break
+		}
+	}
+	text := s.buf[s.next : s.next+n]
+	if !isNumber(text) {
+		return nil, s.unexpected("a number")
+	}
+	s.next += n
+	return text, nil
+}
+
+// isLiteral is true for the bytes that stand for themselves in a string.
+var isLiteral = func() (table [256]bool) {
+	for c := ' '; c < utf8.RuneSelf; c++ {
+		table[c] = c != '"' && c != '\\'
+	}
+	return table
+}()
+
+// string returns the contents of a string.
+func (s *scanner) string() ([]byte, error) {
+	if s.peek() != '"' {
+		return nil, s.unexpected("a string")
+	}
+	hasEscapes, isASCII := false, true
+	for n := 1; s.has(n); {
+		rest := s.buf[s.next:]
+		for n < len(rest) && isLiteral[rest[n]] {
+			n++
+		}
+		switch {
+		case n == len(rest):
+		case rest[n] == '"':
+			s.next += n + 1
+			if !hasEscapes && (isASCII || utf8.Valid(rest[1:n])) {
+				return rest[1:n], nil
+			}
+			return s.unescape(rest[1:n])
+		case rest[n] == '\\':
+			hasEscapes, n = true, n+2
+		case rest[n] < ' ':
+			s.next += n
+			return nil, s.unexpected("an escape sequence")
+		default:
+			isASCII, n = false, n+1
+		}
+	}
+	return nil, s.endError()
+}
+
+// unescape replaces escape sequences. What is not Unicode becomes the replacement character.
+func (s *scanner) unescape(text []byte) ([]byte, error) {
+	s.unescaped = s.unescaped[:0]
+	for len(text) > 0 {
+		r, size := utf8.DecodeRune(text)
+		if r == '\\' {
+			if r, size = escaped(text); size == 0 {
+				return nil, fmt.Errorf("invalid escape sequence at %.6q", text)
+			}
+		}
+		if utf16.IsSurrogate(r) {
+			low, lowSize := escaped(text[size:])
+			if r = utf16.DecodeRune(r, low); r != utf8.RuneError {
+				size += lowSize
+			}
+		}
+		s.unescaped, text = utf8.AppendRune(s.unescaped, r), text[size:]
+	}
+	return s.unescaped, nil
+}
+
+// escaped returns the character of the escape sequence that a text starts with, or a size of 0.
+func escaped(text []byte) (r rune, size int) {
+	if len(text) < 2 || text[0] != '\\' {
+		return 0, 0
+	}
+	if i := slices.Index([]byte(`"\/bfnrt`), text[1]); i >= 0 {
+		return rune("\"\\/\b\f\n\r\t"[i]), 2
+	}
+	if text[1] == 'u' && len(text) >= 6 {
+		if n, err := strconv.ParseUint(string(text[2:6]), 16, 16); err == nil {
+			return rune(n), 6
+		}
+	}
+	return 0, 0
+}

@@ -1,0 +1,201 @@
+package codec
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"reflect"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// localLayout has ten digits after the point. That marks a time of a state in time.Local. An older
+// member ignores the last digit, and chooses time.Local because the offset fits.
+const localLayout = "2006-01-02T15:04:05.000000000" + "0" + "Z07:00"
+
+// fractionEnd is the position after those digits.
+const fractionEnd = len(localLayout) - len("Z07:00")
+
+var errZone = errors.New("RFC 3339 does not have this zone")
+
+// An extendedTime is the extended form of a time.
+type extendedTime struct {
+	Seconds     int64 // since 1970
+	Nanoseconds int
+	Zone        string
+	// Offset is in seconds east of UTC. It is nil for time.Local and a zone of the database.
+	Offset *int `json:",omitempty"`
+}
+
+func (e *encoder) time(v reflect.Value) error {
+	e.nonZeros++
+	t := *pointerTo[time.Time](v)
+	if e.mode == modeHash { // time.Local differs between processes
+		e.buf = append(strconv.AppendInt(e.buf, t.Unix(), 10), '.')
+		e.buf = strconv.AppendInt(e.buf, int64(t.Nanosecond()), 10)
+		return nil
+	}
+	b, err := appendTime(append(e.buf, '"'), v, e.mode)
+	if err == nil {
+		e.buf = append(b, '"')
+		return nil
+	}
+	if e.mode != modeState {
+		return err
+	}
+	x := extendedTime{Seconds: t.Unix(), Nanoseconds: t.Nanosecond(), Zone: t.Location().String()}
+	if _, offset := t.Zone(); t.Location() == time.Local {
+		x.Zone = "Local"
+	} else if isFixed(t) {
+		x.Offset = &offset
+	}
+	return e.extended(&x)
+}
+
+// extended writes the struct that is the extended form of the present value.
+func (e *encoder) extended(form any) error {
+	e.buf = append(e.buf, signStructure)
+	v := reflect.ValueOf(form).Elem()
+	return e.structure(planOf(v.Type()), v)
+}
+
+// isFixed reports whether the zone of a time is one that time.FixedZone returns, or UTC.
+func isFixed(t time.Time) bool {
+	name, _ := t.Zone()
+	start, end := t.ZoneBounds()
+	return start.IsZero() && end.IsZero() && name == t.Location().String()
+}
+
+// appendTime appends a time in RFC 3339. For a state, it fails if that loses the zone.
+func appendTime(b []byte, v reflect.Value, m mode) ([]byte, error) {
+	t := *pointerTo[time.Time](v)
+	plain, err := t.AppendText(b)
+	if err != nil || m != modeState || t.Location() == time.UTC {
+		return plain, err
+	}
+	switch name, offset := t.Zone(); {
+	case offset%60 != 0:
+	case t.Location() == time.Local:
+		b = append(t.AppendFormat(b, localLayout[:fractionEnd-1]), '0')
+		return t.AppendFormat(b, localLayout[fractionEnd:]), nil
+	case name == "" && offset != 0 && isFixed(t):
+		return plain, nil
+	}
+	return nil, errZone
+}
+
+func (d *decoder) setTime(v reflect.Value, text []byte) error {
+	t := pointerTo[time.Time](v)
+	if err := t.UnmarshalText(text); err != nil {
+		return err
+	}
+	isLocal := d.rules.isState && len(text) > fractionEnd && text[len(time.DateTime)] == '.' &&
+		bytes.IndexAny(text[len(time.DateTime):], "Z+-") == fractionEnd-len(time.DateTime)
+	if isLocal {
+		*t = t.Local()
+	} else {
+		*t = inFixedZone(*t)
+	}
+	return nil
+}
+
+// inFixedZone returns a time with the same offset, in a zone that does not depend on the process.
+func inFixedZone(t time.Time) time.Time {
+	_, offset := t.Zone()
+	if offset == 0 {
+		return t.UTC()
+	}
+	return t.In(fixedZone("", offset))
+}
+
+// zones has one location for each name and offset, so that decoded times can be compared with ==,
+// and be keys. It only gets names from the database, and whole minutes.
+var zones sync.Map // the name or the offset, to *time.Location
+
+func fixedZone(name string, offset int) *time.Location {
+	const day = 24 * 60 * 60
+	switch {
+	case name == "UTC" && offset == 0:
+		return time.UTC
+	case name != "" || offset%60 != 0 || offset < -day || offset > day:
+		return time.FixedZone(name, offset)
+	}
+	zone, ok := zones.Load(offset)
+	if !ok {
+		zone, _ = zones.LoadOrStore(offset, time.FixedZone("", offset))
+	}
+	return zone.(*time.Location)
+}
+
+func loadZone(name string) (*time.Location, error) {
+	if zone, ok := zones.Load(name); ok {
+		return zone.(*time.Location), nil
+	}
+	loaded, err := time.LoadLocation(name)
+	if err != nil {
+		return nil, fmt.Errorf(`%w: import _ "time/tzdata"`, err)
+	}
+	if loaded != time.Local {
+		zones.Store(name, loaded)
+	}
+	return loaded, nil
+}
+
+func (d *decoder) extendedTime(v reflect.Value) (err error) {
+	var x extendedTime
+	if err := d.extended(&x); err != nil {
+		return err
+	}
+	var zone *time.Location
+	if x.Offset != nil {
+		zone = fixedZone(x.Zone, *x.Offset)
+	} else if zone, err = loadZone(x.Zone); err != nil {
+		return err
+	}
+	*pointerTo[time.Time](v) = time.Unix(x.Seconds, int64(x.Nanoseconds)).In(zone)
+	return nil
+}
+
+// extended reads the struct that is the extended form of the present value.
+func (d *decoder) extended(form any) error {
+	v := reflect.ValueOf(form).Elem()
+	return d.structure(planOf(v.Type()), v)
+}
+
+// fixZones corrects the times that a method has parsed from data. Package time puts them into
+// time.Local if their offset happens to be that of the process.
+func fixZones(v reflect.Value, data []byte) {
+	if !bytes.ContainsAny(data, "+-") {
+		return
+	}
+	walk(v, func(v reflect.Value) bool {
+		if v.Type() != reflect.TypeFor[time.Time]() {
+			return false
+		}
+		t := pointerTo[time.Time](v)
+		isParsed := t.Location() != time.UTC && (t.Location() == time.Local || isUnnamed(*t)) &&
+			(bytes.Contains(data, t.AppendFormat(nil, "-07:00")) ||
+				bytes.Contains(data, t.AppendFormat(nil, "-0700")))
+		if isParsed {
+			*t = inFixedZone(*t)
+		}
+		return isParsed
+	})
+}
+
+func isUnnamed(t time.Time) bool { return t.Location().String() == "" }
+
+// isSameZone reports whether two times of the same instant behave alike.
+func isSameZone(a, b time.Time) bool {
+	if a.Location() == b.Location() {
+		return true
+	}
+	_, offsetA := a.Zone()
+	_, offsetB := b.Zone()
+	startA, endA := a.ZoneBounds()
+	startB, endB := b.ZoneBounds()
+	isUTC := offsetA == 0 && startA.IsZero() && endA.IsZero()
+	return offsetA == offsetB && startA.Equal(startB) && endA.Equal(endB) &&
+		(isUTC || a.Location().String() == b.Location().String())
+}

@@ -1,0 +1,158 @@
+package codec
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+)
+
+// The limits of nesting.
+const (
+	commandDepthMax = 10_000 // that of encoding/json, with which older members decode
+	stateDepthMax   = 2_000_000
+	stackDepthMax   = 4096 // the levels on the stack of one goroutine
+)
+
+var errCycle = errors.New("the value contains itself: refer to it by an ID instead of a pointer")
+
+// A trail is the path from a root to the present value. After an error, it leads to the fault.
+type trail struct {
+	root     string
+	steps    []step
+	depthMax int
+}
+
+// A step leads to a field, a key or an element. With an index of -1, it only follows a pointer.
+type step struct {
+	name  string
+	key   reflect.Value
+	index int
+
+	isKept bool // key is a copy
+
+	reference reference // zero if the value is none, or was not checked
+	anchor    int       // the earlier step that later ones compare their references with
+}
+
+// A reference identifies the target of a pointer, a map or a slice.
+type reference struct {
+	t       reflect.Type
+	address uintptr
+	length  int
+}
+
+func referenceOf(v reflect.Value) reference {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Map:
+		return reference{v.Type(), v.Pointer(), 0}
+	case reflect.Slice:
+		return reference{v.Type(), v.Pointer(), v.Len()}
+	}
+	return reference{}
+}
+
+// start begins a new path, and keeps the memory of the last one unless that was long.
+func (t *trail) start(root string, depthMax int) {
+	if cap(t.steps) > stackDepthMax {
+		t.steps = nil
+	}
+	t.root, t.steps, t.depthMax = root, t.steps[:0], depthMax
+}
+
+func (t *trail) push(s step) error {
+	if t.steps = append(t.steps, s); len(t.steps) > t.depthMax {
+		return t.tooDeep()
+	}
+	return nil
+}
+
+func (t *trail) pop() {
+	last := len(t.steps) - 1
+	t.steps[last].key = reflect.Value{} // a pooled trail must not hold on to a state
+	t.steps = t.steps[:last]
+}
+
+func (t *trail) tooDeep() error {
+	return fmt.Errorf("nested deeper than %d levels: use a slice or a map", t.depthMax)
+}
+
+// checkCycle records the value of the last step, and returns an error if the trail has passed it
+// before. This is Brent's algorithm: it compares with one earlier step, which moves on whenever the
+// depth has doubled. So it finds a cycle within a few laps, without a set.
+func (t *trail) checkCycle(v reflect.Value) error {
+	depth := len(t.steps) - 1
+	last := &t.steps[depth]
+	if last.reference = referenceOf(v); depth == 0 {
+		return nil
+	}
+	if last.anchor = t.steps[depth-1].anchor; last.reference.t == nil {
+		return nil
+	}
+	if last.reference == t.steps[last.anchor].reference {
+		return errCycle
+	}
+	if depth >= 2*last.anchor {
+		last.anchor = depth
+	}
+	return nil
+}
+
+// isAtField reports whether the present value is a field of a struct.
+func (t *trail) isAtField() bool { return len(t.steps) > 0 && t.steps[len(t.steps)-1].name != "" }
+
+// isStackFull reports whether the caller must continue with onNewStack.
+func (t *trail) isStackFull() bool { return len(t.steps)%stackDepthMax == 0 }
+
+// onNewStack calls f on another goroutine, and waits for it. Go limits each stack, and an overflow
+// ends the process.
+func onNewStack(f func() error) error {
+	done := make(chan error)
+	go func() { done <- guarded(f) }()
+	return <-done
+}
+
+// guarded returns a panic of f as an error.
+func guarded(f func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v", p)
+		}
+	}()
+	return f()
+}
+
+// path returns the trail for a message, without the middle of a long one.
+func (t *trail) path() string {
+	const kept = 12
+	if n := len(t.steps); n > 2*kept {
+		return fmt.Sprintf("%s%s(%d more)%s", t.root, join(t.steps[:kept]), n-2*kept,
+			join(t.steps[n-kept:]))
+	}
+	return t.root + join(t.steps)
+}
+
+// wrap adds the operation and the path to an error that is not nil.
+func (t *trail) wrap(operation string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s %s: %w", operation, t.path(), err)
+}
+
+func join(steps []step) string {
+	var b strings.Builder
+	for _, s := range steps {
+		switch {
+		case s.name != "":
+			b.WriteString("." + s.name)
+		case s.key.Kind() == reflect.String:
+			fmt.Fprintf(&b, "[%q]", s.key.String())
+		case s.key.IsValid():
+			fmt.Fprintf(&b, "[%v]", s.key)
+		case s.index >= 0:
+			fmt.Fprintf(&b, "[%d]", s.index)
+		}
+	}
+	return b.String()
+}

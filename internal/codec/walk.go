@@ -1,0 +1,80 @@
+package codec
+
+import "reflect"
+
+// walk calls visit for a value and for those within it, exported or not, to the depth that JSON can
+// have. It writes only where visit does, which reports whether it has changed its argument.
+func walk(v reflect.Value, visit func(reflect.Value) bool) {
+	w := walker{visit: visit}
+	w.value(v, 0)
+}
+
+type walker struct {
+	visit func(reflect.Value) bool
+	seen  map[reference]bool
+}
+
+// value reports whether the memory of v itself has changed.
+func (w *walker) value(v reflect.Value, depth int) (isChanged bool) {
+	if depth > 2*commandDepthMax || w.isSeen(v) {
+		return false
+	}
+	if isChanged = w.visit(v); isImmutable(v.Type()) {
+		return isChanged
+	}
+	switch v.Kind() {
+	case reflect.Pointer:
+		if !v.IsNil() {
+			w.value(v.Elem(), depth+1)
+		}
+	case reflect.Interface:
+		if !v.IsNil() {
+			if inner := addressable(v.Elem()); w.value(inner, depth+1) {
+				v.Set(inner)
+				return true
+			}
+		}
+	case reflect.Struct:
+		isMessage := isMessage(v.Type())
+		for i := range v.NumField() {
+			if !isMessage || v.Field(i).CanSet() {
+				isChanged = w.value(fieldOf(v, i), depth+1) || isChanged
+			}
+		}
+	case reflect.Array, reflect.Slice:
+		for i := 0; i < v.Len() && v.Type().Elem().Kind() > reflect.Complex128; i++ {
+			isChanged = w.value(v.Index(i), depth+1) || isChanged
+		}
+	case reflect.Map:
+		w.entries(v, depth+1)
+	}
+	return isChanged
+}
+
+func (w *walker) entries(v reflect.Value, depth int) {
+	for _, key := range v.MapKeys() {
+		found := v.MapIndex(key)
+		if !found.IsValid() { // the key is NaN
+			continue
+		}
+		newKey, value := addressable(key), addressable(found)
+		isKeyChanged := w.value(newKey, depth)
+		if w.value(value, depth) || isKeyChanged {
+			v.SetMapIndex(key, reflect.Value{})
+			v.SetMapIndex(newKey, value)
+		}
+	}
+}
+
+// isSeen records a reference, and reports whether it was recorded before.
+func (w *walker) isSeen(v reflect.Value) bool {
+	r := referenceOf(v)
+	if r.t == nil || w.seen[r] {
+		return r.t != nil
+	}
+	if w.seen == nil {
+		w.seen = map[reference]bool{}
+	}
+	w.seen[r] = true
+	return false
+}

@@ -1,0 +1,61 @@
+package codec
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+)
+
+// Warnings returns the risks of a type that Check accepts. role is "state", "command" or "result".
+func Warnings[T any](role string) (warnings []string) {
+	root := planOf(reflect.TypeFor[T]())
+	seen := map[*plan]bool{}
+	var visit func(p *plan, path string)
+	visit = func(p *plan, path string) {
+		if seen[p] {
+			return
+		}
+		seen[p] = true
+		if risk := riskOf(p, role, p == root.asMessage()); risk != "" {
+			warnings = append(warnings, fmt.Sprintf("the %s type %v: %s %s", role, root.t, path, risk))
+		}
+		switch {
+		case p.unmarshals() && p != root.asMessage():
+		case p.key != nil:
+			visit(p.key, path+"[key]")
+			visit(p.elem, path+"[]")
+		case p.elem != nil:
+			visit(p.elem, path)
+		default:
+			for _, f := range p.parts {
+				visit(f.plan, path+"."+f.goName)
+			}
+		}
+	}
+	visit(root, root.t.String())
+	return warnings
+}
+
+func riskOf(p *plan, role string, isWholeMessage bool) string {
+	if isWholeMessage {
+		for f := range p.t.Fields() {
+			isKept := slices.ContainsFunc(p.parts, func(kept field) bool { return kept.name == f.Name })
+			if p.message != nil && !isKept && f.Name != "_" && f.Type.PkgPath() != "sync" {
+				return fmt.Sprintf("loses its field %s, which JSON does not restore", f.Name)
+			}
+		}
+		return ""
+	}
+	switch isState := role == "state"; {
+	case isState && p.isOwn && reaches(p.t, isCollection):
+		return "has its own encoding, so writes wait while a snapshot encodes the Map within it"
+	case !p.marshals() || p.unmarshals():
+		return ""
+	case isState:
+		return "can marshal but not unmarshal itself: older programs cannot read a snapshot in " +
+			"which that loses the value"
+	case role == "command":
+		return "can marshal but not unmarshal itself: a command is rejected if that loses the value"
+	}
+	return "can marshal but not unmarshal itself: the caller may get an error or another value"
+}
