@@ -190,7 +190,7 @@ func TestTimesDoNotDependOnTheProcess(t *testing.T) {
 			t.Errorf("got %v a month after %v", later, at)
 		}
 	}
-	const want = 0x806c725bb8e98006
+	const want uint64 = 0x806c725bb8e98006
 	if got := hashOf(t, &[]time.Time{time.Unix(1e9, 1)}); got != want {
 		t.Errorf("got the hash %#x, want %#x", got, want)
 	}

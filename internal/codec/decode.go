@@ -35,6 +35,8 @@ type decoder struct {
 
 	isTolerant bool  // unknown fields do not end the decoding
 	tolerated  error // the first of them
+
+	shared map[string]reflect.Value // by label
 }
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
@@ -82,14 +84,22 @@ func (d *decoder) child(s step, p *plan, v reflect.Value) error {
 	switch {
 	case err != nil:
 	case d.isStackFull():
-		err = onNewStack(func() error { return d.value(p, v) })
+		err = onNewStack(func() error { return d.element(p, v) })
 	default:
-		err = d.value(p, v)
+		err = d.element(p, v)
 	}
 	if err == nil {
 		d.pop()
 	}
 	return err
+}
+
+// element decodes a value that may have a label.
+func (d *decoder) element(p *plan, v reflect.Value) error {
+	if d.acceptSign(signLabel) {
+		return d.labeled(p, v)
+	}
+	return d.value(p, v)
 }
 
 func (d *decoder) value(p *plan, v reflect.Value) error {

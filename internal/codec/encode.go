@@ -43,6 +43,7 @@ type encoder struct {
 	flushes    int
 	// postpone, if not nil, is called in place of encoding a collection that has entries.
 	postpone func(*plan, Collection) error
+	labels   *labels // nil unless the encoder keeps what is shared
 
 	nonZeros    int  // the values so far that an unknown field must not have
 	isInMap     bool // encoding/json would not have the address of the present value
@@ -87,6 +88,9 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	err := e.push(s)
 	if err == nil && p.isRecursive {
 		err = e.checkCycle(v)
+	}
+	if e.labels != nil && canBeShared(s, p) && !v.IsNil() {
+		e.label(v)
 	}
 	switch {
 	case err != nil:
@@ -326,7 +330,7 @@ func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
 	if err != nil || e.callsMarshaler(p) {
 		return err
 	}
-	if text := e.buf[start:]; bytes.IndexAny(text[:1], "n!#&") < 0 {
+	if text := e.buf[start:]; bytes.IndexAny(text[:1], "n!#&@") < 0 {
 		e.buf = appendString(e.buf[:start], string(bytes.TrimRight(text, string(mark))))
 		e.nonZeros = nonZeros + 1
 	}

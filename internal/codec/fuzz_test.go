@@ -59,6 +59,7 @@ func FuzzDecodeState(f *testing.F) {
 	for _, seed := range []string{
 		`{"Table":{!#"/w==":&null,"a":#"NaN"},"Phases":{!!0:!"a"},"Float":"0.5"}`,
 		`{"Times":[!{"Time":!{"Seconds":1,"Zone":"A","Offset":1}},"2026-01-01T00:00:00+01:00"]}`,
+		`{"Mixture":{"L":[@1:{"S":"a"},@1:{"S":"a"}],"M":@2:{}}}`,
 		`{"Message":"CgFh","Struct":!{"Message":"","Blanks":[".Fields"]},"Mixture":{"R":!null}}`,
 	} {
 		f.Add([]byte(seed))

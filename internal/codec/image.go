@@ -13,6 +13,7 @@ type Image struct {
 	pieces []piece
 	// hasOwnBytes is set if a method has encoded a part. The encoder has read each of those back.
 	hasOwnBytes bool
+	hasLabels   bool
 }
 
 // A piece is a part of an encoding, or a collection that is still to be encoded.
@@ -64,9 +65,20 @@ func Capture(state any) (*Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Image{plan: p}
+	labels := newLabels()
+	m, err := capture(p, v, labels)
+	if err != nil || !labels.endFirstPass() {
+		return m, err
+	}
+	m.Release()
+	return capture(p, v, labels)
+}
+
+func capture(p *plan, v reflect.Value, labels *labels) (*Image, error) {
+	m := &Image{plan: p, hasLabels: len(labels.shared) > 0}
 	e := newEncoder(modeState, p.t.String())
 	defer e.release()
+	e.labels = labels
 	e.sink = writerFunc(func(data []byte) error {
 		m.pieces = append(m.pieces, piece{data: bytes.Clone(data)})
 		return nil
@@ -156,6 +168,12 @@ func (m *Image) verifyOutside() error {
 	original := scanner{reader: m.outside()}
 	e := newEncoder(modeState, m.plan.t.String())
 	defer e.release()
+	if m.hasLabels {
+		var err error
+		if e.labels, err = labelsOf(m.plan, again.Elem()); err != nil {
+			return err
+		}
+	}
 	e.flushBytes = 0 // so that the path is that of the difference
 	e.sink = writerFunc(func(data []byte) error {
 		for _, c := range data {

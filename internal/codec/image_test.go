@@ -224,6 +224,27 @@ func TestStructAroundAMessageKeepsItsFields(t *testing.T) {
 	}
 }
 
+func TestSharedPointersAndMapsStayShared(t *testing.T) {
+	type state struct {
+		Head, Tail *link
+		ByName     map[string]*link
+		A, B       map[int]int
+	}
+	s := state{Head: listOf(2), A: map[int]int{}}
+	s.Tail, s.ByName, s.B = s.Head.Next, map[string]*link{"a": s.Head, "b": {}}, s.A
+	const want = `{"Head":@1:{"Next":@2:{"Next":null}},"Tail":@2:{"Next":null},` +
+		`"ByName":{"a":@1:{"Next":@2:{"Next":null}},"b":{"Next":null}},"A":@3:{},"B":@3:{}}`
+	if got := strings.ReplaceAll(string(snapshot(t, &s)), "\t", ""); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	got := restored(t, &s).(*state)
+	if got.A[1] = 1; got.Tail != got.Head.Next || got.ByName["a"] != got.Head || got.B[1] != 1 {
+		t.Errorf("got %+v", got)
+	}
+	var client struct{ Tail link }
+	must(t, Decode(strings.NewReader(want), &client, true))
+}
+
 func TestOlderMembersReadLocalTimes(t *testing.T) {
 	now := time.Now()
 	var old time.Time

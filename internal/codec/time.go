@@ -56,8 +56,11 @@ func (e *encoder) time(v reflect.Value) error {
 // extended writes the struct that is the extended form of the present value.
 func (e *encoder) extended(form any) error {
 	e.buf = append(e.buf, signStructure)
-	v := reflect.ValueOf(form).Elem()
-	return e.structure(planOf(v.Type()), v)
+	v, labels := reflect.ValueOf(form).Elem(), e.labels
+	e.labels = nil // the pointers of a form are temporary, and their addresses are reused
+	err := e.structure(planOf(v.Type()), v)
+	e.labels = labels
+	return err
 }
 
 // isFixed reports whether the zone of a time is one that time.FixedZone returns, or UTC.

@@ -86,6 +86,11 @@ func (d *decoder) skipOnNewStack() (found content, err error) {
 }
 
 func (d *decoder) skip() (found content, err error) {
+	if d.acceptSign(signLabel) {
+		if _, err := d.label(); err != nil {
+			return 0, err
+		}
+	}
 	for d.acceptSign(signStructure) || d.acceptSign(signScalar) || d.acceptSign(signPointer) {
 		found = hasValue
 	}
