@@ -80,10 +80,14 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 		c.hashed, c.hashedAt = c.applied, c.clock
 		c.feed.work.Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
 	}
-	if c.clock < c.repeatAt {
-		return
+	if c.clock >= c.repeatAt {
+		c.repeatAt = c.clock + int64(c.cfg.ticks(repeatInterval))
+		c.repeat()
 	}
-	c.repeatAt = c.clock + int64(c.cfg.ticks(repeatInterval))
+}
+
+// repeat sends the values that lack an answer, and looks at the differences again.
+func (c *comparisons) repeat() {
 	if n := len(c.states); n > 0 && c.states[n-1].repeats < stateRepeatsMax {
 		c.states[n-1].repeats++
 		c.broadcast(c.states[n-1])
@@ -94,6 +98,11 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 		}
 	}
 	c.resolve(func(d peerValue) bool { return !c.isMember(d.peer, d.incarnation) })
+	for _, d := range c.differences { // a member that has restarted without Skip sends no value
+		if own := c.find(d.Comparison); own != nil && d.Subject == node.SubjectSkipped {
+			c.send(d.peer, own, false)
+		}
+	}
 }
 
 func (c *comparisons) credit() time.Duration {

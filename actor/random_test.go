@@ -62,6 +62,11 @@ type schedule struct {
 	streams  []*randomStream
 	// applied is what any machine has applied, by index.
 	applied map[Index]string
+	// version is that of all members. isDurable: their machines are databases.
+	version   uint32
+	isDurable bool
+	// hasChangedMembers: the member with the wrong clock may have been the only voter.
+	hasChangedMembers bool
 	// floor is the highest index that anybody was told of.
 	floor uint64
 	tally tally
@@ -131,6 +136,7 @@ func (r replayable) Fatal(args ...any) {
 func (s *schedule) draw() {
 	some := func(most int) int { return s.rng.IntN(2) * s.rng.IntN(most+1) }
 	s.steps = 2000 + s.rng.IntN(2000)
+	s.clock.Advance(time.Second) // a clock of zero is that of an older release
 	s.lose, s.repeat, s.reorder = some(150), some(150), 250
 	s.moods = moods{
 		stop: some(6), partition: some(10), change: some(6),
@@ -140,7 +146,14 @@ func (s *schedule) draw() {
 	entries := []int{5, 30, node.Unlimited}[s.rng.IntN(3)]
 	inMemory := []Index{0, 0, 20}[s.rng.IntN(3)]
 	unapplied := []int{0, 0, 100, 1000}[s.rng.IntN(4)]
+	// One clock is far ahead, and all members have a version that the commands need one by one.
+	fast := ID(s.rng.IntN(4))
+	s.version = uint32(s.rng.IntN(2) * 10)
+	s.isDurable = s.rng.IntN(3) == 0
 	s.configure = func(c *Config) {
+		if c.Version = s.version; c.ID == fast {
+			c.wallClock = func() int64 { return int64(s.clock.Now() + fiftyYears) }
+		}
 		c.RetainEntries, c.SnapshotEntries, c.UnappliedBytesMax = retain, entries, unapplied
 	}
 	s.scheduler.Trace = func(self *actor.PID, message any) {
@@ -159,7 +172,15 @@ func (s *schedule) draw() {
 }
 
 func (s *schedule) start(id ID) {
-	pid, err := Spawn(s.system.Root, s.config(id), func() Machine { return s.machine(id) })
+	pid, err := Spawn(s.system.Root, s.config(id), func() Machine {
+		switch {
+		case !s.isDurable:
+			return s.machine(id)
+		case s.machines[id] == nil:
+			s.machine(id)
+		}
+		return &database{journal: s.machines[id]}
+	})
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -170,7 +191,13 @@ func (s *schedule) start(id ID) {
 func (s *schedule) machine(id ID) *journal {
 	j := &journal{}
 	j.onApply = func(c Command) error {
-		text := fmt.Sprintf("%d:%s", c.Term, c.Data)
+		text := fmt.Sprintf("%d:%s, version %d, at %v", c.Term, c.Data, c.Version, c.Time)
+		if needed := s.versionOf(number(c.Data)); c.Version < needed {
+			s.Fatalf("member %d applies %q at %d, which needs version %d", id, text, c.Index, needed)
+		}
+		if c.Time.Year() > 1970 && !s.hasChangedMembers {
+			s.Fatalf("member %d applies %q at %d: one clock has moved the time", id, text, c.Index)
+		}
 		if before, ok := s.applied[c.Index]; ok && before != text {
 			s.Fatalf("member %d applies %q at %d, where %q was applied", id, text, c.Index, before)
 		}
@@ -248,11 +275,19 @@ func (s *schedule) request(id ID, request any) *asked {
 }
 
 func (s *schedule) proposeNext(id ID) {
-	number := binary.BigEndian.AppendUint64(nil, uint64(len(s.commands)+1))
-	s.commands = append(s.commands, s.request(id, &Propose{Command: number}))
+	number := uint64(len(s.commands) + 1)
+	s.commands = append(s.commands, s.request(id, &Propose{
+		Command: binary.BigEndian.AppendUint64(nil, number), Version: new(s.versionOf(number)),
+	}))
+}
+
+// versionOf returns the version that the command with a number needs.
+func (s *schedule) versionOf(number uint64) uint32 {
+	return uint32(min(number/15, uint64(s.version)))
 }
 
 func (s *schedule) change(id ID) {
+	s.hasChangedMembers = true
 	m := uint64(1 + s.rng.IntN(3))
 	request := &ChangeMembers{Change: ChangeMembers_DEMOTE, Id: m}
 	if s.rng.IntN(2) == 0 {

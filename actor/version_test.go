@@ -1,6 +1,11 @@
 package raft
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+
+	"example.com/raftactor/node"
+)
 
 // A voter that is down may still have the old version. A member that joins with it applies nothing.
 func TestCommandsWaitForTheVersionOfAllVoters(t *testing.T) {
@@ -92,4 +97,96 @@ func TestCommandsKeepTheirVersion(t *testing.T) {
 	if f.apply(leader, "old"); early.ended > 0 {
 		t.Errorf("got %v, %v for a command of a newer client", early.result, early.err)
 	}
+}
+
+// restartAll restarts one member after the other with a version.
+func (f *fixture) restartAll(version uint32, machine func() *journal) (leader ID) {
+	f.configure = func(c *Config) { c.Version = version }
+	for _, id := range f.others(0) {
+		f.stop(id)
+		f.spawn(id, machine())
+		leader = f.elect()
+	}
+	return leader
+}
+
+func TestAReleaseCanBeRolledBackUntilACommandNeedsIt(t *testing.T) {
+	f, _ := newGroup(t)
+	machine := func() *journal { return &journal{} }
+	leader := f.restartAll(2, machine)
+	f.expectNoProblem(Problem_UPGRADING)
+	done[*Proposed](f, f.others(leader)[0], &Propose{Version: new(uint32(1))})
+	if s := f.status(leader); s.GroupVersion != 2 || s.GetRequiredVersion() != 1 {
+		t.Fatalf("got the versions %d and %d, want 2 and 1", s.GroupVersion, s.GetRequiredVersion())
+	}
+	f.apply(f.restartAll(1, machine), "old")
+	leader = f.restartAll(2, machine)
+	f.apply(f.others(leader)[0], "new")
+	f.stop(leader)
+	f.configure = func(c *Config) { c.Version = 1 }
+	if _, err := Spawn(f.system.Root, f.config(leader), newJournal); err == nil {
+		t.Error("the old version has started after a command of the new one")
+	}
+}
+
+func TestTheFirstNewCommandNeedsOnlyAMajority(t *testing.T) {
+	f, _ := newGroup(t)
+	f.stop(f.restartAll(1, func() *journal { return &journal{} }))
+	leader := f.elect()
+	f.pass(10)
+	f.apply(leader, "new")
+}
+
+// A follower of an older release holds its commands until the configuration has their version.
+func TestTheVersionRisesAtOnceForAnOlderRelease(t *testing.T) {
+	f, _ := newGroup(t)
+	f.network.fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+		for _, m := range e.Messages {
+			if m, ok := m.(*node.HeartbeatReply); ok {
+				m.RequiresVersion, m.Time = false, 0
+			}
+		}
+		return []*node.PeerEnvelope{e}
+	}
+	leader := f.restartAll(1, func() *journal { return &journal{} })
+	if got := f.status(leader).GetRequiredVersion(); got != 1 {
+		t.Errorf("got version %d, want 1", got)
+	}
+}
+
+func TestACommandHasTheSameVersionEverywhere(t *testing.T) {
+	f, _ := newGroup(t)
+	check := func(command []byte, version uint32) {
+		if string(command) != fmt.Sprint(version) {
+			t.Errorf("got version %d, want %s", version, command)
+		}
+	}
+	machine := func() *journal {
+		return &journal{onApply: func(c Command) error { check(c.Data, c.Version); return nil }}
+	}
+	checkStream := func(id ID, from uint64, want int) {
+		t.Helper()
+		in := f.ask(id, &Subscribe{FromIndex: from})
+		f.settle()
+		commands := 0
+		for _, m := range in.all() {
+			if m, ok := m.(*Applied); ok {
+				check(m.Command, m.Version)
+				commands++
+			}
+		}
+		if commands != want {
+			t.Errorf("got %d commands from index %d, want %d", commands, from, want)
+		}
+	}
+	f.apply(f.restartAll(1, machine), "1")
+	leader := f.restartAll(2, machine)
+	old := done[*Proposed](f, leader, &Propose{Command: []byte("1"), Version: new(uint32(1))})
+	f.apply(leader, "2")
+	done[*Proposed](f, leader, &Propose{Command: []byte("2"), Version: new(uint32(1))})
+	checkStream(leader, 1, 4)
+	done[*SnapshotTaken](f, leader, &TakeSnapshot{})
+	f.apply(f.restartAll(2, machine), "2")
+	checkStream(leader, old.Index, 0)
+	checkStream(leader, old.Index+1, 3)
 }

@@ -230,3 +230,22 @@ func TestNoTwoSessionsHaveOneName(t *testing.T) {
 		names[name] = true
 	}
 }
+
+// Members that lack some results must evict the same sessions as those that have them.
+func TestDroppedDataEvictsNoSession(t *testing.T) {
+	table := &Table{DropsData: true}
+	for id := uint64(1); id <= 4; id++ {
+		table.Open(&Command{CommandID: CommandID{Session: id}, SessionsMax: 4, BytesMax: 1000})
+		command := &CommandID{Session: id, Sequence: 1, Lowest: 1}
+		table.Check(command)
+		table.SetResult(command, Result{Index: 1, Term: 1})
+		table.SetData(command, make([]byte, 300))
+	}
+	for id, want := range map[uint64]int{1: 0, 2: 0, 3: 0, 4: 300} {
+		verdict, r := table.Check(&CommandID{Session: id, Sequence: 1, Lowest: 1})
+		if verdict != Duplicate || len(r.Data) != want || (r.Term == TermLost) != (want == 0) {
+			t.Errorf("session %d: got verdict %d, term %d and %d bytes, want %d bytes",
+				id, verdict, r.Term, len(r.Data), want)
+		}
+	}
+}

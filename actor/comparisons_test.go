@@ -1,0 +1,185 @@
+package raft
+
+import (
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A hashingJournal is a journal with a hash. Its salt stands for a wrong state.
+type hashingJournal struct {
+	*journal
+	salt     string
+	err      error
+	onHash   func()
+	captures int
+}
+
+func (j *hashingJournal) HashState() func() (uint64, error) {
+	if j.captures++; j.onHash != nil {
+		j.onHash()
+	}
+	state, err := fmt.Sprint(texts(j.all()), j.salt), j.err
+	return func() (uint64, error) {
+		h := fnv.New64a()
+		h.Write([]byte(state))
+		return h.Sum64(), err
+	}
+}
+
+// spawnWith starts a member with any machine.
+func (f *fixture) spawnWith(id ID, newMachine func() Machine) {
+	f.Helper()
+	pid, err := Spawn(f.home(id).Root, f.config(id), newMachine)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.pids[id] = pid
+	f.settle()
+}
+
+func (f *fixture) spawnHashing(id ID, salt string) *hashingJournal {
+	j := &hashingJournal{journal: &journal{}, salt: salt}
+	f.spawnWith(id, func() Machine { return j })
+	return j
+}
+
+// problem returns the text of a member's problem of a kind, or "".
+func (f *fixture) problem(id ID, kind Problem_Kind) string {
+	problems := f.status(id).Problems
+	if k := slices.IndexFunc(problems, func(p *Problem) bool { return p.Kind == kind }); k >= 0 {
+		return problems[k].Detail
+	}
+	return ""
+}
+
+func (f *fixture) expectProblem(id ID, kind Problem_Kind, text string) {
+	f.Helper()
+	if got := f.problem(id, kind); !strings.Contains(got, text) {
+		f.Fatalf("member %d: got the problem %q, want %v with %q", id, got, kind, text)
+	}
+}
+
+func (f *fixture) expectNoProblem(kind Problem_Kind) {
+	f.Helper()
+	for _, id := range f.others(0) {
+		if got := f.problem(id, kind); got != "" {
+			f.Fatalf("member %d: got the problem %q, want none", id, got)
+		}
+	}
+}
+
+func newHashingGroup(t *testing.T) (f *fixture, leader ID, machines map[ID]*hashingJournal) {
+	f, machines = newFixture(t, 1, 2, 3), map[ID]*hashingJournal{}
+	f.configure = func(c *Config) { c.checksumEntries = 16 }
+	for id := ID(1); id <= 3; id++ {
+		machines[id] = f.spawnHashing(id, "")
+	}
+	return f, f.elect(), machines
+}
+
+func TestAnotherStateAfterARestartIsReportedUntilItEnds(t *testing.T) {
+	f, leader, _ := newHashingGroup(t)
+	f.apply(leader, "a", "b")
+	f.pass(100)
+	wrong := f.others(leader)[0]
+	f.stop(wrong)
+	f.spawnHashing(wrong, "wrong")
+	f.pass(20)
+	f.expectProblem(leader, Problem_DIVERGED, fmt.Sprintf("member %d has another state", wrong))
+	f.expectProblem(wrong, Problem_DIVERGED, "has another state")
+	f.apply(wrong, "no member has stopped")
+
+	f.stop(wrong)
+	f.spawnHashing(wrong, "")
+	f.pass(20)
+	f.expectNoProblem(Problem_DIVERGED)
+}
+
+func TestALostHashIsSentAgain(t *testing.T) {
+	f, leader, _ := newHashingGroup(t)
+	f.pass(100)
+	wrong, other := f.others(leader)[0], f.others(leader)[1]
+	f.stop(wrong)
+	f.network.cutWay(wrong, other)
+	f.spawnHashing(wrong, "wrong")
+	f.pass(10)
+	f.network.heal()
+	f.pass(30)
+	f.expectProblem(other, Problem_DIVERGED, "has another state")
+}
+
+func TestStatesAreComparedWithoutAPause(t *testing.T) {
+	f, leader, machines := newHashingGroup(t)
+	machines[leader].salt = "wrong"
+	f.until("a difference", func() bool {
+		f.applyMany(leader, 100)
+		return f.problem(leader, Problem_DIVERGED) != ""
+	})
+}
+
+func TestAnIdleGroupHashesNothing(t *testing.T) {
+	f, leader, machines := newHashingGroup(t)
+	f.apply(leader, "a")
+	f.until("a hash of the command", func() bool {
+		before := machines[leader].captures
+		f.pass(400)
+		return machines[leader].captures == before
+	})
+	for _, j := range machines {
+		j.onHash = func() { t.Error("an idle group has captured its state") }
+	}
+	f.pass(400)
+	f.expectNoProblem(Problem_DIVERGED)
+}
+
+func TestASlowHashIsRareAndNotForTheLeader(t *testing.T) {
+	f, leader, machines := newHashingGroup(t)
+	f.pass(100)
+	for _, j := range machines {
+		j.captures, j.onHash = 0, func() { time.Sleep(110 * time.Millisecond) }
+	}
+	for range 20 {
+		f.applyMany(leader, 50)
+		f.pass(10)
+	}
+	for id, j := range machines {
+		if j.captures != 1 {
+			t.Errorf("member %d: got %d captures, want 1", id, j.captures)
+		}
+	}
+	follower := f.others(leader)[0]
+	f.stop(follower)
+	f.spawnHashing(follower, "wrong")
+	f.pass(20)
+	f.expectProblem(follower, Problem_DIVERGED, "has another state")
+	if got := machines[leader].captures; got != 1 {
+		t.Errorf("got %d captures of the leader, want 1", got)
+	}
+}
+
+func TestStatesWithoutAComparableHashDoNotDiffer(t *testing.T) {
+	for name, change := range map[string]func(*fixture, *hashingJournal){
+		"an error": func(_ *fixture, j *hashingJournal) { j.err = errTest },
+		"a panic":  func(_ *fixture, j *hashingJournal) { j.onHash = func() { panic("test") } },
+		"another version": func(f *fixture, _ *hashingJournal) {
+			f.configure = func(c *Config) { c.Version = 1 }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, leader, _ := newHashingGroup(t)
+			id, j := f.others(leader)[0], &hashingJournal{journal: &journal{}, salt: "other"}
+			f.stop(id)
+			change(f, j)
+			f.spawnWith(id, func() Machine { return j })
+			f.pass(100)
+			if j.captures == 0 || !f.isThere(id) {
+				t.Errorf("got %d captures, and running: %t", j.captures, f.isThere(id))
+			}
+			f.expectNoProblem(Problem_DIVERGED)
+		})
+	}
+}

@@ -1,0 +1,94 @@
+package raft
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func poisonedJournal() *journal {
+	return &journal{onApply: func(c Command) error {
+		if string(c.Data) == "poison" {
+			panic("test")
+		}
+		return nil
+	}}
+}
+
+func TestACommandThatFailsCanBeSkipped(t *testing.T) {
+	f := newFixture(t, 1, 2, 3)
+	restart := func(skip ...Index) ID {
+		f.configure = func(c *Config) { c.Skip = skip }
+		for _, id := range f.others(0) {
+			f.stop(id)
+		}
+		for id := ID(1); id <= 3; id++ {
+			f.spawn(id, poisonedJournal())
+		}
+		return f.elect()
+	}
+	leader := restart()
+	session := f.openSession(leader)
+	index := Index(f.apply(leader, "before").Index + 1)
+	poison := inSession(session, 1, 1, "poison")
+	f.ask(leader, poison)
+	f.pass(10)
+	err := f.failure(leader, fmt.Sprintf("apply index %d", index)).Error()
+	for _, want := range []string{"skip_test.go", "raftctl wal dump", "Config.Skip"} {
+		if !strings.Contains(err, want) {
+			t.Errorf("got %s, want %q in it", err, want)
+		}
+	}
+
+	leader = restart(index)
+	f.expectProblem(leader, Problem_SKIPPING, "snapshot")
+	f.apply(leader, "after")
+	check := func() {
+		t.Helper()
+		retry := f.ask(leader, poison)
+		f.pass(40)
+		f.rejected(retry, Code_SKIPPED, Outcome_NOT_APPLIED)
+		f.subscribe(leader, 1).expect("before", "after")
+		f.agree(1, 2, 3)
+		f.expectNoProblem(Problem_DIVERGED)
+	}
+	check()
+	for id := ID(1); id <= 3; id++ {
+		done[*SnapshotTaken](f, id, &TakeSnapshot{})
+	}
+	f.expectNoProblem(Problem_SKIPPING)
+	leader = restart()
+	check()
+}
+
+func TestASkipOfOneMemberIsReported(t *testing.T) {
+	f, leader := newGroup(t)
+	index := Index(f.apply(leader, "harmless").Index)
+	one, late := f.others(leader)[0], f.others(leader)[1]
+	f.stop(one)
+	f.stop(late)
+	f.configure = func(c *Config) { c.Skip = []Index{index} }
+	f.spawn(one, &journal{})
+	f.pass(20)
+	f.expectProblem(one, Problem_DIVERGED, "this member has skipped it")
+	f.expectProblem(leader, Problem_DIVERGED, "this member has applied it")
+
+	f.configure = func(*Config) {}
+	f.spawn(late, &journal{})
+	f.pass(40)
+	f.expectProblem(late, Problem_DIVERGED, "this member has applied it")
+
+	f.stop(one)
+	f.spawn(one, &journal{})
+	f.pass(40)
+	f.agree(1, 2, 3)
+	f.expectNoProblem(Problem_DIVERGED)
+}
+
+func TestSkipTakesNoIndexZero(t *testing.T) {
+	cfg := newFixture(t, 1).config(1)
+	cfg.Skip = []Index{0}
+	if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "Skip") {
+		t.Errorf("got %v, want an error about Skip", err)
+	}
+}
