@@ -18,6 +18,8 @@ type Result struct {
 	Term Term
 	// Data is the machine's result. It may be shared, and must not be changed.
 	Data []byte
+	// Detail is a further part of the result of a raftactor.Value, and otherwise nil.
+	Detail []byte
 }
 
 // Propose has the machines of all members apply a command, and returns the machine's result. The

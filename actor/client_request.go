@@ -45,7 +45,7 @@ type clientRequest struct {
 	to      *destination
 	// time is when the attempt was sent, or when the next one is due, by the worker's clock.
 	time  int64
-	reply request.Reply
+	reply attemptReply
 	// err is the error of a request that has ended, or nil. An error itself would make the request
 	// larger than 384 bytes, which is a size class of the allocator.
 	err *error
@@ -62,6 +62,20 @@ type clientRequest struct {
 	bytes int32
 	// The worker counts pauses, attempts that timed out, and retries without a pause.
 	pauses, timeouts, quickRetries uint8
+	// detailBytes belongs to reply.
+	detailBytes uint8
+}
+
+// An attemptReply is a request.Reply without its small field.
+type attemptReply struct {
+	Index    Index
+	Term     Term
+	Result   []byte
+	Rejected *Rejected
+}
+
+func (o *clientRequest) setReply(r request.Reply) {
+	o.reply, o.detailBytes = attemptReply{r.Index, r.Term, r.Result, r.Rejected}, r.DetailBytes
 }
 
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
@@ -167,13 +181,13 @@ func (o *clientRequest) OnReply(_ *request.Request, r request.Reply) {
 	}
 	if r.Rejected != nil || o.done == nil {
 		if !o.hasEnded.Load() {
-			o.reply = r
+			o.setReply(r)
 			o.inflight.client.worker.post(o)
 		}
 		return
 	}
 	if o.hasEnded.CompareAndSwap(false, true) {
-		o.reply = r
+		o.setReply(r)
 		o.done <- struct{}{}
 	}
 }
@@ -213,7 +227,10 @@ func (o *clientRequest) result() (Result, error) {
 	if o.err != nil {
 		return Result{}, *o.err
 	}
-	return Result{Index: o.reply.Index, Term: o.reply.Term, Data: o.reply.Result}, nil
+	r := request.Reply{Result: o.reply.Result, DetailBytes: o.detailBytes}
+	return Result{
+		Index: o.reply.Index, Term: o.reply.Term, Data: r.PlainResult(), Detail: r.Detail(),
+	}, nil
 }
 
 func (o *clientRequest) failure(cause error) error {

@@ -827,8 +827,10 @@ type Proposed struct {
 	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Term  uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	// The machine's result.
-	Result        []byte `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
-	Tag           uint64 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`
+	Result []byte `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
+	Tag    uint64 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`
+	// A further part of the result of a raftactor.Value, for raftactor.Messages. Otherwise empty.
+	Detail        []byte `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -889,6 +891,13 @@ func (x *Proposed) GetTag() uint64 {
 		return x.Tag
 	}
 	return 0
+}
+
+func (x *Proposed) GetDetail() []byte {
+	if x != nil {
+		return x.Detail
+	}
+	return nil
 }
 
 // OpenSession opens a session. The reply is SessionOpened. Sessions need not be closed: the group
@@ -3322,12 +3331,13 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\aversion\x18\t \x01(\rH\x00R\aversion\x88\x01\x01\x12\x19\n" +
 	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdB\n" +
 	"\n" +
-	"\b_versionJ\x04\b\a\x10\b\"^\n" +
+	"\b_versionJ\x04\b\a\x10\b\"v\n" +
 	"\bProposed\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
 	"\x06result\x18\x03 \x01(\fR\x06result\x12\x10\n" +
-	"\x03tag\x18\x04 \x01(\x04R\x03tag\"w\n" +
+	"\x03tag\x18\x04 \x01(\x04R\x03tag\x12\x16\n" +
+	"\x06detail\x18\x05 \x01(\fR\x06detail\"w\n" +
 	"\vOpenSession\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x01 \x01(\x03R\ttimeoutMs\x12\x10\n" +

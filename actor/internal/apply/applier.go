@@ -86,6 +86,7 @@ type applier struct {
 	// awaited are the requests whose entries are not applied, in the order in which they were
 	// accepted, and queries are those for an index that is not applied.
 	awaited, queries []*request.Request
+	slow             slowQueries
 	// isSkipping: an older snapshot was skipped. The applier applies and answers nothing until it
 	// has restored the newest.
 	isSkipping bool
@@ -122,6 +123,7 @@ func (a *applier) Receive(ctx actor.Context) {
 		}
 	case *actor.Stopping:
 		a.isStopping.Store(true)
+		a.slow.stop()
 	}
 	a.Stats.Sessions.Store(int64(a.sessions.Len()))
 }

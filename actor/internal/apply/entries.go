@@ -176,8 +176,9 @@ func (a *applier) finish(e *node.Entry, s *step) {
 			return c.Term < e.Term
 		})
 	}
+	a.markDetail(&s.reply)
 	if s.kind != stepResultLost { // a block with a gap has no checksum
-		if block := a.results.add(e.Index, s.reply.Result); block != nil {
+		if block := a.results.add(e.Index, s.reply.PlainResult()); block != nil {
 			a.ctx.Send(a.Member, block)
 		}
 	}

@@ -23,15 +23,19 @@ func (a *applier) serveQueries() {
 func (a *applier) serve(c *request.Request) {
 	r := request.Reply{Index: a.applied}
 	if c.Kind != request.Ready && !c.Answered.Load() { // it may have timed out just now
-		r.Result, r.Rejected = a.query(c.Payload)
+		if a.startSlowQuery(c) {
+			return
+		}
+		r.Result, r.Rejected = a.query(func() ([]byte, error) { return a.machine.Query(c.Payload) })
 	}
 	a.complete(c, r)
 }
 
-// query queries the machine. An error or a panic fails this query only.
-func (a *applier) query(payload []byte) (result []byte, rejected *raftpb.Rejected) {
+// query queries the machine. An error or a panic fails this query only. It is safe for
+// concurrent use.
+func (a *applier) query(call func() ([]byte, error)) (result []byte, rejected *raftpb.Rejected) {
 	err := CallMachine("Query", func() (err error) {
-		result, err = a.machine.Query(payload)
+		result, err = call()
 		return err
 	})
 	if err == nil {

@@ -3,6 +3,8 @@ package request
 import (
 	"bytes"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +26,8 @@ func (c *Request) replyMessage(r Reply) any {
 	case Propose:
 		return &raftpb.Proposed{
 			Index: uint64(r.Index), Term: uint64(r.Term), Tag: c.tag,
-			Result: bytes.Clone(r.Result), // the session keeps the original
+			Result: bytes.Clone(r.PlainResult()), // the session keeps the original
+			Detail: bytes.Clone(r.Detail()),
 		}
 	case OpenSession:
 		return &raftpb.SessionOpened{Session: uint64(r.Index), Tag: c.tag}
@@ -169,6 +172,9 @@ func DecodeReply(kind Kind, message proto.Message) (Reply, error) {
 	case *raftpb.Proposed:
 		to, r = Propose, Reply{
 			Index: node.Index(m.Index), Term: node.Term(m.Term), Result: m.Result,
+		}
+		if n := len(m.Detail); n > 0 && n <= math.MaxUint8 {
+			r.Result, r.DetailBytes = slices.Concat(m.Result, m.Detail), uint8(n)
 		}
 	case *raftpb.SessionOpened:
 		to, r = OpenSession, Reply{Index: node.Index(m.Session)}

@@ -98,6 +98,25 @@ type Reply struct {
 	Term     node.Term
 	Result   []byte
 	Rejected *raftpb.Rejected
+	// DetailBytes is the length of the detail at the end of a command's result.
+	DetailBytes uint8
+}
+
+// PlainResult returns the result without its detail.
+func (r *Reply) PlainResult() []byte {
+	if r.DetailBytes == 0 {
+		return r.Result
+	}
+	end := len(r.Result) - int(r.DetailBytes)
+	return r.Result[:end:end]
+}
+
+// Detail returns the detail of the result, or nil.
+func (r *Reply) Detail() []byte {
+	if r.DetailBytes == 0 {
+		return nil
+	}
+	return r.Result[len(r.Result)-int(r.DetailBytes):]
 }
 
 // Answer replies to the request, unless it has a reply.

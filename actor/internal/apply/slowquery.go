@@ -1,0 +1,68 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/extension"
+)
+
+const (
+	// slowQueriesMax and slowQueryBytesMax limit the queries that have left the applier. They do not
+	// count as pending, or watchers would take the room of reads.
+	slowQueriesMax    = 1 << 16
+	slowQueryBytesMax = 64 << 20
+	// slowQueryMax is the time of a slow query if its request has more, or names none.
+	slowQueryMax = 4 * time.Second
+)
+
+// slowQueries are the queries that run on goroutines of their own.
+type slowQueries struct {
+	usage request.Usage
+	// running ends with the applier. It is nil before the first query.
+	running context.Context
+	cancel  context.CancelFunc
+}
+
+func (s *slowQueries) stop() {
+	if s.running != nil {
+		s.cancel()
+	}
+}
+
+// startSlowQuery reports whether the query is a slow one, which then gets its reply later.
+func (a *applier) startSlowQuery(c *request.Request) bool {
+	querier, ok := a.machine.(extension.SlowQuerier)
+	if !ok || !querier.IsSlow(c.Payload) {
+		return false
+	}
+	s, r := &a.slow, request.Reply{Index: a.applied}
+	if !s.usage.HasRoom(c.Bytes(), slowQueriesMax, slowQueryBytesMax) {
+		a.complete(c, request.Reply{Rejected: reject.Overloaded("too many watchers")})
+		return true
+	}
+	var answer func(context.Context) ([]byte, error)
+	if _, r.Rejected = a.query(func() ([]byte, error) {
+		answer = querier.StartQuery(c.Payload, a.applied)
+		return nil, nil
+	}); r.Rejected != nil {
+		a.complete(c, r)
+		return true
+	}
+	c.Release()
+	s.usage.Add(c)
+	if s.running == nil {
+		s.running, s.cancel = context.WithCancel(context.Background())
+	}
+	limit := min(cmp.Or(c.Timeout, slowQueryMax), slowQueryMax) * 3 / 4
+	ctx, cancel := context.WithTimeout(s.running, limit)
+	go func() {
+		defer cancel()
+		r.Result, r.Rejected = a.query(func() ([]byte, error) { return answer(ctx) })
+		a.complete(c, r)
+	}()
+	return true
+}

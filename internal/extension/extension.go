@@ -1,0 +1,25 @@
+// Package extension declares optional methods of the machine of a value. The applier calls them, and
+// they are no public API.
+package extension
+
+import (
+	"context"
+
+	"example.com/raftactor/node"
+)
+
+// A SlowQuerier is a machine with queries that wait, or take long.
+type SlowQuerier interface {
+	// IsSlow reports whether StartQuery answers a query, in place of Query.
+	IsSlow(payload []byte) bool
+	// StartQuery is called as Query is. answer then runs once, on another goroutine. It stops waiting
+	// when ctx is done, which is shortly before the request times out, or when the member stops.
+	StartQuery(payload []byte, applied node.Index) (answer func(ctx context.Context) ([]byte, error))
+}
+
+// A ResultSplitter is a machine whose results may end with a detail. Members and clients of earlier
+// releases do not know it. So it has its own field in replies, and is not in checksums.
+type ResultSplitter interface {
+	// SplitResult returns the two parts of a result of Apply. The detail has at most 255 bytes.
+	SplitResult(whole []byte) (result, detail []byte)
+}
