@@ -27,14 +27,18 @@ var imports = map[string]string{
 	"cmd":                  "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":       "protoactor protobuf hclog",
 	"internal/codec":       "protobuf",
+	"internal/extension":   "node",
+	"internal/feed":        "actor/machine",
 	"internal/group":       "actor raftpb persist node internal protoactor hclog",
 	"internal/host":        "actor persist remote node internal/logging protoactor hclog",
 	"internal/keeper":      "raftpb node protoactor",
 	"internal/logging":     "internal/async protoactor hclog",
+	"internal/ordered":     "internal/codec btree",
 	"internal/outsidetest": "actor persist remote",
 	"internal/reenter":     "internal/async protoactor",
 	"internal/repotest":    "",
 	"internal/rescue":      "persist node hclog",
+	"internal/state":       "internal/ordered",
 	"internal/verdict":     "actor raftpb",
 	"mailbox":              "protoactor",
 	"node":                 "",
@@ -55,13 +59,15 @@ var imports = map[string]string{
 		"protoactor protobuf",
 	"actor/internal/apply": "actor/internal/logread actor/internal/process " +
 		"actor/internal/reject actor/internal/request actor/internal/session actor/internal/stats " +
-		"actor/internal/subscribe actor/machine raftpb node internal/async protoactor",
+		"actor/internal/subscribe actor/machine raftpb node internal/async internal/extension " +
+		"protoactor",
 }
 
 const protoActor = "github.com/asynkron/protoactor-go/"
 
 // libraries defines the short names in imports.
 var libraries = map[string][]string{
+	"btree": {"github.com/tidwall/btree"},
 	"hclog": {"github.com/hashicorp/go-hclog"},
 	"kong":  {"github.com/alecthomas/kong", "github.com/willabides/kongplete"},
 	"otel":  {"go.opentelemetry.io/otel"},

@@ -1,0 +1,129 @@
+package ordered
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+)
+
+// A bound is a key, or lies below (-1) or above (+1) all keys.
+type bound[K cmp.Ordered] struct {
+	key      K
+	infinity int8
+}
+
+func at[K cmp.Ordered](key K) bound[K] { return bound[K]{key: key} }
+
+func (b bound[K]) compare(other bound[K]) int {
+	if b.infinity != other.infinity {
+		return cmp.Compare(b.infinity, other.infinity)
+	}
+	return cmp.Compare(b.key, other.key)
+}
+
+// A span has the keys between its bounds, which belong to it.
+type span[K cmp.Ordered] struct{ from, to bound[K] }
+
+func everything[K cmp.Ordered]() span[K] {
+	return span[K]{bound[K]{infinity: -1}, bound[K]{infinity: +1}}
+}
+
+// spans finds the readers of a key in logarithmic time, so that a write costs nothing for the
+// others. It is an interval tree, balanced as a treap.
+type spans[K cmp.Ordered] struct{ root *spanNode[K] }
+
+type spanNode[K cmp.Ordered] struct {
+	span[K]
+	reader *Reader
+	owner  *spans[K]
+
+	// priority is random, and so is order, which decides between spans that begin at one key.
+	priority    uint32
+	order       uint64
+	left, right *spanNode[K]
+	// reach is the highest end of this span and of those below it.
+	reach bound[K]
+}
+
+// add makes a reader depend on keys.
+func (s *spans[K]) add(keys span[K], r *Reader) {
+	if len(r.spans) >= spansMax {
+		if slices.ContainsFunc(r.spans[spansMax:], func(d dependency) bool { return d.isAllOf(s) }) {
+			return
+		}
+		keys = everything[K]()
+	}
+	n := &spanNode[K]{
+		span: keys, reader: r, owner: s, priority: rand.Uint32(), order: rand.Uint64(),
+		reach: keys.to,
+	}
+	before, after := s.root.split(n)
+	s.root = before.join(n).join(after)
+	r.spans = append(r.spans, n)
+}
+
+// notify notifies the readers of a key.
+func (s *spans[K]) notify(key K) {
+	if s.root != nil {
+		s.root.notify(at(key))
+	}
+}
+
+func (n *spanNode[K]) notify(key bound[K]) {
+	for ; n != nil && n.reach.compare(key) >= 0; n = n.right {
+		n.left.notify(key)
+		if n.from.compare(key) > 0 {
+			return
+		}
+		if n.to.compare(key) >= 0 {
+			n.reader.Notify()
+		}
+	}
+}
+
+func (n *spanNode[K]) remove() {
+	before, after := n.owner.root.split(n)
+	n.owner.root = before.join(after)
+}
+
+func (n *spanNode[K]) isAllOf(tree any) bool { return tree == n.owner && n.span == everything[K]() }
+
+// split returns the nodes before and after pivot, without pivot itself.
+func (n *spanNode[K]) split(pivot *spanNode[K]) (before, after *spanNode[K]) {
+	switch {
+	case n == nil:
+		return nil, nil
+	case n == pivot:
+		return n.left, n.right
+	case cmp.Or(n.from.compare(pivot.from), cmp.Compare(n.order, pivot.order)) < 0:
+		n.right, after = n.right.split(pivot)
+		return n.updated(), after
+	default:
+		before, n.left = n.left.split(pivot)
+		return before, n.updated()
+	}
+}
+
+// join returns the nodes of both trees. Those of n come first.
+func (n *spanNode[K]) join(after *spanNode[K]) *spanNode[K] {
+	switch {
+	case n == nil || after == nil:
+		return cmp.Or(n, after)
+	case n.priority > after.priority:
+		n.right = n.right.join(after)
+		return n.updated()
+	default:
+		after.left = n.join(after.left)
+		return after.updated()
+	}
+}
+
+func (n *spanNode[K]) updated() *spanNode[K] {
+	n.reach = n.to
+	for _, child := range [...]*spanNode[K]{n.left, n.right} {
+		if child != nil && child.reach.compare(n.reach) > 0 {
+			n.reach = child.reach
+		}
+	}
+	return n
+}

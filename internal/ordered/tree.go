@@ -1,0 +1,220 @@
+package ordered
+
+import (
+	"cmp"
+	"reflect"
+	"sync"
+	"sync/atomic"
+
+	"github.com/tidwall/btree"
+
+	"example.com/raftactor/internal/codec"
+)
+
+// A Tree is an ordered map. The zero value is empty, and so is a nil Tree for all reads.
+type Tree[K cmp.Ordered, V any] struct {
+	items btree.Map[K, item[V]]
+	// changes counts the writes, so that a loop notices those of its body.
+	changes uint64
+	// hasReferences: a copy of a V shares memory with the original. It is set by the first write.
+	hasReferences bool
+
+	// access is that of the state, or nil for a tree that is not in a member's state.
+	access *Access
+	// watched are the keys that readers depend on.
+	watched spans[K]
+
+	// views counts the frozen copies that are not released. They share the memory of all values,
+	// except those of the keys in owned.
+	views atomic.Int32
+	owned map[K]struct{}
+	// copying guards the copying of items, which readers may do at the same time.
+	copying sync.Mutex
+}
+
+// An item hides the methods of a value from package btree, which would call one named Copy.
+type item[V any] struct{ value V }
+
+var _ codec.Collection = (*Tree[int, int])(nil)
+
+// Len returns the number of keys.
+func (t *Tree[K, V]) Len() int {
+	if t == nil {
+		return 0
+	}
+	t.recordRead(everything[K]())
+	return t.items.Len()
+}
+
+// Get returns the value of a key.
+func (t *Tree[K, V]) Get(key K) (value V, ok bool) {
+	if t == nil {
+		return value, false
+	}
+	t.recordRead(span[K]{at(key), at(key)})
+	found, ok := t.items.Get(key)
+	if !ok {
+		return value, false
+	}
+	return t.lend(key, found.value), true
+}
+
+// Set sets the value of a key.
+func (t *Tree[K, V]) Set(key K, value V) {
+	if t.changes == 0 {
+		t.hasReferences = codec.HasReferences[V]()
+	}
+	t.items.Set(key, item[V]{value})
+	if t.isShared() {
+		t.owned[key] = struct{}{}
+	} else {
+		t.owned = nil
+	}
+	t.recordWrite(key)
+}
+
+// Delete removes a key.
+func (t *Tree[K, V]) Delete(key K) {
+	if t == nil {
+		return
+	}
+	if _, ok := t.items.Delete(key); ok {
+		t.recordWrite(key)
+	}
+}
+
+// Ascend yields the entries in the order of their keys, from the first key that is not below from,
+// if that is not nil. yield may change the tree: the loop continues with the next greater key.
+func (t *Tree[K, V]) Ascend(from *K, yield func(K, V) bool) {
+	if t == nil {
+		return
+	}
+	read := everything[K]()
+	if from != nil {
+		read.from = at(*from)
+	}
+	defer func() { t.recordRead(read) }()
+	last, isResumed := read.from, false
+	for isChanged := true; isChanged; isResumed = true {
+		changes := t.changes
+		isChanged = false
+		visit := func(key K, found item[V]) bool {
+			if isResumed && key == last.key {
+				return true
+			}
+			if last = at(key); !yield(key, t.lend(key, found.value)) {
+				read.to = last
+				return false
+			}
+			isChanged = t.changes != changes
+			return !isChanged
+		}
+		if last.infinity == 0 {
+			t.items.Ascend(last.key, visit)
+		} else {
+			t.items.Scan(visit)
+		}
+	}
+}
+
+// lend returns a value for a caller. A writer may change it in place, as that of a Go map. So it
+// counts as written, and must not be the one that a view is reading.
+func (t *Tree[K, V]) lend(key K, value V) V {
+	if !t.hasReferences || !t.access.mayWrite() {
+		return value
+	}
+	if _, isOwned := t.owned[key]; isOwned || !t.isShared() {
+		t.watched.notify(key)
+		return value
+	}
+	value = codec.Clone(value)
+	t.Set(key, value)
+	return value
+}
+
+// isShared reports whether a view may read memory that the values refer to.
+func (t *Tree[K, V]) isShared() bool { return t.hasReferences && t.views.Load() > 0 }
+
+func (t *Tree[K, V]) recordWrite(key K) {
+	t.changes++
+	t.watched.notify(key)
+}
+
+func (t *Tree[K, V]) recordRead(keys span[K]) {
+	if t.access != nil && t.access.reader != nil {
+		t.watched.add(keys, t.access.reader)
+	}
+}
+
+// Attach makes the tree a part of a state.
+func (t *Tree[K, V]) Attach(a *Access) {
+	if t != nil {
+		t.access = a
+	}
+}
+
+// Types implements [codec.Collection].
+func (*Tree[K, V]) Types() (key, value reflect.Type) {
+	return reflect.TypeFor[K](), reflect.TypeFor[V]()
+}
+
+// Entries implements [codec.Collection].
+func (t *Tree[K, V]) Entries(yield func(key, value reflect.Value) bool) {
+	if t == nil {
+		return
+	}
+	t.recordRead(everything[K]())
+	var entry struct {
+		Key   K
+		Value V
+	}
+	fields := reflect.ValueOf(&entry).Elem()
+	key, value := fields.Field(0), fields.Field(1)
+	t.items.Scan(func(k K, found item[V]) bool {
+		entry.Key, entry.Value = k, found.value
+		return yield(key, value)
+	})
+}
+
+// Insert implements [codec.Collection].
+func (t *Tree[K, V]) Insert(key, value reflect.Value) {
+	k, _ := reflect.TypeAssert[K](key)
+	v, _ := reflect.TypeAssert[V](value)
+	t.Set(k, v)
+}
+
+// Freeze implements [codec.Collection]. It is a write, as far as the owner's lock is concerned.
+func (t *Tree[K, V]) Freeze() (frozen codec.Collection, release func()) {
+	if t == nil {
+		return t, func() {}
+	}
+	view := t.shallowCopy()
+	view.access = new(Access)
+	t.owned = map[K]struct{}{}
+	t.views.Add(1)
+	return view, sync.OnceFunc(func() { t.views.Add(-1) })
+}
+
+// Copy implements [codec.Collection].
+func (t *Tree[K, V]) Copy() codec.Collection {
+	if t == nil {
+		return t
+	}
+	t.recordRead(everything[K]())
+	if !t.hasReferences {
+		return t.shallowCopy()
+	}
+	c := new(Tree[K, V])
+	t.items.Scan(func(key K, found item[V]) bool {
+		c.Set(key, codec.Clone(found.value))
+		return true
+	})
+	return c
+}
+
+// shallowCopy returns a tree that shares the nodes until one of the two writes to them.
+func (t *Tree[K, V]) shallowCopy() *Tree[K, V] {
+	t.copying.Lock()
+	defer t.copying.Unlock()
+	return &Tree[K, V]{items: *t.items.Copy(), changes: t.changes, hasReferences: t.hasReferences}
+}

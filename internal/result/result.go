@@ -1,0 +1,128 @@
+// Package result is the encoding of what the function of a command or of a query has returned.
+//
+// The first byte is the kind. A value follows in the encoding of its codec, and an error as its
+// text. A detail may follow the text:
+//
+//	8 bytes each  the start of the SHA-256 of the text of the error, and of each that it wraps
+//	1 byte        their number
+//	1 byte        0
+//
+// An error without a detail wraps nothing, and its text has neither ": " nor a zero byte.
+package result
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The kinds of results.
+const (
+	KindValue byte = iota
+	KindError
+)
+
+const (
+	// wrappedMax limits the errors that are visited, and sumsMax the different texts in a detail.
+	wrappedMax = 1024
+	sumsMax    = 31
+	sumBytes   = 8
+)
+
+// EncodeValue returns the result for an encoded value.
+func EncodeValue(value []byte) []byte {
+	return append(append(make([]byte, 0, 1+len(value)), KindValue), value...)
+}
+
+// EncodeError returns the result for an error, which may be a nil pointer.
+func EncodeError(err error) []byte {
+	whole := fmt.Append([]byte{KindError}, err)
+	text := string(whole[1:])
+	all := appendTree(nil, err)
+	if len(all) == 1 && !isImitation(err) && !strings.Contains(text, ": ") &&
+		!strings.Contains(text, "\x00") {
+		return whole
+	}
+	// Callers look for the innermost errors most often.
+	slices.SortStableFunc(all, func(a, b error) int { return wraps(a) - wraps(b) })
+	var sums []string
+	for _, wrapped := range all {
+		s := sum(fmt.Sprint(wrapped))
+		if len(sums) < sumsMax && !isImitation(wrapped) && !slices.Contains(sums, s) {
+			sums = append(sums, s)
+		}
+	}
+	return append(append(whole, strings.Join(sums, "")...), byte(len(sums)), 0)
+}
+
+// wraps returns 1 for an error that can wrap others, and otherwise 0.
+func wraps(err error) int {
+	switch err.(type) {
+	case interface{ Unwrap() error }, interface{ Unwrap() []error }:
+		return 1
+	default:
+		return 0
+	}
+}
+
+// appendTree appends an error and all that it wraps.
+func appendTree(all []error, err error) (tree []error) {
+	if err == nil || len(all) == wrappedMax {
+		return all
+	}
+	tree = append(all, err)
+	defer func() { _ = recover() }() // Unwrap of a nil pointer must not stop all members
+	if several, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, wrapped := range several.Unwrap() {
+			tree = appendTree(tree, wrapped)
+		}
+	}
+	return appendTree(tree, errors.Unwrap(err))
+}
+
+// isImitation reports whether an error only has the text of one by which callers judge a request.
+func isImitation(err error) bool {
+	text := fmt.Sprint(err)
+	return text == context.Canceled.Error() && err != context.Canceled ||
+		text == context.DeadlineExceeded.Error() && err != context.DeadlineExceeded
+}
+
+// Split returns a result without its detail, and the detail.
+func Split(whole []byte) (result, detail []byte) {
+	n := len(whole)
+	if n < 3 || whole[0] != KindError || whole[n-1] != 0 {
+		return whole, nil
+	}
+	end := n - 2 - int(whole[n-2])*sumBytes
+	if end < 1 || whole[n-2] > sumsMax {
+		return whole, nil
+	}
+	return whole[:end:end], whole[end:]
+}
+
+// Matches reports whether an error with a text and a detail was target, or has wrapped it. Members
+// of 22dacac send no detail: then a part of the text between colons matches, too.
+func Matches(text, detail string, target error) bool {
+	wanted := target.Error()
+	if strings.HasPrefix(wanted, "raft: ") {
+		return false // outcomes and reasons of package raft are not about an applied command
+	}
+	if detail == "" {
+		return strings.Contains(": "+text+": ", ": "+wanted+": ")
+	}
+	encoded := sum(wanted)
+	for ; len(detail) >= sumBytes; detail = detail[sumBytes:] {
+		if detail[:sumBytes] == encoded {
+			return true
+		}
+	}
+	return false
+}
+
+func sum(text string) string {
+	hash := sha256.Sum256([]byte(text))
+	return string(hash[:sumBytes])
+}

@@ -1,0 +1,65 @@
+package result
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"testing"
+
+	"example.com/raftactor/raftpb"
+)
+
+var errHeld = errors.New("the lock is held")
+
+func matches(err, target error) bool {
+	data, detail := Split(EncodeError(err))
+	return Matches(string(data[1:]), string(detail), target)
+}
+
+func TestAnErrorMatchesWhatItWrapsAndNoText(t *testing.T) {
+	many := []error{}
+	for i := range 100 {
+		many = append(many, fmt.Errorf("item %d: %w", i, fs.ErrInvalid))
+	}
+	for name, c := range map[string]struct {
+		err, target error
+		want        bool
+	}{
+		"itself":              {errHeld, errHeld, true},
+		"before other text":   {fmt.Errorf("%w by ann", errHeld), errHeld, true},
+		"after a colon":       {fmt.Errorf("ann: %w", errHeld), errHeld, true},
+		"joined":              {errors.Join(fs.ErrExist, fmt.Errorf("(%w)", errHeld)), errHeld, true},
+		"after many others":   {errors.Join(append(many, errHeld)...), errHeld, true},
+		"another":             {errHeld, fs.ErrExist, false},
+		"a user's text":       {fmt.Errorf("failed: %s", errHeld.Error()), errHeld, false},
+		"an outcome":          {fmt.Errorf("inner: %w", raftpb.ErrNotApplied), raftpb.ErrNotApplied, false},
+		"a reason":            {raftpb.ErrOverloaded, raftpb.ErrOverloaded, false},
+		"a context's error":   {fmt.Errorf("job: %w", context.Canceled), context.Canceled, true},
+		"the text of that":    {errors.New(context.Canceled.Error()), context.Canceled, false},
+		"a nil pointer":       {(*fs.PathError)(nil), errHeld, false},
+		"an imitated detail":  {errors.New("x" + sum(errHeld.Error()) + "\x01\x00"), errHeld, false},
+		"the text of another": {errors.New(errHeld.Error()), errHeld, true},
+	} {
+		if got := matches(c.err, c.target); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+// Clients of 22dacac get the result without its detail, and members of 22dacac compare its checksum.
+func FuzzTheTextOfAnErrorIsUnchanged(f *testing.F) {
+	for _, text := range []string{"", "a: b", "\x00", "12345678\x01\x00"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		want := append([]byte{KindError}, text...)
+		if got, _ := Split(EncodeError(errors.New(text))); !bytes.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if data, detail := Split([]byte(text)); string(data)+string(detail) != text || len(detail) > 255 {
+			t.Errorf("got %q and %q", data, detail)
+		}
+	})
+}

@@ -1,0 +1,57 @@
+package state
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"example.com/raftactor/internal/ordered"
+)
+
+// A shape describes the type of a state.
+type shape struct {
+	// trees are the paths of fields that lead to the tree of a Map.
+	trees [][]int
+	// isFlat: the state refers to no memory except those trees. So a plain copy shows whether anything
+	// else has changed.
+	isFlat bool
+}
+
+func shapeOf(t reflect.Type) shape {
+	s := shape{isFlat: true}
+	s.add(t, nil)
+	return s
+}
+
+func (s *shape) add(t reflect.Type, path []int) {
+	switch kind := t.Kind(); {
+	case kind == reflect.Pointer && t.Implements(reflect.TypeFor[ordered.Attacher]()):
+		s.trees = append(s.trees, slices.Clone(path))
+	case t == reflect.TypeFor[time.Time](), kind == reflect.String, kind <= reflect.Complex128:
+	case kind == reflect.Struct:
+		for i := range t.NumField() {
+			if f := t.Field(i); f.IsExported() || f.Anonymous && f.Type.Kind() == reflect.Struct {
+				s.add(f.Type, append(path, i))
+			} else {
+				s.addUntracked(f.Type)
+			}
+		}
+	case kind == reflect.Array:
+		s.addUntracked(t.Elem())
+	default:
+		s.isFlat = false
+	}
+}
+
+// addUntracked adds a part whose trees have no path.
+func (s *shape) addUntracked(t reflect.Type) {
+	part := shapeOf(t)
+	s.isFlat = s.isFlat && part.isFlat && len(part.trees) == 0
+}
+
+// attach attaches the trees of a state.
+func (s *shape) attach(state reflect.Value, a *ordered.Access) {
+	for _, path := range s.trees {
+		state.FieldByIndex(path).Interface().(ordered.Attacher).Attach(a)
+	}
+}

@@ -1,0 +1,129 @@
+package state
+
+import (
+	"context"
+	"reflect"
+	"time"
+
+	"example.com/raftactor/internal/ordered"
+)
+
+const (
+	// pauseFactor is the pause after a sweep, or after a slow read, in relation to its cost. So
+	// watchers take about a twentieth of the writer's time for changes that are not theirs.
+	pauseFactor = 20
+	// slowRead is the cost from which on a watcher pauses before it reads again.
+	slowRead = 200 * time.Microsecond
+	// wakeCost is that of waking a watcher's goroutine, in addition to its read.
+	wakeCost = 2 * time.Microsecond
+	// sweepPauseMin keeps a few quick watchers from reading after each write.
+	sweepPauseMin = time.Millisecond
+)
+
+// A Watcher reads the state again and again. It belongs to one goroutine.
+type Watcher[S any] struct {
+	guard  *Guard[S]
+	reader ordered.Reader
+	// cost is the time of the last read. It is written with the guard's lock.
+	cost time.Duration
+}
+
+// sweeps wake all watchers when the state has changed outside the trees that they track.
+type sweeps[S any] struct {
+	watchers map[*Watcher[S]]struct{}
+	// timer is not nil while a sweep is scheduled, and next is the earliest time for one.
+	timer *time.Timer
+	next  time.Time
+	// swept is a plain copy of a flat state, as all watchers have seen it or will see it, or nil.
+	swept *S
+	// isForced: the next sweep wakes the watchers in any case.
+	isForced bool
+}
+
+// NewWatcher returns a watcher. Close it after use.
+func (g *Guard[S]) NewWatcher() *Watcher[S] {
+	return &Watcher[S]{guard: g, reader: ordered.Reader{Changed: make(chan struct{}, 1)}}
+}
+
+// Read is like [Guard.Read], and records what see depends on.
+func (w *Watcher[S]) Read(see func(*S)) error {
+	g := w.guard
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.failure != nil {
+		return g.failure
+	}
+	if g.sweeps.watchers == nil {
+		g.sweeps.watchers = map[*Watcher[S]]struct{}{}
+		g.recordSwept()
+	}
+	g.sweeps.watchers[w] = struct{}{}
+	if g.shape.isFlat && g.isChanged() { // it may change back before the sweep
+		g.sweeps.isForced = true
+	}
+	g.shape.attach(reflect.ValueOf(g.state).Elem(), &g.access)
+	start := time.Now()
+	g.access.Track(&w.reader, func() { see(g.state) })
+	w.cost = time.Since(start)
+	return nil
+}
+
+// Wait returns when a read may see something else than the last one, or when ctx is done.
+func (w *Watcher[S]) Wait(ctx context.Context) error {
+	if w.cost >= slowRead {
+		select {
+		case <-time.After(w.cost * pauseFactor / 4):
+		case <-ctx.Done():
+		}
+	}
+	select {
+	case <-w.reader.Changed:
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+// Close ends the watcher.
+func (w *Watcher[S]) Close() {
+	g := w.guard
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	w.reader.Reset()
+	delete(g.sweeps.watchers, w)
+	if len(g.sweeps.watchers) == 0 {
+		g.sweeps.watchers, g.sweeps.swept = nil, nil
+	}
+}
+
+// scheduleSweep is called with the lock after each write, as are isChanged and recordSwept.
+func (g *Guard[S]) scheduleSweep() {
+	if s := &g.sweeps; s.watchers != nil && s.timer == nil {
+		s.timer = time.AfterFunc(time.Until(s.next), g.sweep)
+	}
+}
+
+func (g *Guard[S]) sweep() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	s, cost := &g.sweeps, time.Duration(0)
+	if s.watchers != nil && (s.isForced || g.failure != nil || g.isChanged()) {
+		for w := range s.watchers {
+			cost += w.cost + wakeCost
+			w.reader.Notify()
+		}
+		g.recordSwept()
+	}
+	s.timer, s.next = nil, time.Now().Add(max(cost*pauseFactor, sweepPauseMin))
+}
+
+// isChanged reports whether the state may differ from the swept one outside its trees.
+func (g *Guard[S]) isChanged() bool {
+	return !g.shape.isFlat ||
+		!reflect.ValueOf(g.state).Elem().Equal(reflect.ValueOf(g.sweeps.swept).Elem())
+}
+
+func (g *Guard[S]) recordSwept() {
+	if g.sweeps.isForced = false; g.shape.isFlat {
+		g.sweeps.swept = new(*g.state)
+	}
+}
