@@ -15,14 +15,14 @@ import (
 // done is not called; the command may be applied nevertheless. The command times out after
 // Options.Limits.RequestTimeout.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
-	timeout, cancel := context.WithTimeout(context.Background(), v.askTimeout)
+	timeout, cancel := context.WithTimeout(context.Background(), v.states.askTimeout)
 	finish := reenter.Callback(ctx, cancel, func(reply raft.Result, err error) {
 		switch {
 		case done == nil:
 		case err != nil:
 			done(*new(R), v.member.Explain(err))
 		default:
-			done(decodeResult[R](v.machine.codec, reply.Data))
+			done(decodeResult[R](v.machine.encoding, reply.Data, reply.Detail))
 		}
 	})
 	encoded, err := v.encode(command)
@@ -45,8 +45,8 @@ func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) 
 // begins with the first command after this state.
 func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
 	instance := reenter.Of(ctx)
-	timeout, cancel := context.WithTimeout(instance.Life(), v.askTimeout)
-	finish := reenter.Callback(ctx, cancel, func(fetched raft.Result, err error) {
+	timeout, cancel := context.WithTimeout(instance.Life(), v.states.askTimeout)
+	finish := reenter.Callback(ctx, cancel, func(fetched stateCopy[S], err error) {
 		if err == nil {
 			err = v.show(fetched, func(state *S) {
 				defer v.reading.Set(instance, &fetched)()

@@ -1,6 +1,10 @@
 package raftactor
 
 import (
+	"bytes"
+	"fmt"
+	"io"
+
 	"example.com/raftactor/internal/codec"
 )
 
@@ -11,10 +15,83 @@ type Codec interface {
 	Unmarshal(data []byte, v any) error
 }
 
-// orDefault returns a codec, or the default one for nil.
-func orDefault(own Codec) Codec {
-	if own == nil {
-		return codec.Default{}
+// An encoding is the program's Codec, or the default one if own is nil. Only that distinguishes
+// the uses of a value, and streams a state.
+type encoding struct{ own Codec }
+
+func (e encoding) marshal(v any) ([]byte, error) {
+	if e.own != nil {
+		return e.own.Marshal(v)
 	}
-	return own
+	return codec.Default{}.Marshal(v)
 }
+
+// marshalSent encodes a command, which members of all releases must be able to read.
+func (e encoding) marshalSent(v any) ([]byte, error) {
+	if e.own != nil {
+		return e.own.Marshal(v)
+	}
+	return codec.MarshalCommand(v)
+}
+
+// A strictness is the treatment of fields that this program does not know.
+type strictness int
+
+const (
+	// proposed is for commands that can still be rejected, and stored for those in the log.
+	proposed strictness = iota
+	stored
+	// lenient skips the fields. It is for what a client only shows.
+	lenient
+)
+
+func (e encoding) unmarshal(data []byte, v any, s strictness) error {
+	switch {
+	case e.own != nil:
+		return e.own.Unmarshal(data, v)
+	case s == proposed:
+		return codec.UnmarshalProposed(data, v)
+	case s == stored:
+		return codec.Default{}.Unmarshal(data, v)
+	default:
+		return codec.UnmarshalLenient(data, v)
+	}
+}
+
+// decodeState reads what an image has written.
+func (e encoding) decodeState(r io.Reader, state any, s strictness) error {
+	if e.own == nil {
+		return codec.Decode(r, state, s == lenient)
+	}
+	data, err := io.ReadAll(r)
+	if err != nil {
+		return err
+	}
+	return e.own.Unmarshal(data, state)
+}
+
+// An image is a state at one moment. It is safe for concurrent use until its release.
+type image interface {
+	io.WriterTo
+	// Verify returns an error if the encoding does not restore the state.
+	Verify() error
+	Release()
+}
+
+// An ownImage is a state in the program's Codec.
+type ownImage[S any] struct {
+	codec Codec
+	data  []byte
+}
+
+func (m *ownImage[S]) WriteTo(w io.Writer) (int64, error) { return bytes.NewReader(m.data).WriteTo(w) }
+
+// Verify only decodes: a Codec may leave out what the program computes again.
+func (m *ownImage[S]) Verify() error {
+	if err := m.codec.Unmarshal(m.data, new(S)); err != nil {
+		return fmt.Errorf("the Codec cannot read the state that it has written: %w", err)
+	}
+	return nil
+}
+
+func (m *ownImage[S]) Release() { m.data = nil }

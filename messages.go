@@ -2,6 +2,7 @@ package raftactor
 
 import (
 	"fmt"
+	"time"
 
 	raft "example.com/raftactor/actor"
 )
@@ -16,7 +17,7 @@ type Messages[C, R any] struct {
 
 // Propose returns the request for a command.
 func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
-	encoded, err := orDefault(m.Codec).Marshal(&command)
+	encoded, err := encodeCommand(encoding{m.Codec}, command)
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: encoding a command: %w", err)
 	}
@@ -25,14 +26,18 @@ func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
 
 // Result returns the result in a reply. An error of the apply function is a [*CommandError].
 func (m Messages[C, R]) Result(reply *raft.Proposed) (R, error) {
-	return decodeResult[R](orDefault(m.Codec), reply.GetResult())
+	return decodeResult[R](encoding{m.Codec}, reply.GetResult(), reply.GetDetail())
 }
 
 // Command returns the command in a message to a subscriber. The apply function may have refused it:
 // only [Value.Subscribe] and [Value.Watch] have the results of other senders' commands.
 func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
-	if err := orDefault(m.Codec).Unmarshal(applied.GetCommand(), &command); err != nil {
+	decoded, err := decodeCommand[C](encoding{m.Codec}, raft.Command{
+		Index: raft.Index(applied.GetIndex()), Time: time.Unix(0, applied.GetTimeUnixNano()).UTC(),
+		Version: applied.GetVersion(), Data: applied.GetCommand(),
+	}, stored)
+	if err != nil {
 		return command, fmt.Errorf("raftactor: decoding command %d: %w", applied.GetIndex(), err)
 	}
-	return command, nil
+	return *decoded, nil
 }

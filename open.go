@@ -11,7 +11,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/logging"
@@ -35,6 +34,7 @@ func Open[S, C, R any](
 	if err != nil {
 		return nil, err
 	}
+	logRisks[S, C, R](member.Logger(), o.Codec)
 	return newValue(member, o, m), nil
 }
 
@@ -69,9 +69,11 @@ func (o Options) spawn(
 	if own := o.founder(members); own != nil {
 		o.ID = uint64(own.ID)
 	}
+	skip, _ := parseSkip(o.Skip) // the options are valid
 	member, err := group.Start(system, h, group.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
+		Skip: skip,
 	}, newMachine)
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
@@ -129,14 +131,14 @@ func OpenLocal[S, C, R any](
 
 // Connect returns a value of a group without a member in this process. members is the address of
 // one of its members, or of several, separated by commas. The client finds the others. Read and
-// Watch fetch the whole state, of at most 4 MB. Of the options, only TLS, Insecure, Version, Codec,
-// Remote, Limits and Logger apply, and this process needs no port.
+// Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
+// Version, Codec, Remote, Limits and Logger apply, and this process needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
 	err := errors.Join(checkApply(o.Codec, apply), checkAddresses(members))
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
-		o.Address != "" || o.Listen != "" || o.Learner {
+		o.Address != "" || o.Listen != "" || o.Learner || o.Skip != "" {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
 			"Insecure, Version, Codec, Remote, Limits and Logger"))
 	}
@@ -147,21 +149,8 @@ func Connect[S, C, R any](
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
 	}
-	v := newValue(group.Connect(system, h, name, members, o.Version), o, newMachine(o, apply))
-	v.isClient = true
-	return v, nil
-}
-
-// checkApply returns errors if apply is nil, or if the default codec does not restore its types.
-func checkApply[S, C, R any](own Codec, apply func(*S, C) (R, error)) (err error) {
-	if apply == nil {
-		err = errors.New("apply is nil")
-	}
-	if own != nil {
-		return err
-	}
-	return errors.Join(err, codec.Check[S]("state"), codec.Check[C]("command"),
-		codec.Check[R]("result"))
+	member := group.Connect(system, h, name, members, o.Version)
+	return newValue(member, o, newMachine(o, apply)), nil
 }
 
 // openHost opens the host of a member, whose address may be empty.

@@ -55,8 +55,11 @@ type Options struct {
 
 	// Version is the version of the apply function. Raise it when older programs cannot apply all
 	// commands. Commands of this process then wait until all members have this version, unless they
-	// are a [VersionedCommand]. After that, older programs cannot be members any more.
+	// are a [VersionedCommand]. Older programs can be members until a command has needed it.
 	Version uint32
+	// Skip are the indices of commands at which apply fails, with commas: "4711". All members skip
+	// them if all have this option. Keep it until the problem SKIPPING has ended on each.
+	Skip string
 	// Codec encodes the state, the commands and their results. It is the same on all members.
 	// Default: protobuf for protobuf messages, and JSON for everything else.
 	Codec Codec

@@ -20,12 +20,12 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 	if err != nil {
 		return result, v.member.Explain(err)
 	}
-	return decodeResult[R](v.machine.codec, reply.Data)
+	return decodeResult[R](v.machine.encoding, reply.Data, reply.Detail)
 }
 
 // encode encodes a command. A client also checks it, because its member may be older.
 func (v *Value[S, C, R]) encode(command C) ([]byte, error) {
-	encoded, err := v.machine.codec.Marshal(&command)
+	encoded, err := encodeCommand(v.machine.encoding, command)
 	if err == nil && v.isClient {
 		_, err = v.machine.CheckCommand(encoded, v.machine.version)
 	}

@@ -2,6 +2,7 @@ package raftactor
 
 import (
 	"context"
+	"fmt"
 
 	raft "example.com/raftactor/actor"
 )
@@ -9,7 +10,7 @@ import (
 // Read calls see with the state, which contains all commands that were acknowledged to any client
 // before (it is linearizable). see must not change the state, or keep a part that apply changes. It
 // holds up further commands on this member, so it must be quick. An error means that see was not
-// called.
+// called. A value of [Connect] fetches the whole state: use a [Query] for a part of a large one.
 func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
 	fetched, err := v.catchUp(ctx)
 	if err != nil {
@@ -20,9 +21,9 @@ func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
 
 // catchUp waits until the member in this process has all acknowledged commands, and returns its
 // index. Without a member, it fetches the state, too.
-func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched raft.Result, err error) {
+func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched stateCopy[S], err error) {
 	if v.isClient {
-		return v.client.Query(ctx, nil)
+		return v.states.fetch(ctx, requestState)
 	}
 	if fetched.Index, err = v.member.Ready(ctx); err != nil {
 		return fetched, v.member.Explain(err)
@@ -32,17 +33,13 @@ func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched raft.Result, err 
 }
 
 // show calls see with the state after catchUp.
-func (v *Value[S, C, R]) show(fetched raft.Result, see func(*S)) error {
+func (v *Value[S, C, R]) show(fetched stateCopy[S], see func(*S)) error {
 	if v.isClient {
-		state := new(S)
-		err := v.machine.codec.Unmarshal(fetched.Data, state)
-		if err == nil {
-			see(state)
-		}
-		return err
+		see(fetched.state)
+		return nil
 	}
-	v.machine.mu.RLock()
-	defer v.machine.mu.RUnlock()
-	see(&v.machine.state)
+	if err := v.machine.state.Read(see); err != nil {
+		return fmt.Errorf("%w: the member has failed: %w", raft.ErrNotApplied, err)
+	}
 	return nil
 }

@@ -3,44 +3,58 @@ package raftactor
 import (
 	"errors"
 	"fmt"
-	"strings"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/result"
 )
 
-// CommandError is an error that the apply function has returned. It has only the text of the
-// original, and comes with the zero result.
-type CommandError struct{ Reason string }
+// CommandError is an error that the apply function, or that of a [Query], has returned. It has only
+// the text of the original, and comes with the zero result.
+type CommandError struct {
+	Reason string
+	// detail identifies the errors that the original has wrapped.
+	detail string
+}
 
 // Error implements error.
 func (e *CommandError) Error() string { return e.Reason }
 
-// Is matches an error whose text is that of the original, or a part of it between colons.
-func (e *CommandError) Is(target error) bool {
-	return strings.Contains(": "+e.Reason+": ", ": "+target.Error()+": ")
-}
+// Is matches an error with the text of the original, or of one that the original has wrapped. It
+// matches no error of package raft, such as [raft.ErrNotApplied].
+func (e *CommandError) Is(target error) bool { return result.Matches(e.Reason, e.detail, target) }
 
-// The first byte of an encoded result.
-const (
-	resultValue byte = iota
-	resultError
-)
-
-func encodeResult[R any](codec Codec, result R, err error) []byte {
+func encodeResult[R any](e encoding, r R, err error) []byte {
 	if err != nil {
-		return fmt.Append([]byte{resultError}, err) // also if err is a nil pointer
+		return result.EncodeError(err)
 	}
-	encoded, err := codec.Marshal(&result)
+	encoded, err := e.marshal(&r)
 	if err != nil { // the command was applied, and the members must not fail
-		return fmt.Appendf([]byte{resultError}, "the result cannot be encoded as %T", result)
+		return result.EncodeError(fmt.Errorf("the result cannot be encoded as %T", r))
 	}
-	return append([]byte{resultValue}, encoded...)
+	return result.EncodeValue(encoded)
 }
 
-func decodeResult[R any](codec Codec, data []byte) (result R, err error) {
+var errForeignResult = errors.New("it is not that of a value: the members run another program")
+
+// decodeResult decodes a result that is apart from its detail. The command may have had its effect
+// even if that fails.
+func decodeResult[R any](e encoding, data, detail []byte) (r R, err error) {
 	switch {
-	case len(data) == 0:
-		return result, errors.New("raftactor: the group's members run another program")
-	case data[0] == resultError:
-		return result, &CommandError{Reason: string(data[1:])}
+	case len(data) == 0 || data[0] > result.KindError:
+		err = errForeignResult
+	case data[0] == result.KindError:
+		return r, &CommandError{Reason: string(data[1:]), detail: string(detail)}
+	default:
+		err = e.unmarshal(data[1:], &r, lenient)
 	}
-	return result, codec.Unmarshal(data[1:], &result)
+	if err != nil {
+		return *new(R), fmt.Errorf("raftactor: decoding a result: %w: %w", raft.ErrUnknown, err)
+	}
+	return r, nil
+}
+
+// decodeWholeResult decodes a result as encodeResult returns it.
+func decodeWholeResult[R any](e encoding, whole []byte) (R, error) {
+	data, detail := result.Split(whole)
+	return decodeResult[R](e, data, detail)
 }

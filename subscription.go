@@ -1,13 +1,13 @@
 package raftactor
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/feed"
 	"example.com/raftactor/internal/reenter"
 )
@@ -19,7 +19,7 @@ type subscription[S, C, R any] struct {
 	// reader is nil without a member in this process.
 	reader *feed.Reader
 	// start is the state after which the subscription begins, and since the time of Subscribe.
-	start raft.Result
+	start stateCopy[S]
 	since time.Time
 	// started lets the value's commands pass. It is nil if the start was known at once.
 	started func()
@@ -27,7 +27,7 @@ type subscription[S, C, R any] struct {
 
 // prepare fixes the start, or holds the value's commands back until run has found it. seen is the
 // state that the actor is reading, or nil.
-func (s *subscription[S, C, R]) prepare(seen *raft.Result) {
+func (s *subscription[S, C, R]) prepare(seen *stateCopy[S]) {
 	v := s.value
 	if !v.isClient {
 		s.reader = v.machine.feed.NewReader()
@@ -37,6 +37,7 @@ func (s *subscription[S, C, R]) prepare(seen *raft.Result) {
 		s.reader.Start()
 	case seen != nil:
 		s.start = *seen
+		s.start.state = codec.Clone(seen.state) // the actor is still reading it
 	default:
 		_, s.started = v.starts.hold()
 	}
@@ -57,11 +58,7 @@ func (s *subscription[S, C, R]) run(life context.Context) {
 
 // follow sends commands until the subscription ends.
 func (s *subscription[S, C, R]) follow(ctx context.Context) (err error) {
-	defer func() {
-		if p := recover(); p != nil { // of the codec, or of apply on a copy
-			err = fmt.Errorf("panic%s: %v", panicPlace(), p)
-		}
-	}()
+	defer recoverAs(&err, "the codec or apply")
 	if s.reader != nil {
 		defer s.reader.Close()
 	}
@@ -94,10 +91,10 @@ func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
 		}
 		// A member that starts applies old commands again. Until it has caught up, only their time
 		// distinguishes them from the new ones of other processes.
-		if item.Index <= uint64(s.start.Index) && item.Time.Before(s.since) {
+		if item.Command.Index <= s.start.Index && item.Command.Time.Before(s.since) {
 			continue
 		}
-		if err := s.send(item.Index, item.Command, item.Result); err != nil {
+		if err := s.send(item.Command, item.Result); err != nil {
 			return err
 		}
 	}
@@ -106,33 +103,31 @@ func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
 // followCopy sends the commands in the group's log, with their results on a copy of the state.
 func (s *subscription[S, C, R]) followCopy(ctx context.Context) error {
 	v := s.value
-	replica := newMachine(Options{Codec: v.machine.codec}, v.machine.apply)
-	if err := replica.Restore(bytes.NewReader(s.start.Data)); err != nil {
-		return err
-	}
-	s.start.Data = nil
+	r := replica[S, C, R]{s.start, v.machine}
 	for c, err := range v.client.Applied(ctx, s.start.Index+1) {
 		if err != nil {
 			return err
 		}
-		result, err := replica.Apply(c)
+		command, err := r.decode(c)
 		if err != nil {
 			return err
 		}
-		if err := s.send(uint64(c.Index), c.Data, result); err != nil {
+		result, refusal := v.machine.apply(r.state, *command)
+		if err := s.send(c, encodeResult(v.machine.encoding, result, refusal)); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-func (s *subscription[S, C, R]) send(index uint64, command, result []byte) error {
+func (s *subscription[S, C, R]) send(c raft.Command, result []byte) error {
 	v := s.value
-	m := &Applied[C, R]{Group: v.Name(), Index: index}
-	if err := v.machine.codec.Unmarshal(command, &m.Command); err != nil {
+	command, err := decodeCommand[C](v.machine.encoding, c, stored)
+	if err != nil {
 		return err
 	}
-	m.Result, m.Err = decodeResult[R](v.machine.codec, result)
+	m := &Applied[C, R]{Group: v.Name(), Index: uint64(c.Index), Command: *command}
+	m.Result, m.Err = decodeWholeResult[R](v.machine.encoding, result)
 	if !s.stream.Send(m) {
 		return context.Canceled
 	}

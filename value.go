@@ -3,6 +3,7 @@ package raftactor
 import (
 	"cmp"
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,9 +16,9 @@ import (
 // R. All methods are safe for concurrent use.
 type Value[S, C, R any] struct {
 	handle
-	client     *raft.Client
-	machine    *machine[S, C, R]
-	askTimeout time.Duration
+	client  *raft.Client
+	machine *machine[S, C, R]
+	states  stateReader[S]
 	// isClient: there is no member in this process.
 	isClient bool
 
@@ -26,13 +27,25 @@ type Value[S, C, R any] struct {
 	// starts holds commands back while subscriptions look for their first index.
 	starts gate
 	// reading has the state that an actor sees in AskRead, and subscribers end its subscription.
-	reading     reenter.Table[raft.Result]
+	reading     reenter.Table[stateCopy[S]]
 	subscribers reenter.Table[context.CancelFunc]
 }
 
+// newValue returns the value of a member. Without one in this process, the machine stays empty.
 func newValue[S, C, R any](member *group.Member, o Options, m *machine[S, C, R]) *Value[S, C, R] {
-	return &Value[S, C, R]{
-		handle: handle{member}, client: member.Client(), machine: m,
-		askTimeout: cmp.Or(o.Limits.RequestTimeout, 5*time.Second),
+	v := &Value[S, C, R]{
+		handle: handle{member}, client: member.Client(), machine: m, isClient: member.IsClient(),
+		states: stateReader[S]{
+			member: member, encoding: m.encoding, pollers: sync.OnceValue(member.NewPollingClient),
+			askTimeout: cmp.Or(o.Limits.RequestTimeout, 5*time.Second),
+		},
 	}
+	if !v.isClient {
+		v.states.local = m.state
+		context.AfterFunc(member.Running(), m.close)
+		v.startAlarms()
+	}
+	return v
 }
+
+func (v *Value[S, C, R]) reader() *stateReader[S] { return &v.states }

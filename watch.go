@@ -16,7 +16,8 @@ type Change[S, C, R any] struct {
 	// element.
 	State *S
 	// Command is the command, and Result and Err are its result. Command is nil in the first
-	// element, and after the loop was too slow, so that the log no longer has the next command.
+	// element, and after the loop was too slow, so that the log no longer has the next command. It
+	// is also nil in a client that is older than the group, which gets states only.
 	Command *C
 	Result  R
 	Err     error
@@ -24,19 +25,19 @@ type Change[S, C, R any] struct {
 
 // Watch yields the present state, and then each command with its result, in order. The loop ends
 // with an error when ctx is done or the member is closed. Each loop has a copy of the state, and
-// applies the commands to it.
+// applies the commands to it. To follow a part of a large state, use [Query.Watch].
 func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], error] {
 	return func(yield func(Change[S, C, R], error) bool) {
-		for {
+		for request := requestRecentState; ; request = requestState {
 			isLeft := false
-			fetched, err := v.client.Query(ctx, nil)
+			fetched, err := v.states.fetch(ctx, request)
 			if err == nil {
-				isLeft, err = v.watch(ctx, fetched, yield)
+				isLeft, err = v.watch(ctx, replica[S, C, R]{fetched, v.machine}, yield)
 			}
 			if isLeft {
 				return
 			}
-			if !errors.Is(err, raft.ErrCompacted) {
+			if !errors.Is(err, raft.ErrCompacted) && !errors.Is(err, errOutdated) {
 				yield(Change[S, C, R]{}, err)
 				return
 			}
@@ -46,26 +47,25 @@ func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], e
 
 // watch yields a state and the following commands, and reports whether the loop was left.
 func (v *Value[S, C, R]) watch(
-	ctx context.Context, fetched raft.Result, yield func(Change[S, C, R], error) bool,
+	ctx context.Context, r replica[S, C, R], yield func(Change[S, C, R], error) bool,
 ) (isLeft bool, err error) {
-	state, index := new(S), fetched.Index
-	if err := v.machine.codec.Unmarshal(fetched.Data, state); err != nil {
-		return false, err
-	}
-	commands := v.client.Applied(ctx, index+1) // of the group that has this state
-	if !yield(Change[S, C, R]{Index: uint64(index), State: state}, nil) {
+	commands := v.client.Applied(ctx, r.Index+1) // of the group that has this state
+	if r.Pending <= r.Index && !yield(Change[S, C, R]{Index: uint64(r.Index), State: r.state}, nil) {
 		return true, nil
 	}
 	for c, err := range commands {
 		if err != nil {
 			return false, err
 		}
-		change := Change[S, C, R]{Index: uint64(c.Index), State: state, Command: new(C)}
-		if err := v.machine.codec.Unmarshal(c.Data, change.Command); err != nil {
+		change := Change[S, C, R]{Index: uint64(c.Index), State: r.state}
+		if change.Command, err = r.decode(c); err != nil {
 			return false, err
 		}
-		change.Result, change.Err = v.machine.apply(state, *change.Command)
-		if !yield(change, nil) {
+		change.Result, change.Err = v.machine.apply(r.state, *change.Command)
+		if c.Index == r.Pending { // the copy has reached the present state
+			change = Change[S, C, R]{Index: change.Index, State: r.state}
+		}
+		if c.Index >= r.Pending && !yield(change, nil) {
 			return true, nil
 		}
 	}

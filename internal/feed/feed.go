@@ -9,7 +9,8 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
-	"time"
+
+	"example.com/raftactor/actor/machine"
 )
 
 // Reasons why a reader has missed commands.
@@ -20,9 +21,8 @@ var (
 
 // An Item is an applied command.
 type Item struct {
-	Index           uint64
-	Time            time.Time
-	Command, Result []byte
+	Command machine.Command
+	Result  []byte
 }
 
 // itemBytes is the size of an item in addition to its data.
@@ -60,11 +60,11 @@ func (f *Feed) Append(item Item) {
 	if !f.hasReaders.Load() {
 		return
 	}
-	item.Command = bytes.Clone(item.Command)
+	item.Command.Data = bytes.Clone(item.Command.Data)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	l := f.last
-	f.last = &link{offset: l.offset + itemBytes + int64(len(item.Command)+len(item.Result))}
+	f.last = &link{offset: l.offset + itemBytes + int64(len(item.Command.Data)+len(item.Result))}
 	l.item, l.next = item, f.last
 	if step := f.bytesMax / 16; l.offset/step != f.last.offset/step { // there may be many readers
 		for r := range f.readers {

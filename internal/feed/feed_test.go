@@ -3,6 +3,9 @@ package feed
 import (
 	"errors"
 	"testing"
+
+	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/node"
 )
 
 func TestOnlyTheSlowReaderEnds(t *testing.T) {
@@ -10,14 +13,14 @@ func TestOnlyTheSlowReaderEnds(t *testing.T) {
 	slow, quick := f.NewReader(), f.NewReader()
 	slow.Start()
 	quick.Start()
-	for index := range uint64(120) {
-		f.Append(Item{Index: index})
-		if got, err := quick.Next(t.Context()); got.Index != index || err != nil {
-			t.Fatalf("got %d, %v, want %d", got.Index, err, index)
+	for index := range node.Index(120) {
+		f.Append(Item{Command: machine.Command{Index: index}})
+		if got, err := quick.Next(t.Context()); got.Command.Index != index || err != nil {
+			t.Fatalf("got %d, %v, want %d", got.Command.Index, err, index)
 		}
 		if index == 99 {
-			if got, err := slow.Next(t.Context()); got.Index != 0 || err != nil {
-				t.Fatalf("within the limit: got %d, %v, want 0", got.Index, err)
+			if got, err := slow.Next(t.Context()); got.Command.Index != 0 || err != nil {
+				t.Fatalf("within the limit: got %d, %v, want 0", got.Command.Index, err)
 			}
 		}
 	}
@@ -30,13 +33,13 @@ func TestASnapshotEndsStartedReaders(t *testing.T) {
 	f := New(1 << 20)
 	started, waiting := f.NewReader(), f.NewReader()
 	started.Start()
-	f.Append(Item{Index: 1})
+	f.Append(Item{Command: machine.Command{Index: 1}})
 	f.Skip()
-	f.Append(Item{Index: 9})
+	f.Append(Item{Command: machine.Command{Index: 9}})
 	if _, err := started.Next(t.Context()); !errors.Is(err, ErrRestored) {
 		t.Errorf("got %v, want %v", err, ErrRestored)
 	}
-	if got, err := waiting.Next(t.Context()); got.Index != 9 || err != nil {
-		t.Errorf("got %d, %v, want 9", got.Index, err)
+	if got, err := waiting.Next(t.Context()); got.Command.Index != 9 || err != nil {
+		t.Errorf("got %d, %v, want 9", got.Command.Index, err)
 	}
 }

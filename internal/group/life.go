@@ -62,7 +62,9 @@ func (l *life) OnEvent(event any) {
 		}
 	case *raft.Removed:
 		l.votedAs.Store(0)
-	case *raft.LeaderChanged, *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
+	case *raft.LeaderChanged:
+		l.member.leadership.update(l.member.running, e)
+	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
 	default:
 		return
 	}

@@ -3,13 +3,16 @@ package group
 import (
 	"cmp"
 	"context"
+	"math"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/logging"
 )
 
 // A Member is a member in this process or, after [Connect], the way to those in others. All methods
@@ -38,6 +41,9 @@ type Member struct {
 	stopped chan struct{}
 	// isClient: there is no member in this process, and pid is one in another.
 	isClient bool
+	// logger is the configured one, or nil.
+	logger     hclog.Logger
+	leadership leadership
 }
 
 // Name returns the name of the group.
@@ -63,6 +69,23 @@ func (m *Member) Client() *raft.Client { return m.client }
 
 // Running returns a context that is done when the member has failed or has stopped.
 func (m *Member) Running() context.Context { return m.running }
+
+// IsClient reports whether the member is in another process.
+func (m *Member) IsClient() bool { return m.isClient }
+
+// Logger returns a logger for the member that never blocks.
+func (m *Member) Logger() hclog.Logger {
+	return logging.NewQueue(m.logger, m.system).With("group", m.name, "member", uint64(m.id))
+}
+
+// NewPollingClient returns a client of the contacts for many requests that wait, so that they take
+// no room from others. It ends with the member.
+func (m *Member) NewPollingClient() *raft.Client {
+	cfg := raft.ClientConfig{Members: m.contacts, InFlightMax: math.MaxUint16}
+	client, _ := raft.NewClientWithConfig(m.system, cfg) // the configuration is valid
+	context.AfterFunc(m.running, client.Close)
+	return client
+}
 
 // newClient returns a client of at least one member, whose commands have this program's version.
 func (m *Member) newClient(members ...*actor.PID) *raft.Client {

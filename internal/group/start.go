@@ -21,6 +21,7 @@ type Config struct {
 	Learner       bool
 	Dir           string
 	Version       uint32
+	Skip          []raft.Index
 	Limits        raft.Limits
 	Logger        hclog.Logger
 }
@@ -30,6 +31,7 @@ func Start(
 	system *actor.ActorSystem, h *host.Host, cfg Config, newMachine func() raft.Machine,
 ) (*Member, error) {
 	m := newMember(system, h, cfg.Name, cfg.Version)
+	m.logger = cfg.Logger
 	if err := m.spawn(cfg, newMachine); err != nil {
 		m.stop(nil)
 		return nil, errors.Join(err, h.Close(context.Background()))
@@ -72,7 +74,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 	m.pid, err = raft.Spawn(life, raft.Config{
 		Group: m.name, ID: m.id, Members: founders, Contacts: contacts,
 		Store: m.host.Store, Transport: m.host.Transport,
-		Version: cfg.Version, Limits: cfg.Limits, Logger: cfg.Logger,
+		Version: cfg.Version, Skip: cfg.Skip, Limits: cfg.Limits, Logger: cfg.Logger,
 		OnFailure: m.stop, OnStopped: m.onStopped,
 	}, newMachine)
 	if err != nil {

@@ -1,0 +1,137 @@
+package raftactor
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"hash/crc64"
+	"io"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/paging"
+)
+
+// Requests to a member, which answers in pages. Any other payload gets the whole state in one reply.
+// Numbers have 8 bytes, big-endian.
+const (
+	// requestState is answered by a stateHeader and the encoded state.
+	requestState = paging.Tag + "s"
+	// requestRecentState also accepts an older image, for a reader that applies commands.
+	requestRecentState = paging.Tag + "r"
+	// requestAnswer is followed by the name of a Query, a zero byte and the argument. The answer is a
+	// result.
+	requestAnswer = paging.Tag + "q"
+	// requestChange is followed by the answerSum of the last answer, and then as requestAnswer. It
+	// waits for another answer, and has an empty one when its time is up.
+	requestChange = paging.Tag + "w"
+)
+
+// A stateHeader precedes a state, which has all commands up to Index. If Pending is above that, it
+// is the last command that the member has applied.
+type stateHeader struct{ Index, Pending raft.Index }
+
+var sumTable = crc64.MakeTable(crc64.ECMA)
+
+func answerSum(answer []byte) uint64 { return crc64.Checksum(answer, sumTable) }
+
+func hasPrefix(payload []byte, request string) bool {
+	return len(payload) >= len(request) && string(payload[:len(request)]) == request
+}
+
+// Query implements [raft.Machine].
+func (m *machine[S, C, R]) Query(payload []byte) (answer []byte, err error) {
+	switch {
+	case hasPrefix(payload, requestAnswer):
+		ask, err := findQuery[S](m.encoding, payload[len(requestAnswer):])
+		if err == nil {
+			answer, err = ask(m.state.Read)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return m.pages.Send(answer)
+	case hasPrefix(payload, paging.Tag):
+		return nil, errors.New("unknown request: upgrade the members before their clients")
+	}
+	captured, err := m.capture()
+	if err != nil {
+		return nil, err
+	}
+	defer captured.Release()
+	var whole bytes.Buffer
+	_, err = captured.WriteTo(&whole)
+	return whole.Bytes(), err
+}
+
+// IsSlow implements [extension.SlowQuerier].
+func (*machine[S, C, R]) IsSlow(payload []byte) bool {
+	return hasPrefix(payload, paging.RequestPage) ||
+		hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
+		hasPrefix(payload, requestChange) && len(payload) >= len(requestChange)+8
+}
+
+// StartQuery implements [extension.SlowQuerier].
+func (m *machine[S, C, R]) StartQuery(
+	payload []byte, applied raft.Index,
+) func(context.Context) ([]byte, error) {
+	switch {
+	case hasPrefix(payload, requestState):
+		return m.startState(m.lastCommand, applied)
+	case hasPrefix(payload, requestRecentState):
+		return m.startState(0, applied)
+	case hasPrefix(payload, requestChange):
+		rest := payload[len(requestChange):]
+		return func(ctx context.Context) ([]byte, error) {
+			return m.awaitChange(ctx, binary.BigEndian.Uint64(rest), rest[8:])
+		}
+	default:
+		return func(context.Context) ([]byte, error) { return m.pages.Page(payload) }
+	}
+}
+
+// startState sends a state with the commands up to minIndex, at least.
+func (m *machine[S, C, R]) startState(
+	minIndex, applied raft.Index,
+) func(context.Context) ([]byte, error) {
+	shared, err := m.shared.get(minIndex, applied, m.capture)
+	header := stateHeader{Index: applied}
+	if err == nil && shared.index < m.lastCommand {
+		header = stateHeader{Index: shared.index, Pending: m.lastCommand}
+	}
+	return func(context.Context) ([]byte, error) {
+		if err != nil {
+			return nil, err
+		}
+		return m.pages.Stream(func(w io.Writer) error {
+			if err := binary.Write(w, binary.BigEndian, header); err != nil {
+				return err
+			}
+			_, err := shared.WriteTo(w)
+			return err
+		}, shared.Release)
+	}
+}
+
+// awaitChange sends the first answer to a query that has another sum.
+func (m *machine[S, C, R]) awaitChange(
+	ctx context.Context, sum uint64, query []byte,
+) ([]byte, error) {
+	ask, err := findQuery[S](m.encoding, query)
+	if err != nil {
+		return nil, err
+	}
+	watcher := m.state.NewWatcher()
+	defer watcher.Close()
+	for {
+		answer, err := ask(watcher.Read)
+		switch {
+		case err != nil:
+			return nil, err
+		case answerSum(answer) != sum:
+			return m.pages.Send(answer)
+		case watcher.Wait(ctx) != nil:
+			return m.pages.Send(nil)
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package raftactor
+
+import (
+	"cmp"
+	"errors"
+	"io"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/ordered"
+)
+
+// capture returns an image of the present state. It is quick if the bulk of that is in Maps.
+func (m *machine[S, C, R]) capture() (captured image, err error) {
+	failure := m.state.Freeze(func(s *S, _ func(ordered.Attacher)) {
+		if m.encoding.own == nil {
+			captured, err = codec.Capture(s)
+			return
+		}
+		own := &ownImage[S]{codec: m.encoding.own}
+		own.data, err = own.codec.Marshal(s)
+		captured = own
+	})
+	if err = cmp.Or(failure, err); err != nil {
+		return nil, err
+	}
+	return captured, nil
+}
+
+// Snapshot implements [raft.Machine].
+func (m *machine[S, C, R]) Snapshot() (raft.View, error) {
+	captured, err := m.capture()
+	return verifiedView{captured}, err
+}
+
+// A verifiedView fails unless it restores the state, so that the log stays.
+type verifiedView struct{ image }
+
+func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
+	if err := v.Verify(); err != nil {
+		return 0, err
+	}
+	return v.image.WriteTo(w)
+}
+
+// Restore implements [raft.Machine].
+func (m *machine[S, C, R]) Restore(r io.Reader) error {
+	restored := new(S)
+	if err := m.encoding.decodeState(r, restored, stored); err != nil {
+		return err
+	}
+	m.shared.drop()
+	m.lastCommand = 0
+	m.state.Replace(restored, m.feed.Skip)
+	return nil
+}
+
+// HashState implements [raft.StateHasher]. A state with its own Codec may have parts that differ
+// between members for good reasons, and its encoding need not be canonical.
+func (m *machine[S, C, R]) HashState() (sum func() (uint64, error)) {
+	sum = func() (uint64, error) { return 0, errors.ErrUnsupported }
+	if m.encoding.own == nil {
+		_ = m.state.Freeze(func(s *S, _ func(ordered.Attacher)) { sum = codec.Hash(s) })
+	}
+	return sum
+}

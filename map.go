@@ -1,0 +1,72 @@
+package raftactor
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"maps"
+
+	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/ordered"
+)
+
+// A Map is an ordered map for large states. Commands continue while a snapshot reads it, and a
+// watcher of a [Query] wakes only for the keys that it has read. The zero value is empty and ready
+// to use. After the first Set, copies of a Map are the same map, as those of a Go map are.
+//
+// It is encoded as a map[K]V is. So a program can change one into the other, and keep its data.
+//
+// The apply function may change a value in place, for example through a pointer, as in a Go map.
+// While a snapshot is being written, the Map copies such a value before it returns it. So no other
+// part of the state may refer to the memory of a value.
+type Map[K cmp.Ordered, V any] struct{ slot[K, V] }
+
+type slot[K cmp.Ordered, V any] = codec.Slot[ordered.Tree[K, V], *ordered.Tree[K, V]]
+
+// Get returns the value of a key, and reports whether the key exists.
+func (m Map[K, V]) Get(key K) (value V, ok bool) { return m.Tree.Get(key) }
+
+// Set sets the value of a key.
+func (m *Map[K, V]) Set(key K, value V) {
+	if m.Tree == nil {
+		m.Tree = new(ordered.Tree[K, V])
+	}
+	m.Tree.Set(key, value)
+}
+
+// Delete removes a key, if it exists.
+func (m Map[K, V]) Delete(key K) { m.Tree.Delete(key) }
+
+// Len returns the number of keys.
+func (m Map[K, V]) Len() int { return m.Tree.Len() }
+
+// All yields the entries in the order of their keys. The loop may change the map, and then continues
+// with the next greater key.
+func (m Map[K, V]) All() iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) { m.Tree.Ascend(nil, yield) }
+}
+
+// From is like [Map.All], but begins with the first key that is not below first. To list the keys
+// with a prefix, begin at the prefix, and leave the loop at the first key without it.
+func (m Map[K, V]) From(first K) iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) { m.Tree.Ascend(&first, yield) }
+}
+
+// String formats the map as package fmt formats a Go map.
+func (m Map[K, V]) String() string { return fmt.Sprint(maps.Collect(m.All())) }
+
+// MarshalJSON encodes the map as package json encodes a Go map.
+func (m Map[K, V]) MarshalJSON() ([]byte, error) { return json.Marshal(maps.Collect(m.All())) }
+
+// UnmarshalJSON adds the entries of an object.
+func (m *Map[K, V]) UnmarshalJSON(data []byte) error {
+	var entries map[K]V
+	if err := json.Unmarshal(data, &entries); err != nil {
+		return err
+	}
+	for key, value := range entries {
+		m.Set(key, value)
+	}
+	return nil
+}

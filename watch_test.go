@@ -1,0 +1,83 @@
+package raftactor_test
+
+import (
+	"encoding/json"
+	"iter"
+	"sync/atomic"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+)
+
+// A countingCodec counts the encodings of a table.
+type countingCodec struct{ states atomic.Int64 }
+
+func (c *countingCodec) Marshal(v any) ([]byte, error) {
+	if _, isState := v.(*table); isState {
+		c.states.Add(1)
+	}
+	return json.Marshal(v)
+}
+
+func (*countingCodec) Unmarshal(data []byte, v any) error { return json.Unmarshal(data, v) }
+
+func TestWatchersShareOneEncodingAndSeeThePresent(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		codec := new(countingCodec)
+		v, err := raftactor.Open(system, "table", raftactor.Options{Codec: codec}, applyEdit)
+		must(t, err)
+		defer v.Close(t.Context())
+		for i := range 20 {
+			propose(t, v, edit{Key: string(rune('a' + i)), Value: "x"})
+			for change, err := range v.Watch(t.Context()) {
+				if must(t, err); change.Command != nil || change.State.Rows.Len() != i+1 {
+					t.Errorf("watcher %d begins with %+v", i, change)
+				}
+				break
+			}
+		}
+		if got := codec.states.Load(); got != 1 {
+			t.Errorf("got %d encodings, want 1", got)
+		}
+	})
+}
+
+func TestAnOldClientShowsOnlyStatesThatTheGroupHad(t *testing.T) {
+	t.Parallel()
+	type oldState struct{ Value int }
+	type newState struct{ Value, Writes int }
+	type oldWrite struct{ Value int }
+	type newWrite struct {
+		Value    int
+		Expected *int
+	}
+	for name, version := range map[string]uint32{"with Version": 2, "without": 0} {
+		t.Run(name, func(t *testing.T) {
+			o := reachable(t)
+			o.Version = version
+			member := openValue(t, o, func(s *newState, w newWrite) (newState, error) {
+				if s.Writes++; w.Expected == nil || *w.Expected == s.Value {
+					s.Value = w.Value
+				}
+				return *s, nil
+			})
+			client := connectValue(t, o.Address, 0, func(s *oldState, w oldWrite) (oldState, error) {
+				s.Value = w.Value
+				return *s, nil
+			})
+			if got := propose(t, client, oldWrite{1}); got.Value != 1 {
+				t.Errorf("got the result %v, want 1", got)
+			}
+			next, stop := iter.Pull2(client.Watch(t.Context()))
+			defer stop()
+			for range 2 {
+				if change, err, _ := next(); err != nil || change.State.Value != 1 {
+					t.Fatalf("got %+v, %v, want the value 1", change.State, err)
+				}
+				propose(t, member, newWrite{Value: 2, Expected: new(0)}) // has no effect
+			}
+		})
+	}
+}
