@@ -1,0 +1,209 @@
+// Package raftactortest tests the apply function of a value, without a group.
+//
+//	func TestTransfers(t *testing.T) {
+//		err := raftactortest.Check(raftactor.Options{}, transfer,
+//			Transfer{"ann", "bob", 30}, Transfer{"bob", "eve", 1000})
+//		if err != nil {
+//			t.Fatal(err)
+//		}
+//	}
+//
+// Generated commands find more, for example those of testing/quick or pgregory.net/rapid. To test
+// leases and alarms in a real group with a fake clock, open the value within testing/synctest.
+package raftactortest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/codec"
+)
+
+const (
+	// rounds is how often each command is applied and compared, because a small Go map has the same
+	// order in many loops.
+	rounds = 8
+	// alarmsMax limits the alarms that follow one command, and those after the last one.
+	alarmsMax = 1000
+)
+
+// Check applies commands in their order, and returns the first reason why members would lose data or
+// disagree:
+//
+//   - Open would refuse a type, or a member a command.
+//   - apply panics, or is not deterministic.
+//   - A snapshot fails, or a member that has restored it has another state or other results.
+//   - The command of a [raftactor.Alarmer] does not end its alarm.
+//
+// An error of apply is a result like any other. The commands are one second apart in
+// [raftactor.Meta].Time. Alarms are applied when they are due, also after the last command. Of the
+// options, only Codec and Version apply. The time for each command grows with the state.
+func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), commands ...C) error {
+	if o.Codec == nil {
+		if err := errors.Join(codec.Check[S]("state"), codec.Check[R]("result")); err != nil {
+			return fmt.Errorf("raftactortest: %w", err)
+		}
+	}
+	for range rounds {
+		r := &run[S, C, R]{
+			options: o, apply: apply, kept: new(S), restored: new(S),
+			now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC),
+		}
+		if err := r.all(commands); err != nil {
+			return fmt.Errorf("raftactortest: %w", err)
+		}
+	}
+	return nil
+}
+
+// A run applies commands to two states.
+type run[S, C, R any] struct {
+	options raftactor.Options
+	apply   func(*S, C) (R, error)
+
+	// kept has applied all commands, and restored is read from its snapshot after each.
+	kept, restored *S
+	index          uint64
+	now            time.Time
+}
+
+func (r *run[S, C, R]) all(commands []C) error {
+	for i, command := range commands {
+		next := r.now.Add(time.Second)
+		if err := r.alarms(next); err != nil {
+			return fmt.Errorf("before command %d: %w", i+1, err)
+		}
+		r.now = next
+		if err := r.step(command); err != nil {
+			return fmt.Errorf("command %d, %+v: %w", i+1, command, err)
+		}
+	}
+	if err := r.alarms(r.now.AddDate(100, 0, 0)); err != nil {
+		return fmt.Errorf("after the last command: %w", err)
+	}
+	return nil
+}
+
+// alarms applies the alarms up to a time.
+func (r *run[S, C, R]) alarms(until time.Time) error {
+	alarmer, ok := any(r.kept).(raftactor.Alarmer[C])
+	if !ok {
+		return nil
+	}
+	for range alarmsMax {
+		at, command, ok := alarmer.Alarm()
+		if !ok || at.After(until) {
+			break
+		}
+		if at.After(r.now) {
+			r.now = at
+		}
+		before := codec.Clone(r.kept)
+		if err := r.step(command); err != nil {
+			return fmt.Errorf("the alarm %+v: %w", command, err)
+		}
+		if codec.Diff(before, r.kept) == "" {
+			return fmt.Errorf("the alarm %+v for %v has no effect at that time", command, at)
+		}
+	}
+	return nil
+}
+
+// step applies a command to both states, and compares them.
+func (r *run[S, C, R]) step(command C) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+		}
+	}()
+	messages := raftactor.Messages[C, R]{Codec: r.options.Codec}
+	proposed, err := messages.Propose(command)
+	if err != nil {
+		return err
+	}
+	r.index++
+	var results [2]string
+	for i, state := range []*S{r.kept, r.restored} {
+		decoded, err := messages.Command(&raft.Applied{
+			Index: r.index, TimeUnixNano: r.now.UnixNano(), Version: r.options.Version,
+			Command: proposed.Command,
+		})
+		if err != nil {
+			return err
+		}
+		if results[i], err = r.describe(r.apply(state, decoded)); err != nil {
+			return fmt.Errorf("encoding the result: %w", err)
+		}
+	}
+	if results[0] != results[1] {
+		return fmt.Errorf("one member has %s, and another %s", results[0], results[1])
+	}
+	if path := r.difference(); path != "" {
+		return fmt.Errorf("members have different states at %s", path)
+	}
+	if err := r.restore(); err != nil {
+		return fmt.Errorf("the snapshot fails: %w", err)
+	}
+	return nil
+}
+
+func (r *run[S, C, R]) describe(result R, refusal error) (string, error) {
+	if refusal != nil {
+		return fmt.Sprintf("the error %q", refusal), nil
+	}
+	var own raftactor.Codec = codec.Default{}
+	if r.options.Codec != nil {
+		own = r.options.Codec
+	}
+	encoded, err := own.Marshal(&result)
+	return fmt.Sprintf("the result %q", encoded), err
+}
+
+// difference returns the path at which the states differ, or "". An own Codec may leave parts of a
+// state out, so only what it restores counts.
+func (r *run[S, C, R]) difference() string {
+	if r.options.Codec == nil {
+		return codec.Diff(r.kept, r.restored)
+	}
+	a, errA := r.roundTrip(r.kept)
+	b, errB := r.roundTrip(r.restored)
+	if errA != nil || errB != nil {
+		return "" // restore reports it
+	}
+	return codec.Diff(a, b)
+}
+
+func (r *run[S, C, R]) restore() (err error) {
+	r.restored, err = r.roundTrip(r.kept)
+	return err
+}
+
+// roundTrip returns the state of a member that has restored a snapshot.
+func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
+	restored := new(S)
+	if own := r.options.Codec; own != nil {
+		data, err := own.Marshal(state)
+		if err != nil {
+			return nil, err
+		}
+		return restored, own.Unmarshal(data, restored)
+	}
+	image, err := codec.Capture(state)
+	if err != nil {
+		return nil, err
+	}
+	defer image.Release()
+	var data bytes.Buffer
+	if _, err := image.WriteTo(&data); err != nil {
+		return nil, err
+	}
+	if err := image.Verify(); err != nil {
+		return nil, err
+	}
+	return restored, codec.Decode(&data, restored, false)
+}
