@@ -13,19 +13,31 @@ func checkSpelling(dir string) error {
 	if hasFiles(dir) {
 		return nil
 	}
-	clean := filepath.Clean(Trim(dir))
-	twins := []string{clean}
-	siblings, _ := os.ReadDir(filepath.Dir(clean)) // there may be none
-	for _, sibling := range siblings {
-		if Trim(sibling.Name()) == Trim(filepath.Base(clean)) {
-			twins = append(twins, filepath.Join(filepath.Dir(clean), sibling.Name()))
-		}
-	}
+	twins := spellings(filepath.Clean(Trim(dir)))
 	if k := slices.IndexFunc(twins, hasFiles); k >= 0 && twins[k] != filepath.Clean(dir) {
 		return fmt.Errorf("the Dir %q is empty, and %q has data: correct the Dir, or rename the "+
 			"directory", dir, twins[k])
 	}
 	return nil
+}
+
+// spellings returns a clean path, and the existing ones that differ from it only in stray
+// characters around their elements.
+func spellings(path string) (paths []string) {
+	if filepath.Dir(path) == path {
+		return []string{path}
+	}
+	name := filepath.Base(path)
+	for _, parent := range spellings(filepath.Dir(path)) {
+		paths = append(paths, filepath.Join(parent, name))
+		siblings, _ := os.ReadDir(parent) // there may be none
+		for _, sibling := range siblings {
+			if sibling.Name() != name && Trim(sibling.Name()) == Trim(name) {
+				paths = append(paths, filepath.Join(parent, sibling.Name()))
+			}
+		}
+	}
+	return paths
 }
 
 func hasFiles(dir string) bool {

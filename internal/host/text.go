@@ -6,10 +6,11 @@ import (
 )
 
 // Trim removes what an editor, a shell or a manifest leaves around a value: spaces, the end of a
-// line, a byte order mark and quotes.
+// line, invisible characters such as a byte order mark, and quotes.
 func Trim(value string) string {
 	return strings.TrimFunc(value, func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune("\"'\uFEFF", r)
+		return unicode.In(r, unicode.White_Space, unicode.Cf) ||
+			strings.ContainsRune("\"'`“”„‘’", r)
 	})
 }
 
