@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,5 +38,38 @@ func TestRecoveryIsAdvisedOnlyWithProof(t *testing.T) {
 			strings.Contains(got, "recover") != strings.Contains(want, "recover") {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+// A founder reports FOUNDING until its next tick, and an emptied one until it finds its group.
+func TestAFoundedGroupWorksWhileAMemberReportsFounding(t *testing.T) {
+	members := []*raft.MemberInfo{{Id: 1, Voter: true, Contact: raft.MemberInfo_REACHABLE}}
+	for groupID, want := range map[uint64]bool{0: false, 5: true} {
+		leader := &raft.Status{
+			Id: 1, GroupId: groupID, Role: raft.Status_LEADER, Members: members,
+			Problems: []*raft.Problem{{Kind: raft.Problem_FOUNDING}},
+		}
+		v := NewGroup(leader, map[uint64]*raft.Status{1: leader}).Verdict()
+		if v.Works != want {
+			t.Errorf("group %d: got %q, want that it works: %v", groupID, v.Title, want)
+		}
+	}
+}
+
+func TestAMemberOfAnotherGroupIsNamedWithItsAddressAndState(t *testing.T) {
+	own := &raft.Status{Id: 1, GroupId: 5}
+	serving := &raft.Status{Id: 2, GroupId: 6, Address: "db2:7001"}
+	stopped := &raft.Status{
+		Id: 3, GroupId: 6, Address: "db3:7001",
+		Problems: []*raft.Problem{{Kind: raft.Problem_SUPERSEDED}},
+	}
+	got := NewGroup(own, map[uint64]*raft.Status{1: own, 2: serving}, serving, stopped).problems()
+	want := []Problem{
+		{2, "GROUP_CONFLICT", "the process at db2:7001 belongs to another group of this name"},
+		{3, "GROUP_CONFLICT", "the process at db3:7001 belongs to another group of this name, " +
+			"which was superseded and has stopped serving"},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -47,7 +47,7 @@ type Group struct {
 	Answers map[uint64]*raft.Status
 	// Errors are those of the requests for a status, by id. The caller sets them.
 	Errors    map[uint64]error
-	strangers []uint64 // the members that answer with another group id
+	strangers []*raft.Status // the members that answer with another group id
 	leaders   []string
 }
 
@@ -58,7 +58,7 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
 		s := answers[id]
 		if groupID = cmp.Or(groupID, s.GroupId); s.GroupId != 0 && s.GroupId != groupID {
-			g.strangers = append(g.strangers, id)
+			g.strangers = append(g.strangers, s)
 			continue
 		}
 		g.Answers[id] = s
@@ -74,8 +74,9 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 	}
 	for _, s := range others {
 		isStranger := groupID != 0 && s.GroupId != 0 && s.GroupId != groupID
-		if isStranger && !slices.Contains(g.strangers, s.Id) {
-			g.strangers = append(g.strangers, s.Id)
+		isSame := func(known *raft.Status) bool { return known.Id == s.Id }
+		if isStranger && !slices.ContainsFunc(g.strangers, isSame) {
+			g.strangers = append(g.strangers, s)
 		}
 	}
 	g.Best = cmp.Or(g.Leader, g.Best)
@@ -120,7 +121,7 @@ func (g *Group) Verdict() Verdict {
 		v.Title = "The group has more than one leader."
 		v.Reason = fmt.Sprintf("Members %s report that they lead.",
 			strings.Join(g.leaders, " and "))
-	case isReported(raft.Problem_FOUNDING):
+	case isReported(raft.Problem_FOUNDING) && g.Leader.GetGroupId() == 0:
 		v.Title = "The new group does not work yet."
 		v.Reason = "All its founders must be up at the same time once."
 	case voters == 0:
@@ -234,10 +235,12 @@ func (g *Group) working(lost, silent []string, problems []Problem) (Level, strin
 // and that there is no leader.
 func (g *Group) problems() []Problem {
 	problems := []Problem{}
-	for _, id := range g.strangers {
-		problems = append(problems, Problem{
-			id, raft.Problem_GROUP_CONFLICT.String(), "it has the id of another group",
-		})
+	for _, s := range g.strangers {
+		detail := fmt.Sprintf("the process at %s belongs to another group of this name", s.Address)
+		if has(s, raft.Problem_SUPERSEDED) {
+			detail += ", which was superseded and has stopped serving"
+		}
+		problems = append(problems, Problem{s.Id, raft.Problem_GROUP_CONFLICT.String(), detail})
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
 		for _, p := range g.Answers[id].Problems {
