@@ -46,3 +46,16 @@ func (m *Member) groupsAtContacts(own string) []*raft.Status {
 	asking.Wait()
 	return slices.DeleteFunc(found, func(s *raft.Status) bool { return s.GetGroupId() == 0 })
 }
+
+// hidesGroup reports whether a template names no member of the group. Its founders, started with
+// empty directories, would neither find the group nor hear from it.
+func (cfg Config) hidesGroup(own *raft.Status) bool {
+	isMember := func(founder raft.Member) bool { return memberIn(own, uint64(founder.ID)) != nil }
+	if len(cfg.Founders) == 0 || cfg.Join == "" || slices.ContainsFunc(cfg.Founders, isMember) {
+		return false
+	}
+	contacts := cfg.contacts()
+	return !slices.ContainsFunc(own.Members, func(m *raft.MemberInfo) bool {
+		return slices.Contains(contacts, m.Address)
+	})
+}

@@ -80,15 +80,23 @@ func (l *life) onNews(from string) {
 }
 
 // Problems implements [keeper.Keeper]. So readiness follows from the same state as the steps.
-func (l *life) Problems(own *raft.Status) []*raft.Problem {
-	if !l.observe(own).awaitsVote() {
-		return nil
+func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
+	s := l.observe(own)
+	if s.awaitsVote() {
+		detail := "this member is meant to vote, and does not yet: stop no other member"
+		if failure := l.failure.Load(); failure != nil {
+			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
+		}
+		problems = append(problems, &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: detail})
 	}
-	detail := "this member is meant to vote, and does not yet: stop no other member"
-	if failure := l.failure.Load(); failure != nil {
-		detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
+	if s.isFollowing() && l.cfg.hidesGroup(own) {
+		problems = append(problems, &raft.Problem{
+			Kind: raft.Problem_LONE_FOUNDER,
+			Detail: "Founders and Join name no member of the group, so founders with empty " +
+				"directories would found a second one: add the addresses of members to Join",
+		})
 	}
-	return []*raft.Problem{{Kind: raft.Problem_AWAITING_VOTE, Detail: detail}}
+	return problems
 }
 
 // DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are no
