@@ -117,7 +117,7 @@ func (s *running) authenticate(raw net.Conn) (*authenticated, error) {
 		c.Conn, c.identity, err = s.cfg.TLS.server(ctx, c.activity,
 			func() { s.handshakes.start(raw) })
 		if errors.As(err, new(tls.RecordHeaderError)) {
-			_, _ = raw.Write(link.EncodeRefusal("this system requires TLS"))
+			_, _ = raw.Write(link.EncodeRefusal("it requires TLS, and this system does not use it"))
 			err = errors.New("the other system does not use TLS: set TLS there, or Insecure " +
 				"here")
 		}

@@ -21,7 +21,7 @@ func AuthorizeByRole(from Identity, r Request) error {
 	if from.System != "" || !link.NeedsMember(r.Message) {
 		return nil
 	}
-	return fmt.Errorf("%s needs a member's certificate, with the URI raft://%s/SYSTEM; or set "+
-		"Config.Authorize at the member's system", proto.MessageName(r.Message).Name(),
-		from.Cluster)
+	return fmt.Errorf("%s needs a member's certificate, with the URI raft://%s/SYSTEM or a name "+
+		"among the TLS members; or set Config.Authorize at the member's system",
+		proto.MessageName(r.Message).Name(), from.Cluster)
 }

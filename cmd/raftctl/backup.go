@@ -92,7 +92,7 @@ func createFile(name string, write func(context.Context, io.Writer) error) error
 	defer stop()
 	checkNew := func() error {
 		if _, err := os.Lstat(name); err == nil {
-			return fmt.Errorf("%s exists: choose a new file", name)
+			return fmt.Errorf("%s exists: choose a new file, or - to write to a pipe", name)
 		}
 		return nil
 	}

@@ -108,11 +108,11 @@ func (c *recoverCommand) recoverInPlace(
 	}
 	c.describe(out, survivors)
 	if c.Yes && c.hasMajority && !c.Force {
-		return errors.New("a majority survived: use -force to found a new group all the same")
+		return errors.New("a majority survived: use --force to found a new group all the same")
 	}
 	if !c.Yes {
 		out.line("\nNothing has been changed. If the other members are lost for good, repeat the " +
-			"command with -yes.")
+			"command with --yes.")
 		return nil
 	}
 	out.line("")

@@ -221,7 +221,7 @@ func TestRecoverTakesTheNewestLog(t *testing.T) {
 	}
 	for _, want := range []string{
 		"\na/2    10         5         9 ", "3 voters, of which 2 survived", "That is a majority",
-		"Member 2 has the newest log", "Entries after 10 are missing", "Entries 10 to 10 are kept", "repeat the command with -yes",
+		"Member 2 has the newest log", "Entries after 10 are missing", "Entries 10 to 10 are kept", "repeat the command with --yes",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)

@@ -38,7 +38,7 @@ func (c *repairCommand) repair(out *printer) error {
 		return err
 	}
 	if aside == "" {
-		out.line("\nNothing has been changed. To repair the store, repeat the command with -yes.")
+		out.line("\nNothing has been changed. To repair the store, repeat the command with --yes.")
 		return errReported
 	}
 	marker := filepath.Join(c.Dir, persist.RepairedFile)

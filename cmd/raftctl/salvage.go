@@ -33,7 +33,7 @@ func (c *recoverCommand) salvage(out *printer) error {
 	}
 	out.describeSalvage(log)
 	if !c.Yes {
-		out.line("\nNothing has been changed. To found the group, repeat the command with -yes.")
+		out.line("\nNothing has been changed. To found the group, repeat the command with --yes.")
 		return nil
 	}
 	id := node.ID(1)

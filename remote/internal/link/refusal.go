@@ -33,6 +33,9 @@ func CertificateRefusal(err error) error {
 		}
 		return refuse("its certificate was valid until %v: replace its file",
 			expired.Cert.NotAfter.UTC().Format(time.RFC3339))
+	case errors.As(err, &invalid) && errors.As(err, new(x509.HostnameError)):
+		return refuse("its certificate is not accepted here: %v: use a host that it names or, for "+
+			"one with only a URI, set the TLS members here", invalid.Err)
 	case errors.As(err, &invalid):
 		return refuse("its certificate is not accepted here: %v: compare it with this system's "+
 			"authorities", invalid.Err)
