@@ -7,20 +7,16 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
-// identify sets the ID of the member. It returns the founders, or nil if the member must not found
-// a group. What the store has wins over the configuration.
-func (m *Member) identify(cfg Config) (founders []raft.Member, err error) {
+// identify sets the ID of a member that joins. It returns the founders, or nil if the member must
+// not found a group. What the store has wins over the configuration.
+func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Member, err error) {
 	if cfg.Dir != "" && cfg.Join != "" {
 		m.idFile = filepath.Join(cfg.Dir, m.name+".member")
-	}
-	m.id = raft.ID(max(cfg.ID, 1))
-	stored := m.host.Stored(m.name, m.id)
-	if err := m.checkRivals(cfg, stored); err != nil {
-		return nil, err
 	}
 	if !cfg.isFounder() {
 		m.id, err = m.join(cfg)

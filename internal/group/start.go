@@ -66,9 +66,17 @@ func newMember(system *actor.ActorSystem, h *host.Host, name string, version uin
 func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 	contacts := cfg.contacts()
 	m.contacts = membersAt(m.name, contacts...)
-	founders, err := m.identify(cfg)
+	m.id = raft.ID(max(cfg.ID, 1))
+	stored := m.host.Stored(m.name, m.id)
+	if err := m.checkRivals(cfg, stored); err != nil {
+		return err
+	}
+	founders, err := m.identify(cfg, stored)
 	if err != nil {
 		return err
+	}
+	if cfg.ID == 0 && m.id != 1 { // the group or the directory had the ID
+		stored = m.host.Stored(m.name, m.id)
 	}
 	life := newLife(m, cfg)
 	m.pid, err = raft.Spawn(life, raft.Config{
@@ -85,6 +93,10 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 	m.process, _ = m.system.ProcessRegistry.GetLocal(m.pid.Id)
 	m.client = m.newClient(m.pid)
 	context.AfterFunc(m.running, m.client.Close) // requests end with those of a failed member
+	// Of two rivals that start at the same time, at least one finds the other now.
+	if err := m.checkRivals(cfg, stored); err != nil {
+		return errors.Join(err, m.Close(context.Background()))
+	}
 	go life.run(m.running)
 	return nil
 }

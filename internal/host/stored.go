@@ -17,8 +17,12 @@ type Stored struct {
 	Incarnation node.Incarnation
 	// SnapshotGroup is the group of the snapshot, or zero.
 	SnapshotGroup node.GroupID
-	// IsJustRestored: the member has not run since a backup was restored.
+	// Groups are those of the snapshot and the log, in order. A recovery adds one.
+	Groups []node.GroupID
+	// IsJustRestored: the member has accepted no command since a backup was restored.
 	IsJustRestored bool
+	// IsJustRecovered: the member has been alone in its group since a recovery.
+	IsJustRecovered bool
 }
 
 // HasData reports whether the log has more than the founding entry.
@@ -41,15 +45,36 @@ func (h *Host) Stored(group string, id node.ID) Stored {
 		return Stored{}
 	}
 	defer storage.Close()
-	log := storage.Log()
+	return describe(storage.Log())
+}
+
+func describe(log node.Log) Stored {
 	snapshot := log.Snapshot()
-	members := snapshot.Configuration.Members
-	return Stored{
+	s := Stored{
 		Founders: log.Founders().Members, LastIndex: log.LastIndex(),
 		Incarnation: log.Incarnation(), SnapshotGroup: snapshot.Configuration.Group,
-		IsJustRestored: log.LastIndex() == snapshot.Index && len(members) == 1 &&
-			members[0].Address == "",
 	}
+	configurations := []node.Configuration{snapshot.Configuration}
+	entries, _ := log.Configurations() // the start reports errors
+	for _, e := range entries {
+		c, _ := node.DecodeConfiguration(e.Data)
+		configurations = append(configurations, c)
+	}
+	isAlone := false // in the newest group, so far
+	for _, c := range configurations {
+		if c.Group != 0 && !slices.Contains(s.Groups, c.Group) {
+			s.Groups, isAlone = append(s.Groups, c.Group), true
+		}
+		isAlone = isAlone && len(c.Members) == 1
+	}
+	s.IsJustRecovered = isAlone && len(s.Groups) > 1
+	if isAlone && len(s.Groups) == 1 && s.SnapshotGroup != 0 {
+		// Each start adds a term with an empty entry. All further entries are commands.
+		starts := uint64(log.HardState().Term - snapshot.Term)
+		s.IsJustRestored = snapshot.Configuration.Members[0].Address == "" &&
+			uint64(s.LastIndex-snapshot.Index) <= starts+uint64(len(entries))
+	}
+	return s
 }
 
 // OtherMember returns another member of a group whose data is in the directory, or zero. A store of
