@@ -377,3 +377,20 @@ func TestRequestsNameOneGroup(t *testing.T) {
 		}
 	}
 }
+
+// On plain HTTP, a browser sends no Sec-Fetch-Site. The button's form then has only its origin,
+// and only if the page's policy for referrers allows that.
+func TestTheBackupButtonWorksOnPlainHTTP(t *testing.T) {
+	t.Parallel()
+	h := admin.Handler(admin.Options{Authorize: anyone}, openGroup(t, "bank")[0])
+	page := httptest.NewRecorder()
+	h.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
+	if got := page.Header().Get("Referrer-Policy"); got != "same-origin" {
+		t.Errorf("got the policy %q, want same-origin", got)
+	}
+	form, reply := httptest.NewRequest("POST", "/backup", nil), httptest.NewRecorder()
+	form.Header.Set("Origin", "http://"+form.Host)
+	if h.ServeHTTP(reply, form); reply.Code != http.StatusOK {
+		t.Errorf("got %d, %s, want a backup", reply.Code, reply.Body)
+	}
+}
