@@ -62,6 +62,8 @@ func BenchmarkState(b *testing.B) {
 	run(b, "map/decode", size, func() error {
 		return Decode(bytes.NewReader(data), new(map[string]item), false)
 	})
-	run(b, "map/json.Unmarshal", size, func() error { return json.Unmarshal(data, new(map[string]item)) })
+	run(b, "map/json.Unmarshal", size, func() error {
+		return json.Unmarshal(data, new(map[string]item))
+	})
 	run(b, "skip", size, func() error { return Decode(bytes.NewReader(data), new(struct{}), true) })
 }

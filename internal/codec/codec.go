@@ -87,7 +87,7 @@ func (p *plan) asMessage() *plan {
 	return nil
 }
 
-// whole encodes a whole state, command or result. A message is plain protobuf if that has all of it.
+// whole encodes a whole state, command or result. A message is protobuf if that has all of it.
 func (e *encoder) whole(p *plan, v reflect.Value) error {
 	outer := p.asMessage()
 	if outer == nil {

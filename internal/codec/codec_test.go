@@ -118,7 +118,8 @@ func TestUnknownFieldsWithoutMarks(t *testing.T) {
 	} {
 		var v struct{ Pair [2]int }
 		got := [3]bool{
-			Default{}.Unmarshal([]byte(data), &v) == nil, UnmarshalProposed([]byte(data), &v) == nil,
+			Default{}.Unmarshal([]byte(data), &v) == nil,
+			UnmarshalProposed([]byte(data), &v) == nil,
 			Decode(strings.NewReader(data), &v, false) == nil,
 		}
 		if got != want {
@@ -157,12 +158,14 @@ func TestCommandsThatWouldChangeAreRejected(t *testing.T) {
 // These arrive changed in ways that programs have come to expect.
 func TestCommandsKeepTheirBytes(t *testing.T) {
 	for want, command := range map[string]any{
-		`"1970-01-01T01:00:00+01:00"`:    new(time.Unix(0, 0).In(berlin(t))),
-		`["\ufffd",{"a":"\u003c"},null]`: &[]json.RawMessage{[]byte(`"\ufffd"`), []byte(`{"a": "<"}`), nil},
-		`"0.1"`:                          big.NewFloat(0.1),
-		`"b"`:                            new(folded("B")),
-		`{"Names":null}`:                 &catalog{},
-		``:                               new(*wrapperspb.StringValue),
+		`"1970-01-01T01:00:00+01:00"`: new(time.Unix(0, 0).In(berlin(t))),
+		`["\ufffd",{"a":"\u003c"},null]`: &[]json.RawMessage{
+			[]byte(`"\ufffd"`), []byte(`{"a": "<"}`), nil,
+		},
+		`"0.1"`:          big.NewFloat(0.1),
+		`"b"`:            new(folded("B")),
+		`{"Names":null}`: &catalog{},
+		``:               new(*wrapperspb.StringValue),
 	} {
 		if got, err := MarshalCommand(command); string(got) != want || err != nil {
 			t.Errorf("got %s, %v, want %s", got, err, want)
@@ -172,7 +175,7 @@ func TestCommandsKeepTheirBytes(t *testing.T) {
 
 func TestTimesDoNotDependOnTheProcess(t *testing.T) {
 	if os.Getenv("TZ") != "Europe/Berlin" {
-		child := exec.Command(os.Args[0], "-test.run=Times|Survive")
+		child := exec.Command(os.Args[0], "-test.run=Times|Survive", "-test.short")
 		child.Env = append(os.Environ(), "TZ=Europe/Berlin")
 		if out, err := child.CombinedOutput(); err != nil {
 			t.Errorf("in Berlin: %v\n%s", err, out)
@@ -183,7 +186,8 @@ func TestTimesDoNotDependOnTheProcess(t *testing.T) {
 		Date  date
 		Dates map[time.Time]date
 	}
-	data := strings.ReplaceAll(`{"Time":@,"Date":@,"Dates":{@:@}}`, "@", `"2026-03-15T12:00:00+01:00"`)
+	const noon = `"2026-03-15T12:00:00+01:00"`
+	data := strings.ReplaceAll(`{"Time":@,"Date":@,"Dates":{@:@}}`, "@", noon)
 	must(t, Default{}.Unmarshal([]byte(data), &got))
 	for _, at := range []time.Time{got.Time, got.Date.Time, got.Dates[got.Time].Time} {
 		if later := at.AddDate(0, 1, 0).UTC(); later.Hour() != 11 {

@@ -98,7 +98,7 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 	return bytes.Equal(a.Bytes(), b.Bytes()) && (d.isLoose || a.IsNil() == b.IsNil())
 }
 
-// opaque compares values that only their methods can restore. Their unexported fields may be caches.
+// opaque compares values that only their methods can restore. Their hidden fields may be caches.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
 	wasLoose := d.isLoose
 	d.isLoose = true
@@ -232,7 +232,7 @@ func sortedEntries(p *plan, v reflect.Value) entrySeq {
 	entries := make([]entry, 0, v.Len())
 	for iter := v.MapRange(); iter.Next(); {
 		key := addressable(iter.Key())
-		text, _ := e.keyText(p.key, key) // without one, the order is random, and the maps may differ
+		text, _ := e.keyText(p.key, key) // without one, the order is random
 		entries = append(entries, entry{text.text, key, addressable(iter.Value())})
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.text, b.text) })

@@ -151,7 +151,7 @@ func create(v reflect.Value, index []int) reflect.Value {
 	return v
 }
 
-// allocated follows a pointer, which it allocates if it is nil. It returns other values as they are.
+// allocated follows a pointer, which it allocates if it is nil. Other values stay as they are.
 func allocated(v reflect.Value) reflect.Value {
 	if v.Kind() == reflect.Pointer && v.IsNil() {
 		v.Set(reflect.New(v.Type().Elem()))

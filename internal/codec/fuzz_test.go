@@ -32,7 +32,8 @@ func FuzzDecodeLikeEncodingJSON(f *testing.F) {
 	for _, seed := range []string{
 		`{"id":1,"depth":-2,"RATIO":"1e3","s":"\ud83d\ude00\ud83d\n\/","q":"007","qs":"\"a\""}`,
 		`{"F":-0.5e-3,"B":"AQ==","B":[1],"A":[true,null,3],"L":[null,{"S":"a"}],"L":[{},{}]}`,
-		`{"M":{"+1":2},"K":{"A":"1","b":2},"R": [ {} ] ,"Order":{"Total":1},"x":{"y":[0]},"q":"null"}`,
+		`{"M":{"+1":2},"K":{"A":"1","b":2},"R": [ {} ] }`,
+		`{"Order":{"Total":1},"x":{"y":[0]},"q":"null"}`,
 		"{\"\u017f\":\"\xff\"}",
 	} {
 		f.Add([]byte(seed))
@@ -45,7 +46,7 @@ func FuzzDecodeLikeEncodingJSON(f *testing.F) {
 	})
 }
 
-// FuzzDecodeState checks that the pieces of a stream do not matter, and that a decoded state survives.
+// FuzzDecodeState checks that the pieces of a stream do not matter, and that the state survives.
 func FuzzDecodeState(f *testing.F) {
 	type state struct {
 		Mixture mixture

@@ -32,7 +32,7 @@ func Hash(state any) (sum func() (uint64, error)) {
 	return func() (uint64, error) {
 		for _, f := range all {
 			if err == nil {
-				err = f.encode(d, modeHash)
+				err = f.encode(d, modeHash, nil)
 			}
 			f.release()
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"strconv"
 )
 
 // An Image is a state at one moment. Its methods may be called concurrently, until Release.
@@ -37,11 +38,11 @@ func (e *encoder) freeze(p *plan, c Collection) *frozen {
 	return f
 }
 
-// encode writes the entries.
-func (f *frozen) encode(w io.Writer, m mode) error {
+// encode writes the entries. labels is nil if they need none.
+func (f *frozen) encode(w io.Writer, m mode, labels *labels) error {
 	e := newEncoder(m, f.path)
 	defer e.release()
-	e.sink = w
+	e.sink, e.labels = w, labels
 	if err := e.entries(f.plan, f.Collection, f.isField); err != nil {
 		return e.wrap("encoding", err)
 	}
@@ -65,12 +66,14 @@ func Capture(state any) (*Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	labels := newLabels()
+	labels := newLabels("")
+	labels.isFirstPass = true // its image is complete if nothing is shared
 	m, err := capture(p, v, labels)
-	if err != nil || !labels.endFirstPass() {
+	if err != nil || len(labels.shared) == 0 {
 		return m, err
 	}
 	m.Release()
+	labels.isFirstPass = false
 	return capture(p, v, labels)
 }
 
@@ -106,11 +109,14 @@ func (m *Image) WriteTo(w io.Writer) (written int64, err error) {
 		written += int64(n)
 		return err
 	})
-	for _, p := range m.pieces {
-		if p.frozen != nil {
-			err = p.encode(counter, modeState)
-		} else {
+	for i, p := range m.pieces {
+		switch {
+		case p.frozen == nil:
 			err = counter(p.data)
+		case mayShare(p.plan.elem, map[*plan]bool{}, false):
+			err = p.encode(counter, modeState, newLabels(strconv.Itoa(i)+"."))
+		default:
+			err = p.encode(counter, modeState, nil)
 		}
 		if err != nil {
 			break
@@ -169,10 +175,8 @@ func (m *Image) verifyOutside() error {
 	e := newEncoder(modeState, m.plan.t.String())
 	defer e.release()
 	if m.hasLabels {
-		var err error
-		if e.labels, err = labelsOf(m.plan, again.Elem()); err != nil {
-			return err
-		}
+		e.labels = newLabels("")
+		e.labels.scan(func(e *encoder) error { return e.whole(m.plan, again.Elem()) })
 	}
 	e.flushBytes = 0 // so that the path is that of the difference
 	e.sink = writerFunc(func(data []byte) error {

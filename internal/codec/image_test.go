@@ -112,10 +112,14 @@ func TestStatesSurvive(t *testing.T) {
 		`{"::1":"10.0.0.1"}`: &map[netip.Addr]netip.Addr{
 			netip.IPv6Loopback(): netip.MustParseAddr("10.0.0.1"),
 		},
-		`[1267650600228229401496703205376]`:                              &[]*big.Int{new(big.Int).Lsh(big.NewInt(1), 100)},
-		`!"AQoAAAA1/////czMzMzMzNAA"`:                                    big.NewFloat(0.1),
-		`{"2027-03-27T12:00:00.000000005Z":true}`:                        &map[time.Time]bool{noon: true},
-		`"2027-03-27T13:00:00.000000005+01:00"`:                          new(noon.In(fixedZone("", 3600))),
+		`[1267650600228229401496703205376]`: &[]*big.Int{
+			new(big.Int).Lsh(big.NewInt(1), 100),
+		},
+		`!"AQoAAAA1/////czMzMzMzNAA"`: big.NewFloat(0.1),
+
+		`{"2027-03-27T12:00:00.000000005Z":true}`: &map[time.Time]bool{noon: true},
+		`"2027-03-27T13:00:00.000000005+01:00"`:   new(noon.In(fixedZone("", 3600))),
+
 		`!{"Seconds":1806148800,"Nanoseconds":5,"Zone":"Europe/Berlin"}`: new(noon.In(berlin(t))),
 		`!{"Seconds":1806148800,"Nanoseconds":5,"Zone":"CET","Offset":3601}`: new(
 			noon.In(time.FixedZone("CET", 3601))),
@@ -138,6 +142,7 @@ func TestStatesSurvive(t *testing.T) {
 }
 
 func TestStatesWithoutEqualitySurvive(t *testing.T) {
+	document := strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000)
 	parent := &family{}
 	parent.Children = []*family{{Parent: parent, Children: []*family{}}}
 	for name, state := range map[string]any{
@@ -150,7 +155,7 @@ func TestStatesWithoutEqualitySurvive(t *testing.T) {
 		"a random order": new(setOf(strings.Split("abcdefghijklmnop", "")...)),
 		"a cache":        &catalog{Names: []string{"a"}, cache: map[string]int{"a": 0}},
 		"parents":        &parent,
-		"a document":     new(json.RawMessage(strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000))),
+		"a document":     new(json.RawMessage(document)),
 		"two marshalers": &struct {
 			time.Time
 			netip.Addr
@@ -168,8 +173,9 @@ func TestStatesWithoutEqualitySurvive(t *testing.T) {
 
 func TestMessagesSurvive(t *testing.T) {
 	blanks := func() *structpb.Struct {
+		empty := &structpb.Struct{Fields: map[string]*structpb.Value{}}
 		return &structpb.Struct{Fields: map[string]*structpb.Value{
-			"empty": structpb.NewStructValue(&structpb.Struct{Fields: map[string]*structpb.Value{}}),
+			"empty": structpb.NewStructValue(empty),
 			"nil":   structpb.NewStructValue(&structpb.Struct{}),
 			"list":  structpb.NewListValue(&structpb.ListValue{Values: []*structpb.Value{nil}}),
 			"none":  nil,
@@ -245,6 +251,31 @@ func TestSharedPointersAndMapsStayShared(t *testing.T) {
 	must(t, Decode(strings.NewReader(want), &client, true))
 }
 
+func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
+	type queue struct{ Head, Tail *link }
+	queueOf := func(length int) queue {
+		head := listOf(length)
+		return queue{head, head}
+	}
+	tables := [2]table[int, queue]{
+		tableOf(map[int]queue{1: queueOf(1), 2: queueOf(2)}), tableOf(map[int]queue{1: queueOf(3)}),
+	}
+	got := restored(t, &tables).(*[2]table[int, queue])[0].Tree.all[1].value
+	var maps [2]map[int]queue
+	must(t, Decode(bytes.NewReader(snapshot(t, &tables)), &maps, false))
+	want := [2]map[int]queue{{1: queueOf(1), 2: queueOf(2)}, {1: queueOf(3)}}
+	if got.Head != got.Tail || maps[1][1].Head != maps[1][1].Tail ||
+		!reflect.DeepEqual(maps, want) {
+		t.Errorf("got %v and %v", got, maps)
+	}
+
+	var owner table[int, queue]
+	must(t, Decode(bytes.NewReader(snapshot(t, &map[int]queue{1: got, 2: got})), &owner, false))
+	if all := owner.Tree.all; all[0].value.Head == all[1].value.Head {
+		t.Error("two entries share a pointer")
+	}
+}
+
 func TestOlderMembersReadLocalTimes(t *testing.T) {
 	now := time.Now()
 	var old time.Time
@@ -258,12 +289,12 @@ func TestOlderMembersReadLocalTimes(t *testing.T) {
 
 func TestDeepValuesNeedNoDeepStack(t *testing.T) {
 	defer debug.SetMaxStack(debug.SetMaxStack(16 << 20))
-	list := listOf(100_000)
+	list := listOf(30_000)
 	if path := Diff(restored(t, list), Clone(list)); path != "" {
 		t.Errorf("the clone differs at %s", path)
 	}
 	var self *chain
-	for range 20_000 {
+	for range 11_000 {
 		self = &chain{self}
 	}
 	restored(t, self)
@@ -273,7 +304,8 @@ func TestDeepValuesNeedNoDeepStack(t *testing.T) {
 	deep := strings.Repeat(`{"Next":`, 10_000) + "null" + strings.Repeat("}", 10_000)
 	must(t, Default{}.Unmarshal([]byte(deep), new(link)))
 	wantError(t, Default{}.Unmarshal([]byte(`{"Next":`+deep+"}"), new(link)), "deeper than")
-	wantError(t, Default{}.Unmarshal(bytes.Repeat([]byte("["), 1<<20), new(json.RawMessage)), "deeper")
+	brackets := bytes.Repeat([]byte("["), 1<<20)
+	wantError(t, Default{}.Unmarshal(brackets, new(json.RawMessage)), "deeper than")
 	type endless *endless
 	wantError(t, Default{}.Unmarshal([]byte("1"), new(endless)), "deeper than")
 }

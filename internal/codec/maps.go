@@ -70,6 +70,12 @@ func (e *encoder) entries(p *plan, c Collection, isField bool) (err error) {
 	c.Entries(func(key, value reflect.Value) bool {
 		e.write(separator)
 		separator = ","
+		if e.labels != nil && len(e.steps) == 0 {
+			e.labels.scan(func(e *encoder) error {
+				e.isInMap = true
+				return e.value(p.elem, value)
+			})
+		}
 		var text keyText
 		if text, err = e.keyText(p.key, key); err == nil {
 			err = e.entry(p, text, key, value)
@@ -192,15 +198,28 @@ func (d *decoder) entries(p *plan, v reflect.Value) error {
 		if isFirst {
 			key, value = reflect.New(p.key.t).Elem(), reflect.New(p.elem.t).Elem()
 		}
-		if err := d.entry(p, key, value); err != nil {
+		if err := d.insert(p, v, key, value); err != nil {
 			return err
 		}
-		if p.kind == reflect.Map {
-			v.SetMapIndex(key, value)
-		} else {
-			slotOf(v).created().Insert(key, value)
-		}
 	}
+}
+
+// insert decodes an entry through key and value, and adds it to v.
+func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
+	shared := d.shared
+	if p.form == formCollection { // it owns its values, even if a map has shared them
+		d.shared = nil
+	}
+	if err := d.entry(p, key, value); err != nil {
+		return err
+	}
+	if p.form == formCollection {
+		d.shared = shared
+		slotOf(v).created().Insert(key, value)
+	} else {
+		v.SetMapIndex(key, value)
+	}
+	return nil
 }
 
 func (d *decoder) entry(p *plan, key, value reflect.Value) error {

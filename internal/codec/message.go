@@ -36,15 +36,16 @@ func embeddedMessage(t reflect.Type) []int {
 		return nil
 	}
 	for _, f := range reflect.VisibleFields(t) {
-		inner := pointedAt(f.Type)
-		isWrapper := inner.Kind() == reflect.Struct && slices.ContainsFunc(
-			slices.Collect(inner.Fields()),
-			func(f reflect.StructField) bool { return f.Anonymous && hasMessage(pointedAt(f.Type)) })
-		if f.Anonymous && hasMessage(inner) && !isWrapper {
+		if embedsMessage(f) &&
+			!slices.ContainsFunc(slices.Collect(pointedAt(f.Type).Fields()), embedsMessage) {
 			return f.Index
 		}
 	}
 	return nil
+}
+
+func embedsMessage(f reflect.StructField) bool {
+	return f.Anonymous && hasMessage(pointedAt(f.Type))
 }
 
 func messageOf(v reflect.Value) proto.Message { return v.Addr().Interface().(proto.Message) }

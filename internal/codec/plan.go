@@ -130,7 +130,7 @@ func formOf(t reflect.Type) form {
 }
 
 func methodsOf(t reflect.Type) methods {
-	// The methods of a collection are for other encoders. Some versions of Go give json.Number some.
+	// The methods of a collection are for other encoders. So are any of json.Number.
 	if hasSlot(t) || t == reflect.TypeFor[json.Number]() {
 		return methods{}
 	}

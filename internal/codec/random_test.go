@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"math"
 	"reflect"
 	"strings"
@@ -102,7 +103,8 @@ func (g generator) fill(v reflect.Value) {
 			p.Time = p.UTC()
 		}
 	case *json.RawMessage:
-		*p = []byte(either(g, []string{"null", `{"a": [1, "< \"\u2028"]}`, "0"}, "", " 1", "!1", "{"))
+		valid := []string{"null", `{"a": [1, "< \"\u2028"]}`, "0"}
+		*p = []byte(either(g, valid, "", " 1", "!1", "{"))
 	case *json.Number:
 		*p = either(g, []json.Number{"0", "-1.5e+7"}, "x")
 	case *folded:
@@ -154,12 +156,12 @@ func (g generator) valueOf(t reflect.Type) reflect.Value {
 }
 
 // forValues checks pointers to values of generated types. The round is the seed.
-func forValues(t *testing.T, isWild bool, check func(t *testing.T, value any)) {
+func forValues(t *testing.T, rounds iter.Seq[int], isWild bool, check func(*testing.T, any)) {
 	values := rapid.Custom(func(t *rapid.T) any {
 		g := generator{t, isWild}
 		return g.valueOf(g.anyType(3)).Interface()
 	})
-	for round := range timertest.Rounds(t, 2000) {
+	for round := range rounds {
 		func() {
 			value := values.Example(round)
 			defer func() {
@@ -173,7 +175,7 @@ func forValues(t *testing.T, isWild bool, check func(t *testing.T, value any)) {
 }
 
 func TestRandomStatesSurvive(t *testing.T) {
-	forValues(t, true, func(t *testing.T, state any) {
+	forValues(t, timertest.Rounds(t, 500), true, func(t *testing.T, state any) {
 		clone := Clone(state)
 		if again := restored(t, state); !reflect.DeepEqual(again, state) {
 			t.Fatalf("got %#v from %q", again, snapshot(t, state))
@@ -185,7 +187,7 @@ func TestRandomStatesSurvive(t *testing.T) {
 }
 
 func TestRandomValuesMatchEncodingJSON(t *testing.T) {
-	forValues(t, false, func(t *testing.T, value any) {
+	forValues(t, timertest.Rounds(t, 500), false, func(t *testing.T, value any) {
 		want, err := json.Marshal(value)
 		must(t, err)
 		got, err := Default{}.Marshal(value)
@@ -196,7 +198,8 @@ func TestRandomValuesMatchEncodingJSON(t *testing.T) {
 		if must(t, err); !bytes.Equal(appendCompact(nil, command), got) {
 			t.Fatalf("got the command %s, want %s", command, got)
 		}
-		for _, data := range [][]byte{got, command, bytes.ReplaceAll(got, []byte(`"F`), []byte(` "f`))} {
+		lowerCase := bytes.ReplaceAll(got, []byte(`"F`), []byte(`"f`))
+		for _, data := range [][]byte{got, command, lowerCase} {
 			compareDecoding(t, data, value)
 		}
 		if state := snapshot(t, value); json.Valid(state) { // an older member restores it

@@ -136,7 +136,7 @@ func (s *scanner) held(start int) []byte {
 	return s.buf[start-s.dropped : s.next]
 }
 
-// more reports whether an object or an array has another element, and consumes the comma or the end.
+// more reports whether an object or an array goes on, and consumes the comma or the end.
 func (s *scanner) more(end byte, isFirst bool) (bool, error) {
 	if s.accept(end) {
 		return false, nil

@@ -3,15 +3,21 @@ package codec
 import (
 	"io"
 	"reflect"
+	"slices"
 	"strconv"
 )
 
 // labels restores the sharing of pointers and maps: two fields that refer to one job still do after
 // a snapshot. Each place has the whole value after a label, so a decoder may skip any of them.
+//
+// A first pass finds what is shared. It covers the part of a state outside of the collections, or
+// one entry of a collection, which shares nothing with the rest.
 type labels struct {
-	seen map[identity]struct{}
-	// shared has what was seen twice, with its label once that is written.
-	shared map[identity]int
+	isFirstPass bool
+	seen        map[identity]struct{}
+	shared      map[identity]int // what was seen twice, with its number once that is written
+
+	prefix string // of the numbers, so that they are unique in the state
 	last   int
 }
 
@@ -23,13 +29,14 @@ type identity struct {
 
 // canBeShared reports whether a value that a step leads to may have a label.
 func canBeShared(s step, p *plan) bool {
-	return s.index >= 0 && (p.kind == reflect.Map || p.kind == reflect.Pointer && p.elem.t.Size() > 0)
+	isPointer := p.kind == reflect.Pointer && p.elem.t.Size() > 0
+	return s.index >= 0 && (isPointer || p.kind == reflect.Map)
 }
 
 // label records a pointer or a map during the first pass. During the second, it writes the label.
 func (e *encoder) label(v reflect.Value) {
 	l, id := e.labels, identity{v.Type(), v.Pointer()}
-	if l.seen != nil {
+	if l.isFirstPass {
 		before := len(l.seen)
 		if l.seen[id] = struct{}{}; len(l.seen) == before {
 			l.shared[id] = 0
@@ -44,27 +51,42 @@ func (e *encoder) label(v reflect.Value) {
 		l.last++
 		label, l.shared[id] = l.last, l.last
 	}
-	e.buf = append(strconv.AppendInt(append(e.buf, signLabel), int64(label), 10), ':')
+	e.buf = append(append(e.buf, signLabel), l.prefix...)
+	e.buf = append(strconv.AppendInt(e.buf, int64(label), 10), ':')
 }
 
-func newLabels() *labels {
-	return &labels{seen: map[identity]struct{}{}, shared: map[identity]int{}}
+func newLabels(prefix string) *labels {
+	return &labels{seen: map[identity]struct{}{}, shared: map[identity]int{}, prefix: prefix}
 }
 
-// endFirstPass reports whether anything is shared, so that a second pass is necessary.
-func (l *labels) endFirstPass() bool {
-	l.seen = nil
-	return len(l.shared) > 0
-}
-
-// labelsOf makes the first pass over a state without collections.
-func labelsOf(p *plan, v reflect.Value) (*labels, error) {
-	e := newEncoder(modeState, p.t.String())
+// scan makes a first pass that writes nothing. The second pass reports the errors.
+func (l *labels) scan(encode func(*encoder) error) {
+	clear(l.seen)
+	clear(l.shared)
+	e := newEncoder(modeState, "")
 	defer e.release()
-	e.sink, e.labels = io.Discard, newLabels()
-	err := e.whole(p, v)
-	e.labels.endFirstPass()
-	return e.labels, e.wrap("encoding", err)
+	e.sink, e.labels, l.isFirstPass = io.Discard, l, true
+	_ = encode(e)
+	l.isFirstPass = false
+}
+
+// mayShare reports whether a value can have two pointers or maps of one type.
+func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
+	if p.kind == reflect.Pointer || p.kind == reflect.Map {
+		if isRepeated || seen[p] {
+			return true
+		}
+		seen[p] = true
+	}
+	if p.isRecursive && p.form != formMessage && p.kind != reflect.Pointer {
+		return true
+	}
+	if p.elem != nil {
+		return mayShare(p.elem, seen, isRepeated || p.kind != reflect.Pointer)
+	}
+	return slices.ContainsFunc(p.parts, func(f field) bool {
+		return mayShare(f.plan, seen, isRepeated)
+	})
 }
 
 // labeled decodes a value after the sign of a label. It reuses the first value with that label,

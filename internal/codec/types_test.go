@@ -16,7 +16,9 @@ import (
 // A phase has names, which it cannot parse.
 type phase int
 
-func (p phase) MarshalText() ([]byte, error) { return []byte([]string{"waiting", "running"}[p]), nil }
+func (p phase) MarshalText() ([]byte, error) {
+	return []byte([]string{"waiting", "running"}[p]), nil
+}
 
 type secret string
 

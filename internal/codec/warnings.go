@@ -17,7 +17,8 @@ func Warnings[T any](role string) (warnings []string) {
 		}
 		seen[p] = true
 		if risk := riskOf(p, role, p == root.asMessage()); risk != "" {
-			warnings = append(warnings, fmt.Sprintf("the %s type %v: %s %s", role, root.t, path, risk))
+			text := fmt.Sprintf("the %s type %v: %s %s", role, root.t, path, risk)
+			warnings = append(warnings, text)
 		}
 		switch {
 		case p.unmarshals() && p != root.asMessage():
@@ -39,7 +40,7 @@ func Warnings[T any](role string) (warnings []string) {
 func riskOf(p *plan, role string, isWholeMessage bool) string {
 	if isWholeMessage {
 		for f := range p.t.Fields() {
-			isKept := slices.ContainsFunc(p.parts, func(kept field) bool { return kept.name == f.Name })
+			isKept := slices.ContainsFunc(p.parts, func(k field) bool { return k.name == f.Name })
 			if p.message != nil && !isKept && f.Name != "_" && f.Type.PkgPath() != "sync" {
 				return fmt.Sprintf("loses its field %s, which JSON does not restore", f.Name)
 			}
