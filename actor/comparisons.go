@@ -118,7 +118,8 @@ func (c *comparisons) onFound(m *apply.Found) {
 	if panicked, ok := errors.AsType[*apply.MachinePanic](m.Err); ok {
 		c.logger.Error("hashing the state panicked", "error", m.Err, "stack", panicked.Stack)
 	}
-	own := &ownValue{Comparison: node.Comparison{Subject: m.Subject, Index: m.Index, Value: m.Value}}
+	own := new(ownValue)
+	own.Subject, own.Index, own.Value = m.Subject, m.Index, m.Value
 	if m.Err != nil || c.find(own.Comparison) != nil {
 		return
 	}

@@ -25,6 +25,7 @@ func TestConfigurationErrors(t *testing.T) {
 		config raftremote.Config
 		want   string
 	}{
+		"no unit":               {raftremote.Config{Insecure: true, PeerTimeout: 3}, "time.Second missing"},
 		"no security":           {raftremote.Config{Listen: "127.0.0.1:0"}, "set TLS"},
 		"both":                  {raftremote.Config{TLS: member, Insecure: true}, "choose one"},
 		"no port":               {raftremote.Config{Listen: "127.0.0.1", Insecure: true}, "want HOST:PORT"},

@@ -35,7 +35,9 @@ func suppressedReply(
 			"the command was applied once, at index %d, but this member no longer has its result",
 			uint64(known.Index))
 	default:
-		return stepDuplicate, request.Reply{Index: known.Index, Term: known.Term, Result: known.Data}
+		return stepDuplicate, request.Reply{
+			Index: known.Index, Term: known.Term, Result: known.Data,
+		}
 	}
 }
 
