@@ -62,7 +62,7 @@ func (jsonCodec) Unmarshal(data []byte, v any) error { return json.Unmarshal(dat
 
 func TestCheckNamesEachKindOfFault(t *testing.T) {
 	type hidden struct{ count int }
-	type shared struct{ A, B *int }
+	type shared struct{ A, B []int }
 	none := raftactor.Options{}
 	count := func(h *hidden, _ int) (int, error) { h.count++; return h.count, nil }
 	for name, c := range map[string]struct {
@@ -80,12 +80,12 @@ func TestCheckNamesEachKindOfFault(t *testing.T) {
 			raftactortest.Check(none, func(*int, int) (int, error) { return rand.Int(), nil }, 1),
 			"one member has the result",
 		},
-		"two pointers to one value": {raftactortest.Check(none, func(s *shared, _ int) (bool, error) {
+		"two slices of one array": {raftactortest.Check(none, func(s *shared, _ int) (bool, error) {
 			if s.A == nil {
-				s.A = new(int)
-				s.B = s.A
+				s.A = make([]int, 2)
+				s.B = s.A[1:]
 			}
-			*s.A++
+			s.A[1]++
 			return true, nil
 		}, 1, 2), "different states at"},
 		"an alarm without an effect": {raftactortest.Check(none, applyLease, renew{IsStrict: true}), "has no effect"},
