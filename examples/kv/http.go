@@ -2,14 +2,13 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
 )
@@ -29,11 +27,15 @@ const (
 	ioTimeout = 10 * time.Second
 	// valueBytesMax leaves room for the encoding: a command has at most 1 MiB.
 	valueBytesMax = 512 << 10
+	// listMax is the default and the highest limit of a list.
+	listMax = 1000
+	ttlMax  = 10 * 365 * 24 * time.Hour
 )
 
 // An api serves the store over HTTP. It has no authentication.
 type api struct {
-	kv *raftactor.Value[store, write, outcome]
+	kv      *value
+	changes *changes
 	// stopping is done when the process stops. It ends the watches, which have no end of their own.
 	stopping context.Context
 }
@@ -43,6 +45,7 @@ func (a *api) handler() http.Handler {
 	mux.HandleFunc("GET /kv/{key...}", a.get)
 	mux.HandleFunc("PUT /kv/{key...}", a.write)
 	mux.HandleFunc("DELETE /kv/{key...}", a.write)
+	mux.HandleFunc("GET /list/{prefix...}", a.list)
 	mux.HandleFunc("GET /watch/{prefix...}", a.watch)
 	mux.HandleFunc("GET /livez", a.probe(raft.ErrNotLive))
 	mux.HandleFunc("GET /readyz", a.probe(raft.ErrNotReady))
@@ -57,10 +60,7 @@ func (a *api) get(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
 	var found entry
-	err := a.kv.Read(ctx, func(s *store) {
-		found = s.Entries[r.PathValue("key")]
-		found.Value = bytes.Clone(found.Value)
-	})
+	err := a.kv.Read(ctx, func(s *store) { found, _ = s.Entries.Get(r.PathValue("key")) })
 	switch {
 	case err != nil:
 		fail(w, err)
@@ -74,13 +74,44 @@ func (a *api) get(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// list returns keys with a prefix in their order, as JSON. The parameter "limit" limits their number,
+// and "after" is the last key of the list before.
+func (a *api) list(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(listMax)))
+	if err != nil || limit < 1 || limit > listMax {
+		http.Error(w, fmt.Sprint("invalid limit: want 1 to ", listMax), http.StatusBadRequest)
+		return
+	}
+	keys := keyRange{r.PathValue("prefix"), query.Get("after"), limit}
+	if !utf8.ValidString(keys.Prefix) || !utf8.ValidString(keys.After) {
+		http.Error(w, "invalid key: want UTF-8", http.StatusBadRequest)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
+	defer cancel()
+	found, err := list.Get(ctx, a.kv, keys)
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(found) // fails only if the client has gone
+}
+
 // write sets or deletes a key. With the header If-Match: "REVISION", the key must have this
-// revision, and with If-None-Match: * it must not exist.
+// revision, and with If-None-Match: * it must not exist. With the parameter "ttl", such as 30s, the
+// key is deleted after that time.
 func (a *api) write(w http.ResponseWriter, r *http.Request) {
 	expected, err := expectedRevision(r.Header)
 	key := r.PathValue("key")
 	if err != nil || !utf8.ValidString(key) { // JSON would replace invalid bytes
 		http.Error(w, "invalid condition or key", http.StatusBadRequest)
+		return
+	}
+	ttl, err := parseTTL(r)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	value, err := io.ReadAll(http.MaxBytesReader(w, r.Body, valueBytesMax))
@@ -90,7 +121,9 @@ func (a *api) write(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
-	result, err := a.kv.Propose(ctx, write{key, value, r.Method == http.MethodDelete, expected})
+	result, err := a.kv.Propose(ctx, write{
+		Key: key, Value: value, Delete: r.Method == http.MethodDelete, Expected: expected, TTL: ttl,
+	})
 	if err != nil {
 		fail(w, err)
 		return
@@ -108,6 +141,18 @@ func (a *api) write(w http.ResponseWriter, r *http.Request) {
 	default:
 		w.WriteHeader(http.StatusNoContent)
 	}
+}
+
+// parseTTL returns the time for which a key stays, or zero.
+func parseTTL(r *http.Request) (time.Duration, error) {
+	if r.URL.RawQuery == "" || !r.URL.Query().Has("ttl") {
+		return 0, nil
+	}
+	ttl, err := time.ParseDuration(r.URL.Query().Get("ttl"))
+	if err != nil || ttl <= 0 || ttl > ttlMax || r.Method != http.MethodPut {
+		return 0, errors.New("invalid ttl: want a PUT, and a time such as 30s, of at most ten years")
+	}
+	return ttl, nil
 }
 
 // expectedRevision returns the revision that a key must have, or nil for any.
@@ -134,44 +179,6 @@ func fail(w http.ResponseWriter, err error) {
 		w.Header().Set("Retry-After", "1")
 	}
 	http.Error(w, err.Error(), status)
-}
-
-// watch sends the keys with a prefix as server-sent events. The event "state" has all of them, and
-// "change" has one. A deleted key has revision 0. The ID is the revision of the store.
-//
-// No change is lost: a client that was too slow, or was away, gets the state again.
-func (a *api) watch(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithCancel(r.Context())
-	defer cancel()
-	defer context.AfterFunc(a.stopping, cancel)()
-	stream := http.NewResponseController(w)
-	_ = stream.SetReadDeadline(time.Time{}) // the server's deadline would end the request
-	w.Header().Set("Content-Type", "text/event-stream")
-	last := r.Header.Get("Last-Event-ID")
-	for change, err := range a.kv.Watch(ctx) {
-		_ = stream.SetWriteDeadline(time.Now().Add(ioTimeout))
-		if err != nil {
-			return // a browser reconnects after the end, but not after an error status
-		}
-		event, keys := "state", maps.Keys(change.State.Entries)
-		if change.Command != nil {
-			event, keys = "change", slices.Values([]string{change.Command.Key})
-		}
-		entries := map[string]entry{}
-		for key := range keys {
-			if strings.HasPrefix(key, r.PathValue("prefix")) {
-				entries[key] = change.State.Entries[key]
-			}
-		}
-		// The ID stays the same if the client has missed nothing, or a write has changed nothing.
-		id := strconv.FormatUint(change.State.Revision, 10)
-		if id != last && (event == "state" || len(entries) > 0) {
-			data, _ := json.Marshal(entries) // has no error for this type
-			fmt.Fprintf(w, "id: %s\nevent: %s\ndata: %s\n\n", id, event, data)
-		}
-		last = id
-		_ = stream.Flush() // an error also ends ctx
-	}
 }
 
 // probe returns a handler that fails if the member has a problem of this kind.

@@ -18,6 +18,8 @@
 //	curl -i -X PUT -d hello localhost:8001/kv/greeting
 //	curl -i localhost:8002/kv/greeting
 //	curl -i -X PUT -d hi -H 'If-Match: "1"' localhost:8003/kv/greeting
+//	curl -i -X PUT -d soon 'localhost:8001/kv/gone?ttl=5s'
+//	curl 'localhost:8002/list/g?limit=10'
 //	curl -i -X DELETE localhost:8001/kv/greeting
 //
 // The status page is at http://localhost:8001/raft/, and the metrics are at /metrics.
@@ -43,47 +45,6 @@ import (
 	"example.com/raftactor"
 )
 
-// A store is the replicated state. It is in the memory of each member.
-type store struct {
-	Revision uint64 // number of changes
-	Entries  map[string]entry
-}
-
-// An entry is a value, with the revision that the store had after the last change of the key.
-type entry struct {
-	Value    []byte `json:"value"`
-	Revision uint64 `json:"revision"`
-}
-
-// A write sets or deletes a key if it has the expected revision: nil is any, and 0 is no key.
-type write struct {
-	Key      string
-	Value    []byte
-	Delete   bool
-	Expected *uint64
-}
-
-// An outcome has the key's revisions before and after a write. They are equal if nothing changed.
-type outcome struct{ Before, After uint64 }
-
-// apply runs on all members, with the same writes in the same order.
-func apply(s *store, w write) (outcome, error) {
-	before := s.Entries[w.Key].Revision
-	if w.Expected != nil && *w.Expected != before || w.Delete && before == 0 {
-		return outcome{before, before}, nil
-	}
-	s.Revision++
-	if w.Delete {
-		delete(s.Entries, w.Key)
-		return outcome{before, 0}, nil
-	}
-	if s.Entries == nil {
-		s.Entries = map[string]entry{}
-	}
-	s.Entries[w.Key] = entry{w.Value, s.Revision}
-	return outcome{before, s.Revision}, nil
-}
-
 func main() {
 	address := flag.String("http", ":8080", "the `address` of the HTTP API")
 	flag.Parse()
@@ -100,6 +61,7 @@ func run(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
+	options.Version = version
 	exporter, err := prometheus.New()
 	if err != nil {
 		return err
@@ -112,7 +74,7 @@ func run(ctx context.Context, address string) error {
 		return err
 	}
 	server := &http.Server{
-		Addr: address, Handler: (&api{kv, ctx}).handler(), IdleTimeout: time.Minute,
+		Addr: address, Handler: (&api{kv, startChanges(system, kv), ctx}).handler(), IdleTimeout: time.Minute,
 		ReadTimeout: ioTimeout, WriteTimeout: requestTimeout + 2*ioTimeout, // both from the start
 	}
 	failed := make(chan error, 1)

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,12 +16,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"example.com/raftactor"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -100,6 +103,70 @@ func TestAPI(t *testing.T) {
 	if response, err := a.do("GET", "/readyz", ""); err != nil || response.StatusCode != 503 {
 		t.Errorf("got %v, %v, want status 503", response, err)
 	}
+}
+
+func TestListsAndKeysThatExpire(t *testing.T) {
+	t.Parallel()
+	p := start(t, "RAFTACTOR_DIR="+t.TempDir())
+	for _, key := range []string{"a", "b/1", "b/2", "b/3", "c"} {
+		p.expect(201, "", "PUT", "/kv/"+key, "")
+	}
+	p.expect(200, `{"revision":5,"entries":[{"key":"b/1","value":"","revision":2},`+
+		`{"key":"b/2","value":"","revision":3}],"more":true}`, "GET", "/list/b/?limit=2", "")
+	p.expect(200, `{"revision":5,"entries":[{"key":"b/3","value":"","revision":4}],"more":false}`,
+		"GET", "/list/b/?limit=2&after=b/2", "")
+	p.expect(400, "invalid limit: want 1 to 1000", "GET", "/list/?limit=1001", "")
+	p.expect(400, "invalid ttl: want a PUT, and a time such as 30s, of at most ten years",
+		"PUT", "/kv/a?ttl=30", "")
+
+	p.expect(204, "", "PUT", "/kv/a?ttl=1h", "")
+	p.expect(204, "", "PUT", "/kv/a", "stays")
+	next := p.watch("/watch/c", "7")
+	p.expect(204, "", "PUT", "/kv/c?ttl=10ms", "")
+	if got := next(); !strings.Contains(got, `"revision":8,"expires":"`) {
+		t.Errorf("got %s, want the key with its time", got)
+	}
+	expect(t, next(), `id: 9 event: change data: {"c":{"value":null,"revision":0}}`)
+	p.expect(404, "no such key", "GET", "/kv/c", "")
+	p.expect(200, "stays", "GET", "/kv/a", "")
+}
+
+// The program of 22dacac had a Go map, and no keys that expire.
+func TestTheDataOfTheFirstReleaseOpens(t *testing.T) {
+	t.Parallel()
+	type oldEntry struct {
+		Value    []byte `json:"value"`
+		Revision uint64 `json:"revision"`
+	}
+	type oldStore struct {
+		Revision uint64
+		Entries  map[string]oldEntry
+	}
+	type oldWrite struct {
+		Key      string
+		Value    []byte
+		Delete   bool
+		Expected *uint64
+	}
+	dir, ctx := t.TempDir(), t.Context()
+	old, err := raftactor.Open(actor.NewActorSystem(), "kv", raftactor.Options{Dir: dir},
+		func(s *oldStore, w oldWrite) (outcome, error) {
+			s.Revision++
+			s.Entries = map[string]oldEntry{w.Key: {w.Value, s.Revision}}
+			return outcome{0, s.Revision}, nil
+		})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, first := old.Propose(ctx, oldWrite{Key: "snapshot", Value: []byte("1")})
+	saved := old.Snapshot(ctx)
+	_, second := old.Propose(ctx, oldWrite{Key: "log", Value: []byte("2"), Expected: new(uint64)})
+	if err := errors.Join(first, saved, second, old.Close(ctx)); err != nil {
+		t.Fatal(err)
+	}
+	p := start(t, "RAFTACTOR_DIR="+dir)
+	expect(t, p.expect(200, "1", "GET", "/kv/snapshot", ""), `"1"`)
+	expect(t, p.expect(200, "2", "GET", "/kv/log", ""), `"2"`)
 }
 
 // The manifest's pods found a group, whichever is first, and a further one joins.
