@@ -31,9 +31,11 @@ type childConfig struct {
 
 // A child is the program under test. It serves the test on its standard input and output.
 type child struct {
-	values [len(groups)]*raftactor.Value[list, int, digest]
+	values [len(groups)]*raftactor.Value[list, command, digest]
 	// watched are the latest states of Watch. A gap or a repetition changes all later ones.
 	watched [len(groups)]atomic.Pointer[digest]
+	// answers are the latest ones of a watched query.
+	answers [len(groups)]atomic.Pointer[digest]
 }
 
 // pipes are both directions between the test and a child.
@@ -76,7 +78,9 @@ func (c *child) open(cfg childConfig) (err error) {
 			return err
 		}
 		c.watched[group].Store(new(digest))
+		c.answers[group].Store(new(digest))
 		go c.watch(group)
+		go c.watchQuery(group)
 		go func() {
 			<-c.values[group].Done()
 			if err := c.values[group].Err(); err != nil {
@@ -96,6 +100,18 @@ func (c *child) watch(group int) {
 		now := change.State.Digest
 		if before := c.watched[group].Swap(&now); now.Length < before.Length {
 			exit(fmt.Errorf("watching: got %v after %v", now, *before))
+		}
+	}
+}
+
+func (c *child) watchQuery(group int) {
+	for now, err := range valuesQuery.Watch(context.Background(), c.values[group], true) {
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "Query.Watch has ended:", err)
+			return
+		}
+		if before := c.answers[group].Swap(&now); now.Length < before.Length {
+			exit(fmt.Errorf("watching a query: got %v after %v", now, *before))
 		}
 	}
 }

@@ -59,7 +59,7 @@ func checkHistory(history []operation, final []int) error {
 		if o.result.Length >= len(states) || o.result != states[o.result.Length] {
 			return fmt.Errorf("no prefix of the final list: %+v", o)
 		}
-		if o.verb == watch { // it may be behind, but not ahead
+		if o.verb == watch || o.verb == watchQuery { // it may be behind, but not ahead
 			o.begin = 0
 		}
 		effective = append(effective, o)

@@ -116,9 +116,18 @@ func (c *cluster) checkHistories() {
 	w.stop()
 	for _, m := range append([]*machine{c.client}, c.members...) {
 		c.await(m, "watched to its end", func(group int) error {
-			want := w.do(m.process, read, group, patience).List.Digest
-			if got := w.do(m.process, watch, group, patience).List.Digest; got != want {
-				return fmt.Errorf("got %v, want %v", got, want)
+			want := w.do(m.process, read, group, patience).Digest
+			for _, v := range []verb{watch, watchQuery} {
+				if got := w.do(m.process, v, group, patience).Digest; got != want {
+					return fmt.Errorf("%s: got %v, want %v", v, got, want)
+				}
+			}
+			return nil
+		})
+		c.await(m, "through its alarms", func(group int) error {
+			r := w.do(m.process, readAll, group, patience)
+			if want := r.Digest.Length / timerEvery; r.Outcome != acknowledged || r.Rung != want {
+				return fmt.Errorf("%d timers have rung, want %d: %s", r.Rung, want, r.Error)
 			}
 			return nil
 		})
@@ -128,10 +137,10 @@ func (c *cluster) checkHistories() {
 		if final.Outcome != acknowledged {
 			c.t.Fatalf("reading %s: %s", name, final.Error)
 		}
-		if err := checkHistory(w.histories[group], final.List.Values); err != nil {
+		if err := checkHistory(w.histories[group], final.Values); err != nil {
 			c.t.Errorf("%s: %v", name, err)
 		}
 		c.t.Logf("%s: %d operations, %d applied commands", name, len(w.histories[group]),
-			len(final.List.Values))
+			len(final.Values))
 	}
 }

@@ -5,7 +5,6 @@ package faulttest
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -19,6 +18,8 @@ const (
 	read       verb = "read"
 	readAll    verb = "read all"
 	watch      verb = "watch"
+	query      verb = "query"
+	watchQuery verb = "watch a query"
 	probe      verb = "probe"
 	stepDown   verb = "step down"
 	leave      verb = "leave"
@@ -46,7 +47,10 @@ type Request struct {
 type Reply struct {
 	Outcome outcome
 	Error   string
-	List    list // with Values only for readAll
+	Digest  digest
+	// Values and Rung are those of the list, for readAll.
+	Values  []int
+	Rung    int
 	IsReady bool
 	Status  *raft.Status
 }
@@ -66,13 +70,22 @@ func (c *child) Serve(q Request, r *Reply) error {
 func (c *child) perform(ctx context.Context, q Request, r *Reply) (err error) {
 	switch v := c.values[q.Group]; q.Verb {
 	case propose:
-		r.List.Digest, err = v.Propose(ctx, q.Value)
+		r.Digest, err = v.Propose(ctx, command{Command: q.Value})
 	case read:
-		err = v.Read(ctx, func(l *list) { r.List.Digest = l.Digest })
+		err = v.Read(ctx, func(l *list) { r.Digest = l.Digest })
 	case readAll:
-		err = v.Read(ctx, func(l *list) { r.List = list{slices.Clone(l.Values), l.Digest} })
+		err = v.Read(ctx, func(l *list) {
+			r.Digest, r.Rung = l.Digest, l.Rung
+			for _, value := range l.Values.All() {
+				r.Values = append(r.Values, value)
+			}
+		})
+	case query:
+		r.Digest, err = digestQuery.Get(ctx, v, true)
+	case watchQuery:
+		r.Digest = *c.answers[q.Group].Load()
 	case watch:
-		r.List.Digest = *c.watched[q.Group].Load()
+		r.Digest = *c.watched[q.Group].Load()
 	case probe:
 		health := v.Health(ctx)
 		r.Status, err = v.Status(ctx)

@@ -32,7 +32,7 @@ func newWorkload() *workload { return &workload{epoch: time.Now()} }
 // start sends operations until the process ends. It slows down while they wait, so that a paused or
 // separated process still gets new ones after the others have moved on.
 func (w *workload) start(p *process) {
-	verbs := []verb{propose, propose, propose, read, read, watch}
+	verbs := []verb{propose, propose, propose, propose, read, query, watch, watchQuery}
 	timeoutsMs := []time.Duration{1, 5, 20, 200, 700, 3000}
 	inflight := make(chan struct{}, inflightMax)
 	w.workers.Go(func() {
@@ -55,7 +55,7 @@ func (w *workload) start(p *process) {
 func (w *workload) do(p *process, v verb, group int, timeout time.Duration) Reply {
 	o := operation{at: p.name, verb: v, value: int(w.lastValue.Add(1)), begin: time.Since(w.epoch)}
 	r := p.call(Request{Verb: v, Group: group, Value: o.value, Timeout: timeout})
-	o.end, o.outcome, o.result, o.detail = time.Since(w.epoch), r.Outcome, r.List.Digest, r.Error
+	o.end, o.outcome, o.result, o.detail = time.Since(w.epoch), r.Outcome, r.Digest, r.Error
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.histories[group] = append(w.histories[group], o)
