@@ -330,7 +330,7 @@ func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
 	if err != nil || e.callsMarshaler(p) {
 		return err
 	}
-	if text := e.buf[start:]; bytes.IndexAny(text[:1], "n!#&@") < 0 {
+	if text := e.buf[start:]; !bytes.ContainsAny(text[:1], "n!#&@") {
 		e.buf = appendString(e.buf[:start], string(bytes.TrimRight(text, string(mark))))
 		e.nonZeros = nonZeros + 1
 	}
