@@ -137,11 +137,13 @@ func TestAnIdleGroupHashesNothing(t *testing.T) {
 }
 
 func TestASlowHashIsRareAndNotForTheLeader(t *testing.T) {
-	f, leader, machines := newHashingGroup(t)
-	f.pass(100)
-	for _, j := range machines {
-		j.captures, j.onHash = 0, func() { time.Sleep(110 * time.Millisecond) }
+	f, machines := newFixture(t, 1, 2, 3), map[ID]*hashingJournal{}
+	f.configure = func(c *Config) { c.checksumEntries = 16 }
+	for id := ID(1); id <= 3; id++ {
+		machines[id] = f.spawnHashing(id, "")
+		machines[id].onHash = func() { time.Sleep(110 * time.Millisecond) }
 	}
+	leader := f.elect()
 	for range 20 {
 		f.applyMany(leader, 50)
 		f.pass(10)
