@@ -82,14 +82,23 @@ type image interface {
 type ownImage[S any] struct {
 	codec Codec
 	data  []byte
+	// entries is the number of those in all Maps.
+	entries int
 }
 
-func (m *ownImage[S]) WriteTo(w io.Writer) (int64, error) { return bytes.NewReader(m.data).WriteTo(w) }
+func (m *ownImage[S]) WriteTo(w io.Writer) (int64, error) {
+	return bytes.NewReader(m.data).WriteTo(w)
+}
 
-// Verify only decodes: a Codec may leave out what the program computes again.
+// Verify does not compare the states: a Codec may leave out what the program computes again.
 func (m *ownImage[S]) Verify() error {
-	if err := m.codec.Unmarshal(m.data, new(S)); err != nil {
+	restored := new(S)
+	if err := m.codec.Unmarshal(m.data, restored); err != nil {
 		return fmt.Errorf("the Codec cannot read the state that it has written: %w", err)
+	}
+	if n := codec.CountEntries(restored); n != m.entries {
+		return fmt.Errorf("the Codec restores %d of the %d entries in the state's Maps: have it "+
+			"call their MarshalJSON and UnmarshalJSON", n, m.entries)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 package raftactor
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -54,14 +54,9 @@ func (m *machine[S, C, R]) Query(payload []byte) (answer []byte, err error) {
 	case hasPrefix(payload, paging.Tag):
 		return nil, errors.New("unknown request: upgrade the members before their clients")
 	}
-	captured, err := m.capture()
-	if err != nil {
-		return nil, err
-	}
-	defer captured.Release()
-	var whole bytes.Buffer
-	_, err = captured.WriteTo(&whole)
-	return whole.Bytes(), err
+	// A client of 22dacac cannot read the extended forms of an image.
+	failure := m.state.Read(func(s *S) { answer, err = m.encoding.marshal(s) })
+	return answer, cmp.Or(failure, err)
 }
 
 // IsSlow implements [extension.SlowQuerier].

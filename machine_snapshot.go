@@ -7,17 +7,16 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/codec"
-	"example.com/raftactor/internal/ordered"
 )
 
 // capture returns an image of the present state. It is quick if the bulk of that is in Maps.
 func (m *machine[S, C, R]) capture() (captured image, err error) {
-	failure := m.state.Freeze(func(s *S, _ func(ordered.Attacher)) {
+	failure := m.state.Freeze(func(s *S, attach func(codec.Collection)) {
 		if m.encoding.own == nil {
-			captured, err = codec.Capture(s)
+			captured, err = codec.Capture(s, attach)
 			return
 		}
-		own := &ownImage[S]{codec: m.encoding.own}
+		own := &ownImage[S]{codec: m.encoding.own, entries: codec.CountEntries(s)}
 		own.data, err = own.codec.Marshal(s)
 		captured = own
 	})
@@ -60,7 +59,9 @@ func (m *machine[S, C, R]) Restore(r io.Reader) error {
 func (m *machine[S, C, R]) HashState() (sum func() (uint64, error)) {
 	sum = func() (uint64, error) { return 0, errors.ErrUnsupported }
 	if m.encoding.own == nil {
-		_ = m.state.Freeze(func(s *S, _ func(ordered.Attacher)) { sum = codec.Hash(s) })
+		_ = m.state.Freeze(func(s *S, attach func(codec.Collection)) {
+			sum = codec.Hash(s, attach)
+		})
 	}
 	return sum
 }

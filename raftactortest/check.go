@@ -193,7 +193,7 @@ func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
 		}
 		return restored, own.Unmarshal(data, restored)
 	}
-	image, err := codec.Capture(state)
+	image, err := codec.Capture(state, nil)
 	if err != nil {
 		return nil, err
 	}

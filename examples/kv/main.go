@@ -89,5 +89,8 @@ func run(ctx context.Context, address string) error {
 	defer cancel()
 	// The requests in progress need the member, so the server stops first.
 	err = errors.Join(err, server.Shutdown(stopping))
-	return errors.Join(err, kv.Close(stopping))
+	if failure := kv.Close(stopping); kv.Err() == nil { // otherwise err has the cause
+		err = errors.Join(err, failure)
+	}
+	return err
 }

@@ -50,14 +50,14 @@ func BenchmarkState(b *testing.B) {
 		ordered.set(key, value)
 	}
 	data := snapshot(b, &ordered)
-	m, err := Capture(&ordered)
+	m, err := Capture(&ordered, nil)
 	must(b, err)
 	size := len(data)
-	run(b, "capture", 0, func() error { return ignoring(Capture(&ordered)) })
+	run(b, "capture", 0, func() error { return ignoring(Capture(&ordered, nil)) })
 	run(b, "write", size, func() error { return ignoring(m.WriteTo(io.Discard)) })
 	run(b, "verify", size, m.Verify)
-	run(b, "hash", size, func() error { return ignoring(Hash(&ordered)()) })
-	run(b, "map/capture", size, func() error { return ignoring(Capture(&plain)) })
+	run(b, "hash", size, func() error { return ignoring(Hash(&ordered, nil)()) })
+	run(b, "map/capture", size, func() error { return ignoring(Capture(&plain, nil)) })
 	run(b, "map/json.Marshal", size, func() error { return ignoring(json.Marshal(&plain)) })
 	run(b, "map/decode", size, func() error {
 		return Decode(bytes.NewReader(data), new(map[string]item), false)

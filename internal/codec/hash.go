@@ -3,6 +3,7 @@ package codec
 import (
 	"errors"
 	"hash/crc32"
+	"reflect"
 )
 
 // A digest is two checksums with different polynomials. Processors have instructions for both.
@@ -19,14 +20,14 @@ func (d *digest) Write(data []byte) (int, error) {
 func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli) }
 
 // Hash hashes a state, which must not change during the call. It only freezes the collections. sum
-// hashes and releases them: call it exactly once, on any goroutine.
+// hashes and releases them: call it exactly once, on any goroutine. found is as in [Capture].
 //
 // The hash is the same in all processes of one program. It does not cover the zones of times, and
 // whether an empty map or slice is nil.
-func Hash(state any) (sum func() (uint64, error)) {
+func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	var all []*frozen
 	d, err := hashOutside(state, func(e *encoder, p *plan, c Collection) {
-		all = append(all, e.freeze(p, c))
+		all = append(all, e.freeze(p, c, found))
 		e.write("{...}")
 	})
 	return func() (uint64, error) {
@@ -40,11 +41,13 @@ func Hash(state any) (sum func() (uint64, error)) {
 	}
 }
 
-// HashOutside hashes a state without the contents of its collections. If the state cannot be
-// encoded, it hashes the part before the fault.
-func HashOutside(state any) uint64 {
-	d, _ := hashOutside(state, func(e *encoder, _ *plan, _ Collection) { e.empty() })
-	return d.sum()
+// CountEntries returns the number of entries in the collections of a state. If the state cannot be
+// encoded, it counts those before the fault.
+func CountEntries(state any) (count int) {
+	if hasCollection(reflect.TypeOf(state), map[reflect.Type]bool{}) {
+		_, _ = hashOutside(state, func(_ *encoder, _ *plan, c Collection) { count += c.Len() })
+	}
+	return count
 }
 
 func hashOutside(state any, found func(*encoder, *plan, Collection)) (*digest, error) {

@@ -32,7 +32,10 @@ type frozen struct {
 	isField bool
 }
 
-func (e *encoder) freeze(p *plan, c Collection) *frozen {
+func (e *encoder) freeze(p *plan, c Collection, found func(Collection)) *frozen {
+	if found != nil {
+		found(c)
+	}
 	f := &frozen{plan: p, path: e.path(), isField: e.isAtField()}
 	f.Collection, f.release = c.Freeze()
 	return f
@@ -60,24 +63,24 @@ func (f writerFunc) Write(data []byte) (int, error) {
 }
 
 // Capture returns an image of a state, which must not change during the call. It only freezes the
-// collections, and encodes the rest.
-func Capture(state any) (*Image, error) {
+// collections, and encodes the rest. found, if not nil, gets each collection before that.
+func Capture(state any, found func(Collection)) (*Image, error) {
 	p, v, err := rootOf(state)
 	if err != nil {
 		return nil, err
 	}
 	labels := newLabels("")
 	labels.isFirstPass = true // its image is complete if nothing is shared
-	m, err := capture(p, v, labels)
+	m, err := capture(p, v, labels, found)
 	if err != nil || len(labels.shared) == 0 {
 		return m, err
 	}
 	m.Release()
 	labels.isFirstPass = false
-	return capture(p, v, labels)
+	return capture(p, v, labels, found)
 }
 
-func capture(p *plan, v reflect.Value, labels *labels) (*Image, error) {
+func capture(p *plan, v reflect.Value, labels *labels, found func(Collection)) (*Image, error) {
 	m := &Image{plan: p, hasLabels: len(labels.shared) > 0}
 	e := newEncoder(modeState, p.t.String())
 	defer e.release()
@@ -88,7 +91,7 @@ func capture(p *plan, v reflect.Value, labels *labels) (*Image, error) {
 	})
 	e.postpone = func(p *plan, c Collection) error {
 		err := e.flush()
-		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c)})
+		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c, found)})
 		return err
 	}
 	if err := errors.Join(e.whole(p, v), e.flush()); err != nil {

@@ -46,7 +46,7 @@ func wantError(t *testing.T, err error, parts ...string) {
 
 func snapshot(t failer, state any) []byte {
 	t.Helper()
-	m, err := Capture(state)
+	m, err := Capture(state, nil)
 	must(t, err)
 	defer m.Release()
 	must(t, m.Verify())
@@ -60,7 +60,7 @@ func snapshot(t failer, state any) []byte {
 
 func hashOf(t failer, state any) uint64 {
 	t.Helper()
-	sum, err := Hash(state)()
+	sum, err := Hash(state, nil)()
 	must(t, err)
 	return sum
 }
@@ -328,8 +328,8 @@ func TestCyclesAreErrors(t *testing.T) {
 		"pointers": ring, "a marshaler": self, "a slice": &slice, "a map": &m, "a message": message,
 		"a message in JSON": &[]*structpb.ListValue{message}, "only a pointer": &pointer,
 	} {
-		_, errState := Capture(state)
-		_, errHash := Hash(state)()
+		_, errState := Capture(state, nil)
+		_, errHash := Hash(state, nil)()
 		_, errCommand := MarshalCommand(state)
 		_, errResult := Default{}.Marshal(state)
 		for _, err := range []error{errState, errHash, errCommand, errResult} {
@@ -341,12 +341,12 @@ func TestCyclesAreErrors(t *testing.T) {
 }
 
 func TestLossesFailWithThePath(t *testing.T) {
-	_, err := Capture(&map[string][]account{"ann": {{}, {Password: "x"}}})
+	_, err := Capture(&map[string][]account{"ann": {{}, {Password: "x"}}}, nil)
 	wantError(t, err, `["ann"][1]`, "account.Password")
 
 	var s struct{ Users table[string, account] }
 	s.Users.set("bob", account{Password: "x"})
-	m, err := Capture(&s)
+	m, err := Capture(&s, nil)
 	must(t, err)
 	wantError(t, m.Verify(), `.Users["bob"]`, "account.Password")
 	_, err = m.WriteTo(io.Discard)
@@ -354,11 +354,11 @@ func TestLossesFailWithThePath(t *testing.T) {
 
 	// The two keys differ only in the address of their zone.
 	key := func() time.Time { return time.Unix(0, 0).In(time.FixedZone("", 90*60)) }
-	m, err = Capture(&struct{ Due map[time.Time]int }{map[time.Time]int{key(): 1, key(): 2}})
+	m, err = Capture(&struct{ Due map[time.Time]int }{map[time.Time]int{key(): 1, key(): 2}}, nil)
 	must(t, err)
 	wantError(t, m.Verify(), "reading back", ".Due")
 
-	_, err = Capture(&map[string]*wrapperspb.StringValue{"job": wrapperspb.String("\xff")})
+	_, err = Capture(&map[string]*wrapperspb.StringValue{"job": wrapperspb.String("\xff")}, nil)
 	wantError(t, err, `["job"]`, "UTF-8")
 }
 
@@ -418,15 +418,12 @@ func TestImageKeepsItsMoment(t *testing.T) {
 	for s.Count = 0; s.Count < 20_000; s.Count++ {
 		s.Table.set(s.Count, "value")
 	}
-	want, wantSum, outside := snapshot(t, &s), hashOf(t, &s), HashOutside(&s)
-	m, err := Capture(&s)
+	want, wantSum := snapshot(t, &s), hashOf(t, &s)
+	m, err := Capture(&s, nil)
 	must(t, err)
-	sum := Hash(&s)
-	if s.Table.set(0, "later"); HashOutside(&s) != outside || hashOf(t, &s) == wantSum {
-		t.Error("only Hash must notice a change in a table")
-	}
-	if s.Count++; HashOutside(&s) == outside {
-		t.Error("HashOutside did not notice a change")
+	sum := Hash(&s, nil)
+	if s.Table.set(0, "later"); hashOf(t, &s) == wantSum {
+		t.Error("Hash did not notice a change in a table")
 	}
 	var readers sync.WaitGroup
 	for range 2 {

@@ -38,7 +38,7 @@ var imports = map[string]string{
 	"internal/reenter":     "internal/async protoactor",
 	"internal/repotest":    "",
 	"internal/rescue":      "persist node hclog",
-	"internal/state":       "internal/ordered",
+	"internal/state":       "internal/codec internal/ordered",
 	"internal/verdict":     "actor raftpb",
 	"mailbox":              "protoactor",
 	"node":                 "",

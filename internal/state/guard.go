@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"sync"
 
+	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/ordered"
 )
 
@@ -60,12 +61,13 @@ func (g *Guard[S]) Replace(state *S, then func()) {
 	g.scheduleSweep()
 }
 
-// Freeze calls capture, which may freeze the Maps of the state. It first passes each to attach.
-func (g *Guard[S]) Freeze(capture func(state *S, attach func(ordered.Attacher))) error {
+// Freeze calls capture, which may freeze the Maps of the state. It first passes each to attach, so
+// that the Map can tell the writer from readers.
+func (g *Guard[S]) Freeze(capture func(state *S, attach func(codec.Collection))) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.failure == nil {
-		capture(g.state, func(tree ordered.Attacher) { tree.Attach(&g.access) })
+		capture(g.state, func(c codec.Collection) { c.(ordered.Attacher).Attach(&g.access) })
 	}
 	return g.failure
 }
