@@ -1,7 +1,9 @@
 package raftactor_test
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -73,4 +75,38 @@ func TestAskReadReportsTheEndOfTheValue(t *testing.T) {
 			t.Errorf("got %v, want ErrClosed", err)
 		}
 	})
+}
+
+// An actor gets the result in one of its own turns.
+func TestAsk(t *testing.T) {
+	system := newSystem()
+	v := open(t, system, raftactor.Options{})
+	defer v.Close(context.Background())
+	results := make(chan string, 2)
+	pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		if t, ok := ctx.Message().(transfer); ok {
+			v.Ask(ctx, t, func(balance int, err error) { results <- fmt.Sprint(balance, err) })
+		}
+	}))
+	system.Root.Send(pid, transfer{"ann", "bob", 30})
+	system.Root.Send(pid, transfer{"eve", "bob", 30})
+	got := map[string]bool{<-results: true, <-results: true}
+	if !got["70 <nil>"] || !got["0 insufficient funds"] {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestAskTimesOut(t *testing.T) {
+	system, limits := newSystem(), raft.Limits{RequestTimeout: 50 * time.Millisecond}
+	members, err := raftactor.OpenLocal(system, "bank", 2, raftactor.Options{Limits: limits}, apply)
+	must(t, err)
+	must(t, members[1].Close(t.Context()))
+	defer members[0].Close(context.Background())
+	ctx, answer := context.WithCancelCause(patient(t))
+	system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+		members[0].Ask(c, transfer{}, func(_ int, err error) { answer(err) })
+	}))
+	if <-ctx.Done(); !errors.Is(context.Cause(ctx), raft.ErrNotApplied) {
+		t.Errorf("got %v, want ErrNotApplied", context.Cause(ctx))
+	}
 }

@@ -198,3 +198,62 @@ func TestRequestsStayInTheirGroup(t *testing.T) {
 		t.Errorf("got the leader %v", s)
 	}
 }
+
+// A member joins a group, votes, leaves and returns.
+func TestJoin(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	address := proxytest.FreeAddress(t)
+	first := open(t, newSystem(), raftactor.Options{Founders: "1=" + address, Insecure: true})
+	defer first.Close(context.Background())
+	if _, err := first.Propose(ctx, transfer{"ann", "bob", 10}); err != nil {
+		t.Fatal(err)
+	}
+	options := raftactor.Options{Join: address, Address: proxytest.FreeAddress(t), Insecure: true, Dir: t.TempDir()}
+	for range 2 { // it keeps its ID
+		joined := open(t, newSystem(), options)
+		expectBalance(t, joined, "bob", 10)
+		for isVoter := false; !isVoter; {
+			s, err := first.Status(ctx)
+			if err != nil || len(s.Members) != 2 {
+				t.Fatalf("got %v, %v, want 2 members", s, err)
+			}
+			isVoter = s.Members[1].Voter
+		}
+		if err := joined.Close(ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 2 { // it comes back as another member
+		joined := open(t, newSystem(), options)
+		expectBalance(t, joined, "bob", 10)
+		if err := joined.Leave(ctx); err != nil {
+			t.Error(err)
+		}
+	}
+	if _, err := first.Propose(ctx, transfer{"ann", "bob", 10}); err != nil {
+		t.Error(err)
+	}
+}
+
+// A member that has joined can start when the member at Join is down.
+func TestJoinedMemberStartsFirst(t *testing.T) {
+	t.Parallel()
+	address, dir := proxytest.FreeAddress(t), t.TempDir()
+	first := open(t, newSystem(), raftactor.Options{Founders: "1=" + address, Insecure: true})
+	for _, isDown := range []bool{false, true} {
+		joined := open(t, newSystem(), raftactor.Options{
+			ID: 7, Join: address, Address: proxytest.FreeAddress(t), Insecure: true, Dir: dir,
+		})
+		if !isDown {
+			expectBalance(t, joined, "ann", 0)
+			if err := first.Close(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := joined.Close(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -41,3 +41,10 @@ func TestTheDataOfAnErrorHasOnlyItsText(t *testing.T) {
 		t.Errorf("got %q, %v", got.Data, err)
 	}
 }
+
+func TestCommandErrorsMatchWrappedErrors(t *testing.T) {
+	err := &raftactor.CommandError{Reason: fmt.Errorf("ann: %w", errFunds).Error()}
+	if !errors.Is(err, errFunds) || errors.Is(err, errors.New("funds")) {
+		t.Errorf("%q must match only whole parts", err)
+	}
+}

@@ -1,8 +1,12 @@
 package raftactor_test
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"iter"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -79,5 +83,43 @@ func TestAnOldClientShowsOnlyStatesThatTheGroupHad(t *testing.T) {
 				propose(t, member, newWrite{Value: 2, Expected: new(0)}) // has no effect
 			}
 		})
+	}
+}
+
+// Watch yields the state, then each command with its result.
+func TestWatch(t *testing.T) {
+	v := open(t, newSystem(), raftactor.Options{})
+	defer v.Close(context.Background())
+	for range 3 {
+		if _, err := v.Propose(t.Context(), transfer{"ann", "bob", 10}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var got []string
+	for change, err := range v.Watch(t.Context()) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, fmt.Sprint(change.Command != nil, change.State.Accounts["bob"], change.Result, change.Err))
+		if len(got) == 3 {
+			break
+		}
+		amount := 20
+		if len(got) == 2 {
+			amount = 1000
+		}
+		if _, err := v.Propose(t.Context(), transfer{"ann", "bob", amount}); err != nil && amount == 20 {
+			t.Fatal(err)
+		}
+	}
+	if want := "false 30 0 <nil>, true 50 50 <nil>, true 50 0 insufficient funds"; strings.Join(got, ", ") != want {
+		t.Errorf("got  %s\nwant %s", strings.Join(got, ", "), want)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, err := range v.Watch(ctx) {
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v, want the context's error", err)
+		}
 	}
 }
