@@ -18,9 +18,13 @@ func (c Config) configProblems(s *Status) (found []*Problem) {
 				"Options.ID and Options.Join, or without Config.Members", c.ID, len(s.Members)))
 	}
 	if m := memberIn(s, c.ID); m != nil && s.Address != "" && m.Address != s.Address {
+		known := "knows it at " + m.Address
+		if m.Address == "" { // as after a restore
+			known = "has no address for it"
+		}
 		found = append(found, newProblem(Problem_ADDRESS_CHANGED, s.Id,
-			"this member runs at %s, but the group knows it at %s until the leader has "+
-				"recorded the new address", s.Address, m.Address))
+			"this member runs at %s, but the group %s until the leader has recorded the new "+
+				"address", s.Address, known))
 	}
 	for _, index := range c.Skip {
 		if uint64(index) > s.SnapshotIndex {

@@ -19,12 +19,18 @@ type identity struct {
 // storageOutdated reports that the group has newer information about this member than its storage.
 func (i *identity) storageOutdated(a *node.StorageOutdated) {
 	i.outdated = true
-	i.logger.Error("storage outdated: this member does not count until the leader has removed it "+
-		"and added it again",
-		"peer", uint64(a.Peer), "reason", a.Reason)
-	i.problems.report(Problem_STORAGE_OUTDATED, uint64(i.cfg.ID),
-		"%s; have the leader remove member %d and add it again",
-		a.Reason, i.cfg.ID)
+	if i.keeper != nil { // it asks the leader to replace the former storage
+		i.logger.Warn("storage outdated: this member does not count until the leader has "+
+			"accepted it again", "peer", uint64(a.Peer), "reason", a.Reason)
+		i.problems.report(Problem_STORAGE_OUTDATED, uint64(i.cfg.ID),
+			"%s; the member returns by itself if it runs at the address that the group knows",
+			a.Reason)
+	} else {
+		i.logger.Error("storage outdated: this member does not count until the leader has "+
+			"removed it and added it again", "peer", uint64(a.Peer), "reason", a.Reason)
+		i.problems.report(Problem_STORAGE_OUTDATED, uint64(i.cfg.ID),
+			"%s; have the leader remove member %d and add it again", a.Reason, i.cfg.ID)
+	}
 	i.publish(&StorageOutdated{Group: i.cfg.Group, Member: i.cfg.ID, Reason: a.Reason})
 }
 

@@ -1,0 +1,59 @@
+package raft
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor/node"
+)
+
+// An idleKeeper is a parent like that of a Value, but takes no steps.
+type idleKeeper struct{ actor.SpawnerContext }
+
+func (idleKeeper) OnEvent(any)                 {}
+func (idleKeeper) Problems(*Status) []*Problem { return nil }
+func (idleKeeper) DelaysFounding() bool        { return false }
+
+func TestOutdatedStorageNeedsAPersonOnlyWithoutAKeeper(t *testing.T) {
+	for name, c := range map[string]struct {
+		parent         func(actor.SpawnerContext) actor.SpawnerContext
+		record, advice string
+	}{
+		"Spawn": {
+			func(root actor.SpawnerContext) actor.SpawnerContext { return root },
+			"[ERROR] raft: storage outdated", "have the leader remove member 3",
+		},
+		"Open": {
+			func(root actor.SpawnerContext) actor.SpawnerContext { return idleKeeper{root} },
+			"[WARN]  raft: storage outdated", "returns by itself",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var out bytes.Buffer
+			f, _ := newGroup(t)
+			f.stop(3)
+			f.logTo(&out, hclog.Warn)
+			pid, err := Spawn(c.parent(f.system.Root), f.config(3), func() Machine { return &journal{} })
+			if err != nil {
+				t.Fatal(err)
+			}
+			f.pids[3] = pid
+			f.settle()
+			header := node.Header{From: 1, To: 3, Term: node.Term(f.status(3).Term)}
+			f.deliver(&node.Heartbeat{Header: header, Round: 1}, func(h *node.Header) {
+				h.ToStart = node.NewStart(99, 1)
+			})
+			if !strings.Contains(out.String(), c.record) {
+				t.Errorf("got the log %q, want %q", &out, c.record)
+			}
+			got := f.problemOf(3, Problem_STORAGE_OUTDATED)
+			if !strings.Contains(got.GetDetail(), c.advice) {
+				t.Errorf("got %v, want %q", got, c.advice)
+			}
+		})
+	}
+}
