@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -24,6 +26,17 @@ func NewRejected(message proto.Message, code raftpb.Code, outcome raftpb.Outcome
 // Deny returns the rejection of a request that its sender must not send.
 func Deny(request proto.Message, reason error) *raftpb.Rejected {
 	return NewRejected(request, raftpb.Code_DENIED, raftpb.Outcome_NOT_APPLIED, reason.Error())
+}
+
+// rejectNil replies to a nil request as a member in this system does.
+func (t *Transport) rejectNil(to *actor.PID, posted any) {
+	_, request, sender := actor.UnwrapEnvelope(posted)
+	if sender == nil {
+		async.SendDeadLetter(t.cfg.Actors, to, posted)
+		return
+	}
+	t.cfg.Send(sender, NewRejected(nil, raftpb.Code_INVALID, raftpb.Outcome_NOT_APPLIED,
+		fmt.Sprintf("%T is nil", request)))
 }
 
 // lostReply returns the rejection that takes the place of a reply. The request may have had its

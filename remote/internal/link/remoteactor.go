@@ -22,6 +22,10 @@ func (r remoteActor) SendUserMessage(pid *actor.PID, posted any) {
 		async.SendDeadLetter(p.t.cfg.Actors, pid, posted)
 		return
 	}
+	if !request.ProtoReflect().IsValid() { // it would arrive as an empty request
+		p.t.rejectNil(pid, posted)
+		return
+	}
 	from := sender
 	if subscriber := SubscriberOf(request); subscriber != nil {
 		from, request = subscriber, withoutSubscriber(request) // the member knows it as the sender
