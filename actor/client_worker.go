@@ -94,6 +94,8 @@ func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
 	}
 	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
 		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },
+		// All requests end with the worker, so its other messages are of no use to the application.
+		DeadLetter: func(*actor.ActorSystem, *actor.PID, any) {},
 	}
 	newMailbox := mailbox.New
 	if cfg.scheduler != nil {
