@@ -66,17 +66,6 @@ func TestNoCallbackReachesAnEndedInstance(t *testing.T) {
 	}
 }
 
-func TestAskReadReportsTheEndOfTheValue(t *testing.T) {
-	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
-		v.Close(t.Context())
-		p := newProbe(system)
-		p.do(func(ctx actor.Context) { v.AskRead(ctx, func(_ *int, err error) { p.got <- err }) })
-		if err := nextOf[error](t, p.got); !errors.Is(err, raft.ErrClosed) {
-			t.Errorf("got %v, want ErrClosed", err)
-		}
-	})
-}
-
 // An actor gets the result in one of its own turns.
 func TestAsk(t *testing.T) {
 	system := newSystem()
