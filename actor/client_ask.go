@@ -15,6 +15,7 @@ const askTimeout = 5 * time.Second
 // Ask is [Client.Propose] for actors, with a timeout of 5 s. It returns at once. done is called in
 // a later turn of the same actor, with the present message and sender in ctx. If the actor has
 // stopped or restarted by then, done is not called; the command may be applied nevertheless.
+// done may be nil, and the caller may reuse command at once.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
 	timeout, cancel := context.WithTimeout(context.Background(), askTimeout)
 	finish := reenter.Callback(ctx, cancel, done)
