@@ -12,8 +12,9 @@ import (
 )
 
 // AskRead is [Value.Read] for actors. It returns at once, and see is called as by [Value.Ask]: with
-// the state, or with nil and an error. The rules of Read apply to see: no command is applied on this
-// member until it returns. A [Value.Subscribe] in see begins with the first command after this state.
+// the state, or with nil and an error. The rules of Read apply to see: no command is applied on
+// this member until it returns. A [Value.Subscribe] in see begins with the first command after this
+// state.
 func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
 	timeout, cancel := context.WithTimeout(reenter.Of(ctx).Life(), v.states.askTimeout)
 	finish := v.seeLater(ctx, firstStateWait, see)
@@ -29,8 +30,8 @@ func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
 const firstStateWait = 10 * time.Millisecond
 
 // seeLater returns a function that has see called in a later turn of the actor. That turn waits for
-// the state for a limited time. The state is not held until the turn begins: a busy actor would hold
-// up the member.
+// the state for a limited time. The state is not held until the turn begins: a busy actor would
+// hold up the member.
 func (v *Value[S, C, R]) seeLater(
 	ctx actor.Context, wait time.Duration, see func(*S, error),
 ) (finish func(stateCopy[S], error)) {

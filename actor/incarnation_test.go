@@ -37,7 +37,8 @@ func TestOutdatedStorageNeedsAPersonOnlyWithoutAKeeper(t *testing.T) {
 			f, _ := newGroup(t)
 			f.stop(3)
 			f.logTo(&out, hclog.Warn)
-			pid, err := Spawn(c.parent(f.system.Root), f.config(3), func() Machine { return &journal{} })
+			newMachine := func() Machine { return &journal{} }
+			pid, err := Spawn(c.parent(f.system.Root), f.config(3), newMachine)
 			if err != nil {
 				t.Fatal(err)
 			}
