@@ -39,8 +39,9 @@ func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S
 	}
 }
 
-// self is the newMachine function of a value, whose member starts once.
-func (m *machine[S, C, R]) self() raft.Machine { return m }
+// self is the newMachine function of a value, whose member starts once. The member asks for another
+// machine only after a failed Restore, which has no effect on this one.
+func (m *machine[S, C, R]) self() raft.Machine { return &struct{ *machine[S, C, R] }{m} }
 
 // close frees what the machine keeps for readers.
 func (m *machine[S, C, R]) close() {

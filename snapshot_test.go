@@ -134,3 +134,26 @@ func TestDifferentStatesWithEqualResultsAreReported(t *testing.T) {
 	})
 	expectError(t, all[0].Health(t.Context()), "has another state")
 }
+
+// A pickyCodec cannot read a state, as if an earlier release had written it wrongly.
+type pickyCodec struct{ countingCodec }
+
+func (*pickyCodec) Unmarshal(data []byte, v any) error {
+	if _, isState := v.(*table); isState {
+		return io.ErrUnexpectedEOF
+	}
+	return json.Unmarshal(data, v)
+}
+
+func TestAStartUsesTheLogIfTheSnapshotDoesNotDecode(t *testing.T) {
+	t.Parallel()
+	o := raftactor.Options{Dir: t.TempDir()}
+	v := openValue(t, o, applyEdit)
+	propose(t, v, edit{Key: "a", Value: "x"})
+	must(t, v.Snapshot(t.Context()))
+	must(t, v.Close(t.Context()))
+	o.Codec = new(pickyCodec)
+	if got := propose(t, openValue(t, o, applyEdit), edit{Key: "b", Value: "y"}); got != 2 {
+		t.Errorf("got %d rows, want 2", got)
+	}
+}
