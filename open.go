@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,6 +12,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/logging"
 )
 
@@ -54,7 +54,7 @@ func (o Options) open(
 }
 
 func checkName(system *actor.ActorSystem, name string) error {
-	if slices.Contains(raft.Groups(system), name) {
+	if keeper.HasMember(system, name) {
 		return errors.New("this actor system has a group of this name already: close it, or " +
 			"choose another name")
 	}

@@ -39,6 +39,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
 	r.self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
 	if r.cfg.scheduler == nil {
+		keeper.Count(r.system, r.cfg.Group)
 		running.add(&r.core)
 	}
 	r.logger, r.reporter.recorded = newMemberLogger(r.cfg, r.system, &r.stats)
@@ -65,7 +66,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.feed.start(&r.children, r.newMachine)
 	r.transfers.lastID = r.cfg.seed
 	r.random = rand.New(rand.NewPCG(r.cfg.seed, r.cfg.seed))
-	r.ticks.start(r.cfg.timer, r.cfg.TickInterval, r.mailbox)
+	r.ticks.start(r.cfg.ticker(r.system), r.mailbox)
 	r.storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
 	r.storage.OnFailure(func(err error) { r.mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
@@ -153,6 +154,7 @@ func (r *raftActor) close() {
 			r.logger.Error("closing the storage", "error", err)
 		}
 	}
+	keeper.Uncount(r.system, r.cfg.Group)
 	r.notify(keeper.Stopped{Self: r.children.ctx.Self()})
 	r.feed.runner.Close()
 	r.children.stopMeter()

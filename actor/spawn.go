@@ -94,9 +94,6 @@ func (r *raftActor) spawnSelf(
 	system *actor.ActorSystem, _ string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {
 	r.system = system
-	if r.cfg.timer == nil {
-		r.cfg.timer = timerOf(system)
-	}
 	if r.cfg.scheduler == nil {
 		async.Start(system) // the mailbox may reject requests before the first turn
 	}

@@ -100,7 +100,7 @@ func (p *publishedStatus) ownStatus() *Status {
 	if p.hasEnded {
 		return nil
 	}
-	now, applied, ticks := &p.now, p.feed.machineApplied(), p.ticks.elapsed.Load()
+	now, applied, ticks := &p.now, p.feed.machineApplied(), p.ticks.elapsed()
 	s := &Status{
 		Group: p.cfg.Group, Id: uint64(p.cfg.ID), Incarnation: uint64(now.Incarnation),
 		Role: Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),

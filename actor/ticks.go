@@ -2,52 +2,77 @@ package raft
 
 import (
 	"sync/atomic"
-	"time"
 
+	"example.com/raftactor/actor/internal/ticker"
 	"example.com/raftactor/mailbox"
-	"example.com/raftactor/timer"
 )
 
-// A tickCounter collects the timer's ticks between two turns.
+// A tickCounter collects the ticks between two turns. Only the raft actor changes it.
 type tickCounter struct {
-	// elapsed ticks have passed, but are not handled yet. The timer adds to it, and wakes the raft
-	// actor when it reaches due.
-	elapsed, due atomic.Int64
-	// calls counts the calls of the timer that these ticks came in.
-	calls atomic.Int64
-	// cancel ends the subscription to the timer.
-	cancel func()
+	// ticker is nil before the start.
+	ticker atomic.Pointer[ticker.Ticker]
+	alarm  *ticker.Alarm
+	// handled is the ticker's count at the last take, and handledCalls that of its calls.
+	handled      atomic.Int64
+	handledCalls int64
+	// due is the number of ticks after handled at which the raft actor is woken.
+	due atomic.Int64
+}
+
+// elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent use.
+func (t *tickCounter) elapsed() int64 {
+	source := t.ticker.Load()
+	if source == nil {
+		return 0
+	}
+	return max(0, source.Ticks()-t.handled.Load())
 }
 
 // isDue reports whether the member has something to do.
-func (t *tickCounter) isDue() bool { return t.elapsed.Load() >= t.due.Load() }
+func (t *tickCounter) isDue() bool { return t.elapsed() >= t.due.Load() }
+
+// take returns the elapsed ticks, and how many of them count for the node.
+func (t *tickCounter) take() (elapsed, events int64) {
+	if elapsed = t.elapsed(); elapsed == 0 {
+		return 0, 0
+	}
+	calls := t.ticker.Load().Calls()
+	events = nodeTicks(elapsed, calls-t.handledCalls, t.due.Load())
+	t.handled.Add(elapsed)
+	t.handledCalls = calls
+	return elapsed, events
+}
 
 // nodeTicks returns how many of the elapsed ticks count for the node. If the process was suspended,
 // the timer reports all ticks since then in one call. They count as one, because the other members
 // had no chance to be heard. The same applies to the ticks after due, when this actor was busy.
 func nodeTicks(elapsed, calls, due int64) int64 { return max(1, min(elapsed, calls, due)) }
 
-// ticksPassed: tickCounter.elapsed is not zero.
+// ticksPassed: the member is due.
 type ticksPassed struct{}
 
 func (ticksPassed) IgnoreDeadLetterLogging() {}
 
-// start subscribes to the timer.
-func (t *tickCounter) start(source timer.Source, interval time.Duration, member *mailbox.Mailbox) {
-	t.due.Store(1)
-	t.cancel = source.Subscribe(interval, func(elapsed int) {
-		t.calls.Add(1)
-		ticks, due := t.elapsed.Add(int64(elapsed)), t.due.Load()
-		if ticks >= due && ticks-int64(elapsed) < due {
-			member.PostUserMessage(ticksPassed{})
-		}
-	}).Cancel
+// start begins to count.
+func (t *tickCounter) start(source *ticker.Ticker, member *mailbox.Mailbox) {
+	t.alarm = source.NewAlarm(func() { member.PostUserMessage(ticksPassed{}) })
+	t.handled.Store(source.Ticks())
+	t.handledCalls = source.Calls()
+	t.ticker.Store(source)
+	t.wakeAfter(1)
 }
 
-// stop ends the subscription, if there is one.
+// wakeAfter has the raft actor woken when so many ticks have elapsed.
+func (t *tickCounter) wakeAfter(due int64) {
+	if t.due.Store(due); t.alarm != nil {
+		t.alarm.Set(t.handled.Load() + due)
+	}
+}
+
+// stop ends the counting, if it has begun.
 func (t *tickCounter) stop() {
-	if t.cancel != nil {
-		t.cancel()
-		t.cancel = nil
+	if t.alarm != nil {
+		t.alarm.Close()
+		t.ticker.Store(nil)
 	}
 }

@@ -2,8 +2,11 @@ package raft
 
 import (
 	"testing"
+	"time"
 
+	"example.com/raftactor/actor/internal/ticker"
 	"example.com/raftactor/node"
+	"example.com/raftactor/timer"
 )
 
 func TestTicksWithoutTheOthersDoNotCount(t *testing.T) {
@@ -25,10 +28,13 @@ func TestTicksWithoutTheOthersDoNotCount(t *testing.T) {
 func TestTicksAreCountedOnce(t *testing.T) {
 	_, leader, members := spawnMembers(t, func(*Config) {}, 1, 2, 3)
 	r := members[leader]
-	r.ticks.due.Store(100)
+	source := timer.NewManual()
+	r.ticks.stop()
+	r.ticks.start(ticker.New(source, time.Second), r.mailbox)
+	r.ticks.wakeAfter(100)
 	round := func(calls, elapsed int64) (last uint64) {
-		r.ticks.calls.Store(calls)
-		r.ticks.elapsed.Store(elapsed)
+		source.Advance(time.Duration(calls-1) * time.Second)
+		source.Jump(time.Duration(elapsed-calls+1) * time.Second)
 		r.handleTicks()
 		for _, e := range r.outbox.peerMessages.envelopes {
 			for _, m := range e.Messages {

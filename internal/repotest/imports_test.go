@@ -49,6 +49,7 @@ var imports = map[string]string{
 
 	"actor/machine":          "node",
 	"actor/internal/process": "internal/async protoactor",
+	"actor/internal/ticker":  "timer",
 	"actor/internal/logread": "node protoactor",
 	"actor/internal/reject":  "raftpb protoactor protobuf",
 	"actor/internal/stats":   "raftpb node internal/async protoactor otel",

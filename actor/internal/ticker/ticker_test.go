@@ -1,0 +1,60 @@
+package ticker
+
+import (
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"example.com/raftactor/timer"
+)
+
+func TestAnAlarmWakesOnceAtItsLastSetting(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		source := timer.NewManual()
+		ticker := New(source, time.Second)
+		var alarms [8]*Alarm
+		var got, want [8]int
+		pending := map[int]int64{}
+		for i := range alarms {
+			alarms[i] = ticker.NewAlarm(func() { got[i]++ })
+		}
+		t.Repeat(map[string]func(*rapid.T){
+			"set": func(t *rapid.T) {
+				i := rapid.IntRange(0, len(alarms)-1).Draw(t, "alarm")
+				pending[i] = ticker.Ticks() + rapid.Int64Range(0, 5).Draw(t, "after")
+				alarms[i].Set(pending[i])
+			},
+			"tick":    func(*rapid.T) { source.Advance(time.Second) },
+			"suspend": func(*rapid.T) { source.Jump(3 * time.Second) },
+			"": func(t *rapid.T) {
+				for i, at := range pending {
+					if at <= int64(source.Now()/time.Second) {
+						want[i]++
+						delete(pending, i)
+					}
+				}
+				if got != want {
+					t.Fatalf("got %v, want %v", got, want)
+				}
+			},
+		})
+		for _, a := range alarms {
+			a.Close()
+			a.Set(0)
+		}
+		if _, isRunning := source.Next(); isRunning || got != want {
+			t.Fatal("the ticker runs without an open alarm")
+		}
+	})
+}
+
+func TestASuspensionIsOneCall(t *testing.T) {
+	source := timer.NewManual()
+	ticker := New(source, time.Second)
+	defer ticker.NewAlarm(func() {}).Close()
+	source.Advance(2 * time.Second)
+	if source.Jump(10 * time.Second); ticker.Ticks() != 12 || ticker.Calls() != 3 {
+		t.Errorf("got %d ticks in %d calls, want 12 in 3", ticker.Ticks(), ticker.Calls())
+	}
+}
