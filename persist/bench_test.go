@@ -32,7 +32,8 @@ func benchDir(b *testing.B) string {
 
 func benchStore(b *testing.B) *Store {
 	b.Helper()
-	s, err := Open(benchDir(b), Options{Logger: hclog.NewNullLogger()})
+	// Without the methods of a volume there is no monitor, whose allocations depend on the time.
+	s, err := Open(benchDir(b), Options{Logger: hclog.NewNullLogger(), fs: struct{ vfs.FS }{vfs.OS{}}})
 	if err != nil {
 		b.Fatal(err)
 	}
