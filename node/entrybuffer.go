@@ -21,8 +21,8 @@ type EntryBuffer struct {
 	released int
 }
 
-// releasedBytesMax limits the released entries that stay in memory.
-const releasedBytesMax = 4 << 20
+// Released entries stay in memory up to half of the size of the others, within these limits.
+const releasedBytesMin, releasedBytesMax = 16 << 10, 4 << 20
 
 // Reset removes all entries. The next entry has index first.
 func (b *EntryBuffer) Reset(first Index) { *b = EntryBuffer{first: first, next: first} }
@@ -120,7 +120,7 @@ func (b *EntryBuffer) Release(through Index, bytesMax int) {
 			b.chunks, b.released = slices.Delete(b.chunks, 0, 1), 0
 		}
 	}
-	if b.released > releasedBytesMax {
+	if b.released > min(max(b.bytes/2, releasedBytesMin), releasedBytesMax) {
 		b.chunks[0], b.released = slices.Clone(b.chunks[0]), 0
 	}
 }

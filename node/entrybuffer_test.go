@@ -82,3 +82,27 @@ func TestAppendingToASliceLeavesTheBufferAlone(t *testing.T) {
 	_ = append(b.Slice(1, 2, Unlimited), Entry{Index: 2, Term: 9})
 	equal(t, "term at index 2", b.At(2).Term, 2)
 }
+
+// A process has a buffer for each of its groups.
+func TestASmallBufferKeepsFewReleasedEntries(t *testing.T) {
+	var b EntryBuffer
+	b.Reset(1)
+	var all []weak.Pointer[byte]
+	for i := range Index(50) {
+		data := make([]byte, 24_000)
+		all = append(all, weak.Make(&data[0]))
+		b.Append([]Entry{{Index: i + 1, Data: data}})
+		b.Release(i, 100_000)
+	}
+	runtime.GC()
+	kept := 0
+	for _, p := range all {
+		if p.Value() != nil {
+			kept++
+		}
+	}
+	if kept > 6 {
+		t.Errorf("%d entries are in memory, want 4, and 2 at most that are released", kept)
+	}
+	runtime.KeepAlive(&b)
+}

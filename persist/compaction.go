@@ -8,13 +8,7 @@ import (
 // releaseSegments releases the oldest segments, up to the first one with an entry that a member
 // needs.
 func (s *Store) releaseSegments() {
-	oldest := s.wal.segment.number
-	for _, m := range s.sortedMembers() {
-		if entries := m.state.entries; len(entries) > 0 {
-			oldest = min(oldest, entries.oldestSegment().number)
-		}
-	}
-	segments := s.wal.segments
+	segments, oldest := s.wal.segments, s.oldestNeededSegment()
 	needed := slices.IndexFunc(segments, func(g *logSegment) bool { return g.number >= oldest })
 	released := slices.Clone(segments[:needed])
 	s.wal.segments = slices.Delete(segments, 0, needed)
@@ -31,6 +25,23 @@ func (s *Store) releaseSegments() {
 	})
 }
 
+// oldestNeededSegment returns the number of the oldest segment with an entry, or of the newest one.
+// After most snapshots, the first members that it visits show that nothing has changed.
+func (s *Store) oldestNeededSegment() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	oldest := s.wal.segment.number
+	for _, m := range s.members {
+		if oldest <= s.wal.segments[0].number {
+			break
+		}
+		if len(m.state.entries) > 0 {
+			oldest = min(oldest, m.state.oldestSegment().number)
+		}
+	}
+	return oldest
+}
+
 // requestCompaction asks members to release their entries in segments that are too old. When room
 // is short, these are all but the newest, unless the member's snapshot would only fill the disk.
 func (s *Store) requestCompaction() {
@@ -45,7 +56,7 @@ func (s *Store) requestCompaction() {
 		request := m.onCompactionNeeded
 		m.mu.Unlock()
 		entries, through := m.state.entries, m.state.last
-		if request == nil || len(entries) == 0 || entries.oldestSegment().number >= oldest {
+		if request == nil || len(entries) == 0 || m.state.oldestSegment().number >= oldest {
 			continue
 		}
 		for i := len(entries) - 1; entries[i].segment.number >= oldest; i-- {

@@ -19,8 +19,7 @@ func (s *Store) complete(b *writeBatch, at position) error {
 		release = release || released
 		if w.member.state.deleted {
 			s.mu.Lock()
-			delete(s.members, w.member.state.name)
-			s.memberCount.Store(int64(len(s.members)))
+			s.removeMember(w.member.state.name)
 			s.mu.Unlock()
 		}
 	}

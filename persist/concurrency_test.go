@@ -120,7 +120,7 @@ func TestMembersOnManyGoroutines(t *testing.T) {
 		must(t, err)
 	}
 	must(t, idle.compare())
-	if oldest := stateOf(idle.storage.(*member)).entries.oldestSegment(); oldest.number == 1 {
+	if oldest := stateOf(idle.storage.(*member)).oldestSegment(); oldest.number == 1 {
 		t.Error("the entries of the idle member still keep the first segment")
 	}
 	must(t, s.Close())

@@ -39,7 +39,7 @@ func (s *state) addCopy(i node.Index, term node.Term, at position, bytes int64) 
 	if c.next++; i == c.last {
 		s.entries.release(c.last, s.last)
 		s.entries = append(c.entries, s.entries...)
-		*c = copies{}
+		s.copiedThrough, *c = c.last, copies{}
 	}
 }
 

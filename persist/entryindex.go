@@ -53,18 +53,6 @@ func (r *entryIndex) release(through, last node.Index) {
 	}
 }
 
-// oldestSegment returns the oldest segment with an entry. There must be one. Copies are in newer
-// segments than the entries after them.
-func (r entryIndex) oldestSegment() *logSegment {
-	oldest := r[0].segment
-	for i := range r {
-		if r[i].segment.number < oldest.number {
-			oldest = r[i].segment
-		}
-	}
-	return oldest
-}
-
 // bytes returns the length of all records.
 func (r entryIndex) bytes() (bytes int64) {
 	for i := range r {

@@ -25,7 +25,7 @@ func (s *Store) chooseLaggards() {
 			oldest = segments[open].number
 		}
 		m.mu.Unlock()
-		if entries := m.state.entries; len(entries) > 0 && entries.oldestSegment().number < oldest {
+		if entries := m.state.entries; len(entries) > 0 && m.state.oldestSegment().number < oldest {
 			laggards = append(laggards, m)
 			bytes += entries.bytes()
 		}

@@ -190,7 +190,7 @@ func (m *member) Stats() node.StorageStats {
 	if len(m.state.entries) == 0 {
 		return stats
 	}
-	newest, oldest := m.store.wal.written.Load(), m.state.entries.oldestSegment()
+	newest, oldest := m.store.wal.written.Load(), m.state.oldestSegment()
 	stats.RetainedBytes = newest.before - oldest.before
 	return stats
 }
@@ -199,6 +199,7 @@ func (m *member) Stats() node.StorageStats {
 func (m *member) Close() error {
 	m.mu.Lock()
 	m.open, m.onCompactionNeeded, m.onFailure = false, nil, nil
+	m.log.entries.Reset(m.log.last + 1) // frees their memory
 	if m.log.staged == nil {
 		m.mu.Unlock()
 		return nil

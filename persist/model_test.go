@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -313,7 +314,7 @@ func (w *life) pinned(m *twin) (bytes int64) {
 	}
 	segments := w.store.wal.segments
 	for _, g := range segments[:len(segments)-1] {
-		if g.number >= entries.oldestSegment().number {
+		if slices.ContainsFunc(entries, func(r run) bool { return r.segment.number <= g.number }) {
 			bytes += g.size
 		}
 	}

@@ -136,10 +136,10 @@ func (s *Store) deleteDamaged(
 // useMembers makes the recovered members those of the store.
 func (s *Store) useMembers(recovered *recoveredMembers) {
 	s.system, s.members = newMember(s, recovered.state(0)), map[MemberName]*member{}
+	s.groups = map[string][]node.ID{}
 	for _, state := range recovered.sorted() {
-		s.members[state.name] = newMember(s, state)
+		s.addMember(newMember(s, state))
 	}
-	s.memberCount.Store(int64(len(s.members)))
 }
 
 // makeRoom deletes files that no recovery needs, since the disk may be full. Older unused segments

@@ -20,6 +20,8 @@ type state struct {
 	// entries has the positions of the entries. Some at the start can be missing during recovery.
 	entries entryIndex
 	copies  copies
+	// copiedThrough is the last index of the newest complete copies, or zero.
+	copiedThrough node.Index
 	// isNamed: the first record, with the name, was applied. deleted: the last one was.
 	isNamed, deleted bool
 	// cluster is set in the state of the store.
@@ -198,6 +200,17 @@ func (s *state) addCheckpoint(b *recordBuffer) {
 
 // appendMember appends the first record of a member.
 func (s *state) appendMember(b []byte) []byte { return format.AppendMember(b, s.key, s.name) }
+
+// oldestSegment returns the oldest segment with an entry. There must be one. The entries are in the
+// order of their segments, except that copies are in newer ones than the entries after them.
+func (s *state) oldestSegment() *logSegment {
+	oldest := s.entries[0].segment
+	if k := s.entries.upTo(s.copiedThrough); k < len(s.entries) &&
+		s.entries[k].segment.number < oldest.number {
+		return s.entries[k].segment
+	}
+	return oldest
+}
 
 // lastTerm returns the term of the last entry.
 func (s *state) lastTerm() node.Term {

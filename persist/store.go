@@ -48,7 +48,9 @@ type Store struct {
 
 	mu      sync.Mutex
 	members map[MemberName]*member // guarded by mu
-	closing bool                   // guarded by mu
+	// groups has the IDs of the members, in order. Guarded by mu.
+	groups  map[string][]node.ID
+	closing bool // guarded by mu
 
 	// closeOnce closes the store, and returns the same error again.
 	closeOnce func() error
@@ -84,6 +86,30 @@ func (s *Store) Members() []MemberName {
 	return names
 }
 
+// MembersOf returns the IDs of a group's members in the store, in order.
+func (s *Store) MembersOf(group string) []node.ID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.groups[group])
+}
+
+// addMember is called with mu held, as is removeMember.
+func (s *Store) addMember(m *member) {
+	name := m.state.name
+	s.members[name], s.groups[name.Group] = m, append(s.groups[name.Group], name.ID)
+	slices.Sort(s.groups[name.Group])
+	s.memberCount.Store(int64(len(s.members)))
+}
+
+func (s *Store) removeMember(name MemberName) {
+	delete(s.members, name)
+	others := slices.DeleteFunc(s.groups[name.Group], func(id node.ID) bool { return id == name.ID })
+	if s.groups[name.Group] = others; len(others) == 0 {
+		delete(s.groups, name.Group)
+	}
+	s.memberCount.Store(int64(len(s.members)))
+}
+
 // Open returns the storage of a member. It creates the member if there is none, and waits until
 // that is durable. If the member is open, or has pending writes, the error is [node.ErrInUse].
 func (s *Store) Open(group string, id node.ID) (node.Storage, error) {
@@ -103,8 +129,7 @@ func (s *Store) Open(group string, id node.ID) (node.Storage, error) {
 	m, exists := s.members[name]
 	if !exists {
 		m = newMember(s, newState(node.Incarnation(s.opts.randomNonZero()), name))
-		s.members[name] = m
-		s.memberCount.Store(int64(len(s.members)))
+		s.addMember(m)
 	}
 	err := m.acquire()
 	s.mu.Unlock()

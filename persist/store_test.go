@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
+	"weak"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -227,5 +229,36 @@ func TestTheIDOfAStore(t *testing.T) {
 			t.Errorf("%s: the ID is %d, and it was %d", name, s.ID(), id)
 		}
 		must(t, s.Close())
+	}
+}
+
+func TestMembersOfAGroupFollowOpenAndDelete(t *testing.T) {
+	dir := t.TempDir()
+	s := mustOpen(t, dir, quiet())
+	for _, name := range []MemberName{{Group: "a", ID: 3}, {Group: "b", ID: 2}, {Group: "a", ID: 1}} {
+		must(t, mustMember(t, s, name.Group, name.ID).Close())
+	}
+	must(t, s.Delete("b", 2))
+	for range 2 {
+		if a, b := s.MembersOf("a"), s.MembersOf("b"); !slices.Equal(a, []node.ID{1, 3}) || b != nil {
+			t.Errorf("got %v and %v, want [1 3] and none", a, b)
+		}
+		must(t, s.Close())
+		s = mustOpen(t, dir, quiet())
+	}
+	must(t, s.Close())
+}
+
+func TestAClosedMemberKeepsNoEntriesInMemory(t *testing.T) {
+	s := mustOpen(t, t.TempDir(), quiet())
+	defer s.Close()
+	m, entries := mustMember(t, s, "g", 1), commands(1, 1, 1)
+	entries[0].Data = make([]byte, 1<<10)
+	data := weak.Make(&entries[0].Data[0])
+	must(t, m.Log().Append(entries))
+	syncNow(t, s, m)
+	must(t, m.Close())
+	if runtime.GC(); data.Value() != nil {
+		t.Error("the entry is still in memory")
 	}
 }

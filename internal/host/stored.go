@@ -33,7 +33,7 @@ func (s Stored) HasData() bool { return s.LastIndex > 1 }
 // create it.
 func (h *Host) Stored(group string, id node.ID) Stored {
 	store, isDurable := h.Store.(*persist.Store)
-	if !isDurable || !slices.Contains(store.Members(), persist.MemberName{Group: group, ID: id}) {
+	if !isDurable || !slices.Contains(store.MembersOf(group), id) {
 		return Stored{}
 	}
 	storage, err := store.Open(group, id)
@@ -83,9 +83,9 @@ func (h *Host) OtherMember(group string, id node.ID) node.ID {
 	if h.own == nil {
 		return node.None
 	}
-	for _, m := range h.own.Members() {
-		if m.Group == group && m.ID != id && h.Stored(group, m.ID).HasData() {
-			return m.ID
+	for _, other := range h.own.MembersOf(group) {
+		if other != id && h.Stored(group, other).HasData() {
+			return other
 		}
 	}
 	return node.None
