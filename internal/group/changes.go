@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"time"
 
@@ -89,7 +90,10 @@ func (m *Member) StepDown(ctx context.Context) error {
 	}
 	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter",
 		raft.ErrFailedPrecondition)
-	for _, peer := range status.Members {
+	// At random, so that the groups of a process do not all move to the same other one.
+	peers := status.Members
+	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	for _, peer := range peers {
 		if peer.Voter && peer.Id != status.Id {
 			if err = m.TransferLeadership(ctx, peer.Id); err == nil {
 				return nil
