@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"unsafe"
 )
 
 // rules are what a decoder accepts.
@@ -37,6 +39,9 @@ type decoder struct {
 	tolerated  error // the first of them
 
 	shared map[string]reflect.Value // by label
+	// scratch, if not nil, is the memory of decoded strings and bytes. The caller reuses it when it has
+	// dropped the value.
+	scratch []byte
 }
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
@@ -181,7 +186,7 @@ func (d *decoder) scalar(p *plan, v reflect.Value) error {
 		if err == nil && p.form == formNumber && !isNumber(text) {
 			return fmt.Errorf("%.40q is not a number", text)
 		}
-		v.SetString(string(text))
+		v.SetString(d.newString(text))
 		return err
 	}
 	text, err := d.number()
@@ -209,7 +214,20 @@ func (d *decoder) bytes() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return base64.StdEncoding.AppendDecode([]byte{}, text)
+	if d.scratch == nil {
+		return base64.StdEncoding.AppendDecode([]byte{}, text)
+	}
+	start := len(d.scratch)
+	d.scratch, err = base64.StdEncoding.AppendDecode(d.scratch, text)
+	return slices.Clip(d.scratch[start:]), err
+}
+
+func (d *decoder) newString(text []byte) string {
+	if d.scratch == nil || len(text) == 0 {
+		return string(text)
+	}
+	d.scratch = append(d.scratch, text...)
+	return unsafe.String(&d.scratch[len(d.scratch)-len(text)], len(text))
 }
 
 func setNumber(v reflect.Value, text []byte) error {

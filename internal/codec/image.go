@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"slices"
 	"strconv"
 )
 
@@ -205,6 +206,7 @@ func (f *frozen) verify() (err error) {
 	e.isInMap = true
 	c := differ{trail: trail{root: f.path, depthMax: stateDepthMax}}
 	newKey, newValue := reflect.New(f.plan.key.t).Elem(), reflect.New(f.plan.elem.t).Elem()
+	scratch := make([]byte, 0, chunkBytes)
 	f.Entries(func(key, value reflect.Value) bool {
 		var text keyText
 		e.buf = e.buf[:0]
@@ -214,7 +216,13 @@ func (f *frozen) verify() (err error) {
 		if err = e.wrap("encoding", err); err != nil {
 			return false
 		}
-		d.buf, d.next = e.buf, 0
+		// Without scratch memory, the garbage raises the peak of a snapshot from 1.0 to 1.6 times the
+		// memory at rest. But methods, and the cache of zones, may keep a string.
+		d.buf, d.next, d.scratch = e.buf, 0, nil
+		if !e.hasOwnBytes && bytes.IndexByte(e.buf, signStructure) < 0 {
+			scratch = slices.Grow(scratch, len(e.buf))
+			d.scratch = scratch
+		}
 		if err = d.wrap("reading back", d.entry(f.plan, newKey, newValue)); err != nil {
 			return false
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"math/big"
@@ -458,5 +459,22 @@ func TestDecodeReportsTheErrorOfItsReader(t *testing.T) {
 		if err := Decode(r, state, false); !errors.Is(err, io.ErrClosedPipe) {
 			t.Errorf("%q: got %v", input, err)
 		}
+	}
+}
+
+func TestVerifyLeavesNoGarbageForStringsAndBytes(t *testing.T) {
+	type entry struct {
+		Name  string
+		Value []byte
+	}
+	var s table[string, entry]
+	for i := range 10_000 {
+		s.set(fmt.Sprintf("key-%05d", i), entry{"name", []byte("value")})
+	}
+	m, err := Capture(&s, nil)
+	must(t, err)
+	defer m.Release()
+	if got := testing.AllocsPerRun(1, func() { must(t, m.Verify()) }); got > 1000 {
+		t.Errorf("got %.0f allocations for 10,000 entries, want a few", got)
 	}
 }

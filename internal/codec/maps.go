@@ -254,7 +254,7 @@ func (d *decoder) setKey(p *plan, key reflect.Value, text []byte) error {
 	case p.unmarshalsText:
 		return unmarshalText(p, key, text)
 	case p.kind == reflect.String:
-		key.SetString(string(text))
+		key.SetString(d.newString(text))
 		return nil
 	}
 	return setNumber(key, text)

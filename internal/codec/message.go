@@ -116,12 +116,24 @@ func (d *decoder) extendedMessage(v reflect.Value) error {
 }
 
 // checkFields returns an error if a message, or one within it, has an unknown field.
-func checkFields(m protoreflect.Message) (err error) {
+func checkFields(m protoreflect.Message) error {
 	if unknown := m.GetUnknown(); len(unknown) > 0 {
 		number, _, _ := protowire.ConsumeTag(unknown)
 		return fmt.Errorf("field %d of %s is not known to this program: update all members before "+
 			"a client uses the field, and never delete a field", number, m.Descriptor().FullName())
 	}
+	fields := m.Descriptor().Fields()
+	mayHaveMessages := m.Descriptor().ExtensionRanges().Len() > 0
+	for i := 0; i < fields.Len() && !mayHaveMessages; i++ {
+		mayHaveMessages = fields.Get(i).Message() != nil
+	}
+	if !mayHaveMessages { // Range allocates
+		return nil
+	}
+	return checkInnerFields(m)
+}
+
+func checkInnerFields(m protoreflect.Message) (err error) {
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
 		case field.IsMap():
