@@ -77,7 +77,8 @@ func read(file string) (*apidiff.Module, error) {
 		if err != nil {
 			return nil, fmt.Errorf("package %s: %w", path, err)
 		}
-		if pkg.Name() != "main" {
+		// A directory with only tests has no names.
+		if pkg.Name() != "main" && slices.ContainsFunc(pkg.Scope().Names(), token.IsExported) {
 			module.Packages = append(module.Packages, pkg)
 		}
 	}
