@@ -14,6 +14,9 @@
 // With Options.Founders, the same program runs as a group of several processes. Each change is
 // acknowledged when a majority of them has it on disk.
 //
+// A [Map] keeps a large state, and a [Query] reads or watches a part of it. A command that embeds
+// [Meta] has its index and the leader's time, and an [Alarmer] asks for a command at a time.
+//
 // This package uses package raft ("example.com/raftactor/actor"), which runs the members of a group
 // as actors of Proto.Actor, with your own machine, store and transport.
 package raftactor
