@@ -13,6 +13,7 @@ type cell struct {
 	PayloadBytes int
 	Outstanding  int
 	Groups       int
+	Keys         int      `json:",omitempty"` // of the workloads state and kv
 	Scenario     scenario `json:",omitempty"` // of the workload failover
 }
 
@@ -23,6 +24,8 @@ type workload struct {
 	reads bool
 	idle  bool
 	about string // for the headings of the tables
+	// rows are those of its table, if its measurements have Figures.
+	rows []row
 }
 
 var workloads = []workload{
@@ -34,6 +37,8 @@ var workloads = []workload{
 	{name: "R2", kind: inProcess, reads: true, about: "linearizable reads on the leader; replicas as in W2"},
 	{name: "R3", kind: inProcesses, reads: true, about: "linearizable reads on the leader; replicas as in W3"},
 	{name: "failover", kind: inFailover, about: "how long writes stop when the leader's process ends; replicas as in W3"},
+	{name: "state", kind: inState, rows: stateRows, about: "one durable member with a large state"},
+	{name: "kv", kind: inService, rows: kvRows, about: "a key-value store in three processes, by its usual client"},
 }
 
 // workloadNamed finds a workload; the flags have been checked.
@@ -54,6 +59,8 @@ func (c cell) String() string {
 	switch w := workloadNamed(c.Workload); {
 	case w.idle:
 		return fmt.Sprintf("%s, %d groups", c.Workload, c.Groups)
+	case c.Keys > 0:
+		return fmt.Sprintf("%s, %s keys", c.Workload, grouped(c.Keys))
 	case w.kind == inFailover:
 		return fmt.Sprintf("%s, %s", c.Workload, c.Scenario)
 	}
@@ -78,6 +85,7 @@ type job struct {
 	Contender        string
 	WarmUp, Duration time.Duration
 	Dir              string // an empty directory for durable stores
+	Program          string // the result of the contender's build
 	Profiles         profiles
 }
 
@@ -103,6 +111,11 @@ type measurement struct {
 	// The workload failover has these instead.
 	FailoverMillis float64   `json:"failover_ms"`       // how long writes stopped
 	SyncMicros     []float64 `json:"sync_us,omitempty"` // syncs of the same disk, right after
+	// Workloads with rows have these instead: figures by the keys of the rows, in seconds, bytes or
+	// as ratios, and the reasons for those that are missing.
+	Figures map[string]float64 `json:"figures,omitempty"`
+	Missing map[string]string  `json:"missing,omitempty"`
+	Version string             `json:"version,omitempty"` // of a program that go.mod does not name
 }
 
 // contenderNamed finds a contender by name.

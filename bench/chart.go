@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"text/template"
@@ -26,13 +27,19 @@ type chart struct {
 }
 
 // A library is a row of the chart.
-type library struct{ Name, prefix string } // of its contenders
+type library struct {
+	Name string
+	Own  bool
+	// contenders is a pattern of path.Match.
+	contenders string
+}
 
 var chartLibraries = []library{
-	{ownName, ownName},
-	{"etcd-io/raft", "etcd-io/raft"},
-	{"hashicorp/raft", "hashicorp-"},
-	{"dragonboat", "dragonboat-"},
+	{"raftactor.Open, JSON", true, openJSON.name},
+	{"raftactor, raft.Client", true, ownName},
+	{"etcd-io/raft", false, "etcd-io/raft"},
+	{"hashicorp/raft", false, "hashicorp-*"},
+	{"dragonboat", false, "dragonboat-*"},
 }
 
 // A panel has a bar for each library, on a linear scale of its own.
@@ -93,7 +100,8 @@ func newPanel(outstanding int, cell []*series) panel {
 	for i, l := range chartLibraries {
 		for _, s := range cell {
 			f := figureOf(s.Rounds, perSecond)
-			if strings.HasPrefix(s.Contender, l.prefix) && f.median > p.Bars[i].Median {
+			matches, _ := path.Match(l.contenders, s.Contender) // the patterns are valid
+			if matches && f.median > p.Bars[i].Median {
 				p.Bars[i] = bar{f.median, f.least, f.most}
 			}
 		}
@@ -116,6 +124,6 @@ var chartText string
 
 var chartTemplate = template.Must(template.New("chart").Funcs(template.FuncMap{
 	"grouped": grouped, "rate": threeDigits,
-	"x": func(panel int) int { return 140 + 226*panel },
+	"x": func(panel int) int { return 180 + 212*panel },
 	"y": func(library int) int { return 106 + 28*library },
 }).Parse(chartText))

@@ -24,6 +24,10 @@ type contender struct {
 	connect func(plan) (replica, error)
 	// handsOver reports whether a leader that is stopped hands its leadership over.
 	handsOver bool
+	// build is set if the contender is not part of this program.
+	build builder
+	// measure takes the whole turn of such a contender.
+	measure func(context.Context, job) (measurement, error)
 }
 
 // A kind is how the three replicas are laid out.
@@ -37,6 +41,9 @@ const (
 	// inFailover is as W3, but the leader's process ends, and any other replica may lead then. The
 	// replicas are writers.
 	inFailover kind = "failover"
+
+	inState   kind = "state" // one durable member with a large state, in a program of its own
+	inService kind = "kv"    // three processes of a key-value store, and a client in a fourth
 )
 
 // A plan tells a contender what to start.
@@ -62,11 +69,8 @@ type endpoint struct {
 	dir     string // an empty directory of its own; "" in memory
 }
 
-// A replica is one member of the first group, with its tally.
-type replica interface {
-	// lead returns when this replica leads its group, and has made it so if
-	// it had to: by a transfer or by campaigning.
-	lead(ctx context.Context) error
+// A target takes the requests of a load.
+type target interface {
 	// propose returns when the command is committed and applied on this
 	// replica, which leads. An error says that it may not have been. It may
 	// be called by many goroutines at once. The command belongs to the caller
@@ -75,6 +79,14 @@ type replica interface {
 	// read is a linearizable read of the tally on this replica, which leads;
 	// errNoReads if the library has none that can be compared.
 	read(ctx context.Context) error
+}
+
+// A replica is one member of the first group, with its tally.
+type replica interface {
+	target
+	// lead returns when this replica leads its group, and has made it so if
+	// it had to: by a transfer or by campaigning.
+	lead(ctx context.Context) error
 	// tally is what this replica's state machine has counted so far. It may
 	// be called at any time.
 	tally() tally
@@ -102,9 +114,11 @@ var (
 // contenders are all there are, in the order of the table. The floors come
 // first.
 func contenders() []contender {
-	all := []contender{floorMem, floorWAL, null, ours, etcd}
+	all := []contender{floorMem, floorWAL, null, ours, openJSON, openProtobuf, etcd}
 	all = append(all, hashicorpContenders()...)
-	return append(all, dragonboatContenders()...)
+	all = append(all, dragonboatContenders()...)
+	all = append(all, stateContenders()...)
+	return append(all, kvExample, etcdServer)
 }
 
 // can reports whether a contender does a deployment.

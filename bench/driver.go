@@ -65,6 +65,7 @@ type series struct {
 	Contender string
 	Rounds    []measurement
 	Error     string `json:",omitempty"` // why it is out of the run
+	Absent    string `json:",omitempty"` // what this machine lacks for it
 	cannot    bool
 }
 
@@ -74,69 +75,90 @@ type driver struct {
 	base     string    // the directory for all stores
 	progress io.Writer // gets a line for each turn
 	series   []*series
+	programs map[string]string // by contender
 }
 
-// run fills the table: in each cell A B C A B C. It returns the errors
-// of the whole run. The errors of a contender are in its series.
+// run fills the table. It returns the errors of the whole run. The errors of a contender are in its
+// series.
 func (d *driver) run(ctx context.Context) error {
-	cells := d.cells()
-	turns, turn := 0, 0
-	for _, c := range cells {
-		turns += len(d.contenders) * d.roundsOf(c)
+	for _, c := range d.cells() {
+		for _, who := range contenders() {
+			if slices.Contains(d.contenders, who.name) && who.can(workloadNamed(c.Workload).kind) {
+				d.series = append(d.series, &series{Cell: c, Contender: who.name})
+			}
+		}
 	}
-	start := time.Now()
-	for _, c := range cells {
-		row := make([]*series, len(d.contenders))
-		for i, name := range d.contenders {
-			row[i] = &series{Cell: c, Contender: name}
-		}
-		for round := range d.roundsOf(c) {
-			for _, s := range row {
-				turn++
-				if s.cannot || s.Error != "" {
-					continue
-				}
-				fmt.Fprintf(d.progress, "[%d/%d %v] %v, round %d: %-24s ",
-					turn, turns, time.Since(start).Round(time.Second), c, round+1, s.Contender)
-				if err := d.turn(ctx, s); err != nil {
-					fmt.Fprintln(d.progress, "interrupted")
-					return err
-				}
-				fmt.Fprintln(d.progress, s.newest())
-			}
-		}
-		for _, s := range row {
-			if !s.cannot {
-				d.series = append(d.series, s)
-			}
+	d.build(ctx)
+	err := d.takeRounds(ctx)
+	d.series = slices.DeleteFunc(d.series, func(s *series) bool { return s.cannot })
+	if !errors.Is(err, errLimit) {
+		return err
+	}
+	for _, s := range d.series {
+		if s.takesTurns() && len(s.Rounds) == 0 {
+			s.Error = fmt.Sprintf("no turn within the limit of %v", d.limit)
 		}
 	}
 	return nil
 }
 
-var errInterrupted = errors.New("interrupted; the table has the earlier results")
+// takeRounds gives each series one turn in each round, so that a cell has A B C A B C. It begins no
+// round that would exceed the limit if it took as long as the fastest one.
+func (d *driver) takeRounds(ctx context.Context) error {
+	start := time.Now()
+	if d.limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, d.limit, errLimit)
+		defer cancel()
+	}
+	var fastest time.Duration
+	for round := range max(d.rounds, d.failovers) {
+		if d.limit > 0 && time.Since(start)+fastest > d.limit {
+			return errLimit
+		}
+		begin := time.Now()
+		for _, s := range d.series {
+			if !s.takesTurns() || round >= d.roundsOf(s.Cell) {
+				continue
+			}
+			fmt.Fprintf(d.progress, "[%v] round %d of %d, %v: %-24s ",
+				time.Since(start).Round(time.Second), round+1, d.roundsOf(s.Cell), s.Cell, s.Contender)
+			if err := d.turn(ctx, s); err != nil {
+				fmt.Fprintln(d.progress, err)
+				return err
+			}
+			fmt.Fprintln(d.progress, s.newest())
+		}
+		if took := time.Since(begin); round == 0 || took < fastest {
+			fastest = took
+		}
+	}
+	return nil
+}
+
+func (s *series) takesTurns() bool { return !s.cannot && s.Error == "" && s.Absent == "" }
+
+var (
+	errInterrupted = errors.New("interrupted; the table has the earlier results")
+	errLimit       = errors.New("reached the time limit")
+)
 
 // turn adds a measurement to a series, or says in it why there is none.
 func (d *driver) turn(ctx context.Context, s *series) error {
-	c, err := contenderNamed(s.Contender)
-	if err != nil {
-		return err
-	}
-	if !c.can(workloadNamed(s.Cell.Workload).kind) {
-		s.cannot = true
-		return nil
-	}
 	dir := filepath.Join(d.base, "turn")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
 	o, err := runTurn(ctx, job{
 		Cell: s.Cell, Contender: s.Contender, WarmUp: s.Cell.warmUp(d.warmUp), Duration: d.duration, Dir: dir, Profiles: d.profiles,
+		Program: d.programs[s.Contender],
 	})
 	if removed := os.RemoveAll(dir); removed != nil {
 		return removed
 	}
 	switch {
+	case errors.Is(context.Cause(ctx), errLimit):
+		return errLimit
 	case ctx.Err() != nil:
 		return errInterrupted
 	case err != nil:
@@ -161,6 +183,8 @@ func (s *series) newest() string {
 	}
 	m := s.Rounds[len(s.Rounds)-1]
 	switch w := workloadNamed(s.Cell.Workload); {
+	case w.rows != nil:
+		return "done"
 	case w.idle:
 		return fmt.Sprintf("%.1f %% of a core, %.1f KiB and %.1f goroutines a group",
 			m.IdleCPUPercent, m.BytesPerGroup/1024, m.GoroutinesPerGroup)

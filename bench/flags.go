@@ -16,6 +16,10 @@ type options struct {
 	workloads, contenders []string
 	payloads, concurrency []int
 	readConcurrency       []int // concurrency, of reads
+	keys                  []int
+	etcd                  string
+	limit                 time.Duration
+	section               string
 	groups, rounds        int
 	failovers             int // rounds, in the workload failover
 	warmUp, duration      time.Duration
@@ -40,6 +44,9 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	payloads := set.String("payload", "16,256,4096", "bytes of a command, at least "+strconv.Itoa(commandBytesMin))
 	concurrency := set.String("concurrency", "1,64,1024", "how many requests are outstanding")
 	set.IntVar(&o.groups, "groups", 100, "how many idle groups W5 has")
+	keys := set.String("keys", "100000,1000000", "the sizes of the workload state")
+	set.StringVar(&o.etcd, "etcd", "etcd", "the `program` of the etcd server, for the workload kv")
+	set.DurationVar(&o.limit, "limit", 0, "ends the run after this time without compiling, with fewer rounds (default: no limit)")
 	set.DurationVar(&o.duration, "duration", 3*time.Second, "how long each turn is measured")
 	set.DurationVar(&o.warmUp, "warmup", time.Second, "how long each turn goes on before that; five times as long where 1 KiB or more goes to disk")
 	set.IntVar(&o.rounds, "rounds", 3, "how many turns each contender has in each cell; without this flag "+
@@ -47,6 +54,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	set.BoolVar(&o.quick, "quick", false, "few cells and short turns, in less than three minutes")
 	set.StringVar(&o.json, "json", "", "a `file` for the report as JSON; - is standard output, without a table")
 	set.StringVar(&o.markdown, "markdown", "", "a `file` for the report's tables in Markdown; - is standard output, without a table")
+	set.StringVar(&o.section, "section", "results", "the `name` of the marks between which -markdown writes in a page")
 	set.StringVar(&o.chart, "chart", "", "a `file` for a chart of "+chartWorkload+" as SVG")
 	set.StringVar(&o.show, "show", "", "shows a report again, from a `file` of -json, and measures nothing")
 	set.StringVar(&o.dir, "dir", "", "a `directory` on a real disk for durable stores (default: a temporary one)")
@@ -84,6 +92,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		quick("contenders", func() {
 			*who = strings.Join(slices.DeleteFunc(slices.Clone(names), isBolt), ",")
 		})
+		quick("keys", func() { *keys = "100000" })
 		quick("duration", func() { o.duration = 500 * time.Millisecond })
 		quick("warmup", func() { o.warmUp = 300 * time.Millisecond })
 		quick("rounds", func() { o.rounds = 1 })
@@ -99,6 +108,9 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		return o, err
 	}
 	if o.concurrency, err = numbers("-concurrency", *concurrency, 1, 1<<16); err != nil {
+		return o, err
+	}
+	if o.keys, err = numbers("-keys", *keys, 100, 100_000_000); err != nil {
 		return o, err
 	}
 	o.readConcurrency = o.concurrency
@@ -125,6 +137,10 @@ func (o options) validate() error {
 		return fmt.Errorf("-duration is %v: from 10ms to 1h is wanted", o.duration)
 	case o.warmUp < 0 || o.warmUp > time.Hour:
 		return fmt.Errorf("-warmup is %v: from 0s to 1h is wanted", o.warmUp)
+	case o.limit < 0:
+		return fmt.Errorf("-limit is %v: a positive time is wanted", o.limit)
+	case o.profiles.any() && slices.ContainsFunc(o.cells(), cell.hasRows):
+		return errors.New("a profile is of this program: name one of the workloads W1 to W3 or R1 to R3")
 	case o.profiles.any() && (len(o.contenders) != 1 || len(o.cells()) != 1 || o.rounds != 1):
 		return fmt.Errorf("a profile is of one turn: name one each with -contenders, -workloads, -payload and -concurrency, " +
 			"and give -rounds 1")
@@ -139,6 +155,16 @@ func (o options) cells() []cell {
 		w := workloadNamed(name)
 		if w.idle {
 			all = append(all, cell{Workload: name, PayloadBytes: commandBytesMin, Outstanding: 1, Groups: o.groups})
+			continue
+		}
+		if w.kind == inState {
+			for _, keys := range o.keys {
+				all = append(all, cell{Workload: name, Keys: keys})
+			}
+			continue
+		}
+		if w.kind == inService {
+			all = append(all, cell{Workload: name, Keys: min(kvKeys, slices.Min(o.keys))})
 			continue
 		}
 		if w.kind == inFailover {

@@ -20,7 +20,7 @@ const (
 // A load is some workers that each have one request under way, again and
 // again.
 type load struct {
-	leader       replica
+	leader       target
 	reads        bool // instead of proposals
 	payloadBytes int
 	workers      []*worker
@@ -37,7 +37,7 @@ type worker struct {
 	_            [64]byte // the next one's numbers are on another line of the cache
 }
 
-func newLoad(leader replica, reads bool, payloadBytes, outstanding int) *load {
+func newLoad(leader target, reads bool, payloadBytes, outstanding int) *load {
 	l := &load{leader: leader, reads: reads, payloadBytes: payloadBytes}
 	for proposer := range outstanding {
 		l.workers = append(l.workers, &worker{proposer: uint64(proposer), latency: *newLatencies()})

@@ -97,7 +97,7 @@ func show(o options, r report, stdout io.Writer) (err error) {
 		err = writeJSON(o.json, r, stdout)
 	}
 	if o.markdown != "" {
-		err = errors.Join(err, writeMarkdown(o.markdown, r, stdout))
+		err = errors.Join(err, writeMarkdown(o.markdown, o.section, r, stdout))
 	}
 	if o.chart != "" {
 		err = errors.Join(err, writeChart(o.chart, r))

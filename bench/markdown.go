@@ -10,15 +10,15 @@ import (
 	"strings"
 )
 
-// The lines of a page between which its results stand.
-const (
-	resultsBegin = "<!-- begin results -->\n"
-	resultsEnd   = "<!-- end results -->\n"
-)
+// marks returns the lines of a page between which the results of a section stand.
+func marks(section string) (begin, end string) {
+	return "<!-- begin " + section + " -->\n", "<!-- end " + section + " -->\n"
+}
 
 // writeMarkdown writes the tables to a file, or to standard output if that is "-". In a page that
 // marks its results, it replaces only these.
-func writeMarkdown(name string, r report, stdout io.Writer) error {
+func writeMarkdown(name, section string, r report, stdout io.Writer) error {
+	resultsBegin, resultsEnd := marks(section)
 	var text strings.Builder
 	renderMarkdown(&text, r)
 	if name == "-" {
@@ -32,6 +32,9 @@ func writeMarkdown(name string, r report, stdout io.Writer) error {
 		}
 	}
 	before, rest, isPage := strings.Cut(string(page), resultsBegin)
+	if !isPage && strings.Contains(string(page), "<!-- begin ") {
+		return fmt.Errorf("-markdown: %s has no section %s: add %q", name, section, resultsBegin+resultsEnd)
+	}
 	if !isPage {
 		return os.WriteFile(name, []byte(text.String()+markdownSettings(r)), 0o644)
 	}
@@ -51,6 +54,7 @@ func renderMarkdown(w io.Writer, r report) {
 	writes := map[int][]*series{}
 	for _, s := range good(r) {
 		switch load, bytes := workloadNamed(s.Cell.Workload), s.Cell.PayloadBytes; {
+		case load.rows != nil:
 		case load.idle:
 			idle = append(idle, s)
 		case load.kind == inFailover:
@@ -67,10 +71,12 @@ func renderMarkdown(w io.Writer, r report) {
 	for _, bytes := range payloads {
 		fmt.Fprintf(w, "Thousand commands of %s bytes committed per second, by how many are outstanding:\n\n", grouped(bytes))
 		markdownRates(w, writes[bytes])
+		markdownCosts(w, writes[bytes])
 	}
 	if len(reads) > 0 {
 		fmt.Fprint(w, "Thousand linearizable reads on the leader per second:\n\n")
 		markdownRates(w, reads)
+		markdownCosts(w, reads)
 	}
 	if len(idle) > 0 {
 		fmt.Fprintf(w, "%s idle groups of three replicas, in one process (W5):\n\n", grouped(idle[0].Cell.Groups))
@@ -79,6 +85,7 @@ func renderMarkdown(w io.Writer, r report) {
 	if len(failovers) > 0 {
 		failoverTable(w, failovers)
 	}
+	renderSheets(w, r)
 	markdownNotes(w, r)
 }
 
@@ -99,8 +106,52 @@ type column struct {
 	outstanding int
 }
 
-// markdownRates has a row for each contender, raftactor's first, and two rows of ratios below them.
+// markdownRates has a row for each contender, raftactor's first, and rows of ratios below them.
 func markdownRates(w io.Writer, all []*series) {
+	row := markdownHead(w, all)
+	names := byRole(all)
+	for _, name := range names {
+		row(titleOf(name), ofContender(name, func(s *series) string { return rate(median(s, perSecond)) }))
+	}
+	for _, name := range names {
+		if roleOf(name) == roleOwn {
+			row(name+" / best library", func(cell []*series) string { return ratio(name, cell, rolePeer) })
+		}
+	}
+	isFloor := func(name string) bool { return roleOf(name) == roleFloor }
+	if slices.Contains(names, ownName) && slices.ContainsFunc(names, isFloor) {
+		row("raftactor / floor", func(cell []*series) string { return ratio(ownName, cell, roleFloor) })
+	}
+	fmt.Fprintln(w)
+}
+
+// markdownCosts has the columns of markdownRates.
+func markdownCosts(w io.Writer, all []*series) {
+	fmt.Fprint(w, "Microseconds of CPU / allocations for each of them, in all three replicas together:\n\n")
+	row := markdownHead(w, all)
+	for _, name := range byRole(all) {
+		row(titleOf(name), ofContender(name, func(s *series) string {
+			return significant(median(s, func(m measurement) float64 { return m.CPUMicros })) + " / " +
+				significant(median(s, func(m measurement) float64 { return m.Allocations }))
+		}))
+	}
+	fmt.Fprintln(w)
+}
+
+// A showCell returns the text for the series of one cell.
+type showCell func(cell []*series) string
+
+func ofContender(name string, show func(*series) string) showCell {
+	return func(cell []*series) string {
+		if s := seriesNamed(cell, name); s != nil {
+			return show(s)
+		}
+		return ""
+	}
+}
+
+// markdownHead begins a table with a column for each cell, and returns a function that adds a row.
+func markdownHead(w io.Writer, all []*series) (row func(title string, show showCell)) {
 	var columns []column
 	cells := map[column][]*series{}
 	for _, s := range all {
@@ -118,27 +169,13 @@ func markdownRates(w io.Writer, all []*series) {
 		fmt.Fprintf(w, " %s |", grouped(c.outstanding))
 	}
 	fmt.Fprintf(w, "\n|---|%s\n", strings.Repeat("---:|", len(columns)))
-	row := func(title string, show func(cell []*series) string) {
+	return func(title string, show showCell) {
 		fmt.Fprintf(w, "| %s |", title)
 		for _, c := range columns {
 			fmt.Fprintf(w, " %s |", show(cells[c]))
 		}
 		fmt.Fprintln(w)
 	}
-	names := byRole(all)
-	for _, name := range names {
-		row(titleOf(name), func(cell []*series) string {
-			if s := seriesNamed(cell, name); s != nil {
-				return rate(figureOf(s.Rounds, perSecond).median)
-			}
-			return ""
-		})
-	}
-	if slices.Contains(names, ownName) {
-		row("raftactor / best library", func(cell []*series) string { return ratio(cell, rolePeer) })
-		row("raftactor / floor", func(cell []*series) string { return ratio(cell, roleFloor) })
-	}
-	fmt.Fprintln(w)
 }
 
 // rate is in thousands, as thousands has it, and 1,240 where that has 1240.
@@ -149,9 +186,9 @@ func rate(perSecond float64) string {
 	return grouped(int(math.Round(perSecond / 1000)))
 }
 
-// ratio is that of raftactor to the best of a role, in one cell.
-func ratio(cell []*series, to role) string {
-	own := seriesNamed(cell, ownName)
+// ratio is that of a contender to the best of a role, in one cell.
+func ratio(name string, cell []*series, to role) string {
+	own := seriesNamed(cell, name)
 	if own == nil {
 		return ""
 	}
@@ -175,24 +212,43 @@ func markdownIdle(w io.Writer, all []*series) {
 	fmt.Fprintln(w)
 }
 
-// markdownNotes says what the columns are, and where this was.
+// markdownNotes says what the columns are, what is missing, and where this was.
 func markdownNotes(w io.Writer, r report) {
 	var loads []string
-	rounds := 0
-	for _, s := range good(r) {
-		if isFailover(s) { // its table says it all
-			continue
-		}
+	rated := slices.DeleteFunc(good(r), hasOwnNotes)
+	for _, s := range rated {
 		if about := s.Cell.Workload + " is " + workloadNamed(s.Cell.Workload).about; !slices.Contains(loads, about) {
 			loads = append(loads, about)
 		}
-		rounds = max(rounds, len(s.Rounds))
 	}
-	if rounds > 0 {
-		fmt.Fprintf(w, "%s.\nMedians of %d rounds.\n%s\n\n",
-			strings.Join(loads, ".\n"), rounds, verdictLegend)
+	if len(rated) > 0 {
+		fmt.Fprintf(w, "%s.\n%s\n%s\n\n", strings.Join(loads, ".\n"), roundsNote(rated), verdictLegend)
 	}
-	fmt.Fprintf(w, "`%s` on %v.\n", r.Command, r.Machine)
+	for _, s := range r.Series {
+		if reason, _, _ := strings.Cut(s.Error, "\n"); reason != "" {
+			reason = strings.TrimSuffix(reason, "; its log ends with:")
+			fmt.Fprintf(w, "%s has failed in %v: %s.\n\n", s.Contender, s.Cell, reason)
+		}
+	}
+	fmt.Fprintf(w, "`%s`\non %v.\n", r.Command, r.Machine)
+}
+
+// hasOwnNotes reports whether the table of a series names its rounds itself.
+func hasOwnNotes(s *series) bool { return isFailover(s) || s.Cell.hasRows() }
+
+// roundsNote names the number of rounds. A run that has reached its limit may have two.
+func roundsNote(all []*series) string {
+	least, most := math.MaxInt, 0
+	for _, s := range all {
+		least, most = min(least, len(s.Rounds)), max(most, len(s.Rounds))
+	}
+	switch {
+	case most == 1:
+		return "One round."
+	case least < most:
+		return fmt.Sprintf("Medians of %d to %d rounds.", least, most)
+	}
+	return fmt.Sprintf("Medians of %d rounds.", most)
 }
 
 // markdownSettings lists the set-up of each contender.

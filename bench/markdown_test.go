@@ -24,7 +24,7 @@ func markdownReport() report {
 
 func TestTheTablesHaveOurRowFirstAndRatiosBelow(t *testing.T) {
 	var out strings.Builder
-	if err := writeMarkdown("-", markdownReport(), &out); err != nil {
+	if err := writeMarkdown("-", "results", markdownReport(), &out); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -38,7 +38,8 @@ func TestTheTablesHaveOurRowFirstAndRatiosBelow(t *testing.T) {
 			"| raftactor / best library | 1.50 ~ | 1.10 ~ |\n" +
 			"| raftactor / floor | 0.45 ~ |  |\n\n",
 		"commands of 4,096 bytes", "| **raftactor** | 1.2 | 2.0 | 3.0 |", "- etcd-io/raft: etcd-io/raft v3.7.0",
-		"`go run . -rounds 3` on Z80",
+		"`go run . -rounds 3`\non Z80", "null has failed in W1, 16 bytes, 1024 outstanding: lost.",
+		"| **raftactor** | 2.22 / 0 | 0.91 / 0 |",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("there is no %q in\n%s", want, &out)
@@ -64,18 +65,20 @@ func TestAReportThatWasWrittenIsShownAgain(t *testing.T) {
 }
 
 func TestOnlyTheResultsOfAPageAreReplaced(t *testing.T) {
-	const head, foot = "head\n" + resultsBegin, resultsEnd + "foot\n"
+	const other = "<!-- begin reads -->\nstays\n<!-- end reads -->\n"
+	const head, foot = other + "<!-- begin writes -->\n", "<!-- end writes -->\nfoot\n"
 	var tables strings.Builder
 	renderMarkdown(&tables, markdownReport())
 	for page, want := range map[string]string{
 		head + "old\n" + foot: head + "\n" + tables.String() + "\n" + foot,
 		head + "no end\n":     head + "no end\n", // an error
+		other:                 other,             // an error
 	} {
 		file := filepath.Join(t.TempDir(), "page.md")
 		if err := os.WriteFile(file, []byte(page), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		err := writeMarkdown(file, markdownReport(), nil)
+		err := writeMarkdown(file, "writes", markdownReport(), nil)
 		if got, _ := os.ReadFile(file); string(got) != want || (err != nil) != (page == want) {
 			t.Errorf("got the error %v and\n%s\nwant\n%s", err, got, want)
 		}

@@ -11,7 +11,8 @@ import (
 // render shows a report: for each workload and payload some tables, with a
 // column for each number of outstanding requests.
 func render(w io.Writer, r report) {
-	for left := good(r); len(left) > 0; {
+	left := slices.DeleteFunc(good(r), func(s *series) bool { return s.Cell.hasRows() })
+	for len(left) > 0 {
 		first := left[0].Cell
 		same := func(s *series) bool {
 			return s.Cell.Workload == first.Workload && s.Cell.PayloadBytes == first.PayloadBytes
@@ -22,6 +23,10 @@ func render(w io.Writer, r report) {
 		}
 		renderBlock(w, left[:end], r.Series)
 		left = left[end:]
+	}
+	if slices.ContainsFunc(r.Series, func(s *series) bool { return s.Cell.hasRows() }) {
+		fmt.Fprintln(w)
+		renderSheets(w, r)
 	}
 	renderNotes(w, r)
 }
@@ -170,20 +175,16 @@ func showOne(p part, name string, outstanding int, block, all []*series) string 
 // renderNotes says how the contenders were set up, and where this was.
 func renderNotes(w io.Writer, r report) {
 	var names []string
-	rounds := 0
 	for _, s := range r.Series {
 		if !slices.Contains(names, s.Contender) {
 			names = append(names, s.Contender)
 		}
-		if !isFailover(s) {
-			rounds = max(rounds, len(s.Rounds))
-		}
 	}
-	if rounds > 0 {
-		fmt.Fprintf(w, "\nMedians of %d rounds. A peer is another library.\n", rounds)
+	if rated := slices.DeleteFunc(good(r), hasOwnNotes); len(rated) > 0 {
+		fmt.Fprintf(w, "\n%s A peer is another library.\n", roundsNote(rated))
 		fmt.Fprintln(w, verdictLegend)
+		fmt.Fprint(w, "All were held to what they acknowledged: after each turn the replicas had the same commands, in order.\n")
 	}
-	fmt.Fprint(w, "All were held to what they acknowledged: after each turn the replicas had the same commands, in order.\n")
 	for _, name := range names {
 		if c, err := contenderNamed(name); err == nil {
 			fmt.Fprintf(w, "%s: %s.\n", name, strings.TrimSuffix(c.settings, "."))

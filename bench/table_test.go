@@ -39,7 +39,7 @@ func TestARatioIsMarkedIfItMayBeChance(t *testing.T) {
 		"0.50":   {40, 45, 50, 55, 60},
 		"2.00 ~": {200},
 	} {
-		if got := ratio([]*series{seriesOf(ownName, 1, rounds...), peer}, rolePeer); got != want {
+		if got := ratio(ownName, []*series{seriesOf(ownName, 1, rounds...), peer}, rolePeer); got != want {
 			t.Errorf("%v: got %q, want %q", rounds, got, want)
 		}
 	}
@@ -55,6 +55,9 @@ func TestFlagsThatAreWrongSayWhatIsAllowed(t *testing.T) {
 		{"-groups -1", "from 1"},
 		{"-duration 1ns", "from 10ms"},
 		{"-cpuprofile x", "one turn"},
+		{"-keys 5", "from 100"},
+		{"-limit -1s", "positive"},
+		{"-workloads kv -contenders etcd -rounds 1 -cpuprofile x", "W1 to W3"},
 		{"extra", "no flag"},
 	} {
 		_, err := parse(strings.Fields(test.args), &strings.Builder{})

@@ -15,6 +15,11 @@ func number(command []byte, proposer, place uint64) {
 	binary.LittleEndian.PutUint64(command[8:], place)
 }
 
+// numberOf returns what number has written.
+func numberOf(command []byte) (proposer, place uint64) {
+	return binary.LittleEndian.Uint64(command), binary.LittleEndian.Uint64(command[8:])
+}
+
 // A tally is the state machine of all contenders: it counts commands, and
 // notes those that come out of their proposer's order. Two replicas that have
 // applied the same commands in the same order have equal tallies.
@@ -35,8 +40,11 @@ func (t *tally) apply(command []byte) {
 		t.fault(fmt.Sprintf("a command of %d bytes", len(command)))
 		return
 	}
-	proposer := binary.LittleEndian.Uint64(command)
-	place := binary.LittleEndian.Uint64(command[8:])
+	t.count(numberOf(command))
+}
+
+// count counts the command with this number.
+func (t *tally) count(proposer, place uint64) {
 	t.Applied++
 	t.Sum = (t.Sum ^ proposer<<32 ^ place) * 0x9e3779b97f4a7c15
 	for uint64(len(t.Last)) <= proposer {

@@ -37,6 +37,9 @@ func takeTurn(ctx context.Context, j job, log io.Writer) (m measurement, err err
 	if !c.can(w.kind) {
 		return m, errCannot
 	}
+	if c.measure != nil {
+		return c.measure(ctx, j)
+	}
 	p, err := newPlan(w.kind, j, log)
 	if err != nil {
 		return m, err
@@ -92,15 +95,24 @@ func newPlan(k kind, j job, log io.Writer) (plan, error) {
 	if k == inMemory {
 		return p, nil
 	}
-	for i := range p.members {
+	addresses, err := freeAddresses(replicaCount)
+	for i, address := range addresses {
+		p.members[i].address = address
+	}
+	return p, err
+}
+
+// freeAddresses returns different addresses on loopback that are free now.
+func freeAddresses(count int) (all []string, err error) {
+	for range count {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
-			return p, err
+			return nil, err
 		}
 		defer l.Close() // all are held until the last is found
-		p.members[i].address = l.Addr().String()
+		all = append(all, l.Addr().String())
 	}
-	return p, nil
+	return all, nil
 }
 
 const replicaCount = 3

@@ -29,6 +29,9 @@ func TestATurnMeasuresAndChecks(t *testing.T) {
 		{"floor-wal", "W3"},
 		{ownName, "W3"},
 		{"etcd-io/raft", "W3"},
+		{openJSON.name, "W1"},
+		{openProtobuf.name, "W3"},
+		{openJSON.name, "R3"},
 		{ownName, "R1"},
 		{"etcd-io/raft", "R1"},
 	} {

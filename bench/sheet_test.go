@@ -1,0 +1,38 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestASheetHasMediansRatiosAndReasons(t *testing.T) {
+	c := cell{Workload: "kv", Keys: 5000}
+	own, other := &series{Cell: c, Contender: "examples/kv"}, &series{Cell: c, Contender: "etcd"}
+	for _, x := range []float64{1, 2, 6} {
+		a, b := newFigures(), newFigures()
+		a.Figures["put 1"], b.Figures["put 1"] = 1500*x, 1000*x
+		a.Figures["watch p50"], b.Missing["watch p50"] = x/1e4, "fails"
+		a.Figures["filled"] = x * 2e7
+		if x < 6 {
+			b.Figures["filled"] = x * 2e7
+		} else {
+			b.Missing["filled"] = "fails"
+		}
+		own.Rounds, other.Rounds = append(own.Rounds, a), append(other.Rounds, b)
+	}
+	r := report{Series: []*series{own, other}}
+	var text, markdown strings.Builder
+	render(&text, r)
+	renderMarkdown(&markdown, r)
+	for _, out := range []string{text.String(), markdown.String()} {
+		out = strings.Join(strings.Fields(out), " ")
+		for _, want := range []string{
+			"| 5,000 keys | examples/kv | etcd | ratio |", "| 3,000 | 2,000 | 1.50 |",
+			"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 |", "Medians of 3 rounds.",
+		} {
+			if !strings.Contains(out, want) {
+				t.Errorf("no %q in\n%s", want, out)
+			}
+		}
+	}
+}

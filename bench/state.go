@@ -1,0 +1,96 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// stateRows have the keys of the program in stateprobe.
+var stateRows = []row{
+	{"snapshot wait", "longest write in a snapshot", asTime},
+	{"backup wait", "longest write in a backup", asTime},
+	{"quiet wait", "longest write with neither (noise)", asTime},
+	{"snapshot held", "longest hold of the applier in a snapshot", asTime},
+	{"backup held", "longest hold of the applier in a backup", asTime},
+	{"quiet held", "longest hold with neither (noise)", asTime},
+	{"snapshot time", "a snapshot takes", asTime},
+	{"backup time", "a backup takes", asTime},
+	{"start time", "a start takes", asTime},
+	{"rest", "memory at rest", asBytes},
+	{"snapshot peak", "peak memory in a snapshot / at rest", asRatio},
+	{"backup peak", "peak memory in a backup / at rest", asRatio},
+	{"start peak", "peak memory in a start / at rest", asRatio},
+	{"key watcher", "one more watcher of a key", asBytes},
+	{"prefix watcher", "one more watcher of a prefix", asBytes},
+	{"idle watchers", "writes per second with 1,000 idle watchers / without", asRatio},
+	{"connect", "one key read through Connect", asTime},
+	{"connect ratio", "that time / the time with 100 keys", asRatio},
+}
+
+// firstRelease is the commit that the workload state compares with.
+const firstRelease = "22dacac"
+
+func stateContenders() []contender {
+	return []contender{
+		stateContender("go-map-"+firstRelease, "map", buildReleasedProbe,
+			"a Go map on commit "+firstRelease+", with Value.Read and Value.Watch"),
+		stateContender("go-map", "map", buildProbe, "a Go map, with queries"),
+		stateContender("raftactor.Map", "Map", buildProbe, "a raftactor.Map, with queries"),
+	}
+}
+
+func stateContender(name, state string, build builder, settings string) contender {
+	return contender{
+		name: name, kinds: []kind{inState}, settings: settings, build: build,
+		measure: func(ctx context.Context, j job) (measurement, error) { return probe(ctx, j, state) },
+	}
+}
+
+// probe runs the program twice. The second process starts with the data of the first.
+func probe(ctx context.Context, j job, state string) (measurement, error) {
+	m := newFigures()
+	for _, restart := range []bool{false, true} {
+		addresses, err := freeAddresses(1)
+		if err != nil {
+			return m, err
+		}
+		out, err := output(exec.CommandContext(ctx, j.Program, "-state", state, "-dir", j.Dir,
+			"-address", addresses[0], "-keys", fmt.Sprint(j.Cell.Keys),
+			"-duration", j.Duration.String(), fmt.Sprint("-restart=", restart)))
+		if err != nil {
+			return m, err
+		}
+		if err := json.Unmarshal(out, &m); err != nil { // adds to the maps
+			return m, fmt.Errorf("the results of stateprobe: %w", err)
+		}
+	}
+	return m, nil
+}
+
+func buildProbe(ctx context.Context, _ options, dir string) (string, error) {
+	return goBuild(ctx, "stateprobe", filepath.Join(dir, "stateprobe"))
+}
+
+// buildReleasedProbe builds the probe in a copy of the first release.
+func buildReleasedProbe(ctx context.Context, _ options, dir string) (string, error) {
+	archive, err := output(exec.CommandContext(ctx, "git", "-C", "..", "archive", firstRelease))
+	if err != nil {
+		return "", absentError("git does not find that commit, so use a clone with the whole history")
+	}
+	release := filepath.Join(dir, "release")
+	source := filepath.Join(release, "stateprobe")
+	if err := os.CopyFS(source, os.DirFS("stateprobe")); err != nil {
+		return "", fmt.Errorf("run bench in its own directory: %w", err)
+	}
+	extract := exec.CommandContext(ctx, "tar", "-x", "-f", "-", "-C", release)
+	extract.Stdin = bytes.NewReader(archive)
+	if _, err := output(extract); err != nil {
+		return "", err
+	}
+	return goBuild(ctx, source, filepath.Join(dir, "stateprobe-released"), "-tags=released")
+}
