@@ -2,6 +2,7 @@ package raft
 
 import (
 	"cmp"
+	"time"
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
@@ -60,7 +61,9 @@ func (w *clientWorker) startTicks() {
 	if w.ticking.Swap(true) {
 		return
 	}
-	w.idle = 0
+	if w.idle = 0; !w.stoppedAt.IsZero() { // the clock has stood still
+		w.discoverAt -= int64(time.Since(w.stoppedAt) / clientTick)
+	}
 	w.discover(w.clock.Load()) // now, because the only known member may end soon
 	w.ticks = w.timer.Subscribe(clientTick, func(elapsed int) {
 		if w.elapsed.Add(int64(elapsed)) == int64(elapsed) {
@@ -77,6 +80,9 @@ func (w *clientWorker) stopTicksIfIdle() {
 		return
 	}
 	w.ticks.Cancel()
+	if _, isReal := w.timer.(systemTimer); isReal {
+		w.stoppedAt = time.Now()
+	}
 	w.ticking.Store(false)
 	if !w.isIdle() { // a request has just started, and relied on the ticks
 		w.startTicks()

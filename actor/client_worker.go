@@ -31,6 +31,8 @@ type clientWorker struct {
 	ticking atomic.Bool
 	ticks   *timer.Subscription
 	idle    int
+	// stoppedAt is the time when the ticks of a real timer last ended, or zero.
+	stoppedAt time.Time
 
 	// paused are the requests that wait for their next attempt, or for a session, in order.
 	paused []*clientRequest
@@ -67,7 +69,7 @@ type (
 
 const (
 	clientTick = 10 * time.Millisecond
-	idleTicks  = 100
+	idleTicks  = 2
 	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
 	// one is twice as long. A member may ask for a longer one.
 	pauseTicksMax = 10

@@ -121,12 +121,8 @@ func (r *caller) describeMissing(name string) []byte {
 	t := r.conn.t
 	group, _, _ := strings.Cut(strings.TrimPrefix(name, raftPrefix), "/")
 	getStatus := &raftpb.GetStatus{}
-	members := t.allMembers()
-	if slices.ContainsFunc(members, func(m *member) bool { return m.group == group }) {
-		return nil
-	}
 	var groups []string
-	for _, m := range members[:min(len(members), checkedMax)] {
+	for _, m := range t.membersBeside(group, checkedMax) {
 		if t.cfg.Authorize(r.conn.identity, Request{m.group, m.id, getStatus}) == nil {
 			groups = append(groups, strconv.Quote(m.group))
 		}

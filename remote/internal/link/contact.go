@@ -90,16 +90,11 @@ func (t *Transport) Refusals() (reasons []string) {
 		}
 		p.mu.Unlock()
 	}
-	for _, m := range t.members {
-		m.mu.RLock()
-		own, _ := m.configured.Member(m.id)
-		m.mu.RUnlock()
-		if t.cfg.Security != nil && own.System != "" && own.System != t.cfg.System {
-			reasons = append(reasons, fmt.Sprintf("member %d of group %q belongs to system %q, "+
-				"and this is system %q: no leader has recorded that yet; if this lasts, check "+
-				"the certificate, and upgrade the other members", m.id,
-				m.group, own.System, t.cfg.System))
-		}
+	for key, system := range t.misnamed.Range {
+		m := key.(*member)
+		reasons = append(reasons, fmt.Sprintf("member %d of group %q belongs to system %q, "+
+			"and this is system %q: no leader has recorded that yet; if this lasts, check "+
+			"the certificate, and upgrade the other members", m.id, m.group, system, t.cfg.System))
 	}
 	return reasons
 }

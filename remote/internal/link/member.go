@@ -94,6 +94,12 @@ func (m *member) Configure(c node.Configuration) {
 			delete(m.moved, other.ID)
 		}
 	}
+	if own, _ := c.Member(m.id); m.t.cfg.Security != nil && own.System != "" &&
+		own.System != m.t.cfg.System {
+		m.t.misnamed.Store(m, own.System)
+	} else {
+		m.t.misnamed.Delete(m)
+	}
 	m.mu.Unlock()
 	m.t.usePeers(c, 1)
 	m.t.usePeers(before, -1)

@@ -82,6 +82,9 @@ type Transport struct {
 	warnings      map[warning]int // guarded by warningsMu
 	warningsStart time.Time       // guarded by warningsMu
 
+	// misnamed has the system that the configuration names for a *member, if that is not this one.
+	misnamed sync.Map
+
 	mu sync.RWMutex
 	// Guarded by mu.
 
@@ -227,6 +230,19 @@ func (t *Transport) member(group string, id node.ID) *member {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.members[memberKey{group, id}]
+}
+
+// membersBeside returns at most count members, or none if the group has one here.
+func (t *Transport) membersBeside(group string, count int) (some []*member) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	for _, m := range t.members {
+		if len(t.groups[group]) > 0 || len(some) == count {
+			break
+		}
+		some = append(some, m)
+	}
+	return some
 }
 
 func (t *Transport) allMembers() []*member {
