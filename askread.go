@@ -64,7 +64,7 @@ type heldState[S any] struct {
 func (v *Value[S, C, R]) hold(fetched stateCopy[S]) *heldState[S] {
 	h := &heldState[S]{ready: make(chan struct{}), released: make(chan struct{})}
 	go func() {
-		err := v.show(fetched, func(state *S) {
+		err := v.show(context.Background(), fetched, func(state *S) {
 			h.state = state
 			close(h.ready)
 			<-h.released

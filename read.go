@@ -2,9 +2,6 @@ package raftactor
 
 import (
 	"context"
-	"fmt"
-
-	raft "example.com/raftactor/actor"
 )
 
 // Read calls see with the state, which contains all commands that were acknowledged to any client
@@ -16,7 +13,7 @@ func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
 	if err != nil {
 		return err
 	}
-	return v.show(fetched, see)
+	return v.show(ctx, fetched, see)
 }
 
 // catchUp waits until the member in this process has all acknowledged commands, and returns its
@@ -33,13 +30,10 @@ func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched stateCopy[S], err
 }
 
 // show calls see with the state after catchUp.
-func (v *Value[S, C, R]) show(fetched stateCopy[S], see func(*S)) error {
+func (v *Value[S, C, R]) show(ctx context.Context, fetched stateCopy[S], see func(*S)) error {
 	if v.isClient {
 		see(fetched.state)
 		return nil
 	}
-	if err := v.machine.state.Read(see); err != nil {
-		return fmt.Errorf("%w: the member has failed: %w", raft.ErrNotApplied, err)
-	}
-	return nil
+	return v.states.readLocal(ctx, see)
 }

@@ -99,7 +99,19 @@ func (r *stateReader[S]) get(ctx context.Context, call queryCall[S]) ([]byte, er
 	if _, err := r.member.Ready(ctx); err != nil {
 		return nil, r.member.Explain(err)
 	}
-	return call.ask(r.local.Read)
+	return call.ask(func(see func(*S)) error { return r.readLocal(ctx, see) })
+}
+
+// readLocal calls see with the state of the member in this process.
+func (r *stateReader[S]) readLocal(ctx context.Context, see func(*S)) error {
+	switch err := r.local.ReadWithin(ctx, see); err {
+	case nil:
+		return nil
+	case ctx.Err():
+		return fmt.Errorf("raftactor: waiting for apply or a snapshot: %w: %w", raft.ErrNotApplied, err)
+	default:
+		return fmt.Errorf("%w: the member has failed: %w", raft.ErrNotApplied, err)
+	}
 }
 
 // askRemote returns the result of a query from a member in another process.

@@ -43,6 +43,7 @@ var imports = map[string]string{
 	"mailbox":              "protoactor",
 	"node":                 "",
 	"persist":              "node hclog",
+	"raftactortest":        ". actor internal/codec",
 	"raftpb":               "node protoactor protobuf",
 	"remote":               "raftpb node internal protoactor remoting protobuf hclog otel",
 	"timer":                "",
@@ -120,6 +121,9 @@ func mayImport(dir, imported string) bool {
 	allowed := []string{module + "/" + row}
 	for name := range strings.FieldsSeq(imports[row]) {
 		allowed = append(append(allowed, module+"/"+name), libraries[name]...)
+	}
+	if imported == module {
+		return slices.Contains(allowed, module+"/.")
 	}
 	if isBelow(imported, module) {
 		return isBelow(imported, allowed...) && (isHarness(dir) || !isHarness(imported))

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"reflect"
 	"sync"
 
@@ -30,6 +31,31 @@ func New[S any]() *Guard[S] {
 // Read calls see, which does not change the state, unless a write has failed.
 func (g *Guard[S]) Read(see func(*S)) error {
 	g.mu.RLock()
+	defer g.mu.RUnlock()
+	if g.failure == nil {
+		see(g.state)
+	}
+	return g.failure
+}
+
+// ReadWithin is like [Guard.Read], but waits for a writer only until ctx is done.
+func (g *Guard[S]) ReadWithin(ctx context.Context, see func(*S)) error {
+	if !g.mu.TryRLock() {
+		locked := make(chan struct{})
+		go func() {
+			g.mu.RLock()
+			select {
+			case locked <- struct{}{}:
+			case <-ctx.Done():
+				g.mu.RUnlock()
+			}
+		}()
+		select {
+		case <-locked:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	defer g.mu.RUnlock()
 	if g.failure == nil {
 		see(g.state)

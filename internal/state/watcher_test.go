@@ -103,3 +103,16 @@ func TestNoReaderSeesTheStateAfterAFailedWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestAReadWaitsForAWriterOnlyUntilItsContextIsDone(t *testing.T) {
+	g := New[flat]()
+	ctx, cancel := context.WithCancel(t.Context())
+	_ = g.Write(func(s *flat) error {
+		go cancel()
+		if err := g.ReadWithin(ctx, func(*flat) { t.Error("a reader sees a write") }); err == nil {
+			t.Error("got no error")
+		}
+		return nil
+	})
+	_ = g.Write(func(s *flat) error { s.Count++; return nil }) // the reader has left no lock
+}
