@@ -74,7 +74,7 @@ func run(ctx context.Context, address string) error {
 		return err
 	}
 	server := &http.Server{
-		Addr: address, Handler: (&api{kv, startChanges(system, kv), ctx}).handler(), IdleTimeout: time.Minute,
+		Addr: address, Handler: (&api{kv, &changes{system: system, kv: kv}, ctx}).handler(), IdleTimeout: time.Minute,
 		ReadTimeout: ioTimeout, WriteTimeout: requestTimeout + 2*ioTimeout, // both from the start
 	}
 	failed := make(chan error, 1)

@@ -121,6 +121,7 @@ func TestListsAndKeysThatExpire(t *testing.T) {
 
 	p.expect(204, "", "PUT", "/kv/a?ttl=1h", "")
 	p.expect(204, "", "PUT", "/kv/a", "stays")
+	p.send("GET", "/watch/", "").Body.Close() // an earlier watcher has come and gone
 	next := p.watch("/watch/c", "7")
 	p.expect(204, "", "PUT", "/kv/c?ttl=10ms", "")
 	if got := next(); !strings.Contains(got, `"revision":8,"expires":"`) {

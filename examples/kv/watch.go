@@ -29,18 +29,20 @@ func (a *api) watch(w http.ResponseWriter, r *http.Request) {
 	stream := &eventStream{w, http.NewResponseController(w), r.Header.Get("Last-Event-ID")}
 	_ = stream.controller.SetReadDeadline(time.Time{}) // the server's would end the request
 	w.Header().Set("Content-Type", "text/event-stream")
+	changes, release := a.changes.acquire()
+	defer release()
 	select {
-	case <-a.changes.started:
+	case <-changes.started:
 	case <-ctx.Done():
 	}
 	// An error has no status: a browser reconnects after the end, but not after an error status.
-	for a.follow(ctx, stream, r.PathValue("prefix")) == nil {
+	for a.follow(ctx, changes, stream, r.PathValue("prefix")) == nil {
 	}
 }
 
 // follow sends the state and its changes, until one is missed.
-func (a *api) follow(ctx context.Context, stream *eventStream, prefix string) error {
-	watcher, stop := a.changes.watch(prefix) // first, so that it has all changes after the state
+func (a *api) follow(ctx context.Context, f *feed, stream *eventStream, prefix string) error {
+	watcher, stop := f.watch(prefix) // first, so that it has all changes after the state
 	defer stop()
 	revision, err := a.sendState(ctx, stream, prefix)
 	for err == nil {
