@@ -39,6 +39,7 @@ var workloads = []workload{
 	{name: "failover", kind: inFailover, about: "how long writes stop when the leader's process ends; replicas as in W3"},
 	{name: "state", kind: inState, rows: stateRows, about: "one durable member with a large state"},
 	{name: "kv", kind: inService, rows: kvRows, about: "a key-value store in three processes, by its usual client"},
+	{name: "groups", kind: inGroups, rows: groupsRows, about: "many durable groups in three processes"},
 }
 
 // workloadNamed finds a workload; the flags have been checked.
@@ -59,6 +60,10 @@ func (c cell) String() string {
 	switch w := workloadNamed(c.Workload); {
 	case w.idle:
 		return fmt.Sprintf("%s, %d groups", c.Workload, c.Groups)
+	case w.kind == inGroups && c.Groups == 1:
+		return c.Workload + ", 1 group"
+	case w.kind == inGroups:
+		return fmt.Sprintf("%s, %s groups", c.Workload, grouped(c.Groups))
 	case c.Keys > 0:
 		return fmt.Sprintf("%s, %s keys", c.Workload, grouped(c.Keys))
 	case w.kind == inFailover:
@@ -81,12 +86,13 @@ func (c cell) warmUp(usual time.Duration) time.Duration {
 
 // A job is one turn of one contender.
 type job struct {
-	Cell             cell
-	Contender        string
-	WarmUp, Duration time.Duration
-	Dir              string // an empty directory for durable stores
-	Program          string // the result of the contender's build
-	Profiles         profiles
+	Cell              cell
+	Contender         string
+	WarmUp, Duration  time.Duration
+	Settle, TurnLimit time.Duration // of the workload groups
+	Dir               string        // an empty directory for durable stores
+	Program           string        // the result of the contender's build
+	Profiles          profiles
 }
 
 // A measurement is what one turn has shown.

@@ -44,15 +44,20 @@ type child struct {
 	pipe   *pipe
 }
 
-// startChild starts a replica in a process of its own.
-func startChild(ctx context.Context, c contender, p plan, number uint64) (*child, error) {
+func newReplicaStart(contender string, p plan, number uint64) *replicaStart {
 	s := &replicaStart{
-		Contender: c.name, Kind: p.kind, Number: number,
+		Contender: contender, Kind: p.kind, Number: number,
 		PayloadBytes: p.payloadBytes, Outstanding: p.outstanding, Groups: p.groups,
 	}
 	for _, m := range p.members {
 		s.Addresses, s.Dirs = append(s.Addresses, m.address), append(s.Dirs, m.dir)
 	}
+	return s
+}
+
+// startChild starts a replica in a process of its own.
+func startChild(ctx context.Context, c contender, p plan, number uint64) (*child, error) {
+	s := newReplicaStart(c.name, p, number)
 	pipe, err := startProcess(replicaProcess, os.Stderr)
 	if err != nil {
 		return nil, err
@@ -138,11 +143,7 @@ func beReplica() error {
 	})
 }
 
-func (s *replicaStart) start() (replica, error) {
-	c, err := contenderNamed(s.Contender)
-	if err != nil {
-		return nil, err
-	}
+func (s *replicaStart) plan() plan {
 	p := plan{
 		kind: s.Kind, here: []uint64{s.Number}, payloadBytes: s.PayloadBytes, outstanding: s.Outstanding, groups: s.Groups,
 		log: os.Stderr,
@@ -150,6 +151,15 @@ func (s *replicaStart) start() (replica, error) {
 	for i := range s.Addresses {
 		p.members = append(p.members, endpoint{number: uint64(i) + 1, address: s.Addresses[i], dir: s.Dirs[i]})
 	}
+	return p
+}
+
+func (s *replicaStart) start() (replica, error) {
+	c, err := contenderNamed(s.Contender)
+	if err != nil {
+		return nil, err
+	}
+	p := s.plan()
 	if s.Number == 0 {
 		return c.connect(p)
 	}

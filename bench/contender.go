@@ -24,6 +24,8 @@ type contender struct {
 	connect func(plan) (replica, error)
 	// handsOver reports whether a leader that is stopped hands its leadership over.
 	handsOver bool
+	// host starts the members of one process in the workload groups.
+	host func(plan) (host, error)
 	// build is set if the contender is not part of this program.
 	build builder
 	// measure takes the whole turn of such a contender.
@@ -42,8 +44,9 @@ const (
 	// replicas are writers.
 	inFailover kind = "failover"
 
-	inState   kind = "state" // one durable member with a large state, in a program of its own
-	inService kind = "kv"    // three processes of a key-value store, and a client in a fourth
+	inState   kind = "state"  // one durable member with a large state, in a program of its own
+	inService kind = "kv"     // three processes of a key-value store, and a client in a fourth
+	inGroups  kind = "groups" // three processes, each with a durable member of each of many groups
 )
 
 // A plan tells a contender what to start.

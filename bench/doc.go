@@ -13,6 +13,7 @@
 //   - load.go: the proposers
 //   - turn.go, pipe.go, child.go: one contender's turn, in a process of its own
 //   - failover.go: a turn in which the leader's process ends
+//   - groups.go, groups_host.go: a turn with many groups
 //   - state.go, kv.go, program.go: turns of contenders that are programs of their own
 //   - driver.go: the order of the turns
 //   - stats.go, table.go, sheet.go, markdown.go, chart.go: the report

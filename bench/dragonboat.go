@@ -23,12 +23,14 @@ import (
 // dragonboatContenders are dragonboat with each of its log databases.
 func dragonboatContenders() []contender {
 	disk := []kind{inProcess, inProcesses}
+	pebble := dragonboatContender("pebble", append(slices.Clone(disk), inFailover, inGroups), nil,
+		"its default log database, on Pebble; its TCP transport")
+	pebble.host = openDragonboatHost
 	return []contender{
 		// Not tan, which reserves 64 MiB for each file of each shard, here of memory.
 		dragonboatContender("mem", []kind{inMemory}, nil,
 			"its default log database, on Pebble, on the file system in memory, and the transport of channels, both of its own tests"),
-		dragonboatContender("pebble", append(slices.Clone(disk), inFailover), nil,
-			"its default log database, on Pebble; its TCP transport"),
+		pebble,
 		dragonboatContender("tan", disk, tan.Factory, "its log database tan; its TCP transport"),
 	}
 }

@@ -35,7 +35,7 @@ func beTurn() error {
 
 // runTurn has a process take a turn.
 func runTurn(ctx context.Context, j job) (outcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, j.WarmUp+j.Duration+turnTime)
+	ctx, cancel := context.WithTimeout(ctx, j.WarmUp+j.Duration+j.TurnLimit+turnTime)
 	defer cancel()
 	// The processes of replicas inherit standard error: when close returns, they have ended, too,
 	// and write no more files.
@@ -151,7 +151,7 @@ func (d *driver) turn(ctx context.Context, s *series) error {
 	}
 	o, err := runTurn(ctx, job{
 		Cell: s.Cell, Contender: s.Contender, WarmUp: s.Cell.warmUp(d.warmUp), Duration: d.duration, Dir: dir, Profiles: d.profiles,
-		Program: d.programs[s.Contender],
+		Program: d.programs[s.Contender], Settle: d.settle, TurnLimit: d.turnLimit,
 	})
 	if removed := os.RemoveAll(dir); removed != nil {
 		return removed

@@ -20,7 +20,9 @@ type options struct {
 	etcd                  string
 	limit                 time.Duration
 	section               string
-	groups, rounds        int
+	idleGroups, groups    []int // of the workloads W5 and groups
+	settle, turnLimit     time.Duration
+	rounds                int
 	failovers             int // rounds, in the workload failover
 	warmUp, duration      time.Duration
 	json, markdown, dir   string
@@ -43,7 +45,9 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	who := set.String("contenders", "all", "which of "+strings.Join(names, ", "))
 	payloads := set.String("payload", "16,256,4096", "bytes of a command, at least "+strconv.Itoa(commandBytesMin))
 	concurrency := set.String("concurrency", "1,64,1024", "how many requests are outstanding")
-	set.IntVar(&o.groups, "groups", 100, "how many idle groups W5 has")
+	groups := set.String("groups", "1,100,1000", "the numbers of groups in the workload groups, and in W5, where the default is 100")
+	set.DurationVar(&o.settle, "settle", 22*time.Second, "how long the workload groups rests before it measures idle groups")
+	set.DurationVar(&o.turnLimit, "turn-limit", 2*time.Minute, "the time limit of a turn in the workload groups")
 	keys := set.String("keys", "100000,1000000", "the sizes of the workload state")
 	set.StringVar(&o.etcd, "etcd", "etcd", "the `program` of the etcd server, for the workload kv")
 	set.DurationVar(&o.limit, "limit", 0, "ends the run after this time without compiling, with fewer rounds (default: no limit)")
@@ -113,6 +117,13 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	if o.keys, err = numbers("-keys", *keys, 100, 100_000_000); err != nil {
 		return o, err
 	}
+	if o.groups, err = numbers("-groups", *groups, 1, 10_000); err != nil {
+		return o, err
+	}
+	o.idleGroups = []int{100}
+	if given["groups"] {
+		o.idleGroups = o.groups
+	}
 	o.readConcurrency = o.concurrency
 	if o.quick && !given["concurrency"] {
 		o.readConcurrency = []int{64}
@@ -129,8 +140,10 @@ func (o options) validate() error {
 		return errors.New("-json and -markdown cannot both have standard output: name a file")
 	case o.chart != "" && o.show == "" && !slices.Contains(o.workloads, chartWorkload):
 		return errNoChart
-	case o.groups < 1 || o.groups > 10_000:
-		return fmt.Errorf("-groups is %d: a number from 1 to 10000 is wanted", o.groups)
+	case len(o.idleGroups) > 1 && slices.Contains(o.workloads, "W5"):
+		return errors.New("-groups has several numbers: W5 takes one")
+	case o.settle < 0 || o.turnLimit <= 0:
+		return fmt.Errorf("-settle is %v and -turn-limit %v: positive times are wanted", o.settle, o.turnLimit)
 	case o.rounds < 1 || o.rounds > 1000:
 		return fmt.Errorf("-rounds is %d: a number from 1 to 1000 is wanted", o.rounds)
 	case o.duration < 10*time.Millisecond || o.duration > time.Hour:
@@ -152,36 +165,39 @@ func (o options) validate() error {
 func (o options) cells() []cell {
 	var all []cell
 	for _, name := range o.workloads {
-		w := workloadNamed(name)
-		if w.idle {
-			all = append(all, cell{Workload: name, PayloadBytes: commandBytesMin, Outstanding: 1, Groups: o.groups})
-			continue
+		all = append(all, o.cellsOf(workloadNamed(name))...)
+	}
+	return all
+}
+
+func (o options) cellsOf(w workload) (all []cell) {
+	one := cell{Workload: w.name, PayloadBytes: commandBytesMin, Outstanding: 1}
+	switch {
+	case w.idle:
+		one.Groups = o.idleGroups[0]
+		all = append(all, one)
+	case w.kind == inFailover:
+		for _, one.Scenario = range scenarios {
+			all = append(all, one)
 		}
-		if w.kind == inState {
-			for _, keys := range o.keys {
-				all = append(all, cell{Workload: name, Keys: keys})
-			}
-			continue
+	case w.kind == inState:
+		for _, keys := range o.keys {
+			all = append(all, cell{Workload: w.name, Keys: keys})
 		}
-		if w.kind == inService {
-			all = append(all, cell{Workload: name, Keys: min(kvKeys, slices.Min(o.keys))})
-			continue
+	case w.kind == inService:
+		all = append(all, cell{Workload: w.name, Keys: min(kvKeys, slices.Min(o.keys))})
+	case w.kind == inGroups:
+		for _, groups := range o.groups {
+			all = append(all, cell{Workload: w.name, Groups: groups})
 		}
-		if w.kind == inFailover {
-			for _, s := range scenarios {
-				all = append(all, cell{
-					Workload: name, PayloadBytes: commandBytesMin, Outstanding: 1, Scenario: s,
-				})
-			}
-			continue
+	case w.reads: // they carry nothing
+		for _, one.Outstanding = range o.readConcurrency {
+			all = append(all, one)
 		}
-		payloads, concurrency := o.payloads, o.concurrency
-		if w.reads { // they carry nothing
-			payloads, concurrency = []int{commandBytesMin}, o.readConcurrency
-		}
-		for _, payload := range payloads {
-			for _, outstanding := range concurrency {
-				all = append(all, cell{Workload: name, PayloadBytes: payload, Outstanding: outstanding})
+	default:
+		for _, one.PayloadBytes = range o.payloads {
+			for _, one.Outstanding = range o.concurrency {
+				all = append(all, one)
 			}
 		}
 	}

@@ -29,7 +29,9 @@ func main() {
 // beProcess does what this process was started for by another one of this
 // program, if it was.
 func beProcess() (code int, is bool) {
-	part := map[string]func() error{turnProcess: beTurn, replicaProcess: beReplica}[os.Getenv(roleEnv)]
+	part := map[string]func() error{
+		turnProcess: beTurn, replicaProcess: beReplica, hostProcess: beHost,
+	}[os.Getenv(roleEnv)]
 	if part == nil {
 		return exitOK, false
 	}

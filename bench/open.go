@@ -13,12 +13,17 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-var (
-	openJSON = openContender("json", "a struct as the command and a number as the result, in JSON",
-		encoding[jsonCommand, uint64]{newJSONCommand, applyJSON})
-	openProtobuf = openContender("protobuf", "protobuf messages as the command and the result",
-		encoding[*wrapperspb.BytesValue, *wrapperspb.UInt64Value]{wrapperspb.Bytes, applyProtobuf})
-)
+var openJSON = contender{
+	name: ownName + "-json", kinds: []kind{inMemory, inProcess, inProcesses, inGroups},
+	settings: "raftactor.Open with all defaults; a struct as the command and a number as the result, in JSON",
+	start:    encoding[jsonCommand, uint64]{newJSONCommand, applyJSON}.start, host: openOurHost,
+}
+
+var openProtobuf = contender{
+	name: ownName + "-protobuf", kinds: []kind{inMemory, inProcess, inProcesses},
+	settings: "raftactor.Open with all defaults; protobuf messages as the command and the result",
+	start:    encoding[*wrapperspb.BytesValue, *wrapperspb.UInt64Value]{wrapperspb.Bytes, applyProtobuf}.start,
+}
 
 // An encoding has the types of a value's commands and results. The state is the tally.
 type encoding[C, R any] struct {
@@ -45,13 +50,6 @@ func applyJSON(t *tally, c jsonCommand) (uint64, error) {
 func applyProtobuf(t *tally, c *wrapperspb.BytesValue) (*wrapperspb.UInt64Value, error) {
 	t.apply(c.GetValue())
 	return wrapperspb.UInt64(t.Applied), nil
-}
-
-func openContender[C, R any](name, settings string, e encoding[C, R]) contender {
-	return contender{
-		name: ownName + "-" + name, kinds: []kind{inMemory, inProcess, inProcesses},
-		settings: "raftactor.Open with all defaults; " + settings, start: e.start,
-	}
 }
 
 func (e encoding[C, R]) start(p plan) (replicas []replica, err error) {

@@ -25,6 +25,7 @@ const roleEnv = "RAFTACTOR_BENCH_ROLE"
 const (
 	turnProcess    = "turn"
 	replicaProcess = "replica"
+	hostProcess    = "host"
 )
 
 // killTime is how long a process may take to end when it was asked to.

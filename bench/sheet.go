@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -160,6 +161,8 @@ func significant(x float64) string {
 	}
 	return strconv.FormatFloat(x, 'f', 2, 64)
 }
+
+func asCount(x float64) string { return grouped(int(math.Round(x))) }
 
 func asRatio(x float64) string { return fmt.Sprintf("%.2f", x) }
 

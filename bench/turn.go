@@ -44,6 +44,9 @@ func takeTurn(ctx context.Context, j job, log io.Writer) (m measurement, err err
 	if err != nil {
 		return m, err
 	}
+	if w.kind == inGroups {
+		return measureGroups(ctx, j, p)
+	}
 	if w.kind == inFailover {
 		return failOver(ctx, c, j, p)
 	}

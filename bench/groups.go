@@ -1,0 +1,202 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+var groupsRows = []row{
+	{"start", "start, until each process has written to each group", asTime},
+	{"rate", "operations per second", significant},
+	{"elections", "elections under load", asCount},
+	{"refused", "operations that have failed under load", asCount},
+	{"resume", "all write again after kill -9", asTime},
+	{"idle", "idle, % of a core for the three processes", significant},
+	{"memory", "live memory of an idle member", asBytes},
+}
+
+// groupsInFlight is the number of commands in flight, in all processes together.
+const groupsInFlight = 1024
+
+// A groupsTurn is a turn of the workload groups. Each of three processes has a member of each group.
+type groupsTurn struct {
+	job
+	measurement
+	plan      plan
+	processes []*pipe
+	empty     usage // before the first group
+}
+
+// measureGroups leaves out the figures that it has not reached within the limit of a turn.
+func measureGroups(ctx context.Context, j job, p plan) (measurement, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, j.TurnLimit, errLimit)
+	defer cancel()
+	t := &groupsTurn{job: j, measurement: newFigures(), plan: p}
+	defer func() {
+		for _, process := range t.processes {
+			process.kill()
+			_ = process.close() // reports the kill
+		}
+	}()
+	for _, step := range []func(context.Context) error{t.start, t.idle, t.load, t.kill} {
+		err := step(ctx)
+		if err != nil && errors.Is(context.Cause(ctx), errLimit) {
+			break
+		}
+		if err != nil {
+			return t.measurement, err
+		}
+	}
+	for _, r := range groupsRows {
+		if _, ok := t.Figures[r.key]; !ok {
+			t.Missing[r.key] = fmt.Sprint("turn over ", j.TurnLimit)
+		}
+	}
+	return t.measurement, nil
+}
+
+// ask sends a request to each process at once. The replies are in the order of the processes.
+func (t *groupsTurn) ask(ctx context.Context, request func(i int) hostRequest) ([]hostReply, error) {
+	replies := make([]hostReply, len(t.processes))
+	all, ctx := errgroup.WithContext(ctx)
+	for i, process := range t.processes {
+		all.Go(func() error {
+			if err := process.ask(ctx, request(i), &replies[i]); err != nil {
+				return fmt.Errorf("%s in process %d: %w", request(i).What, i+1, err)
+			}
+			return nil
+		})
+	}
+	return replies, all.Wait()
+}
+
+func (t *groupsTurn) askAll(ctx context.Context, what hostVerb) ([]hostReply, error) {
+	return t.ask(ctx, func(int) hostRequest { return hostRequest{What: what} })
+}
+
+func (t *groupsTurn) usage(ctx context.Context, what hostVerb) (sum usage, err error) {
+	replies, err := t.askAll(ctx, what)
+	for _, r := range replies {
+		sum = sum.add(r.Usage)
+	}
+	return sum, err
+}
+
+func (t *groupsTurn) start(ctx context.Context) (err error) {
+	for range replicaCount {
+		process, err := startProcess(hostProcess, os.Stderr)
+		if err != nil {
+			return err
+		}
+		t.processes = append(t.processes, process)
+	}
+	if t.empty, err = t.usage(ctx, hostSettledUsage); err != nil {
+		return err
+	}
+	begin := time.Now()
+	if _, err := t.ask(ctx, func(i int) hostRequest {
+		return hostRequest{What: hostOpen, Start: newReplicaStart(t.Contender, t.plan, uint64(i)+1)}
+	}); err != nil {
+		return err
+	}
+	if _, err := t.askAll(ctx, hostWriteAll); err != nil {
+		return err
+	}
+	t.Figures["start"] = time.Since(begin).Seconds()
+	return nil
+}
+
+func (t *groupsTurn) idle(ctx context.Context) error {
+	pause(ctx, t.Settle)
+	before, err := t.usage(ctx, hostSettledUsage)
+	if err != nil {
+		return err
+	}
+	members := float64(replicaCount * t.Cell.Groups)
+	t.Figures["memory"] = (float64(before.LiveBytes) - float64(t.empty.LiveBytes)) / members
+	begin := time.Now()
+	pause(ctx, t.Duration)
+	after, err := t.usage(ctx, hostUsage)
+	if err != nil {
+		return err
+	}
+	t.Figures["idle"] = 100 * (after.CPUSeconds - before.CPUSeconds) / time.Since(begin).Seconds()
+	return nil
+}
+
+// load has each process write to the groups that it leads, with their share of the commands in
+// flight.
+func (t *groupsTurn) load(ctx context.Context) error {
+	before, err := t.leaders(ctx)
+	if err != nil {
+		return err
+	}
+	replies, err := t.ask(ctx, func(i int) hostRequest {
+		return hostRequest{What: hostLoad, Groups: before[i].Groups, WarmUp: t.WarmUp, Duration: t.Duration}
+	})
+	if err != nil {
+		return err
+	}
+	after, err := t.askAll(ctx, hostLeaders)
+	if err != nil {
+		return err
+	}
+	var acknowledged uint64
+	for _, r := range replies {
+		t.Figures["rate"] += r.PerSecond
+		t.Figures["refused"] += float64(r.Refused)
+		acknowledged += r.Count
+	}
+	t.Figures["elections"] = float64(after[0].Terms - before[0].Terms)
+	counts, err := t.askAll(ctx, hostCount)
+	if err != nil {
+		return err
+	}
+	for i, r := range counts {
+		if want := acknowledged + uint64(replicaCount*t.Cell.Groups); r.Count < want {
+			return fmt.Errorf("%w: process %d has %d of %d", errLost, i+1, r.Count, want)
+		}
+	}
+	return nil
+}
+
+// leaders waits until each group has a leader.
+func (t *groupsTurn) leaders(ctx context.Context) ([]hostReply, error) {
+	for {
+		replies, err := t.askAll(ctx, hostLeaders)
+		led := 0
+		for _, r := range replies {
+			led += len(r.Groups)
+		}
+		if err != nil || led == t.Cell.Groups {
+			return replies, err
+		}
+		pause(ctx, 50*time.Millisecond)
+	}
+}
+
+// kill ends the process with the most leaders. Another one then writes to all groups.
+func (t *groupsTurn) kill(ctx context.Context) error {
+	replies, err := t.leaders(ctx)
+	if err != nil {
+		return err
+	}
+	var counts []int
+	for _, r := range replies {
+		counts = append(counts, len(r.Groups))
+	}
+	victim, begin := slices.Index(counts, slices.Max(counts)), time.Now()
+	t.processes[victim].kill()
+	writer := t.processes[(victim+1)%replicaCount]
+	if err := writer.ask(ctx, hostRequest{What: hostResume}, &hostReply{}); err != nil {
+		return fmt.Errorf("after the kill: %w", err)
+	}
+	t.Figures["resume"] = time.Since(begin).Seconds()
+	return nil
+}

@@ -1,0 +1,104 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/lni/dragonboat/v4"
+	dconfig "github.com/lni/dragonboat/v4/config"
+	"github.com/lni/dragonboat/v4/statemachine"
+)
+
+// dragonboatForwardTimeout is that of a command on a follower. It is short, because a command that
+// the library has forwarded to a dead leader ends only with its timeout.
+const dragonboatForwardTimeout = 500 * time.Millisecond
+
+// A dragonboatHost is a NodeHost with a shard for each group.
+type dragonboatHost struct {
+	nodeHost *dragonboat.NodeHost
+	number   uint64
+}
+
+func shardOf(group int) uint64 { return dragonboatShard + uint64(group) }
+
+func openDragonboatHost(p plan) (host, error) {
+	dragonboatLogTo(io.Discard) // many lines for each shard, which would slow its start
+	members := map[uint64]dragonboat.Target{}
+	for _, m := range p.members {
+		members[m.number] = m.address
+	}
+	own := p.members[p.here[0]-1]
+	nodeHost, err := dragonboat.NewNodeHost(dconfig.NodeHostConfig{
+		NodeHostDir: own.dir, RaftAddress: own.address,
+		RTTMillisecond: uint64(dragonboatTick.Milliseconds()), Expert: dconfig.GetDefaultExpertConfig(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	newCounter := func(uint64, uint64) statemachine.IStateMachine { return new(dragonboatCounter) }
+	for group := range p.groups {
+		settings := dragonboatSettings(shardOf(group), own.number, p.groups)
+		settings.Quiesce = true
+		if err := nodeHost.StartReplica(members, false, newCounter, settings); err != nil {
+			return nil, err
+		}
+	}
+	return &dragonboatHost{nodeHost, own.number}, nil
+}
+
+func (h *dragonboatHost) write(ctx context.Context, group int) error {
+	timeout := dragonboatForwardTimeout
+	if leads, _, _ := h.leads(ctx, group); leads { // Propose has the same errors
+		timeout = dragonboatTimeout
+	}
+	session := h.nodeHost.GetNoOPSession(shardOf(group))
+	request, err := h.nodeHost.Propose(session, make([]byte, commandBytesMin), timeout)
+	if err != nil {
+		return err
+	}
+	defer request.Release()
+	return dragonboatWait(ctx, request)
+}
+
+func (h *dragonboatHost) count(ctx context.Context, group int) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, dragonboatTimeout)
+	defer cancel()
+	answer, err := h.nodeHost.SyncRead(ctx, shardOf(group), nil)
+	if err != nil {
+		return 0, err
+	}
+	return answer.(uint64), nil
+}
+
+func (h *dragonboatHost) leads(_ context.Context, group int) (bool, uint64, error) {
+	leader, term, known, err := h.nodeHost.GetLeaderID(shardOf(group))
+	return known && leader == h.number, term, err
+}
+
+// A dragonboatCounter is the state machine of a shard.
+type dragonboatCounter uint64
+
+func (c *dragonboatCounter) Update(statemachine.Entry) (statemachine.Result, error) {
+	*c++
+	return statemachine.Result{Value: uint64(*c)}, nil
+}
+
+func (c *dragonboatCounter) Lookup(any) (any, error) { return uint64(*c), nil }
+
+func (c *dragonboatCounter) SaveSnapshot(
+	to io.Writer, _ statemachine.ISnapshotFileCollection, _ <-chan struct{},
+) error {
+	_, err := fmt.Fprint(to, *c)
+	return err
+}
+
+func (c *dragonboatCounter) RecoverFromSnapshot(
+	from io.Reader, _ []statemachine.SnapshotFile, _ <-chan struct{},
+) error {
+	_, err := fmt.Fscan(from, c)
+	return err
+}
+
+func (c *dragonboatCounter) Close() error { return nil }

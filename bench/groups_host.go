@@ -1,0 +1,174 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// A host has one member of each group in the workload groups. A group counts its commands. All
+// methods are safe for concurrent use, and the host ends with its process.
+type host interface {
+	// write proposes a command to a group, from 0. It may return an error if there is no leader.
+	write(ctx context.Context, group int) error
+	// count is a linearizable read.
+	count(ctx context.Context, group int) (uint64, error)
+	// leads reports whether the member here leads, and returns its term.
+	leads(ctx context.Context, group int) (leads bool, term uint64, err error)
+}
+
+// A hostVerb is a kind of request to the process of a host.
+type hostVerb string
+
+const (
+	hostOpen         hostVerb = "open"      // starts all members
+	hostWriteAll     hostVerb = "write all" // writes once to each group, a few at a time
+	hostResume       hostVerb = "resume"    // writes once to each group, all at once
+	hostLoad         hostVerb = "load"
+	hostLeaders      hostVerb = "leaders"
+	hostCount        hostVerb = "count"
+	hostUsage        hostVerb = "usage"
+	hostSettledUsage hostVerb = "settled usage"
+)
+
+// hostFew is the number of groups that a host addresses at a time, where it need not hurry.
+const hostFew = 16
+
+type hostRequest struct {
+	What  hostVerb
+	Start *replicaStart // of hostOpen
+	// Groups take the commands of hostLoad.
+	Groups           []int
+	WarmUp, Duration time.Duration
+}
+
+type hostReply struct {
+	Usage usage
+	// Groups have their leaders here, and Terms is the sum of the terms of all groups.
+	Groups []int
+	Terms  uint64
+	// Count is the number of commands that a load has had acknowledged, or that all groups have.
+	Count, Refused uint64
+	PerSecond      float64
+}
+
+// hosting is the state of a host's process.
+type hosting struct {
+	host
+	groups int
+}
+
+// beHost is what the process of a host does. It ends at the first error.
+func beHost() error {
+	var h hosting
+	return serve(func(ctx context.Context, q hostRequest) (a hostReply, err error) {
+		switch q.What {
+		case hostOpen:
+			err = h.open(q.Start)
+		case hostWriteAll:
+			err = h.repeatForAll(ctx, hostFew, h.write)
+		case hostResume:
+			err = h.repeatForAll(ctx, groupsInFlight, h.write)
+		case hostLoad:
+			return h.load(ctx, q)
+		case hostLeaders:
+			return h.leaders(ctx)
+		case hostCount:
+			a.Count, err = h.countAll(ctx)
+		case hostUsage:
+			a.Usage, err = ownUsage()
+		case hostSettledUsage:
+			a.Usage, err = settledUsage()
+		default:
+			err = fmt.Errorf("unknown request %q", q.What)
+		}
+		return a, err
+	})
+}
+
+func (h *hosting) open(s *replicaStart) error {
+	c, err := contenderNamed(s.Contender)
+	if err != nil {
+		return err
+	}
+	h.groups = s.Groups
+	h.host, err = c.host(s.plan())
+	return err
+}
+
+// repeatForAll repeats a request for each group until it succeeds.
+func (h *hosting) repeatForAll(
+	ctx context.Context, inFlight int, request func(ctx context.Context, group int) error,
+) error {
+	var all errgroup.Group
+	all.SetLimit(inFlight)
+	for group := range h.groups {
+		all.Go(func() error {
+			for request(ctx, group) != nil && ctx.Err() == nil {
+				pause(ctx, groupsRetryPause)
+			}
+			return ctx.Err()
+		})
+	}
+	return all.Wait()
+}
+
+// groupsRetryPause keeps a thousand refused writers from taking the CPU of the elections.
+const groupsRetryPause = 20 * time.Millisecond
+
+func (h *hosting) countAll(ctx context.Context) (uint64, error) {
+	var sum atomic.Uint64
+	err := h.repeatForAll(ctx, groupsInFlight, func(ctx context.Context, group int) error {
+		count, err := h.count(ctx, group)
+		if err == nil {
+			sum.Add(count)
+		}
+		return err
+	})
+	return sum.Load(), err
+}
+
+func (h *hosting) leaders(ctx context.Context) (a hostReply, err error) {
+	for group := range h.groups {
+		leads, term, err := h.leads(ctx, group)
+		if err != nil {
+			return a, err
+		}
+		if leads {
+			a.Groups = append(a.Groups, group)
+		}
+		a.Terms += term
+	}
+	return a, nil
+}
+
+// load writes to random groups among those of the request. It counts a failed write, and continues.
+func (h *hosting) load(ctx context.Context, q hostRequest) (hostReply, error) {
+	var acknowledged, refused atomic.Uint64
+	var isOver atomic.Bool
+	var writers errgroup.Group
+	for range groupsInFlight * len(q.Groups) / h.groups {
+		writers.Go(func() error {
+			for !isOver.Load() {
+				if h.write(ctx, q.Groups[rand.N(len(q.Groups))]) == nil {
+					acknowledged.Add(1)
+					continue
+				}
+				refused.Add(1)
+				pause(ctx, groupsRetryPause)
+			}
+			return ctx.Err()
+		})
+	}
+	pause(ctx, q.WarmUp)
+	before, begin := acknowledged.Load(), time.Now()
+	pause(ctx, q.Duration)
+	perSecond := float64(acknowledged.Load()-before) / time.Since(begin).Seconds()
+	isOver.Store(true)
+	err := writers.Wait()
+	return hostReply{Count: acknowledged.Load(), Refused: refused.Load(), PerSecond: perSecond}, err
+}

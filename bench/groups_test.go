@@ -1,0 +1,25 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestManyGroupsHaveAllRows(t *testing.T) {
+	for _, s := range measured(t, "-workloads groups -groups 3 -settle 0s -turn-limit 5m") {
+		wantAllRows(t, s, nil)
+		if m := s.Rounds[0]; len(m.Missing) > 0 || m.Figures["start"] <= 0 || m.Figures["resume"] <= 0 {
+			t.Errorf("%s has measured %+v", s.Contender, m)
+		}
+	}
+}
+
+func TestATurnThatExceedsItsLimitIsShownAsSuch(t *testing.T) {
+	flags := "-workloads groups -groups 1 -settle 1h -turn-limit 200ms -contenders " + openJSON.name
+	var page strings.Builder
+	renderMarkdown(&page, report{Series: measured(t, flags)})
+	const want = "| operations per second | turn over 200ms |"
+	if got := strings.Join(strings.Fields(page.String()), " "); !strings.Contains(got, want) {
+		t.Errorf("no %q in\n%s", want, &page)
+	}
+}
