@@ -72,6 +72,12 @@ func (c cell) String() string {
 	return fmt.Sprintf("%s, %d bytes, %d outstanding", c.Workload, c.PayloadBytes, c.Outstanding)
 }
 
+// sharesTurn reports whether two cells are loads that differ only in the number in flight.
+func (c cell) sharesTurn(other cell) bool {
+	other.Outstanding = c.Outstanding
+	return c == other
+}
+
 // settling is how many times as long a turn warms up where large commands go to disk: until logs
 // write to files again that they have used before, which costs a fraction of what new ones do.
 const settling = 5
@@ -86,7 +92,11 @@ func (c cell) warmUp(usual time.Duration) time.Duration {
 
 // A job is one turn of one contender.
 type job struct {
-	Cell              cell
+	Cell cell
+	// Then has the numbers in flight of further loads on the same replicas, after that of Cell.
+	Then []int
+	// FirstWarmUp is added to the warm-up of the first load.
+	FirstWarmUp       time.Duration
 	Contender         string
 	WarmUp, Duration  time.Duration
 	Settle, TurnLimit time.Duration // of the workload groups
@@ -94,6 +104,9 @@ type job struct {
 	Program           string        // the result of the contender's build
 	Profiles          profiles
 }
+
+// loads returns the number in flight of each load.
+func (j job) loads() []int { return append([]int{j.Cell.Outstanding}, j.Then...) }
 
 // A measurement is what one turn has shown.
 type measurement struct {
@@ -110,6 +123,8 @@ type measurement struct {
 	Allocations float64 `json:"allocations_per_request"`
 	AllocBytes  float64 `json:"alloc_bytes_per_request"`
 	PeakBytes   float64 `json:"peak_bytes"`
+	// Then has the results of the job's further loads, until the driver has filed them.
+	Then []measurement `json:"then,omitempty"`
 	// Idle groups have these instead.
 	IdleCPUPercent     float64 `json:"idle_cpu_percent"` // of one core, all groups
 	BytesPerGroup      float64 `json:"bytes_per_group"`

@@ -35,7 +35,8 @@ func beTurn() error {
 
 // runTurn has a process take a turn.
 func runTurn(ctx context.Context, j job) (outcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, j.WarmUp+j.Duration+j.TurnLimit+turnTime)
+	loads := time.Duration(len(j.loads())) * (j.WarmUp + j.Duration)
+	ctx, cancel := context.WithTimeout(ctx, j.FirstWarmUp+loads+j.TurnLimit+turnTime)
 	defer cancel()
 	// The processes of replicas inherit standard error: when close returns, they have ended, too,
 	// and write no more files.
@@ -117,23 +118,39 @@ func (d *driver) takeRounds(ctx context.Context) error {
 			return errLimit
 		}
 		begin := time.Now()
-		for _, s := range d.series {
+		for _, shared := range d.turns() {
+			s := shared[0]
 			if !s.takesTurns() || round >= d.roundsOf(s.Cell) {
 				continue
 			}
-			fmt.Fprintf(d.progress, "[%v] round %d of %d, %v: %-24s ",
-				time.Since(start).Round(time.Second), round+1, d.roundsOf(s.Cell), s.Cell, s.Contender)
-			if err := d.turn(ctx, s); err != nil {
-				fmt.Fprintln(d.progress, err)
+			if err := d.turn(ctx, shared); err != nil {
+				fmt.Fprintf(d.progress, "%v, %s: %v\n", s.Cell, s.Contender, err)
 				return err
 			}
-			fmt.Fprintln(d.progress, s.newest())
+			for _, s := range shared {
+				fmt.Fprintf(d.progress, "[%v] round %d of %d, %v: %-24s %s\n", time.Since(start).Round(time.Second),
+					round+1, d.roundsOf(s.Cell), s.Cell, s.Contender, s.newest())
+			}
 		}
 		if took := time.Since(begin); round == 0 || took < fastest {
 			fastest = took
 		}
 	}
 	return nil
+}
+
+// turns returns the series of each turn in a round.
+func (d *driver) turns() (all [][]*series) {
+	for _, s := range d.series {
+		i := slices.IndexFunc(all, func(shared []*series) bool {
+			return shared[0].Contender == s.Contender && shared[0].Cell.sharesTurn(s.Cell)
+		})
+		if i < 0 {
+			i, all = len(all), append(all, nil)
+		}
+		all[i] = append(all[i], s)
+	}
+	return all
 }
 
 func (s *series) takesTurns() bool { return !s.cannot && s.Error == "" && s.Absent == "" }
@@ -143,32 +160,37 @@ var (
 	errLimit       = errors.New("reached the time limit")
 )
 
-// turn adds a measurement to a series, or says in it why there is none.
-func (d *driver) turn(ctx context.Context, s *series) error {
-	dir := filepath.Join(d.base, "turn")
-	if err := os.Mkdir(dir, 0o700); err != nil {
+// turn adds a measurement to each series of a turn, or says in them why there is none.
+func (d *driver) turn(ctx context.Context, shared []*series) error {
+	first := shared[0]
+	j := job{
+		Cell: first.Cell, Contender: first.Contender, Program: d.programs[first.Contender],
+		FirstWarmUp: 2 * d.warmUp, WarmUp: first.Cell.warmUp(d.warmUp), Duration: d.duration,
+		Settle: d.settle, TurnLimit: d.turnLimit, Dir: filepath.Join(d.base, "turn"), Profiles: d.profiles,
+	}
+	for _, s := range shared[1:] {
+		j.Then = append(j.Then, s.Cell.Outstanding)
+	}
+	if err := os.Mkdir(j.Dir, 0o700); err != nil {
 		return err
 	}
-	o, err := runTurn(ctx, job{
-		Cell: s.Cell, Contender: s.Contender, WarmUp: s.Cell.warmUp(d.warmUp), Duration: d.duration, Dir: dir, Profiles: d.profiles,
-		Program: d.programs[s.Contender], Settle: d.settle, TurnLimit: d.turnLimit,
-	})
-	if removed := os.RemoveAll(dir); removed != nil {
-		return removed
-	}
-	switch {
+	o, err := runTurn(ctx, j)
+	switch removed := os.RemoveAll(j.Dir); {
 	case errors.Is(context.Cause(ctx), errLimit):
 		return errLimit
 	case ctx.Err() != nil:
 		return errInterrupted
+	case removed != nil:
+		return removed
 	case err != nil:
-		s.Error = err.Error()
-	case o.Error != "":
-		s.Error = o.Error
-	case o.Cannot:
-		s.cannot = true
-	default:
-		s.Rounds = append(s.Rounds, o.Measurement)
+		o.Error = err.Error()
+	}
+	results := append([]measurement{o.Measurement}, o.Measurement.Then...)
+	results[0].Then = nil
+	for i, s := range shared {
+		if s.Error, s.cannot = o.Error, o.Cannot; s.takesTurns() {
+			s.Rounds = append(s.Rounds, results[i])
+		}
 	}
 	return nil
 }

@@ -14,3 +14,15 @@ func TestTheLimitEndsATurnAndNamesWhatIsMissing(t *testing.T) {
 		t.Errorf("got the exit code %d and\n%s%s\nwant %q", code, &out, &log, want)
 	}
 }
+
+func TestTheLoadsOfATurnEachHaveTheirSeries(t *testing.T) {
+	all := measured(t, "-workloads W1 -contenders raftactor,null -payload 16 -concurrency 8,1,64")
+	if len(all) != 6 {
+		t.Fatalf("got %d series, want 6", len(all))
+	}
+	for _, s := range all { // measured has checked the commands of all loads
+		if len(s.Rounds) != 1 || s.Rounds[0].Seconds == 0 || s.Rounds[0].Then != nil {
+			t.Errorf("%s in %v has %+v", s.Contender, s.Cell, s.Rounds)
+		}
+	}
+}

@@ -51,8 +51,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	keys := set.String("keys", "100000,1000000", "the sizes of the workload state")
 	set.StringVar(&o.etcd, "etcd", "etcd", "the `program` of the etcd server, for the workload kv")
 	set.DurationVar(&o.limit, "limit", 0, "ends the run after this time without compiling, with fewer rounds (default: no limit)")
-	set.DurationVar(&o.duration, "duration", 3*time.Second, "how long each turn is measured")
-	set.DurationVar(&o.warmUp, "warmup", time.Second, "how long each turn goes on before that; five times as long where 1 KiB or more goes to disk")
+	set.DurationVar(&o.duration, "duration", 3*time.Second, "how long each load is measured")
+	set.DurationVar(&o.warmUp, "warmup", time.Second, "how long each load goes on before that, the first of a turn three times; five times as long where 1 KiB or more goes to disk")
 	set.IntVar(&o.rounds, "rounds", 3, "how many turns each contender has in each cell; without this flag "+
 		"the workload failover has 30, or 5 with -quick")
 	set.BoolVar(&o.quick, "quick", false, "few cells and short turns, in less than three minutes")

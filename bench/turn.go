@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -80,7 +81,7 @@ func takeTurn(ctx context.Context, j job, log io.Writer) (m measurement, err err
 // newPlan finds places for the replicas.
 func newPlan(k kind, j job, log io.Writer) (plan, error) {
 	p := plan{
-		kind: k, payloadBytes: j.Cell.PayloadBytes, outstanding: j.Cell.Outstanding, groups: max(1, j.Cell.Groups), log: log,
+		kind: k, payloadBytes: j.Cell.PayloadBytes, outstanding: slices.Max(j.loads()), groups: max(1, j.Cell.Groups), log: log,
 	}
 	for number := uint64(1); number <= replicaCount; number++ {
 		e := endpoint{number: number}
@@ -193,14 +194,43 @@ func (d *deployment) stop() error {
 	return errors.Join(faults...)
 }
 
-// busy measures a load, and checks what it has left.
+// busy measures the loads of a job.
 func (d *deployment) busy(ctx context.Context, j job, reads bool) (m measurement, err error) {
 	if reads {
 		if err := d.leader.read(ctx); errors.Is(err, errNoReads) {
 			return m, errCannot
 		}
 	}
-	l := newLoad(d.leader, reads, j.Cell.PayloadBytes, j.Cell.Outstanding)
+	var results []measurement
+	var proposers []*worker // a later load continues their numbers
+	for i, outstanding := range j.loads() {
+		l := newLoad(d.leader, reads, j.Cell.PayloadBytes, outstanding)
+		for k, earlier := range proposers[:min(len(proposers), outstanding)] {
+			l.workers[k].acknowledged = earlier.acknowledged
+		}
+		proposers = slices.Concat(l.workers, proposers[min(len(proposers), outstanding):])
+		warmUp := j.WarmUp
+		if i == 0 {
+			warmUp += j.FirstWarmUp
+		}
+		if m, err = d.measure(ctx, j, l, warmUp); err != nil {
+			return m, err
+		}
+		checking, cancel := context.WithTimeout(ctx, checkTime)
+		err := check(checking, d.tallies, proposers)
+		if cancel(); err != nil {
+			return m, err
+		}
+		results = append(results, m)
+	}
+	m = results[0]
+	m.Then = results[1:]
+	return m, nil
+}
+
+func (d *deployment) measure(
+	ctx context.Context, j job, l *load, warmUp time.Duration,
+) (m measurement, err error) {
 	var before, after usage
 	var profiling *profiling
 	begin := func() (err error) {
@@ -214,13 +244,8 @@ func (d *deployment) busy(ctx context.Context, j job, reads bool) (m measurement
 		after, err = d.usage()
 		return errors.Join(err, profiling.end())
 	}
-	took, err := l.run(ctx, j.WarmUp, j.Duration, begin, end)
+	took, err := l.run(ctx, warmUp, j.Duration, begin, end)
 	if err != nil {
-		return m, err
-	}
-	checking, cancel := context.WithTimeout(ctx, checkTime)
-	defer cancel()
-	if err := check(checking, d.tallies, l.workers); err != nil {
 		return m, err
 	}
 	return summarize(l.latencies(), took, before, after), nil
