@@ -15,6 +15,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 )
@@ -30,6 +31,8 @@ const (
 	wrappedMax = 1024
 	sumsMax    = 31
 	sumBytes   = 8
+	// partsMax limits the parts of a text between colons.
+	partsMax = 7
 )
 
 // EncodeValue returns the result for an encoded value.
@@ -49,13 +52,40 @@ func EncodeError(err error) []byte {
 	// Callers look for the innermost errors most often.
 	slices.SortStableFunc(all, func(a, b error) int { return wraps(a) - wraps(b) })
 	var sums []string
-	for _, wrapped := range all {
-		s := sum(fmt.Sprint(wrapped))
-		if len(sums) < sumsMax && !isImitation(wrapped) && !slices.Contains(sums, s) {
-			sums = append(sums, s)
+	for text := range matchingTexts(all) {
+		if s := sum(text); !slices.Contains(sums, s) {
+			if sums = append(sums, s); len(sums) == sumsMax {
+				break
+			}
 		}
 	}
 	return append(append(whole, strings.Join(sums, "")...), byte(len(sums)), 0)
+}
+
+// matchingTexts yields the texts of the errors that match these. The targets of a method Is are
+// unknown here, so the parts of that error's text between colons stand for them.
+func matchingTexts(all []error) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, err := range all {
+			if !isImitation(err) && !yield(fmt.Sprint(err)) {
+				return
+			}
+		}
+		for _, err := range all {
+			if _, ok := err.(interface{ Is(error) bool }); !ok {
+				continue
+			}
+			parts := strings.SplitN(fmt.Sprint(err), ": ", partsMax)
+			for length := 1; length < len(parts); length++ {
+				for first := range len(parts) - length + 1 {
+					text := strings.Join(parts[first:first+length], ": ")
+					if !isImitation(errors.New(text)) && !yield(text) {
+						return
+					}
+				}
+			}
+		}
+	}
 }
 
 // wraps returns 1 for an error that can wrap others, and otherwise 0.

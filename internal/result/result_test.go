@@ -13,6 +13,12 @@ import (
 
 var errHeld = errors.New("the lock is held")
 
+// A heldError matches errHeld by its method.
+type heldError struct{ owner string }
+
+func (e heldError) Error() string      { return errHeld.Error() + ": " + e.owner }
+func (heldError) Is(target error) bool { return target == errHeld }
+
 func matches(err, target error) bool {
 	data, detail := Split(EncodeError(err))
 	return Matches(string(data[1:]), string(detail), target)
@@ -32,6 +38,8 @@ func TestAnErrorMatchesWhatItWrapsAndNoText(t *testing.T) {
 		"after a colon":       {fmt.Errorf("ann: %w", errHeld), errHeld, true},
 		"joined":              {errors.Join(fs.ErrExist, fmt.Errorf("(%w)", errHeld)), errHeld, true},
 		"after many others":   {errors.Join(append(many, errHeld)...), errHeld, true},
+		"a method":            {fmt.Errorf("(%w)", heldError{"ann"}), errHeld, true},
+		"a method's text":     {heldError{context.Canceled.Error()}, context.Canceled, false},
 		"another":             {errHeld, fs.ErrExist, false},
 		"a user's text":       {fmt.Errorf("failed: %s", errHeld.Error()), errHeld, false},
 		"an outcome":          {fmt.Errorf("inner: %w", raftpb.ErrNotApplied), raftpb.ErrNotApplied, false},
