@@ -13,13 +13,15 @@ import (
 
 // A Map is an ordered map for large states. Commands continue while a snapshot reads it, and a
 // watcher of a [Query] wakes only for the keys that it has read. The zero value is empty and ready
-// to use. After the first Set, copies of a Map are the same map, as those of a Go map are.
+// to use. After the first Set, copies of a Map are the same map, as those of a Go map are. A copy
+// of the zero value is another map: after Set, store it where it came from.
 //
 // It is encoded as a map[K]V is. So a program can change one into the other, and keep its data.
 //
 // The apply function may change a value in place, for example through a pointer, as in a Go map.
-// While a snapshot is being written, the Map copies such a value before it returns it. So no other
-// part of the state may refer to the memory of a value.
+// While a snapshot is being written, the Map copies such a value before it returns it. So two
+// entries must not share memory that apply changes. If the state's type has the same pointers in
+// another place, such as an index, they may be shared, and commands wait for snapshots.
 type Map[K cmp.Ordered, V any] struct{ slot[K, V] }
 
 type slot[K cmp.Ordered, V any] = codec.Slot[ordered.Tree[K, V], *ordered.Tree[K, V]]
@@ -27,12 +29,16 @@ type slot[K cmp.Ordered, V any] = codec.Slot[ordered.Tree[K, V], *ordered.Tree[K
 // Get returns the value of a key, and reports whether the key exists.
 func (m Map[K, V]) Get(key K) (value V, ok bool) { return m.Tree.Get(key) }
 
-// Set sets the value of a key.
+// Set sets the value of a key. It panics if the key is NaN.
 func (m *Map[K, V]) Set(key K, value V) {
+	m.allocate()
+	m.Tree.Set(key, value)
+}
+
+func (m *Map[K, V]) allocate() {
 	if m.Tree == nil {
 		m.Tree = new(ordered.Tree[K, V])
 	}
-	m.Tree.Set(key, value)
 }
 
 // Delete removes a key, if it exists.
@@ -64,6 +70,9 @@ func (m *Map[K, V]) UnmarshalJSON(data []byte) error {
 	var entries map[K]V
 	if err := json.Unmarshal(data, &entries); err != nil {
 		return err
+	}
+	if entries != nil {
+		m.allocate()
 	}
 	for key, value := range entries {
 		m.Set(key, value)

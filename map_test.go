@@ -1,11 +1,14 @@
 package raftactor_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"sync"
 	"testing"
+	"time"
 
 	"example.com/raftactor"
 )
@@ -109,4 +112,95 @@ func TestChangesInPlaceReachNoSnapshot(t *testing.T) {
 		must(t, client.Read(t.Context(), verify))
 	}
 	all.Wait()
+}
+
+// restarted returns a value that has restored a snapshot of v.
+func restarted[S, C, R any](
+	t *testing.T, v *raftactor.Value[S, C, R], o raftactor.Options, apply func(*S, C) (R, error),
+) *raftactor.Value[S, C, R] {
+	t.Helper()
+	must(t, v.Snapshot(t.Context()))
+	must(t, v.Close(t.Context()))
+	return openValue(t, o, apply)
+}
+
+func TestCopiesOfAMapStayTheSameMap(t *testing.T) {
+	t.Parallel()
+	type names = raftactor.Map[string, bool]
+	type teams struct {
+		ByName       raftactor.Map[string, names]
+		All, Default names
+	}
+	join := func(s *teams, name string) ([2]int, error) {
+		team, exists := s.ByName.Get("red")
+		if team.Set(name, true); !exists {
+			team.Delete(name)
+			s.ByName.Set("red", team)
+		}
+		if s.All.Set(name, true); !exists {
+			s.Default = s.All
+		}
+		team, _ = s.ByName.Get("red")
+		return [2]int{team.Len(), s.Default.Len()}, nil
+	}
+	o := raftactor.Options{Dir: t.TempDir()}
+	v := openValue(t, o, join)
+	propose(t, v, "ann")
+	if got, want := propose(t, restarted(t, v, o, join), "bob"), [2]int{1, 2}; got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestPointersIntoAMapStayShared(t *testing.T) {
+	t.Parallel()
+	type job struct{ Runs int }
+	type queue struct {
+		ByID   raftactor.Map[int, *job]
+		ByName raftactor.Map[string, *job]
+	}
+	run := func(q *queue, _ struct{}) (int, error) {
+		j, exists := q.ByID.Get(1)
+		if !exists {
+			j = new(job)
+			q.ByID.Set(1, j)
+			q.ByName.Set("a", j)
+		}
+		j.Runs++
+		return j.Runs, nil
+	}
+	runs := raftactor.NewQuery("runs", func(q *queue, name string) (int, error) {
+		j, _ := q.ByName.Get(name)
+		return j.Runs, nil
+	})
+	o := reachable(t)
+	o.Dir = t.TempDir()
+	v := openValue(t, o, run)
+	propose(t, v, struct{}{})
+	v = restarted(t, v, o, run)
+	// The member keeps the image of this read for a while.
+	must(t, connectValue(t, o.Address, 0, run).Read(t.Context(), func(*queue) {}))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for n, err := range runs.Watch(ctx, v, "a") {
+		if must(t, err); n == 3 {
+			break
+		}
+		want := propose(t, v, struct{}{})
+		if got, err := runs.Get(ctx, v, "a"); got != want {
+			t.Fatalf("got %d, %v, want %d", got, err, want)
+		}
+	}
+}
+
+func TestNaNIsNoKey(t *testing.T) {
+	var m raftactor.Map[float64, string]
+	m.Set(1, "one")
+	m.Delete(math.NaN())
+	defer func() {
+		p := recover()
+		if _, ok := m.Get(math.NaN()); p == nil || ok || m.String() != "map[1:one]" {
+			t.Errorf("got %v, %v and the panic %v", m, ok, p)
+		}
+	}()
+	m.Set(math.NaN(), "none")
 }

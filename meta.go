@@ -1,7 +1,7 @@
 package raftactor
 
 import (
-	"errors"
+	"fmt"
 	"reflect"
 	"time"
 
@@ -77,16 +77,19 @@ func metaOf(c raft.Command) Meta {
 	return Meta{Index: uint64(c.Index), Time: c.Time, Version: c.Version}
 }
 
-// checkMeta returns an error if a command may have no room for its Meta.
+// checkMeta returns an error if a command has a Meta that members would not fill in.
 func checkMeta[C any]() error {
-	t := reflect.TypeFor[C]()
+	t, holder := reflect.TypeFor[C](), reflect.TypeFor[metaHolder]()
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if !reflect.PointerTo(t).Implements(reflect.TypeFor[metaHolder]()) ||
-		!t.Implements(reflect.TypeFor[metaHolder]()) {
-		return nil
+	switch isHolder := reflect.PointerTo(t).Implements(holder); {
+	case isHolder && t.Implements(holder):
+		return fmt.Errorf("the command type %v has its Meta behind a pointer: embed "+
+			"raftactor.Meta by value", t)
+	case !isHolder && codec.Contains(t, reflect.TypeFor[Meta]()):
+		return fmt.Errorf("the command type %v has a raftactor.Meta that members do not fill in: "+
+			"embed it in the command itself", t)
 	}
-	return errors.New("the command type " + t.String() + " has its Meta behind a pointer: embed " +
-		"raftactor.Meta by value")
+	return nil
 }

@@ -96,3 +96,14 @@ func TestAReleaseCorrectsApplyFromItsVersionOn(t *testing.T) {
 		must(t, corrected.Close(t.Context()))
 	}
 }
+
+func TestMetaThatMembersWouldNotFillInIsRefused(t *testing.T) {
+	type named struct{ Meta raftactor.Meta }
+	_, err := raftactor.Open(newSystem(), "value", raftactor.Options{},
+		func(*int, named) (int, error) { return 0, nil })
+	expectError(t, err, "embed it in the command itself")
+	type union struct{ Stamp *stamp }
+	_, err = raftactor.Open(newSystem(), "value", raftactor.Options{},
+		func(*int, union) (int, error) { return 0, nil })
+	expectError(t, err, "embed it in the command itself")
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 	"testing"
@@ -96,5 +97,32 @@ func TestGroupsOfASystem(t *testing.T) {
 	}
 	if got, want := raft.Groups(system), []string{"a", "b"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The JSON of these fields does not look like zero.
+func TestAReleaseWithUnusedFieldsRollsBack(t *testing.T) {
+	t.Parallel()
+	type older struct{ Count int }
+	type newer struct {
+		Count    int
+		Deadline time.Time
+		ID       [16]byte
+		Price    big.Rat
+		Limit    int64 `json:",string"`
+		Index    struct{ ByName raftactor.Map[string, int] }
+	}
+	o := raftactor.Options{Dir: t.TempDir()}
+	add := func(s *newer, c newer) (int, error) { s.Count += c.Count; return s.Count, nil }
+	v := openValue(t, o, add)
+	propose(t, v, newer{Count: 1})
+	v = restarted(t, v, o, add)
+	propose(t, v, newer{Count: 1})
+	must(t, v.Snapshot(t.Context()))
+	propose(t, v, newer{Count: 1})
+	must(t, v.Close(t.Context()))
+	old := openValue(t, o, func(s *older, c older) (int, error) { s.Count += c.Count; return s.Count, nil })
+	if got := propose(t, old, older{1}); got != 4 {
+		t.Errorf("got %d, want 4", got)
 	}
 }

@@ -86,7 +86,7 @@ func (c *cloner) detach(v reflect.Value, depth int) {
 	case depth%stackDepthMax == 0:
 		c.detachOnNewStack(v, depth+1)
 	case l.form == formCollection:
-		slotOf(v).detach()
+		c.detachCollection(v, depth+1)
 	case l.form == formMessage:
 		cloneMessage(v, addressable(v))
 	case v.Kind() == reflect.Struct:
@@ -115,6 +115,24 @@ func (c *cloner) detachOnNewStack(v reflect.Value, depth int) {
 	}
 }
 
+func (c *cloner) detachCollection(v reflect.Value, depth int) {
+	s := slotOf(v)
+	original, r := s.filled(), reference{t: v.Type(), address: s.address()}
+	if r.address == 0 || c.reuse(r, v) {
+		return
+	}
+	s.detach()
+	c.record(r, addressable(v))
+	if _, elem := s.types(); original != nil && layoutOf(elem).hasReferences {
+		copied := reflect.New(elem).Elem()
+		for key, value := range original.Entries {
+			copied.Set(value)
+			c.detach(copied, depth)
+			s.created().Insert(key, copied)
+		}
+	}
+}
+
 func (c *cloner) detachElements(v reflect.Value, depth int) {
 	for i := range v.Len() {
 		c.detach(v.Index(i), depth)
@@ -124,13 +142,8 @@ func (c *cloner) detachElements(v reflect.Value, depth int) {
 func (c *cloner) detachReference(v reflect.Value, depth int) {
 	t, r := v.Type(), referenceOf(v)
 	elem := layoutOf(t.Elem())
-	if copied, ok := c.copies[r]; ok {
-		v.Set(copied)
-		return
-	}
 	switch {
-	case r == c.first:
-		v.Set(c.firstCopy)
+	case c.reuse(r, v):
 	case v.Kind() == reflect.Slice:
 		copied := reflect.MakeSlice(t, v.Len(), v.Len())
 		reflect.Copy(copied, v)
@@ -159,6 +172,18 @@ func (c *cloner) detachReference(v reflect.Value, depth int) {
 		}
 		v.Set(copied)
 	}
+}
+
+// reuse sets v to the copy of r, and reports whether there is one.
+func (c *cloner) reuse(r reference, v reflect.Value) bool {
+	copied, ok := c.firstCopy, r == c.first
+	if !ok {
+		copied, ok = c.copies[r]
+	}
+	if ok {
+		v.Set(copied)
+	}
+	return ok
 }
 
 func (c *cloner) record(r reference, copied reflect.Value) {

@@ -69,6 +69,9 @@ func unmarshal(data []byte, r io.Reader, value any, rules rules) error {
 	}
 	d := newDecoder(data, p.t.String(), rules)
 	defer d.release()
+	if rules.isState {
+		d.linked = linkedIn(p)
+	}
 	if d.reader = r; p.asMessage() != nil {
 		return d.wrap("decoding", d.wholeMessage(p, v))
 	}

@@ -3,7 +3,7 @@ package codec
 import "reflect"
 
 // A Collection is an ordered map. It is encoded as a Go map of the same types is, in its own order,
-// so the two read each other's data. An empty one is written as {}, and also read from null.
+// so the two read each other's data. An empty one is an object, and also read from null.
 type Collection interface {
 	// Types returns the types of keys and values. It works on a nil pointer.
 	Types() (key, value reflect.Type)
@@ -14,7 +14,7 @@ type Collection interface {
 	Insert(key, value reflect.Value)
 	// Freeze takes constant time. frozen never changes, and is safe for concurrent reads.
 	Freeze() (frozen Collection, release func())
-	// Copy returns an independent deep copy.
+	// Copy returns another collection with plain copies of the values.
 	Copy() Collection
 }
 
@@ -32,6 +32,8 @@ type slot interface {
 	filled() Collection
 	// created returns the Collection, which it allocates if necessary.
 	created() Collection
+	// address identifies the Collection. It is 0 for the zero value.
+	address() uintptr
 	// detach replaces the Collection by a copy.
 	detach()
 }
@@ -51,6 +53,8 @@ func (s *Slot[T, P]) created() Collection {
 	}
 	return s.Tree
 }
+
+func (s *Slot[T, P]) address() uintptr { return reflect.ValueOf(s.Tree).Pointer() }
 
 func (s *Slot[T, P]) detach() {
 	if s.Tree != nil {

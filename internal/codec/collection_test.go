@@ -79,4 +79,4 @@ func (r *rows[K, V]) Freeze() (Collection, func()) {
 	return &rows[K, V]{all: r.all}, func() { r.frozen.Add(-1) }
 }
 
-func (r *rows[K, V]) Copy() Collection { return &rows[K, V]{all: Clone(r.all)} }
+func (r *rows[K, V]) Copy() Collection { return &rows[K, V]{all: slices.Clone(r.all)} }

@@ -39,6 +39,7 @@ type decoder struct {
 	tolerated  error // the first of them
 
 	shared map[string]reflect.Value // by label
+	linked linked
 	// scratch, if not nil, is the memory of decoded strings and bytes. The caller reuses it when it has
 	// dropped the value.
 	scratch []byte

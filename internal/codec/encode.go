@@ -43,6 +43,7 @@ type encoder struct {
 	flushes    int
 	// postpone, if not nil, is called in place of encoding a collection that has entries.
 	postpone func(*plan, Collection) error
+	linked   linked  // the collections that are not postponed
 	labels   *labels // nil unless the encoder keeps what is shared
 
 	nonZeros    int  // the values so far that an unknown field must not have
@@ -89,13 +90,15 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	if err == nil && p.isRecursive {
 		err = e.checkCycle(v)
 	}
-	if e.labels != nil && canBeShared(s, p) && !v.IsNil() {
-		e.label(v)
+	if e.labels != nil && s.index >= 0 {
+		e.label(p, v)
 	}
 	switch {
 	case err != nil:
 	case e.isStackFull():
 		err = onNewStack(func() error { return e.value(p, v) })
+	case s.name != "" && e.marks() && p.hidesZero():
+		err = e.markedValue(p, v)
 	default:
 		err = e.value(p, v)
 	}
@@ -123,7 +126,7 @@ func (e *encoder) value(p *plan, v reflect.Value) error {
 // structure encodes a value without the methods of its type.
 func (e *encoder) structure(p *plan, v reflect.Value) error {
 	if p.form == formCollection {
-		return e.collection(p, slotOf(v).filled())
+		return e.collection(p, slotOf(v))
 	}
 	switch p.kind {
 	case reflect.Struct:
@@ -229,14 +232,6 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 	return err
 }
 
-// markIfZero marks the last value if it looks like zero. nonZeros is the count before that value.
-func (e *encoder) markIfZero(nonZeros int) {
-	if e.nonZeros == nonZeros && (e.mode == modeCommand || e.mode == modeState) {
-		e.buf = append(e.buf, mark)
-		e.nonZeros++
-	}
-}
-
 func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
 	start, flushes := len(e.buf), e.flushes
 	if p.elem.kind == reflect.Pointer && p.isRecursive { // it could be an endless chain
@@ -296,16 +291,6 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 	return nil
 }
 
-// empty writes an object that has no members and is Go's zero value. In a command, a space
-// distinguishes it from the {} of an older program, which may be a pointer.
-func (e *encoder) empty() {
-	if e.mode == modeCommand && e.isAtField() {
-		e.write("{ }")
-	} else {
-		e.write("{}")
-	}
-}
-
 // omits reports whether a field is left out. In a state, only a field that is restored as it is.
 func (e *encoder) omits(f *field, v reflect.Value) bool {
 	switch {
@@ -331,8 +316,10 @@ func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
 		return err
 	}
 	if text := e.buf[start:]; !bytes.ContainsAny(text[:1], "n!#&@") {
-		e.buf = appendString(e.buf[:start], string(bytes.TrimRight(text, string(mark))))
-		e.nonZeros = nonZeros + 1
+		e.buf = appendString(e.buf[:start], string(bytes.TrimRight(text, zeroMark+string(mark))))
+		if e.nonZeros = nonZeros + 1; e.marks() && v.IsZero() {
+			e.markZero(nonZeros)
+		}
 	}
 	return nil
 }

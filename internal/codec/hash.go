@@ -26,7 +26,7 @@ func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli)
 // whether an empty map or slice is nil.
 func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	var all []*frozen
-	d, err := hashOutside(state, func(e *encoder, p *plan, c Collection) {
+	d, err := hashOutside(state, true, func(e *encoder, p *plan, c Collection) {
 		all = append(all, e.freeze(p, c, found))
 		e.write("{...}")
 	})
@@ -45,12 +45,17 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 // encoded, it counts those before the fault.
 func CountEntries(state any) (count int) {
 	if hasCollection(reflect.TypeOf(state), map[reflect.Type]bool{}) {
-		_, _ = hashOutside(state, func(_ *encoder, _ *plan, c Collection) { count += c.Len() })
+		_, _ = hashOutside(state, false, func(_ *encoder, _ *plan, c Collection) {
+			count += c.Len()
+		})
 	}
 	return count
 }
 
-func hashOutside(state any, found func(*encoder, *plan, Collection)) (*digest, error) {
+// hashOutside passes the collections to found. With hashesLinked, it hashes the linked ones instead.
+func hashOutside(
+	state any, hashesLinked bool, found func(*encoder, *plan, Collection),
+) (*digest, error) {
 	d := new(digest)
 	p, v, err := rootOf(state)
 	if err != nil {
@@ -58,7 +63,9 @@ func hashOutside(state any, found func(*encoder, *plan, Collection)) (*digest, e
 	}
 	e := newEncoder(modeHash, p.t.String())
 	defer e.release()
-	e.sink = d
+	if e.sink = d; hashesLinked {
+		e.linked = linkedIn(p)
+	}
 	e.postpone = func(p *plan, c Collection) error {
 		found(e, p, c)
 		return nil

@@ -64,7 +64,7 @@ func (f writerFunc) Write(data []byte) (int, error) {
 }
 
 // Capture returns an image of a state, which must not change during the call. It only freezes the
-// collections, and encodes the rest. found, if not nil, gets each collection before that.
+// collections that are not linked, and encodes the rest. found, if not nil, gets each before that.
 func Capture(state any, found func(Collection)) (*Image, error) {
 	p, v, err := rootOf(state)
 	if err != nil {
@@ -85,7 +85,7 @@ func capture(p *plan, v reflect.Value, labels *labels, found func(Collection)) (
 	m := &Image{plan: p, hasLabels: len(labels.shared) > 0}
 	e := newEncoder(modeState, p.t.String())
 	defer e.release()
-	e.labels = labels
+	e.labels, e.linked = labels, linkedIn(p)
 	e.sink = writerFunc(func(data []byte) error {
 		m.pieces = append(m.pieces, piece{data: bytes.Clone(data)})
 		return nil

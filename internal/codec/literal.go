@@ -18,10 +18,6 @@ const (
 	signWhole = 0
 )
 
-// mark follows a value that looks like zero, but is not Go's zero value: a pointer to 0, or a set.
-// It is white space, so only a program that does not know the field takes notice.
-const mark = '\t'
-
 // escapes has the replacement of each ASCII character in a string, or "".
 var escapes = func() (table [utf8.RuneSelf]string) {
 	const hex = "0123456789abcdef"

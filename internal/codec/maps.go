@@ -51,17 +51,23 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 	return nil
 }
 
-// collection encodes a collection, which is nil if it is empty.
-func (e *encoder) collection(p *plan, c Collection) error {
-	switch {
-	case c == nil:
-		e.empty()
-		return nil
-	case e.postpone != nil:
+// collection encodes a collection. A state distinguishes an empty one from the zero value, because
+// only the copies of the first are the same collection.
+func (e *encoder) collection(p *plan, s slot) error {
+	switch c := s.filled(); {
+	case c != nil && e.postpone != nil && !e.linked[p.t]:
 		e.nonZeros++
 		return e.postpone(p, c)
+	case c != nil:
+		return e.entries(p, c, e.isAtField())
+	case e.mode != modeState:
+		e.empty()
+	case s.address() == 0:
+		e.write("{ }")
+	default:
+		e.write("{}")
 	}
-	return e.entries(p, c, e.isAtField())
+	return nil
 }
 
 func (e *encoder) entries(p *plan, c Collection, isField bool) (err error) {
@@ -70,7 +76,7 @@ func (e *encoder) entries(p *plan, c Collection, isField bool) (err error) {
 	c.Entries(func(key, value reflect.Value) bool {
 		e.write(separator)
 		separator = ","
-		if e.labels != nil && len(e.steps) == 0 {
+		if e.labels != nil && e.labels.isPerEntry() && len(e.steps) == 0 {
 			e.labels.scan(func(e *encoder) error {
 				e.isInMap = true
 				return e.value(p.elem, value)
@@ -190,6 +196,9 @@ func (d *decoder) entries(p *plan, v reflect.Value) error {
 	if p.kind == reflect.Map && v.IsNil() {
 		v.Set(reflect.MakeMap(p.t))
 	}
+	if p.form == formCollection && !d.follows(' ') {
+		slotOf(v).created()
+	}
 	var key, value reflect.Value
 	for isFirst := true; ; isFirst = false {
 		if more, err := d.more('}', isFirst); !more {
@@ -207,14 +216,18 @@ func (d *decoder) entries(p *plan, v reflect.Value) error {
 // insert decodes an entry through key and value, and adds it to v.
 func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 	shared := d.shared
-	if p.form == formCollection { // it owns its values, even if a map has shared them
+	// A collection that can be frozen owns its values, even if a map has shared them.
+	isOwner := p.form == formCollection && !d.linked[p.t]
+	if isOwner {
 		d.shared = nil
 	}
 	if err := d.entry(p, key, value); err != nil {
 		return err
 	}
-	if p.form == formCollection {
+	if isOwner {
 		d.shared = shared
+	}
+	if p.form == formCollection {
 		slotOf(v).created().Insert(key, value)
 	} else {
 		v.SetMapIndex(key, value)

@@ -44,6 +44,8 @@ type plan struct {
 	hasContainers bool // it may have a map, or a slice of pointers
 	// message is the path of fields to the protobuf message that a struct embeds.
 	message []int
+	// ownZero returns the result of encodeOwnZero.
+	ownZero func() []byte
 }
 
 // methods records the methods of a pointer to a type.
@@ -83,6 +85,7 @@ func (made planner) plan(t reflect.Type) *plan {
 	}
 	p := &plan{t: t, kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
+	p.ownZero = sync.OnceValue(p.encodeOwnZero)
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isOpen = isOpen(t, map[reflect.Type]bool{})
 	p.isRecursive = isRecursive(t, map[reflect.Type]bool{})
@@ -163,6 +166,11 @@ func within(t reflect.Type) (types []reflect.Type) {
 		}
 	}
 	return types
+}
+
+// Contains reports whether a value of type outer may have one of type inner within it.
+func Contains(outer, inner reflect.Type) bool {
+	return reaches(outer, func(t reflect.Type) bool { return t == inner })
 }
 
 // reaches reports whether a type matches, or one at any depth within it.

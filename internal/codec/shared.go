@@ -10,8 +10,8 @@ import (
 // labels restores the sharing of pointers and maps: two fields that refer to one job still do after
 // a snapshot. Each place has the whole value after a label, so a decoder may skip any of them.
 //
-// A first pass finds what is shared. It covers the part of a state outside of the collections, or
-// one entry of a collection, which shares nothing with the rest.
+// A first pass finds what is shared. It covers the part of a state outside of the frozen
+// collections, or one entry of those, which shares nothing with the rest.
 type labels struct {
 	isFirstPass bool
 	seen        map[identity]struct{}
@@ -21,21 +21,33 @@ type labels struct {
 	last   int
 }
 
-// An identity is a pointer or a map. It is smaller than a reference: a state may have millions.
+// isPerEntry reports whether the labels are for the entries of a frozen collection.
+func (l *labels) isPerEntry() bool { return l.prefix != "" }
+
+// An identity is a pointer, a map or a collection. It is smaller than a reference: a state may have
+// millions.
 type identity struct {
 	t       reflect.Type
 	address uintptr
 }
 
-// canBeShared reports whether a value that a step leads to may have a label.
-func canBeShared(s step, p *plan) bool {
-	isPointer := p.kind == reflect.Pointer && p.elem.t.Size() > 0
-	return s.index >= 0 && (isPointer || p.kind == reflect.Map)
+// canBeShared reports whether a value may have a label.
+func (p *plan) canBeShared() bool {
+	return p.kind == reflect.Pointer && p.elem.t.Size() > 0 || p.kind == reflect.Map ||
+		p.form == formCollection
 }
 
-// label records a pointer or a map during the first pass. During the second, it writes the label.
-func (e *encoder) label(v reflect.Value) {
-	l, id := e.labels, identity{v.Type(), v.Pointer()}
+// label records a value during the first pass. During the second, it writes the label.
+func (e *encoder) label(p *plan, v reflect.Value) {
+	l, id := e.labels, identity{t: p.t}
+	if p.form == formCollection {
+		id.address = slotOf(v).address()
+	} else if p.canBeShared() {
+		id.address = v.Pointer()
+	}
+	if id.address == 0 {
+		return
+	}
 	if l.isFirstPass {
 		before := len(l.seen)
 		if l.seen[id] = struct{}{}; len(l.seen) == before {
@@ -70,9 +82,9 @@ func (l *labels) scan(encode func(*encoder) error) {
 	l.isFirstPass = false
 }
 
-// mayShare reports whether a value can have two pointers or maps of one type.
+// mayShare reports whether a value can have two parts of one type that can be shared.
 func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
-	if p.kind == reflect.Pointer || p.kind == reflect.Map {
+	if p.canBeShared() {
 		if isRepeated || seen[p] {
 			return true
 		}
@@ -101,7 +113,7 @@ func (d *decoder) labeled(p *plan, v reflect.Value) error {
 		_, err := d.skip()
 		return err
 	}
-	if err := d.value(p, v); err != nil || p.kind != reflect.Map && p.kind != reflect.Pointer {
+	if err := d.value(p, v); err != nil || !p.canBeShared() {
 		return err
 	}
 	if d.shared == nil {

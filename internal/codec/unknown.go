@@ -71,10 +71,8 @@ func (d *decoder) skipChild() (found content, err error) {
 	} else {
 		found, err = d.skip()
 	}
-	if d.pop(); d.follows(mark) {
-		found |= hasValue
-	}
-	return found, err
+	d.pop()
+	return d.marked(found), err
 }
 
 func (d *decoder) skipOnNewStack() (found content, err error) {
@@ -145,7 +143,7 @@ func (d *decoder) skipContainer(end byte) (found content, err error) {
 		if err != nil {
 			return 0, err
 		}
-		if found |= inner; isEmpty {
+		if found |= inner; isEmpty && inner != 0 {
 			found |= hasSet
 		}
 	}

@@ -16,7 +16,12 @@ func Warnings[T any](role string) (warnings []string) {
 			return
 		}
 		seen[p] = true
-		if risk := riskOf(p, role, p == root.asMessage()); risk != "" {
+		risk := riskOf(p, role, p == root.asMessage())
+		if role == "state" && linkedIn(root)[p.t] {
+			risk = "has pointers that other parts of the state may share, so writes wait while a " +
+				"snapshot encodes it: for a large Map, store values, and refer to them by their keys"
+		}
+		if risk != "" {
 			text := fmt.Sprintf("the %s type %v: %s %s", role, root.t, path, risk)
 			warnings = append(warnings, text)
 		}

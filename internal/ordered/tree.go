@@ -48,7 +48,7 @@ func (t *Tree[K, V]) Len() int {
 
 // Get returns the value of a key.
 func (t *Tree[K, V]) Get(key K) (value V, ok bool) {
-	if t == nil {
+	if t == nil || isNaN(key) {
 		return value, false
 	}
 	t.recordRead(span[K]{at(key), at(key)})
@@ -61,6 +61,9 @@ func (t *Tree[K, V]) Get(key K) (value V, ok bool) {
 
 // Set sets the value of a key.
 func (t *Tree[K, V]) Set(key K, value V) {
+	if isNaN(key) {
+		panic("raftactor: NaN as a key of a Map")
+	}
 	if t.changes == 0 {
 		t.hasReferences = codec.HasReferences[V]()
 	}
@@ -75,7 +78,7 @@ func (t *Tree[K, V]) Set(key K, value V) {
 
 // Delete removes a key.
 func (t *Tree[K, V]) Delete(key K) {
-	if t == nil {
+	if t == nil || isNaN(key) {
 		return
 	}
 	if _, ok := t.items.Delete(key); ok {
@@ -131,6 +134,9 @@ func (t *Tree[K, V]) lend(key K, value V) V {
 	t.Set(key, value)
 	return value
 }
+
+// isNaN reports whether a key has no order. Package btree would take it for any other key.
+func isNaN[K cmp.Ordered](key K) bool { return key != key }
 
 // isShared reports whether a view may read memory that the values refer to.
 func (t *Tree[K, V]) isShared() bool { return t.hasReferences && t.views.Load() > 0 }
@@ -201,15 +207,7 @@ func (t *Tree[K, V]) Copy() codec.Collection {
 		return t
 	}
 	t.recordRead(everything[K]())
-	if !t.hasReferences {
-		return t.shallowCopy()
-	}
-	c := new(Tree[K, V])
-	t.items.Scan(func(key K, found item[V]) bool {
-		c.Set(key, codec.Clone(found.value))
-		return true
-	})
-	return c
+	return t.shallowCopy()
 }
 
 // shallowCopy returns a tree that shares the nodes until one of the two writes to them.

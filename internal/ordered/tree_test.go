@@ -67,7 +67,10 @@ func TestViewsNeverChange(t *testing.T) {
 				frozen, release := tree.Freeze()
 				views = append(views, view{frozen, release, maps.Clone(model)})
 			},
-			"copy": func(*rapid.T) { views = append(views, view{tree.Copy(), func() {}, maps.Clone(model)}) },
+			"clone": func(*rapid.T) {
+				clone := codec.Clone(struct{ intSlot }{intSlot{Tree: tree}})
+				views = append(views, view{clone.Tree, func() {}, maps.Clone(model)})
+			},
 			"release": func(*rapid.T) {
 				if len(views) > 0 {
 					views[0].release()
@@ -110,3 +113,5 @@ func TestMethodsOfValuesAreNotCalled(t *testing.T) {
 		t.Errorf("got %d keys, want 1", frozen.Len())
 	}
 }
+
+type intSlot = codec.Slot[Tree[int, *int], *Tree[int, *int]]

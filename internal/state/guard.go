@@ -25,7 +25,9 @@ type Guard[S any] struct {
 
 // New returns a guard of the zero value.
 func New[S any]() *Guard[S] {
-	return &Guard[S]{shape: shapeOf(reflect.TypeFor[S]()), state: new(S)}
+	s := shapeOf(reflect.TypeFor[S]())
+	s.isFlat = s.isFlat && !codec.HasLinkedCollections(reflect.TypeFor[S]())
+	return &Guard[S]{shape: s, state: new(S)}
 }
 
 // Read calls see, which does not change the state, unless a write has failed.

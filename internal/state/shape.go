@@ -12,8 +12,8 @@ import (
 type shape struct {
 	// trees are the paths of fields that lead to the tree of a Map.
 	trees [][]int
-	// isFlat: the state refers to no memory except those trees. So a plain copy shows whether anything
-	// else has changed.
+	// isFlat: the state refers to no memory except those trees, which share none. So a plain copy
+	// shows whether anything else has changed.
 	isFlat bool
 }
 

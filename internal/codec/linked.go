@@ -1,0 +1,86 @@
+package codec
+
+import (
+	"reflect"
+	"sync"
+)
+
+// linked has the types of those collections in a state whose values may also be reached in another
+// way, such as jobs by their ID and in a heap. A copy on write would separate the two, so these
+// collections are not frozen. They are encoded as Go maps are, with labels across their entries.
+type linked map[reflect.Type]bool
+
+var linkedByState sync.Map // reflect.Type to linked
+
+// HasLinkedCollections reports whether a command can change a value in a collection of a state,
+// although it does not use that collection.
+func HasLinkedCollections(state reflect.Type) bool { return len(linkedIn(planOf(state))) > 0 }
+
+func linkedIn(state *plan) linked {
+	if found, ok := linkedByState.Load(state.t); ok {
+		return found.(linked)
+	}
+	c := census{places: map[reflect.Type]int{}, isRecord: map[reflect.Type]bool{}}
+	c.count(state)
+	c.findRecords(state, map[reflect.Type]bool{})
+	isShared := func(t reflect.Type) bool { return c.isRecord[t] && c.places[t] > 1 }
+	found := linked{}
+	for t := range c.places {
+		if isCollection(t) && reaches(t, isShared) {
+			found[t] = true
+		}
+	}
+	linkedByState.Store(state.t, found)
+	return found
+}
+
+// A census describes the types within a state.
+type census struct {
+	// places counts the paths that lead to a type, up to two.
+	places map[reflect.Type]int
+	// isRecord has the pointers that are the values of a collection, or stand outside of all. Those
+	// that only occur within values, such as optional addresses, count as parts of these values.
+	isRecord map[reflect.Type]bool
+}
+
+func (c census) count(p *plan) {
+	if c.places[p.t] == 2 {
+		return
+	}
+	if c.places[p.t]++; p.form == formCollection && isRecordPointer(p.elem) {
+		c.isRecord[p.elem.t] = true
+	}
+	for _, inner := range p.children() {
+		c.count(inner)
+	}
+}
+
+// findRecords finds those outside of the collections.
+func (c census) findRecords(p *plan, seen map[reflect.Type]bool) {
+	if seen[p.t] || p.form == formCollection {
+		return
+	}
+	if seen[p.t] = true; isRecordPointer(p) {
+		c.isRecord[p.t] = true
+	}
+	for _, inner := range p.children() {
+		c.findRecords(inner, seen)
+	}
+}
+
+// isRecordPointer reports whether a type points to a struct that is neither a time nor a number.
+func isRecordPointer(p *plan) bool {
+	return p.kind == reflect.Pointer && p.elem.kind == reflect.Struct && p.elem.t.Size() > 0 &&
+		p.elem.form != formTime && p.elem.t.PkgPath() != "math/big"
+}
+
+// children returns the plans of the elements or the fields of a value.
+func (p *plan) children() (all []*plan) {
+	if p.elem != nil {
+		return []*plan{p.elem}
+	}
+	for _, f := range p.parts {
+		all = append(all, f.plan)
+	}
+	return all
+}

@@ -1,0 +1,82 @@
+package codec
+
+import (
+	"bytes"
+	"reflect"
+)
+
+// A program accepts an unknown field only if it is zero. Two marks follow a field whose JSON would
+// mislead it. They are white space, so a program that knows the field takes no notice.
+const (
+	// mark follows a value that looks like zero, but is not: a pointer to 0, or a set.
+	mark = '\t'
+	// zeroMark follows a value that is zero, but does not look so: a time, or an array.
+	zeroMark = "\r\t"
+)
+
+// marks reports whether the encoder writes marks.
+func (e *encoder) marks() bool { return e.mode == modeCommand || e.mode == modeState }
+
+// markIfZero marks the last value if it looks like zero. nonZeros is the count before that value.
+func (e *encoder) markIfZero(nonZeros int) {
+	if e.nonZeros == nonZeros && e.marks() {
+		e.buf = append(e.buf, mark)
+		e.nonZeros++
+	}
+}
+
+// markZero marks the last value as zero. nonZeros is the count before that value.
+func (e *encoder) markZero(nonZeros int) {
+	e.write(zeroMark)
+	e.nonZeros = nonZeros
+}
+
+// hidesZero reports whether JSON does not show if a value is zero.
+func (p *plan) hidesZero() bool {
+	return p.isOwn && p.form != formMessage || p.kind == reflect.Array || p.form == formNumber
+}
+
+// markedValue encodes a field whose type hides zero.
+func (e *encoder) markedValue(p *plan, v reflect.Value) error {
+	start, flushes, nonZeros := len(e.buf), e.flushes, e.nonZeros
+	if err := e.value(p, v); err != nil {
+		return err
+	}
+	// A restored zero, such as a decimal 0, need not be Go's zero value.
+	if v.IsZero() || p.isOwn && e.flushes == flushes && bytes.Equal(e.buf[start:], p.ownZero()) {
+		e.markZero(nonZeros)
+	} else if e.mode == modeCommand {
+		e.markIfZero(nonZeros)
+	}
+	return nil
+}
+
+// encodeOwnZero returns the own encoding of the zero value, or nil if it has none.
+func (p *plan) encodeOwnZero() []byte {
+	data, err := appendOwn(nil, p, reflect.New(p.t).Elem(), false)
+	if err != nil {
+		return nil
+	}
+	return data
+}
+
+// empty writes an object that has no members and is Go's zero value. In a field, a space
+// distinguishes it from the {} of an older program, which may be a pointer, and from that in a set.
+func (e *encoder) empty() {
+	if e.marks() && e.isAtField() {
+		e.write("{ }")
+	} else {
+		e.write("{}")
+	}
+}
+
+// marked returns the content of a skipped value, as corrected by its mark.
+func (s *scanner) marked(found content) content {
+	switch {
+	case s.follows(mark):
+		return found | hasValue
+	case s.follows(zeroMark[0]) && s.has(1) && s.buf[s.next+1] == zeroMark[1]:
+		return 0
+	}
+	return found
+}
