@@ -2,12 +2,15 @@ package raftactor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/result"
 )
 
 // A Query is a function that reads a state of type S. It has an argument of type A, and an answer of
@@ -16,6 +19,8 @@ import (
 type Query[S, A, T any] struct {
 	name   string
 	answer func(*S, A) (T, error)
+	// loss is the reason why the default encoding does not restore A or T.
+	loss error
 }
 
 // A Queryable is a [*Value] with a state of type S.
@@ -27,11 +32,13 @@ type Queryable[S any] interface {
 // clients by its name. So keep it in a variable of a package that members and clients share.
 //
 // The rules of [Value.Read] apply to answer, except that it may return parts of the state. Its error
-// arrives as a [*CommandError]. A and T are encoded as commands and results are.
+// arrives as a [*CommandError]. A and T are encoded as commands and results are, and each call
+// fails for a type that [Open] would refuse.
 //
 // NewQuery panics if answer is nil, or if another function has the name for a state of type S.
 func NewQuery[S, A, T any](name string, answer func(*S, A) (T, error)) *Query[S, A, T] {
-	q := &Query[S, A, T]{name, answer}
+	q := &Query[S, A, T]{name, answer, errors.Join(
+		codec.Check[A]("argument"), codec.Check[T]("answer"))}
 	q.register()
 	return q
 }
@@ -104,7 +111,10 @@ type queryCall[S any] struct {
 type asker[S any] func(read func(see func(*S)) error) ([]byte, error)
 
 func (q *Query[S, A, T]) call(e encoding, argument A) (queryCall[S], error) {
-	encoded, err := e.marshal(&argument)
+	if e.own == nil && q.loss != nil {
+		return queryCall[S]{}, q.loss
+	}
+	encoded, err := e.marshalSent(&argument)
 	if err != nil {
 		return queryCall[S]{}, err
 	}
@@ -122,10 +132,23 @@ func (q *Query[S, A, T]) bind(e encoding, encoded []byte) (asker[S], error) {
 		defer recoverAs(&err, "the query")
 		err = read(func(s *S) {
 			answer, refusal := q.answer(s, argument)
-			whole = encodeResult(e, answer, refusal)
+			whole = encodeAnswer(e, answer, refusal)
 		})
 		return whole, err
 	}, nil
+}
+
+// encodeAnswer differs from encodeResult in naming the value that cannot be encoded. The text of a
+// command's result must be the same in all releases, because members compare it.
+func encodeAnswer[T any](e encoding, answer T, err error) []byte {
+	var encoded []byte
+	if err == nil {
+		encoded, err = e.marshal(&answer)
+	}
+	if err != nil {
+		return result.EncodeError(err)
+	}
+	return result.EncodeValue(encoded)
 }
 
 func (q *Query[S, A, T]) failure(err error) error {

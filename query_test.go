@@ -193,3 +193,18 @@ func TestMistakesWithQueries(t *testing.T) {
 	}()
 	raftactor.NewQuery("row", func(*table, int) (int, error) { return 0, nil })
 }
+
+func TestAQueryLosesNoPartOfItsArgumentOrAnswer(t *testing.T) {
+	t.Parallel()
+	type hidden struct{ key string }
+	v := openValue(t, raftactor.Options{}, func(*int, int) (int, error) { return 0, nil })
+	from := raftactor.NewQuery("from", func(_ *int, h hidden) (string, error) { return h.key, nil })
+	_, err := from.Get(t.Context(), v, hidden{"a"})
+	expectError(t, err, "hidden.key, which is not exported")
+	to := raftactor.NewQuery("to", func(_ *int, key string) (hidden, error) { return hidden{key}, nil })
+	_, err = to.Get(t.Context(), v, "a")
+	expectError(t, err, "hidden.key, which is not exported")
+	binary := raftactor.NewQuery("binary", func(*int, int) ([]string, error) { return []string{"\xff"}, nil })
+	_, err = binary.Get(t.Context(), v, 0)
+	expectError(t, err, "[0]: the string is not valid UTF-8")
+}

@@ -35,7 +35,7 @@ const (
 // Check applies commands in their order, and returns the first reason why members would lose data or
 // disagree:
 //
-//   - Open would refuse a type, or a member a command.
+//   - The default encoding does not restore a type, or a command cannot be encoded.
 //   - apply panics, or is not deterministic.
 //   - A snapshot fails, or a member that has restored it has another state or other results.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
@@ -45,7 +45,9 @@ const (
 // options, only Codec and Version apply. The time for each command grows with the state.
 func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), commands ...C) error {
 	if o.Codec == nil {
-		if err := errors.Join(codec.Check[S]("state"), codec.Check[R]("result")); err != nil {
+		err := errors.Join(
+			codec.Check[S]("state"), codec.Check[C]("command"), codec.Check[R]("result"))
+		if err != nil {
 			return fmt.Errorf("raftactortest: %w", err)
 		}
 	}

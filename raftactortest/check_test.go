@@ -72,6 +72,9 @@ func TestCheckNamesEachKindOfFault(t *testing.T) {
 		"a refusal": {raftactortest.Check(none, func(*int, int) (int, error) { return 0, errors.New("no") }, 1), ""},
 		"a lease":   {raftactortest.Check(none, applyLease, renew{}), ""},
 		"a type":    {raftactortest.Check(none, count, 1), "count"},
+		"a command's type": {
+			raftactortest.Check(none, func(_ *int, h hidden) (int, error) { return h.count, nil }), "count",
+		},
 		"a panic": {
 			raftactortest.Check(none, func(_ *int, n int) (int, error) { return 1 / n, nil }, 1, 0),
 			"command 2, 0: panic",
