@@ -54,6 +54,12 @@ func TestWarnings(t *testing.T) {
 		At      time.Time
 		Address netip.Addr
 		Users   table[string, *big.Int]
+		Total   *big.Int
+		Orders  table[int, *struct{ Billing, Shipping *put }]
+	}
+	type indexed struct {
+		ByID table[int, *put]
+		Heap []*put
 	}
 	type handler struct {
 		wrapperspb.StringValue
@@ -62,6 +68,7 @@ func TestWarnings(t *testing.T) {
 	for want, got := range map[string][]string{
 		"[].Password can marshal but not": Warnings[map[int]struct{ Password secret }]("result"),
 		"loses its field Handle":          Warnings[*handler]("state"),
+		"ByID has pointers that other":    Warnings[indexed]("state"),
 		"writes wait":                     Warnings[migrating]("state"),
 	} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {

@@ -77,12 +77,22 @@ func TestOlderProgramRejectsZerosWithAMeaning(t *testing.T) {
 		Limits   limits
 		Inner    struct{ Flag *bool }
 		Table    table[string, int]
+		Until    time.Time
+		Since    *time.Time
+		Hidden   struct {
+			Number json.Number
+			Pair   [2]int
+			Order  order
+			Limits limits
+			Quoted int `json:",string"`
+		}
 	}
 	var older struct{ Add int }
 	for name, c := range map[string]newer{
 		"zero": {Add: 1}, "a kind": {Purge: &struct{}{}}, "a pointer": {Expected: new(0)},
 		"a map": {Counts: map[string]int{"a": 0}}, "a list": {Tags: []string{}},
-		"within":  {Inner: struct{ Flag *bool }{new(false)}},
+		"within": {Inner: struct{ Flag *bool }{new(false)}},
+		"a time": {Until: time.Unix(0, 0).UTC()}, "a pointer to a time": {Since: new(time.Time)},
 		"a table": {Table: tableOf(map[string]int{"a": 0})},
 	} {
 		data, err := MarshalCommand(&c)
@@ -99,7 +109,8 @@ func TestOlderProgramRejectsZerosWithAMeaning(t *testing.T) {
 		must(t, UnmarshalLenient(data, &older))
 		must(t, Decode(bytes.NewReader(snapshot(t, &c)), &older, true))
 		var again newer
-		if must(t, UnmarshalProposed(data, &again)); !json.Valid(data) || Diff(&c, &again) != "" {
+		if must(t, UnmarshalProposed(data, &again)); !json.Valid(data) || !isSame(&c, &again, true) ||
+			(c.Tags == nil) != (again.Tags == nil) {
 			t.Errorf("%s: got %+v from %q", name, again, data)
 		}
 	}

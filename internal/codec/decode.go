@@ -3,6 +3,7 @@ package codec
 import (
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -102,13 +103,21 @@ func (d *decoder) child(s step, p *plan, v reflect.Value) error {
 
 // element decodes a value that may have a label.
 func (d *decoder) element(p *plan, v reflect.Value) error {
-	if d.acceptSign(signLabel) {
-		return d.labeled(p, v)
+	if err := d.value(p, v); err != nil || !d.rules.isState {
+		return err
 	}
-	return d.value(p, v)
+	return d.share(p, v)
 }
 
+// value decodes a value that may have a note.
 func (d *decoder) value(p *plan, v reflect.Value) error {
+	if err := d.bareValue(p, v); err != nil || !d.rules.isState || !d.follows('\n') {
+		return err
+	}
+	return d.correct(p, v)
+}
+
+func (d *decoder) bareValue(p *plan, v reflect.Value) error {
 	switch next := d.peek(); {
 	case p.kind == reflect.Pointer:
 		return d.pointer(p, v)
@@ -348,11 +357,14 @@ func (d *decoder) field(f *field, outer reflect.Value) error {
 	if err := d.push(s); err != nil {
 		return err
 	}
-	if err := d.quoted(f.plan, v); err != nil {
-		return err
+	err := d.quoted(f.plan, v)
+	if err == nil && d.rules.isState {
+		err = errors.Join(d.correct(planOf(pointedAt(f.plan.t)), reflect.Indirect(v)), d.share(f.plan, v))
 	}
-	d.pop()
-	return nil
+	if err == nil {
+		d.pop()
+	}
+	return err
 }
 
 // quoted decodes the string of a field with the option string.

@@ -1,7 +1,6 @@
 package codec
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -9,6 +8,7 @@ import (
 	"math"
 	"reflect"
 	"strconv"
+	"strings"
 	"sync"
 	"unicode/utf8"
 )
@@ -90,9 +90,6 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	if err == nil && p.isRecursive {
 		err = e.checkCycle(v)
 	}
-	if e.labels != nil && s.index >= 0 {
-		e.label(p, v)
-	}
 	switch {
 	case err != nil:
 	case e.isStackFull():
@@ -101,6 +98,9 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 		err = e.markedValue(p, v)
 	default:
 		err = e.value(p, v)
+	}
+	if err == nil && e.labels != nil && s.index >= 0 {
+		e.label(p, v)
 	}
 	if err == nil && e.sink != nil && len(e.buf) >= e.flushBytes {
 		err = e.flush()
@@ -192,8 +192,10 @@ func (e *encoder) float(f float64, bits int) error {
 // number encodes a json.Number.
 func (e *encoder) number(s string) error {
 	switch {
-	case isNumber(s) || s == "" && e.mode != modeState:
-		e.write(cmp.Or(s, "0"))
+	case isNumber(s) || s == "":
+		if e.write(cmp.Or(s, "0")); s == "" && e.mode == modeState {
+			e.note(noteExact, string(signScalar)+`""`)
+		}
 	case e.isExtended():
 		e.buf = appendBytes(append(e.buf, signScalar), []byte(s))
 	default:
@@ -315,8 +317,9 @@ func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
 	if err != nil || e.callsMarshaler(p) {
 		return err
 	}
-	if text := e.buf[start:]; !bytes.ContainsAny(text[:1], "n!#&@") {
-		e.buf = appendString(e.buf[:start], string(bytes.TrimRight(text, zeroMark+string(mark))))
+	if whole := string(e.buf[start:]); !strings.ContainsAny(whole[:1], "n!#&") {
+		text := strings.TrimRight(whole, " \t\r\n")
+		e.buf = append(appendString(e.buf[:start], text), whole[len(text):]...)
 		if e.nonZeros = nonZeros + 1; e.marks() && v.IsZero() {
 			e.markZero(nonZeros)
 		}

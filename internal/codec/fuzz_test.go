@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"math/big"
+	"strings"
 	"testing"
 	"testing/iotest"
 
@@ -60,7 +61,7 @@ func FuzzDecodeState(f *testing.F) {
 	for _, seed := range []string{
 		`{"Table":{!#"/w==":&null,"a":#"NaN"},"Phases":{!!0:!"a"},"Float":"0.5"}`,
 		`{"Times":[!{"Time":!{"Seconds":1,"Zone":"A","Offset":1}},"2026-01-01T00:00:00+01:00"]}`,
-		`{"Mixture":{"L":[@1:{"S":"a"},@1:{"S":"a"}],"M":@2:{}}}`,
+		strings.ReplaceAll(`{"Mixture":{"L":[{"S":"a"}@,{"S":"a"}@],"M":{}@}}`, "@", "\n\r\n  \t\t   \t\n"),
 		`{"Message":"CgFh","Struct":!{"Message":"","Blanks":[".Fields"]},"Mixture":{"R":!null}}`,
 	} {
 		f.Add([]byte(seed))

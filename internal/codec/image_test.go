@@ -10,6 +10,7 @@ import (
 	"math/big"
 	"net/netip"
 	"reflect"
+	"regexp"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -59,6 +60,45 @@ func snapshot(t failer, state any) []byte {
 	return b.Bytes()
 }
 
+// readable writes the notes in a snapshot as <text>, and leaves out the marks of fields.
+func readable(data []byte) string {
+	data = regexp.MustCompile("\n\r[\r\n][ \t]+\n").ReplaceAllFunc(data, func(n []byte) []byte {
+		text, _ := newDecoder(n, "", stateRules).note(note(n[:len(noteExact)]))
+		return []byte("<" + string(text) + ">")
+	})
+	return strings.NewReplacer("\t", "", "\r", "").Replace(string(data))
+}
+
+// A member of 22dacac has run with these states, so it must read them during an upgrade.
+func TestOlderMembersReadWhatTheyDidNotFailOn(t *testing.T) {
+	type state struct {
+		Number        json.Number
+		Quoted        json.Number `json:",string"`
+		Counts        [2]*int
+		First, Second *string `json:",string"`
+		Zoned, Named  *time.Time
+		Order         order
+	}
+	count, name, noon := new(0), new("ann"), time.Date(2027, 3, 27, 12, 0, 0, 0, time.UTC)
+	s := &state{
+		Counts: [2]*int{count, count}, First: name, Second: name, Order: order{2, 3, nil},
+		Zoned: new(noon.In(berlin(t))), Named: new(noon.In(time.FixedZone("CET", 3600))),
+	}
+	var old state
+	if must(t, json.Unmarshal(snapshot(t, s), &old)); *old.Second != "ann" || !old.Zoned.Equal(noon) {
+		t.Errorf("encoding/json reads %+v", old)
+	}
+	got := restored(t, s).(*state)
+	if !reflect.DeepEqual(got, s) || got.First != got.Second || got.Counts[0] != got.Counts[1] {
+		t.Errorf("got %+v, want %+v", got, s)
+	}
+	const one = "1\n\r\r" + "  \t   \t\t" + "  \t   \t " + "  \t   \t " + "\n"
+	if number := json.Number("2"); Decode(strings.NewReader(one), &number, false) != nil || number != "" {
+		t.Errorf("got %q from stored data", number)
+	}
+	wantError(t, Decode(strings.NewReader(one[:9]), new(json.Number), false), "incomplete note")
+}
+
 func hashOf(t failer, state any) uint64 {
 	t.Helper()
 	sum, err := Hash(state, nil)()
@@ -104,7 +144,7 @@ func TestStatesSurvive(t *testing.T) {
 		`["a",!"B"]`:                  &[]folded{"a", "B"},
 		`{!#"/w==":#"aWT+"}`:          &map[string]string{"\xff": "id\xfe"},
 		`[#"+Inf",#"-Inf"]`:           &[]float32{float32(math.Inf(1)), float32(math.Inf(-1))},
-		`[#"",1e3]`:                   &[]json.Number{"", "1e3"},
+		`[0<#"">,1e3]`:                &[]json.Number{"", "1e3"},
 		`{"List":[],"Float":-0}`:      &omitting{List: []int{}, Float: math.Copysign(0, -1)},
 		`{"raw":{"a": "<"}}`:          &omitting{Raw: []byte(`{"a": "<"}`)},
 		`[!null,!"",!"ew==",!"IDE="]`: &[]json.RawMessage{nil, {}, []byte("{"), []byte(" 1")},
@@ -116,28 +156,29 @@ func TestStatesSurvive(t *testing.T) {
 		`[1267650600228229401496703205376]`: &[]*big.Int{
 			new(big.Int).Lsh(big.NewInt(1), 100),
 		},
-		`!"AQoAAAA1/////czMzMzMzNAA"`: big.NewFloat(0.1),
+		`"0.1"<!"AQoAAAA1/////czMzMzMzNAA">`: big.NewFloat(0.1),
 
 		`{"2027-03-27T12:00:00.000000005Z":true}`: &map[time.Time]bool{noon: true},
 		`"2027-03-27T13:00:00.000000005+01:00"`:   new(noon.In(fixedZone("", 3600))),
 
-		`!{"Seconds":1806148800,"Nanoseconds":5,"Zone":"Europe/Berlin"}`: new(noon.In(berlin(t))),
+		`"2027-03-27T13:00:00.000000005+01:00"<Europe/Berlin>`: new(noon.In(berlin(t))),
 		`!{"Seconds":1806148800,"Nanoseconds":5,"Zone":"CET","Offset":3601}`: new(
 			noon.In(time.FixedZone("CET", 3601))),
-		`!{"Time":!{"Seconds":1806148800,"Nanoseconds":5,"Zone":"Europe/Berlin"}}`: &date{
+		`!{"Time":"2027-03-27T13:00:00.000000005+01:00"<Europe/Berlin>}`: &date{
 			noon.In(berlin(t)),
 		},
-		`{"Count":3,"Notes":[],"Price":2,"Total":6}`: &order{2, 3, []string{}},
-		`!{"Price":2,"Count":3,"Notes":null}`:        &order{2, 3, nil},
+		`{"Count":3,"Notes":[],"Price":2,"Total":6}`:                                      &order{2, 3, []string{}},
+		`{"Count":3,"Notes":[],"Price":2,"Total":6}<!{"Price":2,"Count":3,"Notes":null}>`: &order{2, 3, nil},
 	} {
-		if got := snapshot(t, state); string(got) != want {
+		if got := readable(snapshot(t, state)); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 		if again := restored(t, state); !reflect.DeepEqual(again, state) {
 			t.Errorf("%s: got %+v, want %+v", want, again, state)
 		}
-		if strings.ContainsAny(want, "!#&") && json.Valid([]byte(want)) {
-			t.Errorf("%s: an older member would not reject this", want)
+		isExtended := strings.ContainsAny(regexp.MustCompile("<[^<]*>").ReplaceAllString(want, ""), "!#&")
+		if json.Valid(snapshot(t, state)) == isExtended {
+			t.Errorf("%s: an older member must reject extended forms, and no others", want)
 		}
 	}
 }
@@ -239,9 +280,9 @@ func TestSharedPointersAndMapsStayShared(t *testing.T) {
 	}
 	s := state{Head: listOf(2), A: map[int]int{}}
 	s.Tail, s.ByName, s.B = s.Head.Next, map[string]*link{"a": s.Head, "b": {}}, s.A
-	const want = `{"Head":@1:{"Next":@2:{"Next":null}},"Tail":@2:{"Next":null},` +
-		`"ByName":{"a":@1:{"Next":@2:{"Next":null}},"b":{"Next":null}},"A":@3:{},"B":@3:{}}`
-	if got := strings.ReplaceAll(string(snapshot(t, &s)), "\t", ""); got != want {
+	const want = `{"Head":{"Next":{"Next":null}<1>}<2>,"Tail":{"Next":null}<1>,` +
+		`"ByName":{"a":{"Next":{"Next":null}<1>}<2>,"b":{"Next":null}},"A":{}<3>,"B":{}<3>}`
+	if got := readable(snapshot(t, &s)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	got := restored(t, &s).(*state)
@@ -249,7 +290,7 @@ func TestSharedPointersAndMapsStayShared(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	var client struct{ Tail link }
-	must(t, Decode(strings.NewReader(want), &client, true))
+	must(t, Decode(bytes.NewReader(snapshot(t, &s)), &client, true))
 }
 
 func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
@@ -274,6 +315,19 @@ func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
 	must(t, Decode(bytes.NewReader(snapshot(t, &map[int]queue{1: got, 2: got})), &owner, false))
 	if all := owner.Tree.all; all[0].value.Head == all[1].value.Head {
 		t.Error("two entries share a pointer")
+	}
+}
+
+func TestLinkedTablesShareAcrossEntries(t *testing.T) {
+	list := listOf(2)
+	s := tableOf(map[int]*link{1: list, 2: list.Next})
+	m, err := Capture(&s, func(Collection) { t.Error("the table was frozen") })
+	must(t, err)
+	m.Release()
+	for _, got := range []table[int, *link]{*restored(t, &s).(*table[int, *link]), Clone(s)} {
+		if all := got.Tree.all; all[0].value.Next != all[1].value || all[0].value == list {
+			t.Errorf("got %v", all)
+		}
 	}
 }
 

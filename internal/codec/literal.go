@@ -13,7 +13,6 @@ const (
 	signStructure = '!' // the structure of a value, in place of its own encoding
 	signScalar    = '#' // a string that is not UTF-8, or a number that is not finite
 	signPointer   = '&' // a pointer to a value that is encoded as null
-	signLabel     = '@' // a pointer or a map that occurs more than once
 	// signWhole precedes JSON in place of a protobuf message. No message has a field 0.
 	signWhole = 0
 )

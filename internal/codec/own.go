@@ -34,6 +34,9 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 	}
 	if err == nil && e.readsBack(p) {
 		err = checkOwn(p, v, e.buf[start:], e.mode == modeCommand)
+		if err != nil && p.isOpen && e.mode == modeState && checkOwn(p, v, e.buf[start:], true) == nil {
+			return e.rescueInNote(p, v, start)
+		}
 	}
 	if err != nil && p.isOpen && e.isExtended() {
 		e.buf = e.buf[:start]

@@ -204,11 +204,17 @@ func TestRandomValuesMatchEncodingJSON(t *testing.T) {
 		}
 		if state := snapshot(t, value); json.Valid(state) { // an older member restores it
 			old := zeroLike(value)
-			if must(t, json.Unmarshal(state, old)); Diff(old, value) != "" && isClassicJSON {
+			must(t, json.Unmarshal(state, old))
+			if !isSame(old, value, hasNote(state)) && isClassicJSON {
 				t.Fatalf("encoding/json reads %s as %#v", state, old)
 			}
 		}
 	})
+}
+
+func isSame(a, b any, isLoose bool) bool {
+	x, y := reflect.ValueOf(a).Elem(), reflect.ValueOf(b).Elem()
+	return checkSame(planOf(x.Type()), x, y, isLoose) == nil
 }
 
 // isClassicJSON reports whether encoding/json is the implementation that older members have.

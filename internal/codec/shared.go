@@ -8,7 +8,7 @@ import (
 )
 
 // labels restores the sharing of pointers and maps: two fields that refer to one job still do after
-// a snapshot. Each place has the whole value after a label, so a decoder may skip any of them.
+// a snapshot. Each place has the whole value before a label, so a decoder may skip any of them.
 //
 // A first pass finds what is shared. It covers the part of a state outside of the frozen
 // collections, or one entry of those, which shares nothing with the rest.
@@ -63,8 +63,7 @@ func (e *encoder) label(p *plan, v reflect.Value) {
 		l.last++
 		label, l.shared[id] = l.last, l.last
 	}
-	e.buf = append(append(e.buf, signLabel), l.prefix...)
-	e.buf = append(strconv.AppendInt(e.buf, int64(label), 10), ':')
+	e.note(noteLabel, l.prefix+strconv.Itoa(label))
 }
 
 func newLabels(prefix string) *labels {
@@ -101,33 +100,26 @@ func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
 	})
 }
 
-// labeled decodes a value after the sign of a label. It reuses the first value with that label,
-// unless the program has changed the type of one of the two.
-func (d *decoder) labeled(p *plan, v reflect.Value) error {
-	label, err := d.label()
-	if err != nil {
+// share reads the label after a value, if it has one. It replaces the value by the first with that
+// label, unless the program has changed the type of one of the two.
+func (d *decoder) share(p *plan, v reflect.Value) error {
+	if !p.canBeShared() {
+		return nil
+	}
+	for d.follows(mark) || d.follows(zeroMark[0]) {
+		d.next++
+	}
+	label, err := d.note(noteLabel)
+	if label == nil {
 		return err
 	}
-	if first, ok := d.shared[label]; ok && first.Type() == p.t {
+	if first, ok := d.shared[string(label)]; ok && first.Type() == p.t {
 		v.Set(first)
-		_, err := d.skip()
-		return err
-	}
-	if err := d.value(p, v); err != nil || !p.canBeShared() {
-		return err
+		return nil
 	}
 	if d.shared == nil {
 		d.shared = map[string]reflect.Value{}
 	}
-	d.shared[label] = addressable(v)
+	d.shared[string(label)] = addressable(v)
 	return nil
-}
-
-func (d *decoder) label() (string, error) {
-	number, err := d.number()
-	if err != nil {
-		return "", err
-	}
-	label := string(number)
-	return label, d.expect(':')
 }

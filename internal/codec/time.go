@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -16,6 +17,9 @@ const localLayout = "2006-01-02T15:04:05.000000000" + "0" + "Z07:00"
 
 // fractionEnd is the position after those digits.
 const fractionEnd = len(localLayout) - len("Z07:00")
+
+// fixedPrefix precedes the name of a fixed zone in a note.
+const fixedPrefix = "="
 
 var errZone = errors.New("RFC 3339 does not have this zone")
 
@@ -44,6 +48,9 @@ func (e *encoder) time(v reflect.Value) error {
 	if e.mode != modeState {
 		return err
 	}
+	if _, offset := t.Zone(); errors.Is(err, errZone) && offset%60 == 0 && (isFixed(t) || !isUnnamed(t)) {
+		return e.zonedTime(t)
+	}
 	x := extendedTime{Seconds: t.Unix(), Nanoseconds: t.Nanosecond(), Zone: t.Location().String()}
 	if _, offset := t.Zone(); t.Location() == time.Local {
 		x.Zone = "Local"
@@ -51,6 +58,32 @@ func (e *encoder) time(v reflect.Value) error {
 		x.Offset = &offset
 	}
 	return e.extended(&x)
+}
+
+// zonedTime writes a time with a note: the name of its zone in the database, or of a fixed one.
+func (e *encoder) zonedTime(t time.Time) (err error) {
+	e.buf, err = t.AppendText(append(e.buf, '"'))
+	if e.write(`"`); isFixed(t) {
+		e.note(noteExact, fixedPrefix+t.Location().String())
+	} else {
+		e.note(noteExact, t.Location().String())
+	}
+	return err
+}
+
+// setZone applies the note of zonedTime.
+func setZone(v reflect.Value, text string) error {
+	t := pointerTo[time.Time](v)
+	if name, isFixed := strings.CutPrefix(text, fixedPrefix); isFixed {
+		_, offset := t.Zone()
+		*t = t.In(fixedZone(name, offset))
+		return nil
+	}
+	zone, err := loadZone(text)
+	if err == nil {
+		*t = t.In(zone)
+	}
+	return err
 }
 
 // extended writes the struct that is the extended form of the present value.

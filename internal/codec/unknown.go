@@ -71,8 +71,10 @@ func (d *decoder) skipChild() (found content, err error) {
 	} else {
 		found, err = d.skip()
 	}
-	d.pop()
-	return d.marked(found), err
+	if d.pop(); err != nil {
+		return 0, err
+	}
+	return d.marked(found)
 }
 
 func (d *decoder) skipOnNewStack() (found content, err error) {
@@ -84,11 +86,6 @@ func (d *decoder) skipOnNewStack() (found content, err error) {
 }
 
 func (d *decoder) skip() (found content, err error) {
-	if d.acceptSign(signLabel) {
-		if _, err := d.label(); err != nil {
-			return 0, err
-		}
-	}
 	for d.acceptSign(signStructure) || d.acceptSign(signScalar) || d.acceptSign(signPointer) {
 		found = hasValue
 	}

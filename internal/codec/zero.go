@@ -71,12 +71,13 @@ func (e *encoder) empty() {
 }
 
 // marked returns the content of a skipped value, as corrected by its mark.
-func (s *scanner) marked(found content) content {
+func (d *decoder) marked(found content) (content, error) {
+	_, err := d.note(noteExact)
 	switch {
-	case s.follows(mark):
-		return found | hasValue
-	case s.follows(zeroMark[0]) && s.has(1) && s.buf[s.next+1] == zeroMark[1]:
-		return 0
+	case d.follows(mark):
+		found |= hasValue
+	case d.follows(zeroMark[0]) && d.has(1) && d.buf[d.next+1] == zeroMark[1]:
+		found = 0
 	}
-	return found
+	return found, err
 }

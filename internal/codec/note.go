@@ -1,0 +1,86 @@
+package codec
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+)
+
+// A note follows a value of a state, and has what its JSON leaves out. It is written in white space.
+// So a member of 22dacac restores the state as it would from its own snapshot, and does not stop.
+//
+// A note is its opener, a space (0) or a tab (1) for each bit of its text, and a line feed.
+type note string
+
+const (
+	// noteLabel names a pointer, a map or a collection that occurs more than once.
+	noteLabel note = "\n\r\n"
+	// noteExact has the zone of a time, or the extended form of another value.
+	noteExact note = "\n\r\r"
+)
+
+// exactBytesMax limits the extended form in a note, which has eight times its size.
+const exactBytesMax = 64
+
+func (e *encoder) note(opener note, text string) {
+	e.write(string(opener))
+	for i := range 8 * len(text) {
+		e.buf = append(e.buf, " \t"[text[i/8]>>(7-i%8)&1])
+	}
+	e.write("\n")
+}
+
+// note consumes a note if it is next, and returns its text. Otherwise it returns nil.
+func (d *decoder) note(opener note) (text []byte, err error) {
+	if !d.follows('\n') || !d.rules.isState || !d.has(len(opener)-1) ||
+		!bytes.HasPrefix(d.buf[d.next:], []byte(opener)) {
+		return nil, nil
+	}
+	d.next += len(opener)
+	bits := 0
+	for ; d.follows(' ') || d.follows('\t'); bits, d.next = bits+1, d.next+1 {
+		if bits%8 == 0 {
+			text = append(text, 0)
+		}
+		if d.follows('\t') {
+			text[bits/8] |= 0x80 >> (bits % 8)
+		}
+	}
+	if bits == 0 || bits%8 != 0 || !d.follows('\n') {
+		return nil, errors.New("incomplete note after a value")
+	}
+	d.next++
+	return text, nil
+}
+
+// rescueInNote is rescue for a value that its own encoding, from start on, restores except for
+// details. If the extended form is short, it follows that encoding as a note.
+func (e *encoder) rescueInNote(p *plan, v reflect.Value, start int) error {
+	own, flushes := bytes.Clone(e.buf[start:]), e.flushes
+	e.buf = e.buf[:start]
+	if err := e.rescue(p, v); err != nil || e.flushes != flushes {
+		return err
+	}
+	if exact := string(e.buf[start:]); len(exact) <= exactBytesMax && !hasNote(e.buf[start:]) {
+		e.buf, e.hasOwnBytes = append(e.buf[:start], own...), true
+		e.note(noteExact, exact)
+	}
+	return nil
+}
+
+func hasNote(data []byte) bool { return bytes.Contains(data, []byte("\n\r")) }
+
+// correct applies the note after a value, if it has one.
+func (d *decoder) correct(p *plan, v reflect.Value) error {
+	text, err := d.note(noteExact)
+	switch {
+	case text == nil || !v.IsValid():
+		return err
+	case p.form == formTime:
+		return setZone(v, string(text))
+	case !p.isOwn && p.form != formNumber, text[0] != signStructure && text[0] != signScalar:
+		return nil // the program has changed the type
+	}
+	v.SetZero()
+	return decodeJSON(text, p, v, d.rules)
+}
