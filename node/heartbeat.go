@@ -20,15 +20,17 @@ func (n *Node) broadcastHeartbeat() {
 }
 
 // nextPause returns the pause after the next heartbeat. The leader only pauses if all members have
-// everything, and have replied.
+// everything, and have replied. It does not wait for a voter that is down: that asks for votes when
+// it returns, which ends the pause.
 func (n *Node) nextPause() int {
 	l := n.leaderState
 	isIdle := n.cfg.IdleHeartbeatTicks > n.cfg.HeartbeatTicks && n.commit == n.last() &&
 		!n.isBeingFounded() && n.transfer.target == None &&
 		n.clock-l.activeAt >= uint64(2*n.cfg.ElectionTicks)
 	for _, p := range l.peers {
-		isIdle = isIdle && p.removedAt == 0 && p.match == n.last() && p.commitAcked == n.commit &&
-			n.isActive(p)
+		p.isDown = !n.isActive(p)
+		hasAll := !p.isDown && p.match == n.last() && p.commitAcked == n.commit
+		isIdle = isIdle && p.removedAt == 0 && (hasAll || p.isDown && n.members.voters.contains(p.id))
 	}
 	if !isIdle {
 		return 0
@@ -44,6 +46,15 @@ func (n *Node) endPause() {
 	}
 	n.setPause(0)
 	l.sinceHeartbeat = n.cfg.HeartbeatTicks // the next tick sends one
+}
+
+// isPeerDown reports whether this member leads, and knows that a peer is down.
+func (n *Node) isPeerDown(id ID) bool {
+	if n.role != Leader {
+		return false
+	}
+	p := n.leaderState.progress(id)
+	return p != nil && p.isDown
 }
 
 // setPause sets the pause after the next heartbeat. After a long one, the members have an election
@@ -63,6 +74,7 @@ func (n *Node) setPause(pause int) {
 func (n *Node) onPeerSilent(e *PeerSilent) {
 	missed := min(e.Ticks, n.cfg.ElectionTicks-n.cfg.HeartbeatTicks)
 	switch {
+	case n.isPeerDown(e.Peer):
 	case n.role == Leader:
 		n.endPause()
 	case n.leader != None && e.Peer == n.leader && n.election.elapsed < missed:

@@ -41,6 +41,35 @@ func TestALeaderWaitsForRepliesAfterAPause(t *testing.T) {
 	}
 }
 
+// leaderWithoutThree returns an idle leader whose member 3 has been down for long.
+func leaderWithoutThree(t *testing.T) *subject {
+	s := pausedLeader(t)
+	s.does(&Unreachable{Peer: 3})
+	for range 150 {
+		s.ticks(1)
+		s.gets(s.pulseOfAll(2))
+	}
+	return s
+}
+
+func TestALeaderPausesWhileAVoterIsDown(t *testing.T) {
+	s := leaderWithoutThree(t)
+	for _, e := range []Event{&Unreachable{Peer: 3}, &PeerSilent{Peer: 3, Ticks: 6}, &PeerStopped{Peer: 3}} {
+		s.does(e)
+		equal(t, "pause", s.leaderState.pause, 100)
+	}
+	equal(t, "reports the silence", s.Status().Peers[1].TicksSinceContact, s.clock-s.leaderState.progress(3).lastContact)
+	s.gets(&PreVote{Header: s.from(3, s.Term()+1)})
+	equal(t, "pause after its return", s.leaderState.pause, 0)
+}
+
+func TestAVoterThatIsDownIsNoPartOfAPausedLeadersQuorum(t *testing.T) {
+	s := leaderWithoutThree(t)
+	s.does(&PeerSilent{Peer: 2, Ticks: 6})
+	s.ticks(11)
+	equal(t, "role", s.role, Follower)
+}
+
 func TestALateMessageKeepsTheLongTimeout(t *testing.T) {
 	s := start(t, given{id: 2, cfg: Config{ElectionTicks: 10, HeartbeatTicks: 2, IdleHeartbeatTicks: 100}}).follows(1, 2)
 	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 5, Pause: 100})

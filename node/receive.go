@@ -4,6 +4,9 @@ import "fmt"
 
 // receive validates a message and handles it.
 func (n *Node) receive(m Message) {
+	if n.isPeerDown(m.Head().From) {
+		n.endPause() // it has returned
+	}
 	if !n.checkMessage(m) {
 		return
 	}
@@ -146,7 +149,7 @@ func (n *Node) follower(m Message, match, commit Index, round uint64) *progress 
 	if !n.isActive(p) {
 		p.losses = losses{} // the peer was down
 	}
-	p.lastContact, p.recentlyActive = n.clock, true
+	p.lastContact, p.recentlyActive, p.isDown = n.clock, true, false
 	p.commitAcked = max(p.commitAcked, commit)
 	return p
 }

@@ -178,6 +178,7 @@ func (n *Node) matchesLog(e *EntriesRead) bool {
 // life, the leader sends a probe.
 func (n *Node) unreachable(id ID) {
 	switch {
+	case n.isPeerDown(id):
 	case n.role == Leader:
 		n.endPause()
 	case id == n.leader: // its heartbeats may be lost

@@ -82,8 +82,11 @@ func (n *Node) Status() Status {
 	}
 	s.UncommittedBytes = n.leaderState.proposed.bytes
 	n.peerStatus = n.peerStatus[:0]
-	pause := uint64(n.leaderState.pause)
 	for _, p := range n.leaderState.peers {
+		pause := uint64(n.leaderState.pause)
+		if p.isDown {
+			pause = 0
+		}
 		n.peerStatus = append(n.peerStatus, PeerStatus{
 			ID: p.id, State: string(p.state), Match: p.match, Next: p.next, Paused: p.paused,
 			InflightMessages: p.inflights.runs.count, InflightBytes: p.inflights.bytes,

@@ -8,7 +8,7 @@ package node
 
 // onPeerStopped starts the succession if the peer was the leader.
 func (n *Node) onPeerStopped(peer ID) {
-	if n.role == Leader {
+	if n.role == Leader && !n.isPeerDown(peer) {
 		n.endPause() // so that the peer soon hears from its leader when it starts again
 	}
 	if n.leader != peer || peer == n.id {
