@@ -24,7 +24,7 @@ var groupsRows = []row{
 // groupsInFlight is the number of commands in flight, in all processes together.
 const groupsInFlight = 1024
 
-// A groupsTurn is a turn of the workload groups. Each of three processes has a member of each group.
+// A groupsTurn is a turn of the workload groups. Three processes have a member of each group.
 type groupsTurn struct {
 	job
 	measurement
@@ -62,7 +62,7 @@ func measureGroups(ctx context.Context, j job, p plan) (measurement, error) {
 }
 
 // ask sends a request to each process at once. The replies are in the order of the processes.
-func (t *groupsTurn) ask(ctx context.Context, request func(i int) hostRequest) ([]hostReply, error) {
+func (t *groupsTurn) ask(ctx context.Context, request func(int) hostRequest) ([]hostReply, error) {
 	replies := make([]hostReply, len(t.processes))
 	all, ctx := errgroup.WithContext(ctx)
 	for i, process := range t.processes {
@@ -138,7 +138,9 @@ func (t *groupsTurn) load(ctx context.Context) error {
 		return err
 	}
 	replies, err := t.ask(ctx, func(i int) hostRequest {
-		return hostRequest{What: hostLoad, Groups: before[i].Groups, WarmUp: t.WarmUp, Duration: t.Duration}
+		return hostRequest{
+			What: hostLoad, Groups: before[i].Groups, WarmUp: t.WarmUp, Duration: t.Duration,
+		}
 	})
 	if err != nil {
 		return err

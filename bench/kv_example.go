@@ -61,7 +61,9 @@ func (s *httpService) get(ctx context.Context, key string) ([]byte, error) {
 	return s.exchange(ctx, http.MethodGet, key, nil)
 }
 
-func (s *httpService) exchange(ctx context.Context, method, key string, value []byte) ([]byte, error) {
+func (s *httpService) exchange(
+	ctx context.Context, method, key string, value []byte,
+) ([]byte, error) {
 	body, err := s.request(ctx, method, int(s.turn.Add(1)%replicaCount), "/kv/"+key, value)
 	if err != nil {
 		return nil, err

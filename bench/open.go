@@ -15,14 +15,16 @@ import (
 
 var openJSON = contender{
 	name: ownName + "-json", kinds: []kind{inMemory, inProcess, inProcesses, inGroups},
-	settings: "raftactor.Open with all defaults; a struct as the command and a number as the result, in JSON",
+	settings: "raftactor.Open with all defaults; commands and results in JSON",
 	start:    encoding[jsonCommand, uint64]{newJSONCommand, applyJSON}.start, host: openOurHost,
 }
 
 var openProtobuf = contender{
 	name: ownName + "-protobuf", kinds: []kind{inMemory, inProcess, inProcesses},
-	settings: "raftactor.Open with all defaults; protobuf messages as the command and the result",
-	start:    encoding[*wrapperspb.BytesValue, *wrapperspb.UInt64Value]{wrapperspb.Bytes, applyProtobuf}.start,
+	settings: "raftactor.Open with all defaults; commands and results in protobuf",
+	start: encoding[*wrapperspb.BytesValue, *wrapperspb.UInt64Value]{
+		wrapperspb.Bytes, applyProtobuf,
+	}.start,
 }
 
 // An encoding has the types of a value's commands and results. The state is the tally.

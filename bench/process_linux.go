@@ -9,7 +9,9 @@ import (
 )
 
 // endWithParent has the kernel end another program when this process is killed.
-func endWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
+func endWithParent() *syscall.SysProcAttr {
+	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+}
 
 // usageOf returns the CPU time of another process, and its memory with the pages of mapped files.
 func usageOf(pid int) (cpuSeconds, residentBytes float64, err error) {

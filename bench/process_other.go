@@ -11,4 +11,6 @@ import (
 func endWithParent() *syscall.SysProcAttr { return nil }
 
 // usageOf is not known here.
-func usageOf(int) (cpuSeconds, residentBytes float64, err error) { return 0, 0, errors.ErrUnsupported }
+func usageOf(int) (cpuSeconds, residentBytes float64, err error) {
+	return 0, 0, errors.ErrUnsupported
+}

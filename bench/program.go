@@ -40,7 +40,7 @@ func (d *driver) build(ctx context.Context) {
 	}
 }
 
-// goBuild builds the package in source, unless program exists, and returns the absolute path of that.
+// goBuild builds the package in source, unless program exists. It returns the absolute path.
 func goBuild(ctx context.Context, source, program string, flags ...string) (string, error) {
 	program, err := filepath.Abs(program)
 	if err != nil {

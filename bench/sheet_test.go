@@ -28,7 +28,8 @@ func TestASheetHasMediansRatiosAndReasons(t *testing.T) {
 		out = strings.Join(strings.Fields(out), " ")
 		for _, want := range []string{
 			"| 5,000 keys | examples/kv | etcd | ratio |", "| 3,000 | 2,000 | 1.50 |",
-			"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 |", "Medians of 3 rounds.",
+			"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 |",
+			"Medians of 3 rounds.",
 		} {
 			if !strings.Contains(out, want) {
 				t.Errorf("no %q in\n%s", want, out)

@@ -17,13 +17,12 @@ const (
 )
 
 // measureConnect compares reads of one key through Connect with those in a group of 100 keys. The
-// two take turns.
+// two take turns. It is the last step, so its values end with the process.
 func (p *probe[S]) measureConnect(ctx context.Context) error {
 	member, err := p.open("small")
 	if err != nil {
 		return err
 	}
-	defer member.Close(ctx)
 	if err := fill(ctx, member, smallKeys); err != nil {
 		return err
 	}
@@ -32,12 +31,10 @@ func (p *probe[S]) measureConnect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer small.Close(ctx)
 	large, err := raftactor.Connect(system, "large", p.address, options, p.apply)
 	if err != nil {
 		return err
 	}
-	defer large.Close(ctx)
 
 	var smallTimes, largeTimes []float64
 	for begin := time.Now(); len(largeTimes) == 0 || time.Since(begin) < p.duration; {
