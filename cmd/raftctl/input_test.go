@@ -12,6 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
@@ -71,6 +75,27 @@ func TestSalvageIntoANewVolume(t *testing.T) {
 	salvage := strings.Fields("recover old --group a --into volume --yes")
 	expectOutput(t, exitOK, "the only member", salvage...)
 	expectOutput(t, exitFailed, "is not empty", salvage...)
+}
+
+func TestSalvageSeveralGroupsIntoOneDirectory(t *testing.T) {
+	t.Chdir(t.TempDir())
+	add := func(total *int, n int) (int, error) { *total += n; return *total, nil }
+	expectTotals := func(dir string, want int) {
+		for _, group := range []string{"a", "b"} {
+			o := raftactor.Options{Dir: dir, Logger: hclog.NewNullLogger()}
+			v, err := raftactor.Open(actor.NewActorSystem(), group, o, add)
+			must(t, err)
+			if got, err := v.Propose(t.Context(), 1); got != want {
+				t.Errorf("%s in %s: got %d, %v, want %d", group, dir, got, err, want)
+			}
+			must(t, v.Close(t.Context()))
+		}
+	}
+	expectTotals("old", 1)
+	for _, group := range []string{"a", "b"} {
+		expectOutput(t, exitOK, "the only member", "recover", "old", "--group", group, "--into", "new", "--yes")
+	}
+	expectTotals("new", 2)
 }
 
 // The bundle is two joined files. The second has a byte order mark, and the authority with RSA.

@@ -9,7 +9,7 @@ import (
 
 // salvage founds a group in a new directory. It only reads the others.
 func (c *recoverCommand) salvage(out *printer) error {
-	if err := rescue.CheckEmpty(c.Into); err != nil {
+	if err := rescue.CheckRoomFor(c.Into, c.Group); err != nil {
 		return err
 	}
 	s := rescue.NewSalvage(c.Group)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"example.com/raftactor/persist"
@@ -34,8 +35,15 @@ func Escape(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 
-// CheckEmpty returns an error if a directory has more than a new volume has.
-func CheckEmpty(dir string) error {
+// CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact store
+// of other groups.
+func CheckRoomFor(dir, group string) error {
+	if found, err := persist.Inspect(dir); err == nil && len(found.Members) > 0 {
+		isOfGroup := func(m persist.MemberInfo) bool { return m.Group == group }
+		if !slices.ContainsFunc(found.Members, isOfGroup) {
+			return nil
+		}
+	}
 	entries, _ := os.ReadDir(dir) // opening the store reports an error
 	for _, e := range entries {
 		isOfVolume := e.IsDir() && (e.Name() == "lost+found" || strings.HasPrefix(e.Name(), "."))
