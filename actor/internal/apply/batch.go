@@ -53,7 +53,7 @@ func (a *applier) applyBatch(entries []node.Entry) error {
 		}
 		if s.kind == stepApply {
 			commands = append(commands, s.command)
-			a.setResult(&s.id, s.command.Index, s.command.Term, nil) // a duplicate may follow
+			a.setResult(&s.id, &s.reply) // a duplicate may follow
 		}
 	}
 	results, err := a.applyCommands(commands)

@@ -74,7 +74,8 @@ func (a *applier) applyEach(entries []node.Entry) (err error) {
 			if s.reply.Result, err = a.applyCommand(&s.command); err != nil {
 				return err
 			}
-			a.setResult(&s.id, s.command.Index, s.command.Term, s.reply.Result)
+			a.markDetail(&s.reply)
+			a.setResult(&s.id, &s.reply)
 		}
 		a.finish(&entries[i], &s)
 	}
@@ -122,13 +123,13 @@ func (a *applier) prepare(e *node.Entry, s *step) error {
 	if slices.Contains(a.Skip, e.Index) {
 		a.Logger.Warn("command skipped", "index", uint64(e.Index))
 		a.sessions.Suppressed.Add(e.Index)
-		a.setResult(&c.CommandID, e.Index, session.TermSkipped, nil)
+		a.setResult(&c.CommandID, &request.Reply{Index: e.Index, Term: session.TermSkipped})
 		s.reply = skippedReply(e.Index)
 		return nil
 	}
 	a.lastCommand = e.Index
 	if e.Index <= a.storedIndex {
-		a.setResult(&c.CommandID, e.Index, session.TermLost, nil)
+		a.setResult(&c.CommandID, &request.Reply{Index: e.Index, Term: session.TermLost})
 		s.kind = stepResultLost
 		return nil
 	}
@@ -160,9 +161,11 @@ func (a *applier) updateVersion(e *node.Entry) error {
 }
 
 // setResult stores the result of a command, if that has a session.
-func (a *applier) setResult(id *session.CommandID, index node.Index, term node.Term, data []byte) {
+func (a *applier) setResult(id *session.CommandID, r *request.Reply) {
 	if id.Sequence != 0 {
-		a.sessions.SetResult(id, session.Result{Index: index, Term: term, Data: data})
+		a.sessions.SetResult(id, session.Result{
+			Index: r.Index, Term: r.Term, Data: r.PlainResult(), Detail: r.Detail(),
+		})
 	}
 }
 
@@ -176,7 +179,6 @@ func (a *applier) finish(e *node.Entry, s *step) {
 			return c.Term < e.Term
 		})
 	}
-	a.markDetail(&s.reply)
 	if s.kind != stepResultLost { // a block with a gap has no checksum
 		if block := a.results.add(e.Index, s.reply.PlainResult()); block != nil {
 			a.ctx.Send(a.Member, block)

@@ -36,7 +36,9 @@ func suppressedReply(
 			uint64(known.Index))
 	default:
 		return stepDuplicate, request.Reply{
-			Index: known.Index, Term: known.Term, Result: known.Data,
+			Index: known.Index, Term: known.Term,
+			Result:      append(slices.Clip(known.Data), known.Detail...),
+			DetailBytes: uint8(len(known.Detail)),
 		}
 	}
 }

@@ -43,6 +43,9 @@ type Result struct {
 	Index node.Index
 	Term  node.Term
 	Data  []byte
+	// Detail is the end of the result that older releases do not have. It is in no snapshot, and
+	// counts for no limit, so that their members read the same results and evict the same sessions.
+	Detail []byte
 }
 
 // These values of Result.Term mark a command without a result. No entry has them.
@@ -132,7 +135,7 @@ func (t *Table) dropData() {
 		for i := s.first; i < len(s.results) && t.dataBytes > t.bytesMax/2; i++ {
 			if r := &s.results[i]; len(r.Data) > 0 {
 				t.setData(s, r, nil)
-				r.Term = TermLost
+				r.Term, r.Detail = TermLost, nil
 			}
 		}
 	}
