@@ -55,9 +55,7 @@ func (d *dispatcher) dispatch(c *request.Request) {
 	d.waiting.number(c)
 	switch {
 	case c.Version > 0 && d.node.Leader() != 0 && !d.allowVersion(c.Version):
-		d.waiting.holdOrReject(c, reject.ForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
-			"the command needs version %d, and the group has version %d: upgrade all members",
-			c.Version, d.node.ReachedVersion()))
+		d.waiting.holdOrReject(c, d.versionRejection(c))
 	case c.IsForLeader() && d.node.Role() != node.Leader:
 		d.forward(c)
 	default:
@@ -75,6 +73,18 @@ func (d *dispatcher) allowVersion(version uint32) bool {
 		d.executor.step(&node.RequireVersion{Version: version})
 	}
 	return version <= d.node.Configuration().Version
+}
+
+// versionRejection returns the rejection of a command that allowVersion has held back.
+func (d *dispatcher) versionRejection(c *request.Request) *Rejected {
+	if d.waiting.isVersionDue(c) {
+		return reject.ForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
+			"the leader cannot raise the group's version to %d during another change; try again",
+			c.Version)
+	}
+	return reject.ForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
+		"the command needs version %d, and the group has version %d: upgrade all members",
+		c.Version, d.node.ReachedVersion())
 }
 
 // mustWait reports whether a request has to wait for the machine, for a leader, or for earlier

@@ -190,3 +190,22 @@ func TestACommandHasTheSameVersionEverywhere(t *testing.T) {
 	checkStream(leader, old.Index, 0)
 	checkStream(leader, old.Index+1, 3)
 }
+
+// The version is part of the configuration, of which only one change can be in progress.
+func TestACommandWaitsForTheChangeBeforeItsVersion(t *testing.T) {
+	for name, isForwarded := range map[string]bool{"at the leader": false, "forwarded": true} {
+		t.Run(name, func(t *testing.T) {
+			f, _ := newGroup(t)
+			id := f.restartAll(2, func() *journal { return &journal{} })
+			if f.pass(40); isForwarded {
+				id = f.others(id)[0]
+			}
+			first := f.ask(id, &Propose{Version: new(uint32(1))})
+			second := f.ask(id, &Propose{Version: new(uint32(2))})
+			f.pass(10)
+			if only[*Proposed](f, first).Index >= only[*Proposed](f, second).Index {
+				t.Error("the second command has overtaken the first")
+			}
+		})
+	}
+}

@@ -55,7 +55,8 @@ func (w *waitingRequests) isEmpty() bool { return len(w.held)+len(w.returned) ==
 // A removed member gets no leader.
 func (w *waitingRequests) holdOrReject(c *request.Request, rejected *Rejected) {
 	// A new leader needs a moment to learn of its members and their versions.
-	isLasting := rejected.Code == Code_CHANGE_IN_PROGRESS && w.clock >= w.settledAt
+	isLasting := rejected.Code == Code_CHANGE_IN_PROGRESS && w.clock >= w.settledAt &&
+		!w.isVersionDue(c)
 	if !c.IsPatient || !reject.IsTransient(rejected) || isLasting || w.removalDetector.reported {
 		c.Reject(w.system, rejected)
 		return
@@ -67,6 +68,12 @@ func (w *waitingRequests) holdOrReject(c *request.Request, rejected *Rejected) {
 	} else {
 		w.held = append(w.held, c)
 	}
+}
+
+// isVersionDue reports whether a command needs a version that all voters have. The leader raises
+// that of the group as soon as no other change is in progress.
+func (w *waitingRequests) isVersionDue(c *request.Request) bool {
+	return c.Version > 0 && c.Version <= w.node.ReachedVersion()
 }
 
 // requeue puts the returned requests before the held ones. It rejects those that a later request
