@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -72,95 +73,107 @@ func (f *fixture) expectNoProblem(kind Problem_Kind) {
 	}
 }
 
-func newHashingGroup(t *testing.T) (f *fixture, leader ID, machines map[ID]*hashingJournal) {
-	f, machines = newFixture(t, 1, 2, 3), map[ID]*hashingJournal{}
-	f.configure = func(c *Config) { c.checksumEntries = 16 }
-	for id := ID(1); id <= 3; id++ {
-		machines[id] = f.spawnHashing(id, "")
-	}
-	return f, f.elect(), machines
+type hashingJournals map[ID]*hashingJournal
+
+// withHashingGroup runs a test in a bubble, because members hash less often if it takes time.
+func withHashingGroup(t *testing.T, onHash func(), test func(*fixture, ID, hashingJournals)) {
+	synctest.Test(t, func(t *testing.T) {
+		f, machines := newFixture(t, 1, 2, 3), hashingJournals{}
+		defer func() {
+			for _, id := range f.others(0) {
+				f.stop(id)
+			}
+			f.system.Shutdown()
+		}()
+		f.configure = func(c *Config) { c.checksumEntries = 16 }
+		for id := ID(1); id <= 3; id++ {
+			machines[id] = f.spawnHashing(id, "")
+			machines[id].onHash = onHash
+		}
+		test(f, f.elect(), machines)
+	})
 }
 
 func TestAnotherStateAfterARestartIsReportedUntilItEnds(t *testing.T) {
-	f, leader, _ := newHashingGroup(t)
-	f.apply(leader, "a", "b")
-	f.pass(100)
-	wrong := f.others(leader)[0]
-	f.stop(wrong)
-	f.spawnHashing(wrong, "wrong")
-	f.pass(20)
-	f.expectProblem(leader, Problem_DIVERGED, fmt.Sprintf("member %d has another state", wrong))
-	f.expectProblem(wrong, Problem_DIVERGED, "has another state")
-	f.apply(wrong, "no member has stopped")
+	withHashingGroup(t, nil, func(f *fixture, leader ID, _ hashingJournals) {
+		f.apply(leader, "a", "b")
+		f.pass(100)
+		wrong := f.others(leader)[0]
+		f.stop(wrong)
+		f.spawnHashing(wrong, "wrong")
+		f.pass(20)
+		f.expectProblem(leader, Problem_DIVERGED, fmt.Sprintf("member %d has another state", wrong))
+		f.expectProblem(wrong, Problem_DIVERGED, "has another state")
+		f.apply(wrong, "no member has stopped")
 
-	f.stop(wrong)
-	f.spawnHashing(wrong, "")
-	f.pass(20)
-	f.expectNoProblem(Problem_DIVERGED)
+		f.stop(wrong)
+		f.spawnHashing(wrong, "")
+		f.pass(20)
+		f.expectNoProblem(Problem_DIVERGED)
+	})
 }
 
 func TestALostHashIsSentAgain(t *testing.T) {
-	f, leader, _ := newHashingGroup(t)
-	f.pass(100)
-	wrong, other := f.others(leader)[0], f.others(leader)[1]
-	f.stop(wrong)
-	f.network.cutWay(wrong, other)
-	f.spawnHashing(wrong, "wrong")
-	f.pass(10)
-	f.network.heal()
-	f.pass(30)
-	f.expectProblem(other, Problem_DIVERGED, "has another state")
+	withHashingGroup(t, nil, func(f *fixture, leader ID, _ hashingJournals) {
+		f.pass(100)
+		wrong, other := f.others(leader)[0], f.others(leader)[1]
+		f.stop(wrong)
+		f.network.cutWay(wrong, other)
+		f.spawnHashing(wrong, "wrong")
+		f.pass(10)
+		f.network.heal()
+		f.pass(30)
+		f.expectProblem(other, Problem_DIVERGED, "has another state")
+	})
 }
 
 func TestStatesAreComparedWithoutAPause(t *testing.T) {
-	f, leader, machines := newHashingGroup(t)
-	machines[leader].salt = "wrong"
-	f.until("a difference", func() bool {
-		f.applyMany(leader, 100)
-		return f.problem(leader, Problem_DIVERGED) != ""
+	withHashingGroup(t, nil, func(f *fixture, leader ID, machines hashingJournals) {
+		machines[leader].salt = "wrong"
+		f.until("a difference", func() bool {
+			f.applyMany(leader, 100)
+			return f.problem(leader, Problem_DIVERGED) != ""
+		})
 	})
 }
 
 func TestAnIdleGroupHashesNothing(t *testing.T) {
-	f, leader, machines := newHashingGroup(t)
-	f.apply(leader, "a")
-	f.until("a hash of the command", func() bool {
-		before := machines[leader].captures
+	withHashingGroup(t, nil, func(f *fixture, leader ID, machines hashingJournals) {
+		f.apply(leader, "a")
+		f.until("a hash of the command", func() bool {
+			before := machines[leader].captures
+			f.pass(400)
+			return machines[leader].captures == before
+		})
+		for _, j := range machines {
+			j.onHash = func() { f.Error("an idle group has captured its state") }
+		}
 		f.pass(400)
-		return machines[leader].captures == before
+		f.expectNoProblem(Problem_DIVERGED)
 	})
-	for _, j := range machines {
-		j.onHash = func() { t.Error("an idle group has captured its state") }
-	}
-	f.pass(400)
-	f.expectNoProblem(Problem_DIVERGED)
 }
 
 func TestASlowHashIsRareAndNotForTheLeader(t *testing.T) {
-	f, machines := newFixture(t, 1, 2, 3), map[ID]*hashingJournal{}
-	f.configure = func(c *Config) { c.checksumEntries = 16 }
-	for id := ID(1); id <= 3; id++ {
-		machines[id] = f.spawnHashing(id, "")
-		machines[id].onHash = func() { time.Sleep(110 * time.Millisecond) }
-	}
-	leader := f.elect()
-	for range 20 {
-		f.applyMany(leader, 50)
-		f.pass(10)
-	}
-	for id, j := range machines {
-		if j.captures != 1 {
-			t.Errorf("member %d: got %d captures, want 1", id, j.captures)
+	slow := func() { time.Sleep(110 * time.Millisecond) }
+	withHashingGroup(t, slow, func(f *fixture, leader ID, machines hashingJournals) {
+		for range 20 {
+			f.applyMany(leader, 50)
+			f.pass(10)
 		}
-	}
-	follower := f.others(leader)[0]
-	f.stop(follower)
-	f.spawnHashing(follower, "wrong")
-	f.pass(20)
-	f.expectProblem(follower, Problem_DIVERGED, "has another state")
-	if got := machines[leader].captures; got != 1 {
-		t.Errorf("got %d captures of the leader, want 1", got)
-	}
+		for id, j := range machines {
+			if j.captures != 1 {
+				f.Errorf("member %d: got %d captures, want 1", id, j.captures)
+			}
+		}
+		follower := f.others(leader)[0]
+		f.stop(follower)
+		f.spawnHashing(follower, "wrong")
+		f.pass(20)
+		f.expectProblem(follower, Problem_DIVERGED, "has another state")
+		if got := machines[leader].captures; got != 1 {
+			f.Errorf("got %d captures of the leader, want 1", got)
+		}
+	})
 }
 
 func TestStatesWithoutAComparableHashDoNotDiffer(t *testing.T) {
@@ -172,16 +185,17 @@ func TestStatesWithoutAComparableHashDoNotDiffer(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, leader, _ := newHashingGroup(t)
-			id, j := f.others(leader)[0], &hashingJournal{journal: &journal{}, salt: "other"}
-			f.stop(id)
-			change(f, j)
-			f.spawnWith(id, func() Machine { return j })
-			f.pass(100)
-			if j.captures == 0 || !f.isThere(id) {
-				t.Errorf("got %d captures, and running: %t", j.captures, f.isThere(id))
-			}
-			f.expectNoProblem(Problem_DIVERGED)
+			withHashingGroup(t, nil, func(f *fixture, leader ID, _ hashingJournals) {
+				id, j := f.others(leader)[0], &hashingJournal{journal: &journal{}, salt: "other"}
+				f.stop(id)
+				change(f, j)
+				f.spawnWith(id, func() Machine { return j })
+				f.pass(100)
+				if j.captures == 0 || !f.isThere(id) {
+					f.Errorf("got %d captures, and running: %t", j.captures, f.isThere(id))
+				}
+				f.expectNoProblem(Problem_DIVERGED)
+			})
 		})
 	}
 }
