@@ -92,7 +92,8 @@ type IncarnationRejected struct {
 
 // StorageOutdated is published when the group has newer information about a member than the
 // member's storage: the storage is a copy or an old backup, or has lost durable writes. The member
-// keeps its data, but does not count until the leader has removed it and added it again.
+// keeps its data, but does not count until the leader has accepted it again. A member of package
+// raftactor asks for that by itself. After [Spawn], have the leader remove it and add it again.
 type StorageOutdated struct {
 	Group  string
 	Member ID
