@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// clockLeadMax is how far a leader's clock may be ahead of those of a majority, and still be
-	// used. It covers the delay of their messages.
-	clockLeadMax = time.Second
+	// clockErrorMax is how far a leader's clock may be from those of a majority, and still be used.
+	// It covers the delay of their messages.
+	clockErrorMax = time.Second
 	// clockSkewMax is the distance between a member's clock and the time of commands from which on
 	// that is a problem.
 	clockSkewMax = 10 * time.Second
@@ -22,7 +22,7 @@ const (
 
 // commandTime decides which time a command gets. That is the leader's clock, with two limits. It is
 // no earlier than the last entry plus the time since then, so it neither decreases nor stands
-// still. And it is no later than the clocks of a majority, so one wrong clock cannot move it.
+// still. And it is near the clocks of a majority, so one wrong clock cannot move it.
 //
 // All times are in nanoseconds since 1970.
 type commandTime struct {
@@ -83,7 +83,7 @@ func (t *commandTime) now() int64 {
 }
 
 // trustedTime returns the leader's time on a follower. Otherwise it returns this member's clock, or
-// the latest time that the clocks of a majority have reached if that is much earlier.
+// the latest time that the clocks of a majority have reached if that is far from it.
 func (t *commandTime) trustedTime(wall, monotonic int64) (trusted int64, isKnown bool) {
 	read := func(r clockReading) int64 {
 		if r.time == 0 {
@@ -98,7 +98,10 @@ func (t *commandTime) trustedTime(wall, monotonic int64) (trusted int64, isKnown
 		return read(t.leader), true
 	}
 	members := t.node.Configuration()
-	t.votes = append(t.votes[:0], wall)
+	t.votes = t.votes[:0]
+	if members.IsVoter(t.cfg.ID) {
+		t.votes = append(t.votes, wall)
+	}
 	for _, r := range t.peers {
 		if members.IsVoter(r.member) {
 			t.votes = append(t.votes, read(r))
@@ -109,7 +112,8 @@ func (t *commandTime) trustedTime(wall, monotonic int64) (trusted int64, isKnown
 		return 0, false
 	}
 	slices.Sort(t.votes)
-	if reached := t.votes[len(t.votes)-majority]; reached < wall-int64(clockLeadMax) {
+	reached := t.votes[len(t.votes)-majority]
+	if time.Duration(wall-reached).Abs() > clockErrorMax {
 		return reached, true
 	}
 	return wall, true

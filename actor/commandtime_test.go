@@ -88,3 +88,33 @@ func TestAWrongClockWithoutACommandLeavesNoTrace(t *testing.T) {
 	clear(g.errors)
 	g.expectTime(1, g.clock.Now())
 }
+
+func TestTheClockOfALeaderThatLeavesDoesNotCount(t *testing.T) {
+	g := newTimedGroup(t, map[ID]time.Duration{}, 1, 2)
+	leader := g.elect()
+	g.errors[leader] = fiftyYears
+	g.ask(leader, &ChangeMembers{Change: ChangeMembers_DEMOTE, Id: uint64(leader)})
+	g.propose(leader, "a")
+	g.pass(40)
+	g.expectTime(g.elect(), g.clock.Now())
+}
+
+// The log has no recent time from which the leader could continue.
+func TestALeaderWhoseClockIsBehindUsesTheOthersAfterAStart(t *testing.T) {
+	g := newTimedGroup(t, map[ID]time.Duration{}, 1, 2, 3)
+	g.elect()
+	for id := ID(1); id <= 3; id++ {
+		g.stop(id)
+	}
+	g.clock.Advance(time.Hour)
+	for id := ID(1); id <= 3; id++ {
+		g.errors[id] = -2 * time.Hour
+		g.start(id)
+	}
+	leader := g.elect()
+	for _, id := range g.others(leader) {
+		g.errors[id] = 0
+	}
+	g.pass(20)
+	g.expectTime(leader, g.clock.Now())
+}
