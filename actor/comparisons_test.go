@@ -85,7 +85,7 @@ func withHashingGroup(t *testing.T, onHash func(), test func(*fixture, ID, hashi
 			}
 			f.system.Shutdown()
 		}()
-		f.configure = func(c *Config) { c.checksumEntries = 16 }
+		f.configure = func(c *Config) { c.checksumEntries, c.RetainEntries = 16, -1 }
 		for id := ID(1); id <= 3; id++ {
 			machines[id] = f.spawnHashing(id, "")
 			machines[id].onHash = onHash
@@ -198,4 +198,20 @@ func TestStatesWithoutAComparableHashDoNotDiffer(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAReceivedSnapshotGetsAHashOfItsOwn(t *testing.T) {
+	withHashingGroup(t, nil, func(f *fixture, leader ID, machines hashingJournals) {
+		late, other := f.others(leader)[0], f.others(leader)[1]
+		f.pass(20)
+		for _, id := range []ID{leader, other} {
+			f.network.cutWay(id, late)
+		}
+		f.apply(leader, "a")
+		done[*SnapshotTaken](f, leader, &TakeSnapshot{})
+		f.network.heal()
+		f.until("a restore", func() bool { return machines[late].restored > 0 })
+		f.pass(100)
+		f.expectNoProblem(Problem_DIVERGED)
+	})
 }

@@ -207,3 +207,61 @@ func TestAStartUsesTheLogIfTheSnapshotDoesNotRestore(t *testing.T) {
 		})
 	}
 }
+
+func TestResultsOfADurableMachineEvictNoSessionAfterASnapshot(t *testing.T) {
+	f := newFixture(t, 1)
+	f.configure = func(c *Config) { c.SessionBytesMax = 150 } // a session and a result without data
+	d := f.spawnDatabase(1, nil)
+	request := inSession(f.openSession(1), 1, 1, "a")
+	done[*SnapshotTaken](f, 1, &TakeSnapshot{})
+	f.stop(1)
+	f.spawnDatabase(1, d)
+	done[*Proposed](f, 1, request)
+	done[*Proposed](f, 1, request)
+}
+
+func TestAnAnswerOfADurableMachineHasTheIndexOfItsState(t *testing.T) {
+	f, d := newDatabaseMember(t)
+	f.applyMany(1, 30)
+	f.stop(1)
+	f.configure = func(c *Config) { c.UnappliedBytesMax = 100 }
+	f.held[Name("g", 1)+"/applier"] = true
+	f.spawnDatabase(1, d)
+	in := f.ask(1, &Query{Consistency: Consistency_LOCAL})
+	f.settle()
+	clear(f.held)
+	f.elect()
+	if got := only[*Answer](f, in).Index; got < uint64(d.AppliedIndex()) {
+		t.Errorf("got an answer at %d, want one from %d on", got, d.AppliedIndex())
+	}
+}
+
+// A hashingDatabase is a database with a hash.
+type hashingDatabase struct{ *database }
+
+func (d hashingDatabase) HashState() func() (uint64, error) {
+	return (&hashingJournal{journal: d.journal}).HashState()
+}
+
+// At first, it has neither the results nor the states of the indices that it passes.
+func TestARestartedDurableMachineDoesNotDiverge(t *testing.T) {
+	f := newFixture(t, 1, 2, 3)
+	f.configure = func(c *Config) { c.checksumEntries = 16 }
+	databases := map[ID]Machine{}
+	for id := ID(1); id <= 3; id++ {
+		d := hashingDatabase{&database{journal: &journal{}}}
+		databases[id] = d
+		f.spawnWith(id, func() Machine { return d })
+	}
+	leader := f.elect()
+	for range 100 {
+		f.apply(leader, "a")
+	}
+	id := f.others(leader)[0]
+	f.stop(id)
+	f.spawnWith(id, func() Machine { return databases[id] })
+	f.pass(40)
+	if got := events[*Diverged](f); len(got) > 0 {
+		t.Errorf("got %+v", got[0])
+	}
+}

@@ -209,3 +209,17 @@ func TestACommandWaitsForTheChangeBeforeItsVersion(t *testing.T) {
 		})
 	}
 }
+
+func TestANewLeaderAwaitsTheVersionOfAMemberThatWasRolledBack(t *testing.T) {
+	f, _ := newGroup(t)
+	former := f.restartAll(1, func() *journal { return &journal{} })
+	leader, old := f.others(former)[0], f.others(former)[1]
+	f.stop(old)
+	done[*LeadershipTransferred](f, former, &TransferLeadership{Target: uint64(leader)})
+	in := f.propose(leader, "new")
+	f.settle()
+	f.configure = func(*Config) {}
+	f.spawn(old, &journal{})
+	f.pass(40)
+	f.rejected(in, Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED)
+}
