@@ -75,6 +75,10 @@ func (f *feed) receive(ctx actor.Context) {
 			f.revision++
 			f.publish(&change{f.revision, listed{m.Command.Key, m.Command.entry(f.revision)}})
 		}
+		for _, key := range m.Result.Expired {
+			f.revision++
+			f.publish(&change{f.revision, listed{Key: key}})
+		}
 	}
 }
 

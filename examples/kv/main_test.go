@@ -154,7 +154,7 @@ func TestTheDataOfTheFirstReleaseOpens(t *testing.T) {
 		func(s *oldStore, w oldWrite) (outcome, error) {
 			s.Revision++
 			s.Entries = map[string]oldEntry{w.Key: {w.Value, s.Revision}}
-			return outcome{0, s.Revision}, nil
+			return outcome{After: s.Revision}, nil
 		})
 	if err != nil {
 		t.Fatal(err)

@@ -36,16 +36,22 @@ type write struct {
 	Expected *uint64
 	// TTL is the time after which the key is deleted, or zero.
 	TTL time.Duration `json:",omitzero"`
+	// Expire deletes the keys whose time has come, instead.
+	Expire bool `json:",omitzero"`
 }
 
 // An outcome has the key's revisions before and after a write. They are equal if nothing changed.
-type outcome struct{ Before, After uint64 }
+type outcome struct {
+	Before, After uint64
+	// Expired has the keys that Expire has deleted, each with a revision of its own.
+	Expired []string `json:",omitzero"`
+}
 
 type value = raftactor.Value[store, write, outcome]
 
 // MinVersion lets all other writes continue while old members are being upgraded.
 func (w write) MinVersion() uint32 {
-	if w.TTL != 0 {
+	if w.TTL != 0 || w.Expire {
 		return 1
 	}
 	return 0
@@ -68,9 +74,12 @@ func (e entry) position() string { return fmt.Sprintf("%020d/%d", e.Expires.Unix
 
 // apply runs on all members, with the same writes in the same order.
 func apply(s *store, w write) (outcome, error) {
+	if w.Expire {
+		return outcome{Expired: s.expire(w.Time)}, nil
+	}
 	old, exists := s.Entries.Get(w.Key)
 	if w.Expected != nil && *w.Expected != old.Revision || w.Delete && !exists {
-		return outcome{old.Revision, old.Revision}, nil
+		return outcome{Before: old.Revision, After: old.Revision}, nil
 	}
 	s.Revision++
 	next := w.entry(s.Revision)
@@ -85,16 +94,35 @@ func apply(s *store, w write) (outcome, error) {
 	if !next.Expires.IsZero() {
 		s.Expiring.Set(next.position(), w.Key)
 	}
-	return outcome{old.Revision, next.Revision}, nil
+	return outcome{Before: old.Revision, After: next.Revision}, nil
 }
 
-// Alarm has the leader delete the key that expires first, unless a write comes in between.
-func (s *store) Alarm() (at time.Time, deletion write, ok bool) {
+// Limits of one expiry, so that other writes do not wait. The alarm then asks for the next.
+const expiredMax, expiredBytesMax = 1000, 64 << 10
+
+// expire deletes keys that are due, and returns them.
+func (s *store) expire(now time.Time) (keys []string) {
+	bytes := 0
+	for position, key := range s.Expiring.All() {
+		e, _ := s.Entries.Get(key)
+		if e.Expires.After(now) || len(keys) == expiredMax || bytes >= expiredBytesMax {
+			break
+		}
+		s.Revision++
+		s.Entries.Delete(key)
+		s.Expiring.Delete(position)
+		keys, bytes = append(keys, key), bytes+len(key)
+	}
+	return keys
+}
+
+// Alarm has the leader propose Expire when the first key is due.
+func (s *store) Alarm() (at time.Time, w write, ok bool) {
 	for _, key := range s.Expiring.All() {
 		e, _ := s.Entries.Get(key)
-		return e.Expires, write{Key: key, Delete: true, Expected: &e.Revision}, true
+		return e.Expires, write{Expire: true}, true
 	}
-	return at, deletion, false
+	return at, w, false
 }
 
 // A keyRange selects at most Limit keys with a prefix that follow the key After.
