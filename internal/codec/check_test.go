@@ -69,7 +69,11 @@ func TestWarnings(t *testing.T) {
 		"[].Password can marshal but not": Warnings[map[int]struct{ Password secret }]("result"),
 		"loses its field Handle":          Warnings[*handler]("state"),
 		"ByID has pointers that other":    Warnings[indexed]("state"),
-		"writes wait":                     Warnings[migrating]("state"),
+		"[] has pointers that other": Warnings[struct {
+			ByOwner map[int]table[int, []*put]
+			ByTag   map[int]table[int, []*put]
+		}]("state"),
+		"writes wait": Warnings[migrating]("state"),
 	} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want one with %q", got, want)

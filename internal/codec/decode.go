@@ -359,7 +359,8 @@ func (d *decoder) field(f *field, outer reflect.Value) error {
 	}
 	err := d.quoted(f.plan, v)
 	if err == nil && d.rules.isState {
-		err = errors.Join(d.correct(planOf(pointedAt(f.plan.t)), reflect.Indirect(v)), d.share(f.plan, v))
+		target := planOf(pointedAt(f.plan.t))
+		err = errors.Join(d.correct(target, reflect.Indirect(v)), d.share(f.plan, v))
 	}
 	if err == nil {
 		d.pop()

@@ -39,7 +39,7 @@ type census struct {
 	// places counts the paths that lead to a type, up to two.
 	places map[reflect.Type]int
 	// isRecord has the pointers that are the values of a collection, or stand outside of all. Those
-	// that only occur within values, such as optional addresses, count as parts of these values.
+	// that are only fields of values, such as optional addresses, count as parts of these values.
 	isRecord map[reflect.Type]bool
 }
 
@@ -47,8 +47,12 @@ func (c census) count(p *plan) {
 	if c.places[p.t] == 2 {
 		return
 	}
-	if c.places[p.t]++; p.form == formCollection && isRecordPointer(p.elem) {
-		c.isRecord[p.elem.t] = true
+	if c.places[p.t]++; p.form == formCollection {
+		value := p.elem
+		if value.kind == reflect.Slice || value.kind == reflect.Map { // an index that is not unique
+			value = value.elem
+		}
+		c.isRecord[value.t] = c.isRecord[value.t] || isRecordPointer(value)
 	}
 	for _, inner := range p.children() {
 		c.count(inner)

@@ -34,7 +34,8 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 	}
 	if err == nil && e.readsBack(p) {
 		err = checkOwn(p, v, e.buf[start:], e.mode == modeCommand)
-		if err != nil && p.isOpen && e.mode == modeState && checkOwn(p, v, e.buf[start:], true) == nil {
+		isRescued := err != nil && p.isOpen && e.mode == modeState
+		if isRescued && checkOwn(p, v, e.buf[start:], true) == nil {
 			return e.rescueInNote(p, v, start)
 		}
 	}

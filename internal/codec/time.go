@@ -48,11 +48,12 @@ func (e *encoder) time(v reflect.Value) error {
 	if e.mode != modeState {
 		return err
 	}
-	if _, offset := t.Zone(); errors.Is(err, errZone) && offset%60 == 0 && (isFixed(t) || !isUnnamed(t)) {
+	_, offset := t.Zone()
+	if errors.Is(err, errZone) && offset%60 == 0 && (isFixed(t) || !isUnnamed(t)) {
 		return e.zonedTime(t)
 	}
 	x := extendedTime{Seconds: t.Unix(), Nanoseconds: t.Nanosecond(), Zone: t.Location().String()}
-	if _, offset := t.Zone(); t.Location() == time.Local {
+	if t.Location() == time.Local {
 		x.Zone = "Local"
 	} else if isFixed(t) {
 		x.Offset = &offset
