@@ -3,6 +3,7 @@ package codec
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"math"
 	"math/big"
 	"os"
@@ -27,7 +28,7 @@ func TestUnknownFieldsAreFoundEverywhere(t *testing.T) {
 		"in the command": unknown, "in a map": within(1, within(2, unknown)), "in a list": within(1, within(2, list)),
 	} {
 		err := Default{}.Unmarshal(command, new(structpb.Struct))
-		if err == nil || !strings.Contains(err.Error(), "field 99 of ") {
+		if !errors.Is(err, ErrUnknownField) || !strings.Contains(err.Error(), "field 99 of ") {
 			t.Errorf("%s: got %v, want an error that names the field", name, err)
 		}
 	}
@@ -58,7 +59,7 @@ func TestZeroFieldsOfANewerProgram(t *testing.T) {
 	} {
 		var c command
 		err := Default{}.Unmarshal([]byte(data), &c)
-		if (err == nil) != isAccepted || isAccepted && (c.Name != "a" || c.Parts[0].Size != 1) {
+		if errors.Is(err, ErrUnknownField) == isAccepted || isAccepted && (c.Name != "a" || c.Parts[0].Size != 1) {
 			t.Errorf("%s: got %+v, %v", data, c, err)
 		}
 	}

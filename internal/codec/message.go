@@ -119,8 +119,9 @@ func (d *decoder) extendedMessage(v reflect.Value) error {
 func checkFields(m protoreflect.Message) error {
 	if unknown := m.GetUnknown(); len(unknown) > 0 {
 		number, _, _ := protowire.ConsumeTag(unknown)
-		return fmt.Errorf("field %d of %s is not known to this program: update all members before "+
-			"a client uses the field, and never delete a field", number, m.Descriptor().FullName())
+		return fmt.Errorf("%w: field %d of %s is not known to this program: update all members "+
+			"before a client uses the field, and never delete a field",
+			ErrUnknownField, number, m.Descriptor().FullName())
 	}
 	fields := m.Descriptor().Fields()
 	mayHaveMessages := m.Descriptor().ExtensionRanges().Len() > 0

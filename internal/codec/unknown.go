@@ -2,10 +2,14 @@ package codec
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"strconv"
 )
+
+// ErrUnknownField matches the error for data of a program that has other fields than this one.
+var ErrUnknownField = errors.New("unknown field")
 
 // content describes a value that was skipped. Without any of these, it is Go's zero value.
 type content uint8
@@ -25,8 +29,8 @@ func (d *decoder) unknown(name string) error {
 	if err != nil || found&d.rules.rejects == 0 {
 		return err
 	}
-	err = fmt.Errorf("unknown field %.80q: update all members before a client uses a field, and "+
-		"never delete or rename one", name)
+	err = fmt.Errorf("%w %.80q: update all members before a client uses a field, and "+
+		"never delete or rename one", ErrUnknownField, name)
 	if !d.isTolerant {
 		return err
 	}
