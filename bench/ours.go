@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"time"
 
@@ -149,99 +148,6 @@ func (h *home) leave() error {
 	h.system.Shutdown()
 	return errors.Join(faults...)
 }
-
-// ourReplica is one member of the first group, and of the idle ones; or only a client.
-type ourReplica struct {
-	home    *home
-	number  raft.ID
-	pids    []*actor.PID // one per group
-	client  *raft.Client
-	machine *ourMachine
-}
-
-// lead has leadership transferred until it is here.
-func (r *ourReplica) lead(ctx context.Context) error {
-	for ctx.Err() == nil {
-		status, err := r.client.Status(ctx, r.pids[0])
-		if err == nil && status.Role == raft.Status_LEADER {
-			return nil
-		}
-		try, cancel := context.WithTimeout(ctx, 2*time.Second)
-		err = r.client.TransferLeadership(try, r.number)
-		cancel()
-		if err != nil {
-			pause(ctx, 10*time.Millisecond)
-		}
-	}
-	return fmt.Errorf("replica %d does not lead: %w", r.number, ctx.Err())
-}
-
-func (r *ourReplica) propose(ctx context.Context, command []byte) error {
-	_, err := r.client.Propose(ctx, command)
-	return err
-}
-
-func (r *ourReplica) write(ctx context.Context, command []byte) (uint64, error) {
-	result, err := r.client.Propose(ctx, command)
-	return uint64(result.Term), err
-}
-
-func (r *ourReplica) read(ctx context.Context) error {
-	_, err := r.client.Query(ctx, nil)
-	return err
-}
-
-func (r *ourReplica) tally() tally { return r.machine.look() }
-
-func (r *ourReplica) stop() error {
-	var faults []error
-	if r.client != nil {
-		r.client.Close()
-	}
-	for _, pid := range r.pids {
-		faults = append(faults, r.home.system.Root.StopFuture(pid).Wait())
-	}
-	return errors.Join(append(faults, r.home.leave())...)
-}
-
-// ourMachine is the tally as a raft.Machine.
-type ourMachine struct{ machine }
-
-// Apply counts.
-func (m *ourMachine) Apply(command raft.Command) ([]byte, error) {
-	m.apply(command.Data)
-	return nil, nil
-}
-
-// Query answers nothing.
-func (m *ourMachine) Query([]byte) ([]byte, error) { return nil, nil }
-
-// Snapshot captures the tally.
-func (m *ourMachine) Snapshot() (raft.View, error) {
-	saved, err := m.save()
-	return view(saved), err
-}
-
-// Restore takes a tally over.
-func (m *ourMachine) Restore(state io.Reader) error {
-	saved, err := io.ReadAll(state)
-	if err != nil {
-		return err
-	}
-	return m.restore(saved)
-}
-
-// view is a captured tally.
-type view []byte
-
-// WriteTo writes what Restore reads.
-func (v view) WriteTo(w io.Writer) (int64, error) {
-	n, err := w.Write(v)
-	return int64(n), err
-}
-
-// Release has nothing to release.
-func (view) Release() {}
 
 // pause waits a moment, or until the context is done.
 func pause(ctx context.Context, moment time.Duration) {
