@@ -3,10 +3,12 @@ package raftactor
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/extension"
 )
 
 // capture returns an image of the present state. It is quick if the bulk of that is in Maps.
@@ -45,7 +47,10 @@ func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
 // Restore implements [raft.Machine].
 func (m *machine[S, C, R]) Restore(r io.Reader) error {
 	restored := new(S)
-	if err := m.encoding.decodeState(r, restored, stored); err != nil {
+	err := m.encoding.decodeState(r, restored, stored)
+	if errors.Is(err, codec.ErrUnknownField) {
+		return fmt.Errorf("%w: %w", extension.ErrOtherProgram, err)
+	} else if err != nil {
 		return err
 	}
 	m.shared.drop()

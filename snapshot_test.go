@@ -157,3 +157,15 @@ func TestAStartUsesTheLogIfTheSnapshotDoesNotDecode(t *testing.T) {
 		t.Errorf("got %d rows, want 2", got)
 	}
 }
+
+func TestAProgramThatHasRenamedAFieldDoesNotStart(t *testing.T) {
+	t.Parallel()
+	type renamed struct{ Heading string }
+	o := raftactor.Options{Dir: t.TempDir()}
+	v := openValue(t, o, applyEdit)
+	propose(t, v, edit{Value: "x"})
+	must(t, v.Snapshot(t.Context()))
+	must(t, v.Close(t.Context()))
+	other := openValue(t, o, func(*renamed, edit) (int, error) { return 0, nil })
+	expectError(t, other.Read(t.Context(), func(*renamed) {}), `unknown field "Title"`)
+}

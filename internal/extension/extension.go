@@ -4,9 +4,14 @@ package extension
 
 import (
 	"context"
+	"errors"
 
 	"example.com/raftactor/node"
 )
+
+// ErrOtherProgram matches an error of Restore for which the program is to blame, not the snapshot.
+// To apply the log with that program instead would hide the mistake.
+var ErrOtherProgram = errors.New("the snapshot is that of another program")
 
 // A SlowQuerier is a machine with queries that wait, or take long.
 type SlowQuerier interface {

@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -38,6 +39,10 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	restored := &Restored{Index: meta.Index, IsKept: a.hasStateOf(m)}
 	if !restored.IsKept {
 		restored.Err = CallMachine("Restore", func() error { return a.machine.Restore(own) })
+	}
+	if errors.Is(restored.Err, extension.ErrOtherProgram) {
+		return fmt.Errorf("raft: the machine failed to restore the snapshot at %d: %w", meta.Index,
+			restored.Err)
 	}
 	if restored.Err != nil {
 		if err := a.rebuild(m); err != nil {
