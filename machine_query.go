@@ -12,15 +12,15 @@ import (
 	"example.com/raftactor/internal/paging"
 )
 
-// Requests to a member, which answers in pages. Any other payload gets the whole state in one reply.
-// Numbers have 8 bytes, big-endian.
+// Requests to a member, which answers in pages. Any other payload gets the whole state in one
+// reply. Numbers have 8 bytes, big-endian.
 const (
 	// requestState is answered by a stateHeader and the encoded state.
 	requestState = paging.Tag + "s"
 	// requestRecentState also accepts an older image, for a reader that applies commands.
 	requestRecentState = paging.Tag + "r"
-	// requestAnswer is followed by the name of a Query, a zero byte and the argument. The answer is a
-	// result.
+	// requestAnswer is followed by the name of a Query, a zero byte and the argument. The answer is
+	// a result.
 	requestAnswer = paging.Tag + "q"
 	// requestChange is followed by the answerSum of the last answer, and then as requestAnswer. It
 	// waits for another answer, and has an empty one when its time is up.

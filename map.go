@@ -47,8 +47,8 @@ func (m Map[K, V]) Delete(key K) { m.Tree.Delete(key) }
 // Len returns the number of keys.
 func (m Map[K, V]) Len() int { return m.Tree.Len() }
 
-// All yields the entries in the order of their keys. The loop may change the map, and then continues
-// with the next greater key.
+// All yields the entries in the order of their keys. The loop may change the map, and then
+// continues with the next greater key.
 func (m Map[K, V]) All() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) { m.Tree.Ascend(nil, yield) }
 }

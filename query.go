@@ -13,9 +13,9 @@ import (
 	"example.com/raftactor/internal/result"
 )
 
-// A Query is a function that reads a state of type S. It has an argument of type A, and an answer of
-// type T. It runs at a member, so only the answer is copied, and only the answer travels to a value
-// of [Connect]. All methods are safe for concurrent use.
+// A Query is a function that reads a state of type S. It has an argument of type A, and an answer
+// of type T. It runs at a member, so only the answer is copied, and only the answer travels to a
+// value of [Connect]. All methods are safe for concurrent use.
 type Query[S, A, T any] struct {
 	name   string
 	answer func(*S, A) (T, error)
@@ -31,9 +31,9 @@ type Queryable[S any] interface {
 // NewQuery returns a query, and makes it known to the members in this process, which answer their
 // clients by its name. So keep it in a variable of a package that members and clients share.
 //
-// The rules of [Value.Read] apply to answer, except that it may return parts of the state. Its error
-// arrives as a [*CommandError]. A and T are encoded as commands and results are, and each call
-// fails for a type that [Open] would refuse.
+// The rules of [Value.Read] apply to answer, except that it may return parts of the state. Its
+// error arrives as a [*CommandError]. A and T are encoded as commands and results are, and each
+// call fails for a type that [Open] would refuse.
 //
 // NewQuery panics if answer is nil, or if another function has the name for a state of type S.
 func NewQuery[S, A, T any](name string, answer func(*S, A) (T, error)) *Query[S, A, T] {
@@ -45,7 +45,9 @@ func NewQuery[S, A, T any](name string, answer func(*S, A) (T, error)) *Query[S,
 
 // Get returns the answer for a state with all commands that were acknowledged to any client before
 // (it is linearizable).
-func (q *Query[S, A, T]) Get(ctx context.Context, v Queryable[S], argument A) (answer T, err error) {
+func (q *Query[S, A, T]) Get(
+	ctx context.Context, v Queryable[S], argument A,
+) (answer T, err error) {
 	r := v.reader()
 	call, err := q.call(r.encoding, argument)
 	if err != nil {
@@ -81,9 +83,11 @@ func (q *Query[S, A, T]) Ask(ctx actor.Context, v Queryable[S], argument A, done
 // slow loop skips answers, and never gets an older one. A [*CommandError] is an answer, too. Any
 // other error ends the loop: ctx is done, the value is closed, or the query has failed.
 //
-// A watcher has no copy of the state. If the query reads only keys of [Map] fields, the commands for
-// other keys cost it nothing.
-func (q *Query[S, A, T]) Watch(ctx context.Context, v Queryable[S], argument A) iter.Seq2[T, error] {
+// A watcher has no copy of the state. If the query reads only keys of [Map] fields, the commands
+// for other keys cost it nothing.
+func (q *Query[S, A, T]) Watch(
+	ctx context.Context, v Queryable[S], argument A,
+) iter.Seq2[T, error] {
 	r := v.reader()
 	return func(yield func(T, error) bool) {
 		call, err := q.call(r.encoding, argument)

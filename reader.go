@@ -108,7 +108,8 @@ func (r *stateReader[S]) readLocal(ctx context.Context, see func(*S)) error {
 	case nil:
 		return nil
 	case ctx.Err():
-		return fmt.Errorf("raftactor: waiting for apply or a snapshot: %w: %w", raft.ErrNotApplied, err)
+		return fmt.Errorf("raftactor: waiting for apply or a snapshot: %w: %w", raft.ErrNotApplied,
+			err)
 	default:
 		return fmt.Errorf("%w: the member has failed: %w", raft.ErrNotApplied, err)
 	}
@@ -191,7 +192,8 @@ func (r *stateReader[S]) watchRemote(
 		if isOld {
 			sleep(ctx, oldMemberPause)
 		}
-		request = append(binary.BigEndian.AppendUint64([]byte(requestChange), last), call.encoded...)
+		request = binary.BigEndian.AppendUint64([]byte(requestChange), last)
+		request = append(request, call.encoded...)
 	}
 }
 

@@ -93,8 +93,8 @@ func parseSkip(list string) (indices []raft.Index, err error) {
 	for _, number := range splitList(list) {
 		index, invalid := strconv.ParseUint(number, 10, 64)
 		if invalid != nil || index == 0 {
-			err = errors.Join(err, fmt.Errorf("invalid index %q in Skip: want numbers with commas, "+
-				"for example 4711,4712", number))
+			err = errors.Join(err, fmt.Errorf("invalid index %q in Skip: want numbers with "+
+				"commas, for example 4711,4712", number))
 		}
 		indices = append(indices, raft.Index(index))
 	}

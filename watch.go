@@ -50,7 +50,8 @@ func (v *Value[S, C, R]) watch(
 	ctx context.Context, r replica[S, C, R], yield func(Change[S, C, R], error) bool,
 ) (isLeft bool, err error) {
 	commands := v.client.Applied(ctx, r.Index+1) // of the group that has this state
-	if r.Pending <= r.Index && !yield(Change[S, C, R]{Index: uint64(r.Index), State: r.state}, nil) {
+	first := Change[S, C, R]{Index: uint64(r.Index), State: r.state}
+	if r.Pending <= r.Index && !yield(first, nil) {
 		return true, nil
 	}
 	for c, err := range commands {

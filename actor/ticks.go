@@ -19,7 +19,8 @@ type tickCounter struct {
 	due atomic.Int64
 }
 
-// elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent use.
+// elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent
+// use.
 func (t *tickCounter) elapsed() int64 {
 	source := t.ticker.Load()
 	if source == nil {

@@ -30,7 +30,8 @@ func (n *Node) nextPause() int {
 	for _, p := range l.peers {
 		p.isDown = !n.isActive(p)
 		hasAll := !p.isDown && p.match == n.last() && p.commitAcked == n.commit
-		isIdle = isIdle && p.removedAt == 0 && (hasAll || p.isDown && n.members.voters.contains(p.id))
+		willAsk := p.isDown && n.members.voters.contains(p.id)
+		isIdle = isIdle && p.removedAt == 0 && (hasAll || willAsk)
 	}
 	if !isIdle {
 		return 0

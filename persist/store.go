@@ -103,7 +103,8 @@ func (s *Store) addMember(m *member) {
 
 func (s *Store) removeMember(name MemberName) {
 	delete(s.members, name)
-	others := slices.DeleteFunc(s.groups[name.Group], func(id node.ID) bool { return id == name.ID })
+	isIt := func(id node.ID) bool { return id == name.ID }
+	others := slices.DeleteFunc(s.groups[name.Group], isIt)
 	if s.groups[name.Group] = others; len(others) == 0 {
 		delete(s.groups, name.Group)
 	}

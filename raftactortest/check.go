@@ -32,8 +32,8 @@ const (
 	alarmsMax = 1000
 )
 
-// Check applies commands in their order, and returns the first reason why members would lose data or
-// disagree:
+// Check applies commands in their order, and returns the first reason why members would lose data
+// or disagree:
 //
 //   - The default encoding does not restore a type, or a command cannot be encoded.
 //   - apply panics, or is not deterministic.

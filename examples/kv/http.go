@@ -74,8 +74,8 @@ func (a *api) get(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// list returns keys with a prefix in their order, as JSON. The parameter "limit" limits their number,
-// and "after" is the last key of the list before.
+// list returns keys with a prefix in their order, as JSON. The parameter "limit" limits their
+// number, and "after" is the last key of the list before.
 func (a *api) list(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(listMax)))
@@ -150,7 +150,8 @@ func parseTTL(r *http.Request) (time.Duration, error) {
 	}
 	ttl, err := time.ParseDuration(r.URL.Query().Get("ttl"))
 	if err != nil || ttl <= 0 || ttl > ttlMax || r.Method != http.MethodPut {
-		return 0, errors.New("invalid ttl: want a PUT, and a time such as 30s, of at most ten years")
+		return 0, errors.New("invalid ttl: want a PUT, and a time such as 30s, of at most " +
+			"ten years")
 	}
 	return ttl, nil
 }

@@ -73,8 +73,9 @@ func run(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
+	routes := &api{kv, &changes{system: system, kv: kv}, ctx}
 	server := &http.Server{
-		Addr: address, Handler: (&api{kv, &changes{system: system, kv: kv}, ctx}).handler(), IdleTimeout: time.Minute,
+		Addr: address, Handler: routes.handler(), IdleTimeout: time.Minute,
 		ReadTimeout: ioTimeout, WriteTimeout: requestTimeout + 2*ioTimeout, // both from the start
 	}
 	failed := make(chan error, 1)

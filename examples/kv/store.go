@@ -70,7 +70,9 @@ func (w write) entry(revision uint64) entry {
 }
 
 // position returns the entry's key in Expiring.
-func (e entry) position() string { return fmt.Sprintf("%020d/%d", e.Expires.UnixMicro(), e.Revision) }
+func (e entry) position() string {
+	return fmt.Sprintf("%020d/%d", e.Expires.UnixMicro(), e.Revision)
+}
 
 // apply runs on all members, with the same writes in the same order.
 func apply(s *store, w write) (outcome, error) {

@@ -41,8 +41,8 @@ type decoder struct {
 
 	shared map[string]reflect.Value // by label
 	linked linked
-	// scratch, if not nil, is the memory of decoded strings and bytes. The caller reuses it when it has
-	// dropped the value.
+	// scratch, if not nil, is the memory of decoded strings and bytes. The caller reuses it when it
+	// has dropped the value.
 	scratch []byte
 }
 

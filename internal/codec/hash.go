@@ -52,7 +52,8 @@ func CountEntries(state any) (count int) {
 	return count
 }
 
-// hashOutside passes the collections to found. With hashesLinked, it hashes the linked ones instead.
+// hashOutside passes the collections to found. With hashesLinked, it hashes the linked ones
+// instead.
 func hashOutside(
 	state any, hashesLinked bool, found func(*encoder, *plan, Collection),
 ) (*digest, error) {

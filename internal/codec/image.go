@@ -216,8 +216,8 @@ func (f *frozen) verify() (err error) {
 		if err = e.wrap("encoding", err); err != nil {
 			return false
 		}
-		// Without scratch memory, the garbage raises the peak of a snapshot from 1.0 to 1.6 times the
-		// memory at rest. But methods, and the cache of zones, may keep a string.
+		// Without scratch memory, the garbage raises the peak of a snapshot from 1.0 to 1.6 times
+		// the memory at rest. But methods, and the cache of zones, may keep a string.
 		d.buf, d.next, d.scratch = e.buf, 0, nil
 		if !e.hasOwnBytes && bytes.IndexByte(e.buf, signStructure) < 0 {
 			scratch = slices.Grow(scratch, len(e.buf))

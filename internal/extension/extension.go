@@ -1,5 +1,5 @@
-// Package extension declares optional methods of the machine of a value. The applier calls them, and
-// they are no public API.
+// Package extension declares optional methods of the machine of a value. The applier calls them,
+// and they are no public API.
 package extension
 
 import (
@@ -17,9 +17,10 @@ var ErrOtherProgram = errors.New("the snapshot is that of another program")
 type SlowQuerier interface {
 	// IsSlow reports whether StartQuery answers a query, in place of Query.
 	IsSlow(payload []byte) bool
-	// StartQuery is called as Query is. answer then runs once, on another goroutine. It stops waiting
-	// when ctx is done, which is shortly before the request times out, or when the member stops.
-	StartQuery(payload []byte, applied node.Index) (answer func(ctx context.Context) ([]byte, error))
+	// StartQuery is called as Query is. answer then runs once, on another goroutine. It stops
+	// waiting when ctx is done, which is shortly before the request times out, or when the member
+	// stops.
+	StartQuery(payload []byte, applied node.Index) (answer func(context.Context) ([]byte, error))
 }
 
 // A ResultSplitter is a machine whose results may end with a detail. Members and clients of earlier

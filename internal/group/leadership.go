@@ -12,7 +12,8 @@ type leadership struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	// leading is done when the member does not lead in term any more. It is nil before the first term.
+	// leading is done when the member does not lead in term any more. It is nil before the first
+	// term.
 	leading context.Context
 	end     context.CancelFunc
 	term    raft.Term

@@ -48,7 +48,8 @@ type spanNode[K cmp.Ordered] struct {
 // add makes a reader depend on keys.
 func (s *spans[K]) add(keys span[K], r *Reader) {
 	if len(r.spans) >= spansMax {
-		if slices.ContainsFunc(r.spans[spansMax:], func(d dependency) bool { return d.isAllOf(s) }) {
+		hasAll := func(d dependency) bool { return d.isAllOf(s) }
+		if slices.ContainsFunc(r.spans[spansMax:], hasAll) {
 			return
 		}
 		keys = everything[K]()

@@ -1,7 +1,7 @@
 // Package paging carries an answer of any size through queries, whose replies are limited.
 //
-// A page begins with a tag that no encoded state has, because a member of 22dacac answers each query
-// with its whole state. Numbers are big-endian.
+// A page begins with a tag that no encoded state has, because a member of 22dacac answers each
+// query with its whole state. Numbers are big-endian.
 //
 //	page               tag, kind (1 byte), transfer (8 bytes), data
 //	request of a page  tag, 'p', transfer (8 bytes), number of the page (8 bytes)

@@ -35,8 +35,8 @@ func Escape(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
 }
 
-// CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact store
-// of other groups.
+// CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
+// store of other groups.
 func CheckRoomFor(dir, group string) error {
 	if found, err := persist.Inspect(dir); err == nil && len(found.Members) > 0 {
 		isOfGroup := func(m persist.MemberInfo) bool { return m.Group == group }

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// slowQueriesMax and slowQueryBytesMax limit the queries that have left the applier. They do not
-	// count as pending, or watchers would take the room of reads.
+	// slowQueriesMax and slowQueryBytesMax limit the queries that have left the applier. They do
+	// not count as pending, or watchers would take the room of reads.
 	slowQueriesMax    = 1 << 16
 	slowQueryBytesMax = 64 << 20
 	// slowQueryMax is the time of a slow query if its request has more, or names none.

@@ -1,5 +1,5 @@
-// Package ticker counts ticks for many members, and wakes only those that have something to do. So a
-// tick costs nothing for an idle member.
+// Package ticker counts ticks for many members, and wakes only those that have something to do. So
+// a tick costs nothing for an idle member.
 package ticker
 
 import (
