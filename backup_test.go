@@ -91,3 +91,25 @@ func checkBackup(ctx context.Context, v *bankValue, name string) error {
 	}
 	return nil
 }
+
+// The parts of a backup reuse their memory.
+func TestALargeBackupHasEachPart(t *testing.T) {
+	t.Parallel()
+	v := openValue(t, raftactor.Options{}, applyEdit)
+	for _, letter := range []string{"a", "b", "c", "d"} {
+		propose(t, v, edit{Key: letter, Value: letter, Repeat: 1 << 20})
+	}
+	var data bytes.Buffer
+	name := filepath.Join(t.TempDir(), "backup")
+	must(t, errors.Join(v.Backup(t.Context(), &data), os.WriteFile(name, data.Bytes(), 0o600)))
+	backup, err := persist.OpenBackup(name)
+	must(t, err)
+	defer backup.Close()
+	state, err := io.ReadAll(io.NewSectionReader(backup, 0, backup.Size()))
+	must(t, err)
+	for _, letter := range []string{"a", "b", "c", "d"} {
+		if !bytes.Contains(state, []byte(`"`+strings.Repeat(letter, 1<<20)+`"`)) {
+			t.Errorf("the backup lacks the value of %s", letter)
+		}
+	}
+}

@@ -8,6 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/transfer"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 )
 
@@ -62,6 +64,9 @@ func (s *snapshotStream) fetch() error {
 	part, ok := reply.(*SnapshotPart)
 	if !ok || part.Offset != request.Offset {
 		return fmt.Errorf("raft: reading a snapshot of %s: unexpected reply %T", s.member.Id, reply)
+	}
+	if async.IsLocal(s.client.system, s.member) {
+		transfer.Recycle(s.part.GetData())
 	}
 	s.part, s.read = part, 0
 	return nil

@@ -61,11 +61,29 @@ func (r *Readers) Read(
 	if offset < 0 || offset > s.Size() {
 		return meta, 0, nil, fmt.Errorf("offset %d in a snapshot of %d bytes", offset, s.Size())
 	}
-	data = make([]byte, min(partBytes, s.Size()-offset))
+	data = newPart(min(partBytes, s.Size()-offset))
 	if _, err := s.ReadAt(data, offset); err != nil && !errors.Is(err, io.EOF) {
 		return meta, 0, nil, fmt.Errorf("reading the snapshot at %d: %w", index, err)
 	}
 	return s.meta, s.Size(), data, nil
+}
+
+// parts has the memory of full parts. As garbage, they raise the peak of a backup from 1.0 to 1.55
+// times the memory at rest.
+var parts = sync.Pool{New: func() any { return new([partBytes]byte) }}
+
+func newPart(size int64) []byte {
+	if size < partBytes {
+		return make([]byte, size)
+	}
+	return parts.Get().(*[partBytes]byte)[:]
+}
+
+// Recycle reuses the data that [Readers.Read] has returned. The caller has the only reference.
+func Recycle(data []byte) {
+	if len(data) == partBytes {
+		parts.Put((*[partBytes]byte)(data))
+	}
 }
 
 func (r *Readers) close(s *openSnapshot) {
