@@ -2,8 +2,10 @@ package raft
 
 import (
 	"context"
+	"errors"
 
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 )
 
@@ -58,7 +60,7 @@ func (c *Client) Demote(ctx context.Context, id ID) error {
 // RemoveMember returns [ErrFailedPrecondition] if that leaves no majority of live voters: remove
 // the members that are down first.
 func (c *Client) RemoveMember(ctx context.Context, id ID) error {
-	return c.change(ctx, request.Change, &node.RemoveMember{ID: id})
+	return c.remove(ctx, &node.RemoveMember{ID: id})
 }
 
 // ForceDemote is [Client.Demote], even if no majority of live voters is left. The group then stops
@@ -70,7 +72,15 @@ func (c *Client) ForceDemote(ctx context.Context, id ID) error {
 // ForceRemoveMember is [Client.RemoveMember], even if no majority of live voters is left. The group
 // then stops until enough of its voters are up again.
 func (c *Client) ForceRemoveMember(ctx context.Context, id ID) error {
-	return c.change(ctx, request.Change, &node.RemoveMember{ID: id, Force: true})
+	return c.remove(ctx, &node.RemoveMember{ID: id, Force: true})
+}
+
+func (c *Client) remove(ctx context.Context, removal *node.RemoveMember) error {
+	err := c.change(ctx, request.Change, removal)
+	if errors.Is(err, ErrUnknown) && keeper.IsNotAMember(err) { // an earlier attempt has succeeded
+		return nil
+	}
+	return err
 }
 
 // TransferLeadership transfers leadership to a voter, and returns when that leads. After

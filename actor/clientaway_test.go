@@ -11,6 +11,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/keeper"
 )
 
 // doing has something done by a goroutine, and lets time pass until it is.
@@ -80,7 +82,8 @@ func TestAllRequestsFromAnotherSystem(t *testing.T) {
 		},
 		"add": func() error { return c.AddMember(ctx, 4, hostOf(4)) },
 		"remove": func() error {
-			if err := c.RemoveMember(ctx, 9); !errors.Is(err, ErrFailedPrecondition) {
+			if err := c.RemoveMember(ctx, 9); !errors.Is(err, ErrFailedPrecondition) ||
+				!keeper.IsNotAMember(err) {
 				return fmt.Errorf("removing a member that is none: got %v, want ErrFailedPrecondition", err)
 			}
 			return nil

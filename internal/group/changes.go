@@ -9,6 +9,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 )
 
 // promotionPause is the pause between attempts to promote a new member.
@@ -49,6 +50,9 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 		limited, cancel := context.WithTimeout(ctx, stepTimeout)
 		err = m.client.RemoveMember(limited, m.id)
 		cancel()
+		if keeper.IsNotAMember(err) {
+			return nil
+		}
 		if !errors.Is(err, context.DeadlineExceeded) {
 			return err
 		}
