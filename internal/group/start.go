@@ -97,6 +97,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 	if err := m.checkRivals(cfg, stored); err != nil {
 		return errors.Join(err, m.Close(context.Background()))
 	}
+	m.register()
 	go life.run(m.running)
 	return nil
 }
