@@ -31,6 +31,10 @@ type Options struct {
 	// Check a credential, not the client's address: with DNS rebinding, any web site can send
 	// requests from an operator's browser. The handler does not check the Host header.
 	Authorize func(r *http.Request, group string, action Action) bool
+	// Tables returns the program's own tables, for the page and for GET /tables. Each open page
+	// calls it once a second, so it must be safe for concurrent use, and return when ctx is done.
+	// Default: none.
+	Tables func(ctx context.Context) []Table
 }
 
 // An Action is an operation that needs permission.
@@ -98,6 +102,7 @@ func (h *handler) routes() map[string]http.HandlerFunc {
 		"GET /livez":      h.probe(raft.ErrNotLive),
 		"GET /readyz":     h.probe(raft.ErrNotReady),
 		"GET /status":     h.status,
+		"GET /tables":     h.tables,
 		"GET /events":     h.events,
 		"POST /members":   h.change(ChangeMembers, addMember),
 		"DELETE /members": h.change(ChangeMembers, removeMember),

@@ -67,7 +67,11 @@ func encode(m proto.Message) json.RawMessage {
 
 func (h *handler) status(w http.ResponseWriter, r *http.Request) {
 	if g := h.find(w, r); g != nil {
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(g.currentView()) // an error means that the client has left
+		replyJSON(w, g.currentView())
 	}
+}
+
+func replyJSON[T any](w http.ResponseWriter, value T) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(value) // an error means that the client has left
 }
