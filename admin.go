@@ -27,12 +27,14 @@ func (h *handle) Leave(ctx context.Context) error {
 	return h.member.Leave(ctx)
 }
 
-// TransferLeadership makes another voter the leader, and returns when it leads.
+// TransferLeadership makes another voter the leader, and returns when it leads. The processes do
+// not move that leader when they spread the leaders of their groups.
 func (h *handle) TransferLeadership(ctx context.Context, id uint64) error {
 	return h.member.TransferLeadership(ctx, id)
 }
 
-// StepDown transfers the leadership to another voter, if this member leads.
+// StepDown transfers the leadership to another voter, if this member leads. Until it is opened
+// again, the member does not ask for the leadership when the processes spread their leaders.
 func (h *handle) StepDown(ctx context.Context) error {
 	return h.member.StepDown(ctx)
 }

@@ -87,7 +87,15 @@ func (c *Client) remove(ctx context.Context, removal *node.RemoveMember) error {
 // [ErrUnknown] it may still become the leader. The client does not try again, because another
 // client may have transferred leadership since.
 func (c *Client) TransferLeadership(ctx context.Context, target ID) error {
-	return c.change(ctx, request.Transfer, &node.TransferLeadership{Target: target})
+	return c.TransferLeadershipFor(ctx, target, TransferLeadership_PLACE)
+}
+
+// TransferLeadershipFor is [Client.TransferLeadership] with a purpose, for programs that spread the
+// leaders of many groups.
+func (c *Client) TransferLeadershipFor(
+	ctx context.Context, target ID, purpose TransferLeadership_Purpose,
+) error {
+	return c.change(ctx, request.Transfer, request.TransferEvent(target, purpose))
 }
 
 func (c *Client) change(ctx context.Context, kind request.Kind, change node.Event) error {

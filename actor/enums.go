@@ -60,6 +60,16 @@ const (
 	SubscriptionEnded_TOO_LARGE          = raftpb.SubscriptionEnded_TOO_LARGE
 )
 
+// TransferLeadership_Purpose is the purpose in a [TransferLeadership].
+type TransferLeadership_Purpose = raftpb.TransferLeadership_Purpose
+
+// [raftpb.TransferLeadership_Purpose] describes these values.
+const (
+	TransferLeadership_PLACE   = raftpb.TransferLeadership_PLACE
+	TransferLeadership_YIELD   = raftpb.TransferLeadership_YIELD
+	TransferLeadership_BALANCE = raftpb.TransferLeadership_BALANCE
+)
+
 // ChangeMembers_Change is the change in a [ChangeMembers].
 type ChangeMembers_Change = raftpb.ChangeMembers_Change
 
@@ -118,6 +128,7 @@ const (
 	Problem_AWAITING_VOTE        = raftpb.Problem_AWAITING_VOTE
 	Problem_CLOCK_SKEW           = raftpb.Problem_CLOCK_SKEW
 	Problem_SKIPPING             = raftpb.Problem_SKIPPING
+	Problem_DRAINED              = raftpb.Problem_DRAINED
 )
 
 // MemberInfo_State is the state in a [MemberInfo].

@@ -19,7 +19,11 @@ type transfer struct {
 	automatic bool
 }
 
-func (n *Node) transferLeadership(target ID) {
+// transferPlaces is set in the number of a transfer that places the leader. Members of older
+// releases repeat the number, and ignore its meaning.
+const transferPlaces = 1 << 62
+
+func (n *Node) transferLeadership(target ID, purpose TransferPurpose) {
 	reject := func(reason string) { n.reject(0, 1, &TransferError{Target: target, Reason: reason}) }
 	switch {
 	case n.role != Leader:
@@ -27,7 +31,10 @@ func (n *Node) transferLeadership(target ID) {
 	case n.transfer.target != None || n.leaderState.removed:
 		n.reject(0, 1, ErrTransferring)
 	case target == n.id:
+		n.leaderState.isPlaced = n.leaderState.isPlaced || purpose == TransferPlaces
 		emit(n, TransferEnded{Target: target})
+	case purpose == TransferBalances && n.leaderState.isPlaced:
+		reject(ReasonPlaced)
 	case !n.members.voters.contains(target):
 		reject("not a voter")
 	case n.isUnproven(target):
@@ -35,7 +42,7 @@ func (n *Node) transferLeadership(target ID) {
 	case !n.isResponsive(target):
 		reject("no reply within an election timeout")
 	default:
-		n.beginTransfer(target, false)
+		n.beginTransfer(transfer{target: target}, purpose)
 	}
 }
 
@@ -66,16 +73,17 @@ func (n *Node) transferToMostUpToDate() {
 		n.stepDown()
 		return
 	}
-	n.beginTransfer(best.id, true)
+	n.beginTransfer(transfer{target: best.id, automatic: true}, TransferYields)
 }
 
-func (n *Node) beginTransfer(target ID, automatic bool) {
-	n.transfer = transfer{
-		target: target, id: n.transfer.id + 1, automatic: automatic,
-		deadline: n.clock + uint64(n.cfg.ElectionTicks),
+func (n *Node) beginTransfer(t transfer, purpose TransferPurpose) {
+	t.id, t.deadline = n.transfer.id&^transferPlaces+1, n.clock+uint64(n.cfg.ElectionTicks)
+	if purpose == TransferPlaces {
+		t.id |= transferPlaces
 	}
+	n.transfer = t
 	n.endPause()
-	n.replicateTo(n.leaderState.progress(target))
+	n.replicateTo(n.leaderState.progress(t.target))
 	n.sendTimeoutNow()
 }
 

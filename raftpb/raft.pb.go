@@ -375,6 +375,58 @@ func (ChangeMembers_Change) EnumDescriptor() ([]byte, []int) {
 	return file_actor_raft_proto_rawDescGZIP(), []int{14, 0}
 }
 
+type TransferLeadership_Purpose int32
+
+const (
+	// The target is meant to lead. That holds until its term ends.
+	TransferLeadership_PLACE TransferLeadership_Purpose = 0
+	// The leader gives way, and any other may lead.
+	TransferLeadership_YIELD TransferLeadership_Purpose = 1
+	// The target leads fewer groups. A leader that was placed rejects it as FAILED_PRECONDITION.
+	TransferLeadership_BALANCE TransferLeadership_Purpose = 2
+)
+
+// Enum value maps for TransferLeadership_Purpose.
+var (
+	TransferLeadership_Purpose_name = map[int32]string{
+		0: "PLACE",
+		1: "YIELD",
+		2: "BALANCE",
+	}
+	TransferLeadership_Purpose_value = map[string]int32{
+		"PLACE":   0,
+		"YIELD":   1,
+		"BALANCE": 2,
+	}
+)
+
+func (x TransferLeadership_Purpose) Enum() *TransferLeadership_Purpose {
+	p := new(TransferLeadership_Purpose)
+	*p = x
+	return p
+}
+
+func (x TransferLeadership_Purpose) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TransferLeadership_Purpose) Descriptor() protoreflect.EnumDescriptor {
+	return file_actor_raft_proto_enumTypes[5].Descriptor()
+}
+
+func (TransferLeadership_Purpose) Type() protoreflect.EnumType {
+	return &file_actor_raft_proto_enumTypes[5]
+}
+
+func (x TransferLeadership_Purpose) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TransferLeadership_Purpose.Descriptor instead.
+func (TransferLeadership_Purpose) EnumDescriptor() ([]byte, []int) {
+	return file_actor_raft_proto_rawDescGZIP(), []int{16, 0}
+}
+
 type Status_Role int32
 
 const (
@@ -411,11 +463,11 @@ func (x Status_Role) String() string {
 }
 
 func (Status_Role) Descriptor() protoreflect.EnumDescriptor {
-	return file_actor_raft_proto_enumTypes[5].Descriptor()
+	return file_actor_raft_proto_enumTypes[6].Descriptor()
 }
 
 func (Status_Role) Type() protoreflect.EnumType {
-	return &file_actor_raft_proto_enumTypes[5]
+	return &file_actor_raft_proto_enumTypes[6]
 }
 
 func (x Status_Role) Number() protoreflect.EnumNumber {
@@ -497,6 +549,8 @@ const (
 	Problem_CLOCK_SKEW Problem_Kind = 40
 	// Config.Skip has an index that no snapshot of this member covers yet.
 	Problem_SKIPPING Problem_Kind = 41
+	// The member's process is drained: it passes on each leadership that it gets.
+	Problem_DRAINED Problem_Kind = 50
 )
 
 // Enum value maps for Problem_Kind.
@@ -531,6 +585,7 @@ var (
 		30: "DISK_NEARLY_FULL",
 		40: "CLOCK_SKEW",
 		41: "SKIPPING",
+		50: "DRAINED",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":     0,
@@ -562,6 +617,7 @@ var (
 		"DISK_NEARLY_FULL":     30,
 		"CLOCK_SKEW":           40,
 		"SKIPPING":             41,
+		"DRAINED":              50,
 	}
 )
 
@@ -576,11 +632,11 @@ func (x Problem_Kind) String() string {
 }
 
 func (Problem_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actor_raft_proto_enumTypes[6].Descriptor()
+	return file_actor_raft_proto_enumTypes[7].Descriptor()
 }
 
 func (Problem_Kind) Type() protoreflect.EnumType {
-	return &file_actor_raft_proto_enumTypes[6]
+	return &file_actor_raft_proto_enumTypes[7]
 }
 
 func (x Problem_Kind) Number() protoreflect.EnumNumber {
@@ -631,11 +687,11 @@ func (x MemberInfo_State) String() string {
 }
 
 func (MemberInfo_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actor_raft_proto_enumTypes[7].Descriptor()
+	return file_actor_raft_proto_enumTypes[8].Descriptor()
 }
 
 func (MemberInfo_State) Type() protoreflect.EnumType {
-	return &file_actor_raft_proto_enumTypes[7]
+	return &file_actor_raft_proto_enumTypes[8]
 }
 
 func (x MemberInfo_State) Number() protoreflect.EnumNumber {
@@ -683,11 +739,11 @@ func (x MemberInfo_Contact) String() string {
 }
 
 func (MemberInfo_Contact) Descriptor() protoreflect.EnumDescriptor {
-	return file_actor_raft_proto_enumTypes[8].Descriptor()
+	return file_actor_raft_proto_enumTypes[9].Descriptor()
 }
 
 func (MemberInfo_Contact) Type() protoreflect.EnumType {
-	return &file_actor_raft_proto_enumTypes[8]
+	return &file_actor_raft_proto_enumTypes[9]
 }
 
 func (x MemberInfo_Contact) Number() protoreflect.EnumNumber {
@@ -1891,7 +1947,8 @@ type TransferLeadership struct {
 	TimeoutMs int64                  `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Tag       uint64                 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
-	Direct bool `protobuf:"varint,4,opt,name=direct,proto3" json:"direct,omitempty"`
+	Direct  bool                       `protobuf:"varint,4,opt,name=direct,proto3" json:"direct,omitempty"`
+	Purpose TransferLeadership_Purpose `protobuf:"varint,5,opt,name=purpose,proto3,enum=raftactor.v1.TransferLeadership_Purpose" json:"purpose,omitempty"`
 	// As in Propose.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1954,6 +2011,13 @@ func (x *TransferLeadership) GetDirect() bool {
 		return x.Direct
 	}
 	return false
+}
+
+func (x *TransferLeadership) GetPurpose() TransferLeadership_Purpose {
+	if x != nil {
+		return x.Purpose
+	}
+	return TransferLeadership_PLACE
 }
 
 func (x *TransferLeadership) GetGroupId() uint64 {
@@ -3436,14 +3500,19 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\aREPLACE\x10\x05\"8\n" +
 	"\x0eMembersChanged\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\x90\x01\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\x82\x02\n" +
 	"\x12TransferLeadership\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\x04R\x06target\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\x04R\x03tag\x12\x16\n" +
-	"\x06direct\x18\x04 \x01(\bR\x06direct\x12\x19\n" +
-	"\bgroup_id\x18\x0f \x01(\x06R\agroupId\")\n" +
+	"\x06direct\x18\x04 \x01(\bR\x06direct\x12B\n" +
+	"\apurpose\x18\x05 \x01(\x0e2(.raftactor.v1.TransferLeadership.PurposeR\apurpose\x12\x19\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupId\",\n" +
+	"\aPurpose\x12\t\n" +
+	"\x05PLACE\x10\x00\x12\t\n" +
+	"\x05YIELD\x10\x01\x12\v\n" +
+	"\aBALANCE\x10\x02\")\n" +
 	"\x15LeadershipTransferred\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\"?\n" +
 	"\fTakeSnapshot\x12\x1d\n" +
@@ -3535,11 +3604,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\x85\x05\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\x92\x05\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x99\x04\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xa6\x04\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3573,7 +3642,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x10DISK_NEARLY_FULL\x10\x1e\x12\x0e\n" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
-	"\bSKIPPING\x10)\"\x9b\x04\n" +
+	"\bSKIPPING\x10)\x12\v\n" +
+	"\aDRAINED\x102\"\x9b\x04\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -3668,77 +3738,79 @@ func file_actor_raft_proto_rawDescGZIP() []byte {
 	return file_actor_raft_proto_rawDescData
 }
 
-var file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
 var file_actor_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_actor_raft_proto_goTypes = []any{
-	(Consistency)(0),              // 0: raftactor.v1.Consistency
-	(Code)(0),                     // 1: raftactor.v1.Code
-	(Outcome)(0),                  // 2: raftactor.v1.Outcome
-	(SubscriptionEnded_Reason)(0), // 3: raftactor.v1.SubscriptionEnded.Reason
-	(ChangeMembers_Change)(0),     // 4: raftactor.v1.ChangeMembers.Change
-	(Status_Role)(0),              // 5: raftactor.v1.Status.Role
-	(Problem_Kind)(0),             // 6: raftactor.v1.Problem.Kind
-	(MemberInfo_State)(0),         // 7: raftactor.v1.MemberInfo.State
-	(MemberInfo_Contact)(0),       // 8: raftactor.v1.MemberInfo.Contact
-	(*Propose)(nil),               // 9: raftactor.v1.Propose
-	(*Proposed)(nil),              // 10: raftactor.v1.Proposed
-	(*OpenSession)(nil),           // 11: raftactor.v1.OpenSession
-	(*SessionOpened)(nil),         // 12: raftactor.v1.SessionOpened
-	(*Query)(nil),                 // 13: raftactor.v1.Query
-	(*Answer)(nil),                // 14: raftactor.v1.Answer
-	(*AwaitReady)(nil),            // 15: raftactor.v1.AwaitReady
-	(*IsReady)(nil),               // 16: raftactor.v1.IsReady
-	(*Subscribe)(nil),             // 17: raftactor.v1.Subscribe
-	(*GrantCredit)(nil),           // 18: raftactor.v1.GrantCredit
-	(*SubscriptionStarted)(nil),   // 19: raftactor.v1.SubscriptionStarted
-	(*Applied)(nil),               // 20: raftactor.v1.Applied
-	(*SubscriptionEnded)(nil),     // 21: raftactor.v1.SubscriptionEnded
-	(*Unsubscribe)(nil),           // 22: raftactor.v1.Unsubscribe
-	(*ChangeMembers)(nil),         // 23: raftactor.v1.ChangeMembers
-	(*MembersChanged)(nil),        // 24: raftactor.v1.MembersChanged
-	(*TransferLeadership)(nil),    // 25: raftactor.v1.TransferLeadership
-	(*LeadershipTransferred)(nil), // 26: raftactor.v1.LeadershipTransferred
-	(*TakeSnapshot)(nil),          // 27: raftactor.v1.TakeSnapshot
-	(*SnapshotTaken)(nil),         // 28: raftactor.v1.SnapshotTaken
-	(*ReadSnapshot)(nil),          // 29: raftactor.v1.ReadSnapshot
-	(*SnapshotPart)(nil),          // 30: raftactor.v1.SnapshotPart
-	(*GetStatus)(nil),             // 31: raftactor.v1.GetStatus
-	(*Status)(nil),                // 32: raftactor.v1.Status
-	(*Latency)(nil),               // 33: raftactor.v1.Latency
-	(*SavedSnapshot)(nil),         // 34: raftactor.v1.SavedSnapshot
-	(*Event)(nil),                 // 35: raftactor.v1.Event
-	(*Problem)(nil),               // 36: raftactor.v1.Problem
-	(*MemberInfo)(nil),            // 37: raftactor.v1.MemberInfo
-	(*Queues)(nil),                // 38: raftactor.v1.Queues
-	(*Rejected)(nil),              // 39: raftactor.v1.Rejected
-	(*actor.PID)(nil),             // 40: actor.PID
+	(Consistency)(0),                // 0: raftactor.v1.Consistency
+	(Code)(0),                       // 1: raftactor.v1.Code
+	(Outcome)(0),                    // 2: raftactor.v1.Outcome
+	(SubscriptionEnded_Reason)(0),   // 3: raftactor.v1.SubscriptionEnded.Reason
+	(ChangeMembers_Change)(0),       // 4: raftactor.v1.ChangeMembers.Change
+	(TransferLeadership_Purpose)(0), // 5: raftactor.v1.TransferLeadership.Purpose
+	(Status_Role)(0),                // 6: raftactor.v1.Status.Role
+	(Problem_Kind)(0),               // 7: raftactor.v1.Problem.Kind
+	(MemberInfo_State)(0),           // 8: raftactor.v1.MemberInfo.State
+	(MemberInfo_Contact)(0),         // 9: raftactor.v1.MemberInfo.Contact
+	(*Propose)(nil),                 // 10: raftactor.v1.Propose
+	(*Proposed)(nil),                // 11: raftactor.v1.Proposed
+	(*OpenSession)(nil),             // 12: raftactor.v1.OpenSession
+	(*SessionOpened)(nil),           // 13: raftactor.v1.SessionOpened
+	(*Query)(nil),                   // 14: raftactor.v1.Query
+	(*Answer)(nil),                  // 15: raftactor.v1.Answer
+	(*AwaitReady)(nil),              // 16: raftactor.v1.AwaitReady
+	(*IsReady)(nil),                 // 17: raftactor.v1.IsReady
+	(*Subscribe)(nil),               // 18: raftactor.v1.Subscribe
+	(*GrantCredit)(nil),             // 19: raftactor.v1.GrantCredit
+	(*SubscriptionStarted)(nil),     // 20: raftactor.v1.SubscriptionStarted
+	(*Applied)(nil),                 // 21: raftactor.v1.Applied
+	(*SubscriptionEnded)(nil),       // 22: raftactor.v1.SubscriptionEnded
+	(*Unsubscribe)(nil),             // 23: raftactor.v1.Unsubscribe
+	(*ChangeMembers)(nil),           // 24: raftactor.v1.ChangeMembers
+	(*MembersChanged)(nil),          // 25: raftactor.v1.MembersChanged
+	(*TransferLeadership)(nil),      // 26: raftactor.v1.TransferLeadership
+	(*LeadershipTransferred)(nil),   // 27: raftactor.v1.LeadershipTransferred
+	(*TakeSnapshot)(nil),            // 28: raftactor.v1.TakeSnapshot
+	(*SnapshotTaken)(nil),           // 29: raftactor.v1.SnapshotTaken
+	(*ReadSnapshot)(nil),            // 30: raftactor.v1.ReadSnapshot
+	(*SnapshotPart)(nil),            // 31: raftactor.v1.SnapshotPart
+	(*GetStatus)(nil),               // 32: raftactor.v1.GetStatus
+	(*Status)(nil),                  // 33: raftactor.v1.Status
+	(*Latency)(nil),                 // 34: raftactor.v1.Latency
+	(*SavedSnapshot)(nil),           // 35: raftactor.v1.SavedSnapshot
+	(*Event)(nil),                   // 36: raftactor.v1.Event
+	(*Problem)(nil),                 // 37: raftactor.v1.Problem
+	(*MemberInfo)(nil),              // 38: raftactor.v1.MemberInfo
+	(*Queues)(nil),                  // 39: raftactor.v1.Queues
+	(*Rejected)(nil),                // 40: raftactor.v1.Rejected
+	(*actor.PID)(nil),               // 41: actor.PID
 }
 var file_actor_raft_proto_depIdxs = []int32{
 	0,  // 0: raftactor.v1.Query.consistency:type_name -> raftactor.v1.Consistency
-	40, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID
-	40, // 2: raftactor.v1.GrantCredit.subscriber:type_name -> actor.PID
+	41, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID
+	41, // 2: raftactor.v1.GrantCredit.subscriber:type_name -> actor.PID
 	3,  // 3: raftactor.v1.SubscriptionEnded.reason:type_name -> raftactor.v1.SubscriptionEnded.Reason
-	40, // 4: raftactor.v1.Unsubscribe.subscriber:type_name -> actor.PID
+	41, // 4: raftactor.v1.Unsubscribe.subscriber:type_name -> actor.PID
 	4,  // 5: raftactor.v1.ChangeMembers.change:type_name -> raftactor.v1.ChangeMembers.Change
-	5,  // 6: raftactor.v1.Status.role:type_name -> raftactor.v1.Status.Role
-	37, // 7: raftactor.v1.Status.members:type_name -> raftactor.v1.MemberInfo
-	38, // 8: raftactor.v1.Status.queues:type_name -> raftactor.v1.Queues
-	36, // 9: raftactor.v1.Status.problems:type_name -> raftactor.v1.Problem
-	33, // 10: raftactor.v1.Status.proposal_latency:type_name -> raftactor.v1.Latency
-	33, // 11: raftactor.v1.Status.sync_latency:type_name -> raftactor.v1.Latency
-	34, // 12: raftactor.v1.Status.snapshot:type_name -> raftactor.v1.SavedSnapshot
-	35, // 13: raftactor.v1.Status.events:type_name -> raftactor.v1.Event
-	6,  // 14: raftactor.v1.Problem.kind:type_name -> raftactor.v1.Problem.Kind
-	7,  // 15: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
-	8,  // 16: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
-	1,  // 17: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
-	2,  // 18: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
-	40, // 19: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	5,  // 6: raftactor.v1.TransferLeadership.purpose:type_name -> raftactor.v1.TransferLeadership.Purpose
+	6,  // 7: raftactor.v1.Status.role:type_name -> raftactor.v1.Status.Role
+	38, // 8: raftactor.v1.Status.members:type_name -> raftactor.v1.MemberInfo
+	39, // 9: raftactor.v1.Status.queues:type_name -> raftactor.v1.Queues
+	37, // 10: raftactor.v1.Status.problems:type_name -> raftactor.v1.Problem
+	34, // 11: raftactor.v1.Status.proposal_latency:type_name -> raftactor.v1.Latency
+	34, // 12: raftactor.v1.Status.sync_latency:type_name -> raftactor.v1.Latency
+	35, // 13: raftactor.v1.Status.snapshot:type_name -> raftactor.v1.SavedSnapshot
+	36, // 14: raftactor.v1.Status.events:type_name -> raftactor.v1.Event
+	7,  // 15: raftactor.v1.Problem.kind:type_name -> raftactor.v1.Problem.Kind
+	8,  // 16: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
+	9,  // 17: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
+	1,  // 18: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
+	2,  // 19: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
+	41, // 20: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_actor_raft_proto_init() }
@@ -3754,7 +3826,7 @@ func file_actor_raft_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actor_raft_proto_rawDesc), len(file_actor_raft_proto_rawDesc)),
-			NumEnums:      9,
+			NumEnums:      10,
 			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,

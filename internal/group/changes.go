@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"time"
 
@@ -86,23 +85,13 @@ func (m *Member) TransferLeadership(ctx context.Context, id uint64) error {
 	return m.client.TransferLeadership(ctx, raft.ID(id))
 }
 
-// StepDown transfers the leadership to another voter, if this member leads.
+// StepDown transfers the leadership to another voter, if this member leads. The balancer does not
+// take it back.
 func (m *Member) StepDown(ctx context.Context) error {
-	status, err := m.Status(ctx)
-	if err != nil || status.Role != raft.Status_LEADER {
-		return err
-	}
-	err = fmt.Errorf("raftactor: stepping down: %w: there is no other voter",
-		raft.ErrFailedPrecondition)
-	// At random, so that the groups of a process do not all move to the same other one.
-	peers := status.Members
-	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
-	for _, peer := range peers {
-		if peer.Voter && peer.Id != status.Id {
-			if err = m.TransferLeadership(ctx, peer.Id); err == nil {
-				return nil
-			}
-		}
+	m.hasSteppedDown.Store(true)
+	err := m.handOver(ctx, nil)
+	if errors.Is(err, errNoOtherVoter) {
+		return fmt.Errorf("raftactor: stepping down: %w", err)
 	}
 	return err
 }

@@ -26,7 +26,7 @@ func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
 		"no template":       {Config{Join: "a,b"}, grown, false},
 		"not yet a member":  {Config{Founders: founders, Join: "a,b"}, statusWith(nil, 2), false},
 	} {
-		problems := (&life{cfg: c.cfg}).Problems(c.own)
+		problems := (&life{cfg: c.cfg, member: &Member{shared: new(process)}}).Problems(c.own)
 		got := has(&raft.Status{Problems: problems}, raft.Problem_LONE_FOUNDER)
 		if got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)

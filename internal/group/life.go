@@ -96,6 +96,12 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 				"directories would found a second one: add the addresses of members to Join",
 		})
 	}
+	if l.member.shared.isDrained.Load() {
+		problems = append(problems, &raft.Problem{
+			Kind:   raft.Problem_DRAINED,
+			Detail: "this process is drained, and avoids leading: restart or resume it",
+		})
+	}
 	return problems
 }
 
@@ -148,6 +154,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 		return rest, nil
 	}
 	s := l.observe(own)
+	m.place(placementOf(s))
 	s.hasNews, s.mayInvite = hasNews, len(l.uninvited) > 0
 	if s.next() == askLeader {
 		if s.leader, err = m.findLeader(ctx, own); err != nil {

@@ -44,6 +44,13 @@ type Member struct {
 	// logger is the configured one, or nil.
 	logger     hclog.Logger
 	leadership leadership
+
+	// shared is the member's process, or nil for a client. The rest is for its balancer.
+	shared    *process
+	placement atomic.Pointer[placement]
+	// placedTerm is the last term whose leader an operator has placed, as far as is known.
+	placedTerm     atomic.Uint64
+	hasSteppedDown atomic.Bool
 }
 
 // Name returns the name of the group.

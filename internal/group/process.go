@@ -6,16 +6,19 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/extensions"
 )
 
-// A process has what the members of one actor system share. It exists while it has a member or an
-// observer.
+// A process has what the members of one actor system share. It is an extension of that system.
 type process struct {
-	system *actor.ActorSystem
+	isDrained atomic.Bool
+	balancer  balancer
 
-	// Guarded by processes.mu.
+	mu sync.Mutex
+	// Guarded by mu.
 
 	members   map[*Member]struct{}
 	observers map[*observer]struct{}
@@ -23,45 +26,52 @@ type process struct {
 
 type observer struct{ onOpen func(*Member) }
 
-var processes = struct {
-	mu  sync.Mutex
-	all map[*actor.ActorSystem]*process // guarded by mu
-}{all: map[*actor.ActorSystem]*process{}}
+var (
+	processID          = extensions.NextExtensionID()
+	registeringProcess sync.Mutex
+)
 
-// withProcess calls f under the lock of all processes.
-func withProcess(system *actor.ActorSystem, f func(*process)) {
-	processes.mu.Lock()
-	defer processes.mu.Unlock()
-	p := processes.all[system]
-	if p == nil {
-		p = &process{
-			system: system, members: map[*Member]struct{}{}, observers: map[*observer]struct{}{},
-		}
-		processes.all[system] = p
+// ExtensionID implements [extensions.Extension].
+func (*process) ExtensionID() extensions.ExtensionID { return processID }
+
+func processOf(system *actor.ActorSystem) *process {
+	registeringProcess.Lock()
+	defer registeringProcess.Unlock()
+	p, ok := system.Extensions.Get(processID).(*process)
+	if !ok {
+		p = &process{members: map[*Member]struct{}{}, observers: map[*observer]struct{}{}}
+		p.balancer.process = p
+		system.Extensions.Register(p)
 	}
-	f(p)
-	if len(p.members) == 0 && len(p.observers) == 0 {
-		delete(processes.all, system)
-	}
+	return p
 }
 
-// register adds a member to its process, until it stops or fails.
-func (m *Member) register() {
-	withProcess(m.system, func(p *process) {
-		p.members[m] = struct{}{}
-		for o := range p.observers {
-			o.onOpen(m)
-		}
-	})
+// add lists a member, until it stops or fails.
+func (p *process) add(m *Member) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.members[m] = struct{}{}
+	for o := range p.observers {
+		o.onOpen(m)
+	}
 	context.AfterFunc(m.running, func() {
-		withProcess(m.system, func(p *process) { delete(p.members, m) })
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.members, m)
 	})
+}
+
+// running returns the running members, in any order.
+func (p *process) running() []*Member {
+	p.mu.Lock()
+	all := slices.Collect(maps.Keys(p.members))
+	p.mu.Unlock()
+	return slices.DeleteFunc(all, func(m *Member) bool { return m.running.Err() != nil })
 }
 
 // Members returns the running members of an actor system, by name and ID.
-func Members(system *actor.ActorSystem) (all []*Member) {
-	withProcess(system, func(p *process) { all = slices.Collect(maps.Keys(p.members)) })
-	all = slices.DeleteFunc(all, func(m *Member) bool { return m.running.Err() != nil })
+func Members(system *actor.ActorSystem) []*Member {
+	all := processOf(system).running()
 	slices.SortFunc(all, func(a, b *Member) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.id, b.id))
 	})
@@ -71,12 +81,16 @@ func Members(system *actor.ActorSystem) (all []*Member) {
 // Observe calls onOpen for each member that runs in an actor system, and for each that starts until
 // stop is called. onOpen must not block, and must not call this package.
 func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
-	o := &observer{onOpen}
-	withProcess(system, func(p *process) {
-		p.observers[o] = struct{}{}
-		for m := range p.members {
-			onOpen(m)
-		}
-	})
-	return func() { withProcess(system, func(p *process) { delete(p.observers, o) }) }
+	p, o := processOf(system), &observer{onOpen}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.observers[o] = struct{}{}
+	for m := range p.members {
+		onOpen(m)
+	}
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.observers, o)
+	}
 }

@@ -31,7 +31,7 @@ func Start(
 	system *actor.ActorSystem, h *host.Host, cfg Config, newMachine func() raft.Machine,
 ) (*Member, error) {
 	m := newMember(system, h, cfg.Name, cfg.Version)
-	m.logger = cfg.Logger
+	m.logger, m.shared = cfg.Logger, processOf(system)
 	if err := m.spawn(cfg, newMachine); err != nil {
 		m.stop(nil)
 		return nil, errors.Join(err, h.Close(context.Background()))
@@ -97,7 +97,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 	if err := m.checkRivals(cfg, stored); err != nil {
 		return errors.Join(err, m.Close(context.Background()))
 	}
-	m.register()
+	m.shared.add(m)
 	go life.run(m.running)
 	return nil
 }

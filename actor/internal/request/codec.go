@@ -91,9 +91,7 @@ func (c *Request) decode(message any) *raftpb.Rejected {
 		c.Kind, c.Change, c.NoForward = Change, change, m.Direct
 		return rejected
 	case *raftpb.TransferLeadership:
-		c.Kind, c.Change, c.NoForward = Transfer,
-			&node.TransferLeadership{Target: node.ID(m.Target)},
-			m.Direct
+		c.Kind, c.Change, c.NoForward = Transfer, TransferEvent(node.ID(m.Target), m.Purpose), m.Direct
 	case *raftpb.TakeSnapshot:
 		c.Kind = Snapshot
 	default:
@@ -153,10 +151,7 @@ func (c *Request) ToMessage() proto.Message {
 	case Snapshot:
 		return &raftpb.TakeSnapshot{TimeoutMs: ms, Tag: c.tag}
 	case Transfer:
-		return &raftpb.TransferLeadership{
-			Target:    uint64(c.Change.(*node.TransferLeadership).Target),
-			TimeoutMs: ms, Tag: c.tag, Direct: c.NoForward,
-		}
+		return transferMessage(c, ms)
 	default:
 		return membershipMessage(c, ms)
 	}

@@ -1,0 +1,175 @@
+package group
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
+)
+
+const (
+	// balanceDelay is the least time from a change of leaders to the transfers that it causes. So a
+	// failover is over first, and the changes of many groups cost one comparison.
+	balanceDelay = time.Second
+	// balancePause is the time between two batches of transfers, in which their news arrives.
+	balancePause = 50 * time.Millisecond
+	// balanceRetryMax limits the pause after batches in which no transfer has succeeded.
+	balanceRetryMax = time.Minute
+	// transfersMax limits the transfers of a process that run at the same time.
+	transfersMax = 32
+)
+
+// A balancer spreads the leaders over the processes. It compares its process with each other one,
+// in the groups in which both vote, and asks for leaderships if it has fewer. A process that is
+// down, behind or drained asks for none, so no process needs to know that of another.
+type balancer struct {
+	process *process
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// timer starts the next round. It is nil unless a round is due or runs.
+	timer *time.Timer
+	// hasNews: there was a change since the last round began. isRetrying: that round has failed, and
+	// the next one waits for retry.
+	hasNews, isRetrying bool
+	retry               time.Duration
+}
+
+// wake has a round run soon.
+func (b *balancer) wake() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delay := balanceDelay + rand.N(balanceDelay/2)
+	switch b.hasNews = true; {
+	case b.timer == nil:
+		b.timer = time.AfterFunc(delay, b.run)
+	case b.isRetrying && b.timer.Stop():
+		b.isRetrying = false
+		b.timer.Reset(delay)
+	}
+}
+
+// run is one round, after which it plans the next.
+func (b *balancer) run() {
+	b.mu.Lock()
+	b.hasNews, b.isRetrying = false, false
+	b.mu.Unlock()
+	tried, moved := b.transfer()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case moved > 0:
+		b.retry = 0
+		b.timer.Reset(balancePause)
+	case tried > 0:
+		b.retry, b.isRetrying = min(max(2*b.retry, balanceDelay), balanceRetryMax), !b.hasNews
+		if b.hasNews {
+			b.retry = balanceDelay
+		}
+		b.timer.Reset(b.retry)
+	case b.hasNews:
+		b.timer.Reset(balanceDelay)
+	default:
+		b.timer, b.retry = nil, 0
+	}
+}
+
+// transfer runs one batch of transfers. It returns their number, and how many need no repetition.
+func (b *balancer) transfer() (tried, settled int) {
+	members := b.process.running()
+	if b.process.isDrained.Load() {
+		leaders := leadersOf(members)
+		return len(leaders), len(leaders) - len(handOverAll(context.Background(), leaders))
+	}
+	var count atomic.Int64
+	wanted := wantedLeaderships(members)
+	transferEach(wanted, func(m *Member) {
+		if m.askForLeadership() {
+			count.Add(1)
+		}
+	})
+	return len(wanted), int(count.Load())
+}
+
+// transferEach calls transfer for all members, for some at the same time, and waits for the calls.
+func transferEach(members []*Member, transfer func(*Member)) {
+	var calls sync.WaitGroup
+	slots := make(chan struct{}, transfersMax)
+	for _, m := range members {
+		slots <- struct{}{}
+		calls.Go(func() {
+			transfer(m)
+			<-slots
+		})
+	}
+	calls.Wait()
+}
+
+// A share compares this process with another, in the groups in which both vote.
+type share struct {
+	ours, theirs int
+	// movable are the members here whose leader is theirs, and may give way.
+	movable []*Member
+}
+
+// wantedLeaderships returns the members that should ask for the leadership now. They come from the
+// process that is furthest ahead.
+func wantedLeaderships(members []*Member) []*Member {
+	shares := map[string]*share{}
+	with := func(address string) *share {
+		if shares[address] == nil {
+			shares[address] = &share{}
+		}
+		return shares[address]
+	}
+	for _, m := range members {
+		p := m.placement.Load()
+		if p == nil {
+			continue
+		}
+		for _, voter := range p.voters {
+			with(voter).ours++
+		}
+		if p.leader != "" {
+			s := with(p.leader)
+			if s.theirs++; !m.hasSteppedDown.Load() && m.placedTerm.Load() != p.term {
+				s.movable = append(s.movable, m)
+			}
+		}
+	}
+	var wanted []*Member
+	for _, s := range shares {
+		if count := min(s.deficit(), len(s.movable)); count > len(wanted) {
+			wanted = s.movable[:count]
+		}
+	}
+	return wanted
+}
+
+// deficit returns the number of leaderships to ask for in one batch. It is a part of the
+// difference, because other processes may ask at the same time.
+func (s *share) deficit() int {
+	difference := s.theirs - s.ours
+	if difference <= max(1, (s.theirs+s.ours)/50) {
+		return 0
+	}
+	return min(max(1, difference/6), transfersMax)
+}
+
+// askForLeadership reports whether the member has become the leader, or has learnt that it may not.
+func (m *Member) askForLeadership() bool {
+	ctx, cancel := context.WithTimeout(m.running, stepTimeout)
+	defer cancel()
+	term := m.placement.Load().term
+	err := m.client.TransferLeadershipFor(ctx, m.id, raft.TransferLeadership_BALANCE)
+	if keeper.IsPlaced(err) {
+		m.placedTerm.Store(term)
+		return true
+	}
+	return err == nil
+}
