@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"runtime"
 	"sync"
 	"time"
 
@@ -67,23 +68,41 @@ type Group interface {
 
 type handler struct {
 	Options
-	groups []*watcher
+	groups *groupSet
+	survey survey
 	// stopping is done when a server shuts down: it waits for the end of all requests.
 	stopping context.Context
 	stop     context.CancelFunc
 	servers  sync.Map // those that call stop
 }
 
-// Handler returns a handler for one or more groups. Until a group is closed, the handler records
-// its leaders and latencies for the charts of the page.
+// Handler returns a handler for one or more groups. It does nothing between requests.
 func Handler(o Options, group Group, more ...Group) http.Handler {
-	h := &handler{Options: o}
-	h.stopping, h.stop = context.WithCancel(context.Background())
+	groups := newGroupSet()
 	for _, g := range append([]Group{group}, more...) {
-		w := &watcher{group: g}
-		h.groups = append(h.groups, w)
-		go w.run()
+		groups.add(&watcher{group: g})
 	}
+	return newHandler(o, groups).serve()
+}
+
+// SystemHandler returns a handler for all groups that package raftactor has opened in an actor
+// system, and for those that it opens later. A group that is closed disappears. One that fails
+// stays, and fails the probes, until it is opened again.
+//
+// The probes cover only the open groups, so serve them after the program has opened its own.
+func SystemHandler(o Options, system *actor.ActorSystem) http.Handler {
+	h := newHandler(o, newGroupSet())
+	runtime.AddCleanup(h, func(stop func()) { stop() }, h.groups.follow(system))
+	return h.serve()
+}
+
+func newHandler(o Options, groups *groupSet) *handler {
+	h := &handler{Options: o, groups: groups, survey: survey{groups: groups}}
+	h.stopping, h.stop = context.WithCancel(context.Background())
+	return h
+}
+
+func (h *handler) serve() http.Handler {
 	mux := http.NewServeMux()
 	for pattern, route := range h.routes() {
 		mux.Handle(pattern, route)
@@ -98,17 +117,19 @@ func (h *handler) routes() map[string]http.HandlerFunc {
 		panic(err) // the name is invalid
 	}
 	return map[string]http.HandlerFunc{
-		"GET /":           h.page(http.FileServerFS(page)),
-		"GET /livez":      h.probe(raft.ErrNotLive),
-		"GET /readyz":     h.probe(raft.ErrNotReady),
-		"GET /status":     h.status,
-		"GET /tables":     h.tables,
-		"GET /events":     h.events,
-		"POST /members":   h.change(ChangeMembers, addMember),
-		"DELETE /members": h.change(ChangeMembers, removeMember),
-		"POST /transfer":  h.change(TransferLeadership, transferLeadership),
-		"POST /snapshot":  h.change(TakeSnapshot, takeSnapshot),
-		"POST /backup":    h.allow(Backup, backup),
+		"GET /":              h.page(http.FileServerFS(page)),
+		"GET /livez":         h.probe(raft.ErrNotLive),
+		"GET /readyz":        h.probe(raft.ErrNotReady),
+		"GET /status":        h.status,
+		"GET /groups":        h.overview,
+		"GET /groups/events": h.overviewEvents,
+		"GET /tables":        h.tables,
+		"GET /events":        h.events,
+		"POST /members":      h.change(ChangeMembers, addMember),
+		"DELETE /members":    h.change(ChangeMembers, removeMember),
+		"POST /transfer":     h.change(TransferLeadership, transferLeadership),
+		"POST /snapshot":     h.change(TakeSnapshot, takeSnapshot),
+		"POST /backup":       h.allow(Backup, backup),
 	}
 }
 
@@ -137,16 +158,14 @@ func protect(next http.Handler) http.Handler {
 // find returns the group of a request, or replies that there is none.
 func (h *handler) find(w http.ResponseWriter, r *http.Request) *watcher {
 	name := r.FormValue("group")
-	if name == "" && len(h.groups) > 1 {
+	if name == "" && h.groups.count() > 1 {
 		http.Error(w, "admin: this process has several groups: add the parameter group",
 			http.StatusBadRequest)
 		return nil
 	}
-	for _, g := range h.groups {
-		if name == "" || name == g.group.Name() {
-			return g
-		}
+	g := h.groups.find(name)
+	if g == nil {
+		http.Error(w, fmt.Sprintf("admin: no group %q in this process", name), http.StatusNotFound)
 	}
-	http.Error(w, fmt.Sprintf("admin: no group %q in this process", name), http.StatusNotFound)
-	return nil
+	return g
 }

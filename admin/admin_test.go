@@ -366,7 +366,7 @@ func TestRequestsNameOneGroup(t *testing.T) {
 		{"POST", "/snapshot?group=orders", "", 204},
 		{"GET", "/readyz?group=no", "", 404},
 		{"GET", "/status", "", 400},
-		{"GET", "/", "", 302},
+		{"GET", "/", "", 200},
 		{"GET", "/?group=bank", "", 200},
 	} {
 		r := httptest.NewRequest(test.method, test.path, strings.NewReader(test.form))

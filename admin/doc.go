@@ -3,14 +3,14 @@
 //
 //	mux.Handle("/raft/", http.StripPrefix("/raft", admin.Handler(admin.Options{}, bank)))
 //
-// bank is a *raftactor.Value. Each process can serve the page, and it shows all members. Everyone
-// who reaches the handler sees the status, so serve it where only operators can.
+// bank is a *raftactor.Value. Each process can serve the page, and it shows all members.
+// [SystemHandler] serves all groups of an actor system. Everyone who reaches the handler sees the
+// status, so serve it where only operators can.
 //
-//	GET    /         the page
+//	GET    /         the page; with several groups, the overview
 //	GET    /livez    200, or 503 with the reasons: restart the process
 //	GET    /readyz   200, or 503 with the reasons: use another member
 //	GET    /status   JSON: the verdict, and for each member its own status and the leader's view
-//	GET    /tables   JSON: the tables of [Options.Tables]
 //	GET    /events   server-sent events: "status" each second, and "log" with new log records
 //	POST   /members  add a member: id, address; with voter=true, wait until it votes
 //	DELETE /members  remove a member: id
@@ -20,5 +20,9 @@
 //
 // Parameters are in the URL; a request with a body is rejected. With several groups, the parameter
 // group is required, except that probes without it cover all. The last five need
-// [Options.Authorize].
+// [Options.Authorize]. These paths are about all groups:
+//
+//	GET /groups        JSON: one verdict, and a summary of each group, the worst first
+//	GET /groups/events server-sent events: "groups" and "tables" when they change, or "alive"
+//	GET /tables        JSON: the tables of [Options.Tables]
 package admin

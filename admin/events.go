@@ -1,10 +1,8 @@
 package admin
 
 import (
-	"encoding/json"
-	"fmt"
+	"context"
 	"net/http"
-	"time"
 
 	"example.com/raftactor/internal/verdict"
 )
@@ -15,8 +13,10 @@ type statusEvent struct {
 	// Samples are those since the last event.
 	Samples []sample `json:"samples"`
 	Allowed []Action `json:"allowed"`
-	// Groups are the groups in this process.
-	Groups []groupLink `json:"groups"`
+	// Groups are the groups in this process. With the parameter groups=false, no other group is
+	// asked, and it has only this one.
+	Groups     []groupLink `json:"groups"`
+	GroupCount int         `json:"group_count"`
 }
 
 type groupLink struct {
@@ -24,52 +24,63 @@ type groupLink struct {
 	Level verdict.Level `json:"level"`
 }
 
-// events sends the status each second, and new log records.
+// events sends the status of a group each second, and new log records. The page of the only group
+// also gets the program's tables.
 func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 	g := h.find(w, r)
 	if g == nil {
 		return
 	}
-	if server, ok := r.Context().Value(http.ServerContextKey).(*http.Server); ok {
-		if _, isKnown := h.servers.LoadOrStore(server, true); !isKnown {
-			server.RegisterOnShutdown(h.stop)
+	name, seen := g.group.Name(), cursor{}
+	allowed := h.allowed(r, name)
+	h.stream(w, r, func(s *stream) bool {
+		if h.groups.find(name) != g { // it was closed, or opened again
+			return false
 		}
-	}
-	stream := http.NewResponseController(w)
-	_ = stream.SetReadDeadline(time.Time{}) // the server's deadline would end the request
-	w.Header().Set("Content-Type", "text/event-stream")
-	send := func(event string, data any) {
-		text, err := json.Marshal(data)
-		if err != nil {
-			panic(err) // all types are ours
-		}
-		_ = stream.SetWriteDeadline(time.Now().Add(writeTimeout))
-		fmt.Fprintf(w, "event: %s\ndata: %s\n\n", event, text)
-	}
-	ticker := time.NewTicker(updateInterval)
-	defer ticker.Stop()
-	allowed := h.allowed(r, g.group.Name())
-	for seen := (cursor{}); ; {
-		status := statusEvent{view: g.currentView(), Allowed: allowed}
-		for _, other := range h.groups {
-			status.Groups = append(status.Groups,
-				groupLink{other.group.Name(), other.lastLevel()})
+		status := statusEvent{view: g.currentView(), Allowed: allowed, GroupCount: h.groups.count()}
+		status.Groups = []groupLink{{name, status.Verdict.Level}}
+		if status.GroupCount > 1 && r.FormValue("groups") != "false" {
+			status.Groups = h.groupLinks(r.Context())
 		}
 		var records []record
 		status.Samples, records = g.since(&seen)
-		send("status", status)
+		s.send("status", marshal(status))
 		if len(records) > 0 {
-			send("log", records)
+			s.send("log", marshal(records))
 		}
-		if stream.Flush() != nil {
-			return
+		tables := []Table{}
+		if status.GroupCount == 1 {
+			tables = h.currentTables(r.Context())
 		}
-		select {
-		case <-ticker.C:
-		case <-r.Context().Done():
-			return
-		case <-h.stopping.Done():
-			return
+		s.sendTables(tables)
+		return true
+	})
+}
+
+func (h *handler) groupLinks(ctx context.Context) []groupLink {
+	links := []groupLink{}
+	if o := h.survey.current(ctx); o != nil {
+		for _, g := range o.Groups {
+			links = append(links, groupLink{g.Name, g.Verdict.Level})
 		}
 	}
+	return links
+}
+
+// overviewEvents sends each new overview, and the program's tables. In a second without an
+// overview, it sends a sign of life.
+func (h *handler) overviewEvents(w http.ResponseWriter, r *http.Request) {
+	var sent *overview
+	h.stream(w, r, func(s *stream) bool {
+		ctx, cancel := context.WithTimeout(r.Context(), updateInterval)
+		defer cancel()
+		if o := h.survey.current(ctx); o != nil && o != sent {
+			sent = o
+			s.send("groups", marshal(o))
+		} else {
+			s.send("alive", []byte("{}"))
+		}
+		s.sendTables(h.currentTables(r.Context()))
+		return true
+	})
 }

@@ -2,11 +2,15 @@ package admin
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	raft "example.com/raftactor/actor"
 )
+
+// leaderRecord is the log record of a member that has a new leader, or none.
+const leaderRecord = "leader changed leader=%d term=%d"
 
 // A cursor is the number of samples and records that a page has.
 type cursor struct{ samples, records int }
@@ -32,6 +36,24 @@ func (w *watcher) addRecords(m *member, events []*raft.Event) {
 		w.recordCount++
 	}
 	w.records = w.records[max(0, len(w.records)-recordsMax):]
+}
+
+// addLeaders adds the changes of the leader in the log records of a member. So the history has
+// those of the time in which no page was open. The caller holds mu.
+func (w *watcher) addLeaders(events []*raft.Event) {
+	for _, e := range events {
+		l := leadership{SinceUnixMs: e.TimeUnixMs}
+		if _, err := fmt.Sscanf(e.Text, leaderRecord, &l.Leader, &l.Term); err != nil {
+			continue
+		}
+		if l.Leader == 0 {
+			l.Term = 0
+		}
+		n := len(w.leaders)
+		if n == 0 || l.SinceUnixMs >= w.commitMs && l.Term != w.leaders[n-1].Term {
+			w.leaders = append(w.leaders, l)
+		}
+	}
 }
 
 // updateHistory adds the leader and a sample, and drops old ones. The caller holds mu.

@@ -9,12 +9,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/verdict"
 )
 
 const (
-	// idleInterval is the time between two views while no page is open.
-	idleInterval = 5 * time.Second
 	// viewAgeMax is the age up to which several pages share a view.
 	viewAgeMax = 900 * time.Millisecond
 	// statusTimeout limits the time for which a view waits for a member.
@@ -25,18 +22,22 @@ const (
 	recordsMax = 300
 )
 
-// A watcher requests the status of a group, and keeps what its members have last reported.
+// A watcher requests the status of a group for its page, and keeps what its members have last
+// reported.
 type watcher struct {
 	group Group
-	mu    sync.Mutex
+	// followed is the group if the handler has found it in an actor system, and otherwise nil.
+	followed interface {
+		Done() <-chan struct{}
+		Err() error
+	}
+
+	mu sync.Mutex
 	// Guarded by mu.
 
 	at      time.Time // of the view
 	view    *view
 	members map[uint64]*member
-	// ownErr and errs are the errors of the latest requests, to this process and to other members.
-	ownErr  error
-	errs    map[uint64]error
 	leaders []leadership
 	samples []sample
 	records []record
@@ -61,28 +62,9 @@ type member struct {
 	lastTimeMs int64
 }
 
-// run keeps the history until the group is closed.
-func (w *watcher) run() {
-	ticker := time.NewTicker(idleInterval)
-	defer ticker.Stop()
-	for {
-		w.currentView()
-		select {
-		case <-ticker.C:
-		case <-w.group.Done():
-			return
-		}
-	}
-}
-
-// lastLevel returns the level of the latest view.
-func (w *watcher) lastLevel() verdict.Level {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.view == nil {
-		return ""
-	}
-	return w.view.Verdict.Level
+// isGone reports whether the program has closed a group that the handler follows.
+func (w *watcher) isGone() bool {
+	return w.followed != nil && isClosed(w.followed.Done()) && w.followed.Err() == nil
 }
 
 // currentView returns a view that is at most a second old.
@@ -92,57 +74,18 @@ func (w *watcher) currentView() *view {
 	if time.Since(w.at) < viewAgeMax {
 		return w.view
 	}
-	own, answers := w.requestStatuses()
+	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
+	defer cancel()
+	all := requestStatuses(ctx, w.group, slices.Collect(maps.Keys(w.members)), nil)
 	w.at = time.Now()
-	w.view = w.update(w.at, own, answers)
+	w.view = w.update(w.at, all)
 	return w.view
 }
 
-// requestStatuses asks all members at the same time. It returns the status of the member in this
-// process, or nil, and those of all that answer. The caller holds mu.
-func (w *watcher) requestStatuses() (own *raft.Status, answers map[uint64]*raft.Status) {
-	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
-	defer cancel()
-	own, err := w.group.Status(ctx)
-	w.ownErr, w.errs = err, map[uint64]error{}
-	if err != nil {
-		return nil, nil
-	}
-	ids := map[uint64]bool{}
-	for id := range w.members {
-		ids[id] = true
-	}
-	for _, m := range own.Members {
-		ids[m.Id] = true
-	}
-	delete(ids, own.Id)
-	answers = map[uint64]*raft.Status{own.Id: own}
-	var mu sync.Mutex
-	var all sync.WaitGroup
-	for id := range ids {
-		all.Go(func() {
-			s, err := w.group.MemberStatus(ctx, id)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				w.errs[id] = err
-				return
-			}
-			answers[id] = s
-		})
-	}
-	all.Wait()
-	return own, answers
-}
-
-// update adds the answers to the known state, and returns the new view. The caller holds mu.
-func (w *watcher) update(now time.Time, own *raft.Status, answers map[uint64]*raft.Status) *view {
-	g := verdict.NewGroup(own, answers)
-	g.Errors = w.errs
-	result := verdict.Disconnected(isClosed(w.group.Done()), w.ownErr)
-	if own != nil {
-		result = g.Verdict()
-	}
+// update adds the statuses to the known state, and returns the new view. The caller holds mu.
+func (w *watcher) update(now time.Time, all statuses) *view {
+	g, result := all.verdict(w.group)
+	w.addLeaders(all.own.GetEvents())
 	best, leader := g.Best, g.Leader
 	w.updateMembers(now, best, leader != nil, g.Answers)
 	members := slices.SortedFunc(maps.Values(w.members), func(a, b *member) int {
@@ -152,9 +95,7 @@ func (w *watcher) update(now time.Time, own *raft.Status, answers map[uint64]*ra
 	v := &view{
 		Group: w.group.Name(), TimeUnixMs: now.UnixMilli(), Leader: leader.GetId(),
 		Members: []memberView{}, Leaders: append([]leadership{}, w.leaders...), Verdict: result,
-	}
-	if w.group.PID().GetId() == raft.Name(v.Group, raft.ID(own.GetId())) {
-		v.Self = own.GetId()
+		Self: all.self(w.group),
 	}
 	for _, m := range members {
 		v.Members = append(v.Members, memberView{

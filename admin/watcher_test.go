@@ -13,8 +13,8 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// group returns the status of a leader and of its followers, with the contact to each.
-func group(contacts ...raft.MemberInfo_Contact) map[uint64]*raft.Status {
+// answersOf returns the status of a leader and of its followers, with the contact to each.
+func answersOf(contacts ...raft.MemberInfo_Contact) map[uint64]*raft.Status {
 	answers, infos := map[uint64]*raft.Status{}, []*raft.MemberInfo{}
 	for i, contact := range contacts {
 		id := uint64(i + 1)
@@ -34,19 +34,19 @@ func TestVerdict(t *testing.T) {
 	const up, down = raft.MemberInfo_REACHABLE, raft.MemberInfo_UNREACHABLE
 	type answers = map[uint64]*raft.Status
 	reports := func(id uint64, kind raft.Problem_Kind) answers {
-		a := group(up, up, up)
+		a := answersOf(up, up, up)
 		a[id].Problems = []*raft.Problem{{Kind: kind}}
 		return a
 	}
 	withoutLeader := func(known uint64) answers {
-		a := group(up, up, up)
+		a := answersOf(up, up, up)
 		for _, s := range a {
 			s.Role, s.Leader = raft.Status_FOLLOWER, known
 		}
 		return a
 	}
 	with := func(change func(answers)) answers {
-		a := group(up, up, up)
+		a := answersOf(up, up, up)
 		change(a)
 		return a
 	}
@@ -54,12 +54,12 @@ func TestVerdict(t *testing.T) {
 	for _, a := range []answers{
 		nil,
 		{1: &raft.Status{Id: 1}},
-		group(up),
-		group(up, up),
-		group(up, up, up, up, up),
-		group(up, up, up, up, down),
-		group(up, up, up, down, down),
-		group(up, down, down),
+		answersOf(up),
+		answersOf(up, up),
+		answersOf(up, up, up, up, up),
+		answersOf(up, up, up, up, down),
+		answersOf(up, up, up, down, down),
+		answersOf(up, down, down),
 		withoutLeader(0),
 		withoutLeader(2),
 		reports(3, raft.Problem_TRANSPORT),
@@ -77,7 +77,7 @@ func TestVerdict(t *testing.T) {
 		reports(2, raft.Problem_GROUP_CONFLICT),
 		with(func(a answers) { a[1].GroupId, a[2].GroupId, a[2].Role = 7, 8, raft.Status_LEADER }),
 	} {
-		v := (&watcher{group: named{}}).update(time.Now(), a[1], a)
+		v := (&watcher{group: named{}}).update(time.Now(), statuses{own: a[1], answers: a})
 		got += fmt.Sprintf("%s: %s %s\n", v.Verdict.Level, v.Verdict.Title, v.Verdict.Reason)
 		text, err := json.Marshal(v)
 		rest := strings.ReplaceAll(string(text), `"status":null`, "") // of a silent member
@@ -131,9 +131,9 @@ func TestRecordsOfARestartedMember(t *testing.T) {
 		{{Number: 1, TimeUnixMs: 11, Text: "d"}},
 		{{Number: 1, TimeUnixMs: 11, Text: "d"}, {Number: 2, TimeUnixMs: 12, Text: "e"}},
 	} {
-		answers := group(raft.MemberInfo_REACHABLE)
+		answers := answersOf(raft.MemberInfo_REACHABLE)
 		answers[1].Events = events
-		w.update(time.Now(), answers[1], answers)
+		w.update(time.Now(), statuses{own: answers[1], answers: answers})
 		_, records := w.since(&seen)
 		for _, r := range records {
 			got += r.Text
@@ -148,7 +148,7 @@ func TestRecordsOfARestartedMember(t *testing.T) {
 func TestHistory(t *testing.T) {
 	w, start := &watcher{group: named{}}, time.UnixMilli(1_000_000)
 	update := func(after time.Duration, commit, leader uint64) *view {
-		answers := group(raft.MemberInfo_REACHABLE, raft.MemberInfo_REACHABLE)
+		answers := answersOf(raft.MemberInfo_REACHABLE, raft.MemberInfo_REACHABLE)
 		for id, s := range answers {
 			s.Role, s.CommitIndex = raft.Status_FOLLOWER, commit
 			if id == leader {
@@ -156,7 +156,7 @@ func TestHistory(t *testing.T) {
 				s.LeaderSinceUnixMs = start.Add(after).UnixMilli() - 5
 			}
 		}
-		return w.update(start.Add(after), answers[1], answers)
+		return w.update(start.Add(after), statuses{own: answers[1], answers: answers})
 	}
 	update(0, 100, 1)
 	update(2*time.Second, 300, 1)

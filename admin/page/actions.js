@@ -1,15 +1,14 @@
 // The buttons that change the group. A dialog names the consequence first.
 
-import { find, make, put } from './format.js';
+import { find, make, put, query } from './format.js';
 
 const dialog = find('dialog'), form = dialog.querySelector('form');
+let group; // the name in the latest status
 
 async function send(method, path, parameters, done) {
-	const query = new URLSearchParams(location.search);
-	for (const [name, value] of Object.entries(parameters)) query.set(name, value);
 	put(find('notice'), 'Please wait.');
 	try {
-		const response = await fetch(`${path}?${query}`, { method });
+		const response = await fetch(`${path}?${query({ group, ...parameters })}`, { method });
 		put(find('notice'), response.ok ? done : await response.text());
 	} catch {
 		put(find('notice'), 'This process does not answer. The change may still happen.');
@@ -86,13 +85,14 @@ export function showActions(row, m, status) {
 }
 
 // showGroupActions updates the buttons of the group.
-export function showGroupActions({ allowed, self }) {
+export function showGroupActions({ allowed, self, group: name }) {
+	group = name;
 	find('snapshot').hidden = !self || !allowed.includes('snapshot');
 	find('snapshot').onclick = () =>
 		send('POST', 'snapshot', {}, `Member ${self} has saved a snapshot.`);
 	find('add').hidden = !allowed.includes('members');
 	find('backup').hidden = !allowed.includes('backup');
-	find('backup').action = `backup${location.search}`;
+	find('backup').action = `backup?${query({ group })}`;
 }
 
 find('add').onclick = () => ask({

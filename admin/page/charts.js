@@ -4,10 +4,11 @@ import { clock, count, duration, find, make, latency, put } from './format.js';
 
 const width = 300, height = 64;
 const top = 14; // leaves room for the label
+const gapMax = 15_000; // ms between two samples of one line
 
 // period returns the time that all charts show: it grows with the history, up to ten minutes.
-function period(samples, now) {
-	const age = now - (samples[0]?.time_unix_ms ?? now);
+function period(samples, { leaders, time_unix_ms: now }) {
+	const age = now - Math.min(samples[0]?.time_unix_ms ?? now, leaders[1]?.since_unix_ms ?? now);
 	const length = [1, 2, 5, 10].map((m) => m * 60_000).find((ms) => ms >= age) ?? 600_000;
 	return { from: now - length, now, length };
 }
@@ -45,10 +46,13 @@ const linear = (value, max) => value / max;
 const logarithmic = (us, max) =>
 	Math.log(Math.max(us, 100) / 100) / Math.log(Math.max(max, 101) / 100);
 
-// line returns the path of a series. A value of null interrupts it.
+// line returns the path of a series. A value of null interrupts it, and so does a time in which
+// no page was open.
 function line(samples, value, scale, max, time) {
-	let path = '', isDrawing = false;
+	let path = '', isDrawing = false, before = 0;
 	for (const s of samples) {
+		isDrawing &&= s.time_unix_ms - before < gapMax;
+		before = s.time_unix_ms;
 		const y = value(s);
 		if (y !== null) {
 			path += `${isDrawing ? 'L' : 'M'}${position(s.time_unix_ms, time).toFixed(1)} ` +
@@ -77,7 +81,7 @@ function chart(title, samples, time, series, scale, format) {
 }
 
 export function drawCharts(status, samples) {
-	const time = period(samples, status.time_unix_ms);
+	const time = period(samples, status);
 	const shown = samples.filter((s) => s.time_unix_ms >= time.from);
 	const rate = [{ name: 'per second', value: (s) => s.commits_per_second }];
 	const latencies = (key) => ['p50', 'p99'].map((name) => ({

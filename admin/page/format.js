@@ -44,3 +44,7 @@ export function make(tag, attributes = {}, ...children) {
 	element.append(...children);
 	return element;
 }
+
+// query returns the parameters of the page, with further ones.
+export const query = (more = {}) =>
+	new URLSearchParams({ ...Object.fromEntries(new URLSearchParams(location.search)), ...more });

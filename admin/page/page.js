@@ -1,32 +1,13 @@
-// The status page. The server sends the status each second, and new log records.
+// The page of one group. The server sends the status each second, and new log records.
 
 import { showActions, showGroupActions } from './actions.js';
 import { drawCharts } from './charts.js';
-import { bytes, clock, count, duration, find, make, latency, put } from './format.js';
+import { connect } from './connection.js';
+import { bytes, clock, count, duration, find, make, latency, put, query } from './format.js';
+import { showTables } from './tables.js';
+import { showVerdict } from './verdict.js';
 
-const silenceMax = 5000; // ms without a status, after which the connection counts as lost
 const eventsMax = 100, samplesMax = 700;
-
-const icons = {
-	good: 'M6 12.5l4 4L18 8',
-	warning: 'M12 6v7.5M12 17.5v.5',
-	bad: 'M7.5 7.5l9 9M16.5 7.5l-9 9',
-	lost: 'M6 12h.5M12 12h.5M18 12h.5',
-};
-const colours = { good: '#18794e', warning: '#ffc53d', bad: '#ce2c31', lost: '#60656c' };
-
-function showVerdict({ level, title, reason }) {
-	find('verdict').dataset.level = level;
-	find('icon').setAttribute('d', icons[level]);
-	put(find('title'), title);
-	put(find('reason'), reason);
-	const stroke = level === 'warning' ? '#211b00' : '#fff';
-	document.querySelector('link[rel=icon]').href = 'data:image/svg+xml,' + encodeURIComponent(
-		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24">
-			<circle cx="12" cy="12" r="12" fill="${colours[level]}"/>
-			<path d="${icons[level]}" fill="none" stroke="${stroke}" stroke-width="3"/>
-		</svg>`);
-}
 
 function showProblems(problems) {
 	find('problems').hidden = !problems.length;
@@ -109,22 +90,6 @@ function showMembers(status) {
 	for (const row of old.values()) row.remove();
 }
 
-let shownGroups = '';
-
-function showGroups(groups, current) {
-	const key = JSON.stringify(groups);
-	if (groups.length < 2 || key === shownGroups) return; // a link keeps the focus
-	shownGroups = key;
-	find('groups').hidden = false;
-	find('group').hidden = true;
-	find('groups').replaceChildren(...groups.map(({ name, level }) => {
-		const link = make('a', { href: `?group=${encodeURIComponent(name)}` }, name);
-		if (name === current) link.setAttribute('aria-current', 'page');
-		if (level !== 'good') link.append(level === 'bad' ? ' (does not work)' : ' (warning)');
-		return link;
-	}));
-}
-
 // eventRow shows the message of a log record, and then its attributes.
 function eventRow({ member, time_unix_ms: time, level, text }) {
 	const attributes = text.search(/ \S+=/);
@@ -136,49 +101,46 @@ function eventRow({ member, time_unix_ms: time, level, text }) {
 			text.slice(0, end), make('small', {}, text.slice(end))));
 }
 
+// The requests name the group even if it is the only one, because others may open.
+let group = new URLSearchParams(location.search).get('group') ?? '';
 let last, samples = [], records = [];
 
-function connect() {
-	const source = new EventSource(`events${location.search}`);
-	let timer, isNew = true;
-	const lose = () => {
-		source.close();
-		clearTimeout(timer);
-		put(find('connection'), 'Disconnected');
-		const reason = last
-			? `Last status, ${clock(last.time_unix_ms)}: ${last.verdict.title}`
-			: 'Start it, or repair the network.';
-		showVerdict({ level: 'lost', title: 'This process does not answer.', reason });
-		setTimeout(connect, 1000);
-	};
-	const expect = () => {
-		clearTimeout(timer);
-		timer = setTimeout(lose, silenceMax);
-	};
-	expect();
-	source.onerror = lose;
-	source.addEventListener('status', ({ data }) => {
-		expect();
-		if (isNew) [samples, records, isNew] = [[], [], false]; // the first events have all
-		last = JSON.parse(data);
-		samples = [...samples, ...last.samples].slice(-samplesMax);
-		document.title = `${last.group}: ${last.verdict.title}`;
-		put(find('group'), last.group);
-		put(find('connection'), 'Live');
-		showVerdict(last.verdict);
-		showProblems(last.verdict.problems);
-		showGroups(last.groups, last.group);
-		showMembers(last);
-		showGroupActions(last);
-		drawCharts(last, samples);
-	});
-	source.addEventListener('log', ({ data }) => {
-		records = [...JSON.parse(data).reverse(), ...records]
-			.sort((a, b) => b.time_unix_ms - a.time_unix_ms).slice(0, eventsMax);
-		find('events').replaceChildren(...records.map(eventRow));
+function onStatus(status) {
+	[last, group] = [status, status.group];
+	samples = [...samples, ...status.samples].slice(-samplesMax);
+	document.title = `${group}: ${status.verdict.title}`;
+	put(find('group'), group);
+	find('all').hidden = status.group_count < 2;
+	showVerdict(status.verdict);
+	showProblems(status.verdict.problems);
+	showMembers(status);
+	showGroupActions(status);
+	drawCharts(status, samples);
+}
+
+function onLog(added) {
+	records = [...added.reverse(), ...records]
+		.sort((a, b) => b.time_unix_ms - a.time_unix_ms).slice(0, eventsMax);
+	find('events').replaceChildren(...records.map(eventRow));
+}
+
+function onMissing() {
+	find('all').hidden = false;
+	showVerdict({
+		level: 'lost', title: 'This process does not have the group.',
+		reason: `It has closed ${group || 'the group'}, or has not opened it yet.`,
 	});
 }
 
 find('columns').append(...['Member', 'Role', ...Object.keys(columns)].map((name) =>
 	make('th', { role: 'columnheader', scope: 'col' }, name)), make('td', { role: 'cell' }));
-connect();
+connect({
+	url: () => `events?${query({ group, groups: false })}`,
+	last: () => last,
+	onOpen() { // the first events have all
+		[samples, records] = [[], []];
+		showTables([]);
+	},
+	onMissing,
+	events: { status: onStatus, log: onLog, tables: showTables },
+});

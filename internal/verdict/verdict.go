@@ -29,7 +29,11 @@ type Verdict struct {
 	Reason string `json:"reason"`
 	// Problems are those that the members report, without those in the reason.
 	Problems []Problem `json:"problems"`
+
+	spare int // the number of members that a working group may lose
 }
+
+const doesNotWork = "The group does not work."
 
 // A Problem is a problem of a member.
 type Problem struct {
@@ -102,7 +106,7 @@ func Disconnected(isClosed bool, cause error) Verdict {
 func (g *Group) Verdict() Verdict {
 	voters, lost, silent := g.count()
 	running, needed := voters-len(lost), voters/2+1
-	v := Verdict{Level: bad, Title: "The group does not work.", Problems: g.problems()}
+	v := Verdict{Level: bad, Title: doesNotWork, Problems: g.problems()}
 	isReported := func(kind raft.Problem_Kind) bool {
 		return slices.ContainsFunc(v.Problems, func(p Problem) bool {
 			return p.Kind == kind.String()
@@ -141,7 +145,8 @@ func (g *Group) Verdict() Verdict {
 	case !isReady(g.Leader):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
-		v.Works, v.Title = true, "The group works, "+tolerance(running-needed, len(lost) > 0)
+		v.Works, v.spare = true, running-needed
+		v.Title = "The group works, " + tolerance(v.spare, len(lost) > 0)
 		v.Level, v.Reason = g.working(lost, silent, v.Problems)
 	}
 	return v

@@ -1,0 +1,83 @@
+package admin
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// agePerGroup is the time for which requests share an overview, for each group in it. So open
+	// pages cost the same with any number of groups: an overview of 1,000 lasts for 3 s.
+	agePerGroup = 3 * time.Millisecond
+	// surveyorsMax is the number of groups that are asked at the same time.
+	surveyorsMax = 16
+	// surveyTimeout limits the time for the members of one group.
+	surveyTimeout = 2 * time.Second
+)
+
+// A survey asks the members of all groups for an overview, when a request needs a new one. It is
+// safe for concurrent use.
+type survey struct {
+	groups *groupSet
+
+	mu     sync.Mutex
+	latest *surveyRound // guarded by mu; nil before the first
+}
+
+// A surveyRound makes one overview. Its other fields are valid when done is closed.
+type surveyRound struct {
+	done     chan struct{}
+	overview *overview
+	expires  time.Time
+}
+
+// current returns an overview that has not expired, or nil if ctx is done first. The round goes on
+// then, for the next call.
+func (s *survey) current(ctx context.Context) *overview {
+	s.mu.Lock()
+	if s.latest == nil || isClosed(s.latest.done) && time.Now().After(s.latest.expires) {
+		s.latest = &surveyRound{done: make(chan struct{})}
+		go s.latest.run(s.groups.groups())
+	}
+	round := s.latest
+	s.mu.Unlock()
+	select {
+	case <-round.done:
+		return round.overview
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+func (r *surveyRound) run(groups []*watcher) {
+	defer close(r.done)
+	summaries, next := make([]summary, len(groups)), make(chan int)
+	var silent silence
+	var surveyors sync.WaitGroup
+	for range min(surveyorsMax, len(groups)) {
+		surveyors.Go(func() {
+			for i := range next {
+				ctx, cancel := context.WithTimeout(context.Background(), surveyTimeout)
+				g := groups[i].group
+				summaries[i] = summarize(g, requestStatuses(ctx, g, nil, &silent))
+				cancel()
+			}
+		})
+	}
+	for i := range groups {
+		next <- i
+	}
+	close(next)
+	surveyors.Wait()
+
+	open := summaries[:0]
+	for i, s := range summaries {
+		if !groups[i].isGone() {
+			open = append(open, s)
+		}
+	}
+	now := time.Now()
+	r.overview = newOverview(now, open)
+	r.expires = now.Add(max(viewAgeMax, time.Duration(len(open))*agePerGroup))
+}

@@ -1,0 +1,102 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// Compare orders verdicts, the worst first.
+func Compare(a, b Verdict) int {
+	levels := []Level{bad, warning, good}
+	return cmp.Or(cmp.Compare(slices.Index(levels, a.Level), slices.Index(levels, b.Level)),
+		cmp.Compare(a.margin(), b.margin()))
+}
+
+// margin returns the number of members whose loss stops the group.
+func (v Verdict) margin() int {
+	if !v.Works {
+		return 0
+	}
+	return v.spare + 1
+}
+
+// OfAll returns one verdict for the groups of a process. Its reason is the most common one among
+// the worst groups, because a process that is down gives all groups the same.
+func OfAll(groups []Verdict) Verdict {
+	if len(groups) == 0 {
+		return Verdict{
+			Level: warning, Title: "This process has no groups.",
+			Reason: "They appear here when it opens them.", Problems: []Problem{},
+		}
+	}
+	worst := slices.MinFunc(groups, Compare)
+	peers := slices.DeleteFunc(slices.Clone(groups), func(v Verdict) bool {
+		return v.Level != worst.Level || v.Works != worst.Works
+	})
+	v := Verdict{
+		Works: worst.Works, Level: worst.Level, Reason: commonReason(peers), Problems: []Problem{},
+	}
+	part := fmt.Sprintf("%s of %s groups", number(len(peers)), number(len(groups)))
+	all := fmt.Sprintf("All %s groups work", number(len(groups)))
+	switch {
+	case len(groups) == 1:
+		v.Title, v.Reason = worst.Title, worst.Reason
+	case worst.Level == bad && len(peers) == 1:
+		v.Title = part + " does not work."
+	case worst.Level == bad:
+		v.Title = part + " do not work."
+	case !worst.Works:
+		v.Title = part + " may not work."
+	case worst.spare == 0 && worst.Level == warning:
+		v.Title = fmt.Sprintf("%s, but %s may lose no more members.", all, withoutSpare(peers))
+	case worst.Level == warning:
+		v.Title = fmt.Sprintf("%s, %s of them with a warning.", all, number(len(peers)))
+	case worst.spare == 0:
+		v.Title = fmt.Sprintf("%s, but %s may lose no members.", all, withoutSpare(peers))
+	default:
+		v.Title = fmt.Sprintf("%s, %s", all, tolerance(worst.spare, false))
+	}
+	if len(groups) > 1 && worst.Level == good {
+		v.Reason = "Each has a leader, and all members answer."
+	}
+	return v
+}
+
+// withoutSpare returns the number of groups that may lose no member.
+func withoutSpare(groups []Verdict) string {
+	count := 0
+	for _, v := range groups {
+		if v.spare == 0 {
+			count++
+		}
+	}
+	return number(count)
+}
+
+// commonReason returns the most common reason, with the number of its groups.
+func commonReason(groups []Verdict) string {
+	counts, common := map[string]int{}, ""
+	for _, v := range groups {
+		reason := v.Reason
+		if !v.Works && v.Title != doesNotWork {
+			reason = v.Title + " " + reason
+		}
+		if counts[reason]++; counts[reason] > counts[common] {
+			common = reason
+		}
+	}
+	if counts[common] == len(groups) {
+		return common
+	}
+	return fmt.Sprintf("In %s of them: %s", number(counts[common]), common)
+}
+
+// number returns a count with commas: 1,000.
+func number(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
+}
