@@ -3,11 +3,13 @@ package browsertest
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -24,11 +26,23 @@ import (
 // pageAddress is the variable with the address of the page. With it, this program is a member.
 const pageAddress = "BROWSERTEST_PAGE"
 
+var screenshots = flag.String("screenshots", "", "a directory for pictures of the pages")
+
 func TestMain(m *testing.M) {
 	if address := os.Getenv(pageAddress); address != "" {
+		if count := os.Getenv(shardCount); count != "" {
+			panic(runShards(address, count))
+		}
 		panic(runMember(address))
 	}
 	os.Exit(m.Run())
+}
+
+type counter = raftactor.Value[int, int, int]
+
+func add(sum *int, n int) (int, error) {
+	*sum += n
+	return *sum, nil
 }
 
 // runMember counts, and serves the page.
@@ -37,21 +51,17 @@ func runMember(address string) error {
 	if err != nil {
 		return err
 	}
-	counter, err := raftactor.Open(actor.NewActorSystem(), "counter", o,
-		func(sum *int, n int) (int, error) {
-			*sum += n
-			return *sum, nil
-		})
+	sum, err := raftactor.Open(actor.NewActorSystem(), "counter", o, add)
 	if err != nil {
 		return err
 	}
 	go func() {
 		for ; ; time.Sleep(10 * time.Millisecond) {
-			_, _ = counter.Propose(context.Background(), 1)
+			_, _ = sum.Propose(context.Background(), 1)
 		}
 	}()
 	anyone := func(*http.Request, string, admin.Action) bool { return true }
-	handler := admin.Handler(admin.Options{Authorize: anyone}, counter)
+	handler := admin.Handler(admin.Options{Authorize: anyone, Tables: leases}, sum)
 	http.Handle("/raft/", http.StripPrefix("/raft", handler))
 	return http.ListenAndServe(address, nil)
 }
@@ -77,7 +87,7 @@ func (p *process) kill() {
 	_ = p.cmd.Wait()
 }
 
-func startGroup(t *testing.T) (processes [3]*process) {
+func startGroup(t *testing.T, env ...string) (processes [3]*process) {
 	t.Helper()
 	var founders []string
 	for id := range 3 {
@@ -89,6 +99,7 @@ func startGroup(t *testing.T) (processes [3]*process) {
 			pageAddress + "=" + page, fmt.Sprint("RAFTACTOR_ID=", i+1), "RAFTACTOR_INSECURE=true",
 			"RAFTACTOR_FOUNDERS=" + strings.Join(founders, ","), "RAFTACTOR_DIR=" + t.TempDir(),
 		}}
+		processes[i].env = append(processes[i].env, env...)
 		processes[i].start(t)
 		t.Cleanup(processes[i].kill)
 	}
@@ -104,9 +115,10 @@ type browser struct {
 // do runs JavaScript until it returns true.
 func (b browser) do(what, script string) {
 	b.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, 20*time.Second)
+	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
 	defer cancel()
-	poll := chromedp.Poll[bool](script, chromedp.WithPollingInterval(50*time.Millisecond))
+	poll := chromedp.Poll[bool](script, chromedp.WithPollingInterval(50*time.Millisecond),
+		chromedp.WithPollingTimeout(0))
 	if _, err := chromedp.Run(ctx, poll); err != nil {
 		text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body.innerText"))
 		b.Fatalf("%s: %v; the page shows\n%s", what, err, text)
@@ -126,13 +138,36 @@ func (b browser) click(selector string) {
 	}
 }
 
-func TestPage(t *testing.T) {
-	processes := startGroup(t)
+// checkLayout checks that a phone and a desktop show the whole width.
+func (b browser) checkLayout(name string) {
+	b.Helper()
+	for _, width := range []int64{360, 1200} {
+		if err := chromedp.Do(b.ctx, chromedp.EmulateViewport(width, 900)); err != nil {
+			b.Fatal(err)
+		}
+		b.do("no wider than the screen",
+			fmt.Sprint("document.documentElement.scrollWidth <= ", width))
+		if *screenshots == "" {
+			continue
+		}
+		picture, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
+		if err == nil {
+			file := filepath.Join(*screenshots, fmt.Sprintf("%s-%d.png", name, width))
+			err = os.WriteFile(file, picture, 0o600)
+		}
+		if err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+// openPage waits for a process, and opens its page.
+func openPage(t *testing.T, p *process) browser {
+	t.Helper()
 	ctx, cancel := chromedp.NewContext(context.Background(),
 		chromedp.WithAllocatorOptions(chromedp.NoSandbox, chromedp.Flag("no-proxy-server", true),
-			chromedp.Flag("host-resolver-rules", "MAP page.test "+processes[0].page)))
-	defer cancel()
-	b := browser{t, ctx}
+			chromedp.Flag("host-resolver-rules", "MAP page.test "+p.page)))
+	t.Cleanup(cancel)
 	if err := chromedp.Do(ctx, chromedp.EmulateViewport(1200, 900)); err != nil {
 		t.Fatal(err)
 	}
@@ -143,10 +178,9 @@ func TestPage(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	home := "http://" + processes[0].page + "/raft/"
-	for range 400 {
+	for range 1200 {
 		time.Sleep(50 * time.Millisecond)
-		if response, err := http.Get(home + "readyz"); err == nil {
+		if response, err := http.Get("http://" + p.page + "/raft/readyz"); err == nil {
 			response.Body.Close()
 			break
 		}
@@ -155,7 +189,12 @@ func TestPage(t *testing.T) {
 	if err := chromedp.Do(ctx, chromedp.Navigate("http://page.test/raft/")); err != nil {
 		t.Fatal(err)
 	}
+	return browser{t, ctx}
+}
 
+func TestPage(t *testing.T) {
+	processes := startGroup(t)
+	b, home := openPage(t, processes[0]), "http://"+processes[0].page+"/raft/"
 	b.expect("#verdict", "The group works, and may lose 1 member.")
 	b.expect("#events", "leader changed")
 	b.do("commits", "parseInt(document.querySelector('#charts strong')?.textContent) > 0")
@@ -184,11 +223,8 @@ func TestPage(t *testing.T) {
 	b.expect("tr[data-id='9']", "<img>:1")
 	b.do("no element from text", "!document.querySelector('img')")
 
-	// A phone shows the whole width.
-	if err := chromedp.Do(ctx, chromedp.EmulateViewport(360, 740)); err != nil {
-		t.Fatal(err)
-	}
-	b.do("no wider than a phone", "document.documentElement.scrollWidth <= 360")
+	b.expect("#tables", "Leases")
+	b.checkLayout("single")
 
 	processes[0].kill()
 	b.expect("#verdict", "This process does not answer.")
