@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -233,4 +234,22 @@ func TestRepairedStores(t *testing.T) {
 		defer members[i].Close(context.Background())
 	}
 	expectBalance(t, members[2], "bob", 10)
+}
+
+func TestProposeNamesTheFoundersThatANewGroupWaitsFor(t *testing.T) {
+	f := newFleet(t, 3)
+	f.options[0].Join, f.options[1].Join = "", ""
+	f.open(0, 1)
+	want := fmt.Sprintf("waiting for the founders 3 (%s): start them, and open the group there",
+		f.options[2].Address)
+	for start := time.Now(); ; { // on a busy machine, the second founder may be late, too
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		_, err := f.values[0].Propose(ctx, 1)
+		if cancel(); errors.Is(err, raft.ErrNotApplied) && strings.Contains(err.Error(), want) {
+			return
+		}
+		if time.Since(start) > hangTimeout {
+			t.Fatalf("got %v, want ErrNotApplied with %q", err, want)
+		}
+	}
 }
