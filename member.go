@@ -2,6 +2,7 @@ package raftactor
 
 import (
 	"errors"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -10,7 +11,10 @@ import (
 
 // A Member is a member with the program's own [raft.Machine]. It joins, heals and is administered
 // as that of a [Value] is. All methods are safe for concurrent use.
-type Member struct{ handle }
+type Member struct {
+	handle
+	askTimeout time.Duration
+}
 
 // OpenMachine starts a member of the group called name. newMachine returns a machine in its initial
 // state, as for [raft.Spawn]. All options apply, except Codec.
@@ -28,7 +32,7 @@ func OpenMachine(
 	if err != nil {
 		return nil, err
 	}
-	return &Member{handle{member}}, nil
+	return &Member{handle{member}, o.askTimeout()}, nil
 }
 
 // Client returns the client for commands, queries and subscriptions. It ends with the member, so do

@@ -37,7 +37,7 @@ func newValue[S, C, R any](member *group.Member, o Options, m *machine[S, C, R])
 		handle: handle{member}, client: member.Client(), machine: m, isClient: member.IsClient(),
 		states: stateReader[S]{
 			member: member, encoding: m.encoding, pollers: sync.OnceValue(member.NewPollingClient),
-			askTimeout: cmp.Or(o.Limits.RequestTimeout, 5*time.Second),
+			askTimeout: o.askTimeout(),
 		},
 	}
 	if !v.isClient {
@@ -49,3 +49,8 @@ func newValue[S, C, R any](member *group.Member, o Options, m *machine[S, C, R])
 }
 
 func (v *Value[S, C, R]) reader() *stateReader[S] { return &v.states }
+
+// askTimeout returns the timeout of an actor's requests.
+func (o Options) askTimeout() time.Duration {
+	return cmp.Or(o.Limits.RequestTimeout, 5*time.Second)
+}

@@ -22,6 +22,11 @@ type ClientConfig struct {
 	// NoSession proposes commands without a session: a command of unknown outcome is not sent
 	// again, since it could be applied twice.
 	NoSession bool
+	// Term fences the commands: they are applied before any command of a later leader, or never.
+	// Members is one member in the client's actor system. While that does not lead in this term,
+	// commands fail with [ErrFenced]. No other member gets them, so they have no session, as with
+	// NoSession. Default: no fence.
+	Term Term
 	// Version is the [Config].Version of this program. Default: that of the member that gets a
 	// command.
 	Version *uint32
@@ -62,6 +67,9 @@ func (c ClientConfig) Validate() error {
 	}
 	if slices.Contains(c.Members, nil) {
 		fault("Members has a nil PID")
+	}
+	if c.Term != 0 && len(c.Members) > 1 {
+		fault("Term is set, and Members has %d members: name only the leader", len(c.Members))
 	}
 	if c.InFlightMax < 0 || c.InFlightMax >= session.SequencesMax {
 		fault("InFlightMax is %d, want 0 (default) to %d", c.InFlightMax, session.SequencesMax-1)

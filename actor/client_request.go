@@ -161,6 +161,8 @@ func (o *clientRequest) send(attempt *request.Request) {
 	to := c.route.Load()
 	if o.onlyMember != nil {
 		to = c.resolve(o.onlyMember)
+	} else if c.term != 0 && attempt.Kind == request.Propose {
+		to, attempt.IsFenced, attempt.Term = c.fenced, true, c.term
 	}
 	attempt.Responder, attempt.Payload, attempt.Timeout = o, o.payload, o.timeout(to.isLocal)
 	if c.version != nil && attempt.Kind == request.Propose {

@@ -85,7 +85,7 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 func (o *clientRequest) isRetryable(code Code) bool {
 	switch code {
 	case Code_STOPPED:
-		return o.onlyMember == nil || o.first.Kind == request.Ready
+		return o.onlyMember == nil && o.inflight.client.term == 0 || o.first.Kind == request.Ready
 	case Code_SESSION_EXPIRED:
 		return o.needsSession()
 	case Code_NOT_LEADER, Code_OVERLOADED, Code_TRANSFERRING, Code_CHANGE_IN_PROGRESS,

@@ -44,6 +44,12 @@ func (d *dispatcher) dispatch(c *request.Request) {
 		c.Reject(d.system, reject.New(Code_NOT_LEADER, Outcome_NOT_APPLIED, supersededDetail))
 		return
 	}
+	// An entry of this term is applied before all entries of later leaders, or never (§3.6).
+	if c.IsFenced && (d.node.Role() != node.Leader || d.node.Term() != c.Term) {
+		c.Reject(d.system, reject.New(Code_FENCED, Outcome_NOT_APPLIED,
+			"member %d does not lead in term %d", d.cfg.ID, c.Term))
+		return
+	}
 	if rejected := d.validator.checkCommand(c); rejected != nil {
 		c.Reject(d.system, rejected)
 		return

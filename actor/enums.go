@@ -35,6 +35,7 @@ const (
 	Code_UNREACHABLE         = raftpb.Code_UNREACHABLE
 	Code_DENIED              = raftpb.Code_DENIED
 	Code_SKIPPED             = raftpb.Code_SKIPPED
+	Code_FENCED              = raftpb.Code_FENCED
 )
 
 // Outcome reports whether a rejected request may have an effect.

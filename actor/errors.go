@@ -53,6 +53,8 @@ var (
 	ErrDenied = raftpb.ErrDenied
 	// ErrSkipped: the operator has had the members skip the command, with Config.Skip.
 	ErrSkipped = raftpb.ErrSkipped
+	// ErrFenced: the command belongs to a leadership that has ended.
+	ErrFenced = raftpb.ErrFenced
 )
 
 // ErrClosed: the client was closed.

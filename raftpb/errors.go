@@ -57,6 +57,8 @@ var (
 	ErrDenied error = codeError(Code_DENIED)
 	// ErrSkipped: the operator has had the members skip the command, with Config.Skip.
 	ErrSkipped error = codeError(Code_SKIPPED)
+	// ErrFenced: the command belongs to a leadership that has ended.
+	ErrFenced error = codeError(Code_FENCED)
 )
 
 // A codeError is a code as an error to compare with.

@@ -124,6 +124,8 @@ const (
 	Code_DENIED Code = 15
 	// The command is in the log, but the operator has had the members skip it: see Config.Skip.
 	Code_SKIPPED Code = 20
+	// The member does not lead in the command's term: see ClientConfig.Term.
+	Code_FENCED Code = 21
 )
 
 // Enum value maps for Code.
@@ -146,6 +148,7 @@ var (
 		14: "UNREACHABLE",
 		15: "DENIED",
 		20: "SKIPPED",
+		21: "FENCED",
 	}
 	Code_value = map[string]int32{
 		"CODE_UNSPECIFIED":    0,
@@ -165,6 +168,7 @@ var (
 		"UNREACHABLE":         14,
 		"DENIED":              15,
 		"SKIPPED":             20,
+		"FENCED":              21,
 	}
 )
 
@@ -3697,7 +3701,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\a \x01(\x04R\x03tag**\n" +
 	"\vConsistency\x12\x10\n" +
 	"\fLINEARIZABLE\x10\x00\x12\t\n" +
-	"\x05LOCAL\x10\x01*\xae\x02\n" +
+	"\x05LOCAL\x10\x01*\xba\x02\n" +
 	"\x04Code\x12\x14\n" +
 	"\x10CODE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -3720,7 +3724,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\vUNREACHABLE\x10\x0e\x12\n" +
 	"\n" +
 	"\x06DENIED\x10\x0f\x12\v\n" +
-	"\aSKIPPED\x10\x14*@\n" +
+	"\aSKIPPED\x10\x14\x12\n" +
+	"\n" +
+	"\x06FENCED\x10\x15*@\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vNOT_APPLIED\x10\x01\x12\v\n" +

@@ -71,6 +71,8 @@ type Request struct {
 	IsPatient  bool
 	IsChecked  bool // by the machine's CheckCommand
 	AllowStale bool // the query need not be linearizable
+	// IsFenced: only the leader of Term may append the command, and no member forwards it.
+	IsFenced bool
 	// Submitted: the node, or the leader, has received the command. Unless the node rejects it, it
 	// may be in the log, and may still be applied. Owned by the raft actor.
 	Submitted bool
@@ -78,7 +80,7 @@ type Request struct {
 	AtApplier bool
 
 	// Index must be applied before the applier replies. For a command, it is the index of its
-	// entry, and Term is the entry's term. Set by the raft actor.
+	// entry, and Term is the entry's term. Set by the raft actor, and with IsFenced by the sender.
 	Index node.Index
 	Term  node.Term
 }
