@@ -21,8 +21,8 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 	return h.member.Remove(ctx, id)
 }
 
-// Leave removes this member from the group, and closes it. If it is opened again with Options.Join,
-// it is a new member.
+// Leave removes this member from the group, deletes its data, and closes it. If it is opened again
+// with Options.Join, it is a new member. Otherwise it stays removed, and founds no second group.
 func (h *handle) Leave(ctx context.Context) error {
 	return h.member.Leave(ctx)
 }

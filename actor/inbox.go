@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -25,12 +26,16 @@ func (peerSilent) IgnoreDeadLetterLogging() {}
 type peerReceiver struct {
 	mailbox     *mailbox.Mailbox
 	unreachable *transportReports
+	keeper      keeper.Keeper // may be nil
 }
 
 // Deliver puts requests into the request lane, so that they get a reply if it is full.
 func (i peerReceiver) Deliver(e *node.PeerEnvelope) {
 	for _, f := range e.Forwards {
 		i.mailbox.PostUserMessage(f.(*request.Forward))
+	}
+	if i.keeper != nil && len(e.Messages) > 0 && i.keeper.Ignores(e.Messages[0].Head()) {
+		return
 	}
 	if len(e.Messages) > 0 || e.Chunk != nil || e.Ack != nil || e.Checksum != nil || e.Stopped {
 		i.mailbox.PostUserMessage(e)

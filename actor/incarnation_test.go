@@ -17,6 +17,7 @@ type idleKeeper struct{ actor.SpawnerContext }
 func (idleKeeper) OnEvent(any)                 {}
 func (idleKeeper) Problems(*Status) []*Problem { return nil }
 func (idleKeeper) DelaysFounding() bool        { return false }
+func (idleKeeper) Ignores(*node.Header) bool   { return false }
 
 func TestOutdatedStorageNeedsAPersonOnlyWithoutAKeeper(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -74,6 +74,9 @@ type Store struct {
 // Recovery describes the recovery when the store was opened.
 func (s *Store) Recovery() Recovery { return s.recovery }
 
+// Dir returns the directory of the store.
+func (s *Store) Dir() string { return s.dir }
+
 // ID identifies the store since its creation. A copy of its directory has the same ID.
 func (s *Store) ID() uint64 { return s.wal.storeID }
 

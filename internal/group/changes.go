@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -62,7 +61,7 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	}
 }
 
-// Leave removes this member from the group, and closes it.
+// Leave removes this member from the group, deletes its data, and closes it.
 func (m *Member) Leave(ctx context.Context) error {
 	if m.isClient {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
@@ -73,11 +72,7 @@ func (m *Member) Leave(ctx context.Context) error {
 		}
 		m.hasLeft.Store(true)
 	}
-	err := m.Close(ctx)
-	if m.idFile != "" {
-		err = errors.Join(err, os.RemoveAll(m.idFile))
-	}
-	return err
+	return m.closeAfterLeaving(ctx)
 }
 
 // TransferLeadership makes another voter the leader, and returns when it leads.

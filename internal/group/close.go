@@ -23,7 +23,7 @@ var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w"
 
 // onStopped closes a member whose actor was stopped from outside.
 func (m *Member) onStopped() {
-	if m.running.Err() == nil {
+	if m.running.Err() == nil && !m.isErasing.Load() {
 		m.stop(errors.Join(errActorStopped, m.host.Close(context.Background())))
 	}
 	close(m.stopped)

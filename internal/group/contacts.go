@@ -30,7 +30,8 @@ func (cfg Config) contacts() []string {
 	return addresses
 }
 
-// groupsAtContacts returns the statuses of the contacts that belong to a founded group.
+// groupsAtContacts returns the statuses of the contacts that belong to a founded group, unless that
+// is deleted.
 func (m *Member) groupsAtContacts(own string) []*raft.Status {
 	ctx, cancel := context.WithTimeout(m.running, statusTimeout)
 	defer cancel()
@@ -44,7 +45,9 @@ func (m *Member) groupsAtContacts(own string) []*raft.Status {
 		}
 	}
 	asking.Wait()
-	return slices.DeleteFunc(found, func(s *raft.Status) bool { return s.GetGroupId() == 0 })
+	return slices.DeleteFunc(found, func(s *raft.Status) bool {
+		return s.GetGroupId() == 0 || isDeleted(m.tombstones, s.GroupId, 0)
+	})
 }
 
 // hidesGroup reports whether a template names no member of the group. Its founders, started with

@@ -16,7 +16,7 @@ import (
 // not found a group. What the store has wins over the configuration.
 func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Member, err error) {
 	if cfg.Dir != "" && cfg.Join != "" {
-		m.idFile = filepath.Join(cfg.Dir, m.name+".member")
+		m.idFile = host.IDFile(cfg.Dir, m.name)
 	}
 	if !cfg.isFounder() {
 		m.id, err = m.join(cfg)
@@ -25,6 +25,8 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	hasNetwork := cfg.Address != "" // otherwise Spawn reports data of other founders
 	switch {
 	case isRepaired(cfg.Dir): // others may have its data
+		return nil, nil
+	case m.hasLeftBefore() && !stored.HasData(): // the group runs without it
 		return nil, nil
 	case hasNetwork && stored.LastIndex > 0 && len(stored.Founders) == 0: // it has joined
 		return nil, nil

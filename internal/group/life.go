@@ -12,6 +12,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/tombstone"
+	"example.com/raftactor/node"
 )
 
 const (
@@ -28,6 +30,7 @@ type life struct {
 	member *Member
 	cfg    Config
 	woken  chan struct{}
+	probe  deletionProbe
 
 	// uninvited are the founders that the member has yet to add. Owned by run.
 	uninvited []raft.Member
@@ -45,7 +48,7 @@ var _ keeper.Keeper = (*life)(nil)
 func newLife(m *Member, cfg Config) *life {
 	return &life{
 		SpawnerContext: m.system.Root, member: m, cfg: cfg,
-		woken: make(chan struct{}, 1),
+		woken: make(chan struct{}, 1), probe: deletionProbe{member: m},
 	}
 }
 
@@ -62,8 +65,12 @@ func (l *life) OnEvent(event any) {
 		}
 	case *raft.Removed:
 		l.votedAs.Store(0)
+		l.probe.schedule()
 	case *raft.LeaderChanged:
 		l.member.leadership.update(l.member.running, e)
+		if e.Leader == 0 {
+			l.probe.schedule()
+		}
 	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
 	default:
 		return
@@ -89,6 +96,9 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		}
 		problems = append(problems, &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: detail})
 	}
+	if l.staysOutside() && own.LastIndex == 0 {
+		problems = append(problems, &raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
+	}
 	if s.isFollowing() && l.cfg.hidesGroup(own) {
 		problems = append(problems, &raft.Problem{
 			Kind: raft.Problem_LONE_FOUNDER,
@@ -109,18 +119,33 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 // founders, and that have outlived them.
 func (l *life) DelaysFounding() bool { return l.cfg.Join != "" }
 
+// Ignores implements [keeper.Keeper]. A member that has missed the deletion of an earlier group
+// would keep a new one from its founding, or would be reported as a conflict.
+func (l *life) Ignores(h *node.Header) bool {
+	return l.member.tombstones.IsDeleted(h.Group, h.ToIncarnation)
+}
+
+const hasLeftDetail = "this member has left its group: stop it, add it again, or start it with " +
+	"Options.Join; to found a new group instead, remove the group's file in the store's " +
+	"directory \"" + tombstone.Subdir + "\""
+
+// staysOutside reports whether the member has left before its start, and has no order to join.
+func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeftBefore() }
+
 // observe records what the member has reached, and returns its situation.
 func (l *life) observe(own *raft.Status) situation {
 	s := situation{own: own}
 	if s.isFollowing() && s.self().Voter && !has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}
-	s.mayJoin = !l.hasJoined.Load()
+	s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
 	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
 	return s
 }
 
 func (l *life) run(ctx context.Context) {
+	l.probe.start()
+	defer l.probe.stop()
 	own, err := l.member.Status(ctx)
 	if err == nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
 		l.uninvited = l.cfg.Founders

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"sync"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,6 +14,7 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/tombstone"
 )
 
 // A Member is a member in this process or, after [Connect], the way to those in others. All methods
@@ -33,6 +35,12 @@ type Member struct {
 	lastHeard atomic.Pointer[string]
 	hasLeft   atomic.Bool
 	idFile    string // empty if the member has no directory, or has not joined
+	// tombstones are those of earlier members with this name. They do not change after the start.
+	tombstones tombstone.List
+	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.
+	erasing   sync.Mutex
+	isErasing atomic.Bool
+	eraseErr  error // guarded by erasing
 	// running is done when the member in this process fails or is closed. Its cause is the failure.
 	running context.Context
 	stop    context.CancelCauseFunc

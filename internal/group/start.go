@@ -63,7 +63,10 @@ func newMember(system *actor.ActorSystem, h *host.Host, name string, version uin
 	return m
 }
 
-func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
+func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
+	if m.tombstones, err = m.host.FinishErasing(m.name); err != nil {
+		return err
+	}
 	contacts := cfg.contacts()
 	m.contacts = membersAt(m.name, contacts...)
 	m.id = raft.ID(max(cfg.ID, 1))
@@ -98,6 +101,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) error {
 		return errors.Join(err, m.Close(context.Background()))
 	}
 	m.shared.add(m)
+	agentOf(m.system).add(m)
 	go life.run(m.running)
 	return nil
 }

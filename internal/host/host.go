@@ -36,6 +36,11 @@ type Host struct {
 	Transport raft.Transport
 	own       *persist.Store // that of Config.Dir, or nil
 
+	tombstones *tombstones
+	// holding is locked for reading between Hold and its release.
+	holding  sync.RWMutex
+	isClosed bool // guarded by holding
+
 	// releases are in the order of their calls. Each has an effect only once.
 	releases []func(context.Context) error
 }
@@ -48,7 +53,7 @@ type sharer interface {
 
 // Open opens the connections and the store. After an error, nothing is left open.
 func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
-	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport()}
+	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport(), tombstones: tombstonesOf(system)}
 	if cfg.Remote != nil || cfg.Address != "" || cfg.IsClient {
 		if err := h.connect(system, cfg); err != nil {
 			return nil, err
@@ -69,6 +74,9 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 	}
 	if h.Store == nil {
 		h.Store = raft.NewMemoryStore()
+	}
+	if h.IsDurable() {
+		h.tombstones.addDir(h.dir())
 	}
 	return h, nil
 }
@@ -101,8 +109,23 @@ func (h *Host) onClose(release func(context.Context) error) {
 	})
 }
 
+// Hold delays Close until release is called. It reports false if Close has been called.
+func (h *Host) Hold() (release func(), ok bool) {
+	if !h.holding.TryRLock() { // Close waits, and the caller may have another hold
+		return nil, false
+	}
+	if h.isClosed {
+		h.holding.RUnlock()
+		return nil, false
+	}
+	return h.holding.RUnlock, true
+}
+
 // Close releases the connections and the store. Further calls do nothing.
 func (h *Host) Close(ctx context.Context) error {
+	h.holding.Lock()
+	h.isClosed = true
+	h.holding.Unlock()
 	var errs []error
 	for _, release := range h.releases {
 		errs = append(errs, release(ctx))

@@ -28,6 +28,14 @@ type Stored struct {
 // HasData reports whether the log has more than the founding entry.
 func (s Stored) HasData() bool { return s.LastIndex > 1 }
 
+// group returns the id of the newest group, or zero.
+func (s Stored) group() node.GroupID {
+	if len(s.Groups) == 0 {
+		return 0
+	}
+	return s.Groups[len(s.Groups)-1]
+}
+
 // Stored returns what the store has of a member. It returns nothing if the member cannot be opened,
 // which its start then reports, and for a store that cannot list its members: to open one would
 // create it.
@@ -36,16 +44,30 @@ func (h *Host) Stored(group string, id node.ID) Stored {
 	if !isDurable || !slices.Contains(store.MembersOf(group), id) {
 		return Stored{}
 	}
-	storage, err := store.Open(group, id)
-	for start := time.Now(); errors.Is(err, node.ErrInUse) && time.Since(start) < time.Second; {
-		time.Sleep(time.Millisecond) // for the last writes of an earlier actor
-		storage, err = store.Open(group, id)
+	stored, _ := h.read(group, id, time.Second)
+	return stored
+}
+
+// read opens a member for a moment. It waits for the last writes of an earlier actor.
+func (h *Host) read(group string, id node.ID, patience time.Duration) (s Stored, err error) {
+	err = whileInUse(patience, func() error {
+		storage, err := h.Store.Open(group, id)
+		if err != nil {
+			return err
+		}
+		s = describe(storage.Log())
+		return storage.Close()
+	})
+	return s, err
+}
+
+func whileInUse(patience time.Duration, try func() error) error {
+	err := try()
+	for start := time.Now(); errors.Is(err, node.ErrInUse) && time.Since(start) < patience; {
+		time.Sleep(time.Millisecond)
+		err = try()
 	}
-	if err != nil {
-		return Stored{}
-	}
-	defer storage.Close()
-	return describe(storage.Log())
+	return err
 }
 
 func describe(log node.Log) Stored {

@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -28,6 +29,19 @@ func HasMember(system *actor.ActorSystem, group string) bool {
 	members.Lock()
 	defer members.Unlock()
 	return members.counts[groupKey{system, group}] > 0
+}
+
+// Groups returns the names of the groups with a raft actor in an actor system, in order.
+func Groups(system *actor.ActorSystem) (names []string) {
+	members.Lock()
+	for key := range members.counts {
+		if key.system == system {
+			names = append(names, key.name)
+		}
+	}
+	members.Unlock()
+	slices.Sort(names)
+	return names
 }
 
 func add(key groupKey, n int) {

@@ -5,6 +5,7 @@ package keeper
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
@@ -16,6 +17,8 @@ type Keeper interface {
 	Problems(*raftpb.Status) []*raftpb.Problem
 	// DelaysFounding reports whether an empty founder first listens for an existing group.
 	DelaysFounding() bool
+	// Ignores reports whether a message comes from a deleted group. Any goroutine calls it.
+	Ignores(*node.Header) bool
 }
 
 // CaughtUp is the end of the problem CATCHING_UP.
@@ -26,3 +29,8 @@ type LeaderFound struct{ Address string }
 
 // Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.
 type Stopped struct{ Self *actor.PID }
+
+// AgentName is the name of the process that answers the requests to a whole actor system. It has
+// the form of a raft actor's child, so that it has the same route. No group's name begins with a
+// dot.
+const AgentName = "raft/.system/1/agent"

@@ -41,6 +41,18 @@ func (s *Store) Open(group string, id node.ID) (node.Storage, error) {
 	return member, nil
 }
 
+// Delete deletes a member, if it exists. If it is open, the error matches [node.ErrInUse].
+func (s *Store) Delete(group string, id node.ID) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key := memberKey{group, id}
+	if member := s.storages[key]; member != nil && member.isOpen {
+		return fmt.Errorf("deleting member %d of group %q: %w", id, group, node.ErrInUse)
+	}
+	delete(s.storages, key)
+	return nil
+}
+
 // A storage is that of one member. All writes are durable at once.
 type storage struct {
 	store  *Store

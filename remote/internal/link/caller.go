@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/raftpb"
 )
 
@@ -78,6 +79,8 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	}
 	process, exists := t.cfg.Actors.ProcessRegistry.GetLocal(name)
 	switch {
+	case m.kind == userMessage && m.to == keeper.AgentName && exists:
+		r.request(MemberName{}, name, process, m)
 	case m.kind == terminatedMessage:
 		if r.forgetWatcher(watch{m.to, m.from}) {
 			r.terminated(m.to, m.from)
@@ -96,7 +99,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 			r.conn.close(err)
 		}
 	case m.kind == userMessage:
-		r.request(member, process, m)
+		r.request(MemberName{member.group, member.id}, name, process, m)
 	}
 }
 
@@ -138,8 +141,9 @@ func (r *caller) describeMissing(name string) []byte {
 		t.cfg.Address, strings.Join(groups, ", "))
 }
 
-// request checks a request, and passes it to the raft actor or rejects it.
-func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
+// request checks a request, and passes it to the process with this name or rejects it. For the
+// system's agent, to is zero.
+func (r *caller) request(to MemberName, name string, process actor.Process, m *actorMessage) {
 	t := r.conn.t
 	var sender *actor.PID
 	if m.from != "" {
@@ -149,11 +153,14 @@ func (r *caller) request(to *member, process actor.Process, m *actorMessage) {
 	if SubscriberOf(request) != nil {
 		err = errors.New("another system must send the subscriber as the sender")
 	}
-	if err == nil {
-		err = t.cfg.Authorize(r.conn.identity, Request{to.group, to.id, request})
+	if named, ok := request.(interface{ GetGroup() string }); ok && to.Group == "" {
+		to.Group = named.GetGroup()
 	}
 	if err == nil {
-		process.SendUserMessage(t.localPID(to.name, 0),
+		err = t.cfg.Authorize(r.conn.identity, Request{to.Group, to.ID, request})
+	}
+	if err == nil {
+		process.SendUserMessage(t.localPID(name, 0),
 			&actor.MessageEnvelope{Message: request, Sender: sender})
 		return
 	}

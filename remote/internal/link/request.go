@@ -13,7 +13,8 @@ import (
 
 // A Request is a request of an actor or client in another system to a raft actor.
 type Request struct {
-	// Group and Member are the receiver.
+	// Group and Member are the receiver. A request to the whole system has no Member, and a Group
+	// only if it names one.
 	Group  string
 	Member node.ID
 	// Message is the request, for example a *raft.Propose.
@@ -52,6 +53,12 @@ var requests = map[protoreflect.FullName]rights{
 	proto.MessageName(&raftpb.TransferLeadership{}): ofMember,
 	proto.MessageName(&raftpb.TakeSnapshot{}):       ofMember,
 	proto.MessageName(&raftpb.ReadSnapshot{}):       ofMember,
+
+	// To a whole system.
+	proto.MessageName(&raftpb.ListGroups{}):   ofClient,
+	proto.MessageName(&raftpb.GetDeletion{}):  ofClient,
+	proto.MessageName(&raftpb.DrainProcess{}): ofMember,
+	proto.MessageName(&raftpb.DeleteMember{}): ofMember,
 }
 
 // NeedsMember reports whether a message needs a member's rights.

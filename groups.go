@@ -1,0 +1,75 @@
+package raftactor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
+)
+
+// ErrDeleted is the Err of a member whose group was deleted. It is no failure of the process.
+var ErrDeleted = group.ErrDeleted
+
+// Groups returns the names of the groups that have a member in an actor system, in order.
+func Groups(system *actor.ActorSystem) []string { return keeper.Groups(system) }
+
+// GroupsAt returns the names of the groups that run in the process at an address, in order. It uses
+// the options for connections, as [Connect] does.
+func GroupsAt(
+	ctx context.Context, system *actor.ActorSystem, address string, o Options,
+) ([]string, error) {
+	addresses := host.SplitList(address)
+	if len(addresses) != 1 || checkAddresses(address) != nil {
+		return nil, fmt.Errorf("raftactor: listing the groups at %q: want one HOST:PORT", address)
+	}
+	h, err := o.openClientHost(system)
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: listing the groups at %s: %w", address, err)
+	}
+	list, err := group.ListAt(ctx, system, addresses[0])
+	if err = errors.Join(err, h.Close(ctx)); err != nil {
+		return nil, fmt.Errorf("raftactor: %w", err)
+	}
+	return list.Names, nil
+}
+
+// StoredGroups returns the names of the groups with data in Options.Dir or Options.Store, in order,
+// so that a program can open them again after a restart. Groups of this actor system may be using
+// the directory. One that does not exist has no groups.
+func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
+	if (o.Dir == "") == (o.Store == nil) {
+		return nil, errors.New("raftactor: listing the stored groups: set either Dir or Store")
+	}
+	if _, err := os.Stat(o.Dir); o.Dir != "" && errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var names []string
+	h, err := host.Open(system, host.Config{Dir: o.Dir, Store: o.Store, Logger: o.Logger})
+	if err == nil {
+		names, err = h.Groups()
+		err = errors.Join(err, h.Close(context.Background()))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: listing the stored groups: %w", err)
+	}
+	return names, nil
+}
+
+// Delete deletes the group with its data, in all processes, and closes this value. It needs a
+// leader. All members end with [ErrDeleted]: one that is down or cut off does so when it reaches
+// another process of the group again. Until then, it can neither continue the group nor disturb a
+// new one of this name.
+//
+// After an error that matches [raft.ErrUnknown], the group may run with fewer members: call Delete
+// again.
+func (h *handle) Delete(ctx context.Context) error {
+	_, err := h.member.Delete(ctx, false)
+	return err
+}

@@ -1,0 +1,177 @@
+package group
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/extensions"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/raftpb"
+)
+
+// An agent answers the requests to a whole actor system, each on a goroutine of its own. It lives
+// as long as the system, because it also answers for groups that are deleted. The transport has
+// checked the rights of senders in other systems.
+type agent struct {
+	system   *actor.ActorSystem
+	inflight atomic.Int64
+
+	mu      sync.Mutex
+	members map[string][]*Member // the running ones, by group; guarded by mu
+}
+
+const (
+	// agentInflightMax limits the requests that an agent handles at a time.
+	agentInflightMax = 1024
+	// listedMax limits the names in one reply.
+	listedMax = 1000
+)
+
+var (
+	agentID     = extensions.NextExtensionID()
+	registering sync.Mutex
+)
+
+// ExtensionID makes the agent an extension of its actor system.
+func (*agent) ExtensionID() extensions.ExtensionID { return agentID }
+
+func agentOf(system *actor.ActorSystem) *agent {
+	registering.Lock()
+	defer registering.Unlock()
+	if system.Extensions.Get(agentID) == nil {
+		a := &agent{system: system, members: map[string][]*Member{}}
+		system.Extensions.Register(a)
+		system.ProcessRegistry.Add(receiver(a.receive), keeper.AgentName)
+	}
+	return system.Extensions.Get(agentID).(*agent)
+}
+
+// add records a member until it stops or fails.
+func (a *agent) add(m *Member) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.members[m.name] = append(a.members[m.name], m)
+	context.AfterFunc(m.running, func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		others := slices.DeleteFunc(a.members[m.name], func(other *Member) bool { return other == m })
+		if a.members[m.name] = others; len(others) == 0 {
+			delete(a.members, m.name)
+		}
+	})
+}
+
+func (a *agent) receive(request proto.Message, sender *actor.PID) {
+	reply := func(message proto.Message) { async.Post(a.system, sender, message) }
+	if sender == nil {
+		return
+	}
+	if a.inflight.Add(1) > agentInflightMax {
+		a.inflight.Add(-1)
+		async.Send(a.system, sender, rejected(raftpb.Code_OVERLOADED, "too many requests wait"))
+		return
+	}
+	go func() {
+		defer a.inflight.Add(-1)
+		switch r := request.(type) {
+		case *raftpb.ListGroups:
+			reply(a.list(r))
+		case *raftpb.DrainProcess:
+			reply(a.drain(r))
+		case *raftpb.GetDeletion:
+			tombstones := host.Tombstones(a.system, r.Group)
+			reply(&raftpb.Deletion{Deleted: isDeleted(tombstones, r.GroupId, r.Incarnation)})
+		case *raftpb.DeleteMember:
+			a.delete(r, reply)
+		default:
+			reply(rejected(raftpb.Code_INVALID, "a %T is no request to a system", request))
+		}
+	}()
+}
+
+func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
+	names := keeper.Groups(a.system)
+	start, isListed := slices.BinarySearch(names, r.After)
+	if isListed {
+		start++
+	}
+	end := min(start+listedMax, len(names))
+	return &raftpb.GroupList{
+		Names: names[start:end], More: end < len(names), Draining: IsDraining(a.system),
+	}
+}
+
+func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
+	if r.Resume {
+		Resume(a.system)
+		return &raftpb.ProcessDrained{}
+	}
+	timeout := time.Duration(min(r.TimeoutMs, time.Hour.Milliseconds())) * time.Millisecond
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	if err := Drain(ctx, a.system); err != nil {
+		return failed(err)
+	}
+	return &raftpb.ProcessDrained{}
+}
+
+// delete replies before the member is closed: the system's last one takes the connections with it.
+func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
+	m := a.find(r.Group, r.Incarnation)
+	if m == nil {
+		reply(rejected(raftpb.Code_STOPPED, "no such member of group %q is running", r.Group))
+		return
+	}
+	if err := m.host.CheckErase(); err != nil {
+		reply(rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err))
+		return
+	}
+	if r.DryRun {
+		reply(&raftpb.MemberDeleted{})
+		return
+	}
+	m.endAsDeleted(func(err error) {
+		if err != nil {
+			reply(failed(err))
+		} else {
+			reply(&raftpb.MemberDeleted{})
+		}
+	})
+}
+
+// find returns the running member with a storage, or nil.
+func (a *agent) find(group string, incarnation uint64) *Member {
+	a.mu.Lock()
+	members := slices.Clone(a.members[group])
+	a.mu.Unlock()
+	for _, m := range members {
+		if s, err := m.Status(m.running); err == nil && s.Incarnation == incarnation {
+			return m
+		}
+	}
+	return nil
+}
+
+func rejected(code raftpb.Code, format string, args ...any) *raftpb.Rejected {
+	return &raftpb.Rejected{
+		Code: code, Outcome: raftpb.Outcome_NOT_APPLIED,
+		Detail: strings.ToValidUTF8(fmt.Sprintf(format, args...), "\uFFFD"),
+	}
+}
+
+// failed returns the rejection of a request that may have had a part of its effect.
+func failed(err error) *raftpb.Rejected {
+	r := rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err)
+	r.Outcome = raftpb.Outcome_UNKNOWN
+	return r
+}

@@ -1,0 +1,112 @@
+package group
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/raftpb"
+)
+
+// ListAt returns all groups that run in the actor system at an address.
+func ListAt(
+	ctx context.Context, system *actor.ActorSystem, address string,
+) (*raftpb.GroupList, error) {
+	all := &raftpb.GroupList{}
+	for after := ""; ; after = all.Names[len(all.Names)-1] {
+		part, err := ask[*raftpb.GroupList](ctx, system, address, &raftpb.ListGroups{After: after})
+		if err != nil {
+			return nil, fmt.Errorf("listing the groups at %s: %w", address, err)
+		}
+		all.Names, all.Draining = append(all.Names, part.Names...), part.Draining
+		if !part.More || len(part.Names) == 0 {
+			return all, nil
+		}
+	}
+}
+
+// DrainAt calls [Drain] in the actor system at an address, which has this much time for it.
+func DrainAt(
+	ctx context.Context, system *actor.ActorSystem, address string, timeout time.Duration,
+) error {
+	request := &raftpb.DrainProcess{TimeoutMs: timeout.Milliseconds()}
+	if _, err := ask[*raftpb.ProcessDrained](ctx, system, address, request); err != nil {
+		return fmt.Errorf("draining %s: %w", address, err)
+	}
+	return nil
+}
+
+// ResumeAt calls [Resume] in the actor system at an address.
+func ResumeAt(ctx context.Context, system *actor.ActorSystem, address string) error {
+	request := &raftpb.DrainProcess{Resume: true}
+	if _, err := ask[*raftpb.ProcessDrained](ctx, system, address, request); err != nil {
+		return fmt.Errorf("resuming %s: %w", address, err)
+	}
+	return nil
+}
+
+// errNoAgent is the error of a system that runs, and has no agent.
+var errNoAgent = fmt.Errorf("the process has opened no group, or its release of raftactor is too "+
+	"old for this request (%w)", raft.ErrNotApplied)
+
+// ask sends one request to the agent at an address, or with an empty one to that of this system.
+func ask[Reply proto.Message](
+	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
+) (none Reply, err error) {
+	replies := make(chan proto.Message, 1)
+	sender, _ := system.ProcessRegistry.Add(receiver(func(reply proto.Message, _ *actor.PID) {
+		select {
+		case replies <- reply:
+		default:
+		}
+	}), fmt.Sprintf("raft-agent-%016x", rand.Uint64()))
+	defer system.ProcessRegistry.Remove(sender)
+	to := actor.NewPID(cmp.Or(address, system.Address()), keeper.AgentName)
+	if !async.Post(system, to, &actor.MessageEnvelope{Message: request, Sender: sender}) {
+		return none, errNoAgent
+	}
+	select {
+	case <-ctx.Done():
+		return none, fmt.Errorf("no reply: %w: %w", raft.ErrUnknown, ctx.Err())
+	case message := <-replies:
+		switch reply := message.(type) {
+		case Reply:
+			return reply, nil
+		case *raftpb.Rejected:
+			return none, reply.Err()
+		case *actor.DeadLetterResponse:
+			return none, errNoAgent
+		}
+		return none, fmt.Errorf("the reply is a %T, want a %T", message, none)
+	}
+}
+
+// A receiver is a process that calls a function with each message, on the sender's goroutine.
+type receiver func(message proto.Message, sender *actor.PID)
+
+var _ async.DirectProcess = receiver(nil)
+
+// SendUserMessage implements [actor.Process].
+func (r receiver) SendUserMessage(_ *actor.PID, posted any) {
+	_, content, sender := actor.UnwrapEnvelope(posted)
+	if message, ok := content.(proto.Message); ok {
+		r(message, sender)
+	}
+}
+
+// SendSystemMessage implements [actor.Process]. It does nothing.
+func (receiver) SendSystemMessage(*actor.PID, any) {}
+
+// Stop implements [actor.Process]. It does nothing.
+func (receiver) Stop(*actor.PID) {}
+
+// IsDirect implements [async.DirectProcess]: the function must not block.
+func (receiver) IsDirect() {}

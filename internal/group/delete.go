@@ -1,0 +1,255 @@
+package group
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/raftpb"
+)
+
+// A deletion first removes all members but one, by ordinary changes. From then on, no set of the
+// others can elect a leader, whatever they have missed, and whichever release they run. The
+// tombstone of the last member then deletes the group, in one durable step. Before it, a failure
+// leaves a smaller group that works. After it, the others delete their data: on request, or when
+// their [deletionProbe] finds a tombstone.
+type deletion struct {
+	// via does not depend on the member in this process, which is removed like the others.
+	via *Member
+	// first identifies the group.
+	first *raft.Status
+	// known are all members that the group has had since then.
+	known []*raft.MemberInfo
+	// hasBegun: a request may have changed the group.
+	hasBegun bool
+}
+
+// Delete deletes the group, and closes this member. It returns the members that still have their
+// data. With force, it needs no leader, and deletes only the members that reply.
+func (m *Member) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
+	release, ok := m.host.Hold() // the connections outlive the member
+	if err = raft.ErrClosed; ok {
+		missed, err = m.deleteGroup(ctx, force)
+		release()
+	}
+	if err != nil && !m.hasEndedAsDeleted() { // by another process, at the same time
+		return nil, fmt.Errorf("raftactor: deleting the group %q: %w", m.name, err)
+	}
+	return missed, m.Close(ctx)
+}
+
+func (m *Member) deleteGroup(ctx context.Context, force bool) ([]*raft.MemberInfo, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(m.running, func() {
+		if !errors.Is(m.Err(), ErrDeleted) { // Close waits for the deletion
+			cancel()
+		}
+	})()
+	first, err := m.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d := &deletion{via: newMember(m.system, m.host, m.name, m.version), first: first}
+	d.via.contacts, d.via.pid, d.via.client = m.contacts, m.pid, m.newClient(m.pid)
+	defer d.via.client.Close()
+	d.record(first)
+	if !force {
+		err = d.deleteLast(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	missed, err := d.deleteOthers(ctx)
+	if force && len(missed) == len(d.known) {
+		return nil, err
+	}
+	return missed, nil
+}
+
+// record adds a member, and those that it lists, to the known ones.
+func (d *deletion) record(s *raft.Status) {
+	self := &raft.MemberInfo{Id: s.Id, Address: s.Address, Incarnation: s.Incarnation}
+	for _, member := range append([]*raft.MemberInfo{self}, s.Members...) {
+		isIt := func(k *raft.MemberInfo) bool { return k.Id == member.Id }
+		if !slices.ContainsFunc(d.known, isIt) {
+			d.known = append(d.known, member)
+		}
+	}
+}
+
+// deleteLast takes steps until the group is deleted.
+func (d *deletion) deleteLast(ctx context.Context) error {
+	var cause error
+	for pause := pauseMin; ; {
+		isDone, err := d.step(ctx)
+		switch {
+		case isDone:
+			return nil
+		case err == nil:
+			pause = pauseMin
+			continue
+		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
+			return d.explain(err)
+		case ctx.Err() == nil || cause == nil:
+			cause = err
+		}
+		if sleep(ctx, pause) != nil {
+			return fmt.Errorf("%w: %w", ctx.Err(), d.explain(cause))
+		}
+		pause = min(2*pause, pauseMax)
+	}
+}
+
+// explain adds the outcome of the whole deletion to the error of a step.
+func (d *deletion) explain(err error) error {
+	switch {
+	case d.hasBegun:
+		return fmt.Errorf("%v; the group may have lost members, so repeat the deletion: %w", err,
+			raft.ErrUnknown)
+	case errors.Is(err, raft.ErrDenied):
+		return err
+	}
+	return fmt.Errorf("%v: %w", err, raft.ErrNotApplied)
+}
+
+// step removes a member, or deletes the last one.
+func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
+	leader, err := d.findLeader(ctx)
+	if err != nil { // an earlier attempt may have succeeded
+		return d.via.findsTombstone(ctx, d.first.GroupId, d.known), err
+	}
+	d.record(leader)
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	last, err := d.chooseLast(ctx, leader)
+	if err != nil {
+		return false, err
+	}
+	client := d.via.newClient(d.via.peer(leader, leader.Id))
+	defer client.Close()
+	if last != leader.Id {
+		return false, client.TransferLeadership(ctx, raft.ID(last))
+	}
+	d.hasBegun = true
+	if next := nextToRemove(leader); next != nil {
+		if err := client.RemoveMember(ctx, raft.ID(next.Id)); !keeper.IsNotAMember(err) {
+			return false, err
+		}
+		return false, nil
+	}
+	err = d.request(ctx, leader.Address, leader.Incarnation, false)
+	if err == nil {
+		d.known = slices.DeleteFunc(d.known, func(k *raft.MemberInfo) bool { return k.Id == last })
+	}
+	return err == nil, err
+}
+
+func (d *deletion) findLeader(ctx context.Context) (*raft.Status, error) {
+	failure := errNoLeader
+	for _, member := range d.known {
+		s, err := d.statusOf(ctx, member)
+		if err != nil {
+			continue
+		}
+		if s, failure = d.via.findLeader(ctx, s); failure == nil && d.isOfGroup(s) {
+			return s, nil
+		}
+		failure = cmp.Or(failure, errNoLeader)
+	}
+	return nil, failure
+}
+
+// statusOf returns the status of a member, unless that belongs to another group by now.
+func (d *deletion) statusOf(ctx context.Context, member *raft.MemberInfo) (*raft.Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	s, err := d.via.client.Status(ctx, d.via.peer(&raft.Status{
+		Group: d.via.name, Members: d.known,
+	}, member.Id))
+	if err == nil && !d.isOfGroup(s) {
+		return nil, fmt.Errorf("%s has another group of this name", member.Address)
+	}
+	return s, err
+}
+
+// isOfGroup reports whether a status is of the group that is deleted. A program may have opened a
+// new group of its name already.
+func (d *deletion) isOfGroup(s *raft.Status) bool {
+	if s.GroupId != 0 && d.first.GroupId != 0 {
+		return s.GroupId == d.first.GroupId
+	}
+	known := memberIn(&raft.Status{Members: d.known}, s.Id)
+	return known != nil && isIncarnation(known, s)
+}
+
+var errCannotDelete = errors.New("no voter can delete its data")
+
+// chooseLast returns the voter that stays to the end: the leader, unless its process cannot delete
+// members.
+func (d *deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64, error) {
+	cause := d.request(ctx, leader.Address, leader.Incarnation, true)
+	if !errors.Is(cause, errNoAgent) && !errors.Is(cause, raft.ErrFailedPrecondition) {
+		return leader.Id, cause
+	}
+	for _, m := range leader.Members {
+		isCandidate := m.Voter && m.Id != leader.Id && m.Contact == raft.MemberInfo_REACHABLE
+		if isCandidate && d.request(ctx, m.Address, m.Incarnation, true) == nil {
+			return m.Id, nil
+		}
+	}
+	return 0, fmt.Errorf("%w: %v", errCannotDelete, cause)
+}
+
+// nextToRemove returns a member other than the leader, or nil. Learners come first, because they
+// would take the free votes. Silent voters follow, because the others need a running majority.
+func nextToRemove(leader *raft.Status) (next *raft.MemberInfo) {
+	for _, m := range leader.Members {
+		switch {
+		case m.Id == leader.Id:
+		case !m.Voter:
+			return m
+		case next == nil || m.Contact != raft.MemberInfo_REACHABLE ||
+			next.Contact == raft.MemberInfo_REACHABLE && m.LastContactMs > next.LastContactMs:
+			next = m
+		}
+	}
+	return next
+}
+
+// deleteOthers deletes the known members, and returns those for which that has failed.
+func (d *deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo, err error) {
+	failures := make([]error, len(d.known))
+	var all sync.WaitGroup
+	for k, member := range d.known {
+		all.Go(func() {
+			s, err := d.statusOf(ctx, member)
+			if err == nil {
+				limited, cancel := context.WithTimeout(ctx, leaderTimeout)
+				defer cancel()
+				err = d.request(limited, member.Address, s.Incarnation, false)
+			}
+			failures[k] = err
+		})
+	}
+	all.Wait()
+	for k, member := range d.known {
+		if failures[k] != nil {
+			missed = append(missed, member)
+		}
+	}
+	return missed, errors.Join(failures...)
+}
+
+func (d *deletion) request(
+	ctx context.Context, address string, incarnation uint64, isDryRun bool,
+) error {
+	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, address,
+		&raftpb.DeleteMember{Group: d.via.name, Incarnation: incarnation, DryRun: isDryRun})
+	return err
+}

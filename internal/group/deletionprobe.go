@@ -1,0 +1,97 @@
+package group
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/raftpb"
+)
+
+// probePauseMin and probePauseMax are the pauses of a [deletionProbe].
+const probePauseMin, probePauseMax = time.Second, 16 * time.Second
+
+// A deletionProbe detects that a member has missed the deletion of its group. Such a member never
+// has a leader again. So while it has none, the probe asks the other processes for a tombstone. It
+// is safe for concurrent use.
+type deletionProbe struct {
+	member *Member
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// timer is nil before the start and after the end.
+	timer *time.Timer
+	pause time.Duration
+}
+
+func (p *deletionProbe) start() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.pause, p.timer = probePauseMin, time.AfterFunc(probePauseMin, p.check)
+}
+
+func (p *deletionProbe) stop() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.timer.Stop()
+	p.timer = nil
+}
+
+// schedule begins with the shortest pause again.
+func (p *deletionProbe) schedule() { p.checkAfter(0) }
+
+// checkAfter multiplies the pause, and schedules a check.
+func (p *deletionProbe) checkAfter(factor time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.timer != nil {
+		p.pause = min(max(factor*p.pause, probePauseMin), probePauseMax)
+		p.timer.Reset(p.pause)
+	}
+}
+
+func (p *deletionProbe) check() {
+	m := p.member
+	own, err := m.Status(m.running)
+	if err != nil || own.Leader != 0 && !has(own, raft.Problem_REMOVED) {
+		return
+	}
+	groupID := own.GroupId
+	if left, ok := m.tombstones.Left(); ok && own.LastIndex == 0 {
+		groupID = keeper.PublicGroupID(left.Group)
+	}
+	if m.findsTombstone(m.running, groupID, own.Members) && m.host.CheckErase() == nil {
+		m.endAsDeleted(func(error) {}) // Err has the result
+		return
+	}
+	p.checkAfter(2)
+}
+
+// findsTombstone reports whether a group is deleted in the process of a member or of a contact.
+func (m *Member) findsTombstone(
+	ctx context.Context, groupID uint64, members []*raft.MemberInfo,
+) bool {
+	incarnations := map[string]uint64{} // by address
+	for _, contact := range m.contacts {
+		incarnations[contact.Address] = 0
+	}
+	for _, other := range members {
+		incarnations[other.Address] = other.Incarnation
+	}
+	for address, incarnation := range incarnations {
+		if groupID == 0 && incarnation == 0 {
+			continue
+		}
+		limited, cancel := context.WithTimeout(ctx, statusTimeout)
+		reply, _ := ask[*raftpb.Deletion](limited, m.system, address,
+			&raftpb.GetDeletion{Group: m.name, GroupId: groupID, Incarnation: incarnation})
+		cancel()
+		if reply.GetDeleted() {
+			return true
+		}
+	}
+	return false
+}

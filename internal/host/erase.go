@@ -1,0 +1,113 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"example.com/raftactor/internal/tombstone"
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// A deleter is a store that can delete a member.
+type deleter interface {
+	Delete(group string, id node.ID) error
+}
+
+// lastWritesTimeout limits the wait for the last writes of a stopped member whose data is deleted.
+const lastWritesTimeout = time.Minute
+
+// IDFile returns the file in which a member that has joined keeps its ID.
+func IDFile(dir, group string) string { return filepath.Join(dir, group+".member") }
+
+// IsDurable reports whether the store is one of package persist.
+func (h *Host) IsDurable() bool { return h.dir() != "" }
+
+// dir returns the directory of the store, or "".
+func (h *Host) dir() string {
+	if store, ok := h.Store.(*persist.Store); ok {
+		return store.Dir()
+	}
+	return ""
+}
+
+// CheckErase returns an error if the store cannot delete members.
+func (h *Host) CheckErase() error {
+	if _, ok := h.Store.(deleter); !ok {
+		return fmt.Errorf("the store, a %T, has no method Delete(group string, id raft.ID) error",
+			h.Store)
+	}
+	return nil
+}
+
+// Erase deletes the data of a stopped member, which has left its group, or whose group is deleted.
+// The tombstone is durable first, so that [Host.FinishErasing] can continue after a crash.
+func (h *Host) Erase(group string, id node.ID, hasLeft bool) error {
+	list, err := h.Tombstones(group)
+	if err = cmp.Or(err, h.CheckErase()); err != nil {
+		return err
+	}
+	stored, err := h.read(group, id, lastWritesTimeout)
+	if err != nil {
+		return err
+	}
+	former, _ := list.Left()
+	err = h.setTombstones(group, list.With(tombstone.Tombstone{
+		Group: cmp.Or(stored.group(), former.Group), Incarnation: stored.Incarnation,
+		HasLeft: hasLeft,
+	}))
+	if err != nil {
+		return fmt.Errorf("recording the deletion: %w", err)
+	}
+	return h.delete(group, id)
+}
+
+// FinishErasing deletes the members of a deleted group that are still in the store, and returns the
+// tombstones of the name.
+func (h *Host) FinishErasing(group string) (tombstone.List, error) {
+	list, err := h.Tombstones(group)
+	store, isDurable := h.Store.(*persist.Store)
+	if len(list) == 0 || !isDurable {
+		return list, err
+	}
+	for _, id := range store.MembersOf(group) {
+		stored, unread := h.read(group, id, 0) // a member that is in use has been checked
+		if unread == nil && list.IsDeleted(stored.group(), stored.Incarnation) {
+			err = errors.Join(err, h.delete(group, id))
+		}
+	}
+	return list, err
+}
+
+func (h *Host) delete(group string, id node.ID) error {
+	if dir := h.dir(); dir != "" {
+		if err := os.RemoveAll(IDFile(dir, group)); err != nil {
+			return err
+		}
+	}
+	return whileInUse(lastWritesTimeout, func() error { return h.Store.(deleter).Delete(group, id) })
+}
+
+// Groups returns the names of the groups in a durable store, in order.
+func (h *Host) Groups() (names []string, err error) {
+	store, isDurable := h.Store.(*persist.Store)
+	if !isDurable {
+		return nil, fmt.Errorf("a %T cannot list its groups: want a *persist.Store", h.Store)
+	}
+	for _, m := range store.Members() {
+		if len(names) > 0 && names[len(names)-1] == m.Group {
+			continue
+		}
+		if _, err := h.FinishErasing(m.Group); err != nil {
+			return nil, err
+		}
+		if len(store.MembersOf(m.Group)) > 0 {
+			names = append(names, m.Group)
+		}
+	}
+	return names, nil
+}

@@ -1,0 +1,97 @@
+package host
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/extensions"
+
+	"example.com/raftactor/internal/tombstone"
+)
+
+// tombstones finds the tombstones of an actor system, for as long as that lives.
+type tombstones struct {
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// dirs are the directories of the system's stores that have tombstones.
+	dirs map[string]struct{}
+	// inMemory has those of the stores without a directory, by name.
+	inMemory map[string]tombstone.List
+}
+
+// inMemoryMax limits the names whose tombstones are in memory.
+const inMemoryMax = 1 << 16
+
+var (
+	tombstonesID = extensions.NextExtensionID()
+	registering  sync.Mutex
+)
+
+// ExtensionID makes the tombstones an extension of their actor system.
+func (*tombstones) ExtensionID() extensions.ExtensionID { return tombstonesID }
+
+func tombstonesOf(system *actor.ActorSystem) *tombstones {
+	registering.Lock()
+	defer registering.Unlock()
+	if system.Extensions.Get(tombstonesID) == nil {
+		system.Extensions.Register(&tombstones{
+			dirs: map[string]struct{}{}, inMemory: map[string]tombstone.List{},
+		})
+	}
+	return system.Extensions.Get(tombstonesID).(*tombstones)
+}
+
+// addDir records the directory of a store, if it has tombstones.
+func (all *tombstones) addDir(dir string) {
+	if _, err := os.Stat(filepath.Join(dir, tombstone.Subdir)); err == nil {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		all.dirs[dir] = struct{}{}
+	}
+}
+
+// Tombstones returns those of a name in all stores that an actor system has used.
+func Tombstones(system *actor.ActorSystem, name string) tombstone.List {
+	all := tombstonesOf(system)
+	all.mu.Lock()
+	found, dirs := slices.Clone(all.inMemory[name]), slices.Collect(maps.Keys(all.dirs))
+	all.mu.Unlock()
+	for _, dir := range dirs {
+		list, _ := tombstone.Read(dir, name) // the start of a member reports damage
+		found = append(found, list...)
+	}
+	return found
+}
+
+// Tombstones returns those of a name in the host's store.
+func (h *Host) Tombstones(name string) (tombstone.List, error) {
+	if dir := h.dir(); dir != "" {
+		return tombstone.Read(dir, name)
+	}
+	h.tombstones.mu.Lock()
+	defer h.tombstones.mu.Unlock()
+	return h.tombstones.inMemory[name], nil
+}
+
+func (h *Host) setTombstones(name string, list tombstone.List) error {
+	all := h.tombstones
+	if dir := h.dir(); dir != "" {
+		defer all.addDir(dir)
+		return tombstone.Write(dir, name, list)
+	}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for other := range all.inMemory {
+		if len(all.inMemory) < inMemoryMax {
+			break
+		}
+		delete(all.inMemory, other)
+	}
+	all.inMemory[name] = list
+	return nil
+}
