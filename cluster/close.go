@@ -1,0 +1,107 @@
+package raftcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Close hands the grains of this process to the others, and closes its member of the raft group. If
+// ctx ends first, that continues in the background. Cluster.Shutdown calls Close. A client of the
+// cluster calls Close and Cluster.Remote.Shutdown instead, because Cluster.Shutdown panics there.
+func (p *Provider) Close(ctx context.Context) error {
+	p.closing.Do(func() {
+		go func() {
+			defer close(p.closed)
+			if err := p.close(); err != nil {
+				p.closeFailure = fmt.Errorf("raftcluster: closing: %w", err)
+			}
+		}()
+	})
+	select {
+	case <-p.closed:
+		return p.closeFailure
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// closeWithSystem covers Cluster.Shutdown(false), which stops remoting and calls no provider.
+func (p *Provider) closeWithSystem() {
+	for wait(p.running, 4*tick, nil) {
+		if p.cluster.ActorSystem.IsStopped() {
+			_ = p.Close(p.running)
+		}
+	}
+}
+
+func (p *Provider) close() (err error) {
+	if p.isOpen() && p.holder != nil {
+		p.leave()
+	}
+	p.stop()
+	p.loops.Wait()
+	if !p.isOpen() {
+		return nil
+	}
+	p.host.setLease(nil)
+	if !poll(p.options.DrainTimeout, func() bool { return p.grains() == 0 }) {
+		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.grains())
+	}
+	return errors.Join(err, p.group.Close(context.Background()))
+}
+
+// leave hands over the shards, the lease and the vote. Without a majority, the lease expires.
+func (p *Provider) leave() {
+	p.holder.isLeaving.Store(true)
+	held, _, _ := p.host.holdings()
+	if !held.isValid() {
+		return
+	}
+	ctx, timeout := p.running, p.options.Lease
+	if _, err := propose(ctx, p.group, timeout, command{Op: opDrain, Lease: held.id}); err != nil {
+		return
+	}
+	poll(p.options.DrainTimeout+timeout, func() bool {
+		own := p.router.current().process(held.id)
+		_, shards, _ := p.host.holdings()
+		return !held.isValid() || own != nil && own.IsLeaving && shards == 0
+	})
+	held.end()
+	if _, err := propose(ctx, p.group, timeout, command{Op: opLeave, Lease: held.id}); err != nil {
+		return
+	}
+	poll(timeout, func() bool { // the leader removes members, one at a time
+		status, err := p.group.Status(ctx)
+		if err != nil || isRemoved(status) {
+			return true
+		}
+		own := memberIn(status, status.Id)
+		return own != nil && !isDispensable(status, own)
+	})
+}
+
+// poll reports whether a condition has become true within a time.
+func poll(timeout time.Duration, isTrue func() bool) bool {
+	for deadline := now() + timeout; !isTrue(); time.Sleep(drainPoll) {
+		if now() > deadline {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *Provider) grains() int {
+	_, _, grains := p.host.holdings()
+	return grains
+}
+
+func (p *Provider) isOpen() bool {
+	select {
+	case <-p.opened:
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,37 @@
+// Package raftcluster runs Proto.Cluster on a raft group, without Consul, etcd or Kubernetes:
+//
+//	provider, err := raftcluster.New(raftcluster.Options{Raft: options})
+//	config := cluster.Configure("shop", nil, nil, remote.Configure(host, port),
+//		cluster.WithKinds(carts), provider.Configure)
+//	c := cluster.New(system, config)
+//	c.StartMember()
+//
+// It promises that no message starts in a copy of a grain whose lease has ended. A message that has
+// started may be paused for any time. So each activation has a [Token], and a [Fence] beside the
+// grain's data rejects the writes of a predecessor.
+//
+// # The protocol
+//
+// Each kind has 1,024 shards. The group's state lists the processes with their leases, and for each
+// shard the lease that owns it. Callers follow the state, and send each request to the owner, which
+// activates the grain if necessary.
+//
+//  1. A process renews its lease by a linearizable read. If the lease is neither suspected nor
+//     ended, it lasts for its duration from the start of the read, on the monotonic clock.
+//  2. The leader proposes a suspicion of a process that it cannot reach. A process that sees one
+//     of itself proposes to clear it, and reads again.
+//  3. The leader proposes the end of a lease when it has seen one suspicion for the lease's
+//     duration. The command has no effect if that suspicion was cleared.
+//  4. A shard changes its owner only when the lease ends in the log, or when the owner releases it.
+//     The owner starts no message in a shard after it has proposed the release, and none at all
+//     after it has proposed the end of its own lease.
+//
+// A read that renews a lease has not seen the suspicion, so it began before the suspicion was
+// committed. The leader's wait begins after that commit. So the holder's time is over before the
+// leader's, whichever member leads, and however late messages are. This needs clocks of the same
+// rate, within 1 %, but not of the same time. A wrong suspicion costs two commands, and no grain.
+//
+// Tokens need no clock at all. Each command that gives a shard an owner has a higher epoch, and a
+// token is that epoch and the number of the activation in the shard. An epoch is also at least the
+// leader's time in milliseconds, so that tokens still grow after the group has lost commands.
+package raftcluster

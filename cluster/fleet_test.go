@@ -1,0 +1,206 @@
+package raftcluster
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/loopback"
+)
+
+// patience is far above what anything takes on a busy machine.
+const patience = time.Minute
+
+var showsLogs = flag.Bool("logs", false, "print the log records of all systems")
+
+// TestMain lets all tests wait together: Proto.Cluster sleeps at each start and stop.
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "8")
+	os.Exit(m.Run())
+}
+
+// A node is an actor system with a cluster.
+type node struct {
+	*cluster.Cluster
+	provider *Provider
+	stop     func()
+}
+
+// configure returns a node that has not started.
+func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
+	t.Helper()
+	provider, err := New(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		if *showsLogs {
+			return slog.Default().With("at", o.Raft.Address)
+		}
+		return slog.New(slog.DiscardHandler)
+	}))
+	options = append([]cluster.ConfigOption{cluster.WithRequestTimeout(patience)}, options...)
+	config := cluster.Configure("test", nil, nil, remote.Configure("127.0.0.1", 0),
+		append(options, provider.Configure)...)
+	n := &node{Cluster: cluster.New(system, config), provider: provider}
+	n.stop = sync.OnceFunc(func() {
+		provider.stop() // no hand-over
+		if err := provider.Close(context.Background()); err != nil {
+			t.Error(err)
+		}
+		if n.Remote != nil && !system.IsStopped() {
+			system.Shutdown()
+			n.Remote.Shutdown(false)
+		}
+	})
+	t.Cleanup(n.stop)
+	return n
+}
+
+func start(t *testing.T, o Options, kinds ...*cluster.Kind) *node {
+	t.Helper()
+	n := configure(t, o, cluster.WithKinds(kinds...))
+	n.StartMember()
+	return n
+}
+
+// founders returns the options of a new cluster.
+func founders(t *testing.T, count int, lease time.Duration) []Options {
+	var list []string
+	all := make([]Options, count)
+	for i := range all {
+		all[i] = Options{Lease: lease, Raft: raftactor.Options{
+			Dir: t.TempDir(), Address: loopback.Address(), Insecure: true,
+		}}
+		list = append(list, fmt.Sprintf("%d=%s", i+1, all[i].Raft.Address))
+	}
+	for i := range all {
+		all[i].Raft.Founders = strings.Join(list, ",")
+	}
+	return all
+}
+
+// joiner returns the options of a new process.
+func joiner(t *testing.T, contact Options) Options {
+	return Options{Lease: contact.Lease, Raft: raftactor.Options{
+		Dir: t.TempDir(), Address: loopback.Address(), Join: contact.Raft.Address, Insecure: true,
+	}}
+}
+
+func startAll(t *testing.T, all []Options, kinds ...*cluster.Kind) (nodes []*node) {
+	t.Helper()
+	for _, o := range all {
+		nodes = append(nodes, start(t, o, kinds...))
+	}
+	settle(t, nodes...)
+	return nodes
+}
+
+// settle waits until the nodes have all shards, and none is moving.
+func settle(t *testing.T, nodes ...*node) {
+	t.Helper()
+	for _, n := range nodes {
+		eventually(t, func() error {
+			s := n.provider.Status(t.Context())
+			holders := slices.DeleteFunc(slices.Clone(s.Processes), func(p ProcessStatus) bool {
+				return p.Shards == 0
+			})
+			if !n.provider.isReady() || len(holders) != len(nodes) ||
+				slices.ContainsFunc(s.Kinds, func(k KindStatus) bool { return k.Moving+k.Unowned > 0 }) {
+				return fmt.Errorf("not settled: %+v", s)
+			}
+			return nil
+		})
+	}
+}
+
+func eventually(t *testing.T, check func() error) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+		err := check()
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatal(err)
+		}
+	}
+}
+
+func (n *node) awaitProblem(t *testing.T, want string) {
+	t.Helper()
+	eventually(t, func() error {
+		got := strings.Join(n.provider.Status(t.Context()).Problems, "\n")
+		if !strings.Contains(got, want) {
+			return fmt.Errorf("got the problems %q, want %q", got, want)
+		}
+		return nil
+	})
+}
+
+// awaitMembers waits until the raft group has this number of members, which all vote.
+func (n *node) awaitMembers(t *testing.T, want int) {
+	t.Helper()
+	eventually(t, func() error {
+		status, err := n.provider.group.Status(t.Context())
+		voters := 0
+		for _, m := range status.GetMembers() {
+			if m.Voter {
+				voters++
+			}
+		}
+		if err != nil || voters != want || len(status.Members) != want {
+			return fmt.Errorf("got the members %v and %v, want %d", status.GetMembers(), err, want)
+		}
+		return nil
+	})
+}
+
+// newKind returns the kind "k". Its grains pass each text to handle, and then answer their token if
+// handle is nil or returns true.
+func newKind(handle func(actor.Context, string) bool, options ...actor.PropsOption) *cluster.Kind {
+	return cluster.NewKind("k", actor.PropsFromFunc(func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok && (handle == nil || handle(ctx, m.Value)) {
+			ctx.Respond(wrapperspb.UInt64(uint64(TokenOf(ctx))))
+		}
+	}, options...))
+}
+
+func (n *node) ask(identity, text string, options ...cluster.GrainCallOption) (Token, error) {
+	reply, err := n.Request(identity, "k", wrapperspb.String(text), options...)
+	token, _ := reply.(*wrapperspb.UInt64Value)
+	return Token(token.GetValue()), err
+}
+
+func (n *node) token(t *testing.T, identity string) Token {
+	t.Helper()
+	token, err := n.ask(identity, "")
+	if err != nil || token == 0 {
+		t.Fatalf("got the token %d and %v", token, err)
+	}
+	return token
+}
+
+// grain returns the identity of a grain that this node owns.
+func (n *node) grain() string {
+	held, _, _ := n.provider.host.holdings()
+	for i := 0; ; i++ {
+		identity := fmt.Sprint("g", i)
+		if n.provider.router.current().Shards["k"][shardOf(identity)].Owner == held.id {
+			return identity
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package raftcluster
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+)
+
+// drainPoll is the time after which a draining grain is checked again.
+const drainPoll = 5 * time.Millisecond
+
+// A gate stands between a grain's mailbox and its actor. It checks the lease before each message.
+// Unlike middleware, it also sees the continuations of ReenterAfter, and the messages that are left
+// when the actor has stopped.
+type gate struct {
+	actor.Mailbox
+	activation *activation
+	kind       *cluster.ActivatedKind
+
+	// The fields below are owned by the mailbox's goroutine.
+	invoker                            actor.MessageInvoker
+	ctx                                actor.Context
+	hasStarted, isStopping, hasStopped bool
+	lastRequest, drainingSince         instant
+}
+
+// RegisterHandlers implements [actor.Mailbox].
+func (g *gate) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.Dispatcher) {
+	g.invoker, g.ctx = invoker, invoker.(actor.Context)
+	g.kind.Inc()
+	g.Mailbox.RegisterHandlers(g, dispatcher)
+}
+
+// InvokeUserMessage implements [actor.MessageInvoker].
+func (g *gate) InvokeUserMessage(message any) {
+	envelope, _ := message.(*actor.MessageEnvelope)
+	isRequest := envelope != nil && envelope.GetHeader(destinationHeader) != ""
+	isLate := isRequest && g.drainingSince != 0 && now()-g.drainingSince > drainPatience
+	if g.isStopping || isLate || !g.activation.mayRun() {
+		reject(g.ctx.ActorSystem(), g.ctx.Self(), message)
+		return
+	}
+	if isRequest {
+		// If the grain forwards the request, it has run, and no other gate may reject it.
+		delete(envelope.Header, destinationHeader)
+		g.activation.unanswered.Add(1)
+		g.lastRequest = now()
+	}
+	g.invoker.InvokeUserMessage(message)
+}
+
+// InvokeSystemMessage implements [actor.MessageInvoker].
+func (g *gate) InvokeSystemMessage(message any) {
+	mayRun := g.activation.mayRun()
+	switch message.(type) {
+	case drainSignal:
+		g.drain(mayRun)
+	case *actor.Stop:
+		g.stop()
+	case *actor.Watch, *actor.Unwatch:
+		g.invoker.InvokeSystemMessage(message)
+	case *actor.Terminated: // a stopping actor waits for those of its children
+		if !mayRun {
+			g.stop()
+		}
+		if !g.hasStopped {
+			g.invoker.InvokeSystemMessage(message)
+		}
+	default:
+		if !mayRun {
+			g.stop()
+		} else if !g.isStopping {
+			g.hasStarted = true
+			g.invoker.InvokeSystemMessage(message)
+		}
+	}
+	if g.isStopping {
+		g.finishIfRemoved()
+	}
+}
+
+// EscalateFailure implements [actor.MessageInvoker].
+func (g *gate) EscalateFailure(reason, message any) {
+	if !g.isStopping {
+		g.invoker.EscalateFailure(reason, message)
+		return
+	}
+	// The supervisor would restart the grain.
+	g.ctx.Logger().Error("a grain panicked while it stopped", "grain", g.ctx.Self().Id,
+		"reason", reason)
+	for _, child := range g.ctx.Children() {
+		g.ctx.Stop(child)
+	}
+	g.discard()
+}
+
+func (g *gate) drain(mayRun bool) {
+	if g.drainingSince == 0 {
+		g.drainingSince = now()
+	}
+	// Some requests are never answered. Meanwhile, the next ones must not time out.
+	grace := g.activation.cluster.Config.RequestTimeoutTime / 2
+	owesAnswer := g.activation.unanswered.Load() > 0 && now()-g.lastRequest < grace
+	hasMessages := g.UserMessageCount() > 0 && now()-g.drainingSince < grace
+	if mayRun && !g.isStopping && (owesAnswer || hasMessages) {
+		time.AfterFunc(drainPoll, g.activation.drain)
+	} else {
+		g.stop()
+	}
+}
+
+func (g *gate) stop() {
+	switch {
+	case g.isStopping:
+	case g.hasStarted:
+		g.isStopping = true
+		g.invoker.InvokeSystemMessage(&actor.Stop{})
+		g.finishIfRemoved()
+	default:
+		g.isStopping = true
+		g.discard()
+	}
+}
+
+// discard ends the actor without a further call of the program.
+func (g *gate) discard() {
+	g.ctx.ActorSystem().ProcessRegistry.Remove(g.ctx.Self())
+	g.finishIfRemoved()
+}
+
+func (g *gate) finishIfRemoved() {
+	if _, exists := g.ctx.ActorSystem().ProcessRegistry.GetLocal(g.ctx.Self().Id); exists ||
+		g.hasStopped {
+		return
+	}
+	g.hasStopped = true
+	g.kind.Dec()
+	g.activation.onStopped()
+	g.PostSystemMessage(&actor.ResumeMailbox{}) // after a failure, so that the rest is rejected
+}

@@ -1,0 +1,108 @@
+package raftcluster
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+)
+
+// renewalsPerLease lets a lease outlast an outage of seven eighths of its duration.
+const renewalsPerLease = 8
+
+// A holder gets a lease for this process, renews it, and gets another one when it has ended.
+type holder struct {
+	group  *group
+	router *router
+	host   *host
+	logger *slog.Logger
+	// readmit returns the member to its group, if that has removed it.
+	readmit func(context.Context)
+
+	applicant application // owned by run
+	// isLeaving: the present lease is the last one.
+	isLeaving atomic.Bool
+}
+
+func (h *holder) run(ctx context.Context) {
+	for ctx.Err() == nil && !h.isLeaving.Load() {
+		h.applicant.Attempt++
+		id, err := propose(ctx, h.group, h.applicant.Duration,
+			command{Op: opJoin, Applicant: new(h.applicant)})
+		if err != nil {
+			h.onFailure(ctx, err)
+			continue
+		}
+		h.applicant.IsReturning = true
+		h.hold(ctx, id)
+		if ctx.Err() == nil && !h.isLeaving.Load() {
+			h.logger.Warn("the lease has ended: the grains of this process stop", "lease", id)
+		}
+	}
+}
+
+// hold renews a lease. No message starts under it after hold has returned.
+func (h *holder) hold(ctx context.Context, id epoch) {
+	duration := h.applicant.Duration
+	var held *lease // nil until the first read
+	defer func() { held.end() }()
+	for ctx.Err() == nil && (held == nil || held.isValid()) {
+		replaced := h.router.current().replaced
+		until := now() + duration - duration/100 // the leader's clock may be faster
+		own, err := h.read(ctx, id)
+		switch {
+		case err != nil:
+			h.onFailure(ctx, err)
+			continue
+		case own == nil || own.HasEnded:
+			return
+		case own.Suspicion != 0:
+			_, err := propose(ctx, h.group, duration/2, command{Op: opResume, Lease: id})
+			if err != nil {
+				h.onFailure(ctx, err)
+			}
+			continue
+		case held == nil:
+			held = newLease(id, until)
+			h.host.setLease(held)
+			h.logger.Info("this process has a lease", "lease", id)
+		default:
+			held.extend(until)
+		}
+		wait(ctx, duration/renewalsPerLease, replaced) // the new state may have a suspicion
+	}
+}
+
+// read returns a copy of the process with a lease, or nil. It is linearizable.
+func (h *holder) read(ctx context.Context, id epoch) (own *process, err error) {
+	ctx, cancel := context.WithTimeout(ctx, h.applicant.Duration/2)
+	defer cancel()
+	err = h.group.Read(ctx, func(s *state) {
+		if p := s.process(id); p != nil {
+			own = new(*p)
+		}
+	})
+	return own, err
+}
+
+func (h *holder) onFailure(ctx context.Context, err error) {
+	h.logger.Debug("the group does not answer", "error", err)
+	h.readmit(ctx)
+	wait(ctx, tick, nil)
+}
+
+func propose(ctx context.Context, g *group, timeout time.Duration, c command) (epoch, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return g.Propose(ctx, c)
+}
+
+// wait returns after a time, or when wake is ready. It reports whether ctx still lasts.
+func wait(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
+	select {
+	case <-time.After(d):
+	case <-wake:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

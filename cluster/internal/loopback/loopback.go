@@ -1,0 +1,34 @@
+// Package loopback finds free addresses for the processes of the example, the benchmark and tests.
+package loopback
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"sync/atomic"
+)
+
+// The ports are below those that the system gives to connections, which could take a port before
+// its process listens.
+const firstPort, ports = 10_000, 20_000
+
+var (
+	offset = rand.Int64N(ports)
+	tried  atomic.Int64
+)
+
+// Address returns a free address, and another one at each call. It panics if there is none.
+func Address() string {
+	for {
+		count := tried.Add(1)
+		address := fmt.Sprint("127.0.0.1:", firstPort+(offset+count)%ports)
+		l, err := net.Listen("tcp", address)
+		if err == nil {
+			_ = l.Close()
+			return address
+		}
+		if count > ports {
+			panic(err)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package raftcluster
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// A lease is this process's right to start messages in its shards. Its end is final: a grain that
+// has missed a message must not get the next one. All methods are safe for concurrent use.
+type lease struct {
+	id epoch
+	// until is an instant, or zero after the end.
+	until atomic.Int64
+}
+
+// An instant is a reading of the monotonic clock. It is above zero.
+type instant = time.Duration
+
+var origin = time.Now().Add(-time.Nanosecond)
+
+func now() instant { return time.Since(origin) }
+
+func newLease(id epoch, until instant) *lease {
+	l := &lease{id: id}
+	l.until.Store(int64(until))
+	return l
+}
+
+// isValid reports whether the lease lasts, and otherwise ends it. A nil lease has ended.
+func (l *lease) isValid() bool { return l.remaining() > 0 }
+
+func (l *lease) remaining() time.Duration {
+	for l != nil {
+		until := l.until.Load()
+		if left := instant(until) - now(); left > 0 {
+			return left
+		}
+		if l.until.CompareAndSwap(until, 0) {
+			break
+		}
+	}
+	return 0
+}
+
+// extend has no effect on a lease that has ended.
+func (l *lease) extend(until instant) {
+	if old := l.until.Load(); now() < instant(old) {
+		l.until.CompareAndSwap(old, int64(until))
+	}
+}
+
+func (l *lease) end() {
+	if l != nil {
+		l.until.Store(0)
+	}
+}

@@ -1,0 +1,100 @@
+package raftcluster
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor"
+)
+
+// Options configure a [Provider]. The zero value of a field means its default.
+type Options struct {
+	// Raft configures this process's member of the raft group, which has the name of the cluster.
+	// Founders or Join is required. A client of the cluster uses their addresses, and has no
+	// member. Version, Skip and Codec do not apply, so the program's own values can have the same
+	// options. With Remote, the group shares the port of remoting.
+	Raft raftactor.Options
+	// Lease is the time after which other processes take over the grains of a silent one. Grains
+	// also stop when the group has had no majority for this time. It is at least twice the election
+	// timeout. Default 5 s.
+	Lease time.Duration
+	// TakeOverWhenRefused ends the lease of a silent process at once if its port refuses a
+	// connection. Behind a firewall that rejects connections, a grain may then run twice until the
+	// lease ends, and only a [Fence] protects its data. Set it in all members or in none.
+	TakeOverWhenRefused bool
+	// DrainTimeout limits the time for which a shard waits for its grains before it moves. Default
+	// 10 s.
+	DrainTimeout time.Duration
+	// Singletons are grains that are kept active without requests. List each in all members that
+	// have its kind.
+	Singletons []*cluster.ClusterIdentity
+	// MinToken is below all tokens that this process gives. Set it to the highest stored token if
+	// the group was recovered, restored or founded again, and its clock is behind the old group's.
+	MinToken Token
+}
+
+const (
+	defaultLease           = 5 * time.Second
+	defaultDrainTimeout    = 10 * time.Second
+	defaultElectionTimeout = 500 * time.Millisecond // of raft.Limits
+	// tick is the pause of the loops that look for work.
+	tick = 50 * time.Millisecond
+)
+
+func (o Options) withDefaults() Options {
+	o.Lease = cmp.Or(o.Lease, defaultLease)
+	o.DrainTimeout = cmp.Or(o.DrainTimeout, defaultDrainTimeout)
+	o.Raft.Version, o.Raft.Skip, o.Raft.Codec = 0, "", nil
+	return o
+}
+
+// validate returns all errors that need no actor system. raftactor.Open checks the rest of Raft.
+func (o Options) validate() error {
+	var faults []error
+	if o.Raft.Founders == "" && o.Raft.Join == "" {
+		faults = append(faults, errors.New("missing Raft.Founders: list the first processes, as in "+
+			`"1=db1:7001,2=db2:7001,3=db3:7001", or set Raft.Join`))
+	}
+	if election := cmp.Or(o.Raft.Limits.ElectionTimeout, defaultElectionTimeout); o.Lease < 2*election {
+		faults = append(faults, fmt.Errorf("the Lease is %v, want at least %v, which is twice the "+
+			"election timeout: otherwise an election stops all grains", o.Lease, 2*election))
+	}
+	if o.DrainTimeout < 0 {
+		faults = append(faults, fmt.Errorf("the DrainTimeout is %v, want a positive time",
+			o.DrainTimeout))
+	}
+	if o.MinToken > tokenMax-tokenMax/64 {
+		faults = append(faults, fmt.Errorf("the MinToken %d leaves too few tokens: use the highest "+
+			"one that a grain has had", o.MinToken))
+	}
+	for i, grain := range o.Singletons {
+		if grain.GetKind() == "" {
+			faults = append(faults, fmt.Errorf("singleton %d has no kind", i))
+		}
+	}
+	return errors.Join(faults...)
+}
+
+// contacts returns the addresses in Join and Founders.
+func (o Options) contacts() (addresses []string) {
+	isSeparator := func(r rune) bool { return r == ',' || r == '\n' }
+	for _, item := range strings.FieldsFunc(o.Raft.Join+","+o.Raft.Founders, isSeparator) {
+		if address := strings.TrimSpace(item[strings.Index(item, "=")+1:]); address != "" {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
+}
+
+// client returns the options for raftactor.Connect.
+func (o Options) client() raftactor.Options {
+	c := o.Raft
+	c.Dir, c.Store, c.ID, c.Learner = "", nil, 0, false
+	c.Founders, c.Join, c.Address, c.Listen = "", "", "", ""
+	return c
+}

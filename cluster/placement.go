@@ -1,0 +1,125 @@
+package raftcluster
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// shardCount spreads the grains of a kind within 10 % over up to 100 processes. All processes of a
+// cluster must agree on it, and on shardOf.
+const shardCount = 1024
+
+// A shard has the grains of one kind whose identities have the same shardOf.
+type shard struct {
+	// Owner is a lease, or zero. Since is the epoch in which it got the shard.
+	Owner epoch `json:",omitzero"`
+	Since epoch `json:",omitzero"`
+	// IsMoving asks the owner to stop the grains, and to release the shard.
+	IsMoving bool `json:",omitzero"`
+}
+
+type shardID struct {
+	Kind  string
+	Index int
+}
+
+// An ownership is the time from the assignment of a shard to its release.
+type ownership struct {
+	Shard shardID
+	Since epoch
+}
+
+// shardOf is FNV-1a, with a last step that spreads identities that differ only in their end.
+func shardOf(identity string) int {
+	hash := uint64(14695981039346656037)
+	for i := range len(identity) {
+		hash = (hash ^ uint64(identity[i])) * 1099511628211
+	}
+	hash = (hash ^ hash>>32) * 0x9e3779b97f4a7c15
+	return int(hash >> 32 % shardCount)
+}
+
+func (s *state) release(lease epoch, released []ownership) {
+	for _, o := range released {
+		shards, i := s.Shards[o.Shard.Kind], o.Shard.Index
+		if i >= 0 && i < len(shards) && shards[i].Owner == lease && shards[i].Since == o.Since {
+			shards[i] = shard{}
+		}
+	}
+}
+
+// place gives each shard an owner if it can, and starts the moves that even out their numbers.
+func (s *state) place() {
+	kinds := map[string][]shard{}
+	for _, p := range s.Processes {
+		for _, kind := range p.Applicant.Kinds {
+			if kinds[kind] = s.Shards[kind]; kinds[kind] == nil {
+				kinds[kind] = make([]shard, shardCount)
+			}
+		}
+	}
+	s.Shards = kinds
+	for kind, shards := range kinds { // kinds are independent, so their order does not matter
+		s.placeKind(kind, shards)
+	}
+}
+
+func (s *state) placeKind(kind string, shards []shard) {
+	// load counts the shards that stay, for each process that may get some.
+	load, isAnySuspected := map[epoch]int{}, false
+	for _, p := range s.Processes {
+		if p.hasKind(kind) && !p.IsLeaving && !p.HasEnded {
+			load[p.Lease] = 0
+			isAnySuspected = isAnySuspected || p.Suspicion != 0
+		}
+	}
+	for i := range shards {
+		switch owner := s.process(shards[i].Owner); {
+		case owner == nil || owner.HasEnded:
+			shards[i] = shard{}
+		case owner.IsLeaving:
+			shards[i].IsMoving = true
+		case !shards[i].IsMoving:
+			load[owner.Lease]++
+		}
+	}
+	s.assign(shards, load)
+	if !isAnySuspected { // otherwise the shares may soon be different
+		moveExcess(shards, load)
+	}
+}
+
+// assign gives each shard without an owner to the process with the fewest.
+func (s *state) assign(shards []shard, load map[epoch]int) {
+	takers := slices.DeleteFunc(slices.Sorted(maps.Keys(load)), func(lease epoch) bool {
+		return s.process(lease).Suspicion != 0
+	})
+	for i := range shards {
+		if shards[i].Owner == 0 && len(takers) > 0 {
+			owner := slices.MinFunc(takers, func(a, b epoch) int { return load[a] - load[b] })
+			shards[i] = shard{Owner: owner, Since: s.Epoch}
+			load[owner]++
+		}
+	}
+}
+
+// moveExcess marks the shards that their owners have beyond their share.
+func moveExcess(shards []shard, load map[epoch]int) {
+	owners := slices.SortedFunc(maps.Keys(load), func(a, b epoch) int {
+		return cmp.Or(load[b]-load[a], cmp.Compare(a, b))
+	})
+	excess := map[epoch]int{}
+	for rank, owner := range owners {
+		excess[owner] = load[owner] - shardCount/len(owners)
+		if rank < shardCount%len(owners) { // the remainder stays where it is
+			excess[owner]--
+		}
+	}
+	for i := range shards {
+		if owner := shards[i].Owner; excess[owner] > 0 && !shards[i].IsMoving {
+			shards[i].IsMoving = true
+			excess[owner]--
+		}
+	}
+}

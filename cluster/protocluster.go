@@ -1,0 +1,93 @@
+package raftcluster
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+)
+
+// A clusterProvider implements [cluster.ClusterProvider].
+type clusterProvider struct{ *Provider }
+
+func (p clusterProvider) StartMember(c *cluster.Cluster) error { return p.start(c, true) }
+
+func (p clusterProvider) StartClient(c *cluster.Cluster) error { return p.start(c, false) }
+
+func (p clusterProvider) Shutdown(bool) error { return p.Close(context.Background()) }
+
+// An identityLookup implements [cluster.IdentityLookup]. It has no cache to maintain.
+type identityLookup struct{ *Provider }
+
+func (identityLookup) Setup(*cluster.Cluster, []string, bool)         {}
+func (identityLookup) RemovePid(*cluster.ClusterIdentity, *actor.PID) {}
+func (identityLookup) Shutdown()                                      {}
+
+func (l identityLookup) Get(grain *cluster.ClusterIdentity) *actor.PID {
+	config := cluster.NewGrainCallOptions(l.cluster)
+	r := l.router.newRequest(grain.Kind, grain.Identity, &cluster.ActivationRequest{}, config)
+	reply, err := r.do()
+	for errors.Is(err, errGone) { // an activation may be repeated
+		r.timeout.Reset(config.Timeout)
+		reply, err = r.do()
+	}
+	if err != nil {
+		l.logger.Warn("found no PID", "error", err)
+	}
+	response, _ := reply.(*cluster.ActivationResponse)
+	return response.GetPid()
+}
+
+// A future is *actor.Future or, in newer versions of Proto.Actor, actor.Future.
+type future interface{ PID() *actor.PID }
+
+// A clusterContext implements [cluster.Context].
+type clusterContext[F future] struct {
+	*Provider
+	newFuture func(*actor.ActorSystem, time.Duration) F
+}
+
+// newClusterContext infers the type of futures.
+func newClusterContext[F future](
+	p *Provider, newFuture func(*actor.ActorSystem, time.Duration) F,
+) clusterContext[F] {
+	return clusterContext[F]{p, newFuture}
+}
+
+func (c clusterContext[F]) Request(
+	identity, kind string, message any, options ...cluster.GrainCallOption,
+) (any, error) {
+	return c.router.newRequest(kind, identity, message, c.config(options)).do()
+}
+
+func (c clusterContext[F]) RequestFuture(
+	identity, kind string, message any, options ...cluster.GrainCallOption,
+) (result F, err error) {
+	config, system := c.config(options), c.cluster.ActorSystem
+	deadline := now() + config.Timeout
+	r := c.router.newRequest(kind, identity, message, config)
+	if err := r.send(); err != nil {
+		return result, err
+	}
+	r.from = system.Root // the context of an actor belongs to its turn
+	result = c.newFuture(system, max(deadline-now(), 0))
+	go func() {
+		switch reply, err := r.await(); {
+		case err == nil:
+			system.Root.Send(result.PID(), reply)
+		case !errors.Is(err, actor.ErrTimeout): // a future has no other errors than these two
+			system.Root.Send(result.PID(), &actor.DeadLetterResponse{})
+		}
+	}()
+	return result, nil
+}
+
+func (c clusterContext[F]) config(options []cluster.GrainCallOption) *cluster.GrainCallConfig {
+	config := cluster.NewGrainCallOptions(c.cluster)
+	for _, option := range options {
+		option(config)
+	}
+	return config
+}

@@ -1,0 +1,151 @@
+package raftcluster
+
+import (
+	"slices"
+	"time"
+
+	"example.com/raftactor"
+)
+
+// A state is what the group knows: processes and shards, but no grains.
+type state struct {
+	// Epoch is that of the last command.
+	Epoch epoch
+	// Processes are in the order of their leases.
+	Processes []process
+	// Shards has shardCount elements for each kind of the processes.
+	Shards map[string][]shard
+}
+
+// A process is an actor system that has joined the cluster.
+type process struct {
+	Applicant application
+	// Name is the ID in Proto.Cluster's list of members.
+	Name  string
+	Lease epoch
+	// Suspicion is zero, unless the lease cannot be renewed.
+	Suspicion epoch
+	// IsLeaving: the process gets no shards. HasEnded: the lease is over.
+	IsLeaving, HasEnded bool
+}
+
+// An application is a process's request for a lease.
+type application struct {
+	System string
+	// Attempt grows with each application of the system, so that a late one ends no newer lease.
+	Attempt uint64
+	// IsReturning: the system has had a lease before.
+	IsReturning bool
+	// Address is that of remoting, and Member the ID in the raft group.
+	Address  string
+	Member   uint64
+	Kinds    []string
+	Duration time.Duration
+	MinToken Token
+}
+
+type group = raftactor.Value[state, command, epoch]
+
+// A command changes the lease that it names, or has an application for a new one.
+type command struct {
+	raftactor.Meta
+	Op        operation
+	Lease     epoch        `json:",omitzero"`
+	Applicant *application `json:",omitzero"`
+	Suspicion epoch        `json:",omitzero"`
+	Released  []ownership  `json:",omitzero"`
+}
+
+type operation string
+
+const (
+	// The commands of a process about itself.
+	opJoin    operation = "join"
+	opResume  operation = "resume"
+	opRelease operation = "release"
+	opDrain   operation = "drain"
+	opLeave   operation = "leave"
+	// The commands of the leader.
+	opSuspect operation = "suspect"
+	opExpire  operation = "expire"
+	opForget  operation = "forget"
+)
+
+// apply returns the epoch of the command, which names the lease after opJoin. Each operation can be
+// repeated, and has no effect if it comes too late.
+func apply(s *state, c command) (epoch, error) {
+	s.Epoch = max(s.Epoch+1, epoch(max(c.Time.UnixMilli(), 0)))
+	switch p := s.process(c.Lease); {
+	case c.Op == opJoin && c.Applicant != nil:
+		s.join(*c.Applicant)
+	case p == nil:
+	case c.Op == opSuspect && p.Suspicion == 0:
+		p.Suspicion = s.Epoch
+	case c.Op == opResume:
+		p.Suspicion = 0
+	case c.Op == opExpire && p.Suspicion != 0 && p.Suspicion == c.Suspicion:
+		p.HasEnded = true
+	case c.Op == opRelease:
+		s.release(p.Lease, c.Released)
+	case c.Op == opDrain:
+		p.IsLeaving = true
+	case c.Op == opLeave:
+		p.IsLeaving, p.HasEnded = true, true
+	case c.Op == opForget && p.HasEnded:
+		s.remove(func(other process) bool { return other.Lease == c.Lease })
+	}
+	s.place()
+	return s.Epoch, nil
+}
+
+// join gives a process a new lease. The process has stopped using its former one.
+func (s *state) join(a application) {
+	isSame := func(p process) bool { return p.Applicant.System == a.System }
+	former := slices.IndexFunc(s.Processes, isSame)
+	if former >= 0 && s.Processes[former].Applicant.Attempt >= a.Attempt {
+		return
+	}
+	s.Epoch = max(s.Epoch, a.MinToken.epoch()+1)
+	joined := process{Applicant: a, Name: a.System, Lease: s.Epoch}
+	if former >= 0 {
+		joined.Name = s.Processes[former].Name
+	} else if a.IsReturning { // Proto.Cluster has blocked the former name for ever
+		joined.Name += "-" + s.Epoch.String()
+	}
+	s.remove(func(p process) bool { return isSame(p) || p.HasEnded && p.isMember(a.Member) })
+	for i := range s.Processes { // the leader cannot tell a restarted member from its predecessor
+		if p := &s.Processes[i]; p.isMember(a.Member) && p.Suspicion == 0 {
+			p.Suspicion = s.Epoch
+		}
+	}
+	s.Processes = append(s.Processes, joined)
+}
+
+func (s *state) remove(isRemoved func(process) bool) {
+	s.Processes = slices.DeleteFunc(s.Processes, isRemoved)
+}
+
+// process returns the process with a lease, which may have ended, or nil.
+func (s *state) process(lease epoch) *process {
+	for i := range s.Processes {
+		if s.Processes[i].Lease == lease {
+			return &s.Processes[i]
+		}
+	}
+	return nil
+}
+
+// clone returns a copy that no command changes.
+func (s *state) clone() *state {
+	c := &state{Epoch: s.Epoch, Processes: slices.Clone(s.Processes), Shards: map[string][]shard{}}
+	for kind, shards := range s.Shards {
+		c.Shards[kind] = slices.Clone(shards)
+	}
+	return c
+}
+
+func (p process) isMember(id uint64) bool { return p.Applicant.Member == id }
+
+func (p process) hasKind(kind string) bool { return slices.Contains(p.Applicant.Kinds, kind) }
+
+func (p process) hasLeft() bool { return p.IsLeaving && p.HasEnded }

@@ -1,0 +1,191 @@
+package raftcluster
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+)
+
+func (s *state) do(c command) epoch {
+	result, _ := apply(s, c)
+	return result
+}
+
+func joining(member uint64, kinds ...string) command {
+	return command{Op: opJoin, Applicant: &application{
+		System: fmt.Sprint("system", member), Attempt: 1, Member: member, Kinds: kinds,
+	}}
+}
+
+// finishMoves releases the moving shards, and returns their number.
+func (s *state) finishMoves() (moves int) {
+	released := map[epoch][]ownership{}
+	for kind, shards := range s.Shards {
+		for i, placed := range shards {
+			if placed.IsMoving {
+				moves++
+				released[placed.Owner] = append(released[placed.Owner],
+					ownership{shardID{kind, i}, placed.Since})
+			}
+		}
+	}
+	for _, lease := range slices.Sorted(maps.Keys(released)) {
+		s.do(command{Op: opRelease, Lease: lease, Released: released[lease]})
+	}
+	return moves
+}
+
+func TestAJoinMovesOnlyTheShareOfTheNewProcess(t *testing.T) {
+	s := &state{}
+	s.do(joining(1, "k"))
+	for count := 2; count <= 20; count++ {
+		s.do(joining(uint64(count), "k"))
+		if got, want := s.finishMoves(), shardCount/count; got != want {
+			t.Errorf("process %d: got %d moves, want %d", count, got, want)
+		}
+		if got := s.finishMoves(); got != 0 {
+			t.Errorf("process %d: got %d further moves, want none", count, got)
+		}
+	}
+}
+
+func TestGrainsAreSpreadWithinTenPercent(t *testing.T) {
+	const grains = 100_000
+	s := &state{}
+	for count := 1; count <= 20; count++ {
+		s.do(joining(uint64(count), "k"))
+		s.finishMoves()
+		owned := map[epoch]int{}
+		for i := range grains {
+			owned[s.Shards["k"][shardOf(fmt.Sprint("user-", i))].Owner]++
+		}
+		for _, got := range owned {
+			if share := grains / count; got < share*9/10 || got > share*11/10 {
+				t.Errorf("one of %d processes has %d grains, want about %d", count, got, share)
+			}
+		}
+	}
+}
+
+func TestAClearedSuspicionEndsNoLease(t *testing.T) {
+	s := &state{}
+	lease := s.do(joining(1, "k"))
+	first := s.do(command{Op: opSuspect, Lease: lease})
+	s.do(command{Op: opResume, Lease: lease})
+	s.do(command{Op: opExpire, Lease: lease, Suspicion: first})
+	s.do(command{Op: opExpire, Lease: lease})
+	second := s.do(command{Op: opSuspect, Lease: lease})
+	s.do(command{Op: opExpire, Lease: lease, Suspicion: first})
+	if s.process(lease).HasEnded {
+		t.Fatal("the lease has ended by an old suspicion")
+	}
+	s.do(command{Op: opExpire, Lease: lease, Suspicion: second})
+	s.do(command{Op: opResume, Lease: lease})
+	if !s.process(lease).HasEnded {
+		t.Error("the lease has not ended")
+	}
+}
+
+func TestALateApplicationEndsNoNewerLease(t *testing.T) {
+	s, second := &state{}, joining(1, "k")
+	second.Applicant.Attempt = 2
+	lease := s.do(second)
+	s.do(joining(1, "k"))
+	if got := s.Shards["k"][0].Owner; got != lease {
+		t.Errorf("got the owner %v, want %v", got, lease)
+	}
+}
+
+func TestTokensGrowAfterTheGroupHasLostCommands(t *testing.T) {
+	start := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	join := joining(1, "k")
+	join.Meta = raftactor.Meta{Time: start}
+	highest := (&state{}).do(join).token(activationsMax)
+	for name, c := range map[string]struct {
+		clock    time.Duration
+		minToken Token
+	}{
+		"by the clock": {clock: time.Millisecond},
+		"by MinToken":  {clock: -time.Hour, minToken: highest},
+	} {
+		join.Time, join.Applicant.MinToken = start.Add(c.clock), c.minToken
+		if got := (&state{}).do(join).token(1); got <= highest || got > tokenMax {
+			t.Errorf("%s: got the token %d after %d", name, got, highest)
+		}
+	}
+}
+
+func TestAShardLeavesALeaseOnlyByItsEndOrARelease(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	operations := []operation{opSuspect, opResume, opExpire, opRelease, opDrain, opLeave, opForget}
+	s := &state{}
+	for step := range uint64(1500) {
+		c := joining(1+random.Uint64N(6), []string{"a", "b"}[:1+random.IntN(2)]...)
+		c.Applicant.Attempt = step
+		if len(s.Processes) > 0 && random.IntN(5) > 0 {
+			p, i := s.Processes[random.IntN(len(s.Processes))], random.IntN(shardCount)
+			c = command{
+				Op: operations[random.IntN(len(operations))], Lease: p.Lease, Suspicion: p.Suspicion,
+				Released: []ownership{{shardID{"a", i}, s.Shards["a"][i].Since}},
+			}
+		}
+		before := s.clone()
+		s.do(c)
+		for kind, shards := range s.Shards {
+			for i, former := range before.Shards[kind] {
+				placed, owner := shards[i], s.process(former.Owner)
+				if placed.Owner == former.Owner && placed.Since == former.Since {
+					continue
+				}
+				isReleased := c.Op == opRelease && c.Lease == former.Owner &&
+					c.Released[0].Shard == shardID{kind, i}
+				if owner != nil && !owner.HasEnded && !isReleased {
+					t.Fatalf("step %d: %+v has taken shard %d from a running lease", step, c, i)
+				}
+				taker := s.process(placed.Owner)
+				if taker != nil && (placed.Since <= before.Epoch || !taker.hasKind(kind)) {
+					t.Fatalf("step %d: shard %d of %q is %+v", step, i, kind, placed)
+				}
+			}
+		}
+	}
+}
+
+func TestAFenceRejectsLowerTokens(t *testing.T) {
+	var f Fence
+	if err := errors.Join(f.Admit(5), f.Admit(5), f.Admit(7)); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.Admit(5); !errors.Is(err, ErrStale) || f != 7 {
+		t.Errorf("got %v and the fence %d, want ErrStale and 7", err, f)
+	}
+	if err := new(Fence).Admit(0); err == nil {
+		t.Error("the token zero was admitted")
+	}
+}
+
+func TestTheEndOfALeaseIsFinal(t *testing.T) {
+	l := newLease(1, now())
+	if l.extend(now() + time.Hour); l.isValid() {
+		t.Error("a lease was extended after its end")
+	}
+}
+
+func TestDestinationsKeepKindAndIdentityApart(t *testing.T) {
+	for _, want := range []destination{{7, "c", "a.b"}, {7, "b.c", "a"}, {1 << 40, "a 1 b", ""}} {
+		if got := parseDestination(want.String()); got != want {
+			t.Errorf("got %#v, want %#v", got, want)
+		}
+	}
+	for _, text := range []string{"", "1", "1 9 a", "1 -1 a", "? 1 a"} {
+		if got := parseDestination(text); got != (destination{}) {
+			t.Errorf("%q: got %#v, want none", text, got)
+		}
+	}
+}

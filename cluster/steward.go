@@ -1,0 +1,160 @@
+package raftcluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"slices"
+	"syscall"
+
+	raft "example.com/raftactor/actor"
+)
+
+// leasesUntilForgotten is the time from the end of a lease to the end of the membership, in leases.
+// Proto.Cluster then drops the subscriptions of the process's actors.
+const leasesUntilForgotten = 10
+
+// A steward ends the leases of silent processes, and removes their members. It runs in each
+// process, and acts where the leader is. Its commands are safe also if it leads no longer.
+type steward struct {
+	group   *group
+	router  *router
+	options Options
+	logger  *slog.Logger
+
+	// The fields below are owned by run.
+	ended   stopwatch[epoch]
+	silent  stopwatch[uint64]
+	stalled stopwatch[progress]
+}
+
+// A progress is the position of a member that lacks entries.
+type progress struct{ member, match uint64 }
+
+func (s *steward) run(ctx context.Context) {
+	for wait(ctx, tick, s.router.current().replaced) {
+		status, err := s.group.Status(ctx)
+		if err != nil || status.Role != raft.Status_LEADER {
+			status = &raft.Status{}
+		}
+		v := s.router.current()
+		s.observe(v, status)
+		if status.Role != raft.Status_LEADER {
+			continue
+		}
+		for _, p := range v.Processes {
+			if c, ok := s.next(ctx, v, p, memberIn(status, p.Applicant.Member)); ok {
+				_, err := propose(ctx, s.group, s.options.Lease/2, c)
+				s.logger.Info("proposed a change of a lease", "change", c.Op,
+					"process", p.Applicant.Address, "error", err)
+			}
+		}
+		s.removeMember(ctx, v, status)
+	}
+}
+
+func (s *steward) observe(v *view, status *raft.Status) {
+	var ended []epoch
+	for _, p := range v.Processes {
+		if p.HasEnded {
+			ended = append(ended, p.Lease)
+		}
+	}
+	var silent []uint64
+	var stalled []progress
+	for _, m := range status.Members {
+		if m.Contact == raft.MemberInfo_UNREACHABLE {
+			silent = append(silent, m.Id)
+		}
+		if m.Lag > 0 {
+			stalled = append(stalled, progress{m.Id, m.MatchIndex})
+		}
+	}
+	s.ended, s.silent, s.stalled = s.ended.of(ended), s.silent.of(silent), s.stalled.of(stalled)
+}
+
+// next returns the command that is due for a process. Its member is nil after a removal.
+func (s *steward) next(
+	ctx context.Context, v *view, p process, member *raft.MemberInfo,
+) (c command, isDue bool) {
+	duration := p.Applicant.Duration
+	switch {
+	case p.HasEnded:
+		c.Op = opForget
+		isDue = p.hasLeft() && member == nil ||
+			s.ended.elapsed(p.Lease) > leasesUntilForgotten*duration
+	case p.Suspicion != 0:
+		c.Op, c.Suspicion = opExpire, p.Suspicion
+		isDue = v.suspicions.elapsed(p.Suspicion) > duration ||
+			s.options.TakeOverWhenRefused && hasExited(ctx, v, p)
+	case member == nil || member.Contact == raft.MemberInfo_UNREACHABLE:
+		c.Op, isDue = opSuspect, true
+	default: // a member that answers but gets no entries cannot renew its lease
+		at := progress{member.Id, member.MatchIndex}
+		if c.Op, isDue = opSuspect, s.stalled.elapsed(at) > duration; isDue {
+			delete(s.stalled, at)
+		}
+	}
+	c.Lease = p.Lease
+	return c, isDue
+}
+
+// hasExited reports whether a process's port is closed, or belongs to a newer process.
+func hasExited(ctx context.Context, v *view, p process) bool {
+	if v.isReplaced(p) {
+		return true
+	}
+	conn, err := (&net.Dialer{Timeout: tick}).DialContext(ctx, "tcp", p.Applicant.Address)
+	if err == nil {
+		_ = conn.Close()
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// removeMember removes one member that has no lease, and has left or is silent. That frees its vote
+// for a new process. A member that returns adds itself again.
+func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status) {
+	var chosen *raft.MemberInfo
+	for _, m := range status.Members {
+		hasLease := slices.ContainsFunc(v.Processes, func(p process) bool {
+			return p.isMember(m.Id) && !p.HasEnded
+		})
+		hasLeft := slices.ContainsFunc(v.Processes, func(p process) bool {
+			return p.isMember(m.Id) && p.hasLeft()
+		})
+		isGone := !hasLease && (hasLeft || s.silent.elapsed(m.Id) > s.options.Lease)
+		isFirst := chosen == nil || m.Contact == raft.MemberInfo_UNREACHABLE
+		if isGone && isFirst && isDispensable(status, m) {
+			chosen = m
+		}
+	}
+	if chosen != nil {
+		ctx, cancel := context.WithTimeout(ctx, s.options.Lease/2)
+		defer cancel()
+		err := s.group.Remove(ctx, chosen.Id)
+		s.logger.Info("proposed the removal of a member", "member", chosen.Id, "error", err)
+	}
+}
+
+// isDispensable reports whether the group survives as many further failures without a member that
+// is gone. The third voter stays until there is a fourth, because it may return.
+func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
+	voters := 0
+	for _, other := range status.Members {
+		if other.Voter {
+			voters++
+		}
+	}
+	return !m.Voter || voters == 2 || voters > 3
+}
+
+// memberIn returns a member of a configuration, or nil.
+func memberIn(status *raft.Status, id uint64) *raft.MemberInfo {
+	for _, m := range status.Members {
+		if m.Id == id {
+			return m
+		}
+	}
+	return nil
+}

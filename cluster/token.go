@@ -1,0 +1,67 @@
+package raftcluster
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/ctxext"
+)
+
+// A Token identifies an activation of a grain. It is above the tokens of all earlier activations of
+// that grain, in any process. It is never zero, and fits into an int64.
+type Token uint64
+
+// A Fence is the highest token that has written a grain's data. Store it with the data, and call
+// [Fence.Admit] in the apply function or the transaction that changes them. The zero value admits
+// every token.
+type Fence Token
+
+// ErrStale is the error of [Fence.Admit] for an activation that has a successor.
+var ErrStale = errors.New("raftcluster: a newer activation has the grain")
+
+// TokenOf returns the token of the grain that ctx belongs to. It is the same after a restart by the
+// supervisor. An actor that is no grain of a [Provider] has the token zero.
+func TokenOf(ctx actor.ExtensionContext) (token Token) {
+	defer func() { _ = recover() }() // Get panics for some extensions that were never set
+	extension, _ := ctx.Get(tokenID).(tokenExtension)
+	return Token(extension)
+}
+
+// Admit raises the fence to token, or returns an error that matches [ErrStale] if it is higher. A
+// new activation passes the fence when it loads its data, so that no predecessor writes after that.
+func (f *Fence) Admit(token Token) error {
+	switch {
+	case token == 0:
+		return errors.New("raftcluster: missing token: pass that of TokenOf, in a grain")
+	case token < Token(*f):
+		return fmt.Errorf("%w: the token is %d, and the fence %d", ErrStale, token, *f)
+	}
+	*f = Fence(token)
+	return nil
+}
+
+// An epoch orders the changes of the group's state. It names leases, suspicions and ownerships.
+type epoch uint64
+
+const (
+	// activationBits leave 42 bits of a token for the epoch: milliseconds until the year 2109.
+	activationBits = 21
+	// activationsMax is the number of tokens of an epoch. After them, the owner releases the shard.
+	activationsMax = 1<<activationBits - 1
+	tokenMax       = 1<<63 - 1
+)
+
+func (e epoch) token(activation int) Token { return Token(e)<<activationBits | Token(activation) }
+
+func (e epoch) String() string { return strconv.FormatUint(uint64(e), 36) }
+
+func (t Token) epoch() epoch { return epoch(t >> activationBits) }
+
+type tokenExtension Token
+
+var tokenID = ctxext.NextContextExtensionID()
+
+// ExtensionID implements [ctxext.ContextExtension].
+func (tokenExtension) ExtensionID() ctxext.ContextExtensionID { return tokenID }

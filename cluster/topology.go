@@ -1,0 +1,48 @@
+package raftcluster
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/cluster"
+)
+
+// publishTopology keeps Proto.Cluster's list of members up to date. It has a goroutine of its own,
+// because the list calls the program's event handlers.
+func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
+	var published *view
+	var heldUntil instant
+	for v := r.current(); wait(ctx, tick, v.replaced); {
+		v = r.current()
+		// Gossip blocks a member when it begins to leave. The next update would close the
+		// connection to it, and lose the requests and replies of its last grains.
+		if slices.ContainsFunc(v.Processes, func(p process) bool { return p.IsLeaving && !p.HasEnded }) {
+			heldUntil = now() + linger
+		}
+		if v != published && v.Epoch != 0 && (published == nil || now() > heldUntil) {
+			c.MemberList.UpdateClusterTopology(v.members())
+			published = v
+		}
+	}
+}
+
+// members includes the processes whose leases have expired, because they may return.
+func (s *state) members() (members cluster.Members) {
+	for _, p := range s.Processes {
+		if p.hasLeft() || s.isReplaced(p) {
+			continue
+		}
+		// Member.Address joins the two by a colon, so an IPv6 host keeps its brackets.
+		address := p.Applicant.Address
+		_, portText, _ := net.SplitHostPort(address)
+		port, _ := strconv.Atoi(portText)
+		members = append(members, &cluster.Member{
+			Id: p.Name, Host: strings.TrimSuffix(address, ":"+portText), Port: int32(port),
+			Kinds: p.Applicant.Kinds,
+		})
+	}
+	return members
+}

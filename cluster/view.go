@@ -1,0 +1,92 @@
+package raftcluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// linger is the time for which a process that has left still gets and sends messages.
+// Proto.Cluster's Shutdown stops remoting after twice as long.
+const linger = time.Second
+
+// A view is a committed state as this process has seen it. It may be old, and never changes.
+type view struct {
+	*state
+	// peers has the leases that have not ended.
+	peers map[epoch]*peer
+	// suspicions has the time since this process has first seen each, which is after its commit.
+	suspicions stopwatch[epoch]
+	// replaced is closed when there is a newer view.
+	replaced chan struct{}
+}
+
+// A peer is the receiver of the requests for the shards of a lease.
+type peer struct {
+	lease epoch
+	host  *actor.PID
+	// hasAnswered: the connection has worked since it last broke.
+	hasAnswered atomic.Bool
+	// gone is closed when no reply is expected any more.
+	gone chan struct{}
+}
+
+// next returns the view of a newer state, and ends the peers that it lacks.
+func (v *view) next(s *state) *view {
+	next := &view{state: s, peers: map[epoch]*peer{}, replaced: make(chan struct{})}
+	var suspicions []epoch
+	for _, p := range s.Processes {
+		if p.HasEnded {
+			continue
+		}
+		suspicions = append(suspicions, p.Suspicion)
+		if next.peers[p.Lease] = v.peers[p.Lease]; next.peers[p.Lease] == nil {
+			next.peers[p.Lease] = &peer{
+				lease: p.Lease, host: actor.NewPID(p.Applicant.Address, hostName),
+				gone: make(chan struct{}),
+			}
+		}
+	}
+	next.suspicions = v.suspicions.of(suspicions)
+	for lease, former := range v.peers {
+		switch p := s.process(lease); {
+		case next.peers[lease] != nil:
+		case p != nil && p.hasLeft():
+			time.AfterFunc(linger, func() { close(former.gone) })
+		default:
+			close(former.gone)
+		}
+	}
+	return next
+}
+
+// owner returns the peer that serves a grain, or the reason why there is none.
+func (v *view) owner(kind, identity string) (*peer, error) {
+	shards := v.Shards[kind]
+	switch {
+	case v.Epoch == 0:
+		return nil, errNoState
+	case shards == nil:
+		return nil, fmt.Errorf("%w: add it to cluster.WithKinds, or use one of %q", ErrUnknownKind,
+			slices.Sorted(maps.Keys(v.Shards)))
+	}
+	switch owner := v.process(shards[shardOf(identity)].Owner); {
+	case owner == nil:
+		return nil, errNoOwner
+	case owner.Suspicion != 0:
+		return nil, fmt.Errorf("its process at %s is silent", owner.Applicant.Address)
+	default:
+		return v.peers[owner.Lease], nil
+	}
+}
+
+// isReplaced reports whether another process has joined later with the address of p.
+func (s *state) isReplaced(p process) bool {
+	return slices.ContainsFunc(s.Processes, func(other process) bool {
+		return other.Lease > p.Lease && other.Applicant.Address == p.Applicant.Address
+	})
+}
