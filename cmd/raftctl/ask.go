@@ -21,7 +21,7 @@ type reply struct {
 }
 
 // patience is the time for further members after one has replied, so that a frozen one fails alone.
-func (c *groupClient) patience() time.Duration { return min(c.Timeout/4, 5*time.Second) }
+func (c connection) patience() time.Duration { return min(c.Timeout/4, 5*time.Second) }
 
 // replies asks all addresses in --at at once, and yields them in their order.
 func (c *groupClient) replies(ctx context.Context) iter.Seq2[string, reply] {

@@ -21,12 +21,16 @@ import (
 
 type backupCommand struct {
 	connection `embed:""`
-	File       string `arg:"" help:"New file for the backup, or - for the standard output."`
+	selection  `embed:""`
+	File       string `arg:"" help:"New file, or - for the standard output. With --all, a directory."`
 	JSON       bool   `help:"Print the member and the index as JSON, unless the file is -."`
 }
 
 func (c *backupCommand) Run(out *printer) error {
-	return c.use(func(client *groupClient) error {
+	if c.All {
+		return c.connect(func(p *processes) error { return c.backUpAll(out, p) })
+	}
+	return c.useGroup(c.Group, func(client *groupClient) error {
 		member, status, err := client.first(verdict.CheckBackup)
 		if err != nil {
 			return err
@@ -39,7 +43,9 @@ func (c *backupCommand) Run(out *printer) error {
 		if c.File == "-" {
 			return write(context.Background(), out.w)
 		}
-		switch err = createFile(c.File, write); {
+		ctx, stop := untilSignal()
+		defer stop()
+		switch err = createFile(ctx, c.File, write); {
 		case err != nil:
 		case c.JSON:
 			out.line(snapshotJSON, status.Id, index)
@@ -64,7 +70,7 @@ func (c *groupClient) backUp(
 	meta, state, err := c.OpenSnapshot(ctx, member)
 	silence.Stop()
 	if err == nil {
-		err = persist.WriteBackup(w, c.Group, meta, timedReader{state, silence, c.Timeout})
+		err = persist.WriteBackup(w, c.group, meta, timedReader{state, silence, c.Timeout})
 	}
 	if err != nil {
 		return 0, cmp.Or(context.Cause(ctx), err)
@@ -85,11 +91,15 @@ func (r timedReader) Read(b []byte) (int, error) {
 	return r.from.Read(b)
 }
 
-// createFile makes a new backup, which gets its name only when it is durable and verified. A signal
-// ends the context of write.
-func createFile(name string, write func(context.Context, io.Writer) error) error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
+// untilSignal returns a context that a signal ends, so that the command can remove its files.
+func untilSignal() (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+}
+
+// createFile makes a new backup, which gets its name only when it is durable and verified.
+func createFile(
+	ctx context.Context, name string, write func(context.Context, io.Writer) error,
+) error {
 	checkNew := func() error {
 		if _, err := os.Lstat(name); err == nil {
 			return fmt.Errorf("%s exists: choose a new file, or - to write to a pipe", name)
@@ -112,10 +122,15 @@ func createFile(name string, write func(context.Context, io.Writer) error) error
 		return err
 	}
 	written.Close()
-	if err := os.Rename(file.Name(), name); err != nil {
+	return rename(file.Name(), name)
+}
+
+// rename renames a file or a directory durably.
+func rename(from, to string) error {
+	if err := os.Rename(from, to); err != nil {
 		return err
 	}
-	if dir, err := os.Open(filepath.Dir(name)); err == nil {
+	if dir, err := os.Open(filepath.Dir(to)); err == nil {
 		_, _ = dir.Sync(), dir.Close() // not every file system can sync a directory
 	}
 	return nil

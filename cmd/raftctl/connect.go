@@ -15,10 +15,9 @@ import (
 	raftremote "example.com/raftactor/remote"
 )
 
-// A connection is how a command reaches a running group.
+// A connection is how a command reaches running processes.
 type connection struct {
 	At       []string      `required:"" placeholder:"HOST:PORT" help:"Addresses of any members."`
-	Group    string        `required:"" placeholder:"G" help:"Name of the group."`
 	TLS      string        `placeholder:"FILE" env:"RAFTACTOR_TLS" help:"Certificate."`
 	Insecure bool          `env:"RAFTACTOR_INSECURE" help:"The members use no TLS."`
 	Timeout  time.Duration `default:"10s" help:"Longest time to wait."`
@@ -32,6 +31,18 @@ type connection struct {
 	TLSCluster string `placeholder:"NAME" env:"RAFTACTOR_TLS_CLUSTER" help:"As at the members."`
 }
 
+// oneGroup has the flags of a command for one running group.
+type oneGroup struct {
+	connection `embed:""`
+	Group      string `required:"" placeholder:"G" help:"Name of the group."`
+}
+
+// A selection has the flags of a command for one group or for all.
+type selection struct {
+	Group string `required:"" xor:"groups" placeholder:"G" help:"Name of the group."`
+	All   bool   `required:"" xor:"groups" help:"All groups, instead of --group."`
+}
+
 func (c connection) tls() host.TLS {
 	return host.TLS{
 		Name: c.TLS, Cert: c.TLSCert, Key: c.TLSKey, CA: c.TLSCA, Members: c.TLSMembers,
@@ -43,7 +54,8 @@ func (c connection) tls() host.TLS {
 type groupClient struct {
 	*raft.Client
 	connection
-	ctx context.Context // ends after the timeout
+	group string
+	ctx   context.Context // ends after the timeout
 	// status is Client.Status, except in tests.
 	status func(context.Context, *actor.PID) (*raft.Status, error)
 }
@@ -57,7 +69,19 @@ func (c connection) Validate() error {
 }
 
 // use calls a function with a client of the group.
-func (c connection) use(do func(*groupClient) error) (err error) {
+func (c oneGroup) use(do func(*groupClient) error) error { return c.useGroup(c.Group, do) }
+
+// useGroup calls a function with a client of a group.
+func (c connection) useGroup(group string, do func(*groupClient) error) error {
+	return c.connect(func(p *processes) error {
+		client, release := p.client(group, p.At)
+		defer release()
+		return do(client)
+	})
+}
+
+// connect calls a function with the way to the processes. All groups share its connections.
+func (c connection) connect(do func(*processes) error) (err error) {
 	c.At = host.SplitList(c.At...)
 	if len(c.At) == 0 {
 		return errors.New("--at needs an address")
@@ -77,18 +101,12 @@ func (c connection) use(do func(*groupClient) error) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
 	defer cancel()
 	defer func() { _ = remote.Stop(ctx) }() // a long backup succeeds, although ctx has ended
-	var members []*actor.PID
-	for _, address := range c.At {
-		members = append(members, c.member(address, 0))
-	}
-	client := raft.NewClient(system, members...)
-	defer client.Close()
-	return do(&groupClient{client, c, ctx, client.Status})
+	return do(&processes{connection: c, system: system})
 }
 
 // member returns the raft actor of a member. The id 0 is any member at the address.
-func (c connection) member(address string, id uint64) *actor.PID {
-	return actor.NewPID(address, raft.Name(c.Group, raft.ID(id)))
+func (c *groupClient) member(address string, id uint64) *actor.PID {
+	return actor.NewPID(address, raft.Name(c.group, raft.ID(id)))
 }
 
 // quiet is the logger of the client's actor system: errors are printed once, by the command.

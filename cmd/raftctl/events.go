@@ -11,9 +11,9 @@ import (
 )
 
 type eventsCommand struct {
-	connection `embed:""`
-	Follow     bool `short:"f" help:"Wait for further events."`
-	JSON       bool `help:"Print the events as JSON, a line each."`
+	oneGroup `embed:""`
+	Follow   bool `short:"f" help:"Wait for further events."`
+	JSON     bool `help:"Print the events as JSON, a line each."`
 }
 
 // eventsPause is the time between two requests for new events.

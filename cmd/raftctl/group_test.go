@@ -161,7 +161,7 @@ func TestCommandsInTheGuide(t *testing.T) {
 func TestIncompleteBackupNeverHasItsName(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "backup")
-	err := createFile(name, func(context.Context, io.Writer) error {
+	err := createFile(t.Context(), name, func(context.Context, io.Writer) error {
 		if _, err := os.Stat(name); err == nil {
 			t.Error("a kill would leave an incomplete backup under its name")
 		}

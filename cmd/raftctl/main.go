@@ -31,6 +31,16 @@ type commands struct {
 		Promote promoteCommand `cmd:"" help:"Give a member a vote when it has caught up."`
 		Remove  removeCommand  `cmd:"" help:"Remove a member."`
 	} `cmd:"" help:"Change the members of a running group."`
+	Groups struct {
+		List   listGroupsCommand   `cmd:"" help:"List the groups that run in processes."`
+		Stored storedGroupsCommand `cmd:"" help:"List the groups in a directory."`
+		Delete deleteCommand       `cmd:"" help:"Delete a running group with its data."`
+	} `cmd:"" help:"List groups, or delete one."`
+	Process struct {
+		Drain  drainCommand         `cmd:"" help:"Transfer all its leaderships to other processes."`
+		Resume resumeCommand        `cmd:"" help:"Let it lead again after a drain."`
+		Remove removeProcessCommand `cmd:"" help:"Remove its members from all groups."`
+	} `cmd:"" help:"Operate on all groups of a process."`
 	Transfer transferCommand `cmd:"" help:"Make another member the leader."`
 	Snapshot snapshotCommand `cmd:"" help:"Make a member save its state now."`
 	Backup   backupCommand   `cmd:"" help:"Copy the state of a running group to a file."`
@@ -76,7 +86,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		_ = wrong.Context.PrintUsage(false)
 		return exitUsage
 	}
-	out := &printer{w: stdout}
+	out := &printer{w: stdout, notes: stderr}
 	err = command.Run(out)
 	if failed := out.flush(); failed != nil {
 		err = fmt.Errorf("writing the output: %w", failed)

@@ -3,9 +3,9 @@ package main
 import raft "example.com/raftactor/actor"
 
 type addCommand struct {
-	connection `embed:""`
-	ID         uint64 `arg:"" help:"Number of the new member."`
-	Address    string `arg:"" help:"Its address, as HOST:PORT."`
+	oneGroup `embed:""`
+	ID       uint64 `arg:"" help:"Number of the new member."`
+	Address  string `arg:"" help:"Its address, as HOST:PORT."`
 }
 
 func (c *addCommand) Run(*printer) error {
@@ -15,8 +15,8 @@ func (c *addCommand) Run(*printer) error {
 }
 
 type promoteCommand struct {
-	connection `embed:""`
-	ID         uint64 `arg:"" help:"Number of the member."`
+	oneGroup `embed:""`
+	ID       uint64 `arg:"" help:"Number of the member."`
 }
 
 func (c *promoteCommand) Run(*printer) error {
@@ -26,9 +26,9 @@ func (c *promoteCommand) Run(*printer) error {
 }
 
 type removeCommand struct {
-	connection `embed:""`
-	ID         uint64 `arg:"" help:"Number of the member."`
-	Force      bool   `help:"Also if the group then waits for voters to start."`
+	oneGroup `embed:""`
+	ID       uint64 `arg:"" help:"Number of the member."`
+	Force    bool   `help:"Also if the group then waits for voters to start."`
 }
 
 func (c *removeCommand) Run(*printer) error {

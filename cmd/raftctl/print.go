@@ -10,9 +10,11 @@ import (
 
 // A printer buffers the output. After a failed write it does nothing.
 type printer struct {
-	w   io.Writer
-	buf bytes.Buffer
-	err error
+	w io.Writer
+	// notes gets progress and warnings at once.
+	notes io.Writer
+	buf   bytes.Buffer
+	err   error
 }
 
 const bufferBytes = 64 << 10
@@ -22,6 +24,10 @@ func (p *printer) line(format string, args ...any) {
 	if p.buf.Len() > bufferBytes {
 		_ = p.flush()
 	}
+}
+
+func (p *printer) note(format string, args ...any) {
+	fmt.Fprintf(p.notes, "raftctl: "+format+"\n", args...)
 }
 
 func (p *printer) flush() error {

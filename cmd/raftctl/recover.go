@@ -15,11 +15,11 @@ import (
 )
 
 type recoverCommand struct {
-	Dirs  []string `arg:"" name:"dir" help:"Directories of members that are left, and stopped."`
-	Group string   `required:"" placeholder:"G" help:"Name of the group."`
-	Yes   bool     `help:"Make the changes. Without it, the command only describes them."`
-	Force bool     `help:"Also if a majority survived."`
-	Into  string   `placeholder:"NEW-DIR" help:"Salvage damaged directories into this new one."`
+	Dirs      []string `arg:"" name:"dir" help:"Directories of members that are left, and stopped."`
+	selection `embed:""`
+	Yes       bool   `help:"Make the changes. Without it, the command only describes them."`
+	Force     bool   `help:"Also if a majority survived."`
+	Into      string `placeholder:"NEW-DIR" help:"Salvage damaged directories into this new one."`
 
 	hasMajority bool
 }
@@ -28,7 +28,8 @@ type recoverCommand struct {
 func (*recoverCommand) Help() string {
 	return "If a majority of a group is lost for good, the group accepts no more commands. This " +
 		"command founds a new group with one member: the surviving one with the newest log. The " +
-		"other groups in the directories stay as they are.\n\n" +
+		"other groups in the directories stay as they are. --all does so for each group without " +
+		"a majority in the directories.\n\n" +
 		"With --into, the directories may be damaged, or the former files of a repair. The " +
 		"command only reads them, and combines their intact snapshots and entries."
 }
@@ -77,8 +78,13 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 		}
 		stores = append(stores, store)
 	}
-	if c.Into != "" {
+	switch {
+	case c.Into != "" && c.All:
+		return c.salvageAll(out)
+	case c.Into != "":
 		return c.salvage(out)
+	case c.All:
+		return c.recoverAll(out, stores, unlock)
 	}
 	return c.recoverInPlace(out, stores, unlock)
 }
@@ -115,6 +121,14 @@ func (c *recoverCommand) recoverInPlace(
 			"command with --yes.")
 		return nil
 	}
+	if err := c.keepCopies(out, unlock); err != nil {
+		return err
+	}
+	return c.recover(out, survivors)
+}
+
+// keepCopies copies each store, and then unlocks all.
+func (c *recoverCommand) keepCopies(out *printer, unlock func() error) error {
 	out.line("")
 	var copies []string
 	for _, dir := range c.Dirs {
@@ -128,19 +142,15 @@ func (c *recoverCommand) recoverInPlace(
 		copies = append(copies, copied)
 		out.line("The former files of %s are copied to %s.", dir, copied)
 	}
-	if err := unlock(); err != nil {
-		return err
-	}
-	return c.recover(out, survivors)
+	return unlock()
 }
 
 // survivorsIn returns the members of the group in a directory.
 func (c *recoverCommand) survivorsIn(
 	store *persist.Inspection,
 ) (found []rescue.Survivor, err error) {
-	if !store.OK() {
-		return nil, fmt.Errorf("%s is damaged: add --into NEW-DIR to salvage its intact parts, "+
-			"or leave it out", store.Dir)
+	if err := checkIntact(store); err != nil {
+		return nil, err
 	}
 	isKnown := len(store.Members) == 0 // a repair may leave none
 	for _, m := range store.Members {
@@ -160,6 +170,28 @@ func (c *recoverCommand) survivorsIn(
 	return found, nil
 }
 
+func checkIntact(store *persist.Inspection) error {
+	if store.OK() {
+		return nil
+	}
+	return fmt.Errorf("%s is damaged: add --into NEW-DIR to salvage its intact parts, or leave it "+
+		"out", store.Dir)
+}
+
+// countVoters returns the voters in the first survivor's log, and how many of them have survived.
+func countVoters(survivors []rescue.Survivor) (voters, surviving int) {
+	for _, m := range survivors[0].Configuration.Members {
+		if m.Suffrage == node.Voter {
+			voters++
+			isVoter := func(s rescue.Survivor) bool { return s.ID == m.ID }
+			if slices.ContainsFunc(survivors, isVoter) {
+				surviving++
+			}
+		}
+	}
+	return voters, surviving
+}
+
 // describe prints the survivors, and the missing entries. The first survivor has
 // the newest log.
 func (c *recoverCommand) describe(out *printer, survivors []rescue.Survivor) {
@@ -174,16 +206,7 @@ func (c *recoverCommand) describe(out *printer, survivors []rescue.Survivor) {
 	}
 	out.table(lines)
 	newest := survivors[0]
-	voters, surviving := 0, 0
-	for _, m := range newest.Configuration.Members {
-		if m.Suffrage == node.Voter {
-			voters++
-			isVoter := func(s rescue.Survivor) bool { return s.ID == m.ID }
-			if slices.ContainsFunc(survivors, isVoter) {
-				surviving++
-			}
-		}
-	}
+	voters, surviving := countVoters(survivors)
 	out.line("\nThe group has %s, of which %d survived.", count(voters, "voter"), surviving)
 	if c.hasMajority = surviving > voters/2; c.hasMajority {
 		out.line("That is a majority: just start these members, and the group continues.")
@@ -210,7 +233,7 @@ func lastWrite(t time.Time) string {
 // recover makes the first survivor the only member of a new group, and deletes the others.
 func (c *recoverCommand) recover(out *printer, survivors []rescue.Survivor) error {
 	newest := survivors[0]
-	if err := rescue.Recover(newest); err != nil {
+	if err := rescue.Recover(survivors[:1], func() {}); err != nil {
 		return err
 	}
 	for _, other := range survivors[1:] {

@@ -9,6 +9,7 @@ type restoreCommand struct {
 	File string  `arg:"" help:"Backup of the group, also in gzip, or - for the standard input."`
 	Dir  string  `arg:"" help:"New directory, or that of a stopped process."`
 	ID   node.ID `default:"1" placeholder:"N" help:"ID of the member."`
+	All  bool    `help:"The file is a directory from backup --all: restore all its groups."`
 }
 
 // Help implements [kong.HelpProvider].
@@ -19,6 +20,9 @@ func (*restoreCommand) Help() string {
 }
 
 func (c *restoreCommand) Run(out *printer) error {
+	if c.All {
+		return c.restoreAll(out)
+	}
 	backup, err := rescue.OpenBackup(c.File, c.Dir)
 	if err != nil {
 		return err

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"slices"
-
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 )
@@ -36,10 +34,7 @@ func (c *recoverCommand) salvage(out *printer) error {
 		out.line("\nNothing has been changed. To found the group, repeat the command with --yes.")
 		return nil
 	}
-	id := node.ID(1)
-	if k := slices.IndexFunc(survivors, func(v rescue.Survivor) bool { return v.ID != 0 }); k >= 0 {
-		id = survivors[k].ID
-	}
+	id := rescue.FirstID(survivors)
 	if err := log.Found(c.Into, id); err != nil {
 		return err
 	}

@@ -3,8 +3,8 @@ package main
 import raft "example.com/raftactor/actor"
 
 type snapshotCommand struct {
-	connection `embed:""`
-	JSON       bool `help:"Print the member and the index as JSON."`
+	oneGroup `embed:""`
+	JSON     bool `help:"Print the member and the index as JSON."`
 }
 
 // snapshotJSON is the result of a snapshot or a backup, for scripts.

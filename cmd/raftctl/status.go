@@ -16,6 +16,7 @@ import (
 
 type statusCommand struct {
 	connection `embed:""`
+	selection  `embed:""`
 	JSON       bool `help:"Print each member's status as a line of JSON, with the verdict."`
 	Wait       bool `help:"Wait until all members are ready, for the time of --timeout."`
 }
@@ -24,7 +25,10 @@ type statusCommand struct {
 const waitPause = 200 * time.Millisecond
 
 func (c *statusCommand) Run(out *printer) error {
-	return c.use(func(client *groupClient) error { return c.print(out, client) })
+	if c.All {
+		return c.connect(func(p *processes) error { return c.printAll(out, p) })
+	}
+	return c.useGroup(c.Group, func(client *groupClient) error { return c.print(out, client) })
 }
 
 // print returns an error unless the group works and, with --wait, all members are ready.

@@ -3,8 +3,8 @@ package main
 import raft "example.com/raftactor/actor"
 
 type transferCommand struct {
-	connection `embed:""`
-	ID         uint64 `arg:"" help:"Number of the next leader."`
+	oneGroup `embed:""`
+	ID       uint64 `arg:"" help:"Number of the next leader."`
 }
 
 func (c *transferCommand) Run(*printer) error {

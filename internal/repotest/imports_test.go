@@ -38,7 +38,7 @@ var imports = map[string]string{
 	"internal/parallel":    "",
 	"internal/reenter":     "internal/async protoactor",
 	"internal/repotest":    "",
-	"internal/rescue":      "persist node internal/tombstone hclog",
+	"internal/rescue":      "persist node internal/parallel internal/tombstone hclog",
 	"internal/state":       "internal/codec internal/ordered",
 	"internal/tombstone":   "node",
 	"internal/verdict":     "actor raftpb",

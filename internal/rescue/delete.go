@@ -4,15 +4,25 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/persist"
 )
 
-// Delete deletes a survivor of the old group, so that its process can join the new one.
-func Delete(other Survivor) error {
-	return WithStore(other.Dir, func(s *persist.Store) error {
+// Delete deletes survivors of old groups, so that their processes can join the new ones.
+func Delete(others ...Survivor) error {
+	return inTheirStores(others, func(s *persist.Store, other Survivor) error {
 		// A Value that has joined keeps its ID in this file. It needs a new one.
 		idFile := filepath.Join(other.Dir, other.Group+".member")
 		return errors.Join(s.Delete(other.Group, other.ID), os.RemoveAll(idFile))
+	})
+}
+
+// IsDeleted reports whether one of the directories has the tombstone of a survivor's group.
+func IsDeleted(v Survivor, dirs ...string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		list, _ := tombstone.Read(dir, v.Group) // a damaged one proves nothing
+		return list.IsDeleted(v.Configuration.Group, v.Incarnation)
 	})
 }

@@ -37,9 +37,9 @@ func Escape(path string) string {
 
 // CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
 // store of other groups.
-func CheckRoomFor(dir, group string) error {
+func CheckRoomFor(dir string, groups ...string) error {
 	if found, err := persist.Inspect(dir); err == nil && len(found.Members) > 0 {
-		isOfGroup := func(m persist.MemberInfo) bool { return m.Group == group }
+		isOfGroup := func(m persist.MemberInfo) bool { return slices.Contains(groups, m.Group) }
 		if !slices.ContainsFunc(found.Members, isOfGroup) {
 			return nil
 		}

@@ -1,21 +1,37 @@
 package rescue
 
 import (
-	"errors"
+	"maps"
+	"slices"
 
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
-// Recover makes a survivor the only member of a new group.
-func Recover(newest Survivor) error {
-	return WithStore(newest.Dir, func(s *persist.Store) error {
-		m, err := s.Open(newest.Group, newest.ID)
+// Recover makes each survivor the only member of a new group. It opens each store once. Any
+// goroutine calls progress after each survivor.
+func Recover(newest []Survivor, progress func()) error {
+	return inTheirStores(newest, func(s *persist.Store, v Survivor) error {
+		defer progress()
+		return changeMember(s, v.Group, v.ID, func(m node.Storage) error {
+			return recoverLog(m.Log(), v.ID)
+		})
+	})
+}
+
+// inTheirStores calls f for each survivor, with its open store.
+func inTheirStores(survivors []Survivor, f func(*persist.Store, Survivor) error) error {
+	byDir := map[string][]Survivor{}
+	for _, v := range survivors {
+		byDir[v.Dir] = append(byDir[v.Dir], v)
+	}
+	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
+		err := WithStore(dir, func(s *persist.Store) error {
+			return each(byDir[dir], func(v Survivor) error { return f(s, v) })
+		})
 		if err != nil {
 			return err
 		}
-		if err = recoverLog(m.Log(), newest.ID); err == nil {
-			err = Commit(m)
-		}
-		return errors.Join(err, m.Close())
-	})
+	}
+	return nil
 }

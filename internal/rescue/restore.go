@@ -11,17 +11,47 @@ import (
 
 // Restore founds a group with one member in a directory, with the state in a backup.
 func Restore(dir string, id node.ID, backup *persist.Backup) error {
-	if found, err := persist.Inspect(dir); err == nil { // otherwise, the store is new or damaged
-		for _, m := range found.Members {
-			if m.Group == backup.Group && m.Last > 0 {
-				return fmt.Errorf("%s has data of member %d of the group %q: choose another "+
-					"directory", dir, m.ID, m.Group)
-			}
-		}
+	if err := checkNew(dir, func(group string) bool { return group == backup.Group }); err != nil {
+		return err
 	}
 	return CreateMember(dir, backup.Group, id, func(m node.Storage) error {
 		return install(m, id, backup)
 	})
+}
+
+// RestoreAll is [Restore] for the backups in files, by group. It restores all or none. Any
+// goroutine calls progress after each one.
+func RestoreAll(dir string, id node.ID, files map[string]string, progress func()) error {
+	if err := checkNew(dir, func(group string) bool { return files[group] != "" }); err != nil {
+		return err
+	}
+	var members []newMember
+	for group, file := range files {
+		members = append(members, newMember{group, id, func(m node.Storage) error {
+			backup, err := OpenBackup(file, dir)
+			if err != nil {
+				return err
+			}
+			defer backup.Close()
+			return install(m, id, backup)
+		}})
+	}
+	return createAll(dir, members, progress)
+}
+
+// checkNew returns an error if a directory has data of a group that is to be restored.
+func checkNew(dir string, isRestored func(group string) bool) error {
+	found, err := persist.Inspect(dir)
+	if err != nil {
+		return nil // the store is new or damaged
+	}
+	for _, m := range found.Members {
+		if isRestored(m.Group) && m.Last > 0 {
+			return fmt.Errorf("%s has data of member %d of the group %q: choose another "+
+				"directory", dir, m.ID, m.Group)
+		}
+	}
+	return nil
 }
 
 // install makes a backup the content of an empty member, all at once. The configuration is a new

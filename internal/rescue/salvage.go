@@ -85,25 +85,54 @@ func (s *Salvage) readSnapshots(v *Survivor) error {
 
 // readLog adds the intact records of a directory.
 func (s *Salvage) readLog(v *Survivor) error {
-	names, deleted := map[node.Incarnation]persist.MemberName{}, map[node.Incarnation]bool{}
-	err := persist.Salvage(v.Dir, func() {}, func(r *persist.RecordInfo) error {
-		names[r.Incarnation] = cmp.Or(r.Member, names[r.Incarnation])
-		deleted[r.Incarnation] = r.Kind == "delete" // the last record of a member
-		return nil
-	})
+	owners, err := readOwners(v.Dir)
 	if err != nil {
 		return err
 	}
-	// logs has the terms in the log of each member. A gap may hide a truncation, so it clears them.
-	logs := map[node.Incarnation]map[node.Index]node.Term{}
-	return persist.Salvage(v.Dir, func() { clear(logs) }, func(r *persist.RecordInfo) error {
-		name := names[r.Incarnation]
+	for _, name := range owners.names {
 		if name.Group != "" {
 			s.groups[name.Group] = true
-		} else if r.Kind == "entry" {
-			s.unnamed++
 		}
-		if name.Group != s.group || deleted[r.Incarnation] {
+	}
+	unnamed, err := owners.readLog(v.Dir, func(group string) (*Salvage, *Survivor) {
+		if group != s.group {
+			return nil, nil
+		}
+		return s, v
+	})
+	s.unnamed += unnamed
+	return err
+}
+
+// owners are the members that the intact records of a directory name.
+type owners struct {
+	names   map[node.Incarnation]persist.MemberName
+	deleted map[node.Incarnation]bool
+}
+
+func readOwners(dir string) (owners, error) {
+	o := owners{map[node.Incarnation]persist.MemberName{}, map[node.Incarnation]bool{}}
+	return o, persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
+		o.names[r.Incarnation] = cmp.Or(r.Member, o.names[r.Incarnation])
+		o.deleted[r.Incarnation] = r.Kind == "delete" // the last record of a member
+		return nil
+	})
+}
+
+// readLog adds each record to the salvage of its group, if it has one. It returns the number of
+// entries of unknown groups.
+func (o owners) readLog(
+	dir string, salvageOf func(group string) (*Salvage, *Survivor),
+) (unnamed int, err error) {
+	// logs has the terms in the log of each member. A gap may hide a truncation, so it clears them.
+	logs := map[node.Incarnation]map[node.Index]node.Term{}
+	err = persist.Salvage(dir, func() { clear(logs) }, func(r *persist.RecordInfo) error {
+		name := o.names[r.Incarnation]
+		if name.Group == "" && r.Kind == "entry" {
+			unnamed++
+		}
+		s, v := salvageOf(name.Group)
+		if s == nil || o.deleted[r.Incarnation] {
 			return nil
 		}
 		if logs[r.Incarnation] == nil || r.Kind == "install" {
@@ -112,6 +141,7 @@ func (s *Salvage) readLog(v *Survivor) error {
 		v.MemberName = name
 		return s.add(v, logs[r.Incarnation], r)
 	})
+	return unnamed, err
 }
 
 // add adds a record of a member, whose log has these terms.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -27,30 +28,67 @@ func WithStore(dir string, change func(*persist.Store) error) error {
 	return cmp.Or(change(s), s.Close())
 }
 
+// changesMax limits the members of a store that are changed at a time. They share its syncs.
+const changesMax = 32
+
+// A newMember is a member to create, with the writes of fill.
+type newMember struct {
+	group string
+	id    node.ID
+	fill  func(node.Storage) error
+}
+
 // CreateMember makes a durable member with the writes of fill. After an error, there is no member,
 // and no store unless the directory had one.
 func CreateMember(dir, group string, id node.ID, fill func(node.Storage) error) error {
-	return KeepOwner(dir, func() error { return createMember(dir, group, id, fill) })
+	return createAll(dir, []newMember{{group, id, fill}}, func() {})
 }
 
-func createMember(dir, group string, id node.ID, fill func(node.Storage) error) error {
+// createAll is [CreateMember] for several members: it makes all or none. Any goroutine calls
+// progress after each one.
+func createAll(dir string, members []newMember, progress func()) error {
+	return KeepOwner(dir, func() error {
+		return withNewStore(dir, func(s *persist.Store) error {
+			err := each(members, func(m newMember) error {
+				defer progress()
+				return changeMember(s, m.group, m.id, m.fill)
+			})
+			if err != nil { // a failed store repeats its error
+				_ = each(members, func(m newMember) error { return s.Delete(m.group, m.id) })
+			}
+			return err
+		})
+	})
+}
+
+// changeMember opens a member, and makes its writes durable.
+func changeMember(
+	s *persist.Store, group string, id node.ID, write func(node.Storage) error,
+) error {
+	m, err := s.Open(group, id)
+	if err != nil {
+		return err
+	}
+	if err = write(m); err == nil {
+		err = Commit(m)
+	}
+	return cmp.Or(err, m.Close())
+}
+
+// each calls f for all items, several at a time, and returns the first error.
+func each[T any](items []T, f func(T) error) error {
+	errs := make([]error, len(items))
+	parallel.Each(len(items), changesMax, func(k int) { errs[k] = f(items[k]) })
+	return cmp.Or(errs...)
+}
+
+// withNewStore is [WithStore]. After an error, it removes a store that it has created.
+func withNewStore(dir string, change func(*persist.Store) error) error {
 	all := filepath.Join(Escape(dir), "*")
 	before, _ := filepath.Glob(all) // the pattern is valid
 	_, missing := os.Stat(dir)
 	hadStore := HasStore(dir)
-	err := WithStore(dir, func(s *persist.Store) error {
-		m, err := s.Open(group, id)
-		if err != nil {
-			return err
-		}
-		if err = fill(m); err == nil {
-			err = Commit(m)
-		}
-		if err != nil {
-			return cmp.Or(err, m.Close(), s.Delete(group, id)) // a failed store repeats its error
-		}
-		return m.Close()
-	})
+	err := WithStore(dir, change)
 	if err == nil || hadStore || errors.Is(err, persist.ErrLocked) {
 		return err
 	}

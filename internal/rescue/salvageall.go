@@ -1,0 +1,111 @@
+package rescue
+
+import (
+	"cmp"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// Salvages are those of all groups in several directories. The zero value is empty. The caller
+// closes it.
+type Salvages struct {
+	// Unnamed is the number of entries that were ignored because their group is unknown.
+	Unnamed int
+
+	salvages  map[string]*Salvage
+	survivors map[string][]Survivor
+}
+
+// Read adds the intact data of all groups in a directory. It reads the log as often as for one.
+func (all *Salvages) Read(dir string) error {
+	if all.salvages == nil {
+		all.salvages, all.survivors = map[string]*Salvage{}, map[string][]Survivor{}
+	}
+	owners, err := readOwners(dir)
+	if err != nil {
+		return err
+	}
+	found := map[string]*Survivor{}
+	for _, group := range groupsIn(dir, owners) {
+		if all.salvages[group] == nil {
+			all.salvages[group] = NewSalvage(group)
+		}
+		found[group] = &Survivor{Dir: dir}
+		found[group].Group = group
+		if err := all.salvages[group].readSnapshots(found[group]); err != nil {
+			return err
+		}
+	}
+	unnamed, err := owners.readLog(dir, func(group string) (*Salvage, *Survivor) {
+		return all.salvages[group], found[group]
+	})
+	all.Unnamed += unnamed
+	for group, v := range found {
+		all.survivors[group] = append(all.survivors[group], *v)
+	}
+	return err
+}
+
+// groupsIn returns the groups that the log or an intact snapshot in a directory names.
+func groupsIn(dir string, o owners) (groups []string) {
+	for incarnation, name := range o.names {
+		if name.Group != "" && !o.deleted[incarnation] {
+			groups = append(groups, name.Group)
+		}
+	}
+	files, _ := filepath.Glob(filepath.Join(Escape(dir), "snapshots", "*.snap")) // a valid pattern
+	for _, file := range files {
+		if b, err := persist.OpenBackup(file); err == nil { // readSnapshots reports failed reads
+			groups = append(groups, b.Group)
+			b.Close()
+		}
+	}
+	slices.Sort(groups)
+	return slices.Compact(groups)
+}
+
+// Groups returns the names of the groups, in order.
+func (all *Salvages) Groups() []string { return slices.Sorted(maps.Keys(all.salvages)) }
+
+// Survivors returns the members of a group, one for each of its directories.
+func (all *Salvages) Survivors(group string) []Survivor { return all.survivors[group] }
+
+// Log returns the newest log of a group, as [Salvage.Log] does.
+func (all *Salvages) Log(group string) (*SalvagedLog, error) {
+	if err := CheckGroupIDs(all.survivors[group]); err != nil {
+		return nil, err
+	}
+	return all.salvages[group].Log()
+}
+
+// Found founds a group for each log in a directory, all or none. Any goroutine calls progress after
+// each one.
+func (all *Salvages) Found(dir string, logs []*SalvagedLog, progress func()) error {
+	var members []newMember
+	for _, l := range logs {
+		id := FirstID(all.survivors[l.salvage.group])
+		members = append(members, newMember{l.salvage.group, id, func(m node.Storage) error {
+			return l.salvage.write(m, id, l.entries)
+		}})
+	}
+	return createAll(dir, members, progress)
+}
+
+// Close closes the snapshots.
+func (all *Salvages) Close() {
+	for _, s := range all.salvages {
+		s.Close()
+	}
+}
+
+// FirstID returns the ID of the first survivor whose ID is intact, or 1.
+func FirstID(survivors []Survivor) (id node.ID) {
+	for _, v := range survivors {
+		id = cmp.Or(id, v.ID)
+	}
+	return cmp.Or(id, 1)
+}
