@@ -3,9 +3,11 @@ package browsertest
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/chromedp/chromedp"
@@ -27,7 +29,13 @@ func runShards(address, count string) error {
 	if err != nil {
 		return err
 	}
-	system, shards := actor.NewActorSystem(), make(chan map[string]*counter, 1)
+	// Three such processes and a browser share one machine, which may be busy.
+	o.Dir, o.Limits.ElectionTimeout = "", 4*time.Second
+	o.Limits.HeartbeatInterval = o.Limits.ElectionTimeout / 10
+	quiet := actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler)
+	})
+	system, shards := actor.NewActorSystem(quiet), make(chan map[string]*counter, 1)
 	shards <- map[string]*counter{}
 	toggle := func(name string) (err error) {
 		open := <-shards
