@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/internal/keeper"
 )
 
 // Status returns the group's status as a member sees it. It needs no leader.
@@ -30,7 +31,8 @@ const statusRetryInterval = 2 * time.Second
 func requestStatus(
 	ctx context.Context, system *actor.ActorSystem, member *actor.PID, closed <-chan struct{},
 ) (*Status, error) {
-	reply, err := requestInline(ctx, system, member, &GetStatus{Details: true}, closed)
+	request := &GetStatus{Details: !keeper.IsBrief(ctx)}
+	reply, err := requestInline(ctx, system, member, request, closed)
 	if err != nil {
 		return nil, err
 	}

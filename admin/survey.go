@@ -4,12 +4,14 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"example.com/raftactor/internal/keeper"
 )
 
 const (
 	// agePerGroup is the time for which requests share an overview, for each group in it. So open
-	// pages cost the same with any number of groups: an overview of 1,000 lasts for 3 s.
-	agePerGroup = 3 * time.Millisecond
+	// pages cost the same with any number of groups: an overview of 1,000 lasts for 5 s.
+	agePerGroup = 5 * time.Millisecond
 	// surveyorsMax is the number of groups that are asked at the same time.
 	surveyorsMax = 16
 	// surveyTimeout limits the time for the members of one group.
@@ -60,7 +62,7 @@ func (r *surveyRound) run(groups []*watcher) {
 			for i := range next {
 				ctx, cancel := context.WithTimeout(context.Background(), surveyTimeout)
 				g := groups[i].group
-				summaries[i] = summarize(g, requestStatuses(ctx, g, nil, &silent))
+				summaries[i] = summarize(g, requestStatuses(keeper.Brief(ctx), g, nil, &silent))
 				cancel()
 			}
 		})

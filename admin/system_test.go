@@ -161,7 +161,8 @@ func TestThePageHasTheLeadersFromBeforeItWasOpened(t *testing.T) {
 		}
 	}
 	body := awaitBody(t, url+"status", `{"leader":1,"term":`)
-	if _, after, _ := strings.Cut(body, `{"leader":2,"term":`); !strings.Contains(after, `{"leader":3,`) {
+	_, after, _ := strings.Cut(body, `{"leader":2,"term":`)
+	if !strings.Contains(after, `{"leader":3,`) {
 		t.Errorf("got %s, want the leaders 2 and 3", body)
 	}
 }

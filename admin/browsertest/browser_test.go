@@ -119,7 +119,12 @@ func (b browser) do(what, script string) {
 	defer cancel()
 	poll := chromedp.Poll[bool](script, chromedp.WithPollingInterval(50*time.Millisecond),
 		chromedp.WithPollingTimeout(0))
-	if _, err := chromedp.Run(ctx, poll); err != nil {
+	_, err := chromedp.Run(ctx, poll)
+	for err != nil && ctx.Err() == nil { // the way to another page ends the script
+		time.Sleep(50 * time.Millisecond)
+		_, err = chromedp.Run(ctx, poll)
+	}
+	if err != nil {
 		text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body.innerText"))
 		b.Fatalf("%s: %v; the page shows\n%s", what, err, text)
 	}

@@ -1,4 +1,4 @@
-// The page of all groups. The server sends an overview when it has a new one, the worst group first.
+// The page of all groups. The server sends each new overview, with the worst group first.
 
 import { connect } from './connection.js';
 import { clock, count, find, make, put, query } from './format.js';

@@ -23,7 +23,7 @@ const (
 var imports = map[string]string{
 	".":                    "actor raftpb persist remote node internal protoactor protobuf hclog",
 	"actor":                "raftpb node mailbox timer internal protoactor protobuf hclog otel",
-	"admin":                "actor raftpb internal/group internal/verdict protoactor protobuf",
+	"admin":                "actor raftpb internal protoactor protobuf",
 	"cmd":                  "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":       "protoactor protobuf hclog",
 	"internal/codec":       "protobuf",

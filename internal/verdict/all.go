@@ -87,8 +87,11 @@ func commonReason(groups []Verdict) string {
 			common = reason
 		}
 	}
-	if counts[common] == len(groups) {
+	switch {
+	case len(groups) == 1:
 		return common
+	case counts[common] == len(groups):
+		return "In each of them: " + common
 	}
 	return fmt.Sprintf("In %s of them: %s", number(counts[common]), common)
 }

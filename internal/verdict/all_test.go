@@ -33,7 +33,7 @@ func TestOneVerdictForAllGroups(t *testing.T) {
 
 		"bad: 1 of 2 groups does not work. No leader.": {unclear, down},
 
-		"bad: 2 of 3 groups do not work. No leader.": {down, fine, down},
+		"bad: 2 of 3 groups do not work. In each of them: No leader.": {down, fine, down},
 	} {
 		v := OfAll(groups)
 		if got := fmt.Sprintf("%s: %s %s", v.Level, v.Title, v.Reason); got != want {
