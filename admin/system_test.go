@@ -84,6 +84,13 @@ func TestSystemHandlerFollowsGroups(t *testing.T) {
 	_ = bank.Close(t.Context())
 	expect(t, "GET", url+"livez", http.StatusOK, "ok")
 	expect(t, "GET", url+"status?group=bank", http.StatusNotFound, "no group")
+
+	deleted := open(t, system, "tenant", raftactor.Options{})
+	if err := deleted.Delete(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, "GET", url+"livez", http.StatusOK, "ok")
+	expect(t, "GET", url+"status?group=tenant", http.StatusNotFound, "no group")
 }
 
 // A counted group counts the requests for its status.

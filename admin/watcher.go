@@ -9,6 +9,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 )
 
 const (
@@ -27,10 +28,7 @@ const (
 type watcher struct {
 	group Group
 	// followed is the group if the handler has found it in an actor system, and otherwise nil.
-	followed interface {
-		Done() <-chan struct{}
-		Err() error
-	}
+	followed *group.Member
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -62,10 +60,8 @@ type member struct {
 	lastTimeMs int64
 }
 
-// isGone reports whether the program has closed a group that the handler follows.
-func (w *watcher) isGone() bool {
-	return w.followed != nil && isClosed(w.followed.Done()) && w.followed.Err() == nil
-}
+// isGone reports whether a group that the handler follows was closed or deleted.
+func (w *watcher) isGone() bool { return w.followed != nil && w.followed.IsGone() }
 
 // currentView returns a view that is at most a second old.
 func (w *watcher) currentView() *view {

@@ -19,6 +19,15 @@ func (m *Member) Err() error {
 	return nil
 }
 
+// IsGone reports whether the member has ended on purpose, or is about to: it was closed, has left,
+// or its group was deleted.
+func (m *Member) IsGone() bool {
+	if m.running.Err() == nil {
+		return m.isErasing.Load()
+	}
+	return m.Err() == nil || errors.Is(m.Err(), ErrDeleted)
+}
+
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
 
 // onStopped closes a member whose actor was stopped from outside.
