@@ -213,7 +213,7 @@ func TestAnEmptiedFounderKeepsTheProcessUnready(t *testing.T) {
 	for k := range orders {
 		orders[k] = open(t, systems[k], "orders", options[k])
 	}
-	if _, err := orders[0].Propose(t.Context(), 1); err != nil {
+	if err := orders[1].Read(t.Context(), func(*int) {}); err != nil {
 		t.Fatal(err)
 	}
 	url := serveSystem(t, systems[0])

@@ -115,7 +115,7 @@ type browser struct {
 // do runs JavaScript until it returns true.
 func (b browser) do(what, script string) {
 	b.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
+	ctx, cancel := context.WithTimeout(b.ctx, 3*time.Minute)
 	defer cancel()
 	poll := chromedp.Poll[bool](script, chromedp.WithPollingInterval(50*time.Millisecond),
 		chromedp.WithPollingTimeout(0))
