@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/cluster/identitylookup/disthash"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor"
+	raftcluster "example.com/raftactor/cluster"
+)
+
+// settings are those of one process. Without Founders and Join, it uses disthash.
+type settings struct {
+	Port                         int
+	Dir, Address, Founders, Join string
+	Lease                        time.Duration
+	TakeOverWhenRefused          bool
+}
+
+// A node is a member of a cluster. Its provider is nil with disthash.
+type node struct {
+	*cluster.Cluster
+	provider *raftcluster.Provider
+}
+
+// noProvider leaves the list of members to the benchmark.
+type noProvider struct{}
+
+func (noProvider) StartMember(*cluster.Cluster) error { return nil }
+func (noProvider) StartClient(*cluster.Cluster) error { return nil }
+func (noProvider) Shutdown(bool) error                { return nil }
+
+func startNode(s settings) (n node) {
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler)
+	}))
+	system.ID = memberID(s.Port)
+	kind := cluster.NewKind("k", actor.PropsFromFunc(func(ctx actor.Context) {
+		if work, ok := ctx.Message().(*durationpb.Duration); ok {
+			time.Sleep(work.AsDuration())
+			ctx.Respond(wrapperspb.Int32(int32(s.Port)))
+		}
+	}))
+	config := cluster.Configure("bench", noProvider{}, disthash.New(),
+		remote.Configure("127.0.0.1", s.Port), cluster.WithKinds(kind))
+	if s.Founders != "" || s.Join != "" {
+		n.provider = must(raftcluster.New(raftcluster.Options{
+			Lease: s.Lease, TakeOverWhenRefused: s.TakeOverWhenRefused,
+			Raft: raftactor.Options{
+				Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join, Insecure: true,
+			},
+		}))
+		n.provider.Configure(config)
+	}
+	n.Cluster = cluster.New(system, config)
+	n.StartMember()
+	return n
+}
+
+// serve gets lists of members from its input, and leaves when that ends.
+func serve(s settings) {
+	n, input := startNode(s), json.NewDecoder(os.Stdin)
+	for ports := []int{}; input.Decode(&ports) == nil; {
+		n.setMembers(ports)
+	}
+	n.Shutdown(true)
+}
+
+func (n node) setMembers(ports []int) {
+	var members cluster.Members
+	for _, port := range ports {
+		members = append(members, &cluster.Member{
+			Id: memberID(port), Host: "127.0.0.1", Port: int32(port), Kinds: []string{"k"},
+		})
+	}
+	n.MemberList.UpdateClusterTopology(members)
+}
+
+// call returns the port of the grain's process.
+func (n node) call(grain string, work time.Duration) (int, error) {
+	reply, err := n.Request(grain, "k", durationpb.New(work))
+	port, _ := reply.(*wrapperspb.Int32Value)
+	return int(port.GetValue()), err
+}
+
+// stored returns the last index of the group's log, and the size of a backup.
+func (n node) stored() (index uint64, size byteCount) {
+	ctx := context.Background()
+	group := must(n.provider.Group(ctx))
+	check(group.Backup(ctx, &size))
+	return must(group.Status(ctx)).LastIndex, size
+}
+
+type byteCount int
+
+func (c *byteCount) Write(data []byte) (int, error) {
+	*c += byteCount(len(data))
+	return len(data), nil
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"io"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/remote"
+
+	"example.com/raftactor"
+	raftcluster "example.com/raftactor/cluster"
+)
+
+// serve runs a member of the ledger and of the cluster, until the standard input ends. The two
+// raft groups share their directory and their port.
+func serve(options raftactor.Options) error {
+	system := newSystem()
+	var ledger *Ledger
+	opened := make(chan struct{})
+	kind := cluster.NewKind("account", actor.PropsFromProducer(func() actor.Actor {
+		<-opened
+		return &account{ledger: ledger}
+	}))
+	c, _, err := newCluster(system, options, kind)
+	if err != nil {
+		return err
+	}
+	c.StartMember() // first, because remoting changes the system's address without a lock
+	defer c.Shutdown(true)
+	if ledger, err = raftactor.Open(system, "ledger", options, apply); err != nil {
+		return err
+	}
+	close(opened)
+	_, err = io.Copy(io.Discard, os.Stdin)
+	return err
+}
+
+func newCluster(
+	system *actor.ActorSystem, options raftactor.Options, kinds ...*cluster.Kind,
+) (*cluster.Cluster, *raftcluster.Provider, error) {
+	provider, err := raftcluster.New(raftcluster.Options{Raft: options, Lease: 2 * time.Second})
+	if err != nil {
+		return nil, nil, err
+	}
+	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0),
+		cluster.WithKinds(kinds...), provider.Configure)
+	return cluster.New(system, config), provider, nil
+}
+
+// newSystem returns a system without logs, which would hide the output.
+func newSystem() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler)
+	}))
+}
