@@ -71,9 +71,11 @@ func compareChanges(ours, theirs *fleet) {
 func compareCalls(ours, theirs *fleet) {
 	var first [2][]time.Duration
 	var rates [2][]float64
+	grains := [2][]string{ours.evenGrains(), theirs.evenGrains()}
 	for round := range 7 {
 		for i, f := range []*fleet{ours, theirs} {
-			first[i], rates[i] = append(first[i], f.firstCall(round)), append(rates[i], f.rate())
+			first[i] = append(first[i], f.firstCall(round))
+			rates[i] = append(rates[i], f.rate(grains[i]))
 		}
 	}
 	row("first call of a grain", "%d µs", median(first[0]).Microseconds(),

@@ -11,23 +11,23 @@ import (
 
 const (
 	callers = 64
+	turn    = time.Second
 	// busyGrains each have a caller, and need busyTime for a request.
 	busyGrains, busyTime = 200, 20 * time.Millisecond
 )
 
 // firstCall returns the mean time of calls to new grains, one after the other.
 func (f *fleet) firstCall(round int) time.Duration {
-	const calls = 1000
-	began := time.Now()
-	for i := range calls {
-		must(f.call(fmt.Sprint("first-", round, "-", i), 0))
+	calls, began := 0, time.Now()
+	for ; time.Since(began) < turn/4; calls++ {
+		must(f.call(fmt.Sprint("first-", round, "-", calls), 0))
 	}
-	return time.Since(began) / calls
+	return time.Since(began) / time.Duration(calls)
 }
 
-// rate returns the calls per second to 100 grains that are active in each process.
-func (f *fleet) rate() float64 {
-	var grains []string
+// evenGrains activates 100 grains in each process, so that both contenders have equally many local
+// calls.
+func (f *fleet) evenGrains() (grains []string) {
 	for i, counts := 0, map[int]int{}; len(grains) < 300; i++ {
 		name := fmt.Sprint("rate-", i)
 		if port := must(f.call(name, 0)); counts[port] < 100 {
@@ -35,10 +35,15 @@ func (f *fleet) rate() float64 {
 			grains = append(grains, name)
 		}
 	}
+	return grains
+}
+
+// rate returns the calls per second to active grains.
+func (f *fleet) rate(grains []string) float64 {
 	var calls atomic.Int64
 	began := time.Now()
 	inParallel(callers, func(int) {
-		for time.Since(began) < time.Second {
+		for time.Since(began) < turn {
 			must(f.call(grains[int(calls.Add(1))%len(grains)], 0))
 		}
 	})

@@ -1,0 +1,49 @@
+package raftcluster
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"example.com/raftactor/admin"
+)
+
+// Tables returns the [Status] for the admin page. It is a value for [admin.Options.Tables].
+func (p *Provider) Tables(ctx context.Context) []admin.Table {
+	status := p.Status(ctx)
+	processes := admin.Table{
+		Title:   "Processes",
+		Columns: []string{"Address", "Member", "Kinds", "Lease", "Remaining", "Token", "Shards"},
+	}
+	for _, s := range status.Processes {
+		remaining := ""
+		if s.Remaining > 0 {
+			remaining = s.Remaining.Round(100 * time.Millisecond).String()
+		}
+		processes.Rows = append(processes.Rows, admin.Row{
+			Cells: []string{
+				s.Address, fmt.Sprint(s.Member), strings.Join(s.Kinds, ", "), string(s.Lease),
+				remaining, fmt.Sprint(s.Token), fmt.Sprint(s.Shards),
+			},
+			IsProblem: s.Lease == LeaseSuspected || s.Lease == LeaseExpired,
+		})
+	}
+	shards := admin.Table{Title: "Shards", Columns: []string{"Kind", "Shards", "Moving", "Unowned"}}
+	for _, k := range status.Kinds {
+		shards.Rows = append(shards.Rows, admin.Row{
+			Cells: []string{
+				k.Name, fmt.Sprint(k.Shards), fmt.Sprint(k.Moving), fmt.Sprint(k.Unowned),
+			},
+			IsProblem: k.Unowned > 0,
+		})
+	}
+	if len(status.Problems) == 0 {
+		return []admin.Table{processes, shards}
+	}
+	problems := admin.Table{Title: "Problems of the cluster", Columns: []string{"Problem"}}
+	for _, problem := range status.Problems {
+		problems.Rows = append(problems.Rows, admin.Row{Cells: []string{problem}, IsProblem: true})
+	}
+	return []admin.Table{problems, processes, shards}
+}
