@@ -38,7 +38,7 @@ func (cs *admittedRequests) admit(c *request.Request) *Rejected {
 		cs.compact()
 	}
 	c.Deadline = cs.clock + int64(cs.cfg.ticks(timeout)) + 1 // the first tick has partly passed
-	cs.open = append(cs.open, c)
+	cs.open, cs.deadline = append(cs.open, c), min(cs.deadline, c.Deadline)
 	u.Add(c)
 	return nil
 }

@@ -31,14 +31,17 @@ func (w *clientWorker) onResult(term Term) {
 }
 
 // discover asks the known members for their status. This also connects to them before the leader
-// ends.
+// ends. A client that uses a local member asks only the local ones.
 func (w *clientWorker) discover(now int64) {
 	if now < w.discoverAt {
 		return
 	}
 	w.discoverAt = now + discoverTicksMin
-	system := w.client.system
+	system, route := w.client.system, w.client.route.Load()
 	for _, member := range w.members {
+		if route.isLocal && !async.IsLocal(system, member) {
+			continue
+		}
 		self := actor.NewPID(system.Address(), w.self.Id)
 		async.Post(system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: self})
 	}
@@ -73,9 +76,11 @@ func (w *clientWorker) onStatus(s *Status) {
 		return
 	}
 	w.term = s.Term
+	route := c.route.Load()
+	if s.Role == Status_LEADER || route.isLocal && s.Leader != 0 {
+		w.discoverAt = w.clock.Ticks() + discoverTicks
+	}
 	if s.Role == Status_LEADER {
-		w.discoverAt = w.clock.Load() + discoverTicks
-		route := c.route.Load()
 		isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
 		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
 			c.route.Store(c.resolve(from))

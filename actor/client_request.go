@@ -168,7 +168,7 @@ func (o *clientRequest) send(attempt *request.Request) {
 	if c.version != nil && attempt.Kind == request.Propose {
 		attempt.Version, attempt.HasVersion = *c.version, true
 	}
-	o.to, o.time = to, c.worker.clock.Load()
+	o.to, o.time = to, c.worker.clock.Ticks()
 	o.outcome.CompareAndSwap(outcomeNotApplied, outcomeOpen)
 	o.attempt.Store(attempt) // from now on the worker may end this attempt, and make another one
 	if !o.hasEnded.Load() {  // otherwise its error may say that no attempt was made

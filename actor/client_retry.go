@@ -10,7 +10,7 @@ import (
 
 // sendDue makes the attempts that are due, and opens a session if a command needs one.
 func (w *clientWorker) sendDue() {
-	now := w.clock.Load()
+	now := w.clock.Ticks()
 	w.paused = slices.DeleteFunc(w.paused, func(o *clientRequest) bool {
 		switch {
 		case o.hasEnded.Load():
@@ -44,7 +44,7 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 	} else {
 		o.outcome.CompareAndSwap(outcomeOpen, outcomeNotApplied)
 	}
-	w.discoverAt = min(w.discoverAt, w.clock.Load()+discoverTicksMin)
+	w.discoverAt = min(w.discoverAt, w.clock.Ticks()+discoverTicksMin)
 	retryNow := false
 	switch rejected.Code {
 	case Code_UNREACHABLE, Code_STOPPED:
@@ -76,7 +76,7 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)
 		ticks := max(min(int64(1)<<o.pauses, pauseTicksMax), hint)
 		o.pauses = min(o.pauses+1, 16)
-		o.time = w.clock.Load() + ticks + int64(w.jitter*float64(ticks+1))
+		o.time = w.clock.Ticks() + ticks + int64(w.jitter*float64(ticks+1))
 		w.paused = append(w.paused, o)
 	}
 }

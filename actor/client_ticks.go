@@ -11,6 +11,7 @@ import (
 // onTick ends requests whose context is done, and attempts that should have been answered some time
 // ago.
 func (w *clientWorker) onTick(now int64) {
+	w.alarmAt = 0
 	isCanceled := func(o *clientRequest) bool { return o.done == nil && o.ctx.Err() != nil }
 	isDue := func(o *clientRequest) bool { return isCanceled(o) || o.isOverdue(now) }
 	for _, f := range w.client.inflight() {
@@ -35,7 +36,7 @@ func (w *clientWorker) onTick(now int64) {
 // isLate reports whether another system is late with an attempt that can be repeated.
 func (w *clientWorker) isLate(o *clientRequest) bool {
 	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
-		w.clock.Load()-o.time >= lateTicks
+		w.clock.Ticks()-o.time >= lateTicks
 }
 
 func (o *clientRequest) isOverdue(now int64) bool {
@@ -61,15 +62,32 @@ func (w *clientWorker) startTicks() {
 	if w.ticking.Swap(true) {
 		return
 	}
-	if w.idle = 0; !w.stoppedAt.IsZero() { // the clock has stood still
-		w.discoverAt -= int64(time.Since(w.stoppedAt) / clientTick)
+	w.alarm, w.alarmAt, w.idle = w.clock.NewAlarm(func() { w.post(ticked{}) }), 0, 0
+	if !w.stoppedAt.IsZero() { // the clock may have stood still
+		w.discoverAt -= int64(time.Since(w.stoppedAt)/clientTick) - (w.clock.Ticks() - w.stoppedTick)
 	}
-	w.discover(w.clock.Load()) // now, because the only known member may end soon
-	w.ticks = w.timer.Subscribe(clientTick, func(elapsed int) {
-		if w.elapsed.Add(int64(elapsed)) == int64(elapsed) {
-			w.post(ticked{})
+	w.discover(w.clock.Ticks()) // now, because the only known member may end soon
+}
+
+// setAlarm has the worker woken at the next tick, or later if nothing is urgent.
+func (w *clientWorker) setAlarm() {
+	if !w.ticking.Load() {
+		return
+	}
+	now, route := w.clock.Ticks(), w.client.route.Load()
+	at := now + relaxedTicks
+	if w.hasCallbacks.Load() || route == nil || !route.isLocal {
+		at = now + 1
+	}
+	for _, o := range w.paused {
+		if o.time > now || !o.needsSession() || w.session != 0 { // otherwise the session wakes the worker
+			at = min(at, max(o.time, now+1))
 		}
-	})
+	}
+	if w.alarmAt == 0 || at < w.alarmAt {
+		w.alarmAt = at
+		w.alarm.Set(at)
+	}
 }
 
 func (w *clientWorker) stopTicksIfIdle() {
@@ -79,9 +97,9 @@ func (w *clientWorker) stopTicksIfIdle() {
 	if w.idle < idleTicks || !w.ticking.Load() {
 		return
 	}
-	w.ticks.Cancel()
-	if _, isReal := w.timer.(systemTimer); isReal {
-		w.stoppedAt = time.Now()
+	w.alarm.Close()
+	if w.isRealTime {
+		w.stoppedAt, w.stoppedTick = time.Now(), w.clock.Ticks()
 	}
 	w.ticking.Store(false)
 	if !w.isIdle() { // a request has just started, and relied on the ticks

@@ -10,9 +10,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/ticker"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/mailbox"
-	"example.com/raftactor/timer"
 )
 
 // A clientWorker is the actor of a client. It sends requests again, opens sessions, discovers
@@ -21,18 +21,24 @@ import (
 type clientWorker struct {
 	client *Client
 	self   *actor.PID
-	timer  timer.Source
 	random *rand.Rand
 
-	// clock counts ticks. Only the worker writes it. elapsed are those that it has not counted yet.
-	clock, elapsed atomic.Int64
-	// ticking: the worker gets ticks, as long as requests are in flight, and for idleTicks
-	// afterwards.
+	// clock counts ticks while a client of the actor system has requests in flight.
+	clock *ticker.Ticker
+	// ticking: the worker has an alarm, as long as requests are in flight, and for idleTicks
+	// wake-ups afterwards.
 	ticking atomic.Bool
-	ticks   *timer.Subscription
+	alarm   *ticker.Alarm
+	// alarmAt is the time of the next wake-up.
+	alarmAt int64
 	idle    int
-	// stoppedAt is the time when the ticks of a real timer last ended, or zero.
-	stoppedAt time.Time
+	// hasCallbacks: the client has had a request whose context only the worker watches.
+	hasCallbacks atomic.Bool
+	// isRealTime: no test has set the timer. Then stoppedAt is the time when the ticks last ended,
+	// or zero, and stoppedTick the clock at that time.
+	isRealTime  bool
+	stoppedAt   time.Time
+	stoppedTick int64
 
 	// paused are the requests that wait for their next attempt, or for a session, in order.
 	paused []*clientRequest
@@ -70,6 +76,9 @@ type (
 const (
 	clientTick = 10 * time.Millisecond
 	idleTicks  = 2
+	// relaxedTicks is the time between two wake-ups while a local member has all requests. That
+	// member keeps their deadlines.
+	relaxedTicks = 50
 	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
 	// one is twice as long. A member may ask for a longer one.
 	pauseTicksMax = 10
@@ -89,10 +98,8 @@ const (
 func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
 	seed := cmp.Or(cfg.seed, rand.Uint64())
 	w := &clientWorker{
-		client: c, members: c.members, timer: cfg.timer, random: rand.New(rand.NewPCG(seed, seed)),
-	}
-	if w.timer == nil {
-		w.timer = timerOf(c.system)
+		client: c, members: c.members, random: rand.New(rand.NewPCG(seed, seed)),
+		clock: tickerOf(c.system, cfg.timer, clientTick), isRealTime: cfg.timer == nil,
 	}
 	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
 		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },
@@ -124,6 +131,7 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 		w.sendDue()
 		w.client.proposals.setSession(w.session, w.queued)
 		w.queued = 0
+		w.setAlarm()
 	case *actor.Stopping:
 		w.stop()
 	}
@@ -143,10 +151,10 @@ func (w *clientWorker) handle(message any) {
 			w.complete(m)
 		}
 	case ticked:
-		w.onTick(w.clock.Add(w.elapsed.Swap(0)))
+		w.onTick(w.clock.Ticks())
 	case membersNeeded:
 		w.discoverAt = 0
-		w.discover(w.clock.Load())
+		w.discover(w.clock.Ticks())
 	case ticksNeeded:
 		w.startTicks()
 	case *Status:
@@ -197,7 +205,7 @@ func (w *clientWorker) logPanic(err error) {
 // stop ends all requests. No further ones are admitted.
 func (w *clientWorker) stop() {
 	if w.ticking.Load() {
-		w.ticks.Cancel()
+		w.alarm.Close()
 	}
 	for _, f := range w.client.inflight() {
 		for _, o := range f.matching(func(*clientRequest) bool { return true }) {

@@ -3,6 +3,7 @@ package raft
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	pauseMin = 200 * time.Millisecond
 	// A hash in a pause is paid for by the entries since the last one, and by 0.2 % of the time.
 	pauseHashCostPerEntry, pauseHashTimeDivisor = 20 * time.Microsecond, 500
+	// hashCostMin stands for the messages, which cost more than a command if the state is small.
+	hashCostMin = 30 * time.Millisecond
 	// A member sends a value again after repeatInterval to those that have not answered. It gives
 	// up on a state after stateRepeatsMax times: older releases never answer.
 	repeatInterval, stateRepeatsMax = time.Second, 3
@@ -46,6 +49,8 @@ type comparisons struct {
 	hashed   Index
 	hashedAt int64
 	cost     time.Duration
+	// costMin is zero until the first hash in a pause.
+	costMin time.Duration
 }
 
 type ownValue struct {
@@ -60,9 +65,17 @@ type peerValue struct {
 	incarnation node.Incarnation
 }
 
-// awaitsPause reports whether the member needs ticks, to notice a pause after its last entry.
-func (c *comparisons) awaitsPause(applied Index) bool {
-	return c.hashesState && (applied != c.applied || !c.isInPause())
+// ticksUntilDue returns the time after which there may be a pause that is worth a hash.
+func (c *comparisons) ticksUntilDue(applied Index) int64 {
+	switch {
+	case !c.hashesState || c.credit() < c.cost:
+		return math.MaxInt64
+	case applied != c.applied:
+		return 1
+	case c.isInPause():
+		return math.MaxInt64
+	}
+	return c.appliedAt + int64(c.cfg.ticks(pauseMin)) - c.clock
 }
 
 func (c *comparisons) isInPause() bool {
@@ -77,7 +90,7 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 	}
 	if c.hashesState && hasCaughtUp && c.applied > c.hashed && c.isInPause() &&
 		len(now.Configuration.Members) > 1 && c.credit() >= c.cost {
-		c.hashed, c.hashedAt = c.applied, c.clock
+		c.hashed, c.hashedAt, c.costMin = c.applied, c.clock, hashCostMin
 		c.feed.work.Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
 	}
 	if c.clock >= c.repeatAt {
@@ -113,7 +126,7 @@ func (c *comparisons) credit() time.Duration {
 // onFound records a value of this member, and sends it to the others.
 func (c *comparisons) onFound(m *apply.Found) {
 	if m.Subject == node.SubjectState {
-		c.hashed, c.hashedAt, c.cost = max(c.hashed, m.Index), c.clock, m.Cost
+		c.hashed, c.hashedAt, c.cost = max(c.hashed, m.Index), c.clock, max(m.Cost, c.costMin)
 	}
 	if panicked, ok := errors.AsType[*apply.MachinePanic](m.Err); ok {
 		c.logger.Error("hashing the state panicked", "error", m.Err, "stack", panicked.Stack)

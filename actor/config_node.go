@@ -7,9 +7,12 @@ import (
 	"example.com/raftactor/node"
 )
 
-// idleHeartbeatInterval is the heartbeat interval of an idle group on a network, and the longest
-// time without a turn of an idle member.
-const idleHeartbeatInterval = 5 * time.Second
+const (
+	// idleHeartbeatInterval is the heartbeat interval on a network that reports no problem.
+	idleHeartbeatInterval = 5 * time.Second
+	// sleepMax is the longest time without a turn. A follower's heartbeat comes earlier.
+	sleepMax = idleHeartbeatInterval + time.Second
+)
 
 // nodeConfig returns the configuration of the node.
 func (c Config) nodeConfig() node.Config {

@@ -66,10 +66,11 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.feed.start(&r.children, r.newMachine)
 	r.transfers.lastID = r.cfg.seed
 	r.random = rand.New(rand.NewPCG(r.cfg.seed, r.cfg.seed))
-	r.ticks.start(r.cfg.ticker(r.system), r.mailbox)
+	r.ticks.start(tickerOf(r.system, r.cfg.timer, r.cfg.TickInterval), r.mailbox)
 	r.storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
 	r.storage.OnFailure(func(err error) { r.mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
+	r.notify(keeper.Started{Status: r.reporter.status})
 	r.step(&node.Tick{Time: r.time.now()}) // restores the snapshot, and syncs the founding entry
 	if r.mayLeadAtOnce() && !r.founding.isDelayed() {
 		r.step(&node.Campaign{Yield: true})

@@ -1,7 +1,9 @@
 package raft
 
 import (
+	"math"
 	"slices"
+	"time"
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
@@ -16,7 +18,10 @@ type admittedRequests struct {
 	// are compactAt requests.
 	open      []*request.Request
 	compactAt int
-	usage     [request.Classes]request.Usage
+	// deadline is not after that of any open request. leader is the one of the last expire.
+	deadline int64
+	leader   ID
+	usage    [request.Classes]request.Usage
 	// hasAbandoned: the applier has answered requests that it has not dropped.
 	hasAbandoned bool
 	// isOverloaded: the problem is reported.
@@ -53,7 +58,9 @@ func (cs *admittedRequests) compact() {
 // any leader: the client then asks another member.
 func (cs *admittedRequests) expire(isLeaderless bool) {
 	leader := cs.node.Leader()
+	cs.deadline, cs.leader = math.MaxInt64, leader
 	for _, c := range cs.open {
+		cs.deadline = min(cs.deadline, c.Deadline)
 		switch {
 		case c.Answered.Load():
 		case c.Deadline <= cs.clock:
@@ -64,6 +71,18 @@ func (cs *admittedRequests) expire(isLeaderless bool) {
 		}
 	}
 	cs.compact()
+}
+
+// ticksUntilDue returns the time after which expire has something to do. Requests that were
+// answered or abandoned are removed within a second.
+func (cs *admittedRequests) ticksUntilDue() int64 {
+	switch {
+	case len(cs.open) == 0:
+		return math.MaxInt64
+	case cs.leader != cs.node.Leader():
+		return 1
+	}
+	return min(cs.deadline-cs.clock, int64(cs.cfg.ticks(time.Second)))
 }
 
 // dropAbandoned drops the requests whose senders do not exist any more. In another actor system, a

@@ -26,6 +26,8 @@ type removalDetector struct {
 	reported bool
 	// leaderless counts the ticks without a leader since the last request for a status.
 	leaderless int64
+	// probes counts these requests since the member had a leader.
+	probes int
 	// sender gets the replies, until cancel. Both are nil before the first request.
 	sender *actor.PID
 	cancel func()
@@ -70,15 +72,16 @@ func (d *removalDetector) removed(by ID) {
 }
 
 // probeRemoval requests the status of another member, and of the contacts, after two election
-// timeouts without a leader.
+// timeouts without a leader. The next ones follow after four, and then eight.
 func (d *removalDetector) probeRemoval(elapsed int64) {
 	if d.leaderless += elapsed; d.node.Leader() != node.None || d.reported {
-		d.leaderless = 0
+		d.leaderless, d.probes = 0, 0
 	}
-	if d.leaderless < int64(2*d.cfg.ticks(d.cfg.ElectionTimeout)) || d.isStopped() {
+	timeouts := 2 << min(d.probes, 2)
+	if d.leaderless < int64(timeouts*d.cfg.ticks(d.cfg.ElectionTimeout)) || d.isStopped() {
 		return
 	}
-	d.leaderless = 0
+	d.leaderless, d.probes = 0, d.probes+1
 	var others []*actor.PID
 	for _, m := range d.node.Configuration().Members {
 		if m.ID != d.cfg.ID && !slices.Contains(d.addresses.unreachable, m.ID) {

@@ -15,7 +15,7 @@ import (
 // cross the bubbles of testing/synctest.
 type systemTimer struct {
 	*timer.Real
-	// tickers are those of the members, by interval. Guarded by registeringTimer.
+	// tickers are those of the members and clients, by interval. Guarded by registeringTimer.
 	tickers map[time.Duration]*ticker.Ticker
 }
 
@@ -36,17 +36,17 @@ func timerOf(system *actor.ActorSystem) systemTimer {
 	return system.Extensions.Get(systemTimerID).(systemTimer)
 }
 
-// ticker returns the ticker of a member. It is shared with the others in the system, unless a test
-// has set the timer.
-func (c *Config) ticker(system *actor.ActorSystem) *ticker.Ticker {
-	if c.timer != nil {
-		return ticker.New(c.timer, c.TickInterval)
+// tickerOf returns the ticker of a member or a client. It is shared with the others in the system,
+// unless a test has set a timer.
+func tickerOf(system *actor.ActorSystem, own timer.Source, interval time.Duration) *ticker.Ticker {
+	if own != nil {
+		return ticker.New(own, interval)
 	}
 	shared := timerOf(system)
 	registeringTimer.Lock()
 	defer registeringTimer.Unlock()
-	if shared.tickers[c.TickInterval] == nil {
-		shared.tickers[c.TickInterval] = ticker.New(shared.Real, c.TickInterval)
+	if shared.tickers[interval] == nil {
+		shared.tickers[interval] = ticker.NewLagging(shared.Real, interval)
 	}
-	return shared.tickers[c.TickInterval]
+	return shared.tickers[interval]
 }

@@ -29,8 +29,18 @@ func (t *tickCounter) elapsed() int64 {
 	return max(0, source.Ticks()-t.handled.Load())
 }
 
-// isDue reports whether the member has something to do.
-func (t *tickCounter) isDue() bool { return t.elapsed() >= t.due.Load() }
+// takeIdle is take for the ticks before the one that is due. They have passed before the messages
+// of a turn, which may postpone what is due.
+func (t *tickCounter) takeIdle() (elapsed, events int64) {
+	if elapsed = min(t.elapsed(), t.due.Load()-1); elapsed <= 0 {
+		return 0, 0
+	}
+	events = nodeTicks(elapsed, t.ticker.Load().Calls()-t.handledCalls, elapsed)
+	t.handled.Add(elapsed)
+	t.due.Add(-elapsed)
+	t.handledCalls += events
+	return elapsed, events
+}
 
 // take returns the elapsed ticks, and how many of them count for the node.
 func (t *tickCounter) take() (elapsed, events int64) {

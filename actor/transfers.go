@@ -77,6 +77,9 @@ func (s *snapshotTransfers) onAck(e *node.PeerEnvelope) {
 
 // tick delivers a tick to all transfers, in a fixed order.
 func (s *snapshotTransfers) tick() {
+	if !s.isBusy() {
+		return
+	}
 	for _, id := range slices.Sorted(maps.Keys(s.senders)) { // including removed members
 		s.senders[id].Deliver(s.system, transfer.Tick{})
 	}

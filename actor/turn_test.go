@@ -35,7 +35,7 @@ func TestTicksAreCountedOnce(t *testing.T) {
 	round := func(calls, elapsed int64) (last uint64) {
 		source.Advance(time.Duration(calls-1) * time.Second)
 		source.Jump(time.Duration(elapsed-calls+1) * time.Second)
-		r.handleTicks()
+		r.handleTicks(r.ticks.take())
 		for _, e := range r.outbox.peerMessages.envelopes {
 			for _, m := range e.Messages {
 				if h, ok := m.(*node.Heartbeat); ok {
@@ -48,5 +48,22 @@ func TestTicksAreCountedOnce(t *testing.T) {
 	before := round(2, 2)
 	if got := round(8, 1208) - before; got > 5 { // one for the suspension, and one for two ticks
 		t.Errorf("got %d rounds of heartbeats, want at most 5", got)
+	}
+}
+
+// A busy member may find the tick of its election together with a heartbeat that has come in time.
+func TestIdleTicksPassBeforeTheMessagesOfALateTurn(t *testing.T) {
+	var ticks tickCounter
+	source := timer.NewManual()
+	clock := ticker.New(source, time.Second)
+	defer clock.NewAlarm(func() {}).Close()
+	ticks.ticker.Store(clock)
+	ticks.wakeAfter(10)
+	source.Advance(13 * time.Second)
+	if elapsed, events := ticks.takeIdle(); elapsed != 9 || events != 9 {
+		t.Errorf("got %d ticks and %d events before the messages, want 9 and 9", elapsed, events)
+	}
+	if elapsed, events := ticks.take(); elapsed != 4 || events != 1 {
+		t.Errorf("got %d ticks and %d events after them, want 4 and 1", elapsed, events)
 	}
 }

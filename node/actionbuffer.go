@@ -53,7 +53,7 @@ func slabOf[T any](b *actionBuffer) *slab[T] {
 			return s
 		}
 	}
-	s := &slab[T]{make([]T, 0, 8)}
+	s := &slab[T]{make([]T, 0, 1)}
 	b.slabs = append(b.slabs, s)
 	return s
 }

@@ -32,17 +32,17 @@ func (n *Node) recordLoss(p *progress) {
 }
 
 // stepDownIfBlocked steps down if the leader's entries reach no majority, and reports that.
-func (n *Node) stepDownIfBlocked() bool {
+func (n *Node) stepDownIfBlocked(ticks int) bool {
 	l := n.leaderState
 	if n.commit >= n.disk.durable {
 		l.uncommittedTicks = 0
 		return false
 	}
-	l.uncommittedTicks++
+	l.uncommittedTicks += uint64(ticks)
 	if n.members.voters.hasMajority(n.receivesEntries) {
 		return false
 	}
-	n.stepDown()
+	n.resign()
 	n.election.timeout += abstainTimeouts * n.cfg.ElectionTicks
 	n.wasBlocked = true
 	return true

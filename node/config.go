@@ -33,9 +33,9 @@ type Config struct {
 	// HeartbeatTicks is the heartbeat interval. It must be less than ElectionTicks. Default 2.
 	HeartbeatTicks int
 
-	// IdleHeartbeatTicks is the heartbeat interval while the group is idle. It needs a caller that
-	// reports the loss of connections with [Unreachable], and silence with [PeerSilent]: otherwise
-	// a silent leader is replaced later. Default 2.
+	// IdleHeartbeatTicks is the heartbeat interval while no connection is in doubt. It needs a
+	// caller that reports the loss of connections with [Unreachable], and silence with
+	// [PeerSilent]: otherwise a silent leader is replaced later. Default 2.
 	IdleHeartbeatTicks int
 
 	// DiskStallTicks is the maximum duration of a write. After that, the disk counts as stalled: a

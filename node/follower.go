@@ -59,10 +59,10 @@ func (n *Node) rejectAppend(m *AppendEntries) {
 // term is durable, but not for entries.
 func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.commit = max(n.commit, m.Commit)
-	n.election.elapsed = -int(min(m.Pause, pauseMax))
-	if m.Round == 0 {
+	if m.Round == 0 { // it travels with the entries, so its pause may have ended
 		return
 	}
+	n.election.elapsed = -int(min(m.Pause, pauseMax))
 	n.reachedVersion = m.Version
 	n.announceStart(&m.Header)
 	reply := HeartbeatReply{

@@ -110,3 +110,93 @@ func TestAnIdleLeaderRefutesAReportOfSilence(t *testing.T) {
 	s := pausedLeader(t)
 	wantSome(t, s.gets(&ReadIndexRequest{Header: s.from(2, s.Term())}), "->2 Heartbeat")
 }
+
+func TestWorkDoesNotEndAPause(t *testing.T) {
+	s := pausedLeader(t)
+	s.proposes("a")
+	s.syncs()
+	equal(t, "due while replies are missing", s.TicksUntilDue() <= 10, true)
+	s.gets(s.ack(2, s.last()))
+	s.gets(s.ack(3, s.last()))
+	wantNo(t, s.ticks(90), "->")
+}
+
+func TestALatePeerGetsHeartbeatsAndDeposesNoLeaderInAPause(t *testing.T) {
+	s := pausedLeader(t)
+	s.proposes("a")
+	s.syncs()
+	wantNo(t, s.ticks(9), "->")
+	wantSome(t, s.ticks(1), "->2 Heartbeat")
+	s.ticks(90)
+	equal(t, "role while all are late", s.role, Leader)
+	equal(t, "silence", s.Status().Peers[0].TicksSinceContact, 100)
+	s.ticks(10)
+	equal(t, "role in the end", s.role, Follower)
+}
+
+func TestAPauseBeginsAgainWhenAllHaveReplied(t *testing.T) {
+	s := pausedLeader(t)
+	s.does(&PeerSilent{Peer: 2, Ticks: 6})
+	s.ticks(1)
+	s.gets(s.pulseOfAll(3))
+	s.ticks(2)
+	equal(t, "pause without the silent one", s.leaderState.pause, 0)
+	s.gets(s.pulseOfAll(2))
+	s.ticks(2)
+	equal(t, "pause", s.leaderState.pause, 100)
+}
+
+func TestALeaderEndsThePauseBeforeItStepsDown(t *testing.T) {
+	s := pausedLeader(t)
+	s.proposes("a") // its sync never ends
+	s.gets(s.ack(2, s.last()))
+	s.gets(s.ack(3, s.last()))
+	actions, err := s.Step(&Tick{Elapsed: s.TicksUntilDue(), Collected: s.TicksUntilDue() - 1})
+	equal(t, "error", err, nil)
+	equal(t, "role", s.role, Follower)
+	ended := 0
+	for _, a := range actions {
+		if send, ok := a.(*Send); ok && send.Message.(*Heartbeat).Pause == 0 {
+			ended++
+		}
+	}
+	equal(t, "followers that learn of it", ended, 2)
+}
+
+func TestACampaignEndsAPause(t *testing.T) {
+	leader := pausedLeader(t)
+	leader.gets(leader.preVoteOf(2, leader.Term(), leader.last(), leader.Term()))
+	equal(t, "the leader's pause", leader.leaderState.pause, 0)
+
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 5, Pause: 100})
+	s.gets(s.preVoteOf(1, 1, 1, 1))
+	s.gets(s.preVoteOf(3, 2, 1, 1))
+	equal(t, "waits after a late one, and that of another", s.TicksUntilDue() > 100, true)
+	s.gets(s.preVoteOf(1, 2, 1, 1))
+	equal(t, "ticks after that of its leader", s.TicksUntilDue(), s.election.timeout)
+}
+
+func TestALateCommitIndexBeginsNoPause(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Pause: 100})
+	equal(t, "ticks until the election", s.TicksUntilDue(), s.election.timeout)
+}
+
+func TestOneFollowerConfirmsAReadInAPause(t *testing.T) {
+	s := pausedLeader(t)
+	sent := s.does(&ReadIndex{ID: 1})
+	wantSome(t, sent, "->2 Heartbeat")
+	wantNo(t, sent, "->3")
+	equal(t, "ticks until all are asked", s.TicksUntilDue(), 2)
+	wantSome(t, s.ticks(2), "->3 Heartbeat")
+	wantSome(t, s.gets(s.pulseOfAll(3)), "read 1 ready")
+	wantNo(t, s.does(&ReadIndex{ID: 2}), "->2")
+}
+
+func TestAPlacedLeaderRejectsABalancingTransfer(t *testing.T) {
+	s := pausedLeader(t)
+	s.does(&TransferLeadership{Target: s.id, Purpose: TransferPlaces})
+	wantNo(t, s.does(&TransferLeadership{Target: 2, Purpose: TransferBalances}), "->2")
+	wantSome(t, s.does(&TransferLeadership{Target: 2, Purpose: TransferYields}), "->2 TimeoutNow")
+}

@@ -53,6 +53,9 @@ func (n *Node) readIndex(id uint64) {
 }
 
 func (n *Node) handleReadIndexRequest(m *ReadIndexRequest) {
+	if n.role == Leader && m.Batch == 0 { // the follower doubts this leader
+		n.endPause()
+	}
 	// The follower repeats a request without a reply.
 	if n.role == Leader && n.reads.queue.count < n.cfg.ReadsMax {
 		n.addRead(read{reply: n.replyTo(m), id: m.Batch})
@@ -73,9 +76,24 @@ func (n *Node) confirmNextReads() {
 	case n.role != Leader:
 		n.requestReads()
 	case n.canServeReads():
-		n.endPause()
-		n.broadcastHeartbeat()
+		n.startRound(n.readPartner())
 	}
+}
+
+// readPartner returns the one peer that confirms the next reads, or nil for all. In a pause, no
+// message is known to be lost, and one of two other voters is enough. If it is late, the heartbeat
+// after a heartbeat interval confirms the reads.
+func (n *Node) readPartner() (partner *progress) {
+	l, voters := n.leaderState, n.members.voters
+	if l.pause == 0 || len(voters) != 3 || !voters.contains(n.id) {
+		return nil
+	}
+	for _, p := range l.peers {
+		if voters.contains(p.id) && !p.isDown && (partner == nil || p.round > partner.round) {
+			partner = p
+		}
+	}
+	return partner
 }
 
 func (n *Node) canServeReads() bool { return n.commit >= n.leaderState.firstIndex }

@@ -149,7 +149,7 @@ func (n *Node) follower(m Message, match, commit Index, round uint64) *progress 
 	if !n.isActive(p) {
 		p.losses = losses{} // the peer was down
 	}
-	p.lastContact, p.recentlyActive, p.isDown = n.clock, true, false
+	p.lastContact, p.awaitedTicks, p.recentlyActive, p.isDown = n.clock, 0, true, false
 	p.commitAcked = max(p.commitAcked, commit)
 	return p
 }

@@ -182,7 +182,7 @@ func (n *Node) unreachable(id ID) {
 	case n.role == Leader:
 		n.endPause()
 	case id == n.leader: // its heartbeats may be lost
-		n.election.elapsed = max(n.election.elapsed, 0)
+		n.doubtLeader(0)
 	}
 	p := n.leaderState.progress(id)
 	if p == nil {

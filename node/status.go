@@ -83,14 +83,10 @@ func (n *Node) Status() Status {
 	s.UncommittedBytes = n.leaderState.proposed.bytes
 	n.peerStatus = n.peerStatus[:0]
 	for _, p := range n.leaderState.peers {
-		pause := uint64(n.leaderState.pause)
-		if p.isDown {
-			pause = 0
-		}
 		n.peerStatus = append(n.peerStatus, PeerStatus{
 			ID: p.id, State: string(p.state), Match: p.match, Next: p.next, Paused: p.paused,
 			InflightMessages: p.inflights.runs.count, InflightBytes: p.inflights.bytes,
-			TicksSinceContact: max(n.clock-p.lastContact, pause) - pause, Removed: p.removedAt != 0,
+			TicksSinceContact: n.silentTicks(p), Removed: p.removedAt != 0,
 		})
 	}
 	s.Peers = n.peerStatus

@@ -9,16 +9,16 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/parallel"
 )
 
 const (
-	// balanceDelay is the least time from a change of leaders to the transfers that it causes. So a
-	// failover is over first, and the changes of many groups cost one comparison.
-	balanceDelay = time.Second
+	// balanceDelay is the time without a change of leaders after which transfers begin. So a start
+	// or a failover is over first, and the changes of many groups cost one comparison.
+	// balanceDelayMax limits the wait for such a time.
+	balanceDelay, balanceDelayMax = time.Second, 30 * time.Second
 	// balancePause is the time between two batches of transfers, in which their news arrives.
 	balancePause = 50 * time.Millisecond
-	// balanceRetryMax limits the pause after batches in which no transfer has succeeded.
-	balanceRetryMax = time.Minute
 	// transfersMax limits the transfers of a process that run at the same time.
 	transfersMax = 32
 )
@@ -34,48 +34,51 @@ type balancer struct {
 
 	// timer starts the next round. It is nil unless a round is due or runs.
 	timer *time.Timer
-	// hasNews: there was a change since the last round began. isRetrying: that round has failed, and
-	// the next one waits for retry.
-	hasNews, isRetrying bool
-	retry               time.Duration
+	// waitingSince is the time of the first change for which the timer waits, or zero.
+	waitingSince time.Time
+	// hasNews: there was a change since the last round began.
+	hasNews bool
+	// retry is the pause after the last round, if a transfer has failed in it.
+	retry time.Duration
 }
 
-// wake has a round run soon.
+// wake has a round run when the leaders have stopped changing.
 func (b *balancer) wake() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	delay := balanceDelay + rand.N(balanceDelay/2)
-	switch b.hasNews = true; {
+	b.hasNews = true
+	isWaiting := !b.waitingSince.IsZero()
+	switch {
 	case b.timer == nil:
-		b.timer = time.AfterFunc(delay, b.run)
-	case b.isRetrying && b.timer.Stop():
-		b.isRetrying = false
-		b.timer.Reset(delay)
+		b.timer, b.waitingSince = time.AfterFunc(calmTime(), b.run), time.Now()
+	case isWaiting && time.Since(b.waitingSince) < balanceDelayMax && b.timer.Stop():
+		b.timer.Reset(calmTime())
 	}
 }
+
+// calmTime differs between the processes, so that one of them begins.
+func calmTime() time.Duration { return balanceDelay + rand.N(balanceDelay/2) }
 
 // run is one round, after which it plans the next.
 func (b *balancer) run() {
 	b.mu.Lock()
-	b.hasNews, b.isRetrying = false, false
+	b.hasNews, b.waitingSince = false, time.Time{}
 	b.mu.Unlock()
-	tried, moved := b.transfer()
+	tried, settled := b.transfer()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	switch {
-	case moved > 0:
-		b.retry = 0
-		b.timer.Reset(balancePause)
-	case tried > 0:
-		b.retry, b.isRetrying = min(max(2*b.retry, balanceDelay), balanceRetryMax), !b.hasNews
-		if b.hasNews {
-			b.retry = balanceDelay
-		}
+	retry := b.retry
+	switch b.retry = 0; {
+	case settled < tried:
+		b.retry, b.waitingSince = min(max(2*retry, calmTime()), balanceDelayMax), time.Now()
 		b.timer.Reset(b.retry)
+	case tried > 0:
+		b.timer.Reset(balancePause)
 	case b.hasNews:
-		b.timer.Reset(balanceDelay)
+		b.waitingSince = time.Now()
+		b.timer.Reset(calmTime())
 	default:
-		b.timer, b.retry = nil, 0
+		b.timer = nil
 	}
 }
 
@@ -88,26 +91,12 @@ func (b *balancer) transfer() (tried, settled int) {
 	}
 	var count atomic.Int64
 	wanted := wantedLeaderships(members)
-	transferEach(wanted, func(m *Member) {
-		if m.askForLeadership() {
+	parallel.Each(len(wanted), transfersMax, func(k int) {
+		if wanted[k].askForLeadership() {
 			count.Add(1)
 		}
 	})
 	return len(wanted), int(count.Load())
-}
-
-// transferEach calls transfer for all members, for some at the same time, and waits for the calls.
-func transferEach(members []*Member, transfer func(*Member)) {
-	var calls sync.WaitGroup
-	slots := make(chan struct{}, transfersMax)
-	for _, m := range members {
-		slots <- struct{}{}
-		calls.Go(func() {
-			transfer(m)
-			<-slots
-		})
-	}
-	calls.Wait()
 }
 
 // A share compares this process with another, in the groups in which both vote.

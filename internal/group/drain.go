@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/parallel"
 )
 
 // Drain hands all leaderships of an actor system to voters in other processes. Until [Resume], the
@@ -58,7 +59,8 @@ func leadersOf(members []*Member) []*Member {
 func handOverAll(ctx context.Context, members []*Member) (failures []error) {
 	var mu sync.Mutex // guards failures
 	var successors successors
-	transferEach(members, func(m *Member) {
+	parallel.Each(len(members), transfersMax, func(k int) {
+		m := members[k]
 		if err := m.handOver(ctx, successors.check); err != nil && m.running.Err() == nil {
 			mu.Lock()
 			defer mu.Unlock()

@@ -24,13 +24,19 @@ const (
 )
 
 // A life takes the steps of a member from its start to its end. It is the parent for raft.Spawn, so
-// the member's events wake it. It does not poll while there is nothing to do.
+// the member's events wake it. It has no goroutine while there is nothing to do.
 type life struct {
 	actor.SpawnerContext
 	member *Member
 	cfg    Config
-	woken  chan struct{}
 	probe  deletionProbe
+	// status is that of [keeper.Started].
+	status atomic.Pointer[func() *raft.Status]
+
+	// woken has a token after an event that no step has seen. isRunning: run has a goroutine, or
+	// may not have one yet.
+	woken     chan struct{}
+	isRunning atomic.Bool
 
 	// uninvited are the founders that the member has yet to add. Owned by run.
 	uninvited []raft.Member
@@ -46,15 +52,19 @@ type life struct {
 var _ keeper.Keeper = (*life)(nil)
 
 func newLife(m *Member, cfg Config) *life {
-	return &life{
+	l := &life{
 		SpawnerContext: m.system.Root, member: m, cfg: cfg,
 		woken: make(chan struct{}, 1), probe: deletionProbe{member: m},
 	}
+	l.isRunning.Store(true) // until start
+	return l
 }
 
 // OnEvent implements [keeper.Keeper].
 func (l *life) OnEvent(event any) {
 	switch e := event.(type) {
+	case keeper.Started:
+		l.status.Store(&e.Status)
 	case *raft.IncarnationRejected:
 		l.onNews(e.Address)
 	case keeper.LeaderFound:
@@ -78,6 +88,9 @@ func (l *life) OnEvent(event any) {
 	select {
 	case l.woken <- struct{}{}:
 	default:
+	}
+	if l.isRunning.CompareAndSwap(false, true) {
+		go l.run(l.member.running)
 	}
 }
 
@@ -143,15 +156,32 @@ func (l *life) observe(own *raft.Status) situation {
 	return s
 }
 
-func (l *life) run(ctx context.Context) {
+// ownStatus returns the member's status, or nil before its start and after its end.
+func (l *life) ownStatus() *raft.Status {
+	if status := l.status.Load(); status != nil {
+		return (*status)()
+	}
+	return nil
+}
+
+// start takes the first steps.
+func (l *life) start(ctx context.Context) {
 	l.probe.start()
-	defer l.probe.stop()
-	own, err := l.member.Status(ctx)
+	context.AfterFunc(ctx, l.probe.stop)
+	own, err := l.member.Status(ctx) // the actor may not have started yet
 	if err == nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
 		l.uninvited = l.cfg.Founders
 	}
+	l.run(ctx)
+}
+
+// run takes steps until the member rests.
+func (l *life) run(ctx context.Context) {
 	for pause := pauseMin; ctx.Err() == nil; pause = min(2*pause, pauseMax) {
-		var again <-chan time.Time
+		select {
+		case <-l.woken:
+		default:
+		}
 		next, err := l.takeStep(ctx)
 		if err != nil {
 			l.failure.Store(new(fmt.Errorf("it could not %s: %w", next, err)))
@@ -159,13 +189,16 @@ func (l *life) run(ctx context.Context) {
 			l.failure.Store(nil)
 		}
 		if next == rest {
+			l.isRunning.Store(false)
+			if len(l.woken) == 0 || !l.isRunning.CompareAndSwap(false, true) {
+				return
+			}
 			pause = pauseMin / 2
-		} else {
-			again = time.After(pause)
+			continue
 		}
 		select {
 		case <-l.woken:
-		case <-again:
+		case <-time.After(pause):
 		case <-ctx.Done():
 		}
 	}
@@ -174,10 +207,11 @@ func (l *life) run(ctx context.Context) {
 // takeStep takes the next step, and returns it.
 func (l *life) takeStep(ctx context.Context) (step, error) {
 	m, hasNews := l.member, l.hasNews.Swap(false)
-	own, err := m.Status(ctx)
-	if err != nil { // the member has ended
+	own := l.ownStatus()
+	if own == nil {
 		return rest, nil
 	}
+	var err error
 	s := l.observe(own)
 	m.place(placementOf(s))
 	s.hasNews, s.mayInvite = hasNews, len(l.uninvited) > 0

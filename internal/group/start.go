@@ -102,6 +102,6 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	}
 	m.shared.add(m)
 	agentOf(m.system).add(m)
-	go life.run(m.running)
+	go life.start(m.running)
 	return nil
 }

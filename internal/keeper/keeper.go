@@ -21,6 +21,10 @@ type Keeper interface {
 	Ignores(*node.Header) bool
 }
 
+// Started is the first event. Status returns the member's status without details, or nil after its
+// end. It is safe for concurrent use, and needs no message.
+type Started struct{ Status func() *raftpb.Status }
+
 // CaughtUp is the end of the problem CATCHING_UP.
 type CaughtUp struct{}
 

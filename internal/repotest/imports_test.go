@@ -32,6 +32,7 @@ var imports = map[string]string{
 	"internal/group":       "actor raftpb persist node internal protoactor protobuf hclog",
 	"internal/host":        "actor persist remote node internal protoactor hclog",
 	"internal/keeper":      "raftpb node protoactor",
+	"internal/lag":         "",
 	"internal/logging":     "internal/async protoactor hclog",
 	"internal/ordered":     "internal/codec btree",
 	"internal/outsidetest": "actor persist remote",
@@ -52,7 +53,7 @@ var imports = map[string]string{
 
 	"actor/machine":          "node",
 	"actor/internal/process": "internal/async protoactor",
-	"actor/internal/ticker":  "timer",
+	"actor/internal/ticker":  "timer internal/lag",
 	"actor/internal/logread": "node protoactor",
 	"actor/internal/reject":  "raftpb protoactor protobuf",
 	"actor/internal/stats":   "raftpb node internal/async protoactor otel",

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/lag"
 	"example.com/raftactor/timer"
 )
 
@@ -25,6 +26,9 @@ type Ticker struct {
 	// alarms counts the open ones. subscription is nil without any.
 	alarms       int
 	subscription *timer.Subscription
+	// gauge is nil if all calls count. withheld are the ticks of those that it has skipped.
+	gauge    *lag.Gauge
+	withheld int64
 }
 
 // An Alarm calls a function when a tick is reached.
@@ -42,6 +46,12 @@ type Alarm struct {
 // New returns a ticker.
 func New(source timer.Source, interval time.Duration) *Ticker {
 	return &Ticker{source: source, interval: interval}
+}
+
+// NewLagging returns a ticker that slows down while the process is short of CPU. It reports the
+// ticks of that time as those of a suspension.
+func NewLagging(source timer.Source, interval time.Duration) *Ticker {
+	return &Ticker{source: source, interval: interval, gauge: new(lag.Gauge)}
 }
 
 // Ticks returns the number of ticks so far.
@@ -64,8 +74,12 @@ func (t *Ticker) NewAlarm(wake func()) *Alarm {
 func (t *Ticker) tick(elapsed int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.withheld += int64(elapsed); t.gauge != nil && !t.gauge.Counts() {
+		return
+	}
 	t.calls.Add(1)
-	now := t.ticks.Add(int64(elapsed))
+	now := t.ticks.Add(t.withheld)
+	t.withheld = 0
 	for len(t.pending) > 0 && t.pending[0].at <= now {
 		heap.Pop(&t.pending).(*Alarm).wake()
 	}

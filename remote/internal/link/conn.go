@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -162,6 +163,7 @@ const (
 func (c *conn) write() error {
 	var items []item
 	var buffer []byte
+	var lastSender *member
 	keepalives := c.extraKeepalives()
 	for {
 		items = c.queue.take(items, frameBytes)
@@ -187,6 +189,10 @@ func (c *conn) write() error {
 			return err
 		}
 		c.t.metrics.sent.Add(int64(len(f.data)))
+		if len(items) > 0 && items[0].sender != lastSender {
+			lastSender = items[0].sender
+			runtime.Gosched() // other groups have their turns, and fill the next frame
+		}
 		if buffer = f.data; cap(buffer) > keptBytesMax {
 			buffer = nil
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/internal/lag"
 )
 
 // ticksPerTimeout is the number of ticks in PeerTimeout.
@@ -28,10 +30,11 @@ func (c *conn) extraKeepalives() <-chan time.Time {
 }
 
 // tick checks all connections at regular intervals. It counts ticks and not time: after this
-// process was suspended, the others have time to send something.
+// process was suspended, or while it is short of CPU, the others have time to send something.
 func (t *Transport) tick() {
 	ticker := time.NewTicker(t.cfg.PeerTimeout / ticksPerTimeout)
 	defer ticker.Stop()
+	var gauge lag.Gauge
 	for {
 		select {
 		case <-ticker.C:
@@ -45,8 +48,12 @@ func (t *Transport) tick() {
 		}
 		peers := slices.Collect(maps.Values(t.peers))
 		t.mu.RUnlock()
+		counts := gauge.Counts()
 		for _, c := range conns {
-			c.tick()
+			if counts {
+				c.checkSilence()
+			}
+			c.keepAlive()
 		}
 		t.limitReplies(conns)
 		for _, p := range peers {
@@ -55,8 +62,8 @@ func (t *Transport) tick() {
 	}
 }
 
-// tick closes a silent connection, and sends a frame if this side has sent nothing.
-func (c *conn) tick() {
+// checkSilence closes a silent connection.
+func (c *conn) checkSilence() {
 	if c.silentTicks++; c.activity.received.Swap(false) || c.isPaused.Load() {
 		c.silentTicks = 0
 	}
@@ -64,6 +71,10 @@ func (c *conn) tick() {
 		c.close(errTimeout)
 	}
 	c.reportSilence()
+}
+
+// keepAlive sends a frame if this side has sent nothing.
+func (c *conn) keepAlive() {
 	if !c.activity.sent.Swap(false) || c.sendsHeartbeats() {
 		c.keepalive.Store(true)
 		c.queue.notify()

@@ -2,7 +2,7 @@ package link
 
 import "example.com/raftactor/node"
 
-// An idle leader sends few heartbeats. The keepalives of its system's control connection take their
+// A leader sends few heartbeats. The keepalives of its system's control connection take their
 // place, once for all groups.
 
 // silenceTicks is the number of ticks without a keepalive after which members learn of the silence.

@@ -146,7 +146,7 @@ func TestASilentConnectionLosesItsQueue(t *testing.T) {
 	_, _ = far.Read(make([]byte, 1))
 	queued := put()
 	for range ticksPerTimeout + 1 {
-		c.tick()
+		c.checkSilence()
 	}
 	o.lose(receive(t, "the timeout", ended), false)
 	if len(sent.answers) != 0 || len(queued.answers) != 1 || o.queue.size() != 0 {
