@@ -26,6 +26,9 @@ import (
 // pageAddress is the variable with the address of the page. With it, this program is a member.
 const pageAddress = "BROWSERTEST_PAGE"
 
+// patience limits each step. On a busy machine, 1,000 groups start slowly.
+const patience = 3 * time.Minute
+
 var screenshots = flag.String("screenshots", "", "a directory for pictures of the pages")
 
 func TestMain(m *testing.M) {
@@ -115,18 +118,18 @@ type browser struct {
 // do runs JavaScript until it returns true.
 func (b browser) do(what, script string) {
 	b.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, 3*time.Minute)
+	ctx, cancel := context.WithTimeout(b.ctx, patience)
 	defer cancel()
-	poll := chromedp.Poll[bool](script, chromedp.WithPollingInterval(50*time.Millisecond),
-		chromedp.WithPollingTimeout(0))
-	_, err := chromedp.Run(ctx, poll)
-	for err != nil && ctx.Err() == nil { // the way to another page ends the script
-		time.Sleep(50 * time.Millisecond)
-		_, err = chromedp.Run(ctx, poll)
-	}
-	if err != nil {
-		text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body.innerText"))
-		b.Fatalf("%s: %v; the page shows\n%s", what, err, text)
+	// The way to another page causes errors. chromedp.Poll does not follow the way back.
+	for ; ; time.Sleep(50 * time.Millisecond) {
+		isTrue, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("Boolean("+script+")"))
+		if isTrue {
+			return
+		}
+		if ctx.Err() != nil {
+			text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body.innerText"))
+			b.Fatalf("%s: %v; the page shows\n%s", what, err, text)
+		}
 	}
 }
 
@@ -138,7 +141,9 @@ func (b browser) expect(selector, text string) {
 
 func (b browser) click(selector string) {
 	b.Helper()
-	if err := chromedp.Do(b.ctx, chromedp.Click(chromedp.CSS(selector))); err != nil {
+	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	defer cancel()
+	if err := chromedp.Do(ctx, chromedp.Click(chromedp.CSS(selector))); err != nil {
 		b.Fatal(err)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/chromedp/chromedp"
 
 	"example.com/raftactor"
 	"example.com/raftactor/admin"
@@ -136,9 +135,7 @@ func TestOverviewOfAThousandGroups(t *testing.T) {
 	b.checkLayout("group")
 	processes[0].toggle(t, "shard-42")
 	b.expect("#verdict", "This process does not have the group.")
-	if err := chromedp.Do(b.ctx, chromedp.NavigateBack()); err != nil {
-		t.Fatal(err)
-	}
+	b.do("back", "!location.search || setTimeout(() => history.back())")
 	b.expectRows(10)
 
 	// Groups appear as they open.

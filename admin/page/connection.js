@@ -33,13 +33,19 @@ export function connect(page) {
 		clearTimeout(timer);
 		if (page.onMissing && await isMissing(page.url())) page.onMissing();
 		else showLoss(page.last());
-		setTimeout(() => connect(page), 1000);
+		timer = setTimeout(() => connect(page), 1000);
 	};
 	const expect = () => {
 		clearTimeout(timer);
 		timer = setTimeout(lose, silenceMax);
 	};
 	expect();
+	// A page in the browser's history would keep one of its few connections to the process.
+	onpagehide = () => {
+		source.close();
+		clearTimeout(timer);
+	};
+	onpageshow = ({ persisted }) => persisted && connect(page);
 	source.onerror = lose;
 	source.onopen = page.onOpen;
 	for (const [name, onEvent] of Object.entries(page.events)) {
