@@ -16,6 +16,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/proxytest"
 )
@@ -298,4 +299,26 @@ func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
+}
+
+// A process of 22dacac has no agent either.
+func TestAProcessWithoutAnAgentIsNamedAsSuch(t *testing.T) {
+	s := newSites(t, 1, "a")[0]
+	s.system.ProcessRegistry.Remove(&actor.PID{Id: keeper.AgentName})
+	_, err := raftactor.GroupsAt(patient(t), newSystem(), s.options.Address, raftactor.Options{Insecure: true})
+	if !strings.Contains(fmt.Sprint(err), "too old for this request") {
+		t.Errorf("got %v, want that the process is too old", err)
+	}
+}
+
+func TestALeaderWithoutAnAgentLeavesTheDeletionToAnotherVoter(t *testing.T) {
+	sites := newSites(t, 3, "a")
+	for _, s := range sites[:2] {
+		s.system.ProcessRegistry.Remove(&actor.PID{Id: keeper.AgentName})
+	}
+	eventually(t, "member 1 leads", func() bool {
+		return sites[0].values["a"].TransferLeadership(patient(t), 1) == nil
+	})
+	must(t, sites[2].values["a"].Delete(patient(t)))
+	sites[2].awaitDeleted("a")
 }

@@ -101,7 +101,7 @@ func (c connection) connect(do func(*processes) error) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
 	defer cancel()
 	defer func() { _ = remote.Stop(ctx) }() // a long backup succeeds, although ctx has ended
-	return do(&processes{connection: c, system: system})
+	return do(newProcesses(c, system))
 }
 
 // member returns the raft actor of a member. The id 0 is any member at the address.

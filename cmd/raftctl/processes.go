@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -19,18 +20,33 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// groupsAtOnce limits the groups with requests in flight.
-const groupsAtOnce = 32
+const (
+	// groupsAtOnce limits the groups that are changed or copied at a time.
+	groupsAtOnce = 32
+	// statusesAtOnce is higher, because a status is cheap, and a busy process is slow to reply.
+	statusesAtOnce = 256
+)
 
 // processes is the way to the running processes. It is safe for concurrent use.
 type processes struct {
 	connection
 	system *actor.ActorSystem
+	// answered is done when the first process has listed its groups.
+	answered    context.Context
+	setAnswered context.CancelFunc
 
 	mu sync.Mutex
 	// listings has a function for each process that was asked for its groups, which waits for the
 	// reply. Guarded by mu.
 	listings map[string]func() (*raftpb.GroupList, error)
+}
+
+func newProcesses(c connection, system *actor.ActorSystem) *processes {
+	p := &processes{
+		connection: c, system: system, listings: map[string]func() (*raftpb.GroupList, error){},
+	}
+	p.answered, p.setAnswered = context.WithCancel(context.Background())
+	return p
 }
 
 // client returns a client of a group at some addresses.
@@ -58,20 +74,31 @@ func (p *processes) member(name string, at []string) *group.Member {
 // list returns the groups of a process. It asks each process once.
 func (p *processes) list(address string) (*raftpb.GroupList, error) {
 	p.mu.Lock()
-	if p.listings == nil {
-		p.listings = map[string]func() (*raftpb.GroupList, error){}
-	}
 	if p.listings[address] == nil {
 		p.listings[address] = sync.OnceValues(func() (*raftpb.GroupList, error) {
-			ctx, cancel := context.WithTimeout(context.Background(), p.patience())
-			defer cancel()
-			return group.ListAt(ctx, p.system, address)
+			return p.requestList(address)
 		})
 	}
 	listing := p.listings[address]
 	p.mu.Unlock()
 	return listing()
 }
+
+// requestList waits for the timeout, but only with patience once another process has answered.
+func (p *processes) requestList(address string) (*raftpb.GroupList, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
+	defer cancel()
+	defer context.AfterFunc(p.answered, func() { time.AfterFunc(p.patience(), cancel) })()
+	list, err := group.ListAt(ctx, p.system, address)
+	if err == nil {
+		p.setAnswered()
+	} else if ctx.Err() != nil {
+		err = fmt.Errorf("listing the groups at %s: %w", address, errSilent)
+	}
+	return list, err
+}
+
+var errSilent = errors.New("no reply in time")
 
 // asked returns the addresses that list has been called with, in order.
 func (p *processes) asked() []string {
@@ -105,7 +132,7 @@ func (p *processes) groupsAt(addresses []string) (map[string][]string, error) {
 func (p *processes) warnOfUnlisted(out *printer) {
 	for _, address := range p.asked() {
 		if _, err := p.list(address); err != nil {
-			out.note("groups that run only at %s are missing: %v", address, err)
+			out.note("%v; groups that run only there are missing", err)
 		}
 	}
 }
@@ -142,7 +169,7 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 			return all, nil
 		}
 		step := out.progress("asking", len(next))
-		parallel.Each(len(next), groupsAtOnce, func(k int) {
+		parallel.Each(len(next), statusesAtOnce, func(k int) {
 			defer step()
 			next[k].Group, next[k].err = p.statuses(next[k].name, next[k].at)
 		})
@@ -156,7 +183,7 @@ func (p *processes) statuses(name string, at []string) (*verdict.Group, error) {
 	defer release()
 	c.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		_, err := p.list(member.Address)
-		if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, raft.ErrUnreachable) {
+		if errors.Is(err, errSilent) || errors.Is(err, raft.ErrUnreachable) {
 			return nil, err
 		}
 		return c.Status(ctx, member)

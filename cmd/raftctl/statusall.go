@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,7 +23,7 @@ type judged struct {
 // printAll returns an error unless all groups work and, with --wait, all members are ready.
 func (c *statusCommand) printAll(out *printer, p *processes) error {
 	for deadline := time.Now().Add(p.Timeout); ; time.Sleep(waitPause) {
-		p = &processes{connection: p.connection, system: p.system} // asks all processes again
+		p = newProcesses(p.connection, p.system) // asks all processes again
 		groups, err := p.survey(out)
 		unready := err
 		for k := 0; c.Wait && unready == nil && k < len(groups); k++ {
@@ -110,7 +111,7 @@ func processTable(p *processes, groups []surveyed) [][]string {
 		line := []string{address, fmt.Sprint(len(list.GetNames())), fmt.Sprint(leads[address]), "up"}
 		switch {
 		case err != nil:
-			line[1], line[3] = "-", err.Error()
+			line[1], line[3] = "-", errors.Unwrap(err).Error() // without the address
 		case list.Draining:
 			line[3] = "drained"
 		}

@@ -129,7 +129,7 @@ func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
 func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 	m := a.find(r.Group, r.Incarnation)
 	if m == nil {
-		reply(rejected(raftpb.Code_STOPPED, "no such member of group %q is running", r.Group))
+		reply(rejected(raftpb.Code_NOT_LEADER, "no such member of group %q is running", r.Group))
 		return
 	}
 	if err := m.host.CheckErase(); err != nil {

@@ -3,6 +3,7 @@ package group
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -54,8 +55,8 @@ func ResumeAt(ctx context.Context, system *actor.ActorSystem, address string) er
 }
 
 // errNoAgent is the error of a system that runs, and has no agent.
-var errNoAgent = fmt.Errorf("the process has opened no group, or its release of raftactor is too "+
-	"old for this request (%w)", raft.ErrNotApplied)
+var errNoAgent = errors.New("the process has opened no group, or its release of raftactor is " +
+	"too old for this request")
 
 // ask sends one request to the agent at an address, or with an empty one to that of this system.
 func ask[Reply proto.Message](
@@ -81,6 +82,9 @@ func ask[Reply proto.Message](
 		case Reply:
 			return reply, nil
 		case *raftpb.Rejected:
+			if reply.Code == raftpb.Code_STOPPED { // from the transport: an agent never stops
+				return none, errNoAgent
+			}
 			return none, reply.Err()
 		case *actor.DeadLetterResponse:
 			return none, errNoAgent
