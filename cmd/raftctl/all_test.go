@@ -172,7 +172,9 @@ func TestAProcessIsDrainedAndRemovedWithAMembersCertificateOnly(t *testing.T) {
 	}
 	timed(t, exitOK, "g0000\ng0001\n", as("client", "groups", "list")...)
 	for _, command := range [][]string{
-		{"process", "drain"}, {"process", "resume"}, {"process", "remove", last},
+		{"process", "drain"},
+		{"process", "resume"},
+		{"process", "remove", last},
 		{"groups", "delete", "--group", "g0000", "--yes"},
 		{"groups", "delete", "--group", "g0000", "--yes", "--force"},
 		{"backup", "--all", filepath.Join(t.TempDir(), "backups")},

@@ -22,7 +22,7 @@ import (
 type backupCommand struct {
 	connection `embed:""`
 	selection  `embed:""`
-	File       string `arg:"" help:"New file, or - for the standard output. With --all, a directory."`
+	File       string `arg:"" help:"New file, - for the standard output, or --all's directory."`
 	JSON       bool   `help:"Print the member and the index as JSON, unless the file is -."`
 }
 

@@ -81,7 +81,8 @@ func (c *recoverCommand) plan(plan *recoveryPlan, all []rescue.Survivor) {
 	case surviving > voters/2 && !c.Force:
 		action = "skipped: a majority survived"
 	default:
-		plan.newest, plan.others = append(plan.newest, newest), append(plan.others, survivors[1:]...)
+		plan.newest = append(plan.newest, newest)
+		plan.others = append(plan.others, survivors[1:]...)
 	}
 	plan.table = append(plan.table, []string{
 		newest.Group, fmt.Sprintf("%d of %d", surviving, voters), fmt.Sprint(newest.Last),

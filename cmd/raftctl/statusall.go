@@ -64,7 +64,9 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 		}
 		all[k] = judged{g, verdicts[k]}
 	}
-	slices.SortStableFunc(all, func(a, b judged) int { return verdict.Compare(a.verdict, b.verdict) })
+	slices.SortStableFunc(all, func(a, b judged) int {
+		return verdict.Compare(a.verdict, b.verdict)
+	})
 	overall := verdict.OfAll(verdicts)
 	if c.JSON {
 		p.warnOfUnlisted(out)
@@ -108,7 +110,8 @@ func processTable(p *processes, groups []surveyed) [][]string {
 	table := [][]string{{"PROCESS", "GROUPS", "LEADS", "STATE"}}
 	for _, address := range p.asked() {
 		list, err := p.list(address)
-		line := []string{address, fmt.Sprint(len(list.GetNames())), fmt.Sprint(leads[address]), "up"}
+		running := len(list.GetNames())
+		line := []string{address, fmt.Sprint(running), fmt.Sprint(leads[address]), "up"}
 		switch {
 		case err != nil:
 			line[1], line[3] = "-", errors.Unwrap(err).Error() // without the address

@@ -7,7 +7,7 @@ import (
 )
 
 type verifyBackupCommand struct {
-	File string `arg:"" help:"Backup, also in gzip, a directory of them, or - for the standard input."`
+	File string `arg:"" help:"Backup, also in gzip, a directory of them, or - for standard input."`
 }
 
 func (c *verifyBackupCommand) Run(out *printer) error {

@@ -64,7 +64,7 @@ func (a *agent) add(m *Member) {
 	context.AfterFunc(m.running, func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		others := slices.DeleteFunc(a.members[m.name], func(other *Member) bool { return other == m })
+		others := slices.DeleteFunc(a.members[m.name], func(o *Member) bool { return o == m })
 		if a.members[m.name] = others; len(others) == 0 {
 			delete(a.members, m.name)
 		}

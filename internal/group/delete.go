@@ -33,11 +33,16 @@ type deletion struct {
 // data. With force, it needs no leader, and deletes only the members that reply.
 func (m *Member) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
 	release, ok := m.host.Hold() // the connections outlive the member
-	if err = raft.ErrClosed; ok {
+	if err = cmp.Or(m.Err(), raft.ErrClosed); ok {
 		missed, err = m.deleteGroup(ctx, force)
 		release()
 	}
-	if err != nil && !m.hasEndedAsDeleted() { // by another process, at the same time
+	if m.hasEndedAsDeleted() { // maybe by another process, at the same time
+		err = nil
+	} else if err == nil {
+		err = m.Err() // this member could not delete its data
+	}
+	if err != nil {
 		return nil, fmt.Errorf("raftactor: deleting the group %q: %w", m.name, err)
 	}
 	return missed, m.Close(ctx)

@@ -110,7 +110,8 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		problems = append(problems, &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: detail})
 	}
 	if l.staysOutside() && own.LastIndex == 0 {
-		problems = append(problems, &raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
+		problems = append(problems,
+			&raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
 	}
 	if s.isFollowing() && l.cfg.hidesGroup(own) {
 		problems = append(problems, &raft.Problem{

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -47,19 +46,16 @@ func (h *Host) CheckErase() error {
 // Erase deletes the data of a stopped member, which has left its group, or whose group is deleted.
 // The tombstone is durable first, so that [Host.FinishErasing] can continue after a crash.
 func (h *Host) Erase(group string, id node.ID, hasLeft bool) error {
-	list, err := h.Tombstones(group)
-	if err = cmp.Or(err, h.CheckErase()); err != nil {
+	if err := h.CheckErase(); err != nil {
 		return err
 	}
 	stored, err := h.read(group, id, lastWritesTimeout)
 	if err != nil {
 		return err
 	}
-	former, _ := list.Left()
-	err = h.setTombstones(group, list.With(tombstone.Tombstone{
-		Group: cmp.Or(stored.group(), former.Group), Incarnation: stored.Incarnation,
-		HasLeft: hasLeft,
-	}))
+	err = h.addTombstone(group, tombstone.Tombstone{
+		Group: stored.group(), Incarnation: stored.Incarnation, HasLeft: hasLeft,
+	})
 	if err != nil {
 		return fmt.Errorf("recording the deletion: %w", err)
 	}
@@ -89,7 +85,8 @@ func (h *Host) delete(group string, id node.ID) error {
 			return err
 		}
 	}
-	return whileInUse(lastWritesTimeout, func() error { return h.Store.(deleter).Delete(group, id) })
+	store := h.Store.(deleter)
+	return whileInUse(lastWritesTimeout, func() error { return store.Delete(group, id) })
 }
 
 // Groups returns the names of the groups in a durable store, in order.

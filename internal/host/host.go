@@ -53,7 +53,8 @@ type sharer interface {
 
 // Open opens the connections and the store. After an error, nothing is left open.
 func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
-	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport(), tombstones: tombstonesOf(system)}
+	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport()}
+	h.tombstones = tombstonesOf(system)
 	if cfg.Remote != nil || cfg.Address != "" || cfg.IsClient {
 		if err := h.connect(system, cfg); err != nil {
 			return nil, err

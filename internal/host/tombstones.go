@@ -1,6 +1,8 @@
 package host
 
 import (
+	"cmp"
+	"hash/crc32"
 	"maps"
 	"os"
 	"path/filepath"
@@ -78,8 +80,22 @@ func (h *Host) Tombstones(name string) (tombstone.List, error) {
 	return h.tombstones.inMemory[name], nil
 }
 
-func (h *Host) setTombstones(name string, list tombstone.List) error {
-	all := h.tombstones
+// adding has the locks for changes of tombstones, by a hash of the name. One store may have
+// several members of a group, also of several actor systems.
+var adding [64]sync.Mutex
+
+// addTombstone adds a tombstone. An empty member that had left before still stands for that group.
+func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
+	mu := &adding[crc32.ChecksumIEEE([]byte(name))%uint32(len(adding))]
+	mu.Lock()
+	defer mu.Unlock()
+	list, err := h.Tombstones(name)
+	if err != nil {
+		return err
+	}
+	former, _ := list.Left()
+	t.Group = cmp.Or(t.Group, former.Group)
+	all, list := h.tombstones, list.With(t)
 	if dir := h.dir(); dir != "" {
 		defer all.addDir(dir)
 		return tombstone.Write(dir, name, list)

@@ -71,7 +71,8 @@ func Read(dir, name string) (List, error) {
 	var list List
 	for line := range strings.Lines(string(text)) {
 		var t Tombstone
-		if _, err := fmt.Sscanf(line, lineFormat, &t.Group, &t.Incarnation, &t.HasLeft); err != nil {
+		_, err := fmt.Sscanf(line, lineFormat, &t.Group, &t.Incarnation, &t.HasLeft)
+		if err != nil {
 			return nil, fmt.Errorf("%s is damaged (%w): remove it, when no member of a deleted "+
 				"group %q is left", file, err, name)
 		}
