@@ -40,6 +40,7 @@ func OfAll(groups []Verdict) Verdict {
 	}
 	part := fmt.Sprintf("%s of %s groups", number(len(peers)), number(len(groups)))
 	all := fmt.Sprintf("All %s groups work", number(len(groups)))
+	atRisk := number(withoutSpare(peers))
 	switch {
 	case len(groups) == 1:
 		v.Title, v.Reason = worst.Title, worst.Reason
@@ -49,12 +50,14 @@ func OfAll(groups []Verdict) Verdict {
 		v.Title = part + " do not work."
 	case !worst.Works:
 		v.Title = part + " may not work."
+	case withoutSpare(peers) == len(groups):
+		v.Title = fmt.Sprintf("%s, %s", all, tolerance(0, worst.Level == warning))
 	case worst.spare == 0 && worst.Level == warning:
-		v.Title = fmt.Sprintf("%s, but %s may lose no more members.", all, withoutSpare(peers))
+		v.Title = fmt.Sprintf("%s, but %s may lose no more members.", all, atRisk)
 	case worst.Level == warning:
 		v.Title = fmt.Sprintf("%s, %s of them with a warning.", all, number(len(peers)))
 	case worst.spare == 0:
-		v.Title = fmt.Sprintf("%s, but %s may lose no members.", all, withoutSpare(peers))
+		v.Title = fmt.Sprintf("%s, but %s may lose no members.", all, atRisk)
 	default:
 		v.Title = fmt.Sprintf("%s, %s", all, tolerance(worst.spare, false))
 	}
@@ -65,14 +68,13 @@ func OfAll(groups []Verdict) Verdict {
 }
 
 // withoutSpare returns the number of groups that may lose no member.
-func withoutSpare(groups []Verdict) string {
-	count := 0
+func withoutSpare(groups []Verdict) (count int) {
 	for _, v := range groups {
 		if v.spare == 0 {
 			count++
 		}
 	}
-	return number(count)
+	return count
 }
 
 // commonReason returns the most common reason, with the number of its groups.

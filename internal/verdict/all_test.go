@@ -29,6 +29,9 @@ func TestOneVerdictForAllGroups(t *testing.T) {
 		"warning: All 3 groups work, but 2 may lose no more members. In 2 of them: 3 is " +
 			"silent.": {warned, atRisk, atRisk},
 
+		"warning: All 2 groups work, but may lose no more members. In each of them: 3 is " +
+			"silent.": {atRisk, atRisk},
+
 		"warning: 1 of 2 groups may not work. No answer. 2 leads.": {atRisk, unclear},
 
 		"bad: 1 of 2 groups does not work. No leader.": {unclear, down},
