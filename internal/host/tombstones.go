@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"hash/crc32"
 	"maps"
 	"os"
@@ -84,7 +83,6 @@ func (h *Host) Tombstones(name string) (tombstone.List, error) {
 // several members of a group, also of several actor systems.
 var adding [64]sync.Mutex
 
-// addTombstone adds a tombstone. An empty member that had left before still stands for that group.
 func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
 	mu := &adding[crc32.ChecksumIEEE([]byte(name))%uint32(len(adding))]
 	mu.Lock()
@@ -93,8 +91,6 @@ func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
 	if err != nil {
 		return err
 	}
-	former, _ := list.Left()
-	t.Group = cmp.Or(t.Group, former.Group)
 	all, list := h.tombstones, list.With(t)
 	if dir := h.dir(); dir != "" {
 		defer all.addDir(dir)
