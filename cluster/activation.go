@@ -49,7 +49,7 @@ func newActivation(
 // start spawns the grain, and delivers the early messages.
 func (a *activation) start() {
 	if err := a.spawn(); err != nil {
-		a.cluster.Logger().Error("activating a grain failed", "grain", a.grain.AsKey(), "error", err)
+		a.cluster.Logger().Error("activation failed", "grain", a.grain.AsKey(), "error", err)
 		a.onStopped()
 	}
 	close(a.spawned)
@@ -95,7 +95,8 @@ func (a *activation) spawn() (err error) {
 // newMailbox returns the mailbox that props ask for. Props have no method for it.
 func newMailbox(props *actor.Props) actor.Mailbox {
 	field := reflect.ValueOf(props).Elem().FieldByName("mailboxProducer")
-	if field.IsValid() && field.Type() == reflect.TypeFor[actor.MailboxProducer]() && !field.IsNil() {
+	isKnown := field.IsValid() && field.Type() == reflect.TypeFor[actor.MailboxProducer]()
+	if isKnown && !field.IsNil() {
 		return (*(*actor.MailboxProducer)(field.Addr().UnsafePointer()))()
 	}
 	return actor.Unbounded()()

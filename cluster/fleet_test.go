@@ -118,8 +118,10 @@ func settle(t *testing.T, nodes ...*node) {
 			holders := slices.DeleteFunc(slices.Clone(s.Processes), func(p ProcessStatus) bool {
 				return p.Shards == 0
 			})
-			if !n.provider.isReady() || len(holders) != len(nodes) ||
-				slices.ContainsFunc(s.Kinds, func(k KindStatus) bool { return k.Moving+k.Unowned > 0 }) {
+			isMoving := slices.ContainsFunc(s.Kinds, func(k KindStatus) bool {
+				return k.Moving+k.Unowned > 0
+			})
+			if !n.provider.isReady() || len(holders) != len(nodes) || isMoving {
 				return fmt.Errorf("not settled: %+v", s)
 			}
 			return nil
@@ -173,7 +175,8 @@ func (n *node) awaitMembers(t *testing.T, want int) {
 // handle is nil or returns true.
 func newKind(handle func(actor.Context, string) bool, options ...actor.PropsOption) *cluster.Kind {
 	return cluster.NewKind("k", actor.PropsFromFunc(func(ctx actor.Context) {
-		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok && (handle == nil || handle(ctx, m.Value)) {
+		m, ok := ctx.Message().(*wrapperspb.StringValue)
+		if ok && (handle == nil || handle(ctx, m.Value)) {
 			ctx.Respond(wrapperspb.UInt64(uint64(TokenOf(ctx))))
 		}
 	}, options...))

@@ -48,7 +48,7 @@ func TestNoMessageStartsInACopyWhoseLeaseHasEnded(t *testing.T) {
 	held.end()
 	close(proceed)
 	<-stopped
-	_, _ = queued.Result() // repeated, unless the new lease comes first
+	_ = queued.Wait() // it is repeated, unless the caller sees the new lease before the rejection
 	if got := n.token(t, "g"); uint64(got) <= stale.Load() {
 		t.Errorf("got the token %d after %d", got, stale.Load())
 	}
@@ -132,7 +132,8 @@ func TestAMovingShardServesAGrainThatWaitsForItsNeighbour(t *testing.T) {
 	n = startAll(t, founders(t, 1, patience), newKind(func(_ actor.Context, text string) bool {
 		if text == "call" {
 			n.drainShardOf("g")
-			if _, err := n.ask(neighbour, "", cluster.WithTimeout(defaultDrainTimeout/2)); err != nil {
+			_, err := n.ask(neighbour, "", cluster.WithTimeout(defaultDrainTimeout/2))
+			if err != nil {
 				t.Error(err)
 			}
 		}
@@ -180,5 +181,7 @@ func (n *node) drainShardOf(identity string) {
 	h := n.provider.host
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.drain(h.shards[shardID{"k", shardOf(identity)}])
+	if s := h.shards[shardID{"k", shardOf(identity)}]; s != nil { // nil without a lease
+		h.drain(s)
+	}
 }

@@ -21,7 +21,7 @@ type Options struct {
 	Raft raftactor.Options
 	// Lease is the time after which other processes take over the grains of a silent one. Grains
 	// also stop when the group has had no majority for this time. It is at least twice the election
-	// timeout. Default 5 s.
+	// timeout. Default 3 s, so that a request with Proto.Cluster's timeout outlasts a takeover.
 	Lease time.Duration
 	// TakeOverWhenRefused ends the lease of a silent process at once if its port refuses a
 	// connection. Behind a firewall that rejects connections, a grain may then run twice until the
@@ -39,7 +39,7 @@ type Options struct {
 }
 
 const (
-	defaultLease           = 5 * time.Second
+	defaultLease           = 3 * time.Second
 	defaultDrainTimeout    = 10 * time.Second
 	defaultElectionTimeout = 500 * time.Millisecond // of raft.Limits
 	// tick is the pause of the loops that look for work.
@@ -57,10 +57,11 @@ func (o Options) withDefaults() Options {
 func (o Options) validate() error {
 	var faults []error
 	if o.Raft.Founders == "" && o.Raft.Join == "" {
-		faults = append(faults, errors.New("missing Raft.Founders: list the first processes, as in "+
-			`"1=db1:7001,2=db2:7001,3=db3:7001", or set Raft.Join`))
+		faults = append(faults, errors.New("missing Raft.Founders: list the first processes, "+
+			`as in "1=db1:7001,2=db2:7001,3=db3:7001", or set Raft.Join`))
 	}
-	if election := cmp.Or(o.Raft.Limits.ElectionTimeout, defaultElectionTimeout); o.Lease < 2*election {
+	election := cmp.Or(o.Raft.Limits.ElectionTimeout, defaultElectionTimeout)
+	if o.Lease < 2*election {
 		faults = append(faults, fmt.Errorf("the Lease is %v, want at least %v, which is twice the "+
 			"election timeout: otherwise an election stops all grains", o.Lease, 2*election))
 	}
@@ -69,8 +70,8 @@ func (o Options) validate() error {
 			o.DrainTimeout))
 	}
 	if o.MinToken > tokenMax-tokenMax/64 {
-		faults = append(faults, fmt.Errorf("the MinToken %d leaves too few tokens: use the highest "+
-			"one that a grain has had", o.MinToken))
+		faults = append(faults, fmt.Errorf("the MinToken %d leaves too few tokens: use the "+
+			"highest one that a grain has had", o.MinToken))
 	}
 	for i, grain := range o.Singletons {
 		if grain.GetKind() == "" {

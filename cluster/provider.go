@@ -97,6 +97,9 @@ func (p *Provider) start(c *cluster.Cluster, isMember bool) error {
 		return errors.New("raftcluster: pass Provider.Configure after WithClusterContextProducer")
 	}
 	err := p.misuse
+	if p.running.Err() != nil {
+		err = errClosed
+	}
 	if err == nil {
 		failed := make(chan error, 1)
 		p.loops.Go(func() { p.run(isMember, failed) })
@@ -149,7 +152,8 @@ func (p *Provider) open(isMember bool) (err error) {
 		p.group, err = p.connect(p.options.contacts())
 		return err
 	}
-	if p.group, err = raftactor.Open(system, p.cluster.Config.Name, p.options.Raft, apply); err != nil {
+	p.group, err = raftactor.Open(system, p.cluster.Config.Name, p.options.Raft, apply)
+	if err != nil {
 		return err
 	}
 	status, err := p.group.Status(context.Background())

@@ -28,7 +28,9 @@ func (greeter) Init(cluster.GrainContext)           {}
 func (greeter) Terminate(cluster.GrainContext)      {}
 func (greeter) ReceiveDefault(cluster.GrainContext) {}
 
-func (greeter) SayHello(_ *emptypb.Empty, ctx cluster.GrainContext) (*hello.SayHelloResponse, error) {
+func (greeter) SayHello(
+	_ *emptypb.Empty, ctx cluster.GrainContext,
+) (*hello.SayHelloResponse, error) {
 	return &hello.SayHelloResponse{Message: "hello from " + ctx.Identity()}, nil
 }
 
@@ -153,15 +155,46 @@ func TestTheClusterReturnsAfterATimeWithoutAMajority(t *testing.T) {
 	}
 }
 
-func TestARemovedMemberReturnsWithItsData(t *testing.T) {
+func TestARemovedMemberReturns(t *testing.T) {
 	t.Parallel()
-	options, kind := founders(t, 4, 2*time.Second), newKind(nil)
-	nodes := startAll(t, options, kind)
-	nodes[0].stop()
-	nodes[1].awaitMembers(t, 3)
-	nodes[0] = start(t, options[0], kind)
-	nodes[1].awaitMembers(t, 4)
-	settle(t, nodes...)
+	for name, end := range map[string]func(*node, *Options){
+		"after a crash":    func(n *node, _ *Options) { n.stop() },
+		"after a shutdown": func(n *node, _ *Options) { n.Shutdown(true) },
+		"without its data": func(n *node, o *Options) { n.stop(); o.Raft.Dir += "/empty" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			options, kind := founders(t, 4, 2*time.Second), newKind(nil)
+			nodes := startAll(t, options, kind)
+			end(nodes[0], &options[0])
+			nodes[1].awaitMembers(t, 3)
+			nodes[0] = start(t, options[0], kind)
+			nodes[1].awaitMembers(t, 4)
+			settle(t, nodes...)
+		})
+	}
+}
+
+func TestProtoClusterSeesMembersJoinAndLeave(t *testing.T) {
+	t.Parallel()
+	first := founders(t, 1, patience)[0]
+	n, topologies := start(t, first), make(chan *cluster.ClusterTopology, 10)
+	n.ActorSystem.EventStream.Subscribe(func(event any) {
+		if topology, ok := event.(*cluster.ClusterTopology); ok {
+			topologies <- topology
+		}
+	})
+	other := start(t, joiner(t, first))
+	for len((<-topologies).Members) < 2 {
+	}
+	if err := other.provider.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	other.Shutdown(true)
+	if got := (<-topologies).Left; len(got) != 1 || got[0].Id != other.ActorSystem.ID ||
+		got[0].Address() != other.ActorSystem.Address() {
+		t.Errorf("got the leavers %v, want %s", got, other.ActorSystem.ID)
+	}
 }
 
 func TestARequestToADeadProcessEndsWithItsLeaseAndIsNotRepeated(t *testing.T) {
@@ -303,6 +336,14 @@ func TestAKindThatNoMemberHasIsNamed(t *testing.T) {
 		t.Errorf("got %v, want ErrUnknownKind and ErrNotDelivered", err)
 	}
 	n.awaitProblem(t, `no member has the kind "clock"`)
+}
+
+func TestProcessesWithOneAddressAreAProblem(t *testing.T) {
+	held := ProcessStatus{Address: "0.0.0.0:8080", Lease: LeaseHeld}
+	got := Status{Processes: []ProcessStatus{held, held}}.placementProblems(Options{})
+	if len(got) != 1 || !strings.Contains(got[0], held.Address) {
+		t.Errorf("got %q, want one problem with the address", got)
+	}
 }
 
 func TestTwoClustersWithOneNameAreAProblem(t *testing.T) {

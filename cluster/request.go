@@ -102,8 +102,8 @@ func (r *request) send() error {
 func (r *request) await() (any, error) {
 	for {
 		reply, err := r.receive()
-		if _, isDead := reply.(*actor.DeadLetterResponse); isDead { // the grain may have forwarded it
-			err = actor.ErrDeadLetter
+		if _, isDead := reply.(*actor.DeadLetterResponse); isDead {
+			err = actor.ErrDeadLetter // the grain may have forwarded the request
 		}
 		if err != nil {
 			return nil, r.fail(ErrUnknown, err)
@@ -183,5 +183,6 @@ func (r *request) timedOut(cause error) error {
 
 func (r *request) fail(outcome, cause error) error {
 	r.timeout.Stop()
-	return fmt.Errorf("raftcluster: grain %q of kind %q: %w: %w", r.identity, r.kind, outcome, cause)
+	return fmt.Errorf("raftcluster: grain %q of kind %q: %w: %w", r.identity, r.kind, outcome,
+		cause)
 }

@@ -148,4 +148,6 @@ func (p process) isMember(id uint64) bool { return p.Applicant.Member == id }
 
 func (p process) hasKind(kind string) bool { return slices.Contains(p.Applicant.Kinds, kind) }
 
+func (p process) isDraining() bool { return p.IsLeaving && !p.HasEnded }
+
 func (p process) hasLeft() bool { return p.IsLeaving && p.HasEnded }

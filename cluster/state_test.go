@@ -102,6 +102,22 @@ func TestALateApplicationEndsNoNewerLease(t *testing.T) {
 	}
 }
 
+func TestAForgottenProcessReturnsWithANameThatIsNotBlocked(t *testing.T) {
+	s, join := &state{}, joining(1, "k")
+	s.do(join)
+	first := s.members()[0].Id
+	join.Applicant.Attempt, join.Applicant.IsReturning = 2, true
+	lease := s.do(join)
+	if got := s.members()[0].Id; got != first {
+		t.Errorf("got the name %q with a new lease, want %q", got, first)
+	}
+	s.do(command{Op: opExpire, Lease: lease, Suspicion: s.do(command{Op: opSuspect, Lease: lease})})
+	s.do(command{Op: opForget, Lease: lease})
+	if s.do(join); s.members()[0].Id == first {
+		t.Errorf("got the blocked name %q again", first)
+	}
+}
+
 func TestTokensGrowAfterTheGroupHasLostCommands(t *testing.T) {
 	start := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	join := joining(1, "k")
@@ -131,7 +147,8 @@ func TestAShardLeavesALeaseOnlyByItsEndOrARelease(t *testing.T) {
 		if len(s.Processes) > 0 && random.IntN(5) > 0 {
 			p, i := s.Processes[random.IntN(len(s.Processes))], random.IntN(shardCount)
 			c = command{
-				Op: operations[random.IntN(len(operations))], Lease: p.Lease, Suspicion: p.Suspicion,
+				Op: operations[random.IntN(len(operations))], Lease: p.Lease,
+				Suspicion: p.Suspicion,
 				Released: []ownership{{shardID{"a", i}, s.Shards["a"][i].Since}},
 			}
 		}

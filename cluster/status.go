@@ -164,7 +164,13 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 }
 
 func (s Status) placementProblems(o Options) (problems []string) {
+	isTaken := map[string]bool{}
 	for _, p := range s.Processes {
+		if p.Lease == LeaseHeld && isTaken[p.Address] {
+			problems = append(problems, fmt.Sprintf("several processes have the address %s: give "+
+				"remote.Configure the host at which the others reach each", p.Address))
+		}
+		isTaken[p.Address] = isTaken[p.Address] || p.Lease == LeaseHeld
 		if p.Lease == LeaseSuspected {
 			problems = append(problems, fmt.Sprintf("the process at %s is silent: its %d shards "+
 				"move when its lease ends", p.Address, p.Shards))

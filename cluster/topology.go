@@ -19,7 +19,7 @@ func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 		v = r.current()
 		// Gossip blocks a member when it begins to leave. The next update would close the
 		// connection to it, and lose the requests and replies of its last grains.
-		if slices.ContainsFunc(v.Processes, func(p process) bool { return p.IsLeaving && !p.HasEnded }) {
+		if slices.ContainsFunc(v.Processes, process.isDraining) {
 			heldUntil = now() + linger
 		}
 		if v != published && v.Epoch != 0 && (published == nil || now() > heldUntil) {

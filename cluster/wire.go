@@ -53,7 +53,7 @@ func isRouter(pid *actor.PID) bool { return strings.HasPrefix(pid.GetId(), route
 // reject returns a message that no grain has seen to its router, or makes it a dead letter.
 func reject(system *actor.ActorSystem, target *actor.PID, message any) {
 	header, content, sender := actor.UnwrapEnvelope(message)
-	_, isBatch := content.(actor.MessageBatch) // its parts are messages of their own, and may have run
+	_, isBatch := content.(actor.MessageBatch) // its parts may have run
 	if sender != nil && header != nil && header.Get(destinationHeader) != "" && !isBatch {
 		system.Root.Send(sender, rejection)
 	} else {

@@ -115,8 +115,9 @@ func (f *fleet) settle() {
 			return true
 		}
 		s := f.provider.Status(context.Background())
+		isMoving := func(k raftcluster.KindStatus) bool { return k.Moving > 0 }
 		return len(s.Processes) == 1+len(f.others) && len(s.Problems) == 0 &&
-			!slices.ContainsFunc(s.Kinds, func(k raftcluster.KindStatus) bool { return k.Moving > 0 })
+			!slices.ContainsFunc(s.Kinds, isMoving)
 	})
 }
 

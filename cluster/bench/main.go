@@ -1,5 +1,5 @@
 // Bench measures raftcluster beside Proto.Cluster's disthash, each in three processes on loopback.
-// It needs about a minute, and prints a table in Markdown.
+// It needs one or two minutes, and prints a table in Markdown.
 //
 //	go -C cluster run ./bench
 package main
@@ -20,7 +20,7 @@ func main() {
 		serve(s)
 		return
 	}
-	lease := flag.Duration("lease", 5*time.Second, "the duration of leases")
+	lease := flag.Duration("lease", 3*time.Second, "the duration of leases")
 	flag.Parse()
 	dir := must(os.MkdirTemp("", "raftcluster"))
 	defer os.RemoveAll(dir)
@@ -49,7 +49,8 @@ func main() {
 	}
 	row("`kill -9`: all grains answer after", "%.2f s", kills[0].outage.Seconds(),
 		kills[1].outage.Seconds())
-	row("`kill -9`: longest request", "%.2f s", kills[0].longest.Seconds(), kills[1].longest.Seconds())
+	row("`kill -9`: longest request", "%.2f s", kills[0].longest.Seconds(),
+		kills[1].longest.Seconds())
 	row("with `TakeOverWhenRefused`: all grains answer after", "%.2f s", kills[2].outage.Seconds())
 	row("with `TakeOverWhenRefused`: longest request", "%.2f s", kills[2].longest.Seconds())
 }
@@ -105,7 +106,9 @@ func row[T any](name, format string, figures ...T) {
 	fmt.Printf("| %s | %s | %s |\n", name, cells[0], cells[1])
 }
 
-func median[T cmp.Ordered](values []T) T { return slices.Sorted(slices.Values(values))[len(values)/2] }
+func median[T cmp.Ordered](values []T) T {
+	return slices.Sorted(slices.Values(values))[len(values)/2]
+}
 
 func check(err error) {
 	if err != nil {

@@ -77,9 +77,8 @@ func (a *account) deposit(ctx actor.Context, amount int64) error {
 func (a *account) access(ctx actor.Context, save *Row) error {
 	limited, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
-	row, err := a.ledger.Propose(limited, Access{
-		Account: cluster.GetClusterIdentity(ctx).Identity, Token: raftcluster.TokenOf(ctx), Save: save,
-	})
+	name, token := cluster.GetClusterIdentity(ctx).Identity, raftcluster.TokenOf(ctx)
+	row, err := a.ledger.Propose(limited, Access{Account: name, Token: token, Save: save})
 	a.row = &row
 	return err
 }

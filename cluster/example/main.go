@@ -56,7 +56,8 @@ func demonstrate() error {
 	founders := fmt.Sprintf("1=%s,2=%s,3=%s", addresses[0], addresses[1], addresses[2])
 	var members []*child.Process
 	for id := uint64(1); id <= 3; id++ {
-		member, err := child.Start(settings{id, filepath.Join(dir, fmt.Sprint(id)), founders}, os.Stderr)
+		s := settings{id, filepath.Join(dir, fmt.Sprint(id)), founders}
+		member, err := child.Start(s, os.Stderr)
 		if err != nil {
 			return err
 		}
@@ -64,7 +65,8 @@ func demonstrate() error {
 		members = append(members, member)
 	}
 
-	c, provider, err := newCluster(newSystem(), raftactor.Options{Founders: founders, Insecure: true})
+	options := raftactor.Options{Founders: founders, Insecure: true}
+	c, provider, err := newCluster(newSystem(), options)
 	if err != nil {
 		return err
 	}
@@ -98,8 +100,9 @@ func depositAll(ctx context.Context, c *cluster.Cluster, halfWay func()) error {
 	failures := make([]error, accounts)
 	for i := range accounts {
 		callers.Go(func() {
+			name := fmt.Sprint("account", i)
 			for amount := int64(1); amount <= deposits; {
-				reply, err := c.Request(fmt.Sprint("account", i), "account", wrapperspb.Int64(amount))
+				reply, err := c.Request(name, "account", wrapperspb.Int64(amount))
 				if _, isBalance := reply.(*wrapperspb.Int64Value); isBalance {
 					if amount++; done.Add(1) == accounts*deposits/2 {
 						halfWay()

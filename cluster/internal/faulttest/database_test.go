@@ -157,7 +157,9 @@ func (d *Database) check() (violations []string, summary string) {
 		if r.total != r.writes {
 			report("%s has the total %d after %d writes", name, r.total, r.writes)
 		}
-		slices.SortFunc(r.activations, func(a, b Activation) int { return cmp.Compare(a.Born, b.Born) })
+		slices.SortFunc(r.activations, func(a, b Activation) int {
+			return cmp.Compare(a.Born, b.Born)
+		})
 		for i := 1; i < len(r.activations); i++ {
 			former, next := r.activations[i-1], r.activations[i]
 			if succeeded[former] = next.Born; next.Token <= former.Token {

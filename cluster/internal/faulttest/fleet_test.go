@@ -155,8 +155,8 @@ func (f *fleet) settle() {
 					holders++
 				}
 			}
-			if r.Made.Before(since) || holders != count || r.Voters != count || r.Members != count ||
-				len(r.Status.Problems) > 0 {
+			if r.Made.Before(since) || holders != count || r.Voters != count ||
+				r.Members != count || len(r.Status.Problems) > 0 {
 				return fmt.Errorf("%s does not see %d members at work: %+v", m.Address, count, r)
 			}
 		}
