@@ -149,7 +149,7 @@ func TestAShardLeavesALeaseOnlyByItsEndOrARelease(t *testing.T) {
 			c = command{
 				Op: operations[random.IntN(len(operations))], Lease: p.Lease,
 				Suspicion: p.Suspicion,
-				Released: []ownership{{shardID{"a", i}, s.Shards["a"][i].Since}},
+				Released:  []ownership{{shardID{"a", i}, s.Shards["a"][i].Since}},
 			}
 		}
 		before := s.clone()
