@@ -349,9 +349,9 @@ func TestProcessesWithOneAddressAreAProblem(t *testing.T) {
 func TestTwoClustersWithOneNameAreAProblem(t *testing.T) {
 	t.Parallel()
 	options := founders(t, 3, patience)
-	nodes := startAll(t, options)
-	nodes[2].stop()
 	rival := options[2]
 	rival.Raft.Dir, rival.Raft.Founders = t.TempDir(), "3="+rival.Raft.Address
+	startAll(t, []Options{rival})[0].stop() // without data, it would join the other cluster
+	startAll(t, options)[2].stop()
 	start(t, rival).awaitProblem(t, "GROUP_CONFLICT")
 }
