@@ -49,7 +49,12 @@ func (p *Provider) close() (err error) {
 	if !poll(p.options.DrainTimeout, func() bool { return p.grains() == 0 }) {
 		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.grains())
 	}
-	return errors.Join(err, p.group.Close(context.Background()))
+	err = errors.Join(err, p.group.Close(context.Background()))
+	// The end of remoting would lose the requests of callers that have not seen the new state.
+	poll(p.options.Lease, func() bool {
+		return now()-instant(p.host.lastRejection.Load()) > 4*backoffMax
+	})
+	return err
 }
 
 // leave hands over the shards, the lease and the vote. Without a majority, the lease expires.

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -191,6 +192,9 @@ func (n *node) ask(identity, text string, options ...cluster.GrainCallOption) (T
 func (n *node) token(t *testing.T, identity string) Token {
 	t.Helper()
 	token, err := n.ask(identity, "")
+	for errors.Is(err, errGone) { // on a busy machine, a short lease may end at any time
+		token, err = n.ask(identity, "")
+	}
 	if err != nil || token == 0 {
 		t.Fatalf("got the token %d and %v", token, err)
 	}

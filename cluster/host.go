@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -27,6 +28,8 @@ type host struct {
 	logger  *slog.Logger
 	// changed wakes run.
 	changed chan struct{}
+	// lastRejection is the instant at which a caller last had a wrong view, or a probe.
+	lastRejection atomic.Int64
 
 	mu sync.Mutex // guards the fields below, and the shards
 	// lease is the newest one, or nil. state may be older or newer than it.
@@ -66,6 +69,7 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	root := h.cluster.ActorSystem.Root
 	grain, isBrief := h.find(parseDestination(request.GetHeader(destinationHeader)))
 	if grain == nil {
+		h.lastRejection.Store(int64(now()))
 		root.Send(request.Sender, rejection)
 		return
 	}

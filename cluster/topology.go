@@ -14,15 +14,12 @@ import (
 // because the list calls the program's event handlers.
 func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 	var published *view
-	var heldUntil instant
 	for v := r.current(); wait(ctx, tick, v.replaced); {
 		v = r.current()
 		// Gossip blocks a member when it begins to leave. The next update would close the
 		// connection to it, and lose the requests and replies of its last grains.
-		if slices.ContainsFunc(v.Processes, process.isDraining) {
-			heldUntil = now() + linger
-		}
-		if v != published && v.Epoch != 0 && (published == nil || now() > heldUntil) {
+		isCalm := now() > v.lingersUntil && !slices.ContainsFunc(v.Processes, process.isDraining)
+		if v != published && v.Epoch != 0 && (published == nil || isCalm) {
 			c.MemberList.UpdateClusterTopology(v.members())
 			published = v
 		}

@@ -21,6 +21,8 @@ type view struct {
 	peers map[epoch]*peer
 	// suspicions has the time since this process has first seen each, which is after its commit.
 	suspicions stopwatch[epoch]
+	// lingersUntil is the end of the last wait for the replies of a peer that has ended.
+	lingersUntil instant
 	// replaced is closed when there is a newer view.
 	replaced chan struct{}
 }
@@ -37,7 +39,10 @@ type peer struct {
 
 // next returns the view of a newer state, and ends the peers that it lacks.
 func (v *view) next(s *state) *view {
-	next := &view{state: s, peers: map[epoch]*peer{}, replaced: make(chan struct{})}
+	next := &view{
+		state: s, peers: map[epoch]*peer{}, lingersUntil: v.lingersUntil,
+		replaced: make(chan struct{}),
+	}
 	var suspicions []epoch
 	for _, p := range s.Processes {
 		if p.HasEnded {
@@ -55,10 +60,11 @@ func (v *view) next(s *state) *view {
 	for lease, former := range v.peers {
 		switch p := s.process(lease); {
 		case next.peers[lease] != nil:
-		case p != nil && p.hasLeft():
-			time.AfterFunc(linger, func() { close(former.gone) })
-		default:
+		case p != nil && !p.hasLeft(): // the lease has expired
 			close(former.gone)
+		default: // the process has given it up, so it still answers
+			next.lingersUntil = now() + linger
+			time.AfterFunc(linger, func() { close(former.gone) })
 		}
 	}
 	return next
