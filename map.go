@@ -27,36 +27,38 @@ type Map[K cmp.Ordered, V any] struct{ slot[K, V] }
 type slot[K cmp.Ordered, V any] = codec.Slot[ordered.Tree[K, V], *ordered.Tree[K, V]]
 
 // Get returns the value of a key, and reports whether the key exists.
-func (m Map[K, V]) Get(key K) (value V, ok bool) { return m.Tree.Get(key) }
+func (m Map[K, V]) Get(key K) (value V, ok bool) { return m.tree().Get(key) }
 
 // Set sets the value of a key. It panics if the key is NaN.
 func (m *Map[K, V]) Set(key K, value V) {
 	m.allocate()
-	m.Tree.Set(key, value)
+	m.tree().Set(key, value)
 }
 
 func (m *Map[K, V]) allocate() {
-	if m.Tree == nil {
-		m.Tree = new(ordered.Tree[K, V])
+	if m.tree() == nil {
+		*codec.In(&m.slot) = new(ordered.Tree[K, V])
 	}
 }
 
+func (m Map[K, V]) tree() *ordered.Tree[K, V] { return *codec.In(&m.slot) }
+
 // Delete removes a key, if it exists.
-func (m Map[K, V]) Delete(key K) { m.Tree.Delete(key) }
+func (m Map[K, V]) Delete(key K) { m.tree().Delete(key) }
 
 // Len returns the number of keys.
-func (m Map[K, V]) Len() int { return m.Tree.Len() }
+func (m Map[K, V]) Len() int { return m.tree().Len() }
 
 // All yields the entries in the order of their keys. The loop may change the map, and then
 // continues with the next greater key.
 func (m Map[K, V]) All() iter.Seq2[K, V] {
-	return func(yield func(K, V) bool) { m.Tree.Ascend(nil, yield) }
+	return func(yield func(K, V) bool) { m.tree().Ascend(nil, yield) }
 }
 
 // From is like [Map.All], but begins with the first key that is not below first. To list the keys
 // with a prefix, begin at the prefix, and leave the loop at the first key without it.
 func (m Map[K, V]) From(first K) iter.Seq2[K, V] {
-	return func(yield func(K, V) bool) { m.Tree.Ascend(&first, yield) }
+	return func(yield func(K, V) bool) { m.tree().Ascend(&first, yield) }
 }
 
 // String formats the map as package fmt formats a Go map.

@@ -19,11 +19,20 @@ type Collection interface {
 }
 
 // A Slot holds a Collection. The codec treats a struct whose only field is an embedded Slot as that
-// Collection, and ignores its methods. Tree is nil or empty if there are no entries.
+// Collection, and ignores its methods. It has no exported field or method, which that struct would
+// have, too.
 type Slot[T any, P interface {
 	*T
 	Collection
-}] struct{ Tree P }
+}] struct{ held P }
+
+// In returns the place of a Slot's Collection, which is nil or empty if there are no entries.
+func In[T any, P interface {
+	*T
+	Collection
+}](s *Slot[T, P]) *P {
+	return &s.held
+}
 
 // A slot is a pointer to a Slot of any type.
 type slot interface {
@@ -41,24 +50,24 @@ type slot interface {
 func (*Slot[T, P]) types() (key, value reflect.Type) { return P(nil).Types() }
 
 func (s *Slot[T, P]) filled() Collection {
-	if s.Tree == nil || s.Tree.Len() == 0 {
+	if s.held == nil || s.held.Len() == 0 {
 		return nil
 	}
-	return s.Tree
+	return s.held
 }
 
 func (s *Slot[T, P]) created() Collection {
-	if s.Tree == nil {
-		s.Tree = new(T)
+	if s.held == nil {
+		s.held = new(T)
 	}
-	return s.Tree
+	return s.held
 }
 
-func (s *Slot[T, P]) address() uintptr { return reflect.ValueOf(s.Tree).Pointer() }
+func (s *Slot[T, P]) address() uintptr { return reflect.ValueOf(s.held).Pointer() }
 
 func (s *Slot[T, P]) detach() {
-	if s.Tree != nil {
-		s.Tree = s.Tree.Copy().(P)
+	if s.held != nil {
+		s.held = s.held.Copy().(P)
 	}
 }
 

@@ -234,7 +234,7 @@ func TestMessagesSurvive(t *testing.T) {
 	check(*restored(t, new(blanks())).(**structpb.Struct))
 	check(Clone(blanks()))
 	inTable := new(tableOf(map[int]*structpb.Struct{1: blanks()}))
-	check(restored(t, inTable).(*table[int, *structpb.Struct]).Tree.all[0].value)
+	check(restored(t, inTable).(*table[int, *structpb.Struct]).held.all[0].value)
 	restored(t, new(tableOf(map[int]*wrapperspb.Int32Value{1: wrapperspb.Int32(7), 2: {}, 3: nil})))
 
 	var none *structpb.Struct
@@ -302,7 +302,7 @@ func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
 	tables := [2]table[int, queue]{
 		tableOf(map[int]queue{1: queueOf(1), 2: queueOf(2)}), tableOf(map[int]queue{1: queueOf(3)}),
 	}
-	got := restored(t, &tables).(*[2]table[int, queue])[0].Tree.all[1].value
+	got := restored(t, &tables).(*[2]table[int, queue])[0].held.all[1].value
 	var maps [2]map[int]queue
 	must(t, Decode(bytes.NewReader(snapshot(t, &tables)), &maps, false))
 	want := [2]map[int]queue{{1: queueOf(1), 2: queueOf(2)}, {1: queueOf(3)}}
@@ -313,7 +313,7 @@ func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
 
 	var owner table[int, queue]
 	must(t, Decode(bytes.NewReader(snapshot(t, &map[int]queue{1: got, 2: got})), &owner, false))
-	if all := owner.Tree.all; all[0].value.Head == all[1].value.Head {
+	if all := owner.held.all; all[0].value.Head == all[1].value.Head {
 		t.Error("two entries share a pointer")
 	}
 }
@@ -325,7 +325,7 @@ func TestLinkedTablesShareAcrossEntries(t *testing.T) {
 	must(t, err)
 	m.Release()
 	for _, got := range []table[int, *link]{*restored(t, &s).(*table[int, *link]), Clone(s)} {
-		if all := got.Tree.all; all[0].value.Next != all[1].value || all[0].value == list {
+		if all := got.held.all; all[0].value.Next != all[1].value || all[0].value == list {
 			t.Errorf("got %v", all)
 		}
 	}
@@ -459,7 +459,7 @@ func TestTablesStandAnywhere(t *testing.T) {
 		t.Errorf("got %s, want %s", plain, want)
 	}
 	clone := Clone(s)
-	clone.InTable.Tree.all[0].value.set(9, "changed")
+	clone.InTable.held.all[0].value.set(9, "changed")
 	if got, want := Diff(&s, &clone), "codec.state.InTable[0.5][9]"; got != want {
 		t.Errorf("got the difference %q, want %q", got, want)
 	}
@@ -500,8 +500,8 @@ func TestImageKeepsItsMoment(t *testing.T) {
 		t.Error("a failed write is no error")
 	}
 	m.Release()
-	if got, err := sum(); got != wantSum || err != nil || s.Table.Tree.frozen.Load() != 0 {
-		t.Errorf("got %x, %v and %d frozen, want %x", got, err, s.Table.Tree.frozen.Load(), wantSum)
+	if got, err := sum(); got != wantSum || err != nil || s.Table.held.frozen.Load() != 0 {
+		t.Errorf("got %x, %v and %d frozen, want %x", got, err, s.Table.held.frozen.Load(), wantSum)
 	}
 }
 

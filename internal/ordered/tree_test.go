@@ -68,8 +68,10 @@ func TestViewsNeverChange(t *testing.T) {
 				views = append(views, view{frozen, release, maps.Clone(model)})
 			},
 			"clone": func(*rapid.T) {
-				clone := codec.Clone(struct{ intSlot }{intSlot{Tree: tree}})
-				views = append(views, view{clone.Tree, func() {}, maps.Clone(model)})
+				var holder struct{ intSlot }
+				*codec.In(&holder.intSlot) = tree
+				clone := codec.Clone(holder)
+				views = append(views, view{*codec.In(&clone.intSlot), func() {}, maps.Clone(model)})
 			},
 			"release": func(*rapid.T) {
 				if len(views) > 0 {

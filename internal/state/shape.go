@@ -25,12 +25,13 @@ func shapeOf(t reflect.Type) shape {
 
 func (s *shape) add(t reflect.Type, path []int) {
 	switch kind := t.Kind(); {
-	case kind == reflect.Pointer && t.Implements(reflect.TypeFor[ordered.Attacher]()):
+	case isTree(t):
 		s.trees = append(s.trees, slices.Clone(path))
 	case t == reflect.TypeFor[time.Time](), kind == reflect.String, kind <= reflect.Complex128:
 	case kind == reflect.Struct:
 		for i := range t.NumField() {
-			if f := t.Field(i); f.IsExported() || f.Anonymous && f.Type.Kind() == reflect.Struct {
+			f := t.Field(i)
+			if f.IsExported() || f.Anonymous && f.Type.Kind() == reflect.Struct || isTree(f.Type) {
 				s.add(f.Type, append(path, i))
 			} else {
 				s.addUntracked(f.Type)
@@ -43,6 +44,10 @@ func (s *shape) add(t reflect.Type, path []int) {
 	}
 }
 
+func isTree(t reflect.Type) bool {
+	return t.Kind() == reflect.Pointer && t.Implements(reflect.TypeFor[ordered.Attacher]())
+}
+
 // addUntracked adds a part whose trees have no path.
 func (s *shape) addUntracked(t reflect.Type) {
 	part := shapeOf(t)
@@ -52,6 +57,7 @@ func (s *shape) addUntracked(t reflect.Type) {
 // attach attaches the trees of a state.
 func (s *shape) attach(state reflect.Value, a *ordered.Access) {
 	for _, path := range s.trees {
-		state.FieldByIndex(path).Interface().(ordered.Attacher).Attach(a)
+		tree := state.FieldByIndex(path) // unexported
+		reflect.NewAt(tree.Type().Elem(), tree.UnsafePointer()).Interface().(ordered.Attacher).Attach(a)
 	}
 }
