@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/result"
 )
 
 // A Codec encodes states, commands and results. It is deterministic: equal values have equal
@@ -24,6 +25,15 @@ func (e encoding) marshal(v any) ([]byte, error) {
 		return e.own.Marshal(v)
 	}
 	return codec.Default{}.Marshal(v)
+}
+
+// marshalResult encodes a value as a result.
+func (e encoding) marshalResult(v any) ([]byte, error) {
+	if e.own != nil {
+		encoded, err := e.own.Marshal(v)
+		return result.EncodeValue(encoded), err
+	}
+	return codec.MarshalAfter([]byte{result.KindValue}, v)
 }
 
 // marshalSent encodes a command, which members of all releases must be able to read.

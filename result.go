@@ -27,11 +27,11 @@ func encodeResult[R any](e encoding, r R, err error) []byte {
 	if err != nil {
 		return result.EncodeError(err)
 	}
-	encoded, err := e.marshal(&r)
+	encoded, err := e.marshalResult(&r)
 	if err != nil { // the command was applied, and the members must not fail
 		return result.EncodeError(fmt.Errorf("the result cannot be encoded as %T", r))
 	}
-	return result.EncodeValue(encoded)
+	return encoded
 }
 
 var errForeignResult = errors.New("it is not that of a value: the members run another program")

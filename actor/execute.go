@@ -77,7 +77,11 @@ func (e *executor) submitProposals() {
 func (e *executor) passToApplier(c *request.Request, index Index, term Term) {
 	c.Index, c.Term, c.AtApplier = index, term, true
 	e.admitted.accepted(c)
-	e.feed.work.Add(c)
+	if c.Kind == request.Propose {
+		e.feed.work.AddEarly(c)
+	} else {
+		e.feed.work.Add(c)
+	}
 }
 
 func (e *executor) onRejected(a *node.Rejected) {
@@ -115,9 +119,17 @@ func (e *executor) onAccepted(a *node.Accepted) {
 	}
 }
 
-// onReadReady passes the queries that have their read index to the applier.
+// onReadReady passes the queries that have their read index to the applier. One that only waits
+// for the machine needs no applier if the machine is there.
 func (e *executor) onReadReady(a *node.ReadReady) {
+	applied := e.feed.machineApplied()
 	for _, c := range e.queries.takeAnswered(a.ID) {
-		e.passToApplier(c, max(a.Index, c.MinIndex), 0)
+		index := max(a.Index, c.MinIndex)
+		if c.Kind == request.Ready && applied >= max(index, e.feed.startIndex) {
+			e.admitted.accepted(c)
+			c.Answer(e.system, request.Reply{Index: applied})
+		} else {
+			e.passToApplier(c, index, 0)
+		}
 	}
 }

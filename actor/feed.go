@@ -35,11 +35,14 @@ type applierFeed struct {
 	// after a crash, a durable machine must not be ahead of the log.
 	hasRestore bool
 	heldSeq    uint64
+	// startIndex is the end of the log at the start. A durable machine is not ahead of it.
+	startIndex Index
 }
 
 // start spawns the applier and the reader of the log.
 func (f *applierFeed) start(children *children, newMachine func() Machine) {
 	lastIndex := f.storage.Log().LastIndex()
+	f.startIndex = lastIndex
 	applier := children.spawnChild("applier", func() actor.Actor {
 		return apply.New(apply.Config{
 			NewMachine: newMachine, Storage: f.storage, System: f.system, Member: f.self,
@@ -65,7 +68,7 @@ func (f *applierFeed) flush(syncs *heldMessages) {
 		f.hasRestore, f.heldSeq = false, syncs.requested
 	}
 	w := f.work
-	if len(w.Items) == 0 || syncs.completed < f.heldSeq {
+	if !w.IsDue() || syncs.completed < f.heldSeq {
 		return
 	}
 	f.isLeader.Store(f.node.Role() == node.Leader)

@@ -1,7 +1,6 @@
 package codec
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"reflect"
@@ -13,7 +12,10 @@ type Default struct{}
 
 // Marshal writes plain JSON or protobuf. Its bytes never change between releases, because members
 // compare the checksums of results.
-func (Default) Marshal(v any) ([]byte, error) { return marshal(v, modePlain) }
+func (Default) Marshal(v any) ([]byte, error) { return marshal(nil, v, modePlain) }
+
+// MarshalAfter is Default.Marshal, but returns a copy of prefix before the encoding.
+func MarshalAfter(prefix []byte, v any) ([]byte, error) { return marshal(prefix, v, modePlain) }
 
 // Unmarshal decodes a command of the log, or a result at a member. An unknown field is an error
 // unless it is zero, because the members would otherwise have different states.
@@ -21,7 +23,7 @@ func (Default) Unmarshal(data []byte, v any) error { return unmarshal(data, nil,
 
 // MarshalCommand encodes a command. Unlike Default.Marshal, it rejects a value that would arrive
 // changed, and marks zeros with a meaning, so that a program without their fields rejects them.
-func MarshalCommand(v any) ([]byte, error) { return marshal(v, modeCommand) }
+func MarshalCommand(v any) ([]byte, error) { return marshal(nil, v, modeCommand) }
 
 // UnmarshalProposed decodes a command that is not in the log yet. Unlike Default.Unmarshal, which
 // must accept all stored commands, it rejects an unknown {} and extended forms.
@@ -49,23 +51,29 @@ func rootOf(v any) (*plan, reflect.Value, error) {
 	return planOf(pointer.Type().Elem()), pointer.Elem(), nil
 }
 
-func marshal(value any, m mode) ([]byte, error) {
+func marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	p, v, err := rootOf(value)
 	if err != nil {
 		return nil, err
+	}
+	if data, ok := marshalPlainMessage(prefix, p, v); ok {
+		return data, nil
 	}
 	e := newEncoder(m, p.t.String())
 	defer e.release()
 	if err := e.whole(p, v); err != nil {
 		return nil, e.wrap("encoding", err)
 	}
-	return bytes.Clone(e.buf), nil
+	return append(append(make([]byte, 0, len(prefix)+len(e.buf)), prefix...), e.buf...), nil
 }
 
 func unmarshal(data []byte, r io.Reader, value any, rules rules) error {
 	p, v, err := rootOf(value)
 	if err != nil {
 		return err
+	}
+	if r == nil && unmarshalPlainMessage(data, p, v, rules) {
+		return nil
 	}
 	d := newDecoder(data, p.t.String(), rules)
 	defer d.release()

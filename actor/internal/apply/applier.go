@@ -111,7 +111,7 @@ func (a *applier) Receive(ctx actor.Context) {
 		}
 		clear(m.Items)
 		clear(m.applyRuns)
-		m.Items, m.applyRuns = m.Items[:0], m.applyRuns[:0]
+		m.Items, m.applyRuns, m.early = m.Items[:0], m.applyRuns[:0], 0
 		applierWorks.Put(m)
 	case applyCollected:
 		if a.batch.isScheduled = false; !a.hasFailed {

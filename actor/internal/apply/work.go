@@ -3,12 +3,15 @@ package apply
 import (
 	"sync"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 )
 
 // Work is the work that one turn of the raft actor has for the applier, in order.
 type Work struct {
-	Items     []any
+	Items []any
+	// early counts the items that can wait for others.
+	early     int
 	applyRuns []Run // the ones in items; their memory is reused, too
 }
 
@@ -24,6 +27,15 @@ func NewWork() *Work { return applierWorks.Get().(*Work) }
 // Add adds a pointer to a request.Request, a logread.Request, a subscribe.LogChunk, a
 // [TakeSnapshot], a [RestoreSnapshot] or a [Compare], or the value [DropAnswered].
 func (w *Work) Add(item any) { w.Items = append(w.Items, item) }
+
+// AddEarly adds a command's request, which the applier needs only before the command's entry.
+func (w *Work) AddEarly(c *request.Request) {
+	w.early++
+	w.Add(c)
+}
+
+// IsDue reports whether the applier has something to do.
+func (w *Work) IsDue() bool { return len(w.Items) > w.early }
 
 // AddRun adds committed entries.
 func (w *Work) AddRun(entries []node.Entry) {

@@ -1,0 +1,50 @@
+package codec
+
+import (
+	"reflect"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// Most commands and results in protobuf are a pointer to a message, which needs no encoder and no
+// decoder. The shortcuts here leave all other values, and all errors, to those.
+
+// plainMessage returns the plan of the message to which a value points, or nil.
+func (p *plan) plainMessage() *plan {
+	if p.kind == reflect.Pointer && p.elem.form == formMessage {
+		return p.elem
+	}
+	return nil
+}
+
+// marshalPlainMessage returns the prefix and the encoding of a command or a result.
+func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value) (data []byte, ok bool) {
+	if m := p.plainMessage(); m == nil || m.isRecursive || v.IsNil() {
+		return nil, false
+	}
+	message := v.Interface().(proto.Message)
+	options := proto.MarshalOptions{Deterministic: true}
+	data = append(make([]byte, 0, len(prefix)+options.Size(message)), prefix...)
+	options.UseCachedSize = true
+	data, err := options.MarshalAppend(data, message)
+	return data, err == nil
+}
+
+// unmarshalPlainMessage decodes a command or a result into a nil pointer, and reports its success.
+func unmarshalPlainMessage(data []byte, p *plan, v reflect.Value, r rules) bool {
+	m := p.plainMessage()
+	if m == nil || r.isState || !v.IsNil() || len(data) > 0 && data[0] == signWhole {
+		return false
+	}
+	pointer := reflect.New(m.t)
+	message := pointer.Interface().(proto.Message)
+	options := proto.UnmarshalOptions{Merge: true, DiscardUnknown: r.rejects == 0}
+	if options.Unmarshal(data, message) != nil {
+		return false
+	}
+	if !options.DiscardUnknown && checkFields(message.ProtoReflect()) != nil {
+		return false
+	}
+	v.Set(pointer)
+	return true
+}
