@@ -110,7 +110,7 @@ func (p *publishedStatus) ownStatus() *Status {
 		FirstIndex:      uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot),
 		CommitIndex:   uint64(now.Commit), AppliedIndex: uint64(applied),
-		StalledMs: max(0, ticks+1-p.ticks.due.Load()) * tickMs,
+		StalledMs: p.ticks.overdue() * tickMs,
 		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
 		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
 	}

@@ -17,6 +17,8 @@ type tickCounter struct {
 	handledCalls int64
 	// due is the number of ticks after handled at which the raft actor is woken.
 	due atomic.Int64
+	// wokenAt is the ticker's count of calls at the last wake-up.
+	wokenAt atomic.Int64
 }
 
 // elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent
@@ -27,6 +29,16 @@ func (t *tickCounter) elapsed() int64 {
 		return 0
 	}
 	return max(0, source.Ticks()-t.handled.Load())
+}
+
+// overdue returns the ticks for which the member has been due, without those in which the process
+// was suspended or short of CPU. It is safe for concurrent use.
+func (t *tickCounter) overdue() int64 {
+	source := t.ticker.Load()
+	if source == nil {
+		return 0
+	}
+	return max(0, min(t.elapsed()-t.due.Load(), source.Calls()-t.wokenAt.Load())+1)
 }
 
 // takeIdle is take for the ticks before the one that is due. They have passed before the messages
@@ -66,7 +78,10 @@ func (ticksPassed) IgnoreDeadLetterLogging() {}
 
 // start begins to count.
 func (t *tickCounter) start(source *ticker.Ticker, member *mailbox.Mailbox) {
-	t.alarm = source.NewAlarm(func() { member.PostUserMessage(ticksPassed{}) })
+	t.alarm = source.NewAlarm(func() {
+		t.wokenAt.Store(source.Calls())
+		member.PostUserMessage(ticksPassed{})
+	})
 	t.handled.Store(source.Ticks())
 	t.handledCalls = source.Calls()
 	t.ticker.Store(source)

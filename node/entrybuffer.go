@@ -84,7 +84,8 @@ func (b *EntryBuffer) Append(entries []Entry) {
 	for len(entries) > 0 {
 		last := len(b.chunks) - 1
 		if last < 0 || len(b.chunks[last]) == cap(b.chunks[last]) {
-			room := min(max(int(b.next-b.first)/8, len(entries), 64), 1024)
+			held := int(b.next - b.first)
+			room := min(max(held/8, len(entries), min(held, 64), 16), 1024)
 			b.chunks = append(b.chunks, make([]Entry, 0, room))
 			last++
 		}

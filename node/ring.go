@@ -9,7 +9,7 @@ type ring[T any] struct {
 
 func (r *ring[T]) push(item T) {
 	if r.count == len(r.items) {
-		grown := make([]T, max(8, 2*len(r.items)))
+		grown := make([]T, max(2, 2*len(r.items)))
 		for i := range r.count {
 			grown[i] = *r.at(i)
 		}

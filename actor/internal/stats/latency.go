@@ -14,13 +14,17 @@ const latenciesMax = 256
 // latencies are the latest measurements of a duration.
 type latencies struct {
 	mu    sync.Mutex
-	ring  [latenciesMax]time.Duration // guarded by mu
-	count uint64                      // guarded by mu
+	ring  []time.Duration // guarded by mu; it grows, because most groups are rarely used
+	count uint64          // guarded by mu
 }
 
 func (l *latencies) add(d time.Duration) {
 	l.mu.Lock()
-	l.ring[l.count%latenciesMax] = d
+	if len(l.ring) < latenciesMax {
+		l.ring = append(l.ring, d)
+	} else {
+		l.ring[l.count%latenciesMax] = d
+	}
 	l.count++
 	l.mu.Unlock()
 }
@@ -28,7 +32,7 @@ func (l *latencies) add(d time.Duration) {
 // summary returns nil if there are no measurements.
 func (l *latencies) summary() *raftpb.Latency {
 	l.mu.Lock()
-	latest := slices.Clone(l.ring[:min(l.count, latenciesMax)])
+	latest := slices.Clone(l.ring)
 	l.mu.Unlock()
 	if len(latest) == 0 {
 		return nil
