@@ -61,6 +61,15 @@ var errNoAgent = errors.New("the process has opened no group, or its release of 
 // ask sends one request to the agent at an address, or with an empty one to that of this system.
 func ask[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
+) (Reply, error) {
+	agent := actor.NewPID(cmp.Or(address, system.Address()), keeper.AgentName)
+	return askActor[Reply](ctx, system, agent, errNoAgent, request)
+}
+
+// askActor sends one request, and never repeats it. It returns absent if there is no such actor.
+func askActor[Reply proto.Message](
+	ctx context.Context, system *actor.ActorSystem, to *actor.PID, absent error,
+	request proto.Message,
 ) (none Reply, err error) {
 	replies := make(chan proto.Message, 1)
 	sender, _ := system.ProcessRegistry.Add(receiver(func(reply proto.Message, _ *actor.PID) {
@@ -70,9 +79,8 @@ func ask[Reply proto.Message](
 		}
 	}), fmt.Sprintf("raft-agent-%016x", rand.Uint64()))
 	defer system.ProcessRegistry.Remove(sender)
-	to := actor.NewPID(cmp.Or(address, system.Address()), keeper.AgentName)
 	if !async.Post(system, to, &actor.MessageEnvelope{Message: request, Sender: sender}) {
-		return none, errNoAgent
+		return none, absent
 	}
 	select {
 	case <-ctx.Done():
@@ -82,12 +90,12 @@ func ask[Reply proto.Message](
 		case Reply:
 			return reply, nil
 		case *raftpb.Rejected:
-			if reply.Code == raftpb.Code_STOPPED { // from the transport: an agent never stops
-				return none, errNoAgent
+			if reply.Code == raftpb.Code_STOPPED {
+				return none, absent
 			}
 			return none, reply.Err()
 		case *actor.DeadLetterResponse:
-			return none, errNoAgent
+			return none, absent
 		}
 		return none, fmt.Errorf("the reply is a %T, want a %T", message, none)
 	}

@@ -21,9 +21,9 @@ import (
 type deletion struct {
 	// via does not depend on the member in this process, which is removed like the others.
 	via *Member
-	// first identifies the group.
-	first *raft.Status
-	// known are all members that the group has had since then.
+	// groupID is zero until a known storage has told it.
+	groupID uint64
+	// known are all members that the group has had since the deletion began.
 	known []*raft.MemberInfo
 	// hasBegun: a request may have changed the group.
 	hasBegun bool
@@ -60,7 +60,7 @@ func (m *Member) deleteGroup(ctx context.Context, force bool) ([]*raft.MemberInf
 	if err != nil {
 		return nil, err
 	}
-	d := &deletion{via: newMember(m.system, m.host, m.name, m.version), first: first}
+	d := &deletion{via: newMember(m.system, m.host, m.name, m.version)}
 	d.via.contacts, d.via.pid, d.via.client = m.contacts, m.pid, m.newClient(m.pid)
 	defer d.via.client.Close()
 	d.record(first)
@@ -79,11 +79,14 @@ func (m *Member) deleteGroup(ctx context.Context, force bool) ([]*raft.MemberInf
 
 // record adds a member, and those that it lists, to the known ones.
 func (d *deletion) record(s *raft.Status) {
+	d.groupID = cmp.Or(d.groupID, s.GroupId)
 	self := &raft.MemberInfo{Id: s.Id, Address: s.Address, Incarnation: s.Incarnation}
 	for _, member := range append([]*raft.MemberInfo{self}, s.Members...) {
 		isIt := func(k *raft.MemberInfo) bool { return k.Id == member.Id }
-		if !slices.ContainsFunc(d.known, isIt) {
+		if k := slices.IndexFunc(d.known, isIt); k < 0 {
 			d.known = append(d.known, member)
+		} else if d.known[k].Incarnation == 0 {
+			d.known[k] = member
 		}
 	}
 }
@@ -127,7 +130,7 @@ func (d *deletion) explain(err error) error {
 func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 	leader, err := d.findLeader(ctx)
 	if err != nil { // an earlier attempt may have succeeded
-		return d.via.findsTombstone(ctx, d.first.GroupId, d.known), err
+		return d.via.findsTombstone(ctx, d.groupID, d.known), err
 	}
 	d.record(leader)
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
@@ -136,17 +139,23 @@ func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	client := d.via.newClient(d.via.peer(leader, leader.Id))
-	defer client.Close()
+	// A client would repeat these requests, also to a new group of this name.
+	system, to := d.via.system, d.via.peer(leader, leader.Id)
 	if last != leader.Id {
-		return false, client.TransferLeadership(ctx, raft.ID(last))
+		_, err = askActor[*raftpb.LeadershipTransferred](ctx, system, to, errNoLeader,
+			&raftpb.TransferLeadership{Target: last, Direct: true, GroupId: d.groupID})
+		return false, err
 	}
 	d.hasBegun = true
 	if next := nextToRemove(leader); next != nil {
-		if err := client.RemoveMember(ctx, raft.ID(next.Id)); !keeper.IsNotAMember(err) {
-			return false, err
+		_, err = askActor[*raftpb.MembersChanged](ctx, system, to, errNoLeader,
+			&raftpb.ChangeMembers{
+				Change: raftpb.ChangeMembers_REMOVE, Id: next.Id, Direct: true, GroupId: d.groupID,
+			})
+		if keeper.IsNotAMember(err) {
+			err = nil
 		}
-		return false, nil
+		return false, err
 	}
 	err = d.request(ctx, leader.Address, leader.Incarnation, false)
 	if err == nil {
@@ -162,6 +171,7 @@ func (d *deletion) findLeader(ctx context.Context) (*raft.Status, error) {
 		if err != nil {
 			continue
 		}
+		d.groupID = cmp.Or(d.groupID, s.GroupId)
 		if s, failure = d.via.findLeader(ctx, s); failure == nil && d.isOfGroup(s) {
 			return s, nil
 		}
@@ -186,10 +196,13 @@ func (d *deletion) statusOf(ctx context.Context, member *raft.MemberInfo) (*raft
 // isOfGroup reports whether a status is of the group that is deleted. A program may have opened a
 // new group of its name already.
 func (d *deletion) isOfGroup(s *raft.Status) bool {
-	if s.GroupId != 0 && d.first.GroupId != 0 {
-		return s.GroupId == d.first.GroupId
-	}
 	known := memberIn(&raft.Status{Members: d.known}, s.Id)
+	switch {
+	case s.GroupId != 0 && d.groupID != 0:
+		return s.GroupId == d.groupID
+	case s.GroupId != 0: // an ID does not prove it: the new group has the same founders
+		return known.GetIncarnation() == s.Incarnation
+	}
 	return known != nil && isIncarnation(known, s)
 }
 

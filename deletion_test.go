@@ -1,0 +1,57 @@
+package raftactor_test
+
+import (
+	"sync"
+	"testing"
+
+	"example.com/raftactor"
+	"example.com/raftactor/remote/proxytest"
+)
+
+func TestLateDeletionsLeaveANewGroupOfTheNameAlone(t *testing.T) {
+	t.Parallel()
+	for name, isFounded := range map[string]bool{"founded": true, "just opened": false} {
+		t.Run(name, func(t *testing.T) {
+			system, o := newSystem(), raftactor.Options{Dir: t.TempDir()}
+			old, err := raftactor.OpenLocal(system, "a", 3, o, addUp)
+			must(t, err)
+			if isFounded {
+				_, err = old[0].Propose(patient(t), 1)
+				must(t, err)
+			}
+			var deletions sync.WaitGroup
+			for _, v := range old {
+				deletions.Go(func() {
+					if err := v.Delete(patient(t)); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			for _, v := range old {
+				<-v.Done()
+			}
+			values, err := raftactor.OpenLocal(system, "a", 3, o, addUp)
+			must(t, err)
+			for _, v := range values {
+				closing(t)(v, nil)
+			}
+			deletions.Wait()
+			_, err = values[0].Propose(patient(t), 1)
+			must(t, err)
+			if status, err := values[0].LeaderStatus(patient(t)); len(status.GetMembers()) != 3 {
+				t.Fatalf("got %v, %v, want 3 members", status, err)
+			}
+		})
+	}
+}
+
+func TestAMemberThatIsStillJoiningDeletesItsGroup(t *testing.T) {
+	first := newSites(t, 1, "a", "b")[0]
+	second := &site{t, newSystem(), raftactor.Options{
+		Address: proxytest.FreeAddress(t), Join: first.options.Address, Insecure: true,
+	}, map[string]*sumValue{}}
+	second.open("a")
+	must(t, second.values["a"].Delete(patient(t)))
+	first.awaitDeleted("a")
+	first.expectStored("b")
+}
