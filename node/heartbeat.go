@@ -1,7 +1,10 @@
 package node
 
 // broadcastHeartbeat starts a heartbeat round.
-func (n *Node) broadcastHeartbeat() { n.startRound(nil) }
+func (n *Node) broadcastHeartbeat() {
+	n.leaderState.isPauseAnnounced = n.leaderState.pause > 0
+	n.startRound(nil)
+}
 
 // startRound starts a heartbeat round with one peer, or with all if that is nil.
 func (n *Node) startRound(only *progress) {

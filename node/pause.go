@@ -50,7 +50,7 @@ func (n *Node) setPause(pause int) {
 
 // resign makes the leader step down. Its followers must not wait for the end of a pause.
 func (n *Node) resign() {
-	if n.leaderState.pause > 0 {
+	if n.leaderState.isPauseAnnounced {
 		n.setPause(0)
 		n.broadcastHeartbeat()
 	}

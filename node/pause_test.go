@@ -1,21 +1,23 @@
 package node
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // pausedLeader returns a leader of an idle group, which sends a heartbeat every 100 ticks.
-func pausedLeader(t *testing.T) *subject {
-	s := start(t, given{cfg: Config{ElectionTicks: 10, HeartbeatTicks: 2, IdleHeartbeatTicks: 100}}).leads()
-	for range 200 {
+func pausedLeader(t *testing.T) *subject { return pausedLeaderOf(t, founders(1, 2, 3)) }
+
+func pausedLeaderOf(t *testing.T, members Configuration) *subject {
+	cfg := Config{ElectionTicks: 10, HeartbeatTicks: 2, IdleHeartbeatTicks: 100}
+	s := start(t, given{members: members, cfg: cfg}).leads()
+	for k := 0; k < 200 && s.leaderState.pause == 0; k++ {
 		s.ticks(1)
-		if s.leaderState.pause != 0 {
-			break
+		for _, p := range s.leaderState.peers {
+			s.gets(s.pulseOfAll(p.id))
 		}
-		s.gets(s.pulseOfAll(2))
-		s.gets(s.pulseOfAll(3))
 	}
 	equal(t, "pause", s.leaderState.pause, 100)
-	s.gets(s.pulseOfAll(2))
-	s.gets(s.pulseOfAll(3))
 	return s
 }
 
@@ -199,4 +201,94 @@ func TestAPlacedLeaderRejectsABalancingTransfer(t *testing.T) {
 	s.does(&TransferLeadership{Target: s.id, Purpose: TransferPlaces})
 	wantNo(t, s.does(&TransferLeadership{Target: 2, Purpose: TransferBalances}), "->2")
 	wantSome(t, s.does(&TransferLeadership{Target: 2, Purpose: TransferYields}), "->2 TimeoutNow")
+}
+
+func TestALeaderThatStepsDownRightAfterAPauseAnnouncesItsEnd(t *testing.T) {
+	s := pausedLeader(t)
+	s.proposes("a") // its sync never ends
+	s.gets(s.ack(2, s.last()))
+	s.gets(s.ack(3, s.last()))
+	s.ticks(s.cfg.DiskStallTicks - 1)
+	s.does(&PeerSilent{Peer: 3, Ticks: 6})
+	wantSome(t, s.ticks(1), "->2 Heartbeat")
+	equal(t, "role", s.role, Follower)
+}
+
+// pausesIn returns the pauses that the heartbeats of a step announce.
+func (s *subject) pausesIn(e Event) (pauses []uint64) {
+	actions, err := s.Step(e)
+	must(s.tb, err)
+	for _, a := range actions {
+		if send, ok := a.(*Send); ok {
+			if h, ok := send.Message.(*Heartbeat); ok {
+				pauses = append(pauses, h.Pause)
+			}
+		}
+	}
+	return pauses
+}
+
+func TestEveryHeartbeatInAPauseAnnouncesMoreThanItsLength(t *testing.T) {
+	s := pausedLeader(t)
+	s.proposes("a")
+	s.syncs()
+	equal(t, "with a commit index", fmt.Sprint(s.pausesIn(&Receive{Message: s.ack(2, s.last())})), "[150]")
+	s.gets(s.ack(3, s.last()))
+	equal(t, "with a round", fmt.Sprint(s.pausesIn(&Tick{Elapsed: 100})), "[150 150]")
+}
+
+func TestNoPauseBeginsDuringATransfer(t *testing.T) {
+	s := pausedLeader(t)
+	s.does(&TransferLeadership{Target: 2})
+	for range s.cfg.ElectionTicks - 1 {
+		s.ticks(1)
+		equal(t, "pause", s.leaderState.pause, 0)
+		s.gets(s.pulseOfAll(2))
+		s.gets(s.pulseOfAll(3))
+	}
+}
+
+func TestAFollowerThatLosesItsConnectionEndsThePauseOnBothSides(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 5, Pause: 100})
+	want(t, s.does(&Unreachable{Peer: 1}), "->1 ReadIndexRequest t2 0")
+	equal(t, "ticks until the election", s.TicksUntilDue(), s.election.timeout)
+
+	leader := pausedLeader(t)
+	doubt := &ReadIndexRequest{Header: leader.from(3, leader.Term())}
+	equal(t, "pauses", fmt.Sprint(leader.pausesIn(&Receive{Message: doubt})), "[0 0]")
+}
+
+func TestAFollowerIsDueWhenItHasToRepeatARead(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 5, Pause: 100})
+	s.does(&ReadIndex{ID: 1})
+	equal(t, "ticks", s.TicksUntilDue(), s.cfg.HeartbeatTicks)
+}
+
+func TestAllAreAskedForAReadUnlessOneVoterIsEnough(t *testing.T) {
+	five := pausedLeaderOf(t, founders(1, 2, 3, 4, 5))
+	equal(t, "asked of five", len(five.pausesIn(&ReadIndex{ID: 1})), 4)
+
+	sent := pausedLeaderOf(t, founders(1, 3, 4).with(learner(2))).does(&ReadIndex{ID: 1})
+	wantSome(t, sent, "->3 Heartbeat")
+	wantNo(t, sent, "->2")
+}
+
+func TestNoMoreTicksAreCollectedThanHavePassed(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	due := s.TicksUntilDue()
+	want(t, s.does(&Tick{Elapsed: 2, Collected: 100}))
+	equal(t, "ticks until the election", s.TicksUntilDue(), due-2)
+}
+
+func TestABlockedLeaderEndsThePauseBeforeItStepsDown(t *testing.T) {
+	s := pausedLeader(t)
+	s.proposes("a")
+	s.syncs()
+	for _, p := range s.leaderState.peers {
+		p.losses = losses{exist: true, last: blockedTimeouts * uint64(s.cfg.ElectionTicks)}
+	}
+	equal(t, "pauses", fmt.Sprint(s.pausesIn(&Tick{Elapsed: 1})), "[0 0]")
+	equal(t, "role", s.role, Follower)
 }
