@@ -32,6 +32,9 @@ func name(v any) string { return strings.TrimPrefix(fmt.Sprintf("%T", v), "*node
 func FormatEvent(event node.Event) string {
 	switch e := event.(type) {
 	case *node.Tick:
+		if e.Collected > 0 {
+			return fmt.Sprintf("Tick %d, %d collected", e.Elapsed, e.Collected)
+		}
 		return fmt.Sprintf("Tick %d", e.Elapsed)
 	case *node.Receive:
 		return "Receive " + FormatMessage(e.Message)
