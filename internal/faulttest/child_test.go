@@ -23,6 +23,7 @@ import (
 const childVariable = "FAULTTEST_CHILD"
 
 type childConfig struct {
+	Groups  []string
 	Options raftactor.Options
 	// Connect has the addresses of members, for a process without one.
 	Connect    string
@@ -31,11 +32,19 @@ type childConfig struct {
 
 // A child is the program under test. It serves the test on its standard input and output.
 type child struct {
-	values [len(groups)]*raftactor.Value[list, command, digest]
+	values []*raftactor.Value[list, command, digest]
 	// watched are the latest states of Watch. A gap or a repetition changes all later ones.
-	watched [len(groups)]atomic.Pointer[digest]
+	watched []atomic.Pointer[digest]
 	// answers are the latest ones of a watched query.
-	answers [len(groups)]atomic.Pointer[digest]
+	answers []atomic.Pointer[digest]
+}
+
+func newChild(groupCount int) *child {
+	return &child{
+		values:  make([]*raftactor.Value[list, command, digest], groupCount),
+		watched: make([]atomic.Pointer[digest], groupCount),
+		answers: make([]atomic.Pointer[digest], groupCount),
+	}
 }
 
 // pipes are both directions between the test and a child.
@@ -51,7 +60,7 @@ func runChild(encoded string) error {
 	if err == nil && cfg.IsDiskFull {
 		err = fillDisk()
 	}
-	c := new(child)
+	c := newChild(len(cfg.Groups))
 	if err == nil {
 		err = c.open(cfg)
 	}
@@ -68,7 +77,7 @@ func runChild(encoded string) error {
 func (c *child) open(cfg childConfig) (err error) {
 	cfg.Options.Logger = hclog.New(&hclog.LoggerOptions{DisableTime: true})
 	system := actor.NewActorSystem()
-	for group, name := range groups {
+	for group, name := range cfg.Groups {
 		if cfg.Connect != "" {
 			c.values[group], err = raftactor.Connect(system, name, cfg.Connect, cfg.Options, apply)
 		} else {

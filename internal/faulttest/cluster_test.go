@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -29,8 +30,8 @@ type cluster struct {
 	client            *machine
 	founders          []string
 	// leaders and committed are the latest ones that a probe has reported, by group.
-	leaders   [len(groups)]*machine
-	committed [len(groups)]uint64
+	leaders   []*machine
+	committed []uint64
 }
 
 func newCluster(t *testing.T, seed uint64) *cluster {
@@ -39,7 +40,8 @@ func newCluster(t *testing.T, seed uint64) *cluster {
 	c := &cluster{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), journal: newJournal(t),
 		network: newNetwork(), workload: newWorkload(), authority: authority,
-		client: newMachine(t, authority, "client", "raft://faults"),
+		client:  newMachine(t, authority, "client", "raft://faults"),
+		leaders: make([]*machine, len(groups)), committed: make([]uint64, len(groups)),
 	}
 	c.machines = []*machine{c.client}
 	t.Cleanup(func() {
@@ -76,9 +78,11 @@ func (c *cluster) config(m *machine) childConfig {
 	}
 	all := strings.Join(addresses, ",")
 	if m == c.client {
-		return childConfig{Connect: all, Options: raftactor.Options{TLS: m.certificate}}
+		return childConfig{
+			Groups: groups, Connect: all, Options: raftactor.Options{TLS: m.certificate},
+		}
 	}
-	return childConfig{Options: raftactor.Options{
+	return childConfig{Groups: groups, Options: raftactor.Options{
 		Dir: m.dir, Founders: strings.Join(c.founders, ","), Join: all,
 		Address: m.address, Listen: m.listen, TLS: m.certificate,
 		// After a fault, some members catch up from the log, and others from a snapshot.
@@ -95,7 +99,7 @@ func (c *cluster) start(machines ...*machine) {
 		c.journal.record("start %v", m)
 		proxy, err := c.network.listen(m)
 		must(c.t, err)
-		m.proxy, m.committedAtStart = proxy, c.committed
+		m.proxy, m.committedAtStart = proxy, slices.Clone(c.committed)
 		m.process = startProcess(c.t, m.name, c.config(m), c.journal)
 		c.workload.start(m.process)
 	}

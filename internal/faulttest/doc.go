@@ -9,5 +9,5 @@
 //
 // Rounds share nothing, so a long run needs no more memory than a short one. The flag -seed repeats
 // the faults of a round, but not the timing of its processes. -faults and -skipfaults select faults
-// by name. -artifacts keeps the log of a round that has failed.
+// by name. -groups sets the number of groups. -artifacts keeps the log of a round that has failed.
 package faulttest

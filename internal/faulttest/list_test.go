@@ -8,9 +8,6 @@ import (
 	"example.com/raftactor"
 )
 
-// groups are the names of the groups. They share the store and the connections of a process.
-var groups = [...]string{"red", "blue"}
-
 // A list is the state of a group. Each command appends a unique value, so the final list has the
 // order of all commands, and decides the outcomes that were unknown.
 type list struct {

@@ -26,7 +26,7 @@ type machine struct {
 	process *process
 	proxy   net.Listener
 	// committedAtStart are commit indices that the groups had reached before the process started.
-	committedAtStart [len(groups)]uint64
+	committedAtStart []uint64
 }
 
 func newMachine(t *testing.T, authority *certs.Authority, name, identity string) *machine {

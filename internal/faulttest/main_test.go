@@ -19,14 +19,26 @@ var (
 	seedFlag   = flag.Uint64("seed", 0, "the seed of all rounds; 0: first 1, then random ones")
 	faultsFlag = flag.String("faults", "", "the faults to cause, with commas; empty: all")
 	skipFlag   = flag.String("skipfaults", "", "the faults to leave out, with commas")
+	groupsFlag = flag.Int("groups", 2, "the number of groups in each process")
 )
+
+// groups are the names of the groups. They share the store and the connections of a process.
+// TestMain sets them, but not in a child.
+var groups []string
 
 func TestMain(m *testing.M) {
 	config := os.Getenv(childVariable)
-	if config == "" {
-		os.Exit(m.Run())
+	if config != "" {
+		exit(runChild(config))
 	}
-	exit(runChild(config))
+	flag.Parse()
+	if *groupsFlag < 1 {
+		exit(fmt.Errorf("-groups is %d, want at least 1", *groupsFlag))
+	}
+	for k := range *groupsFlag {
+		groups = append(groups, fmt.Sprint("g", k+1))
+	}
+	os.Exit(m.Run())
 }
 
 func TestRandomFaultsBreakNoPromise(t *testing.T) {
@@ -37,8 +49,8 @@ func TestRandomFaultsBreakNoPromise(t *testing.T) {
 			seed = rand.Uint64()
 		}
 		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { runRound(t, seed, names) }) {
-			t.Logf("repeat: go test ./internal/faulttest -run %s -artifacts -seed %d -faults %s",
-				t.Name(), seed, strings.Join(names, ","))
+			t.Logf("repeat: go test ./internal/faulttest -run %s -artifacts -groups %d -seed %d "+
+				"-faults %s", t.Name(), len(groups), seed, strings.Join(names, ","))
 		}
 	}
 }

@@ -24,10 +24,12 @@ type workload struct {
 	workers           sync.WaitGroup
 
 	mu        sync.Mutex
-	histories [len(groups)][]operation // guarded by mu until stop has returned
+	histories [][]operation // guarded by mu until stop has returned
 }
 
-func newWorkload() *workload { return &workload{epoch: time.Now()} }
+func newWorkload() *workload {
+	return &workload{epoch: time.Now(), histories: make([][]operation, len(groups))}
+}
 
 // start sends operations until the process ends. It slows down while they wait, so that a paused or
 // separated process still gets new ones after the others have moved on.
