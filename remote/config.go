@@ -34,6 +34,10 @@ type Config struct {
 	// request, the leader's system sees it with the identity of the follower's system. The reply
 	// for an unknown group lists only groups for which Authorize allows a GetStatus. Default:
 	// [AuthorizeByRole], and with Insecure everything is allowed.
+	//
+	// A request to the whole system must be allowed itself, and so must its equivalent for each
+	// member that it concerns: GetStatus to list the groups, TransferLeadership to drain or resume,
+	// and a ChangeMembers that removes the member to delete it.
 	Authorize func(Identity, Request) error
 	// PeerTimeout is the silence after which another system counts as unreachable. Systems may
 	// differ in it. Default 1 s.

@@ -153,10 +153,9 @@ func (r *caller) request(to MemberName, name string, process actor.Process, m *a
 	if SubscriberOf(request) != nil {
 		err = errors.New("another system must send the subscriber as the sender")
 	}
-	if named, ok := request.(interface{ GetGroup() string }); ok && to.Group == "" {
-		to.Group = named.GetGroup()
-	}
-	if err == nil {
+	if err == nil && to.Group == "" {
+		err = t.authorizeForSystem(r.conn.identity, request)
+	} else if err == nil {
 		err = t.cfg.Authorize(r.conn.identity, Request{to.Group, to.ID, request})
 	}
 	if err == nil {

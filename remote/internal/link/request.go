@@ -30,6 +30,46 @@ func (t *Transport) Check(from Identity, to string, request proto.Message) error
 	return t.cfg.Authorize(from, Request{m.group, m.id, request})
 }
 
+// authorizeForSystem checks a request to the whole system, and then its equivalent for each member
+// that it concerns. So an Authorize that does not know the request still protects its groups.
+func (t *Transport) authorizeForSystem(from Identity, request proto.Message) error {
+	var group string
+	if named, ok := request.(interface{ GetGroup() string }); ok {
+		group = named.GetGroup()
+	}
+	if err := t.cfg.Authorize(from, Request{Group: group, Message: request}); err != nil {
+		return err
+	}
+	for _, equivalent := range t.equivalents(request) {
+		if err := t.cfg.Authorize(from, equivalent); err != nil {
+			return fmt.Errorf("group %q: %w", equivalent.Group, err)
+		}
+	}
+	return nil
+}
+
+// equivalents returns the requests to members that need the same rights as one to their system.
+func (t *Transport) equivalents(request proto.Message) (all []Request) {
+	add := func(m *member, message proto.Message) {
+		all = append(all, Request{m.group, m.id, message})
+	}
+	switch r := request.(type) {
+	case *raftpb.ListGroups:
+		for _, m := range t.allMembers() {
+			add(m, &raftpb.GetStatus{})
+		}
+	case *raftpb.DrainProcess:
+		for _, m := range t.allMembers() {
+			add(m, &raftpb.TransferLeadership{})
+		}
+	case *raftpb.DeleteMember:
+		for _, m := range t.membersOf(r.Group) {
+			add(m, &raftpb.ChangeMembers{Change: raftpb.ChangeMembers_REMOVE, Id: uint64(m.id)})
+		}
+	}
+	return all
+}
+
 // rights are what the sender of a request needs by default.
 type rights uint8
 

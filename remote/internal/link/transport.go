@@ -245,6 +245,12 @@ func (t *Transport) membersBeside(group string, count int) (some []*member) {
 	return some
 }
 
+func (t *Transport) membersOf(group string) []*member {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return slices.Clone(t.groups[group])
+}
+
 func (t *Transport) allMembers() []*member {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
