@@ -2,6 +2,7 @@ package raft
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/raftactor/actor/internal/request"
@@ -38,7 +39,7 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 	rejected := o.reply.Rejected
 	isUnknown := rejected.Outcome != Outcome_NOT_APPLIED
 	o.attempt.Store(nil)
-	o.lastRejection.Store(rejected)
+	o.noteRejection(rejected)
 	if isUnknown {
 		o.outcome.Store(outcomeUnknown)
 	} else {
@@ -78,6 +79,16 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 		o.pauses = min(o.pauses+1, 16)
 		o.time = w.clock.Ticks() + ticks + int64(w.jitter*float64(ticks+1))
 		w.paused = append(w.paused, o)
+	}
+}
+
+// noteRejection records a rejection for the request's error. That of a missing member does not
+// replace one that names the missing founders, and the remedy.
+func (o *clientRequest) noteRejection(r *Rejected) {
+	isMissing := r.Code == Code_UNREACHABLE || r.Code == Code_STOPPED
+	if !isMissing || !o.isRetryable(r.Code) ||
+		!strings.HasPrefix(o.lastRejection.Load().GetDetail(), notFounded) {
+		o.lastRejection.Store(r)
 	}
 }
 

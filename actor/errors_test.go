@@ -78,3 +78,28 @@ func TestARequestThatWasNeverAnsweredSaysWhyItFails(t *testing.T) {
 		t.Errorf("ended %d times: %v", a.ended, a.err)
 	}
 }
+
+// A client tries all members in turn, also the founder that the others wait for.
+func TestAMissingFounderDoesNotHideTheReason(t *testing.T) {
+	for _, code := range []Code{Code_UNREACHABLE, Code_STOPPED} {
+		f := newFixture(t)
+		waiting := rejects(Code_NOT_LEADER, Outcome_NOT_APPLIED)
+		waiting.Rejected.Detail = notFounded + ": waiting for the founders 2"
+		f.newStub(1, func(*request.Request) *request.Reply { return waiting })
+		missing := f.newStub(2, func(*request.Request) *request.Reply {
+			return rejects(code, Outcome_NOT_APPLIED)
+		})
+		c := f.client(ClientConfig{}, 1, 2)
+		f.proposes(context.Background(), c, "first")
+		f.until("attempts at the missing founder", func() bool {
+			return missing.count(request.OpenSession) > 0
+		})
+		for range 200 {
+			f.pass(1)
+			if last := c.worker.sessionRequest.lastRejection.Load(); last.Code != Code_NOT_LEADER {
+				t.Fatalf("got %v, want %v", last, waiting.Rejected)
+			}
+		}
+		c.Close()
+	}
+}

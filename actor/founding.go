@@ -44,15 +44,18 @@ func (f *founding) tick() {
 			"once. If one of them is gone for good%s", names, remedy)
 }
 
+// notFounded begins the result of waitReason.
+const notFounded = "the group is not founded yet"
+
 // waitReason returns the founders that requests wait for, with the remedy, or "".
 func (f *founding) waitReason() string {
 	missing := f.node.AppendMissingFounders(nil)
 	if len(missing) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the group is not founded yet: waiting for the founders %s: start them, "+
-		"and open the group there; if one is gone for good, see the problem FOUNDING in the status",
-		f.cfg.memberNames(missing))
+	return fmt.Sprintf("%s: waiting for the founders %s: start them, and open the group there; if "+
+		"one is gone for good, see the problem FOUNDING in the status",
+		notFounded, f.cfg.memberNames(missing))
 }
 
 // memberNames lists founders with their addresses.
