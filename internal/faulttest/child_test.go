@@ -3,6 +3,7 @@
 package faulttest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/parallel"
 )
 
 // childVariable has a childConfig as JSON, and turns the test binary into a user's program.
@@ -62,7 +64,7 @@ func runChild(encoded string) error {
 	}
 	c := newChild(len(cfg.Groups))
 	if err == nil {
-		err = c.open(cfg)
+		err = c.openAll(cfg)
 	}
 	if err == nil {
 		err = rpc.RegisterName("child", c)
@@ -74,29 +76,35 @@ func runChild(encoded string) error {
 	return nil
 }
 
-func (c *child) open(cfg childConfig) (err error) {
+// openAll opens several groups at a time, because a member that joins waits for its group.
+func (c *child) openAll(cfg childConfig) error {
 	cfg.Options.Logger = hclog.New(&hclog.LoggerOptions{DisableTime: true})
-	system := actor.NewActorSystem()
-	for group, name := range cfg.Groups {
-		if cfg.Connect != "" {
-			c.values[group], err = raftactor.Connect(system, name, cfg.Connect, cfg.Options, apply)
-		} else {
-			c.values[group], err = raftactor.Open(system, name, cfg.Options, apply)
-		}
-		if err != nil {
-			return err
-		}
-		c.watched[group].Store(new(digest))
-		c.answers[group].Store(new(digest))
-		go c.watch(group)
-		go c.watchQuery(group)
-		go func() {
-			<-c.values[group].Done()
-			if err := c.values[group].Err(); err != nil {
-				exit(err)
-			}
-		}()
+	system, failures := actor.NewActorSystem(), make([]error, len(cfg.Groups))
+	parallel.Each(len(cfg.Groups), groupsAtOnce, func(group int) {
+		failures[group] = c.open(system, cfg, group)
+	})
+	return cmp.Or(failures...)
+}
+
+func (c *child) open(system *actor.ActorSystem, cfg childConfig, group int) (err error) {
+	if name := cfg.Groups[group]; cfg.Connect != "" {
+		c.values[group], err = raftactor.Connect(system, name, cfg.Connect, cfg.Options, apply)
+	} else {
+		c.values[group], err = raftactor.Open(system, name, cfg.Options, apply)
 	}
+	if err != nil {
+		return err
+	}
+	c.watched[group].Store(new(digest))
+	c.answers[group].Store(new(digest))
+	go c.watch(group)
+	go c.watchQuery(group)
+	go func() {
+		<-c.values[group].Done()
+		if err := c.values[group].Err(); err != nil {
+			exit(err)
+		}
+	}()
 	return nil
 }
 

@@ -16,7 +16,8 @@ import (
 	"example.com/raftactor/remote/certs"
 )
 
-// A cluster is the machines of one round. Only the goroutine of the test uses it.
+// A cluster is the machines of one round. Only the goroutine of the test uses it, except that the
+// calls of forGroups read it, and write the elements of their group.
 type cluster struct {
 	t         *testing.T
 	random    *rand.Rand
@@ -124,12 +125,12 @@ func (c *cluster) terminate(m *machine) {
 // require makes a call in each group, which must succeed.
 func (c *cluster) require(m *machine, v verb) {
 	c.journal.record("%s at %v", v, m)
-	for group, name := range groups {
+	c.forGroups(func(group int) {
 		r := m.process.call(Request{Verb: v, Group: group, Timeout: patience})
 		if r.Outcome != acknowledged {
-			c.t.Fatalf("%s of %s at %v: %s", v, name, m, r.Error)
+			c.t.Errorf("%s of %s at %v: %s", v, groups[group], m, r.Error)
 		}
-	}
+	})
 }
 
 // erase deletes the directory of a machine.

@@ -62,9 +62,9 @@ func (c *cluster) partition() {
 	c.separate(minority, majority)
 	c.checkServes(majority[0])
 	for _, m := range minority {
-		for group := range groups {
+		c.forGroups(func(group int) {
 			c.workload.do(m.process, read, group, 20*time.Millisecond) // a result would be stale
-		}
+		})
 		c.awaitUnready(m)
 	}
 }

@@ -9,22 +9,46 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/parallel"
 )
 
 // patience is the time in which anything must happen that no fault prevents, on a busy machine.
 const patience = 30 * time.Second
 
+// groupsAtOnce limits the groups that are opened or checked at a time.
+const groupsAtOnce = 32
+
+// forGroups calls f for each group, several at a time, and then ends a round that has failed.
+func (c *cluster) forGroups(f func(group int)) {
+	parallel.Each(len(groups), groupsAtOnce, func(group int) {
+		if !c.t.Failed() {
+			f(group)
+		}
+	})
+	if c.t.Failed() {
+		c.checkProcesses()
+	}
+}
+
 // await waits until check has returned nil for each group.
 func (c *cluster) await(m *machine, goal string, check func(group int) error) {
-	deadline := time.Now().Add(patience)
-	for group, name := range groups {
-		for err := check(group); err != nil; err = check(group) {
-			c.checkProcesses()
-			if time.Now().After(deadline) {
-				c.t.Fatalf("%s at %v is not %s after %v: %v", name, m, goal, patience, err)
+	deadline, isReached := time.Now().Add(patience), make([]bool, len(groups))
+	for {
+		c.forGroups(func(group int) {
+			if isReached[group] {
+				return
 			}
-			time.Sleep(20 * time.Millisecond)
+			isLate := time.Now().After(deadline)
+			err := check(group)
+			if isReached[group] = err == nil; err != nil && isLate {
+				c.t.Errorf("%s at %v is not %s after %v: %v", groups[group], m, goal, patience, err)
+			}
+		})
+		if !slices.Contains(isReached, false) {
+			return
 		}
+		c.checkProcesses()
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
@@ -37,11 +61,11 @@ func (c *cluster) probe(m *machine, group int) Reply {
 	s := r.Status
 	s.Events = nil // the journal has them
 	if want := m.committedAtStart[group]; s.CommitIndex < want {
-		c.t.Fatalf("%v is ready without the entries up to %d: %v", m, want, s)
+		c.t.Errorf("%v is ready without the entries up to %d: %v", m, want, s)
 	}
 	isOwn := func(v *raft.MemberInfo) bool { return v.Id == s.Id }
 	if all := voters(s); len(all) < votersMax && !slices.ContainsFunc(all, isOwn) {
-		c.t.Fatalf("%v is ready without its vote: %v", m, s)
+		c.t.Errorf("%v is ready without its vote: %v", m, s)
 	}
 	c.committed[group] = max(c.committed[group], s.CommitIndex)
 	if s.Role == raft.Status_LEADER {
@@ -79,13 +103,14 @@ func (c *cluster) awaitUnready(m *machine) {
 
 // checkServes requires that a command and a read succeed at the first attempt.
 func (c *cluster) checkServes(m *machine) {
-	for group, name := range groups {
+	c.forGroups(func(group int) {
 		for _, v := range []verb{propose, read} {
 			if r := c.workload.do(m.process, v, group, patience); r.Outcome != acknowledged {
-				c.t.Fatalf("%s at %v does not serve: %s: %s", name, m, v, r.Error)
+				c.t.Errorf("%s at %v does not serve: %s: %s", groups[group], m, v, r.Error)
+				return
 			}
 		}
-	}
+	})
 }
 
 // heal ends all faults. Then all members must get ready, serve, vote and lose their problems.
