@@ -30,6 +30,7 @@ func (h *handle) Done() <-chan struct{} {
 // Err returns the reason of the failure after Done, or nil. A member fails when it could otherwise
 // have wrong data: apply has panicked, or the disk has failed. Its process should then end, and
 // start again. If the program has stopped the member's actor, the reason matches [raft.ErrStopped].
+// [ErrDeleted] is no failure: the process can continue with its other groups.
 func (h *handle) Err() error {
 	return h.member.Err()
 }
