@@ -83,7 +83,10 @@ func run(ctx context.Context, address string) error {
 	select {
 	case err = <-failed:
 	case <-kv.Done(): // only a new process brings the member back
-		err = kv.Err()
+		if err = kv.Err(); errors.Is(err, raftactor.ErrDeleted) {
+			log.Print(err)
+			err = nil // no failure: a restart would found an empty store
+		}
 	case <-ctx.Done():
 	}
 	stopping, cancel := context.WithTimeout(context.Background(), 20*time.Second)
