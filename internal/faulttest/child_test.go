@@ -3,7 +3,6 @@
 package faulttest
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -64,9 +63,7 @@ func runChild(encoded string) error {
 	}
 	c := newChild(len(cfg.Groups))
 	if err == nil {
-		err = c.openAll(cfg)
-	}
-	if err == nil {
+		c.openAll(cfg)
 		err = rpc.RegisterName("child", c)
 	}
 	if err != nil {
@@ -76,14 +73,16 @@ func runChild(encoded string) error {
 	return nil
 }
 
-// openAll opens several groups at a time, because a member that joins waits for its group.
-func (c *child) openAll(cfg childConfig) error {
+// openAll opens several groups at a time, because a member that joins waits for its group. The
+// first error ends the process.
+func (c *child) openAll(cfg childConfig) {
 	cfg.Options.Logger = hclog.New(&hclog.LoggerOptions{DisableTime: true})
-	system, failures := actor.NewActorSystem(), make([]error, len(cfg.Groups))
+	system := actor.NewActorSystem()
 	parallel.Each(len(cfg.Groups), groupsAtOnce, func(group int) {
-		failures[group] = c.open(system, cfg, group)
+		if err := c.open(system, cfg, group); err != nil {
+			exit(err)
+		}
 	})
-	return cmp.Or(failures...)
 }
 
 func (c *child) open(system *actor.ActorSystem, cfg childConfig, group int) (err error) {
