@@ -75,10 +75,10 @@ func (a *activation) spawn() (err error) {
 	}()
 	kind := a.cluster.GetClusterKind(a.grain.Kind)
 	a.mailbox = newMailbox(kind.Props)
+	g := &gate{Mailbox: a.mailbox, activation: a, kind: kind}
 	props := kind.Props.Clone(
-		actor.WithMailbox(func() actor.Mailbox {
-			return &gate{Mailbox: a.mailbox, activation: a, kind: kind}
-		}),
+		actor.WithMailbox(func() actor.Mailbox { return g }),
+		actor.WithReceiverMiddleware(g.checkFollowers),
 		actor.WithSenderMiddleware(a.countAnswers),
 		actor.WithOnInit(func(ctx actor.Context) {
 			cluster.SetClusterIdentity(ctx, a.grain)

@@ -23,6 +23,10 @@ type gate struct {
 	ctx                                actor.Context
 	hasStarted, isStopping, hasStopped bool
 	lastRequest, drainingSince         instant
+	// isSystemTurn: the present message is a system message.
+	isSystemTurn bool
+	// hasMissedStart: the lease ended before the actor had got Started and ClusterInit.
+	hasMissedStart bool
 }
 
 // RegisterHandlers implements [actor.Mailbox].
@@ -47,11 +51,30 @@ func (g *gate) InvokeUserMessage(message any) {
 		g.activation.unanswered.Add(1)
 		g.lastRequest = now()
 	}
+	g.isSystemTurn = false
 	g.invoker.InvokeUserMessage(message)
+}
+
+// checkFollowers is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers
+// ClusterInit, the Started of a restart and the stash in the turn of one system message.
+func (g *gate) checkFollowers(next actor.ReceiverFunc) actor.ReceiverFunc {
+	return func(ctx actor.ReceiverContext, envelope *actor.MessageEnvelope) {
+		switch {
+		case g.hasMissedStart: // in its stop, it might save a state that it has never loaded
+		case !g.isSystemTurn || g.isStopping || g.activation.mayRun():
+			next(ctx, envelope)
+		default:
+			switch envelope.Message.(type) {
+			case *actor.Started, *cluster.ClusterInit:
+				g.hasMissedStart = true
+			}
+		}
+	}
 }
 
 // InvokeSystemMessage implements [actor.MessageInvoker].
 func (g *gate) InvokeSystemMessage(message any) {
+	g.isSystemTurn = true
 	mayRun := g.activation.mayRun()
 	switch message.(type) {
 	case drainSignal:

@@ -3,6 +3,7 @@ package raftcluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -175,6 +176,67 @@ func TestAShardWithoutTokensGetsANewEpoch(t *testing.T) {
 	if got := n.token(t, "g"); got.epoch() <= s.since || got != got.epoch().token(1) {
 		t.Errorf("got the token %d, want the first of an epoch after %d", got, s.since)
 	}
+}
+
+// Proto.Actor delivers these messages in the turn of another one, so they pass no mailbox.
+func TestNoMessageFollowsAStartThatHasOutlastedTheLease(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		// last is the message during which the lease ends, and count its occurrence.
+		last  string
+		count int
+		want  []string
+	}{
+		"ClusterInit": {"*actor.Started", 1, nil},
+		"a restart":   {"*actor.Restarting", 1, nil},
+		"the stash":   {"*cluster.ClusterInit", 2, []string{"*actor.Stopping", "*actor.Stopped"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var late []string
+			held, seen := newLease(1, now()+time.Hour), 0
+			grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
+				message := fmt.Sprintf("%T", ctx.Message())
+				if !held.isValid() {
+					late = append(late, message)
+				} else if message == "string" {
+					ctx.Stash()
+					panic("restart")
+				} else if message == c.last {
+					if seen++; seen == c.count {
+						held.end()
+						ctx.Stop(ctx.Self())
+					}
+				}
+			}))
+			grain.post("text")
+			if <-stopped; !slices.Equal(late, c.want) {
+				t.Errorf("got %q after the end of the lease, want %q", late, c.want)
+			}
+		})
+	}
+}
+
+func TestNoMessageStartsInACopyThatHasLostItsShard(t *testing.T) {
+	t.Parallel()
+	held := newLease(1, now()+time.Hour)
+	grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == "late" {
+			t.Error("a message has started")
+		}
+	}))
+	grain.revoke()
+	grain.post("late")
+	<-stopped
+}
+
+// activate starts a grain that no host knows. The channel is closed after its stop.
+func activate(t *testing.T, held *lease, props *actor.Props) (*activation, <-chan struct{}) {
+	n := start(t, founders(t, 1, patience)[0], cluster.NewKind("k", props))
+	stopped := make(chan struct{})
+	grain := newActivation(n.Cluster, destination{1, "k", "g"}, 1, held, func() { close(stopped) })
+	grain.start()
+	return grain, stopped
 }
 
 func (n *node) drainShardOf(identity string) {
