@@ -27,6 +27,9 @@ type gate struct {
 	isSystemTurn bool
 	// hasMissedStart: the lease ended before the actor had got Started and ClusterInit.
 	hasMissedStart bool
+	// watchers are those of the actor, for a stop that Proto.Actor does not finish.
+	watchers    actor.PIDSet
+	isDiscarded bool
 }
 
 // RegisterHandlers implements [actor.Mailbox].
@@ -76,12 +79,15 @@ func (g *gate) checkFollowers(next actor.ReceiverFunc) actor.ReceiverFunc {
 func (g *gate) InvokeSystemMessage(message any) {
 	g.isSystemTurn = true
 	mayRun := g.activation.mayRun()
-	switch message.(type) {
+	switch m := message.(type) {
 	case drainSignal:
 		g.drain(mayRun)
 	case *actor.Stop:
 		g.stop()
-	case *actor.Watch, *actor.Unwatch:
+	case *actor.Watch:
+		g.watch(m)
+	case *actor.Unwatch:
+		g.watchers.Remove(m.Watcher)
 		g.invoker.InvokeSystemMessage(message)
 	case *actor.Terminated: // a stopping actor waits for those of its children
 		if !mayRun {
@@ -148,8 +154,27 @@ func (g *gate) stop() {
 
 // discard ends the actor without a further call of the program.
 func (g *gate) discard() {
+	g.isDiscarded = true
 	g.ctx.ActorSystem().ProcessRegistry.Remove(g.ctx.Self())
 	g.finishIfRemoved()
+	g.watchers.ForEach(func(_ int, watcher *actor.PID) { g.sendTerminated(watcher) })
+	g.watchers.Clear()
+}
+
+func (g *gate) watch(m *actor.Watch) {
+	if g.isDiscarded {
+		g.sendTerminated(m.Watcher)
+		return
+	}
+	if !g.isStopping { // otherwise the actor answers at once
+		g.watchers.Add(m.Watcher)
+	}
+	g.invoker.InvokeSystemMessage(m)
+}
+
+func (g *gate) sendTerminated(watcher *actor.PID) {
+	process, _ := g.ctx.ActorSystem().ProcessRegistry.Get(watcher)
+	process.SendSystemMessage(watcher, &actor.Terminated{Who: g.ctx.Self()})
 }
 
 func (g *gate) finishIfRemoved() {

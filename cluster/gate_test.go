@@ -239,6 +239,21 @@ func activate(t *testing.T, held *lease, props *actor.Props) (*activation, <-cha
 	return grain, stopped
 }
 
+func TestWatchersSeeTheEndOfAGrainThatPanicsInItsStop(t *testing.T) {
+	t.Parallel()
+	for _, fatal := range []string{"*actor.Stopping", "*actor.Stopped"} {
+		held := newLease(1, now()+time.Hour)
+		grain, _ := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
+			if fmt.Sprintf("%T", ctx.Message()) == fatal {
+				panic(fatal)
+			}
+		}))
+		if err := grain.cluster.ActorSystem.Root.StopFuture(grain.pid).Wait(); err != nil {
+			t.Errorf("%s: got %v, want Terminated", fatal, err)
+		}
+	}
+}
+
 func (n *node) drainShardOf(identity string) {
 	h := n.provider.host
 	h.mu.Lock()
