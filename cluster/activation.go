@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"fmt"
 	"reflect"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -14,13 +16,16 @@ import (
 type activation struct {
 	cluster *cluster.Cluster
 	grain   *cluster.ClusterIdentity
+	// name is the ID of the grain's PID, and the beginning of those of its children.
+	name    string
 	token   Token
 	lease   *lease
 	// onStopped is called once, after the last message.
 	onStopped func()
 
 	isRevoked atomic.Bool
-	// unanswered counts the requests that the grain has begun, and neither answered nor forwarded.
+	// unanswered counts the requests that the grain has begun, and that neither it nor a child has
+	// answered or forwarded to another actor.
 	unanswered atomic.Int64
 
 	// spawned is closed when mailbox and pid are final. pid is nil after a failure.
@@ -40,8 +45,10 @@ type drainSignal struct{}
 func newActivation(
 	c *cluster.Cluster, to destination, token Token, l *lease, onStopped func(),
 ) *activation {
+	grain := cluster.NewClusterIdentity(to.identity, to.kind)
 	return &activation{
-		cluster: c, grain: cluster.NewClusterIdentity(to.identity, to.kind), token: token, lease: l,
+		cluster: c, grain: grain, token: token, lease: l,
+		name: "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
 		onStopped: onStopped, spawned: make(chan struct{}),
 	}
 }
@@ -79,13 +86,12 @@ func (a *activation) spawn() (err error) {
 	props := kind.Props.Clone(
 		actor.WithMailbox(func() actor.Mailbox { return g }),
 		actor.WithReceiverMiddleware(g.checkFollowers),
-		actor.WithSenderMiddleware(a.countAnswers),
+		actor.WithSenderMiddleware(a.countAnswers), actor.WithSpawnMiddleware(a.includeChildren),
 		actor.WithOnInit(func(ctx actor.Context) {
 			cluster.SetClusterIdentity(ctx, a.grain)
 			ctx.Set(tokenExtension(a.token))
 		}))
-	name := fmt.Sprintf("grain/%s$%d", a.grain.AsKey(), a.token)
-	pid, err := a.cluster.ActorSystem.Root.SpawnNamed(props, name)
+	pid, err := a.cluster.ActorSystem.Root.SpawnNamed(props, a.name)
 	if err == nil {
 		a.pid = pid
 	}
@@ -104,11 +110,22 @@ func newMailbox(props *actor.Props) actor.Mailbox {
 
 func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 	return func(ctx actor.SenderContext, target *actor.PID, envelope *actor.MessageEnvelope) {
-		isAnswer := isRouter(target) || isRouter(envelope.Sender) && target.GetId() != hostName
+		isAnswer := isRouter(target) || isRouter(envelope.Sender) && target.GetId() != hostName &&
+			!strings.HasPrefix(target.GetId(), a.name)
 		next(ctx, target, envelope)
 		if isAnswer && a.unanswered.Add(-1) < 0 { // another grain has forwarded the request
 			a.unanswered.Add(1)
 		}
+	}
+}
+
+// includeChildren counts the answers of all descendants, because they stop with the grain.
+func (a *activation) includeChildren(next actor.SpawnFunc) actor.SpawnFunc {
+	return func(
+		system *actor.ActorSystem, id string, props *actor.Props, parent actor.SpawnerContext,
+	) (*actor.PID, error) {
+		return next(system, id, props.Clone(actor.WithSenderMiddleware(a.countAnswers),
+			actor.WithSpawnMiddleware(a.includeChildren)), parent)
 	}
 }
 

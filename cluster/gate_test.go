@@ -254,6 +254,37 @@ func TestWatchersSeeTheEndOfAGrainThatPanicsInItsStop(t *testing.T) {
 	}
 }
 
+func TestAMoveWaitsForTheChildThatHasARequest(t *testing.T) {
+	t.Parallel()
+	const requests = 10
+	forwarded := make(chan struct{}, requests)
+	child := actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*wrapperspb.StringValue); ok {
+			time.Sleep(20 * time.Millisecond)
+			ctx.Respond(wrapperspb.UInt64(1))
+		}
+	})
+	n := startAll(t, founders(t, 1, patience), newKind(func(ctx actor.Context, _ string) bool {
+		if len(ctx.Children()) == 0 {
+			ctx.Spawn(child)
+		}
+		ctx.Forward(ctx.Children()[0])
+		forwarded <- struct{}{}
+		return false
+	}))[0]
+	var callers sync.WaitGroup
+	for range requests {
+		callers.Go(func() {
+			if _, err := n.ask("g", "", cluster.WithTimeout(10*time.Second)); err != nil {
+				t.Error(err)
+			}
+		})
+		<-forwarded
+	}
+	n.drainShardOf("g")
+	callers.Wait()
+}
+
 func (n *node) drainShardOf(identity string) {
 	h := n.provider.host
 	h.mu.Lock()
