@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"strconv"
@@ -49,7 +50,7 @@ func newActivation(
 	return &activation{
 		cluster: c, grain: grain, token: token, lease: l,
 		name: "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
-		onStopped: onStopped, spawned: make(chan struct{}),
+		onStopped: sync.OnceFunc(onStopped), spawned: make(chan struct{}),
 	}
 }
 
@@ -83,8 +84,14 @@ func (a *activation) spawn() (err error) {
 	kind := a.cluster.GetClusterKind(a.grain.Kind)
 	a.mailbox = newMailbox(kind.Props)
 	g := &gate{Mailbox: a.mailbox, activation: a, kind: kind}
+	var isTaken atomic.Bool
 	props := kind.Props.Clone(
-		actor.WithMailbox(func() actor.Mailbox { return g }),
+		actor.WithMailbox(func() actor.Mailbox {
+			if isTaken.Swap(true) { // by a routee
+				return newMailbox(kind.Props)
+			}
+			return g
+		}),
 		actor.WithReceiverMiddleware(g.checkFollowers),
 		actor.WithSenderMiddleware(a.countAnswers), actor.WithSpawnMiddleware(a.includeChildren),
 		actor.WithOnInit(func(ctx actor.Context) {
@@ -92,10 +99,16 @@ func (a *activation) spawn() (err error) {
 			ctx.Set(tokenExtension(a.token))
 		}))
 	pid, err := a.cluster.ActorSystem.Root.SpawnNamed(props, a.name)
-	if err == nil {
-		a.pid = pid
+	if err != nil {
+		return err
 	}
-	return err
+	if !g.isFor(pid) {
+		a.cluster.ActorSystem.Root.Stop(pid)
+		return errors.New("the kind's Props spawn a router, or no actor of their own: " +
+			"spawn that as a child of the grain")
+	}
+	a.pid = pid
+	return nil
 }
 
 // newMailbox returns the mailbox that props ask for. Props have no method for it.

@@ -39,6 +39,9 @@ func (g *gate) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.D
 	g.Mailbox.RegisterHandlers(g, dispatcher)
 }
 
+// isFor reports whether the gate is the mailbox of an actor. With a router's Props it is not.
+func (g *gate) isFor(pid *actor.PID) bool { return g.ctx != nil && g.ctx.Self().Id == pid.GetId() }
+
 // InvokeUserMessage implements [actor.MessageInvoker].
 func (g *gate) InvokeUserMessage(message any) {
 	envelope, _ := message.(*actor.MessageEnvelope)
@@ -63,6 +66,7 @@ func (g *gate) InvokeUserMessage(message any) {
 func (g *gate) checkFollowers(next actor.ReceiverFunc) actor.ReceiverFunc {
 	return func(ctx actor.ReceiverContext, envelope *actor.MessageEnvelope) {
 		switch {
+		case !g.isFor(ctx.Self()): // the activation fails
 		case g.hasMissedStart: // in its stop, it might save a state that it has never loaded
 		case !g.isSystemTurn || g.isStopping || g.activation.mayRun():
 			next(ctx, envelope)

@@ -285,6 +285,28 @@ func TestAMoveWaitsForTheChildThatHasARequest(t *testing.T) {
 	callers.Wait()
 }
 
+func TestARouterIsNoGrain(t *testing.T) {
+	t.Parallel()
+	for routees := range 3 { // a group has none, and a pool spawns them from the kind's props
+		spawn := func(
+			system *actor.ActorSystem, id string, props *actor.Props, parent actor.SpawnerContext,
+		) (*actor.PID, error) {
+			for i := range routees {
+				_, _ = actor.DefaultSpawner(system, fmt.Sprint(id, "/", i), props, parent)
+			}
+			return actor.DefaultSpawner(system, id, actor.PropsFromFunc(ignore), parent)
+		}
+		grain, stopped := activate(t, newLease(1, now()+time.Hour),
+			actor.PropsFromFunc(ignore, actor.WithSpawnFunc(spawn)))
+		if grain.pid != nil {
+			t.Fatalf("%d routees: got the grain %v, want none", routees, grain.pid)
+		}
+		<-stopped
+	}
+}
+
+func ignore(actor.Context) {}
+
 func (n *node) drainShardOf(identity string) {
 	h := n.provider.host
 	h.mu.Lock()

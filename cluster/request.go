@@ -24,7 +24,7 @@ var (
 var (
 	errNoState  = errors.New("the cluster's raft group has not answered yet: see Provider.Status")
 	errNoOwner  = errors.New("no process with this kind has a lease")
-	errRejected = errors.New("the grain is moving or stopping, or its process has no lease")
+	errRejected = errors.New("the grain is moving, stops or fails to start, or its lease has ended")
 	errGone     = errors.New("the lease of the grain's process has ended")
 	errClosed   = errors.New("the provider is closed")
 )
