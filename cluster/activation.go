@@ -18,9 +18,9 @@ type activation struct {
 	cluster *cluster.Cluster
 	grain   *cluster.ClusterIdentity
 	// name is the ID of the grain's PID, and the beginning of those of its children.
-	name    string
-	token   Token
-	lease   *lease
+	name  string
+	token Token
+	lease *lease
 	// onStopped is called once, after the last message.
 	onStopped func()
 
@@ -49,7 +49,7 @@ func newActivation(
 	grain := cluster.NewClusterIdentity(to.identity, to.kind)
 	return &activation{
 		cluster: c, grain: grain, token: token, lease: l,
-		name: "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
+		name:      "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
 		onStopped: sync.OnceFunc(onStopped), spawned: make(chan struct{}),
 	}
 }

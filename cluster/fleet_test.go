@@ -40,6 +40,15 @@ type node struct {
 	stop     func()
 }
 
+func quietSystem(address string) *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		if *showsLogs {
+			return slog.Default().With("at", address)
+		}
+		return slog.New(slog.DiscardHandler)
+	}))
+}
+
 // configure returns a node that has not started.
 func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
 	t.Helper()
@@ -47,12 +56,7 @@ func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		if *showsLogs {
-			return slog.Default().With("at", o.Raft.Address)
-		}
-		return slog.New(slog.DiscardHandler)
-	}))
+	system := quietSystem(o.Raft.Address)
 	options = append([]cluster.ConfigOption{cluster.WithRequestTimeout(patience)}, options...)
 	config := cluster.Configure("test", nil, nil, remote.Configure("127.0.0.1", 0),
 		append(options, provider.Configure)...)

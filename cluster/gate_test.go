@@ -102,6 +102,41 @@ func TestAForwardedRequestIsNotRepeated(t *testing.T) {
 	}
 }
 
+func TestARequestThatIsForwardedToAStoppedGrainIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	var ran atomic.Int64
+	n := startAll(t, founders(t, 1, patience), newKind(func(ctx actor.Context, _ string) bool {
+		if ran.Add(1) > 1 {
+			return true
+		}
+		ctx.Forward(ctx.Self())
+		ctx.Stop(ctx.Self())
+		return false
+	}))[0]
+	if _, err := n.ask("g", ""); !errors.Is(err, ErrUnknown) || ran.Load() != 1 {
+		t.Errorf("got %v after %d runs, want ErrUnknown after one", err, ran.Load())
+	}
+}
+
+// A batch is a message whose parts Proto.Actor delivers before it.
+type batch []any
+
+func (b batch) GetMessages() []any { return b }
+
+func TestABatchWhosePartsHaveRunIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	var ran atomic.Int64
+	n := startAll(t, founders(t, 1, patience), newKind(func(ctx actor.Context, _ string) bool {
+		ran.Add(1)
+		ctx.Stop(ctx.Self())
+		return false
+	}))[0]
+	_, err := n.Request("g", "k", batch{wrapperspb.String("part")})
+	if !errors.Is(err, ErrUnknown) || ran.Load() != 1 {
+		t.Errorf("got %v after %d runs, want ErrUnknown after one", err, ran.Load())
+	}
+}
+
 func TestAGrainKeepsTheMailboxOfItsKind(t *testing.T) {
 	isUsed := false
 	newMailbox(actor.PropsFromFunc(nil, actor.WithMailbox(func() actor.Mailbox {

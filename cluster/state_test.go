@@ -102,6 +102,16 @@ func TestALateApplicationEndsNoNewerLease(t *testing.T) {
 	}
 }
 
+func TestARepeatedReleaseEndsNoNewerOwnership(t *testing.T) {
+	s := &state{}
+	lease := s.do(joining(1, "k"))
+	release := command{Op: opRelease, Lease: lease, Released: []ownership{{shardID{"k", 0}, lease}}}
+	want := shard{Owner: lease, Since: s.do(release)}
+	if s.do(release); s.Shards["k"][0] != want {
+		t.Errorf("got %+v, want %+v", s.Shards["k"][0], want)
+	}
+}
+
 func TestAForgottenProcessReturnsWithANameThatIsNotBlocked(t *testing.T) {
 	s, join := &state{}, joining(1, "k")
 	s.do(join)

@@ -1,0 +1,31 @@
+package raftcluster
+
+import (
+	"testing"
+	"time"
+)
+
+func TestAReleasedShardDoesNotReturn(t *testing.T) {
+	s, id := &state{}, shardID{"k", shardOf("g")}
+	held := newLease(s.do(joining(1, "k")), now()+time.Hour)
+	h := &host{
+		state: &state{}, shards: map[shardID]*ownedShard{}, options: Options{}.withDefaults(),
+	}
+	h.setLease(held)
+	owning := s.clone()
+	h.setState(owning)
+
+	h.drain(h.shards[id])
+	h.shards[id].drainingSince -= 2 * drainPatience // the time of brief activations
+	if grain, _ := h.find(destination{held.id, "k", "g"}); grain != nil {
+		t.Error("a sealed shard has activated a grain")
+	}
+
+	s.do(joining(2, "k"))
+	release, _ := h.sweep()
+	s.do(release)
+	h.setState(s.clone())
+	if h.setState(owning); h.shards[id] != nil {
+		t.Error("an older state has brought the shard back")
+	}
+}

@@ -1,0 +1,26 @@
+package raftcluster
+
+import (
+	"testing"
+	"time"
+)
+
+func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
+	for name, c := range map[string]struct {
+		seen  epoch
+		age   time.Duration
+		isDue bool
+	}{
+		"too early":            {2, 59 * time.Minute, false},
+		"after the duration":   {2, 61 * time.Minute, true},
+		"after an earlier one": {1, 61 * time.Minute, false},
+	} {
+		p := process{Lease: 1, Suspicion: 2, Applicant: application{Duration: time.Hour}}
+		before := &view{suspicions: stopwatch[epoch]{c.seen: now() - c.age}}
+		v := before.next(&state{Processes: []process{p}})
+		s := &steward{options: Options{Lease: time.Second}} // the holder's duration counts
+		if _, got := s.next(t.Context(), v, p, nil); got != c.isDue {
+			t.Errorf("%s: got an expiry: %t, want %t", name, got, c.isDue)
+		}
+	}
+}
