@@ -197,6 +197,24 @@ func TestProtoClusterSeesMembersJoinAndLeave(t *testing.T) {
 	}
 }
 
+// Gossip is faster than the log, so it blocks a leaving member before its drain is committed.
+func TestAMemberThatBeginsToLeaveKeepsItsConnections(t *testing.T) {
+	t.Parallel()
+	nodes := startAll(t, founders(t, 2, patience), newKind(nil))
+	n, leaver := nodes[0], nodes[1].ActorSystem
+	n.ActorSystem.EventStream.Subscribe(func(event any) {
+		if topology, ok := event.(*cluster.ClusterTopology); ok && len(topology.Left) > 0 {
+			t.Errorf("got the leavers %v, which still have grains", topology.Left)
+		}
+	})
+	time.Sleep(4 * tick) // the list gets both members
+	n.Remote.BlockList().Block(leaver.ID)
+	if _, err := n.provider.group.Propose(t.Context(), command{Op: opResume}); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(4 * tick)
+}
+
 func TestARequestToADeadProcessEndsWithItsLeaseAndIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]Options{

@@ -13,12 +13,15 @@ import (
 // publishTopology keeps Proto.Cluster's list of members up to date. It has a goroutine of its own,
 // because the list calls the program's event handlers.
 func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
+	// Gossip blocks a member when it begins to leave, often before the group knows. The next update
+	// would close the connection to it, and lose the requests and replies of its last grains.
+	isLeaving := func(p process) bool {
+		return p.isDraining() || !p.HasEnded && c.Remote.BlockList().IsBlocked(p.Name)
+	}
 	var published *view
 	for v := r.current(); wait(ctx, tick, v.replaced); {
 		v = r.current()
-		// Gossip blocks a member when it begins to leave. The next update would close the
-		// connection to it, and lose the requests and replies of its last grains.
-		isCalm := now() > v.lingersUntil && !slices.ContainsFunc(v.Processes, process.isDraining)
+		isCalm := now() > v.lingersUntil && !slices.ContainsFunc(v.Processes, isLeaving)
 		if v != published && v.Epoch != 0 && (published == nil || isCalm) {
 			c.MemberList.UpdateClusterTopology(v.members())
 			published = v
