@@ -98,7 +98,7 @@ func TestReplacingEveryProcessFailsNoRequest(t *testing.T) {
 		})
 		return false
 	})
-	options := founders(t, 3, 10*time.Second)
+	options := founders(t, 3, patience)
 	nodes := startAll(t, options, kind)
 	client := configure(t, options[0])
 	client.StartClient()
