@@ -17,6 +17,8 @@ type catchUp struct {
 	isDone bool
 	// askAt is the time of the next request for a read index, in ticks.
 	askAt int64
+	// isAsking: the node has a request, which it repeats until it succeeds or fails.
+	isAsking bool
 }
 
 func (c *catchUp) restart() {
@@ -24,21 +26,28 @@ func (c *catchUp) restart() {
 	c.isDone = false
 }
 
+// needsTicks reports whether only a tick shows that the member has to ask again, or has caught up.
+func (c *catchUp) needsTicks() bool {
+	return !c.isDone && !c.isAsking && c.node.Configuration().Group != 0
+}
+
 // needsReadIndex reports whether the member has to ask for a read index now.
 func (c *catchUp) needsReadIndex() bool {
-	if c.target.Load() != 0 || c.clock < c.askAt || c.node.Leader() == node.None ||
+	if c.target.Load() != 0 || c.isAsking || c.clock < c.askAt || c.node.Leader() == node.None ||
 		c.node.Status().Group == 0 {
 		return false
 	}
-	c.askAt = c.clock + int64(c.cfg.ticks(c.cfg.HeartbeatInterval))
+	c.isAsking, c.askAt = true, c.clock+int64(c.cfg.ticks(c.cfg.HeartbeatInterval))
 	return true
 }
 
 func (c *catchUp) onReadIndex(index Index) {
-	if !c.isDone {
+	if c.isAsking = false; !c.isDone {
 		c.target.CompareAndSwap(0, uint64(index))
 	}
 }
+
+func (c *catchUp) onReadFailed() { c.isAsking = false }
 
 // update notifies the keeper when the machine has reached the target.
 func (c *catchUp) update(applied Index) {

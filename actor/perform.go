@@ -81,6 +81,7 @@ func (r *raftActor) performNotification(a node.Action) {
 	case *node.Rejected:
 		r.executor.onRejected(a)
 	case *node.ReadFailed:
+		r.catchUp.onReadFailed()
 		r.queries.readFailed(a)
 	case *node.TransferEnded:
 		r.executor.transferEnded(a)

@@ -61,7 +61,7 @@ func (n *Node) TicksUntilDue() int {
 	default:
 		due = n.election.timeout - n.election.elapsed
 		if n.reads.queue.count > 0 {
-			due = min(due, n.cfg.HeartbeatTicks-n.reads.sinceRequest)
+			due = min(due, n.readRetryTicks()-n.reads.sinceRequest)
 		}
 	}
 	if n.disk.pending.count > 0 {

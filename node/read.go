@@ -111,9 +111,17 @@ func (n *Node) retryReads(elapsed int) {
 	if n.reads.queue.count == 0 {
 		return
 	}
-	if n.reads.sinceRequest += elapsed; n.reads.sinceRequest >= n.cfg.HeartbeatTicks {
+	if n.reads.sinceRequest += elapsed; n.reads.sinceRequest >= n.readRetryTicks() {
 		n.requestReads()
 	}
+}
+
+// readRetryTicks is longer in a pause, in which no message is known to be lost.
+func (n *Node) readRetryTicks() int {
+	if n.election.elapsed < 0 {
+		return n.cfg.ElectionTicks
+	}
+	return n.cfg.HeartbeatTicks
 }
 
 // failReads fails all reads after a change of the leader. Followers fail theirs themselves.

@@ -46,6 +46,9 @@ func (s *Store) oldestNeededSegment() uint64 {
 // is short, these are all but the newest, unless the member's snapshot would only fill the disk.
 func (s *Store) requestCompaction() {
 	segments, room := s.wal.segments, s.room.Load()
+	if len(segments) <= s.opts.SegmentsMax && !room.isShort() {
+		return
+	}
 	for _, m := range s.sortedMembers() {
 		oldest := segments[max(0, len(segments)-s.opts.SegmentsMax)].number
 		snapshot, _ := m.state.snapshot.Handle.(string)

@@ -107,6 +107,16 @@ func (m *member) write(record func([]byte) []byte) error {
 	return <-done
 }
 
+// beginWrite is write, but does not wait. The next Sync does.
+func (m *member) beginWrite(record func([]byte) []byte) error {
+	if err := m.log.stage(record); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	m.submit(0, nil)
+	return m.store.failure()
+}
+
 // appendCommit appends a record with writtenCommit.
 func (m *member) appendCommit(b []byte) []byte {
 	return format.AppendCommit(b, m.state.key, m.writtenCommit)

@@ -151,6 +151,7 @@ func (l *stagedLog) SetCommit(i node.Index) {
 		l.member.mu.Lock()
 		defer l.member.mu.Unlock()
 		l.commit = i
+		l.member.store.hasCommits.Store(true)
 	}
 }
 

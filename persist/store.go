@@ -65,6 +65,8 @@ type Store struct {
 	room    atomic.Pointer[room]
 	// needsRoom asks the writer to release segments now.
 	needsRoom atomic.Bool
+	// hasCommits: a member may have a commit index that is in no record.
+	hasCommits atomic.Bool
 
 	// wake tells the writer that the queue is not empty. done is closed when the writer has ended.
 	wake, done chan struct{}
@@ -117,6 +119,19 @@ func (s *Store) removeMember(name MemberName) {
 // Open returns the storage of a member. It creates the member if there is none, and waits until
 // that is durable. If the member is open, or has pending writes, the error is [node.ErrInUse].
 func (s *Store) Open(group string, id node.ID) (node.Storage, error) {
+	return s.openMember(group, id, (*member).write)
+}
+
+// OpenFounder is [Store.Open], but a new member is only durable after its first Sync. So many new
+// groups share their syncs. It is for founders: a member that joins reports its incarnation, which
+// must not be lost.
+func (s *Store) OpenFounder(group string, id node.ID) (node.Storage, error) {
+	return s.openMember(group, id, (*member).beginWrite)
+}
+
+func (s *Store) openMember(
+	group string, id node.ID, write func(*member, func([]byte) []byte) error,
+) (node.Storage, error) {
 	name := MemberName{Group: group, ID: id}
 	if !node.IsGroupName(group) || id == node.None {
 		return nil, fmt.Errorf("persist: opening member %v: want a group of 1 to 128 letters, "+
@@ -138,7 +153,7 @@ func (s *Store) Open(group string, id node.ID) (node.Storage, error) {
 	err := m.acquire()
 	s.mu.Unlock()
 	if err == nil && !exists {
-		err = m.write(m.state.appendMember)
+		err = write(m, m.state.appendMember)
 	}
 	if err != nil {
 		return nil, err

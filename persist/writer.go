@@ -111,8 +111,15 @@ func (s *Store) write(b *writeBatch) error {
 // the batch before it is durable, so that recovery has no doubt about the end of the log.
 func (s *Store) writeWatermark() {
 	b := newWriteBatch()
-	for _, m := range s.sortedMembers() {
+	var members []*member
+	if s.hasCommits.Swap(false) {
+		members = s.sortedMembers()
+	}
+	for _, m := range members {
 		m.mu.Lock()
+		if m.log.commit > m.durableLast() {
+			s.hasCommits.Store(true)
+		}
 		if i := min(m.log.commit, m.durableLast()); i > m.writtenCommit {
 			m.writtenCommit = i
 			begin := len(b.records())

@@ -81,10 +81,13 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	if cfg.ID == 0 && m.id != 1 { // the group or the directory had the ID
 		stored = m.host.Stored(m.name, m.id)
 	}
-	life := newLife(m, cfg)
+	life, store := newLife(m, cfg), m.host.Store
+	if len(founders) > 1 {
+		store = m.host.FounderStore()
+	}
 	m.pid, err = raft.Spawn(life, raft.Config{
 		Group: m.name, ID: m.id, Members: founders, Contacts: contacts,
-		Store: m.host.Store, Transport: m.host.Transport,
+		Store: store, Transport: m.host.Transport,
 		Version: cfg.Version, Skip: cfg.Skip, Limits: cfg.Limits, Logger: cfg.Logger,
 		OnFailure: m.stop, OnStopped: m.onStopped,
 	}, newMachine)

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
 )
@@ -80,6 +81,20 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		h.tombstones.addDir(h.dir())
 	}
 	return h, nil
+}
+
+// FounderStore returns the store for one of several founders.
+func (h *Host) FounderStore() raft.Store {
+	if h.own == nil {
+		return h.Store
+	}
+	return founderStore{h.own}
+}
+
+type founderStore struct{ store *persist.Store }
+
+func (s founderStore) Open(group string, id raft.ID) (node.Storage, error) {
+	return s.store.OpenFounder(group, id)
 }
 
 func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {

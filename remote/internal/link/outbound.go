@@ -98,8 +98,16 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 		p.t.cfg.Logger.Debug("connection lost", "address", p.address, "kind", o.kind.String(),
 			"error", reason)
 	}
-	if o.kind != clientConn && (!hasFailed || len(items) > 0) {
+	switch {
+	case o.kind == clientConn:
+	case !hasFailed:
 		p.notifyLost()
+	default: // a peer that stays down must not wake all groups at each attempt
+		for _, i := range items {
+			if i.envelope != nil {
+				i.sender.call(func(inbox node.Receiver) { inbox.Unreachable(i.envelope.To) })
+			}
+		}
 	}
 }
 
