@@ -52,6 +52,7 @@ type Member struct {
 	// logger is the configured one, or nil.
 	logger     hclog.Logger
 	leadership leadership
+	reads      sharedReads
 
 	// shared is the member's process, or nil for a client. The rest is for its balancer.
 	shared    *process
@@ -75,9 +76,6 @@ func (m *Member) PID() *actor.PID {
 	}
 	return cmp.Or(m.addressed.Load(), m.pid)
 }
-
-// Ready waits until the member has applied all acknowledged commands, and returns its index.
-func (m *Member) Ready(ctx context.Context) (raft.Index, error) { return m.client.Ready(ctx, m.pid) }
 
 // Client returns the client whose requests end with the member.
 func (m *Member) Client() *raft.Client { return m.client }
