@@ -64,7 +64,8 @@ func (w *clientWorker) startTicks() {
 	}
 	w.alarm, w.alarmAt, w.idle = w.clock.NewAlarm(func() { w.post(ticked{}) }), 0, 0
 	if !w.stoppedAt.IsZero() { // the clock may have stood still
-		w.discoverAt -= int64(time.Since(w.stoppedAt)/clientTick) - (w.clock.Ticks() - w.stoppedTick)
+		counted := w.clock.Ticks() - w.stoppedTick
+		w.discoverAt -= int64(time.Since(w.stoppedAt)/clientTick) - counted
 	}
 	w.discover(w.clock.Ticks()) // now, because the only known member may end soon
 }
@@ -80,7 +81,7 @@ func (w *clientWorker) setAlarm() {
 		at = now + 1
 	}
 	for _, o := range w.paused {
-		if o.time > now || !o.needsSession() || w.session != 0 { // otherwise the session wakes the worker
+		if awaitsSession := o.needsSession() && w.session == 0; o.time > now || !awaitsSession {
 			at = min(at, max(o.time, now+1))
 		}
 	}

@@ -71,8 +71,8 @@ type Limits struct {
 	// TickInterval is the unit of all other durations, which are rounded up to ticks. Default 50
 	// ms.
 	TickInterval time.Duration
-	// HeartbeatInterval is the time between a leader's heartbeats. Default 100 ms. An idle group on
-	// a network uses 5 s.
+	// HeartbeatInterval is the time between a leader's heartbeats. Default 100 ms. On a network
+	// that reports no problem, it is 5 s.
 	HeartbeatInterval time.Duration
 	// ElectionTimeout is the minimum time without a leader after which a member campaigns. The
 	// actual time is random, up to twice as long. Default 500 ms.

@@ -57,7 +57,8 @@ func (s *shape) addUntracked(t reflect.Type) {
 // attach attaches the trees of a state.
 func (s *shape) attach(state reflect.Value, a *ordered.Access) {
 	for _, path := range s.trees {
-		tree := state.FieldByIndex(path) // unexported
-		reflect.NewAt(tree.Type().Elem(), tree.UnsafePointer()).Interface().(ordered.Attacher).Attach(a)
+		field := state.FieldByIndex(path) // unexported
+		tree := reflect.NewAt(field.Type().Elem(), field.UnsafePointer())
+		tree.Interface().(ordered.Attacher).Attach(a)
 	}
 }

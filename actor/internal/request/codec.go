@@ -91,7 +91,8 @@ func (c *Request) decode(message any) *raftpb.Rejected {
 		c.Kind, c.Change, c.NoForward = Change, change, m.Direct
 		return rejected
 	case *raftpb.TransferLeadership:
-		c.Kind, c.Change, c.NoForward = Transfer, TransferEvent(node.ID(m.Target), m.Purpose), m.Direct
+		c.Kind, c.NoForward = Transfer, m.Direct
+		c.Change = TransferEvent(node.ID(m.Target), m.Purpose)
 	case *raftpb.TakeSnapshot:
 		c.Kind = Snapshot
 	default:
