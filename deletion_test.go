@@ -3,8 +3,12 @@ package raftactor_test
 import (
 	"sync"
 	"testing"
+	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/raftpb"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -54,4 +58,26 @@ func TestAMemberThatIsStillJoiningDeletesItsGroup(t *testing.T) {
 	must(t, second.values["a"].Delete(patient(t)))
 	first.awaitDeleted("a")
 	first.expectStored("b")
+}
+
+// Members may join between the last removal and the deletion of the last member.
+func TestTheLastMemberIsOnlyDeletedWhileItIsAlone(t *testing.T) {
+	t.Parallel()
+	system := newSystem()
+	all, err := raftactor.OpenLocal(system, "sum", 2, raftactor.Options{}, addUp)
+	must(t, err)
+	for _, v := range all {
+		defer v.Close(t.Context())
+	}
+	propose(t, all[0], 1)
+	status, err := all[0].Status(t.Context())
+	must(t, err)
+	reply, err := system.Root.RequestFuture(system.NewLocalPID(keeper.AgentName), &raftpb.DeleteMember{
+		Group: "sum", Incarnation: status.Incarnation, OnlyIfAlone: true,
+	}, time.Minute).Result()
+	must(t, err)
+	if rejected, _ := reply.(*raft.Rejected); rejected.GetCode() != raft.Code_CHANGE_IN_PROGRESS {
+		t.Fatalf("got %v, want CHANGE_IN_PROGRESS", reply)
+	}
+	propose(t, all[0], 1)
 }

@@ -234,7 +234,9 @@ type DeleteMember struct {
 	// The member's storage, from its Status.
 	Incarnation uint64 `protobuf:"fixed64,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Only check that the system can delete the member.
-	DryRun        bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	DryRun bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Reject as CHANGE_IN_PROGRESS if the member knows of others, which could continue the group.
+	OnlyIfAlone   bool `protobuf:"varint,4,opt,name=only_if_alone,json=onlyIfAlone,proto3" json:"only_if_alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -286,6 +288,13 @@ func (x *DeleteMember) GetIncarnation() uint64 {
 func (x *DeleteMember) GetDryRun() bool {
 	if x != nil {
 		return x.DryRun
+	}
+	return false
+}
+
+func (x *DeleteMember) GetOnlyIfAlone() bool {
+	if x != nil {
+		return x.OnlyIfAlone
 	}
 	return false
 }
@@ -451,11 +460,12 @@ const file_actor_process_proto_rawDesc = "" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\"\x10\n" +
-	"\x0eProcessDrained\"_\n" +
+	"\x0eProcessDrained\"\x83\x01\n" +
 	"\fDeleteMember\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x06R\vincarnation\x12\x17\n" +
-	"\adry_run\x18\x03 \x01(\bR\x06dryRun\"\x0f\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\"\n" +
+	"\ronly_if_alone\x18\x04 \x01(\bR\vonlyIfAlone\"\x0f\n" +
 	"\rMemberDeleted\"`\n" +
 	"\vGetDeletion\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x19\n" +

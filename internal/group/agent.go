@@ -127,13 +127,17 @@ func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
 
 // delete replies before the member is closed: the system's last one takes the connections with it.
 func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
-	m := a.find(r.Group, r.Incarnation)
+	m, status := a.find(r.Group, r.Incarnation)
 	if m == nil {
 		reply(rejected(raftpb.Code_NOT_LEADER, "no such member of group %q is running", r.Group))
 		return
 	}
 	if err := m.host.CheckErase(); err != nil {
 		reply(rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err))
+		return
+	}
+	if r.OnlyIfAlone && len(status.Members) > 1 {
+		reply(rejected(raftpb.Code_CHANGE_IN_PROGRESS, "group %q has other members", r.Group))
 		return
 	}
 	if r.DryRun {
@@ -149,17 +153,17 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 	})
 }
 
-// find returns the running member with a storage, or nil.
-func (a *agent) find(group string, incarnation uint64) *Member {
+// find returns the running member with a storage and its status, or nil.
+func (a *agent) find(group string, incarnation uint64) (*Member, *raftpb.Status) {
 	a.mu.Lock()
 	members := slices.Clone(a.members[group])
 	a.mu.Unlock()
 	for _, m := range members {
 		if s, err := m.Status(m.running); err == nil && s.Incarnation == incarnation {
-			return m
+			return m, s
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 func rejected(code raftpb.Code, format string, args ...any) *raftpb.Rejected {

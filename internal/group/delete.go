@@ -157,7 +157,10 @@ func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 		}
 		return false, err
 	}
-	err = d.request(ctx, leader.Address, leader.Incarnation, false)
+	_, err = ask[*raftpb.MemberDeleted](ctx, system, leader.Address, &raftpb.DeleteMember{
+		Group: d.via.name, Incarnation: leader.Incarnation,
+		OnlyIfAlone: true, // others may have joined meanwhile
+	})
 	if err == nil {
 		d.known = slices.DeleteFunc(d.known, func(k *raft.MemberInfo) bool { return k.Id == last })
 	}

@@ -227,6 +227,8 @@ func (g *Group) working(lost, silent []string, problems []Problem) (Level, strin
 	case g.firstUnready() != nil:
 		return warning, fmt.Sprintf("Member %d is not ready: stop no other one.",
 			g.firstUnready().Id)
+	case len(problems) == 1 && problems[0].Kind == raft.Problem_DRAINED.String():
+		return warning, fmt.Sprintf("The process of member %d is drained.", problems[0].Member)
 	case len(problems) > 0:
 		return warning, fmt.Sprintf("Member %d reports a problem.", problems[0].Member)
 	case members == 1:
