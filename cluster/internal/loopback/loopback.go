@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync/atomic"
+	"syscall"
 )
 
 // The ports are below those that the system gives to connections, which could take a port before
@@ -19,6 +20,8 @@ var (
 
 // Address returns a free address, and another one at each call. It panics if there is none.
 func Address() string {
+	syscall.ForkLock.RLock() // a new process would hold the port until its program starts
+	defer syscall.ForkLock.RUnlock()
 	for {
 		count := tried.Add(1)
 		address := fmt.Sprint("127.0.0.1:", firstPort+(offset+count)%ports)
