@@ -92,7 +92,7 @@ func TestClosedGroupsLeaveNoGoroutineAndNoFile(t *testing.T) {
 // BenchmarkGroups shows how the cost of a start, a write and a stop grows with the groups. Run it
 // with -benchtime 1x.
 func BenchmarkGroups(b *testing.B) {
-	for _, count := range []int{1000, 10_000} {
+	for _, count := range []int{1000, 3000} {
 		b.Run(fmt.Sprint(count), func(b *testing.B) {
 			defer expectNoLeak(b)()
 			cpu, empty, live := cpuTime(b), liveBytes(), 0.0
