@@ -263,7 +263,9 @@ func TestAFollowerIsDueWhenItHasToRepeatARead(t *testing.T) {
 	s := start(t, given{id: 2}).follows(1, 2)
 	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 5, Pause: 100})
 	s.does(&ReadIndex{ID: 1})
-	equal(t, "ticks", s.TicksUntilDue(), s.cfg.HeartbeatTicks)
+	equal(t, "ticks in a pause", s.TicksUntilDue(), s.cfg.ElectionTicks)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 6})
+	equal(t, "ticks after it", s.TicksUntilDue(), s.cfg.HeartbeatTicks)
 }
 
 func TestAllAreAskedForAReadUnlessOneVoterIsEnough(t *testing.T) {
