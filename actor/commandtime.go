@@ -27,6 +27,8 @@ const (
 // All times are in nanoseconds since 1970.
 type commandTime struct {
 	*core
+	// ticks is a copy of the member's clock, which a status reads on any goroutine.
+	ticks atomic.Int64
 
 	start time.Time // the zero of the monotonic clock
 	// log has the time of an entry, and leader that of the last heartbeat.
@@ -60,7 +62,7 @@ func (t *commandTime) clocks() (wall, monotonic int64) {
 		now := time.Now()
 		return now.UnixNano(), int64(now.Sub(t.start))
 	}
-	monotonic = t.clock * int64(t.cfg.TickInterval)
+	monotonic = t.ticks.Load() * int64(t.cfg.TickInterval)
 	if t.cfg.wallClock == nil {
 		return monotonic, monotonic
 	}
