@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
 )
 
 // shards are groups that each have a member in each of three processes.
@@ -98,14 +99,17 @@ func TestLeadersSpreadAgainAfterARestart(t *testing.T) {
 
 func TestAPlacedLeaderStays(t *testing.T) {
 	s := newShards(t, 12)
-	place := func() {
-		for _, v := range s.members[1][:8] {
-			for v.TransferLeadership(t.Context(), 1) != nil { // the balancer may have begun one
-				time.Sleep(10 * time.Millisecond)
-			}
+	for _, v := range s.members[1][:8] {
+		for v.TransferLeadership(t.Context(), 1) != nil { // the balancer may have begun one
+			time.Sleep(10 * time.Millisecond)
 		}
 	}
-	place()
+	client := raft.NewClient(s.systems[1], s.members[1][0].PID())
+	defer client.Close()
+	err := client.TransferLeadershipFor(t.Context(), 2, raft.TransferLeadership_BALANCE)
+	if !keeper.IsPlaced(err) {
+		t.Errorf("got %v, want the rejection of a placed leader", err)
+	}
 	s.awaitLeaders(8, 2, 2)
 	time.Sleep(3 * time.Second)
 	if got := s.leaders(); got[0] < 8 {

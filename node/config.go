@@ -81,7 +81,7 @@ type Config struct {
 	SnapshotHoldEntries int
 }
 
-// pauseMax limits the pause of an idle leader, in ticks.
+// pauseMax limits a leader's pause, in ticks.
 const pauseMax = 1 << 20
 
 // configLimit is a numeric field of [Config] with its default and its limits.

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/async"
@@ -24,10 +22,8 @@ import (
 // checked the rights of senders in other systems.
 type agent struct {
 	system   *actor.ActorSystem
+	process  *process
 	inflight atomic.Int64
-
-	mu      sync.Mutex
-	members map[string][]*Member // the running ones, by group; guarded by mu
 }
 
 const (
@@ -36,40 +32,6 @@ const (
 	// listedMax limits the names in one reply.
 	listedMax = 1000
 )
-
-var (
-	agentID     = extensions.NextExtensionID()
-	registering sync.Mutex
-)
-
-// ExtensionID makes the agent an extension of its actor system.
-func (*agent) ExtensionID() extensions.ExtensionID { return agentID }
-
-func agentOf(system *actor.ActorSystem) *agent {
-	registering.Lock()
-	defer registering.Unlock()
-	if system.Extensions.Get(agentID) == nil {
-		a := &agent{system: system, members: map[string][]*Member{}}
-		system.Extensions.Register(a)
-		system.ProcessRegistry.Add(receiver(a.receive), keeper.AgentName)
-	}
-	return system.Extensions.Get(agentID).(*agent)
-}
-
-// add records a member until it stops or fails.
-func (a *agent) add(m *Member) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.members[m.name] = append(a.members[m.name], m)
-	context.AfterFunc(m.running, func() {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		others := slices.DeleteFunc(a.members[m.name], func(o *Member) bool { return o == m })
-		if a.members[m.name] = others; len(others) == 0 {
-			delete(a.members, m.name)
-		}
-	})
-}
 
 func (a *agent) receive(request proto.Message, sender *actor.PID) {
 	reply := func(message proto.Message) { async.Post(a.system, sender, message) }
@@ -155,10 +117,7 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 
 // find returns the running member with a storage and its status, or nil.
 func (a *agent) find(group string, incarnation uint64) (*Member, *raftpb.Status) {
-	a.mu.Lock()
-	members := slices.Clone(a.members[group])
-	a.mu.Unlock()
-	for _, m := range members {
+	for _, m := range a.process.membersOf(group) {
 		if s, err := m.Status(m.running); err == nil && s.Incarnation == incarnation {
 			return m, s
 		}

@@ -70,8 +70,7 @@ func handOverAll(ctx context.Context, members []*Member) (failures []error) {
 	return failures
 }
 
-// successors knows which processes can take leaderships. It asks each one once, unless that has no
-// member of the group.
+// successors knows which processes can take leaderships. It asks each one once.
 type successors struct{ verdicts sync.Map } // by address
 
 // check returns the reason why a voter should not lead, or nil.

@@ -10,6 +10,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/extensions"
+
+	"example.com/raftactor/internal/keeper"
 )
 
 // A process has what the members of one actor system share. It is an extension of that system.
@@ -20,7 +22,7 @@ type process struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	members   map[*Member]struct{}
+	members   map[string][]*Member // by group
 	observers map[*observer]struct{}
 }
 
@@ -39,9 +41,11 @@ func processOf(system *actor.ActorSystem) *process {
 	defer registeringProcess.Unlock()
 	p, ok := system.Extensions.Get(processID).(*process)
 	if !ok {
-		p = &process{members: map[*Member]struct{}{}, observers: map[*observer]struct{}{}}
+		p = &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
 		p.balancer.process = p
 		system.Extensions.Register(p)
+		a := &agent{system: system, process: p}
+		system.ProcessRegistry.Add(receiver(a.receive), keeper.AgentName)
 	}
 	return p
 }
@@ -50,23 +54,33 @@ func processOf(system *actor.ActorSystem) *process {
 func (p *process) add(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.members[m] = struct{}{}
+	p.members[m.name] = append(p.members[m.name], m)
 	for o := range p.observers {
 		o.onOpen(m)
 	}
 	context.AfterFunc(m.running, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		delete(p.members, m)
+		others := slices.DeleteFunc(p.members[m.name], func(o *Member) bool { return o == m })
+		if p.members[m.name] = others; len(others) == 0 {
+			delete(p.members, m.name)
+		}
 	})
 }
 
 // running returns the running members, in any order.
 func (p *process) running() []*Member {
 	p.mu.Lock()
-	all := slices.Collect(maps.Keys(p.members))
+	all := slices.Concat(slices.Collect(maps.Values(p.members))...)
 	p.mu.Unlock()
 	return slices.DeleteFunc(all, func(m *Member) bool { return m.running.Err() != nil })
+}
+
+// membersOf returns the members of one group.
+func (p *process) membersOf(group string) []*Member {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.members[group])
 }
 
 // Members returns the running members of an actor system, by name and ID.
@@ -85,8 +99,10 @@ func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observers[o] = struct{}{}
-	for m := range p.members {
-		onOpen(m)
+	for _, members := range p.members {
+		for _, m := range members {
+			onOpen(m)
+		}
 	}
 	return func() {
 		p.mu.Lock()

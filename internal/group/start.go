@@ -104,7 +104,6 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		return errors.Join(err, m.Close(context.Background()))
 	}
 	m.shared.add(m)
-	agentOf(m.system).add(m)
 	go life.start(m.running)
 	return nil
 }

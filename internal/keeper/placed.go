@@ -4,12 +4,12 @@ import (
 	"errors"
 	"strings"
 
-	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
-// IsPlaced reports whether a leader has rejected a transfer because an operator has placed it.
+// IsPlaced reports whether a leader has rejected a transfer because an operator has placed it. The
+// text is part of the protocol.
 func IsPlaced(err error) bool {
 	rejected, ok := errors.AsType[*raftpb.RejectedError](err)
-	return ok && strings.HasSuffix(rejected.Detail, node.ReasonPlaced)
+	return ok && strings.HasSuffix(rejected.Detail, ": an operator has placed the leader")
 }
