@@ -74,7 +74,8 @@ func TestTheLastMemberIsOnlyDeletedWhileItIsAlone(t *testing.T) {
 	must(t, err)
 	reply, err := system.Root.RequestFuture(system.NewLocalPID(keeper.AgentName), &raftpb.DeleteMember{
 		Group: "sum", Incarnation: status.Incarnation, OnlyIfAlone: true,
-	}, time.Minute).Result()
+	}, time.Minute).
+		Result()
 	must(t, err)
 	if rejected, _ := reply.(*raft.Rejected); rejected.GetCode() != raft.Code_CHANGE_IN_PROGRESS {
 		t.Fatalf("got %v, want CHANGE_IN_PROGRESS", reply)

@@ -77,7 +77,8 @@ func (s *site) expectTotal(name string, add, want int) {
 
 func (s *site) expectStored(want ...string) {
 	s.t.Helper()
-	if got, err := raftactor.StoredGroups(s.system, s.options); !slices.Equal(got, want) || err != nil {
+	if got, err := raftactor.StoredGroups(s.system, s.options); !slices.Equal(got, want) ||
+		err != nil {
 		s.t.Fatalf("stored at %s: got %v, %v, want %v", s.options.Address, got, err, want)
 	}
 }
@@ -100,7 +101,8 @@ func TestGroupsAreListedAndDeleted(t *testing.T) {
 		t.Helper()
 		for _, s := range sites {
 			got, err := raftactor.GroupsAt(patient(t), newSystem(), s.options.Address, far)
-			if own := raftactor.Groups(s.system); !slices.Equal(got, want) || !slices.Equal(own, want) {
+			if own := raftactor.Groups(s.system); !slices.Equal(got, want) ||
+				!slices.Equal(own, want) {
 				t.Fatalf("got %v, %v from afar and %v in the process, want %v", got, err, own, want)
 			}
 			s.expectStored(want...)
@@ -286,7 +288,8 @@ func TestAProcessIsRemovedFromAllItsGroups(t *testing.T) {
 func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 	t.Parallel()
 	missing := filepath.Join(t.TempDir(), "missing")
-	if names, err := raftactor.StoredGroups(newSystem(), raftactor.Options{Dir: missing}); names != nil || err != nil {
+	if names, err := raftactor.StoredGroups(newSystem(), raftactor.Options{Dir: missing}); names != nil ||
+		err != nil {
 		t.Errorf("got %v, %v, want no groups", names, err)
 	}
 	if _, err := os.Stat(missing); err == nil {
@@ -295,7 +298,10 @@ func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 	for want, o := range map[string]raftactor.Options{
 		"either Dir or Store": {}, "cannot list": {Store: raft.NewMemoryStore()},
 	} {
-		if _, err := raftactor.StoredGroups(newSystem(), o); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := raftactor.StoredGroups(newSystem(), o); !strings.Contains(
+			fmt.Sprint(err),
+			want,
+		) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -305,7 +311,12 @@ func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 func TestAProcessWithoutAnAgentIsNamedAsSuch(t *testing.T) {
 	s := newSites(t, 1, "a")[0]
 	s.system.ProcessRegistry.Remove(&actor.PID{Id: keeper.AgentName})
-	_, err := raftactor.GroupsAt(patient(t), newSystem(), s.options.Address, raftactor.Options{Insecure: true})
+	_, err := raftactor.GroupsAt(
+		patient(t),
+		newSystem(),
+		s.options.Address,
+		raftactor.Options{Insecure: true},
+	)
 	if !strings.Contains(fmt.Sprint(err), "too old for this request") {
 		t.Errorf("got %v, want that the process is too old", err)
 	}

@@ -29,7 +29,12 @@ func runGroups(tb testing.TB, count int, written func()) {
 	for k := range members {
 		system := newSystem()
 		defer system.Shutdown()
-		o := raftactor.Options{ID: uint64(k + 1), Founders: founders, Dir: tb.TempDir(), Insecure: true}
+		o := raftactor.Options{
+			ID:       uint64(k + 1),
+			Founders: founders,
+			Dir:      tb.TempDir(),
+			Insecure: true,
+		}
 		opening.Go(func() {
 			for i := range count {
 				v, err := raftactor.Open(system, fmt.Sprint("group", i), o, addUp)
@@ -92,7 +97,7 @@ func TestClosedGroupsLeaveNoGoroutineAndNoFile(t *testing.T) {
 // BenchmarkGroups shows how the cost of a start, a write and a stop grows with the groups. Run it
 // with -benchtime 1x.
 func BenchmarkGroups(b *testing.B) {
-	for _, count := range []int{1000, 3000} {
+	for _, count := range []int{1000, 3000, 10_000} {
 		b.Run(fmt.Sprint(count), func(b *testing.B) {
 			defer expectNoLeak(b)()
 			cpu, empty, live := cpuTime(b), liveBytes(), 0.0

@@ -232,7 +232,8 @@ func TestEveryHeartbeatInAPauseAnnouncesMoreThanItsLength(t *testing.T) {
 	s := pausedLeader(t)
 	s.proposes("a")
 	s.syncs()
-	equal(t, "with a commit index", fmt.Sprint(s.pausesIn(&Receive{Message: s.ack(2, s.last())})), "[150]")
+	pauses := s.pausesIn(&Receive{Message: s.ack(2, s.last())})
+	equal(t, "with a commit index", fmt.Sprint(pauses), "[150]")
 	s.gets(s.ack(3, s.last()))
 	equal(t, "with a round", fmt.Sprint(s.pausesIn(&Tick{Elapsed: 100})), "[150 150]")
 }

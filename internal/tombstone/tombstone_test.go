@@ -11,7 +11,11 @@ import (
 )
 
 func TestTheGroupIDDecidesWhereBothSidesKnowIt(t *testing.T) {
-	list := List{{Group: 1, Incarnation: 10}, {Incarnation: 20}, {Group: 3, Incarnation: 30, HasLeft: true}}
+	list := List{
+		{Group: 1, Incarnation: 10},
+		{Incarnation: 20},
+		{Group: 3, Incarnation: 30, HasLeft: true},
+	}
 	for name, c := range map[string]struct {
 		group   node.GroupID
 		storage node.Incarnation
@@ -39,7 +43,8 @@ func TestTheNewestTombstonesAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := Read(dir, "a")
-	if err != nil || !slices.Equal(got, list) || len(got) != listMax || got[0].Group != ^node.GroupID(2) {
+	if err != nil || !slices.Equal(got, list) || len(got) != listMax ||
+		got[0].Group != ^node.GroupID(2) {
 		t.Errorf("got %v, %v, want the last %d", got, err, listMax)
 	}
 	if got, err := Read(dir, "../"+Subdir+"/a"); got != nil || err != nil {
