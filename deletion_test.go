@@ -72,7 +72,8 @@ func TestTheLastMemberIsOnlyDeletedWhileItIsAlone(t *testing.T) {
 	propose(t, all[0], 1)
 	status, err := all[0].Status(t.Context())
 	must(t, err)
-	reply, err := system.Root.RequestFuture(system.NewLocalPID(keeper.AgentName), &raftpb.DeleteMember{
+	agent := system.NewLocalPID(keeper.AgentName)
+	reply, err := system.Root.RequestFuture(agent, &raftpb.DeleteMember{
 		Group: "sum", Incarnation: status.Incarnation, OnlyIfAlone: true,
 	}, time.Minute).
 		Result()

@@ -40,7 +40,8 @@ func newSites(t *testing.T, count int, groups ...string) (sites []*site) {
 	for _, address := range addresses {
 		s := &site{t: t, system: newSystem(), values: map[string]*sumValue{}}
 		s.options = raftactor.Options{
-			Address: address, Founders: strings.Join(founders, ","), Dir: t.TempDir(), Insecure: true,
+			Address: address, Founders: strings.Join(founders, ","), Dir: t.TempDir(),
+			Insecure: true,
 		}
 		s.open(groups...)
 		sites = append(sites, s)
@@ -288,8 +289,8 @@ func TestAProcessIsRemovedFromAllItsGroups(t *testing.T) {
 func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 	t.Parallel()
 	missing := filepath.Join(t.TempDir(), "missing")
-	if names, err := raftactor.StoredGroups(newSystem(), raftactor.Options{Dir: missing}); names != nil ||
-		err != nil {
+	names, err := raftactor.StoredGroups(newSystem(), raftactor.Options{Dir: missing})
+	if names != nil || err != nil {
 		t.Errorf("got %v, %v, want no groups", names, err)
 	}
 	if _, err := os.Stat(missing); err == nil {

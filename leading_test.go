@@ -222,3 +222,36 @@ func TestWhileLeadingErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestAFenceHoldsWhenItsMemberLeadsAgain(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		all, err := raftactor.OpenLocal(system, "sum", 3, raftactor.Options{}, addUp)
+		must(t, err)
+		for _, v := range all {
+			defer v.Close(t.Context())
+		}
+		lead := func(id uint64) {
+			propose(t, all[0], 0)
+			must(t, all[0].TransferLeadership(t.Context(), id))
+			propose(t, all[0], 0)
+		}
+		lead(1)
+		status, err := all[0].Status(t.Context())
+		must(t, err)
+		fenced, err := raft.NewClientWithConfig(system, raft.ClientConfig{
+			Members: []*actor.PID{all[0].PID()}, Term: raft.Term(status.Term),
+		})
+		must(t, err)
+		defer fenced.Close()
+		_, err = fenced.Propose(t.Context(), []byte("1"))
+		must(t, err)
+		lead(2)
+		lead(1)
+		if _, err := fenced.Propose(t.Context(), []byte("1")); !errors.Is(err, raft.ErrFenced) {
+			t.Errorf("got %v in a later term, want ErrFenced", err)
+		}
+		if total := propose(t, all[0], 0); total != 1 {
+			t.Errorf("got the total %d, want 1", total)
+		}
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/ticker"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"
@@ -65,5 +66,20 @@ func TestIdleTicksPassBeforeTheMessagesOfALateTurn(t *testing.T) {
 	}
 	if elapsed, events := ticks.take(); elapsed != 4 || events != 1 {
 		t.Errorf("got %d ticks and %d events after them, want 4 and 1", elapsed, events)
+	}
+}
+
+func TestAMemberIsDueAtTheFirstDeadline(t *testing.T) {
+	_, leader, members := spawnMembers(t, func(*Config) {}, 1, 2, 3)
+	cs := &members[leader].admitted
+	cs.expire(false)
+	for _, timeout := range []time.Duration{time.Hour, 300 * time.Millisecond} {
+		if rejected := cs.admit(&request.Request{Timeout: timeout}); rejected != nil {
+			t.Fatal(rejected)
+		}
+		want := int64(min(cs.cfg.ticks(timeout)+1, cs.cfg.ticks(time.Second)))
+		if got := cs.ticksUntilDue(); got != want {
+			t.Errorf("got %d ticks with a timeout of %v, want %d", got, timeout, want)
+		}
 	}
 }

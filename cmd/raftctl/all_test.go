@@ -343,7 +343,8 @@ func TestProgressIsReportedOncePerPauseAndAtTheEnd(t *testing.T) {
 		step()
 		step()
 		step()
-		if want := "raftctl: asking: 2 of 4 groups\nraftctl: asking: 4 of 4 groups\n"; notes.String() != want {
+		want := "raftctl: asking: 2 of 4 groups\nraftctl: asking: 4 of 4 groups\n"
+		if notes.String() != want {
 			t.Errorf("got %q, want %q", &notes, want)
 		}
 	})

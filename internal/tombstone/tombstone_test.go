@@ -57,7 +57,8 @@ func TestADamagedFileIsAnErrorWithARemedy(t *testing.T) {
 	if err := Write(dir, "a", nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, Subdir, "a"), []byte("group=1 inc"), 0o600); err != nil {
+	damaged := filepath.Join(dir, Subdir, "a")
+	if err := os.WriteFile(damaged, []byte("group=1 inc"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Read(dir, "a"); err == nil || !strings.Contains(err.Error(), "remove it") {
