@@ -17,7 +17,8 @@ const probePauseMin, probePauseMax = time.Second, 16 * time.Second
 // has a leader again. So while it has none, the probe asks the other processes for a tombstone. It
 // is safe for concurrent use.
 type deletionProbe struct {
-	member *Member
+	member    *Member
+	ownStatus func() *raft.Status
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -54,9 +55,11 @@ func (p *deletionProbe) checkAfter(factor time.Duration) {
 }
 
 func (p *deletionProbe) check() {
-	m := p.member
-	own, err := m.Status(m.running)
-	if err != nil || own.Leader != 0 && !has(own, raft.Problem_REMOVED) {
+	m, own := p.member, p.ownStatus()
+	if own == nil && m.running.Err() == nil { // the actor has not started yet
+		p.checkAfter(2)
+	}
+	if own == nil || own.Leader != 0 && !has(own, raft.Problem_REMOVED) {
 		return
 	}
 	groupID := own.GroupId

@@ -56,6 +56,7 @@ func newLife(m *Member, cfg Config) *life {
 		SpawnerContext: m.system.Root, member: m, cfg: cfg,
 		woken: make(chan struct{}, 1), probe: deletionProbe{member: m},
 	}
+	l.probe.ownStatus = l.ownStatus
 	l.isRunning.Store(true) // until start
 	return l
 }
@@ -157,7 +158,8 @@ func (l *life) observe(own *raft.Status) situation {
 	return s
 }
 
-// ownStatus returns the member's status, or nil before its start and after its end.
+// ownStatus returns the member's status, or nil before its start and after its end. Unlike a
+// request, it does not read the actor system's address, which a later Open may set without a lock.
 func (l *life) ownStatus() *raft.Status {
 	if status := l.status.Load(); status != nil {
 		return (*status)()
@@ -169,8 +171,11 @@ func (l *life) ownStatus() *raft.Status {
 func (l *life) start(ctx context.Context) {
 	l.probe.start()
 	context.AfterFunc(ctx, l.probe.stop)
-	own, err := l.member.Status(ctx) // the actor may not have started yet
-	if err == nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
+	own := l.ownStatus()
+	if own == nil { // the actor has not started yet, or has ended
+		own, _ = l.member.Status(ctx)
+	}
+	if own != nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
 		l.uninvited = l.cfg.Founders
 	}
 	l.run(ctx)
