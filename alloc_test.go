@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/alloctest"
 )
 
 // A protobuf command needs at most twice the allocations of a command in bytes.
@@ -25,12 +26,12 @@ func TestAllocationsOfPropose(t *testing.T) {
 	client := raft.NewClient(system, v.PID())
 	defer client.Close()
 	command := wrapperspb.Int64(1)
-	typed := testing.AllocsPerRun(1000, func() {
+	typed := alloctest.PerRun(1000, func() {
 		if _, err := v.Propose(ctx, command); err != nil {
 			t.Fatal(err)
 		}
 	})
-	bytes := testing.AllocsPerRun(1000, func() {
+	bytes := alloctest.PerRun(1000, func() {
 		if _, err := client.Propose(ctx, []byte("\x08\x01")); err != nil {
 			t.Fatal(err)
 		}

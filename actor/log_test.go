@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/internal/alloctest"
 	"example.com/raftactor/internal/async"
 )
 
@@ -226,7 +227,7 @@ func TestALoggerThatPanicsHoldsNobodyUp(t *testing.T) {
 func TestNothingIsMadeOfRecordsThatAreNotEnabled(t *testing.T) {
 	f := newFixture(t, 1)
 	l, _ := newMemberLogger(f.config(1), f.system, new(stats.Member))
-	if n := testing.AllocsPerRun(100, func() { l.Debug("nothing") }); n > 0 || l.Len() > 0 {
+	if n := alloctest.PerRun(100, func() { l.Debug("nothing") }); n > 0 || l.Len() > 0 {
 		t.Errorf("%v allocations, and %d records", n, l.Len())
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/internal/alloctest"
 )
 
 // A collector is what metrics are read with.
@@ -454,7 +455,7 @@ func TestMetricsCostNothingWithoutAProvider(t *testing.T) {
 	var v stats.Member
 	c := &request.Request{Kind: request.Propose, Admitted: 1}
 	rejected := request.Reply{Rejected: reject.Overloaded("no room")}
-	n := testing.AllocsPerRun(100, func() {
+	n := alloctest.PerRun(100, func() {
 		c.RecordReceived(&v)
 		c.RecordAnswered(request.Reply{})
 		c.RecordAnswered(rejected)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/alloctest"
 	"example.com/raftactor/mailbox"
 )
 
@@ -287,7 +288,7 @@ func TestTurnDoesNotAllocate(t *testing.T) {
 		actor.WithMailbox(f.scheduler.New(mailbox.Options{Classify: classify}))))
 	f.run()
 	mixed := []any{request("r"), peer("p"), control("c")}
-	allocations := testing.AllocsPerRun(1000, func() {
+	allocations := alloctest.PerRun(1000, func() {
 		for _, m := range mixed {
 			f.system.Root.Send(pid, m)
 		}

@@ -3,6 +3,7 @@ package persist
 import (
 	"testing"
 
+	"example.com/raftactor/internal/alloctest"
 	"example.com/raftactor/node"
 )
 
@@ -28,7 +29,7 @@ func TestAppendingAllocatesNothingPerEntry(t *testing.T) {
 	}
 	write()
 	// The rest are the chunks of the entries in memory, and the runs.
-	if n := testing.AllocsPerRun(50, write); n > 10 {
+	if n := alloctest.PerRun(50, write); n > 10 {
 		t.Errorf("%v allocations for %d entries, want at most 10", n, entries)
 	}
 	must(t, s.Close())
@@ -50,7 +51,7 @@ func TestReadingBackAllocatesPerRunAndNotPerEntry(t *testing.T) {
 	}
 	runs := len(stateOf(s.members[MemberName{Group: "g", ID: 1}]).entries)
 	// For each run its bytes and its entries, as they grow.
-	if n := testing.AllocsPerRun(20, read); n > float64(20*runs+20) {
+	if n := alloctest.PerRun(20, read); n > float64(20*runs+20) {
 		t.Errorf("%v allocations for %d entries in %d runs", n, entries, runs)
 	}
 	must(t, s.Close())

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"example.com/raftactor/internal/alloctest"
 	"example.com/raftactor/timer"
 )
 
@@ -33,7 +34,7 @@ func TestTickDoesNotAllocate(t *testing.T) {
 		source.Jump(ms / 10)
 	}
 	const perAdvance = 1 // for the number of the goroutine
-	n := testing.AllocsPerRun(100, func() { source.Advance(500 * ms) })
+	n := alloctest.PerRun(100, func() { source.Advance(500 * ms) })
 	if n > perAdvance {
 		t.Errorf("%v allocations in 1000 ticks, want %v", n, perAdvance)
 	}

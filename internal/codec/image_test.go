@@ -22,6 +22,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/alloctest"
 )
 
 // A failer is a *testing.T or a *rapid.T.
@@ -528,7 +530,7 @@ func TestVerifyLeavesNoGarbageForStringsAndBytes(t *testing.T) {
 	m, err := Capture(&s, nil)
 	must(t, err)
 	defer m.Release()
-	if got := testing.AllocsPerRun(1, func() { must(t, m.Verify()) }); got > 1000 {
+	if got := alloctest.PerRun(1, func() { must(t, m.Verify()) }); got > 1000 {
 		t.Errorf("got %.0f allocations for 10,000 entries, want a few", got)
 	}
 }
