@@ -225,6 +225,15 @@ func TestAProcessIsDrainedAndRemovedWithAMembersCertificateOnly(t *testing.T) {
 		timed(t, exitOK, "", as("client", "status", "--all", "--wait")...)
 		timed(t, exitFailed, "needs a member's certificate", as("client", command...)...)
 	}
+	for _, command := range [][]string{
+		{"process", "remove", last},
+		{"backup", "--all", filepath.Join(t.TempDir(), "backups")},
+	} {
+		_, _, stderr := ctl(as("client", command...)...)
+		if strings.Count(stderr, "DENIED") != 1 {
+			t.Errorf("%v: got\n%.2000s\nwant one denial for all groups", command, stderr)
+		}
+	}
 
 	timed(t, exitOK, "leads no group", as("db1", "process", "drain")...)
 	table := strings.Fields(timed(t, exitOK, "", as("client", "status", "--all", "--wait")...))

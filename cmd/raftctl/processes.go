@@ -204,7 +204,7 @@ func (g surveyed) answering() (addresses []string) {
 	return addresses
 }
 
-// forEach calls f for the groups, several at a time, and reports each failure. It returns their
+// forEach calls f for the groups, several at a time, and reports the failures. It returns their
 // number.
 func forEach(
 	out *printer, activity string, groups []surveyed, f func(k int) error,
@@ -216,10 +216,32 @@ func forEach(
 			errs[k] = f(k)
 		}
 	})
+	return reportFailures(out, groups, errs)
+}
+
+// reportFailures prints each distinct error once, and returns the number of groups that have one.
+func reportFailures(out *printer, groups []surveyed, errs []error) (failures int) {
+	var texts []string
+	names := map[string][]string{} // by text
 	for k, err := range errs {
-		if err != nil {
-			failures++
-			out.note("group %q: %v", groups[k].name, err)
+		if err == nil {
+			continue
+		}
+		text := err.Error()
+		if names[text] == nil {
+			texts = append(texts, text)
+		}
+		names[text] = append(names[text], groups[k].name)
+		failures++
+	}
+	for _, text := range texts {
+		switch failed := names[text]; len(failed) {
+		case 1:
+			out.note("group %q: %s", failed[0], text)
+		case len(groups):
+			out.note("all %d groups: %s", len(failed), text)
+		default:
+			out.note("groups %q: %s", failed, text)
 		}
 	}
 	return failures
