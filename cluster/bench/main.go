@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -22,8 +21,9 @@ func main() {
 	}
 	lease := flag.Duration("lease", 3*time.Second, "the duration of leases")
 	flag.Parse()
-	dir := must(os.MkdirTemp("", "raftcluster"))
-	defer os.RemoveAll(dir)
+	dir, cleanUp, err := child.TempDir()
+	check(err)
+	defer cleanUp()
 	ours, theirs := &fleet{template: settings{Dir: dir, Lease: *lease}}, &fleet{}
 	eager := &fleet{template: settings{Dir: dir, Lease: *lease, TakeOverWhenRefused: true}}
 	defer ours.stop()

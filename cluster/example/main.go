@@ -47,11 +47,11 @@ func main() {
 }
 
 func demonstrate() error {
-	dir, err := os.MkdirTemp("", "raftcluster")
+	dir, cleanUp, err := child.TempDir()
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer cleanUp()
 	addresses := []string{loopback.Address(), loopback.Address(), loopback.Address()}
 	founders := fmt.Sprintf("1=%s,2=%s,3=%s", addresses[0], addresses[1], addresses[2])
 	var members []*child.Process
@@ -61,7 +61,6 @@ func demonstrate() error {
 		if err != nil {
 			return err
 		}
-		defer member.Kill()
 		members = append(members, member)
 	}
 

@@ -3,13 +3,22 @@ package child
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"sync"
 )
 
 const variable = "RAFTCLUSTER_CHILD"
+
+// children has all processes that Start has started.
+var children struct {
+	sync.Mutex
+	all       []*Process
+	areKilled bool
+}
 
 // A Process is a child. It should end when its standard input does, so that it never outlives its
 // parent.
@@ -22,6 +31,11 @@ type Process struct {
 
 // Start starts a child that gets settings from [Settings].
 func Start[T any](settings T, output io.Writer) (*Process, error) {
+	children.Lock()
+	defer children.Unlock()
+	if children.areKilled {
+		return nil, errors.New("starting a child: the program is ending")
+	}
 	encoded, err := json.Marshal(settings)
 	if err != nil {
 		return nil, err
@@ -45,7 +59,9 @@ func Start[T any](settings T, output io.Writer) (*Process, error) {
 		_ = cmd.Wait() // most children are killed
 		close(exited)
 	}()
-	return &Process{cmd.Process, input, exited}, nil
+	p := &Process{cmd.Process, input, exited}
+	children.all = append(children.all, p)
+	return p, nil
 }
 
 // Settings returns those of [Start], and reports whether this process is a child.
@@ -58,4 +74,14 @@ func Settings[T any]() (settings T, isChild bool) {
 func (p *Process) Kill() {
 	_ = p.Process.Kill() // it may have ended
 	<-p.Exited
+}
+
+// killAll kills all children. No further one starts.
+func killAll() {
+	children.Lock()
+	defer children.Unlock()
+	children.areKilled = true
+	for _, p := range children.all {
+		p.Kill()
+	}
 }
