@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -252,6 +253,63 @@ func TestAFenceHoldsWhenItsMemberLeadsAgain(t *testing.T) {
 		}
 		if total := propose(t, all[0], 0); total != 1 {
 			t.Errorf("got the total %d, want 1", total)
+		}
+	})
+}
+
+// addSlowly is addUp that takes a second.
+func addSlowly(total *int, n int) (int, error) {
+	time.Sleep(time.Second)
+	return addUp(total, n)
+}
+
+func TestTheActorStartsAfterTheCommandsOfEarlierLeaders(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		o := raftactor.Options{Store: raft.NewMemoryStore()}
+		v, err := raftactor.Open(system, "sum", o, addUp)
+		must(t, err)
+		propose(t, v, 1, 2, 3)
+		must(t, v.Close(t.Context()))
+
+		var applied atomic.Int64
+		v, err = raftactor.Open(system, "sum", o, func(total *int, n int) (int, error) {
+			defer applied.Add(1)
+			return addSlowly(total, n)
+		})
+		must(t, err)
+		defer v.Close(t.Context())
+		got := make(chan any, 10)
+		whileLeading(t, v, reporting(got))
+		nextOf[leaderStarted](t, got)
+		if count := applied.Load(); count != 3 {
+			t.Errorf("the actor has started after %d commands, want 3", count)
+		}
+	})
+}
+
+func TestACommandInTheLogIsNotFenced(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		v, err := raftactor.Open(system, "sum", raftactor.Options{}, addSlowly)
+		must(t, err)
+		defer v.Close(t.Context())
+		got := make(chan any, 10)
+		stop := whileLeading(t, v, reporting(got))
+		lead := nextOf[leaderStarted](t, got)
+		time.AfterFunc(time.Second/2, stop)
+		impatient := make(chan any, 1)
+		go func() {
+			_, err := lead.Propose(lead.Context(), 1)
+			impatient <- err
+		}()
+		if _, err := lead.Propose(t.Context(), 2); err != nil {
+			t.Errorf("got %v, want the outcome of the command", err)
+		}
+		err = nextOf[error](t, impatient)
+		if !errors.Is(err, raft.ErrUnknown) || errors.Is(err, raft.ErrFenced) {
+			t.Errorf("got %v with the context of the leadership, want ErrUnknown", err)
+		}
+		if total := propose(t, v, 0); total != 3 {
+			t.Errorf("got the total %d, want 3", total)
 		}
 	})
 }

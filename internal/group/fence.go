@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -17,9 +17,9 @@ type Fence struct {
 	leading context.Context
 	term    raft.Term
 	client  *raft.Client
-	// inflight is locked for reading by each command. So the client outlives the leadership until
-	// they have their outcomes.
-	inflight sync.RWMutex
+	// users counts the leadership and the commands in flight. The last one closes the client, so
+	// each command gets its outcome. A wait for a lock would stop the time of testing/synctest.
+	users atomic.Int64
 }
 
 func (m *Member) newFence(leading context.Context, term raft.Term) *Fence {
@@ -28,11 +28,8 @@ func (m *Member) newFence(leading context.Context, term raft.Term) *Fence {
 		Members: []*actor.PID{m.pid}, Term: term, Version: &m.version, Logger: m.logger,
 	})
 	f := &Fence{member: m, leading: leading, term: term, client: client}
-	context.AfterFunc(leading, func() {
-		f.inflight.Lock()
-		defer f.inflight.Unlock()
-		client.Close()
-	})
+	f.users.Add(1)
+	context.AfterFunc(leading, f.release)
 	return f
 }
 
@@ -64,12 +61,25 @@ func (f *Fence) ProposeAsync(ctx context.Context, command []byte, done func(raft
 }
 
 // enter reports whether the leadership lasts. Then the caller must call leave.
-func (f *Fence) enter() bool { return f.leading.Err() == nil && f.inflight.TryRLock() }
+func (f *Fence) enter() bool {
+	f.users.Add(1)
+	if f.leading.Err() != nil {
+		f.release()
+		return false
+	}
+	return true
+}
+
+func (f *Fence) release() {
+	if f.users.Add(-1) == 0 {
+		f.client.Close()
+	}
+}
 
 // leave returns the error of a command. One that the end of the leadership has kept from being
 // applied is fenced, even if its context has ended first: that may be the leadership's.
 func (f *Fence) leave(err error) error {
-	f.inflight.RUnlock()
+	f.release()
 	switch {
 	case err == nil:
 		return nil
