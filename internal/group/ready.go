@@ -38,7 +38,7 @@ type sharedRead struct {
 // Ready waits until the member has applied all acknowledged commands, and returns its index.
 func (m *Member) Ready(ctx context.Context) (raft.Index, error) {
 	defer m.reads.callers.Add(-1)
-	if m.reads.callers.Add(1) > 1 && ctx.Err() == nil {
+	if m.reads.callers.Add(1) > 1 && hasTimeToShare(ctx) {
 		shared := m.joinRead()
 		select {
 		case <-shared.done:
@@ -49,6 +49,13 @@ func (m *Member) Ready(ctx context.Context) (raft.Index, error) {
 		}
 	}
 	return m.client.Ready(ctx, m.pid)
+}
+
+// hasTimeToShare reports whether a caller has time for a request of its own, after it has waited
+// for two shared ones: that in flight, and the next.
+func hasTimeToShare(ctx context.Context) bool {
+	deadline, ok := ctx.Deadline()
+	return ctx.Err() == nil && (!ok || time.Until(deadline) > 2*sharedReadTimeout)
 }
 
 func (m *Member) joinRead() *sharedRead {

@@ -1,0 +1,79 @@
+package group
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
+)
+
+// A slowMachine has no state, and takes its time for each command.
+type slowMachine struct {
+	raft.Machine
+	delay time.Duration
+}
+
+func (m slowMachine) Apply(raft.Command) ([]byte, error) {
+	time.Sleep(m.delay)
+	return nil, nil
+}
+
+// startPair returns a leader, and a follower that takes so long to apply a command.
+func startPair(t *testing.T, system *actor.ActorSystem, delay time.Duration) (_, _ *Member) {
+	var pair [2]*Member
+	transport := raft.NewMemoryTransport()
+	for k, machine := range []slowMachine{{}, {delay: delay}} {
+		h, err := host.Open(system, host.Config{})
+		must(t, err)
+		h.Transport = transport
+		pair[k], err = Start(system, h, Config{
+			Name: "g", ID: uint64(k + 1), Founders: []raft.Member{{ID: 1}, {ID: 2}},
+			Logger: hclog.NewNullLogger(),
+		}, func() raft.Machine { return machine })
+		must(t, err)
+	}
+	_, err := pair[0].client.Propose(t.Context(), []byte("founded"))
+	must(t, err)
+	must(t, pair[0].client.TransferLeadership(t.Context(), 1))
+	return pair[0], pair[1]
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The follower's requests wait for its machine, while the leader acknowledges further commands. A
+// caller that arrives then must not get the reply to one of these requests.
+func TestReadySharesNoRequestThatWasSentBeforeTheCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		system := actor.NewActorSystem()
+		defer time.Sleep(time.Minute) // Proto.Actor's log of dead letters ends after a pause
+		defer system.Shutdown()
+		leader, follower := startPair(t, system, 10*time.Millisecond)
+		defer leader.Close(t.Context())
+		defer follower.Close(t.Context())
+		var readers sync.WaitGroup
+		defer readers.Wait()
+		for range 20 {
+			result, err := leader.client.Propose(t.Context(), []byte("command"))
+			must(t, err)
+			for range 3 {
+				readers.Go(func() {
+					if got, err := follower.Ready(t.Context()); err != nil || got < result.Index {
+						t.Errorf("got %d, %v, want at least the index %d", got, err, result.Index)
+					}
+				})
+			}
+			time.Sleep(7 * time.Millisecond)
+		}
+	})
+}
