@@ -15,6 +15,16 @@ const (
 	refusedPause = time.Second
 )
 
+// dialPause returns the pause after so many failed attempts in a row. A process that is ending may
+// still accept a connection, and reset it. Only the next attempt shows its end.
+func dialPause(failures int, mayBeEnding bool) time.Duration {
+	if failures == 1 && mayBeEnding {
+		return 0
+	}
+	pause := min(dialPauseMin<<min(failures-1, 10), dialPauseMax)
+	return pause + rand.N(pause)
+}
+
 // dialNow starts to dial, unless there is a connection.
 func (o *outbound) dialNow() {
 	o.mu.Lock()
@@ -36,7 +46,7 @@ func (o *outbound) dialLocked() bool {
 
 // run dials, and serves the connections until there is no need for another one.
 func (o *outbound) run() {
-	pause := dialPauseMin
+	var failures int // since the last connection that has lasted
 	process := uint64(0) // of the last control connection, until it is known to have ended
 	for {
 		c, err := o.connect()
@@ -61,7 +71,7 @@ func (o *outbound) run() {
 		}
 		o.lose(err, !isConnected)
 		if isConnected && time.Since(start) > dialPauseMax {
-			pause = dialPauseMin
+			failures = 0
 			if !o.isNeeded(0) {
 				return
 			}
@@ -71,12 +81,12 @@ func (o *outbound) run() {
 			o.peer.processEnded(process)
 			process = 0
 		}
-		wait := pause + rand.N(pause)
+		failures++
+		wait := dialPause(failures, process != 0)
 		if errors.As(err, new(*RefusedError)) {
 			wait = refusedPause
 			o.peer.closeConns(err)
 		}
-		pause = min(2*pause, dialPauseMax)
 		if !o.isNeeded(wait) {
 			return
 		}
