@@ -1,8 +1,6 @@
 package raft
 
 import (
-	"maps"
-	"slices"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -19,7 +17,8 @@ import (
 type clientEvents struct {
 	system          *actor.ActorSystem
 	events, notices *eventstream.Subscription
-	clients         map[*Client]struct{} // guarded by openClients.mu
+	clients         int // guarded by openClients.mu
+	awaited         awaitedReplies
 }
 
 // openClients has the systems with a client that is not closed.
@@ -28,24 +27,25 @@ var openClients = struct {
 	bySystem map[*actor.ActorSystem]*clientEvents // guarded by mu
 }{bySystem: map[*actor.ActorSystem]*clientEvents{}}
 
-func (c *Client) subscribeToEvents() {
+func (c *Client) subscribeToEvents() *clientEvents {
 	openClients.mu.Lock()
 	defer openClients.mu.Unlock()
 	e := openClients.bySystem[c.system]
 	if e == nil {
-		e = &clientEvents{system: c.system, clients: map[*Client]struct{}{}}
+		e = &clientEvents{system: c.system}
 		e.events = c.system.EventStream.Subscribe(e.onEvent)
 		e.notices = async.Notices(c.system).Subscribe(e.onEvent)
 		openClients.bySystem[c.system] = e
 	}
-	e.clients[c] = struct{}{}
+	e.clients++
+	return e
 }
 
 func (c *Client) unsubscribeFromEvents() {
 	openClients.mu.Lock()
 	defer openClients.mu.Unlock()
 	e := openClients.bySystem[c.system]
-	if delete(e.clients, c); len(e.clients) == 0 {
+	if e.clients--; e.clients == 0 {
 		c.system.EventStream.Unsubscribe(e.events)
 		async.Notices(c.system).Unsubscribe(e.notices)
 		delete(openClients.bySystem, c.system)
@@ -60,11 +60,8 @@ func (e *clientEvents) onEvent(event any) {
 			undelivered.Reject(e.system, reject.Undelivered(event.PID, nil))
 		}
 	case *node.AddressUnreachable:
-		openClients.mu.Lock()
-		clients := slices.Collect(maps.Keys(e.clients))
-		openClients.mu.Unlock()
-		for _, c := range clients {
-			c.remoteRequests.reject(event.Address)
+		for _, r := range e.awaited.all() {
+			r.reject(event.Address)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -16,8 +18,9 @@ import (
 // leave its process, so it is sent as a message. This process is the sender of the messages, and
 // the RequestId of its PID says which request a reply belongs to. It is safe for concurrent use.
 type remoteRequests struct {
-	system *actor.ActorSystem
-	id     string
+	system  *actor.ActorSystem
+	id      string
+	awaited *awaitedReplies
 
 	mu     sync.Mutex
 	open   map[uint32]remoteRequest // guarded by mu; also those answered since the last tick
@@ -31,18 +34,28 @@ type remoteRequest struct {
 
 var _ async.DirectProcess = (*remoteRequests)(nil)
 
-func newRemoteRequests(system *actor.ActorSystem) *remoteRequests {
+func newRemoteRequests(system *actor.ActorSystem, awaited *awaitedReplies) *remoteRequests {
 	r := &remoteRequests{
-		system: system, id: process.RandomName(system, "replies"), open: map[uint32]remoteRequest{},
+		system: system, id: process.RandomName(system, "replies"), awaited: awaited,
+		open: map[uint32]remoteRequest{},
 	}
 	system.ProcessRegistry.Add(r, r.id)
 	return r
+}
+
+// close removes the process.
+func (r *remoteRequests) close() {
+	r.system.ProcessRegistry.Remove(r.system.NewLocalPID(r.id))
+	r.awaited.remove(r)
 }
 
 // add returns the sender of a request.
 func (r *remoteRequests) add(c *request.Request, member *actor.PID) *actor.PID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if len(r.open) == 0 {
+		r.awaited.add(r)
+	}
 	r.lastID++
 	r.open[r.lastID] = remoteRequest{c, member}
 	return &actor.PID{Address: r.system.Address(), Id: r.id, RequestId: r.lastID}
@@ -81,6 +94,7 @@ func (*remoteRequests) Stop(*actor.PID) {}
 func (r *remoteRequests) reject(address string) {
 	var lost []remoteRequest
 	r.mu.Lock()
+	wasAwaited := len(r.open) > 0
 	for number, c := range r.open {
 		if c.Answered.Load() {
 			delete(r.open, number)
@@ -88,9 +102,40 @@ func (r *remoteRequests) reject(address string) {
 			lost = append(lost, c)
 		}
 	}
+	if wasAwaited && len(r.open) == 0 {
+		r.awaited.remove(r)
+	}
 	r.mu.Unlock()
 	for _, c := range lost {
 		c.Reject(r.system, reject.New(Code_UNREACHABLE, c.LostOutcome(),
 			"lost the connection to %s before a reply", address))
 	}
+}
+
+// awaitedReplies has the clients of an actor system with open remote requests. So a lost connection
+// visits no others. The zero value is ready for use, and safe for concurrent use.
+type awaitedReplies struct {
+	mu      sync.Mutex
+	clients map[*remoteRequests]struct{} // guarded by mu
+}
+
+func (a *awaitedReplies) add(r *remoteRequests) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.clients == nil {
+		a.clients = map[*remoteRequests]struct{}{}
+	}
+	a.clients[r] = struct{}{}
+}
+
+func (a *awaitedReplies) remove(r *remoteRequests) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.clients, r)
+}
+
+func (a *awaitedReplies) all() []*remoteRequests {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Collect(maps.Keys(a.clients))
 }
