@@ -11,8 +11,9 @@ import (
 const (
 	// hops is the number of goroutines through which a message and its reply pass in a process.
 	hops = 4
-	// skipsMax limits the ticks that are skipped in a row, so that every timeout ends.
-	skipsMax = 5
+	// skipsMax limits the ticks that are skipped in a row, so that every timeout ends. One more is
+	// skipped for each membersPerSkip members, because a message may wait for a turn of each.
+	skipsMax, membersPerSkip = 5, 200
 )
 
 // A Gauge decides which ticks of one source count. The zero value is ready for use. Its calls must
@@ -24,11 +25,11 @@ type Gauge struct {
 }
 
 // Counts reports whether a tick counts: since the last one that did, a message has had the time to
-// pass through this process.
-func (g *Gauge) Counts() bool {
+// pass through this process, which has so many members.
+func (g *Gauge) Counts(members int) bool {
 	if g.isProbing.CompareAndSwap(false, true) {
 		go g.probe()
-	} else if g.skips < skipsMax {
+	} else if g.skips < skipsMax+members/membersPerSkip {
 		g.skips++
 		return false
 	}

@@ -18,6 +18,11 @@ type Ticker struct {
 	interval time.Duration
 	// ticks have passed, in so many calls of the source. They are written with mu.
 	ticks, calls atomic.Int64
+	// probes counts those since the last of these calls.
+	probes atomic.Int64
+	// changed is the first of the alarms that have changed since then. Each turn of each member sets
+	// an alarm: at a lock, thousands would wait where the gauge does not see them.
+	changed atomic.Pointer[Alarm]
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -29,18 +34,6 @@ type Ticker struct {
 	// gauge is nil if all calls count. withheld are the ticks of those that it has skipped.
 	gauge    *lag.Gauge
 	withheld int64
-}
-
-// An Alarm calls a function when a tick is reached.
-type Alarm struct {
-	ticker *Ticker
-	wake   func()
-	// Guarded by ticker.mu.
-
-	at int64
-	// heapIndex is negative unless the alarm is pending.
-	heapIndex int
-	isClosed  bool
 }
 
 // New returns a ticker.
@@ -61,6 +54,13 @@ func (t *Ticker) Ticks() int64 { return t.ticks.Load() }
 // suspension in one call.
 func (t *Ticker) Calls() int64 { return t.calls.Load() }
 
+// probesMax limits the probes of all members in a tick.
+const probesMax = 8
+
+// AllowProbe reports whether a member may ask other systems for their status in this tick. So
+// thousands of groups without a leader take no more CPU for that than a few hundred.
+func (t *Ticker) AllowProbe() bool { return t.probes.Add(1) <= probesMax }
+
 // NewAlarm returns an alarm that is not set. wake must be quick, and must not use the alarm.
 func (t *Ticker) NewAlarm(wake func()) *Alarm {
 	t.mu.Lock()
@@ -68,85 +68,49 @@ func (t *Ticker) NewAlarm(wake func()) *Alarm {
 	if t.alarms++; t.subscription == nil {
 		t.subscription = t.source.Subscribe(t.interval, t.tick)
 	}
-	return &Alarm{ticker: t, wake: wake, heapIndex: -1}
+	return &Alarm{ticker: t, wake: wake, at: never, heapIndex: -1}
+}
+
+// remove forgets an alarm that was closed.
+func (t *Ticker) remove(a *Alarm) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.pending.move(a, never)
+	if t.alarms--; t.alarms == 0 {
+		t.subscription.Cancel()
+		t.subscription = nil
+		t.takeChanges()
+	}
 }
 
 func (t *Ticker) tick(elapsed int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.withheld += int64(elapsed); t.gauge != nil && !t.gauge.Counts() {
+	if t.withheld += int64(elapsed); t.gauge != nil && !t.gauge.Counts(t.alarms) {
 		return
 	}
 	t.calls.Add(1)
-	now := t.ticks.Add(t.withheld)
+	now := t.ticks.Add(t.withheld) // first: an alarm that misses takeChanges sees this tick
 	t.withheld = 0
-	for len(t.pending) > 0 && t.pending[0].at <= now {
-		heap.Pop(&t.pending).(*Alarm).wake()
+	t.probes.Store(0)
+	t.takeChanges()
+	for len(t.pending) > 0 && t.pending[0].heapAt <= now {
+		heap.Pop(&t.pending).(*Alarm).expire()
 	}
 }
 
-// Set has the alarm wake once, when Ticks reaches at. That may be at once. It replaces an earlier
-// setting.
-func (a *Alarm) Set(at int64) {
-	t := a.ticker
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch isMoved := at != a.at; {
-	case a.isClosed:
-	case at <= t.Ticks():
-		a.unset()
-		a.wake()
-	case a.heapIndex < 0:
-		a.at = at
-		heap.Push(&t.pending, a)
-	case isMoved:
-		a.at = at
-		heap.Fix(&t.pending, a.heapIndex)
+// addChange lists an alarm that is not listed.
+func (t *Ticker) addChange(a *Alarm) {
+	for a.nextChanged = t.changed.Load(); !t.changed.CompareAndSwap(a.nextChanged, a); {
+		a.nextChanged = t.changed.Load()
 	}
 }
 
-// Close ends the alarm. It may be called again.
-func (a *Alarm) Close() {
-	t := a.ticker
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if a.isClosed {
-		return
+// takeChanges moves the changed alarms in the heap. It is called with mu held.
+func (t *Ticker) takeChanges() {
+	for a := t.changed.Swap(nil); a != nil; {
+		at, next := a.takeChange()
+		t.pending.move(a, at)
+		a = next
 	}
-	a.isClosed = true
-	a.unset()
-	if t.alarms--; t.alarms == 0 {
-		t.subscription.Cancel()
-		t.subscription = nil
-	}
-}
-
-func (a *Alarm) unset() {
-	if a.heapIndex >= 0 {
-		heap.Remove(&a.ticker.pending, a.heapIndex)
-	}
-}
-
-// An alarmHeap has the earliest alarm first.
-type alarmHeap []*Alarm
-
-func (h alarmHeap) Len() int           { return len(h) }
-func (h alarmHeap) Less(i, j int) bool { return h[i].at < h[j].at }
-
-func (h alarmHeap) Swap(i, j int) {
-	h[i], h[j] = h[j], h[i]
-	h[i].heapIndex, h[j].heapIndex = i, j
-}
-
-func (h *alarmHeap) Push(alarm any) {
-	a := alarm.(*Alarm)
-	a.heapIndex, *h = len(*h), append(*h, a)
-}
-
-func (h *alarmHeap) Pop() any {
-	last := len(*h) - 1
-	a := (*h)[last]
-	(*h)[last], a.heapIndex = nil, -1
-	*h = (*h)[:last]
-	return a
 }

@@ -1,6 +1,7 @@
 package ticker
 
 import (
+	"sync"
 	"testing"
 	"time"
 
@@ -57,4 +58,62 @@ func TestASuspensionIsOneCall(t *testing.T) {
 	if source.Jump(10 * time.Second); ticker.Ticks() != 12 || ticker.Calls() != 3 {
 		t.Errorf("got %d ticks in %d calls, want 12 in 3", ticker.Ticks(), ticker.Calls())
 	}
+}
+
+func TestProbesAreLimitedInEachTick(t *testing.T) {
+	source := timer.NewManual()
+	ticker := New(source, time.Second)
+	defer ticker.NewAlarm(func() {}).Close()
+	for range 3 {
+		allowed := 0
+		for range 100 {
+			if ticker.AllowProbe() {
+				allowed++
+			}
+		}
+		if allowed != probesMax {
+			t.Errorf("got %d probes, want %d", allowed, probesMax)
+		}
+		source.Advance(time.Second)
+	}
+}
+
+// No member waits for the ticker, which may be waking thousands of others.
+func TestAnAlarmIsSetDuringATick(t *testing.T) {
+	source := timer.NewManual()
+	ticker := New(source, time.Second)
+	wakes := 0
+	other := ticker.NewAlarm(func() { wakes++ })
+	defer other.Close()
+	first := ticker.NewAlarm(func() { other.Set(2) })
+	defer first.Close()
+	first.Set(1)
+	for want := range 2 {
+		if source.Advance(time.Second); wakes != want {
+			t.Errorf("got %d wake-ups at tick %d, want %d", wakes, ticker.Ticks(), want)
+		}
+	}
+}
+
+func TestNoAlarmIsLostWhileTicksPass(t *testing.T) {
+	source := timer.NewReal()
+	defer source.Stop()
+	ticker := New(source, time.Millisecond)
+	var members sync.WaitGroup
+	for range 200 {
+		members.Go(func() {
+			woken := make(chan struct{}, 1)
+			a := ticker.NewAlarm(func() { woken <- struct{}{} })
+			defer a.Close()
+			for k := range int64(100) {
+				a.Set(ticker.Ticks() + 1e6)
+				at := ticker.Ticks() + k%3
+				a.Set(at)
+				if <-woken; ticker.Ticks() < at {
+					t.Errorf("got a wake-up at %d, want %d", ticker.Ticks(), at)
+				}
+			}
+		})
+	}
+	members.Wait()
 }

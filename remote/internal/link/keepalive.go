@@ -47,8 +47,8 @@ func (t *Transport) tick() {
 			conns = append(conns, c)
 		}
 		peers := slices.Collect(maps.Values(t.peers))
+		counts := gauge.Counts(len(t.members))
 		t.mu.RUnlock()
-		counts := gauge.Counts()
 		for _, c := range conns {
 			if counts {
 				c.checkSilence()

@@ -1,0 +1,118 @@
+package ticker
+
+import (
+	"container/heap"
+	"math"
+	"sync"
+)
+
+// never is the time of an alarm that is not set.
+const never = math.MaxInt64
+
+// An Alarm calls a function when a tick is reached.
+type Alarm struct {
+	ticker *Ticker
+	wake   func()
+
+	// mu is taken after the ticker's.
+	mu sync.Mutex
+	// Guarded by mu.
+
+	at       int64
+	isClosed bool
+	// isChanged: the alarm is in the ticker's list of changed ones, before nextChanged.
+	isChanged   bool
+	nextChanged *Alarm
+
+	// Guarded by ticker.mu.
+
+	// heapAt is the time by which the heap orders the alarm. heapIndex is negative outside of it.
+	heapAt    int64
+	heapIndex int
+}
+
+// Set has the alarm wake once, when Ticks reaches at. That may be at once. It replaces an earlier
+// setting.
+func (a *Alarm) Set(at int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.isClosed {
+		return
+	}
+	if at != a.at && !a.isChanged {
+		a.isChanged = true
+		a.ticker.addChange(a)
+	}
+	a.at = at
+	a.wakeIfDue()
+}
+
+// Close ends the alarm. It may be called again.
+func (a *Alarm) Close() {
+	a.mu.Lock()
+	wasClosed := a.isClosed
+	a.isClosed, a.at = true, never
+	a.mu.Unlock()
+	if !wasClosed {
+		a.ticker.remove(a)
+	}
+}
+
+// expire wakes, unless the alarm has just been changed.
+func (a *Alarm) expire() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.wakeIfDue()
+}
+
+// wakeIfDue is called with mu held.
+func (a *Alarm) wakeIfDue() {
+	if a.at <= a.ticker.Ticks() {
+		a.at = never
+		a.wake()
+	}
+}
+
+// takeChange takes the alarm off the list of changed ones.
+func (a *Alarm) takeChange() (at int64, next *Alarm) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	next, a.nextChanged, a.isChanged = a.nextChanged, nil, false
+	return a.at, next
+}
+
+// An alarmHeap has the earliest alarm first.
+type alarmHeap []*Alarm
+
+// move adds, moves or removes an alarm.
+func (h *alarmHeap) move(a *Alarm, at int64) {
+	switch a.heapAt = at; {
+	case a.heapIndex >= 0 && at == never:
+		heap.Remove(h, a.heapIndex)
+	case a.heapIndex >= 0:
+		heap.Fix(h, a.heapIndex)
+	case at != never:
+		heap.Push(h, a)
+	}
+}
+
+func (h alarmHeap) Len() int           { return len(h) }
+func (h alarmHeap) Less(i, j int) bool { return h[i].heapAt < h[j].heapAt }
+
+func (h alarmHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].heapIndex, h[j].heapIndex = i, j
+}
+
+func (h *alarmHeap) Push(alarm any) {
+	a := alarm.(*Alarm)
+	a.heapIndex, *h = len(*h), append(*h, a)
+}
+
+func (h *alarmHeap) Pop() any {
+	last := len(*h) - 1
+	a := (*h)[last]
+	(*h)[last], a.heapIndex = nil, -1
+	*h = (*h)[:last]
+	return a
+}
