@@ -18,6 +18,7 @@ type removalDetector struct {
 	*core
 	addresses       *addressBook
 	publishedStatus *publishedStatus
+	ticks           *tickCounter
 
 	// isMember: the newest configuration has this incarnation of the member, or had it until
 	// reported.
@@ -78,7 +79,8 @@ func (d *removalDetector) probeRemoval(elapsed int64) {
 		d.leaderless, d.probes = 0, 0
 	}
 	timeouts := 2 << min(d.probes, 2)
-	if d.leaderless < int64(timeouts*d.cfg.ticks(d.cfg.ElectionTimeout)) || d.isStopped() {
+	if d.leaderless < int64(timeouts*d.cfg.ticks(d.cfg.ElectionTimeout)) || d.isStopped() ||
+		!d.ticks.allowProbe() {
 		return
 	}
 	d.leaderless, d.probes = 0, d.probes+1
@@ -100,7 +102,8 @@ func (d *removalDetector) probeRemoval(elapsed int64) {
 	for _, m := range d.cfg.Members {
 		contacts = append(contacts, m.Address)
 	}
-	for _, address := range contacts {
+	slices.Sort(contacts)
+	for _, address := range slices.Compact(contacts) {
 		if address != d.self.Address {
 			d.requestStatus(actor.NewPID(address, Name(d.cfg.Group, 0)))
 		}

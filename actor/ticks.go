@@ -71,6 +71,9 @@ func (t *tickCounter) take() (elapsed, events int64) {
 // had no chance to be heard. The same applies to the ticks after due, when this actor was busy.
 func nodeTicks(elapsed, calls, due int64) int64 { return max(1, min(elapsed, calls, due)) }
 
+// allowProbe is [ticker.Ticker.AllowProbe].
+func (t *tickCounter) allowProbe() bool { return t.ticker.Load().AllowProbe() }
+
 // ticksPassed: the member is due.
 type ticksPassed struct{}
 

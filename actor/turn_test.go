@@ -83,3 +83,23 @@ func TestAMemberIsDueAtTheFirstDeadline(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberThatStaysWithoutALeaderWakesOnlyToCampaign(t *testing.T) {
+	f, leader, members := spawnMembers(t, func(*Config) {}, 1, 2, 3)
+	alone := members[leader%3+1]
+	for id, pid := range f.pids {
+		if id != alone.cfg.ID {
+			f.system.Root.Stop(pid)
+		}
+	}
+	timeout := alone.cfg.ticks(alone.cfg.ElectionTimeout)
+	f.pass(4 * timeout)
+	for range 2 * timeout {
+		f.pass(1)
+		alone.cfg.scheduler = nil // with which each tick is due
+		got, want := alone.ticksUntilDue(), int64(alone.node.TicksUntilDue())
+		if alone.cfg.scheduler = f.scheduler; got != want {
+			t.Fatalf("got %d ticks, want %d", got, want)
+		}
+	}
+}

@@ -13,6 +13,10 @@ import (
 // probePauseMin and probePauseMax are the pauses of a [deletionProbe].
 const probePauseMin, probePauseMax = time.Second, 16 * time.Second
 
+// probeGap is the time between the probes of a process. So many groups without a leader take no
+// more CPU for them than a few thousand.
+const probeGap = 4 * time.Millisecond
+
 // A deletionProbe detects that a member has missed the deletion of its group. Such a member never
 // has a leader again. So while it has none, the probe asks the other processes for a tombstone. It
 // is safe for concurrent use.
@@ -54,12 +58,33 @@ func (p *deletionProbe) checkAfter(factor time.Duration) {
 	}
 }
 
-func (p *deletionProbe) check() {
-	m, own := p.member, p.ownStatus()
-	if own == nil && m.running.Err() == nil { // the actor has not started yet
+// leaderlessStatus returns the member's status if it may have missed a deletion, or nil.
+func (p *deletionProbe) leaderlessStatus() *raft.Status {
+	own := p.ownStatus()
+	if own == nil && p.member.running.Err() == nil { // the actor has not started yet
 		p.checkAfter(2)
 	}
-	if own == nil || own.Leader != 0 && !has(own, raft.Problem_REMOVED) {
+	if own.GetLeader() != 0 && !has(own, raft.Problem_REMOVED) {
+		return nil
+	}
+	return own
+}
+
+// awaitTurn is leaderlessStatus, after the members of the process that are to probe first.
+func (p *deletionProbe) awaitTurn() *raft.Status {
+	turn := p.member.shared.probeTurn
+	turn <- struct{}{}
+	defer func() { <-turn }()
+	own := p.leaderlessStatus()
+	if own != nil {
+		_ = sleep(p.member.running, probeGap)
+	}
+	return own
+}
+
+func (p *deletionProbe) check() {
+	m, own := p.member, p.awaitTurn()
+	if own == nil {
 		return
 	}
 	groupID := own.GroupId

@@ -18,6 +18,8 @@ import (
 type process struct {
 	isDrained atomic.Bool
 	balancer  balancer
+	// probeTurn has a token while it is the turn of a [deletionProbe].
+	probeTurn chan struct{}
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -42,7 +44,7 @@ func processOf(system *actor.ActorSystem) *process {
 	p, ok := system.Extensions.Get(processID).(*process)
 	if !ok {
 		p = &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
-		p.balancer.process = p
+		p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 		system.Extensions.Register(p)
 		a := &agent{system: system, process: p}
 		system.ProcessRegistry.Add(receiver(a.receive), keeper.AgentName)
