@@ -38,6 +38,7 @@ type child struct {
 	watched []atomic.Pointer[digest]
 	// answers are the latest ones of a watched query.
 	answers []atomic.Pointer[digest]
+	tenants *tenants
 }
 
 func newChild(groupCount int) *child {
@@ -78,6 +79,7 @@ func runChild(encoded string) error {
 func (c *child) openAll(cfg childConfig) {
 	cfg.Options.Logger = hclog.New(&hclog.LoggerOptions{DisableTime: true})
 	system := actor.NewActorSystem()
+	c.tenants = &tenants{system: system, options: cfg.Options, values: map[string]*listValue{}}
 	parallel.Each(len(cfg.Groups), groupsAtOnce, func(group int) {
 		if err := c.open(system, cfg, group); err != nil {
 			exit(err)

@@ -10,4 +10,7 @@
 // Rounds share nothing, so a long run needs no more memory than a short one. The flag -seed repeats
 // the faults of a round, but not the timing of its processes. -faults and -skipfaults select faults
 // by name. -groups sets the number of groups. -artifacts keeps the log of a round that has failed.
+//
+// TestACrashLeavesADeletedGroupWholeOrGone kills processes while they delete groups. It runs only
+// with -for or -seed.
 package faulttest

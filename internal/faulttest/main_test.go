@@ -44,24 +44,34 @@ func TestMain(m *testing.M) {
 func TestRandomFaultsBreakNoPromise(t *testing.T) {
 	names := selectFaults(t)
 	for round := range timertest.Rounds(t, 1) {
-		seed := max(*seedFlag, 1)
-		if *seedFlag == 0 && round > 0 {
-			seed = rand.Uint64()
-		}
-		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { runRound(t, seed, names) }) {
-			t.Logf("repeat: go test ./internal/faulttest -run %s -artifacts -groups %d -seed %d "+
-				"-faults %s", t.Name(), len(groups), seed, strings.Join(names, ","))
-		}
+		withSeed(t, round, " -faults "+strings.Join(names, ","), func(t *testing.T, seed uint64) {
+			runRound(t, seed, names)
+		})
 	}
+}
+
+// withSeed runs a round as a subtest. To repeat it takes its seed and these flags.
+func withSeed(t *testing.T, round int, flags string, run func(t *testing.T, seed uint64)) {
+	seed := max(*seedFlag, 1)
+	if *seedFlag == 0 && round > 0 {
+		seed = rand.Uint64()
+	}
+	if !t.Run(fmt.Sprint(seed), func(t *testing.T) { run(t, seed) }) {
+		t.Logf("repeat: go test ./internal/faulttest -run %s -artifacts -groups %d -seed %d%s",
+			t.Name(), len(groups), seed, flags)
+	}
+}
+
+func clusterSize(seed uint64) int {
+	if seed%4 == 0 {
+		return 5
+	}
+	return 3
 }
 
 func runRound(t *testing.T, seed uint64, names []string) {
 	c := newCluster(t, seed)
-	size := 3
-	if seed%4 == 0 {
-		size = 5
-	}
-	c.found(size)
+	c.found(clusterSize(seed))
 	c.heal()
 	for _, k := range c.random.Perm(len(names)) {
 		c.journal.record("fault %s", names[k])

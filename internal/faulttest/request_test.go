@@ -41,6 +41,8 @@ type Request struct {
 	Verb         verb
 	Group, Value int
 	Timeout      time.Duration
+	// Tenant replaces Group, unless it is empty.
+	Tenant string
 }
 
 // A Reply is the result of a Request.
@@ -68,6 +70,9 @@ func (c *child) Serve(q Request, r *Reply) error {
 }
 
 func (c *child) perform(ctx context.Context, q Request, r *Reply) (err error) {
+	if q.Tenant != "" {
+		return c.tenants.perform(ctx, q, r)
+	}
 	switch v := c.values[q.Group]; q.Verb {
 	case propose:
 		r.Digest, err = v.Propose(ctx, command{Command: q.Value})
