@@ -80,7 +80,7 @@ func (c connection) useGroup(group string, do func(*groupClient) error) error {
 	})
 }
 
-// connect calls a function with the way to the processes. All groups share its connections.
+// connect calls a function with connections to the processes, which all groups share.
 func (c connection) connect(do func(*processes) error) (err error) {
 	c.At = host.SplitList(c.At...)
 	if len(c.At) == 0 {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/persist"
 )
@@ -71,21 +72,10 @@ func (c *deleteCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
 		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 		defer cancel()
-		member := p.member(c.Group, p.At)
+		member := p.connectTo(c.Group, p.At)
 		defer member.Close(ctx)
 		if !c.Yes {
-			status, err := member.Status(ctx)
-			if err != nil {
-				return err
-			}
-			var addresses []string
-			for _, m := range status.Members {
-				addresses = append(addresses, m.Address)
-			}
-			out.line("The group %q has entries up to index %d, and members at %s.\nNothing has "+
-				"been changed. To delete it with its data, repeat the command with --yes.", c.Group,
-				status.LastIndex, strings.Join(addresses, ", "))
-			return nil
+			return c.describe(ctx, out, member)
 		}
 		missed, err := member.Delete(ctx, c.Force)
 		if err != nil {
@@ -98,4 +88,20 @@ func (c *deleteCommand) Run(out *printer) error {
 		}
 		return nil
 	})
+}
+
+// describe prints what --yes would delete.
+func (c *deleteCommand) describe(ctx context.Context, out *printer, member *group.Member) error {
+	status, err := member.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var addresses []string
+	for _, m := range status.Members {
+		addresses = append(addresses, m.Address)
+	}
+	out.line("The group %q has entries up to index %d, and members at %s.\nNothing has been "+
+		"changed. To delete it with its data, repeat the command with --yes.", c.Group,
+		status.LastIndex, strings.Join(addresses, ", "))
+	return nil
 }

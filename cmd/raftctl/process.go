@@ -21,7 +21,7 @@ func (c oneProcess) use(do func(ctx context.Context, p *processes, address strin
 		if len(p.At) != 1 {
 			return fmt.Errorf("--at has %d addresses, want that of one process", len(p.At))
 		}
-		// The process gets the timeout, and has the reason if that passes.
+		// Wait longer than the process does, so that its reason for a timeout arrives.
 		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout+p.patience())
 		defer cancel()
 		return do(ctx, p, p.At[0])
@@ -92,12 +92,13 @@ func (c *removeProcessCommand) Run(out *printer) error {
 
 // remove removes the member at an address from a group.
 func (p *processes) remove(g surveyed, address string) error {
-	if v := g.Verdict(); g.Leader == nil { // to wait for each such group would take long
+	if g.Leader == nil { // to wait for each such group would take long
+		v := g.Verdict()
 		return fmt.Errorf("%s %s", v.Title, v.Reason)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()
-	member := p.member(g.name, g.answering())
+	member := p.connectTo(g.name, g.answering())
 	defer member.Close(ctx)
 	_, err := member.RemoveAt(ctx, address)
 	return err

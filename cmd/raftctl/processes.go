@@ -16,18 +16,11 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/parallel"
-	"example.com/raftactor/internal/verdict"
 	"example.com/raftactor/raftpb"
 )
 
-const (
-	// groupsAtOnce limits the groups that are changed or copied at a time.
-	groupsAtOnce = 32
-	// statusesAtOnce is higher, because a status is cheap, and a busy process is slow to reply.
-	statusesAtOnce = 256
-)
-
-// processes is the way to the running processes. It is safe for concurrent use.
+// processes has the connections to the running processes, and remembers which groups each one has
+// listed. It is safe for concurrent use.
 type processes struct {
 	connection
 	system *actor.ActorSystem
@@ -66,8 +59,8 @@ func (p *processes) client(name string, at []string) (c *groupClient, release fu
 	}
 }
 
-// member returns the way to a group at some addresses. The caller closes it.
-func (p *processes) member(name string, at []string) *group.Member {
+// connectTo returns a client for the administration of a group. The caller closes it.
+func (p *processes) connectTo(name string, at []string) *group.Member {
 	return group.Connect(p.system, &host.Host{}, name, strings.Join(at, ","), 0)
 }
 
@@ -84,7 +77,7 @@ func (p *processes) list(address string) (*raftpb.GroupList, error) {
 	return listing()
 }
 
-// requestList waits for the timeout, but only with patience once another process has answered.
+// requestList waits until the timeout, but at most for the patience after another process's reply.
 func (p *processes) requestList(address string) (*raftpb.GroupList, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()
@@ -135,114 +128,4 @@ func (p *processes) warnOfUnlisted(out *printer) {
 			out.note("%v; groups that run only there are missing", err)
 		}
 	}
-}
-
-// A surveyed group has the statuses of its members, or the reason why there are none.
-type surveyed struct {
-	name string
-	// at has the addresses of the processes that have listed the group.
-	at []string
-	*verdict.Group
-	err error
-}
-
-// survey returns all groups in order: those in the processes of --at, in the processes of their
-// other members, and so on.
-func (p *processes) survey(out *printer) (all []surveyed, err error) {
-	isKnown := map[string]bool{}
-	for addresses := p.At; ; addresses = p.asked() {
-		found, err := p.groupsAt(addresses)
-		if err != nil {
-			return nil, err
-		}
-		var next []surveyed
-		for name, at := range found {
-			if !isKnown[name] {
-				isKnown[name], next = true, append(next, surveyed{name: name, at: at})
-			}
-		}
-		if len(next) == 0 && len(all) == 0 {
-			return nil, fmt.Errorf("no group runs at %s", strings.Join(p.At, ", "))
-		}
-		if len(next) == 0 {
-			slices.SortFunc(all, func(a, b surveyed) int { return strings.Compare(a.name, b.name) })
-			return all, nil
-		}
-		step := out.progress("asking", len(next))
-		parallel.Each(len(next), statusesAtOnce, func(k int) {
-			defer step()
-			next[k].Group, next[k].err = p.statuses(next[k].name, next[k].at)
-		})
-		all = append(all, next...)
-	}
-}
-
-// statuses asks the members of a group. A silent process costs one wait, not one for each group.
-func (p *processes) statuses(name string, at []string) (*verdict.Group, error) {
-	c, release := p.client(name, at)
-	defer release()
-	c.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
-		_, err := p.list(member.Address)
-		if errors.Is(err, errSilent) || errors.Is(err, raft.ErrUnreachable) {
-			return nil, err
-		}
-		return c.Status(ctx, member)
-	}
-	return c.statuses(c.ctx)
-}
-
-// answering returns the addresses of the members that have answered, the leader's first.
-func (g surveyed) answering() (addresses []string) {
-	if g.Leader != nil {
-		addresses = append(addresses, g.Leader.Address)
-	}
-	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
-		if s := g.Answers[id]; s != g.Leader {
-			addresses = append(addresses, s.Address)
-		}
-	}
-	return addresses
-}
-
-// forEach calls f for the groups, several at a time, and reports the failures. It returns their
-// number.
-func forEach(
-	out *printer, activity string, groups []surveyed, f func(k int) error,
-) (failures int) {
-	errs, step := make([]error, len(groups)), out.progress(activity, len(groups))
-	parallel.Each(len(groups), groupsAtOnce, func(k int) {
-		defer step()
-		if errs[k] = groups[k].err; errs[k] == nil {
-			errs[k] = f(k)
-		}
-	})
-	return reportFailures(out, groups, errs)
-}
-
-// reportFailures prints each distinct error once, and returns the number of groups that have one.
-func reportFailures(out *printer, groups []surveyed, errs []error) (failures int) {
-	var texts []string
-	names := map[string][]string{} // by text
-	for k, err := range errs {
-		if err == nil {
-			continue
-		}
-		text := err.Error()
-		if names[text] == nil {
-			texts = append(texts, text)
-		}
-		names[text] = append(names[text], groups[k].name)
-		failures++
-	}
-	for _, text := range texts {
-		switch failed := names[text]; len(failed) {
-		case 1:
-			out.note("group %q: %s", failed[0], text)
-		case len(groups):
-			out.note("all %d groups: %s", len(failed), text)
-		default:
-			out.note("groups %q: %s", failed, text)
-		}
-	}
-	return failures
 }

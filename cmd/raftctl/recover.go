@@ -155,7 +155,7 @@ func (c *recoverCommand) survivorsIn(
 	isKnown := len(store.Members) == 0 // a repair may leave none
 	for _, m := range store.Members {
 		isKnown = isKnown || m.Group == c.Group
-		if m.Group == c.Group && m.Last > 1 { // the first entry only has the founders
+		if m.Group == c.Group && hasEntries(m) {
 			found = append(found, rescue.Survivor{MemberInfo: m, Dir: store.Dir})
 		}
 	}
@@ -169,6 +169,9 @@ func (c *recoverCommand) survivorsIn(
 	}
 	return found, nil
 }
+
+// hasEntries reports whether a log has more than its first entry, which only lists the founders.
+func hasEntries(m persist.MemberInfo) bool { return m.Last > 1 }
 
 func checkIntact(store *persist.Inspection) error {
 	if store.OK() {

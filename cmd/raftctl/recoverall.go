@@ -19,6 +19,7 @@ type recoveryPlan struct {
 	failures int
 }
 
+// deletedGroup is the plan for a group that has a tombstone.
 const deletedGroup = "skipped: the group was deleted"
 
 // recoverAll recovers each group without a majority in the locked stores.
@@ -31,7 +32,7 @@ func (c *recoverCommand) recoverAll(
 			return err
 		}
 		for _, m := range store.Members {
-			if m.Last > 1 { // the first entry only has the founders
+			if hasEntries(m) {
 				v := rescue.Survivor{MemberInfo: m, Dir: store.Dir}
 				survivors[m.Group] = append(survivors[m.Group], v)
 			}
@@ -45,7 +46,7 @@ func (c *recoverCommand) recoverAll(
 		{"GROUP", "SURVIVED", "LAST INDEX", "LAST COMMIT", "LAST WRITE", "PLAN"},
 	}}
 	for _, name := range slices.Sorted(maps.Keys(survivors)) {
-		c.plan(plan, survivors[name])
+		c.addToPlan(plan, survivors[name])
 	}
 	out.table(plan.table)
 	out.line("\nTo recover: %d of %s. Entries after the last index are missing, if the lost "+
@@ -64,8 +65,8 @@ func (c *recoverCommand) recoverAll(
 	return checkFailures(plan.failures)
 }
 
-// plan adds the survivors of one group to a plan.
-func (c *recoverCommand) plan(plan *recoveryPlan, all []rescue.Survivor) {
+// addToPlan decides what happens to the survivors of one group.
+func (c *recoverCommand) addToPlan(plan *recoveryPlan, all []rescue.Survivor) {
 	survivors := slices.DeleteFunc(slices.Clone(all), c.isDeleted)
 	if len(survivors) == 0 {
 		plan.table = append(plan.table, []string{all[0].Group, "-", "-", "-", "-", deletedGroup})
@@ -77,7 +78,8 @@ func (c *recoverCommand) plan(plan *recoveryPlan, all []rescue.Survivor) {
 	action := fmt.Sprintf("recover with member %d in %s", newest.ID, newest.Dir)
 	switch err := rescue.CheckGroupIDs(survivors); {
 	case err != nil:
-		plan.failures, action = plan.failures+1, "FAILED: "+err.Error()
+		plan.failures++
+		action = "FAILED: " + err.Error()
 	case surviving > voters/2 && !c.Force:
 		action = "skipped: a majority survived"
 	default:
@@ -110,69 +112,6 @@ func (c *recoverCommand) execute(out *printer, plan *recoveryPlan, unlock func()
 		"these directories as before.", count(len(plan.newest), "group"), len(plan.others))
 	out.describeJoiningAll()
 	return nil
-}
-
-// salvageAll founds all groups in a new directory. It only reads the others.
-func (c *recoverCommand) salvageAll(out *printer) error {
-	var all rescue.Salvages
-	defer all.Close()
-	for _, dir := range rescue.WithFormerFiles(c.Dirs) {
-		if err := all.Read(dir); err != nil {
-			return err
-		}
-	}
-	if err := rescue.CheckRoomFor(c.Into, all.Groups()...); err != nil {
-		return err
-	}
-	logs, failures := c.describeSalvages(out, &all)
-	switch {
-	case len(logs) == 0:
-		return errors.New("the directories have no group to salvage: name more directories, or " +
-			"restore a backup")
-	case !c.Yes:
-		out.line("\nNothing has been changed. To found the groups, repeat the command with --yes.")
-	default:
-		if err := all.Found(c.Into, logs, out.progress("salvaging", len(logs))); err != nil {
-			return err
-		}
-		out.line("\nFounded in %s: %s.\n\nNext steps:\n1. Start the process of %s on this "+
-			"directory, with its usual options.", c.Into, count(len(logs), "group"), c.Dirs[0])
-		out.describeJoiningAll()
-	}
-	return checkFailures(failures)
-}
-
-// describeSalvages prints a line for each group, and returns the logs of those that can be founded.
-func (c *recoverCommand) describeSalvages(
-	out *printer, all *rescue.Salvages,
-) (logs []*rescue.SalvagedLog, failures int) {
-	table := [][]string{{"GROUP", "PLAN"}}
-	isAlive := func(v rescue.Survivor) bool { return !c.isDeleted(v) }
-	for _, name := range all.Groups() {
-		log, err := all.Log(name)
-		var action string
-		switch {
-		case !slices.ContainsFunc(all.Survivors(name), isAlive):
-			action = deletedGroup
-		case err != nil:
-			failures, action = failures+1, "FAILED: "+err.Error()
-		default:
-			logs = append(logs, log)
-			action = fmt.Sprintf("found member %d with the entries up to %d",
-				rescue.FirstID(all.Survivors(name)), log.Last)
-			if log.Newest > log.Last {
-				action += fmt.Sprintf("; %d to %d are LOST", log.Last+1, log.Newest)
-			}
-		}
-		table = append(table, []string{name, action})
-	}
-	out.table(table)
-	out.line("\nLater entries are missing, if only other members or damaged parts had any.")
-	if all.Unnamed > 0 {
-		out.line("Entries that are ignored because the name of their group is damaged: %d.",
-			all.Unnamed)
-	}
-	return logs, failures
 }
 
 func checkFailures(failures int) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,8 +15,8 @@ import (
 	"example.com/raftactor/internal/verdict"
 )
 
-// A judged group is one with its verdict.
-type judged struct {
+// A statusLine is a group in the output of status --all.
+type statusLine struct {
 	surveyed
 	verdict verdict.Verdict
 }
@@ -25,46 +26,45 @@ func (c *statusCommand) printAll(out *printer, p *processes) error {
 	for deadline := time.Now().Add(p.Timeout); ; time.Sleep(waitPause) {
 		p = newProcesses(p.connection, p.system) // asks all processes again
 		groups, err := p.survey(out)
-		unready := err
-		for k := 0; c.Wait && unready == nil && k < len(groups); k++ {
-			unready = groups[k].checkReady()
+		var unready error
+		if c.Wait {
+			unready = cmp.Or(err, checkAllReady(groups))
 		}
-		if c.Wait && unready != nil && time.Now().Before(deadline) {
+		if unready != nil && time.Now().Before(deadline) {
 			continue
 		}
 		if err == nil {
 			err = c.describeAll(out, p, groups)
 		}
-		if c.Wait && unready != nil {
+		if unready != nil {
 			return fmt.Errorf("not ready after --timeout %v: %w", p.Timeout, unready)
 		}
 		return err
 	}
 }
 
-func (g surveyed) checkReady() error {
-	err := g.err
-	if err == nil {
-		err = g.CheckReady()
-	}
-	if err != nil {
-		return fmt.Errorf("group %q: %w", g.name, err)
+// checkAllReady returns the error of the first group that is not ready.
+func checkAllReady(groups []surveyed) error {
+	for _, g := range groups {
+		err := g.err
+		if err == nil {
+			err = g.CheckReady()
+		}
+		if err != nil {
+			return fmt.Errorf("group %q: %w", g.name, err)
+		}
 	}
 	return nil
 }
 
 // describeAll returns errReported unless all groups work.
 func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveyed) error {
-	all, verdicts := make([]judged, len(groups)), make([]verdict.Verdict, len(groups))
+	all, verdicts := make([]statusLine, len(groups)), make([]verdict.Verdict, len(groups))
 	for k, g := range groups {
-		if g.err != nil {
-			verdicts[k] = verdict.Disconnected(false, g.err)
-		} else {
-			verdicts[k] = g.Verdict()
-		}
-		all[k] = judged{g, verdicts[k]}
+		verdicts[k] = g.Verdict()
+		all[k] = statusLine{g, verdicts[k]}
 	}
-	slices.SortStableFunc(all, func(a, b judged) int {
+	slices.SortStableFunc(all, func(a, b statusLine) int {
 		return verdict.Compare(a.verdict, b.verdict)
 	})
 	overall := verdict.OfAll(verdicts)
@@ -83,7 +83,7 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 	return nil
 }
 
-func (p *printer) groupsAsJSON(overall verdict.Verdict, groups []judged) {
+func (p *printer) groupsAsJSON(overall verdict.Verdict, groups []statusLine) {
 	text, _ := json.Marshal(overall) // has no error for these types
 	p.line(`{"groups":%d,"verdict":%s}`, len(groups), text)
 	for _, g := range groups {
@@ -124,7 +124,7 @@ func processTable(p *processes, groups []surveyed) [][]string {
 }
 
 // groupTable returns a heading, and a line for each group.
-func groupTable(groups []judged) [][]string {
+func groupTable(groups []statusLine) [][]string {
 	table := [][]string{{"GROUP", "LEVEL", "LEADER", "VERDICT"}}
 	for _, g := range groups {
 		leader, text := "-", g.verdict.Title+" "+g.verdict.Reason
