@@ -11,7 +11,7 @@
 //	GET    /livez    200, or 503 with the reasons: restart the process
 //	GET    /readyz   200, or 503 with the reasons: use another member
 //	GET    /status   JSON: the verdict, and for each member its own status and the leader's view
-//	GET    /events   server-sent events: "status" each second, and "log" with new log records
+//	GET    /events   server-sent events: "status" each second, "log" with new records, "tables"
 //	POST   /members  add a member: id, address; with voter=true, wait until it votes
 //	DELETE /members  remove a member: id
 //	POST   /transfer make a voter the leader: id

@@ -70,8 +70,8 @@ func (s *groupSet) find(name string) *watcher {
 	return nil
 }
 
-// groups returns a watcher for each group, in any order.
-func (s *groupSet) groups() (all []*watcher) {
+// onePerGroup returns a watcher for each group, in any order.
+func (s *groupSet) onePerGroup() (all []*watcher) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, members := range s.byName {

@@ -30,7 +30,9 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 		var groups []*watcher
 		if r.FormValue("group") == "" {
 			groups = h.groups.members()
-		} else if groups = []*watcher{h.find(w, r)}; groups[0] == nil {
+		} else if g := h.find(w, r); g != nil {
+			groups = []*watcher{g}
+		} else {
 			return
 		}
 		var passed []Group
@@ -44,7 +46,8 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 				passed = append(passed, g.group)
 			}
 		}
-		if len(failures) > 0 && (problem != raft.ErrNotReady || !areNew(ctx, failures, passed)) {
+		isOK := len(failures) == 0 || problem == raft.ErrNotReady && areNew(ctx, failures, passed)
+		if !isOK {
 			http.Error(w, reasons(failures), http.StatusServiceUnavailable)
 			return
 		}

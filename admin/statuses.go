@@ -20,8 +20,8 @@ type statuses struct {
 	errs    map[uint64]error
 }
 
-// requestStatuses asks all members of a group at the same time, and those with the further ids. It
-// skips and extends the silent addresses, which may be nil.
+// requestStatuses asks the members of a group, and those with the further ids, at the same time.
+// Unless silent is nil, it skips the addresses in it, and adds those that time out.
 func requestStatuses(ctx context.Context, g Group, further []uint64, silent *silence) statuses {
 	own, err := g.Status(ctx)
 	if err != nil {

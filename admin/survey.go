@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/parallel"
 )
 
 const (
 	// agePerGroup is the time for which requests share an overview, for each group in it. So open
 	// pages cost the same with any number of groups: an overview of 1,000 lasts for 5 s.
 	agePerGroup = 5 * time.Millisecond
-	// surveyorsMax is the number of groups that are asked at the same time.
+	// surveyorsMax limits the groups that are asked at the same time.
 	surveyorsMax = 16
 	// surveyTimeout limits the time for the members of one group.
 	surveyTimeout = 2 * time.Second
@@ -40,7 +41,7 @@ func (s *survey) current(ctx context.Context) *overview {
 	s.mu.Lock()
 	if s.latest == nil || isClosed(s.latest.done) && time.Now().After(s.latest.expires) {
 		s.latest = &surveyRound{done: make(chan struct{})}
-		go s.latest.run(s.groups.groups())
+		go s.latest.run(s.groups.onePerGroup())
 	}
 	round := s.latest
 	s.mu.Unlock()
@@ -54,25 +55,14 @@ func (s *survey) current(ctx context.Context) *overview {
 
 func (r *surveyRound) run(groups []*watcher) {
 	defer close(r.done)
-	summaries, next := make([]summary, len(groups)), make(chan int)
+	summaries := make([]summary, len(groups))
 	var silent silence
-	var surveyors sync.WaitGroup
-	for range min(surveyorsMax, len(groups)) {
-		surveyors.Go(func() {
-			for i := range next {
-				ctx, cancel := context.WithTimeout(context.Background(), surveyTimeout)
-				g := groups[i].group
-				summaries[i] = summarize(g, requestStatuses(keeper.Brief(ctx), g, nil, &silent))
-				cancel()
-			}
-		})
-	}
-	for i := range groups {
-		next <- i
-	}
-	close(next)
-	surveyors.Wait()
-
+	parallel.Each(len(groups), surveyorsMax, func(i int) {
+		ctx, cancel := context.WithTimeout(keeper.Brief(context.Background()), surveyTimeout)
+		defer cancel()
+		g := groups[i].group
+		summaries[i] = summarize(g, requestStatuses(ctx, g, nil, &silent))
+	})
 	open := summaries[:0]
 	for i, s := range summaries {
 		if !groups[i].isGone() {
