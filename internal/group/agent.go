@@ -34,10 +34,10 @@ const (
 )
 
 func (a *agent) receive(request proto.Message, sender *actor.PID) {
-	reply := func(message proto.Message) { async.Post(a.system, sender, message) }
 	if sender == nil {
 		return
 	}
+	reply := func(message proto.Message) { async.Post(a.system, sender, message) }
 	if a.inflight.Add(1) > agentInflightMax {
 		a.inflight.Add(-1)
 		async.Send(a.system, sender, rejected(raftpb.Code_OVERLOADED, "too many requests wait"))
@@ -69,7 +69,7 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 	}
 	end := min(start+listedMax, len(names))
 	return &raftpb.GroupList{
-		Names: names[start:end], More: end < len(names), Draining: IsDraining(a.system),
+		Names: names[start:end], More: end < len(names), Draining: a.process.isDrained.Load(),
 	}
 }
 
@@ -115,7 +115,7 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 	})
 }
 
-// find returns the running member with a storage and its status, or nil.
+// find returns the running member with an incarnation and its status, or nil.
 func (a *agent) find(group string, incarnation uint64) (*Member, *raftpb.Status) {
 	for _, m := range a.process.membersOf(group) {
 		if s, err := m.Status(m.running); err == nil && s.Incarnation == incarnation {

@@ -58,7 +58,7 @@ func ResumeAt(ctx context.Context, system *actor.ActorSystem, address string) er
 var errNoAgent = errors.New("the process has opened no group, or its release of raftactor is " +
 	"too old for this request")
 
-// ask sends one request to the agent at an address, or with an empty one to that of this system.
+// ask sends one request to the agent at an address. An empty address stands for this system.
 func ask[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
 ) (Reply, error) {
@@ -100,25 +100,3 @@ func askActor[Reply proto.Message](
 		return none, fmt.Errorf("the reply is a %T, want a %T", message, none)
 	}
 }
-
-// A receiver is a process that calls a function with each message, on the sender's goroutine.
-type receiver func(message proto.Message, sender *actor.PID)
-
-var _ async.DirectProcess = receiver(nil)
-
-// SendUserMessage implements [actor.Process].
-func (r receiver) SendUserMessage(_ *actor.PID, posted any) {
-	_, content, sender := actor.UnwrapEnvelope(posted)
-	if message, ok := content.(proto.Message); ok {
-		r(message, sender)
-	}
-}
-
-// SendSystemMessage implements [actor.Process]. It does nothing.
-func (receiver) SendSystemMessage(*actor.PID, any) {}
-
-// Stop implements [actor.Process]. It does nothing.
-func (receiver) Stop(*actor.PID) {}
-
-// IsDirect implements [async.DirectProcess]: the function must not block.
-func (receiver) IsDirect() {}

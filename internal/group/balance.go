@@ -3,6 +3,7 @@ package group
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,7 +18,7 @@ const (
 	// or a failover is over first, and the changes of many groups cost one comparison.
 	// balanceDelayMax limits the wait for such a time.
 	balanceDelay, balanceDelayMax = time.Second, 30 * time.Second
-	// balancePause is the time between two batches of transfers, in which their news arrives.
+	// balancePause is the time between two batches of transfers, in which the placements follow.
 	balancePause = 50 * time.Millisecond
 	// transfersMax limits the transfers of a process that run at the same time.
 	transfersMax = 32
@@ -36,17 +37,17 @@ type balancer struct {
 	timer *time.Timer
 	// waitingSince is the time of the first change for which the timer waits, or zero.
 	waitingSince time.Time
-	// hasNews: there was a change since the last round began.
-	hasNews bool
-	// retry is the pause after the last round, if a transfer has failed in it.
-	retry time.Duration
+	// hasChanged: there was a change since the last round began.
+	hasChanged bool
+	// backoff is the pause after the last round, if a transfer has failed in it.
+	backoff time.Duration
 }
 
-// wake has a round run when the leaders have stopped changing.
+// wake schedules a round for the time when the leaders have stopped changing.
 func (b *balancer) wake() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.hasNews = true
+	b.hasChanged = true
 	isWaiting := !b.waitingSince.IsZero()
 	switch {
 	case b.timer == nil:
@@ -62,19 +63,22 @@ func calmTime() time.Duration { return balanceDelay + rand.N(balanceDelay/2) }
 // run is one round, after which it plans the next.
 func (b *balancer) run() {
 	b.mu.Lock()
-	b.hasNews, b.waitingSince = false, time.Time{}
+	b.hasChanged, b.waitingSince = false, time.Time{}
 	b.mu.Unlock()
-	tried, settled := b.transfer()
+	tried, failed := b.transfer()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	retry := b.retry
-	switch b.retry = 0; {
-	case settled < tried:
-		b.retry, b.waitingSince = min(max(2*retry, calmTime()), balanceDelayMax), time.Now()
-		b.timer.Reset(b.retry)
+	if failed > 0 {
+		b.backoff = min(max(2*b.backoff, calmTime()), balanceDelayMax)
+		b.waitingSince = time.Now()
+		b.timer.Reset(b.backoff)
+		return
+	}
+	b.backoff = 0
+	switch {
 	case tried > 0:
 		b.timer.Reset(balancePause)
-	case b.hasNews:
+	case b.hasChanged:
 		b.waitingSince = time.Now()
 		b.timer.Reset(calmTime())
 	default:
@@ -82,25 +86,34 @@ func (b *balancer) run() {
 	}
 }
 
-// transfer runs one batch of transfers. It returns their number, and how many need no repetition.
-func (b *balancer) transfer() (tried, settled int) {
+// transfer runs one batch of transfers. It returns their number, and how many have failed.
+func (b *balancer) transfer() (tried, failed int) {
 	members := b.process.running()
 	if b.process.isDrained.Load() {
 		leaders := leadersOf(members)
-		return len(leaders), len(leaders) - len(handOverAll(context.Background(), leaders))
+		return len(leaders), len(handOverAll(context.Background(), leaders))
 	}
-	var count atomic.Int64
+	var failures atomic.Int64
 	wanted := wantedLeaderships(members)
 	parallel.Each(len(wanted), transfersMax, func(k int) {
-		if wanted[k].askForLeadership() {
-			count.Add(1)
+		if !wanted[k].askForLeadership() {
+			failures.Add(1)
 		}
 	})
-	return len(wanted), int(count.Load())
+	return len(wanted), int(failures.Load())
+}
+
+// leadersOf returns the members that lead, and have a voter in another process.
+func leadersOf(members []*Member) []*Member {
+	return slices.DeleteFunc(members, func(m *Member) bool {
+		p := m.placement.Load()
+		return p == nil || len(p.voters) == 0
+	})
 }
 
 // A share compares this process with another, in the groups in which both vote.
 type share struct {
+	// ours and theirs count the leaderships.
 	ours, theirs int
 	// movable are the members here whose leader is theirs, and may give way.
 	movable []*Member
@@ -126,7 +139,8 @@ func wantedLeaderships(members []*Member) []*Member {
 		}
 		if p.leader != "" {
 			s := with(p.leader)
-			if s.theirs++; !m.hasSteppedDown.Load() && m.placedTerm.Load() != p.term {
+			s.theirs++
+			if !m.hasSteppedDown.Load() && m.placedTerm.Load() != p.term {
 				s.movable = append(s.movable, m)
 			}
 		}
@@ -150,7 +164,7 @@ func (s *share) deficit() int {
 	return min(max(1, difference/6), transfersMax)
 }
 
-// askForLeadership reports whether the member has become the leader, or has learnt that it may not.
+// askForLeadership reports whether the member has become the leader, or the leader is placed.
 func (m *Member) askForLeadership() bool {
 	ctx, cancel := context.WithTimeout(m.running, stepTimeout)
 	defer cancel()

@@ -32,7 +32,7 @@ func placementOf(s situation) *placement {
 	return p
 }
 
-// place records a member's placement, and wakes the balancer if it is news.
+// place records a member's placement, and wakes the balancer if it has changed.
 func (m *Member) place(now *placement) {
 	before := m.placement.Swap(now)
 	if before == nil || before.term != now.term || before.isLeader != now.isLeader ||
