@@ -92,7 +92,7 @@ func (a *activation) spawn() (err error) {
 			}
 			return g
 		}),
-		actor.WithReceiverMiddleware(g.checkFollowers),
+		actor.WithReceiverMiddleware(g.checkUnqueued),
 		actor.WithSenderMiddleware(a.countAnswers), actor.WithSpawnMiddleware(a.includeChildren),
 		actor.WithOnInit(func(ctx actor.Context) {
 			cluster.SetClusterIdentity(ctx, a.grain)

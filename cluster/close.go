@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 )
 
 // Close hands the grains of this process to the others, and closes its member of the raft group. If
@@ -37,7 +36,7 @@ func (p *Provider) closeWithSystem() {
 }
 
 func (p *Provider) close() (err error) {
-	if p.isOpen() && p.holder != nil {
+	if p.isOpen() && p.isMember() {
 		p.leave()
 	}
 	p.stop()
@@ -46,8 +45,8 @@ func (p *Provider) close() (err error) {
 		return nil
 	}
 	p.host.setLease(nil)
-	if !poll(p.options.DrainTimeout, func() bool { return p.grains() == 0 }) {
-		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.grains())
+	if !poll(p.options.DrainTimeout, func() bool { return p.host.countGrains() == 0 }) {
+		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.host.countGrains())
 	}
 	err = errors.Join(err, p.group.Close(context.Background()))
 	// The end of remoting would lose the requests of callers that have not seen the new state.
@@ -60,7 +59,7 @@ func (p *Provider) close() (err error) {
 // leave hands over the shards, the lease and the vote. Without a majority, the lease expires.
 func (p *Provider) leave() {
 	p.holder.isLeaving.Store(true)
-	held, _, _ := p.host.holdings()
+	held := p.host.newestLease()
 	if !held.isValid() {
 		return
 	}
@@ -70,8 +69,7 @@ func (p *Provider) leave() {
 	}
 	poll(p.options.DrainTimeout+timeout, func() bool {
 		own := p.router.current().process(held.id)
-		_, shards, _ := p.host.holdings()
-		return !held.isValid() || own != nil && own.IsLeaving && shards == 0
+		return !held.isValid() || own != nil && own.IsLeaving && p.host.countShards() == 0
 	})
 	held.end()
 	if _, err := propose(ctx, p.group, timeout, command{Op: opLeave, Lease: held.id}); err != nil {
@@ -85,28 +83,4 @@ func (p *Provider) leave() {
 		own := memberIn(status, status.Id)
 		return own != nil && !isDispensable(status, own)
 	})
-}
-
-// poll reports whether a condition has become true within a time.
-func poll(timeout time.Duration, isTrue func() bool) bool {
-	for deadline := now() + timeout; !isTrue(); time.Sleep(drainPoll) {
-		if now() > deadline {
-			return false
-		}
-	}
-	return true
-}
-
-func (p *Provider) grains() int {
-	_, _, grains := p.host.holdings()
-	return grains
-}
-
-func (p *Provider) isOpen() bool {
-	select {
-	case <-p.opened:
-		return true
-	default:
-		return false
-	}
 }

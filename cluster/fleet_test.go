@@ -207,7 +207,7 @@ func (n *node) token(t *testing.T, identity string) Token {
 
 // grain returns the identity of a grain that this node owns.
 func (n *node) grain() string {
-	held, _, _ := n.provider.host.holdings()
+	held := n.provider.host.newestLease()
 	for i := 0; ; i++ {
 		identity := fmt.Sprint("g", i)
 		if n.provider.router.current().Shards["k"][shardOf(identity)].Owner == held.id {

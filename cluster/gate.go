@@ -7,9 +7,6 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 )
 
-// drainPoll is the time after which a draining grain is checked again.
-const drainPoll = 5 * time.Millisecond
-
 // A gate stands between a grain's mailbox and its actor. It checks the lease before each message.
 // Unlike middleware, it also sees the continuations of ReenterAfter, and the messages that are left
 // when the actor has stopped.
@@ -61,9 +58,9 @@ func (g *gate) InvokeUserMessage(message any) {
 	g.invoker.InvokeUserMessage(message)
 }
 
-// checkFollowers is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers
+// checkUnqueued is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers
 // ClusterInit, the Started of a restart and the stash in the turn of one system message.
-func (g *gate) checkFollowers(next actor.ReceiverFunc) actor.ReceiverFunc {
+func (g *gate) checkUnqueued(next actor.ReceiverFunc) actor.ReceiverFunc {
 	return func(ctx actor.ReceiverContext, envelope *actor.MessageEnvelope) {
 		switch {
 		case !g.isFor(ctx.Self()): // the activation fails
@@ -137,7 +134,7 @@ func (g *gate) drain(mayRun bool) {
 	owesAnswer := g.activation.unanswered.Load() > 0 && now()-g.lastRequest < grace
 	hasMessages := g.UserMessageCount() > 0 && now()-g.drainingSince < grace
 	if mayRun && !g.isStopping && (owesAnswer || hasMessages) {
-		time.AfterFunc(drainPoll, g.activation.drain)
+		time.AfterFunc(pollPause, g.activation.drain)
 	} else {
 		g.stop()
 	}

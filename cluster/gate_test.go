@@ -45,7 +45,7 @@ func TestNoMessageStartsInACopyWhoseLeaseHasEnded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	held, _, _ := n.provider.host.holdings()
+	held := n.provider.host.newestLease()
 	held.end()
 	close(proceed)
 	<-stopped

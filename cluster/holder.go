@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"sync/atomic"
-	"time"
 )
 
 // renewalsPerLease lets a lease outlast an outage of seven eighths of its duration.
@@ -19,7 +18,7 @@ type holder struct {
 	// readmit returns the member to its group, if that has removed it.
 	readmit func(context.Context)
 
-	applicant application // owned by run
+	applicant applicant // owned by run
 	// isLeaving: the present lease is the last one.
 	isLeaving atomic.Bool
 }
@@ -89,20 +88,4 @@ func (h *holder) onFailure(ctx context.Context, err error) {
 	h.logger.Debug("the group does not answer", "error", err)
 	h.readmit(ctx)
 	wait(ctx, tick, nil)
-}
-
-func propose(ctx context.Context, g *group, timeout time.Duration, c command) (epoch, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	return g.Propose(ctx, c)
-}
-
-// wait returns after a time, or when wake is ready. It reports whether ctx still lasts.
-func wait(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
-	select {
-	case <-time.After(d):
-	case <-wake:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

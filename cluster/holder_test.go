@@ -67,7 +67,7 @@ func startHolder(
 	h := &holder{
 		group: g, router: newRouter(system, nil), host: &host{state: &state{}},
 		logger: slog.New(slog.DiscardHandler), readmit: func(context.Context) {},
-		applicant: application{Duration: duration},
+		applicant: applicant{Duration: duration},
 	}
 	var running sync.WaitGroup
 	running.Go(func() { h.run(t.Context()) })
@@ -76,7 +76,7 @@ func startHolder(
 		_ = g.Close(context.Background())
 	})
 	var held *lease
-	if !poll(patience, func() bool { held, _, _ = h.host.holdings(); return held != nil }) {
+	if !poll(patience, func() bool { held = h.host.newestLease(); return held != nil }) {
 		t.Fatal("got no lease")
 	}
 	return h, held

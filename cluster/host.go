@@ -86,7 +86,8 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	}
 }
 
-// find returns the activation for a request, or nil. In a moving shard, it is a brief one.
+// find returns the activation for a request, or nil. A shard that is slow to drain may have a grain
+// that waits for another one. So it makes brief activations, which stop after their request.
 func (h *host) find(to destination) (grain *activation, isBrief bool) {
 	id := shardID{to.kind, shardOf(to.identity)}
 	h.mu.Lock()
@@ -256,9 +257,21 @@ func (h *host) activateSingletons() {
 	}
 }
 
-// holdings returns the newest lease or nil, and the numbers of shards and activations.
-func (h *host) holdings() (l *lease, shards, grains int) {
+// newestLease returns nil before the first lease, and after Close.
+func (h *host) newestLease() *lease {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.lease, len(h.shards), h.active
+	return h.lease
+}
+
+func (h *host) countShards() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return len(h.shards)
+}
+
+func (h *host) countGrains() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.active
 }

@@ -13,13 +13,6 @@ type lease struct {
 	until atomic.Int64
 }
 
-// An instant is a reading of the monotonic clock. It is above zero.
-type instant = time.Duration
-
-var origin = time.Now().Add(-time.Nanosecond)
-
-func now() instant { return time.Since(origin) }
-
 func newLease(id epoch, until instant) *lease {
 	l := &lease{id: id}
 	l.until.Store(int64(until))

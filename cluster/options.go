@@ -42,8 +42,6 @@ const (
 	defaultLease           = 3 * time.Second
 	defaultDrainTimeout    = 10 * time.Second
 	defaultElectionTimeout = 500 * time.Millisecond // of raft.Limits
-	// tick is the pause of the loops that look for work.
-	tick = 50 * time.Millisecond
 )
 
 func (o Options) withDefaults() Options {

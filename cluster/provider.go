@@ -38,7 +38,7 @@ type Provider struct {
 	host    *host
 	misuse  error
 
-	// opened is closed when group is set, and in a member holder.
+	// opened is closed when group and holder are final. A client has no holder.
 	opened chan struct{}
 	group  *group
 	holder *holder
@@ -162,7 +162,7 @@ func (p *Provider) open(isMember bool) (err error) {
 	}
 	p.holder = &holder{
 		group: p.group, router: p.router, host: p.host, logger: p.logger, readmit: p.readmit,
-		applicant: application{
+		applicant: applicant{
 			System: system.ID, Address: system.Address(), Member: status.Id,
 			Kinds:    slices.Sorted(slices.Values(p.cluster.GetClusterKinds())),
 			Duration: p.options.Lease, MinToken: p.options.MinToken,
@@ -187,31 +187,4 @@ func (p *Provider) follow() {
 			}
 		}
 	}
-}
-
-// readmit adds this process's member again if the leader has removed it for its silence.
-func (p *Provider) readmit(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, p.options.Lease)
-	defer cancel()
-	own, err := p.group.Status(ctx)
-	if err != nil || !isRemoved(own) {
-		return
-	}
-	addresses := p.options.contacts()
-	for _, m := range own.Members {
-		addresses = append(addresses, m.Address)
-	}
-	others, err := p.connect(slices.DeleteFunc(addresses, func(a string) bool {
-		return a == own.Address
-	}))
-	if err == nil {
-		err = errors.Join(others.AddLearner(ctx, own.Id, own.Address), others.Close(ctx))
-	}
-	p.logger.Info("asked the raft group to add this member again", "error", err)
-}
-
-func isRemoved(own *raft.Status) bool {
-	return slices.ContainsFunc(own.Problems, func(problem *raft.Problem) bool {
-		return problem.Kind == raft.Problem_REMOVED
-	})
 }

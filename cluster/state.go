@@ -3,8 +3,6 @@ package raftcluster
 import (
 	"slices"
 	"time"
-
-	"example.com/raftactor"
 )
 
 // A state is what the group knows: processes and shards, but no grains.
@@ -19,7 +17,7 @@ type state struct {
 
 // A process is an actor system that has joined the cluster.
 type process struct {
-	Applicant application
+	Applicant applicant
 	// Name is the ID in Proto.Cluster's list of members.
 	Name  string
 	Lease epoch
@@ -29,10 +27,10 @@ type process struct {
 	IsLeaving, HasEnded bool
 }
 
-// An application is a process's request for a lease.
-type application struct {
+// An applicant describes a process that asks for a lease.
+type applicant struct {
 	System string
-	// Attempt grows with each application of the system, so that a late one ends no newer lease.
+	// Attempt grows with each request of the system, so that a late one ends no newer lease.
 	Attempt uint64
 	// IsReturning: the system has had a lease before.
 	IsReturning bool
@@ -44,62 +42,8 @@ type application struct {
 	MinToken Token
 }
 
-type group = raftactor.Value[state, command, epoch]
-
-// A command changes the lease that it names, or has an application for a new one.
-type command struct {
-	raftactor.Meta
-	Op        operation
-	Lease     epoch        `json:",omitzero"`
-	Applicant *application `json:",omitzero"`
-	Suspicion epoch        `json:",omitzero"`
-	Released  []ownership  `json:",omitzero"`
-}
-
-type operation string
-
-const (
-	// The commands of a process about itself.
-	opJoin    operation = "join"
-	opResume  operation = "resume"
-	opRelease operation = "release"
-	opDrain   operation = "drain"
-	opLeave   operation = "leave"
-	// The commands of the leader.
-	opSuspect operation = "suspect"
-	opExpire  operation = "expire"
-	opForget  operation = "forget"
-)
-
-// apply returns the epoch of the command, which names the lease after opJoin. Each operation can be
-// repeated, and has no effect if it comes too late.
-func apply(s *state, c command) (epoch, error) {
-	s.Epoch = max(s.Epoch+1, epoch(max(c.Time.UnixMilli(), 0)))
-	switch p := s.process(c.Lease); {
-	case c.Op == opJoin && c.Applicant != nil:
-		s.join(*c.Applicant)
-	case p == nil:
-	case c.Op == opSuspect && p.Suspicion == 0:
-		p.Suspicion = s.Epoch
-	case c.Op == opResume:
-		p.Suspicion = 0
-	case c.Op == opExpire && p.Suspicion != 0 && p.Suspicion == c.Suspicion:
-		p.HasEnded = true
-	case c.Op == opRelease:
-		s.release(p.Lease, c.Released)
-	case c.Op == opDrain:
-		p.IsLeaving = true
-	case c.Op == opLeave:
-		p.IsLeaving, p.HasEnded = true, true
-	case c.Op == opForget && p.HasEnded:
-		s.remove(func(other process) bool { return other.Lease == c.Lease })
-	}
-	s.place()
-	return s.Epoch, nil
-}
-
 // join gives a process a new lease. The process has stopped using its former one.
-func (s *state) join(a application) {
+func (s *state) join(a applicant) {
 	isSame := func(p process) bool { return p.Applicant.System == a.System }
 	former := slices.IndexFunc(s.Processes, isSame)
 	if former >= 0 && s.Processes[former].Applicant.Attempt >= a.Attempt {

@@ -18,7 +18,7 @@ func (s *state) do(c command) epoch {
 }
 
 func joining(member uint64, kinds ...string) command {
-	return command{Op: opJoin, Applicant: &application{
+	return command{Op: opJoin, Applicant: &applicant{
 		System: fmt.Sprint("system", member), Attempt: 1, Member: member, Kinds: kinds,
 	}}
 }

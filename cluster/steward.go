@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"slices"
 	"syscall"
 
 	raft "example.com/raftactor/actor"
@@ -44,7 +43,7 @@ func (s *steward) run(ctx context.Context) {
 			continue
 		}
 		for _, p := range v.Processes {
-			if c, ok := s.next(ctx, v, p, memberIn(status, p.Applicant.Member)); ok {
+			if c, ok := s.dueCommand(ctx, v, p, memberIn(status, p.Applicant.Member)); ok {
 				_, err := propose(ctx, s.group, s.options.Lease/2, c)
 				s.logger.Info("proposed a change of a lease", "change", c.Op,
 					"process", p.Applicant.Address, "error", err)
@@ -71,11 +70,13 @@ func (s *steward) observe(v *view, status *raft.Status) {
 			stalled = append(stalled, progress{m.Id, m.MatchIndex})
 		}
 	}
-	s.ended, s.silent, s.stalled = s.ended.of(ended), s.silent.of(silent), s.stalled.of(stalled)
+	s.ended = s.ended.next(ended)
+	s.silent = s.silent.next(silent)
+	s.stalled = s.stalled.next(stalled)
 }
 
-// next returns the command that is due for a process. Its member is nil after a removal.
-func (s *steward) next(
+// dueCommand returns what to propose for a process. Its member is nil after a removal.
+func (s *steward) dueCommand(
 	ctx context.Context, v *view, p process, member *raft.MemberInfo,
 ) (c command, isDue bool) {
 	duration := p.Applicant.Duration
@@ -92,7 +93,8 @@ func (s *steward) next(
 		c.Op, isDue = opSuspect, true
 	default: // a member that answers but gets no entries cannot renew its lease
 		at := progress{member.Id, member.MatchIndex}
-		if c.Op, isDue = opSuspect, s.stalled.elapsed(at) > duration; isDue {
+		c.Op, isDue = opSuspect, s.stalled.elapsed(at) > duration
+		if isDue {
 			delete(s.stalled, at)
 		}
 	}
@@ -110,51 +112,4 @@ func hasExited(ctx context.Context, v *view, p process) bool {
 		_ = conn.Close()
 	}
 	return errors.Is(err, syscall.ECONNREFUSED)
-}
-
-// removeMember removes one member that has no lease, and has left or is silent. That frees its vote
-// for a new process. A member that returns adds itself again.
-func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status) {
-	var chosen *raft.MemberInfo
-	for _, m := range status.Members {
-		hasLease := slices.ContainsFunc(v.Processes, func(p process) bool {
-			return p.isMember(m.Id) && !p.HasEnded
-		})
-		hasLeft := slices.ContainsFunc(v.Processes, func(p process) bool {
-			return p.isMember(m.Id) && p.hasLeft()
-		})
-		isGone := !hasLease && (hasLeft || s.silent.elapsed(m.Id) > s.options.Lease)
-		isFirst := chosen == nil || m.Contact == raft.MemberInfo_UNREACHABLE
-		if isGone && isFirst && isDispensable(status, m) {
-			chosen = m
-		}
-	}
-	if chosen != nil {
-		ctx, cancel := context.WithTimeout(ctx, s.options.Lease/2)
-		defer cancel()
-		err := s.group.Remove(ctx, chosen.Id)
-		s.logger.Info("proposed the removal of a member", "member", chosen.Id, "error", err)
-	}
-}
-
-// isDispensable reports whether the group survives as many further failures without a member that
-// is gone. The third voter stays until there is a fourth, because it may return.
-func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
-	voters := 0
-	for _, other := range status.Members {
-		if other.Voter {
-			voters++
-		}
-	}
-	return !m.Voter || voters == 2 || voters > 3
-}
-
-// memberIn returns a member of a configuration, or nil.
-func memberIn(status *raft.Status, id uint64) *raft.MemberInfo {
-	for _, m := range status.Members {
-		if m.Id == id {
-			return m
-		}
-	}
-	return nil
 }

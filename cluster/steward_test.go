@@ -15,11 +15,11 @@ func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
 		"after the duration":   {2, 61 * time.Minute, true},
 		"after an earlier one": {1, 61 * time.Minute, false},
 	} {
-		p := process{Lease: 1, Suspicion: 2, Applicant: application{Duration: time.Hour}}
+		p := process{Lease: 1, Suspicion: 2, Applicant: applicant{Duration: time.Hour}}
 		before := &view{suspicions: stopwatch[epoch]{c.seen: now() - c.age}}
 		v := before.next(&state{Processes: []process{p}})
 		s := &steward{options: Options{Lease: time.Second}} // the holder's duration counts
-		if _, got := s.next(t.Context(), v, p, nil); got != c.isDue {
+		if _, got := s.dueCommand(t.Context(), v, p, nil); got != c.isDue {
 			t.Errorf("%s: got an expiry: %t, want %t", name, got, c.isDue)
 		}
 	}

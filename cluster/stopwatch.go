@@ -1,17 +1,18 @@
 package raftcluster
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // A stopwatch has the instants since which some conditions hold without a break.
 type stopwatch[K comparable] map[K]instant
 
-// of returns a new stopwatch for the conditions that hold now.
-func (w stopwatch[K]) of(conditions []K) stopwatch[K] {
+// next returns a new stopwatch for the conditions that hold now.
+func (w stopwatch[K]) next(conditions []K) stopwatch[K] {
 	next := stopwatch[K]{}
 	for _, c := range conditions {
-		if next[c] = w[c]; next[c] == 0 {
-			next[c] = now()
-		}
+		next[c] = cmp.Or(w[c], now())
 	}
 	return next
 }

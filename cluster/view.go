@@ -56,7 +56,7 @@ func (v *view) next(s *state) *view {
 			}
 		}
 	}
-	next.suspicions = v.suspicions.of(suspicions)
+	next.suspicions = v.suspicions.next(suspicions)
 	for lease, former := range v.peers {
 		switch p := s.process(lease); {
 		case next.peers[lease] != nil:

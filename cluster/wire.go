@@ -9,7 +9,7 @@ import (
 )
 
 // A request goes to the host of the owner, with its destination in a header. The grain replies to
-// the sender, which is the caller's router. The two messages of their own are Proto.Cluster's:
+// the sender, which is the caller's router. The protocol borrows two messages of Proto.Cluster:
 // an ActivationRequest asks for the PID, and an ActivationResponse with Failed is a rejection.
 const (
 	hostName          = "raftcluster-host"
@@ -35,9 +35,9 @@ func (d destination) String() string {
 func parseDestination(text string) destination {
 	leaseText, text, _ := strings.Cut(text, " ")
 	lengthText, names, _ := strings.Cut(text, " ")
-	lease, err := strconv.ParseUint(leaseText, 36, 64)
-	length, invalid := strconv.Atoi(lengthText)
-	if err != nil || invalid != nil || length < 0 || length > len(names) {
+	lease, leaseErr := strconv.ParseUint(leaseText, 36, 64)
+	length, lengthErr := strconv.Atoi(lengthText)
+	if leaseErr != nil || lengthErr != nil || length < 0 || length > len(names) {
 		return destination{}
 	}
 	return destination{epoch(lease), names[:length], names[length:]}

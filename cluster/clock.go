@@ -1,0 +1,40 @@
+package raftcluster
+
+import (
+	"context"
+	"time"
+)
+
+const (
+	// tick is the pause of the loops that look for work.
+	tick = 50 * time.Millisecond
+	// pollPause is the time after which an awaited condition is checked again.
+	pollPause = 5 * time.Millisecond
+)
+
+// An instant is a reading of the monotonic clock. It is above zero.
+type instant = time.Duration
+
+var origin = time.Now().Add(-time.Nanosecond)
+
+func now() instant { return time.Since(origin) }
+
+// wait returns after a time, or when wake is ready. It reports whether ctx still lasts.
+func wait(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
+	select {
+	case <-time.After(d):
+	case <-wake:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// poll reports whether a condition has become true within a time.
+func poll(timeout time.Duration, isTrue func() bool) bool {
+	for deadline := now() + timeout; !isTrue(); time.Sleep(pollPause) {
+		if now() > deadline {
+			return false
+		}
+	}
+	return true
+}

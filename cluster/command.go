@@ -1,0 +1,69 @@
+package raftcluster
+
+import (
+	"context"
+	"time"
+
+	"example.com/raftactor"
+)
+
+// A group is the cluster's raft group.
+type group = raftactor.Value[state, command, epoch]
+
+// A command changes the lease that it names, or has the applicant for a new one.
+type command struct {
+	raftactor.Meta
+	Op        operation
+	Lease     epoch       `json:",omitzero"`
+	Applicant *applicant  `json:",omitzero"`
+	Suspicion epoch       `json:",omitzero"`
+	Released  []ownership `json:",omitzero"`
+}
+
+type operation string
+
+const (
+	// The commands of a process about itself.
+	opJoin    operation = "join"
+	opResume  operation = "resume"
+	opRelease operation = "release"
+	opDrain   operation = "drain"
+	opLeave   operation = "leave"
+	// The commands of the leader.
+	opSuspect operation = "suspect"
+	opExpire  operation = "expire"
+	opForget  operation = "forget"
+)
+
+// apply returns the epoch of the command, which names the lease after opJoin. Each operation can be
+// repeated, and has no effect if it comes too late.
+func apply(s *state, c command) (epoch, error) {
+	s.Epoch = max(s.Epoch+1, epoch(max(c.Time.UnixMilli(), 0)))
+	switch p := s.process(c.Lease); {
+	case c.Op == opJoin && c.Applicant != nil:
+		s.join(*c.Applicant)
+	case p == nil:
+	case c.Op == opSuspect && p.Suspicion == 0:
+		p.Suspicion = s.Epoch
+	case c.Op == opResume:
+		p.Suspicion = 0
+	case c.Op == opExpire && p.Suspicion != 0 && p.Suspicion == c.Suspicion:
+		p.HasEnded = true
+	case c.Op == opRelease:
+		s.release(p.Lease, c.Released)
+	case c.Op == opDrain:
+		p.IsLeaving = true
+	case c.Op == opLeave:
+		p.IsLeaving, p.HasEnded = true, true
+	case c.Op == opForget && p.HasEnded:
+		s.remove(func(other process) bool { return other.Lease == c.Lease })
+	}
+	s.place()
+	return s.Epoch, nil
+}
+
+func propose(ctx context.Context, g *group, timeout time.Duration, c command) (epoch, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return g.Propose(ctx, c)
+}

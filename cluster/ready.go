@@ -1,0 +1,66 @@
+package raftcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"example.com/raftactor/admin"
+)
+
+// Ready waits until this process knows the cluster and, if it is a member, has a lease. Requests
+// wait for that by themselves. If ctx ends first, the error names the problems.
+func (p *Provider) Ready(ctx context.Context) error {
+	for !p.isReady() {
+		if p.running.Err() != nil || !wait(ctx, pollPause, nil) {
+			ask, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+			defer cancel()
+			problems := errors.New(strings.Join(p.Status(ask).Problems, "; "))
+			return fmt.Errorf("raftcluster: not ready: %w", errors.Join(problems, ctx.Err()))
+		}
+	}
+	return nil
+}
+
+// Group waits until the raft group is open, and returns it: for [admin.Handler], for probes, and
+// to end the process after Done.
+func (p *Provider) Group(ctx context.Context) (admin.Group, error) {
+	select {
+	case <-p.opened:
+		return p.group, nil
+	case <-p.running.Done():
+	case <-ctx.Done():
+	}
+	return nil, fmt.Errorf("raftcluster: %w", errors.Join(p.whyNotOpen(), ctx.Err()))
+}
+
+func (p *Provider) isReady() bool {
+	if !p.isOpen() || p.running.Err() != nil {
+		return false
+	}
+	v := p.router.current()
+	held := p.host.newestLease()
+	return !p.isMember() && v.Epoch != 0 || held.isValid() && v.peers[held.id] != nil
+}
+
+func (p *Provider) whyNotOpen() error {
+	if failure := p.openFailure.Load(); failure != nil {
+		return *failure
+	}
+	return errors.New("the raft group is not open: it needs StartMember or StartClient, and with " +
+		"Join a running member")
+}
+
+func (p *Provider) isOpen() bool {
+	select {
+	case <-p.opened:
+		return true
+	default:
+		return false
+	}
+}
+
+// isMember reports whether the process is no client. It is valid when the group is open.
+func (p *Provider) isMember() bool { return p.holder != nil }
