@@ -10,15 +10,17 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// sharedReadTimeout limits a request that several callers share. After any failure, each of them
-// makes its own, whose error has its cause.
-const sharedReadTimeout = 200 * time.Millisecond
+// sharedReadTimeoutMin is the least timeout of a request that several callers share. After any
+// failure, each of them makes its own, whose error has its cause.
+const sharedReadTimeoutMin = 200 * time.Millisecond
 
 // sharedReads lets concurrent callers of Ready share one request. It is sent after they have all
 // arrived, so it is linearizable for each of them. The zero value is ready for use.
 type sharedReads struct {
 	// callers counts the calls of Ready that are in progress.
 	callers atomic.Int64
+	// took is the duration of the last request that has succeeded.
+	took atomic.Int64
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -38,7 +40,7 @@ type sharedRead struct {
 // Ready waits until the member has applied all acknowledged commands, and returns its index.
 func (m *Member) Ready(ctx context.Context) (raft.Index, error) {
 	defer m.reads.callers.Add(-1)
-	if m.reads.callers.Add(1) > 1 && hasTimeToShare(ctx) {
+	if m.reads.callers.Add(1) > 1 && m.reads.hasTimeToShare(ctx) {
 		shared := m.joinRead()
 		select {
 		case <-shared.done:
@@ -48,14 +50,28 @@ func (m *Member) Ready(ctx context.Context) (raft.Index, error) {
 		case <-ctx.Done():
 		}
 	}
-	return m.client.Ready(ctx, m.pid)
+	return m.requestReady(ctx)
+}
+
+func (m *Member) requestReady(ctx context.Context) (raft.Index, error) {
+	start := time.Now()
+	index, err := m.client.Ready(ctx, m.pid)
+	if err == nil {
+		m.reads.took.Store(int64(time.Since(start)))
+	}
+	return index, err
+}
+
+// timeout returns that of a shared request. It is longer on a slow link.
+func (s *sharedReads) timeout() time.Duration {
+	return max(sharedReadTimeoutMin, 3*time.Duration(s.took.Load()))
 }
 
 // hasTimeToShare reports whether a caller has time for a request of its own, after it has waited
 // for two shared ones: that in flight, and the next.
-func hasTimeToShare(ctx context.Context) bool {
+func (s *sharedReads) hasTimeToShare(ctx context.Context) bool {
 	deadline, ok := ctx.Deadline()
-	return ctx.Err() == nil && (!ok || time.Until(deadline) > 2*sharedReadTimeout)
+	return ctx.Err() == nil && (!ok || time.Until(deadline) > 2*s.timeout())
 }
 
 func (m *Member) joinRead() *sharedRead {
@@ -83,8 +99,8 @@ func (m *Member) sendReads() {
 		if shared == nil {
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), sharedReadTimeout)
-		shared.index, shared.err = m.client.Ready(ctx, m.pid)
+		ctx, cancel := context.WithTimeout(context.Background(), s.timeout())
+		shared.index, shared.err = m.requestReady(ctx)
 		cancel()
 		close(shared.done)
 		runtime.Gosched() // callers with a reply can join the next request
