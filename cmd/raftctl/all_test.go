@@ -227,11 +227,12 @@ func TestAProcessIsDrainedAndRemovedWithAMembersCertificateOnly(t *testing.T) {
 	}
 	for _, command := range [][]string{
 		{"process", "remove", last},
+		{"groups", "delete", "--group", "g0000", "--yes", "--force"},
 		{"backup", "--all", filepath.Join(t.TempDir(), "backups")},
 	} {
 		_, _, stderr := ctl(as("client", command...)...)
 		if strings.Count(stderr, "DENIED") != 1 {
-			t.Errorf("%v: got\n%.2000s\nwant one denial for all groups", command, stderr)
+			t.Errorf("%v: got\n%.2000s\nwant one denial", command, stderr)
 		}
 	}
 

@@ -264,7 +264,8 @@ func (d *deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo,
 			missed = append(missed, member)
 		}
 	}
-	return missed, errors.Join(failures...)
+	isSame := func(a, b error) bool { return a != nil && b != nil && a.Error() == b.Error() }
+	return missed, errors.Join(slices.CompactFunc(failures, isSame)...) // such as a denial
 }
 
 func (d *deletion) request(
