@@ -67,7 +67,7 @@ func TestProgramsOfTheGuides(t *testing.T) {
 func testOutput(t *testing.T, program, want string) {
 	dir := writeProgram(t, program)
 	binary := filepath.Join(dir, "program")
-	build := exec.Command("go", "build", "-o", binary, filepath.Join(dir, "main.go"))
+	build := exec.Command("go", "build", "-ldflags=-w", "-o", binary, filepath.Join(dir, "main.go"))
 	build.Dir = root
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
