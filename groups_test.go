@@ -312,12 +312,8 @@ func TestStoredGroupsNeedsOneDurableStore(t *testing.T) {
 func TestAProcessWithoutAnAgentIsNamedAsSuch(t *testing.T) {
 	s := newSites(t, 1, "a")[0]
 	s.system.ProcessRegistry.Remove(&actor.PID{Id: keeper.AgentName})
-	_, err := raftactor.GroupsAt(
-		patient(t),
-		newSystem(),
-		s.options.Address,
-		raftactor.Options{Insecure: true},
-	)
+	_, err := raftactor.GroupsAt(patient(t), newSystem(), s.options.Address,
+		raftactor.Options{Insecure: true})
 	if !strings.Contains(fmt.Sprint(err), "too old for this request") {
 		t.Errorf("got %v, want that the process is too old", err)
 	}

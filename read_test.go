@@ -51,10 +51,8 @@ func TestConcurrentReadsWithoutALeaderEndWithTheirOwnContexts(t *testing.T) {
 		readers.Go(func() {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Duration(k)*100*time.Millisecond)
 			defer cancel()
-			err := all[0].Read(
-				ctx,
-				func(*int) { t.Error("a read without a majority has succeeded") },
-			)
+			err := all[0].Read(ctx,
+				func(*int) { t.Error("a read without a majority has succeeded") })
 			if !errors.Is(err, raft.ErrNotApplied) || !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("got %v, want ErrNotApplied and the context's error", err)
 			}

@@ -102,39 +102,22 @@ func timed(t *testing.T, code int, want string, args ...string) string {
 	got, stdout, stderr := ctl(args...)
 	t.Logf("%v: %v", args[:2], time.Since(start).Round(time.Millisecond))
 	if got != code || !strings.Contains(stdout+stderr, want) {
-		t.Fatalf(
-			"%v: got code %d and\n%.2000s%.2000s\nwant code %d and %q",
-			args,
-			got,
-			stdout,
-			stderr,
-			code,
-			want,
-		)
+		t.Fatalf("%v: got code %d and\n%.2000s%.2000s\nwant code %d and %q", args, got, stdout,
+			stderr, code, want)
 	}
 	return stdout
 }
 
 func TestAllGroupsAreBackedUpRestoredAndRecovered(t *testing.T) {
 	t.Parallel()
-	hosts := startTenantHosts(
-		t,
-		func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true },
-	)
+	hosts := startTenantHosts(t,
+		func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true })
 	all := []string{"--all", "--insecure", "--timeout", "1m", "--at", hosts[0].options.Address}
 	groups := count(*groupCount, "group")
-	timed(
-		t,
-		exitOK,
-		"groups work, and may lose 1 member.",
+	timed(t, exitOK, "groups work, and may lose 1 member.",
 		append([]string{"status", "--wait"}, all...)...)
-	backups, restored := filepath.Join(
-		t.TempDir(),
-		"backups",
-	), filepath.Join(
-		t.TempDir(),
-		"restored",
-	)
+	backups := filepath.Join(t.TempDir(), "backups")
+	restored := filepath.Join(t.TempDir(), "restored")
 	timed(t, exitOK, "has backups of "+groups, append([]string{"backup", backups}, all...)...)
 	timed(t, exitFailed, "exists", append([]string{"backup", backups}, all...)...)
 	timed(t, exitOK, "backups of "+groups+" are intact", "verify", backups)
@@ -153,28 +136,11 @@ func TestAllGroupsAreBackedUpRestoredAndRecovered(t *testing.T) {
 	timed(t, exitFailed, "has data of member 1", "restore", "--all", backups, restored)
 
 	dir, salvaged := hosts[0].options.Dir, t.TempDir()
-	timed(
-		t,
-		exitOK,
-		"To recover: 0 of "+groups,
-		"recover",
-		"--all",
-		dir,
-		hosts[1].options.Dir,
-		"--yes",
-	)
+	timed(t, exitOK, "To recover: 0 of "+groups, "recover", "--all", dir, hosts[1].options.Dir,
+		"--yes")
 	timed(t, exitOK, "Nothing has been changed", "recover", "--all", dir)
-	timed(
-		t,
-		exitOK,
-		"Founded in "+salvaged+": "+groups,
-		"recover",
-		"--all",
-		dir,
-		"--into",
-		salvaged,
-		"--yes",
-	)
+	timed(t, exitOK, "Founded in "+salvaged+": "+groups, "recover", "--all", dir, "--into",
+		salvaged, "--yes")
 	timed(t, exitOK, fmt.Sprint("Old members deleted: ", *groupCount), "recover", "--all", dir,
 		hosts[1].options.Dir, "--force", "--yes")
 	if copies, _ := filepath.Glob(filepath.Join(dir, "old-*")); len(copies) != 1 {
@@ -238,10 +204,8 @@ func TestAProcessIsDrainedAndRemovedWithAMembersCertificateOnly(t *testing.T) {
 
 	timed(t, exitOK, "leads no group", as("db1", "process", "drain")...)
 	table := strings.Fields(timed(t, exitOK, "", as("client", "status", "--all", "--wait")...))
-	if want := fmt.Sprint(first, " ", *groupCount, " 0 drained"); !strings.Contains(
-		strings.Join(table, " "),
-		want,
-	) {
+	want := fmt.Sprint(first, " ", *groupCount, " 0 drained")
+	if !strings.Contains(strings.Join(table, " "), want) {
 		t.Errorf("got %v, want %q", table, want)
 	}
 	timed(t, exitOK, "", as("db1", "process", "resume")...)
@@ -249,10 +213,7 @@ func TestAProcessIsDrainedAndRemovedWithAMembersCertificateOnly(t *testing.T) {
 
 	hosts[2].stop()
 	hosts[0].expectTotals(0, 7)
-	timed(
-		t,
-		exitOK,
-		"is removed from "+count(*groupCount, "group"),
+	timed(t, exitOK, "is removed from "+count(*groupCount, "group"),
 		as("db1", "process", "remove", last)...)
 	timed(t, exitFailed, "no group has a member at", as("db1", "process", "remove", last)...)
 
@@ -288,20 +249,14 @@ func TestTheWorstGroupComesFirstAndKeepsNoOtherFromItsBackup(t *testing.T) {
 
 	awaitOutput(t, "g0002 bad     -", status...)
 	backups := filepath.Join(t.TempDir(), "backups")
-	timed(
-		t,
-		exitFailed,
-		"failed for 1 of 3 groups",
+	timed(t, exitFailed, "failed for 1 of 3 groups",
 		append([]string{"backup", "--all", backups}, at...)...)
 	files, _ := filepath.Glob(backups + ".incomplete-*/*")
 	if _, err := os.Stat(backups); err == nil || len(files) != 2 {
 		t.Errorf("got %v and %v, want two files in an incomplete directory only", files, err)
 	}
 
-	timed(
-		t,
-		exitOK,
-		"Member 3 at",
+	timed(t, exitOK, "Member 3 at",
 		append([]string{"groups", "delete", "--group", "g0002", "--yes", "--force"}, at...)...)
 	timed(t, exitOK, "All 2 groups work", status...)
 }
@@ -327,10 +282,8 @@ func TestASilentProcessIsAskedOnce(t *testing.T) {
 
 func TestRecoveringAllGroupsRevivesNoDeletedOne(t *testing.T) {
 	t.Parallel()
-	hosts := startTenantHosts(
-		t,
-		func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true },
-	)
+	hosts := startTenantHosts(t,
+		func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true })
 	hosts[2].stop()
 	must(t, hosts[0].values["g0001"].Delete(t.Context()))
 	hosts[0].stop()
