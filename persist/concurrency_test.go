@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -120,8 +121,15 @@ func TestMembersOnManyGoroutines(t *testing.T) {
 		must(t, err)
 	}
 	must(t, idle.compare())
-	if oldest := stateOf(idle.storage.(*member)).oldestSegment(); oldest.number == 1 {
-		t.Error("the entries of the idle member still keep the first segment")
+	keepsFirstSegment := func(m *member) bool { // the writer may still be copying
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		return m.state.oldestSegment().number == 1
+	}
+	for end := time.Now().Add(time.Minute); keepsFirstSegment(idle.storage.(*member)); {
+		if time.Sleep(time.Millisecond); time.Now().After(end) {
+			t.Fatal("the entries of the idle member still keep the first segment")
+		}
 	}
 	must(t, s.Close())
 	s = mustOpen(t, useDir, withWriter(disk, 2))
