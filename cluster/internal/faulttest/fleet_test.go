@@ -35,7 +35,7 @@ type member struct {
 
 func newFleet(t *testing.T, hasFence bool) *fleet {
 	f := &fleet{T: t, database: newDatabase(hasFence), network: newNetwork()}
-	server, l := rpc.NewServer(), f.listen(loopback.Address())
+	server, l := rpc.NewServer(), f.listen()
 	f.check(server.Register(f.database))
 	f.address = l.Addr().String()
 	go func() {
@@ -63,20 +63,20 @@ func (f *fleet) check(err error) {
 	}
 }
 
-func (f *fleet) listen(address string) net.Listener {
-	l, err := net.Listen("tcp", address)
-	f.check(err)
+func (f *fleet) listen() net.Listener {
+	l := loopback.Listen()
 	f.Cleanup(func() { _ = l.Close() })
 	return l
 }
 
 // add returns a new member that has not started.
 func (f *fleet) add() *member {
+	proxy := f.listen()
 	m := &member{Settings: Settings{
-		Dir: f.TempDir(), Address: loopback.Address(), Listen: loopback.Address(),
+		Dir: f.TempDir(), Address: proxy.Addr().String(), Listen: loopback.Address(),
 		Remoting: loopback.Address(), Database: f.address,
 	}}
-	go f.network.proxy(f.listen(m.Address), m.Listen)
+	go f.network.proxy(proxy, m.Listen)
 	f.members = append(f.members, m)
 	return m
 }

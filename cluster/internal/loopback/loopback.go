@@ -22,13 +22,19 @@ var (
 func Address() string {
 	syscall.ForkLock.RLock() // a new process would hold the port until its program starts
 	defer syscall.ForkLock.RUnlock()
+	l := Listen()
+	_ = l.Close()
+	return l.Addr().String()
+}
+
+// Listen listens at a free address. It panics if there is none. A port of [Address] may still be
+// taken for a moment: the first start of a process forks once without the lock.
+func Listen() net.Listener {
 	for {
 		count := tried.Add(1)
-		address := fmt.Sprint("127.0.0.1:", firstPort+(offset+count)%ports)
-		l, err := net.Listen("tcp", address)
+		l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", firstPort+(offset+count)%ports))
 		if err == nil {
-			_ = l.Close()
-			return address
+			return l
 		}
 		if count > ports {
 			panic(err)
