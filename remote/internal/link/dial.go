@@ -46,7 +46,7 @@ func (o *outbound) dialLocked() bool {
 
 // run dials, and serves the connections until there is no need for another one.
 func (o *outbound) run() {
-	var failures int // since the last connection that has lasted
+	var failures int     // since the last connection that has lasted
 	process := uint64(0) // of the last control connection, until it is known to have ended
 	for {
 		c, err := o.connect()
