@@ -59,7 +59,15 @@ func newFleet(t *testing.T, hasFence bool) *fleet {
 func (f *fleet) check(err error) {
 	if err != nil {
 		f.Helper()
+		f.showLogs() // a process may have failed
 		f.Fatal(err)
+	}
+}
+
+func (f *fleet) showLogs() {
+	for _, m := range f.members {
+		text, _ := os.ReadFile(m.Dir + ".log")
+		f.Logf("the log of %s ends with:\n%s", m.Address, text[max(len(text)-6000, 0):])
 	}
 }
 
@@ -120,10 +128,7 @@ func (f *fleet) await(check func(*Database) error) {
 			return
 		}
 		if time.Now().After(deadline) {
-			for _, m := range f.members {
-				text, _ := os.ReadFile(m.Dir + ".log")
-				f.Logf("the log of %s ends with:\n%s", m.Address, text[max(len(text)-6000, 0):])
-			}
+			f.showLogs()
 			f.Fatal(err)
 		}
 	}
