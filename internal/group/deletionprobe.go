@@ -13,8 +13,8 @@ import (
 // probePauseMin and probePauseMax are the pauses of a [deletionProbe].
 const probePauseMin, probePauseMax = time.Second, 16 * time.Second
 
-// probeGap is the time between the probes of a process. So many groups without a leader take no
-// more CPU for them than a few thousand.
+// probeGap is the least time between two probes of a process. It bounds their cost when thousands
+// of groups have no leader.
 const probeGap = 4 * time.Millisecond
 
 // A deletionProbe detects that a member has missed the deletion of its group. Such a member never
@@ -70,7 +70,7 @@ func (p *deletionProbe) leaderlessStatus() *raft.Status {
 	return own
 }
 
-// awaitTurn is leaderlessStatus, after the members of the process that are to probe first.
+// awaitTurn waits for the earlier probes of the process, and then returns leaderlessStatus.
 func (p *deletionProbe) awaitTurn() *raft.Status {
 	turn := p.member.shared.probeTurn
 	turn <- struct{}{}

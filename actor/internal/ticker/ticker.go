@@ -18,10 +18,10 @@ type Ticker struct {
 	interval time.Duration
 	// ticks have passed, in so many calls of the source. They are written with mu.
 	ticks, calls atomic.Int64
-	// probes counts those since the last of these calls.
+	// probes counts the calls of AllowProbe in the current tick.
 	probes atomic.Int64
-	// changed is the first of the alarms that have changed since then. Each turn of each member sets
-	// an alarm: at a lock, thousands would wait where the gauge does not see them.
+	// changed lists the alarms that were set in the current tick. It has no lock, because the gauge
+	// would not see the thousands of members that wait at one.
 	changed atomic.Pointer[Alarm]
 
 	mu sync.Mutex
