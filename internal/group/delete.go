@@ -21,6 +21,8 @@ import (
 type deletion struct {
 	// via does not depend on the member in this process, which is removed like the others.
 	via *Member
+	// isOwnDeleted reports whether that member has ended as deleted.
+	isOwnDeleted func() bool
 	// groupID is zero until a known storage has told it.
 	groupID uint64
 	// known are all members that the group has had since the deletion began.
@@ -61,6 +63,7 @@ func (m *Member) deleteGroup(ctx context.Context, force bool) ([]*raft.MemberInf
 		return nil, err
 	}
 	d := &deletion{via: newMember(m.system, m.host, m.name, m.version)}
+	d.isOwnDeleted = m.hasEndedAsDeleted
 	d.via.contacts, d.via.pid, d.via.client = m.contacts, m.pid, m.newClient(m.pid)
 	defer d.via.client.Close()
 	d.record(first)
@@ -104,6 +107,8 @@ func (d *deletion) deleteLast(ctx context.Context) error {
 			continue
 		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
 			return d.explain(err)
+		case d.isOwnDeleted(): // by another deletion, before this one has learned the group's id
+			return ErrDeleted
 		case ctx.Err() == nil || cause == nil:
 			cause = err
 		}
@@ -206,7 +211,8 @@ func (d *deletion) isOfGroup(s *raft.Status) bool {
 	case s.GroupId != 0: // an ID does not prove it: the new group has the same founders
 		return known.GetIncarnation() == s.Incarnation
 	}
-	return known != nil && isIncarnation(known, s)
+	// Any storage matches an unknown incarnation, but a new group may follow the own member's end.
+	return known != nil && isIncarnation(known, s) && (known.Incarnation != 0 || !d.isOwnDeleted())
 }
 
 var errCannotDelete = errors.New("no voter can delete its data")
@@ -245,18 +251,20 @@ func nextToRemove(leader *raft.Status) (next *raft.MemberInfo) {
 
 // deleteOthers deletes the known members, and returns those for which that has failed.
 func (d *deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo, err error) {
-	failures := make([]error, len(d.known))
+	failures, statuses := make([]error, len(d.known)), make([]*raft.Status, len(d.known))
 	var all sync.WaitGroup
 	for k, member := range d.known {
-		all.Go(func() {
-			s, err := d.statusOf(ctx, member)
-			if err == nil {
+		all.Go(func() { statuses[k], failures[k] = d.statusOf(ctx, member) })
+	}
+	all.Wait() // before the own member ends: see isOfGroup
+	for k, member := range d.known {
+		if failures[k] == nil {
+			all.Go(func() {
 				limited, cancel := context.WithTimeout(ctx, leaderTimeout)
 				defer cancel()
-				err = d.request(limited, member.Address, s.Incarnation, false)
-			}
-			failures[k] = err
-		})
+				failures[k] = d.request(limited, member.Address, statuses[k].Incarnation, false)
+			})
+		}
 	}
 	all.Wait()
 	for k, member := range d.known {
