@@ -38,6 +38,8 @@ const (
 //   - The default encoding does not restore a type, or a command cannot be encoded.
 //   - apply panics, or is not deterministic.
 //   - A snapshot fails, or a member that has restored it has another state or other results.
+//   - A command that is applied while a snapshot is being written changes that snapshot, or has
+//     another effect than at other times.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
 //
 // An error of apply is a result like any other. The commands are one second apart in
@@ -53,7 +55,7 @@ func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), comma
 	}
 	for range rounds {
 		r := &run[S, C, R]{
-			options: o, apply: apply, kept: new(S), restored: new(S),
+			options: o, apply: apply, kept: new(S), busy: new(S), restored: new(S),
 			now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC),
 		}
 		if err := r.all(commands); err != nil {
@@ -63,15 +65,17 @@ func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), comma
 	return nil
 }
 
-// A run applies commands to two states.
+// A run applies commands to three states.
 type run[S, C, R any] struct {
 	options raftactor.Options
 	apply   func(*S, C) (R, error)
 
-	// kept has applied all commands, and restored is read from its snapshot after each.
-	kept, restored *S
-	index          uint64
-	now            time.Time
+	// kept has applied all commands. busy has, too, but each while a snapshot was open. restored is
+	// read from a snapshot of kept after each command.
+	kept, busy, restored *S
+
+	index uint64
+	now   time.Time
 }
 
 func (r *run[S, C, R]) all(commands []C) error {
@@ -105,51 +109,106 @@ func (r *run[S, C, R]) alarms(until time.Time) error {
 		if at.After(r.now) {
 			r.now = at
 		}
-		before := codec.Clone(r.kept)
-		if err := r.step(command); err != nil {
+		before, err := r.roundTrip(r.kept)
+		if err == nil {
+			err = r.step(command)
+		}
+		if err != nil {
 			return fmt.Errorf("the alarm %+v: %w", command, err)
 		}
-		if codec.Diff(before, r.kept) == "" {
+		if codec.Diff(before, r.restored) == "" {
 			return fmt.Errorf("the alarm %+v for %v has no effect at that time", command, at)
 		}
 	}
 	return nil
 }
 
-// step applies a command to both states, and compares them.
+// step applies a command to all states, and compares them.
 func (r *run[S, C, R]) step(command C) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 		}
 	}()
-	messages := raftactor.Messages[C, R]{Codec: r.options.Codec}
-	proposed, err := messages.Propose(command)
+	proposed, err := r.messages().Propose(command)
 	if err != nil {
 		return err
 	}
 	r.index++
-	var results [2]string
-	for i, state := range []*S{r.kept, r.restored} {
-		decoded, err := messages.Command(&raft.Applied{
-			Index: r.index, TimeUnixNano: r.now.UnixNano(), Version: r.options.Version,
-			Command: proposed.Command,
-		})
-		if err != nil {
-			return err
-		}
-		if results[i], err = r.describe(r.apply(state, decoded)); err != nil {
-			return fmt.Errorf("encoding the result: %w", err)
-		}
+	busyResult, err := r.applyDuringSnapshot(proposed)
+	if err != nil {
+		return err
 	}
-	if results[0] != results[1] {
-		return fmt.Errorf("one member has %s, and another %s", results[0], results[1])
+	keptResult, err := r.applyTo(r.kept, proposed)
+	if err != nil {
+		return err
 	}
-	if path := r.difference(); path != "" {
-		return fmt.Errorf("members have different states at %s", path)
+	restoredResult, err := r.applyTo(r.restored, proposed)
+	if err != nil {
+		return err
 	}
-	if err := r.restore(); err != nil {
+	if err := r.compare(keptResult, restoredResult, r.restored); err != nil {
+		return err
+	}
+	if err := r.compare(keptResult, busyResult, r.busy); err != nil {
+		return fmt.Errorf("while a snapshot is being written, %w", err)
+	}
+	if r.restored, err = r.roundTrip(r.kept); err != nil {
 		return fmt.Errorf("the snapshot fails: %w", err)
+	}
+	return nil
+}
+
+func (r *run[S, C, R]) messages() raftactor.Messages[C, R] {
+	return raftactor.Messages[C, R]{Codec: r.options.Codec}
+}
+
+// applyDuringSnapshot applies a command to busy, between the start and the end of a snapshot. The
+// other states must not have the command yet.
+func (r *run[S, C, R]) applyDuringSnapshot(proposed *raft.Propose) (result string, err error) {
+	if r.options.Codec != nil || r.index == 1 { // no command can change such a snapshot
+		return r.applyTo(r.busy, proposed)
+	}
+	image, err := codec.Capture(r.busy, nil)
+	if err != nil {
+		return "", fmt.Errorf("the snapshot fails: %w", err)
+	}
+	defer image.Release()
+	if result, err = r.applyTo(r.busy, proposed); err != nil {
+		return "", err
+	}
+	written, err := restore[S](image)
+	if err != nil {
+		return "", fmt.Errorf("a snapshot that began before the command fails: %w", err)
+	}
+	if path := codec.Diff(written, r.restored); path != "" {
+		return "", fmt.Errorf("the command changes a snapshot that began before it, at %s", path)
+	}
+	return result, nil
+}
+
+// applyTo applies a command to a state, and describes its result.
+func (r *run[S, C, R]) applyTo(state *S, proposed *raft.Propose) (result string, err error) {
+	command, err := r.messages().Command(&raft.Applied{
+		Index: r.index, TimeUnixNano: r.now.UnixNano(), Version: r.options.Version,
+		Command: proposed.Command,
+	})
+	if err != nil {
+		return "", err
+	}
+	if result, err = r.describe(r.apply(state, command)); err != nil {
+		return "", fmt.Errorf("encoding the result: %w", err)
+	}
+	return result, nil
+}
+
+// compare returns an error if another state, or its result, differs from that of kept.
+func (r *run[S, C, R]) compare(keptResult, otherResult string, other *S) error {
+	if keptResult != otherResult {
+		return fmt.Errorf("one member has %s, and another %s", keptResult, otherResult)
+	}
+	if path := r.difference(other); path != "" {
+		return fmt.Errorf("members have different states at %s", path)
 	}
 	return nil
 }
@@ -166,33 +225,28 @@ func (r *run[S, C, R]) describe(result R, refusal error) (string, error) {
 	return fmt.Sprintf("the result %q", encoded), err
 }
 
-// difference returns the path at which the states differ, or "". An own Codec may leave parts of a
-// state out, so only what it restores counts.
-func (r *run[S, C, R]) difference() string {
+// difference returns the path at which a state differs from kept, or "". An own Codec may leave
+// parts of a state out, so only what it restores counts.
+func (r *run[S, C, R]) difference(other *S) string {
 	if r.options.Codec == nil {
-		return codec.Diff(r.kept, r.restored)
+		return codec.Diff(r.kept, other)
 	}
 	a, errA := r.roundTrip(r.kept)
-	b, errB := r.roundTrip(r.restored)
+	b, errB := r.roundTrip(other)
 	if errA != nil || errB != nil {
-		return "" // restore reports it
+		return "" // the snapshot after the command reports it
 	}
 	return codec.Diff(a, b)
 }
 
-func (r *run[S, C, R]) restore() (err error) {
-	r.restored, err = r.roundTrip(r.kept)
-	return err
-}
-
 // roundTrip returns the state of a member that has restored a snapshot.
 func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
-	restored := new(S)
 	if own := r.options.Codec; own != nil {
 		data, err := own.Marshal(state)
 		if err != nil {
 			return nil, err
 		}
+		restored := new(S)
 		return restored, own.Unmarshal(data, restored)
 	}
 	image, err := codec.Capture(state, nil)
@@ -200,6 +254,11 @@ func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
 		return nil, err
 	}
 	defer image.Release()
+	return restore[S](image)
+}
+
+// restore writes an image as a member does, and reads it.
+func restore[S any](image *codec.Image) (*S, error) {
 	var data bytes.Buffer
 	if _, err := image.WriteTo(&data); err != nil {
 		return nil, err
@@ -207,5 +266,6 @@ func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
 	if err := image.Verify(); err != nil {
 		return nil, err
 	}
+	restored := new(S)
 	return restored, codec.Decode(&data, restored, false)
 }
