@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Clone returns a deep copy, also of unexported fields. Pointers and maps that are the same in v
-// are the same in the copy. It shares functions, channels, errors and the keys of maps.
+// Clone returns a deep copy. Pointers and maps that are the same in v are the same in the copy. It
+// shares the keys of maps. It is only for the types that canClone accepts.
 func Clone[T any](v T) T {
 	if !HasReferences[T]() {
 		return v
@@ -26,6 +26,23 @@ func Clone[T any](v T) T {
 func HasReferences[T any]() bool {
 	t := reflect.TypeFor[T]()
 	return !isScalar(t.Kind()) && layoutOf(t).hasReferences
+}
+
+// canClone reports whether Clone knows what the memory of a type means. It does not know that of a
+// type with hidden fields, which may be a lock or point into each other, nor that of a type whose
+// methods may restore more than its fields show, such as pointers to parents.
+func canClone(t reflect.Type) bool { return isPlain(t, map[reflect.Type]bool{}) }
+
+func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
+	p := planOf(t)
+	if seen[t] || isTrusted(t) || p.form != formKind && p.form != formCollection {
+		return true
+	}
+	seen[t] = true
+	if p.isOwn && layoutOf(t).hasReferences || !p.isOpen {
+		return false
+	}
+	return !slices.ContainsFunc(p.children(), func(p *plan) bool { return !isPlain(p.t, seen) })
 }
 
 // A layout is what a cloner knows about a type.
@@ -53,8 +70,7 @@ func layoutOf(t reflect.Type) *layout {
 	case kind == reflect.Array:
 		l.hasReferences = t.Len() > 0 && layoutOf(t.Elem()).hasReferences
 	default:
-		l.hasReferences = slices.Contains(
-			[]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface}, kind)
+		l.hasReferences = kind > reflect.Complex128 && kind != reflect.String
 	}
 	layouts.Store(t, l)
 	return l
@@ -95,12 +111,7 @@ func (c *cloner) detach(v reflect.Value, depth int) {
 		}
 	case v.Kind() == reflect.Array:
 		c.detachElements(v, depth+1)
-	case v.IsNil():
-	case v.Kind() == reflect.Interface:
-		inner := addressable(v.Elem())
-		c.detach(inner, depth+1)
-		v.Set(inner)
-	default:
+	case !v.IsNil():
 		c.detachReference(v, depth+1)
 	}
 }

@@ -1,10 +1,11 @@
 package codec
 
 import (
-	"io"
 	"math/big"
 	"net/netip"
 	"reflect"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,41 +14,50 @@ import (
 
 func TestCloneSharesNothingThatChanges(t *testing.T) {
 	type value struct {
-		number  *big.Int
-		names   set
-		boxed   any
-		lists   [1][]int
-		message *wrapperspb.BytesValue
-		a, b    *link
-		address netip.Addr
-		at      time.Time
-		err     error
+		Number  *big.Int
+		Names   map[string]bool
+		Lists   [1][]int
+		Message *wrapperspb.BytesValue
+		A, B    *link
+		Address netip.Addr
+		At      time.Time
 	}
 	build := func() value {
 		ring := &link{}
 		ring.Next = ring
 		return value{
-			big.NewInt(5), setOf("a"),
-			[]int{1},
-			[1][]int{{1}},
-			wrapperspb.Bytes([]byte{1}), ring, ring,
-			netip.MustParseAddr("10.0.0.1"), time.Unix(5, 0), io.EOF,
+			big.NewInt(5), map[string]bool{"a": true}, [1][]int{{1}}, wrapperspb.Bytes([]byte{1}),
+			ring, ring, netip.MustParseAddr("10.0.0.1"), time.Unix(5, 0),
 		}
 	}
 	original := build()
 	c := Clone(original)
-	if c.a != c.b || c.a.Next != c.a || c.a == original.a || c.address != original.address ||
-		c.at != original.at || c.err != io.EOF || c.number.Int64() != 5 {
+	if c.A != c.B || c.A.Next != c.A || c.A == original.A || c.Address != original.Address ||
+		c.At != original.At || c.Number.Int64() != 5 || !canClone(reflect.TypeOf(c)) {
 		t.Errorf("got %+v", c)
 	}
-	c.number.SetInt64(6)
-	c.names.has["b"], c.boxed.([]int)[0], c.lists[0][0], c.message.Value[0] = true, 2, 2, 2
+	c.Number.SetInt64(6)
+	c.Names["b"], c.Lists[0][0], c.Message.Value[0] = true, 2, 2
 	want := build()
-	if original.message.Value[0] != 1 {
+	if original.Message.Value[0] != 1 {
 		t.Error("the message is shared")
 	}
-	if original.message, want.message = nil, nil; !reflect.DeepEqual(original, want) {
+	if original.Message, want.Message = nil, nil; !reflect.DeepEqual(original, want) {
 		t.Errorf("the original has become %+v", original)
+	}
+}
+
+func TestOnlyTypesThatShowAllTheirMemoryAreCloned(t *testing.T) {
+	for _, typ := range typesOf(set{}, &catalog{}, []account{}, family{}, order{},
+		table[int, map[int]*set]{}, struct{ Users [1]*set }{}) {
+		if canClone(typ) {
+			t.Errorf("%v is cloned", typ)
+		}
+	}
+	for _, typ := range typesOf([]phase{}, &date{}, Ledger{}, &derived{}, &big.Rat{}) {
+		if !canClone(typ) {
+			t.Errorf("%v is not cloned", typ)
+		}
 	}
 }
 
@@ -60,7 +70,9 @@ func TestHasReferences(t *testing.T) {
 	if HasReferences[flat]() || HasReferences[string]() {
 		t.Error("got references in a type without any")
 	}
-	if !HasReferences[set]() || !HasReferences[Ledger]() || !HasReferences[[1]big.Int]() {
+	if !HasReferences[set]() || !HasReferences[Ledger]() || !HasReferences[[1]big.Int]() ||
+		!HasReferences[*sync.Map]() || !HasReferences[struct{ p atomic.Value }]() ||
+		!HasReferences[struct{ next func() int }]() {
 		t.Error("got no references in a type with some")
 	}
 }

@@ -4,16 +4,23 @@ import "reflect"
 
 // A Collection is an ordered map. It is encoded as a Go map of the same types is, in its own order,
 // so the two read each other's data. An empty one is an object, and also read from null.
+//
+// A frozen collection may have others among its values, and is read without the lock of the state.
+// So IsEmpty and Entries use nothing but the entries: only Observe knows of watchers.
 type Collection interface {
 	// Types returns the types of keys and values. It works on a nil pointer.
 	Types() (key, value reflect.Type)
-	Len() int
+	IsEmpty() bool
+	// Observe makes the watcher that is reading the state, if any, depend on all keys.
+	Observe()
 	// Entries yields in ascending order. Both are addressable, and valid only during the call.
 	Entries(yield func(key, value reflect.Value) bool)
 	// Insert makes a plain copy of both. The caller gives up the memory that they refer to.
 	Insert(key, value reflect.Value)
-	// Freeze takes constant time. frozen never changes, and is safe for concurrent reads.
-	Freeze() (frozen Collection, release func())
+	// Freeze takes constant time. frozen never changes, and is safe for concurrent reads. Until the
+	// release, a writer gets a [Clone] of a value that frozen has, too. If save is not nil, it gets
+	// the value itself, after save has got the entry of frozen. It must not be read from then on.
+	Freeze(save func(key, value reflect.Value)) (frozen Collection, release func())
 	// Copy returns another collection with plain copies of the values.
 	Copy() Collection
 }
@@ -39,6 +46,8 @@ type slot interface {
 	types() (key, value reflect.Type)
 	// filled returns the Collection, or nil if it has no entries.
 	filled() Collection
+	// observe calls Observe of the Collection, if there is one.
+	observe()
 	// created returns the Collection, which it allocates if necessary.
 	created() Collection
 	// address identifies the Collection. It is 0 for the zero value.
@@ -50,10 +59,16 @@ type slot interface {
 func (*Slot[T, P]) types() (key, value reflect.Type) { return P(nil).Types() }
 
 func (s *Slot[T, P]) filled() Collection {
-	if s.held == nil || s.held.Len() == 0 {
+	if s.held == nil || s.held.IsEmpty() {
 		return nil
 	}
 	return s.held
+}
+
+func (s *Slot[T, P]) observe() {
+	if s.held != nil {
+		s.held.Observe()
+	}
 }
 
 func (s *Slot[T, P]) created() Collection {

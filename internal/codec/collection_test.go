@@ -57,7 +57,8 @@ func (*rows[K, V]) Types() (key, value reflect.Type) {
 	return reflect.TypeFor[K](), reflect.TypeFor[V]()
 }
 
-func (r *rows[K, V]) Len() int { return len(r.all) }
+func (r *rows[K, V]) IsEmpty() bool { return len(r.all) == 0 }
+func (*rows[K, V]) Observe()        {}
 
 func (r *rows[K, V]) Entries(yield func(key, value reflect.Value) bool) {
 	var current row[K, V]
@@ -74,7 +75,7 @@ func (r *rows[K, V]) Insert(key, value reflect.Value) {
 	r.set(*pointerTo[K](key), *pointerTo[V](value))
 }
 
-func (r *rows[K, V]) Freeze() (Collection, func()) {
+func (r *rows[K, V]) Freeze(func(key, value reflect.Value)) (Collection, func()) {
 	r.frozen.Add(1)
 	return &rows[K, V]{all: r.all}, func() { r.frozen.Add(-1) }
 }

@@ -72,8 +72,10 @@ func (e *encoder) release() {
 	encoders.Put(e)
 }
 
-func (e *encoder) flush() error {
-	_, err := e.sink.Write(e.buf)
+func (e *encoder) flush() error { return e.flushTo(e.sink) }
+
+func (e *encoder) flushTo(w io.Writer) error {
+	_, err := w.Write(e.buf)
 	e.buf = e.buf[:0]
 	e.flushes++
 	return err

@@ -165,6 +165,7 @@ func (f *field) isOmitted(v reflect.Value) bool {
 	case !f.omitsEmpty && !f.omitsZero:
 		return false
 	case f.plan.form == formCollection:
+		slotOf(v).observe()
 		return slotOf(v).filled() == nil
 	case f.omitsZero && isZero(v):
 		return true

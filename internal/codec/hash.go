@@ -27,13 +27,13 @@ func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli)
 func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	var all []*frozen
 	d, err := hashOutside(state, true, func(e *encoder, p *plan, c Collection) {
-		all = append(all, e.freeze(p, c, found))
+		all = append(all, e.freeze(p, c, "", found))
 		e.write("{...}")
 	})
 	return func() (uint64, error) {
 		for _, f := range all {
 			if err == nil {
-				err = f.encode(d, modeHash, nil)
+				err = f.encode(d)
 			}
 			f.release()
 		}
@@ -46,7 +46,9 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 func CountEntries(state any) (count int) {
 	if hasCollection(reflect.TypeOf(state), map[reflect.Type]bool{}) {
 		_, _ = hashOutside(state, false, func(_ *encoder, _ *plan, c Collection) {
-			count += c.Len()
+			for range c.Entries {
+				count++
+			}
 		})
 	}
 	return count

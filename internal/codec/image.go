@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"reflect"
-	"slices"
 	"strconv"
 )
 
@@ -22,35 +21,6 @@ type Image struct {
 type piece struct {
 	data []byte
 	*frozen
-}
-
-// A frozen is a collection that does not change until its release.
-type frozen struct {
-	Collection
-	release func()
-	plan    *plan
-	path    string
-	isField bool
-}
-
-func (e *encoder) freeze(p *plan, c Collection, found func(Collection)) *frozen {
-	if found != nil {
-		found(c)
-	}
-	f := &frozen{plan: p, path: e.path(), isField: e.isAtField()}
-	f.Collection, f.release = c.Freeze()
-	return f
-}
-
-// encode writes the entries. labels is nil if they need none.
-func (f *frozen) encode(w io.Writer, m mode, labels *labels) error {
-	e := newEncoder(m, f.path)
-	defer e.release()
-	e.sink, e.labels = w, labels
-	if err := e.entries(f.plan, f.Collection, f.isField); err != nil {
-		return e.wrap("encoding", err)
-	}
-	return e.flush()
 }
 
 // A writerFunc is an io.Writer that writes all or fails.
@@ -92,7 +62,8 @@ func capture(p *plan, v reflect.Value, labels *labels, found func(Collection)) (
 	})
 	e.postpone = func(p *plan, c Collection) error {
 		err := e.flush()
-		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c, found)})
+		name := strconv.Itoa(len(m.pieces))
+		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c, name, found)})
 		return err
 	}
 	if err := errors.Join(e.whole(p, v), e.flush()); err != nil {
@@ -113,14 +84,11 @@ func (m *Image) WriteTo(w io.Writer) (written int64, err error) {
 		written += int64(n)
 		return err
 	})
-	for i, p := range m.pieces {
-		switch {
-		case p.frozen == nil:
+	for _, p := range m.pieces {
+		if p.frozen == nil {
 			err = counter(p.data)
-		case mayShare(p.plan.elem, map[*plan]bool{}, false):
-			err = p.encode(counter, modeState, newLabels(strconv.Itoa(i)+"."))
-		default:
-			err = p.encode(counter, modeState, nil)
+		} else {
+			err = p.encode(counter)
 		}
 		if err != nil {
 			break
@@ -180,7 +148,7 @@ func (m *Image) verifyOutside() error {
 	defer e.release()
 	if m.hasLabels {
 		e.labels = newLabels("")
-		e.labels.scan(func(e *encoder) error { return e.whole(m.plan, again.Elem()) })
+		e.scan(func(e *encoder) error { return e.whole(m.plan, again.Elem()) })
 	}
 	e.flushBytes = 0 // so that the path is that of the difference
 	e.sink = writerFunc(func(data []byte) error {
@@ -196,42 +164,4 @@ func (m *Image) verifyOutside() error {
 		err = errDiffers
 	}
 	return e.wrap("reading back", err)
-}
-
-// verify encodes and decodes each entry, and compares the result with the original.
-func (f *frozen) verify() (err error) {
-	e, d := newEncoder(modeState, f.path), newDecoder(nil, f.path, stateRules)
-	defer e.release()
-	defer d.release()
-	e.isInMap = true
-	c := differ{trail: trail{root: f.path, depthMax: stateDepthMax}}
-	newKey, newValue := reflect.New(f.plan.key.t).Elem(), reflect.New(f.plan.elem.t).Elem()
-	scratch := make([]byte, 0, chunkBytes)
-	f.Entries(func(key, value reflect.Value) bool {
-		var text keyText
-		e.buf = e.buf[:0]
-		if text, err = e.keyText(f.plan.key, key); err == nil {
-			err = e.entry(f.plan, text, key, value)
-		}
-		if err = e.wrap("encoding", err); err != nil {
-			return false
-		}
-		// Without scratch memory, the garbage raises the peak of a snapshot from 1.0 to 1.6 times
-		// the memory at rest. But methods, and the cache of zones, may keep a string.
-		d.buf, d.next, d.scratch = e.buf, 0, nil
-		if !e.hasOwnBytes && bytes.IndexByte(e.buf, signStructure) < 0 {
-			scratch = slices.Grow(scratch, len(e.buf))
-			d.scratch = scratch
-		}
-		if err = d.wrap("reading back", d.entry(f.plan, newKey, newValue)); err != nil {
-			return false
-		}
-		c.seen = nil // the addresses of an earlier entry may be in use again
-		if err = c.child(step{key: key}, f.plan.key, key, newKey); err == nil {
-			err = c.child(step{key: key}, f.plan.elem, value, newValue)
-		}
-		err = c.wrap("reading back", err)
-		return err == nil
-	})
-	return err
 }

@@ -1,20 +1,36 @@
 package codec
 
 import (
+	"maps"
 	"reflect"
+	"slices"
 	"sync"
 )
 
-// linked has the types of those collections in a state whose values may also be reached in another
-// way, such as jobs by their ID and in a heap. A copy on write would separate the two, so these
-// collections are not frozen. They are encoded as Go maps are, with labels across their entries.
-type linked map[reflect.Type]bool
+// linked has the types of those collections in a state that cannot be frozen, with the reason. They
+// are encoded as Go maps are, with labels across their entries.
+type linked map[reflect.Type]linkage
+
+// A linkage is the reason why a collection is not frozen.
+type linkage uint8
+
+const (
+	notLinked linkage = iota
+	// linkedByPointers: its values may also be reached in another way, such as jobs by their ID and
+	// in a heap. A copy on write would separate the two.
+	linkedByPointers
+	// linkedByMethods: the methods of its values may use a collection, which needs the lock of the
+	// state.
+	linkedByMethods
+)
 
 var linkedByState sync.Map // reflect.Type to linked
 
 // HasLinkedCollections reports whether a command can change a value in a collection of a state,
 // although it does not use that collection.
-func HasLinkedCollections(state reflect.Type) bool { return len(linkedIn(planOf(state))) > 0 }
+func HasLinkedCollections(state reflect.Type) bool {
+	return slices.Contains(slices.Collect(maps.Values(linkedIn(planOf(state)))), linkedByPointers)
+}
 
 func linkedIn(state *plan) linked {
 	if found, ok := linkedByState.Load(state.t); ok {
@@ -26,13 +42,20 @@ func linkedIn(state *plan) linked {
 	isShared := func(t reflect.Type) bool { return c.isRecord[t] && c.places[t] > 1 }
 	found := linked{}
 	for t := range c.places {
-		if isCollection(t) && reaches(t, isShared) {
-			found[t] = true
+		switch {
+		case !isCollection(t):
+		case reaches(t, isShared):
+			found[t] = linkedByPointers
+		case reaches(t, encodesCollection):
+			found[t] = linkedByMethods
 		}
 	}
 	linkedByState.Store(state.t, found)
 	return found
 }
+
+// encodesCollection reports whether a type has its own encoding, and a collection within it.
+func encodesCollection(t reflect.Type) bool { return planOf(t).isOwn && reaches(t, isCollection) }
 
 // A census describes the types within a state.
 type census struct {

@@ -54,12 +54,15 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 // collection encodes a collection. A state distinguishes an empty one from the zero value, because
 // only the copies of the first are the same collection.
 func (e *encoder) collection(p *plan, s slot) error {
+	if !e.isExtended() {
+		s.observe()
+	}
 	switch c := s.filled(); {
-	case c != nil && e.postpone != nil && !e.linked[p.t]:
+	case c != nil && e.postpone != nil && e.linked[p.t] == notLinked:
 		e.nonZeros++
 		return e.postpone(p, c)
 	case c != nil:
-		return e.entries(p, c, e.isAtField())
+		return e.entries(p, c)
 	case e.mode != modeState:
 		e.empty()
 	case s.address() == 0:
@@ -70,18 +73,12 @@ func (e *encoder) collection(p *plan, s slot) error {
 	return nil
 }
 
-func (e *encoder) entries(p *plan, c Collection, isField bool) (err error) {
+func (e *encoder) entries(p *plan, c Collection) (err error) {
 	separator, nonZeros, wasInMap := "{", e.nonZeros, e.isInMap
 	e.isInMap = true
 	c.Entries(func(key, value reflect.Value) bool {
 		e.write(separator)
 		separator = ","
-		if e.labels != nil && e.labels.isPerEntry() && len(e.steps) == 0 {
-			e.labels.scan(func(e *encoder) error {
-				e.isInMap = true
-				return e.value(p.elem, value)
-			})
-		}
 		var text keyText
 		if text, err = e.keyText(p.key, key); err == nil {
 			err = e.entry(p, text, key, value)
@@ -91,7 +88,7 @@ func (e *encoder) entries(p *plan, c Collection, isField bool) (err error) {
 		}
 		return err == nil
 	})
-	if e.write("}"); isField {
+	if e.write("}"); e.isAtField() {
 		e.markIfZero(nonZeros)
 	}
 	e.isInMap = wasInMap
@@ -217,7 +214,7 @@ func (d *decoder) entries(p *plan, v reflect.Value) error {
 func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 	shared := d.shared
 	// A collection that can be frozen owns its values, even if a map has shared them.
-	isOwner := p.form == formCollection && !d.linked[p.t]
+	isOwner := p.form == formCollection && d.linked[p.t] == notLinked
 	if isOwner {
 		d.shared = nil
 	}

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,8 @@ import (
 type generator struct {
 	*rapid.T
 	isWild bool
+	// leaves are types in addition to the usual ones.
+	leaves []reflect.Type
 }
 
 func pick[T any](g generator, all ...T) T { return rapid.SampledFrom(all).Draw(g.T, "") }
@@ -52,10 +55,7 @@ func (g generator) anyType(depth int) reflect.Type {
 	case "map":
 		return reflect.MapOf(pick(g, keyTypes...), g.anyType(depth-1))
 	}
-	if g.isWild {
-		return pick(g, append(wildTypes, leafTypes...)...)
-	}
-	return pick(g, leafTypes...)
+	return either(g, slices.Concat(g.leaves, leafTypes), wildTypes...)
 }
 
 func (g generator) structType(depth int) reflect.Type {
@@ -94,6 +94,8 @@ func (g generator) fill(v reflect.Value) {
 		return
 	}
 	switch p := v.Addr().Interface().(type) {
+	case changer:
+		p.change()
 	case *time.Time:
 		at := time.Unix(rapid.Int64Range(0, 4e9).Draw(g.T, ""), pick[int64](g, 0, 1, 5e8))
 		*p = either(g, []time.Time{at.UTC(), at.In(fixedZone("", -90*60))},
@@ -158,7 +160,7 @@ func (g generator) valueOf(t reflect.Type) reflect.Value {
 // forValues checks pointers to values of generated types. The round is the seed.
 func forValues(t *testing.T, rounds iter.Seq[int], isWild bool, check func(*testing.T, any)) {
 	values := rapid.Custom(func(t *rapid.T) any {
-		g := generator{t, isWild}
+		g := generator{T: t, isWild: isWild}
 		return g.valueOf(g.anyType(3)).Interface()
 	})
 	for round := range rounds {
@@ -176,11 +178,13 @@ func forValues(t *testing.T, rounds iter.Seq[int], isWild bool, check func(*test
 
 func TestRandomStatesSurvive(t *testing.T) {
 	forValues(t, timertest.Rounds(t, 500), true, func(t *testing.T, state any) {
-		clone := Clone(state)
+		clone := reflect.New(reflect.TypeOf(state).Elem())
+		clone.Elem().Set(reflect.ValueOf(state).Elem())
+		new(cloner).detach(clone.Elem(), 1)
 		if again := restored(t, state); !reflect.DeepEqual(again, state) {
 			t.Fatalf("got %#v from %q", again, snapshot(t, state))
 		}
-		if !reflect.DeepEqual(clone, state) {
+		if !reflect.DeepEqual(clone.Interface(), state) {
 			t.Fatalf("the clone is %#v", clone)
 		}
 	})

@@ -21,9 +21,6 @@ type labels struct {
 	last   int
 }
 
-// isPerEntry reports whether the labels are for the entries of a frozen collection.
-func (l *labels) isPerEntry() bool { return l.prefix != "" }
-
 // An identity is a pointer, a map or a collection. It is smaller than a reference: a state may have
 // millions.
 type identity struct {
@@ -70,14 +67,16 @@ func newLabels(prefix string) *labels {
 	return &labels{seen: map[identity]struct{}{}, shared: map[identity]int{}, prefix: prefix}
 }
 
-// scan makes a first pass that writes nothing. The second pass reports the errors.
-func (l *labels) scan(encode func(*encoder) error) {
+// scan makes the first pass for the encoder's labels, and writes nothing. The second pass reports
+// the errors.
+func (e *encoder) scan(encode func(*encoder) error) {
+	l := e.labels
 	clear(l.seen)
 	clear(l.shared)
-	e := newEncoder(modeState, "")
-	defer e.release()
-	e.sink, e.labels, l.isFirstPass = io.Discard, l, true
-	_ = encode(e)
+	first := newEncoder(modeState, "")
+	defer first.release()
+	first.sink, first.labels, first.isInMap, l.isFirstPass = io.Discard, l, e.isInMap, true
+	_ = encode(first)
 	l.isFirstPass = false
 }
 

@@ -17,7 +17,7 @@ func Warnings[T any](role string) (warnings []string) {
 		}
 		seen[p] = true
 		risk := riskOf(p, role, p == root.asMessage())
-		if role == "state" && linkedIn(root)[p.t] {
+		if role == "state" && linkedIn(root)[p.t] == linkedByPointers {
 			risk = "has pointers that other parts of the state may share, so writes wait while a " +
 				"snapshot encodes it: for a large Map, store values, and refer to them by their keys"
 		}
@@ -53,8 +53,9 @@ func riskOf(p *plan, role string, isWholeMessage bool) string {
 		return ""
 	}
 	switch isState := role == "state"; {
-	case isState && p.isOwn && reaches(p.t, isCollection):
-		return "has its own encoding, so writes wait while a snapshot encodes the Map within it"
+	case isState && encodesCollection(p.t):
+		return "has its own encoding, so writes wait while a snapshot encodes the Map within it, " +
+			"and any Map around it"
 	case !p.marshals() || p.unmarshals():
 		return ""
 	case isState:

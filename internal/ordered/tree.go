@@ -24,12 +24,13 @@ type Tree[K cmp.Ordered, V any] struct {
 	// watched are the keys that readers depend on.
 	watched spans[K]
 
-	// views counts the frozen copies that are not released. They share the memory of all values,
-	// except those of the keys in owned.
-	views atomic.Int32
+	// views are the frozen copies that are not released, or nil. They may read the memory of all
+	// values, except those of the keys in owned. The slice never changes.
+	views atomic.Pointer[[]*view[K, V]]
 	owned map[K]struct{}
-	// copying guards the copying of items, which readers may do at the same time.
-	copying sync.Mutex
+	// mu guards the replacing of views, and the copying of items, which readers may do at the same
+	// time.
+	mu sync.Mutex
 }
 
 // An item hides the methods of a value from package btree, which would call one named Copy.
@@ -42,7 +43,7 @@ func (t *Tree[K, V]) Len() int {
 	if t == nil {
 		return 0
 	}
-	t.recordRead(everything[K]())
+	t.Observe()
 	return t.items.Len()
 }
 
@@ -126,12 +127,10 @@ func (t *Tree[K, V]) lend(key K, value V) V {
 	if !t.hasReferences || !t.access.mayWrite() {
 		return value
 	}
-	if _, isOwned := t.owned[key]; isOwned || !t.isShared() {
-		t.watched.notify(key)
-		return value
+	if _, isOwned := t.owned[key]; !isOwned {
+		value = t.takeFromViews(key, value)
 	}
-	value = codec.Clone(value)
-	t.Set(key, value)
+	t.watched.notify(key)
 	return value
 }
 
@@ -139,7 +138,7 @@ func (t *Tree[K, V]) lend(key K, value V) V {
 func isNaN[K cmp.Ordered](key K) bool { return key != key }
 
 // isShared reports whether a view may read memory that the values refer to.
-func (t *Tree[K, V]) isShared() bool { return t.hasReferences && t.views.Load() > 0 }
+func (t *Tree[K, V]) isShared() bool { return t.hasReferences && t.views.Load() != nil }
 
 func (t *Tree[K, V]) recordWrite(key K) {
 	t.changes++
@@ -164,12 +163,14 @@ func (*Tree[K, V]) Types() (key, value reflect.Type) {
 	return reflect.TypeFor[K](), reflect.TypeFor[V]()
 }
 
+// IsEmpty implements [codec.Collection].
+func (t *Tree[K, V]) IsEmpty() bool { return t.items.Len() == 0 }
+
+// Observe implements [codec.Collection].
+func (t *Tree[K, V]) Observe() { t.recordRead(everything[K]()) }
+
 // Entries implements [codec.Collection].
 func (t *Tree[K, V]) Entries(yield func(key, value reflect.Value) bool) {
-	if t == nil {
-		return
-	}
-	t.recordRead(everything[K]())
 	var entry struct {
 		Key   K
 		Value V
@@ -187,32 +188,4 @@ func (t *Tree[K, V]) Insert(key, value reflect.Value) {
 	k, _ := reflect.TypeAssert[K](key)
 	v, _ := reflect.TypeAssert[V](value)
 	t.Set(k, v)
-}
-
-// Freeze implements [codec.Collection]. It is a write, as far as the owner's lock is concerned.
-func (t *Tree[K, V]) Freeze() (frozen codec.Collection, release func()) {
-	if t == nil {
-		return t, func() {}
-	}
-	view := t.shallowCopy()
-	view.access = new(Access)
-	t.owned = map[K]struct{}{}
-	t.views.Add(1)
-	return view, sync.OnceFunc(func() { t.views.Add(-1) })
-}
-
-// Copy implements [codec.Collection].
-func (t *Tree[K, V]) Copy() codec.Collection {
-	if t == nil {
-		return t
-	}
-	t.recordRead(everything[K]())
-	return t.shallowCopy()
-}
-
-// shallowCopy returns a tree that shares the nodes until one of the two writes to them.
-func (t *Tree[K, V]) shallowCopy() *Tree[K, V] {
-	t.copying.Lock()
-	defer t.copying.Unlock()
-	return &Tree[K, V]{items: *t.items.Copy(), changes: t.changes, hasReferences: t.hasReferences}
 }

@@ -1,6 +1,8 @@
 package ordered
 
 import (
+	"errors"
+	"io"
 	"maps"
 	"reflect"
 	"slices"
@@ -64,7 +66,7 @@ func TestViewsNeverChange(t *testing.T) {
 				}
 			},
 			"freeze": func(*rapid.T) {
-				frozen, release := tree.Freeze()
+				frozen, release := tree.Freeze(nil)
 				views = append(views, view{frozen, release, maps.Clone(model)})
 			},
 			"clone": func(*rapid.T) {
@@ -81,7 +83,7 @@ func TestViewsNeverChange(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				for _, v := range append(views, view{frozen: tree, want: model}) {
-					if got := contents(v.frozen); !maps.Equal(got, v.want) || v.frozen.Len() != len(got) {
+					if got := contents(v.frozen); !maps.Equal(got, v.want) || v.frozen.IsEmpty() != (len(got) == 0) {
 						t.Fatalf("got %v, want %v", got, v.want)
 					}
 				}
@@ -94,7 +96,7 @@ func TestReadersDoNotWriteToAFrozenTree(t *testing.T) {
 	tree, value := new(Tree[int, *int]), new(1)
 	tree.Attach(new(Access))
 	tree.Set(1, value)
-	_, release := tree.Freeze()
+	_, release := tree.Freeze(nil)
 	defer release()
 	if got, _ := tree.Get(1); got != value {
 		t.Error("a reader has got a copy")
@@ -109,11 +111,64 @@ func (*copier) Copy() *copier { panic("called") }
 func TestMethodsOfValuesAreNotCalled(t *testing.T) {
 	tree := new(Tree[int, *copier])
 	tree.Set(1, nil)
-	frozen, release := tree.Freeze()
+	frozen, release := tree.Freeze(nil)
 	defer release()
-	if tree.Set(2, nil); frozen.Len() != 1 {
-		t.Errorf("got %d keys, want 1", frozen.Len())
+	if tree.Set(2, nil); frozen.(*Tree[int, *copier]).Len() != 1 {
+		t.Error("the view has changed")
 	}
 }
 
-type intSlot = codec.Slot[Tree[int, *int], *Tree[int, *int]]
+type (
+	intSlot   = codec.Slot[Tree[int, *int], *Tree[int, *int]]
+	table     struct{ intSlot }
+	tableSlot = codec.Slot[Tree[int, table], *Tree[int, table]]
+)
+
+// A view that saves its entries gets each before a writer does, and the writer keeps the original.
+func TestViewsSaveTheValuesThatAWriterTakes(t *testing.T) {
+	tree, first, second := new(Tree[int, *int]), new(1), new(2)
+	var saved []int
+	save := func(_, value reflect.Value) { saved = append(saved, int(value.Elem().Int())) }
+	tree.Set(0, first)
+	_, release := tree.Freeze(save)
+	tree.Set(0, second)
+	tree.Set(1, new(3))
+	_, releaseLater := tree.Freeze(save)
+	defer releaseLater()
+	tree.Get(0)
+	got, _ := tree.Get(0)
+	release()
+	tree.Get(1)
+	if want := []int{1, 2, 3}; got != second || !slices.Equal(saved, want) {
+		t.Errorf("the views have saved %v, want %v, or the writer has got a copy", saved, want)
+	}
+}
+
+// A tree keeps the watchers of its state when a command moves it into another one.
+func TestAViewDoesNotTouchTheWatchersOfATreeWithinIt(t *testing.T) {
+	var inner table
+	var outer struct{ tableSlot }
+	access, reader := new(Access), newReader()
+	*codec.In(&inner.intSlot), *codec.In(&outer.tableSlot) = new(Tree[int, *int]), new(Tree[int, table])
+	(*codec.In(&inner.intSlot)).Set(1, new(1))
+	(*codec.In(&inner.intSlot)).Attach(access)
+	(*codec.In(&outer.tableSlot)).Set(1, inner)
+	image, err := codec.Capture(&outer, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer image.Release()
+	sum := codec.Hash(&outer, nil)
+	access.Track(reader, func() { // a watcher is reading something else meanwhile
+		_, errWrite := image.WriteTo(io.Discard)
+		_, errHash := sum()
+		err = errors.Join(errWrite, errHash, image.Verify())
+	})
+	if err != nil || len(reader.spans) > 0 {
+		t.Errorf("got %v, and the watcher depends on %d spans, want none", err, len(reader.spans))
+	}
+	access.Track(reader, func() { _, err = codec.Default{}.Marshal(&inner) })
+	if err != nil || len(reader.spans) == 0 {
+		t.Errorf("got %v, or the watcher does not depend on the tree in its answer", err)
+	}
+}

@@ -1,0 +1,191 @@
+package codec
+
+import (
+	"bytes"
+	"io"
+	"reflect"
+	"slices"
+)
+
+// A frozen is a collection at one moment. Its methods may be called concurrently, until release.
+//
+// The apply function may change a value in place meanwhile. The collection gives it a clone if the
+// type allows that. Otherwise it calls save first, and apply keeps the original.
+type frozen struct {
+	view    Collection
+	release func()
+	plan    *plan
+	mode    mode
+	path    string
+	isField bool
+	name    string // unique in the state, for labels
+
+	// escrow and saver are nil if the collection clones its values. The writer of the state owns
+	// saver.
+	escrow *escrow
+	saver  *entryCodec
+}
+
+// freeze freezes the present value, which is a collection. found is as in [Capture].
+func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collection)) *frozen {
+	if found != nil {
+		found(c)
+	}
+	f := &frozen{plan: p, mode: e.mode, path: e.path(), isField: e.isAtField(), name: name}
+	var save func(key, value reflect.Value)
+	if !canClone(p.elem.t) {
+		f.escrow, save = newEscrow(), f.save
+	}
+	f.view, f.release = c.Freeze(save)
+	return f
+}
+
+// save encodes an entry before apply gets its value. It waits while that entry is being read.
+func (f *frozen) save(key, value reflect.Value) {
+	if f.escrow.lock(key) != nil {
+		return
+	}
+	saved := new(savedEntry)
+	defer f.escrow.unlock(key, saved)
+	if f.saver == nil {
+		f.saver = f.newEntryCodec(f.name + "s")
+	}
+	e := f.saver.encoder
+	e.buf, e.nonZeros = e.buf[:0], 0
+	if saved.err = f.saver.encode(key, value); saved.err == nil && f.mode == modeState {
+		saved.err = f.saver.check(key, value)
+	}
+	if saved.err != nil {
+		f.saver = nil // its trails still lead to the fault
+	}
+	saved.data, saved.nonZeros = bytes.Clone(e.buf), e.nonZeros
+}
+
+// read calls use while the value of a key cannot change. If apply has taken the value, read returns
+// the saved entry instead.
+func (f *frozen) read(key reflect.Value, use func() error) (*savedEntry, error) {
+	if f.escrow != nil {
+		if saved := f.escrow.lock(key); saved != nil {
+			return saved, saved.err
+		}
+		defer f.escrow.unlock(key, nil)
+	}
+	return nil, use()
+}
+
+// encode writes the entries.
+func (f *frozen) encode(w io.Writer) (err error) {
+	c := f.newEntryCodec(f.name)
+	defer c.release()
+	e, separator := c.encoder, "{"
+	if f.escrow == nil { // otherwise apply would wait for w
+		e.sink = w
+	}
+	f.view.Entries(func(key, value reflect.Value) bool {
+		e.write(separator)
+		separator = ","
+		var saved *savedEntry
+		saved, err = f.read(key, func() error { return c.encode(key, value) })
+		if saved != nil {
+			e.buf = append(e.buf, saved.data...)
+			e.nonZeros += saved.nonZeros
+		}
+		if err == nil && len(e.buf) >= chunkBytes {
+			err = e.wrap("encoding", e.flushTo(w))
+		}
+		return err == nil
+	})
+	if err != nil {
+		return err
+	}
+	if e.write("}"); f.isField {
+		e.markIfZero(0)
+	}
+	return e.flushTo(w)
+}
+
+// verify encodes and decodes each entry, and compares the result with the original.
+func (f *frozen) verify() (err error) {
+	c := f.newEntryCodec(f.name)
+	defer c.release()
+	f.view.Entries(func(key, value reflect.Value) bool {
+		_, err = f.read(key, func() error {
+			c.encoder.buf = c.encoder.buf[:0]
+			if err := c.encode(key, value); err != nil {
+				return err
+			}
+			return c.check(key, value)
+		})
+		return err == nil
+	})
+	return err
+}
+
+// An entryCodec encodes the entries of a frozen collection, each on its own, and reads them back.
+// It is of no use after an error.
+type entryCodec struct {
+	plan    *plan
+	encoder *encoder
+
+	// The first check sets these.
+	decoder    *decoder
+	differ     differ
+	key, value reflect.Value
+	scratch    []byte
+}
+
+func (f *frozen) newEntryCodec(name string) *entryCodec {
+	e := newEncoder(f.mode, f.path)
+	e.isInMap = true
+	if f.mode == modeState && mayShare(f.plan.elem, map[*plan]bool{}, false) {
+		e.labels = newLabels(name + ".")
+	}
+	return &entryCodec{plan: f.plan, encoder: e}
+}
+
+func (c *entryCodec) release() {
+	c.encoder.release()
+	if c.decoder != nil {
+		c.decoder.release()
+	}
+}
+
+// encode appends an entry to the buffer of the encoder.
+func (c *entryCodec) encode(key, value reflect.Value) error {
+	e := c.encoder
+	if e.labels != nil {
+		e.scan(func(e *encoder) error { return e.value(c.plan.elem, value) })
+	}
+	text, err := e.keyText(c.plan.key, key)
+	if err == nil {
+		err = e.entry(c.plan, text, key, value)
+	}
+	return e.wrap("encoding", err)
+}
+
+// check returns an error unless the buffer of the encoder restores an entry.
+func (c *entryCodec) check(key, value reflect.Value) error {
+	e := c.encoder
+	if c.decoder == nil {
+		c.decoder = newDecoder(nil, e.root, stateRules)
+		c.differ.start(e.root, stateDepthMax)
+		c.key, c.value = reflect.New(key.Type()).Elem(), reflect.New(value.Type()).Elem()
+	}
+	// Without scratch memory, the garbage raises the peak of a snapshot from 1.0 to 1.6 times the
+	// memory at rest. But methods, and the cache of zones, may keep a string.
+	d := c.decoder
+	d.buf, d.next, d.scratch, d.shared = e.buf, 0, nil, nil
+	if !e.hasOwnBytes && bytes.IndexByte(e.buf, signStructure) < 0 {
+		c.scratch = slices.Grow(c.scratch, len(e.buf))
+		d.scratch = c.scratch
+	}
+	if err := d.entry(c.plan, c.key, c.value); err != nil {
+		return d.wrap("reading back", err)
+	}
+	c.differ.seen = nil // the addresses of an earlier entry may be in use again
+	err := c.differ.child(step{key: key}, c.plan.key, key, c.key)
+	if err == nil {
+		err = c.differ.child(step{key: key}, c.plan.elem, value, c.value)
+	}
+	return c.differ.wrap("reading back", err)
+}
