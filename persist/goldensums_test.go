@@ -14,6 +14,8 @@ import (
 // and never changed or removed: users have files like these.
 const goldenSums = `
 2ef932222245483e83b8686b20fee665 internal/snapshot/testdata/version1.snap
+1908fe354eaba84c3802d4f12fac5865 testdata/065d517/cluster.zip
+543c9ceca47118563872c77dc9117419 testdata/065d517/workshop.zip
 79e27bf10df47bbb9dcd88e2a69d02c3 testdata/22dacac/value.zip
 05ac348742320881cd5f89fbf58e05c7 testdata/4b782e1/golden-v1.txt
 6a8c1f39b47d71df4a61c7541fea7e0e testdata/4b782e1/golden-v1/0000000000000001.wal
