@@ -1,12 +1,16 @@
 package raftactor_test
 
 import (
+	"os"
+	"path/filepath"
 	"sync"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/raftpb"
 	"example.com/raftactor/remote/proxytest"
@@ -82,4 +86,37 @@ func TestTheLastMemberIsOnlyDeletedWhileItIsAlone(t *testing.T) {
 		t.Fatalf("got %v, want CHANGE_IN_PROGRESS", reply)
 	}
 	propose(t, all[0], 1)
+}
+
+func TestTheFilesOfAProgramInDirAreNeitherReadNorChanged(t *testing.T) {
+	t.Parallel()
+	for name, files := range map[string][]string{
+		"a file":                {"deleted", "a.member"},
+		"a directory":           {"deleted/report", "a.member/report"},
+		"the name of the group": {"deleted/a", "deleted/.a"},
+		"a subdirectory":        {"deleted/a/report"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, own := t.TempDir(), fstest.MapFS{}
+			for _, file := range files {
+				own[file] = &fstest.MapFile{Data: []byte("ann\n")}
+			}
+			must(t, os.CopyFS(dir, own))
+			s := &site{t, newSystem(), raftactor.Options{Dir: dir}, map[string]*sumValue{}}
+			s.open("a")
+			s.expectTotal("a", 1, 1)
+			must(t, s.values["a"].Delete(patient(t)))
+			s.expectStored()
+			if got := host.Tombstones(s.system, "a"); len(got) != 1 {
+				t.Errorf("got the tombstones %v, want one", got)
+			}
+			s.open("a")
+			s.expectTotal("a", 0, 0)
+			for _, file := range files {
+				if got, err := os.ReadFile(filepath.Join(dir, file)); string(got) != "ann\n" {
+					t.Errorf("%s: got %q, %v, want it unchanged", file, got, err)
+				}
+			}
+		})
+	}
 }

@@ -3,10 +3,9 @@ package host
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
+	"example.com/raftactor/internal/groupfile"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -21,7 +20,7 @@ type deleter interface {
 const lastWritesTimeout = time.Minute
 
 // IDFile returns the file in which a member that has joined keeps its ID.
-func IDFile(dir, group string) string { return filepath.Join(dir, group+".member") }
+func IDFile(dir, group string) string { return groupfile.ID(dir, group) }
 
 // IsDurable reports whether the store is one of package persist.
 func (h *Host) IsDurable() bool { return h.dir() != "" }
@@ -81,7 +80,7 @@ func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 
 func (h *Host) delete(group string, id node.ID) error {
 	if dir := h.dir(); dir != "" {
-		if err := os.RemoveAll(IDFile(dir, group)); err != nil {
+		if err := groupfile.RemoveID(dir, group); err != nil {
 			return err
 		}
 	}

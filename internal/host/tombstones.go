@@ -3,9 +3,8 @@ package host
 import (
 	"hash/crc32"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -49,7 +48,7 @@ func tombstonesOf(system *actor.ActorSystem) *tombstones {
 
 // addDir records the directory of a store, if it has tombstones.
 func (all *tombstones) addDir(dir string) {
-	if _, err := os.Stat(filepath.Join(dir, tombstone.Subdir)); err == nil {
+	if tombstone.MayExist(dir) {
 		all.mu.Lock()
 		defer all.mu.Unlock()
 		all.dirs[dir] = struct{}{}
@@ -79,12 +78,12 @@ func (h *Host) Tombstones(name string) (tombstone.List, error) {
 	return h.tombstones.inMemory[name], nil
 }
 
-// adding has the locks for changes of tombstones, by a hash of the name. One store may have
-// several members of a group, also of several actor systems.
+// adding has the locks for changes of tombstones, by a hash of the name in lower case. One store
+// may have several members of a group, also of several actor systems.
 var adding [64]sync.Mutex
 
 func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
-	mu := &adding[crc32.ChecksumIEEE([]byte(name))%uint32(len(adding))]
+	mu := &adding[crc32.ChecksumIEEE([]byte(strings.ToLower(name)))%uint32(len(adding))]
 	mu.Lock()
 	defer mu.Unlock()
 	list, err := h.Tombstones(name)

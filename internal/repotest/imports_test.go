@@ -30,6 +30,7 @@ var imports = map[string]string{
 	"internal/extension":   "node",
 	"internal/feed":        "actor/machine",
 	"internal/group":       "actor raftpb persist node internal protoactor protobuf hclog",
+	"internal/groupfile":   "",
 	"internal/host":        "actor persist remote node internal protoactor hclog",
 	"internal/keeper":      "raftpb node protoactor",
 	"internal/lag":         "",
@@ -39,9 +40,8 @@ var imports = map[string]string{
 	"internal/parallel":    "",
 	"internal/reenter":     "internal/async protoactor",
 	"internal/repotest":    "",
-	"internal/rescue":      "persist node internal/parallel internal/tombstone hclog",
 	"internal/state":       "internal/codec internal/ordered",
-	"internal/tombstone":   "node",
+	"internal/tombstone":   "node internal/groupfile",
 	"internal/verdict":     "actor raftpb",
 	"mailbox":              "protoactor",
 	"node":                 "",
@@ -50,6 +50,8 @@ var imports = map[string]string{
 	"raftpb":               "node protoactor protobuf",
 	"remote":               "raftpb node internal protoactor remoting protobuf hclog otel",
 	"timer":                "",
+
+	"internal/rescue": "persist node internal/groupfile internal/parallel internal/tombstone hclog",
 
 	"actor/machine":          "node",
 	"actor/internal/process": "internal/async protoactor",

@@ -2,10 +2,9 @@ package rescue
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 
+	"example.com/raftactor/internal/groupfile"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/persist"
 )
@@ -13,9 +12,9 @@ import (
 // Delete deletes survivors of old groups, so that their processes can join the new ones.
 func Delete(others ...Survivor) error {
 	return inTheirStores(others, func(s *persist.Store, other Survivor) error {
-		// A Value that has joined keeps its ID in this file. It needs a new one.
-		idFile := filepath.Join(other.Dir, other.Group+".member")
-		return errors.Join(s.Delete(other.Group, other.ID), os.RemoveAll(idFile))
+		// A Value that has joined keeps its ID in a file. It needs a new one.
+		return errors.Join(s.Delete(other.Group, other.ID),
+			groupfile.RemoveID(other.Dir, other.Group))
 	})
 }
 

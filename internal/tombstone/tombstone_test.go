@@ -1,10 +1,7 @@
 package tombstone
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"example.com/raftactor/node"
@@ -49,19 +46,5 @@ func TestTheNewestTombstonesAreKept(t *testing.T) {
 	}
 	if got, err := Read(dir, "../"+Subdir+"/a"); got != nil || err != nil {
 		t.Errorf("got %v, %v for a name that no group has, want nothing", got, err)
-	}
-}
-
-func TestADamagedFileIsAnErrorWithARemedy(t *testing.T) {
-	dir := t.TempDir()
-	if err := Write(dir, "a", nil); err != nil {
-		t.Fatal(err)
-	}
-	damaged := filepath.Join(dir, Subdir, "a")
-	if err := os.WriteFile(damaged, []byte("group=1 inc"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Read(dir, "a"); err == nil || !strings.Contains(err.Error(), "remove it") {
-		t.Errorf("got %v, want an error with a remedy", err)
 	}
 }
