@@ -56,13 +56,11 @@ func open(dir string, opts Options) (*Store, error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
-	hasSegmentBytes := opts.SegmentBytes != 0
+	wantedBytes := opts.SegmentBytes
 	opts = opts.withDefaults()
 	dir = filepath.Clean(dir)
 	err := opts.fs.MkdirAll(dir)
-	if !hasSegmentBytes {
-		opts.SegmentBytes = segmentBytesFor(opts.fs, dir)
-	}
+	opts.SegmentBytes = fitSegmentBytes(opts.fs, dir, wantedBytes)
 	s := &Store{
 		dir: dir, opts: opts, logger: opts.Logger.Named("persist"),
 		pool: &segmentPool{fs: opts.fs, dir: dir, size: opts.SegmentBytes},
@@ -80,6 +78,10 @@ func open(dir string, opts Options) (*Store, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("persist: opening the store in %s: %w", dir, err)
+	}
+	if opts.SegmentBytes < wantedBytes {
+		s.logger.Warn("the volume has too little room for SegmentBytes: using the default",
+			"dir", dir, "wanted-bytes", wantedBytes, "segment-bytes", opts.SegmentBytes)
 	}
 	if err := s.recover(); err != nil {
 		s.background.stop()

@@ -1,6 +1,19 @@
 package persist
 
-import "example.com/raftactor/persist/internal/vfs"
+import (
+	"path/filepath"
+
+	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// freeBytesMax limits the free space in calculations. An elastic volume reports about the highest
+// int64, to which nothing can be added.
+const freeBytesMax = 1 << 62
+
+// segmentsMin is the number of segments for which a volume must have room: the two of a new store,
+// the five of [room.comfortable], and one for snapshots.
+const segmentsMin = 8
 
 // room is a measurement of the space on a store's volume. It is immutable. The zero value means
 // that the space is unknown.
@@ -13,7 +26,7 @@ type room struct {
 }
 
 // usable returns the space for new segments and snapshots.
-func (r *room) usable() int64 { return r.FreeBytes + r.spareBytes }
+func (r *room) usable() int64 { return min(r.FreeBytes, freeBytesMax) + r.spareBytes }
 
 // reserve returns the space that the store should always have: for two more segments, and for the
 // next snapshots, which are written before the old ones are deleted. On a large volume that would
@@ -54,4 +67,34 @@ func segmentBytesFor(fs vfs.FS, dir string) int64 {
 		size /= 2
 	}
 	return size
+}
+
+// fitSegmentBytes returns the size of segments in a directory, for the option SegmentBytes. A
+// segment gets all its room at once, so one that is too large would fill the volume. The default
+// replaces it. That depends only on the size of the volume: a shortage that passes must not leave
+// the store with tiny segments.
+func fitSegmentBytes(fs vfs.FS, dir string, option int64) int64 {
+	standard := segmentBytesFor(fs, dir)
+	if option == 0 || option > standard && !hasRoomForSegments(fs, dir, option) {
+		return standard
+	}
+	return option
+}
+
+// hasRoomForSegments reports whether the free space and the store's log together hold enough
+// segments of a size, or the space is unknown.
+func hasRoomForSegments(fs vfs.FS, dir string, size int64) bool {
+	volume, ok := fs.(vfs.Volume)
+	if !ok {
+		return true
+	}
+	space, _ := volume.Space(dir) // zero means unknown
+	bytes := min(space.FreeBytes, freeBytesMax)
+	names, _ := volume.ReadDir(dir) // the recovery reports an error
+	for _, name := range names {
+		if _, isSegment := format.ParseSegmentName(name); isSegment || isScratchName(name) {
+			bytes += fileBytes(fs, filepath.Join(dir, name))
+		}
+	}
+	return space.TotalBytes == 0 || size <= bytes/segmentsMin
 }

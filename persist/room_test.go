@@ -2,8 +2,12 @@ package persist
 
 import (
 	"io/fs"
+	"math"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/vfs"
@@ -86,5 +90,58 @@ func TestSegmentsAreSmallerOnASmallVolume(t *testing.T) {
 		if got := segmentBytesFor(&smallVolume{bytes: bytes}, t.TempDir()); got != want {
 			t.Errorf("a volume of %d bytes: got %d, want %d", bytes, got, want)
 		}
+	}
+}
+
+// An elasticVolume reports the same space whatever it stores, as one that counts late does.
+type elasticVolume struct {
+	vfs.OS
+	space vfs.Space
+}
+
+func (v elasticVolume) Space(string) (vfs.Space, error) { return v.space, nil }
+
+func TestAnElasticVolumeHasRoom(t *testing.T) {
+	for _, bytes := range []int64{math.MaxInt64, math.MaxInt64 - 1<<12} {
+		opts := quiet()
+		opts.fs = elasticVolume{space: vfs.Space{TotalBytes: bytes, FreeBytes: bytes}}
+		s := mustOpen(t, t.TempDir(), opts)
+		must(t, s.pool.prepare())
+		s.monitor.check()
+		stats, r := mustMember(t, s, "g", 1).Stats(), s.room.Load()
+		if stats.DiskNearlyFull || stats.DiskFreeBytes != bytes || r.isShort() || !r.fits(1<<40) {
+			t.Errorf("got %+v and %+v, want room", stats, r)
+		}
+		must(t, s.Close())
+	}
+}
+
+func TestSegmentsThatTheVolumeCannotHoldGiveWayToTheDefault(t *testing.T) {
+	const volumeBytes, standard = 4 << 20, 256 << 10
+	for name, c := range map[string]struct{ otherBytes, option, want int64 }{
+		"an eighth":         {0, 512 << 10, 512 << 10},
+		"half":              {0, 2 << 20, standard},
+		"above the volume":  {0, 8 << 20, standard},
+		"a volume in use":   {2 << 20, 512 << 10, standard},
+		"below the default": {volumeBytes, 64 << 10, 64 << 10},
+	} {
+		dir := t.TempDir()
+		for range 2 { // the store's own files leave the result as it is
+			var log strings.Builder
+			opts := quiet()
+			opts.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Warn})
+			opts.fs = &smallVolume{bytes: volumeBytes, otherBytes: c.otherBytes}
+			opts.SegmentBytes = c.option
+			s := mustOpen(t, dir, opts)
+			must(t, s.Close())
+			hasWarned := strings.Contains(log.String(), "SegmentBytes")
+			if got := s.wal.segment.size; got != c.want || hasWarned != (c.want != c.option) {
+				t.Errorf("%s: got %d bytes and the log %q, want %d", name, got, &log, c.want)
+			}
+		}
+	}
+	volume := &smallVolume{bytes: volumeBytes}
+	if got := fitSegmentBytes(volume, t.TempDir(), math.MaxInt64&^4095); got != standard {
+		t.Errorf("the highest size: got %d, want %d", got, standard)
 	}
 }

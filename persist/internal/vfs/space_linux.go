@@ -11,6 +11,5 @@ func (OS) Space(dir string) (Space, error) {
 	if err := syscall.Statfs(dir, &s); err != nil {
 		return Space{}, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
-	unit := int64(s.Frsize)
-	return Space{TotalBytes: int64(s.Blocks) * unit, FreeBytes: max(0, int64(s.Bavail)) * unit}, nil
+	return spaceOf(s.Blocks, uint64(s.Bavail), uint64(s.Frsize)), nil
 }

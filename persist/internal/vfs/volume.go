@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
+	"math/bits"
 	"os"
 	"syscall"
 )
@@ -21,6 +23,22 @@ type Volume interface {
 
 // Space is the size of a file system, and the part that this user can still fill.
 type Space struct{ TotalBytes, FreeBytes int64 }
+
+// spaceOf converts numbers of blocks. An elastic volume may report more bytes than an int64 holds:
+// they count as its highest value.
+func spaceOf(total, free, blockBytes uint64) Space {
+	if int64(free) < 0 && free > total { // BSD's number is negative when root uses its reserve
+		free = 0
+	}
+	bytes := func(blocks uint64) int64 {
+		high, low := bits.Mul64(blocks, blockBytes)
+		if high != 0 {
+			return math.MaxInt64
+		}
+		return int64(min(low, math.MaxInt64))
+	}
+	return Space{TotalBytes: bytes(total), FreeBytes: bytes(free)}
+}
 
 var _ Volume = OS{}
 
