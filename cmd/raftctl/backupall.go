@@ -3,6 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -15,10 +17,11 @@ import (
 	"example.com/raftactor/internal/verdict"
 )
 
-// backupSuffix follows the name of the group in a directory of backups.
-const backupSuffix = ".backup"
+// incompleteInfix and a number follow the name of a directory until it has all backups.
+const incompleteInfix = ".incomplete-"
 
-// backUpAll makes a directory with a backup of each group. It gets its name only if it has all.
+// backUpAll makes a directory with a backup of each group, and a list of its contents. It gets its
+// name only if it has all.
 func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	name := filepath.Clean(c.File)
 	if name == "-" {
@@ -34,14 +37,18 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	p.warnOfUnlisted(out)
 	ctx, stop := untilSignal()
 	defer stop()
-	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+".incomplete-")
+	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
 	if err != nil {
 		return err
+	}
+	list := newContents(groups)
+	if err := list.write(dir); err != nil { // names the missing groups if this process is killed
+		return errors.Join(err, os.RemoveAll(dir))
 	}
 	lines := make([]string, len(groups))
 	failures := forEach(out, "backing up", groups, func(k int) (err error) {
 		if ctx.Err() == nil {
-			lines[k], err = p.backUp(ctx, groups[k], dir)
+			lines[k], err = p.backUp(ctx, groups[k], dir, &list.Groups[k])
 		}
 		return err
 	})
@@ -50,7 +57,11 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		return errors.Join(context.Cause(ctx), os.RemoveAll(dir))
 	case failures == len(groups):
 		return errors.Join(errors.New("the backup has failed for all groups"), os.RemoveAll(dir))
-	case failures > 0:
+	}
+	if err := list.write(dir); err != nil {
+		return fmt.Errorf("writing the list of the backups in %s: %w", dir, err)
+	}
+	if failures > 0 {
 		return fmt.Errorf("the backup has failed for %d of %s; %s has the others", failures,
 			count(len(groups), "group"), dir)
 	}
@@ -66,8 +77,11 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	return nil
 }
 
-// backUp writes the backup of a group into a directory, and returns its line of JSON.
-func (p *processes) backUp(ctx context.Context, g surveyed, dir string) (string, error) {
+// backUp writes the backup of a group into a directory, completes its item of the list, and returns
+// its line of JSON.
+func (p *processes) backUp(
+	ctx context.Context, g surveyed, dir string, listed *listedBackup,
+) (string, error) {
 	from, err := g.backupSource()
 	if err != nil {
 		return "", err
@@ -75,12 +89,16 @@ func (p *processes) backUp(ctx context.Context, g surveyed, dir string) (string,
 	client, release := p.client(g.name, []string{from.Address})
 	defer release()
 	var index raft.Index
+	sum := sha256.New()
 	write := func(ctx context.Context, w io.Writer) (err error) {
-		index, err = client.backUp(ctx, client.member(from.Address, from.Id), w)
+		index, err = client.backUp(ctx, client.member(from.Address, from.Id), io.MultiWriter(w, sum))
 		return err
 	}
-	err = createFile(ctx, filepath.Join(dir, g.name+backupSuffix), write)
-	return fmt.Sprintf(`{"group":%q,"member":%d,"index":%d}`, g.name, from.Id, index), err
+	if err := createFile(ctx, filepath.Join(dir, listed.File), write); err != nil {
+		return "", err
+	}
+	listed.Index, listed.SHA256 = index, hex.EncodeToString(sum.Sum(nil))
+	return fmt.Sprintf(`{"group":%q,"member":%d,"index":%d}`, g.name, from.Id, index), nil
 }
 
 // backupSource returns the leader, so that the work is spread as the leaders are, or else another

@@ -164,6 +164,7 @@ func TestTheGoldenBackupsOfAllGroupsAreRestoredWhole(t *testing.T) {
 	backups := unpackGolden(t, "065d517/workshop.zip", "backups")
 	o := loneFounder(t, filepath.Join(t.TempDir(), "restored"))
 	expectOutput(t, exitOK, "2 groups are intact", "verify", backups)
+	timed(t, exitOK, "cannot check that "+backups+" is complete", "verify", backups)
 	expectOutput(t, exitOK, "Restored: 2 groups", "restore", "--all", backups, o.Dir)
 	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
 	expectWorkshop(t, openWorkshop(t, system, o), ""+

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 )
@@ -10,6 +12,16 @@ type restoreCommand struct {
 	Dir  string  `arg:"" help:"New directory, or that of a stopped process."`
 	ID   node.ID `default:"1" placeholder:"N" help:"ID of the member."`
 	All  bool    `help:"The file is a directory from backup --all: restore all its groups."`
+
+	Partial bool `help:"With --all: restore the usable backups, also if others are not."`
+}
+
+// Validate is called by kong.
+func (c *restoreCommand) Validate() error {
+	if c.Partial && !c.All {
+		return errors.New("--partial needs --all")
+	}
+	return nil
 }
 
 // Help implements [kong.HelpProvider].

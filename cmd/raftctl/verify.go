@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 
 	"example.com/raftactor/internal/rescue"
@@ -11,15 +12,17 @@ type verifyBackupCommand struct {
 }
 
 func (c *verifyBackupCommand) Run(out *printer) error {
-	if rescue.HasStore(c.File) {
+	backups, _ := findBackups(c.File) // opening it as a file reports an error
+	if rescue.HasStore(c.File) && (backups == nil || !backups.hasList) {
 		return (&verifyCommand{Dir: c.File}).Run(out)
 	}
-	if files, _ := backupsIn(c.File); len(files) > 0 {
-		groups, err := verifyAll(out, files, os.TempDir())
-		if err == nil {
-			out.line("The backups of %s are intact.", count(len(groups), "group"))
+	if backups != nil {
+		backups.verify(out, os.TempDir())
+		if len(backups.problems) > 0 {
+			return errors.New(backups.summary())
 		}
-		return err
+		out.line("The backups of %s are intact.", count(len(backups.usable), "group"))
+		return nil
 	}
 	backup, err := rescue.OpenBackup(c.File, os.TempDir())
 	if err != nil {

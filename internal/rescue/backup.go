@@ -27,7 +27,7 @@ func OpenBackup(name, dir string) (*persist.Backup, error) {
 		defer file.Close()
 	}
 	in := bufio.NewReader(file)
-	if start, _ := in.Peek(len(gzipMagic)); string(start) == gzipMagic {
+	if isGzip(in) {
 		plain, err := gzip.NewReader(in)
 		if err != nil {
 			return nil, fmt.Errorf("unpacking the backup %s: %w", file.Name(), err)
@@ -38,6 +38,29 @@ func OpenBackup(name, dir string) (*persist.Backup, error) {
 		return persist.OpenBackup(name)
 	}
 	return openCopy(in, file.Name(), dir)
+}
+
+// CopyUnpacked copies the content of a file, which may be in gzip.
+func CopyUnpacked(to io.Writer, name string) error {
+	file, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	in := bufio.NewReader(file)
+	var plain io.Reader = in
+	if isGzip(in) {
+		if plain, err = gzip.NewReader(in); err != nil {
+			return err
+		}
+	}
+	_, err = io.Copy(to, plain)
+	return err
+}
+
+func isGzip(in *bufio.Reader) bool {
+	start, _ := in.Peek(len(gzipMagic))
+	return string(start) == gzipMagic
 }
 
 func openCopy(in io.Reader, name, dir string) (*persist.Backup, error) {
