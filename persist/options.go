@@ -21,8 +21,8 @@ type Options struct {
 	Logger hclog.Logger
 	// SegmentBytes is the size of a segment of the log, a multiple of 4 KiB. There are at least
 	// two. It may change from one opening to the next. At least 16 KiB. Default 64 MiB, halved
-	// until the file system holds 16. If the file system has no room for 8 segments of a larger size,
-	// Open logs a warning and uses the default.
+	// until the file system holds 16. If the file system has no room for 8 segments of a larger
+	// size, Open logs a warning and uses the default.
 	SegmentBytes int64
 	// BatchBytesMax is about the largest write. Default 8 MiB, at most 1 GiB.
 	BatchBytesMax int

@@ -89,9 +89,9 @@ func (p *processes) backUp(
 	client, release := p.client(g.name, []string{from.Address})
 	defer release()
 	var index raft.Index
-	sum := sha256.New()
+	member, sum := client.member(from.Address, from.Id), sha256.New()
 	write := func(ctx context.Context, w io.Writer) (err error) {
-		index, err = client.backUp(ctx, client.member(from.Address, from.Id), io.MultiWriter(w, sum))
+		index, err = client.backUp(ctx, member, io.MultiWriter(w, sum))
 		return err
 	}
 	if err := createFile(ctx, filepath.Join(dir, listed.File), write); err != nil {

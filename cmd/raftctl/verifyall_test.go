@@ -92,7 +92,9 @@ func TestBackupsAreComparedWithTheirList(t *testing.T) {
 		change          func(backupCopy)
 		problem, usable string
 	}{
-		"missing": {func(c backupCopy) { c.remove("eve.backup") }, "eve.backup is missing", "ann bob"},
+		"missing": {
+			func(c backupCopy) { c.remove("eve.backup") }, "eve.backup is missing", "ann bob",
+		},
 		"all missing": {
 			func(c backupCopy) { c.remove("ann.backup", "bob.backup", "eve.backup") },
 			"3 problems", "",
@@ -114,10 +116,10 @@ func TestBackupsAreComparedWithTheirList(t *testing.T) {
 			c.write("ann.backup", c.read("bob.backup"))
 			c.write("bob.backup", ann)
 		}, `ann.backup has the group "bob"`, "eve"},
-		"renamed": {
-			func(c backupCopy) { c.write("x.backup", c.read("eve.backup")); c.remove("eve.backup") },
-			"x.backup is not in the list", "ann bob",
-		},
+		"renamed": {func(c backupCopy) {
+			c.write("x.backup", c.read("eve.backup"))
+			c.remove("eve.backup")
+		}, "x.backup is not in the list", "ann bob"},
 		"an older one beside it": {
 			func(c backupCopy) { c.write("old.backup", older.read("bob.backup")) },
 			`same group "bob"`, "ann bob eve",

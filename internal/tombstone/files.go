@@ -29,8 +29,8 @@ const (
 	fileBytesMax = 64 << 10
 )
 
-// hasTombstones tells a file of tombstones from a file of the program. Either half of a line is
-// enough, so that a damaged file is still reported.
+// hasTombstones reports whether a text is from a file of tombstones, and not from a file of the
+// program. Either half of a line is enough, so that a damaged file is still reported.
 var hasTombstones = regexp.MustCompile(
 	`(?m)^group=[0-9a-f]+ inc|incarnation=[0-9a-f]+ left=`).MatchString
 
