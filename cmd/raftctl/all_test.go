@@ -288,7 +288,7 @@ func TestRecoveringAllGroupsRevivesNoDeletedOne(t *testing.T) {
 	hosts := startTenantHosts(t,
 		func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true })
 	hosts[2].stop()
-	must(t, hosts[0].values["g0001"].Delete(t.Context()))
+	must(t, hosts[0].values["g0001"].Delete(withDeadline(t)))
 	hosts[0].stop()
 	args := []string{"recover", "--all", hosts[0].options.Dir, hosts[2].options.Dir}
 	timed(t, exitOK, deletedGroup, args...)
