@@ -39,8 +39,8 @@ func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S
 	}
 }
 
-// self is the newMachine function of a value, whose member starts once. The member asks for another
-// machine only after a failed Restore, which has no effect on this one.
+// self is the newMachine function of a value, whose readers keep one machine. The member asks for
+// another one to restore a snapshot into it, or to apply the log from its start, which Apply notices.
 func (m *machine[S, C, R]) self() raft.Machine { return &struct{ *machine[S, C, R] }{m} }
 
 // close frees what the machine keeps for readers.
@@ -56,6 +56,9 @@ func (m *machine[S, C, R]) CheckCommand(data []byte, sender uint32) (version uin
 
 // Apply implements [raft.Machine].
 func (m *machine[S, C, R]) Apply(c raft.Command) (whole []byte, err error) {
+	if c.Index <= m.lastCommand {
+		m.replace(new(S))
+	}
 	command, err := decodeCommand[C](m.encoding, c, stored)
 	if err != nil {
 		return nil, err
@@ -69,6 +72,13 @@ func (m *machine[S, C, R]) Apply(c raft.Command) (whole []byte, err error) {
 		return nil
 	})
 	return whole, err
+}
+
+// replace replaces the state.
+func (m *machine[S, C, R]) replace(s *S) {
+	m.shared.drop()
+	m.lastCommand = 0
+	m.state.Replace(s, m.feed.Skip)
 }
 
 // SplitResult implements [extension.ResultSplitter].

@@ -69,12 +69,12 @@ func (o Options) spawn(
 	if own := o.founder(members); own != nil {
 		o.ID = uint64(own.ID)
 	}
-	skip, _ := parseSkip(o.Skip) // the options are valid
+	skip, _ := parseSkip(o.Skip, name) // the options are valid
 	member, err := group.Start(system, h, group.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
-		Skip: skip,
-	}, newMachine)
+		Skip: skip.named,
+	}, skip.onTrial(newMachine))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
@@ -138,7 +138,7 @@ func Connect[S, C, R any](
 ) (*Value[S, C, R], error) {
 	err := errors.Join(checkApply(o.Codec, apply), checkAddresses(members))
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
-		o.Address != "" || o.Listen != "" || o.Learner || o.Skip != "" {
+		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
 			"Insecure, Version, Codec, Remote, Limits and Logger"))
 	}

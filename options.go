@@ -57,8 +57,9 @@ type Options struct {
 	// commands. Commands of this process then wait until all members have this version, unless they
 	// are a [VersionedCommand]. Older programs can be members until a command has needed it.
 	Version uint32
-	// Skip are the indices of commands at which apply fails, with commas: "4711". All members skip
-	// them if all have this option. Keep it until the problem SKIPPING has ended on each.
+	// Skip are commands at which apply fails, each as GROUP:INDEX, with commas: "bank:4711". Set it
+	// on all members, and keep it until the problem SKIPPING has ended on each. Other groups and
+	// clients ignore it. An index without a group is skipped only where its command fails.
 	Skip string
 	// Codec encodes the state, the commands and their results. It is the same on all members.
 	// Default: protobuf for protobuf messages, and JSON for everything else.

@@ -28,9 +28,6 @@ func TestTheOperatorSkipsACommandThatPanics(t *testing.T) {
 	if got := propose(t, openValue(t, o, applyRepeat), 2); got != "(x)(xx)" {
 		t.Errorf("got %q, want the commands before and after", got)
 	}
-	o.Skip = "7, eight"
-	_, err := raftactor.Open(newSystem(), "value", o, applyRepeat)
-	expectError(t, err, `invalid index "eight" in Skip`)
 }
 
 func applyRepeat(s *string, n int) (string, error) {

@@ -15,7 +15,7 @@ import (
 // members returns the founders, or all errors of the options.
 func (o Options) members() (members []raft.Member, err error) {
 	_, err = o.tls().Load()
-	_, invalidSkip := parseSkip(o.Skip)
+	_, invalidSkip := parseSkip(o.Skip, "")
 	faults := []error{o.checkNetwork(), err, invalidSkip}
 	if info, err := os.Stat(o.Dir); err == nil && !info.IsDir() {
 		faults = append(faults, fmt.Errorf("the Dir %q is not a directory", o.Dir))
@@ -84,21 +84,6 @@ func parseFounders(list string) (members []raft.Member, err error) {
 		members = append(members, raft.Member{ID: raft.ID(id), Address: address})
 	}
 	return members, err
-}
-
-func parseSkip(list string) (indices []raft.Index, err error) {
-	if list == "" {
-		return nil, nil
-	}
-	for _, number := range splitList(list) {
-		index, invalid := strconv.ParseUint(number, 10, 64)
-		if invalid != nil || index == 0 {
-			err = errors.Join(err, fmt.Errorf("invalid index %q in Skip: want numbers with "+
-				"commas, for example 4711,4712", number))
-		}
-		indices = append(indices, raft.Index(index))
-	}
-	return indices, err
 }
 
 // splitList returns the elements of a list with commas or lines, or the list itself if it has none.

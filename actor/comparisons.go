@@ -106,7 +106,7 @@ func (c *comparisons) repeat() {
 		c.broadcast(c.states[n-1])
 	}
 	for _, own := range c.skips {
-		if slices.Contains(c.cfg.Skip, own.Index) {
+		if slices.Contains(c.feed.skips.All(), own.Index) {
 			c.broadcast(own)
 		}
 	}

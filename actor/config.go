@@ -34,7 +34,7 @@ type Config struct {
 	// version raises that of the group. After that, members of older versions fail.
 	Version uint32
 	// Skip are the indices of commands that the machine does not get, because it fails at them. Set
-	// the same ones on all members, and keep them until a snapshot of each member covers them. The
+	// the same ones on all members, and keep them until the problem SKIPPING has ended on each. The
 	// proposer gets the code SKIPPED, and subscribers do not get the command.
 	Skip []Index
 

@@ -39,6 +39,8 @@ func (r *raftActor) handleControl(message any) {
 		r.comparisons.onFound(m)
 	case *apply.SnapshotDeferred:
 		r.snapshots.snapshotDeferred(m)
+	case *apply.TrialFailed:
+		r.snapshots.cover(m.Index)
 	case *request.Returned:
 		r.waiting.holdOrReject(m.Request, m.Rejected)
 	case apply.Progressed:

@@ -26,11 +26,18 @@ func (c Config) configProblems(s *Status) (found []*Problem) {
 			"this member runs at %s, but the group %s until the leader has recorded the new "+
 				"address", s.Address, known))
 	}
-	for _, index := range c.Skip {
-		if uint64(index) > s.SnapshotIndex {
+	return found
+}
+
+// skipProblems returns the skips that the member still needs. A snapshot is not enough: as a leader,
+// the member would send the command from its log to a member with an empty storage.
+func skipProblems(s *Status, skips []Index) (found []*Problem) {
+	for _, index := range skips {
+		if uint64(index) >= s.FirstIndex {
 			found = append(found, newProblem(Problem_SKIPPING, 0, "index %d is set to be skipped, "+
-				"and no snapshot of this member covers it: when the members agree, take one on "+
-				"each (raftctl snapshot), and only then remove the setting", index))
+				"and this member's log is not compacted beyond it: when all members are up and "+
+				"agree, request a snapshot of each (raftctl snapshot), and remove the setting "+
+				"when none has this problem", index))
 		}
 	}
 	return found

@@ -21,6 +21,8 @@ type applierFeed struct {
 	// runner has the applier's goroutine.
 	runner *process.Dispatcher
 
+	// skips is shared with the applier.
+	skips apply.Skips
 	// work is that of the current turn.
 	work *apply.Work
 	// applier is the process, so that messages need no search in the registry.
@@ -43,23 +45,24 @@ type applierFeed struct {
 func (f *applierFeed) start(children *children, newMachine func() Machine) {
 	lastIndex := f.storage.Log().LastIndex()
 	f.startIndex = lastIndex
+	f.work = apply.NewWork()
+	for _, index := range f.cfg.Skip {
+		f.skips.Add(index)
+		f.work.Add(&apply.Compare{Subject: node.SubjectSkipped, Index: index})
+	}
 	applier := children.spawnChild("applier", func() actor.Actor {
 		return apply.New(apply.Config{
 			NewMachine: newMachine, Storage: f.storage, System: f.system, Member: f.self,
 			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
-			Skip: f.cfg.Skip, IsLeader: &f.isLeader, LastIndex: lastIndex,
-			ChildProps: f.cfg.criticalChildProps,
+			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
+			LastIndex: lastIndex, ChildProps: f.cfg.criticalChildProps,
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)
 	f.logReader = children.spawnChild("reader", func() actor.Actor {
 		return &logread.Reader{Storage: f.storage, Member: f.self}
 	})
-	f.work = apply.NewWork()
-	for _, index := range f.cfg.Skip {
-		f.work.Add(&apply.Compare{Subject: node.SubjectSkipped, Index: index})
-	}
 }
 
 // flush sends the work to the applier.

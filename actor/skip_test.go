@@ -1,9 +1,12 @@
 package raft
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/internal/extension"
 )
 
 func poisonedJournal() *journal {
@@ -34,7 +37,7 @@ func TestACommandThatFailsCanBeSkipped(t *testing.T) {
 	f.ask(leader, poison)
 	f.pass(10)
 	err := f.failure(leader, fmt.Sprintf("apply index %d", index)).Error()
-	for _, want := range []string{"skip_test.go", "raftctl wal dump", "Config.Skip"} {
+	for _, want := range []string{"skip_test.go", "raftctl wal dump", "Config.Skip", "SKIP="} {
 		if !strings.Contains(err, want) {
 			t.Errorf("got %s, want %q in it", err, want)
 		}
@@ -48,16 +51,19 @@ func TestACommandThatFailsCanBeSkipped(t *testing.T) {
 		retry := f.ask(leader, poison)
 		f.pass(40)
 		f.rejected(retry, Code_SKIPPED, Outcome_NOT_APPLIED)
-		f.subscribe(leader, 1).expect("before", "after")
 		f.agree(1, 2, 3)
 		f.expectNoProblem(Problem_DIVERGED)
 	}
 	check()
+	f.subscribe(leader, 1).expect("before", "after")
 	for id := ID(1); id <= 3; id++ {
 		done[*SnapshotTaken](f, id, &TakeSnapshot{})
 	}
 	f.expectNoProblem(Problem_SKIPPING)
 	leader = restart()
+	if first := Index(f.status(leader).FirstIndex); first <= index {
+		t.Errorf("the log starts at %d, want it to start after %d", first, index)
+	}
 	check()
 }
 
@@ -90,5 +96,43 @@ func TestSkipTakesNoIndexZero(t *testing.T) {
 	cfg.Skip = []Index{0}
 	if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "Skip") {
 		t.Errorf("got %v, want an error about Skip", err)
+	}
+}
+
+func TestACommandOnTrialIsSkippedOnlyIfItFails(t *testing.T) {
+	for name, wrap := range map[string]func(*journal) Machine{
+		"in memory": func(j *journal) Machine { return j },
+		"durable":   func(j *journal) Machine { return &database{journal: j} },
+		"without snapshots": func(j *journal) Machine {
+			j.onSnapshot = func() error { return errors.ErrUnsupported }
+			return j
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, 1, 2, 3)
+			for id := ID(1); id <= 3; id++ {
+				f.spawnWith(id, func() Machine {
+					f.machines[id] = poisonedJournal()
+					return extension.OnTrial{
+						Machine: wrap(f.machines[id]), Indices: []Index{1, 3, 4, 5, 6, 7, 8, 9, 99},
+					}
+				})
+			}
+			leader := f.elect()
+			f.apply(leader, "before")
+			f.expectNoProblem(Problem_SKIPPING)
+			poison := f.ask(leader, &Propose{Command: []byte("poison")})
+			f.pass(40)
+			f.rejected(poison, Code_SKIPPED, Outcome_NOT_APPLIED)
+			f.apply(leader, "after")
+			f.pass(40)
+			f.subscribe(leader, 1).expect("before", "after")
+			f.agree(1, 2, 3)
+			if got := f.machines[leader].all(); len(got) != 2 {
+				t.Errorf("got %v, want two commands", got)
+			}
+			f.expectProblem(leader, Problem_SKIPPING, "snapshot")
+			f.expectNoProblem(Problem_DIVERGED)
+		})
 	}
 }

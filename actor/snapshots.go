@@ -18,9 +18,12 @@ type ownSnapshots struct {
 	*core
 	step            func(node.Event) []node.Action
 	publishedStatus *publishedStatus
+	skips           *apply.Skips
 
 	// requests wait for a snapshot that covers their index.
 	requests []*request.Request
+	// toCover is an index that needs a snapshot although no request waits for one, or zero.
+	toCover Index
 	// owedAt is the index from which on a snapshot is to be taken out of turn, or zero.
 	owedAt Index
 	// compactIndex is the index up to which the storage needs compaction, or zero if that is
@@ -51,17 +54,36 @@ func (compactionNeeded) IgnoreDeadLetterLogging() {}
 // serveSnapshotRequests answers the requests that the latest snapshot covers, and takes another one
 // for the rest.
 func (s *ownSnapshots) serveSnapshotRequests() {
-	s.publishedStatus.update()
 	saved := s.node.Status().Snapshot
+	if len(s.requests) > 0 {
+		s.compactSkips(saved)
+	}
+	s.publishedStatus.update()
 	s.requests = slices.DeleteFunc(s.requests, func(c *request.Request) bool {
 		if c.Index <= saved {
 			c.Answer(s.system, request.Reply{Index: saved})
 		}
 		return c.Answered.Load()
 	})
-	if len(s.requests) > 0 {
+	if len(s.requests) > 0 || saved < s.toCover {
 		s.step(&node.RequestSnapshot{})
 	}
+}
+
+// compactSkips removes the skipped commands that a snapshot covers from the log, which would
+// otherwise retain them. After that, no other member can get them from this one.
+func (s *ownSnapshots) compactSkips(saved Index) {
+	for _, index := range s.skips.All() {
+		if index <= saved && index >= s.node.Status().FirstIndex {
+			s.step(&node.RequestCompaction{Through: index})
+		}
+	}
+}
+
+// cover takes a snapshot that covers an applied index.
+func (s *ownSnapshots) cover(index Index) {
+	s.toCover = index
+	s.serveSnapshotRequests()
 }
 
 // snapshotEnded reports a snapshot to the node and to the requests for it.

@@ -3,6 +3,7 @@ package raft
 import (
 	"slices"
 
+	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/node"
@@ -18,6 +19,7 @@ type statusReporter struct {
 	catchUp          *catchUp
 	comparisons      *comparisons
 	time             *commandTime
+	skips            *apply.Skips
 
 	recorded *stats.LogRecorder
 }
@@ -44,7 +46,7 @@ func (r *statusReporter) status() *Status {
 		s.Address = transport.Address()
 	}
 	s.Problems = slices.Concat(s.Problems, r.cfg.problems(s), r.cfg.configProblems(s),
-		r.transportReports.problems(s), r.catchUp.problemsOf(s))
+		skipProblems(s, r.skips.All()), r.transportReports.problems(s), r.catchUp.problemsOf(s))
 	r.time.addTo(s)
 	s.Problems = append(s.Problems, r.comparisons.reported.all()...)
 	if r.keeper != nil {

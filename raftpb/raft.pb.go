@@ -551,7 +551,7 @@ const (
 	Problem_DISK_NEARLY_FULL Problem_Kind = 30
 	// This member's clock and the time of the group's commands are far apart.
 	Problem_CLOCK_SKEW Problem_Kind = 40
-	// Config.Skip has an index that no snapshot of this member covers yet.
+	// The member skips an index that its log still has, or has not reached.
 	Problem_SKIPPING Problem_Kind = 41
 	// The member's process is drained: it passes on each leadership that it gets.
 	Problem_DRAINED Problem_Kind = 50

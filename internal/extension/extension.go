@@ -6,12 +6,20 @@ import (
 	"context"
 	"errors"
 
+	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/node"
 )
 
 // ErrOtherProgram matches an error of Restore for which the program is to blame, not the snapshot.
 // To apply the log with that program instead would hide the mistake.
 var ErrOtherProgram = errors.New("the snapshot is that of another program")
+
+// OnTrial is a result of a newMachine function: the machine, with the indices of commands that are
+// skipped if it fails at them. The applier takes the machine out.
+type OnTrial struct {
+	machine.Machine
+	Indices []node.Index
+}
 
 // A SlowQuerier is a machine with queries that wait, or take long.
 type SlowQuerier interface {

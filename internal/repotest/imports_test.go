@@ -27,7 +27,7 @@ var imports = map[string]string{
 	"cmd":                  "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":       "protoactor protobuf hclog",
 	"internal/codec":       "protobuf",
-	"internal/extension":   "node",
+	"internal/extension":   "actor/machine node",
 	"internal/feed":        "actor/machine",
 	"internal/group":       "actor raftpb persist node internal protoactor protobuf hclog",
 	"internal/groupfile":   "",

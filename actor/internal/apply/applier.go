@@ -20,6 +20,7 @@ import (
 
 // Config has what an applier needs of its member.
 type Config struct {
+	Group string
 	// NewMachine creates the machine when the applier starts.
 	NewMachine func() machine.Machine
 	Storage    node.Storage
@@ -38,6 +39,8 @@ type Config struct {
 	ChecksumEntries node.Index
 	// Skip are the indices of the commands that the machine does not get.
 	Skip []node.Index
+	// Skips has those of Skip. The applier adds the indices on trial that it skips.
+	Skips *Skips
 	// IsLeader reports whether the member leads. Written by the raft actor.
 	IsLeader *atomic.Bool
 	// LastIndex is the last index of the log at the member's start.
@@ -75,6 +78,8 @@ type applier struct {
 	versionFrom node.Index
 	batch       batch
 	hashes      stateHashes
+	// onTrial are the indices of the commands that are skipped if the machine fails at them.
+	onTrial []node.Index
 	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
 	skipQuestions []node.Index
 	// unreportedBytes is the size of the entries since the last Progressed.
@@ -138,7 +143,7 @@ func (a *applier) check(err error) {
 
 // start creates the machine.
 func (a *applier) start() error {
-	if err := a.setMachine(a.NewMachine()); err != nil {
+	if err := a.setMachine(a.newMachine()); err != nil {
 		return err
 	}
 	if a.storedIndex > a.LastIndex {

@@ -94,11 +94,9 @@ func (a *applier) applyCommands(commands []machine.Command) (results [][]byte, e
 	if err == nil {
 		return results, nil
 	}
-	if first == last {
-		return nil, applyFailed(fmt.Sprintf("index %d", first), err)
-	}
-	if durable, ok := a.machine.(machine.DurableMachine); !ok || durable.AppliedIndex() >= first {
-		return nil, applyFailed(fmt.Sprintf("one of the indices %d to %d", first, last), err)
+	durable, isDurable := a.machine.(machine.DurableMachine)
+	if first == last || !isDurable || durable.AppliedIndex() >= first {
+		return nil, a.applyFailed(first, last, err)
 	}
 	a.Logger.Warn("batch failed; applying its commands one by one",
 		"first-index", uint64(first), "last-index", uint64(last), "error", err)

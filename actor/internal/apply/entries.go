@@ -44,7 +44,13 @@ func (a *applier) apply(entries []node.Entry) error {
 	}
 	for rest := entries; len(rest) > 0; {
 		count := min(len(rest), int(a.nextStop()-a.applied))
-		if err := applyRun(rest[:count]); err != nil {
+		var err error
+		if count = a.countBeforeTrial(rest[:count]); count == 0 {
+			count, err = 1, a.applyOnTrial(&rest[0])
+		} else {
+			err = applyRun(rest[:count])
+		}
+		if err != nil {
 			return err
 		}
 		rest = rest[count:]
@@ -88,16 +94,22 @@ func (a *applier) applyCommand(c *machine.Command) (result []byte, err error) {
 		result, err = a.machine.Apply(*c)
 		return err
 	}); err != nil {
-		return nil, applyFailed(fmt.Sprintf("index %d", c.Index), err)
+		return nil, a.applyFailed(c.Index, c.Index, err)
 	}
 	return result, nil
 }
 
-// applyFailed returns the error of a machine with the way out, and the stack of a panic.
-func applyFailed(indices string, err error) error {
+// applyFailed returns the error of a machine at one of some commands, with the way out, and the
+// stack of a panic.
+func (a *applier) applyFailed(first, last node.Index, err error) error {
+	indices, index := fmt.Sprintf("index %d", first), fmt.Sprint(first)
+	if first != last {
+		indices, index = fmt.Sprintf("one of the indices %d to %d", first, last), "INDEX"
+	}
 	return fmt.Errorf("raft: the machine failed to apply %s: %w; \"raftctl wal dump DIR "+
-		"--commands\" shows the command; remove the cause, or restart all members with its index "+
-		"in Options.Skip or Config.Skip%s", indices, err, stackOf(err))
+		"--commands\" shows the command; remove the cause, or restart all members with "+
+		"RAFTACTOR_SKIP=%s (Options.Skip), or with its index in Config.Skip%s",
+		indices, err, a.skipSetting(index), stackOf(err))
 }
 
 // prepare updates the sessions and the version, and decides what the machine gets of an entry.
@@ -121,10 +133,7 @@ func (a *applier) prepare(e *node.Entry, s *step) error {
 		}
 	}
 	if slices.Contains(a.Skip, e.Index) {
-		a.Logger.Warn("command skipped", "index", uint64(e.Index))
-		a.sessions.Suppressed.Add(e.Index)
-		a.setResult(&c.CommandID, &request.Reply{Index: e.Index, Term: session.TermSkipped})
-		s.reply = skippedReply(e.Index)
+		a.skip(e.Index, &c.CommandID, s)
 		return nil
 	}
 	a.lastCommand = e.Index

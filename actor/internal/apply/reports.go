@@ -44,6 +44,13 @@ type Found struct {
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (*Found) IgnoreDeadLetterLogging() {}
 
+// TrialFailed: the applier has skipped a command on trial. A corrected program would apply it after
+// a restart, so a snapshot has to record the skip.
+type TrialFailed struct{ Index node.Index }
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (*TrialFailed) IgnoreDeadLetterLogging() {}
+
 // SnapshotDeferred: there is no snapshot at Index, because a durable machine is ahead of it. There
 // can be one from Until on.
 type SnapshotDeferred struct{ Index, Until node.Index }

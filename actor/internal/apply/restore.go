@@ -57,6 +57,7 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 		return c.Index <= meta.Index
 	})
 	a.setApplied(meta.Index)
+	a.recallTrials(meta.Index)
 	a.Stats.IsRestoring.Store(false)
 	ctx.Send(a.Member, restored)
 	a.answerSkipQuestions()
@@ -83,7 +84,7 @@ func (a *applier) rebuild(m *RestoreSnapshot) error {
 	if m.First > 1 {
 		return fmt.Errorf("it starts at index %d", m.First)
 	}
-	fresh := a.NewMachine()
+	fresh := a.newMachine()
 	if reflect.ValueOf(fresh).Comparable() && fresh == a.machine {
 		return errors.New("newMachine has returned the same machine again")
 	}

@@ -1,0 +1,55 @@
+package raftactor
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/extension"
+)
+
+// skips are the parts of Options.Skip that concern one group.
+type skips struct {
+	named []raft.Index
+	// bare indices may be meant for any group that has these options.
+	bare []raft.Index
+}
+
+var skipSyntax = regexp.MustCompile(`^(?:([\w.-]+)\s*:\s*)?(\d+)$`)
+
+func parseSkip(list, group string) (s skips, err error) {
+	if list == "" {
+		return s, nil
+	}
+	for _, element := range splitList(list) {
+		var name string
+		var index uint64
+		if parts := skipSyntax.FindStringSubmatch(element); parts != nil {
+			if number, invalid := strconv.ParseUint(parts[2], 10, 64); invalid == nil {
+				name, index = parts[1], number
+			}
+		}
+		switch {
+		case index == 0:
+			err = errors.Join(err, fmt.Errorf("invalid index %q in Skip: want GROUP:INDEX with "+
+				"commas, for example bank:4711,bank:4712", element))
+		case name == "":
+			s.bare = append(s.bare, raft.Index(index))
+		case name == group:
+			s.named = append(s.named, raft.Index(index))
+		}
+	}
+	return s, err
+}
+
+// onTrial returns newMachine with the bare indices. Neither the options nor the directory show
+// which group they mean: a process may open others later, or elsewhere. Only the command itself
+// does, by failing, and it does so on all members alike.
+func (s skips) onTrial(newMachine func() raft.Machine) func() raft.Machine {
+	if len(s.bare) == 0 {
+		return newMachine
+	}
+	return func() raft.Machine { return extension.OnTrial{Machine: newMachine(), Indices: s.bare} }
+}
