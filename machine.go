@@ -1,6 +1,8 @@
 package raftactor
 
 import (
+	"sync/atomic"
+
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/feed"
@@ -18,6 +20,8 @@ type machine[S, C, R any] struct {
 
 	state *state.Guard[S]
 	feed  *feed.Feed // for subscribers
+	// history is nil until the member has started its applier.
+	history atomic.Pointer[extension.History]
 	// lastCommand is the index of the last one since the start or a restore. Owned by the applier.
 	lastCommand raft.Index
 	// shared is the image that readers of the whole state share, and pages are their transfers.
@@ -28,6 +32,7 @@ type machine[S, C, R any] struct {
 var (
 	_ raft.CommandChecker      = (*machine[int, int, int])(nil)
 	_ raft.StateHasher         = (*machine[int, int, int])(nil)
+	_ extension.HistoryReader  = (*machine[int, int, int])(nil)
 	_ extension.SlowQuerier    = (*machine[int, int, int])(nil)
 	_ extension.ResultSplitter = (*machine[int, int, int])(nil)
 )
@@ -80,6 +85,9 @@ func (m *machine[S, C, R]) replace(s *S) {
 	m.lastCommand = 0
 	m.state.Replace(s, m.feed.Skip)
 }
+
+// SetHistory implements [extension.HistoryReader].
+func (m *machine[S, C, R]) SetHistory(h extension.History) { m.history.Store(&h) }
 
 // SplitResult implements [extension.ResultSplitter].
 func (*machine[S, C, R]) SplitResult(whole []byte) (_, detail []byte) { return result.Split(whole) }

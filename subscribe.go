@@ -2,7 +2,6 @@ package raftactor
 
 import (
 	"context"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -42,7 +41,8 @@ const backlogBytesMax = 64 << 20
 // The actor gets one message at a time, so a slow one holds up no other. It may fall 64 MiB behind
 // a member in this process. A value of [Connect] keeps a copy of the state for each subscription,
 // as [Value.Watch] does, and continues at another member after a failure. Outside AskRead, it begins
-// when a leader has answered, and may lack the commands of other processes until then.
+// when a leader has answered, and may lack the commands of other processes until then. The same
+// holds for a member that has just started, in a group that has a leader already.
 //
 // No message follows after stop, after another Subscribe of the actor to this value, or after the
 // actor has stopped or restarted. So subscribe when the actor gets Started.
@@ -53,7 +53,7 @@ func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 	}
 	life, cancel := context.WithCancel(instance.Life())
 	remove := v.subscribers.Set(instance, &cancel)
-	s := &subscription[S, C, R]{value: v, stream: instance.Stream(life), since: time.Now()}
+	s := &subscription[S, C, R]{value: v, stream: instance.Stream(life)}
 	s.prepare(v.reading.Get(instance))
 	go func() {
 		defer remove()

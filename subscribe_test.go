@@ -5,6 +5,7 @@ import (
 	"runtime/pprof"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -82,6 +83,79 @@ func TestASubscriberGetsNoCommandFromBeforeARestart(t *testing.T) {
 	close(subscribed)
 	addAll(t, v, 10)
 	p.expectTotals(t, 13)
+}
+
+// Each bubble begins at the same time, so the second one has set the clock back.
+func TestASubscriberGetsNoOldCommandAfterTheClockWasSetBack(t *testing.T) {
+	t.Parallel()
+	o := raftactor.Options{Dir: t.TempDir()}
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		time.Sleep(time.Hour)
+		v := closing(t)(raftactor.Open(system, "sum", o, addUp))
+		addAll(t, v, 1, 1, 1)
+		v.Close(t.Context())
+	})
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		subscribed, p := make(chan struct{}), newProbe(system)
+		v := closing(t)(raftactor.Open(system, "sum", o, func(total *int, n int) (int, error) {
+			<-subscribed
+			return addUp(total, n)
+		}))
+		defer v.Close(t.Context())
+		p.do(func(ctx actor.Context) { v.Subscribe(ctx) })
+		close(subscribed)
+		addAll(t, v, 10)
+		p.expectTotals(t, 13)
+	})
+}
+
+// The subscriber's member is slow, so it finds its start after the commands of the others.
+func TestASubscriberOfASlowMemberGetsExactlyTheNewCommands(t *testing.T) {
+	for name, c := range map[string]struct {
+		before    []int
+		isRestart bool
+		want      int
+	}{
+		"in a new group":    {want: 10},
+		"after commands":    {before: []int{1, 1}, want: 12},
+		"after its absence": {before: []int{1, 1}, isRestart: true, want: 12},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFleet(t, 3)
+			proposed, p := make(chan struct{}), newProbe(newSystem())
+			f.open(0, 1)
+			if c.isRestart {
+				f.start(2)
+				f.values[2].Close(t.Context())
+				addAll(t, f.values[0], c.before...)
+			}
+			f.values[2] = closing(t)(raftactor.Open(p.system, "sum", f.options[2],
+				func(total *int, n int) (int, error) {
+					<-proposed
+					return addUp(total, n)
+				}))
+			release := sync.OnceFunc(func() { close(proposed) })
+			defer release()
+			if c.before != nil {
+				f.await(0, "has a leader", func(s *raft.Status) bool { return s.GroupId != 0 && s.Leader != 0 })
+				f.must(f.values[0].TransferLeadership(t.Context(), 1))
+				if !c.isRestart {
+					addAll(t, f.values[0], c.before...)
+				}
+				f.await(2, "has the commands", func(s *raft.Status) bool {
+					return s.LastIndex == f.status(0).LastIndex && !strings.Contains(s.String(), "not confirmed")
+				})
+			}
+			p.do(func(ctx actor.Context) { f.values[2].Subscribe(ctx) })
+			go f.values[0].Propose(t.Context(), 10)
+			f.await(0, "applies the command", func(*raft.Status) (ok bool) {
+				f.must(f.values[0].Read(t.Context(), func(total *int) { ok = *total == c.want }))
+				return ok
+			})
+			release()
+			p.expectTotals(t, c.want)
+		})
+	}
 }
 
 type decorated struct{ actor.Context }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/feed"
 	"example.com/raftactor/internal/reenter"
 )
@@ -18,9 +18,10 @@ type subscription[S, C, R any] struct {
 	stream *reenter.Stream
 	// reader is nil without a member in this process.
 	reader *feed.Reader
-	// start is the state after which the subscription begins, and since the time of Subscribe.
+	// start is the state after which the subscription begins.
 	start stateCopy[S]
-	since time.Time
+	// logEnd is the last entry that the member in this process had at the call of Subscribe.
+	logEnd extension.Position
 	// started lets the value's commands pass. It is nil if the start was known at once.
 	started func()
 }
@@ -39,6 +40,9 @@ func (s *subscription[S, C, R]) prepare(seen *stateCopy[S]) {
 		s.start = *seen
 		s.start.state = codec.Clone(seen.state) // the actor is still reading it
 	default:
+		if history := v.machine.history.Load(); history != nil {
+			s.logEnd = (*history).End()
+		}
 		_, s.started = v.starts.hold()
 	}
 }
@@ -89,15 +93,24 @@ func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
 		if err != nil {
 			return &missedError{err}
 		}
-		// A member that starts applies old commands again. Until it has caught up, only their time
-		// distinguishes them from the new ones of other processes.
-		if item.Command.Index <= s.start.Index && item.Command.Time.Before(s.since) {
+		if s.isOld(item.Command) {
 			continue
 		}
 		if err := s.send(item.Command, item.Result); err != nil {
 			return err
 		}
 	}
+}
+
+// isOld reports whether a command precedes the subscription. The start was found some time after the
+// call of Subscribe, so the last commands before it may be new ones of other processes.
+func (s *subscription[S, C, R]) isOld(c raft.Command) bool {
+	if c.Index > s.start.Index {
+		return false
+	}
+	wasInLog := c.Index <= s.logEnd.Index && c.Term <= s.logEnd.Term
+	history := *s.value.machine.history.Load()
+	return wasInLog || !history.IsAfterStart(extension.Position{Index: c.Index, Term: c.Term})
 }
 
 // followCopy sends the commands in the group's log, with their results on a copy of the state.

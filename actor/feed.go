@@ -16,8 +16,9 @@ import (
 // An applierFeed supplies the applier with work.
 type applierFeed struct {
 	*core
-	fail func(error)
-	hub  *subscribe.Hub
+	fail    func(error)
+	hub     *subscribe.Hub
+	history *history
 	// runner has the applier's goroutine.
 	runner *process.Dispatcher
 
@@ -56,7 +57,7 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
 			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
-			LastIndex: lastIndex, ChildProps: f.cfg.criticalChildProps,
+			LastIndex: lastIndex, History: f.history, ChildProps: f.cfg.criticalChildProps,
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)

@@ -43,6 +43,7 @@ func (r *raftActor) perform(actions []node.Action) {
 			r.executor.onAccepted(a)
 		case *node.ReadReady:
 			r.catchUp.onReadIndex(a.Index)
+			r.history.onReadIndex(a.Index)
 			r.executor.onReadReady(a)
 		case *node.ReadEntries:
 			r.feed.readEntries(a)

@@ -37,3 +37,24 @@ type ResultSplitter interface {
 	// SplitResult returns the two parts of a result of Apply. The detail has at most 255 bytes.
 	SplitResult(whole []byte) (result, detail []byte)
 }
+
+// A Position identifies an entry.
+type Position struct {
+	Index node.Index
+	Term  node.Term
+}
+
+// A History distinguishes the old entries of a member from new ones, without a clock. It is safe
+// for concurrent use.
+type History interface {
+	// End returns the last entry of the member's log.
+	End() Position
+	// IsAfterStart reports whether the member knows that an entry was committed after its start.
+	IsAfterStart(Position) bool
+}
+
+// A HistoryReader is a machine that needs the History of its member.
+type HistoryReader interface {
+	// SetHistory is called before the first Apply.
+	SetHistory(History)
+}

@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 )
 
@@ -45,6 +46,8 @@ type Config struct {
 	IsLeader *atomic.Bool
 	// LastIndex is the last index of the log at the member's start.
 	LastIndex node.Index
+	// History is for a machine that reads it.
+	History extension.History
 	// ChildProps returns the props of a child whose panic is reported to owner.
 	ChildProps func(owner *actor.PID, producer actor.Producer) *actor.Props
 }
@@ -168,6 +171,9 @@ func (a *applier) setMachine(m machine.Machine) error {
 		a.storedIndex = durable.AppliedIndex()
 	}
 	a.sessions.DropsData = isDurable || a.batch.machine != nil
+	if reader, ok := m.(extension.HistoryReader); ok {
+		reader.SetHistory(a.History)
+	}
 	checker, _ := m.(machine.CommandChecker)
 	a.ctx.Send(a.Member, &Started{Checker: checker, HashesState: a.hashes.machine != nil})
 	return nil
