@@ -3,6 +3,7 @@ package raftactor
 import (
 	"errors"
 	"fmt"
+	"reflect"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/result"
@@ -19,9 +20,23 @@ type CommandError struct {
 // Error implements error.
 func (e *CommandError) Error() string { return e.Reason }
 
-// Is matches an error with the text of the original, or of one that the original has wrapped. It
-// matches no error of package raft, such as [raft.ErrNotApplied].
-func (e *CommandError) Is(target error) bool { return result.Matches(e.Reason, e.detail, target) }
+// Is matches an error with the text of the original, of one that the original has wrapped, or of a
+// part of the original between colons. It matches no error of package raft, such as
+// [raft.ErrNotApplied], because the command was applied.
+func (e *CommandError) Is(target error) bool {
+	return !isRaftError(target) && result.Matches(e.Reason, e.detail, target)
+}
+
+// isRaftError reports whether an error is an outcome or a reason of package raft. Its text cannot
+// show that: a program's own errors may begin with "raft:", too.
+func isRaftError(err error) bool {
+	switch err {
+	case raft.ErrNotApplied, raft.ErrUnknown, raft.ErrClosed, raft.ErrCompacted, raft.ErrNotLive,
+		raft.ErrNotReady, raft.ErrInUse:
+		return true
+	}
+	return reflect.TypeOf(err) == reflect.TypeOf(raft.ErrStopped) // the reasons of all codes
+}
 
 func encodeResult[R any](e encoding, r R, err error) []byte {
 	if err != nil {

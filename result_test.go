@@ -1,6 +1,7 @@
 package raftactor_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -18,11 +19,15 @@ func TestWrappedErrorsMatchOnEachPathOfAResult(t *testing.T) {
 	}
 	all = append(all, connectValue(t, f.options[0].Join, 0, refuse))
 	for i, v := range all {
-		for _, named := range []error{raft.ErrNotApplied, errNegative} {
+		for named, want := range map[error]bool{
+			errNegative: true, errors.New("raft: locked"): true, errors.New("raft: not applied"): true,
+			raft.ErrNotApplied: false, raft.ErrUnknown: false, raft.ErrClosed: false,
+			raft.ErrOverloaded: false, context.DeadlineExceeded: false,
+		} {
 			_, err := v.Propose(t.Context(), named.Error())
-			if !errors.Is(err, errFunds) || errors.Is(err, named) ||
+			if !errors.Is(err, errFunds) || errors.Is(err, named) != want ||
 				err.Error() != "insufficient funds of ann: "+named.Error() {
-				t.Errorf("value %d: %q must match only the error that it wraps", i, err)
+				t.Errorf("value %d: %q must match what it wraps, and its part: %v", i, err, want)
 			}
 		}
 	}
@@ -46,5 +51,15 @@ func TestCommandErrorsMatchWrappedErrors(t *testing.T) {
 	err := &raftactor.CommandError{Reason: fmt.Errorf("ann: %w", errFunds).Error()}
 	if !errors.Is(err, errFunds) || errors.Is(err, errors.New("funds")) {
 		t.Errorf("%q must match only whole parts", err)
+	}
+}
+
+// A result from a restored snapshot, or from a member of 22dacac, has only its text.
+func TestTheTextOfAnErrorMatchesNoErrorOfRaft(t *testing.T) {
+	for _, target := range []error{raft.ErrNotApplied, raft.ErrCompacted, raft.ErrNotReady, raft.ErrFenced} {
+		err := &raftactor.CommandError{Reason: "inner: " + target.Error()}
+		if errors.Is(err, target) || !errors.Is(err, errors.New(target.Error())) {
+			t.Errorf("%q must match the program's error with this text, and not that of raft", err)
+		}
 	}
 }

@@ -133,15 +133,14 @@ func Split(whole []byte) (result, detail []byte) {
 	return whole[:end:end], whole[end:]
 }
 
-// Matches reports whether an error with a text and a detail was target, or has wrapped it. Members
-// of 22dacac send no detail: then a part of the text between colons matches, too.
+// Matches reports whether an error with a text and a detail was target, has wrapped it, or has its
+// text between colons. Callers judge a request by the errors of a context, so a text stands for
+// these only without a detail, as from members of 22dacac.
 func Matches(text, detail string, target error) bool {
 	wanted := target.Error()
-	if strings.HasPrefix(wanted, "raft: ") {
-		return false // outcomes and reasons of package raft are not about an applied command
-	}
-	if detail == "" {
-		return strings.Contains(": "+text+": ", ": "+wanted+": ")
+	isContext := target == context.Canceled || target == context.DeadlineExceeded
+	if (detail == "" || !isContext) && strings.Contains(": "+text+": ", ": "+wanted+": ") {
+		return true
 	}
 	encoded := sum(wanted)
 	for ; len(detail) >= sumBytes; detail = detail[sumBytes:] {
