@@ -2,6 +2,7 @@ package raftactor_test
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -194,6 +195,55 @@ func TestMistakesWithQueries(t *testing.T) {
 	raftactor.NewQuery("row", func(*table, int) (int, error) { return 0, nil })
 }
 
+type scale int
+
+func (s scale) times(total *int, _ bool) (int, error) { return *total * int(s), nil }
+func (s scale) plus(total *int, _ bool) (int, error)  { return *total + int(s), nil }
+
+func sizeOf[T int8 | int16](*int, bool) (int, error) { return binary.Size(T(0)), nil }
+
+func TestTwoMethodsCannotShareTheNameOfAQuery(t *testing.T) {
+	var viaInterface interface{ times(*int, bool) (int, error) } = scale(1)
+	raftactor.NewQuery("method", scale(1).times)
+	raftactor.NewQuery("method", viaInterface.times)
+	defer func() {
+		if p := fmt.Sprint(recover()); !strings.Contains(p, "the method times has this name") {
+			t.Errorf("got %s, want a panic that names the first method", p)
+		}
+	}()
+	raftactor.NewQuery("method", scale(1).plus)
+}
+
+func TestQueriesOfOneFunctionKeepTheirOwnAnswers(t *testing.T) {
+	t.Parallel()
+	o := reachable(t)
+	member, client := openValue(t, o, addUp), connectValue(t, o.Address, 0, addUp)
+	propose(t, member, 1)
+	times := func(n int) func(*int, bool) (int, error) {
+		return func(total *int, _ bool) (int, error) { return *total * n, nil }
+	}
+	for name, functions := range map[string][]func(*int, bool) (int, error){
+		"receivers": {scale(1).times, scale(2).times},
+		"closures":  {times(1), times(2)},
+		"generic":   {sizeOf[int8], sizeOf[int16]},
+	} {
+		first, second := raftactor.NewQuery(name, functions[0]), raftactor.NewQuery(name, functions[1])
+		for _, v := range []*sumValue{member, client} {
+			a, errA := first.Get(t.Context(), v, true)
+			b, errB := second.Get(t.Context(), v, true)
+			if a != 1 || b != 2 {
+				t.Errorf("%s: got %d, %v and %d, %v, want 1 and 2", name, a, errA, b, errB)
+			}
+		}
+	}
+	next, stop := iter.Pull2(raftactor.NewQuery("watched", times(3)).Watch(t.Context(), client, true))
+	defer stop()
+	expectNext(t, next, "3 <nil>")
+	raftactor.NewQuery("watched", times(4))
+	propose(t, member, 1)
+	expectNext(t, next, "6 <nil>")
+}
+
 func TestAQueryLosesNoPartOfItsArgumentOrAnswer(t *testing.T) {
 	t.Parallel()
 	type hidden struct{ key string }
@@ -204,7 +254,7 @@ func TestAQueryLosesNoPartOfItsArgumentOrAnswer(t *testing.T) {
 	to := raftactor.NewQuery("to", func(_ *int, key string) (hidden, error) { return hidden{key}, nil })
 	_, err = to.Get(t.Context(), v, "a")
 	expectError(t, err, "hidden.key, which is not exported")
-	binary := raftactor.NewQuery("binary", func(*int, int) ([]string, error) { return []string{"\xff"}, nil })
-	_, err = binary.Get(t.Context(), v, 0)
+	invalid := raftactor.NewQuery("binary", func(*int, int) ([]string, error) { return []string{"\xff"}, nil })
+	_, err = invalid.Get(t.Context(), v, 0)
 	expectError(t, err, "[0]: the string is not valid UTF-8")
 }

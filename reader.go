@@ -34,8 +34,8 @@ type stateCopy[S any] struct {
 	isPartial bool
 }
 
-// oldMemberPause is the time between the requests of a watcher to a member that cannot wait.
-const oldMemberPause = 250 * time.Millisecond
+// pollPause is the time between the requests of a watcher for which no member can wait.
+const pollPause = 250 * time.Millisecond
 
 // fetch returns a copy of the state.
 func (r *stateReader[S]) fetch(ctx context.Context, request string) (c stateCopy[S], err error) {
@@ -115,8 +115,29 @@ func (r *stateReader[S]) readLocal(ctx context.Context, see func(*S)) error {
 	}
 }
 
-// askRemote returns the result of a query from a member in another process.
+// askRemote returns the result of a query from a member in another process. isOwn reports that this
+// process has computed it from the whole state, so that the member has not waited for a change.
 func (r *stateReader[S]) askRemote(
+	ctx context.Context, client *raft.Client, request []byte, call queryCall[S],
+) (whole []byte, isOwn bool, err error) {
+	if !call.isReplaced() {
+		whole, isOwn, err = r.askByName(ctx, client, request, call)
+		if !call.isReplaced() { // also while the request has waited
+			return whole, isOwn, err
+		}
+	}
+	fetched, err := r.fetch(ctx, requestState)
+	if err == nil {
+		whole, err = call.ask(func(see func(*S)) error {
+			see(fetched.state)
+			return nil
+		})
+	}
+	return whole, true, err
+}
+
+// askByName sends a query to a member. One of 22dacac replies with its state.
+func (r *stateReader[S]) askByName(
 	ctx context.Context, client *raft.Client, request []byte, call queryCall[S],
 ) (whole []byte, isOld bool, err error) {
 	var failure error
@@ -180,7 +201,7 @@ func (r *stateReader[S]) watchRemote(
 ) error {
 	request := append([]byte(requestAnswer), call.encoded...)
 	for last, isFirst := uint64(0), true; ; isFirst = false {
-		whole, isOld, err := r.askRemote(ctx, r.pollers(), request, call)
+		whole, isOwn, err := r.askRemote(ctx, r.pollers(), request, call)
 		if err != nil {
 			return err
 		}
@@ -189,8 +210,8 @@ func (r *stateReader[S]) watchRemote(
 				return nil
 			}
 		}
-		if isOld {
-			sleep(ctx, oldMemberPause)
+		if isOwn {
+			sleep(ctx, pollPause)
 		}
 		request = binary.BigEndian.AppendUint64([]byte(requestChange), last)
 		request = append(request, call.encoded...)
