@@ -1,8 +1,10 @@
 package raftactor
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	raft "example.com/raftactor/actor"
 )
@@ -10,25 +12,108 @@ import (
 // A replica is a copy of the state, to which a reader applies the group's commands.
 type replica[S, C, R any] struct {
 	stateCopy[S]
-	machine *machine[S, C, R] // for its function, encoding and version
+	value *Value[S, C, R]
+	// confirmed is the index up to which commands of a newer version lead to the group's state.
+	confirmed raft.Index
 }
 
 // errOutdated ends a replica, which would otherwise show a state that the group never had.
 var errOutdated = errors.New("this program is older than the group's: upgrade it")
 
-// decode returns a command, or errOutdated unless this program knows its whole effect.
-func (r *replica[S, C, R]) decode(c raft.Command) (*C, error) {
-	m := r.machine
-	switch {
-	case c.Version > m.version:
-		return nil, fmt.Errorf("%w: the group has version %d, and Options.Version is %d",
-			errOutdated, c.Version, m.version)
-	case r.isPartial:
+// shortPause is the silence after which a stream has probably delivered all applied commands.
+const shortPause = 100 * time.Millisecond
+
+// next returns the next command to apply, or errOutdated unless this program knows its effect.
+func (r *replica[S, C, R]) next(ctx context.Context, c raft.Command) (*C, error) {
+	if r.isPartial {
 		return nil, fmt.Errorf("%w: the state has unknown fields", errOutdated)
 	}
-	command, err := decodeCommand[C](m.encoding, c, stored)
+	command, err := decodeCommand[C](r.value.machine.encoding, c, stored)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errOutdated, err)
 	}
-	return command, nil
+	if c.Version > r.value.machine.version && c.Index > r.confirmed {
+		err = r.confirm(ctx, c)
+	}
+	return command, err
+}
+
+// confirm checks commands of a newer version. A client may have the group's apply function, and only
+// lack Options.Version, or it may have an older one. So confirm applies the commands from first on
+// to another copy, and compares that with the group's present state.
+func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) error {
+	v := r.value
+	present, err := v.states.fetch(ctx, requestState)
+	if err != nil {
+		return err
+	}
+	trial := stateCopy[S]{state: new(S)}
+	if err := copyState(v.machine.encoding, trial.state, r.state); err != nil {
+		return fmt.Errorf("%w: copying the state: %w", errOutdated, err)
+	}
+	if err := r.try(&trial, first); err != nil {
+		return err
+	}
+	// The last entries of the present state may be no commands. Then only a pause shows the end.
+	for _, pause := range []time.Duration{shortPause, v.states.askTimeout} {
+		if err := r.tryThrough(ctx, &trial, present.Index, pause); err != nil {
+			return err
+		}
+		if !present.isPartial && isSameState(v.machine.encoding, trial.state, present.state) {
+			r.confirmed = trial.Index
+			return nil
+		}
+		if present.isPartial || trial.Index >= present.Index {
+			break
+		}
+	}
+	return fmt.Errorf("%w: the group has version %d, Options.Version is %d, and the commands from "+
+		"index %d have another effect here", errOutdated, first.Version, v.machine.version,
+		first.Index)
+}
+
+// tryThrough applies the next commands to a copy, up to an index or a pause.
+func (r *replica[S, C, R]) tryThrough(
+	ctx context.Context, trial *stateCopy[S], last raft.Index, pause time.Duration,
+) error {
+	if trial.Index >= last {
+		return nil
+	}
+	flowing, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silence := time.AfterFunc(pause, cancel)
+	defer silence.Stop()
+	for c, err := range r.value.client.Applied(flowing, trial.Index+1) {
+		switch {
+		case flowing.Err() != nil:
+			return ctx.Err()
+		case err != nil:
+			return err
+		case c.Index > last:
+			trial.Index = last
+			return nil
+		}
+		silence.Stop()
+		if err := r.try(trial, c); err != nil || c.Index == last {
+			return err
+		}
+		silence.Reset(pause)
+	}
+	return nil
+}
+
+// try applies a command to a copy. An older apply function may panic at it.
+func (r *replica[S, C, R]) try(trial *stateCopy[S], c raft.Command) (err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("%w: %w", errOutdated, err)
+		}
+	}()
+	defer recoverAs(&err, "apply")
+	command, err := decodeCommand[C](r.value.machine.encoding, c, stored)
+	if err == nil {
+		_, _ = r.value.machine.apply(trial.state, *command)
+		trial.Index = c.Index
+	}
+	return err
 }

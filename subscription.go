@@ -116,12 +116,12 @@ func (s *subscription[S, C, R]) isOld(c raft.Command) bool {
 // followCopy sends the commands in the group's log, with their results on a copy of the state.
 func (s *subscription[S, C, R]) followCopy(ctx context.Context) error {
 	v := s.value
-	r := replica[S, C, R]{s.start, v.machine}
+	r := replica[S, C, R]{stateCopy: s.start, value: v}
 	for c, err := range v.client.Applied(ctx, s.start.Index+1) {
 		if err != nil {
 			return err
 		}
-		command, err := r.decode(c)
+		command, err := r.next(ctx, c)
 		if err != nil {
 			return err
 		}

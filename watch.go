@@ -17,7 +17,7 @@ type Change[S, C, R any] struct {
 	State *S
 	// Command is the command, and Result and Err are its result. Command is nil in the first
 	// element, and after the loop was too slow, so that the log no longer has the next command. It
-	// is also nil in a client that is older than the group, which gets states only.
+	// is also nil in a client whose program is too old for the command, which gets states instead.
 	Command *C
 	Result  R
 	Err     error
@@ -28,16 +28,22 @@ type Change[S, C, R any] struct {
 // applies the commands to it. To follow a part of a large state, use [Query.Watch].
 func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], error] {
 	return func(yield func(Change[S, C, R], error) bool) {
+		hasWarned := false
 		for request := requestRecentState; ; request = requestState {
 			isLeft := false
 			fetched, err := v.states.fetch(ctx, request)
 			if err == nil {
-				isLeft, err = v.watch(ctx, replica[S, C, R]{fetched, v.machine}, yield)
+				isLeft, err = v.watch(ctx, replica[S, C, R]{stateCopy: fetched, value: v}, yield)
 			}
 			if isLeft {
 				return
 			}
-			if !errors.Is(err, raft.ErrCompacted) && !errors.Is(err, errOutdated) {
+			isOutdated := errors.Is(err, errOutdated)
+			if isOutdated && !hasWarned {
+				hasWarned = true
+				v.member.Logger().Warn("a watcher gets states instead of commands", "error", err)
+			}
+			if !isOutdated && !errors.Is(err, raft.ErrCompacted) {
 				yield(Change[S, C, R]{}, err)
 				return
 			}
@@ -59,7 +65,7 @@ func (v *Value[S, C, R]) watch(
 			return false, err
 		}
 		change := Change[S, C, R]{Index: uint64(c.Index), State: r.state}
-		if change.Command, err = r.decode(c); err != nil {
+		if change.Command, err = r.next(ctx, c); err != nil {
 			return false, err
 		}
 		change.Result, change.Err = v.machine.apply(r.state, *change.Command)

@@ -86,6 +86,73 @@ func TestAnOldClientShowsOnlyStatesThatTheGroupHad(t *testing.T) {
 	}
 }
 
+func TestAClientWithALowerVersionGetsCommandsThatHaveTheSameEffect(t *testing.T) {
+	t.Parallel()
+	for name, codec := range map[string]raftactor.Codec{"default": nil, "own": new(countingCodec)} {
+		t.Run(name, func(t *testing.T) {
+			o := reachable(t)
+			o.Version, o.Codec = 1, codec
+			member := openValue(t, o, applyEdit)
+			propose(t, member, edit{Key: "first", Value: "x"})
+			client, err := raftactor.Connect(newSystem(), "value", o.Address,
+				raftactor.Options{Insecure: true, Codec: codec}, applyEdit)
+			must(t, err)
+			defer client.Close(t.Context())
+			next, stop := iter.Pull2(client.Watch(t.Context()))
+			defer stop()
+			next()
+			rows := 1
+			for _, keys := range []string{"a", "bcd", "ef"} {
+				for _, key := range keys {
+					propose(t, member, edit{Key: string(key), Value: "x"})
+				}
+				if keys == "ef" { // an entry that is no command
+					must(t, member.AddLearner(t.Context(), 2, reachable(t).Address))
+				}
+				for _, key := range keys {
+					rows++
+					c, err, _ := next()
+					if must(t, err); c.Command == nil || c.Command.Key != string(key) || c.State.Rows.Len() != rows {
+						t.Fatalf("got %+v, want the key %c and %d rows", c, key, rows)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestAClientWithALowerVersionShowsNoOtherEffect(t *testing.T) {
+	t.Parallel()
+	for name, old := range map[string]func(*int, int) (int, error){
+		"another state": func(total *int, n int) (int, error) { return addUp(total, min(n, poison-1)) },
+		"a panic":       addOrPanic,
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := reachable(t)
+			o.Version = 1
+			member, client := openValue(t, o, addUp), connectValue(t, o.Address, 0, old)
+			p := newProbe(newSystem())
+			p.do(func(ctx actor.Context) { client.Subscribe(ctx) })
+			propose(t, client, 0)
+			next, stop := iter.Pull2(client.Watch(t.Context()))
+			defer stop()
+			next()
+			expect := func(n, total int, hasCommand bool) {
+				t.Helper()
+				propose(t, member, n)
+				if c, err, _ := next(); err != nil || *c.State != total || (c.Command != nil) != hasCommand {
+					t.Fatalf("got %+v, %v after %d, want the total %d", c, err, n, total)
+				}
+			}
+			expect(1, 1, true)
+			p.expectTotals(t, 0, 1)
+			expect(poison, 1+poison, false)
+			expectError(t, nextOf[*raftactor.SubscriptionEnded](t, p.got).Err, "upgrade it")
+			expect(1, 2+poison, true)
+		})
+	}
+}
+
 // Watch yields the state, then each command with its result.
 func TestWatch(t *testing.T) {
 	v := open(t, newSystem(), raftactor.Options{})
