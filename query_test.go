@@ -227,7 +227,8 @@ func TestQueriesOfOneFunctionKeepTheirOwnAnswers(t *testing.T) {
 		"closures":  {times(1), times(2)},
 		"generic":   {sizeOf[int8], sizeOf[int16]},
 	} {
-		first, second := raftactor.NewQuery(name, functions[0]), raftactor.NewQuery(name, functions[1])
+		first := raftactor.NewQuery(name, functions[0])
+		second := raftactor.NewQuery(name, functions[1])
 		for _, v := range []*sumValue{member, client} {
 			a, errA := first.Get(t.Context(), v, true)
 			b, errB := second.Get(t.Context(), v, true)
@@ -236,7 +237,8 @@ func TestQueriesOfOneFunctionKeepTheirOwnAnswers(t *testing.T) {
 			}
 		}
 	}
-	next, stop := iter.Pull2(raftactor.NewQuery("watched", times(3)).Watch(t.Context(), client, true))
+	watched := raftactor.NewQuery("watched", times(3))
+	next, stop := iter.Pull2(watched.Watch(t.Context(), client, true))
 	defer stop()
 	expectNext(t, next, "3 <nil>")
 	raftactor.NewQuery("watched", times(4))
@@ -254,7 +256,7 @@ func TestAQueryLosesNoPartOfItsArgumentOrAnswer(t *testing.T) {
 	to := raftactor.NewQuery("to", func(_ *int, key string) (hidden, error) { return hidden{key}, nil })
 	_, err = to.Get(t.Context(), v, "a")
 	expectError(t, err, "hidden.key, which is not exported")
-	invalid := raftactor.NewQuery("binary", func(*int, int) ([]string, error) { return []string{"\xff"}, nil })
-	_, err = invalid.Get(t.Context(), v, 0)
+	binary := raftactor.NewQuery("binary", func(*int, int) ([]string, error) { return []string{"\xff"}, nil })
+	_, err = binary.Get(t.Context(), v, 0)
 	expectError(t, err, "[0]: the string is not valid UTF-8")
 }
