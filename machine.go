@@ -45,7 +45,7 @@ func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S
 }
 
 // self is the newMachine function of a value, whose readers keep one machine. The member asks for
-// another one to restore a snapshot into it, or to apply the log from its start, which Apply notices.
+// another one to restore a snapshot into it, or to apply the log again, which Apply notices.
 func (m *machine[S, C, R]) self() raft.Machine { return &struct{ *machine[S, C, R] }{m} }
 
 // close frees what the machine keeps for readers.

@@ -15,6 +15,9 @@ type replica[S, C, R any] struct {
 	value *Value[S, C, R]
 	// confirmed is the index up to which commands of a newer version lead to the group's state.
 	confirmed raft.Index
+	// isOutdated: this program has had another effect before. It then confirms single commands
+	// only, because in a series a later command may hide a difference.
+	isOutdated bool
 }
 
 // errOutdated ends a replica, which would otherwise show a state that the group never had.
@@ -38,11 +41,16 @@ func (r *replica[S, C, R]) next(ctx context.Context, c raft.Command) (*C, error)
 	return command, err
 }
 
-// confirm checks commands of a newer version. A client may have the group's apply function, and only
-// lack Options.Version, or it may have an older one. So confirm applies the commands from first on
-// to another copy, and compares that with the group's present state.
+// confirm checks commands of a newer version. A client may have the group's apply function, and
+// only lack Options.Version, or it may have an older one. So confirm applies the commands from
+// first on to another copy, and compares that with the group's present state.
 func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) error {
 	v := r.value
+	if r.confirmed == 0 && !r.isOutdated {
+		v.member.Logger().Warn("the group has a higher version, so this client fetches its state "+
+			"to check the effect of commands: upgrade the program, or set Options.Version",
+			"version", v.machine.version, "group-version", first.Version)
+	}
 	present, err := v.states.fetch(ctx, requestState)
 	if err != nil {
 		return err
@@ -54,16 +62,20 @@ func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) erro
 	if err := r.try(&trial, first); err != nil {
 		return err
 	}
+	last := present.Index
+	if r.isOutdated || present.isPartial {
+		last = first.Index
+	}
 	// The last entries of the present state may be no commands. Then only a pause shows the end.
 	for _, pause := range []time.Duration{shortPause, v.states.askTimeout} {
-		if err := r.tryThrough(ctx, &trial, present.Index, pause); err != nil {
+		if err := r.tryThrough(ctx, &trial, last, pause); err != nil {
 			return err
 		}
 		if !present.isPartial && isSameState(v.machine.encoding, trial.state, present.state) {
 			r.confirmed = trial.Index
 			return nil
 		}
-		if present.isPartial || trial.Index >= present.Index {
+		if trial.Index >= last {
 			break
 		}
 	}

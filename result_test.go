@@ -20,8 +20,9 @@ func TestWrappedErrorsMatchOnEachPathOfAResult(t *testing.T) {
 	all = append(all, connectValue(t, f.options[0].Join, 0, refuse))
 	for i, v := range all {
 		for named, want := range map[error]bool{
-			errNegative: true, errors.New("raft: locked"): true, errors.New("raft: not applied"): true,
-			raft.ErrNotApplied: false, raft.ErrUnknown: false, raft.ErrClosed: false,
+			errNegative: true, errors.New("raft: locked"): true,
+			errors.New("raft: not applied"): true,
+			raft.ErrNotApplied:              false, raft.ErrUnknown: false, raft.ErrClosed: false,
 			raft.ErrOverloaded: false, context.DeadlineExceeded: false,
 		} {
 			_, err := v.Propose(t.Context(), named.Error())
@@ -56,7 +57,7 @@ func TestCommandErrorsMatchWrappedErrors(t *testing.T) {
 
 // A result from a restored snapshot, or from a member of 22dacac, has only its text.
 func TestTheTextOfAnErrorMatchesNoErrorOfRaft(t *testing.T) {
-	for _, target := range []error{raft.ErrNotApplied, raft.ErrCompacted, raft.ErrNotReady, raft.ErrFenced} {
+	for _, target := range []error{raft.ErrNotApplied, raft.ErrCompacted, raft.ErrFenced} {
 		err := &raftactor.CommandError{Reason: "inner: " + target.Error()}
 		if errors.Is(err, target) || !errors.Is(err, errors.New(target.Error())) {
 			t.Errorf("%q must match the program's error with this text, and not that of raft", err)

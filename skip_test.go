@@ -98,7 +98,8 @@ func TestAVolumeCanBeReplacedAfterASkip(t *testing.T) {
 					if f.options[k].Skip = skip; f.values[k] != nil {
 						f.values[k].Close(t.Context())
 					}
-					f.values[k] = closing(t)(raftactor.Open(newSystem(), "sum", f.options[k], addOrPanic))
+					v, err := raftactor.Open(newSystem(), "sum", f.options[k], addOrPanic)
+					f.values[k] = closing(t)(v, err)
 				}
 			}
 			open("", 0, 1, 2)
@@ -163,7 +164,7 @@ func TestABareIndexNeedsNoSnapshotWhileTheLogIsComplete(t *testing.T) {
 }
 
 func TestInvalidSkipsAreErrors(t *testing.T) {
-	for _, skip := range []string{"eight", "0", "sum:", ":8", "8:sum", "sum=8", "other:0", "a b:8"} {
+	for _, skip := range []string{"eight", "0", "sum:", ":8", "8:sum", "sum=8", "b:0", "a b:8"} {
 		_, err := raftactor.Open(newSystem(), "sum", raftactor.Options{Skip: "7, " + skip}, addUp)
 		expectError(t, err, fmt.Sprintf("invalid index %q in Skip: want GROUP:INDEX", skip))
 	}

@@ -137,13 +137,16 @@ func TestASubscriberOfASlowMemberGetsExactlyTheNewCommands(t *testing.T) {
 			release := sync.OnceFunc(func() { close(proposed) })
 			defer release()
 			if c.before != nil {
-				f.await(0, "has a leader", func(s *raft.Status) bool { return s.GroupId != 0 && s.Leader != 0 })
+				f.await(0, "has a leader", func(s *raft.Status) bool {
+					return s.GroupId != 0 && s.Leader != 0
+				})
 				f.must(f.values[0].TransferLeadership(t.Context(), 1))
 				if !c.isRestart {
 					addAll(t, f.values[0], c.before...)
 				}
 				f.await(2, "has the commands", func(s *raft.Status) bool {
-					return s.LastIndex == f.status(0).LastIndex && !strings.Contains(s.String(), "not confirmed")
+					return s.LastIndex == f.status(0).LastIndex && s.Leader != 0 &&
+						!strings.Contains(s.String(), "not confirmed")
 				})
 			}
 			p.do(func(ctx actor.Context) { f.values[2].Subscribe(ctx) })

@@ -102,8 +102,8 @@ func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
 	}
 }
 
-// isOld reports whether a command precedes the subscription. The start was found some time after the
-// call of Subscribe, so the last commands before it may be new ones of other processes.
+// isOld reports whether a command precedes the subscription. The start was found some time after
+// the call of Subscribe, so the last commands before it may be new ones of other processes.
 func (s *subscription[S, C, R]) isOld(c raft.Command) bool {
 	if c.Index > s.start.Index {
 		return false

@@ -28,22 +28,22 @@ type Change[S, C, R any] struct {
 // applies the commands to it. To follow a part of a large state, use [Query.Watch].
 func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], error] {
 	return func(yield func(Change[S, C, R], error) bool) {
-		hasWarned := false
+		isOutdated := false
 		for request := requestRecentState; ; request = requestState {
 			isLeft := false
 			fetched, err := v.states.fetch(ctx, request)
 			if err == nil {
-				isLeft, err = v.watch(ctx, replica[S, C, R]{stateCopy: fetched, value: v}, yield)
+				r := replica[S, C, R]{stateCopy: fetched, value: v, isOutdated: isOutdated}
+				isLeft, err = v.watch(ctx, r, yield)
 			}
 			if isLeft {
 				return
 			}
-			isOutdated := errors.Is(err, errOutdated)
-			if isOutdated && !hasWarned {
-				hasWarned = true
+			if errors.Is(err, errOutdated) && !isOutdated {
+				isOutdated = true
 				v.member.Logger().Warn("a watcher gets states instead of commands", "error", err)
 			}
-			if !isOutdated && !errors.Is(err, raft.ErrCompacted) {
+			if !errors.Is(err, raft.ErrCompacted) && !errors.Is(err, errOutdated) {
 				yield(Change[S, C, R]{}, err)
 				return
 			}

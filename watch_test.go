@@ -112,7 +112,9 @@ func TestAClientWithALowerVersionGetsCommandsThatHaveTheSameEffect(t *testing.T)
 				for _, key := range keys {
 					rows++
 					c, err, _ := next()
-					if must(t, err); c.Command == nil || c.Command.Key != string(key) || c.State.Rows.Len() != rows {
+					must(t, err)
+					if c.Command == nil || c.Command.Key != string(key) ||
+						c.State.Rows.Len() != rows {
 						t.Fatalf("got %+v, want the key %c and %d rows", c, key, rows)
 					}
 				}
@@ -124,8 +126,10 @@ func TestAClientWithALowerVersionGetsCommandsThatHaveTheSameEffect(t *testing.T)
 func TestAClientWithALowerVersionShowsNoOtherEffect(t *testing.T) {
 	t.Parallel()
 	for name, old := range map[string]func(*int, int) (int, error){
-		"another state": func(total *int, n int) (int, error) { return addUp(total, min(n, poison-1)) },
-		"a panic":       addOrPanic,
+		"another state": func(total *int, n int) (int, error) {
+			return addUp(total, min(n, poison-1))
+		},
+		"a panic": addOrPanic,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := reachable(t)
@@ -140,7 +144,8 @@ func TestAClientWithALowerVersionShowsNoOtherEffect(t *testing.T) {
 			expect := func(n, total int, hasCommand bool) {
 				t.Helper()
 				propose(t, member, n)
-				if c, err, _ := next(); err != nil || *c.State != total || (c.Command != nil) != hasCommand {
+				c, err, _ := next()
+				if err != nil || *c.State != total || (c.Command != nil) != hasCommand {
 					t.Fatalf("got %+v, %v after %d, want the total %d", c, err, n, total)
 				}
 			}

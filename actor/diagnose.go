@@ -29,8 +29,8 @@ func (c Config) configProblems(s *Status) (found []*Problem) {
 	return found
 }
 
-// skipProblems returns the skips that the member still needs. A snapshot is not enough: as a leader,
-// the member would send the command from its log to a member with an empty storage.
+// skipProblems returns the skips that the member still needs. A snapshot is not enough: as a
+// leader, the member would send the command from its log to a member with an empty storage.
 func skipProblems(s *Status, skips []Index) (found []*Problem) {
 	for _, index := range skips {
 		if uint64(index) >= s.FirstIndex {

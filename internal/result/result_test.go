@@ -9,7 +9,10 @@ import (
 	"testing"
 )
 
-var errHeld = errors.New("the lock is held")
+var (
+	errHeld     = errors.New("the lock is held")
+	errCanceled = errors.New(context.Canceled.Error())
+)
 
 // A heldError matches errHeld by its method.
 type heldError struct{ owner string }
@@ -31,23 +34,23 @@ func TestAnErrorMatchesWhatItWrapsAndItsParts(t *testing.T) {
 		err, target error
 		want        bool
 	}{
-		"itself":                 {errHeld, errHeld, true},
-		"before other text":      {fmt.Errorf("%w by ann", errHeld), errHeld, true},
-		"after a colon":          {fmt.Errorf("ann: %w", errHeld), errHeld, true},
-		"joined":                 {errors.Join(fs.ErrExist, fmt.Errorf("(%w)", errHeld)), errHeld, true},
-		"after many others":      {errors.Join(append(many, errHeld)...), errHeld, true},
-		"a method":               {fmt.Errorf("(%w)", heldError{"ann"}), errHeld, true},
-		"a method's text":        {heldError{context.Canceled.Error()}, context.Canceled, false},
-		"another":                {errHeld, fs.ErrExist, false},
-		"between colons":         {fmt.Errorf("a: %v: b", errHeld), errHeld, true},
-		"less than a part":       {fmt.Errorf("%v by ann", errHeld), errHeld, false},
-		"a part like that":       {fmt.Errorf("job: %v", context.Canceled), context.Canceled, false},
-		"an own error like that": {errors.New(context.Canceled.Error()), errors.New(context.Canceled.Error()), true},
-		"a context's error":      {fmt.Errorf("job: %w", context.Canceled), context.Canceled, true},
-		"the text of that":       {errors.New(context.Canceled.Error()), context.Canceled, false},
-		"a nil pointer":          {(*fs.PathError)(nil), errHeld, false},
-		"an imitated detail":     {errors.New("x" + sum(errHeld.Error()) + "\x01\x00"), errHeld, false},
-		"the text of another":    {errors.New(errHeld.Error()), errHeld, true},
+		"itself":              {errHeld, errHeld, true},
+		"before other text":   {fmt.Errorf("%w by ann", errHeld), errHeld, true},
+		"after a colon":       {fmt.Errorf("ann: %w", errHeld), errHeld, true},
+		"joined":              {errors.Join(fs.ErrExist, fmt.Errorf("(%w)", errHeld)), errHeld, true},
+		"after many others":   {errors.Join(append(many, errHeld)...), errHeld, true},
+		"a method":            {fmt.Errorf("(%w)", heldError{"ann"}), errHeld, true},
+		"a method's text":     {heldError{context.Canceled.Error()}, context.Canceled, false},
+		"another":             {errHeld, fs.ErrExist, false},
+		"between colons":      {fmt.Errorf("a: %v: b", errHeld), errHeld, true},
+		"less than a part":    {fmt.Errorf("%v by ann", errHeld), errHeld, false},
+		"a part like that":    {fmt.Errorf("job: %v", context.Canceled), context.Canceled, false},
+		"its own target":      {errCanceled, errCanceled, true},
+		"a context's error":   {fmt.Errorf("job: %w", context.Canceled), context.Canceled, true},
+		"the text of that":    {errors.New(context.Canceled.Error()), context.Canceled, false},
+		"a nil pointer":       {(*fs.PathError)(nil), errHeld, false},
+		"an imitated detail":  {errors.New("x" + sum(errHeld.Error()) + "\x01\x00"), errHeld, false},
+		"the text of another": {errors.New(errHeld.Error()), errHeld, true},
 	} {
 		if got := matches(c.err, c.target); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
