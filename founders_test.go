@@ -191,6 +191,11 @@ func TestCopiedID(t *testing.T) {
 	expectBalance(t, members[0], "bob", 50)
 }
 
+func markRepaired(t *testing.T, dir string) {
+	t.Helper()
+	must(t, os.WriteFile(filepath.Join(dir, persist.RepairedFile), nil, 0o600))
+}
+
 // Members whose stores were repaired found no empty group, but return to one that has the data.
 func TestRepairedStores(t *testing.T) {
 	t.Parallel()
@@ -203,9 +208,7 @@ func TestRepairedStores(t *testing.T) {
 	}
 	repaired := func() string {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, persist.RepairedFile), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		markRepaired(t, dir)
 		return dir
 	}
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}

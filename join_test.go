@@ -118,7 +118,9 @@ func TestLastFounderLosesItsDirectory(t *testing.T) {
 	must(t, second.Leave(patient(t)))
 	awaitVoters(t, first)
 	must(t, first.Close(t.Context()))
-	awaitVoters(t, startMember(t, raftactor.Options{ID: 1, Founders: founders}))
+	// It gives the other founder 20 election timeouts to answer.
+	limits := raft.Limits{ElectionTimeout: 150 * time.Millisecond}
+	awaitVoters(t, startMember(t, raftactor.Options{ID: 1, Founders: founders, Limits: limits}))
 }
 
 func TestMistakesOfNewMembers(t *testing.T) {

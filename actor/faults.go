@@ -20,6 +20,8 @@ type peerFaults struct {
 type peerFault struct {
 	peer  ID
 	fault node.Violation
+	// address is set for a member of another group whose messages do not reach the node.
+	address string
 }
 
 // faultInterval is the time between two reports of the same fault, and the time after which a
@@ -29,11 +31,25 @@ const faultInterval = time.Minute
 // faultsMax limits the size of peerFaults.faults: a sender can name any member.
 const faultsMax = 1024
 
-// reportFault reports an invalid message from a peer. It also publishes an event if the peer
-// belongs to another group, or contradicts committed entries.
+// namesakeSilence is the silence after which the conflict of a [namesakeHeard] ends. A leader
+// contacts each of its members several times in that time.
+const namesakeSilence = 3 * idleHeartbeatInterval
+
+// reportFault reports an invalid message from a peer.
 func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
-	key := peerFault{a.Peer, a.Kind}
-	isConflict := a.Kind == node.OtherGroup || a.Kind == node.ConflictingEntry
+	f.report(peerFault{peer: a.Peer, fault: a.Kind}, a.Detail)
+}
+
+// reportNamesake reports a member of another group.
+func (f *peerFaults) reportNamesake(n namesakeHeard) {
+	f.report(peerFault{n.id, node.OtherGroup, n.address}, "it runs at "+n.address+", in another "+
+		"group of this name, whose messages this member ignores")
+}
+
+// report reports a fault. It also publishes an event if the peer belongs to another group, or
+// contradicts committed entries.
+func (f *peerFaults) report(key peerFault, detail string) {
+	isConflict := key.fault == node.OtherGroup || key.fault == node.ConflictingEntry
 	if isConflict {
 		if f.conflicts == nil || len(f.conflicts) == faultsMax {
 			f.conflicts = map[peerFault]int64{}
@@ -48,34 +64,40 @@ func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
 	}
 	f.faults[key] = f.clock
 	if !isConflict {
-		f.logger.Warn("invalid message from a peer", "peer", uint64(a.Peer), "fault",
-			a.Kind.String(), "detail", a.Detail)
+		f.logger.Warn("invalid message from a peer", "peer", uint64(key.peer), "fault",
+			key.fault.String(), "detail", detail)
 		return
 	}
 	f.logger.Error("a peer contradicts this member's group; this member keeps its data", "peer",
-		uint64(a.Peer), "detail", a.Detail)
-	remedy := "to move a member to another group, start it with an empty directory, and have it " +
-		"join"
-	if a.Kind == node.ConflictingEntry {
+		uint64(key.peer), "detail", detail)
+	remedy := "if the other group lists this member by mistake, remove the member there; to move " +
+		"a member to another group, start it with another, empty directory, and an address of " +
+		"that group in Join"
+	if key.fault == node.ConflictingEntry {
 		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
 			"directories: keep the directory of the member that has them"
 	}
-	f.problems.report(Problem_GROUP_CONFLICT, uint64(a.Peer),
-		"member %d contradicts this group: %s; %s", a.Peer, a.Detail, remedy)
-	f.publish(&GroupConflict{Group: f.cfg.Group, Member: f.cfg.ID, Peer: a.Peer, Detail: a.Detail})
+	f.problems.report(Problem_GROUP_CONFLICT, uint64(key.peer),
+		"member %d contradicts this group: %s; %s", key.peer, detail, remedy)
+	f.publish(&GroupConflict{Group: f.cfg.Group, Member: f.cfg.ID, Peer: key.peer, Detail: detail})
 }
 
-// onMessage ends the conflict with a peer that is in this group now.
-func (f *peerFaults) onMessage(h *node.Header) {
+// onMessage ends the conflicts with a peer that is in this group now.
+func (f *peerFaults) onMessage(h *node.Header, address string) {
 	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
-		f.endConflict(peerFault{h.From, node.OtherGroup})
+		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
+		f.endConflict(peerFault{h.From, node.OtherGroup, address})
 	}
 }
 
 // tick ends the conflicts with peers that have fallen silent.
 func (f *peerFaults) tick() {
 	for key, last := range f.conflicts {
-		if f.clock-last >= int64(f.cfg.ticks(faultInterval)) {
+		silence := faultInterval
+		if key.address != "" {
+			silence = namesakeSilence
+		}
+		if f.clock-last >= int64(f.cfg.ticks(silence)) {
 			f.endConflict(key)
 		}
 	}

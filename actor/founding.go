@@ -73,8 +73,8 @@ func (c Config) memberNames(ids []ID) string {
 }
 
 // isDelayed reports whether an empty founder does not campaign yet. Members of an existing group
-// campaign at least twice in that time, so they contact it.
+// campaign at least twice in four election timeouts, so they contact it.
 func (f *founding) isDelayed() bool {
-	return f.keeper != nil && f.clock < int64(4*f.cfg.ticks(f.cfg.ElectionTimeout)) &&
-		f.keeper.DelaysFounding() && f.node.Status().LastIndex == 1
+	isEarly := f.clock < int64(4*f.cfg.ticks(f.cfg.ElectionTimeout))
+	return f.keeper != nil && f.keeper.DelaysFounding(isEarly) && f.node.Status().LastIndex == 1
 }

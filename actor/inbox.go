@@ -27,6 +27,7 @@ type peerReceiver struct {
 	mailbox     *mailbox.Mailbox
 	unreachable *transportReports
 	keeper      keeper.Keeper // may be nil
+	status      *publishedStatus
 }
 
 // Deliver puts requests into the request lane, so that they get a reply if it is full.

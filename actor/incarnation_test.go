@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 )
 
@@ -16,8 +17,10 @@ type idleKeeper struct{ actor.SpawnerContext }
 
 func (idleKeeper) OnEvent(any)                 {}
 func (idleKeeper) Problems(*Status) []*Problem { return nil }
-func (idleKeeper) DelaysFounding() bool        { return false }
+func (idleKeeper) DelaysFounding(bool) bool    { return false }
 func (idleKeeper) Ignores(*node.Header) bool   { return false }
+
+func (idleKeeper) Screen(keeper.Arrival) keeper.Admission { return keeper.Admit }
 
 func TestOutdatedStorageNeedsAPersonOnlyWithoutAKeeper(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -18,7 +18,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 	switch m := message.(type) {
 	case *node.PeerEnvelope:
 		return mailbox.Peer, envelopeBytes(m)
-	case peerSilent:
+	case peerSilent, namesakeHeard:
 		return mailbox.Peer, envelopeBytes(&node.PeerEnvelope{})
 	case ticksPassed, compactionNeeded, peerUnreachable, *syncDone, *process.Failed,
 		*apply.Started, apply.Progressed, *apply.Restored, *apply.SnapshotEnded,

@@ -56,7 +56,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.mailbox.Intercept(r.inline.handle)
 	r.children.spawnMeter(r.reporter.status)
 	link, err := r.cfg.Transport.Register(r.cfg.Group, r.cfg.ID,
-		peerReceiver{r.mailbox, &r.transportReports, r.keeper})
+		peerReceiver{r.mailbox, &r.transportReports, r.keeper, &r.publishedStatus})
 	if err != nil {
 		r.fail(fmt.Errorf("raft: joining the transport: %w", err))
 		return

@@ -55,6 +55,14 @@ func (p *publishedStatus) groupID() uint64 {
 	return p.groupHash
 }
 
+// belonging returns the member's group id, that of its newest configuration, and its last index.
+// It is safe for concurrent use.
+func (p *publishedStatus) belonging() (own, logged node.GroupID, last Index) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.now.Group, p.now.Configuration.Group, p.now.LastIndex
+}
+
 func (p *publishedStatus) stop() {
 	p.mu.Lock()
 	p.hasEnded = true

@@ -9,6 +9,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
 )
 
 // membersAt returns any member of a group at each address.
@@ -32,22 +33,30 @@ func (cfg Config) contacts() []string {
 
 // groupsAtContacts returns the statuses of the contacts that belong to a founded group, unless that
 // is deleted.
-func (m *Member) groupsAtContacts(own string) []*raft.Status {
-	ctx, cancel := context.WithTimeout(m.running, statusTimeout)
+func (m *Member) groupsAtContacts() []*raft.Status {
+	return m.foundedGroups(m.statusesAt(m.choice.options.contacts))
+}
+
+// foundedGroups returns those of the statuses that belong to a founded group that is not deleted.
+func (m *Member) foundedGroups(statuses []*raft.Status) []*raft.Status {
+	return slices.DeleteFunc(slices.Clone(statuses), func(s *raft.Status) bool {
+		return s.GetGroupId() == 0 || isDeleted(m.tombstones, s.GroupId, 0)
+	})
+}
+
+// statusesAt returns the status of the member at each address, or nil for one that does not answer.
+func (m *Member) statusesAt(addresses []string) []*raft.Status {
+	ctx, cancel := context.WithTimeout(keeper.Brief(m.running), statusTimeout)
 	defer cancel()
 	client := raft.NewClient(m.system)
 	defer client.Close()
-	found := make([]*raft.Status, len(m.contacts))
+	found := make([]*raft.Status, len(addresses))
 	var asking sync.WaitGroup
-	for k, contact := range m.contacts {
-		if contact.Address != own {
-			asking.Go(func() { found[k], _ = client.Status(ctx, contact) })
-		}
+	for k, member := range membersAt(m.name, addresses...) {
+		asking.Go(func() { found[k], _ = client.Status(ctx, member) })
 	}
 	asking.Wait()
-	return slices.DeleteFunc(found, func(s *raft.Status) bool {
-		return s.GetGroupId() == 0 || isDeleted(m.tombstones, s.GroupId, 0)
-	})
+	return found
 }
 
 // hidesGroup reports whether a template names no member of the group. Its founders, started with

@@ -21,8 +21,7 @@ const probeGap = 4 * time.Millisecond
 // has a leader again. So while it has none, the probe asks the other processes for a tombstone. It
 // is safe for concurrent use.
 type deletionProbe struct {
-	member    *Member
-	ownStatus func() *raft.Status
+	member *Member
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -60,7 +59,7 @@ func (p *deletionProbe) checkAfter(factor time.Duration) {
 
 // leaderlessStatus returns the member's status if it may have missed a deletion, or nil.
 func (p *deletionProbe) leaderlessStatus() *raft.Status {
-	own := p.ownStatus()
+	own := p.member.ownStatus()
 	if own == nil && p.member.running.Err() == nil { // the actor has not started yet
 		p.checkAfter(2)
 	}

@@ -39,8 +39,10 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 		return nil, wrongDirError(cfg.Dir, other, m.id)
 	}
 	// The group may live on without any of its founders.
-	if cfg.Join != "" && len(m.groupsAtContacts(cfg.Address)) > 0 {
-		return nil, nil
+	if cfg.Join != "" {
+		if _, isAnswered := m.choice.choose(m.groupsAtContacts()...); isAnswered {
+			return nil, nil
+		}
 	}
 	return cfg.Founders, nil
 }

@@ -37,6 +37,7 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
 	defer cancel()
 	group, err := m.findGroup(ctx)
+	m.choice.choose(group)
 	switch {
 	case group.GetRole() != raft.Status_LEADER && id != 0 && len(cfg.Founders) > 0:
 		return id, m.keepID(id) // processes start in any order, and the loop joins later

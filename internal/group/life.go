@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/keeper"
@@ -30,8 +31,6 @@ type life struct {
 	member *Member
 	cfg    Config
 	probe  deletionProbe
-	// status is that of [keeper.Started].
-	status atomic.Pointer[func() *raft.Status]
 
 	// woken has a token after an event that no step has seen. isRunning: run has a goroutine, or
 	// may not have one yet.
@@ -56,7 +55,7 @@ func newLife(m *Member, cfg Config) *life {
 		SpawnerContext: m.system.Root, member: m, cfg: cfg,
 		woken: make(chan struct{}, 1), probe: deletionProbe{member: m},
 	}
-	l.probe.ownStatus = l.ownStatus
+	m.choice.onAccepted = func(address string) { l.OnEvent(keeper.LeaderFound{Address: address}) }
 	l.isRunning.Store(true) // until start
 	return l
 }
@@ -65,7 +64,7 @@ func newLife(m *Member, cfg Config) *life {
 func (l *life) OnEvent(event any) {
 	switch e := event.(type) {
 	case keeper.Started:
-		l.status.Store(&e.Status)
+		l.member.status.Store(&e.Status)
 	case *raft.IncarnationRejected:
 		l.onNews(e.Address)
 	case keeper.LeaderFound:
@@ -132,7 +131,12 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 
 // DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are no
 // founders, and that have outlived them.
-func (l *life) DelaysFounding() bool { return l.cfg.Join != "" }
+func (l *life) DelaysFounding(isEarly bool) bool {
+	return isEarly && l.cfg.Join != "" || l.member.choice.delaysFounding()
+}
+
+// Screen implements [keeper.Keeper].
+func (l *life) Screen(a keeper.Arrival) keeper.Admission { return l.member.choice.screen(a) }
 
 // Ignores implements [keeper.Keeper]. A member that has missed the deletion of an earlier group
 // would keep a new one from its founding, or would be reported as a conflict.
@@ -158,20 +162,11 @@ func (l *life) observe(own *raft.Status) situation {
 	return s
 }
 
-// ownStatus returns the member's status, or nil before its start and after its end. Unlike a
-// request, it does not read the actor system's address, which a later Open may set without a lock.
-func (l *life) ownStatus() *raft.Status {
-	if status := l.status.Load(); status != nil {
-		return (*status)()
-	}
-	return nil
-}
-
 // start takes the first steps.
 func (l *life) start(ctx context.Context) {
 	l.probe.start()
 	context.AfterFunc(ctx, l.probe.stop)
-	own := l.ownStatus()
+	own := l.member.ownStatus()
 	if own == nil { // the actor has not started yet, or has ended
 		own, _ = l.member.Status(ctx)
 	}
@@ -213,7 +208,7 @@ func (l *life) run(ctx context.Context) {
 // takeStep takes the next step, and returns it.
 func (l *life) takeStep(ctx context.Context) (step, error) {
 	m, hasNews := l.member, l.hasNews.Swap(false)
-	own := l.ownStatus()
+	own := m.ownStatus()
 	if own == nil {
 		return rest, nil
 	}
@@ -222,7 +217,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 	m.place(placementOf(s))
 	s.hasNews, s.mayInvite = hasNews, len(l.uninvited) > 0
 	if s.next() == askLeader {
-		if s.leader, err = m.findLeader(ctx, own); err != nil {
+		if s.leader, err = l.findOwnLeader(ctx, own); err != nil {
 			return askLeader, err
 		}
 		if memberIn(s.leader, own.Id) != nil {
@@ -230,6 +225,17 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 		}
 	}
 	return s.next(), l.take(ctx, s)
+}
+
+// findOwnLeader returns the leader's status. A member without a group id looks only in the chosen
+// group: a namesake may run at one of the addresses that it finds on the way.
+func (l *life) findOwnLeader(ctx context.Context, own *raft.Status) (*raft.Status, error) {
+	m := l.member
+	if own.GroupId == 0 {
+		own = proto.CloneOf(own)
+		own.GroupId, _ = m.choice.choose(m.groupsAtContacts()...)
+	}
+	return m.findLeader(ctx, own)
 }
 
 func (l *life) take(ctx context.Context, s situation) error {

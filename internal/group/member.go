@@ -31,6 +31,10 @@ type Member struct {
 	client   *raft.Client
 	version  uint32
 	host     *host.Host
+	// choice is nil for a client.
+	choice *choice
+	// status is that of [keeper.Started].
+	status atomic.Pointer[func() *raft.Status]
 	// lastHeard is the address of a member that runs without this one, or nil.
 	lastHeard atomic.Pointer[string]
 	hasLeft   atomic.Bool

@@ -19,7 +19,7 @@ func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 	if !stored.IsJustRestored && !stored.IsJustRecovered && !isSeparate {
 		return nil
 	}
-	for _, other := range m.groupsAtContacts(cfg.Address) {
+	for _, other := range m.groupsAtContacts() {
 		hasItsID := func(g node.GroupID) bool { return keeper.PublicGroupID(g) == other.GroupId }
 		isSame := slices.ContainsFunc(stored.Groups, hasItsID) ||
 			memberIn(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)

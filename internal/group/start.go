@@ -68,7 +68,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		return err
 	}
 	contacts := cfg.contacts()
-	m.contacts = membersAt(m.name, contacts...)
+	m.contacts, m.choice = membersAt(m.name, contacts...), newChoice(m, cfg)
 	m.id = raft.ID(max(cfg.ID, 1))
 	stored := m.host.Stored(m.name, m.id)
 	if err := m.checkRivals(cfg, stored); err != nil {

@@ -24,6 +24,15 @@ func (m *Member) Status(ctx context.Context) (*raft.Status, error) {
 	return status, err
 }
 
+// ownStatus returns the member's status, or nil before its start and after its end. Unlike a
+// request, it does not read the actor system's address, which a later Open may set without a lock.
+func (m *Member) ownStatus() *raft.Status {
+	if status := m.status.Load(); status != nil {
+		return (*status)()
+	}
+	return nil
+}
+
 // statusOf returns the status of another member of the same group.
 func (m *Member) statusOf(
 	ctx context.Context, own *raft.Status, member *actor.PID,

@@ -15,8 +15,12 @@ type Keeper interface {
 	OnEvent(event any)
 	// Problems returns further problems for a status. Any goroutine calls it.
 	Problems(*raftpb.Status) []*raftpb.Problem
-	// DelaysFounding reports whether an empty founder first listens for an existing group.
-	DelaysFounding() bool
+	// DelaysFounding reports whether an empty founder still listens for an existing group. isEarly
+	// is true until the members of such a group have had the time to contact it.
+	DelaysFounding(isEarly bool) bool
+	// Screen decides about an envelope before the transport trusts its address. Any goroutine calls
+	// it.
+	Screen(Arrival) Admission
 	// Ignores reports whether a message comes from a deleted group. Any goroutine calls it.
 	Ignores(*node.Header) bool
 }

@@ -14,13 +14,12 @@ func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
 		c.declineForwards(forwards)
 		return
 	}
-	if err := m.admit(e, c); err != nil {
+	e.FromAddress = c.remote.address
+	if !m.screen(e, c) {
 		c.t.metrics.drop(dropNotAdmitted, 1)
 		c.declineForwards(forwards)
-		c.peer.reportRefusal(err)
 		return
 	}
-	e.FromAddress = c.remote.address
 	for _, message := range e.Messages {
 		message.Head().FromSystem = c.identity.System
 	}
@@ -36,6 +35,35 @@ func (c *conn) deliver(e *node.PeerEnvelope, forwards []answer) {
 	if !m.call(func(inbox node.Receiver) { inbox.Deliver(e) }) {
 		dropForwards(e)
 	}
+}
+
+// A screener is a [node.Receiver] that tells its group from others of the same name.
+type screener interface {
+	// Admits reports whether an envelope may be delivered. It comes before admit, which would route
+	// the member's requests for the sender's ID to the sender's address.
+	Admits(*node.PeerEnvelope) bool
+	// Refused gets an envelope that admit has refused.
+	Refused(*node.PeerEnvelope)
+}
+
+// screen reports whether an envelope is for delivery, and reports a refusal.
+func (m *member) screen(e *node.PeerEnvelope, c *conn) bool {
+	s, isScreener := m.inbox.(screener)
+	isAdmitted := true
+	if isScreener {
+		m.call(func(node.Receiver) { isAdmitted = s.Admits(e) })
+	}
+	if !isAdmitted {
+		return false
+	}
+	err := m.admit(e, c)
+	if err != nil {
+		c.peer.reportRefusal(err)
+		if isScreener {
+			m.call(func(node.Receiver) { s.Refused(e) })
+		}
+	}
+	return err == nil
 }
 
 // admit checks whether another system may speak for the sender of an envelope, and records the
