@@ -6,6 +6,10 @@ package node
 // the one with the lowest random number. It campaigns when all others have granted it their
 // pre-votes. If one of them does not reply within a heartbeat interval, a majority is enough.
 
+// roundMin is the least random number of a member. Older releases draw from the whole range, so
+// their members succeed a leader first: they may not be able to read the snapshots of this one.
+const roundMin = 0xFFFF << 48
+
 // onPeerStopped starts the succession if the peer was the leader.
 func (n *Node) onPeerStopped(peer ID) {
 	if n.role == Leader && !n.isPeerDown(peer) {

@@ -65,7 +65,7 @@ func (b *balancer) run() {
 	b.mu.Lock()
 	b.hasChanged, b.waitingSince = false, time.Time{}
 	b.mu.Unlock()
-	tried, failed := b.transfer()
+	tried, failed, isDeferred := b.transfer()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if failed > 0 {
@@ -78,7 +78,7 @@ func (b *balancer) run() {
 	switch {
 	case tried > 0:
 		b.timer.Reset(balancePause)
-	case b.hasChanged:
+	case b.hasChanged, isDeferred: // no event shows that another process was upgraded
 		b.waitingSince = time.Now()
 		b.timer.Reset(calmTime())
 	default:
@@ -86,21 +86,27 @@ func (b *balancer) run() {
 	}
 }
 
-// transfer runs one batch of transfers. It returns their number, and how many have failed.
-func (b *balancer) transfer() (tried, failed int) {
+// transfer runs one batch of transfers. It returns their number, and how many have failed. It also
+// reports whether further ones wait for an upgrade.
+func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
 	members := b.process.running()
 	if b.process.isDrained.Load() {
 		leaders := leadersOf(members)
-		return len(leaders), len(handOverAll(context.Background(), leaders))
+		return len(leaders), len(handOverAll(context.Background(), leaders)), false
 	}
 	var failures atomic.Int64
-	wanted := wantedLeaderships(members)
+	var known peers
+	wanted := wantedLeaderships(members, func(m *Member) bool {
+		mustWait := known.mayHaveFirstRelease(m, m.placement.Load().others)
+		isDeferred = isDeferred || mustWait
+		return !mustWait
+	})
 	parallel.Each(len(wanted), transfersMax, func(k int) {
 		if !wanted[k].askForLeadership() {
 			failures.Add(1)
 		}
 	})
-	return len(wanted), int(failures.Load())
+	return len(wanted), int(failures.Load()), isDeferred
 }
 
 // leadersOf returns the members that lead, and have a voter in another process.
@@ -120,8 +126,8 @@ type share struct {
 }
 
 // wantedLeaderships returns the members that should ask for the leadership now. They come from the
-// process that is furthest ahead.
-func wantedLeaderships(members []*Member) []*Member {
+// process that is furthest ahead, and pass mayLead.
+func wantedLeaderships(members []*Member, mayLead func(*Member) bool) []*Member {
 	shares := map[string]*share{}
 	with := func(address string) *share {
 		if shares[address] == nil {
@@ -147,11 +153,21 @@ func wantedLeaderships(members []*Member) []*Member {
 	}
 	var wanted []*Member
 	for _, s := range shares {
-		if count := min(s.deficit(), len(s.movable)); count > len(wanted) {
-			wanted = s.movable[:count]
+		if batch := s.batch(mayLead); len(batch) > len(wanted) {
+			wanted = batch
 		}
 	}
 	return wanted
+}
+
+// batch returns the members that pass mayLead, as many as the deficit at most.
+func (s *share) batch(mayLead func(*Member) bool) (batch []*Member) {
+	for _, m := range s.movable {
+		if len(batch) < s.deficit() && mayLead(m) {
+			batch = append(batch, m)
+		}
+	}
+	return batch
 }
 
 // deficit returns the number of leaderships to ask for in one batch. It is a part of the

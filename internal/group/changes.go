@@ -84,7 +84,7 @@ func (m *Member) TransferLeadership(ctx context.Context, id uint64) error {
 // take it back.
 func (m *Member) StepDown(ctx context.Context) error {
 	m.hasSteppedDown.Store(true)
-	err := m.handOver(ctx, nil)
+	err := m.handOver(ctx, &peers{}, false)
 	if errors.Is(err, errNoOtherVoter) {
 		return fmt.Errorf("raftactor: stepping down: %w", err)
 	}

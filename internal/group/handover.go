@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 
 	raft "example.com/raftactor/actor"
@@ -16,10 +17,10 @@ var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPr
 // handOverAll hands over the leaderships of members, and returns an error for each that remains.
 func handOverAll(ctx context.Context, members []*Member) (failures []error) {
 	var mu sync.Mutex // guards failures
-	var known successors
+	var known peers
 	parallel.Each(len(members), transfersMax, func(k int) {
 		m := members[k]
-		if err := m.handOver(ctx, &known); err != nil && m.running.Err() == nil {
+		if err := m.handOver(ctx, &known, true); err != nil && m.running.Err() == nil {
 			mu.Lock()
 			defer mu.Unlock()
 			failures = append(failures, fmt.Errorf("group %q: %w", m.name, err))
@@ -28,54 +29,51 @@ func handOverAll(ctx context.Context, members []*Member) (failures []error) {
 	return failures
 }
 
-// handOver transfers the leadership to another voter, if this member leads. Unless known is nil,
-// the voter must pass its check.
-func (m *Member) handOver(ctx context.Context, known *successors) error {
+// handOver transfers the leadership to another voter, if this member leads. For a drain, the voter
+// must be in another process that is not drained.
+func (m *Member) handOver(ctx context.Context, known *peers, isDrain bool) error {
 	own, err := m.Status(ctx)
 	if err != nil || own.Role != raft.Status_LEADER {
 		return err
 	}
-	err = errNoOtherVoter
-	// At random, so that the groups of a process do not all move to the same other one.
-	for _, i := range rand.Perm(len(own.Members)) {
-		peer := own.Members[i]
-		if !peer.Voter || peer.Id == own.Id {
-			continue
-		}
-		if known != nil {
-			if err = known.check(ctx, m, own, peer); err != nil {
-				continue
-			}
-		}
-		err = m.client.TransferLeadershipFor(ctx, raft.ID(peer.Id), raft.TransferLeadership_YIELD)
-		if err == nil {
+	successors, err := m.successors(ctx, known, own, isDrain)
+	for _, id := range successors {
+		if err = m.client.TransferLeadershipFor(ctx, id, raft.TransferLeadership_YIELD); err == nil {
 			return nil
 		}
 	}
 	return err
 }
 
-// successors knows which processes can take leaderships. It asks each one once.
-type successors struct{ checks sync.Map } // a func() error for each address
-
-// check returns the reason why a voter should not lead, or nil.
-func (s *successors) check(
-	ctx context.Context, m *Member, own *raft.Status, voter *raft.MemberInfo,
-) error {
-	if voter.Address == "" {
-		return fmt.Errorf("%w in another process", errNoOtherVoter)
-	}
-	check, _ := s.checks.LoadOrStore(voter.Address, sync.OnceValue(func() error {
-		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-		defer cancel()
-		status, err := m.statusOf(ctx, own, m.peer(own, voter.Id))
-		switch {
-		case errors.Is(err, raft.ErrUnreachable):
-			return err
-		case err == nil && has(status, raft.Problem_DRAINED):
-			return fmt.Errorf("%s is drained, too", voter.Address)
+// successors returns the voters that may take the leadership, in the order in which to try them.
+// The error is the reason why there may be none.
+func (m *Member) successors(
+	ctx context.Context, known *peers, own *raft.Status, isDrain bool,
+) (ids []raft.ID, err error) {
+	err = errNoOtherVoter
+	// At random, so that the groups of a process do not all move to the same other one.
+	for _, i := range rand.Perm(len(own.Members)) {
+		voter := raft.Member{ID: raft.ID(own.Members[i].Id), Address: own.Members[i].Address}
+		if !own.Members[i].Voter || voter.ID == m.id {
+			continue
 		}
-		return nil // the transfer shows it
-	}))
-	return check.(func() error)()
+		var status *raft.Status
+		var failure error
+		if voter.Address != "" {
+			status, failure = known.status(ctx, m, voter)
+		}
+		switch {
+		case isFirstRelease(status):
+			ids = slices.Insert(ids, 0, voter.ID)
+		case isDrain && voter.Address == "":
+			err = fmt.Errorf("%w in another process", errNoOtherVoter)
+		case isDrain && errors.Is(failure, raft.ErrUnreachable):
+			err = failure
+		case isDrain && status != nil && has(status, raft.Problem_DRAINED):
+			err = fmt.Errorf("%s is drained, too", voter.Address)
+		default: // the transfer shows any other failure
+			ids = append(ids, voter.ID)
+		}
+	}
+	return ids, err
 }

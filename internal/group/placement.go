@@ -13,7 +13,9 @@ type placement struct {
 	isLeader bool
 	voters   []string
 	// leader is the address of another process that leads, if this member could take its place.
+	// Then others are all members besides this one.
 	leader string
+	others []raft.Member
 }
 
 func placementOf(s situation) *placement {
@@ -28,6 +30,11 @@ func placementOf(s situation) *placement {
 		}
 	case s.isFollowing() && s.self().Voter && !has(own, raft.Problem_CATCHING_UP):
 		p.leader = memberIn(own, own.Leader).GetAddress()
+		for _, m := range own.Members {
+			if m.Id != own.Id && m.Address != "" {
+				p.others = append(p.others, raft.Member{ID: raft.ID(m.Id), Address: m.Address})
+			}
+		}
 	}
 	return p
 }
