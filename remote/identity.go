@@ -11,8 +11,10 @@ import (
 // identityScheme is the scheme of the URI in a certificate.
 const identityScheme = "raft"
 
-// identityOf returns the identity in a certificate, which has exactly one.
-func (t *TLS) identityOf(c *x509.Certificate) (id Identity, err error) {
+// identityOf returns the identity in a certificate, which has exactly one. It takes the
+// certificate's verified chains.
+func (t *TLS) identityOf(chains [][]*x509.Certificate) (id Identity, err error) {
+	c := chains[0][0]
 	for _, uri := range c.URIs {
 		if uri.Scheme != identityScheme {
 			continue
@@ -27,7 +29,7 @@ func (t *TLS) identityOf(c *x509.Certificate) (id Identity, err error) {
 		id.Certificate = c
 	}
 	if id.Certificate == nil {
-		return t.identityByName(c)
+		return t.identityByName(chains)
 	}
 	return id, nil
 }

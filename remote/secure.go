@@ -20,30 +20,36 @@ func (s security) Client(ctx context.Context, c net.Conn, address string) (net.C
 ) {
 	config := s.config()
 	config.ServerName, _, _ = net.SplitHostPort(address)
-	if len(s.Members) > 0 { // package tls cannot verify a chain without a host
-		config.InsecureSkipVerify = true
-		config.VerifyConnection = func(state tls.ConnectionState) error {
-			return s.verifyServer(state.PeerCertificates, config.ServerName)
-		}
+	config.InsecureSkipVerify = len(s.Members) > 0 // package tls cannot verify a chain without a host
+	var id Identity
+	config.VerifyConnection = func(state tls.ConnectionState) (err error) {
+		id, err = s.verifyServer(state, config.ServerName)
+		return err
 	}
-	return s.handshake(ctx, tls.Client(c, config))
+	secured := tls.Client(c, config)
+	if err := handshake(ctx, secured); err != nil {
+		return nil, Identity{}, err
+	}
+	return secured, id, nil
 }
 
 func (security) CheckHost(id Identity, host string) error { return checkHost(id, host) }
 
-// verifyServer verifies the certificates of the system that was dialed at a host.
-func (t *TLS) verifyServer(sent []*x509.Certificate, host string) error {
-	if _, err := t.current().chains(sent[0], sent[1:], x509.ExtKeyUsageServerAuth); err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: sent, Err: err}
+// verifyServer returns the identity of the system that was dialed at a host.
+func (t *TLS) verifyServer(state tls.ConnectionState, host string) (id Identity, err error) {
+	sent, chains := state.PeerCertificates, state.VerifiedChains
+	if len(chains) == 0 {
+		if chains, err = t.current().chains(sent[0], sent[1:], x509.ExtKeyUsageServerAuth); err != nil {
+			return id, &tls.CertificateVerificationError{UnverifiedCertificates: sent, Err: err}
+		}
 	}
-	id, err := t.identityOf(sent[0])
-	if err == nil {
+	if id, err = t.identityOf(chains); err == nil {
 		err = checkHost(id, host)
 	}
 	if err != nil {
-		return &link.RefusedError{Reason: err.Error()}
+		return id, &link.RefusedError{Reason: err.Error()}
 	}
-	return nil
+	return id, nil
 }
 
 // server secures a connection that another system has dialed. It calls started after the first
@@ -51,15 +57,20 @@ func (t *TLS) verifyServer(sent []*x509.Certificate, host string) error {
 func (t *TLS) server(ctx context.Context, c net.Conn, started func()) (net.Conn, Identity, error) {
 	config := t.config()
 	// During the handshake, so that the other system learns that its certificate is the cause.
-	config.VerifyConnection = func(state tls.ConnectionState) error {
-		_, err := t.identityOf(state.PeerCertificates[0])
+	var id Identity
+	config.VerifyConnection = func(state tls.ConnectionState) (err error) {
+		id, err = t.identityOf(state.VerifiedChains)
 		return err
 	}
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		started()
 		return config, nil
 	}
-	return t.handshake(ctx, tls.Server(c, config))
+	secured := tls.Server(c, config)
+	if err := handshake(ctx, secured); err != nil {
+		return nil, Identity{}, err
+	}
+	return secured, id, nil
 }
 
 // config returns the configuration for one handshake.
@@ -73,14 +84,9 @@ func (t *TLS) config() *tls.Config {
 	}
 }
 
-func (t *TLS) handshake(ctx context.Context, c *tls.Conn) (net.Conn, Identity, error) {
+func handshake(ctx context.Context, c *tls.Conn) error {
 	if err := c.HandshakeContext(ctx); err != nil {
-		err = fmt.Errorf("TLS handshake: %w", link.CertificateRefusal(err))
-		return nil, Identity{}, err
+		return fmt.Errorf("TLS handshake: %w", link.CertificateRefusal(err))
 	}
-	id, err := t.identityOf(c.ConnectionState().PeerCertificates[0])
-	if err != nil {
-		return nil, Identity{}, &link.RefusedError{Reason: err.Error()}
-	}
-	return c, id, nil
+	return nil
 }

@@ -21,7 +21,7 @@ type TLS struct {
 	// "db-*.example.com" or "spiffe://example.com/db/*". They apply to URIs, DNS names, IP
 	// addresses and the common name. A star stays within one label, or one segment of a URI. The
 	// first match is the name of the system. Unless that is a URI, the certificate must also be
-	// valid for the system's host.
+	// valid for the system's host. A name outside the name constraints of its issuer does not match.
 	Members []string
 	// Clients are such patterns for clients. A certificate that matches no pattern is rejected.
 	Clients []string
@@ -56,7 +56,7 @@ func (t *TLS) identity() Identity {
 	if err != nil {
 		return Identity{}
 	}
-	id, _ := t.identityOf(leaf)
+	id, _ := t.identityOf(t.ownChains(leaf))
 	return id
 }
 
@@ -72,7 +72,7 @@ func (t *TLS) validate(c Config) error {
 	if err := c.TLS.validatePatterns(); err != nil {
 		return err
 	}
-	id, err := c.TLS.identityOf(leaf) // t lacks the patterns if it was reloaded
+	id, err := c.TLS.identityOf(t.ownChains(leaf)) // t lacks the patterns if it was reloaded
 	if err != nil {
 		return err
 	}
@@ -113,9 +113,20 @@ func (t *TLS) verify(leaf *x509.Certificate, isServer bool) error {
 	return nil
 }
 
+// ownChains returns the chains of this system's certificate, or the certificate alone if it has
+// none: verify reports that.
+func (t *TLS) ownChains(leaf *x509.Certificate) [][]*x509.Certificate {
+	chains, err := t.chains(leaf, t.intermediates(), x509.ExtKeyUsageClientAuth)
+	if err != nil {
+		return [][]*x509.Certificate{{leaf}}
+	}
+	return chains
+}
+
 // intermediates returns the certificates that this system sends after its own.
 func (t *TLS) intermediates() (all []*x509.Certificate) {
-	for _, der := range t.Certificate.Certificate[1:] {
+	sent := t.Certificate.Certificate
+	for _, der := range sent[min(1, len(sent)):] {
 		if c, err := x509.ParseCertificate(der); err == nil {
 			all = append(all, c)
 		}

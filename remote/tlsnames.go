@@ -13,23 +13,40 @@ import (
 const defaultCluster = "raftactor"
 
 // identityByName returns the identity of a certificate without a URI of raftactor.
-func (t *TLS) identityByName(c *x509.Certificate) (Identity, error) {
-	names := namesOf(c)
-	system := firstMatch(t.Members, names)
-	switch {
-	case len(system) > nameBytesMax:
+func (t *TLS) identityByName(chains [][]*x509.Certificate) (Identity, error) {
+	c, names := chains[0][0], namesOf(chains[0][0])
+	counts := func(pattern, name string) bool {
+		return matches(pattern, name) && isPermitted(chains, pattern, name)
+	}
+	system := firstMatch(t.Members, names, counts)
+	if len(system) > nameBytesMax {
 		return Identity{}, fmt.Errorf("the name %q in a certificate has more than %d bytes", system,
 			nameBytesMax)
-	case system == "" && firstMatch(t.Clients, names) == "":
-		return Identity{}, fmt.Errorf("the certificate has no identity: add one of its names %q "+
-			"to the TLS members %q or clients %q, or give it the URI raft://CLUSTER/SYSTEM for a "+
-			"system with members, or raft://CLUSTER for a client", names, t.Members, t.Clients)
 	}
-	return Identity{Cluster: cmp.Or(t.Cluster, defaultCluster), System: system, Certificate: c}, nil
+	if system != "" || firstMatch(t.Clients, names, counts) != "" {
+		cluster := cmp.Or(t.Cluster, defaultCluster)
+		return Identity{Cluster: cluster, System: system, Certificate: c}, nil
+	}
+	if name := firstMatch(slices.Concat(t.Members, t.Clients), names, matches); name != "" {
+		return Identity{}, fmt.Errorf("the certificate has no identity: the name constraints of its "+
+			"issuer do not permit %q; use another name or issuer", name)
+	}
+	return Identity{}, fmt.Errorf("the certificate has no identity: add one of its names %q "+
+		"to the TLS members %q or clients %q, or give it the URI raft://CLUSTER/SYSTEM for a "+
+		"system with members, or raft://CLUSTER for a client", names, t.Members, t.Clients)
 }
 
-// namesOf returns the URIs, DNS names, IP addresses and the common name of a certificate.
-func namesOf(c *x509.Certificate) (names []string) {
+// namesOf returns the alternative names and the common name of a certificate.
+func namesOf(c *x509.Certificate) []string {
+	names, common := alternativeNames(c), c.Subject.CommonName
+	if common != "" && !isURI(common) && !slices.Contains(names, common) {
+		names = append(names, common)
+	}
+	return names
+}
+
+// alternativeNames returns the URIs, DNS names and IP addresses of a certificate.
+func alternativeNames(c *x509.Certificate) (names []string) {
 	for _, uri := range c.URIs {
 		names = append(names, uri.String())
 	}
@@ -37,7 +54,7 @@ func namesOf(c *x509.Certificate) (names []string) {
 	for _, ip := range c.IPAddresses {
 		others = append(others, ip.String())
 	}
-	for _, name := range append(others, c.Subject.CommonName) {
+	for _, name := range others {
 		if name != "" && !isURI(name) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -47,11 +64,11 @@ func namesOf(c *x509.Certificate) (names []string) {
 
 func isURI(name string) bool { return strings.Contains(name, "://") }
 
-// firstMatch returns the first name that the earliest pattern matches, or "".
-func firstMatch(patterns, names []string) string {
+// firstMatch returns the first name that fits the earliest pattern, or "".
+func firstMatch(patterns, names []string, fits func(pattern, name string) bool) string {
 	for _, pattern := range patterns {
 		for _, name := range names {
-			if matches(pattern, name) {
+			if fits(pattern, name) {
 				return name
 			}
 		}

@@ -18,7 +18,6 @@ func issue(
 	t *testing.T, by *tls.Certificate, name string, from, to time.Duration,
 ) *tls.Certificate {
 	t.Helper()
-	public, key, _ := ed25519.GenerateKey(nil)
 	c := &x509.Certificate{NotBefore: time.Now().Add(from), NotAfter: time.Now().Add(to)}
 	switch uri, _ := url.Parse(name); {
 	case name == "":
@@ -28,6 +27,13 @@ func issue(
 	default:
 		c.DNSNames = []string{name}
 	}
+	return sign(t, by, c)
+}
+
+// sign returns a certificate with its chain. Without an authority, it signs itself.
+func sign(t *testing.T, by *tls.Certificate, c *x509.Certificate) *tls.Certificate {
+	t.Helper()
+	public, key, _ := ed25519.GenerateKey(nil)
 	if by == nil {
 		by = &tls.Certificate{Leaf: c, PrivateKey: key}
 	}

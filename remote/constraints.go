@@ -1,0 +1,136 @@
+package raftremote
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"fmt"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The name constraints of an authority limit the names that it may certify. Package x509 compares
+// each alternative name with the constraints of its own type, and does not look at the subject. But
+// a pattern matches the text of any name: a common name may pass for a host, and a DNS name for an
+// IP address. So a name must also satisfy the constraints of the type that its pattern asks for.
+
+// isPermitted reports whether all authorities of one of the chains may certify a name that has
+// matched a pattern.
+func isPermitted(chains [][]*x509.Certificate, pattern, name string) bool {
+	return slices.ContainsFunc(chains, func(chain []*x509.Certificate) bool {
+		leaf := chain[0]
+		isOnlyInSubject := !slices.Contains(alternativeNames(leaf), name)
+		return !slices.ContainsFunc(chain[1:], func(ca *x509.Certificate) bool {
+			return !permits(ca, pattern, name) || isOnlyInSubject && !permitsSubject(ca, leaf)
+		})
+	})
+}
+
+func permits(ca *x509.Certificate, pattern, name string) bool {
+	if strings.Trim(pattern, "*.") == "" && net.ParseIP(name) != nil { // it fits addresses, too
+		pattern = name
+	}
+	name = strings.ToLower(name)
+	switch {
+	case isURI(pattern):
+		return len(ca.PermittedURIDomains)+len(ca.ExcludedURIDomains) == 0 || hasPlainHost(name)
+	case isAddressPattern(pattern):
+		ip := net.ParseIP(name)
+		contains := func(r *net.IPNet) bool { return r.Contains(ip) }
+		return satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, contains)
+	case strings.Contains(pattern, "@"):
+		contains := func(c string) bool {
+			return strings.EqualFold(c, name) || isInDomain(name[strings.LastIndex(name, "@")+1:], c)
+		}
+		return satisfies(ca.PermittedEmailAddresses, ca.ExcludedEmailAddresses, contains)
+	case strings.ContainsAny(pattern, " :/"): // such as "Billing Service", which is no host
+		return true
+	}
+	contains := func(domain string) bool { return isInDomain(name, domain) }
+	covers := func(domain string) bool { return name[0] == '*' && matches(name, domain) }
+	return satisfies(ca.PermittedDNSDomains, ca.ExcludedDNSDomains, contains) &&
+		!slices.ContainsFunc(ca.ExcludedDNSDomains, covers)
+}
+
+// satisfies reports whether a name is in no excluded subtree and, if any are permitted, in one of
+// those.
+func satisfies[T any](permitted, excluded []T, contains func(T) bool) bool {
+	return (len(permitted) == 0 || slices.ContainsFunc(permitted, contains)) &&
+		!slices.ContainsFunc(excluded, contains)
+}
+
+// isInDomain reports whether a name in lower case is in a domain. One that begins with a dot has
+// only the names below it.
+func isInDomain(name, domain string) bool {
+	domain = strings.ToLower(domain)
+	return domain == "" || name == domain ||
+		strings.HasSuffix(name, "."+strings.TrimPrefix(domain, "."))
+}
+
+// hasPlainHost reports whether a pattern sees the host of a URI that package x509 has checked. The
+// host of spiffe://dev?.prod/db is dev.
+func hasPlainHost(name string) bool {
+	_, rest, _ := strings.Cut(name, "://")
+	seen, _, _ := strings.Cut(rest, "/")
+	uri, err := url.Parse(name)
+	return err == nil && uri.Host == seen
+}
+
+// wildcard matches what stands for other characters in a pattern.
+var wildcard = regexp.MustCompile(`[*?]+|\[[^]]*]`)
+
+// isAddressPattern reports whether a pattern is for IP addresses.
+func isAddressPattern(pattern string) bool {
+	isIPv4 := strings.Count(pattern, ".") == 3 &&
+		strings.Trim(wildcard.ReplaceAllString(pattern, ""), ".0123456789") == ""
+	return isIPv4 || net.ParseIP(wildcard.ReplaceAllString(pattern, "0")) != nil
+}
+
+// subjectConstraints are the parts of the extension for name constraints (RFC 5280, 4.2.1.10).
+type subjectConstraints struct {
+	Permitted []subtree `asn1:"optional,tag:0"`
+	Excluded  []subtree `asn1:"optional,tag:1"`
+}
+
+type subtree struct{ Base asn1.RawValue }
+
+var nameConstraintsID = asn1.ObjectIdentifier{2, 5, 29, 30}
+
+// directoryNameTag is the type of the subtrees that constrain a subject.
+const directoryNameTag = 4
+
+// permitsSubject reports whether an authority may certify the subject of a certificate. Package
+// x509 ignores such constraints, unless they are critical: then it rejects the authority.
+func permitsSubject(ca, leaf *x509.Certificate) bool {
+	isConstraints := func(e pkix.Extension) bool { return e.Id.Equal(nameConstraintsID) }
+	k := slices.IndexFunc(ca.Extensions, isConstraints)
+	if k < 0 {
+		return true
+	}
+	var c subjectConstraints
+	if _, err := asn1.Unmarshal(ca.Extensions[k].Value, &c); err != nil {
+		return false
+	}
+	isOther := func(s subtree) bool { return s.Base.Tag != directoryNameTag }
+	subject := partsOfName(leaf.RawSubject)
+	return satisfies(slices.DeleteFunc(c.Permitted, isOther), slices.DeleteFunc(c.Excluded, isOther),
+		func(s subtree) bool {
+			base := partsOfName(s.Base.Bytes)
+			return len(base) <= len(subject) && slices.Equal(base, subject[:len(base)])
+		})
+}
+
+// partsOfName returns the parts of an encoded distinguished name, in a form for comparisons.
+func partsOfName(der []byte) (parts []string) {
+	var name pkix.RDNSequence
+	if _, err := asn1.Unmarshal(der, &name); err != nil {
+		return []string{string(der)}
+	}
+	for _, part := range name {
+		parts = append(parts, strings.ToLower(fmt.Sprint(part)))
+	}
+	return parts
+}
