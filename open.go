@@ -166,11 +166,7 @@ func (o Options) openClientHost(system *actor.ActorSystem) (*host.Host, error) {
 }
 
 func (o Options) openHostWith(system *actor.ActorSystem, cfg host.Config) (*host.Host, error) {
-	certificates, err := o.tls().Load()
-	if err != nil {
-		return nil, err
-	}
-	cfg.TLS, cfg.Insecure, cfg.Remote = certificates, o.Insecure, o.Remote
+	cfg.TLS, cfg.Insecure, cfg.Remote = o.tls(), o.Insecure, o.Remote
 	cfg.CommandBytesMax, cfg.Logger = o.Limits.CommandBytesMax, o.Logger
 	return host.Open(system, cfg)
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
@@ -22,7 +24,7 @@ type Config struct {
 	// Address is that of the member. Without one, only a client gets connections.
 	Address, Listen string
 	IsClient        bool
-	TLS             *raftremote.TLS
+	TLS             TLS
 	Insecure        bool
 	// Remote has the connections, or is nil. The host does not stop it.
 	Remote          *raftremote.Remote
@@ -102,12 +104,22 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 		return errors.New("the Remote has no address: set its Listen, and call Start or Attach " +
 			"first")
 	}
+	certificates, unreadable := cfg.TLS.Load()
+	if unreadable != nil && !cfg.IsClient {
+		return unreadable
+	}
 	transport, release, err := cfg.Remote.Transport().(sharer).Share(system, raftremote.Config{
-		Listen: cfg.Listen, Advertise: cfg.Address, TLS: cfg.TLS, Insecure: cfg.Insecure,
+		Listen: cfg.Listen, Advertise: cfg.Address, TLS: certificates,
+		Insecure:        cfg.Insecure && unreadable == nil,
 		CommandBytesMax: cfg.CommandBytesMax, Logger: cfg.Logger,
 	})
 	if err != nil {
-		return err
+		return cmp.Or(unreadable, err)
+	}
+	if unreadable != nil { // a client needs no files if the system has connections already
+		logger := logging.NewQueue(cfg.Logger, system)
+		defer logger.Flush()
+		logger.Warn("options are ignored: the connections keep their settings", "error", unreadable)
 	}
 	h.Transport = transport
 	h.onClose(func(ctx context.Context) error {
