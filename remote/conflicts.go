@@ -3,18 +3,19 @@ package raftremote
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/remote/internal/link"
 )
 
-// checkHonours returns an error if a further user of the Remote wants other settings. Empty ones
-// accept those of the Remote.
-func (r *Remote) checkHonours(system *actor.ActorSystem, want Config) error {
+// checkUsable returns an error if a further member or client cannot use the Remote.
+func (r *Remote) checkUsable(system *actor.ActorSystem, want Config) error {
 	s := r.latest.Load()
 	switch {
 	case s == nil: // a client may connect before Attach
@@ -26,16 +27,43 @@ func (r *Remote) checkHonours(system *actor.ActorSystem, want Config) error {
 	case want.Advertise != "" && want.Advertise != s.address:
 		return fmt.Errorf("this actor system has the address %q already, want %q for all its "+
 			"members", s.address, want.Advertise)
-	case want.Listen != "" && !isSameListen(want.Listen, r.cfg.Listen):
-		return fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+
-			"value for all its members", r.cfg.Listen, want.Listen)
 	}
-	if want.CommandBytesMax > max(r.cfg.CommandBytesMax, link.CommandBytesMin) {
+	if want.Advertise != "" {
+		return r.cfg.checkCommandBytes(want)
+	}
+	return nil
+}
+
+// checkHonours returns an error if a further user of the connections wants other settings. Empty
+// ones accept the present ones.
+func (c Config) checkHonours(want Config) error {
+	var listen error
+	if want.Listen != "" && !isSameListen(want.Listen, c.Listen) {
+		listen = fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+
+			"value for all its members", c.Listen, want.Listen)
+	}
+	return errors.Join(listen, c.checkCommandBytes(want), c.checkSameTrust(want))
+}
+
+func (c Config) checkCommandBytes(want Config) error {
+	if want.CommandBytesMax > max(c.CommandBytesMax, link.CommandBytesMin) {
 		return fmt.Errorf("CommandBytesMax is %d, but %d for the connections of this actor "+
-			"system: start them with the largest value", want.CommandBytesMax,
-			r.cfg.CommandBytesMax)
+			"system: start them with the largest value", want.CommandBytesMax, c.CommandBytesMax)
 	}
-	return r.cfg.checkSameTrust(want)
+	return nil
+}
+
+// tolerate logs a conflict, which may be nil, between the settings of a further user and those in
+// use. The first release has ignored such settings. But it had no patterns, so with those the
+// conflict is returned.
+func tolerate(system *actor.ActorSystem, want Config, conflict error) error {
+	if conflict == nil || want.TLS != nil && want.TLS.accepted() != new(TLS).accepted() {
+		return conflict
+	}
+	logger := logging.NewQueue(want.Logger, system)
+	defer logger.Flush()
+	logger.Warn("options are ignored: the connections keep their settings", "error", conflict)
+	return nil
 }
 
 // isSameListen reports whether two addresses are spellings of the same port and interfaces.

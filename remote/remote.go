@@ -45,6 +45,8 @@ type Remote struct {
 
 	// isShared: package raftactor has started it, and its last user stops it.
 	isShared bool
+	// hasMemberTrust: it is shared, and its TLS or Insecure come from the options of a member.
+	hasMemberTrust bool
 
 	starting sync.Mutex
 	latest   atomic.Pointer[running] // nil before the start; it filters a shared port after the end

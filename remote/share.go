@@ -68,7 +68,7 @@ func (all *remotes) checkRoom(r *Remote, address string) error {
 	return nil
 }
 
-// Share returns a transport that honours a configuration, and how to release it once. It is that of
+// Share returns a transport for a configuration, and how to release it once. It is that of
 // the receiver's Remote or, if that is nil, one of the actor system. The address is in Advertise.
 //
 // Only package internal/host calls it. It is a method of this type to stay out of the API.
@@ -76,7 +76,7 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	node.Transport, func(context.Context), error,
 ) {
 	if t.remote != nil {
-		return t, func(context.Context) {}, t.remote.checkHonours(system, want)
+		return t, func(context.Context) {}, t.remote.checkUser(system, want, true)
 	}
 	all := remotesOf(system)
 	all.mu.Lock()
@@ -86,7 +86,7 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	if *own == nil {
 		err = all.startShared(system, want, other)
 	} else {
-		err = (*own).checkHonours(system, want)
+		err = (*own).checkUser(system, want, (*own).isShared)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -101,12 +101,29 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	}, nil
 }
 
+// checkUser returns an error if a further member or client must not use the Remote. With isLenient,
+// other settings are only logged.
+func (r *Remote) checkUser(system *actor.ActorSystem, want Config, isLenient bool) error {
+	if err := r.checkUsable(system, want); err != nil {
+		return err
+	}
+	conflict := r.cfg.checkHonours(want)
+	if isLenient {
+		return tolerate(system, want, conflict)
+	}
+	return conflict
+}
+
 // startShared starts a Remote that its last user stops. It has the settings of the other one.
 func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *running) error {
 	cfg := want
 	if other != nil {
-		if err := other.cfg.checkSameTrust(want); err != nil {
-			return err
+		conflict := other.cfg.checkSameTrust(want)
+		if other.hasMemberTrust {
+			conflict = tolerate(system, want, conflict)
+		}
+		if conflict != nil {
+			return conflict
 		}
 		cfg = other.cfg
 		cfg.Logger = cmp.Or(want.Logger, cfg.Logger)
@@ -117,7 +134,7 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 	if err != nil {
 		return err
 	}
-	r.isShared = true
+	r.isShared, r.hasMemberTrust = true, want.Advertise != "" || other != nil && other.hasMemberTrust
 	return r.listen(system, all)
 }
 

@@ -3,6 +3,7 @@ package raftremote_test
 import (
 	"cmp"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -78,22 +79,70 @@ func TestAPIDSurvivesItsRemote(t *testing.T) {
 	}
 }
 
-func TestConflictingOptionsNameBothValues(t *testing.T) {
+// In the first release, the first Open or Connect of an actor system decided.
+func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
 	type options = raftactor.Options
 	one, two := twoCertificates(t)
+	other, missing := proxytest.FreeAddress(t), filepath.Join(t.TempDir(), "missing")
+	insecure, large := options{Insecure: true}, raft.Limits{CommandBytesMax: 5 << 20}
+	for name, c := range map[string]struct {
+		first, second   options
+		opens, connects bool
+		words           []string
+	}{
+		"TLS":         {insecure, options{TLS: one}, true, true, []string{"Insecure", one}},
+		"Insecure":    {options{TLS: one}, insecure, true, true, []string{"Insecure", one}},
+		"certificate": {options{TLS: one}, options{TLS: two}, true, true, []string{one, two}},
+		"Listen":      {insecure, options{Insecure: true, Listen: other}, true, false, []string{other}},
+		"both":        {insecure, options{TLS: one, Insecure: true}, false, true, []string{"choose one"}},
+		"no files":    {options{TLS: one}, options{TLS: missing}, false, true, []string{missing}},
+		"size":        {insecure, options{Limits: large}, false, true, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, address := newSystem(), proxytest.FreeAddress(t)
+			c.first.Address = address
+			first := openSum(t, s, "g", c.first)
+			logging := func(use func(options)) {
+				var log logBuffer
+				o := c.second
+				o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Warn})
+				use(o)
+				eventually(t, "the options are logged", func() bool {
+					return !slices.ContainsFunc(c.words, func(word string) bool {
+						return !strings.Contains(log.String(), word)
+					})
+				})
+			}
+			if c.connects {
+				for range 2 { // the second one finds the connections of the first
+					logging(func(o options) { increment(t, connectSum(t, s, address, o)) })
+				}
+			}
+			if c.opens {
+				c.second.Address = address
+				logging(func(o options) { check(t, openSum(t, s, "h", o).Close(patient(t))) })
+			}
+			if c.opens && c.connects { // only the clients are left
+				check(t, first.Close(patient(t)))
+				logging(func(o options) { openSum(t, s, "h", o) })
+			}
+		})
+	}
+}
+
+func TestConflictingOptionsNameBothValues(t *testing.T) {
+	type options = raftactor.Options
+	one, _ := twoCertificates(t)
 	address, other := proxytest.FreeAddress(t), proxytest.FreeAddress(t)
 	insecure, large := options{Insecure: true}, raft.Limits{CommandBytesMax: 5 << 20}
 	for name, c := range map[string]struct {
 		first, second options
 		words         []string
 	}{
-		"TLS":         {insecure, options{TLS: one}, []string{"Insecure", one}},
-		"Insecure":    {options{TLS: one}, insecure, []string{"Insecure", one}},
-		"certificate": {options{TLS: one}, options{TLS: two}, []string{one, two}},
+		"patterns": {options{TLS: one}, options{TLS: one, TLSClients: "app"}, []string{"[]", "app"}},
 		"Address": {
 			insecure, options{Insecure: true, Address: other}, []string{address, other},
 		},
-		"Listen": {insecure, options{Insecure: true, Listen: other}, []string{address, other}},
 		"size": {
 			insecure, options{Insecure: true, Limits: large}, []string{"5242880", "3145728"},
 		},
@@ -102,10 +151,6 @@ func TestConflictingOptionsNameBothValues(t *testing.T) {
 			s := newSystem()
 			c.first.Address = address
 			first := openSum(t, s, "g", c.first)
-			if c.first.TLS != c.second.TLS {
-				_, err := raftactor.Connect(s, "g", address, c.second, addTo)
-				wantWords(t, err, c.words...)
-			}
 			c.second.Address = cmp.Or(c.second.Address, address)
 			_, err := raftactor.Open(s, "h", c.second, addTo)
 			wantWords(t, err, c.words...)
@@ -114,6 +159,17 @@ func TestConflictingOptionsNameBothValues(t *testing.T) {
 			openSum(t, s, "h", c.second)
 		})
 	}
+}
+
+func TestAMemberNeverGetsTheSettingsOfAClient(t *testing.T) {
+	one, _ := twoCertificates(t)
+	s, far := newSystem(), ownPort(t)
+	openSum(t, newSystem(), "g", far)
+	_, err := raftactor.Connect(s, "g", far.Address, raftactor.Options{TLS: one + "x", Insecure: true}, addTo)
+	wantWords(t, err, one+"x")
+	connectSum(t, s, far.Address, raftactor.Options{Insecure: true})
+	_, err = raftactor.Open(s, "h", raftactor.Options{Address: proxytest.FreeAddress(t), TLS: one}, addTo)
+	wantWords(t, err, "Insecure", one)
 }
 
 func TestCompatibleOptionsShareTheConnections(t *testing.T) {
