@@ -42,8 +42,9 @@ func permits(ca *x509.Certificate, pattern, name string) bool {
 		contains := func(r *net.IPNet) bool { return r.Contains(ip) }
 		return satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, contains)
 	case strings.Contains(pattern, "@"):
+		domain := name[strings.LastIndex(name, "@")+1:]
 		contains := func(c string) bool {
-			return strings.EqualFold(c, name) || isInDomain(name[strings.LastIndex(name, "@")+1:], c)
+			return strings.EqualFold(c, name) || isInDomain(domain, c)
 		}
 		return satisfies(ca.PermittedEmailAddresses, ca.ExcludedEmailAddresses, contains)
 	case strings.ContainsAny(pattern, " :/"): // such as "Billing Service", which is no host
@@ -116,11 +117,12 @@ func permitsSubject(ca, leaf *x509.Certificate) bool {
 	}
 	isOther := func(s subtree) bool { return s.Base.Tag != directoryNameTag }
 	subject := partsOfName(leaf.RawSubject)
-	return satisfies(slices.DeleteFunc(c.Permitted, isOther), slices.DeleteFunc(c.Excluded, isOther),
-		func(s subtree) bool {
-			base := partsOfName(s.Base.Bytes)
-			return len(base) <= len(subject) && slices.Equal(base, subject[:len(base)])
-		})
+	contains := func(s subtree) bool {
+		base := partsOfName(s.Base.Bytes)
+		return len(base) <= len(subject) && slices.Equal(base, subject[:len(base)])
+	}
+	permitted := slices.DeleteFunc(c.Permitted, isOther)
+	return satisfies(permitted, slices.DeleteFunc(c.Excluded, isOther), contains)
 }
 
 // partsOfName returns the parts of an encoded distinguished name, in a form for comparisons.

@@ -32,6 +32,7 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 		u, _ := url.Parse(text)
 		return cert{URIs: []*url.URL{u}}
 	}
+	ip := func(text string) cert { return cert{IPAddresses: []net.IP{net.ParseIP(text)}} }
 	hosts := cert{PermittedDNSDomains: []string{"dev.svc"}}
 	others := cert{ExcludedDNSDomains: []string{"DB.prod.svc"}}
 	addresses := cert{PermittedIPRanges: []*net.IPNet{network}}
@@ -59,11 +60,11 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 		"a host as an address": {
 			addresses, cert{DNSNames: []string{"10.2.0.1"}}, "10.2.0.[1-3]", false,
 		},
-		"an address as a host":  {hosts, cert{IPAddresses: []net.IP{net.ParseIP("db::1")}}, "db*", false},
-		"any address":           {hosts, cert{IPAddresses: []net.IP{{10, 2, 0, 1}}}, "*.*.*.*", true},
+		"an address as a host":  {hosts, ip("db::1"), "db*", false},
+		"any address":           {hosts, ip("10.2.0.1"), "*.*.*.*", true},
 		"a permitted URI":       {uris, uri("spiffe://dev.svc/db"), "spiffe://*.svc/db", true},
-		"a query as a host":     {uris, uri("spiffe://dev.svc?.prod/db"), "spiffe://*.prod/db", false},
-		"a fragment as a host":  {uris, uri("spiffe://dev.svc#.prod/db"), "spiffe://*.prod/db", false},
+		"a query as a host":     {uris, uri("x://dev.svc?.prod/db"), "x://*.prod/db", false},
+		"a fragment as a host":  {uris, uri("x://dev.svc#.prod/db"), "x://*.prod/db", false},
 		"URIs are not limited":  {hosts, uri("raft://c/db"), "db", true},
 		"a permitted mailbox":   {mails, common("db@dev.svc"), "db@*.svc", true},
 		"another mailbox":       {mails, common("db@prod.svc"), "db@*.svc", false},
@@ -72,7 +73,8 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 		"no subject is trusted": {subjects, cert{DNSNames: []string{"db"}}, "db", true},
 	} {
 		root := issue(t, nil, "", 0, time.Hour)
-		c.issuer.Subject.CommonName, c.issuer.IsCA, c.issuer.BasicConstraintsValid = "ca", true, true
+		c.issuer.Subject.CommonName = "ca"
+		c.issuer.IsCA, c.issuer.BasicConstraintsValid = true, true
 		c.issuer.NotAfter, c.leaf.NotAfter = root.Leaf.NotAfter, root.Leaf.NotAfter
 		holder := trusting(root, sign(t, sign(t, root, &c.issuer), &c.leaf))
 		other := trusting(root, issue(t, root, "raft://c/other", 0, time.Hour))

@@ -20,7 +20,8 @@ func (s security) Client(ctx context.Context, c net.Conn, address string) (net.C
 ) {
 	config := s.config()
 	config.ServerName, _, _ = net.SplitHostPort(address)
-	config.InsecureSkipVerify = len(s.Members) > 0 // package tls cannot verify a chain without a host
+	// Package tls cannot verify a chain without a host, so verifyServer does that.
+	config.InsecureSkipVerify = len(s.Members) > 0
 	var id Identity
 	config.VerifyConnection = func(state tls.ConnectionState) (err error) {
 		id, err = s.verifyServer(state, config.ServerName)
@@ -39,7 +40,8 @@ func (security) CheckHost(id Identity, host string) error { return checkHost(id,
 func (t *TLS) verifyServer(state tls.ConnectionState, host string) (id Identity, err error) {
 	sent, chains := state.PeerCertificates, state.VerifiedChains
 	if len(chains) == 0 {
-		if chains, err = t.current().chains(sent[0], sent[1:], x509.ExtKeyUsageServerAuth); err != nil {
+		chains, err = t.current().chains(sent[0], sent[1:], x509.ExtKeyUsageServerAuth)
+		if err != nil {
 			return id, &tls.CertificateVerificationError{UnverifiedCertificates: sent, Err: err}
 		}
 	}

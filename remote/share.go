@@ -134,7 +134,8 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 	if err != nil {
 		return err
 	}
-	r.isShared, r.hasMemberTrust = true, want.Advertise != "" || other != nil && other.hasMemberTrust
+	r.isShared = true
+	r.hasMemberTrust = want.Advertise != "" || other != nil && other.hasMemberTrust
 	return r.listen(system, all)
 }
 

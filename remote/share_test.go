@@ -93,12 +93,17 @@ func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
 		"TLS":         {insecure, options{TLS: one}, true, true, []string{"Insecure", one}},
 		"Insecure":    {options{TLS: one}, insecure, true, true, []string{"Insecure", one}},
 		"certificate": {options{TLS: one}, options{TLS: two}, true, true, []string{one, two}},
-		"Listen":      {insecure, options{Insecure: true, Listen: other}, true, false, []string{other}},
-		"both":        {insecure, options{TLS: one, Insecure: true}, false, true, []string{"choose one"}},
-		"no files":    {options{TLS: one}, options{TLS: missing}, false, true, []string{missing}},
-		"size":        {insecure, options{Limits: large}, false, true, nil},
+		"Listen": {
+			insecure, options{Insecure: true, Listen: other}, true, false, []string{other},
+		},
+		"both": {
+			insecure, options{TLS: one, Insecure: true}, false, true, []string{"choose one"},
+		},
+		"no files": {options{TLS: one}, options{TLS: missing}, false, true, []string{missing}},
+		"size":     {insecure, options{Limits: large}, false, true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s, address := newSystem(), proxytest.FreeAddress(t)
 			c.first.Address = address
 			first := openSum(t, s, "g", c.first)
@@ -139,7 +144,9 @@ func TestConflictingOptionsNameBothValues(t *testing.T) {
 		first, second options
 		words         []string
 	}{
-		"patterns": {options{TLS: one}, options{TLS: one, TLSClients: "app"}, []string{"[]", "app"}},
+		"patterns": {
+			options{TLS: one}, options{TLS: one, TLSClients: "app"}, []string{"[]", "app"},
+		},
 		"Address": {
 			insecure, options{Insecure: true, Address: other}, []string{address, other},
 		},
@@ -165,10 +172,12 @@ func TestAMemberNeverGetsTheSettingsOfAClient(t *testing.T) {
 	one, _ := twoCertificates(t)
 	s, far := newSystem(), ownPort(t)
 	openSum(t, newSystem(), "g", far)
-	_, err := raftactor.Connect(s, "g", far.Address, raftactor.Options{TLS: one + "x", Insecure: true}, addTo)
+	missing := raftactor.Options{TLS: one + "x", Insecure: true}
+	_, err := raftactor.Connect(s, "g", far.Address, missing, addTo)
 	wantWords(t, err, one+"x")
 	connectSum(t, s, far.Address, raftactor.Options{Insecure: true})
-	_, err = raftactor.Open(s, "h", raftactor.Options{Address: proxytest.FreeAddress(t), TLS: one}, addTo)
+	secure := raftactor.Options{Address: proxytest.FreeAddress(t), TLS: one}
+	_, err = raftactor.Open(s, "h", secure, addTo)
 	wantWords(t, err, "Insecure", one)
 }
 

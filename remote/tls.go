@@ -21,7 +21,8 @@ type TLS struct {
 	// "db-*.example.com" or "spiffe://example.com/db/*". They apply to URIs, DNS names, IP
 	// addresses and the common name. A star stays within one label, or one segment of a URI. The
 	// first match is the name of the system. Unless that is a URI, the certificate must also be
-	// valid for the system's host. A name outside the name constraints of its issuer does not match.
+	// valid for the system's host. A name outside the name constraints of its issuer does not
+	// match.
 	Members []string
 	// Clients are such patterns for clients. A certificate that matches no pattern is rejected.
 	Clients []string

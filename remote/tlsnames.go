@@ -28,8 +28,8 @@ func (t *TLS) identityByName(chains [][]*x509.Certificate) (Identity, error) {
 		return Identity{Cluster: cluster, System: system, Certificate: c}, nil
 	}
 	if name := firstMatch(slices.Concat(t.Members, t.Clients), names, matches); name != "" {
-		return Identity{}, fmt.Errorf("the certificate has no identity: the name constraints of its "+
-			"issuer do not permit %q; use another name or issuer", name)
+		return Identity{}, fmt.Errorf("the certificate has no identity: the name constraints of "+
+			"its issuer do not permit %q; use another name or issuer", name)
 	}
 	return Identity{}, fmt.Errorf("the certificate has no identity: add one of its names %q "+
 		"to the TLS members %q or clients %q, or give it the URI raft://CLUSTER/SYSTEM for a "+

@@ -29,8 +29,8 @@ const (
 type choice struct {
 	member  *Member
 	options options
-	// onAccepted gets the address of a stranger that belongs to the member's group. Its next message
-	// may take long. It is set before the member starts.
+	// onAccepted gets the address of a stranger that belongs to the member's group. Its next
+	// message may take long. It is set before the member starts.
 	onAccepted func(address string)
 
 	mu sync.Mutex

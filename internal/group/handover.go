@@ -38,7 +38,8 @@ func (m *Member) handOver(ctx context.Context, known *peers, isDrain bool) error
 	}
 	successors, err := m.successors(ctx, known, own, isDrain)
 	for _, id := range successors {
-		if err = m.client.TransferLeadershipFor(ctx, id, raft.TransferLeadership_YIELD); err == nil {
+		err = m.client.TransferLeadershipFor(ctx, id, raft.TransferLeadership_YIELD)
+		if err == nil {
 			return nil
 		}
 	}

@@ -25,10 +25,11 @@ type options struct {
 const patienceTimeouts, electionTimeout = 20, 500 * time.Millisecond
 
 func optionsOf(cfg Config) options {
+	isOwn := func(address string) bool { return address == cfg.Address }
 	return options{
-		contacts: slices.DeleteFunc(cfg.contacts(), func(a string) bool { return a == cfg.Address }),
+		contacts: slices.DeleteFunc(cfg.contacts(), isOwn),
 		founders: slices.DeleteFunc(slices.Clone(cfg.Founders), func(f raft.Member) bool {
-			return f.Address == cfg.Address
+			return isOwn(f.Address)
 		}),
 		startsEmpty: len(cfg.Founders) > 0 || isRepaired(cfg.Dir),
 		patience:    patienceTimeouts * cmp.Or(cfg.Limits.ElectionTimeout, electionTimeout),

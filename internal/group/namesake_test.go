@@ -63,7 +63,8 @@ func TestTheBestOfSeveralGroupsAtTheContacts(t *testing.T) {
 	o := options{founders: []raft.Member{{ID: 2, Address: "b"}}}
 	moved := groupAt(map[uint64]string{2: "x"})
 	moved.Leader = 2
-	superseded := &raft.Status{GroupId: 5, Problems: []*raft.Problem{{Kind: raft.Problem_SUPERSEDED}}}
+	superseded := &raft.Status{GroupId: 5}
+	superseded.Problems = []*raft.Problem{{Kind: raft.Problem_SUPERSEDED}}
 	for name, c := range map[string]struct{ worse, better *raft.Status }{
 		"superseded":        {superseded, &raft.Status{GroupId: 3}},
 		"founder elsewhere": {moved, &raft.Status{GroupId: 3}},

@@ -25,7 +25,8 @@ func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.
 	})
 	shared, _ := p.answers.LoadOrStore(peer.Address, ask)
 	status, err := shared.(func() (*raft.Status, error))()
-	if err == nil || errors.Is(err, raft.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
+	isSilent := errors.Is(err, raft.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded)
+	if err == nil || isSilent {
 		return status, err
 	}
 	p.answers.Delete(peer.Address) // the error concerns one group only

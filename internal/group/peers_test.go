@@ -29,7 +29,8 @@ type upgrade struct {
 
 func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 	quiet := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
-	u := &upgrade{system: actor.NewActorSystem(actor.WithLoggerFactory(quiet)), old: old, leader: leader}
+	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	u := &upgrade{system: system, old: old, leader: leader}
 	u.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
 		return receiver(func(request proto.Message, sender *actor.PID) {
 			u.system.Root.Send(sender, u.answer(pid.Address, request))
@@ -56,8 +57,9 @@ func (u *upgrade) answer(address string, request proto.Message) proto.Message {
 	}
 	s := &raft.Status{Term: 1, Leader: u.leader}
 	for id := uint64(1); id <= 3; id++ {
-		s.Members = append(s.Members, &raft.MemberInfo{Id: id, Address: fmt.Sprint(id), Voter: true})
-		if fmt.Sprint(id) == address {
+		m := &raft.MemberInfo{Id: id, Address: fmt.Sprint(id), Voter: true}
+		s.Members = append(s.Members, m)
+		if m.Address == address {
 			s.Id = id
 		}
 	}
@@ -74,13 +76,13 @@ func TestBalancingWaitsForTheLastUpgrade(t *testing.T) {
 	for name, old := range map[string]string{"the leader": "2", "a follower": "3"} {
 		u := newUpgrade(t, old, 2)
 		if tried, _, isDeferred := u.process.balancer.transfer(); tried != 0 || !isDeferred {
-			t.Errorf("%s is old: got %d transfers, deferred: %t, want none yet", name, tried, isDeferred)
+			t.Errorf("%s is old: got %d transfers, deferred: %t", name, tried, isDeferred)
 		}
 		u.mu.Lock()
 		u.old = ""
 		u.mu.Unlock()
 		if tried, failed, _ := u.process.balancer.transfer(); tried != 2 || failed != 0 {
-			t.Errorf("%s is upgraded: got %d transfers and %d failures, want 2 and 0", name, tried, failed)
+			t.Errorf("%s is new: got %d transfers, %d failed, want 2, 0", name, tried, failed)
 		}
 	}
 }
