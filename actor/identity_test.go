@@ -181,6 +181,26 @@ func TestAPeerOfAnotherGroupIsReportedOnce(t *testing.T) {
 	}
 }
 
+// The namesake's member has the ID of this member's leader, whose messages must not end the report.
+func TestANamesakeIsReportedUntilItFallsSilent(t *testing.T) {
+	f, leader := newGroup(t)
+	follower := f.others(leader)[0]
+	heartbeat := &node.Heartbeat{Header: node.Header{From: leader, To: follower, Group: 12345}}
+	f.network.links[memberKey{"g", follower}].inbox.(peerReceiver).Refused(&node.PeerEnvelope{
+		From: leader, FromAddress: "prod-1", Messages: []node.Message{heartbeat},
+	})
+	f.settle()
+	f.apply(leader, "the own leader is heard")
+	p := f.problemOf(follower, Problem_GROUP_CONFLICT)
+	if !strings.Contains(p.GetDetail(), "prod-1") {
+		t.Errorf("got %v, want GROUP_CONFLICT with the address", p)
+	}
+	f.pass(int(namesakeSilence/step) + 1)
+	if p := f.problemOf(follower, Problem_GROUP_CONFLICT); p != nil {
+		t.Errorf("after the silence the member still reports %v", p)
+	}
+}
+
 func TestTheStatusOfAnotherGroupMovesNoMember(t *testing.T) {
 	f, _ := newGroup(t)
 	f.system.Root.Send(f.pids[1], &memberStatus{&Status{Id: 2, GroupId: 5, Address: "other"}})
