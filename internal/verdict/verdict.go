@@ -119,8 +119,9 @@ func (g *Group) Verdict() Verdict {
 			"them with other, empty directories."
 	case isReported(raft.Problem_GROUP_CONFLICT):
 		v.Title = "Members of different groups have met."
-		v.Reason = "Clients may reach either group. Stop the members of the wrong one. This " +
-			"report ends a minute later."
+		v.Reason = "Clients may reach either group. If one lists a member of the other by " +
+			"mistake, remove that member there. Otherwise stop the members of the wrong one. " +
+			"This report ends within a minute after that."
 	case len(g.leaders) > 1:
 		v.Title = "The group has more than one leader."
 		v.Reason = fmt.Sprintf("Members %s report that they lead.",
