@@ -167,6 +167,13 @@ func TestThePageHasTheLeadersFromBeforeItWasOpened(t *testing.T) {
 		for member.TransferLeadership(t.Context(), id) != nil {
 		}
 	}
+	for isLogged := false; !isLogged; { // log records are written in the background
+		s, err := member.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		isLogged = strings.Contains(fmt.Sprint(s.Events), fmt.Sprint("leader=1 term=", s.Term))
+	}
 	body := awaitBody(t, url+"status", `{"leader":1,"term":`)
 	_, after, _ := strings.Cut(body, `{"leader":2,"term":`)
 	if !strings.Contains(after, `{"leader":3,`) {
