@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
 )
@@ -71,12 +72,13 @@ func printEvents(
 	}
 	var latest []event
 	for _, m := range members {
-		for _, e := range m.GetEvents() {
-			last := printed[m.Id] // the numbers begin again with each start of the member
-			if e.Number > last.GetNumber() || e.TimeUnixMs > last.GetTimeUnixMs() {
-				latest = append(latest, event{e, m.Id})
-				printed[m.Id] = e
-			}
+		// The numbers begin again with each start of the member, and its clock may be set back. So
+		// all events are new unless the last one that was printed is among them.
+		events := m.GetEvents()
+		isLast := func(e *raft.Event) bool { return proto.Equal(e, printed[m.Id]) }
+		for _, e := range events[slices.IndexFunc(events, isLast)+1:] {
+			latest = append(latest, event{e, m.Id})
+			printed[m.Id] = e
 		}
 	}
 	slices.SortStableFunc(latest, func(a, b event) int { return int(a.TimeUnixMs - b.TimeUnixMs) })
