@@ -99,8 +99,11 @@ func TestAnAlarmWithoutAnEffectIsRepeatedSlowly(t *testing.T) {
 	})
 }
 
-func TestAnAlarmOfAnotherTypeIsRefused(t *testing.T) {
-	_, err := raftactor.Open(newSystem(), "kitchen", raftactor.Options{},
-		func(*kitchen, *kitchenCommand) (int, error) { return 0, nil })
+func TestAnAlarmOfAnotherTypeIsReported(t *testing.T) {
+	apply := func(*kitchen, *kitchenCommand) (int, error) { return 0, nil }
+	var log warningLog
+	openValue(t, raftactor.Options{Logger: log.logger()}, apply)
+	log.await(t, "the method Alarm")
+	_, err := raftactor.Open(newSystem(), "kitchen", raftactor.Options{Strict: true}, apply)
 	expectError(t, err, "the method Alarm")
 }

@@ -4,8 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/internal/result"
 )
 
@@ -18,7 +22,33 @@ type Codec interface {
 
 // An encoding is the program's Codec, or the default one if own is nil. Only that distinguishes
 // the uses of a value, and streams a state.
-type encoding struct{ own Codec }
+type encoding struct {
+	own      Codec
+	settings codec.Settings
+}
+
+// encoding returns that of a value with valid options.
+func (o Options) encoding(system *actor.ActorSystem, name string) encoding {
+	warn := func(message string, args ...any) {
+		logging.NewQueue(o.Logger, system).With("group", name).Warn(message, args...)
+	}
+	var edit sync.Once
+	zones, _ := o.TimeZones.parse()
+	return encoding{o.Codec, codec.Settings{
+		Zones: zones, IsStrict: o.Strict,
+		OnLocalTime: sync.OnceFunc(func() {
+			warn("a time with the offset of this process goes into time.Local, as in the release " +
+				"22dacac: set Options.TimeZones or RAFTACTOR_TIME_ZONES on all members, to \"local\" " +
+				"to confirm that, or to \"fixed\" if the release 065d517 has applied the commands")
+		}),
+		OnEdit: func(err error) {
+			edit.Do(func() {
+				warn("the methods of a type change the state when a snapshot is restored: "+
+					"Options.Strict fails such a snapshot", "error", err)
+			})
+		},
+	}}
+}
 
 func (e encoding) marshal(v any) ([]byte, error) {
 	if e.own != nil {
@@ -41,14 +71,14 @@ func (e encoding) marshalSent(v any) ([]byte, error) {
 	if e.own != nil {
 		return e.own.Marshal(v)
 	}
-	return codec.MarshalCommand(v)
+	return e.settings.MarshalCommand(v)
 }
 
 // A strictness is the treatment of fields that this program does not know.
 type strictness int
 
 const (
-	// proposed is for commands that can still be rejected, and stored for those in the log.
+	// proposed is for commands that can still be rejected, and stored for what members accept.
 	proposed strictness = iota
 	stored
 	// lenient skips the fields. It is for what a client only shows.
@@ -64,20 +94,28 @@ func (e encoding) unmarshal(data []byte, v any, s strictness) error {
 	case s == stored:
 		return codec.Default{}.Unmarshal(data, v)
 	default:
-		return codec.UnmarshalLenient(data, v)
+		return e.settings.UnmarshalLenient(data, v)
 	}
 }
 
+// unmarshalCommand decodes a command in the log of a group with an origin.
+func (e encoding) unmarshalCommand(data []byte, v any, o codec.Origin) error {
+	if e.own != nil {
+		return e.own.Unmarshal(data, v)
+	}
+	return e.settings.UnmarshalCommand(data, v, o)
+}
+
 // decodeState reads what an image has written.
-func (e encoding) decodeState(r io.Reader, state any, s strictness) error {
+func (e encoding) decodeState(r io.Reader, state any, s strictness) (codec.Origin, error) {
 	if e.own == nil {
-		return codec.Decode(r, state, s == lenient)
+		return e.settings.Decode(r, state, s == lenient)
 	}
 	data, err := io.ReadAll(r)
-	if err != nil {
-		return err
+	if err == nil {
+		err = e.own.Unmarshal(data, state)
 	}
-	return e.own.Unmarshal(data, state)
+	return codec.OriginOld, err
 }
 
 // An image is a state at one moment. It is safe for concurrent use until its release.
@@ -106,7 +144,7 @@ func (m *ownImage[S]) Verify() error {
 	if err := m.codec.Unmarshal(m.data, restored); err != nil {
 		return fmt.Errorf("the Codec cannot read the state that it has written: %w", err)
 	}
-	if n := codec.CountEntries(restored); n != m.entries {
+	if n := codec.CountEntries(restored); n < m.entries {
 		return fmt.Errorf("the Codec restores %d of the %d entries in the state's Maps: have it "+
 			"call their MarshalJSON and UnmarshalJSON", n, m.entries)
 	}

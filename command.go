@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/codec"
 )
 
 // A VersionedCommand is a command that knows which programs can apply it. With it, a rolling
@@ -29,9 +30,9 @@ func encodeCommand[C any](e encoding, command C) ([]byte, error) {
 }
 
 // decodeCommand decodes a command of the log, and fills its Meta in.
-func decodeCommand[C any](e encoding, c raft.Command, s strictness) (*C, error) {
+func decodeCommand[C any](e encoding, c raft.Command, o codec.Origin) (*C, error) {
 	command := new(C)
-	if err := e.unmarshal(c.Data, encodedPart(command), s); err != nil {
+	if err := e.unmarshalCommand(c.Data, encodedPart(command), o); err != nil {
 		return nil, err
 	}
 	if meta := metaIn(command); meta != nil {

@@ -17,8 +17,9 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 
 // OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_ID,
 // RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN, RAFTACTOR_SKIP,
-// RAFTACTOR_TLS and RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on.
-// An unknown variable with this prefix is an error. Spaces and quotes around a value are ignored.
+// RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and RAFTACTOR_INSECURE, and for TLSCert and the like
+// RAFTACTOR_TLS_CERT and so on. An unknown variable with this prefix is an error. Spaces and quotes
+// around a value are ignored.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -62,6 +63,9 @@ func OptionsFromEnv() (o Options, err error) {
 			o.TLSShared, err = strconv.ParseBool(value)
 		case "SKIP":
 			o.Skip = value
+		case "TIME_ZONES":
+			o.TimeZones = TimeZones(value)
+			_, err = o.TimeZones.parse()
 		case "INSECURE":
 			o.Insecure, err = strconv.ParseBool(value)
 		default:

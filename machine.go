@@ -3,7 +3,10 @@ package raftactor
 import (
 	"sync/atomic"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/feed"
 	"example.com/raftactor/internal/paging"
@@ -19,7 +22,9 @@ type machine[S, C, R any] struct {
 	version  uint32
 
 	state *state.Guard[S]
-	feed  *feed.Feed // for subscribers
+	// origin is the codec.Origin of the state. The applier writes it, and subscriptions read it.
+	origin atomic.Uint32
+	feed   *feed.Feed // for subscribers
 	// history is nil until the member has started its applier.
 	history atomic.Pointer[extension.History]
 	// lastCommand is the index of the last one since the start or a restore. Owned by the applier.
@@ -37,12 +42,18 @@ var (
 	_ extension.ResultSplitter = (*machine[int, int, int])(nil)
 )
 
-func newMachine[S, C, R any](o Options, apply func(*S, C) (R, error)) *machine[S, C, R] {
-	return &machine[S, C, R]{
-		apply: apply, encoding: encoding{o.Codec}, version: o.Version,
+func newMachine[S, C, R any](
+	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
+) *machine[S, C, R] {
+	m := &machine[S, C, R]{
+		apply: apply, encoding: o.encoding(system, name), version: o.Version,
 		state: state.New[S](), feed: feed.New(backlogBytesMax),
 	}
+	m.origin.Store(uint32(codec.InitialOrigin[S]()))
+	return m
 }
+
+func (m *machine[S, C, R]) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load()) }
 
 // self is the newMachine function of a value, whose readers keep one machine. The member asks for
 // another one to restore a snapshot into it, or to apply the log again, which Apply notices.
@@ -62,9 +73,14 @@ func (m *machine[S, C, R]) CheckCommand(data []byte, sender uint32) (version uin
 // Apply implements [raft.Machine].
 func (m *machine[S, C, R]) Apply(c raft.Command) (whole []byte, err error) {
 	if c.Index <= m.lastCommand {
-		m.replace(new(S))
+		m.replace(new(S), codec.InitialOrigin[S]())
 	}
-	command, err := decodeCommand[C](m.encoding, c, stored)
+	origin := m.loadOrigin()
+	if origin == codec.OriginUnknown {
+		origin = origin.After(c.Data)
+		m.origin.Store(uint32(origin))
+	}
+	command, err := decodeCommand[C](m.encoding, c, origin)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +96,8 @@ func (m *machine[S, C, R]) Apply(c raft.Command) (whole []byte, err error) {
 }
 
 // replace replaces the state.
-func (m *machine[S, C, R]) replace(s *S) {
+func (m *machine[S, C, R]) replace(s *S, o codec.Origin) {
+	m.origin.Store(uint32(o))
 	m.shared.drop()
 	m.lastCommand = 0
 	m.state.Replace(s, m.feed.Skip)

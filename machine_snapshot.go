@@ -15,7 +15,7 @@ import (
 func (m *machine[S, C, R]) capture() (captured image, err error) {
 	failure := m.state.Freeze(func(s *S, attach func(codec.Collection)) {
 		if m.encoding.own == nil {
-			captured, err = codec.Capture(s, attach)
+			captured, err = m.encoding.settings.Capture(s, m.loadOrigin(), attach)
 			return
 		}
 		own := &ownImage[S]{codec: m.encoding.own, entries: codec.CountEntries(s)}
@@ -47,15 +47,13 @@ func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
 // Restore implements [raft.Machine].
 func (m *machine[S, C, R]) Restore(r io.Reader) error {
 	restored := new(S)
-	err := m.encoding.decodeState(r, restored, stored)
+	origin, err := m.encoding.decodeState(r, restored, stored)
 	if errors.Is(err, codec.ErrUnknownField) {
 		return fmt.Errorf("%w: %w", extension.ErrOtherProgram, err)
 	} else if err != nil {
 		return err
 	}
-	m.shared.drop()
-	m.lastCommand = 0
-	m.state.Replace(restored, m.feed.Skip)
+	m.replace(restored, origin)
 	return nil
 }
 

@@ -19,9 +19,10 @@ import (
 // It is encoded as a map[K]V is. So a program can change one into the other, and keep its data.
 //
 // The apply function may change a value in place, for example through a pointer, as in a Go map.
-// While a snapshot is being written, the Map copies such a value before it returns it. So two
-// entries must not share memory that apply changes. If the state's type has the same pointers in
-// another place, such as an index, they may be shared, and commands wait for snapshots.
+// While a snapshot is being written, the Map copies such a value before it returns it, or has the
+// snapshot encode it first. So two entries must not share memory that apply changes. If the state's
+// type has the same pointers in another place, such as an index, they may be shared, and commands
+// wait for snapshots.
 type Map[K cmp.Ordered, V any] struct{ slot[K, V] }
 
 type slot[K cmp.Ordered, V any] = codec.Slot[ordered.Tree[K, V], *ordered.Tree[K, V]]

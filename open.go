@@ -23,14 +23,14 @@ import (
 // in every process. It must not use the time, random numbers or the order of a map. An error is a
 // result like any other. It does not undo changes, so check the command before you change anything.
 //
-// S, C and R are protobuf messages, or types that encoding/json restores completely. With
-// Options.Codec, they are types that it restores. An encoded command has at most 1 MiB, unless
-// Options.Limits allow more.
+// S, C and R are protobuf messages, or types that JSON restores completely. With Options.Codec,
+// they are types that it restores. An encoded command has at most 1 MiB, unless Options.Limits
+// allow more.
 func Open[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
-	m := newMachine(o, apply)
-	member, err := o.open(system, name, checkApply(o.Codec, apply), m.self)
+	m := newMachine(system, name, o, apply)
+	member, err := o.open(system, name, checkApply(o, apply), m.self)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func OpenLocal[S, C, R any](
 	if count < 1 {
 		err = errors.Join(err, fmt.Errorf("count is %d, want at least 1", count))
 	}
-	if err := errors.Join(err, checkApply(o.Codec, apply), checkName(system, name)); err != nil {
+	if err := errors.Join(err, checkApply(o, apply), checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
 	var members []raft.Member
@@ -115,7 +115,7 @@ func OpenLocal[S, C, R any](
 		if err == nil {
 			h.Transport = transport
 			var member *group.Member
-			machine := newMachine(o, apply)
+			machine := newMachine(system, name, o, apply)
 			if member, err = o.spawn(system, name, members, h, machine.self); err == nil {
 				all = append(all, newValue(member, o, machine))
 				continue
@@ -132,15 +132,15 @@ func OpenLocal[S, C, R any](
 // Connect returns a value of a group without a member in this process. members is the address of
 // one of its members, or of several, separated by commas. The client finds the others. Read and
 // Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
-// Version, Codec, Remote, Limits and Logger apply, and this process needs no port.
+// Version, Codec, Strict, TimeZones, Remote, Limits and Logger apply, and this process needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
-	err := errors.Join(checkApply(o.Codec, apply), checkAddresses(members))
+	err := errors.Join(checkApply(o, apply), checkAddresses(members))
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
 		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
-			"Insecure, Version, Codec, Remote, Limits and Logger"))
+			"Insecure, Version, Codec, Strict, TimeZones, Remote, Limits and Logger"))
 	}
 	var h *host.Host
 	if err == nil {
@@ -150,7 +150,7 @@ func Connect[S, C, R any](
 		return nil, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
 	}
 	member := group.Connect(system, h, name, members, o.Version)
-	return newValue(member, o, newMachine(o, apply)), nil
+	return newValue(member, o, newMachine(system, name, o, apply)), nil
 }
 
 // openHost opens the host of a member, whose address may be empty.

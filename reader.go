@@ -9,6 +9,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/paging"
 	"example.com/raftactor/internal/state"
@@ -29,7 +30,8 @@ type stateReader[S any] struct {
 // A stateCopy is a state that belongs to its reader.
 type stateCopy[S any] struct {
 	stateHeader
-	state *S
+	state  *S
+	origin codec.Origin
 	// isPartial: the group's state has fields that this program does not know.
 	isPartial bool
 }
@@ -44,11 +46,11 @@ func (r *stateReader[S]) fetch(ctx context.Context, request string) (c stateCopy
 		err = r.ask(ctx, r.member.Client(), []byte(request), func(pages *paging.Reader) {
 			c.state = new(S)
 			if decoding = binary.Read(pages, binary.BigEndian, &c.stateHeader); decoding == nil {
-				decoding = r.encoding.decodeState(pages, c.state, s)
+				c.origin, decoding = r.encoding.decodeState(pages, c.state, s)
 			}
 		}, func(old raft.Result) {
 			c.stateHeader = stateHeader{Index: old.Index}
-			decoding = r.encoding.decodeState(bytes.NewReader(old.Data), c.state, s)
+			c.origin, decoding = r.encoding.decodeState(bytes.NewReader(old.Data), c.state, s)
 		})
 		return decoding, err
 	}
@@ -147,7 +149,7 @@ func (r *stateReader[S]) askByName(
 		isOld = true
 		whole, failure = call.ask(func(see func(*S)) error {
 			s := new(S)
-			err := r.encoding.decodeState(bytes.NewReader(old.Data), s, lenient)
+			_, err := r.encoding.decodeState(bytes.NewReader(old.Data), s, lenient)
 			if err == nil {
 				see(s)
 			}

@@ -31,7 +31,8 @@ func (r *replica[S, C, R]) next(ctx context.Context, c raft.Command) (*C, error)
 	if r.isPartial {
 		return nil, fmt.Errorf("%w: the state has unknown fields", errOutdated)
 	}
-	command, err := decodeCommand[C](r.value.machine.encoding, c, stored)
+	r.origin = r.origin.After(c.Data)
+	command, err := decodeCommand[C](r.value.machine.encoding, c, r.origin)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errOutdated, err)
 	}
@@ -55,8 +56,8 @@ func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) erro
 	if err != nil {
 		return err
 	}
-	trial := stateCopy[S]{state: new(S)}
-	if err := copyState(v.machine.encoding, trial.state, r.state); err != nil {
+	trial, err := r.copied(v.machine.encoding)
+	if err != nil {
 		return fmt.Errorf("%w: copying the state: %w", errOutdated, err)
 	}
 	if err := r.try(&trial, first); err != nil {
@@ -122,7 +123,7 @@ func (r *replica[S, C, R]) try(trial *stateCopy[S], c raft.Command) (err error) 
 		}
 	}()
 	defer recoverAs(&err, "apply")
-	command, err := decodeCommand[C](r.value.machine.encoding, c, stored)
+	command, err := decodeCommand[C](r.value.machine.encoding, c, r.origin)
 	if err == nil {
 		_, _ = r.value.machine.apply(trial.state, *command)
 		trial.Index = c.Index

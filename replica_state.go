@@ -7,25 +7,30 @@ import (
 	"example.com/raftactor/internal/codec"
 )
 
-// copyState copies a state through its encoding, as a snapshot does, so that the two share nothing.
-func copyState[S any](e encoding, to, from *S) error {
-	if e.own != nil {
-		data, err := e.own.Marshal(from)
-		if err != nil {
-			return err
-		}
-		return e.own.Unmarshal(data, to)
+// copied returns a copy through the encoding, as a snapshot makes one, so that the two share nothing.
+func (c stateCopy[S]) copied(e encoding) (stateCopy[S], error) {
+	var data bytes.Buffer
+	if err := c.encode(e, &data); err != nil {
+		return c, err
 	}
-	captured, err := codec.Capture(from, nil)
+	c.state = new(S)
+	_, err := e.decodeState(&data, c.state, stored)
+	return c, err
+}
+
+func (c stateCopy[S]) encode(e encoding, to *bytes.Buffer) error {
+	if e.own != nil {
+		data, err := e.own.Marshal(c.state)
+		to.Write(data)
+		return err
+	}
+	captured, err := e.settings.Capture(c.state, c.origin, nil)
 	if err != nil {
 		return err
 	}
 	defer captured.Release()
-	var data bytes.Buffer
-	if _, err := captured.WriteTo(&data); err != nil {
-		return err
-	}
-	return e.decodeState(&data, to, stored)
+	_, err = captured.WriteTo(to)
+	return err
 }
 
 // isSameState reports whether a state has the encoded content of one that was decoded.

@@ -24,6 +24,8 @@ type subscription[S, C, R any] struct {
 	logEnd extension.Position
 	// started lets the value's commands pass. It is nil if the start was known at once.
 	started func()
+	// failure is the reason why there is no start.
+	failure error
 }
 
 // prepare fixes the start, or holds the value's commands back until run has found it. seen is the
@@ -37,8 +39,7 @@ func (s *subscription[S, C, R]) prepare(seen *stateCopy[S]) {
 	case v.hasCaughtUp.Load():
 		s.reader.Start()
 	case seen != nil:
-		s.start = *seen
-		s.start.state = codec.Clone(seen.state) // the actor is still reading it
+		s.start, s.failure = seen.copied(v.machine.encoding) // the actor is still reading it
 	default:
 		if history := v.machine.history.Load(); history != nil {
 			s.logEnd = (*history).End()
@@ -77,7 +78,7 @@ func (s *subscription[S, C, R]) follow(ctx context.Context) (err error) {
 
 func (s *subscription[S, C, R]) findStart(ctx context.Context) (err error) {
 	if s.started == nil {
-		return nil
+		return s.failure
 	}
 	defer s.started()
 	if s.start, err = s.value.catchUp(ctx); s.reader != nil {
@@ -96,7 +97,7 @@ func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
 		if s.isOld(item.Command) {
 			continue
 		}
-		if err := s.send(item.Command, item.Result); err != nil {
+		if err := s.send(item.Command, s.value.machine.loadOrigin(), item.Result); err != nil {
 			return err
 		}
 	}
@@ -126,16 +127,16 @@ func (s *subscription[S, C, R]) followCopy(ctx context.Context) error {
 			return err
 		}
 		result, refusal := v.machine.apply(r.state, *command)
-		if err := s.send(c, encodeResult(v.machine.encoding, result, refusal)); err != nil {
+		if err := s.send(c, r.origin, encodeResult(v.machine.encoding, result, refusal)); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-func (s *subscription[S, C, R]) send(c raft.Command, result []byte) error {
+func (s *subscription[S, C, R]) send(c raft.Command, o codec.Origin, result []byte) error {
 	v := s.value
-	command, err := decodeCommand[C](v.machine.encoding, c, stored)
+	command, err := decodeCommand[C](v.machine.encoding, c, o)
 	if err != nil {
 		return err
 	}

@@ -10,19 +10,26 @@ import (
 )
 
 // checkApply returns errors if apply is nil, or if members cannot work with its types.
-func checkApply[S, C, R any](own Codec, apply func(*S, C) (R, error)) (err error) {
+func checkApply[S, C, R any](o Options, apply func(*S, C) (R, error)) error {
+	_, err := o.TimeZones.parse()
 	if apply == nil {
-		err = errors.New("apply is nil")
+		err = errors.Join(err, errors.New("apply is nil"))
 	}
-	if err = errors.Join(err, checkMeta[C](), checkAlarmer[S, C]()); own != nil {
+	if o.Strict {
+		err = errors.Join(err, checkAlarmer[S, C]())
+	}
+	if err = errors.Join(err, checkMeta[C]()); o.Codec != nil {
 		return err
 	}
 	_, commandFault := checkCommandType[C]()
 	return errors.Join(err, codec.Check[S]("state"), commandFault, codec.Check[R]("result"))
 }
 
-// logRisks logs which values of the types the default codec may reject later.
+// logRisks logs what may surprise a program with these types later.
 func logRisks[S, C, R any](logger hclog.Logger, own Codec) {
+	if err := checkAlarmer[S, C](); err != nil {
+		logger.Warn("the state gets no alarms", "error", err)
+	}
 	if own != nil {
 		return
 	}

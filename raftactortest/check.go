@@ -32,6 +32,9 @@ const (
 	alarmsMax = 1000
 )
 
+// strict makes it an error if the methods of a type change a value.
+var strict = codec.Settings{IsStrict: true}
+
 // Check applies commands in their order, and returns the first reason why members would lose data
 // or disagree:
 //
@@ -44,7 +47,8 @@ const (
 //
 // An error of apply is a result like any other. The commands are one second apart in
 // [raftactor.Meta].Time. Alarms are applied when they are due, also after the last command. Of the
-// options, only Codec and Version apply. The time for each command grows with the state.
+// options, only Codec, Version and Strict apply. Snapshots are always strict. The time for each
+// command grows with the state.
 func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), commands ...C) error {
 	if o.Codec == nil {
 		err := errors.Join(
@@ -131,6 +135,9 @@ func (r *run[S, C, R]) step(command C) (err error) {
 		}
 	}()
 	proposed, err := r.messages().Propose(command)
+	if err == nil && r.options.Strict && r.options.Codec == nil {
+		_, err = strict.MarshalCommand(&command)
+	}
 	if err != nil {
 		return err
 	}
@@ -169,7 +176,7 @@ func (r *run[S, C, R]) applyDuringSnapshot(proposed *raft.Propose) (result strin
 	if r.options.Codec != nil || r.index == 1 { // no command can change such a snapshot
 		return r.applyTo(r.busy, proposed)
 	}
-	image, err := codec.Capture(r.busy, nil)
+	image, err := strict.Capture(r.busy, codec.OriginNew, nil)
 	if err != nil {
 		return "", fmt.Errorf("the snapshot fails: %w", err)
 	}
@@ -249,7 +256,7 @@ func (r *run[S, C, R]) roundTrip(state *S) (*S, error) {
 		restored := new(S)
 		return restored, own.Unmarshal(data, restored)
 	}
-	image, err := codec.Capture(state, nil)
+	image, err := strict.Capture(state, codec.OriginNew, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -267,5 +274,6 @@ func restore[S any](image *codec.Image) (*S, error) {
 		return nil, err
 	}
 	restored := new(S)
-	return restored, codec.Decode(&data, restored, false)
+	_, err := strict.Decode(&data, restored, false)
+	return restored, err
 }

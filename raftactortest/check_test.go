@@ -55,6 +55,10 @@ func applyLease(l *lease, r renew) (bool, error) {
 	return true, nil
 }
 
+type password string
+
+func (password) MarshalText() ([]byte, error) { return []byte("***"), nil }
+
 type jsonCodec struct{}
 
 func (jsonCodec) Marshal(v any) ([]byte, error)      { return json.Marshal(v) }
@@ -65,6 +69,7 @@ func TestCheckNamesEachKindOfFault(t *testing.T) {
 	type shared struct{ A, B []int }
 	none := raftactor.Options{}
 	count := func(h *hidden, _ int) (int, error) { h.count++; return h.count, nil }
+	keep := func(s *string, p password) (int, error) { *s = string(p); return 0, nil }
 	for name, c := range map[string]struct {
 		err  error
 		want string
@@ -91,6 +96,10 @@ func TestCheckNamesEachKindOfFault(t *testing.T) {
 			s.A[1]++
 			return true, nil
 		}, 1, 2), "different states at"},
+		"a command that its method changes": {
+			raftactortest.Check(raftactor.Options{Strict: true}, keep, "swordfish"), "does not restore it",
+		},
+		"the same without Strict":    {raftactortest.Check(none, keep, "swordfish"), ""},
 		"an alarm without an effect": {raftactortest.Check(none, applyLease, renew{IsStrict: true}), "has no effect"},
 		"a Codec that loses a field": {
 			raftactortest.Check(raftactor.Options{Codec: jsonCodec{}}, count, 1, 2), "one member has the result",

@@ -28,9 +28,9 @@ func ignoring[T any](_ T, err error) error { return err }
 
 func BenchmarkCommand(b *testing.B) {
 	in, out := put{"users/4711", strings.Repeat("v", 64), 7}, new(put)
-	data, err := MarshalCommand(&in)
+	data, err := marshalCommand(&in)
 	must(b, err)
-	run(b, "encode", 0, func() error { return ignoring(MarshalCommand(&in)) })
+	run(b, "encode", 0, func() error { return ignoring(marshalCommand(&in)) })
 	run(b, "encode/json", 0, func() error { return ignoring(json.Marshal(&in)) })
 	run(b, "decode", 0, func() error { return Default{}.Unmarshal(data, out) })
 	run(b, "decode/json", 0, func() error { return json.Unmarshal(data, out) })
@@ -50,20 +50,20 @@ func BenchmarkState(b *testing.B) {
 		ordered.set(key, value)
 	}
 	data := snapshot(b, &ordered)
-	m, err := Capture(&ordered, nil)
+	m, err := capture(&ordered, nil)
 	must(b, err)
 	size := len(data)
-	run(b, "capture", 0, func() error { return ignoring(Capture(&ordered, nil)) })
+	run(b, "capture", 0, func() error { return ignoring(capture(&ordered, nil)) })
 	run(b, "write", size, func() error { return ignoring(m.WriteTo(io.Discard)) })
 	run(b, "verify", size, m.Verify)
 	run(b, "hash", size, func() error { return ignoring(Hash(&ordered, nil)()) })
-	run(b, "map/capture", size, func() error { return ignoring(Capture(&plain, nil)) })
+	run(b, "map/capture", size, func() error { return ignoring(capture(&plain, nil)) })
 	run(b, "map/json.Marshal", size, func() error { return ignoring(json.Marshal(&plain)) })
 	run(b, "map/decode", size, func() error {
-		return Decode(bytes.NewReader(data), new(map[string]item), false)
+		return decode(bytes.NewReader(data), new(map[string]item), false)
 	})
 	run(b, "map/json.Unmarshal", size, func() error {
 		return json.Unmarshal(data, new(map[string]item))
 	})
-	run(b, "skip", size, func() error { return Decode(bytes.NewReader(data), new(struct{}), true) })
+	run(b, "skip", size, func() error { return decode(bytes.NewReader(data), new(struct{}), true) })
 }

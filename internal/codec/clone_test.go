@@ -26,7 +26,10 @@ func TestCloneSharesNothingThatChanges(t *testing.T) {
 		ring := &link{}
 		ring.Next = ring
 		return value{
-			big.NewInt(5), map[string]bool{"a": true}, [1][]int{{1}}, wrapperspb.Bytes([]byte{1}),
+			big.NewInt(5),
+			map[string]bool{"a": true},
+			[1][]int{{1}},
+			wrapperspb.Bytes([]byte{1}),
 			ring, ring, netip.MustParseAddr("10.0.0.1"), time.Unix(5, 0),
 		}
 	}

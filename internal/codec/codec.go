@@ -12,34 +12,76 @@ type Default struct{}
 
 // Marshal writes plain JSON or protobuf. Its bytes never change between releases, because members
 // compare the checksums of results.
-func (Default) Marshal(v any) ([]byte, error) { return marshal(nil, v, modePlain) }
+func (Default) Marshal(v any) ([]byte, error) { return MarshalAfter(nil, v) }
 
 // MarshalAfter is Default.Marshal, but returns a copy of prefix before the encoding.
-func MarshalAfter(prefix []byte, v any) ([]byte, error) { return marshal(prefix, v, modePlain) }
+func MarshalAfter(prefix []byte, v any) ([]byte, error) {
+	return Settings{}.marshal(prefix, v, modePlain)
+}
 
-// Unmarshal decodes a command of the log, or a result at a member. An unknown field is an error
-// unless it is zero, because the members would otherwise have different states.
-func (Default) Unmarshal(data []byte, v any) error { return unmarshal(data, nil, v, storedRules) }
+// Unmarshal decodes a value at a member. An unknown field is an error unless it is zero, because the
+// members would otherwise have different states.
+func (Default) Unmarshal(data []byte, v any) error { return unmarshal(data, v, storedRules) }
 
-// MarshalCommand encodes a command. Unlike Default.Marshal, it rejects a value that would arrive
-// changed, and marks zeros with a meaning, so that a program without their fields rejects them.
-func MarshalCommand(v any) ([]byte, error) { return marshal(nil, v, modeCommand) }
+// Settings are the choices of a program. The functions may be nil, and are called on any goroutine.
+type Settings struct {
+	Zones Zones
+	// OnLocalTime is called for each time that goes into time.Local for lack of a choice.
+	OnLocalTime func()
+	// IsStrict makes it an error if the methods of a type change a command, or a state that has no
+	// other encoding.
+	IsStrict bool
+	// OnEdit is called for each value of a state for which IsStrict would have been an error.
+	OnEdit func(error)
+}
+
+// MarshalCommand encodes a command. Unlike Default.Marshal, it marks zeros with a meaning, so that a
+// program without their fields rejects them.
+func (s Settings) MarshalCommand(v any) ([]byte, error) { return s.marshal(nil, v, modeCommand) }
+
+// UnmarshalCommand is Default.Unmarshal for a command of a group with an origin.
+func (s Settings) UnmarshalCommand(data []byte, v any, o Origin) error {
+	if s.isLocal(o) && isOf065d517(data) {
+		s.Zones = ZonesFixed
+	}
+	return unmarshal(data, v, s.withZones(storedRules, o))
+}
 
 // UnmarshalProposed decodes a command that is not in the log yet. Unlike Default.Unmarshal, which
 // must accept all stored commands, it rejects an unknown {} and extended forms.
-func UnmarshalProposed(data []byte, v any) error { return unmarshal(data, nil, v, proposedRules) }
+func UnmarshalProposed(data []byte, v any) error { return unmarshal(data, v, proposedRules) }
 
 // UnmarshalLenient decodes a result or an answer for a client. It skips unknown fields.
-func UnmarshalLenient(data []byte, v any) error { return unmarshal(data, nil, v, lenientRules) }
-
-// Decode reads a state into a zero value. Unless the state is one protobuf message, it holds only
-// a small part of the input at a time. With lenient, it skips unknown fields.
-func Decode(r io.Reader, state any, lenient bool) error {
-	rules := stateRules
-	if lenient {
-		rules.rejects = 0
+func (s Settings) UnmarshalLenient(data []byte, v any) error {
+	r := lenientRules
+	if s.Zones == ZonesLocal {
+		r.zones = localAlways
 	}
-	return unmarshal(nil, r, state, rules)
+	return unmarshal(data, v, r)
+}
+
+// Decode reads a state into a zero value, and returns the origin of its group. Unless the state is
+// one protobuf message, it holds only a small part of the input at a time. With lenient, it skips
+// unknown fields.
+func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
+	p, v, err := rootOf(state)
+	if err != nil {
+		return OriginOld, err
+	}
+	d := newDecoder(nil, p.t.String(), s.withZones(stateRules, OriginOld))
+	defer d.release()
+	d.reader, d.linked = r, linkedIn(p)
+	origin, hasPreamble := OriginOld, false
+	if p.asMessage() == nil {
+		origin, hasPreamble = d.preamble()
+	}
+	if hasPreamble {
+		d.rules = s.imageRules(origin)
+	}
+	if lenient {
+		d.rules.rejects = 0
+	}
+	return origin, d.rootValue(p, v)
 }
 
 // rootOf returns the value that v points to.
@@ -51,7 +93,7 @@ func rootOf(v any) (*plan, reflect.Value, error) {
 	return planOf(pointer.Type().Elem()), pointer.Elem(), nil
 }
 
-func marshal(prefix []byte, value any, m mode) ([]byte, error) {
+func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	p, v, err := rootOf(value)
 	if err != nil {
 		return nil, err
@@ -61,26 +103,29 @@ func marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	}
 	e := newEncoder(m, p.t.String())
 	defer e.release()
+	e.isStrict, e.unmeasured = s.IsStrict, typedValue{p, v}
 	if err := e.whole(p, v); err != nil {
 		return nil, e.wrap("encoding", err)
+	}
+	if m == modeCommand && p.hasTimes && p.isStamped() {
+		e.buf = append(e.buf, s.stamp())
 	}
 	return append(append(make([]byte, 0, len(prefix)+len(e.buf)), prefix...), e.buf...), nil
 }
 
-func unmarshal(data []byte, r io.Reader, value any, rules rules) error {
+func unmarshal(data []byte, value any, rules rules) error {
 	p, v, err := rootOf(value)
-	if err != nil {
+	if err != nil || unmarshalPlainMessage(data, p, v, rules) {
 		return err
-	}
-	if r == nil && unmarshalPlainMessage(data, p, v, rules) {
-		return nil
 	}
 	d := newDecoder(data, p.t.String(), rules)
 	defer d.release()
-	if rules.isState {
-		d.linked = linkedIn(p)
-	}
-	if d.reader = r; p.asMessage() != nil {
+	return d.rootValue(p, v)
+}
+
+// rootValue decodes a whole state, command or result.
+func (d *decoder) rootValue(p *plan, v reflect.Value) error {
+	if p.asMessage() != nil {
 		return d.wrap("decoding", d.wholeMessage(p, v))
 	}
 	return d.wrap("decoding", d.whole(p, v))

@@ -96,24 +96,59 @@ func TestOlderProgramRejectsZerosWithAMeaning(t *testing.T) {
 		"a time": {Until: time.Unix(0, 0).UTC()}, "a pointer to a time": {Since: new(time.Time)},
 		"a table": {Table: tableOf(map[string]int{"a": 0})},
 	} {
-		data, err := MarshalCommand(&c)
+		data, err := marshalCommand(&c)
 		must(t, err)
 		errs := []error{Default{}.Unmarshal(data, &older), UnmarshalProposed(data, &older)}
 		if name != "a list" {
-			errs = append(errs, Decode(bytes.NewReader(snapshot(t, &c)), &older, false))
+			errs = append(errs, decode(bytes.NewReader(snapshot(t, &c)), &older, false))
 		}
 		for i, err := range errs {
 			if (err == nil) != (name == "zero") {
 				t.Errorf("%s, decoder %d: got %v for %q", name, i, err, data)
 			}
 		}
-		must(t, UnmarshalLenient(data, &older))
-		must(t, Decode(bytes.NewReader(snapshot(t, &c)), &older, true))
+		must(t, unmarshalLenient(data, &older))
+		must(t, decode(bytes.NewReader(snapshot(t, &c)), &older, true))
 		var again newer
 		if must(t, UnmarshalProposed(data, &again)); !json.Valid(data) || !isSame(&c, &again, true) ||
 			(c.Tags == nil) != (again.Tags == nil) {
 			t.Errorf("%s: got %+v from %q", name, again, data)
 		}
+	}
+}
+
+// A program has added a field whose name differs only in case, and is rolled back.
+func TestAFieldInAnotherCaseErasesNothing(t *testing.T) {
+	type older struct{ URL string }
+	type newer struct {
+		Uri string `json:"uRL"`
+		URL string `json:",omitempty"`
+		Url string
+	}
+	for value, isAccepted := range map[newer]bool{
+		{URL: "a"}: true, {URL: "a", Url: "b"}: false, {Url: "b"}: false, {Uri: "b", URL: "a"}: false,
+	} {
+		data, err := marshalCommand(&value)
+		must(t, err)
+		var stored, proposed, state older
+		errs := []error{
+			Default{}.Unmarshal(data, &stored), UnmarshalProposed(data, &proposed),
+			decode(bytes.NewReader(snapshot(t, &value)), &state, false),
+		}
+		for i, got := range []older{stored, proposed, state} {
+			if errors.Is(errs[i], ErrUnknownField) == isAccepted || isAccepted && got.URL != "a" {
+				t.Errorf("%+v, decoder %d: got %+v, %v", value, i, got, errs[i])
+			}
+		}
+	}
+	const unmarked = `{"URL":"a","Url":""}`
+	var result, state, command, renamed older
+	must(t, unmarshalLenient([]byte(unmarked), &result))
+	must(t, decode(strings.NewReader(unmarked), &state, false))
+	must(t, Default{}.Unmarshal([]byte(unmarked), &command)) // it keeps the effect that it had
+	must(t, decode(strings.NewReader(`{"Url":"a"}`), &renamed, false))
+	if got := result.URL + state.URL + "," + command.URL + "," + renamed.URL; got != "aa,,a" {
+		t.Errorf("got %q without marks, want %q", got, "aa,,a")
 	}
 }
 
@@ -132,7 +167,7 @@ func TestUnknownFieldsWithoutMarks(t *testing.T) {
 		got := [3]bool{
 			Default{}.Unmarshal([]byte(data), &v) == nil,
 			UnmarshalProposed([]byte(data), &v) == nil,
-			Decode(strings.NewReader(data), &v, false) == nil,
+			decode(strings.NewReader(data), &v, false) == nil,
 		}
 		if got != want {
 			t.Errorf("%s: got %v, want %v", data, got, want)
@@ -141,7 +176,7 @@ func TestUnknownFieldsWithoutMarks(t *testing.T) {
 }
 
 func TestComputedFieldsAreKnown(t *testing.T) {
-	data, err := MarshalCommand(&order{Price: 2, Count: 3})
+	data, err := marshalCommand(&order{Price: 2, Count: 3})
 	must(t, err)
 	must(t, UnmarshalProposed(data, new(order)))
 	wantError(t, UnmarshalProposed([]byte(`{"Total":1,"Rebate":1}`), new(order)), "unknown field")
@@ -149,10 +184,10 @@ func TestComputedFieldsAreKnown(t *testing.T) {
 
 func TestClientsSkipUnknownFieldsOfMessages(t *testing.T) {
 	data := protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1)
-	must(t, UnmarshalLenient(data, new(*wrapperspb.StringValue)))
+	must(t, unmarshalLenient(data, new(*wrapperspb.StringValue)))
 }
 
-func TestCommandsThatWouldChangeAreRejected(t *testing.T) {
+func TestAStrictProgramRejectsCommandsThatWouldChange(t *testing.T) {
 	for path, command := range map[string]any{
 		".Password":  &struct{ Password secret }{"swordfish"},
 		"[1]":        &[]*phase{nil, new(phase)},
@@ -162,7 +197,7 @@ func TestCommandsThatWouldChangeAreRejected(t *testing.T) {
 		".Names":     &struct{ Names set }{setOf("\xff")},
 		".Document":  &struct{ Document json.RawMessage }{[]byte("{")},
 	} {
-		_, err := MarshalCommand(command)
+		_, err := marshalCommand(command)
 		wantError(t, err, path+": ")
 	}
 }
@@ -179,7 +214,7 @@ func TestCommandsKeepTheirBytes(t *testing.T) {
 		`{"Names":null}`: &catalog{},
 		``:               new(*wrapperspb.StringValue),
 	} {
-		if got, err := MarshalCommand(command); string(got) != want || err != nil {
+		if got, err := marshalCommand(command); strings.TrimSuffix(string(got), "\r") != want || err != nil {
 			t.Errorf("got %s, %v, want %s", got, err, want)
 		}
 	}
@@ -214,7 +249,7 @@ func TestTimesDoNotDependOnTheProcess(t *testing.T) {
 
 func TestSmallValuesAllocateLittle(t *testing.T) {
 	in, out := put{"key", "value", 7}, new(put)
-	data, err := MarshalCommand(&in)
+	data, err := marshalCommand(&in)
 	must(t, err)
 	least := func(f func()) float64 { // the race detector empties pools at random
 		n := math.Inf(1)
@@ -223,7 +258,7 @@ func TestSmallValuesAllocateLittle(t *testing.T) {
 		}
 		return n
 	}
-	if n := least(func() { _, _ = MarshalCommand(&in) }); n > 1 {
+	if n := least(func() { _, _ = marshalCommand(&in) }); n > 1 {
 		t.Errorf("got %v allocations, want one for the bytes", n)
 	}
 	if n := least(func() { _ = Default{}.Unmarshal(data, out) }); n > 2 {

@@ -19,14 +19,20 @@ type rules struct {
 	isExtended bool    // it accepts extended forms
 	isState    bool    // the input was written from a state
 	rejects    content // in an unknown field
+	// hasExactNames: an encoder of this package has written the input, and it was never applied.
+	hasExactNames bool
+
+	zones   zoneRule
+	onLocal func() // may be nil
 }
 
 var (
 	proposedRules = rules{depthMax: commandDepthMax, rejects: hasValue | hasSet | hasEmptyObject}
 	storedRules   = rules{depthMax: commandDepthMax, isExtended: true, rejects: hasValue}
-	lenientRules  = rules{depthMax: stateDepthMax, isExtended: true}
+	lenientRules  = rules{depthMax: stateDepthMax, isExtended: true, hasExactNames: true}
 	stateRules    = rules{
 		depthMax: stateDepthMax, isExtended: true, isState: true, rejects: hasValue | hasSet,
+		hasExactNames: true,
 	}
 )
 
@@ -39,8 +45,9 @@ type decoder struct {
 	isTolerant bool  // unknown fields do not end the decoding
 	tolerated  error // the first of them
 
-	shared map[string]reflect.Value // by label
-	linked linked
+	labelled  labelledValues
+	linked    linked
+	isInEntry bool // of a collection that can be frozen
 	// scratch, if not nil, is the memory of decoded strings and bytes. The caller reuses it when it
 	// has dropped the value.
 	scratch []byte
@@ -119,6 +126,9 @@ func (d *decoder) value(p *plan, v reflect.Value) error {
 
 func (d *decoder) bareValue(p *plan, v reflect.Value) error {
 	switch next := d.peek(); {
+	case next == signReference && d.rules.isState:
+		d.next++
+		return d.referred(p, v)
 	case p.kind == reflect.Pointer:
 		return d.pointer(p, v)
 	case next == signStructure && d.acceptSign(next):
@@ -307,6 +317,7 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 	if err := d.open('{', p); err != nil {
 		return err
 	}
+	var seen fieldSet
 	for isFirst, i := true, -1; ; isFirst = false {
 		if more, err := d.more('}', isFirst); !more {
 			return err
@@ -315,10 +326,11 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 		if err != nil {
 			return err
 		}
-		if i = lookUp(fields, name, i+1); i < 0 {
-			err = d.unknown(string(name))
-		} else {
+		if i = lookUp(fields, name, i+1); i >= 0 {
+			seen.add(i)
 			err = d.field(&fields[i], v)
+		} else {
+			err = d.inOtherCase(string(name), fields, &seen, v)
 		}
 		if err != nil {
 			return err
@@ -326,8 +338,7 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 	}
 }
 
-// lookUp returns the index of the field with a name, or else with that name in another case, or -1.
-// It starts at the likely index.
+// lookUp returns the index of the field with a name, or -1. It starts at the likely index.
 func lookUp(fields []field, name []byte, likely int) int {
 	for n := range fields {
 		i := likely + n
@@ -338,12 +349,29 @@ func lookUp(fields []field, name []byte, likely int) int {
 			return i
 		}
 	}
-	for i := range fields {
-		if strings.EqualFold(fields[i].name, string(name)) {
-			return i
-		}
-	}
 	return -1
+}
+
+// A fieldSet has indices of fields, up to a limit that few structs reach.
+type fieldSet [4]uint64
+
+func (s *fieldSet) add(i int) {
+	if i < 64*len(s) {
+		s[i/64] |= 1 << (i % 64)
+	}
+}
+
+func (s *fieldSet) has(i int) bool { return i < 64*len(s) && s[i/64]&(1<<(i%64)) != 0 }
+
+// inOtherCase decodes a member whose name no field has. Like encoding/json, it takes a field with
+// that name in another case. But the member is unknown if the writer has both fields: it has marked
+// the name then, or written the other one.
+func (d *decoder) inOtherCase(name string, fields []field, seen *fieldSet, v reflect.Value) error {
+	i := slices.IndexFunc(fields, func(f field) bool { return strings.EqualFold(f.name, name) })
+	if i < 0 || d.rules.hasExactNames && seen.has(i) || d.followsAll(exactMark) {
+		return d.unknown(name)
+	}
+	return d.field(&fields[i], v)
 }
 
 func (d *decoder) field(f *field, outer reflect.Value) error {

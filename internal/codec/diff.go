@@ -24,7 +24,8 @@ func Diff(a, b any) (path string) {
 	if errA != nil || errB != nil || p.t != q.t {
 		return "(the type)"
 	}
-	d := differ{trail: trail{root: p.t.String(), depthMax: stateDepthMax}}
+	d := differ{trustsGraphs: true, remembersAll: true}
+	d.start(p.t.String(), stateDepthMax)
 	if d.value(p, before, after) != nil {
 		return d.path()
 	}
@@ -37,7 +38,15 @@ type differ struct {
 	// isLoose ignores what plain JSON is known to lose: whether an empty value is nil, zones, white
 	// space and precisions.
 	isLoose bool
-	seen    map[[2]reference]bool
+	// trustsGraphs treats the types that have their own graphs like those with hidden fields.
+	trustsGraphs bool
+	// allowsEdits accepts the edits of the methods of such types. The first value is the original.
+	allowsEdits bool
+	isInOpaque  bool
+
+	// seen has the references of recursive types, or with remembersAll those of all.
+	seen         map[[2]reference]bool
+	remembersAll bool
 }
 
 func differsUnless(isSame bool) error {
@@ -63,12 +72,22 @@ func (d *differ) child(s step, p *plan, a, b reflect.Value) error {
 }
 
 func (d *differ) value(p *plan, a, b reflect.Value) error {
+	depth, allowsEdit := len(d.steps), d.isInOpaque && d.allowsEdits
+	err := d.compare(p, a, b)
+	if err != nil && allowsEdit && isEdited(p, a, b) {
+		d.steps = d.steps[:depth]
+		return nil
+	}
+	return err
+}
+
+func (d *differ) compare(p *plan, a, b reflect.Value) error {
 	switch {
 	case p.form == formCollection:
 		return d.collections(p, slotOf(a).filled(), slotOf(b).filled())
 	case p.form != formKind:
 		return differsUnless(d.isSameLeaf(p, a, b))
-	case p.isOwn && !p.isOpen:
+	case p.isOwn && !p.isOpen, d.trustsGraphs && !d.isInOpaque && p.hasOwnGraph():
 		return d.opaque(p, a, b)
 	}
 	return d.structure(p, a, b)
@@ -100,14 +119,21 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 
 // opaque compares values that only their methods can restore. Their hidden fields may be caches.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
-	wasLoose := d.isLoose
-	d.isLoose = true
-	if err := d.parts(p, a, b); err != nil {
+	edit := editOf(p, a, b)
+	if d.allowsEdits && edit == editChange {
+		return nil
+	}
+	wasLoose, wasInOpaque := d.isLoose, d.isInOpaque
+	d.isLoose, d.isInOpaque = true, true
+	compare := d.parts
+	if p.isOpen {
+		compare = d.structure
+	}
+	if err := compare(p, a, b); err != nil {
 		return err
 	}
-	d.isLoose = wasLoose
-	// An encoding that differs from itself shows nothing.
-	return differsUnless(isSameEncoding(p, a, b) || !isSameEncoding(p, a, a))
+	d.isLoose, d.isInOpaque = wasLoose, wasInOpaque
+	return differsUnless(edit == editNone || d.allowsEdits && edit == editDefault)
 }
 
 func isSameEncoding(p *plan, a, b reflect.Value) bool {
@@ -153,7 +179,7 @@ func (d *differ) references(p *plan, a, b reflect.Value) error {
 		return differsUnless(a.IsNil() == b.IsNil())
 	}
 	switch {
-	case p.isRecursive && d.isSeen(a, b):
+	case (p.isRecursive || d.remembersAll) && d.isSeen(a, b):
 		return nil
 	case p.kind == reflect.Slice:
 		return d.elements(p, a, b)

@@ -19,7 +19,7 @@ type mode uint8
 const (
 	// modePlain writes the bytes of encoding/json, and fails where that would replace a character.
 	modePlain mode = iota
-	// modeCommand also marks zeros with a meaning, and fails on a value that cannot be read back.
+	// modeCommand also marks zeros with a meaning.
 	modeCommand
 	// modeState loses nothing, and uses extended forms where necessary.
 	modeState
@@ -36,15 +36,21 @@ var errInvalidUTF8 = errors.New("the string is not valid UTF-8: use []byte")
 type encoder struct {
 	trail
 	mode mode
-	buf  []byte
+	readBack
+	buf []byte
 
 	sink       io.Writer // if not nil, it gets the buffer whenever that has flushBytes
 	flushBytes int
-	flushes    int
+	flushed    int64 // the bytes before the buffer
 	// postpone, if not nil, is called in place of encoding a collection that has entries.
 	postpone func(*plan, Collection) error
 	linked   linked  // the collections that are not postponed
 	labels   *labels // nil unless the encoder keeps what is shared
+
+	summaries summaries // for modeHash
+	reach     reach     // not zero if modeHash only measures
+	// unmeasured is the whole value of a plain encoding, until that is large enough to be measured.
+	unmeasured typedValue
 
 	nonZeros    int  // the values so far that an unknown field must not have
 	isInMap     bool // encoding/json would not have the address of the present value
@@ -52,15 +58,28 @@ type encoder struct {
 	hasOwnBytes bool // a method has written a part, maybe in a random order
 }
 
+// A typedValue is a value with its plan.
+type typedValue struct {
+	plan  *plan
+	value reflect.Value
+}
+
 var encoders = sync.Pool{New: func() any { return new(encoder) }}
 
 func newEncoder(m mode, root string) *encoder {
 	e := encoders.Get().(*encoder)
-	e.mode, e.flushBytes = m, chunkBytes
+	e.mode, e.flushBytes, e.rules = m, chunkBytes, stateRules
 	if e.start(root, stateDepthMax); m == modeCommand {
 		e.depthMax = commandDepthMax
 	}
 	return e
+}
+
+// sibling returns another encoder that writes values as e does.
+func (e *encoder) sibling() *encoder {
+	other := newEncoder(e.mode, "")
+	other.readBack, other.reach = e.readBack, e.reach
+	return other
 }
 
 func (e *encoder) release() {
@@ -76,10 +95,12 @@ func (e *encoder) flush() error { return e.flushTo(e.sink) }
 
 func (e *encoder) flushTo(w io.Writer) error {
 	_, err := w.Write(e.buf)
-	e.buf = e.buf[:0]
-	e.flushes++
+	e.buf, e.flushed = e.buf[:0], e.position()
 	return err
 }
+
+// position returns the number of bytes so far.
+func (e *encoder) position() int64 { return e.flushed + int64(len(e.buf)) }
 
 func (e *encoder) write(s string) { e.buf = append(e.buf, s...) }
 
@@ -95,22 +116,40 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	switch {
 	case err != nil:
 	case e.isStackFull():
-		err = onNewStack(func() error { return e.value(p, v) })
-	case s.name != "" && e.marks() && p.hidesZero():
-		err = e.markedValue(p, v)
+		err = onNewStack(func() error { return e.element(p, v) })
 	default:
-		err = e.value(p, v)
+		err = e.element(p, v)
 	}
-	if err == nil && e.labels != nil && s.index >= 0 {
-		e.label(p, v)
-	}
-	if err == nil && e.sink != nil && len(e.buf) >= e.flushBytes {
+	switch whole := e.unmeasured; {
+	case err != nil:
+	case e.sink != nil && len(e.buf) >= e.flushBytes:
 		err = e.flush()
+	case whole.plan != nil && len(e.buf) >= measuredBytesMin:
+		e.unmeasured, err = typedValue{}, checkRepeats(whole.plan, whole.value)
 	}
 	if err == nil {
 		e.pop()
 	}
 	return err
+}
+
+// element encodes the value of the last step, which may be shared.
+func (e *encoder) element(p *plan, v reflect.Value) error {
+	switch {
+	case e.mode == modeHash:
+		return e.summarized(p, v)
+	case e.labels != nil && e.steps[len(e.steps)-1].index >= 0:
+		return e.labelled(p, v)
+	}
+	return e.marked(p, v)
+}
+
+// marked encodes the value of the last step, which may need a mark.
+func (e *encoder) marked(p *plan, v reflect.Value) error {
+	if p.hidesZero() && e.marks() && e.isAtField() {
+		return e.markedValue(p, v)
+	}
+	return e.value(p, v)
 }
 
 func (e *encoder) value(p *plan, v reflect.Value) error {
@@ -237,13 +276,13 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 }
 
 func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
-	start, flushes := len(e.buf), e.flushes
+	start, flushed := len(e.buf), e.flushed
 	if p.elem.kind == reflect.Pointer && p.isRecursive { // it could be an endless chain
 		err = e.child(step{index: -1}, p.elem, v.Elem())
 	} else {
 		err = e.value(p.elem, v.Elem())
 	}
-	if err != nil || e.mode != modeState || e.flushes != flushes {
+	if err != nil || e.mode != modeState || e.flushed != flushed {
 		return err
 	}
 	if target := e.buf[start:]; target[0] == signPointer || target[0] == 'n' {
@@ -277,7 +316,10 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 			continue
 		}
 		e.write(separator)
-		e.write(f.prefix)
+		if e.write(f.quoted); f.hasTwin && e.marks() {
+			e.write(exactMark)
+		}
+		e.buf = append(e.buf, ':')
 		separator, e.isInMap = ",", wasInMap && !f.isIndirect
 		encode := e.child
 		if f.isQuoted && e.mode != modeHash {
@@ -319,7 +361,7 @@ func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
 	if err != nil || e.callsMarshaler(p) {
 		return err
 	}
-	if whole := string(e.buf[start:]); !strings.ContainsAny(whole[:1], "n!#&") {
+	if whole := string(e.buf[start:]); !strings.ContainsAny(whole[:1], "n!#&*") {
 		text := strings.TrimRight(whole, " \t\r\n")
 		e.buf = append(appendString(e.buf[:start], text), whole[len(text):]...)
 		if e.nonZeros = nonZeros + 1; e.marks() && v.IsZero() {

@@ -12,7 +12,7 @@ import (
 type field struct {
 	name   string // in JSON
 	goName string
-	prefix string // the quoted name, and a colon
+	quoted string // name
 	index  []int
 	plan   *plan
 
@@ -21,14 +21,20 @@ type field struct {
 	omitsEmpty bool
 	omitsZero  bool
 	isQuoted   bool
+	// hasTwin is set if another field has this name in another case.
+	hasTwin bool
 }
+
+// exactMark follows the name of a field that has a twin. A program that lacks the field would
+// otherwise take it for that twin.
+const exactMark = "\r\r"
 
 // planFields fills in the fields and the parts of a struct.
 func (made planner) planFields(p *plan) {
 	all := made.flatten(p, []reflect.Type{p.t}, field{})
 	for _, f := range all {
 		if !slices.ContainsFunc(all, f.losesTo) {
-			f.prefix = string(appendString(nil, f.name)) + ":"
+			f.quoted = string(appendString(nil, f.name))
 			p.fields = append(p.fields, f)
 		}
 	}
@@ -37,10 +43,20 @@ func (made planner) planFields(p *plan) {
 		isKept := !isHidden(f) || p.message != nil && f.Name != "_"
 		if isKept && f.Tag.Get("json") != "-" && isEncodable(f.Type, map[reflect.Type]bool{}) {
 			p.parts = append(p.parts, field{
-				name: f.Name, goName: f.Name, prefix: `"` + f.Name + `":`, index: f.Index,
+				name: f.Name, goName: f.Name, quoted: `"` + f.Name + `"`, index: f.Index,
 				plan: made.plan(f.Type),
 			})
 		}
+	}
+	findTwins(p.fields)
+	findTwins(p.parts)
+}
+
+func findTwins(fields []field) {
+	for i, f := range fields {
+		fields[i].hasTwin = slices.ContainsFunc(fields, func(other field) bool {
+			return other.name != f.name && strings.EqualFold(other.name, f.name)
+		})
 	}
 }
 
@@ -99,6 +115,12 @@ func isFlattened(f reflect.StructField) bool {
 func isHidden(f reflect.StructField) bool {
 	return !f.IsExported() && (!f.Anonymous || f.Type.Kind() != reflect.Struct)
 }
+
+// isLeftOut reports whether JSON does not have a field.
+func isLeftOut(f reflect.StructField) bool { return isHidden(f) || f.Tag.Get("json") == "-" }
+
+// isVoid reports whether a field cannot have a value, such as a marker for a compiler or a tool.
+func isVoid(f reflect.StructField) bool { return f.Type.Size() == 0 || f.Name == "_" }
 
 func isScalar(kind reflect.Kind) bool {
 	return kind == reflect.Bool || kind == reflect.String || isInteger(kind) || isFloat(kind)

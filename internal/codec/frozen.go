@@ -12,13 +12,14 @@ import (
 // The apply function may change a value in place meanwhile. The collection gives it a clone if the
 // type allows that. Otherwise it calls save first, and apply keeps the original.
 type frozen struct {
-	view    Collection
-	release func()
-	plan    *plan
-	mode    mode
-	path    string
-	isField bool
-	name    string // unique in the state, for labels
+	view     Collection
+	release  func()
+	plan     *plan
+	mode     mode
+	readBack readBack
+	path     string
+	isField  bool
+	name     string // unique in the state, for labels
 
 	// escrow and saver are nil if the collection clones its values. The writer of the state owns
 	// saver.
@@ -26,12 +27,15 @@ type frozen struct {
 	saver  *entryCodec
 }
 
-// freeze freezes the present value, which is a collection. found is as in [Capture].
+// freeze freezes the present value, which is a collection. found is as in [Settings.Capture].
 func (e *encoder) freeze(p *plan, c Collection, name string, found func(Collection)) *frozen {
 	if found != nil {
 		found(c)
 	}
-	f := &frozen{plan: p, mode: e.mode, path: e.path(), isField: e.isAtField(), name: name}
+	f := &frozen{
+		plan: p, mode: e.mode, readBack: e.readBack, path: e.path(), isField: e.isAtField(),
+		name: name,
+	}
 	var save func(key, value reflect.Value)
 	if !canClone(p.elem.t) {
 		f.escrow, save = newEscrow(), f.save
@@ -78,7 +82,7 @@ func (f *frozen) encode(w io.Writer) (err error) {
 	c := f.newEntryCodec(f.name)
 	defer c.release()
 	e, separator := c.encoder, "{"
-	if f.escrow == nil { // otherwise apply would wait for w
+	if f.escrow == nil && f.mode == modeState { // with an escrow, apply would wait for w
 		e.sink = w
 	}
 	f.view.Entries(func(key, value reflect.Value) bool {
@@ -136,9 +140,9 @@ type entryCodec struct {
 
 func (f *frozen) newEntryCodec(name string) *entryCodec {
 	e := newEncoder(f.mode, f.path)
-	e.isInMap = true
+	e.readBack, e.isInMap = f.readBack, true
 	if f.mode == modeState && mayShare(f.plan.elem, map[*plan]bool{}, false) {
-		e.labels = newLabels(name + ".")
+		e.labels = newLabels(name + entrySeparator)
 	}
 	return &entryCodec{plan: f.plan, encoder: e}
 }
@@ -153,6 +157,7 @@ func (c *entryCodec) release() {
 // encode appends an entry to the buffer of the encoder.
 func (c *entryCodec) encode(key, value reflect.Value) error {
 	e := c.encoder
+	e.summaries = summaries{start: len(e.buf)}
 	if e.labels != nil {
 		e.scan(func(e *encoder) error { return e.value(c.plan.elem, value) })
 	}
@@ -167,22 +172,24 @@ func (c *entryCodec) encode(key, value reflect.Value) error {
 func (c *entryCodec) check(key, value reflect.Value) error {
 	e := c.encoder
 	if c.decoder == nil {
-		c.decoder = newDecoder(nil, e.root, stateRules)
+		c.decoder = newDecoder(nil, e.root, e.rules)
+		c.differ = e.verifier()
 		c.differ.start(e.root, stateDepthMax)
 		c.key, c.value = reflect.New(key.Type()).Elem(), reflect.New(value.Type()).Elem()
 	}
 	// Without scratch memory, the garbage raises the peak of a snapshot from 1.0 to 1.6 times the
 	// memory at rest. But methods, and the cache of zones, may keep a string.
 	d := c.decoder
-	d.buf, d.next, d.scratch, d.shared = e.buf, 0, nil, nil
+	d.buf, d.next, d.scratch, d.labelled = e.buf, 0, nil, labelledValues{}
 	if !e.hasOwnBytes && bytes.IndexByte(e.buf, signStructure) < 0 {
 		c.scratch = slices.Grow(c.scratch, len(e.buf))
 		d.scratch = c.scratch
 	}
-	if err := d.entry(c.plan, c.key, c.value); err != nil {
+	if err := d.ownedEntry(c.plan, c.key, c.value); err != nil {
 		return d.wrap("reading back", err)
 	}
 	c.differ.seen = nil // the addresses of an earlier entry may be in use again
+	c.differ.remembersAll = e.labels != nil && e.labels.refers
 	err := c.differ.child(step{key: key}, c.plan.key, key, c.key)
 	if err == nil {
 		err = c.differ.child(step{key: key}, c.plan.elem, value, c.value)

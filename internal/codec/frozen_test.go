@@ -104,7 +104,7 @@ func (v *visited) change()                         { v.count++; v.visits++ }
 func (v *visited) MarshalJSON() ([]byte, error)    { return json.Marshal(v.count) }
 func (v *visited) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &v.count) }
 
-func (f *family) change() { f.Children = append(f.Children, &family{f, []*family{}}) }
+func (f *family) change() { f.Children = append(f.Children, &family{Parent: f}) }
 
 // change changes all that a value refers to in place, and returns the visits within it.
 func change(v reflect.Value) (visits int) {
@@ -218,7 +218,7 @@ func TestRandomValuesChangeWhileTheyAreFrozen(t *testing.T) {
 			t.Fatalf("round %d, %v: got %v and the digest %x, want %x", round, typ, errs, gotDigest,
 				wantDigest)
 		}
-		must(t, Decode(&written, restored.Interface(), false))
+		must(t, decode(&written, restored.Interface(), false))
 		for i, want := range idle.values {
 			stored := addressable(restored.Elem().MapIndex(reflect.ValueOf(i)))
 			if path := Diff(stored.Addr().Interface(), want.Addr().Interface()); path != "" {
@@ -272,7 +272,7 @@ func TestASavedEntryKeepsItsError(t *testing.T) {
 
 func TestATableAroundMethodsThatUseATableIsNotFrozen(t *testing.T) {
 	s := tableOf(map[int]migrating{1: {}})
-	m, err := Capture(&s, func(Collection) { t.Error("the table was frozen") })
+	m, err := capture(&s, func(Collection) { t.Error("the table was frozen") })
 	must(t, err)
 	m.Release()
 }

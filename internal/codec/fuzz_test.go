@@ -62,14 +62,15 @@ func FuzzDecodeState(f *testing.F) {
 		`{"Table":{!#"/w==":&null,"a":#"NaN"},"Phases":{!!0:!"a"},"Float":"0.5"}`,
 		`{"Times":[!{"Time":!{"Seconds":1,"Zone":"A","Offset":1}},"2026-01-01T00:00:00+01:00"]}`,
 		strings.ReplaceAll(`{"Mixture":{"L":[{"S":"a"}@,{"S":"a"}@],"M":{}@}}`, "@", "\n\r\n  \t\t   \t\n"),
+		strings.ReplaceAll("\r\t"+`{"Mixture":{"L":[{"S":"a"}@,*@]}}`, "@", "\n\r\n  \t\t   \t\n"),
 		`{"Message":"CgFh","Struct":!{"Message":"","Blanks":[".Fields"]},"Mixture":{"R":!null}}`,
 	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var whole, pieces state
-		errWhole := Decode(bytes.NewReader(data), &whole, false)
-		errPieces := Decode(iotest.OneByteReader(bytes.NewReader(data)), &pieces, false)
+		errWhole := decode(bytes.NewReader(data), &whole, false)
+		errPieces := decode(iotest.OneByteReader(bytes.NewReader(data)), &pieces, false)
 		if (errWhole == nil) != (errPieces == nil) {
 			t.Fatalf("got %v at once, and %v in pieces", errWhole, errPieces)
 		}

@@ -20,14 +20,18 @@ func (d *digest) Write(data []byte) (int, error) {
 func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli) }
 
 // Hash hashes a state, which must not change during the call. It only freezes the collections. sum
-// hashes and releases them: call it exactly once, on any goroutine. found is as in [Capture].
+// hashes and releases them: call it exactly once, on any goroutine. found is as in
+// [Settings.Capture].
 //
 // The hash is the same in all processes of one program. It does not cover the zones of times, and
-// whether an empty map or slice is nil.
+// whether an empty map or slice is nil, or a pointer is shared.
 func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	var all []*frozen
+	isFrozen := map[Collection]bool{}
 	d, err := hashOutside(state, true, func(e *encoder, p *plan, c Collection) {
-		all = append(all, e.freeze(p, c, "", found))
+		if !isFrozen[c] {
+			isFrozen[c], all = true, append(all, e.freeze(p, c, "", found))
+		}
 		e.write("{...}")
 	})
 	return func() (uint64, error) {
@@ -41,8 +45,8 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 	}
 }
 
-// CountEntries returns the number of entries in the collections of a state. If the state cannot be
-// encoded, it counts those before the fault.
+// CountEntries returns the number of entries in the collections of a state. It may count a shared
+// collection only once. If the state cannot be encoded, it counts those before the fault.
 func CountEntries(state any) (count int) {
 	if hasCollection(reflect.TypeOf(state), map[reflect.Type]bool{}) {
 		_, _ = hashOutside(state, false, func(_ *encoder, _ *plan, c Collection) {
@@ -66,12 +70,14 @@ func hashOutside(
 	}
 	e := newEncoder(modeHash, p.t.String())
 	defer e.release()
-	if e.sink = d; hashesLinked {
+	if hashesLinked {
 		e.linked = linkedIn(p)
+	} else {
+		e.reach = toMethods
 	}
 	e.postpone = func(p *plan, c Collection) error {
 		found(e, p, c)
 		return nil
 	}
-	return d, e.wrap("encoding", errors.Join(e.whole(p, v), e.flush()))
+	return d, e.wrap("encoding", errors.Join(e.whole(p, v), e.flushTo(d)))
 }

@@ -10,11 +10,14 @@ import (
 
 // An Image is a state at one moment. Its methods may be called concurrently, until Release.
 type Image struct {
-	plan   *plan
-	pieces []piece
+	plan     *plan
+	settings Settings
+	origin   Origin
+	pieces   []piece
 	// hasOwnBytes is set if a method has encoded a part. The encoder has read each of those back.
 	hasOwnBytes bool
 	hasLabels   bool
+	refers      bool
 }
 
 // A piece is a part of an encoding, or a collection that is still to be encoded.
@@ -33,29 +36,44 @@ func (f writerFunc) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// Capture returns an image of a state, which must not change during the call. It only freezes the
-// collections that are not linked, and encodes the rest. found, if not nil, gets each before that.
-func Capture(state any, found func(Collection)) (*Image, error) {
+// Capture returns an image of the state of a group with an origin. The state must not change during
+// the call. It only freezes the collections that are not linked, and encodes the rest. found, if
+// not nil, gets each before that.
+func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, error) {
 	p, v, err := rootOf(state)
 	if err != nil {
 		return nil, err
 	}
-	labels := newLabels("")
-	labels.isFirstPass = true // its image is complete if nothing is shared
-	m, err := capture(p, v, labels, found)
-	if err != nil || len(labels.shared) == 0 {
-		return m, err
+	m := &Image{plan: p, settings: s, origin: o}
+	capture := func(e *encoder) error { return m.capture(e, v, found) }
+	labels, first := newLabels(""), m.newEncoder()
+	defer first.release()
+	// The image of the first pass is complete if nothing is shared.
+	if err = labels.firstPass(first, capture); err == nil && len(labels.shared) > 0 {
+		m.Release()
+		second := m.newEncoder()
+		defer second.release()
+		second.labels, m.hasLabels, m.refers = labels, true, labels.refers
+		err = capture(second)
 	}
-	m.Release()
-	labels.isFirstPass = false
-	return capture(p, v, labels, found)
+	if err != nil {
+		m.Release()
+		return nil, err
+	}
+	return m, nil
 }
 
-func capture(p *plan, v reflect.Value, labels *labels, found func(Collection)) (*Image, error) {
-	m := &Image{plan: p, hasLabels: len(labels.shared) > 0}
-	e := newEncoder(modeState, p.t.String())
-	defer e.release()
-	e.labels, e.linked = labels, linkedIn(p)
+// newEncoder returns an encoder that has written the preamble.
+func (m *Image) newEncoder() *encoder {
+	e := newEncoder(modeState, m.plan.t.String())
+	e.readBack = readBack{m.settings.imageRules(m.origin), m.settings.IsStrict, m.settings.OnEdit}
+	e.preamble(m.plan, m.origin)
+	return e
+}
+
+// capture adds the pieces of a state.
+func (m *Image) capture(e *encoder, state reflect.Value, found func(Collection)) error {
+	e.linked = linkedIn(m.plan)
 	e.sink = writerFunc(func(data []byte) error {
 		m.pieces = append(m.pieces, piece{data: bytes.Clone(data)})
 		return nil
@@ -66,12 +84,9 @@ func capture(p *plan, v reflect.Value, labels *labels, found func(Collection)) (
 		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c, name, found)})
 		return err
 	}
-	if err := errors.Join(e.whole(p, v), e.flush()); err != nil {
-		m.Release()
-		return nil, e.wrap("encoding", err)
-	}
+	err := errors.Join(e.whole(m.plan, state), e.flush())
 	m.hasOwnBytes = e.hasOwnBytes
-	return m, nil
+	return e.wrap("encoding", err)
 }
 
 // WriteTo writes the encoding, and holds only a small part of each collection at a time.
@@ -140,15 +155,17 @@ func (m *Image) outside() io.Reader {
 // encodes the result again, and compares the encodings without their marks.
 func (m *Image) verifyOutside() error {
 	again := reflect.New(m.plan.t)
-	if err := Decode(m.outside(), again.Interface(), false); err != nil || m.hasOwnBytes {
+	_, err := m.settings.Decode(m.outside(), again.Interface(), false)
+	if err != nil || m.hasOwnBytes {
 		return err
 	}
 	original := scanner{reader: m.outside()}
-	e := newEncoder(modeState, m.plan.t.String())
+	e := m.newEncoder()
 	defer e.release()
 	if m.hasLabels {
 		e.labels = newLabels("")
 		e.scan(func(e *encoder) error { return e.whole(m.plan, again.Elem()) })
+		e.labels.refers = m.refers
 	}
 	e.flushBytes = 0 // so that the path is that of the difference
 	e.sink = writerFunc(func(data []byte) error {
@@ -159,7 +176,7 @@ func (m *Image) verifyOutside() error {
 		}
 		return nil
 	})
-	err := e.whole(m.plan, again.Elem())
+	err = e.whole(m.plan, again.Elem())
 	if err == nil && (e.flush() != nil || original.end() != nil) {
 		err = errDiffers
 	}

@@ -50,7 +50,7 @@ func wantError(t *testing.T, err error, parts ...string) {
 
 func snapshot(t failer, state any) []byte {
 	t.Helper()
-	m, err := Capture(state, nil)
+	m, err := capture(state, nil)
 	must(t, err)
 	defer m.Release()
 	must(t, m.Verify())
@@ -95,10 +95,10 @@ func TestOlderMembersReadWhatTheyDidNotFailOn(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, s)
 	}
 	const one = "1\n\r\r" + "  \t   \t\t" + "  \t   \t " + "  \t   \t " + "\n"
-	if number := json.Number("2"); Decode(strings.NewReader(one), &number, false) != nil || number != "" {
+	if number := json.Number("2"); decode(strings.NewReader(one), &number, false) != nil || number != "" {
 		t.Errorf("got %q from stored data", number)
 	}
-	wantError(t, Decode(strings.NewReader(one[:9]), new(json.Number), false), "incomplete note")
+	wantError(t, decode(strings.NewReader(one[:9]), new(json.Number), false), "incomplete note")
 }
 
 func hashOf(t failer, state any) uint64 {
@@ -114,7 +114,7 @@ func zeroLike(v any) any { return reflect.New(reflect.TypeOf(v).Elem()).Interfac
 func restored(t failer, state any) any {
 	t.Helper()
 	data, again := snapshot(t, state), zeroLike(state)
-	must(t, Decode(iotest.OneByteReader(bytes.NewReader(data)), again, false))
+	must(t, decode(iotest.OneByteReader(bytes.NewReader(data)), again, false))
 	if path := Diff(state, again); path != "" {
 		t.Fatalf("%s differs after %.300q", path, data)
 	}
@@ -253,7 +253,7 @@ func TestStructAroundAMessageKeepsItsFields(t *testing.T) {
 	}
 	restored(t, &pointerWrapper{})
 	restored(t, &pointerWrapper{wrapperspb.String("a"), 0})
-	data, err := MarshalCommand(&w)
+	data, err := marshalCommand(&w)
 	must(t, err)
 	var command *wrapper
 	if must(t, UnmarshalProposed(data, &command)); Diff(w, command) != "" {
@@ -266,7 +266,7 @@ func TestStructAroundAMessageKeepsItsFields(t *testing.T) {
 	stored, err := proto.Marshal(wrapperspb.String("old"))
 	must(t, err)
 	var old wrapper
-	if must(t, Decode(bytes.NewReader(stored), &old, false)); old.Value != "old" {
+	if must(t, decode(bytes.NewReader(stored), &old, false)); old.Value != "old" {
 		t.Errorf("got %q from stored data", old.Value)
 	}
 	if got := snapshot(t, &old); !bytes.Equal(got, stored) {
@@ -292,7 +292,7 @@ func TestSharedPointersAndMapsStayShared(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	var client struct{ Tail link }
-	must(t, Decode(bytes.NewReader(snapshot(t, &s)), &client, true))
+	must(t, decode(bytes.NewReader(snapshot(t, &s)), &client, true))
 }
 
 func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
@@ -306,7 +306,7 @@ func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
 	}
 	got := restored(t, &tables).(*[2]table[int, queue])[0].held.all[1].value
 	var maps [2]map[int]queue
-	must(t, Decode(bytes.NewReader(snapshot(t, &tables)), &maps, false))
+	must(t, decode(bytes.NewReader(snapshot(t, &tables)), &maps, false))
 	want := [2]map[int]queue{{1: queueOf(1), 2: queueOf(2)}, {1: queueOf(3)}}
 	if got.Head != got.Tail || maps[1][1].Head != maps[1][1].Tail ||
 		!reflect.DeepEqual(maps, want) {
@@ -314,7 +314,7 @@ func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
 	}
 
 	var owner table[int, queue]
-	must(t, Decode(bytes.NewReader(snapshot(t, &map[int]queue{1: got, 2: got})), &owner, false))
+	must(t, decode(bytes.NewReader(snapshot(t, &map[int]queue{1: got, 2: got})), &owner, false))
 	if all := owner.held.all; all[0].value.Head == all[1].value.Head {
 		t.Error("two entries share a pointer")
 	}
@@ -323,7 +323,7 @@ func TestEntriesShareOnlyWithinThemselves(t *testing.T) {
 func TestLinkedTablesShareAcrossEntries(t *testing.T) {
 	list := listOf(2)
 	s := tableOf(map[int]*link{1: list, 2: list.Next})
-	m, err := Capture(&s, func(Collection) { t.Error("the table was frozen") })
+	m, err := capture(&s, func(Collection) { t.Error("the table was frozen") })
 	must(t, err)
 	m.Release()
 	for _, got := range []table[int, *link]{*restored(t, &s).(*table[int, *link]), Clone(s)} {
@@ -356,7 +356,7 @@ func TestDeepValuesNeedNoDeepStack(t *testing.T) {
 	}
 	restored(t, self)
 
-	_, err := MarshalCommand(list)
+	_, err := marshalCommand(list)
 	wantError(t, err, "deeper than 10000 levels", ".Next.Next(")
 	deep := strings.Repeat(`{"Next":`, 10_000) + "null" + strings.Repeat("}", 10_000)
 	must(t, Default{}.Unmarshal([]byte(deep), new(link)))
@@ -385,9 +385,9 @@ func TestCyclesAreErrors(t *testing.T) {
 		"pointers": ring, "a marshaler": self, "a slice": &slice, "a map": &m, "a message": message,
 		"a message in JSON": &[]*structpb.ListValue{message}, "only a pointer": &pointer,
 	} {
-		_, errState := Capture(state, nil)
+		_, errState := capture(state, nil)
 		_, errHash := Hash(state, nil)()
-		_, errCommand := MarshalCommand(state)
+		_, errCommand := marshalCommand(state)
 		_, errResult := Default{}.Marshal(state)
 		for _, err := range []error{errState, errHash, errCommand, errResult} {
 			if !errors.Is(err, errCycle) {
@@ -398,12 +398,12 @@ func TestCyclesAreErrors(t *testing.T) {
 }
 
 func TestLossesFailWithThePath(t *testing.T) {
-	_, err := Capture(&map[string][]account{"ann": {{}, {Password: "x"}}}, nil)
+	_, err := capture(&map[string][]account{"ann": {{}, {Password: "x"}}}, nil)
 	wantError(t, err, `["ann"][1]`, "account.Password")
 
 	var s struct{ Users table[string, account] }
 	s.Users.set("bob", account{Password: "x"})
-	m, err := Capture(&s, nil)
+	m, err := capture(&s, nil)
 	must(t, err)
 	wantError(t, m.Verify(), `.Users["bob"]`, "account.Password")
 	_, err = m.WriteTo(io.Discard)
@@ -411,11 +411,11 @@ func TestLossesFailWithThePath(t *testing.T) {
 
 	// The two keys differ only in the address of their zone.
 	key := func() time.Time { return time.Unix(0, 0).In(time.FixedZone("", 90*60)) }
-	m, err = Capture(&struct{ Due map[time.Time]int }{map[time.Time]int{key(): 1, key(): 2}}, nil)
+	m, err = capture(&struct{ Due map[time.Time]int }{map[time.Time]int{key(): 1, key(): 2}}, nil)
 	must(t, err)
 	wantError(t, m.Verify(), "reading back", ".Due")
 
-	_, err = Capture(&map[string]*wrapperspb.StringValue{"job": wrapperspb.String("\xff")}, nil)
+	_, err = capture(&map[string]*wrapperspb.StringValue{"job": wrapperspb.String("\xff")}, nil)
 	wantError(t, err, `["job"]`, "UTF-8")
 }
 
@@ -428,13 +428,13 @@ func TestTablesAndMapsReadEachOther(t *testing.T) {
 	before := with[map[string]struct{}]{plain, map[string]struct{}{}}
 	after := with[table[string, struct{}]]{Set: tableOf(plain)}
 	var toTable with[table[string, struct{}]]
-	must(t, Decode(bytes.NewReader(snapshot(t, &before)), &toTable, false))
+	must(t, decode(bytes.NewReader(snapshot(t, &before)), &toTable, false))
 	var toMap with[map[string]struct{}]
-	must(t, Decode(bytes.NewReader(snapshot(t, &after)), &toMap, false))
+	must(t, decode(bytes.NewReader(snapshot(t, &after)), &toMap, false))
 	if Diff(&toTable, &after) != "" || !reflect.DeepEqual(toMap, before) {
 		t.Errorf("got %v and %v", toTable, toMap)
 	}
-	must(t, Decode(strings.NewReader(`{"Set":null}`), &toTable, false))
+	must(t, decode(strings.NewReader(`{"Set":null}`), &toTable, false))
 }
 
 type Ledger = table[int, string]
@@ -476,7 +476,7 @@ func TestImageKeepsItsMoment(t *testing.T) {
 		s.Table.set(s.Count, "value")
 	}
 	want, wantSum := snapshot(t, &s), hashOf(t, &s)
-	m, err := Capture(&s, nil)
+	m, err := capture(&s, nil)
 	must(t, err)
 	sum := Hash(&s, nil)
 	if s.Table.set(0, "later"); hashOf(t, &s) == wantSum {
@@ -512,7 +512,7 @@ func TestDecodeReportsTheErrorOfItsReader(t *testing.T) {
 		`{"a":"b`: new(map[string]string), `12`: new(int), "\n\x01a": new(wrapperspb.StringValue),
 	} {
 		r := io.MultiReader(strings.NewReader(input), iotest.ErrReader(io.ErrClosedPipe))
-		if err := Decode(r, state, false); !errors.Is(err, io.ErrClosedPipe) {
+		if err := decode(r, state, false); !errors.Is(err, io.ErrClosedPipe) {
 			t.Errorf("%q: got %v", input, err)
 		}
 	}
@@ -527,7 +527,7 @@ func TestVerifyLeavesNoGarbageForStringsAndBytes(t *testing.T) {
 	for i := range 10_000 {
 		s.set(fmt.Sprintf("key-%05d", i), entry{"name", []byte("value")})
 	}
-	m, err := Capture(&s, nil)
+	m, err := capture(&s, nil)
 	must(t, err)
 	defer m.Release()
 	if got := alloctest.PerRun(1, func() { must(t, m.Verify()) }); got > 1000 {

@@ -13,6 +13,7 @@ const (
 	signStructure = '!' // the structure of a value, in place of its own encoding
 	signScalar    = '#' // a string that is not UTF-8, or a number that is not finite
 	signPointer   = '&' // a pointer to a value that is encoded as null
+	signReference = '*' // the value with the label that follows
 	// signWhole precedes JSON in place of a protobuf message. No message has a field 0.
 	signWhole = 0
 )

@@ -117,13 +117,13 @@ func (e *encoder) entry(p *plan, k keyText, key, value reflect.Value) error {
 func (e *encoder) keyText(p *plan, key reflect.Value) (keyText, error) {
 	text, err := e.plainKey(p, key)
 	if err == nil && p.isOwn && p.form != formTime && e.readsBack(p) {
-		err = checkKey(p, key, text)
+		err = e.checkKey(p, key, text)
 	}
 	if err == nil && (e.mode != modeHash || !p.isOwn) {
 		return keyText{text: text}, nil
 	}
 	if e.isExtended() {
-		inner := newEncoder(e.mode, "")
+		inner := e.sibling()
 		defer inner.release()
 		inner.buf = append(inner.buf, signStructure)
 		if err = inner.value(p, key); err == nil {
@@ -175,14 +175,14 @@ func marshalText(v reflect.Value) (text []byte, err error) {
 }
 
 // checkKey returns an error if a text is decoded as another key.
-func checkKey(p *plan, key reflect.Value, text string) error {
-	d := newDecoder(nil, "", stateRules)
+func (r readBack) checkKey(p *plan, key reflect.Value, text string) error {
+	d := newDecoder(nil, "", r.rules)
 	defer d.release()
 	again := reflect.New(p.t).Elem()
 	if err := d.setKey(p, again, []byte(text)); err != nil {
 		return notRestored(p, err)
 	}
-	return checkSame(p, key, again, false)
+	return differ{}.check(p, key, again)
 }
 
 // entries decodes an object into a map or a collection.
@@ -212,17 +212,12 @@ func (d *decoder) entries(p *plan, v reflect.Value) error {
 
 // insert decodes an entry through key and value, and adds it to v.
 func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
-	shared := d.shared
-	// A collection that can be frozen owns its values, even if a map has shared them.
-	isOwner := p.form == formCollection && d.linked[p.t] == notLinked
-	if isOwner {
-		d.shared = nil
+	decode := d.entry
+	if p.form == formCollection && d.linked[p.t] == notLinked {
+		decode = d.ownedEntry
 	}
-	if err := d.entry(p, key, value); err != nil {
+	if err := decode(p, key, value); err != nil {
 		return err
-	}
-	if isOwner {
-		d.shared = shared
 	}
 	if p.form == formCollection {
 		slotOf(v).created().Insert(key, value)
@@ -230,6 +225,17 @@ func (d *decoder) insert(p *plan, v, key, value reflect.Value) error {
 		v.SetMapIndex(key, value)
 	}
 	return nil
+}
+
+// ownedEntry decodes an entry of a collection that can be frozen.
+func (d *decoder) ownedEntry(p *plan, key, value reflect.Value) error {
+	shared, wasInEntry := d.labelled.shared, d.isInEntry
+	d.labelled.shared, d.isInEntry = nil, true
+	err := d.entry(p, key, value)
+	if d.labelled.shared, d.isInEntry = shared, wasInEntry; !wasInEntry {
+		d.labelled.inEntry = nil
+	}
+	return err
 }
 
 func (d *decoder) entry(p *plan, key, value reflect.Value) error {
@@ -260,9 +266,9 @@ func (d *decoder) setKey(p *plan, key reflect.Value, text []byte) error {
 	case p.form == formTime:
 		return d.setTime(key, text)
 	case p.unmarshalsText && p.unmarshalsJSON:
-		return unmarshalJSON(p, key, appendString(nil, string(text)))
+		return d.unmarshalJSON(p, key, appendString(nil, string(text)))
 	case p.unmarshalsText:
-		return unmarshalText(p, key, text)
+		return d.unmarshalText(p, key, text)
 	case p.kind == reflect.String:
 		key.SetString(d.newString(text))
 		return nil

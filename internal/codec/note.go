@@ -33,8 +33,7 @@ func (e *encoder) note(opener note, text string) {
 
 // note consumes a note if it is next, and returns its text. Otherwise it returns nil.
 func (d *decoder) note(opener note) (text []byte, err error) {
-	if !d.follows('\n') || !d.rules.isState || !d.has(len(opener)-1) ||
-		!bytes.HasPrefix(d.buf[d.next:], []byte(opener)) {
+	if !d.rules.isState || !d.followsAll(string(opener)) {
 		return nil, nil
 	}
 	d.next += len(opener)
@@ -57,9 +56,9 @@ func (d *decoder) note(opener note) (text []byte, err error) {
 // rescueInNote is rescue for a value that its own encoding, from start on, restores except for
 // details. If the extended form is short, it follows that encoding as a note.
 func (e *encoder) rescueInNote(p *plan, v reflect.Value, start int) error {
-	own, flushes := bytes.Clone(e.buf[start:]), e.flushes
+	own, flushed := bytes.Clone(e.buf[start:]), e.flushed
 	e.buf = e.buf[:start]
-	if err := e.rescue(p, v); err != nil || e.flushes != flushes {
+	if err := e.rescue(p, v); err != nil || e.flushed != flushed {
 		return err
 	}
 	if exact := string(e.buf[start:]); len(exact) <= exactBytesMax && !hasNote(e.buf[start:]) {

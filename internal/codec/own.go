@@ -5,37 +5,51 @@ import (
 	"encoding"
 	"encoding/json"
 	"fmt"
-	"io"
 	"math/big"
 	"reflect"
 	"strconv"
 	"unicode/utf8"
 )
 
+// readBack says how an encoder checks what the methods of a type write.
+type readBack struct {
+	rules    rules // those with which the state will be restored
+	isStrict bool
+	onEdit   func(error)
+}
+
+// ownRepeatsMax is the allowance for repetitions in a value whose fields can stand in for its own
+// encoding. It is small, because a state may have many.
+const ownRepeatsMax = 64 << 10
+
 // own encodes a value whose type has its own encoding. In a state, it reads the result back at
 // once, and writes the structure instead if the value has changed.
 func (e *encoder) own(p *plan, v reflect.Value) error {
-	// The methods of a recursive type may be all that keeps pointers to parents out.
-	canDescend := p.isOpen && (!p.isRecursive || !p.unmarshals() || p.form == formMessage)
+	canDescend := p.isOpen && (!p.hasOwnGraph() || e.reach == toAllFields)
 	switch {
 	case canDescend && e.mode == modeHash && p.form != formBigFloat,
 		canDescend && e.isExtended() && e.isInRescue && p.isRecursive:
 		return e.rescue(p, v)
-	case !e.callsMarshaler(p) && !e.isExtended() && !e.readsBack(p):
+	case !e.callsMarshaler(p) && (e.reach != 0 || !e.isExtended() && !e.readsBack(p)):
 		return e.structure(p, v)
+	case e.reach != 0:
+		return nil
 	}
 	start := len(e.buf)
 	var err error
 	if canDescend && p.isRecursive {
-		err = checkDepth(p, v)
+		err = e.checkFields(p, v)
 	}
 	if err == nil {
 		e.buf, err = appendOwn(e.buf, p, v, e.isInMap)
 	}
 	if err == nil && e.readsBack(p) {
-		err = checkOwn(p, v, e.buf[start:], e.mode == modeCommand)
-		isRescued := err != nil && p.isOpen && e.mode == modeState
-		if isRescued && checkOwn(p, v, e.buf[start:], true) == nil {
+		err = e.checkOwn(p, v, e.buf[start:], differ{isLoose: e.mode == modeCommand})
+		switch {
+		case err == nil || e.mode != modeState:
+		case !p.isOpen || p.hasOwnGraph() && hasCycle(p, v):
+			return e.tolerate(p, v, start, err)
+		case e.checkOwn(p, v, e.buf[start:], differ{isLoose: true}) == nil:
 			return e.rescueInNote(p, v, start)
 		}
 	}
@@ -43,14 +57,46 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 		e.buf = e.buf[:start]
 		return e.rescue(p, v)
 	}
-	if e.mode == modeHash {
-		e.buf = strconv.AppendUint(e.buf[:start], sumOfWords(e.buf[start:]), 16)
+	if err == nil && e.mode == modeHash {
+		e.buf = strconv.AppendUint(e.buf[:start], sumOfOwn(p, e.buf[start:]), 16)
 	}
+	e.finishOwn(start)
+	return err
+}
+
+// finishOwn records that a method has written the buffer from start on.
+func (e *encoder) finishOwn(start int) {
 	if own := string(e.buf[start:]); own != "0" && own != `""` && own != "false" && own != "{}" {
 		e.nonZeros++
 	}
 	e.hasOwnBytes = true
-	return err
+}
+
+// tolerate keeps the own encoding of a value that has no other, from start on, unless that loses
+// data. change is the difference that the encoder has found.
+func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) error {
+	if err := e.checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
+		return err
+	}
+	if e.onEdit != nil && (!p.isOpen || e.checkOwn(p, v, e.buf[start:], differ{isLoose: true}) != nil) {
+		e.onEdit(change)
+	}
+	e.finishOwn(start)
+	return nil
+}
+
+// verifier returns a differ for an original and its restored value.
+func (r readBack) verifier() differ { return differ{trustsGraphs: true, allowsEdits: !r.isStrict} }
+
+// hasOwnGraph reports whether the methods of a type may be all that keeps pointers to parents out
+// of its encoding, and may restore them.
+func (p *plan) hasOwnGraph() bool {
+	return p.isRecursive && p.marshals() && p.unmarshals() && p.form != formMessage
+}
+
+func hasCycle(p *plan, v reflect.Value) bool {
+	_, err := measure(p, v, toAllFields, stateDepthMax)
+	return err != nil
 }
 
 // callsMarshaler reports whether a method encodes the present value.
@@ -60,7 +106,7 @@ func (e *encoder) callsMarshaler(p *plan) bool {
 }
 
 // marshalers returns the methods that may encode a value. In a map, encoding/json does not call
-// those of the pointer. Check accepts that only for a type that is decoded by its structure.
+// those of the pointer. That only restores a type that is decoded by its structure.
 func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 	if isInMap && !p.unmarshals() {
 		return p.valueMarshalsJSON, p.valueMarshalsText
@@ -68,10 +114,11 @@ func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 	return p.marshalsJSON, p.marshalsText
 }
 
-// readsBack reports whether the encoder checks the own encoding of a type. In a command, a type
-// that can unmarshal itself decides what arrives.
+// readsBack reports whether the encoder checks the own encoding of a type. In a command, the methods
+// decide what arrives, unless the program is strict and the type cannot unmarshal itself.
 func (e *encoder) readsBack(p *plan) bool {
-	return e.mode == modeState && !isTrusted(p.t) || e.mode == modeCommand && !p.unmarshals()
+	return e.mode == modeState && !isTrusted(p.t) ||
+		e.mode == modeCommand && e.isStrict && !p.unmarshals()
 }
 
 // isTrusted reports whether the methods of a type are known to restore it.
@@ -80,13 +127,19 @@ func isTrusted(t reflect.Type) bool {
 		t == reflect.TypeFor[big.Rat]()
 }
 
-// checkDepth returns an error if a value has a cycle or is too deep for JSON. A method that encodes
-// it could overflow the stack.
-func checkDepth(p *plan, v reflect.Value) error {
-	e := newEncoder(modeHash, "")
-	defer e.release()
-	e.sink, e.depthMax = io.Discard, commandDepthMax
-	return e.rescue(p, v)
+// checkFields returns an error if a method should not get a value whose fields it follows. With a
+// cycle, or more levels than JSON has, it could overflow the stack. With many paths to shared values,
+// it might never return.
+func (e *encoder) checkFields(p *plan, v reflect.Value) error {
+	allowance := int64(plainRepeatsMax)
+	if e.isExtended() {
+		allowance = ownRepeatsMax
+	}
+	s, err := measure(p, v, toMethods, commandDepthMax)
+	if err == nil && s.exceeds(allowance) {
+		return errRepeats(p.t)
+	}
+	return err
 }
 
 // appendOwn appends what encoding/json writes for a value whose type has its own encoding.
@@ -110,7 +163,7 @@ func appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error)
 	}
 	e := newEncoder(modePlain, p.t.String())
 	defer e.release()
-	e.isInMap = isInMap
+	e.isInMap, e.unmeasured = isInMap, typedValue{p, v}
 	if err := e.structure(p, v); err != nil {
 		return b, e.wrap("in", err)
 	}
@@ -141,16 +194,17 @@ func hasInvalidString(v reflect.Value) (isFound bool) {
 }
 
 // checkOwn returns an error if data is decoded as another value than v.
-func checkOwn(p *plan, v reflect.Value, data []byte, isLoose bool) error {
+func (r readBack) checkOwn(p *plan, v reflect.Value, data []byte, d differ) error {
 	again := reflect.New(p.t).Elem()
-	if err := decodeJSON(data, p, again, stateRules); err != nil {
+	if err := decodeJSON(data, p, again, r.rules); err != nil {
 		return notRestored(p, err)
 	}
-	return checkSame(p, v, again, isLoose)
+	return d.check(p, v, again)
 }
 
-func checkSame(p *plan, before, after reflect.Value, isLoose bool) error {
-	d := differ{trail: trail{root: p.t.String(), depthMax: stateDepthMax}, isLoose: isLoose}
+// check returns an error with the path if two values differ.
+func (d differ) check(p *plan, before, after reflect.Value) error {
+	d.start(p.t.String(), stateDepthMax)
 	if err := d.value(p, before, after); err != nil {
 		return notRestored(p, fmt.Errorf("%s: %w", d.path(), err))
 	}
@@ -160,6 +214,20 @@ func checkSame(p *plan, before, after reflect.Value, isLoose bool) error {
 func notRestored(p *plan, err error) error {
 	return fmt.Errorf("the encoding of %v does not restore it: give it a pair of methods that "+
 		"does, or none: %w", p.t, err)
+}
+
+// sumOfOwn is a hash of the own encoding of a value. It is that of the restored value, because a
+// member that has restored a snapshot has the defaults that the methods set.
+func sumOfOwn(p *plan, data []byte) uint64 {
+	if (!p.isOpen || p.hasOwnGraph()) && p.unmarshals() && !isTrusted(p.t) {
+		again := reflect.New(p.t).Elem()
+		if decodeJSON(data, p, again, stateRules) == nil {
+			if restored, err := appendOwn(nil, p, again, false); err == nil {
+				data = restored
+			}
+		}
+	}
+	return sumOfWords(data)
 }
 
 // sumOfWords is a hash of JSON that does not depend on the order of its strings and numbers. A
@@ -245,13 +313,13 @@ func (d *decoder) own(p *plan, v reflect.Value) error {
 		if err != nil {
 			return err
 		}
-		return unmarshalJSON(p, v, data)
+		return d.unmarshalJSON(p, v, data)
 	case p.unmarshalsText && next != 'n':
 		text, err := d.string()
 		if err != nil {
 			return err
 		}
-		return unmarshalText(p, v, text)
+		return d.unmarshalText(p, v, text)
 	case p.marshalsJSON && !d.isTolerant && (next == '{' || next == '['):
 		return d.computed(p, v)
 	}
@@ -259,7 +327,7 @@ func (d *decoder) own(p *plan, v reflect.Value) error {
 }
 
 // unmarshalJSON passes a copy of data, like unmarshalText. Some methods keep their argument.
-func unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
+func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 	if p.form == formRaw {
 		v.SetBytes(bytes.Clone(data))
 		return nil
@@ -268,17 +336,17 @@ func unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 		return v.Addr().Interface().(json.Unmarshaler).UnmarshalJSON(bytes.Clone(data))
 	})
 	if err == nil && p.hasTimes {
-		fixZones(v, data)
+		d.rules.fixZones(v, data)
 	}
 	return err
 }
 
-func unmarshalText(p *plan, v reflect.Value, text []byte) error {
+func (d *decoder) unmarshalText(p *plan, v reflect.Value, text []byte) error {
 	err := guarded(func() error {
 		return v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText(bytes.Clone(text))
 	})
 	if err == nil && p.hasTimes {
-		fixZones(v, text)
+		d.rules.fixZones(v, text)
 	}
 	return err
 }

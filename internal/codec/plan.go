@@ -46,6 +46,8 @@ type plan struct {
 	message []int
 	// ownZero returns the result of encodeOwnZero.
 	ownZero func() []byte
+	// isStamped returns the result of needsStamp.
+	isStamped func() bool
 }
 
 // methods records the methods of a pointer to a type.
@@ -85,7 +87,7 @@ func (made planner) plan(t reflect.Type) *plan {
 	}
 	p := &plan{t: t, kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
-	p.ownZero = sync.OnceValue(p.encodeOwnZero)
+	p.ownZero, p.isStamped = sync.OnceValue(p.encodeOwnZero), sync.OnceValue(p.needsStamp)
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isOpen = isOpen(t, map[reflect.Type]bool{})
 	p.isRecursive = isRecursive(t, map[reflect.Type]bool{})
@@ -213,13 +215,13 @@ func isOpen(t reflect.Type, seen map[reflect.Type]bool) bool {
 		return true
 	} else if form == formKind && t.Kind() == reflect.Struct {
 		for f := range t.Fields() {
-			if isHidden(f) || f.Tag.Get("json") == "-" {
+			if isLeftOut(f) && !isVoid(f) {
 				return false
 			}
 		}
 	}
 	for _, inner := range within(t) {
-		if !isEncodable(inner, seen) {
+		if inner.Size() > 0 && !isEncodable(inner, seen) {
 			return false
 		}
 	}

@@ -198,7 +198,7 @@ func TestRandomValuesMatchEncodingJSON(t *testing.T) {
 		if must(t, err); !bytes.Equal(got, want) && isClassicJSON {
 			t.Fatalf("got %s, want %s", got, want)
 		}
-		command, err := MarshalCommand(value)
+		command, err := marshalCommand(value)
 		if must(t, err); !bytes.Equal(appendCompact(nil, command), got) {
 			t.Fatalf("got the command %s, want %s", command, got)
 		}
@@ -218,7 +218,7 @@ func TestRandomValuesMatchEncodingJSON(t *testing.T) {
 
 func isSame(a, b any, isLoose bool) bool {
 	x, y := reflect.ValueOf(a).Elem(), reflect.ValueOf(b).Elem()
-	return checkSame(planOf(x.Type()), x, y, isLoose) == nil
+	return differ{isLoose: isLoose}.check(planOf(x.Type()), x, y) == nil
 }
 
 // isClassicJSON reports whether encoding/json is the implementation that older members have.
@@ -231,7 +231,7 @@ var isClassicJSON = func() bool {
 func compareDecoding(t *testing.T, data []byte, like any) {
 	t.Helper()
 	got, want := zeroLike(like), zeroLike(like)
-	err := UnmarshalLenient(data, got)
+	err := unmarshal(data, got, rules{depthMax: stateDepthMax}) // that of the log, but lenient
 	if json.Unmarshal(data, want) != nil || !isClassicJSON {
 		return
 	}

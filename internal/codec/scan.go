@@ -68,6 +68,11 @@ func (s *scanner) fillTo(offset int) bool {
 // follows reports whether the very next byte is c.
 func (s *scanner) follows(c byte) bool { return s.has(0) && s.buf[s.next] == c }
 
+// followsAll reports whether the very next bytes are text.
+func (s *scanner) followsAll(text string) bool {
+	return s.follows(text[0]) && s.has(len(text)-1) && string(s.buf[s.next:][:len(text)]) == text
+}
+
 // peek skips white space, and returns the next byte, or 0 at the end.
 func (s *scanner) peek() byte {
 	for ; s.has(0); s.next++ {

@@ -1,83 +1,125 @@
 package codec
 
 import (
+	"fmt"
 	"io"
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 )
 
+// stateRepeatsMax is the allowance for the repetitions of shared values in a state, or in the
+// entries of a collection. Older members cannot read what is beyond it.
+const stateRepeatsMax = 8 << 20
+
 // labels restores the sharing of pointers and maps: two fields that refer to one job still do after
-// a snapshot. Each place has the whole value before a label, so a decoder may skip any of them.
+// a snapshot. Each place has the whole value before a label, so a decoder may skip any of them. If
+// that would be too large, only the first place has it, and the others refer to its label.
 //
 // A first pass finds what is shared. It covers the part of a state outside of the frozen
 // collections, or one entry of those, which shares nothing with the rest.
 type labels struct {
 	isFirstPass bool
-	seen        map[identity]struct{}
-	shared      map[identity]int // what was seen twice, with its number once that is written
+	seen        map[reference]int64 // with the size of its encoding
+	shared      map[reference]int   // what was seen twice, with its number once that is written
+	// size is that of all passes so far, as far as they repeat values.
+	size size
+	// refers is the decision for the second pass.
+	refers bool
 
 	prefix string // of the numbers, so that they are unique in the state
 	last   int
 }
 
-// An identity is a pointer, a map or a collection. It is smaller than a reference: a state may have
-// millions.
-type identity struct {
-	t       reflect.Type
-	address uintptr
+// entrySeparator ends the prefix of the labels for the entries of a frozen collection.
+const entrySeparator = "."
+
+func newLabels(prefix string) *labels {
+	return &labels{seen: map[reference]int64{}, shared: map[reference]int{}, prefix: prefix}
 }
 
-// canBeShared reports whether a value may have a label.
+// canBeShared reports whether a value may have a label. A slice only gets one for a reference.
 func (p *plan) canBeShared() bool {
 	return p.kind == reflect.Pointer && p.elem.t.Size() > 0 || p.kind == reflect.Map ||
-		p.form == formCollection
+		p.form == formCollection || p.kind == reflect.Slice && p.isRecursive
 }
 
-// label records a value during the first pass. During the second, it writes the label.
-func (e *encoder) label(p *plan, v reflect.Value) {
-	l, id := e.labels, identity{t: p.t}
-	if p.form == formCollection {
-		id.address = slotOf(v).address()
-	} else if p.canBeShared() {
-		id.address = v.Pointer()
+// identityOf returns the reference of a value that can be shared. Otherwise its address is 0.
+func identityOf(p *plan, v reflect.Value) reference {
+	switch {
+	case !p.canBeShared() || p.kind == reflect.Slice && v.Len() == 0:
+		return reference{}
+	case p.form == formCollection:
+		return reference{t: p.t, address: slotOf(v).address()}
 	}
-	if id.address == 0 {
-		return
-	}
-	if l.isFirstPass {
-		before := len(l.seen)
-		if l.seen[id] = struct{}{}; len(l.seen) == before {
-			l.shared[id] = 0
-		}
-		return
+	return referenceOf(v)
+}
+
+// labelled encodes a value of a state that may be shared.
+func (e *encoder) labelled(p *plan, v reflect.Value) error {
+	l, id := e.labels, identityOf(p, v)
+	if l.isFirstPass && id.address != 0 {
+		return e.record(id, p, v)
 	}
 	label, isShared := l.shared[id]
-	if !isShared {
-		return
+	if !isShared || p.kind == reflect.Slice && !l.refers {
+		return e.marked(p, v)
+	}
+	if label != 0 && l.refers {
+		e.buf = append(e.buf, signReference)
+		e.nonZeros++
+	} else if err := e.marked(p, v); err != nil {
+		return err
 	}
 	if label == 0 {
 		l.last++
 		label, l.shared[id] = l.last, l.last
 	}
 	e.note(noteLabel, l.prefix+strconv.Itoa(label))
+	return nil
 }
 
-func newLabels(prefix string) *labels {
-	return &labels{seen: map[identity]struct{}{}, shared: map[identity]int{}, prefix: prefix}
+// record encodes a value during the first pass, unless it was seen before.
+func (e *encoder) record(id reference, p *plan, v reflect.Value) error {
+	l := e.labels
+	if bytes, isSeen := l.seen[id]; isSeen {
+		l.shared[id] = 0
+		l.size.repeat(bytes)
+		e.buf = append(e.buf, signReference)
+		return nil
+	}
+	before := e.position() + l.size.repeated
+	err := e.marked(p, v)
+	l.seen[id] = e.position() + l.size.repeated - before
+	return err
+}
+
+// firstPass calls encode, which uses e, and decides about references.
+func (l *labels) firstPass(e *encoder, encode func(*encoder) error) error {
+	if len(l.seen) > 64 { // clear takes as long as the map has ever been large
+		l.seen, l.shared = map[reference]int64{}, map[reference]int{}
+	}
+	clear(l.seen)
+	clear(l.shared)
+	repeated := l.size.repeated
+	e.labels, l.isFirstPass = l, true
+	err := encode(e)
+	l.isFirstPass = false
+	l.size.distinct += e.position()
+	if l.refers = l.size.exceeds(stateRepeatsMax); l.refers {
+		l.size.repeated = repeated
+	}
+	return err
 }
 
 // scan makes the first pass for the encoder's labels, and writes nothing. The second pass reports
 // the errors.
 func (e *encoder) scan(encode func(*encoder) error) {
-	l := e.labels
-	clear(l.seen)
-	clear(l.shared)
-	first := newEncoder(modeState, "")
+	first := e.sibling()
 	defer first.release()
-	first.sink, first.labels, first.isInMap, l.isFirstPass = io.Discard, l, e.isInMap, true
-	_ = encode(first)
-	l.isFirstPass = false
+	first.sink, first.isInMap = io.Discard, e.isInMap
+	_ = e.labels.firstPass(first, encode)
 }
 
 // mayShare reports whether a value can have two parts of one type that can be shared.
@@ -99,6 +141,23 @@ func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
 	})
 }
 
+// labelledValues are the values that a decoder has read, by their labels.
+type labelledValues struct {
+	// shared are those that replace a later value with their label. An entry of a collection that can
+	// be frozen begins with none, so it owns its values even if a map has shared them.
+	shared map[string]reflect.Value
+	// inState and inEntry are all that a reference may name, by the scope of the label.
+	inState, inEntry map[string]reflect.Value
+}
+
+// scopeOf returns the map that has a label for references.
+func (l *labelledValues) scopeOf(label string) *map[string]reflect.Value {
+	if strings.Contains(label, entrySeparator) {
+		return &l.inEntry
+	}
+	return &l.inState
+}
+
 // share reads the label after a value, if it has one. It replaces the value by the first with that
 // label, unless the program has changed the type of one of the two.
 func (d *decoder) share(p *plan, v reflect.Value) error {
@@ -108,17 +167,39 @@ func (d *decoder) share(p *plan, v reflect.Value) error {
 	for d.follows(mark) || d.follows(zeroMark[0]) {
 		d.next++
 	}
-	label, err := d.note(noteLabel)
-	if label == nil {
+	text, err := d.note(noteLabel)
+	if text == nil {
 		return err
 	}
-	if first, ok := d.shared[string(label)]; ok && first.Type() == p.t {
+	label := string(text)
+	if first, ok := d.labelled.shared[label]; ok && first.Type() == p.t {
 		v.Set(first)
 		return nil
 	}
-	if d.shared == nil {
-		d.shared = map[string]reflect.Value{}
+	if p.kind == reflect.Slice { // an append to one place must not reach another
+		v.SetCap(v.Len())
 	}
-	d.shared[string(label)] = addressable(v)
+	first := addressable(v)
+	for _, m := range []*map[string]reflect.Value{&d.labelled.shared, d.labelled.scopeOf(label)} {
+		if *m == nil {
+			*m = map[string]reflect.Value{}
+		}
+		(*m)[label] = first
+	}
+	return nil
+}
+
+// referred decodes a reference after its sign.
+func (d *decoder) referred(p *plan, v reflect.Value) error {
+	text, err := d.note(noteLabel)
+	if err != nil {
+		return err
+	}
+	first, ok := (*d.labelled.scopeOf(string(text)))[string(text)]
+	if !ok || first.Type() != p.t {
+		return fmt.Errorf("the value is shared with one that this program has not read as a %v: "+
+			"it needs all fields that share the value, with one type", p.t)
+	}
+	v.Set(first)
 	return nil
 }

@@ -33,7 +33,7 @@ func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value) (data []byte, 
 // unmarshalPlainMessage decodes a command or a result into a nil pointer, and reports its success.
 func unmarshalPlainMessage(data []byte, p *plan, v reflect.Value, r rules) bool {
 	m := p.plainMessage()
-	if m == nil || r.isState || !v.IsNil() || len(data) > 0 && data[0] == signWhole {
+	if m == nil || !v.IsNil() || len(data) > 0 && data[0] == signWhole {
 		return false
 	}
 	pointer := reflect.New(m.t)

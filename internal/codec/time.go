@@ -131,7 +131,7 @@ func (d *decoder) setTime(v reflect.Value, text []byte) error {
 		bytes.IndexAny(text[len(time.DateTime):], "Z+-") == fractionEnd-len(time.DateTime)
 	if isLocal {
 		*t = t.Local()
-	} else {
+	} else if !d.rules.keepsLocal(*t, localAlways) {
 		*t = inFixedZone(*t)
 	}
 	return nil
@@ -202,7 +202,7 @@ func (d *decoder) extended(form any) error {
 
 // fixZones corrects the times that a method has parsed from data. Package time puts them into
 // time.Local if their offset happens to be that of the process.
-func fixZones(v reflect.Value, data []byte) {
+func (r rules) fixZones(v reflect.Value, data []byte) {
 	if !bytes.ContainsAny(data, "+-") {
 		return
 	}
@@ -214,10 +214,11 @@ func fixZones(v reflect.Value, data []byte) {
 		isParsed := t.Location() != time.UTC && (t.Location() == time.Local || isUnnamed(*t)) &&
 			(bytes.Contains(data, t.AppendFormat(nil, "-07:00")) ||
 				bytes.Contains(data, t.AppendFormat(nil, "-0700")))
-		if isParsed {
-			*t = inFixedZone(*t)
+		if !isParsed || r.keepsLocal(*t, localInMethods) {
+			return false
 		}
-		return isParsed
+		*t = inFixedZone(*t)
+		return true
 	})
 }
 

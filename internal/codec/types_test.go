@@ -2,6 +2,7 @@ package codec
 
 import (
 	"encoding/json"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -150,4 +151,20 @@ type derived struct {
 	*Base
 	hidden
 	Ratio float32 `json:"ratio,string"`
+}
+
+// The functions of a strict program with fixed zones.
+var (
+	plainSettings    = Settings{Zones: ZonesFixed, IsStrict: true}
+	marshalCommand   = plainSettings.MarshalCommand
+	unmarshalLenient = plainSettings.UnmarshalLenient
+)
+
+func capture(state any, found func(Collection)) (*Image, error) {
+	return plainSettings.Capture(state, OriginOld, found)
+}
+
+func decode(r io.Reader, state any, lenient bool) error {
+	_, err := plainSettings.Decode(r, state, lenient)
+	return err
 }

@@ -96,6 +96,11 @@ func (d *decoder) skip() (found content, err error) {
 	var inner content
 	isZero := true
 	switch d.peek() {
+	case signReference:
+		if isZero = false; !d.rules.isState {
+			return 0, d.unexpected("a value")
+		}
+		d.next++
 	case '{':
 		inner, err = d.skipContainer('}')
 	case '[':

@@ -62,7 +62,8 @@ func riskOf(p *plan, role string, isWholeMessage bool) string {
 		return "can marshal but not unmarshal itself: older programs cannot read a snapshot in " +
 			"which that loses the value"
 	case role == "command":
-		return "can marshal but not unmarshal itself: a command is rejected if that loses the value"
+		return "can marshal but not unmarshal itself: apply gets what that writes, and " +
+			"Options.Strict rejects a command that it changes"
 	}
 	return "can marshal but not unmarshal itself: the caller may get an error or another value"
 }

@@ -38,12 +38,12 @@ func (p *plan) hidesZero() bool {
 
 // markedValue encodes a field whose type hides zero.
 func (e *encoder) markedValue(p *plan, v reflect.Value) error {
-	start, flushes, nonZeros := len(e.buf), e.flushes, e.nonZeros
+	start, flushed, nonZeros := len(e.buf), e.flushed, e.nonZeros
 	if err := e.value(p, v); err != nil {
 		return err
 	}
 	// A restored zero, such as a decimal 0, need not be Go's zero value.
-	if v.IsZero() || p.isOwn && e.flushes == flushes && bytes.Equal(e.buf[start:], p.ownZero()) {
+	if v.IsZero() || p.isOwn && e.flushed == flushed && bytes.Equal(e.buf[start:], p.ownZero()) {
 		e.markZero(nonZeros)
 	} else if e.mode == modeCommand {
 		e.markIfZero(nonZeros)
@@ -76,7 +76,7 @@ func (d *decoder) marked(found content) (content, error) {
 	switch {
 	case d.follows(mark):
 		found |= hasValue
-	case d.follows(zeroMark[0]) && d.has(1) && d.buf[d.next+1] == zeroMark[1]:
+	case d.followsAll(zeroMark):
 		found = 0
 	}
 	return found, err

@@ -1,0 +1,96 @@
+package codec
+
+import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"reflect"
+	"time"
+)
+
+// The methods of a type may change a value on purpose: they set a default, round, or sort. A type
+// with hidden fields has no other encoding, so its snapshots accept such an edit, but not a loss.
+
+// An edit is what a round trip does to the encoding of a value, from the least to the worst.
+type edit uint8
+
+const (
+	editNone    edit = iota
+	editDefault      // it has a value in place of a zero
+	editChange       // it has another value
+	editLoss         // it has a zero, or nothing, in place of a value
+)
+
+// editOf compares the own encodings of a value and of what that has been restored as.
+func editOf(p *plan, original, restored reflect.Value) edit {
+	// An encoding that differs from itself shows nothing.
+	if isSameEncoding(p, original, restored) || !isSameEncoding(p, original, original) {
+		return editNone
+	}
+	var documents [2]any
+	for i, v := range []reflect.Value{original, restored} {
+		data, err := appendOwn(nil, p, v, false)
+		if err != nil || json.Unmarshal(data, &documents[i]) != nil {
+			return editLoss
+		}
+	}
+	// Large integers may differ although they are the same float64.
+	return max(editDefault, editBetween(documents[0], documents[1]))
+}
+
+// editBetween compares two documents as package json decodes them.
+func editBetween(before, after any) (worst edit) {
+	switch before := before.(type) {
+	case map[string]any:
+		fields, _ := after.(map[string]any)
+		for name, value := range before {
+			worst = max(worst, editBetween(value, fields[name]))
+		}
+		return worst
+	case []any:
+		elements, _ := after.([]any)
+		if len(elements) < len(before) {
+			return editLoss
+		}
+		x, _ := json.Marshal(before)
+		y, _ := json.Marshal(elements)
+		for i := 0; i < len(before) && (i > 0 || sumOfWords(x) != sumOfWords(y)); i++ {
+			worst = max(worst, editBetween(before[i], elements[i]))
+		}
+		return worst
+	}
+	switch {
+	case isZeroDocument(before) || before == after:
+		return editNone
+	case isZeroDocument(after):
+		return editLoss
+	}
+	return editChange
+}
+
+// zeroTime is the text of Go's zero time.
+const zeroTime = "0001-01-01T00:00:00Z"
+
+func isZeroDocument(document any) bool {
+	return document == nil || document == zeroTime || reflect.ValueOf(document).IsZero()
+}
+
+// isEdited reports whether an exported value has come back with a default, rounded or sorted.
+func isEdited(p *plan, original, restored reflect.Value) bool {
+	switch {
+	case original.IsZero():
+		return true
+	case p.form == formTime:
+		return !pointerTo[time.Time](restored).IsZero()
+	case isFloat(p.kind):
+		x, y := original.Float(), restored.Float()
+		return math.Abs(x-y) <= max(0.5, math.Abs(x)/1e6)
+	case p.kind != reflect.Map && p.kind != reflect.Slice:
+		return false
+	case original.Len() != restored.Len():
+		return original.Len() < restored.Len()
+	}
+	x, _ := appendOwn(nil, p, original, false)
+	y, _ := appendOwn(nil, p, restored, false)
+	return !bytes.Equal(x, y) && sumOfWords(x) == sumOfWords(y)
+}

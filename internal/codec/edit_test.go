@@ -1,0 +1,140 @@
+package codec
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A shelf has a hidden field, and methods that edit it as its field Edit says.
+type shelf struct {
+	Edit   string
+	Schema int
+	Items  []int
+	Name   string
+	Price  float64
+	At     time.Time
+	Limits map[string]int
+	hidden int
+}
+
+type shelfFields shelf
+
+type shelfJSON struct {
+	shelfFields
+	Hidden int
+}
+
+func (s shelf) MarshalJSON() ([]byte, error) {
+	switch s.Edit {
+	case "rounds":
+		s.Price, s.At = math.Round(s.Price*100)/100, s.At.Truncate(time.Second)
+	case "hides a name":
+		s.Name = "***"
+	case "omits a price":
+		s.Price = 0
+	}
+	return json.Marshal(shelfJSON{shelfFields(s), s.hidden})
+}
+
+func (s *shelf) UnmarshalJSON(data []byte) error {
+	var x shelfJSON
+	err := json.Unmarshal(data, &x)
+	*s = shelf(x.shelfFields)
+	switch s.hidden = x.Hidden; s.Edit {
+	case "sets a default", "hides a name":
+		s.Schema = max(s.Schema, 1)
+	case "sets a hidden default":
+		s.hidden = max(s.hidden, 10)
+	case "adds a key":
+		s.Limits["default"] = 10
+	case "sorts":
+		slices.Sort(s.Items)
+	case "folds":
+		s.Name = strings.ToLower(s.Name)
+	case "forgets a name":
+		s.Name = ""
+	case "forgets a hidden field":
+		s.hidden = 0
+	case "forgets an item":
+		s.Items = s.Items[1:]
+	}
+	return err
+}
+
+func shelfThat(edit string) shelf {
+	return shelf{
+		Edit: edit, Items: []int{1, 0}, Name: "Tea", Price: 19.999, At: time.Unix(5, 5).UTC(),
+		Limits: map[string]int{"ann": 1}, hidden: 1,
+	}
+}
+
+// write returns the snapshot of a state, as a member writes it.
+func write(s Settings, state any, o Origin) (*bytes.Buffer, error) {
+	m, err := s.Capture(state, o, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer m.Release()
+	var data bytes.Buffer
+	if err = m.Verify(); err == nil {
+		_, err = m.WriteTo(&data)
+	}
+	return &data, err
+}
+
+func TestASnapshotWarnsOfAnEditAndFailsOnALoss(t *testing.T) {
+	for edit, isAccepted := range map[string]bool{
+		"sets a default": true, "sets a hidden default": true, "adds a key": true, "sorts": true,
+		"folds": true, "rounds": true, "hides a name": false, "omits a price": false,
+		"forgets a name": false, "forgets a hidden field": false, "forgets an item": false,
+	} {
+		for _, state := range []any{new(shelfThat(edit)), new(tableOf(map[int]shelf{1: shelfThat(edit)}))} {
+			var warning error
+			data, err := write(Settings{OnEdit: func(err error) { warning = err }}, state, OriginNew)
+			if (err == nil) != isAccepted || (warning != nil) != isAccepted {
+				t.Errorf("a %T that %s: got the error %v and the warning %v", state, edit, err, warning)
+			}
+			if _, err := write(Settings{IsStrict: true}, state, OriginNew); err == nil {
+				t.Errorf("a %T that %s: a strict program gets a snapshot", state, edit)
+			}
+			if again := zeroLike(state); err == nil {
+				if must(t, decode(data, again, false)); hashOf(t, again) != hashOf(t, state) {
+					t.Errorf("a %T that %s: a restored member would report a difference", state, edit)
+				}
+			}
+		}
+	}
+}
+
+// Its methods restore the parents, and an empty list in place of nil.
+func TestAGraphThatOnlyItsMethodsCanEncodeHasSnapshots(t *testing.T) {
+	parent := &family{}
+	parent.change()
+	got := restored(t, new(tableOf(map[int]*family{1: parent}))).(*table[int, *family]).held.all[0].value
+	if got.Children[0].Parent != got {
+		t.Errorf("got %+v", got)
+	}
+}
+
+type money float64
+
+func (m money) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, "%.2f", float64(m)), nil }
+
+func TestTheMethodsOfACommandDecideWhatArrives(t *testing.T) {
+	command := struct {
+		Amount money
+		Card   secret
+	}{23.7881, "4711"}
+	data, err := Settings{}.MarshalCommand(&command)
+	if must(t, err); readable(data) != `{"Amount":23.79,"Card":"***"}` {
+		t.Errorf("got %s", data)
+	}
+	_, err = Settings{IsStrict: true}.MarshalCommand(&command)
+	wantError(t, err, ".Amount")
+}

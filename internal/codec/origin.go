@@ -1,0 +1,157 @@
+package codec
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"time"
+)
+
+// The releases disagree about a time whose offset is that of the process. 22dacac puts it into
+// time.Local, as package json does, and 065d517 into a fixed zone. Their data looks alike, and an
+// apply function that adds a month has different effects.
+//
+// So the decision belongs to the group, and never changes. A group that began after those releases
+// uses fixed zones. In an older one, Settings.Zones decides, also for new commands: during an
+// upgrade, the old members apply those, too.
+
+// Zones is a program's choice for the times with the offset of the process.
+type Zones uint8
+
+const (
+	// ZonesByOrigin is ZonesFixed in a new group, and ZonesLocal in an old one.
+	ZonesByOrigin Zones = iota
+	// ZonesLocal also makes a group an old one if it begins with a command of this program.
+	ZonesLocal
+	ZonesFixed
+)
+
+// An Origin says when a group began. It is a part of the replicated state: the first command
+// decides it, and images keep it.
+type Origin uint8
+
+const (
+	// OriginOld also stands for a group whose first command had no place for a time.
+	OriginOld Origin = iota
+	OriginNew
+	// OriginUnknown is that of a group without any command.
+	OriginUnknown
+)
+
+// A stamp is white space after a command whose type has times. The two releases write none.
+const stampOfNew, stampOfLocal = '\r', '\n'
+
+// metaTime is the name of the time in raftactor.Meta, which no command in the log has.
+const metaTime = "meta.time"
+
+// needsStamp reports whether the JSON of a command may have a time.
+func (p *plan) needsStamp() bool { return p.asMessage() == nil && p.encodesTimes(map[*plan]bool{}) }
+
+func (p *plan) encodesTimes(seen map[*plan]bool) bool {
+	if !p.hasTimes || seen[p] {
+		return false
+	}
+	if seen[p] = true; p.isOwn || p.key != nil && p.key.hasTimes {
+		return true
+	}
+	return p.elem != nil && p.elem.encodesTimes(seen) || slices.ContainsFunc(p.fields,
+		func(f field) bool { return f.name != metaTime && f.plan.encodesTimes(seen) })
+}
+
+func (s Settings) stamp() byte {
+	if s.Zones == ZonesLocal {
+		return stampOfLocal
+	}
+	return stampOfNew
+}
+
+// preambles are white space before a state, by its origin. They also show that each time has its
+// zone. An old state without times needs none.
+var preambles = [...]string{OriginOld: "\r\r", OriginNew: "\r\t", OriginUnknown: "\t\r"}
+
+// InitialOrigin returns the origin of a group without commands. A state that is one message has no
+// place for a preamble.
+func InitialOrigin[S any]() Origin {
+	if planOf(reflect.TypeFor[S]()).asMessage() != nil {
+		return OriginOld
+	}
+	return OriginUnknown
+}
+
+// After returns the origin of a group that has applied a command.
+func (o Origin) After(command []byte) Origin {
+	switch {
+	case o != OriginUnknown:
+		return o
+	case bytes.HasSuffix(command, []byte{stampOfNew}) && checkJSON(command) == nil:
+		return OriginNew
+	}
+	return OriginOld
+}
+
+// isOf065d517 reports whether a command shows that this release has written it: it has the tab of a
+// mark, but no stamp. Indented JSON of another encoder has lines.
+func isOf065d517(command []byte) bool {
+	return bytes.IndexByte(command, mark) >= 0 && bytes.IndexByte(command, stampOfLocal) < 0 &&
+		command[len(command)-1] != stampOfNew
+}
+
+// A zoneRule says which of the times with the offset of the process a decoder puts into time.Local.
+type zoneRule uint8
+
+const (
+	localNever zoneRule = iota
+	// localInMethods leaves the times that a method has parsed as they are.
+	localInMethods
+	localAlways
+)
+
+// isLocal reports whether the times of a group with an origin go into time.Local.
+func (s Settings) isLocal(o Origin) bool { return o == OriginOld && s.Zones != ZonesFixed }
+
+// withZones returns rules for data that does not have the zones of its times.
+func (s Settings) withZones(r rules, o Origin) rules {
+	if s.isLocal(o) {
+		r.zones = localAlways
+	}
+	if s.Zones == ZonesByOrigin {
+		r.onLocal = s.OnLocalTime
+	}
+	return r
+}
+
+// imageRules returns the rules for a state with a preamble.
+func (s Settings) imageRules(o Origin) rules {
+	r := stateRules
+	if s.isLocal(o) {
+		r.zones = localInMethods
+	}
+	return r
+}
+
+// preamble writes that of a state, if it needs one.
+func (e *encoder) preamble(p *plan, o Origin) {
+	if p.asMessage() == nil && (o != OriginOld || p.hasTimes) {
+		e.write(preambles[o])
+	}
+}
+
+// preamble reads that of a state, and reports whether it has one.
+func (d *decoder) preamble() (o Origin, ok bool) {
+	for origin, preamble := range preambles {
+		if d.followsAll(preamble) {
+			d.next += len(preamble)
+			return Origin(origin), true
+		}
+	}
+	return OriginOld, false
+}
+
+// keepsLocal reports whether a parsed time stays in time.Local. The rule must be at least least.
+func (r rules) keepsLocal(t time.Time, least zoneRule) bool {
+	isKept := r.zones >= least && t.Location() == time.Local
+	if isKept && r.onLocal != nil {
+		r.onLocal()
+	}
+	return isKept
+}

@@ -1,0 +1,141 @@
+package codec
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+)
+
+// An appointment has times in each kind of place.
+type appointment struct {
+	Time  time.Time
+	Date  date
+	Slots map[time.Time]bool
+	Day   day
+}
+
+// A day hides its time.
+type day struct{ at time.Time }
+
+func (d day) MarshalText() ([]byte, error)     { return d.at.MarshalText() }
+func (d *day) UnmarshalText(text []byte) error { return d.at.UnmarshalText(text) }
+
+func appointmentAt(t time.Time) *appointment {
+	return &appointment{t, date{t}, map[time.Time]bool{t: true}, day{t}}
+}
+
+// zones returns an L for each time in time.Local, and an F for each other one.
+func (a *appointment) zones() (text string) {
+	all := []time.Time{a.Time, a.Date.Time, a.Day.at}
+	for key := range a.Slots {
+		all = append(all, key)
+	}
+	for _, t := range all {
+		text += map[bool]string{true: "L", false: "F"}[t.Location() == time.Local]
+	}
+	return text
+}
+
+// localNoon returns a time in the zone of the process. TestTimesDoNotDependOnTheProcess runs the
+// tests that have "Times" in their names in Berlin.
+func localNoon(t *testing.T) time.Time {
+	noon := time.Date(2026, 1, 15, 12, 0, 0, 0, time.Local)
+	if _, offset := noon.Zone(); offset == 0 {
+		t.Skip("all releases agree in UTC")
+	}
+	return noon
+}
+
+func TestTimesOfCommandsKeepTheZonesOfTheirGroup(t *testing.T) {
+	command := appointmentAt(localNoon(t))
+	first, _ := json.Marshal(command)
+	marked := []byte(strings.TrimSuffix(string(first), "}") + ",\"None\":{}\r\t}")
+	stamped, _ := Settings{}.MarshalCommand(command)
+	local, _ := Settings{Zones: ZonesLocal}.MarshalCommand(command)
+	for name, c := range map[string]struct {
+		first, command []byte
+		zones          Zones
+		want           string
+		warns          bool
+	}{
+		"22dacac":                    {first, first, ZonesByOrigin, "LLLL", true},
+		"22dacac, confirmed":         {first, first, ZonesLocal, "LLLL", false},
+		"beside a member of 22dacac": {first, stamped, ZonesByOrigin, "LLLL", true},
+		"065d517":                    {first, first, ZonesFixed, "FFFF", false},
+		"065d517 with a mark":        {first, marked, ZonesByOrigin, "FFFF", false},
+		"the same, confirmed":        {first, marked, ZonesLocal, "FFFF", false},
+		"while others confirm":       {first, append(marked, stampOfLocal), ZonesByOrigin, "LLLL", true},
+		"beside a member of 065d517": {first, stamped, ZonesFixed, "FFFF", false},
+		"a new group":                {stamped, stamped, ZonesByOrigin, "FFFF", false},
+		"an old client of it":        {stamped, first, ZonesByOrigin, "FFFF", false},
+		"a later option":             {stamped, stamped, ZonesLocal, "FFFF", false},
+		"a new group that is local":  {local, local, ZonesLocal, "LLLL", false},
+	} {
+		var got appointment
+		warns := false
+		s := Settings{Zones: c.zones, OnLocalTime: func() { warns = true }}
+		must(t, s.UnmarshalCommand(c.command, &got, OriginUnknown.After(c.first).After(c.command)))
+		if got.zones() != c.want || warns != c.warns {
+			t.Errorf("%s: got %s and the warning %v, want %s and %v", name, got.zones(), warns, c.want,
+				c.warns)
+		}
+	}
+}
+
+func TestTimesOfOldSnapshotsKeepTheirZones(t *testing.T) {
+	old, _ := json.Marshal(appointmentAt(localNoon(t)))
+	for zones, want := range map[Zones]string{ZonesByOrigin: "LLLL", ZonesLocal: "LLLL", ZonesFixed: "FFFF"} {
+		var got appointment
+		origin, err := Settings{Zones: zones}.Decode(strings.NewReader(string(old)), &got, false)
+		if must(t, err); got.zones() != want || origin != OriginOld {
+			t.Errorf("zones %d: got %s and origin %d, want %s", zones, got.zones(), origin, want)
+		}
+	}
+}
+
+// A time that a type hides gets the zone that the commands of its group get.
+func TestTimesOfNewSnapshotsKeepTheirZones(t *testing.T) {
+	local := localNoon(t)
+	for origin, want := range map[Origin][2]string{
+		OriginOld: {"LLLL", "FFLF"}, OriginNew: {"LLFL", "FFFF"},
+	} {
+		for i, at := range []time.Time{local, inFixedZone(local)} {
+			s := Settings{OnLocalTime: func() { t.Error("got a warning") }}
+			data, err := write(s, appointmentAt(at), origin)
+			must(t, err)
+			var got appointment
+			if _, err := s.Decode(data, &got, false); err != nil || got.zones() != want[i] {
+				t.Errorf("origin %d: got %s, %v, want %s", origin, got.zones(), err, want[i])
+			}
+		}
+	}
+}
+
+// The bytes are the format.
+func TestASnapshotKeepsTheOrigin(t *testing.T) {
+	for origin, want := range map[Origin]string{OriginOld: "7", OriginNew: "\r\t7", OriginUnknown: "\t\r7"} {
+		data, err := write(Settings{}, new(7), origin)
+		if must(t, err); data.String() != want {
+			t.Errorf("got %q, want %q", data, want)
+		}
+		if got, err := (Settings{}).Decode(data, new(int), false); got != origin || err != nil {
+			t.Errorf("got origin %d, %v, want %d", got, err, origin)
+		}
+	}
+}
+
+// The bytes are the format.
+func TestOnlyACommandWithAPlaceForATimeHasAStamp(t *testing.T) {
+	type meta struct {
+		Time time.Time `json:"meta.time,omitzero"`
+	}
+	for want, command := range map[string]any{
+		"7": new(7), "{}": &struct{ meta }{}, "null\r": new([]*day), "{}\r": &map[time.Time]int{},
+		`{"At":null}` + "\r": &struct{ At *time.Time }{},
+	} {
+		if got, err := marshalCommand(command); string(got) != want || err != nil {
+			t.Errorf("got %q, %v, want %q", got, err, want)
+		}
+	}
+}

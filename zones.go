@@ -1,0 +1,32 @@
+package raftactor
+
+import (
+	"fmt"
+
+	"example.com/raftactor/internal/codec"
+)
+
+// TimeZones says which zone a time in a command gets if its offset is that of the process. It
+// matters only outside UTC, and only for a group that the release 22dacac or 065d517 has begun:
+// those decode such a time differently, and their data looks alike. docs/upgrading.md has the step.
+type TimeZones string
+
+const (
+	// LocalZones is time.Local, as in 22dacac and in encoding/json. All members need the same zone.
+	// A group that begins with this choice keeps it.
+	LocalZones TimeZones = "local"
+	// FixedZones is a zone with only that offset, as in 065d517 and in each new group.
+	FixedZones TimeZones = "fixed"
+)
+
+func (z TimeZones) parse() (codec.Zones, error) {
+	switch z {
+	case "":
+		return codec.ZonesByOrigin, nil
+	case LocalZones:
+		return codec.ZonesLocal, nil
+	case FixedZones:
+		return codec.ZonesFixed, nil
+	}
+	return 0, fmt.Errorf("invalid TimeZones %q: want %q or %q", z, LocalZones, FixedZones)
+}
