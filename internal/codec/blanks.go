@@ -3,12 +3,14 @@ package codec
 import (
 	"reflect"
 	"slices"
+	"sync"
 )
 
 // blanksOf returns the paths in a message that protobuf does not restore: see extendedMessage. It
-// fails on a cycle, on which protobuf would overflow the stack.
+// fails on a cycle, on which protobuf would overflow the stack, and on so many paths to shared
+// messages that it would never end.
 func blanksOf(v reflect.Value) ([]string, error) {
-	w := blankWalker{trail: trail{depthMax: messageDepthMax}}
+	w := blankWalker{trail: trail{depthMax: messageDepthMax}, whole: v}
 	if err := w.value(v); err != nil {
 		return nil, w.wrap("at", err)
 	}
@@ -30,7 +32,17 @@ type blankWalker struct {
 	trail
 	blanks      []string // sorted while it restores
 	isRestoring bool
+
+	whole  reflect.Value // invalid while it restores
+	visits int
 }
+
+// A visit of a field or an element stands for at least visitBytes of an encoding. The walker counts
+// the paths of a message that has more than countedVisitsMin.
+const (
+	visitBytes       = 4
+	countedVisitsMin = measuredBytesMin / visitBytes
+)
 
 func (w *blankWalker) child(s step, v reflect.Value, setNil func()) error {
 	if err := w.push(s); err != nil {
@@ -38,6 +50,12 @@ func (w *blankWalker) child(s step, v reflect.Value, setNil func()) error {
 	}
 	if err := w.checkCycle(v); err != nil {
 		return err
+	}
+	if w.visits++; w.visits == countedVisitsMin && w.whole.IsValid() {
+		c := pathCounter{seen: map[reference]int64{}}
+		if c.count(w.whole, 0); c.size.exceeds(plainRepeatsMax) {
+			return errRepeats(w.whole.Type())
+		}
 	}
 	isElement := v.Kind() == reflect.Pointer && setNil != nil
 	switch {
@@ -61,26 +79,74 @@ func (w *blankWalker) isBlank() bool {
 	return ok
 }
 
-func (w *blankWalker) value(v reflect.Value) (err error) {
+func (w *blankWalker) value(v reflect.Value) error { return forParts(v, w.child) }
+
+// forParts calls visit for the fields, elements and values directly within a part of a message that
+// may be or have blanks. setNil is nil for a field.
+func forParts(v reflect.Value, visit func(s step, v reflect.Value, setNil func()) error) (err error) {
 	switch kind := v.Kind(); {
 	case kind == reflect.Pointer || kind == reflect.Interface:
-		return w.value(v.Elem())
+		return forParts(v.Elem(), visit)
 	case kind == reflect.Struct:
-		for i := 0; i < v.NumField() && err == nil; i++ {
-			if f := v.Field(i); f.CanSet() && !isScalar(f.Kind()) {
-				err = w.child(step{name: v.Type().Field(i).Name}, f, nil)
+		for _, f := range containersOf(v.Type()) {
+			if err = visit(step{name: f.name}, fieldOf(v, f.index), nil); err != nil {
+				break
 			}
 		}
 	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Pointer:
 		for i := 0; i < v.Len() && err == nil; i++ {
-			err = w.child(step{index: i}, v.Index(i), v.Index(i).SetZero)
+			err = visit(step{index: i}, v.Index(i), v.Index(i).SetZero)
 		}
 	case kind == reflect.Map && v.Type().Elem().Kind() == reflect.Pointer:
 		for iter := v.MapRange(); err == nil && iter.Next(); {
 			key := iter.Key()
 			setNil := func() { v.SetMapIndex(key, reflect.Zero(v.Type().Elem())) }
-			err = w.child(step{key: key}, iter.Value(), setNil)
+			err = visit(step{key: key}, iter.Value(), setNil)
 		}
 	}
 	return err
+}
+
+// A container is a field of a message that is not a scalar.
+type container struct {
+	name  string
+	index int
+}
+
+var containers sync.Map // reflect.Type to []container
+
+func containersOf(t reflect.Type) (all []container) {
+	if known, ok := containers.Load(t); ok {
+		return known.([]container)
+	}
+	for f := range t.Fields() {
+		if name := messageFieldName(f); name != "" && !isScalar(f.Type.Kind()) {
+			all = append(all, container{name, f.Index[0]})
+		}
+	}
+	containers.Store(t, all)
+	return all
+}
+
+// A pathCounter estimates the size of a message, and visits each shared part once.
+type pathCounter struct {
+	seen map[reference]int64
+	size size
+}
+
+func (c *pathCounter) count(v reflect.Value, depth int) {
+	r := referenceOf(v)
+	if bytes, isSeen := c.seen[r]; isSeen || depth > messageDepthMax {
+		c.size.repeat(bytes)
+		return
+	}
+	before := c.size.total()
+	if c.size.distinct += visitBytes; r.address != 0 {
+		c.seen[r] = 0 // for a cycle, which the walker reports
+		defer func() { c.seen[r] = c.size.total() - before }()
+	}
+	_ = forParts(v, func(_ step, part reflect.Value, _ func()) error {
+		c.count(part, depth+1)
+		return nil
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -48,6 +49,16 @@ func embedsMessage(f reflect.StructField) bool {
 	return f.Anonymous && hasMessage(pointedAt(f.Type))
 }
 
+// messageFieldName returns the Go name of a field of a message, or "" if the field is one of the
+// runtime. The opaque API hides the fields behind a prefix. The name is the same with each API.
+func messageFieldName(f reflect.StructField) string {
+	name, isOpaque := strings.CutPrefix(f.Name, "xxx_hidden_")
+	if isOpaque || f.IsExported() && !strings.HasPrefix(name, "XXX_") {
+		return name
+	}
+	return ""
+}
+
 func messageOf(v reflect.Value) proto.Message { return v.Addr().Interface().(proto.Message) }
 
 // marshalMessage returns a message as protobuf. For a state, it also returns the blanks.
@@ -66,8 +77,8 @@ func marshalMessage(p *plan, v reflect.Value, m mode) (x extendedMessage, err er
 
 func unmarshalMessage(data []byte, v reflect.Value, r rules) error {
 	options, m := proto.UnmarshalOptions{DiscardUnknown: r.rejects == 0}, messageOf(v)
-	if r.isState {
-		options.RecursionLimit = messageDepthMax
+	if r.isState { // the blanks may be within a lazy field
+		options.RecursionLimit, options.NoLazyDecoding = messageDepthMax, true
 	}
 	if err := options.Unmarshal(data, m); err != nil || options.DiscardUnknown {
 		return err

@@ -162,7 +162,7 @@ func within(t reflect.Type) (types []reflect.Type) {
 		return []reflect.Type{t.Elem()}
 	case kind == reflect.Struct && (form == formKind || form == formMessage):
 		for f := range t.Fields() {
-			if f.IsExported() || form == formKind {
+			if form == formKind || messageFieldName(f) != "" {
 				types = append(types, f.Type)
 			}
 		}
