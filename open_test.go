@@ -3,7 +3,6 @@ package raftactor_test
 import (
 	"context"
 	"fmt"
-	"math/big"
 	"os"
 	"path/filepath"
 	"strings"
@@ -101,23 +100,20 @@ func TestOpenErrors(t *testing.T) {
 		named
 		alsoNamed
 	}
-	_, err = raftactor.Open(system, "lossy", raftactor.Options{}, func(*map[point]string, twice) (map[bool]int, error) { return nil, nil })
-	for _, want := range []string{"has keys of type raftactor_test.point", `two fields with the JSON name "ID"`, "has keys of type bool"} {
+	_, err = raftactor.Open(system, "lossy", raftactor.Options{}, func(*map[*point]string, twice) (map[bool]int, error) { return nil, nil })
+	for _, want := range []string{"has keys of type *raftactor_test.point", `two fields with the JSON name "ID"`, "has keys of type bool"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
-	}
-	type omitted struct {
-		Names map[string]int `json:",omitempty"`
 	}
 	type stamped struct {
 		time.Time
 		N int
 	}
 	_, err = raftactor.Open(system, "lossy", raftactor.Options{Founders: "1=a:1,1=b:99999", TLS: "missing", Dir: os.Args[0]},
-		func(*omitted, struct{ stamped }) (map[string]big.Int, error) { return nil, nil })
+		func(*int, struct{ stamped }) (int, error) { return 0, nil })
 	for _, want := range []string{
-		"use omitzero", "inherits the encoding of time.Time", "use *big.Int",
+		"inherits the encoding of time.Time",
 		"repeats an ID", `invalid founder "1=b:99999"`, "missing.crt", "not a directory",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -2,125 +2,176 @@ package codec
 
 import (
 	"cmp"
-	"encoding"
-	"encoding/json"
 	"fmt"
 	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 )
 
-// Check returns an error if JSON does not restore all values of a type.
+// Check returns an error with a remedy if the encoding does not restore all values of a type. role
+// is "state" for a type that only snapshots encode, which restore more than plain JSON does.
 func Check[T any](role string) error {
 	t := reflect.TypeFor[T]()
 	if planOf(t).asMessage() != nil {
 		return nil
 	}
-	finder := lossFinder{isState: role == "state", seen: map[part]bool{}}
-	if path, reason := finder.find(part{Type: t}, t.String()); reason != "" {
-		return fmt.Errorf("the %s type %v: JSON does not restore %s, which %s", role, t, path,
-			reason)
+	finder := lossFinder{isState: role == "state", seen: map[reflect.Type]bool{}}
+	if l := finder.find(t, t.String()); l != nil {
+		return fmt.Errorf("the %s type %v: JSON does not restore %s, which %s: %s, or set "+
+			"Options.Codec", role, t, l.path, l.reason, l.remedy)
 	}
 	return nil
 }
 
-// A lossFinder looks for the parts of a type that JSON does not restore.
+// A loss is a part of a type that the encoding does not restore.
+type loss struct{ path, reason, remedy string }
+
+// A lossFinder looks for the first loss of a type.
 type lossFinder struct {
 	isState bool
-	seen    map[part]bool
+	seen    map[reflect.Type]bool
 }
 
-// A part is a type within another one. In a map, it has no address for methods of its pointer.
-type part struct {
-	reflect.Type
-	isInMap bool
-}
-
-// find returns the path of a lost part, and the reason.
-func (l lossFinder) find(t part, path string) (lost, reason string) {
+func (l lossFinder) find(t reflect.Type, path string) *loss {
 	if l.seen[t] {
-		return "", ""
+		return nil
 	}
 	switch l.seen[t] = true; {
-	case isCollection(t.Type):
-		return l.find(part{Type: within(t.Type)[1]}, path+"[]")
-	case isMarshaler(t.Type):
-		return path, marshalerFault(t)
-	case isMessage(t.Type):
-		return "", ""
+	case isCollection(t):
+		return l.find(within(t)[1], path+"[]")
+	case methodsOf(t).unmarshals():
+		return l.findInMethods(t, path)
+	case isMessage(t):
+		return nil
 	case isForeign(t.Kind()):
-		return path, fmt.Sprintf("is of kind %v", t.Kind())
+		return &loss{path, fmt.Sprintf("is of kind %v", t.Kind()), remedyForKind(t.Kind())}
 	}
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
-		return l.find(part{t.Elem(), t.isInMap && t.Kind() == reflect.Array}, path)
+		return l.find(t.Elem(), path)
 	case reflect.Map:
-		if !isKey(t.Key()) {
-			return path, fmt.Sprintf("has keys of type %v: use strings or integers", t.Key())
-		}
-		return l.find(part{t.Elem(), true}, path+"[]")
+		return cmp.Or(l.findInKey(t.Key(), path), l.find(t.Elem(), path+"[]"))
 	case reflect.Struct:
 		return l.findInFields(t, path)
 	}
-	return "", ""
+	return nil
 }
 
-func (l lossFinder) findInFields(t part, path string) (lost, reason string) {
-	if embedsItself(t.Type, nil) {
-		return path, "embeds itself: give that field a name"
+func remedyForKind(kind reflect.Kind) string {
+	switch kind {
+	case reflect.Interface:
+		return "use a struct with a pointer for each type, or json.RawMessage"
+	case reflect.Complex64, reflect.Complex128:
+		return "use two floats"
 	}
-	if name := duplicateName(t.Type, map[string]bool{}); name != "" {
-		return path, fmt.Sprintf("has two fields with the JSON name %q", name)
+	return "keep it outside, and refer to it by a name or a number"
+}
+
+func (l lossFinder) findInKey(t reflect.Type, path string) *loss {
+	p := planOf(t)
+	switch {
+	case t.Kind() == reflect.String || isInteger(t.Kind()) || p.valueMarshalsText && p.unmarshalsText:
+		return nil
+	case l.isState && !layoutOf(t).hasReferences: // a snapshot encodes such a key like a value
+		return l.find(t, path+"[key]")
+	}
+	return &loss{
+		path, fmt.Sprintf("has keys of type %v", t),
+		"use strings or integers, or give that type MarshalText and UnmarshalText",
+	}
+}
+
+func (l lossFinder) findInFields(t reflect.Type, path string) *loss {
+	if embedsItself(t, nil) {
+		return &loss{path, "embeds itself", "give that field a name"}
+	}
+	if name := duplicateName(t, map[string]bool{}); name != "" {
+		return &loss{
+			path, fmt.Sprintf("has two fields with the JSON name %q", name),
+			"give one of them another name in its tag",
+		}
+	}
+	const orMethods = ", or give its struct MarshalJSON and UnmarshalJSON"
+	for f := range t.Fields() {
+		var found *loss
+		switch field := path + "." + f.Name; {
+		case isLeftOut(f) && isVoid(f):
+		case isHidden(f):
+			found = &loss{field, "is not exported", "export it" + orMethods}
+		case isLeftOut(f):
+			found = &loss{field, `has the tag json:"-"`, "remove the tag" + orMethods}
+		default:
+			found = l.find(f.Type, field)
+		}
+		if found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+// findInMethods checks a type that unmarshals itself. The methods of an embedded field know nothing
+// of the other fields.
+func (l lossFinder) findInMethods(t reflect.Type, path string) *loss {
+	if t.Kind() != reflect.Struct || declaresEncoding(t) {
+		return nil
 	}
 	for f := range t.Fields() {
-		field, tag := path+"."+f.Name, f.Tag.Get("json")
-		switch {
-		case isHidden(f):
-			return field, "is not exported"
-		case tag == "-":
-			return field, `has the tag json:"-"`
-		case l.isState && f.Type.Kind() == reflect.Map && strings.Contains(tag, ",omitempty"):
-			return field, "becomes nil if it is empty: use omitzero instead of omitempty"
-		}
-		if lost, reason := l.find(part{f.Type, t.isInMap}, field); reason != "" {
-			return lost, reason
-		}
-	}
-	return "", ""
-}
-
-// marshalerFault returns the reason why a type's own encoding loses data, or "".
-func marshalerFault(t part) string {
-	encodes := func(t reflect.Type) bool {
-		return t.Implements(reflect.TypeFor[json.Marshaler]()) ||
-			t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
-	}
-	if t.isInMap && !encodes(t.Type) && encodes(reflect.PointerTo(t.Type)) {
-		return fmt.Sprintf("is encoded only by a pointer: use *%v in maps", t.Type)
-	}
-	if t.Kind() == reflect.Pointer {
-		t.Type = t.Elem()
-	}
-	if t.Kind() == reflect.Struct {
-		for f := range t.Fields() {
-			switch {
-			case !f.Anonymous || !encodes(f.Type) && !isMarshaler(f.Type):
-			case t.NumField() == 1 && embedsItself(t.Type, nil):
-				return "embeds itself: give that field a name"
-			case t.NumField() == 1:
-				return marshalerFault(part{Type: f.Type})
-			default:
-				return fmt.Sprintf("inherits the encoding of %v: give that field a name", f.Type)
+		switch m := methodsOf(f.Type); {
+		case !f.Anonymous || !m.valueMarshalsJSON && !m.valueMarshalsText && !m.unmarshals():
+		case embedsItself(t, nil):
+			return &loss{path, "embeds itself", "give that field a name"}
+		case t.NumField() == 1:
+			return l.findInMethods(pointedAt(f.Type), path)
+		case l.isState && planOf(t).isOpen && l.findInFields(t, path) == nil:
+			return nil // a snapshot notices the loss, and stores the fields
+		default:
+			return &loss{
+				path, fmt.Sprintf("inherits the encoding of %v", f.Type),
+				"give that field a name, or declare MarshalJSON and UnmarshalJSON for the struct",
 			}
 		}
 	}
-	return ""
+	return nil
+}
+
+// declaresEncoding reports whether the methods that encode and decode a struct are not inherited.
+// Only the names are constant: with others, the linker would keep all methods of the program.
+func declaresEncoding(t reflect.Type) bool {
+	m := methodsOf(t)
+	marshal := func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("MarshalText") }
+	if m.marshalsJSON {
+		marshal = func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("MarshalJSON") }
+	}
+	parse := func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("UnmarshalText") }
+	if m.unmarshalsJSON {
+		parse = func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("UnmarshalJSON") }
+	}
+	return declares(t, marshal) && declares(t, parse)
+}
+
+// declares reports whether a method of a type, or of its pointer, has a source. Package reflect
+// does not show that: the compiler generates an inherited method, and gives it this file.
+func declares(t reflect.Type, find func(reflect.Type) (reflect.Method, bool)) bool {
+	method, ok := find(t)
+	if !ok {
+		if method, ok = find(reflect.PointerTo(t)); !ok {
+			return false
+		}
+	}
+	f := runtime.FuncForPC(method.Func.Pointer())
+	file, _ := f.FileLine(f.Entry())
+	return file != "<autogenerated>"
 }
 
 // duplicateName returns a JSON name that two fields have, also in embedded structs, or "".
 func duplicateName(t reflect.Type, names map[string]bool) string {
 	for i := range t.NumField() {
 		f := t.Field(i)
+		if isLeftOut(f) && isVoid(f) {
+			continue
+		}
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if name == "" && isFlattened(f) {
 			if name := duplicateName(pointedAt(f.Type), names); name != "" {
@@ -148,16 +199,3 @@ func embedsItself(t reflect.Type, chain []reflect.Type) bool {
 	}
 	return false
 }
-
-func isKey(t reflect.Type) bool {
-	return t.Kind() == reflect.String || isInteger(t.Kind()) || isText(t)
-}
-
-// isText reports whether a type has its own encoding as text, also as the key of a map.
-func isText(t reflect.Type) bool {
-	return t.Implements(reflect.TypeFor[encoding.TextMarshaler]()) &&
-		reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
-}
-
-// isMarshaler reports whether a type has its own encoding.
-func isMarshaler(t reflect.Type) bool { return methodsOf(t).unmarshals() }

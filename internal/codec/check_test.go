@@ -1,8 +1,10 @@
 package codec
 
 import (
+	"errors"
 	"math/big"
 	"net/netip"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -17,31 +19,91 @@ type Scope struct {
 }
 
 // A Loop inherits nothing but itself.
-type Loop struct{ *Loop }
+type Loop struct {
+	*Loop
+	*netip.Addr
+}
 
-func (*Loop) MarshalText() ([]byte, error) { return nil, nil }
-func (*Loop) UnmarshalText([]byte) error   { return nil }
-
-func TestCheck(t *testing.T) {
-	for want, err := range map[string]error{
-		"codec.Scope, which embeds itself": Check[Scope]("state"),
-		"codec.Loop, which embeds itself":  Check[Loop]("state"),
-		"[].n, which is not exported":      Check[table[int, struct{ n int }]]("state"),
-		"is of kind interface":             Check[[]any]("command"),
-		"use *big.Int in maps":             Check[map[int]big.Int]("state"),
-	} {
-		wantError(t, err, want)
+// A stamped inherits the methods of a time, and a signed declares its own.
+type (
+	stamped[T any] struct {
+		time.Time
+		By T
 	}
+	signed[T any] stamped[T]
+)
+
+func (signed[T]) MarshalJSON() ([]byte, error) { return nil, nil }
+func (*signed[T]) UnmarshalJSON([]byte) error  { return nil }
+
+func TestEachRefusalNamesARemedy(t *testing.T) {
+	type point struct{ X, Y int }
+	type twice struct {
+		Base
+		ID int `json:"id"`
+	}
+	type skipped struct {
+		N int `json:"-"`
+	}
+	for want, err := range map[string]error{
+		"codec.Scope, which embeds itself: give that field a name": Check[Scope]("state"),
+		"codec.Loop, which embeds itself: give":                    Check[Loop]("state"),
+		"[].n, which is not exported: export it":                   Check[table[int, struct{ n int }]]("state"),
+		"[key].n, which is not exported":                           Check[map[struct{ n int }]int]("state"),
+		`.N, which has the tag json:"-": remove the tag`:           Check[skipped]("state"),
+		"is of kind interface: use a struct":                       Check[[]any]("command"),
+		"is of kind chan: keep it outside":                         Check[chan int]("state"),
+		"is of kind complex64: use two floats":                     Check[complex64]("state"),
+		"has keys of type codec.point: use strings":                Check[map[point]int]("command"),
+		"has keys of type *int: use strings":                       Check[map[*int]int]("state"),
+		`the JSON name "id": give one of them another name`:        Check[twice]("state"),
+		"inherits the encoding of time.Time: give that field":      Check[stamped[int]]("command"),
+		"inherits the encoding of codec.signed[int]": Check[struct {
+			signed[int]
+			n int
+		}]("state"),
+	} {
+		wantError(t, err, want, "Options.Codec")
+	}
+}
+
+// accepts checks that a type is accepted as a state, and that a value of it survives.
+func accepts[S any](t *testing.T, state S) {
+	t.Helper()
+	must(t, Check[S]("state"))
+	if got := *restored(t, &state).(*S); !reflect.DeepEqual(got, state) {
+		t.Errorf("got %+v, want %+v", got, state)
+	}
+}
+
+func TestTypesThatSnapshotsRestoreAreAccepted(t *testing.T) {
+	type point struct{ X, Y int }
+	type metadata struct {
+		_           struct{}
+		noCopy      [0]func()
+		Labels      map[string]string `json:"labels,omitempty"`
+		Annotations map[string]string `json:"annotations,omitempty"`
+	}
+	accepts(t, metadata{Labels: map[string]string{}, noCopy: [0]func(){}})
+	accepts(t, map[int]big.Int{1: *big.NewInt(7)})
+	accepts(t, map[point]map[bool]map[float64]int{{1, 2}: {true: {0.5: 1}}, {}: nil})
+	accepts(t, stamped[string]{time.Unix(5, 0).UTC(), "ann"})
 	for name, err := range map[string]error{
-		"a wrapper":  Check[*wrapper]("command"),
-		"messages":   Check[table[string, *wrapperspb.StringValue]]("state"),
-		"marshalers": Check[map[phase][]secret]("state"),
-		"a cache":    Check[catalog]("state"),
-		"embedded":   Check[derived]("result"),
+		"a wrapper":   Check[*wrapper]("command"),
+		"messages":    Check[table[string, *wrapperspb.StringValue]]("state"),
+		"marshalers":  Check[map[phase][]secret]("state"),
+		"a cache":     Check[catalog]("state"),
+		"embedded":    Check[derived]("result"),
+		"own methods": Check[struct{ signed[func()] }]("command"),
 	} {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+	var command map[int]big.Int
+	data, err := marshalCommand(&map[int]big.Int{1: *big.NewInt(7)})
+	if must(t, errors.Join(err, UnmarshalProposed(data, &command))); new(command[1]).Int64() != 7 {
+		t.Errorf("got %v from %s", command, data)
 	}
 }
 
