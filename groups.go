@@ -11,14 +11,14 @@ import (
 
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 )
 
 // ErrDeleted is the Err of a member whose group was deleted. It is no failure of the process.
 var ErrDeleted = group.ErrDeleted
 
 // Groups returns the names of the groups that have a member in an actor system, in order.
-func Groups(system *actor.ActorSystem) []string { return keeper.Groups(system) }
+func Groups(system *actor.ActorSystem) []string { return persystem.GroupsOf(system).Names() }
 
 // GroupsAt returns the names of the groups that run in the process at an address, in order. It uses
 // the options for connections, as [Connect] does.

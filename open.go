@@ -12,8 +12,8 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/persystem"
 )
 
 // Open starts a member of the group called name, with the zero value of S at first. All members
@@ -54,7 +54,7 @@ func (o Options) open(
 }
 
 func checkName(system *actor.ActorSystem, name string) error {
-	if keeper.HasMember(system, name) {
+	if persystem.GroupsOf(system).Has(name) {
 		return errors.New("this actor system has a group of this name already: close it, or " +
 			"choose another name")
 	}

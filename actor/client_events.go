@@ -9,46 +9,44 @@ import (
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 )
 
 // clientEvents has the subscriptions that all clients of an actor system share. With one for each
 // client, each event of the system would visit all groups.
 type clientEvents struct {
-	system          *actor.ActorSystem
+	system  *actor.ActorSystem
+	awaited awaitedReplies
+
+	mu sync.Mutex
+	// Guarded by mu. The subscriptions exist while there are clients that are not closed.
+	clients         int
 	events, notices *eventstream.Subscription
-	clients         int // guarded by openClients.mu
-	awaited         awaitedReplies
 }
 
-// openClients has the systems with a client that is not closed.
-var openClients = struct {
-	mu       sync.Mutex
-	bySystem map[*actor.ActorSystem]*clientEvents // guarded by mu
-}{bySystem: map[*actor.ActorSystem]*clientEvents{}}
+var sharedClientEvents = persystem.NewSlot(func(system *actor.ActorSystem) *clientEvents {
+	return &clientEvents{system: system}
+})
 
 func (c *Client) subscribeToEvents() *clientEvents {
-	openClients.mu.Lock()
-	defer openClients.mu.Unlock()
-	e := openClients.bySystem[c.system]
-	if e == nil {
-		e = &clientEvents{system: c.system}
+	e := sharedClientEvents.Of(c.system)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.clients++; e.clients == 1 {
 		e.events = c.system.EventStream.Subscribe(e.onEvent)
 		e.notices = async.Notices(c.system).Subscribe(e.onEvent)
-		openClients.bySystem[c.system] = e
 	}
-	e.clients++
 	return e
 }
 
 func (c *Client) unsubscribeFromEvents() {
-	openClients.mu.Lock()
-	defer openClients.mu.Unlock()
-	e := openClients.bySystem[c.system]
+	e := sharedClientEvents.Of(c.system)
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if e.clients--; e.clients == 0 {
 		c.system.EventStream.Unsubscribe(e.events)
 		async.Notices(c.system).Unsubscribe(e.notices)
-		delete(openClients.bySystem, c.system)
 	}
 }
 

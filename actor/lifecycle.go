@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -39,7 +40,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
 	r.self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
 	if r.cfg.scheduler == nil {
-		keeper.Count(r.system, r.cfg.Group)
+		persystem.GroupsOf(r.system).Add(r.cfg.Group)
 		running.add(&r.core)
 	}
 	r.logger, r.reporter.recorded = newMemberLogger(r.cfg, r.system, &r.stats)
@@ -156,7 +157,7 @@ func (r *raftActor) close() {
 			r.logger.Error("closing the storage", "error", err)
 		}
 	}
-	keeper.Uncount(r.system, r.cfg.Group)
+	persystem.GroupsOf(r.system).Remove(r.cfg.Group)
 	r.notify(keeper.Stopped{Self: r.children.ctx.Self()})
 	r.feed.runner.Close()
 	r.children.stopMeter()

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
 
 	"example.com/raftactor/actor/internal/ticker"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/timer"
 )
 
@@ -15,26 +15,15 @@ import (
 // cross the bubbles of testing/synctest.
 type systemTimer struct {
 	*timer.Real
-	// tickers are those of the members and clients, by interval. Guarded by registeringTimer.
+
+	mu sync.Mutex
+	// tickers are those of the members and clients, by interval. Guarded by mu.
 	tickers map[time.Duration]*ticker.Ticker
 }
 
-var (
-	systemTimerID    = extensions.NextExtensionID()
-	registeringTimer sync.Mutex
-)
-
-// ExtensionID makes the timer an extension of its actor system.
-func (systemTimer) ExtensionID() extensions.ExtensionID { return systemTimerID }
-
-func timerOf(system *actor.ActorSystem) systemTimer {
-	registeringTimer.Lock()
-	defer registeringTimer.Unlock()
-	if system.Extensions.Get(systemTimerID) == nil {
-		system.Extensions.Register(systemTimer{timer.NewReal(), map[time.Duration]*ticker.Ticker{}})
-	}
-	return system.Extensions.Get(systemTimerID).(systemTimer)
-}
+var systemTimers = persystem.NewSlot(func(*actor.ActorSystem) *systemTimer {
+	return &systemTimer{Real: timer.NewReal(), tickers: map[time.Duration]*ticker.Ticker{}}
+})
 
 // tickerOf returns the ticker of a member or a client. It is shared with the others in the system,
 // unless a test has set a timer.
@@ -42,9 +31,9 @@ func tickerOf(system *actor.ActorSystem, own timer.Source, interval time.Duratio
 	if own != nil {
 		return ticker.New(own, interval)
 	}
-	shared := timerOf(system)
-	registeringTimer.Lock()
-	defer registeringTimer.Unlock()
+	shared := systemTimers.Of(system)
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
 	if shared.tickers[interval] == nil {
 		shared.tickers[interval] = ticker.NewLagging(shared.Real, interval)
 	}

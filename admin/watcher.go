@@ -5,10 +5,10 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 )
 
@@ -30,7 +30,7 @@ type watcher struct {
 	// followed is the group if the handler has found it in an actor system, and otherwise nil.
 	followed *group.Member
 
-	mu sync.Mutex
+	mu async.Mutex
 	// Guarded by mu.
 
 	at      time.Time // of the view

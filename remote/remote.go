@@ -15,6 +15,7 @@ import (
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/remote/internal/link"
 )
 
@@ -88,7 +89,7 @@ func Start(system *actor.ActorSystem, cfg Config) (*Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := remotesOf(system)
+	all := sharedRemotes.Of(system)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if err := r.listen(system, all); err != nil {
@@ -102,7 +103,11 @@ func (r *Remote) listen(system *actor.ActorSystem, all *remotes) (err error) {
 	cfg, address := r.cfg, r.cfg.Advertise
 	var listener net.Listener
 	if cfg.Listen != "" {
-		if listener, err = net.Listen("tcp", cfg.Listen); err != nil {
+		listen := persystem.EdgesOf(system).Listen
+		if listen == nil {
+			listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+		}
+		if listener, err = listen(cfg.Listen); err != nil {
 			return &StartError{Listen: cfg.Listen, Err: err}
 		}
 		if host, _, _ := net.SplitHostPort(cfg.Listen); address == "" {
@@ -155,7 +160,7 @@ func (r *Remote) Attach(system *actor.ActorSystem) error {
 	if err := checkAddress(address); err != nil {
 		return fmt.Errorf("raftremote: attaching: set Listen or Advertise: %w", err)
 	}
-	all := remotesOf(system)
+	all := sharedRemotes.Of(system)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	return r.start(system, all, address, nil)
@@ -248,7 +253,7 @@ func (r *Remote) Stop(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
-	all := remotesOf(s.system)
+	all := sharedRemotes.Of(s.system)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	s.stop(ctx, all)

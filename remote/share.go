@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
 
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/internal/link"
 )
@@ -19,26 +19,11 @@ import (
 
 // remotes are the running Remotes of an actor system.
 type remotes struct {
-	mu               sync.Mutex // held while one is started or stopped
-	members, clients *running   // guarded by mu; with a port, and without one
+	mu               async.Mutex // held while one is started or stopped
+	members, clients *running    // guarded by mu; with a port, and without one
 }
 
-var (
-	remotesID   = extensions.NextExtensionID()
-	registering sync.Mutex
-)
-
-// ExtensionID makes the Remotes an extension of their actor system.
-func (*remotes) ExtensionID() extensions.ExtensionID { return remotesID }
-
-func remotesOf(system *actor.ActorSystem) *remotes {
-	registering.Lock()
-	defer registering.Unlock()
-	if system.Extensions.Get(remotesID) == nil {
-		system.Extensions.Register(&remotes{})
-	}
-	return system.Extensions.Get(remotesID).(*remotes)
-}
+var sharedRemotes = persystem.NewSlot[remotes](nil)
 
 // slot returns the place for a Remote with an address, and the Remote of the other kind, or nil.
 func (all *remotes) slot(address string) (own **running, other *running) {
@@ -78,7 +63,7 @@ func (t transport) Share(system *actor.ActorSystem, want Config) (
 	if t.remote != nil {
 		return t, func(context.Context) {}, t.remote.checkUser(system, want, true)
 	}
-	all := remotesOf(system)
+	all := sharedRemotes.Of(system)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	own, other := all.slot(want.Advertise)

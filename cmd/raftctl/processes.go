@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/parallel"
@@ -68,7 +69,7 @@ func (p *processes) connectTo(name string, at []string) *group.Member {
 func (p *processes) list(address string) (*raftpb.GroupList, error) {
 	p.mu.Lock()
 	if p.listings[address] == nil {
-		p.listings[address] = sync.OnceValues(func() (*raftpb.GroupList, error) {
+		p.listings[address] = async.OnceValues(func() (*raftpb.GroupList, error) {
 			return p.requestList(address)
 		})
 	}

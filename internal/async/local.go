@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/persystem"
 )
 
 // An actor system can have several addresses: that of Proto.Actor's remoting, that of its members'
@@ -21,9 +24,11 @@ type ports struct {
 	all     []string
 }
 
+var currentPorts = persystem.NewSlot[atomic.Pointer[ports]](nil)
+
 func portsOf(system *actor.ActorSystem) ports {
-	if s, ok := system.Extensions.Get(senderID).(*sender); ok {
-		if p := s.ports.Load(); p != nil {
+	if current := currentPorts.Find(system); current != nil {
+		if p := current.Load(); p != nil {
 			return *p
 		}
 	}
@@ -33,12 +38,11 @@ func portsOf(system *actor.ActorSystem) ports {
 // SetMemberAddress records the address of the members' port, or "" when that is closed. Calls for
 // one actor system must not be concurrent.
 func SetMemberAddress(system *actor.ActorSystem, address string) {
-	Start(system)
 	all := portsOf(system).all
 	if address != "" && !slices.Contains(all, address) {
 		all = append(slices.Clip(all), address)
 	}
-	system.Extensions.Get(senderID).(*sender).ports.Store(&ports{address, all})
+	currentPorts.Of(system).Store(&ports{address, all})
 }
 
 // IsMemberAddress reports whether the members' port has an address, or has had it.

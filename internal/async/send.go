@@ -2,10 +2,10 @@ package async
 
 import (
 	"sync"
-	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
+
+	"example.com/raftactor/internal/persystem"
 )
 
 // queuedMax limits the messages that wait for one receiver, except those to subscribers.
@@ -90,7 +90,7 @@ func (d delivery) run(system *actor.ActorSystem) {
 func RunsHandlers(pid *actor.PID) bool { return pid.Id == "eventstream" || pid.Id == "deadletter" }
 
 func queue(system *actor.ActorSystem, d delivery, mayDrop bool) {
-	if s, ok := system.Extensions.Get(senderID).(*sender); ok {
+	if s := senders.Find(system); s != nil {
 		s.add(d, mayDrop)
 	} else {
 		d.run(system) // under a test's scheduler
@@ -101,7 +101,6 @@ func queue(system *actor.ActorSystem, d delivery, mayDrop bool) {
 type sender struct {
 	system  *actor.ActorSystem
 	windows windows
-	ports   atomic.Pointer[ports]
 
 	mu     sync.Mutex
 	queues map[receiver][]delivery // guarded by mu
@@ -116,25 +115,15 @@ type receiver struct {
 	process     *actor.ActorProcess
 }
 
-var (
-	senderID    = extensions.NextExtensionID()
-	registering sync.Mutex
-)
-
-// ExtensionID makes the sender an extension of its actor system.
-func (*sender) ExtensionID() extensions.ExtensionID { return senderID }
+var senders = persystem.NewSlot(func(system *actor.ActorSystem) *sender {
+	return &sender{
+		system: system, queues: map[receiver][]delivery{},
+		windows: windows{byAddress: map[string]*window{}},
+	}
+})
 
 // Start prepares an actor system for Send. Without it, Send runs on the caller's goroutine.
-func Start(system *actor.ActorSystem) {
-	registering.Lock()
-	defer registering.Unlock()
-	if system.Extensions.Get(senderID) == nil {
-		system.Extensions.Register(&sender{
-			system: system, queues: map[receiver][]delivery{},
-			windows: windows{byAddress: map[string]*window{}},
-		})
-	}
-}
+func Start(system *actor.ActorSystem) { senders.Of(system) }
 
 func (s *sender) add(d delivery, mayDrop bool) {
 	process := d.process

@@ -13,7 +13,7 @@ import (
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/raftpb"
 )
 
@@ -62,7 +62,7 @@ func (a *agent) receive(request proto.Message, sender *actor.PID) {
 }
 
 func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
-	names := keeper.Groups(a.system)
+	names := persystem.GroupsOf(a.system).Names()
 	start, isListed := slices.BinarySearch(names, r.After)
 	if isListed {
 		start++
@@ -75,13 +75,13 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 
 func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
 	if r.Resume {
-		Resume(a.system)
+		a.process.resume()
 		return &raftpb.ProcessDrained{}
 	}
 	timeout := time.Duration(min(r.TimeoutMs, time.Hour.Milliseconds())) * time.Millisecond
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	if err := Drain(ctx, a.system); err != nil {
+	if err := a.process.drain(ctx); err != nil {
 		return failed(err)
 	}
 	return &raftpb.ProcessDrained{}

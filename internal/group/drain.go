@@ -17,7 +17,10 @@ const drainPause = 100 * time.Millisecond
 // system asks for none, and passes on those that it wins, also after an error. The error names the
 // groups that it still leads when ctx ends, or that have no other voter.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
-	p := processOf(system)
+	return processes.Of(system).drain(ctx)
+}
+
+func (p *process) drain(ctx context.Context) error {
 	p.isDrained.Store(true)
 	defer p.balancer.wake()
 	for {
@@ -34,8 +37,9 @@ func Drain(ctx context.Context, system *actor.ActorSystem) error {
 }
 
 // Resume lets an actor system take its share of leaderships again, after [Drain] or StepDown.
-func Resume(system *actor.ActorSystem) {
-	p := processOf(system)
+func Resume(system *actor.ActorSystem) { processes.Of(system).resume() }
+
+func (p *process) resume() {
 	p.isDrained.Store(false)
 	for _, m := range p.running() {
 		m.hasSteppedDown.Store(false)

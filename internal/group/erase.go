@@ -8,6 +8,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 )
@@ -64,9 +65,9 @@ func (m *Member) erase(hasLeft bool, cause error) error {
 	if m.isErasing.Load() {
 		return m.eraseErr
 	}
-	keeper.Count(m.system, m.name) // Open rejects the name meanwhile
+	persystem.GroupsOf(m.system).Add(m.name) // Open rejects the name meanwhile
 	if m.running.Err() != nil {
-		keeper.Uncount(m.system, m.name)
+		persystem.GroupsOf(m.system).Remove(m.name)
 		return fmt.Errorf("raftactor: deleting the data of %q: %w", m.name, raft.ErrClosed)
 	}
 	m.isErasing.Store(true)
@@ -76,7 +77,7 @@ func (m *Member) erase(hasLeft bool, cause error) error {
 		m.eraseErr = fmt.Errorf("raftactor: deleting the data of %q: %w", m.name, err)
 		cause = m.eraseErr
 	}
-	keeper.Uncount(m.system, m.name)
+	persystem.GroupsOf(m.system).Remove(m.name)
 	m.stop(cause)
 	return m.eraseErr
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"sync"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -42,7 +41,7 @@ type Member struct {
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.
-	erasing   sync.Mutex
+	erasing   async.Mutex
 	isErasing atomic.Bool
 	eraseErr  error // guarded by erasing
 	// running is done when the member in this process fails or is closed. Its cause is the failure.

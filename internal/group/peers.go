@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 )
 
@@ -18,7 +19,7 @@ type peers struct{ answers sync.Map } // a func() (*raft.Status, error) for each
 
 // status returns the status of any member in the process of a peer of m.
 func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.Status, error) {
-	ask := sync.OnceValues(func() (*raft.Status, error) {
+	ask := async.OnceValues(func() (*raft.Status, error) {
 		ctx, cancel := context.WithTimeout(keeper.Brief(ctx), statusTimeout)
 		defer cancel()
 		return m.client.Status(ctx, actor.NewPID(peer.Address, raft.Name(m.name, peer.ID)))

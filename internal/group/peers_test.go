@@ -36,7 +36,7 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 			u.system.Root.Send(sender, u.answer(pid.Address, request))
 		}), true
 	})
-	u.process = processOf(u.system)
+	u.process = processes.Of(u.system)
 	for k := range 12 {
 		m := newMember(u.system, nil, fmt.Sprint("shard", k), 0)
 		m.id, m.pid, m.shared = 1, actor.NewPID("1", raft.Name(m.name, 1)), u.process

@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
 
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 )
 
-// A process has what the members of one actor system share. It is an extension of that system.
+// A process has what the members of one actor system share.
 type process struct {
 	isDrained atomic.Bool
 	balancer  balancer
@@ -30,25 +30,13 @@ type process struct {
 
 type observer struct{ onOpen func(*Member) }
 
-var (
-	processID          = extensions.NextExtensionID()
-	registeringProcess sync.Mutex
-)
+var processes = persystem.NewSlot(newProcess)
 
-// ExtensionID implements [extensions.Extension].
-func (*process) ExtensionID() extensions.ExtensionID { return processID }
-
-func processOf(system *actor.ActorSystem) *process {
-	registeringProcess.Lock()
-	defer registeringProcess.Unlock()
-	p, ok := system.Extensions.Get(processID).(*process)
-	if !ok {
-		p = &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
-		p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
-		system.Extensions.Register(p)
-		a := &agent{system: system, process: p}
-		system.ProcessRegistry.Add(receiver(a.receive), keeper.AgentName)
-	}
+func newProcess(system *actor.ActorSystem) *process {
+	p := &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
+	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
+	a := &agent{system: system, process: p}
+	system.ProcessRegistry.Add(receiver(a.receive), keeper.AgentName)
 	return p
 }
 
@@ -87,7 +75,7 @@ func (p *process) membersOf(group string) []*Member {
 
 // Members returns the running members of an actor system, by name and ID.
 func Members(system *actor.ActorSystem) []*Member {
-	all := processOf(system).running()
+	all := processes.Of(system).running()
 	slices.SortFunc(all, func(a, b *Member) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.id, b.id))
 	})
@@ -97,7 +85,7 @@ func Members(system *actor.ActorSystem) []*Member {
 // Observe calls onOpen for each member that runs in an actor system, and for each that starts until
 // stop is called. onOpen must not block, and must not call this package.
 func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
-	p, o := processOf(system), &observer{onOpen}
+	p, o := processes.Of(system), &observer{onOpen}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observers[o] = struct{}{}

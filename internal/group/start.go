@@ -31,7 +31,7 @@ func Start(
 	system *actor.ActorSystem, h *host.Host, cfg Config, newMachine func() raft.Machine,
 ) (*Member, error) {
 	m := newMember(system, h, cfg.Name, cfg.Version)
-	m.logger, m.shared = cfg.Logger, processOf(system)
+	m.logger, m.shared = cfg.Logger, processes.Of(system)
 	if err := m.spawn(cfg, newMachine); err != nil {
 		m.stop(nil)
 		return nil, errors.Join(err, h.Close(context.Background()))

@@ -40,9 +40,10 @@ type Host struct {
 	own       *persist.Store // that of Config.Dir, or nil
 
 	tombstones *tombstones
-	// holding is locked for reading between Hold and its release.
-	holding  sync.RWMutex
-	isClosed bool // guarded by holding
+	// holds counts the calls of Hold that are not released.
+	holds    sync.WaitGroup
+	mu       sync.Mutex
+	isClosed bool // guarded by mu
 
 	// releases are in the order of their calls. Each has an effect only once.
 	releases []func(context.Context) error
@@ -57,7 +58,7 @@ type sharer interface {
 // Open opens the connections and the store. After an error, nothing is left open.
 func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport()}
-	h.tombstones = tombstonesOf(system)
+	h.tombstones = sharedTombstones.Of(system)
 	if cfg.Remote != nil || cfg.Address != "" || cfg.IsClient {
 		if err := h.connect(system, cfg); err != nil {
 			return nil, err
@@ -139,21 +140,21 @@ func (h *Host) onClose(release func(context.Context) error) {
 
 // Hold delays Close until release is called. It reports false if Close has been called.
 func (h *Host) Hold() (release func(), ok bool) {
-	if !h.holding.TryRLock() { // Close waits, and the caller may have another hold
-		return nil, false
-	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	if h.isClosed {
-		h.holding.RUnlock()
 		return nil, false
 	}
-	return h.holding.RUnlock, true
+	h.holds.Add(1)
+	return h.holds.Done, true
 }
 
 // Close releases the connections and the store. Further calls do nothing.
 func (h *Host) Close(ctx context.Context) error {
-	h.holding.Lock()
+	h.mu.Lock()
 	h.isClosed = true
-	h.holding.Unlock()
+	h.mu.Unlock()
+	h.holds.Wait()
 	var errs []error
 	for _, release := range h.releases {
 		errs = append(errs, release(ctx))

@@ -8,32 +8,34 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/persist"
 )
 
 // A sharedStore is opened by its first user, and closed by its last one.
 type sharedStore struct {
-	key storeKey
-	// holders counts the users, with those that wait for mu. Guarded by stores.mu.
+	all *stores
+	dir string // canonical
+	// holders counts the users, with those that wait for mu. Guarded by all.mu.
 	holders int
 
-	mu     sync.Mutex     // held while the store is opened or closed
+	mu     async.Mutex    // held while the store is opened or closed
 	users  int            // guarded by mu
 	store  *persist.Store // does not change while there are users
 	logger *logging.Queue // guarded by mu
 }
 
-type storeKey struct {
-	system *actor.ActorSystem
-	dir    string // canonical
+// stores are the shared ones of an actor system.
+type stores struct {
+	mu    sync.Mutex
+	byDir map[string]*sharedStore // guarded by mu
 }
 
-// stores are the shared ones of all actor systems.
-var stores = struct {
-	mu  sync.Mutex
-	all map[storeKey]*sharedStore // guarded by mu
-}{all: map[storeKey]*sharedStore{}}
+var sharedStores = persystem.NewSlot(func(*actor.ActorSystem) *stores {
+	return &stores{byDir: map[string]*sharedStore{}}
+})
 
 // acquireStore returns the open store of a directory. The caller releases it once.
 func acquireStore(system *actor.ActorSystem, dir string, to hclog.Logger) (*sharedStore, error) {
@@ -41,7 +43,7 @@ func acquireStore(system *actor.ActorSystem, dir string, to hclog.Logger) (*shar
 	if err != nil {
 		return nil, fmt.Errorf("finding the Dir %q: %w", dir, err)
 	}
-	s := hold(storeKey{system, withoutLinks(absolute)})
+	s := sharedStores.Of(system).hold(withoutLinks(absolute))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.users == 0 {
@@ -51,7 +53,8 @@ func acquireStore(system *actor.ActorSystem, dir string, to hclog.Logger) (*shar
 		}
 		s.logger = logging.NewQueue(to, system)
 		defer s.logger.Flush()
-		if s.store, err = persist.Open(dir, persist.Options{Logger: s.logger}); err != nil {
+		o := persist.Options{Logger: s.logger, SegmentBytes: persystem.EdgesOf(system).SegmentBytes}
+		if s.store, err = persist.Open(dir, o); err != nil {
 			s.unhold()
 			return nil, err
 		}
@@ -72,24 +75,24 @@ func (s *sharedStore) release() error {
 	return s.store.Close()
 }
 
-func hold(key storeKey) *sharedStore {
-	stores.mu.Lock()
-	defer stores.mu.Unlock()
-	s := stores.all[key]
+func (all *stores) hold(dir string) *sharedStore {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	s := all.byDir[dir]
 	if s == nil {
-		s = &sharedStore{key: key}
-		stores.all[key] = s
+		s = &sharedStore{all: all, dir: dir}
+		all.byDir[dir] = s
 	}
 	s.holders++
 	return s
 }
 
 func (s *sharedStore) unhold() {
-	stores.mu.Lock()
-	defer stores.mu.Unlock()
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
 	s.holders--
 	if s.holders == 0 {
-		delete(stores.all, s.key)
+		delete(s.all.byDir, s.dir)
 	}
 }
 

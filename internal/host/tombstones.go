@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
 
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/tombstone"
 )
 
@@ -27,24 +27,9 @@ type tombstones struct {
 // inMemoryMax limits the names whose tombstones are in memory.
 const inMemoryMax = 1 << 16
 
-var (
-	tombstonesID = extensions.NextExtensionID()
-	registering  sync.Mutex
-)
-
-// ExtensionID makes the tombstones an extension of their actor system.
-func (*tombstones) ExtensionID() extensions.ExtensionID { return tombstonesID }
-
-func tombstonesOf(system *actor.ActorSystem) *tombstones {
-	registering.Lock()
-	defer registering.Unlock()
-	if system.Extensions.Get(tombstonesID) == nil {
-		system.Extensions.Register(&tombstones{
-			dirs: map[string]struct{}{}, inMemory: map[string]tombstone.List{},
-		})
-	}
-	return system.Extensions.Get(tombstonesID).(*tombstones)
-}
+var sharedTombstones = persystem.NewSlot(func(*actor.ActorSystem) *tombstones {
+	return &tombstones{dirs: map[string]struct{}{}, inMemory: map[string]tombstone.List{}}
+})
 
 // addDir records the directory of a store, if it has tombstones.
 func (all *tombstones) addDir(dir string) {
@@ -57,7 +42,7 @@ func (all *tombstones) addDir(dir string) {
 
 // Tombstones returns those of a name in all stores that an actor system has used.
 func Tombstones(system *actor.ActorSystem, name string) tombstone.List {
-	all := tombstonesOf(system)
+	all := sharedTombstones.Of(system)
 	all.mu.Lock()
 	found, dirs := slices.Clone(all.inMemory[name]), slices.Collect(maps.Keys(all.dirs))
 	all.mu.Unlock()

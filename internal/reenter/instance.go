@@ -26,7 +26,7 @@ type Instance struct {
 // Of returns the instance whose turn it is.
 func Of(ctx actor.Context) *Instance {
 	system := ctx.ActorSystem()
-	all, process := instancesOf(system), processOf(system, ctx.Self())
+	all, process := sharedInstances.Of(system), processOf(system, ctx.Self())
 	if i := all.get(process); i != nil && i.isAlive() {
 		return i
 	}

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 )
 
 // instances are the latest instance of each actor in a system that has used this package. They end
@@ -20,24 +20,12 @@ type instances struct {
 	byProcess map[*actor.ActorProcess]*Instance // guarded by mu
 }
 
-var (
-	extensionID = extensions.NextExtensionID()
-	registering sync.Mutex
-)
+var sharedInstances = persystem.NewSlot(newInstances)
 
-// ExtensionID makes the instances an extension of their actor system.
-func (*instances) ExtensionID() extensions.ExtensionID { return extensionID }
-
-func instancesOf(system *actor.ActorSystem) *instances {
-	registering.Lock()
-	defer registering.Unlock()
-	all, exists := system.Extensions.Get(extensionID).(*instances)
-	if !exists {
-		all = &instances{system: system, byProcess: map[*actor.ActorProcess]*Instance{}}
-		system.Extensions.Register(all)
-		system.EventStream.Subscribe(all.onEvent)
-		async.Start(system)
-	}
+func newInstances(system *actor.ActorSystem) *instances {
+	all := &instances{system: system, byProcess: map[*actor.ActorProcess]*Instance{}}
+	system.EventStream.Subscribe(all.onEvent)
+	async.Start(system)
 	return all
 }
 

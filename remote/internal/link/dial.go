@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"time"
+
+	"example.com/raftactor/internal/persystem"
 )
 
 // Pauses between attempts to connect.
@@ -117,10 +119,21 @@ func (o *outbound) connect() (*conn, error) {
 	return c, err
 }
 
+// dialRaw connects to an address, through TCP unless the system is simulated.
+func (t *Transport) dialRaw(address string) (net.Conn, error) {
+	dial := persystem.EdgesOf(t.cfg.Actors).Dial
+	if dial == nil {
+		return dialTCP(t.ctx, net.DefaultResolver, address, t.cfg.PeerTimeout)
+	}
+	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.PeerTimeout)
+	defer cancel()
+	return dial(ctx, address)
+}
+
 func (o *outbound) dial(address string) (*conn, error) {
 	t := o.peer.t
 	t.metrics.dials.Add(1)
-	raw, err := dialTCP(t.ctx, net.DefaultResolver, address, t.cfg.PeerTimeout)
+	raw, err := t.dialRaw(address)
 	if err != nil {
 		return nil, err
 	}

@@ -3,13 +3,12 @@ package link
 import (
 	"cmp"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/extensions"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 )
 
 // Actors and clients send to raft actors in other systems by PID, as to those in their own. The
@@ -35,24 +34,12 @@ type router struct {
 	callerCount atomic.Uint64
 }
 
-var (
-	routerID    = extensions.NextExtensionID()
-	registering sync.Mutex
-)
+var routers = persystem.NewSlot(newRouter)
 
-// ExtensionID makes the router an extension of its actor system.
-func (*router) ExtensionID() extensions.ExtensionID { return routerID }
-
-// routerOf returns the router of an actor system. It is the first resolver there: that of
+// newRouter returns the router of an actor system. It is the first resolver there: that of
 // Proto.Actor's remoting claims all addresses.
-func routerOf(system *actor.ActorSystem) *router {
-	registering.Lock()
-	defer registering.Unlock()
-	if r, ok := system.Extensions.Get(routerID).(*router); ok {
-		return r
-	}
+func newRouter(system *actor.ActorSystem) *router {
 	r, registry := &router{system: system}, system.ProcessRegistry
-	system.Extensions.Register(r)
 	if len(registry.RemoteHandlers) == 0 {
 		registry.RegisterAddressResolver(r.resolve)
 	} else {

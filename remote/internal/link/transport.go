@@ -111,7 +111,7 @@ func New(cfg Config) *Transport {
 		secret: crand.Text(), Watches: watches.New(cfg.Actors),
 		members: map[memberKey]*member{}, peers: map[string]*peer{}, conns: map[*conn]struct{}{},
 		callers: map[string]*caller{}, largeFrames: make(chan struct{}, largeFramesMax),
-		groups: map[string][]*member{}, router: routerOf(cfg.Actors),
+		groups: map[string][]*member{}, router: routers.Of(cfg.Actors),
 		failures: map[string]failure{},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
