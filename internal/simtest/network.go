@@ -1,0 +1,167 @@
+package simtest
+
+import (
+	"context"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// latency is that of each direction. It also lets time advance while a caller asks again and again.
+const latency = 100 * time.Microsecond
+
+// A network connects hosts as TCP does. One lock guards it and all its connections: tests are small,
+// and a change of a route concerns many of them.
+type network struct {
+	mu sync.Mutex
+	// Guarded by mu.
+	listeners map[netip.AddrPort]*listener
+	blocked   map[route]bool
+	// healed is closed and replaced when a route is no longer blocked.
+	healed   chan struct{}
+	lastPort uint16
+}
+
+// A route is between two hosts, in both directions.
+type route struct{ a, b string }
+
+// anyHost is the second host of the routes of a silent one.
+const anyHost = "*"
+
+func newNetwork() *network {
+	return &network{
+		listeners: map[netip.AddrPort]*listener{}, blocked: map[route]bool{},
+		healed: make(chan struct{}),
+	}
+}
+
+func (n *network) block(r route) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.blocked[r] = true
+}
+
+func (n *network) heal(host string) {
+	n.unblock(func(r route) bool { return r.a == host || r.b == host })
+}
+
+func (n *network) healAll() { n.unblock(func(route) bool { return true }) }
+
+func (n *network) unblock(matches func(route) bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	maps.DeleteFunc(n.blocked, func(r route, _ bool) bool { return matches(r) })
+	close(n.healed)
+	n.healed = make(chan struct{})
+}
+
+// isBlocked is called with the lock.
+func (n *network) isBlocked(r route) bool {
+	return r.a != r.b && (n.blocked[r] || n.blocked[route{r.b, r.a}] ||
+		n.blocked[route{r.a, anyHost}] || n.blocked[route{r.b, anyHost}])
+}
+
+// freeAddress returns an address of a host with a port that was not used yet. It is called with the
+// lock.
+func (n *network) freeAddress(host string) netip.AddrPort {
+	n.lastPort++
+	return netip.AddrPortFrom(netip.MustParseAddr(host), 32768+n.lastPort%32768)
+}
+
+// listen listens on a host. The address may leave the host out, and its port may be 0.
+func (n *network) listen(host, address string) (net.Listener, error) {
+	name, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	at, err := netip.ParseAddrPort(net.JoinHostPort(host, port))
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	switch {
+	case err != nil:
+	case name != "" && name != host:
+		err = syscall.EADDRNOTAVAIL
+	case at.Port() == 0:
+		at = n.freeAddress(host)
+	case n.listeners[at] != nil:
+		err = syscall.EADDRINUSE
+	}
+	if err != nil {
+		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
+	}
+	l := &listener{network: n, at: at, conns: make(chan *conn), closed: make(chan struct{})}
+	n.listeners[at] = l
+	return l, nil
+}
+
+// dial connects from a host. Addresses have no names.
+func (n *network) dial(ctx context.Context, host, address string) (net.Conn, error) {
+	time.Sleep(2 * latency)
+	to, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return nil, &net.DNSError{Err: "no such host", Name: address, IsNotFound: true}
+	}
+	fail := func(err error) (net.Conn, error) {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(to), Err: err}
+	}
+	r := route{host, to.Addr().String()}
+	n.mu.Lock()
+	for n.isBlocked(r) {
+		healed := n.healed
+		n.mu.Unlock()
+		select {
+		case <-healed:
+		case <-ctx.Done():
+			return fail(os.ErrDeadlineExceeded)
+		}
+		n.mu.Lock()
+	}
+	l, from := n.listeners[to], n.freeAddress(host)
+	n.mu.Unlock()
+	if l == nil {
+		return fail(syscall.ECONNREFUSED)
+	}
+	client, server := n.connect(r, from, to)
+	select {
+	case l.conns <- server:
+		return client, nil
+	case <-l.closed:
+		return fail(syscall.ECONNREFUSED)
+	case <-ctx.Done():
+		return fail(os.ErrDeadlineExceeded)
+	}
+}
+
+type listener struct {
+	network *network
+	at      netip.AddrPort
+	conns   chan *conn
+	closed  chan struct{}
+}
+
+func (l *listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.at) }
+
+func (l *listener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conns:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *listener) Close() error {
+	n := l.network
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.listeners[l.at] != l {
+		return net.ErrClosed
+	}
+	delete(n.listeners, l.at)
+	close(l.closed)
+	return nil
+}

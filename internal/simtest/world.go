@@ -1,0 +1,131 @@
+// Package simtest runs the whole product in fake time, on a network in memory.
+//
+//	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+//		p := w.Processes(3)
+//		v, err := raftactor.Open(p[0].System, "bank", p[0].Options, apply)
+//		...
+//		p[2].Silence()
+//		time.Sleep(time.Minute) // takes no real time
+//	})
+//
+// Time advances when all goroutines of the test wait, so timeouts are exact, and a busy machine
+// changes nothing. The order of goroutines is not replayed. The stores are real files.
+//
+// A goroutine that waits for a sync.Mutex does not count as waiting. So code that waits for time or
+// for a peer while it holds one hangs here: use an async.Mutex. A loop that polls needs a pause.
+package simtest
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// A World has the processes and the network of one test. It is safe for concurrent use.
+type World struct {
+	t       *testing.T
+	network *network
+	logs    logs
+
+	mu sync.Mutex
+	// Guarded by mu.
+	hostCount int
+	systems   []*actor.ActorSystem
+}
+
+// Run runs a test in a bubble of testing/synctest. At the end, it shuts the actor systems down. The
+// test closes its members, also in t.Cleanup: a goroutine that is left over fails it. After a
+// failure, Run shows the latest log records of all processes.
+func Run(t *testing.T, test func(*testing.T, *World)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		w := &World{t: t, network: newNetwork()}
+		t.Cleanup(w.close)
+		test(t, w)
+	})
+}
+
+func (w *World) close() {
+	if w.t.Failed() {
+		w.t.Logf("the latest log records:\n%s", w.logs.String())
+	}
+	w.network.healAll()
+	w.mu.Lock()
+	systems := w.systems
+	w.mu.Unlock()
+	for _, system := range systems {
+		if !system.IsStopped() {
+			system.Shutdown()
+		}
+	}
+	time.Sleep(2 * time.Minute) // Proto.Actor's log of dead letters ends after a pause
+}
+
+// Process returns a new process on a host of its own. Its options have its address, a directory and
+// Insecure, so it founds groups alone.
+func (w *World) Process() *Process {
+	w.mu.Lock()
+	w.hostCount++
+	host := fmt.Sprintf("127.1.%d.%d", w.hostCount/250, w.hostCount%250)
+	w.mu.Unlock()
+	p := &Process{Address: host + ":7001", world: w, host: host}
+	p.Options.Address, p.Options.Dir, p.Options.Insecure = p.Address, w.t.TempDir(), true
+	p.Restart()
+	return p
+}
+
+// Processes returns new processes that found groups together. Their IDs count from 1.
+func (w *World) Processes(count int) []*Process {
+	all, founders := make([]*Process, count), make([]string, count)
+	for i := range all {
+		all[i] = w.Process()
+		founders[i] = fmt.Sprintf("%d=%s", i+1, all[i].Address)
+	}
+	for i, p := range all {
+		p.Options.ID, p.Options.Founders = uint64(i+1), strings.Join(founders, ",")
+	}
+	return all
+}
+
+// System returns the actor system of a new process that needs no address, such as a client.
+func (w *World) System() *actor.ActorSystem { return w.Process().System }
+
+// newSystem returns an actor system whose records have the name of its host.
+func (w *World) newSystem(host string, options []actor.ConfigOption) *actor.ActorSystem {
+	logger := actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.NewTextHandler(&w.logs, nil)).With("host", host)
+	})
+	system := actor.NewActorSystem(append([]actor.ConfigOption{logger}, options...)...)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.systems = append(w.systems, system)
+	return system
+}
+
+// recordsMax limits the log records that a failed test shows.
+const recordsMax = 300
+
+// logs has the latest records. Each write is one.
+type logs struct {
+	mu      sync.Mutex
+	records []string // guarded by mu
+}
+
+func (l *logs) Write(record []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.records = append(l.records[max(0, len(l.records)-recordsMax+1):], string(record))
+	return len(record), nil
+}
+
+func (l *logs) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Join(l.records, "")
+}
