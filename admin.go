@@ -2,50 +2,58 @@ package raftactor
 
 import (
 	"context"
+	"errors"
 	"io"
 )
 
 // AddLearner adds a member that receives all commands, but does not vote. Its process starts with
 // Options.Join, ID and Learner, or as a raft actor.
 func (h *handle) AddLearner(ctx context.Context, id uint64, address string) error {
-	return h.member.AddLearner(ctx, id, address)
+	return h.group.AddLearner(ctx, id, address)
 }
 
 // AddVoter adds a member, waits until it has caught up, and makes it a voter.
 func (h *handle) AddVoter(ctx context.Context, id uint64, address string) error {
-	return h.member.AddVoter(ctx, id, address)
+	return h.group.AddVoter(ctx, id, address)
 }
 
 // Remove removes a member from the group. Its process runs until it is stopped.
 func (h *handle) Remove(ctx context.Context, id uint64) error {
-	return h.member.Remove(ctx, id)
+	return h.self.Remove(ctx, id)
 }
 
 // Leave removes this member from the group, deletes its data, and closes it. If it is opened again
 // with Options.Join, it is a new member. Otherwise it stays removed, and founds no second group.
 func (h *handle) Leave(ctx context.Context) error {
+	if h.member == nil {
+		return errors.New("raftactor: leaving: this process has no member: use Close")
+	}
 	return h.member.Leave(ctx)
 }
 
 // TransferLeadership makes another voter the leader, and returns when it leads. The processes do
 // not move that leader when they spread the leaders of their groups.
 func (h *handle) TransferLeadership(ctx context.Context, id uint64) error {
-	return h.member.TransferLeadership(ctx, id)
+	return h.group.TransferLeadership(ctx, id)
 }
 
 // StepDown transfers the leadership to another voter, if this member leads. Until it is opened
-// again, the member does not ask for the leadership when the processes spread their leaders.
+// again, the member does not ask for the leadership when the processes spread their leaders. After
+// [Connect], it does nothing.
 func (h *handle) StepDown(ctx context.Context) error {
+	if h.member == nil {
+		return nil
+	}
 	return h.member.StepDown(ctx)
 }
 
 // Snapshot saves the state now, so that the log can be shortened. Members also do so by themselves.
 func (h *handle) Snapshot(ctx context.Context) error {
-	return h.member.Snapshot(ctx)
+	return h.group.Snapshot(ctx)
 }
 
 // Backup writes a copy of the group's state, with all commands that were acknowledged before. The
 // group continues meanwhile. "raftctl restore" founds a new group from the copy.
 func (h *handle) Backup(ctx context.Context, w io.Writer) error {
-	return h.member.Backup(ctx, w)
+	return h.group.Backup(ctx, w)
 }

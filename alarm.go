@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/state"
 )
 
@@ -75,7 +76,7 @@ func (v *Value[S, C, R]) startAlarms() {
 				return
 			}
 			a := alarms[S, C, R]{
-				value: v, watcher: v.machine.state.NewWatcher(), logger: v.member.Logger(),
+				value: v, watcher: v.machine.state.NewWatcher(), logger: v.self.Logger(),
 			}
 			for leading.Err() == nil {
 				a.step(leading)
@@ -108,7 +109,7 @@ func (a *alarms[S, C, R]) step(ctx context.Context) {
 		a.report(err)
 	}
 	if a.pause > 0 {
-		sleep(ctx, a.pause)
+		_ = group.Sleep(ctx, a.pause)
 	}
 	a.pause = min(max(2*a.pause, repeatPauseMin), repeatPauseMax)
 }

@@ -20,7 +20,7 @@ func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) 
 		switch {
 		case done == nil:
 		case err != nil:
-			done(*new(R), v.member.Explain(err))
+			done(*new(R), v.group.Explain(err))
 		default:
 			done(decodeResult[R](v.machine.encoding, reply.Data, reply.Detail))
 		}

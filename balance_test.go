@@ -13,7 +13,6 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/keeper"
 )
 
@@ -122,26 +121,26 @@ func TestADrainedProcessLeadsNoGroupUntilItResumes(t *testing.T) {
 	for s.members[0][0].TransferLeadership(t.Context(), 1) != nil {
 		time.Sleep(10 * time.Millisecond)
 	}
-	must(t, group.Drain(t.Context(), s.systems[0]))
+	must(t, raftactor.Drain(t.Context(), s.systems[0]))
 	s.awaitLeaders(0, 6, 6)
 	status, err := s.members[0][0].Status(t.Context())
 	if must(t, err); !reports(raft.Problem_DRAINED)(status) {
 		t.Errorf("got the problems %v, want DRAINED", status.Problems)
 	}
 
-	must(t, group.Drain(t.Context(), s.systems[1]))
+	must(t, raftactor.Drain(t.Context(), s.systems[1]))
 	s.awaitLeaders(0, 0, 12)
 	must(t, s.members[2][0].TransferLeadership(t.Context(), 1)) // as if it had won an election
 	s.awaitLeaders(0, 0, 12)
 
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	err = group.Drain(ctx, s.systems[2])
+	err = raftactor.Drain(ctx, s.systems[2])
 	if expectError(t, err, "still leads 12 of its groups"); !errors.Is(err, ctx.Err()) {
 		t.Errorf("got %v, want the context's error", err)
 	}
 	for _, system := range slices.Backward(s.systems[:]) {
-		group.Resume(system)
+		raftactor.Resume(system)
 	}
 	s.awaitLeaders(4, 4, 4)
 }
@@ -150,7 +149,7 @@ func TestDrainingAnOnlyVoterFailsAtOnce(t *testing.T) {
 	system := newSystem()
 	v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp))
 	propose(t, v, 1)
-	expectError(t, group.Drain(t.Context(), system), `group "sum": `)
+	expectError(t, raftactor.Drain(t.Context(), system), `group "sum": `)
 	propose(t, v, 1)
 }
 

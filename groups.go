@@ -70,6 +70,6 @@ func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 // After an error that matches [raft.ErrUnknown], the group may run with fewer members: call Delete
 // again.
 func (h *handle) Delete(ctx context.Context) error {
-	_, err := h.member.Delete(ctx, false)
+	_, err := h.self.Delete(ctx, false)
 	return err
 }

@@ -4,27 +4,71 @@ import (
 	"context"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/member"
 )
 
 // A handle has the methods that do not depend on the machine.
-type handle struct{ member *group.Member }
+type handle struct {
+	// group is the way to the group: that of member, or that of [Connect].
+	group *group.Group
+	// self is the member or the client.
+	self participant
+	// member is nil after [Connect].
+	member *member.Member
+}
+
+// A participant has the methods that a member in this process and a client do differently.
+type participant interface {
+	PID() *actor.PID
+	Logger() hclog.Logger
+	Health(context.Context) error
+	Remove(ctx context.Context, id uint64) error
+	Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error)
+	Close(context.Context) error
+}
+
+func memberHandle(m *member.Member) handle { return handle{m.Group, m, m} }
+
+// A client is the participant without a member.
+type client struct {
+	*group.Group
+	host *host.Host
+}
+
+func clientHandle(g *group.Group, h *host.Host) handle { return handle{g, client{g, h}, nil} }
+
+func (c client) Close(ctx context.Context) error {
+	c.Disconnect()
+	return c.host.Close(ctx)
+}
+
+func (c client) Delete(ctx context.Context, force bool) ([]*raft.MemberInfo, error) {
+	missed, err := c.Group.Delete(ctx, force)
+	if err != nil {
+		return nil, err
+	}
+	return missed, c.Close(ctx)
+}
 
 // Name returns the name of the group.
 func (h *handle) Name() string {
-	return h.member.Name()
+	return h.group.Name()
 }
 
 // PID returns the raft actor. It accepts the messages Propose, Query and Subscribe of package raft,
 // also from other systems. After [Connect], it is the member at the first address, running or not.
 func (h *handle) PID() *actor.PID {
-	return h.member.PID()
+	return h.self.PID()
 }
 
 // Done returns a channel that is closed when the member in this process has failed or has stopped.
 func (h *handle) Done() <-chan struct{} {
-	return h.member.Done()
+	return h.group.Done()
 }
 
 // Err returns the reason of the failure after Done, or nil. A member fails when it could otherwise
@@ -32,11 +76,11 @@ func (h *handle) Done() <-chan struct{} {
 // start again. If the program has stopped the member's actor, the reason matches [raft.ErrStopped].
 // [ErrDeleted] is no failure: the process can continue with its other groups.
 func (h *handle) Err() error {
-	return h.member.Err()
+	return h.group.Err()
 }
 
 // Close stops this member. The others continue: if it leads, they elect another leader at once. The
 // error is that of ctx, or of the store. If ctx ends first, the member stops in the background.
 func (h *handle) Close(ctx context.Context) error {
-	return h.member.Close(ctx)
+	return h.self.Close(ctx)
 }

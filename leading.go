@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/reenter"
 )
 
@@ -17,7 +17,7 @@ import (
 // Its commands have the type C, and results of type R. They are fenced: each is applied before any
 // command of a later leader, or never. All methods are safe for concurrent use.
 type Leadership[C, R any] struct {
-	fence      *group.Fence
+	fence      *member.Fence
 	encode     func(C) ([]byte, error)
 	decode     func(raft.Result) (R, error)
 	starts     *gate
@@ -35,7 +35,7 @@ type Leadership[C, R any] struct {
 func (v *Value[S, C, R]) WhileLeading(
 	props func(*Leadership[C, R]) *actor.Props,
 ) (stop func(), err error) {
-	return whileLeading(v.member, props, Leadership[C, R]{
+	return whileLeading(&v.handle, props, Leadership[C, R]{
 		encode: v.encode, starts: &v.starts, askTimeout: v.states.askTimeout,
 		decode: func(reply raft.Result) (R, error) {
 			return decodeResult[R](v.machine.encoding, reply.Data, reply.Detail)
@@ -47,7 +47,7 @@ func (v *Value[S, C, R]) WhileLeading(
 func (m *Member) WhileLeading(
 	props func(*Leadership[[]byte, raft.Result]) *actor.Props,
 ) (stop func(), err error) {
-	return whileLeading(m.member, props, Leadership[[]byte, raft.Result]{
+	return whileLeading(&m.handle, props, Leadership[[]byte, raft.Result]{
 		encode: func(command []byte) ([]byte, error) { return command, nil },
 		decode: func(reply raft.Result) (raft.Result, error) { return reply, nil },
 		starts: new(gate), askTimeout: m.askTimeout,
@@ -56,23 +56,23 @@ func (m *Member) WhileLeading(
 
 // whileLeading gives each actor a copy of the template, with its fence.
 func whileLeading[C, R any](
-	m *group.Member, props func(*Leadership[C, R]) *actor.Props, template Leadership[C, R],
+	h *handle, props func(*Leadership[C, R]) *actor.Props, template Leadership[C, R],
 ) (stop func(), err error) {
-	switch {
+	switch m := h.member; {
 	case props == nil:
 		err = errors.New("props is nil")
-	case m.IsClient():
+	case m == nil:
 		err = errors.New("a value of Connect never leads: use Open")
 	case m.Running().Err() != nil:
 		err = raft.ErrStopped
 	default:
-		return m.WhileLeading(func(f *group.Fence) *actor.Props {
+		return m.WhileLeading(func(f *member.Fence) *actor.Props {
 			l := template
 			l.fence = f
 			return props(&l)
 		}), nil
 	}
-	return nil, fmt.Errorf("raftactor: WhileLeading of %q: %w", m.Name(), err)
+	return nil, fmt.Errorf("raftactor: WhileLeading of %q: %w", h.Name(), err)
 }
 
 // Token returns the leader's term. Each later leadership of the group has a higher one, so another

@@ -28,13 +28,13 @@ func OpenMachine(
 	if o.Codec != nil {
 		faults = errors.Join(faults, errors.New("a machine has its own encoding: set no Codec"))
 	}
-	member, err := o.open(system, name, faults, newMachine)
+	m, err := o.open(system, name, faults, newMachine)
 	if err != nil {
 		return nil, err
 	}
-	return &Member{handle{member}, o.askTimeout()}, nil
+	return &Member{memberHandle(m), o.askTimeout()}, nil
 }
 
 // Client returns the client for commands, queries and subscriptions. It ends with the member, so do
 // not close it.
-func (m *Member) Client() *raft.Client { return m.member.Client() }
+func (m *Member) Client() *raft.Client { return m.group.Client() }

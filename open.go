@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/persystem"
 )
 
@@ -30,18 +31,18 @@ func Open[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
 	m := newMachine(system, name, o, apply)
-	member, err := o.open(system, name, checkApply(o, apply), m.self)
+	own, err := o.open(system, name, checkApply(o, apply), m.self)
 	if err != nil {
 		return nil, err
 	}
-	logRisks[S, C, R](member.Logger(), o.Codec)
-	return newValue(member, o, m), nil
+	logRisks[S, C, R](own.Logger(), o.Codec)
+	return newValue(memberHandle(own), o, m), nil
 }
 
 // open starts a member, unless the options have faults, or the machine has.
 func (o Options) open(
 	system *actor.ActorSystem, name string, faults error, newMachine func() raft.Machine,
-) (*group.Member, error) {
+) (*member.Member, error) {
 	members, err := o.members()
 	if err := errors.Join(err, faults, checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
@@ -65,12 +66,12 @@ func checkName(system *actor.ActorSystem, name string) error {
 func (o Options) spawn(
 	system *actor.ActorSystem, name string, members []raft.Member, h *host.Host,
 	newMachine func() raft.Machine,
-) (*group.Member, error) {
-	if own := o.founder(members); own != nil {
-		o.ID = uint64(own.ID)
+) (*member.Member, error) {
+	if founder := o.founder(members); founder != nil {
+		o.ID = uint64(founder.ID)
 	}
 	skip, _ := parseSkip(o.Skip, name) // the options are valid
-	member, err := group.Start(system, h, group.Config{
+	own, err := member.Start(system, h, member.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 		Skip: skip.named,
@@ -84,7 +85,7 @@ func (o Options) spawn(
 		logger.Warn("this member keeps its data in memory only: set " +
 			"Options.Dir, unless the group may lose everything when a majority stops")
 	}
-	return member, nil
+	return own, nil
 }
 
 // OpenLocal starts a group of several members in one process, for tests and examples. With
@@ -114,10 +115,10 @@ func OpenLocal[S, C, R any](
 		h, err := o.openHost(system, "")
 		if err == nil {
 			h.Transport = transport
-			var member *group.Member
+			var own *member.Member
 			machine := newMachine(system, name, o, apply)
-			if member, err = o.spawn(system, name, members, h, machine.self); err == nil {
-				all = append(all, newValue(member, o, machine))
+			if own, err = o.spawn(system, name, members, h, machine.self); err == nil {
+				all = append(all, newValue(memberHandle(own), o, machine))
 				continue
 			}
 		}
@@ -149,8 +150,10 @@ func Connect[S, C, R any](
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
 	}
-	member := group.Connect(system, h, name, members, o.Version)
-	return newValue(member, o, newMachine(system, name, o, apply)), nil
+	g := group.Connect(system, group.Config{
+		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,
+	})
+	return newValue(clientHandle(g, h), o, newMachine(system, name, o, apply)), nil
 }
 
 // openHost opens the host of a member, whose address may be empty.

@@ -5,16 +5,16 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/member"
 )
 
 // Drain transfers the leaderships of all groups in an actor system to other processes, so that this
 // one can stop without an election. Its members keep voting and serving, and take no leadership
 // until [Resume] or a restart, also after an error.
-func Drain(ctx context.Context, system *actor.ActorSystem) error { return group.Drain(ctx, system) }
+func Drain(ctx context.Context, system *actor.ActorSystem) error { return member.Drain(ctx, system) }
 
 // Resume ends a [Drain].
-func Resume(system *actor.ActorSystem) { group.Resume(system) }
+func Resume(system *actor.ActorSystem) { member.Resume(system) }
 
 // RemoveProcess removes the members at an address from all groups that run in an actor system. The
 // process there may be lost for good, or be this one. Its members keep their data.
@@ -22,5 +22,5 @@ func Resume(system *actor.ActorSystem) { group.Resume(system) }
 // A group that fails does not keep the others from the change: repeat the call for the rest. If no
 // group has a member at the address, the error matches [raft.ErrFailedPrecondition].
 func RemoveProcess(ctx context.Context, system *actor.ActorSystem, address string) error {
-	return group.RemoveProcess(ctx, system, address)
+	return member.RemoveProcess(ctx, system, address)
 }

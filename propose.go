@@ -18,7 +18,7 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 	v.starts.wait(ctx)
 	reply, err := v.client.Propose(ctx, encoded)
 	if err != nil {
-		return result, v.member.Explain(err)
+		return result, v.group.Explain(err)
 	}
 	return decodeResult[R](v.machine.encoding, reply.Data, reply.Detail)
 }
@@ -26,7 +26,7 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // encode encodes a command. A client also checks it, because its member may be older.
 func (v *Value[S, C, R]) encode(command C) ([]byte, error) {
 	encoded, err := encodeCommand(v.machine.encoding, command)
-	if err == nil && v.isClient {
+	if err == nil && v.member == nil {
 		_, err = v.machine.CheckCommand(encoded, v.machine.version)
 	}
 	return encoded, err

@@ -19,11 +19,11 @@ func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
 // catchUp waits until the member in this process has all acknowledged commands, and returns its
 // index. Without a member, it fetches the state, too.
 func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched stateCopy[S], err error) {
-	if v.isClient {
+	if v.member == nil {
 		return v.states.fetch(ctx, requestState)
 	}
 	if fetched.Index, err = v.member.Ready(ctx); err != nil {
-		return fetched, v.member.Explain(err)
+		return fetched, v.group.Explain(err)
 	}
 	v.hasCaughtUp.Store(true)
 	return fetched, nil
@@ -31,7 +31,7 @@ func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched stateCopy[S], err
 
 // show calls see with the state after catchUp.
 func (v *Value[S, C, R]) show(ctx context.Context, fetched stateCopy[S], see func(*S)) error {
-	if v.isClient {
+	if v.member == nil {
 		see(fetched.state)
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/paging"
 	"example.com/raftactor/internal/state"
 )
@@ -18,11 +19,12 @@ import (
 // A stateReader is the part of a [Value] that depends on its state alone. It reads the member in
 // this process, or asks one in another.
 type stateReader[S any] struct {
-	member     *group.Member
+	group      *group.Group
 	encoding   encoding
 	askTimeout time.Duration
-	// local is nil without a member in this process.
-	local *state.Guard[S]
+	// member and local are nil without a member in this process.
+	member *member.Member
+	local  *state.Guard[S]
 	// pollers returns the client for requests that wait for a change.
 	pollers func() *raft.Client
 }
@@ -43,7 +45,7 @@ const pollPause = 250 * time.Millisecond
 func (r *stateReader[S]) fetch(ctx context.Context, request string) (c stateCopy[S], err error) {
 	read := func(s strictness) (decoding, err error) {
 		c = stateCopy[S]{state: new(S), isPartial: s == lenient}
-		err = r.ask(ctx, r.member.Client(), []byte(request), func(pages *paging.Reader) {
+		err = r.ask(ctx, r.group.Client(), []byte(request), func(pages *paging.Reader) {
 			c.state = new(S)
 			if decoding = binary.Read(pages, binary.BigEndian, &c.stateHeader); decoding == nil {
 				c.origin, decoding = r.encoding.decodeState(pages, c.state, s)
@@ -59,7 +61,7 @@ func (r *stateReader[S]) fetch(ctx context.Context, request string) (c stateCopy
 		decoding, err = read(lenient)
 	}
 	if decoding != nil && err == nil {
-		err = fmt.Errorf("raftactor: reading the state of %q: %w", r.member.Name(), decoding)
+		err = fmt.Errorf("raftactor: reading the state of %q: %w", r.group.Name(), decoding)
 	}
 	return c, err
 }
@@ -87,7 +89,7 @@ func (r *stateReader[S]) ask(
 		if pages.Discard(); !errors.Is(pages.Err(), paging.ErrLost) {
 			return pages.Err()
 		}
-		sleep(ctx, pause)
+		_ = group.Sleep(ctx, pause)
 	}
 }
 
@@ -95,11 +97,11 @@ func (r *stateReader[S]) ask(
 func (r *stateReader[S]) get(ctx context.Context, call queryCall[S]) ([]byte, error) {
 	if r.local == nil {
 		request := append([]byte(requestAnswer), call.encoded...)
-		whole, _, err := r.askRemote(ctx, r.member.Client(), request, call)
+		whole, _, err := r.askRemote(ctx, r.group.Client(), request, call)
 		return whole, err
 	}
 	if _, err := r.member.Ready(ctx); err != nil {
-		return nil, r.member.Explain(err)
+		return nil, r.group.Explain(err)
 	}
 	return call.ask(func(see func(*S)) error { return r.readLocal(ctx, see) })
 }
@@ -170,11 +172,11 @@ func (r *stateReader[S]) watch(
 		return r.watchRemote(ctx, call, yield)
 	}
 	if _, err := r.member.Ready(ctx); err != nil {
-		return r.member.Explain(err)
+		return r.group.Explain(err)
 	}
 	running, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(r.member.Running(), cancel)()
+	defer context.AfterFunc(r.group.Running(), cancel)()
 	watcher := r.local.NewWatcher()
 	defer watcher.Close()
 	for last, isFirst := uint64(0), true; ; isFirst = false {
@@ -191,7 +193,7 @@ func (r *stateReader[S]) watch(
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			return errors.Join(raft.ErrClosed, r.member.Err())
+			return errors.Join(raft.ErrClosed, r.group.Err())
 		}
 	}
 }
@@ -213,17 +215,9 @@ func (r *stateReader[S]) watchRemote(
 			}
 		}
 		if isOwn {
-			sleep(ctx, pollPause)
+			_ = group.Sleep(ctx, pollPause)
 		}
 		request = binary.BigEndian.AppendUint64([]byte(requestChange), last)
 		request = append(request, call.encoded...)
-	}
-}
-
-// sleep returns after a time, or when ctx is done.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }

@@ -48,7 +48,7 @@ func (r *replica[S, C, R]) next(ctx context.Context, c raft.Command) (*C, error)
 func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) error {
 	v := r.value
 	if r.confirmed == 0 && !r.isOutdated {
-		v.member.Logger().Warn("the group has a higher version, so this client fetches its state "+
+		v.self.Logger().Warn("the group has a higher version, so this client fetches its state "+
 			"to check the effect of commands: upgrade the program, or set Options.Version",
 			"version", v.machine.version, "group-version", first.Version)
 	}

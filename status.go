@@ -8,24 +8,25 @@ import (
 
 // Status returns the group's status as this member sees it.
 func (h *handle) Status(ctx context.Context) (*raft.Status, error) {
-	return h.member.Status(ctx)
+	return h.group.Status(ctx)
 }
 
 // LeaderStatus returns the group's status as the leader sees it. Only the leader knows which
 // members are reachable, and how far they are.
 func (h *handle) LeaderStatus(ctx context.Context) (*raft.Status, error) {
-	return h.member.LeaderStatus(ctx)
+	return h.group.LeaderStatus(ctx)
 }
 
 // MemberStatus returns the group's status as another member sees it. Only that member knows its
 // latencies, its last snapshot and its log records.
 func (h *handle) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
-	return h.member.MemberStatus(ctx, id)
+	return h.group.MemberStatus(ctx, id)
 }
 
 // Health returns nil if the member in this process has no problems, and [raft.Health]'s error
 // otherwise. A liveness probe fails if it matches [raft.ErrNotLive], and a readiness probe if it
-// matches [raft.ErrNotReady].
+// matches [raft.ErrNotReady]. After [Connect], it is the health of the leader, and without one the
+// error matches [raft.ErrNotReady].
 func (h *handle) Health(ctx context.Context) error {
-	return h.member.Health(ctx)
+	return h.self.Health(ctx)
 }

@@ -32,7 +32,7 @@ type subscription[S, C, R any] struct {
 // state that the actor is reading, or nil.
 func (s *subscription[S, C, R]) prepare(seen *stateCopy[S]) {
 	v := s.value
-	if !v.isClient {
+	if v.member != nil {
 		s.reader = v.machine.feed.NewReader()
 	}
 	switch {
@@ -52,9 +52,9 @@ func (s *subscription[S, C, R]) run(life context.Context) {
 	v := s.value
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
-	defer context.AfterFunc(v.member.Running(), cancel)()
+	defer context.AfterFunc(v.group.Running(), cancel)()
 	err := s.follow(ctx)
-	if v.member.Running().Err() != nil {
+	if v.group.Running().Err() != nil {
 		err = errors.Join(raft.ErrClosed, v.Err())
 	}
 	err = fmt.Errorf("raftactor: following %q: %w", v.Name(), err)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/reenter"
 )
 
@@ -19,8 +18,6 @@ type Value[S, C, R any] struct {
 	client  *raft.Client
 	machine *machine[S, C, R]
 	states  stateReader[S]
-	// isClient: there is no member in this process.
-	isClient bool
 
 	// hasCaughtUp: the member has applied the commands from before its start.
 	hasCaughtUp atomic.Bool
@@ -31,18 +28,18 @@ type Value[S, C, R any] struct {
 	subscribers reenter.Table[context.CancelFunc]
 }
 
-// newValue returns the value of a member. Without one in this process, the machine stays empty.
-func newValue[S, C, R any](member *group.Member, o Options, m *machine[S, C, R]) *Value[S, C, R] {
+// newValue returns the value of a member or a client, whose machine stays empty.
+func newValue[S, C, R any](h handle, o Options, m *machine[S, C, R]) *Value[S, C, R] {
 	v := &Value[S, C, R]{
-		handle: handle{member}, client: member.Client(), machine: m, isClient: member.IsClient(),
+		handle: h, client: h.group.Client(), machine: m,
 		states: stateReader[S]{
-			member: member, encoding: m.encoding, pollers: sync.OnceValue(member.NewPollingClient),
-			askTimeout: o.askTimeout(),
+			group: h.group, member: h.member, encoding: m.encoding,
+			pollers: sync.OnceValue(h.group.NewPollingClient), askTimeout: o.askTimeout(),
 		},
 	}
-	if !v.isClient {
+	if h.member != nil {
 		v.states.local = m.state
-		context.AfterFunc(member.Running(), m.close)
+		context.AfterFunc(h.group.Running(), m.close)
 		v.startAlarms()
 	}
 	return v

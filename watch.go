@@ -41,7 +41,7 @@ func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], e
 			}
 			if errors.Is(err, errOutdated) && !isOutdated {
 				isOutdated = true
-				v.member.Logger().Warn("a watcher gets states instead of commands", "error", err)
+				v.self.Logger().Warn("a watcher gets states instead of commands", "error", err)
 			}
 			if !errors.Is(err, raft.ErrCompacted) && !errors.Is(err, errOutdated) {
 				yield(Change[S, C, R]{}, err)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/group"
+	local "example.com/raftactor/internal/member"
 )
 
 // A groupSet has the groups of a handler. It is safe for concurrent use.
@@ -22,7 +22,7 @@ func newGroupSet() *groupSet { return &groupSet{byName: map[string][]*watcher{}}
 
 // follow adds and removes the groups of an actor system as they open and close, until stop.
 func (s *groupSet) follow(system *actor.ActorSystem) (stop func()) {
-	return group.Observe(system, func(m *group.Member) {
+	return local.Observe(system, func(m *local.Member) {
 		w := &watcher{group: m, followed: m}
 		s.add(w)
 		s.remove(m.Name(), func(earlier *watcher) bool {

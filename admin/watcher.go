@@ -9,7 +9,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
-	"example.com/raftactor/internal/group"
+	local "example.com/raftactor/internal/member"
 )
 
 const (
@@ -28,7 +28,7 @@ const (
 type watcher struct {
 	group Group
 	// followed is the group if the handler has found it in an actor system, and otherwise nil.
-	followed *group.Member
+	followed *local.Member
 
 	mu async.Mutex
 	// Guarded by mu.

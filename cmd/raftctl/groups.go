@@ -73,7 +73,7 @@ func (c *deleteCommand) Run(out *printer) error {
 		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 		defer cancel()
 		member := p.connectTo(c.Group, p.At)
-		defer member.Close(ctx)
+		defer member.Disconnect()
 		if !c.Yes {
 			return c.describe(ctx, out, member)
 		}
@@ -91,7 +91,7 @@ func (c *deleteCommand) Run(out *printer) error {
 }
 
 // describe prints what --yes would delete.
-func (c *deleteCommand) describe(ctx context.Context, out *printer, member *group.Member) error {
+func (c *deleteCommand) describe(ctx context.Context, out *printer, member *group.Group) error {
 	status, err := member.Status(ctx)
 	if err != nil {
 		return err

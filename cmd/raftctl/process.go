@@ -99,7 +99,7 @@ func (p *processes) remove(g surveyed, address string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()
 	member := p.connectTo(g.name, g.answering())
-	defer member.Close(ctx)
+	defer member.Disconnect()
 	_, err := member.RemoveAt(ctx, address)
 	return err
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/raftpb"
 )
@@ -60,9 +58,9 @@ func (p *processes) client(name string, at []string) (c *groupClient, release fu
 	}
 }
 
-// connectTo returns a client for the administration of a group. The caller closes it.
-func (p *processes) connectTo(name string, at []string) *group.Member {
-	return group.Connect(p.system, &host.Host{}, name, strings.Join(at, ","), 0)
+// connectTo returns a client for the administration of a group. The caller disconnects it.
+func (p *processes) connectTo(name string, at []string) *group.Group {
+	return group.Connect(p.system, group.Config{Name: name, Contacts: at})
 }
 
 // list returns the groups of a process. It asks each process once.

@@ -72,7 +72,7 @@ func askActor[Reply proto.Message](
 	request proto.Message,
 ) (none Reply, err error) {
 	replies := make(chan proto.Message, 1)
-	sender, _ := system.ProcessRegistry.Add(receiver(func(reply proto.Message, _ *actor.PID) {
+	sender, _ := system.ProcessRegistry.Add(Receiver(func(reply proto.Message, _ *actor.PID) {
 		select {
 		case replies <- reply:
 		default:

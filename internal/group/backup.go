@@ -10,24 +10,26 @@ import (
 )
 
 // Snapshot saves the state now, so that the log can be shortened.
-func (m *Member) Snapshot(ctx context.Context) error {
-	_, err := m.client.TakeSnapshot(ctx, m.runningMember(ctx))
+func (g *Group) Snapshot(ctx context.Context) error {
+	_, err := g.client.TakeSnapshot(ctx, g.runningMember(ctx))
 	return err
 }
 
-// runningMember returns the member in this process or, for a client, one that replies.
-func (m *Member) runningMember(ctx context.Context) *actor.PID {
-	if status, err := m.Status(ctx); err == nil && m.isClient {
-		return membersAt(m.name, status.Address)[0]
+// runningMember returns one of the members that get the requests, if possible one that replies.
+func (g *Group) runningMember(ctx context.Context) *actor.PID {
+	if len(g.entries) > 1 {
+		if status, err := g.Status(ctx); err == nil {
+			return MembersAt(g.cfg.Name, status.Address)[0]
+		}
 	}
-	return m.pid
+	return g.PID()
 }
 
 // Backup writes a copy of the group's state, with all commands that were acknowledged before.
-func (m *Member) Backup(ctx context.Context, w io.Writer) error {
-	meta, state, err := m.client.OpenSnapshot(ctx, m.runningMember(ctx))
+func (g *Group) Backup(ctx context.Context, w io.Writer) error {
+	meta, state, err := g.client.OpenSnapshot(ctx, g.runningMember(ctx))
 	if err != nil {
-		return m.Explain(err)
+		return g.Explain(err)
 	}
-	return persist.WriteBackup(w, m.name, meta, state)
+	return persist.WriteBackup(w, g.cfg.Name, meta, state)
 }

@@ -17,10 +17,10 @@ import (
 // others can elect a leader, whatever they have missed, and whichever release they run. The
 // tombstone of the last member then deletes the group, in one durable step. Before it, a failure
 // leaves a smaller group that works. After it, the others delete their data: on request, or when
-// their [deletionProbe] finds a tombstone.
+// their probe finds a tombstone.
 type deletion struct {
 	// via does not depend on the member in this process, which is removed like the others.
-	via *Member
+	via *Group
 	// isOwnDeleted reports whether that member has ended as deleted.
 	isOwnDeleted func() bool
 	// groupID is zero until a known storage has told it.
@@ -31,41 +31,43 @@ type deletion struct {
 	hasBegun bool
 }
 
-// Delete deletes the group, and closes this member. It returns the members that still have their
-// data. With force, it needs no leader, and deletes only the members that reply.
-func (m *Member) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
-	release, ok := m.host.Hold() // the connections outlive the member
-	if err = cmp.Or(m.Err(), raft.ErrClosed); ok {
-		missed, err = m.deleteGroup(ctx, force)
-		release()
-	}
-	if m.hasEndedAsDeleted() { // maybe by another process, at the same time
-		err = nil
-	} else if err == nil {
-		err = m.Err() // this member could not delete its data
-	}
-	if err != nil {
-		return nil, fmt.Errorf("raftactor: deleting the group %q: %w", m.name, err)
-	}
-	return missed, m.Close(ctx)
+// ErrDeleted is the reason why a member of a deleted group has ended.
+var ErrDeleted = errors.New("raftactor: the group was deleted")
+
+// Delete deletes the group. It returns the members that still have their data. With force, it needs
+// no leader, and deletes only the members that reply.
+func (g *Group) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
+	missed, err = g.DeleteWithOwn(ctx, force, func() bool { return false })
+	return missed, g.DeletionError(err)
 }
 
-func (m *Member) deleteGroup(ctx context.Context, force bool) ([]*raft.MemberInfo, error) {
+// DeletionError adds the operation to an error that is not nil.
+func (g *Group) DeletionError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("raftactor: deleting the group %q: %w", g.cfg.Name, err)
+}
+
+// DeleteWithOwn is Delete for a process that may have a member, which then ends with [ErrDeleted].
+// isOwnDeleted reports whether it has. The error lacks the operation.
+func (g *Group) DeleteWithOwn(
+	ctx context.Context, force bool, isOwnDeleted func() bool,
+) ([]*raft.MemberInfo, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(m.running, func() {
-		if !errors.Is(m.Err(), ErrDeleted) { // Close waits for the deletion
+	defer context.AfterFunc(g.running, func() {
+		if !errors.Is(g.Err(), ErrDeleted) { // Close waits for the deletion
 			cancel()
 		}
 	})()
-	first, err := m.Status(ctx)
+	first, err := g.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	d := &deletion{via: newMember(m.system, m.host, m.name, m.version)}
-	d.isOwnDeleted = m.hasEndedAsDeleted
-	d.via.contacts, d.via.pid, d.via.client = m.contacts, m.pid, m.newClient(m.pid)
-	defer d.via.client.Close()
+	d := &deletion{via: New(g.system, g.cfg), isOwnDeleted: isOwnDeleted}
+	d.via.Enter(g.PID())
+	defer d.via.Disconnect()
 	d.record(first)
 	if !force {
 		err = d.deleteLast(ctx)
@@ -97,13 +99,13 @@ func (d *deletion) record(s *raft.Status) {
 // deleteLast takes steps until the group is deleted.
 func (d *deletion) deleteLast(ctx context.Context) error {
 	var cause error
-	for pause := pauseMin; ; {
+	for pause := PauseMin; ; {
 		isDone, err := d.step(ctx)
 		switch {
 		case isDone:
 			return nil
 		case err == nil:
-			pause = pauseMin
+			pause = PauseMin
 			continue
 		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
 			return d.explain(err)
@@ -112,10 +114,10 @@ func (d *deletion) deleteLast(ctx context.Context) error {
 		case ctx.Err() == nil || cause == nil:
 			cause = err
 		}
-		if sleep(ctx, pause) != nil {
+		if Sleep(ctx, pause) != nil {
 			return fmt.Errorf("%w: %w", ctx.Err(), d.explain(cause))
 		}
-		pause = min(2*pause, pauseMax)
+		pause = min(2*pause, PauseMax)
 	}
 }
 
@@ -135,7 +137,7 @@ func (d *deletion) explain(err error) error {
 func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 	leader, err := d.findLeader(ctx)
 	if err != nil { // an earlier attempt may have succeeded
-		return d.via.findsTombstone(ctx, d.groupID, d.known), err
+		return d.via.FindsTombstone(ctx, d.groupID, d.known), err
 	}
 	d.record(leader)
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
@@ -145,7 +147,7 @@ func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 		return false, err
 	}
 	// A client would repeat these requests, also to a new group of this name.
-	system, to := d.via.system, d.via.peer(leader, leader.Id)
+	system, to := d.via.system, d.via.Peer(leader, leader.Id)
 	if last != leader.Id {
 		_, err = askActor[*raftpb.LeadershipTransferred](ctx, system, to, errNoLeader,
 			&raftpb.TransferLeadership{Target: last, Direct: true, GroupId: d.groupID})
@@ -163,7 +165,7 @@ func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 		return false, err
 	}
 	_, err = ask[*raftpb.MemberDeleted](ctx, system, leader.Address, &raftpb.DeleteMember{
-		Group: d.via.name, Incarnation: leader.Incarnation,
+		Group: d.via.Name(), Incarnation: leader.Incarnation,
 		OnlyIfAlone: true, // others may have joined meanwhile
 	})
 	if err == nil {
@@ -180,7 +182,7 @@ func (d *deletion) findLeader(ctx context.Context) (*raft.Status, error) {
 			continue
 		}
 		d.groupID = cmp.Or(d.groupID, s.GroupId)
-		if s, failure = d.via.findLeader(ctx, s); failure == nil && d.isOfGroup(s) {
+		if s, failure = d.via.FindLeader(ctx, s); failure == nil && d.isOfGroup(s) {
 			return s, nil
 		}
 		failure = cmp.Or(failure, errNoLeader)
@@ -190,10 +192,10 @@ func (d *deletion) findLeader(ctx context.Context) (*raft.Status, error) {
 
 // statusOf returns the status of a member, unless that belongs to another group by now.
 func (d *deletion) statusOf(ctx context.Context, member *raft.MemberInfo) (*raft.Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	ctx, cancel := context.WithTimeout(ctx, StepTimeout)
 	defer cancel()
-	s, err := d.via.client.Status(ctx, d.via.peer(&raft.Status{
-		Group: d.via.name, Members: d.known,
+	s, err := d.via.client.Status(ctx, d.via.Peer(&raft.Status{
+		Group: d.via.Name(), Members: d.known,
 	}, member.Id))
 	if err == nil && !d.isOfGroup(s) {
 		return nil, fmt.Errorf("%s has another group of this name", member.Address)
@@ -204,7 +206,7 @@ func (d *deletion) statusOf(ctx context.Context, member *raft.MemberInfo) (*raft
 // isOfGroup reports whether a status is of the group that is deleted. A program may have opened a
 // new group of its name already.
 func (d *deletion) isOfGroup(s *raft.Status) bool {
-	known := memberIn(&raft.Status{Members: d.known}, s.Id)
+	known := MemberIn(&raft.Status{Members: d.known}, s.Id)
 	switch {
 	case s.GroupId != 0 && d.groupID != 0:
 		return s.GroupId == d.groupID
@@ -212,7 +214,7 @@ func (d *deletion) isOfGroup(s *raft.Status) bool {
 		return known.GetIncarnation() == s.Incarnation
 	}
 	// Any storage matches an unknown incarnation, but a new group may follow the own member's end.
-	return known != nil && isIncarnation(known, s) && (known.Incarnation != 0 || !d.isOwnDeleted())
+	return known != nil && IsIncarnation(known, s) && (known.Incarnation != 0 || !d.isOwnDeleted())
 }
 
 var errCannotDelete = errors.New("no voter can delete its data")
@@ -280,6 +282,32 @@ func (d *deletion) request(
 	ctx context.Context, address string, incarnation uint64, isDryRun bool,
 ) error {
 	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, address,
-		&raftpb.DeleteMember{Group: d.via.name, Incarnation: incarnation, DryRun: isDryRun})
+		&raftpb.DeleteMember{Group: d.via.Name(), Incarnation: incarnation, DryRun: isDryRun})
 	return err
+}
+
+// FindsTombstone reports whether a group is deleted in the process of a member or of a contact.
+func (g *Group) FindsTombstone(
+	ctx context.Context, groupID uint64, members []*raft.MemberInfo,
+) bool {
+	incarnations := map[string]uint64{} // by address
+	for _, contact := range g.contacts {
+		incarnations[contact.Address] = 0
+	}
+	for _, other := range members {
+		incarnations[other.Address] = other.Incarnation
+	}
+	for address, incarnation := range incarnations {
+		if groupID == 0 && incarnation == 0 {
+			continue
+		}
+		limited, cancel := context.WithTimeout(ctx, StatusTimeout)
+		reply, _ := ask[*raftpb.Deletion](limited, g.system, address,
+			&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
+		cancel()
+		if reply.GetDeleted() {
+			return true
+		}
+	}
+	return false
 }

@@ -1,3 +1,4 @@
-// Package group looks after a member with any machine: it starts the member, brings it into its
-// group, and administers the group through it. Package raftactor documents the methods for users.
+// Package group is a group as a process sees it from outside, through the raft actors of its
+// members: status, leader, changes, backup and deletion, and requests to the members' processes. It
+// has no store and no raft actor. Package raftactor documents the methods for users.
 package group

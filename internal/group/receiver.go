@@ -7,13 +7,13 @@ import (
 	"example.com/raftactor/internal/async"
 )
 
-// A receiver is a process that calls a function with each message, on the sender's goroutine.
-type receiver func(message proto.Message, sender *actor.PID)
+// A Receiver is a process that calls a function with each message, on the sender's goroutine.
+type Receiver func(message proto.Message, sender *actor.PID)
 
-var _ async.DirectProcess = receiver(nil)
+var _ async.DirectProcess = Receiver(nil)
 
 // SendUserMessage implements [actor.Process].
-func (r receiver) SendUserMessage(_ *actor.PID, posted any) {
+func (r Receiver) SendUserMessage(_ *actor.PID, posted any) {
 	_, content, sender := actor.UnwrapEnvelope(posted)
 	if message, ok := content.(proto.Message); ok {
 		r(message, sender)
@@ -21,10 +21,10 @@ func (r receiver) SendUserMessage(_ *actor.PID, posted any) {
 }
 
 // SendSystemMessage implements [actor.Process]. It does nothing.
-func (receiver) SendSystemMessage(*actor.PID, any) {}
+func (Receiver) SendSystemMessage(*actor.PID, any) {}
 
 // Stop implements [actor.Process]. It does nothing.
-func (receiver) Stop(*actor.PID) {}
+func (Receiver) Stop(*actor.PID) {}
 
 // IsDirect implements [async.DirectProcess]: the function must not block.
-func (receiver) IsDirect() {}
+func (Receiver) IsDirect() {}

@@ -5,39 +5,42 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 )
 
-// Status returns the group's status as this member sees it.
-func (m *Member) Status(ctx context.Context) (*raft.Status, error) {
-	if m.isClient {
-		return firstStatus(ctx, m.client, m.contacts)
-	}
-	status, err := m.client.Status(ctx, m.pid)
-	if failure := m.Err(); err != nil && failure != nil {
+// Status returns the group's status as a member that gets the requests sees it. It prefers one that
+// knows a leader.
+func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
+	status, err := firstStatus(ctx, g.client, g.entries)
+	if failure := g.Err(); err != nil && failure != nil {
 		err = fmt.Errorf("%w: the member has failed: %w", raft.ErrStopped, failure)
 	}
 	return status, err
 }
 
-// ownStatus returns the member's status, or nil before its start and after its end. Unlike a
-// request, it does not read the actor system's address, which a later Open may set without a lock.
-func (m *Member) ownStatus() *raft.Status {
-	if status := m.status.Load(); status != nil {
-		return (*status)()
+// Health returns the health of the leader. Without one, the error matches [raft.ErrNotReady]. Other
+// members may be down: the requests find their way around them.
+func (g *Group) Health(ctx context.Context) error {
+	leader, err := g.LeaderStatus(keeper.Brief(ctx))
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", raft.ErrNotReady, err)
+	case len(leader.Problems) > 0:
+		return &raft.UnhealthyError{Member: g.Peer(leader, leader.Id), Problems: leader.Problems}
 	}
 	return nil
 }
 
-// statusOf returns the status of another member of the same group.
-func (m *Member) statusOf(
+// StatusOf returns the status of another member of the same group.
+func (g *Group) StatusOf(
 	ctx context.Context, own *raft.Status, member *actor.PID,
 ) (*raft.Status, error) {
-	s, err := m.client.Status(ctx, member)
+	s, err := g.client.Status(ctx, member)
 	if err == nil && s.GroupId != own.GroupId && s.GroupId != 0 && own.GroupId != 0 {
 		return nil, fmt.Errorf("raftactor: %s has another group of this name", member.Address)
 	}
@@ -45,32 +48,29 @@ func (m *Member) statusOf(
 }
 
 // LeaderStatus returns the group's status as the leader sees it.
-func (m *Member) LeaderStatus(ctx context.Context) (*raft.Status, error) {
-	own, err := m.Status(ctx)
+func (g *Group) LeaderStatus(ctx context.Context) (*raft.Status, error) {
+	own, err := g.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return m.findLeader(ctx, own)
+	return g.FindLeader(ctx, own)
 }
 
 // MemberStatus returns the group's status as another member sees it.
-func (m *Member) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
-	status, err := m.Status(ctx)
+func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	status, err := g.Status(ctx)
 	if err != nil || status.Id == id {
 		return status, err
 	}
-	return m.statusOf(ctx, status, m.peer(status, id))
+	return g.StatusOf(ctx, status, g.Peer(status, id))
 }
 
-// statusTimeout limits the time for the status of one of several members.
-const statusTimeout = time.Second
-
-// peer returns a member in a status.
-func (m *Member) peer(status *raft.Status, id uint64) *actor.PID {
+// Peer returns a member in a status.
+func (g *Group) Peer(status *raft.Status, id uint64) *actor.PID {
 	if id == status.Id && status.Address != "" { // the configuration may have a former one
 		return actor.NewPID(status.Address, raft.Name(status.Group, raft.ID(id)))
 	}
-	address := m.pid.Address
+	address := g.PID().Address
 	for _, peer := range status.Members {
 		if peer.Id == id {
 			address = cmp.Or(peer.Address, address)
@@ -79,24 +79,16 @@ func (m *Member) peer(status *raft.Status, id uint64) *actor.PID {
 	return actor.NewPID(address, raft.Name(status.Group, raft.ID(id)))
 }
 
-// Health returns nil if the member in this process has no problems, and [raft.Health]'s error
-// otherwise.
-func (m *Member) Health(ctx context.Context) error {
-	if failure := m.Err(); failure != nil {
-		return &raft.UnhealthyError{Member: m.pid, Problems: []*raft.Problem{{
-			Kind: raft.Problem_STOPPED, Detail: "it has failed: " + failure.Error(),
-		}}}
-	}
-	return raft.Health(ctx, m.system, m.pid)
-}
-
 // firstStatus returns the status of the first member that knows a leader, or otherwise of any that
 // replies.
 func firstStatus(
 	ctx context.Context, c *raft.Client, members []*actor.PID,
 ) (found *raft.Status, err error) {
+	if len(members) == 1 {
+		return c.Status(ctx, members[0])
+	}
 	for i, member := range members {
-		limited, cancel := context.WithTimeout(ctx, statusTimeout)
+		limited, cancel := context.WithTimeout(ctx, StatusTimeout)
 		if i == len(members)-1 && found == nil {
 			limited = ctx
 		}
@@ -111,4 +103,24 @@ func firstStatus(
 		return found, nil
 	}
 	return nil, err
+}
+
+// IsIncarnation reports whether a member of a configuration may be the storage with a status.
+func IsIncarnation(m *raft.MemberInfo, own *raft.Status) bool {
+	return m.Incarnation == 0 || m.Incarnation == own.Incarnation
+}
+
+// MemberIn returns a member of a configuration, or nil.
+func MemberIn(s *raft.Status, id uint64) *raft.MemberInfo {
+	for _, m := range s.GetMembers() {
+		if m.Id == id {
+			return m
+		}
+	}
+	return nil
+}
+
+// Has reports whether a status has a kind of problem.
+func Has(s *raft.Status, kind raft.Problem_Kind) bool {
+	return slices.ContainsFunc(s.Problems, func(p *raft.Problem) bool { return p.Kind == kind })
 }

@@ -21,15 +21,17 @@ const (
 // its own packages and the standard library. A name includes the packages below it, and a directory
 // without a row uses that of its parent. Tests and examples may import anything.
 var imports = map[string]string{
-	".":                    "actor raftpb persist remote node internal protoactor protobuf hclog",
-	"actor":                "raftpb node mailbox timer internal protoactor protobuf hclog otel",
-	"admin":                "actor raftpb internal protoactor protobuf",
-	"cmd":                  "actor raftpb persist remote node internal protoactor protobuf hclog kong",
-	"internal/async":       "internal/persystem protoactor protobuf hclog",
-	"internal/codec":       "protobuf",
-	"internal/extension":   "actor/machine node",
-	"internal/feed":        "actor/machine",
-	"internal/group":       "actor raftpb persist node internal protoactor protobuf hclog",
+	".":                  "actor raftpb persist remote node internal protoactor protobuf hclog",
+	"actor":              "raftpb node mailbox timer internal protoactor protobuf hclog otel",
+	"admin":              "actor raftpb internal protoactor protobuf",
+	"cmd":                "actor raftpb persist remote node internal protoactor protobuf hclog kong",
+	"internal/async":     "internal/persystem protoactor protobuf hclog",
+	"internal/codec":     "protobuf",
+	"internal/extension": "actor/machine node",
+	"internal/feed":      "actor/machine",
+	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging protoactor " +
+		"protobuf hclog",
+	"internal/member":      "actor raftpb persist node internal protoactor protobuf hclog",
 	"internal/groupfile":   "",
 	"internal/host":        "actor persist remote node internal protoactor hclog",
 	"internal/keeper":      "raftpb node protoactor",

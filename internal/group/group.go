@@ -1,0 +1,147 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/logging"
+)
+
+// Config says how a process reaches a group.
+type Config struct {
+	Name string
+	// Contacts are addresses at which members may run.
+	Contacts []string
+	// Version is that of this program's commands.
+	Version uint32
+	// Logger may be nil.
+	Logger hclog.Logger
+}
+
+// A Group is the way to the members of a group. All methods are safe for concurrent use.
+type Group struct {
+	system *actor.ActorSystem
+	cfg    Config
+	// contacts stand for any member at the addresses of the configuration.
+	contacts []*actor.PID
+	// entries are the members that get the requests of client.
+	entries []*actor.PID
+	client  *raft.Client
+	// lastHeard has the addresses of members that were not known at the start, or is nil.
+	lastHeard atomic.Pointer[[]string]
+
+	running context.Context
+	end     context.CancelCauseFunc
+}
+
+// Connect returns the way to a group through its contacts, of which there is at least one. The
+// caller ends it.
+func Connect(system *actor.ActorSystem, cfg Config) *Group {
+	g := New(system, cfg)
+	g.Enter(g.contacts...)
+	return g
+}
+
+// New returns the way to a group for a member in this process, which needs it while its raft actor
+// starts. It sends no request before [Group.Enter]. The caller ends it.
+func New(system *actor.ActorSystem, cfg Config) *Group {
+	g := &Group{system: system, cfg: cfg, contacts: MembersAt(cfg.Name, cfg.Contacts...)}
+	g.running, g.end = context.WithCancelCause(context.Background())
+	return g
+}
+
+// Enter sets the members that get the requests. Call it once.
+func (g *Group) Enter(members ...*actor.PID) {
+	g.entries, g.client = members, g.NewClient(members...)
+	context.AfterFunc(g.running, g.client.Close) // requests end with those of a failed member
+}
+
+// MembersAt returns any member of a group at each address.
+func MembersAt(group string, addresses ...string) (members []*actor.PID) {
+	for _, address := range addresses {
+		members = append(members, actor.NewPID(address, raft.Name(group, 0)))
+	}
+	return members
+}
+
+// Name returns the name of the group.
+func (g *Group) Name() string { return g.cfg.Name }
+
+// PID returns the first member that gets the requests.
+func (g *Group) PID() *actor.PID { return g.entries[0] }
+
+// Client returns the client whose requests end with g.
+func (g *Group) Client() *raft.Client { return g.client }
+
+// NewClient returns a client of at least one member, whose commands have this program's version.
+func (g *Group) NewClient(members ...*actor.PID) *raft.Client {
+	cfg := raft.ClientConfig{Members: members, Version: &g.cfg.Version}
+	client, _ := raft.NewClientWithConfig(g.system, cfg) // the configuration is valid
+	return client
+}
+
+// NewFencedClient returns a client whose commands are only accepted in a term.
+func (g *Group) NewFencedClient(term raft.Term) *raft.Client {
+	client, _ := raft.NewClientWithConfig(g.system, raft.ClientConfig{ // the configuration is valid
+		Members: g.entries, Term: term, Version: &g.cfg.Version, Logger: g.cfg.Logger,
+	})
+	return client
+}
+
+// NewPollingClient returns a client of the contacts for many requests that wait, so that they take
+// no room from others. It ends with g.
+func (g *Group) NewPollingClient() *raft.Client {
+	cfg := raft.ClientConfig{Members: g.contacts, InFlightMax: math.MaxUint16}
+	client, _ := raft.NewClientWithConfig(g.system, cfg) // the configuration is valid
+	context.AfterFunc(g.running, client.Close)
+	return client
+}
+
+// Logger returns a logger for the group that never blocks.
+func (g *Group) Logger() hclog.Logger {
+	return logging.NewQueue(g.cfg.Logger, g.system).With("group", g.cfg.Name)
+}
+
+// Running returns a context that is done after End.
+func (g *Group) Running() context.Context { return g.running }
+
+// Done returns the channel of Running.
+func (g *Group) Done() <-chan struct{} { return g.running.Done() }
+
+// End ends all requests soon. cause is the failure of the member in this process, or nil. Only the
+// first call counts.
+func (g *Group) End(cause error) { g.end(cause) }
+
+// Disconnect is End without a failure, and returns when the requests have ended.
+func (g *Group) Disconnect() {
+	g.End(nil)
+	g.client.Close()
+}
+
+// Err returns the cause of End, or nil.
+func (g *Group) Err() error {
+	if err := context.Cause(g.running); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return nil
+}
+
+// Explain returns the error of a request, and the failure of the member if that is the reason.
+func (g *Group) Explain(err error) error {
+	failure := g.Err()
+	if failure == nil {
+		return err
+	}
+	outcome := raft.ErrUnknown
+	if errors.Is(err, raft.ErrNotApplied) {
+		outcome = raft.ErrNotApplied
+	}
+	return fmt.Errorf("%w: the member has failed: %w", outcome, failure)
+}

@@ -1,0 +1,27 @@
+package group
+
+import (
+	"context"
+	"time"
+)
+
+const (
+	// PauseMin and PauseMax are the pauses before a step is tried again.
+	PauseMin, PauseMax = 20 * time.Millisecond, time.Second
+	// StatusTimeout limits the time for the status of one of several members.
+	StatusTimeout = time.Second
+	// StepTimeout limits a request to the leader, which may have changed meanwhile.
+	StepTimeout = 2 * time.Second
+	// leaderTimeout limits the time for the status of a member that is known to lead.
+	leaderTimeout = 5 * time.Second
+)
+
+// Sleep waits for a duration, or returns the context's error.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

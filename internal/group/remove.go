@@ -1,0 +1,48 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
+)
+
+// RemoveAt removes the member at an address, and reports whether the group had one.
+func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, err error) {
+	isThere := func(other *raft.MemberInfo) bool { return other.Address == address }
+	for pause := PauseMin; ; pause = min(2*pause, PauseMax) {
+		s, err := g.Status(ctx)
+		if err != nil {
+			return isMember, err
+		}
+		// The leader decides, because another member may have missed a change.
+		if s, err = g.FindLeader(ctx, s); err == nil {
+			k := slices.IndexFunc(s.Members, isThere)
+			if k < 0 {
+				return isMember, nil
+			}
+			isMember, err = true, g.removeBy(ctx, s, s.Members[k].Id)
+			if err == nil || errors.Is(err, raft.ErrDenied) ||
+				errors.Is(err, raft.ErrFailedPrecondition) {
+				return true, err
+			}
+		}
+		if Sleep(ctx, pause) != nil {
+			return isMember, err
+		}
+	}
+}
+
+// removeBy asks the leader to remove a member.
+func (g *Group) removeBy(ctx context.Context, leader *raft.Status, id uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	client := g.NewClient(g.Peer(leader, leader.Id))
+	defer client.Close()
+	if err := client.RemoveMember(ctx, raft.ID(id)); !keeper.IsNotAMember(err) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,140 @@
+package member
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/persystem"
+	"example.com/raftactor/raftpb"
+)
+
+// An agent answers the requests to a whole actor system, each on a goroutine of its own. It lives
+// as long as the system, because it also answers for groups that are deleted. The transport has
+// checked the rights of senders in other systems.
+type agent struct {
+	system   *actor.ActorSystem
+	process  *process
+	inflight atomic.Int64
+}
+
+const (
+	// agentInflightMax limits the requests that an agent handles at a time.
+	agentInflightMax = 1024
+	// listedMax limits the names in one reply.
+	listedMax = 1000
+)
+
+func (a *agent) receive(request proto.Message, sender *actor.PID) {
+	if sender == nil {
+		return
+	}
+	reply := func(message proto.Message) { async.Post(a.system, sender, message) }
+	if a.inflight.Add(1) > agentInflightMax {
+		a.inflight.Add(-1)
+		async.Send(a.system, sender, rejected(raftpb.Code_OVERLOADED, "too many requests wait"))
+		return
+	}
+	go func() {
+		defer a.inflight.Add(-1)
+		switch r := request.(type) {
+		case *raftpb.ListGroups:
+			reply(a.list(r))
+		case *raftpb.DrainProcess:
+			reply(a.drain(r))
+		case *raftpb.GetDeletion:
+			tombstones := host.Tombstones(a.system, r.Group)
+			reply(&raftpb.Deletion{Deleted: isDeleted(tombstones, r.GroupId, r.Incarnation)})
+		case *raftpb.DeleteMember:
+			a.delete(r, reply)
+		default:
+			reply(rejected(raftpb.Code_INVALID, "a %T is no request to a system", request))
+		}
+	}()
+}
+
+func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
+	names := persystem.GroupsOf(a.system).Names()
+	start, isListed := slices.BinarySearch(names, r.After)
+	if isListed {
+		start++
+	}
+	end := min(start+listedMax, len(names))
+	return &raftpb.GroupList{
+		Names: names[start:end], More: end < len(names), Draining: a.process.isDrained.Load(),
+	}
+}
+
+func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
+	if r.Resume {
+		a.process.resume()
+		return &raftpb.ProcessDrained{}
+	}
+	timeout := time.Duration(min(r.TimeoutMs, time.Hour.Milliseconds())) * time.Millisecond
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	if err := a.process.drain(ctx); err != nil {
+		return failed(err)
+	}
+	return &raftpb.ProcessDrained{}
+}
+
+// delete replies before the member is closed: the system's last one takes the connections with it.
+func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
+	m, status := a.find(r.Group, r.Incarnation)
+	if m == nil {
+		reply(rejected(raftpb.Code_NOT_LEADER, "no such member of group %q is running", r.Group))
+		return
+	}
+	if err := m.host.CheckErase(); err != nil {
+		reply(rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err))
+		return
+	}
+	if r.OnlyIfAlone && len(status.Members) > 1 {
+		reply(rejected(raftpb.Code_CHANGE_IN_PROGRESS, "group %q has other members", r.Group))
+		return
+	}
+	if r.DryRun {
+		reply(&raftpb.MemberDeleted{})
+		return
+	}
+	m.endAsDeleted(func(err error) {
+		if err != nil {
+			reply(failed(err))
+		} else {
+			reply(&raftpb.MemberDeleted{})
+		}
+	})
+}
+
+// find returns the running member with an incarnation and its status, or nil.
+func (a *agent) find(name string, incarnation uint64) (*Member, *raftpb.Status) {
+	for _, m := range a.process.membersOf(name) {
+		if s, err := m.Status(m.Running()); err == nil && s.Incarnation == incarnation {
+			return m, s
+		}
+	}
+	return nil, nil
+}
+
+func rejected(code raftpb.Code, format string, args ...any) *raftpb.Rejected {
+	return &raftpb.Rejected{
+		Code: code, Outcome: raftpb.Outcome_NOT_APPLIED,
+		Detail: strings.ToValidUTF8(fmt.Sprintf(format, args...), "\uFFFD"),
+	}
+}
+
+// failed returns the rejection of a request that may have had a part of its effect.
+func failed(err error) *raftpb.Rejected {
+	r := rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err)
+	r.Outcome = raftpb.Outcome_UNKNOWN
+	return r
+}

@@ -1,0 +1,195 @@
+package member
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/parallel"
+)
+
+const (
+	// balanceDelay is the time without a change of leaders after which transfers begin. So a start
+	// or a failover is over first, and the changes of many groups cost one comparison.
+	// balanceDelayMax limits the wait for such a time.
+	balanceDelay, balanceDelayMax = time.Second, 30 * time.Second
+	// balancePause is the time between two batches of transfers, in which the placements follow.
+	balancePause = 50 * time.Millisecond
+	// transfersMax limits the transfers of a process that run at the same time.
+	transfersMax = 32
+)
+
+// A balancer spreads the leaders over the processes. It compares its process with each other one,
+// in the groups in which both vote, and asks for leaderships if it has fewer. A process that is
+// down, behind or drained asks for none, so no process needs to know that of another.
+type balancer struct {
+	process *process
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// timer starts the next round. It is nil unless a round is due or runs.
+	timer *time.Timer
+	// waitingSince is the time of the first change for which the timer waits, or zero.
+	waitingSince time.Time
+	// hasChanged: there was a change since the last round began.
+	hasChanged bool
+	// backoff is the pause after the last round, if a transfer has failed in it.
+	backoff time.Duration
+}
+
+// wake schedules a round for the time when the leaders have stopped changing.
+func (b *balancer) wake() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.hasChanged = true
+	isWaiting := !b.waitingSince.IsZero()
+	switch {
+	case b.timer == nil:
+		b.timer, b.waitingSince = time.AfterFunc(calmTime(), b.run), time.Now()
+	case isWaiting && time.Since(b.waitingSince) < balanceDelayMax && b.timer.Stop():
+		b.timer.Reset(calmTime())
+	}
+}
+
+// calmTime differs between the processes, so that one of them begins.
+func calmTime() time.Duration { return balanceDelay + rand.N(balanceDelay/2) }
+
+// run is one round, after which it plans the next.
+func (b *balancer) run() {
+	b.mu.Lock()
+	b.hasChanged, b.waitingSince = false, time.Time{}
+	b.mu.Unlock()
+	tried, failed, isDeferred := b.transfer()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if failed > 0 {
+		b.backoff = min(max(2*b.backoff, calmTime()), balanceDelayMax)
+		b.waitingSince = time.Now()
+		b.timer.Reset(b.backoff)
+		return
+	}
+	b.backoff = 0
+	switch {
+	case tried > 0:
+		b.timer.Reset(balancePause)
+	case b.hasChanged, isDeferred: // no event shows that another process was upgraded
+		b.waitingSince = time.Now()
+		b.timer.Reset(calmTime())
+	default:
+		b.timer = nil
+	}
+}
+
+// transfer runs one batch of transfers. It returns their number, and how many have failed. It also
+// reports whether further ones wait for an upgrade.
+func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
+	members := b.process.running()
+	if b.process.isDrained.Load() {
+		leaders := leadersOf(members)
+		return len(leaders), len(handOverAll(context.Background(), leaders)), false
+	}
+	var failures atomic.Int64
+	var known peers
+	wanted := wantedLeaderships(members, func(m *Member) bool {
+		mustWait := known.mayHaveFirstRelease(m, m.placement.Load().others)
+		isDeferred = isDeferred || mustWait
+		return !mustWait
+	})
+	parallel.Each(len(wanted), transfersMax, func(k int) {
+		if !wanted[k].askForLeadership() {
+			failures.Add(1)
+		}
+	})
+	return len(wanted), int(failures.Load()), isDeferred
+}
+
+// leadersOf returns the members that lead, and have a voter in another process.
+func leadersOf(members []*Member) []*Member {
+	return slices.DeleteFunc(members, func(m *Member) bool {
+		p := m.placement.Load()
+		return p == nil || len(p.voters) == 0
+	})
+}
+
+// A share compares this process with another, in the groups in which both vote.
+type share struct {
+	// ours and theirs count the leaderships.
+	ours, theirs int
+	// movable are the members here whose leader is theirs, and may give way.
+	movable []*Member
+}
+
+// wantedLeaderships returns the members that should ask for the leadership now. They come from the
+// process that is furthest ahead, and pass mayLead.
+func wantedLeaderships(members []*Member, mayLead func(*Member) bool) []*Member {
+	shares := map[string]*share{}
+	with := func(address string) *share {
+		if shares[address] == nil {
+			shares[address] = &share{}
+		}
+		return shares[address]
+	}
+	for _, m := range members {
+		p := m.placement.Load()
+		if p == nil {
+			continue
+		}
+		for _, voter := range p.voters {
+			with(voter).ours++
+		}
+		if p.leader != "" {
+			s := with(p.leader)
+			s.theirs++
+			if !m.hasSteppedDown.Load() && m.placedTerm.Load() != p.term {
+				s.movable = append(s.movable, m)
+			}
+		}
+	}
+	var wanted []*Member
+	for _, s := range shares {
+		if batch := s.batch(mayLead); len(batch) > len(wanted) {
+			wanted = batch
+		}
+	}
+	return wanted
+}
+
+// batch returns the members that pass mayLead, as many as the deficit at most.
+func (s *share) batch(mayLead func(*Member) bool) (batch []*Member) {
+	for _, m := range s.movable {
+		if len(batch) < s.deficit() && mayLead(m) {
+			batch = append(batch, m)
+		}
+	}
+	return batch
+}
+
+// deficit returns the number of leaderships to ask for in one batch. It is a part of the
+// difference, because other processes may ask at the same time.
+func (s *share) deficit() int {
+	difference := s.theirs - s.ours
+	if difference <= max(1, (s.theirs+s.ours)/50) {
+		return 0
+	}
+	return min(max(1, difference/6), transfersMax)
+}
+
+// askForLeadership reports whether the member has become the leader, or the leader is placed.
+func (m *Member) askForLeadership() bool {
+	ctx, cancel := context.WithTimeout(m.Running(), group.StepTimeout)
+	defer cancel()
+	term := m.placement.Load().term
+	err := m.Client().TransferLeadershipFor(ctx, m.id, raft.TransferLeadership_BALANCE)
+	if keeper.IsPlaced(err) {
+		m.placedTerm.Store(term)
+		return true
+	}
+	return err == nil
+}

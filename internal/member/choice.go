@@ -1,0 +1,218 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/node"
+)
+
+const (
+	// strangersMax limits the strangers of a member.
+	strangersMax = 64
+	// strangerAge is the silence after which a stranger is forgotten.
+	strangerAge = 15 * time.Second
+)
+
+// A choice decides which group a member follows until it has a group id. An empty node follows any
+// leader, and a namesake of its group may still have a member with this ID at this address. So
+// only the messages of the chosen group reach the node: the one that answers at the contacts. The
+// sender of any other message is a stranger, whose status [options.classify] examines.
+//
+// It is safe for concurrent use.
+type choice struct {
+	member  *Member
+	options options
+	// onAccepted gets the address of a stranger that belongs to the member's group. Its next
+	// message may take long. It is set before the member starts.
+	onAccepted func(address string)
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// chosen is the id of the group as a status has it, or zero.
+	chosen uint64
+	// hasAnswered: a group has answered at a contact since the start.
+	hasAnswered bool
+	// source is the group whose entries the member has received since the start, or zero.
+	source    node.GroupID
+	strangers map[string]*stranger // by address
+	// isExamining: examine has a goroutine.
+	isExamining bool
+}
+
+// A stranger has sent a message of a group that was not chosen.
+type stranger struct {
+	group uint64 // as a status has it
+	// first and last are the times of its messages.
+	first, last time.Time
+	standing    standing
+}
+
+func newChoice(m *Member, cfg Config) *choice {
+	return &choice{member: m, options: optionsOf(cfg), strangers: map[string]*stranger{}}
+}
+
+// screen implements [keeper.Keeper.Screen].
+func (c *choice) screen(a keeper.Arrival) keeper.Admission {
+	if len(c.options.contacts) == 0 {
+		return keeper.Admit // the options name no group
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	isContact := slices.Contains(c.options.contacts, a.From)
+	switch {
+	case a.Message == nil:
+		return admitIf(c.strangers[a.From] == nil)
+	case a.Message.Head().Group == 0: // a founder, or a member that joins
+		return admitIf(!a.IsEmpty || isContact && !c.hasOpenStranger())
+	}
+	group := a.Message.Head().Group
+	if c.chosen == 0 && isContact {
+		c.chosen, c.hasAnswered = keeper.PublicGroupID(group), true
+	}
+	// The logs of two groups must never mix, so entries win over the options.
+	source := cmp.Or(c.source, a.LogGroup)
+	isChosen := keeper.PublicGroupID(group) == c.chosen
+	fitsLog := a.IsEmpty || source == 0 || group == source.Successor(uint32(group>>32))
+	switch {
+	case isChosen && fitsLog, !a.IsEmpty && group == source:
+		delete(c.strangers, a.From)
+		switch a.Message.(type) {
+		case *node.AppendEntries, *node.InstallSnapshot:
+			c.source = group
+		}
+		return keeper.Admit
+	case !fitsLog:
+		return keeper.Reject
+	}
+	return c.recordStranger(a.From, keeper.PublicGroupID(group))
+}
+
+func admitIf(isAdmitted bool) keeper.Admission {
+	if isAdmitted {
+		return keeper.Admit
+	}
+	return keeper.Drop
+}
+
+// recordStranger has a stranger examined. The caller holds mu.
+func (c *choice) recordStranger(address string, group uint64) keeper.Admission {
+	s := c.strangers[address]
+	if s == nil && len(c.strangers) == strangersMax {
+		return keeper.Reject
+	}
+	if s == nil || s.group != group {
+		s = &stranger{group: group, first: time.Now()}
+		c.strangers[address] = s
+	}
+	s.last = time.Now()
+	if !c.isExamining {
+		c.isExamining = true
+		go c.examine(c.member.Running())
+	}
+	if s.standing == foreign || s.standing == ambiguous {
+		return keeper.Reject
+	}
+	return keeper.Drop
+}
+
+// delaysFounding reports whether the member may belong to the group of a stranger.
+func (c *choice) delaysFounding() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.hasOpenStranger()
+}
+
+// hasOpenStranger is delaysFounding for a caller that holds mu.
+func (c *choice) hasOpenStranger() bool {
+	for _, s := range c.strangers {
+		if s.standing != foreign {
+			return true
+		}
+	}
+	return false
+}
+
+// choose takes the statuses of contacts, which may be nil, and returns the id of the chosen group.
+// It also reports whether any of them has a group.
+func (c *choice) choose(answers ...*raft.Status) (chosen uint64, isAnswered bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	groups := c.member.foundedGroups(answers)
+	if len(groups) > 0 {
+		c.chosen, c.hasAnswered = c.options.best(groups, c.chosen).GroupId, true
+	}
+	return c.chosen, len(groups) > 0
+}
+
+// examine classifies the strangers again and again, until none is left or the member has a group.
+func (c *choice) examine(ctx context.Context) {
+	for pause := group.PauseMin; ; pause = min(2*pause, group.PauseMax) {
+		addresses := c.remainingStrangers()
+		if len(addresses) == 0 {
+			return
+		}
+		contacts := c.options.contacts
+		answers := c.member.statusesAt(slices.Concat(contacts, addresses))
+		for k, address := range addresses {
+			if c.classify(address, answers[len(contacts)+k], answers[:len(contacts)]) {
+				c.onAccepted(address)
+			}
+		}
+		if group.Sleep(ctx, pause) != nil {
+			return
+		}
+	}
+}
+
+// remainingStrangers returns the addresses to examine. Without any, the examination ends.
+func (c *choice) remainingStrangers() []string {
+	hasGroup := c.member.ownStatus().GetGroupId() != 0
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.strangers, func(_ string, s *stranger) bool {
+		return hasGroup || time.Since(s.last) > strangerAge
+	})
+	c.isExamining = len(c.strangers) > 0
+	return slices.Collect(maps.Keys(c.strangers))
+}
+
+// classify updates the standing of a stranger, and reports whether it has just been accepted. Its
+// status and those of the contacts may be nil.
+func (c *choice) classify(address string, status *raft.Status, contacts []*raft.Status) bool {
+	own := c.member.ownStatus()
+	chosen, isAnswered := c.choose(contacts...)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.strangers[address]
+	if s == nil || own == nil {
+		return false
+	}
+	if status.GetGroupId() != s.group {
+		status = nil
+	}
+	before := s.standing
+	switch {
+	case s.group == chosen:
+		s.standing = accepted
+	case isAnswered, before == foreign && status == nil:
+		s.standing = foreign
+	default:
+		s.standing = c.options.classify(evidence{
+			own: own, stranger: status, contacts: contacts, hasAnswered: c.hasAnswered,
+			waited: time.Since(s.first),
+		})
+	}
+	if s.standing == accepted {
+		c.chosen = s.group
+	}
+	return s.standing == accepted && before != accepted
+}

@@ -1,0 +1,64 @@
+package member
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
+)
+
+// contacts returns the addresses at which other members may run.
+func (cfg Config) contacts() []string {
+	addresses := host.SplitList(cfg.Join)
+	for _, founder := range cfg.Founders {
+		if founder.Address != cfg.Address && !slices.Contains(addresses, founder.Address) {
+			addresses = append(addresses, founder.Address)
+		}
+	}
+	return addresses
+}
+
+// groupsAtContacts returns the statuses of the contacts that belong to a founded group, unless that
+// is deleted.
+func (m *Member) groupsAtContacts() []*raft.Status {
+	return m.foundedGroups(m.statusesAt(m.choice.options.contacts))
+}
+
+// foundedGroups returns those of the statuses that belong to a founded group that is not deleted.
+func (m *Member) foundedGroups(statuses []*raft.Status) []*raft.Status {
+	return slices.DeleteFunc(slices.Clone(statuses), func(s *raft.Status) bool {
+		return s.GetGroupId() == 0 || isDeleted(m.tombstones, s.GroupId, 0)
+	})
+}
+
+// statusesAt returns the status of the member at each address, or nil for one that does not answer.
+func (m *Member) statusesAt(addresses []string) []*raft.Status {
+	ctx, cancel := context.WithTimeout(keeper.Brief(m.Running()), group.StatusTimeout)
+	defer cancel()
+	client := raft.NewClient(m.system)
+	defer client.Close()
+	found := make([]*raft.Status, len(addresses))
+	var asking sync.WaitGroup
+	for k, member := range group.MembersAt(m.Name(), addresses...) {
+		asking.Go(func() { found[k], _ = client.Status(ctx, member) })
+	}
+	asking.Wait()
+	return found
+}
+
+// hidesGroup reports whether a template names no member of the group. Its founders, started with
+// empty directories, would neither find the group nor hear from it.
+func (cfg Config) hidesGroup(own *raft.Status) bool {
+	isMember := func(founder raft.Member) bool { return group.MemberIn(own, uint64(founder.ID)) != nil }
+	if len(cfg.Founders) == 0 || cfg.Join == "" || slices.ContainsFunc(cfg.Founders, isMember) {
+		return false
+	}
+	contacts := cfg.contacts()
+	return !slices.ContainsFunc(own.Members, func(m *raft.MemberInfo) bool {
+		return slices.Contains(contacts, m.Address)
+	})
+}

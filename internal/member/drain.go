@@ -1,0 +1,50 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/group"
+)
+
+// drainPause is the pause between two attempts to hand over the remaining leaderships.
+const drainPause = 100 * time.Millisecond
+
+// Drain hands all leaderships of an actor system to voters in other processes. Until [Resume], the
+// system asks for none, and passes on those that it wins, also after an error. The error names the
+// groups that it still leads when ctx ends, or that have no other voter.
+func Drain(ctx context.Context, system *actor.ActorSystem) error {
+	return processes.Of(system).drain(ctx)
+}
+
+func (p *process) drain(ctx context.Context) error {
+	p.isDrained.Store(true)
+	defer p.balancer.wake()
+	for {
+		failures := handOverAll(ctx, p.running())
+		if len(failures) == 0 {
+			return nil
+		}
+		isTemporary := func(err error) bool { return !errors.Is(err, errNoOtherVoter) }
+		if !slices.ContainsFunc(failures, isTemporary) || group.Sleep(ctx, drainPause) != nil {
+			return fmt.Errorf("raftactor: draining: this process still leads %d of its groups: %w",
+				len(failures), errors.Join(append(failures[:min(len(failures), 3)], ctx.Err())...))
+		}
+	}
+}
+
+// Resume lets an actor system take its share of leaderships again, after [Drain] or StepDown.
+func Resume(system *actor.ActorSystem) { processes.Of(system).resume() }
+
+func (p *process) resume() {
+	p.isDrained.Store(false)
+	for _, m := range p.running() {
+		m.hasSteppedDown.Store(false)
+	}
+	p.balancer.wake()
+}

@@ -1,0 +1,92 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/parallel"
+)
+
+var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPrecondition)
+
+// StepDown transfers the leadership to another voter, if this member leads. The balancer does not
+// take it back.
+func (m *Member) StepDown(ctx context.Context) error {
+	m.hasSteppedDown.Store(true)
+	err := m.handOver(ctx, &peers{}, false)
+	if errors.Is(err, errNoOtherVoter) {
+		return fmt.Errorf("raftactor: stepping down: %w", err)
+	}
+	return err
+}
+
+// handOverAll hands over the leaderships of members, and returns an error for each that remains.
+func handOverAll(ctx context.Context, members []*Member) (failures []error) {
+	var mu sync.Mutex // guards failures
+	var known peers
+	parallel.Each(len(members), transfersMax, func(k int) {
+		m := members[k]
+		if err := m.handOver(ctx, &known, true); err != nil && m.Running().Err() == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			failures = append(failures, fmt.Errorf("group %q: %w", m.Name(), err))
+		}
+	})
+	return failures
+}
+
+// handOver transfers the leadership to another voter, if this member leads. For a drain, the voter
+// must be in another process that is not drained.
+func (m *Member) handOver(ctx context.Context, known *peers, isDrain bool) error {
+	own, err := m.Status(ctx)
+	if err != nil || own.Role != raft.Status_LEADER {
+		return err
+	}
+	successors, err := m.successors(ctx, known, own, isDrain)
+	for _, id := range successors {
+		err = m.Client().TransferLeadershipFor(ctx, id, raft.TransferLeadership_YIELD)
+		if err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// successors returns the voters that may take the leadership, in the order in which to try them.
+// The error is the reason why there may be none.
+func (m *Member) successors(
+	ctx context.Context, known *peers, own *raft.Status, isDrain bool,
+) (ids []raft.ID, err error) {
+	err = errNoOtherVoter
+	// At random, so that the groups of a process do not all move to the same other one.
+	for _, i := range rand.Perm(len(own.Members)) {
+		voter := raft.Member{ID: raft.ID(own.Members[i].Id), Address: own.Members[i].Address}
+		if !own.Members[i].Voter || voter.ID == m.id {
+			continue
+		}
+		var status *raft.Status
+		var failure error
+		if voter.Address != "" {
+			status, failure = known.status(ctx, m, voter)
+		}
+		switch {
+		case isFirstRelease(status):
+			ids = slices.Insert(ids, 0, voter.ID)
+		case isDrain && voter.Address == "":
+			err = fmt.Errorf("%w in another process", errNoOtherVoter)
+		case isDrain && errors.Is(failure, raft.ErrUnreachable):
+			err = failure
+		case isDrain && status != nil && group.Has(status, raft.Problem_DRAINED):
+			err = fmt.Errorf("%s is drained, too", voter.Address)
+		default: // the transfer shows any other failure
+			ids = append(ids, voter.ID)
+		}
+	}
+	return ids, err
+}

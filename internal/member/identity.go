@@ -1,0 +1,70 @@
+package member
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// identify sets the ID of a member that joins. It returns the founders, or nil if the member must
+// not found a group. What the store has wins over the configuration.
+func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Member, err error) {
+	if cfg.Dir != "" && cfg.Join != "" {
+		m.idFile = host.IDFile(cfg.Dir, m.Name())
+	}
+	if !cfg.isFounder() {
+		m.id, err = m.join(cfg)
+		return nil, err
+	}
+	hasNetwork := cfg.Address != "" // otherwise Spawn reports data of other founders
+	switch {
+	case isRepaired(cfg.Dir): // others may have its data
+		return nil, nil
+	case m.hasLeftBefore() && !stored.HasData(): // the group runs without it
+		return nil, nil
+	case hasNetwork && stored.LastIndex > 0 && len(stored.Founders) == 0: // it has joined
+		return nil, nil
+	case hasNetwork && stored.HasData() && !isSameFounding(stored.Founders, cfg.Founders):
+		return nil, nil // as after a restore
+	case stored.HasData():
+		return cfg.Founders, nil
+	}
+	if other := m.host.OtherMember(m.Name(), m.id); other != 0 {
+		return nil, wrongDirError(cfg.Dir, other, m.id)
+	}
+	// The group may live on without any of its founders.
+	if cfg.Join != "" {
+		if _, isAnswered := m.choice.choose(m.groupsAtContacts()...); isAnswered {
+			return nil, nil
+		}
+	}
+	return cfg.Founders, nil
+}
+
+func (cfg Config) isFounder() bool {
+	return cfg.Join == "" || slices.ContainsFunc(cfg.Founders, func(founder raft.Member) bool {
+		return founder.ID == raft.ID(cfg.ID)
+	})
+}
+
+func isSameFounding(stored []node.Member, given []raft.Member) bool {
+	return len(stored) == len(given) && !slices.ContainsFunc(given, func(g raft.Member) bool {
+		return !slices.ContainsFunc(stored, func(s node.Member) bool { return s.ID == g.ID })
+	})
+}
+
+func isRepaired(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, persist.RepairedFile))
+	return err == nil && dir != ""
+}
+
+func wrongDirError(dir string, owner, id raft.ID) error {
+	return fmt.Errorf("the Dir %q has the data of member %d, and this is member %d: correct the "+
+		"ID or the Dir", dir, owner, id)
+}

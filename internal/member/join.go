@@ -1,0 +1,119 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+)
+
+const (
+	// joinTimeout limits the time in which a new member is added to the group.
+	joinTimeout = 10 * time.Second
+	// joinersMax limits the IDs that a new member tries.
+	joinersMax = 32
+)
+
+// join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
+func (m *Member) join(cfg Config) (raft.ID, error) {
+	// A crash may leave the file empty. Then the group knows the ID by the address.
+	if text, _ := os.ReadFile(m.idFile); len(text) > 0 {
+		number, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+		if err != nil {
+			return 0, fmt.Errorf("%s contains %q, want the number of this member", m.idFile, text)
+		}
+		if cfg.ID == 0 || cfg.ID == number {
+			return raft.ID(number), nil
+		}
+	}
+	id := raft.ID(cfg.ID)
+	hasData := id != 0 && m.host.Stored(m.Name(), id).LastIndex > 0
+	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
+	defer cancel()
+	found, err := m.findGroup(ctx, cfg)
+	m.choice.choose(found)
+	switch {
+	case found.GetRole() != raft.Status_LEADER && id != 0 && len(cfg.Founders) > 0:
+		return id, m.keepID(id) // processes start in any order, and the loop joins later
+	case err != nil && hasData: // a founder that now starts with Join, before the others
+		return id, nil
+	case err != nil:
+		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", cfg.Join, err)
+	}
+	other := m.host.OtherMember(m.Name(), id)
+	if id != 0 && !hasData && group.MemberIn(found, uint64(other)) != nil {
+		return 0, wrongDirError(cfg.Dir, other, id)
+	}
+	running := m.NewClient(group.MembersAt(m.Name(), found.Address)...)
+	defer running.Close()
+	if id, err = addSelf(ctx, running, found, cfg, hasData); err != nil {
+		return 0, fmt.Errorf("joining at %s: %w", cfg.Join, err)
+	}
+	return id, m.keepID(id)
+}
+
+// keepID records that the member has its ID, so that a restart does not undo a removal.
+func (m *Member) keepID(id raft.ID) error {
+	if m.idFile == "" {
+		return nil
+	}
+	return os.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
+}
+
+// findGroup returns the leader's status, because another member may have missed a removal. Without
+// a leader, it returns the status of any contact.
+func (m *Member) findGroup(ctx context.Context, cfg Config) (*raft.Status, error) {
+	outsider := group.Connect(m.system, cfg.group())
+	defer outsider.Disconnect()
+	status, err := outsider.Status(ctx)
+	if errors.Is(err, raft.ErrStopped) && group.Sleep(ctx, group.PauseMax) == nil {
+		status, err = outsider.Status(ctx) // its member may have been starting
+	}
+	if err != nil {
+		return nil, err
+	}
+	leader, _ := outsider.FindLeader(ctx, status)
+	return cmp.Or(leader, status), nil
+}
+
+// addSelf returns the ID of this member in a group, and adds the member if necessary.
+func addSelf(
+	ctx context.Context, client *raft.Client, found *raft.Status, cfg Config, hasData bool,
+) (raft.ID, error) {
+	required := found.GroupVersion // of an older release
+	if found.RequiredVersion != nil {
+		required = *found.RequiredVersion
+	}
+	if required > cfg.Version {
+		return 0, fmt.Errorf("this program has version %d, and the group has reached version %d: "+
+			"upgrade the program", cfg.Version, required)
+	}
+	address := cfg.Address
+	newest := raft.ID(found.LastIndex) // so that no removed member had the next ID
+	for _, peer := range found.Members {
+		switch {
+		case peer.Id == cfg.ID && peer.Address != address && !hasData:
+			return 0, fmt.Errorf("ID %d belongs to the member at %s: set no ID, or remove that "+
+				"member first", peer.Id, peer.Address)
+		case peer.Id == cfg.ID, cfg.ID == 0 && peer.Address == address:
+			return raft.ID(peer.Id), nil
+		}
+		newest = max(newest, raft.ID(peer.Id))
+	}
+	if cfg.ID != 0 {
+		return raft.ID(cfg.ID), client.AddMember(ctx, raft.ID(cfg.ID), address)
+	}
+	for id := newest + 1; ; id++ { // other new members may just have taken IDs
+		err := client.AddMember(ctx, id, address)
+		if !errors.Is(err, raft.ErrFailedPrecondition) || id == newest+joinersMax {
+			return id, err
+		}
+	}
+}

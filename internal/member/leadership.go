@@ -1,0 +1,74 @@
+package member
+
+import (
+	"context"
+	"sync"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A leadership follows the terms in which the member leads. It is safe for concurrent use.
+type leadership struct {
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// leading is done when the member does not lead in term any more. It is nil before the first
+	// term.
+	leading context.Context
+	end     context.CancelFunc
+	term    raft.Term
+	// begun is closed when the member begins to lead. It is nil while no caller waits.
+	begun chan struct{}
+}
+
+func (l *leadership) update(running context.Context, e *raft.LeaderChanged) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.leading != nil {
+		l.end()
+	}
+	if e.Leader != e.Member {
+		return
+	}
+	l.term = e.Term
+	l.leading, l.end = context.WithCancel(running)
+	if l.begun != nil {
+		close(l.begun)
+		l.begun = nil
+	}
+}
+
+// current returns the present leadership or, if there is none, a channel for the next one.
+func (l *leadership) current() (context.Context, raft.Term, <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.leading != nil && l.leading.Err() == nil {
+		return l.leading, l.term, nil
+	}
+	if l.begun == nil {
+		l.begun = make(chan struct{})
+	}
+	return nil, 0, l.begun
+}
+
+// AwaitLeadership waits until the member leads, and has applied all entries of earlier leaders. It
+// returns a context that ends with the leadership, and the term. Its error is that of ctx, or
+// [raft.ErrClosed].
+func (m *Member) AwaitLeadership(ctx context.Context) (context.Context, raft.Term, error) {
+	for ctx.Err() == nil && m.Running().Err() == nil {
+		leading, term, begun := m.leadership.current()
+		if leading == nil {
+			select {
+			case <-begun:
+			case <-ctx.Done():
+			case <-m.Running().Done():
+			}
+		} else if _, err := m.Ready(leading); err == nil {
+			return leading, term, nil
+		}
+	}
+	if ctx.Err() != nil {
+		return nil, 0, ctx.Err()
+	}
+	return nil, 0, raft.ErrClosed
+}

@@ -1,0 +1,49 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
+)
+
+// Remove removes a member from the group, which may be this one.
+func (m *Member) Remove(ctx context.Context, id uint64) error {
+	if raft.ID(id) != m.id {
+		return m.Group.Remove(ctx, id)
+	}
+	// A member that is removed may get no reply, and has no leader to ask again.
+	for {
+		own, err := m.Status(ctx)
+		if err == nil && group.Has(own, raft.Problem_REMOVED) {
+			return nil
+		}
+		limited, cancel := context.WithTimeout(ctx, group.StepTimeout)
+		err = m.Client().RemoveMember(limited, m.id)
+		cancel()
+		if keeper.IsNotAMember(err) {
+			return nil
+		}
+		if !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
+		if ctx.Err() != nil { // an earlier attempt may have arrived
+			return fmt.Errorf("raftactor: removing this member: %w: %w (%v)", raft.ErrUnknown,
+				ctx.Err(), err)
+		}
+	}
+}
+
+// Leave removes this member from the group, deletes its data, and closes it.
+func (m *Member) Leave(ctx context.Context) error {
+	if !m.hasLeft.Load() {
+		if err := m.Remove(ctx, uint64(m.id)); err != nil {
+			return err
+		}
+		m.hasLeft.Store(true)
+	}
+	return m.closeAfterLeaving(ctx)
+}

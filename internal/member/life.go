@@ -1,0 +1,277 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/tombstone"
+	"example.com/raftactor/node"
+)
+
+// A life takes the steps of a member from its start to its end. It is the parent for raft.Spawn, so
+// the member's events wake it. It has no goroutine while there is nothing to do.
+type life struct {
+	actor.SpawnerContext
+	member *Member
+	cfg    Config
+	probe  deletionProbe
+
+	// woken has a token after an event that no step has seen. isRunning: run has a goroutine, or
+	// may not have one yet.
+	woken     chan struct{}
+	isRunning atomic.Bool
+
+	// uninvited are the founders that the member has yet to add. Owned by run.
+	uninvited []raft.Member
+
+	hasNews, hasJoined atomic.Bool
+	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
+	// learner now, an operator has demoted it, which holds until the next start.
+	votedAs atomic.Uint64
+	// failure is the error of the last step, or nil.
+	failure atomic.Pointer[error]
+}
+
+var _ keeper.Keeper = (*life)(nil)
+
+func newLife(m *Member, cfg Config) *life {
+	l := &life{
+		SpawnerContext: m.system.Root, member: m, cfg: cfg,
+		woken: make(chan struct{}, 1), probe: deletionProbe{member: m},
+	}
+	m.choice.onAccepted = func(address string) { l.OnEvent(keeper.LeaderFound{Address: address}) }
+	l.isRunning.Store(true) // until start
+	return l
+}
+
+// OnEvent implements [keeper.Keeper].
+func (l *life) OnEvent(event any) {
+	switch e := event.(type) {
+	case keeper.Started:
+		l.member.status.Store(&e.Status)
+	case *raft.IncarnationRejected:
+		l.onNews(e.Address)
+	case keeper.LeaderFound:
+		l.onNews(e.Address)
+	case keeper.Stopped:
+		if pid := l.member.addressed.Load(); pid != nil {
+			e.Self.Address = pid.Address
+		}
+	case *raft.Removed:
+		l.votedAs.Store(0)
+		l.probe.schedule()
+	case *raft.LeaderChanged:
+		l.member.leadership.update(l.member.Running(), e)
+		if e.Leader == 0 {
+			l.probe.schedule()
+		}
+	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
+	default:
+		return
+	}
+	select {
+	case l.woken <- struct{}{}:
+	default:
+	}
+	if l.isRunning.CompareAndSwap(false, true) {
+		go l.run(l.member.Running())
+	}
+}
+
+func (l *life) onNews(from string) {
+	l.member.SetLastHeard(host.SplitList(from)...)
+	l.hasNews.Store(true)
+}
+
+// Problems implements [keeper.Keeper]. So readiness follows from the same state as the steps.
+func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
+	s := l.observe(own)
+	if s.awaitsVote() {
+		detail := "this member is meant to vote, and does not yet: stop no other member"
+		if failure := l.failure.Load(); failure != nil {
+			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
+		}
+		problems = append(problems, &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: detail})
+	}
+	if l.staysOutside() && own.LastIndex == 0 {
+		problems = append(problems,
+			&raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
+	}
+	if s.isFollowing() && l.cfg.hidesGroup(own) {
+		problems = append(problems, &raft.Problem{
+			Kind: raft.Problem_LONE_FOUNDER,
+			Detail: "Founders and Join name no member of the group, so founders with empty " +
+				"directories would found a second one: add the addresses of members to Join",
+		})
+	}
+	if l.member.shared.isDrained.Load() {
+		problems = append(problems, &raft.Problem{
+			Kind:   raft.Problem_DRAINED,
+			Detail: "this process is drained, and avoids leading: restart or resume it",
+		})
+	}
+	return problems
+}
+
+// DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are no
+// founders, and that have outlived them.
+func (l *life) DelaysFounding(isEarly bool) bool {
+	return isEarly && l.cfg.Join != "" || l.member.choice.delaysFounding()
+}
+
+// Screen implements [keeper.Keeper].
+func (l *life) Screen(a keeper.Arrival) keeper.Admission { return l.member.choice.screen(a) }
+
+// Ignores implements [keeper.Keeper]. A member that has missed the deletion of an earlier group
+// would keep a new one from its founding, or would be reported as a conflict.
+func (l *life) Ignores(h *node.Header) bool {
+	return l.member.tombstones.IsDeleted(h.Group, h.ToIncarnation)
+}
+
+const hasLeftDetail = "this member has left its group: stop it, add it again, or start it with " +
+	"Options.Join; to found a new group instead, remove the group's tombstone: its file in the " +
+	"store's directory \"" + tombstone.FallbackSubdir + "\", or else in \"" + tombstone.Subdir + "\""
+
+// staysOutside reports whether the member has left before its start, and has no order to join.
+func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeftBefore() }
+
+// observe records what the member has reached, and returns its situation.
+func (l *life) observe(own *raft.Status) situation {
+	s := situation{own: own}
+	if s.isFollowing() && s.self().Voter && !group.Has(own, raft.Problem_CATCHING_UP) {
+		l.votedAs.Store(own.Incarnation)
+	}
+	s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
+	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
+	return s
+}
+
+// start takes the first steps.
+func (l *life) start(ctx context.Context) {
+	l.probe.start()
+	context.AfterFunc(ctx, l.probe.stop)
+	own := l.member.ownStatus()
+	if own == nil { // the actor has not started yet, or has ended
+		own, _ = l.member.Status(ctx)
+	}
+	if own != nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
+		l.uninvited = l.cfg.Founders
+	}
+	l.run(ctx)
+}
+
+// run takes steps until the member rests.
+func (l *life) run(ctx context.Context) {
+	for pause := group.PauseMin; ctx.Err() == nil; pause = min(2*pause, group.PauseMax) {
+		select {
+		case <-l.woken:
+		default:
+		}
+		next, err := l.takeStep(ctx)
+		if err != nil {
+			l.failure.Store(new(fmt.Errorf("it could not %s: %w", next, err)))
+		} else {
+			l.failure.Store(nil)
+		}
+		if next == rest {
+			l.isRunning.Store(false)
+			if len(l.woken) == 0 || !l.isRunning.CompareAndSwap(false, true) {
+				return
+			}
+			pause = group.PauseMin / 2
+			continue
+		}
+		select {
+		case <-l.woken:
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// takeStep takes the next step, and returns it.
+func (l *life) takeStep(ctx context.Context) (step, error) {
+	m, hasNews := l.member, l.hasNews.Swap(false)
+	own := m.ownStatus()
+	if own == nil {
+		return rest, nil
+	}
+	var err error
+	s := l.observe(own)
+	m.place(placementOf(s))
+	s.hasNews, s.mayInvite = hasNews, len(l.uninvited) > 0
+	if s.next() == askLeader {
+		if s.leader, err = l.findOwnLeader(ctx, own); err != nil {
+			return askLeader, err
+		}
+		if group.MemberIn(s.leader, own.Id) != nil {
+			l.hasJoined.Store(true)
+		}
+	}
+	return s.next(), l.take(ctx, s)
+}
+
+// findOwnLeader returns the leader's status. A member without a group id looks only in the chosen
+// group: a namesake may run at one of the addresses that it finds on the way.
+func (l *life) findOwnLeader(ctx context.Context, own *raft.Status) (*raft.Status, error) {
+	m := l.member
+	if own.GroupId == 0 {
+		own = proto.CloneOf(own)
+		own.GroupId, _ = m.choice.choose(m.groupsAtContacts()...)
+	}
+	return m.FindLeader(ctx, own)
+}
+
+func (l *life) take(ctx context.Context, s situation) error {
+	m, client, next := l.member, l.member.Client(), s.next()
+	if next == rest {
+		return nil
+	}
+	if next == move {
+		if err := l.checkNoTwin(ctx, s); err != nil {
+			return err
+		}
+	}
+	if s.leader != nil { // the member cannot forward the request
+		client = m.NewClient(m.Peer(s.leader, s.leader.Id))
+		defer client.Close()
+	}
+	ctx, cancel := context.WithTimeout(ctx, group.StepTimeout)
+	defer cancel()
+	switch next {
+	case replace:
+		return client.ReplaceMember(ctx, m.id, s.own.Address, s.own.Incarnation)
+	case promote:
+		return client.PromoteUpTo(ctx, m.id, votersMax)
+	case invite:
+		err := client.AddMember(ctx, l.uninvited[0].ID, l.uninvited[0].Address)
+		if err == nil || errors.Is(err, raft.ErrFailedPrecondition) { // its ID or address is taken
+			l.uninvited = l.uninvited[1:]
+		}
+		return err
+	default: // join and move
+		return client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
+	}
+}
+
+// checkNoTwin returns an error if the member still runs at the address that the leader knows.
+func (l *life) checkNoTwin(ctx context.Context, s situation) error {
+	ctx, cancel := context.WithTimeout(ctx, group.StatusTimeout)
+	defer cancel()
+	twin, err := l.member.StatusOf(ctx, s.own, l.member.Peer(s.leader, s.own.Id))
+	if err == nil && twin.Address != s.own.Address {
+		return fmt.Errorf("the member runs at %s, so this storage is a copy", twin.Address)
+	}
+	return nil
+}

@@ -1,0 +1,65 @@
+package member
+
+import (
+	"cmp"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/tombstone"
+)
+
+// A Member is a member in this process. Its Group sends the requests through its raft actor, and
+// ends when the member fails or is closed. All methods are safe for concurrent use.
+type Member struct {
+	*group.Group
+	system *actor.ActorSystem
+	id     raft.ID
+	pid    *actor.PID
+	// addressed replaces a pid without an address, once the program has received it.
+	addressed atomic.Pointer[actor.PID]
+	host      *host.Host
+	choice    *choice
+	// status is that of [keeper.Started].
+	status  atomic.Pointer[func() *raft.Status]
+	hasLeft atomic.Bool
+	idFile  string // empty if the member has no directory, or has not joined
+	// tombstones are those of earlier members with this name. They do not change after the start.
+	tombstones tombstone.List
+	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.
+	erasing   async.Mutex
+	isErasing atomic.Bool
+	eraseErr  error // guarded by erasing
+	// process is the raft actor in this process, and stopped is closed when it has stopped.
+	process    actor.Process
+	stopped    chan struct{}
+	leadership leadership
+	reads      sharedReads
+
+	// shared is the member's process. The rest is for its balancer.
+	shared    *process
+	placement atomic.Pointer[placement]
+	// placedTerm is the last term whose leader an operator has placed, as far as is known.
+	placedTerm     atomic.Uint64
+	hasSteppedDown atomic.Bool
+}
+
+// PID returns the raft actor. If that has started without an address, it gets the first one that
+// its actor system has.
+func (m *Member) PID() *actor.PID {
+	if m.pid.Address != async.NoAddress {
+		return m.pid
+	}
+	if address := async.Address(m.system); address != async.NoAddress && m.Running().Err() == nil {
+		m.addressed.CompareAndSwap(nil, actor.NewPID(address, m.pid.Id))
+	}
+	return cmp.Or(m.addressed.Load(), m.pid)
+}
+
+// Logger returns a logger for the member that never blocks.
+func (m *Member) Logger() hclog.Logger { return m.Group.Logger().With("member", uint64(m.id)) }

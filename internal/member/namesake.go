@@ -1,0 +1,129 @@
+package member
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+)
+
+// options are what the configuration of a member shows about its group.
+type options struct {
+	// contacts are the addresses in Join and Founders, and founders the members in Founders. Both
+	// lack this member.
+	contacts []string
+	founders []raft.Member
+	// startsEmpty: the member may start without its data while no contact answers. With Join alone,
+	// that needs a repaired store.
+	startsEmpty bool
+	// patience is the time that the contacts have to answer, if nothing speaks for a stranger.
+	patience time.Duration
+}
+
+// patienceTimeouts is the patience in election timeouts, whose default is electionTimeout.
+const patienceTimeouts, electionTimeout = 20, 500 * time.Millisecond
+
+func optionsOf(cfg Config) options {
+	isOwn := func(address string) bool { return address == cfg.Address }
+	return options{
+		contacts: slices.DeleteFunc(cfg.contacts(), isOwn),
+		founders: slices.DeleteFunc(slices.Clone(cfg.Founders), func(f raft.Member) bool {
+			return isOwn(f.Address)
+		}),
+		startsEmpty: len(cfg.Founders) > 0 || isRepaired(cfg.Dir),
+		patience:    patienceTimeouts * cmp.Or(cfg.Limits.ElectionTimeout, electionTimeout),
+	}
+}
+
+// A standing is what a member knows about the group of a stranger.
+type standing int
+
+const (
+	undecided standing = iota
+	// accepted: it is the member's group.
+	accepted
+	// foreign: it is a namesake.
+	foreign
+	// ambiguous: it may be either, and an operator has to decide.
+	ambiguous
+)
+
+// evidence has all that a standing depends on while no group answers at the contacts.
+type evidence struct {
+	own *raft.Status
+	// stranger and the elements of contacts are nil without an answer.
+	stranger *raft.Status
+	contacts []*raft.Status
+	// hasAnswered: a group has answered at a contact earlier.
+	hasAnswered bool
+	// waited is the time since the stranger's first message.
+	waited time.Duration
+}
+
+// classify returns the standing of a stranger. The contacts may be down, and then the stranger must
+// not take the place of their group. But they may also have left the group for good, and then only
+// a stranger can bring back a member that has lost its data.
+func (o options) classify(e evidence) standing {
+	listed := group.MemberIn(e.stranger, e.own.Id)
+	isContact := func(m *raft.MemberInfo) bool { return slices.Contains(o.contacts, m.Address) }
+	switch {
+	case e.stranger == nil && e.waited < o.patience:
+		return undecided
+	case e.stranger == nil:
+		return ambiguous
+	case listed == nil || o.contradicts(e.stranger):
+		return foreign
+	case slices.ContainsFunc(e.stranger.Members, isContact):
+		return accepted
+	case e.hasAnswered, !o.startsEmpty && !group.IsIncarnation(listed, e.own):
+		return foreign
+	case o.areFoundersWaiting(e.contacts):
+		return ambiguous
+	case e.waited < o.patience:
+		return undecided
+	}
+	return accepted
+}
+
+// contradicts reports whether a group has the ID of a founder at another address.
+func (o options) contradicts(s *raft.Status) bool {
+	return slices.ContainsFunc(o.founders, func(founder raft.Member) bool {
+		address := group.MemberIn(s, uint64(founder.ID)).GetAddress()
+		return address != "" && address != founder.Address
+	})
+}
+
+// areFoundersWaiting reports whether there are other founders, and all of them run without a group.
+func (o options) areFoundersWaiting(contacts []*raft.Status) bool {
+	isMissing := func(founder raft.Member) bool {
+		return !slices.ContainsFunc(contacts, func(s *raft.Status) bool {
+			return s.GetId() == uint64(founder.ID) && s.GroupId == 0
+		})
+	}
+	return len(o.founders) > 0 && !slices.ContainsFunc(o.founders, isMissing)
+}
+
+// best returns the group to follow, of at least one that answers at the contacts. There are several
+// while the members of a replaced group still run. present is the id of the last result, or zero.
+func (o options) best(groups []*raft.Status, present uint64) *raft.Status {
+	flaws := func(s *raft.Status) []bool {
+		return []bool{
+			group.Has(s, raft.Problem_SUPERSEDED), o.contradicts(s), s.Leader == 0, s.GroupId != present,
+		}
+	}
+	return slices.MinFunc(groups, func(a, b *raft.Status) int {
+		return slices.CompareFunc(flaws(a), flaws(b), falseFirst)
+	})
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}

@@ -1,0 +1,107 @@
+package member
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+)
+
+// An upgrade is a process with the members 1 of groups in the processes "1", "2" and "3". All
+// three only answer statuses, and record transfers.
+type upgrade struct {
+	system  *actor.ActorSystem
+	process *process
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	old     string // the process of 22dacac
+	leader  uint64
+	targets []uint64
+}
+
+func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
+	quiet := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
+	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	u := &upgrade{system: system, old: old, leader: leader}
+	u.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
+		return group.Receiver(func(request proto.Message, sender *actor.PID) {
+			u.system.Root.Send(sender, u.answer(pid.Address, request))
+		}), true
+	})
+	u.process = processes.Of(u.system)
+	for k := range 12 {
+		m := newMember(u.system, nil, Config{Name: fmt.Sprint("shard", k)})
+		m.id, m.pid = 1, actor.NewPID("1", raft.Name(m.Name(), 1))
+		m.Enter(m.pid)
+		m.placement.Store(placementOf(situation{own: u.answer("1", nil).(*raft.Status)}))
+		u.process.add(m)
+		t.Cleanup(m.Disconnect)
+	}
+	return u
+}
+
+func (u *upgrade) answer(address string, request proto.Message) proto.Message {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if transfer, ok := request.(*raft.TransferLeadership); ok {
+		u.targets = append(u.targets, transfer.Target)
+		return &raft.LeadershipTransferred{}
+	}
+	s := &raft.Status{Term: 1, Leader: u.leader}
+	for id := uint64(1); id <= 3; id++ {
+		m := &raft.MemberInfo{Id: id, Address: fmt.Sprint(id), Voter: true}
+		s.Members = append(s.Members, m)
+		if m.Address == address {
+			s.Id = id
+		}
+	}
+	if s.Id == u.leader {
+		s.Role = raft.Status_LEADER
+	}
+	if address != u.old {
+		s.RequiredVersion = new(uint32)
+	}
+	return s
+}
+
+func TestBalancingWaitsForTheLastUpgrade(t *testing.T) {
+	for name, old := range map[string]string{"the leader": "2", "a follower": "3"} {
+		u := newUpgrade(t, old, 2)
+		if tried, _, isDeferred := u.process.balancer.transfer(); tried != 0 || !isDeferred {
+			t.Errorf("%s is old: got %d transfers, deferred: %t", name, tried, isDeferred)
+		}
+		u.mu.Lock()
+		u.old = ""
+		u.mu.Unlock()
+		if tried, failed, _ := u.process.balancer.transfer(); tried != 2 || failed != 0 {
+			t.Errorf("%s is new: got %d transfers, %d failed, want 2, 0", name, tried, failed)
+		}
+	}
+}
+
+func TestALeaderHandsOverToTheOldRelease(t *testing.T) {
+	u := newUpgrade(t, "3", 1)
+	members := u.process.running()
+	if failures := handOverAll(t.Context(), members); len(failures) > 0 {
+		t.Fatal(failures)
+	}
+	for _, m := range members {
+		if err := m.StepDown(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if want := slices.Repeat([]uint64{3}, 2*len(members)); !slices.Equal(u.targets, want) {
+		t.Errorf("got transfers to %v, want %v", u.targets, want)
+	}
+}

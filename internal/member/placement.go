@@ -1,0 +1,50 @@
+package member
+
+import (
+	"slices"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+)
+
+// A placement is where a group's leader is, as far as one member knows. It does not change.
+type placement struct {
+	term uint64
+	// isLeader: this member leads. Then voters are the addresses of the other voters.
+	isLeader bool
+	voters   []string
+	// leader is the address of another process that leads, if this member could take its place.
+	// Then others are all members besides this one.
+	leader string
+	others []raft.Member
+}
+
+func placementOf(s situation) *placement {
+	own := s.own
+	p := &placement{term: own.Term, isLeader: own.Role == raft.Status_LEADER}
+	switch {
+	case p.isLeader:
+		for _, m := range own.Members {
+			if m.Voter && m.Id != own.Id && m.Address != "" {
+				p.voters = append(p.voters, m.Address)
+			}
+		}
+	case s.isFollowing() && s.self().Voter && !group.Has(own, raft.Problem_CATCHING_UP):
+		p.leader = group.MemberIn(own, own.Leader).GetAddress()
+		for _, m := range own.Members {
+			if m.Id != own.Id && m.Address != "" {
+				p.others = append(p.others, raft.Member{ID: raft.ID(m.Id), Address: m.Address})
+			}
+		}
+	}
+	return p
+}
+
+// place records a member's placement, and wakes the balancer if it has changed.
+func (m *Member) place(now *placement) {
+	before := m.placement.Swap(now)
+	if before == nil || before.term != now.term || before.isLeader != now.isLeader ||
+		before.leader != now.leader || !slices.Equal(before.voters, now.voters) {
+		m.shared.balancer.wake()
+	}
+}

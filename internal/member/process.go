@@ -1,0 +1,103 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
+)
+
+// A process has what the members of one actor system share.
+type process struct {
+	isDrained atomic.Bool
+	balancer  balancer
+	// probeTurn has a token while it is the turn of a [deletionProbe].
+	probeTurn chan struct{}
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	members   map[string][]*Member // by group
+	observers map[*observer]struct{}
+}
+
+type observer struct{ onOpen func(*Member) }
+
+var processes = persystem.NewSlot(newProcess)
+
+func newProcess(system *actor.ActorSystem) *process {
+	p := &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
+	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
+	a := &agent{system: system, process: p}
+	system.ProcessRegistry.Add(group.Receiver(a.receive), keeper.AgentName)
+	return p
+}
+
+// add lists a member, until it stops or fails.
+func (p *process) add(m *Member) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.members[m.Name()] = append(p.members[m.Name()], m)
+	for o := range p.observers {
+		o.onOpen(m)
+	}
+	context.AfterFunc(m.Running(), func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		others := slices.DeleteFunc(p.members[m.Name()], func(o *Member) bool { return o == m })
+		if p.members[m.Name()] = others; len(others) == 0 {
+			delete(p.members, m.Name())
+		}
+	})
+}
+
+// running returns the running members, in any order.
+func (p *process) running() []*Member {
+	p.mu.Lock()
+	all := slices.Concat(slices.Collect(maps.Values(p.members))...)
+	p.mu.Unlock()
+	return slices.DeleteFunc(all, func(m *Member) bool { return m.Running().Err() != nil })
+}
+
+// membersOf returns the members of one group.
+func (p *process) membersOf(name string) []*Member {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.members[name])
+}
+
+// Members returns the running members of an actor system, by name and ID.
+func Members(system *actor.ActorSystem) []*Member {
+	all := processes.Of(system).running()
+	slices.SortFunc(all, func(a, b *Member) int {
+		return cmp.Or(cmp.Compare(a.Name(), b.Name()), cmp.Compare(a.id, b.id))
+	})
+	return all
+}
+
+// Observe calls onOpen for each member that runs in an actor system, and for each that starts until
+// stop is called. onOpen must not block, and must not call this package.
+func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
+	p, o := processes.Of(system), &observer{onOpen}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.observers[o] = struct{}{}
+	for _, members := range p.members {
+		for _, m := range members {
+			onOpen(m)
+		}
+	}
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.observers, o)
+	}
+}

@@ -1,0 +1,96 @@
+package member
+
+import (
+	"context"
+	"errors"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+)
+
+// Config has the settings of a member, as in raftactor.Options. They are valid.
+type Config struct {
+	Name string
+	// ID is zero if it is not set.
+	ID            uint64
+	Founders      []raft.Member
+	Join, Address string
+	Learner       bool
+	Dir           string
+	Version       uint32
+	Skip          []raft.Index
+	Limits        raft.Limits
+	Logger        hclog.Logger
+}
+
+// Start starts a member, which closes the host in the end, or after an error.
+func Start(
+	system *actor.ActorSystem, h *host.Host, cfg Config, newMachine func() raft.Machine,
+) (*Member, error) {
+	m := newMember(system, h, cfg)
+	if err := m.spawn(cfg, newMachine); err != nil {
+		m.End(nil)
+		return nil, errors.Join(err, h.Close(context.Background()))
+	}
+	return m, nil
+}
+
+func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
+	return &Member{
+		Group: group.New(system, cfg.group()), system: system, host: h,
+		shared: processes.Of(system), stopped: make(chan struct{}),
+	}
+}
+
+func (cfg Config) group() group.Config {
+	return group.Config{
+		Name: cfg.Name, Contacts: cfg.contacts(), Version: cfg.Version, Logger: cfg.Logger,
+	}
+}
+
+func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
+	if m.tombstones, err = m.host.FinishErasing(m.Name()); err != nil {
+		return err
+	}
+	m.choice = newChoice(m, cfg)
+	m.id = raft.ID(max(cfg.ID, 1))
+	stored := m.host.Stored(m.Name(), m.id)
+	if err := m.checkRivals(cfg, stored); err != nil {
+		return err
+	}
+	founders, err := m.identify(cfg, stored)
+	if err != nil {
+		return err
+	}
+	if cfg.ID == 0 && m.id != 1 { // the group or the directory had the ID
+		stored = m.host.Stored(m.Name(), m.id)
+	}
+	life, store := newLife(m, cfg), m.host.Store
+	if len(founders) > 1 {
+		store = m.host.FounderStore()
+	}
+	m.pid, err = raft.Spawn(life, raft.Config{
+		Group: m.Name(), ID: m.id, Members: founders, Contacts: cfg.contacts(),
+		Store: store, Transport: m.host.Transport,
+		Version: cfg.Version, Skip: cfg.Skip, Limits: cfg.Limits, Logger: cfg.Logger,
+		OnFailure: m.End, OnStopped: m.onStopped,
+	}, newMachine)
+	if err != nil {
+		return err
+	}
+	m.pid = actor.NewPID(m.pid.Address, m.pid.Id)
+	// Another member may have this name later.
+	m.process, _ = m.system.ProcessRegistry.GetLocal(m.pid.Id)
+	m.Enter(m.pid)
+	// Of two rivals that start at the same time, at least one finds the other now.
+	if err := m.checkRivals(cfg, stored); err != nil {
+		return errors.Join(err, m.Close(context.Background()))
+	}
+	m.shared.add(m)
+	go life.start(m.Running())
+	return nil
+}

@@ -1,0 +1,122 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor/internal/group"
+)
+
+// stopTimeout limits the time for which an actor that does not stop holds its successor up.
+const stopTimeout = time.Second
+
+// WhileLeading keeps an actor alive whenever the member leads, until stop is called or the member
+// ends.
+func (m *Member) WhileLeading(props func(*Fence) *actor.Props) (stop func()) {
+	wanted, cancel := context.WithCancel(m.Running())
+	// end ends the latest leadership for the actor, so that it is over when stop returns.
+	var end atomic.Pointer[context.CancelFunc]
+	go func() {
+		for {
+			leading, term, err := m.AwaitLeadership(wanted)
+			if err != nil {
+				return
+			}
+			leading, endLeading := context.WithCancel(leading)
+			if end.Store(&endLeading); wanted.Err() != nil {
+				endLeading()
+			}
+			m.keepAlive(m.newFence(leading, term), props)
+		}
+	}()
+	return func() {
+		cancel()
+		if endLeading := end.Load(); endLeading != nil {
+			(*endLeading)()
+		}
+	}
+}
+
+// keepAlive spawns the actor, and again after each of its ends, until the leadership ends.
+func (m *Member) keepAlive(f *Fence, props func(*Fence) *actor.Props) {
+	logger := m.Logger()
+	for pause := group.PauseMin; f.leading.Err() == nil; pause = min(2*pause, group.PauseMax) {
+		p, start := &parent{fence: f, props: props, logger: logger}, time.Now()
+		p.run(m.system)
+		if time.Since(start) > group.PauseMax {
+			pause = group.PauseMin
+		}
+		_ = group.Sleep(f.leading, pause)
+	}
+}
+
+// A parent is the actor that supervises the application's one, and ends with it.
+type parent struct {
+	fence   *Fence
+	props   func(*Fence) *actor.Props
+	logger  hclog.Logger
+	stopped chan struct{}
+}
+
+// run returns when the child has ended. It stops the child when the leadership ends.
+func (p *parent) run(system *actor.ActorSystem) {
+	p.stopped = make(chan struct{})
+	strategy := actor.NewOneForOneStrategy(10, 10*time.Second, p.decide) // as the default one
+	props := actor.PropsFromFunc(p.receive, actor.WithSupervisor(strategy))
+	pid := system.Root.SpawnPrefix(props, "raft-leading")
+	select {
+	case <-p.stopped:
+		return
+	case <-p.fence.leading.Done():
+	}
+	system.Root.Stop(pid)
+	select {
+	case <-p.stopped:
+	case <-time.After(stopTimeout):
+		p.logger.Warn("the actor of an ended leadership has not stopped: it blocks, or has "+
+			"panicked in Stopping", "token", uint64(p.fence.term))
+	}
+}
+
+// decide restarts the child only during the leadership. Otherwise a panic in Stopping revives it.
+func (p *parent) decide(any) actor.Directive {
+	if p.fence.leading.Err() != nil {
+		return actor.StopDirective
+	}
+	return actor.RestartDirective
+}
+
+func (p *parent) receive(ctx actor.Context) {
+	switch ctx.Message().(type) {
+	case *actor.Started:
+		if err := p.spawn(ctx); err != nil {
+			p.logger.Error("spawning the actor of the leader failed", "error", err)
+			ctx.Stop(ctx.Self())
+		}
+	case *actor.Terminated:
+		ctx.Stop(ctx.Self())
+	case *actor.Stopped:
+		close(p.stopped)
+	}
+}
+
+func (p *parent) spawn(ctx actor.Context) (err error) {
+	defer func() {
+		if reason := recover(); reason != nil {
+			err = fmt.Errorf("panic: %v\n%s", reason, debug.Stack())
+		}
+	}()
+	props := p.props(p.fence)
+	if props == nil {
+		return errors.New("the function of WhileLeading has returned nil")
+	}
+	ctx.Spawn(props)
+	return nil
+}

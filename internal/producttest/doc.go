@@ -1,0 +1,2 @@
+// Package producttest tests the public API in the simulation of package simtest.
+package producttest
