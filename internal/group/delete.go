@@ -154,7 +154,7 @@ func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 		return false, err
 	}
 	d.hasBegun = true
-	if next := nextToRemove(leader); next != nil {
+	if next := d.nextToRemove(ctx, leader); next != nil {
 		_, err = askActor[*raftpb.MembersChanged](ctx, system, to, errNoLeader,
 			&raftpb.ChangeMembers{
 				Change: raftpb.ChangeMembers_REMOVE, Id: next.Id, Direct: true, GroupId: d.groupID,
@@ -236,29 +236,44 @@ func (d *deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64,
 }
 
 // nextToRemove returns a member other than the leader, or nil. Learners come first, because they
-// would take the free votes. Silent voters follow, because the others need a running majority.
-func nextToRemove(leader *raft.Status) (next *raft.MemberInfo) {
-	for _, m := range leader.Members {
-		switch {
-		case m.Id == leader.Id:
-		case !m.Voter:
-			return m
-		case next == nil || m.Contact != raft.MemberInfo_REACHABLE ||
-			next.Contact == raft.MemberInfo_REACHABLE && m.LastContactMs > next.LastContactMs:
-			next = m
-		}
+// would take the free votes. Silent voters follow, because the others need a running majority. A
+// leader notices a silence late, above all while it pauses, so each voter has to reply now.
+func (d *deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.MemberInfo {
+	others := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
+		return m.Id == leader.Id
+	})
+	isLearner := func(m *raft.MemberInfo) bool { return !m.Voter }
+	isSilent := func(m *raft.MemberInfo) bool { return m.Contact != raft.MemberInfo_REACHABLE }
+	if k := slices.IndexFunc(others, isLearner); k >= 0 {
+		return others[k]
 	}
-	return next
+	if k := slices.IndexFunc(others, isSilent); k >= 0 {
+		return others[k]
+	}
+	if len(others) == 0 {
+		return nil
+	}
+	_, failures := d.statusesOf(ctx, others)
+	return others[max(0, slices.IndexFunc(failures, func(err error) bool { return err != nil }))]
+}
+
+// statusesOf asks members at the same time.
+func (d *deletion) statusesOf(
+	ctx context.Context, members []*raft.MemberInfo,
+) (statuses []*raft.Status, failures []error) {
+	statuses, failures = make([]*raft.Status, len(members)), make([]error, len(members))
+	var all sync.WaitGroup
+	for k, member := range members {
+		all.Go(func() { statuses[k], failures[k] = d.statusOf(ctx, member) })
+	}
+	all.Wait()
+	return statuses, failures
 }
 
 // deleteOthers deletes the known members, and returns those for which that has failed.
 func (d *deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo, err error) {
-	failures, statuses := make([]error, len(d.known)), make([]*raft.Status, len(d.known))
+	statuses, failures := d.statusesOf(ctx, d.known) // before the own member ends: see isOfGroup
 	var all sync.WaitGroup
-	for k, member := range d.known {
-		all.Go(func() { statuses[k], failures[k] = d.statusOf(ctx, member) })
-	}
-	all.Wait() // before the own member ends: see isOfGroup
 	for k, member := range d.known {
 		if failures[k] == nil {
 			all.Go(func() {

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -45,7 +46,8 @@ type Host struct {
 	mu       sync.Mutex
 	isClosed bool // guarded by mu
 
-	// releases are in the order of their calls. Each has an effect only once.
+	closing async.Mutex
+	// releases are in the order of their calls. After Open, closing guards them.
 	releases []func(context.Context) error
 }
 
@@ -131,11 +133,7 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 }
 
 func (h *Host) onClose(release func(context.Context) error) {
-	var once sync.Once
-	h.releases = append(h.releases, func(ctx context.Context) (err error) {
-		once.Do(func() { err = release(ctx) })
-		return err
-	})
+	h.releases = append(h.releases, release)
 }
 
 // Hold delays Close until release is called. It reports false if Close has been called.
@@ -155,9 +153,12 @@ func (h *Host) Close(ctx context.Context) error {
 	h.isClosed = true
 	h.mu.Unlock()
 	h.holds.Wait()
+	h.closing.Lock()
+	defer h.closing.Unlock()
 	var errs []error
 	for _, release := range h.releases {
 		errs = append(errs, release(ctx))
 	}
+	h.releases = nil
 	return errors.Join(errs...)
 }

@@ -39,6 +39,9 @@ type World struct {
 	systems   []*actor.ActorSystem
 }
 
+// durationMax ends a test that waits for ever. The ticks of its members would keep time going.
+const durationMax = time.Hour
+
 // Run runs a test in a bubble of testing/synctest. At the end, it shuts the actor systems down. The
 // test closes its members, also in t.Cleanup: a goroutine that is left over fails it. After a
 // failure, Run shows the latest log records of all processes.
@@ -46,7 +49,14 @@ func Run(t *testing.T, test func(*testing.T, *World)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &World{t: t, network: newNetwork()}
-		t.Cleanup(w.close)
+		watchdog := time.AfterFunc(durationMax, func() {
+			panic(fmt.Sprintf("%s has taken %v of fake time; the latest log records:\n%s", t.Name(),
+				durationMax, w.logs.String()))
+		})
+		t.Cleanup(func() {
+			w.close()
+			watchdog.Stop()
+		})
 		test(t, w)
 	})
 }
