@@ -45,12 +45,10 @@ var (
 func newMachine[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) *machine[S, C, R] {
-	m := &machine[S, C, R]{
+	return &machine[S, C, R]{
 		apply: apply, encoding: o.encoding(system, name), version: o.Version,
 		state: state.New[S](), feed: feed.New(backlogBytesMax),
 	}
-	m.origin.Store(uint32(codec.InitialOrigin[S]()))
-	return m
 }
 
 func (m *machine[S, C, R]) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load()) }
@@ -73,7 +71,7 @@ func (m *machine[S, C, R]) CheckCommand(data []byte, sender uint32) (version uin
 // Apply implements [raft.Machine].
 func (m *machine[S, C, R]) Apply(c raft.Command) (whole []byte, err error) {
 	if c.Index <= m.lastCommand {
-		m.replace(new(S), codec.InitialOrigin[S]())
+		m.replace(new(S), codec.OriginUnknown)
 	}
 	origin := m.loadOrigin()
 	if origin == codec.OriginUnknown {

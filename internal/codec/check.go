@@ -92,7 +92,7 @@ func (l lossFinder) findInFields(t reflect.Type, path string) *loss {
 			"give one of them another name in its tag",
 		}
 	}
-	const orMethods = ", or give its struct MarshalJSON and UnmarshalJSON"
+	const orMethods = ", or give its struct, or a wrapper of that, MarshalJSON and UnmarshalJSON"
 	for f := range t.Fields() {
 		var found *loss
 		switch field := path + "." + f.Name; {

@@ -135,6 +135,10 @@ func TestWarnings(t *testing.T) {
 			ByOwner map[int]table[int, []*put]
 			ByTag   map[int]table[int, []*put]
 		}]("state"),
+		"keep large Maps apart": Warnings[table[int, struct {
+			Tags set
+			Keys Ledger
+		}]]("state"),
 		"writes wait": Warnings[migrating]("state"),
 	} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {

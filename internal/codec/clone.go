@@ -3,6 +3,7 @@ package codec
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -40,9 +41,24 @@ func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 	}
 	seen[t] = true
 	if p.isOwn && layoutOf(t).hasReferences || !p.isOpen {
-		return false
+		return isNumeral(t)
 	}
 	return !slices.ContainsFunc(p.children(), func(p *plan) bool { return !isPlain(p.t, seen) })
+}
+
+// isNumeral reports whether a type consists of scalars and of the numbers of package big, as an
+// amount of money or an ID does. Such memory has no lock, and cannot point into itself.
+func isNumeral(t reflect.Type) bool {
+	switch kind := t.Kind(); {
+	case strings.HasPrefix(t.PkgPath(), "sync") || strings.HasPrefix(t.PkgPath(), "internal/"):
+		return false
+	case kind == reflect.Pointer:
+		return t.Elem().PkgPath() == "math/big"
+	case kind == reflect.Struct && !isImmutable(t) || kind == reflect.Array:
+		return !slices.ContainsFunc(within(t), func(t reflect.Type) bool { return !isNumeral(t) })
+	default:
+		return isScalar(kind) && kind != reflect.Uintptr || isImmutable(t)
+	}
 }
 
 // A layout is what a cloner knows about a type.
@@ -220,6 +236,14 @@ func cloneMessage(to, from reflect.Value) {
 		return
 	}
 	to.SetZero()
-	proto.Merge(messageOf(to), messageOf(from))
+	// Merge would drop a negative zero. It is for a message without an encoding.
+	data, err := proto.MarshalOptions{AllowPartial: true}.Marshal(messageOf(from))
+	options := proto.UnmarshalOptions{
+		AllowPartial: true, NoLazyDecoding: true, RecursionLimit: messageDepthMax,
+	}
+	if err != nil || options.Unmarshal(data, messageOf(to)) != nil {
+		to.SetZero()
+		proto.Merge(messageOf(to), messageOf(from))
+	}
 	_ = restoreBlanks(to, blanks) // the same walk has just succeeded
 }

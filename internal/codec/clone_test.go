@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"math"
 	"math/big"
 	"net/netip"
 	"reflect"
@@ -51,13 +52,17 @@ func TestCloneSharesNothingThatChanges(t *testing.T) {
 }
 
 func TestOnlyTypesThatShowAllTheirMemoryAreCloned(t *testing.T) {
-	for _, typ := range typesOf(set{}, &catalog{}, []account{}, family{}, order{},
+	for _, typ := range typesOf(set{}, &catalog{}, &struct{ n atomic.Int64 }{}, family{}, order{},
 		table[int, map[int]*set]{}, struct{ Users [1]*set }{}) {
 		if canClone(typ) {
 			t.Errorf("%v is cloned", typ)
 		}
 	}
-	for _, typ := range typesOf([]phase{}, &date{}, Ledger{}, &derived{}, &big.Rat{}) {
+	type decimal struct {
+		value *big.Int
+		scale int32
+	}
+	for _, typ := range typesOf(decimal{value: nil, scale: 1}, []account{}, []phase{}, &date{}, Ledger{}, &derived{}, &big.Rat{}) {
 		if !canClone(typ) {
 			t.Errorf("%v is not cloned", typ)
 		}
@@ -77,5 +82,11 @@ func TestHasReferences(t *testing.T) {
 		!HasReferences[*sync.Map]() || !HasReferences[struct{ p atomic.Value }]() ||
 		!HasReferences[struct{ next func() int }]() {
 		t.Error("got no references in a type with some")
+	}
+}
+
+func TestACloneOfAMessageKeepsANegativeZero(t *testing.T) {
+	if got := Clone(wrapperspb.Double(math.Copysign(0, -1))); !math.Signbit(got.Value) {
+		t.Error("got a positive zero")
 	}
 }

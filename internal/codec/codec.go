@@ -54,9 +54,7 @@ func UnmarshalProposed(data []byte, v any) error { return unmarshal(data, v, pro
 // UnmarshalLenient decodes a result or an answer for a client. It skips unknown fields.
 func (s Settings) UnmarshalLenient(data []byte, v any) error {
 	r := lenientRules
-	if s.Zones == ZonesLocal {
-		r.zones = localAlways
-	}
+	r.isLocal = s.Zones == ZonesLocal
 	return unmarshal(data, v, r)
 }
 
@@ -70,18 +68,17 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	}
 	d := newDecoder(nil, p.t.String(), s.withZones(stateRules, OriginOld))
 	defer d.release()
-	d.reader, d.linked = r, linkedIn(p)
-	origin, hasPreamble := OriginOld, false
-	if p.asMessage() == nil {
-		origin, hasPreamble = d.preamble()
-	}
-	if hasPreamble {
-		d.rules = s.imageRules(origin)
-	}
-	if lenient {
+	d.reader, d.linked, d.origin = r, linkedIn(p), OriginOld
+	switch {
+	case lenient:
 		d.rules.rejects = 0
+	case s.IsStrict:
+		d.rules.onDrop = func(err error) error { return err }
+	case s.OnEdit != nil:
+		d.rules.onDrop = func(err error) error { s.OnEdit(err); return nil }
 	}
-	return origin, d.rootValue(p, v)
+	err = d.rootValue(p, v)
+	return d.origin, err
 }
 
 // rootOf returns the value that v points to.
@@ -128,6 +125,7 @@ func (d *decoder) rootValue(p *plan, v reflect.Value) error {
 	if p.asMessage() != nil {
 		return d.wrap("decoding", d.wholeMessage(p, v))
 	}
+	d.readPreamble()
 	return d.wrap("decoding", d.whole(p, v))
 }
 
@@ -147,11 +145,12 @@ func (p *plan) asMessage() *plan {
 func (e *encoder) whole(p *plan, v reflect.Value) error {
 	outer := p.asMessage()
 	if outer == nil {
+		e.write(e.preamble)
 		return e.value(p, v)
 	}
 	if v = reflect.Indirect(v); !v.IsValid() {
 		if e.mode == modeState {
-			e.buf = append(append(e.buf, signWhole), "null"...)
+			e.buf = append(append(e.buf, signWhole), e.preamble+"null"...)
 		}
 		return nil
 	}
@@ -165,12 +164,15 @@ func (e *encoder) whole(p *plan, v reflect.Value) error {
 			return err
 		}
 	}
-	e.buf = append(e.buf, signWhole)
+	e.buf = append(append(e.buf, signWhole), e.preamble...)
 	return e.rescue(outer, v)
 }
 
 // isOnlyMessage reports whether a struct has nothing to encode besides m, which is invalid for nil.
 func (e *encoder) isOnlyMessage(p *plan, v, m reflect.Value) bool {
+	if e.preamble != "" && e.preamble != preambles[OriginOld] { // protobuf has no place for it
+		return false
+	}
 	if p.message != nil && (e.mode == modeHash || e.mode == modeState && !m.IsValid()) {
 		return false
 	}
@@ -192,6 +194,7 @@ func (d *decoder) wholeMessage(p *plan, v reflect.Value) error {
 	if d.follows(signWhole) {
 		d.next++
 		d.rules.isExtended = true
+		d.readPreamble()
 		return d.whole(p, v)
 	}
 	for d.fill() {

@@ -22,8 +22,12 @@ type rules struct {
 	// hasExactNames: an encoder of this package has written the input, and it was never applied.
 	hasExactNames bool
 
-	zones   zoneRule
-	onLocal func() // may be nil
+	// isLocal puts a time with the offset of the process into time.Local, and calls onLocal unless
+	// that is nil.
+	isLocal bool
+	onLocal func()
+	// onDrop, if not nil, decides about data that a method has dropped.
+	onDrop func(error) error
 }
 
 var (
@@ -45,6 +49,7 @@ type decoder struct {
 	isTolerant bool  // unknown fields do not end the decoding
 	tolerated  error // the first of them
 
+	origin    Origin // of a state
 	labelled  labelledValues
 	linked    linked
 	isInEntry bool // of a collection that can be frozen

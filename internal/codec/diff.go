@@ -42,7 +42,9 @@ type differ struct {
 	trustsGraphs bool
 	// allowsEdits accepts the edits of the methods of such types. The first value is the original.
 	allowsEdits bool
-	isInOpaque  bool
+	// isInOpaque: the present value is within one of such a type, whose encoding is encoded.
+	isInOpaque bool
+	encoded    []byte
 
 	// seen has the references of recursive types, or with remembersAll those of all.
 	seen         map[[2]reference]bool
@@ -72,10 +74,10 @@ func (d *differ) child(s step, p *plan, a, b reflect.Value) error {
 }
 
 func (d *differ) value(p *plan, a, b reflect.Value) error {
-	depth, allowsEdit := len(d.steps), d.isInOpaque && d.allowsEdits
+	depth, allowsEdit, encoded := len(d.steps), d.isInOpaque && d.allowsEdits, d.encoded
 	err := d.compare(p, a, b)
-	if err != nil && allowsEdit && isEdited(p, a, b) {
-		d.steps = d.steps[:depth]
+	if err != nil && allowsEdit && isEdited(p, a, b, encoded) {
+		d.steps, d.encoded = d.steps[:depth], encoded
 		return nil
 	}
 	return err
@@ -119,12 +121,12 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 
 // opaque compares values that only their methods can restore. Their hidden fields may be caches.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
-	edit := editOf(p, a, b)
+	edit, encoded := editOf(p, a, b)
 	if d.allowsEdits && edit == editChange {
 		return nil
 	}
-	wasLoose, wasInOpaque := d.isLoose, d.isInOpaque
-	d.isLoose, d.isInOpaque = true, true
+	wasLoose, wasInOpaque, outer := d.isLoose, d.isInOpaque, d.encoded
+	d.isLoose, d.isInOpaque, d.encoded = true, true, encoded
 	compare := d.parts
 	if p.isOpen {
 		compare = d.structure
@@ -132,14 +134,14 @@ func (d *differ) opaque(p *plan, a, b reflect.Value) error {
 	if err := compare(p, a, b); err != nil {
 		return err
 	}
-	d.isLoose, d.isInOpaque = wasLoose, wasInOpaque
-	return differsUnless(edit == editNone || d.allowsEdits && edit == editDefault)
+	d.isLoose, d.isInOpaque, d.encoded = wasLoose, wasInOpaque, outer
+	return differsUnless(edit == editNone || d.allowsEdits && edit < editLoss)
 }
 
 func isSameEncoding(p *plan, a, b reflect.Value) bool {
 	x, errA := appendOwn(nil, p, a, false)
 	y, errB := appendOwn(nil, p, b, false)
-	return (errA == nil) == (errB == nil) && sumOfWords(x) == sumOfWords(y)
+	return (errA == nil) == (errB == nil) && sumOfContent(x) == sumOfContent(y)
 }
 
 func (d *differ) structure(p *plan, a, b reflect.Value) error {

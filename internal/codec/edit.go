@@ -17,25 +17,39 @@ type edit uint8
 const (
 	editNone    edit = iota
 	editDefault      // it has a value in place of a zero
+	editOrder        // it has the values in another order
 	editChange       // it has another value
 	editLoss         // it has a zero, or nothing, in place of a value
 )
 
-// editOf compares the own encodings of a value and of what that has been restored as.
-func editOf(p *plan, original, restored reflect.Value) edit {
-	// An encoding that differs from itself shows nothing.
-	if isSameEncoding(p, original, restored) || !isSameEncoding(p, original, original) {
-		return editNone
-	}
-	var documents [2]any
-	for i, v := range []reflect.Value{original, restored} {
-		data, err := appendOwn(nil, p, v, false)
-		if err != nil || json.Unmarshal(data, &documents[i]) != nil {
-			return editLoss
+// editOf compares the own encoding of a value with that of what it has been restored as. It also
+// returns the first.
+func editOf(p *plan, original, restored reflect.Value) (edit, []byte) {
+	x, errX := appendOwn(nil, p, original, false)
+	y, errY := appendOwn(nil, p, restored, false)
+	switch {
+	case (errX == nil) != (errY == nil):
+		return editLoss, x
+	case bytes.Equal(x, y):
+		return editNone, x
+	case sumOfContent(x) == sumOfContent(y):
+		if p.keepsOrder(original, x) {
+			return editOrder, x
 		}
+		return editNone, x
+	case !isSameEncoding(p, original, original): // it shows nothing
+		return editNone, x
 	}
 	// Large integers may differ although they are the same float64.
-	return max(editDefault, editBetween(documents[0], documents[1]))
+	return max(editDefault, editOfJSON(x, y)), x
+}
+
+func editOfJSON(x, y []byte) edit {
+	var before, after any
+	if json.Unmarshal(x, &before) != nil || json.Unmarshal(y, &after) != nil {
+		return editLoss
+	}
+	return editBetween(before, after)
 }
 
 // editBetween compares two documents as package json decodes them.
@@ -54,7 +68,7 @@ func editBetween(before, after any) (worst edit) {
 		}
 		x, _ := json.Marshal(before)
 		y, _ := json.Marshal(elements)
-		for i := 0; i < len(before) && (i > 0 || sumOfWords(x) != sumOfWords(y)); i++ {
+		for i := 0; i < len(before) && (i > 0 || sumOfContent(x) != sumOfContent(y)); i++ {
 			worst = max(worst, editBetween(before[i], elements[i]))
 		}
 		return worst
@@ -75,13 +89,17 @@ func isZeroDocument(document any) bool {
 	return document == nil || document == zeroTime || reflect.ValueOf(document).IsZero()
 }
 
-// isEdited reports whether an exported value has come back with a default, rounded or sorted.
-func isEdited(p *plan, original, restored reflect.Value) bool {
+// isEdited reports whether an exported value has come back with a default, rounded or sorted, or as
+// a text that the decoder has derived. encoded is the encoding of the value around it.
+func isEdited(p *plan, original, restored reflect.Value, encoded []byte) bool {
 	switch {
 	case original.IsZero():
 		return true
 	case p.form == formTime:
 		return !pointerTo[time.Time](restored).IsZero()
+	case p.kind == reflect.String:
+		text := appendString(nil, restored.String())
+		return restored.Len() > 0 && !bytes.Contains(encoded, text[1:len(text)-1])
 	case isFloat(p.kind):
 		x, y := original.Float(), restored.Float()
 		return math.Abs(x-y) <= max(0.5, math.Abs(x)/1e6)
@@ -92,5 +110,5 @@ func isEdited(p *plan, original, restored reflect.Value) bool {
 	}
 	x, _ := appendOwn(nil, p, original, false)
 	y, _ := appendOwn(nil, p, restored, false)
-	return !bytes.Equal(x, y) && sumOfWords(x) == sumOfWords(y)
+	return !bytes.Equal(x, y) && sumOfContent(x) == sumOfContent(y)
 }

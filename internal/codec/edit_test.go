@@ -3,6 +3,7 @@ package codec
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -21,6 +22,7 @@ type shelf struct {
 	At     time.Time
 	Limits map[string]int
 	hidden int
+	queue  []int
 }
 
 type shelfFields shelf
@@ -28,6 +30,7 @@ type shelfFields shelf
 type shelfJSON struct {
 	shelfFields
 	Hidden int
+	Queue  []int
 }
 
 func (s shelf) MarshalJSON() ([]byte, error) {
@@ -36,17 +39,19 @@ func (s shelf) MarshalJSON() ([]byte, error) {
 		s.Price, s.At = math.Round(s.Price*100)/100, s.At.Truncate(time.Second)
 	case "hides a name":
 		s.Name = "***"
+	case "derives a name":
+		s.Name = ""
 	case "omits a price":
 		s.Price = 0
 	}
-	return json.Marshal(shelfJSON{shelfFields(s), s.hidden})
+	return json.Marshal(shelfJSON{shelfFields(s), s.hidden, s.queue})
 }
 
 func (s *shelf) UnmarshalJSON(data []byte) error {
 	var x shelfJSON
 	err := json.Unmarshal(data, &x)
 	*s = shelf(x.shelfFields)
-	switch s.hidden = x.Hidden; s.Edit {
+	switch s.hidden, s.queue = x.Hidden, x.Queue; s.Edit {
 	case "sets a default", "hides a name":
 		s.Schema = max(s.Schema, 1)
 	case "sets a hidden default":
@@ -55,6 +60,10 @@ func (s *shelf) UnmarshalJSON(data []byte) error {
 		s.Limits["default"] = 10
 	case "sorts":
 		slices.Sort(s.Items)
+	case "derives a name":
+		s.Name = "Derived"
+	case "sorts what it hides":
+		slices.Sort(s.queue)
 	case "folds":
 		s.Name = strings.ToLower(s.Name)
 	case "forgets a name":
@@ -70,7 +79,7 @@ func (s *shelf) UnmarshalJSON(data []byte) error {
 func shelfThat(edit string) shelf {
 	return shelf{
 		Edit: edit, Items: []int{1, 0}, Name: "Tea", Price: 19.999, At: time.Unix(5, 5).UTC(),
-		Limits: map[string]int{"ann": 1}, hidden: 1,
+		Limits: map[string]int{"ann": 1}, hidden: 1, queue: []int{2, 1},
 	}
 }
 
@@ -92,6 +101,7 @@ func TestASnapshotWarnsOfAnEditAndFailsOnALoss(t *testing.T) {
 	for edit, isAccepted := range map[string]bool{
 		"sets a default": true, "sets a hidden default": true, "adds a key": true, "sorts": true,
 		"folds": true, "rounds": true, "hides a name": false, "omits a price": false,
+		"derives a name": true, "sorts what it hides": true,
 		"forgets a name": false, "forgets a hidden field": false, "forgets an item": false,
 	} {
 		for _, state := range []any{new(shelfThat(edit)), new(tableOf(map[int]shelf{1: shelfThat(edit)}))} {
@@ -137,4 +147,74 @@ func TestTheMethodsOfACommandDecideWhatArrives(t *testing.T) {
 	}
 	_, err = Settings{IsStrict: true}.MarshalCommand(&command)
 	wantError(t, err, ".Amount")
+}
+
+// A roster keeps the order of its names, and has a Go map.
+type roster struct {
+	names  []string
+	scores map[string]int
+}
+
+func (r roster) MarshalJSON() (data []byte, _ error) {
+	for _, name := range r.names {
+		data = fmt.Appendf(data, ",%q:%d", name, r.scores[name])
+	}
+	return fmt.Appendf(nil, "{%s}", data[1:]), nil
+}
+
+func (*roster) UnmarshalJSON([]byte) error { return errForOthers }
+
+// A pair has no memory with a random order.
+type pair struct{ from, to string }
+
+func (p pair) MarshalText() ([]byte, error) { return []byte(p.from + " " + p.to), nil }
+
+func (p *pair) UnmarshalText(text []byte) error {
+	p.from, p.to, _ = strings.Cut(string(text), " ")
+	return nil
+}
+
+func TestTheOrderOfAnOwnEncodingCountsUnlessItIsRandom(t *testing.T) {
+	ann := &roster{[]string{"ann", "bob"}, map[string]int{"ann": 100}}
+	bob := &roster{[]string{"ann", "bob"}, map[string]int{"bob": 100}}
+	if hashOf(t, ann) == hashOf(t, bob) || hashOf(t, &pair{"a", "b"}) == hashOf(t, &pair{"b", "a"}) {
+		t.Error("the hash does not show a swap")
+	}
+	if Diff(ann, &roster{[]string{"bob", "ann"}, ann.scores}) == "" {
+		t.Error("Diff does not show another order")
+	}
+	for range 100 {
+		restored(t, new(setOf("ann", "bob")))
+	}
+}
+
+// An aliased has the usual UnmarshalJSON, which drops unknown fields. Its next release has two more.
+type (
+	aliased     struct{ URL string }
+	aliasedNext struct{ URL, Url, Note string }
+)
+
+func (a *aliased) UnmarshalJSON(data []byte) error {
+	type plain aliased
+	return json.Unmarshal(data, (*plain)(a))
+}
+
+func (a *aliasedNext) UnmarshalJSON(data []byte) error {
+	type plain aliasedNext
+	return json.Unmarshal(data, (*plain)(a))
+}
+
+func TestARollbackReportsWhatAMethodDrops(t *testing.T) {
+	for newer, isDropped := range map[aliasedNext]bool{{URL: "a"}: false, {URL: "a", Note: "paid"}: true} {
+		var got aliased
+		var warning error
+		data := snapshot(t, &newer)
+		_, err := Settings{OnEdit: func(err error) { warning = err }}.Decode(bytes.NewReader(data), &got, false)
+		if must(t, err); got.URL != "a" || (warning != nil) != isDropped {
+			t.Errorf("%+v: got %+v and the warning %v", newer, got, warning)
+		}
+		if err := decode(bytes.NewReader(data), &got, false); errors.Is(err, ErrUnknownField) != isDropped {
+			t.Errorf("%+v: a strict program gets %v", newer, err)
+		}
+	}
 }

@@ -47,14 +47,17 @@ type encoder struct {
 	linked   linked  // the collections that are not postponed
 	labels   *labels // nil unless the encoder keeps what is shared
 
+	preamble  string    // of a whole state
 	summaries summaries // for modeHash
 	reach     reach     // not zero if modeHash only measures
 	// unmeasured is the whole value of a plain encoding, until that is large enough to be measured.
 	unmeasured typedValue
 
-	nonZeros    int  // the values so far that an unknown field must not have
-	isInMap     bool // encoding/json would not have the address of the present value
-	isInRescue  bool // the present value is within the structure of one whose own encoding failed
+	nonZeros   int  // the values so far that an unknown field must not have
+	isInMap    bool // encoding/json would not have the address of the present value
+	isInRescue bool // the present value is within the structure of one whose own encoding failed
+	// omitsTwins leaves out a zero field that a method with encoding/json might take for its twin.
+	omitsTwins  bool
 	hasOwnBytes bool // a method has written a part, maybe in a random order
 }
 
@@ -68,7 +71,7 @@ var encoders = sync.Pool{New: func() any { return new(encoder) }}
 
 func newEncoder(m mode, root string) *encoder {
 	e := encoders.Get().(*encoder)
-	e.mode, e.flushBytes, e.rules = m, chunkBytes, stateRules
+	e.mode, e.flushBytes = m, chunkBytes
 	if e.start(root, stateDepthMax); m == modeCommand {
 		e.depthMax = commandDepthMax
 	}
@@ -341,7 +344,7 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 func (e *encoder) omits(f *field, v reflect.Value) bool {
 	switch {
 	case !e.isExtended():
-		return f.isOmitted(v)
+		return f.isOmitted(v) || e.omitsTwins && f.hasTwin && v.IsZero()
 	case e.mode == modeHash || f.isIndirect || f.plan.form == formCollection:
 		return false
 	case f.plan.form == formRaw: // null would be restored as four bytes

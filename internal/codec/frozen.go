@@ -172,7 +172,7 @@ func (c *entryCodec) encode(key, value reflect.Value) error {
 func (c *entryCodec) check(key, value reflect.Value) error {
 	e := c.encoder
 	if c.decoder == nil {
-		c.decoder = newDecoder(nil, e.root, e.rules)
+		c.decoder = newDecoder(nil, e.root, stateRules)
 		c.differ = e.verifier()
 		c.differ.start(e.root, stateDepthMax)
 		c.key, c.value = reflect.New(key.Type()).Elem(), reflect.New(value.Type()).Elem()

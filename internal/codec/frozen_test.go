@@ -263,10 +263,10 @@ func TestAWriterWaitsOnlyForTheEncodingOfItsKey(t *testing.T) {
 }
 
 func TestASavedEntryKeepsItsError(t *testing.T) {
-	l := &lender{values: []reflect.Value{reflect.ValueOf(new(&account{Password: "x"})).Elem()}}
+	l := &lender{values: []reflect.Value{reflect.ValueOf(new(new(shelfThat("forgets a name")))).Elem()}}
 	image := l.freeze(modeState)
-	l.take(0).Interface().(*account).Password = ""
-	wantError(t, image.verify(), "lender[0]", "account.Password")
+	l.take(0).Interface().(*shelf).Edit = ""
+	wantError(t, image.verify(), "lender[0]", "shelf.Name")
 	wantError(t, image.encode(io.Discard), "lender[0]")
 }
 

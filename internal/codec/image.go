@@ -49,7 +49,7 @@ func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, 
 	labels, first := newLabels(""), m.newEncoder()
 	defer first.release()
 	// The image of the first pass is complete if nothing is shared.
-	if err = labels.firstPass(first, capture); err == nil && len(labels.shared) > 0 {
+	if err = labels.firstPass(first, capture); err == nil && labels.needsSecondPass() {
 		m.Release()
 		second := m.newEncoder()
 		defer second.release()
@@ -63,11 +63,13 @@ func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, 
 	return m, nil
 }
 
-// newEncoder returns an encoder that has written the preamble.
+// newEncoder returns an encoder for the whole state.
 func (m *Image) newEncoder() *encoder {
 	e := newEncoder(modeState, m.plan.t.String())
-	e.readBack = readBack{m.settings.imageRules(m.origin), m.settings.IsStrict, m.settings.OnEdit}
-	e.preamble(m.plan, m.origin)
+	e.readBack = readBack{m.settings.IsStrict, m.settings.OnEdit}
+	if m.origin != OriginOld || m.plan.encodesTimes(map[*plan]bool{}) {
+		e.preamble = preambles[m.origin]
+	}
 	return e
 }
 
@@ -155,7 +157,7 @@ func (m *Image) outside() io.Reader {
 // encodes the result again, and compares the encodings without their marks.
 func (m *Image) verifyOutside() error {
 	again := reflect.New(m.plan.t)
-	_, err := m.settings.Decode(m.outside(), again.Interface(), false)
+	_, err := Settings{Zones: ZonesFixed}.Decode(m.outside(), again.Interface(), false)
 	if err != nil || m.hasOwnBytes {
 		return err
 	}

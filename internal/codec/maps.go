@@ -117,7 +117,10 @@ func (e *encoder) entry(p *plan, k keyText, key, value reflect.Value) error {
 func (e *encoder) keyText(p *plan, key reflect.Value) (keyText, error) {
 	text, err := e.plainKey(p, key)
 	if err == nil && p.isOwn && p.form != formTime && e.readsBack(p) {
-		err = e.checkKey(p, key, text)
+		err = checkKey(p, key, text)
+	}
+	if err == nil && p.isOwn && p.form != formTime && e.mode == modeState && hasLocalTimes(p, key) {
+		err = errZone // only an extended key can have a note
 	}
 	if err == nil && (e.mode != modeHash || !p.isOwn) {
 		return keyText{text: text}, nil
@@ -175,8 +178,8 @@ func marshalText(v reflect.Value) (text []byte, err error) {
 }
 
 // checkKey returns an error if a text is decoded as another key.
-func (r readBack) checkKey(p *plan, key reflect.Value, text string) error {
-	d := newDecoder(nil, "", r.rules)
+func checkKey(p *plan, key reflect.Value, text string) error {
+	d := newDecoder(nil, "", stateRules)
 	defer d.release()
 	again := reflect.New(p.t).Elem()
 	if err := d.setKey(p, again, []byte(text)); err != nil {

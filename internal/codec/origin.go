@@ -2,7 +2,6 @@ package codec
 
 import (
 	"bytes"
-	"reflect"
 	"slices"
 	"time"
 )
@@ -31,11 +30,11 @@ const (
 type Origin uint8
 
 const (
-	// OriginOld also stands for a group whose first command had no place for a time.
-	OriginOld Origin = iota
-	OriginNew
 	// OriginUnknown is that of a group without any command.
-	OriginUnknown
+	OriginUnknown Origin = iota
+	// OriginOld also stands for a group whose first command had no place for a time.
+	OriginOld
+	OriginNew
 )
 
 // A stamp is white space after a command whose type has times. The two releases write none.
@@ -69,15 +68,6 @@ func (s Settings) stamp() byte {
 // zone. An old state without times needs none.
 var preambles = [...]string{OriginOld: "\r\r", OriginNew: "\r\t", OriginUnknown: "\t\r"}
 
-// InitialOrigin returns the origin of a group without commands. A state that is one message has no
-// place for a preamble.
-func InitialOrigin[S any]() Origin {
-	if planOf(reflect.TypeFor[S]()).asMessage() != nil {
-		return OriginOld
-	}
-	return OriginUnknown
-}
-
 // After returns the origin of a group that has applied a command.
 func (o Origin) After(command []byte) Origin {
 	switch {
@@ -96,62 +86,40 @@ func isOf065d517(command []byte) bool {
 		command[len(command)-1] != stampOfNew
 }
 
-// A zoneRule says which of the times with the offset of the process a decoder puts into time.Local.
-type zoneRule uint8
-
-const (
-	localNever zoneRule = iota
-	// localInMethods leaves the times that a method has parsed as they are.
-	localInMethods
-	localAlways
-)
-
 // isLocal reports whether the times of a group with an origin go into time.Local.
 func (s Settings) isLocal(o Origin) bool { return o == OriginOld && s.Zones != ZonesFixed }
 
 // withZones returns rules for data that does not have the zones of its times.
 func (s Settings) withZones(r rules, o Origin) rules {
-	if s.isLocal(o) {
-		r.zones = localAlways
-	}
-	if s.Zones == ZonesByOrigin {
+	if r.isLocal = s.isLocal(o); s.Zones == ZonesByOrigin {
 		r.onLocal = s.OnLocalTime
 	}
 	return r
 }
 
-// imageRules returns the rules for a state with a preamble.
-func (s Settings) imageRules(o Origin) rules {
-	r := stateRules
-	if s.isLocal(o) {
-		r.zones = localInMethods
-	}
-	return r
-}
-
-// preamble writes that of a state, if it needs one.
-func (e *encoder) preamble(p *plan, o Origin) {
-	if p.asMessage() == nil && (o != OriginOld || p.hasTimes) {
-		e.write(preambles[o])
-	}
-}
-
-// preamble reads that of a state, and reports whether it has one.
-func (d *decoder) preamble() (o Origin, ok bool) {
+// readPreamble reads that of a state, if it has one.
+func (d *decoder) readPreamble() {
 	for origin, preamble := range preambles {
-		if d.followsAll(preamble) {
+		if d.rules.isState && d.followsAll(preamble) {
 			d.next += len(preamble)
-			return Origin(origin), true
+			d.origin, d.rules.isLocal = Origin(origin), false
+			return
 		}
 	}
-	return OriginOld, false
 }
 
-// keepsLocal reports whether a parsed time stays in time.Local. The rule must be at least least.
-func (r rules) keepsLocal(t time.Time, least zoneRule) bool {
-	isKept := r.zones >= least && t.Location() == time.Local
-	if isKept && r.onLocal != nil {
+// keepsLocal reports whether a parsed time stays in time.Local. If that is UTC, the releases differ
+// only in the address of the zone, and snapshots of both have restored time.UTC.
+func (r rules) keepsLocal(t time.Time) bool {
+	if !r.isLocal || t.Location() != time.Local {
+		return false
+	}
+	start, end := t.ZoneBounds()
+	if _, offset := t.Zone(); offset == 0 && start.IsZero() && end.IsZero() {
+		return false
+	}
+	if r.onLocal != nil {
 		r.onLocal()
 	}
-	return isKept
+	return true
 }

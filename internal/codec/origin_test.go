@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 // An appointment has times in each kind of place.
@@ -94,21 +96,30 @@ func TestTimesOfOldSnapshotsKeepTheirZones(t *testing.T) {
 	}
 }
 
-// A time that a type hides gets the zone that the commands of its group get.
 func TestTimesOfNewSnapshotsKeepTheirZones(t *testing.T) {
 	local := localNoon(t)
-	for origin, want := range map[Origin][2]string{
-		OriginOld: {"LLLL", "FFLF"}, OriginNew: {"LLFL", "FFFF"},
-	} {
-		for i, at := range []time.Time{local, inFixedZone(local)} {
+	for want, at := range map[string]time.Time{"LLLL": local, "FFFF": inFixedZone(local)} {
+		for _, origin := range []Origin{OriginOld, OriginNew} {
 			s := Settings{OnLocalTime: func() { t.Error("got a warning") }}
-			data, err := write(s, appointmentAt(at), origin)
+			data, err := write(s, &map[day]*appointment{{at}: appointmentAt(at)}, origin)
 			must(t, err)
-			var got appointment
-			if _, err := s.Decode(data, &got, false); err != nil || got.zones() != want[i] {
-				t.Errorf("origin %d: got %s, %v, want %s", origin, got.zones(), err, want[i])
+			var got map[day]*appointment
+			if _, err := s.Decode(data, &got, false); err != nil || got[day{at}].zones() != want {
+				t.Errorf("origin %d: got %v, %v, want %s", origin, got, err, want)
 			}
 		}
+	}
+}
+
+func TestAProcessInUTCNeedsNoChoice(t *testing.T) {
+	if start, _ := time.Now().ZoneBounds(); !start.IsZero() {
+		t.Skip("the process has another zone")
+	}
+	var got time.Time
+	s := Settings{OnLocalTime: func() { t.Error("got a warning") }}
+	must(t, s.UnmarshalCommand([]byte(`"2026-01-15T09:00:00+00:00"`), &got, OriginOld))
+	if got.Location() != time.UTC {
+		t.Errorf("got %v, want UTC", got.Location())
 	}
 }
 
@@ -121,6 +132,14 @@ func TestASnapshotKeepsTheOrigin(t *testing.T) {
 		}
 		if got, err := (Settings{}).Decode(data, new(int), false); got != origin || err != nil {
 			t.Errorf("got origin %d, %v, want %d", got, err, origin)
+		}
+		for _, state := range []any{wrapperspb.Int32(7), new(*wrapperspb.Int32Value), &wrapper{Balance: 1}} {
+			data, err := write(Settings{}, state, origin)
+			must(t, err)
+			again := zeroLike(state)
+			if got, err := (Settings{}).Decode(data, again, false); got != origin || Diff(state, again) != "" {
+				t.Errorf("a %T: got %v with origin %d, %v, want %d", state, again, got, err, origin)
+			}
 		}
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 // readBack says how an encoder checks what the methods of a type write.
 type readBack struct {
-	rules    rules // those with which the state will be restored
 	isStrict bool
 	onEdit   func(error)
 }
@@ -35,6 +34,9 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 	case e.reach != 0:
 		return nil
 	}
+	if l := e.labels; l != nil && canDescend && p.nestsItself() && l.needsFields(p, v) {
+		return e.rescue(p, v)
+	}
 	start := len(e.buf)
 	var err error
 	if canDescend && p.isRecursive {
@@ -44,12 +46,12 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 		e.buf, err = appendOwn(e.buf, p, v, e.isInMap)
 	}
 	if err == nil && e.readsBack(p) {
-		err = e.checkOwn(p, v, e.buf[start:], differ{isLoose: e.mode == modeCommand})
+		err = checkOwn(p, v, e.buf[start:], differ{isLoose: e.mode == modeCommand})
 		switch {
 		case err == nil || e.mode != modeState:
 		case !p.isOpen || p.hasOwnGraph() && hasCycle(p, v):
 			return e.tolerate(p, v, start, err)
-		case e.checkOwn(p, v, e.buf[start:], differ{isLoose: true}) == nil:
+		case checkOwn(p, v, e.buf[start:], differ{isLoose: true}) == nil:
 			return e.rescueInNote(p, v, start)
 		}
 	}
@@ -60,28 +62,30 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 	if err == nil && e.mode == modeHash {
 		e.buf = strconv.AppendUint(e.buf[:start], sumOfOwn(p, e.buf[start:]), 16)
 	}
-	e.finishOwn(start)
+	e.finishOwn(p, v, start)
 	return err
 }
 
 // finishOwn records that a method has written the buffer from start on.
-func (e *encoder) finishOwn(start int) {
+func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
 	if own := string(e.buf[start:]); own != "0" && own != `""` && own != "false" && own != "{}" {
 		e.nonZeros++
 	}
-	e.hasOwnBytes = true
+	if e.hasOwnBytes = true; e.mode == modeState && hasLocalTimes(p, v) {
+		e.write(localNote)
+	}
 }
 
 // tolerate keeps the own encoding of a value that has no other, from start on, unless that loses
 // data. change is the difference that the encoder has found.
 func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) error {
-	if err := e.checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
+	if err := checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
 		return err
 	}
-	if e.onEdit != nil && (!p.isOpen || e.checkOwn(p, v, e.buf[start:], differ{isLoose: true}) != nil) {
+	if e.onEdit != nil && (!p.isOpen || checkOwn(p, v, e.buf[start:], differ{isLoose: true}) != nil) {
 		e.onEdit(change)
 	}
-	e.finishOwn(start)
+	e.finishOwn(p, v, start)
 	return nil
 }
 
@@ -163,7 +167,7 @@ func appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error)
 	}
 	e := newEncoder(modePlain, p.t.String())
 	defer e.release()
-	e.isInMap, e.unmeasured = isInMap, typedValue{p, v}
+	e.isInMap, e.unmeasured, e.omitsTwins = isInMap, typedValue{p, v}, true
 	if err := e.structure(p, v); err != nil {
 		return b, e.wrap("in", err)
 	}
@@ -194,9 +198,9 @@ func hasInvalidString(v reflect.Value) (isFound bool) {
 }
 
 // checkOwn returns an error if data is decoded as another value than v.
-func (r readBack) checkOwn(p *plan, v reflect.Value, data []byte, d differ) error {
+func checkOwn(p *plan, v reflect.Value, data []byte, d differ) error {
 	again := reflect.New(p.t).Elem()
-	if err := decodeJSON(data, p, again, r.rules); err != nil {
+	if err := decodeJSON(data, p, again, stateRules); err != nil {
 		return notRestored(p, err)
 	}
 	return d.check(p, v, again)
@@ -220,30 +224,9 @@ func notRestored(p *plan, err error) error {
 // member that has restored a snapshot has the defaults that the methods set.
 func sumOfOwn(p *plan, data []byte) uint64 {
 	if (!p.isOpen || p.hasOwnGraph()) && p.unmarshals() && !isTrusted(p.t) {
-		again := reflect.New(p.t).Elem()
-		if decodeJSON(data, p, again, stateRules) == nil {
-			if restored, err := appendOwn(nil, p, again, false); err == nil {
-				data = restored
-			}
-		}
+		data = restoredEncoding(p, data)
 	}
-	return sumOfWords(data)
-}
-
-// sumOfWords is a hash of JSON that does not depend on the order of its strings and numbers. A
-// method may write the elements of a set in any order.
-func sumOfWords(data []byte) (sum uint64) {
-	const offset, prime = 14695981039346656037, 1099511628211 // of FNV-1a
-	word := uint64(offset)
-	for _, c := range data {
-		switch c {
-		case ',', ';', '|', ' ', '"', '[', ']', '{', '}':
-			sum, word = sum+(word^word>>32)*prime, offset
-		default:
-			word = (word ^ uint64(c)) * prime
-		}
-	}
-	return sum + (word^word>>32)*prime
+	return p.sumOf(data)
 }
 
 // raw encodes a json.RawMessage in a state, with its white space.
@@ -335,10 +318,24 @@ func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 	err := guarded(func() error {
 		return v.Addr().Interface().(json.Unmarshaler).UnmarshalJSON(bytes.Clone(data))
 	})
+	if err == nil && d.rules.onDrop != nil && (data[0] == '{' || data[0] == '[') {
+		err = d.checkKept(p, v, data)
+	}
 	if err == nil && p.hasTimes {
-		d.rules.fixZones(v, data)
+		d.fixZones(v, data)
 	}
 	return err
+}
+
+// checkKept reports data that a method has dropped. It may be that of a newer program, or the method
+// has moved it to another field on purpose.
+func (d *decoder) checkKept(p *plan, v reflect.Value, data []byte) error {
+	again, err := appendOwn(nil, p, v, false)
+	if err != nil || bytes.Equal(again, data) || editOfJSON(data, again) < editLoss {
+		return nil
+	}
+	return d.rules.onDrop(fmt.Errorf("%w: UnmarshalJSON of %v drops a part of %s", ErrUnknownField,
+		p.t, d.path()))
 }
 
 func (d *decoder) unmarshalText(p *plan, v reflect.Value, text []byte) error {
@@ -346,7 +343,7 @@ func (d *decoder) unmarshalText(p *plan, v reflect.Value, text []byte) error {
 		return v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText(bytes.Clone(text))
 	})
 	if err == nil && p.hasTimes {
-		d.rules.fixZones(v, text)
+		d.fixZones(v, text)
 	}
 	return err
 }

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"math/big"
 	"reflect"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -23,7 +25,8 @@ const (
 	formCollection
 )
 
-// A plan describes how values of a type are encoded. It does not change after planOf returns it.
+// A plan describes how values of a type are encoded. After planOf returns it, only its ordering
+// changes.
 type plan struct {
 	t    reflect.Type
 	kind reflect.Kind
@@ -48,6 +51,9 @@ type plan struct {
 	ownZero func() []byte
 	// isStamped returns the result of needsStamp.
 	isStamped func() bool
+	// These return the results of the functions of their names for t.
+	mayBeUnordered, nestsItself func() bool
+	ordering                    atomic.Uint32
 }
 
 // methods records the methods of a pointer to a type.
@@ -88,6 +94,8 @@ func (made planner) plan(t reflect.Type) *plan {
 	p := &plan{t: t, kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
 	p.ownZero, p.isStamped = sync.OnceValue(p.encodeOwnZero), sync.OnceValue(p.needsStamp)
+	p.mayBeUnordered = sync.OnceValue(func() bool { return mayBeUnordered(t) })
+	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isOpen = isOpen(t, map[reflect.Type]bool{})
 	p.isRecursive = isRecursive(t, map[reflect.Type]bool{})
@@ -173,6 +181,11 @@ func within(t reflect.Type) (types []reflect.Type) {
 // Contains reports whether a value of type outer may have one of type inner within it.
 func Contains(outer, inner reflect.Type) bool {
 	return reaches(outer, func(t reflect.Type) bool { return t == inner })
+}
+
+// nestsItself reports whether a value of a type may have another one within it.
+func nestsItself(t reflect.Type) bool {
+	return slices.ContainsFunc(within(t), func(inner reflect.Type) bool { return Contains(inner, t) })
 }
 
 // reaches reports whether a type matches, or one at any depth within it.

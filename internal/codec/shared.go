@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -27,6 +28,8 @@ type labels struct {
 	size size
 	// refers is the decision for the second pass.
 	refers bool
+	// hasProbed: the first pass has written fields in place of an own encoding.
+	hasProbed bool
 
 	prefix string // of the numbers, so that they are unique in the state
 	last   int
@@ -95,6 +98,21 @@ func (e *encoder) record(id reference, p *plan, v reflect.Value) error {
 	return err
 }
 
+var errShared = errors.New("a part of the value is shared")
+
+// needsFields reports whether the fields of a value must stand in for its own encoding, which has no
+// labels. It is for the nodes of a graph. The first pass follows their fields to find out.
+func (l *labels) needsFields(p *plan, v reflect.Value) bool {
+	if l.isFirstPass {
+		l.hasProbed = true
+		return true
+	}
+	e := newEncoder(modeHash, "")
+	defer e.release()
+	e.reach, e.summaries.shared = toMethods, l.shared
+	return len(l.shared) > 0 && e.structure(p, v) != nil
+}
+
 // firstPass calls encode, which uses e, and decides about references.
 func (l *labels) firstPass(e *encoder, encode func(*encoder) error) error {
 	if len(l.seen) > 64 { // clear takes as long as the map has ever been large
@@ -112,6 +130,8 @@ func (l *labels) firstPass(e *encoder, encode func(*encoder) error) error {
 	}
 	return err
 }
+
+func (l *labels) needsSecondPass() bool { return len(l.shared) > 0 || l.hasProbed }
 
 // scan makes the first pass for the encoder's labels, and writes nothing. The second pass reports
 // the errors.

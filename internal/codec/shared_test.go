@@ -174,3 +174,16 @@ func TestAnAppendToARestoredSliceReachesNoOther(t *testing.T) {
 		t.Errorf("a shared slice has room for %d more", cap(c)-len(c))
 	}
 }
+
+func TestNodesWithAMethodStayShared(t *testing.T) {
+	chain := []*versioned{{}}
+	for i := range 2000 {
+		chain = append(chain, &versioned{[]*versioned{chain[i]}})
+	}
+	if got := *wantSmall(t, &chain); got[1].Needs[0] != got[0] || got[2000].Needs[0] != got[1999] {
+		t.Error("the nodes are no longer shared")
+	}
+	if tree := snapshot(t, chain[3]); !json.Valid(tree) {
+		t.Errorf("got %s, want the own encoding of nodes that share nothing", tree)
+	}
+}

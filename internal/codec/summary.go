@@ -15,6 +15,8 @@ const summaryBytesMin = 512
 // is remembered. Only the content decides what is replaced, so a hash does not show what is shared.
 type summaries struct {
 	known map[reference]summary
+	// shared, if not nil, has the values at which the encoder fails with errShared.
+	shared map[reference]int
 	// start is the position in the buffer of the innermost value that may get a summary.
 	start int
 	size  size // of all that digests have replaced
@@ -46,6 +48,8 @@ func (e *encoder) summarized(p *plan, v reflect.Value) error {
 	var err error
 	if id.address == 0 {
 		err = e.value(p, v)
+	} else if _, ok := s.shared[id]; ok {
+		return errShared
 	} else if known, ok := s.known[id]; ok {
 		e.buf = binary.BigEndian.AppendUint64(e.buf, known.sum)
 		s.size.repeat(known.bytes - 8)

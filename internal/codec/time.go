@@ -131,7 +131,7 @@ func (d *decoder) setTime(v reflect.Value, text []byte) error {
 		bytes.IndexAny(text[len(time.DateTime):], "Z+-") == fractionEnd-len(time.DateTime)
 	if isLocal {
 		*t = t.Local()
-	} else if !d.rules.keepsLocal(*t, localAlways) {
+	} else if !d.rules.keepsLocal(*t) {
 		*t = inFixedZone(*t)
 	}
 	return nil
@@ -201,10 +201,15 @@ func (d *decoder) extended(form any) error {
 }
 
 // fixZones corrects the times that a method has parsed from data. Package time puts them into
-// time.Local if their offset happens to be that of the process.
-func (r rules) fixZones(v reflect.Value, data []byte) {
+// time.Local if their offset happens to be that of the process. They stay there if a note says so.
+func (d *decoder) fixZones(v reflect.Value, data []byte) {
 	if !bytes.ContainsAny(data, "+-") {
 		return
+	}
+	if d.rules.isState {
+		if data = bytes.Clone(data); d.followsAll(localNote) { // that may move the input
+			return
+		}
 	}
 	walk(v, func(v reflect.Value) bool {
 		if v.Type() != reflect.TypeFor[time.Time]() {
@@ -214,12 +219,36 @@ func (r rules) fixZones(v reflect.Value, data []byte) {
 		isParsed := t.Location() != time.UTC && (t.Location() == time.Local || isUnnamed(*t)) &&
 			(bytes.Contains(data, t.AppendFormat(nil, "-07:00")) ||
 				bytes.Contains(data, t.AppendFormat(nil, "-0700")))
-		if !isParsed || r.keepsLocal(*t, localInMethods) {
+		if !isParsed || d.rules.keepsLocal(*t) {
 			return false
 		}
 		*t = inFixedZone(*t)
 		return true
 	})
+}
+
+// localNote follows the own encoding of a value whose times are in time.Local. It is a noteExact with
+// the text "L".
+const localNote = string(noteExact) + " \t  \t\t  \n"
+
+// hasLocalTimes reports whether a value has times with an offset, and all are in time.Local.
+func hasLocalTimes(p *plan, v reflect.Value) bool {
+	local, others := 0, 0
+	if p.hasTimes {
+		walk(v, func(v reflect.Value) bool {
+			if v.Type() != reflect.TypeFor[time.Time]() {
+				return false
+			}
+			t := pointerTo[time.Time](v)
+			if _, offset := t.Zone(); offset != 0 && t.Location() == time.Local {
+				local++
+			} else if offset != 0 {
+				others++
+			}
+			return false
+		})
+	}
+	return local > 0 && others == 0
 }
 
 func isUnnamed(t time.Time) bool { return t.Location().String() == "" }

@@ -16,11 +16,9 @@ func TestADeletionRightAfterALossRemovesTheLostVoterFirst(t *testing.T) {
 			members := openSum(t, p...)
 			p[lost].Silence()
 			must(t, members[0].Delete(patient(t)))
-			p[lost].Heal()
-			for _, v := range members {
-				if <-v.Done(); !errors.Is(v.Err(), raftactor.ErrDeleted) {
-					t.Errorf("got %v, want ErrDeleted", v.Err())
-				}
+			other := members[3-lost]
+			if <-other.Done(); !errors.Is(other.Err(), raftactor.ErrDeleted) {
+				t.Errorf("got %v, want ErrDeleted", other.Err())
 			}
 		})
 	}

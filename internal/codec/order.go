@@ -1,0 +1,121 @@
+package codec
+
+import (
+	"bytes"
+	"reflect"
+)
+
+// A method may write the elements of a set in the random order of a Go map. Then two encodings of
+// one value differ, and only their content can be compared. For a queue, the order is the content.
+
+// mayBeUnordered reports whether a type has memory whose order is random, or unknown.
+func mayBeUnordered(t reflect.Type) bool {
+	return reaches(t, func(t reflect.Type) bool {
+		return t.Kind() == reflect.Map || isForeign(t.Kind())
+	})
+}
+
+// sumOf is a hash of the own encoding of a value, which is the same for all its encodings.
+func (p *plan) sumOf(data []byte) uint64 {
+	if p.mayBeUnordered() {
+		return sumOfContent(data)
+	}
+	var d digest
+	_, _ = d.Write(data)
+	return d.sum()
+}
+
+const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
+
+func mix(x uint64) uint64 {
+	x = (x ^ x>>32) * fnvPrime
+	return (x ^ x>>29) * fnvPrime
+}
+
+// sumOfContent is a hash of JSON that does not depend on the order within an object, an array or a
+// string of words.
+func sumOfContent(data []byte) uint64 {
+	type level struct{ members, last uint64 }
+	levels := make([]level, 1, 16)
+	for i := 0; i < len(data); i++ {
+		switch top := &levels[len(levels)-1]; data[i] {
+		case '{', '[':
+			levels = append(levels, level{})
+		case ',':
+			*top = level{members: top.members + mix(top.last+1)}
+		case '}', ']':
+			inner := top.members + mix(top.last+1)
+			levels = levels[:len(levels)-1]
+			levels[len(levels)-1].last = mix(levels[len(levels)-1].last + inner + uint64(data[i]))
+		case '"':
+			start := i
+			for i++; data[i] != '"'; i++ {
+				if data[i] == '\\' {
+					i++
+				}
+			}
+			top.last = mix(top.last + sumOfWords(data[start:i]))
+		default:
+			top.last = (top.last ^ uint64(data[i])) * fnvPrime
+		}
+	}
+	return levels[0].last
+}
+
+// sumOfWords is a hash of a text that does not depend on the order of its words.
+func sumOfWords(text []byte) (sum uint64) {
+	word := uint64(fnvOffset)
+	for _, c := range text {
+		switch c {
+		case ',', ';', '|', ' ', '"', '[', ']', '{', '}':
+			sum, word = sum+mix(word), fnvOffset
+		default:
+			word = (word ^ uint64(c)) * fnvPrime
+		}
+	}
+	return sum + mix(word)
+}
+
+// What is known of the order in which the methods of a type write.
+const (
+	orderUnknown uint32 = iota
+	orderRandom
+	orderKept
+)
+
+// A map of two elements changes its order in one of eight loops, so a decision takes many trials.
+const orderTrials, orderTrialBytesMax = 128, 64 << 20
+
+// keepsOrder reports whether the order of a type's encoding has a meaning. data is the encoding of a
+// value. An ordered map and a set both have a Go map, so only trials distinguish them.
+func (p *plan) keepsOrder(v reflect.Value, data []byte) bool {
+	if known := p.ordering.Load(); known != orderUnknown {
+		return known == orderKept
+	}
+	first := restoredEncoding(p, data)
+	for trial := range orderTrials {
+		again, _ := appendOwn(nil, p, v, false)
+		if !bytes.Equal(again, data) || !bytes.Equal(restoredEncoding(p, data), first) {
+			p.ordering.Store(orderRandom)
+			return false
+		}
+		if trial*len(data) > orderTrialBytesMax {
+			return false
+		}
+	}
+	p.ordering.Store(orderKept)
+	return true
+}
+
+// restoredEncoding returns the own encoding of what data is decoded as, or else data.
+func restoredEncoding(p *plan, data []byte) []byte {
+	again := reflect.New(p.t).Elem()
+	if decodeJSON(data, p, again, stateRules) != nil {
+		return data
+	}
+	restored, err := appendOwn(nil, p, again, false)
+	if err != nil {
+		return data
+	}
+	return restored
+}
