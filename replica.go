@@ -72,7 +72,7 @@ func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) erro
 		if err := r.tryThrough(ctx, &trial, last, pause); err != nil {
 			return err
 		}
-		if !present.isPartial && isSameState(v.machine.encoding, trial.state, present.state) {
+		if !present.isPartial && trial.isRestoredAs(v.machine.encoding, present.state) {
 			r.confirmed = trial.Index
 			return nil
 		}

@@ -33,19 +33,18 @@ func (c stateCopy[S]) encode(e encoding, to *bytes.Buffer) error {
 	return err
 }
 
-// isSameState reports whether a state has the encoded content of one that was decoded.
-func isSameState[S any](e encoding, own, decoded *S) bool {
-	if e.own == nil {
-		ownSum, ownErr := codec.Hash(own, nil)()
-		sum, err := codec.Hash(decoded, nil)()
-		return ownErr == nil && err == nil && ownSum == sum
-	}
-	ownData, ownErr := e.own.Marshal(own)
-	data, err := e.own.Marshal(decoded)
-	if ownErr != nil || err != nil {
+// isRestoredAs reports whether a state has the encoded content of one that was decoded.
+func (c stateCopy[S]) isRestoredAs(e encoding, decoded *S) bool {
+	restored, err := c.copied(e)
+	switch {
+	case err != nil:
 		return false
+	case e.own == nil:
+		return codec.DiffLoosely(restored.state, decoded) == ""
 	}
-	restored := new(S) // a Codec may write maps in any order
-	return bytes.Equal(ownData, data) ||
-		e.own.Unmarshal(ownData, restored) == nil && reflect.DeepEqual(restored, decoded)
+	ownData, ownErr := e.own.Marshal(c.state)
+	data, err := e.own.Marshal(decoded)
+	// A Codec may write maps in any order.
+	return ownErr == nil && err == nil && bytes.Equal(ownData, data) ||
+		reflect.DeepEqual(restored.state, decoded)
 }
