@@ -2,6 +2,7 @@ package repotest_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -35,50 +36,85 @@ func TestProgramsOfTheGuides(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	programs := 0
+	var checks []outputCheck
 	for _, guide := range append(guides, "README.md") {
 		blocks := append(readBlocks(t, guide), block{}) // each program has a next block
 		for i, b := range blocks {
-			if !mainPackage.MatchString(b.text) {
-				continue
+			name := fmt.Sprintf("%s:%d", filepath.Base(guide), b.line)
+			switch stated := statedOutput.FindStringSubmatch(b.after); {
+			case !mainPackage.MatchString(b.text):
+			case stated != nil:
+				checks = append(checks, outputCheck{name, b.text, stated[1]})
+			case blocks[i+1].language == "text":
+				checks = append(checks, outputCheck{name, b.text, blocks[i+1].text})
+			case strings.Contains(blocks[i+1].text, "RAFTACTOR_ID="):
+				t.Run(name, func(t *testing.T) {
+					t.Parallel()
+					testService(t, b.text, blocks[i+1].text)
+				})
+			default:
+				t.Errorf("%s: no output is stated: add \"It prints `...`\" or a block of text", name)
 			}
-			programs++
-			t.Run(fmt.Sprintf("%s:%d", filepath.Base(guide), b.line), func(t *testing.T) {
-				t.Parallel()
-				stated, next := statedOutput.FindStringSubmatch(b.after), blocks[i+1]
-				switch {
-				case stated != nil:
-					testOutput(t, b.text, stated[1])
-				case next.language == "text":
-					testOutput(t, b.text, next.text)
-				case strings.Contains(next.text, "RAFTACTOR_ID="):
-					testService(t, b.text, next.text)
-				default:
-					t.Error("no output is stated: add \"It prints `...`\" or a block of text")
-				}
-			})
 		}
 	}
-	if programs == 0 {
-		t.Error("the guides have no program")
+	if len(checks) == 0 {
+		t.Fatal("the guides have no program")
+	}
+	binary := buildAll(t, checks)
+	for _, c := range checks {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			c.run(t, binary)
+		})
 	}
 }
 
-func testOutput(t *testing.T, program, want string) {
-	dir := writeProgram(t, program)
-	binary := filepath.Join(dir, "program")
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", binary, filepath.Join(dir, "main.go"))
-	build.Dir = root
+// An outputCheck is a program of a guide with its stated output.
+type outputCheck struct{ name, program, want string }
+
+// buildAll returns one binary that runs the program whose name is in the variable GUIDE. Linking
+// takes most of the time of a build.
+func buildAll(t *testing.T, checks []outputCheck) (binary string) {
+	dir, err := filepath.Abs("guides") // it exists only in the overlay
+	if err != nil {
+		t.Fatal(err)
+	}
+	overlay := map[string]string{}
+	add := func(subdir, program string) {
+		source := filepath.Join(writeProgram(t, program), "main.go")
+		overlay[filepath.Join(dir, subdir, "main.go")] = source
+	}
+	var imports, mains string
+	for i, c := range checks {
+		name := fmt.Sprint("program", i)
+		program := mainPackage.ReplaceAllString(c.program, "package "+name)
+		add(name, fmt.Sprintf("//line %s\n%s\nvar Main = main\n", c.name, program))
+		imports += fmt.Sprintf("import %q\n", module+"/internal/repotest/guides/"+name)
+		mains += fmt.Sprintf("%q: %s.Main,", c.name, name)
+	}
+	add(".", fmt.Sprintf("package main\nimport \"os\"\n%s"+
+		"func main() { map[string]func(){%s}[os.Getenv(\"GUIDE\")]() }\n", imports, mains))
+	text, _ := json.Marshal(map[string]map[string]string{"Replace": overlay})
+	out := t.TempDir()
+	file, binary := filepath.Join(out, "overlay.json"), filepath.Join(out, "guides")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	build := exec.Command("go", "build", "-ldflags=-w", "-overlay", file, "-o", binary, dir)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	return binary
+}
+
+func (c outputCheck) run(t *testing.T, binary string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	run := exec.CommandContext(ctx, binary)
-	run.Dir, run.Stderr = dir, t.Output()
+	run.Dir, run.Stderr, run.Env = t.TempDir(), t.Output(), append(os.Environ(), "GUIDE="+c.name)
 	got, err := run.Output()
-	if err != nil || strings.TrimSpace(string(got)) != strings.TrimSpace(want) {
-		t.Errorf("got the error %v and the output\n%s\nwant\n%s", err, got, want)
+	if err != nil || strings.TrimSpace(string(got)) != strings.TrimSpace(c.want) {
+		t.Errorf("got the error %v and the output\n%s\nwant\n%s", err, got, c.want)
 	}
 }
 
