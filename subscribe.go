@@ -36,13 +36,14 @@ const backlogBytesMax = 64 << 20
 
 // Subscribe sends the actor an [*Applied] for each command from now on, in order and without a gap,
 // or a last [*SubscriptionEnded]. That includes all commands that this value proposes after the
-// call. To begin with the state, call Subscribe in the function of [Value.AskRead].
+// call. At a member, it includes those of other processes, too. A member that is still catching up
+// may also send commands from shortly before the call. To begin with the state, call Subscribe in
+// the function of [Value.AskRead].
 //
 // The actor gets one message at a time, so a slow one holds up no other. It may fall 64 MiB behind
 // a member in this process. A value of [Connect] keeps a copy of the state for each subscription,
 // as [Value.Watch] does, and continues at another member after a failure. Outside AskRead, it begins
-// when a leader has answered, and may lack the commands of other processes until then. The same
-// holds for a member that has just started, in a group that has a leader already.
+// when a leader has answered, and may lack the commands of other processes until then.
 //
 // No message follows after stop, after another Subscribe of the actor to this value, or after the
 // actor has stopped or restarted. So subscribe when the actor gets Started.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/codec"
@@ -20,8 +21,8 @@ type subscription[S, C, R any] struct {
 	reader *feed.Reader
 	// start is the state after which the subscription begins.
 	start stateCopy[S]
-	// logEnd is the last entry that the member in this process had at the call of Subscribe.
-	logEnd extension.Position
+	// call is the moment of Subscribe. It is nil if the member had not started its applier.
+	call extension.Moment
 	// started lets the value's commands pass. It is nil if the start was known at once.
 	started func()
 	// failure is the reason why there is no start.
@@ -42,7 +43,7 @@ func (s *subscription[S, C, R]) prepare(seen *stateCopy[S]) {
 		s.start, s.failure = seen.copied(v.machine.encoding) // the actor is still reading it
 	default:
 		if history := v.machine.history.Load(); history != nil {
-			s.logEnd = (*history).End()
+			s.call = (*history).Now()
 		}
 		_, s.started = v.starts.hold()
 	}
@@ -80,11 +81,32 @@ func (s *subscription[S, C, R]) findStart(ctx context.Context) (err error) {
 	if s.started == nil {
 		return s.failure
 	}
-	defer s.started()
-	if s.start, err = s.value.catchUp(ctx); s.reader != nil {
-		s.reader.Start()
+	release := sync.OnceFunc(s.started)
+	defer release()
+	if s.start, err = s.value.catchUp(ctx); err != nil || s.reader == nil {
+		return err
 	}
-	return err
+	skipped, history := s.reader.Start(), *s.value.machine.history.Load()
+	restored := history.Restored()
+	release()
+	if s.call == nil {
+		s.call = history.Start()
+	}
+	if err := s.checkLost(ctx, restored, feed.ErrRestored); err != nil {
+		return err
+	}
+	return s.checkLost(ctx, skipped, feed.ErrTooSlow)
+}
+
+// checkLost returns an error if the last one of some entries that the reader lacks is a new one.
+func (s *subscription[S, C, R]) checkLost(
+	ctx context.Context, last extension.Position, reason error,
+) error {
+	isOld, err := s.call.IsAfter(ctx, last)
+	if err != nil || isOld {
+		return err
+	}
+	return &missedError{reason}
 }
 
 // followMember sends the commands that the member in this process applies.
@@ -94,7 +116,11 @@ func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
 		if err != nil {
 			return &missedError{err}
 		}
-		if s.isOld(item.Command) {
+		isOld, err := s.isOld(ctx, item.Command)
+		if err != nil {
+			return err
+		}
+		if isOld {
 			continue
 		}
 		if err := s.send(item.Command, s.value.machine.loadOrigin(), item.Result); err != nil {
@@ -105,13 +131,11 @@ func (s *subscription[S, C, R]) followMember(ctx context.Context) error {
 
 // isOld reports whether a command precedes the subscription. The start was found some time after
 // the call of Subscribe, so the last commands before it may be new ones of other processes.
-func (s *subscription[S, C, R]) isOld(c raft.Command) bool {
+func (s *subscription[S, C, R]) isOld(ctx context.Context, c raft.Command) (bool, error) {
 	if c.Index > s.start.Index {
-		return false
+		return false, nil
 	}
-	wasInLog := c.Index <= s.logEnd.Index && c.Term <= s.logEnd.Term
-	history := *s.value.machine.history.Load()
-	return wasInLog || !history.IsAfterStart(extension.Position{Index: c.Index, Term: c.Term})
+	return s.call.IsAfter(ctx, extension.PositionOf(c))
 }
 
 // followCopy sends the commands in the group's log, with their results on a copy of the state.

@@ -36,6 +36,8 @@ type commandTime struct {
 	// peers have the clocks of the other members, as far as they have replied to this one.
 	peers []clockReading
 	votes []int64 // reused
+	// isKnown reports whether offset has the time of the leader or of a majority.
+	isKnown bool
 
 	// offset is the time of commands minus the monotonic clock, and skew is this member's clock
 	// minus the time of commands. Any goroutine reads them.
@@ -78,6 +80,7 @@ func (t *commandTime) now() int64 {
 	trusted, isKnown := t.trustedTime(wall, monotonic)
 	now := max(trusted, t.log.advanced(monotonic))
 	t.offset.Store(now - monotonic)
+	t.isKnown = isKnown
 	if isKnown {
 		t.skew.Store(wall - now)
 	}

@@ -103,6 +103,7 @@ func (f *applierFeed) machineApplied() Index {
 // restore has the machine restore a snapshot, and skip older ones.
 func (f *applierFeed) restore(meta node.SnapshotMeta) {
 	f.restoreIndex.Store(uint64(meta.Index))
+	f.history.onRestore(meta)
 	log := f.storage.Log()
 	m := &apply.RestoreSnapshot{Meta: meta, First: log.FirstIndex()}
 	if m.First <= meta.Index {

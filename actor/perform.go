@@ -43,7 +43,6 @@ func (r *raftActor) perform(actions []node.Action) {
 			r.executor.onAccepted(a)
 		case *node.ReadReady:
 			r.catchUp.onReadIndex(a.Index)
-			r.history.onReadIndex(a.Index)
 			r.executor.onReadReady(a)
 		case *node.ReadEntries:
 			r.feed.readEntries(a)

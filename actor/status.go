@@ -72,7 +72,7 @@ func (p *publishedStatus) stop() {
 // update publishes the status of the node.
 func (p *publishedStatus) update() {
 	now, applied := p.node.Status(), p.feed.machineApplied()
-	p.history.update(&now)
+	p.history.update()
 	if now.Role != p.now.Role { // elections that change no leader are for Debug
 		log := p.logger.Debug
 		if now.Role == node.Leader || p.now.Role == node.Leader {

@@ -42,15 +42,29 @@ type ResultSplitter interface {
 type Position struct {
 	Index node.Index
 	Term  node.Term
+	// Time is in nanoseconds since 1970.
+	Time int64
 }
 
-// A History distinguishes the old entries of a member from new ones, without a clock. It is safe
-// for concurrent use.
+// PositionOf returns the position of a command.
+func PositionOf(c machine.Command) Position { return Position{c.Index, c.Term, c.Time.UnixNano()} }
+
+// A History distinguishes the old entries of a member from new ones, without its wall clock. It is
+// safe for concurrent use.
 type History interface {
-	// End returns the last entry of the member's log.
-	End() Position
-	// IsAfterStart reports whether the member knows that an entry was committed after its start.
-	IsAfterStart(Position) bool
+	// Start returns the moment of the member's start, and Now the present one.
+	Start() Moment
+	Now() Moment
+	// Restored returns the last entry of the latest snapshot that the machine has to restore, or
+	// zero.
+	Restored() Position
+}
+
+// A Moment is a point in the life of a member.
+type Moment interface {
+	// IsAfter reports whether a committed entry was proposed before the moment. In doubt, it was
+	// not. IsAfter may wait for a heartbeat of the leader, until ctx is done.
+	IsAfter(ctx context.Context, entry Position) (bool, error)
 }
 
 // A HistoryReader is a machine that needs the History of its member.

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/extension"
 )
 
 // Reasons why a reader has missed commands.
@@ -44,7 +45,9 @@ type Feed struct {
 	mu sync.Mutex
 	// Guarded by mu, as are the links and the readers.
 
-	last    *link
+	last *link
+	// newest is the position of the item before last.
+	newest  extension.Position
 	readers map[*Reader]struct{}
 	// changed is closed at the next change. It is nil while no reader waits.
 	changed chan struct{}
@@ -65,7 +68,7 @@ func (f *Feed) Append(item Item) {
 	defer f.mu.Unlock()
 	l := f.last
 	f.last = &link{offset: l.offset + itemBytes + int64(len(item.Command.Data)+len(item.Result))}
-	l.item, l.next = item, f.last
+	l.item, l.next, f.newest = item, f.last, extension.PositionOf(item.Command)
 	if step := f.bytesMax / 16; l.offset/step != f.last.offset/step { // there may be many readers
 		for r := range f.readers {
 			if l.offset-r.at.offset > f.bytesMax {
@@ -99,6 +102,8 @@ type Reader struct {
 	at        *link // nil after err
 	err       error
 	isStarted bool
+	// skipped is the last item that the reader has missed before its start.
+	skipped extension.Position
 }
 
 // NewReader returns a reader of the following items. Until [Reader.Start], it skips those that it
@@ -112,11 +117,12 @@ func (f *Feed) NewReader() *Reader {
 	return r
 }
 
-// Start makes a missed item an error.
-func (r *Reader) Start() {
+// Start makes a missed item an error. It returns the last one that was skipped until now, or zero.
+func (r *Reader) Start() (skipped extension.Position) {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
 	r.isStarted = true
+	return r.skipped
 }
 
 // Next returns the next item. It returns the error of ctx only if it would have to wait.
@@ -161,6 +167,9 @@ func (r *Reader) Close() {
 }
 
 func (r *Reader) miss(err error) {
+	if r.at != r.feed.last {
+		r.skipped = r.feed.newest
+	}
 	if r.at = r.feed.last; r.isStarted {
 		r.end(err)
 	}

@@ -43,3 +43,15 @@ func TestASnapshotEndsStartedReaders(t *testing.T) {
 		t.Errorf("got %d, %v, want 9", got.Command.Index, err)
 	}
 }
+
+func TestStartReturnsTheLastSkippedItem(t *testing.T) {
+	f := New(1 << 20)
+	early := f.NewReader()
+	f.Append(Item{Command: machine.Command{Index: 7}})
+	late := f.NewReader()
+	f.Skip()
+	f.Append(Item{Command: machine.Command{Index: 9}})
+	if a, b := early.Start().Index, late.Start().Index; a != 7 || b != 0 {
+		t.Errorf("got %d and %d, want 7 and 0", a, b)
+	}
+}
