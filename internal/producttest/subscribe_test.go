@@ -78,14 +78,51 @@ func TestASubscriberOfARestartedMemberGetsExactlyTheNewCommands(t *testing.T) {
 					}
 					return
 				}
-				for _, want := range []int{13, 23, 33} {
-					m := <-got
-					if applied, ok := m.(*raftactor.Applied[int, int]); !ok ||
-						applied.Result != want {
-						t.Fatalf("got %+v, want the total %d", m, want)
-					}
-				}
+				expectTotals(t, got, 13, 23, 33)
 			})
 		})
+	}
+}
+
+// Each world begins at the same time, so the second one has set all clocks back by half an hour.
+func TestASubscriberGetsNoCommandFromItsAbsenceAfterTheClocksWereSetBack(t *testing.T) {
+	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
+	processes := func(w *simtest.World) []*simtest.Process {
+		all := w.Processes(3)
+		for i, p := range all {
+			p.Options.Dir = dirs[i]
+		}
+		return all
+	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		time.Sleep(30 * time.Minute)
+		members := openSum(t, processes(w)...)
+		must(t, members[2].Close(patient(t)))
+		add(t, members[0], 1)
+	})
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := processes(w)
+		members := openSum(t, p[:2]...)
+		add(t, members[0], 1)
+		time.Sleep(10 * time.Millisecond)
+		p[2].Silence()
+		v, err := raftactor.Open(p[2].System, "sum", p[2].Options, addUp)
+		must(t, err)
+		defer v.Close(context.Background())
+		got := subscribe(p[2], v)
+		add(t, members[0], 10)
+		time.Sleep(time.Second)
+		p[2].Heal()
+		expectTotals(t, got, 12)
+	})
+}
+
+func expectTotals(t *testing.T, got <-chan any, totals ...int) {
+	t.Helper()
+	for _, want := range totals {
+		m := <-got
+		if applied, ok := m.(*raftactor.Applied[int, int]); !ok || applied.Result != want {
+			t.Fatalf("got %+v, want the total %d", m, want)
+		}
 	}
 }
