@@ -1,10 +1,16 @@
 package raftactor
 
 import (
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/extension"
@@ -15,6 +21,8 @@ type skips struct {
 	named []raft.Index
 	// bare indices may be meant for any group that has these options.
 	bare []raft.Index
+	// setting has the elements for all groups, without white space.
+	setting []string
 }
 
 var skipSyntax = regexp.MustCompile(`^(?:([\w.-]+)\s*:\s*)?(\d+)$`)
@@ -24,6 +32,7 @@ func parseSkip(list, group string) (s skips, err error) {
 		return s, nil
 	}
 	for _, element := range splitList(list) {
+		s.setting = append(s.setting, strings.Join(strings.Fields(element), ""))
 		var name string
 		var index uint64
 		if parts := skipSyntax.FindStringSubmatch(element); parts != nil {
@@ -47,9 +56,56 @@ func parseSkip(list, group string) (s skips, err error) {
 // onTrial returns newMachine with the bare indices. Neither the options nor the directory show
 // which group they mean: a process may open others later, or elsewhere. Only the command itself
 // does, by failing, and it does so on all members alike.
-func (s skips) onTrial(newMachine func() raft.Machine) func() raft.Machine {
-	if len(s.bare) == 0 {
-		return newMachine
+func (s skips) onTrial(
+	newMachine func() raft.Machine, failures extension.FailureNotes,
+) func() raft.Machine {
+	return func() raft.Machine {
+		m := extension.OnTrial{Machine: newMachine(), Indices: s.bare, Setting: s.setting}
+		// A value can undo every trial. So its members decide alike, also if only some of them
+		// have reached the command before.
+		if _, isValue := m.Machine.(extension.HistoryReader); !isValue {
+			m.Failures = failures
+		}
+		return m
 	}
-	return func() raft.Machine { return extension.OnTrial{Machine: newMachine(), Indices: s.bare} }
+}
+
+// A failureFile is the path of a file that implements [extension.FailureNotes]. It needs no sync:
+// without it, the member tries the command again.
+type failureFile string
+
+// failureNotes returns those of a program's own machine, or nil without a directory. The name of
+// the file has a hash, because a file system may ignore the case of the group's name.
+func failureNotes(dir, group string) extension.FailureNotes {
+	if dir == "" {
+		return nil
+	}
+	sum := sha256.Sum256([]byte(group))
+	return failureFile(filepath.Join(dir, fmt.Sprintf("failed-%x.json", sum[:8])))
+}
+
+// Load implements [extension.FailureNotes].
+func (f failureFile) Load() (failures []extension.Position, err error) {
+	data, err := os.ReadFile(string(f))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(data, &failures); err != nil {
+		return nil, fmt.Errorf("decoding %s: %w", f, err)
+	}
+	return failures, nil
+}
+
+// Save implements [extension.FailureNotes].
+func (f failureFile) Save(failures []extension.Position) error {
+	if len(failures) == 0 {
+		return os.Remove(string(f))
+	}
+	data, err := json.Marshal(failures)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(string(f), data, 0o600)
 }

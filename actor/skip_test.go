@@ -102,7 +102,6 @@ func TestSkipTakesNoIndexZero(t *testing.T) {
 func TestACommandOnTrialIsSkippedOnlyIfItFails(t *testing.T) {
 	for name, wrap := range map[string]func(*journal) Machine{
 		"in memory": func(j *journal) Machine { return j },
-		"durable":   func(j *journal) Machine { return &database{journal: j} },
 		"without snapshots": func(j *journal) Machine {
 			j.onSnapshot = func() error { return errors.ErrUnsupported }
 			return j
@@ -133,6 +132,30 @@ func TestACommandOnTrialIsSkippedOnlyIfItFails(t *testing.T) {
 			}
 			f.expectProblem(leader, Problem_SKIPPING, "snapshot")
 			f.expectNoProblem(Problem_DIVERGED)
+		})
+	}
+}
+
+func TestATrialThatCannotBeUndoneFailsWithTheSetting(t *testing.T) {
+	withoutSnapshots := poisonedJournal()
+	withoutSnapshots.onSnapshot = func() error { return errors.ErrUnsupported }
+	for name, m := range map[string]Machine{
+		"durable":                     &database{journal: poisonedJournal()},
+		"the same":                    poisonedJournal(),
+		"the same, without snapshots": withoutSnapshots,
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, 1)
+			f.spawnWith(1, func() Machine {
+				return extension.OnTrial{Machine: m, Indices: []Index{3, 4, 5, 6, 7, 8}}
+			})
+			index := f.apply(f.elect(), "before").Index + 1
+			f.ask(1, &Propose{Command: []byte("poison")})
+			f.pass(10)
+			err := f.failure(1, "cannot be undone").Error()
+			if want := fmt.Sprintf("RAFTACTOR_SKIP=g:%d ", index); !strings.Contains(err, want) {
+				t.Errorf("got %s, want %q in it", err, want)
+			}
 		})
 	}
 }

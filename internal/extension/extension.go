@@ -19,6 +19,17 @@ var ErrOtherProgram = errors.New("the snapshot is that of another program")
 type OnTrial struct {
 	machine.Machine
 	Indices []node.Index
+	// Setting has the elements of Options.Skip, also those of other groups.
+	Setting []string
+	// Failures may be nil.
+	Failures FailureNotes
+}
+
+// FailureNotes keep the commands at which a machine has failed across restarts. Such a command
+// needs no further trial, which not every machine can undo.
+type FailureNotes interface {
+	Load() ([]Position, error)
+	Save([]Position) error
 }
 
 // A SlowQuerier is a machine with queries that wait, or take long.

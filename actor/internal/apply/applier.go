@@ -81,8 +81,10 @@ type applier struct {
 	versionFrom node.Index
 	batch       batch
 	hashes      stateHashes
-	// onTrial are the indices of the commands that are skipped if the machine fails at them.
-	onTrial []node.Index
+	// trial has the indices of the commands that are skipped if the machine fails at them.
+	trial extension.OnTrial
+	// failures are those in trial.Failures.
+	failures []extension.Position
 	// skipQuestions are the indices of a Compare of SubjectSkipped that are not applied yet.
 	skipQuestions []node.Index
 	// unreportedBytes is the size of the entries since the last Progressed.
@@ -149,6 +151,7 @@ func (a *applier) start() error {
 	if err := a.setMachine(a.newMachine()); err != nil {
 		return err
 	}
+	a.loadFailures()
 	if a.storedIndex > a.LastIndex {
 		return fmt.Errorf("raft: the machine's AppliedIndex is %d, but the member's log ends at "+
 			"%d: the log was emptied, restored or kept in memory, or the machine's data belongs "+

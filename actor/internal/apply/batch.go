@@ -82,7 +82,7 @@ func (a *applier) applyCommands(commands []machine.Command) (results [][]byte, e
 	if len(commands) == 0 {
 		return nil, nil
 	}
-	first, last := commands[0].Index, commands[len(commands)-1].Index
+	first, last := &commands[0], &commands[len(commands)-1]
 	err = CallMachine("ApplyBatch", func() (err error) {
 		results, err = a.batch.machine.ApplyBatch(commands)
 		return err
@@ -95,11 +95,11 @@ func (a *applier) applyCommands(commands []machine.Command) (results [][]byte, e
 		return results, nil
 	}
 	durable, isDurable := a.machine.(machine.DurableMachine)
-	if first == last || !isDurable || durable.AppliedIndex() >= first {
+	if first == last || !isDurable || durable.AppliedIndex() >= first.Index {
 		return nil, a.applyFailed(first, last, err)
 	}
 	a.Logger.Warn("batch failed; applying its commands one by one",
-		"first-index", uint64(first), "last-index", uint64(last), "error", err)
+		"first-index", uint64(first.Index), "last-index", uint64(last.Index), "error", err)
 	results = make([][]byte, len(commands))
 	for i := range commands {
 		if results[i], err = a.applyCommand(&commands[i]); err != nil {

@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -64,6 +65,7 @@ func (a *applier) apply(entries []node.Entry) error {
 		a.ctx.Send(a.Member, Progressed{})
 	}
 	a.answerSkipQuestions()
+	a.dropOutdatedFailures()
 	if !a.isAhead() {
 		a.serveQueries()
 	}
@@ -94,17 +96,18 @@ func (a *applier) applyCommand(c *machine.Command) (result []byte, err error) {
 		result, err = a.machine.Apply(*c)
 		return err
 	}); err != nil {
-		return nil, a.applyFailed(c.Index, c.Index, err)
+		return nil, a.applyFailed(c, c, err)
 	}
 	return result, nil
 }
 
 // applyFailed returns the error of a machine at one of some commands, with the way out, and the
-// stack of a panic.
-func (a *applier) applyFailed(first, last node.Index, err error) error {
-	indices, index := fmt.Sprintf("index %d", first), fmt.Sprint(first)
-	if first != last {
-		indices, index = fmt.Sprintf("one of the indices %d to %d", first, last), "INDEX"
+// stack of a panic. It records the failure of a single command.
+func (a *applier) applyFailed(first, last *machine.Command, err error) error {
+	indices, index := fmt.Sprintf("one of the indices %d to %d", first.Index, last.Index), "INDEX"
+	if first == last {
+		indices, index = fmt.Sprintf("index %d", first.Index), fmt.Sprint(first.Index)
+		a.recordFailure(extension.PositionOf(*first))
 	}
 	return fmt.Errorf("raft: the machine failed to apply %s: %w; \"raftctl wal dump DIR "+
 		"--commands\" shows the command; remove the cause, or restart all members with "+

@@ -78,17 +78,10 @@ func (a *applier) hasStateOf(m *RestoreSnapshot) bool {
 
 // rebuild builds the state of a snapshot in a new machine, if the log still has all entries.
 func (a *applier) rebuild(m *RestoreSnapshot) error {
-	if _, isDurable := a.machine.(machine.DurableMachine); isDurable {
-		return errors.New("the machine is durable")
-	}
 	if m.First > 1 {
 		return fmt.Errorf("it starts at index %d", m.First)
 	}
-	fresh := a.newMachine()
-	if reflect.ValueOf(fresh).Comparable() && fresh == a.machine {
-		return errors.New("newMachine has returned the same machine again")
-	}
-	if err := a.setMachine(fresh); err != nil {
+	if err := a.replaceMachine(); err != nil {
 		return err
 	}
 	a.versions = nil
@@ -96,6 +89,26 @@ func (a *applier) rebuild(m *RestoreSnapshot) error {
 		_, err := a.applyCommand(c)
 		return err
 	})
+}
+
+var errDurable = errors.New("the machine is durable")
+
+// replaceMachine replaces a machine that has failed, perhaps halfway and with a lock held, by one
+// in the initial state.
+func (a *applier) replaceMachine() error {
+	if a.isDurable() {
+		return errDurable
+	}
+	fresh := a.newMachine()
+	if reflect.ValueOf(fresh).Comparable() && fresh == a.machine {
+		return errors.New("newMachine has returned the same machine again")
+	}
+	return a.setMachine(fresh)
+}
+
+func (a *applier) isDurable() bool {
+	_, isDurable := a.machine.(machine.DurableMachine)
+	return isDurable
 }
 
 // replay visits the commands in the log from an index up to a snapshot, without those that the

@@ -2,7 +2,6 @@ package apply
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,7 +41,7 @@ func (s *Skips) All() []node.Index {
 func (a *applier) newMachine() machine.Machine {
 	m := a.NewMachine()
 	if tried, ok := m.(extension.OnTrial); ok {
-		a.onTrial = tried.Indices
+		a.trial = tried
 		return tried.Machine
 	}
 	return m
@@ -58,17 +57,19 @@ func (a *applier) skip(index node.Index, id *session.CommandID, s *step) {
 
 // skipSetting returns the value of Options.Skip that skips a further index.
 func (a *applier) skipSetting(index string) string {
-	var setting strings.Builder
-	for _, skipped := range a.Skip {
-		fmt.Fprintf(&setting, "%s:%d,", a.Group, skipped)
+	elements := slices.Clone(a.trial.Setting)
+	if elements == nil { // the member has only a Config
+		for _, skipped := range a.Skip {
+			elements = append(elements, fmt.Sprintf("%s:%d", a.Group, skipped))
+		}
 	}
-	return setting.String() + a.Group + ":" + index
+	return strings.Join(append(elements, a.Group+":"+index), ",")
 }
 
 // countBeforeTrial returns the number of entries before the first one that is on trial.
 func (a *applier) countBeforeTrial(entries []node.Entry) int {
 	count := len(entries)
-	for _, index := range a.onTrial {
+	for _, index := range a.trial.Indices {
 		if index >= entries[0].Index {
 			count = int(min(node.Index(count), index-entries[0].Index))
 		}
@@ -78,9 +79,16 @@ func (a *applier) countBeforeTrial(entries []node.Entry) int {
 
 // applyOnTrial applies an entry, and skips its command if the machine fails at it.
 func (a *applier) applyOnTrial(e *node.Entry) error {
+	hasFailed := a.hasFailedAt(e) && !slices.Contains(a.Skip, e.Index)
+	if hasFailed {
+		a.Skip = append(slices.Clip(a.Skip), e.Index)
+	}
 	var s step
 	if err := a.prepare(e, &s); err != nil {
 		return err
+	}
+	if hasFailed {
+		a.reportFailedTrial(e.Index)
 	}
 	switch s.kind {
 	case stepApply:
@@ -97,11 +105,14 @@ func (a *applier) applyOnTrial(e *node.Entry) error {
 // try has the machine apply a command. After a failure, it undoes and skips the command.
 func (a *applier) try(s *step) (failure error) {
 	index := s.command.Index
-	a.Logger.Warn("an index in Skip names no group: its command is skipped only if it fails; "+
-		"to skip it in any case, name the group", "index", uint64(index),
-		"setting", a.skipSetting(fmt.Sprint(index)))
+	setting := a.skipSetting(fmt.Sprint(index))
+	a.Logger.Warn("trying a command that an index without a group in Skip names; if it hangs or "+
+		"ends the process, name the group", "index", uint64(index), "setting", setting)
 	undo := a.prepareUndo(index)
 	if s.reply.Result, failure = a.applyAlone(&s.command); failure == nil {
+		a.Logger.Warn("applied a command that an index without a group in Skip names, because it "+
+			"has not failed; if the release 065d517 has skipped it in this group, restart with "+
+			"this setting before the next snapshot", "index", uint64(index), "setting", setting)
 		a.markDetail(&s.reply)
 		a.setResult(&s.id, &s.reply)
 		return nil
@@ -111,10 +122,15 @@ func (a *applier) try(s *step) (failure error) {
 			"command cannot be undone: %w; %w", index, err, failure)
 	}
 	a.skip(index, &s.id, s)
+	a.reportFailedTrial(index)
+	return nil
+}
+
+// reportFailedTrial has the member report a skip, compare it, and record it in a snapshot.
+func (a *applier) reportFailedTrial(index node.Index) {
 	a.Skips.Add(index)
 	a.compare(&Compare{Subject: node.SubjectSkipped, Index: index})
 	a.ctx.Send(a.Member, &TrialFailed{Index: index})
-	return nil
 }
 
 // applyAlone applies one command with the method that the machine usually gets it by.
@@ -132,13 +148,9 @@ func (a *applier) applyAlone(c *machine.Command) ([]byte, error) {
 // prepareUndo returns a function that brings the present state back after the command at an index
 // has failed, perhaps halfway and with a lock held.
 func (a *applier) prepareUndo(index node.Index) (undo func() error) {
-	if durable, ok := a.machine.(machine.DurableMachine); ok {
-		return func() error {
-			if durable.AppliedIndex() >= index {
-				return errors.New("the machine has stored it")
-			}
-			return nil
-		}
+	if a.isDurable() {
+		// Its memory may have half of the command, and a second instance would share its files.
+		return func() error { return errDurable }
 	}
 	var state bytes.Buffer
 	if failure := a.copyState(&state); failure != nil {
@@ -151,7 +163,7 @@ func (a *applier) prepareUndo(index node.Index) (undo func() error) {
 		}
 	}
 	return func() error {
-		if err := a.setMachine(a.newMachine()); err != nil {
+		if err := a.replaceMachine(); err != nil {
 			return err
 		}
 		return CallMachine("Restore", func() error {
@@ -174,7 +186,7 @@ func (a *applier) copyState(to *bytes.Buffer) error {
 
 // recallTrials finds the indices on trial that a restored snapshot has skipped, or may have.
 func (a *applier) recallTrials(snapshot node.Index) {
-	for _, index := range a.onTrial {
+	for _, index := range a.trial.Indices {
 		known := &a.sessions.Suppressed
 		if index <= snapshot && (index < known.From || known.Contains(index)) {
 			a.Skips.Add(index)

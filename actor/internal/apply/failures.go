@@ -1,0 +1,50 @@
+package apply
+
+import (
+	"slices"
+
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/node"
+)
+
+// loadFailures reads the notes of earlier starts. Without them, a command is tried again, so an
+// error fails no member.
+func (a *applier) loadFailures() {
+	if a.trial.Failures == nil {
+		return
+	}
+	var err error
+	if a.failures, err = a.trial.Failures.Load(); err != nil {
+		a.Logger.Warn("reading the note of failed commands", "error", err)
+	}
+}
+
+// hasFailedAt reports whether the machine has failed at this entry, and not only at its index.
+func (a *applier) hasFailedAt(e *node.Entry) bool {
+	return slices.Contains(a.failures,
+		extension.Position{Index: e.Index, Term: e.Term, Time: e.Time})
+}
+
+func (a *applier) recordFailure(p extension.Position) {
+	if a.trial.Failures != nil && !slices.Contains(a.failures, p) {
+		a.failures = append(a.failures, p)
+		a.saveFailures()
+	}
+}
+
+// dropOutdatedFailures drops the commands that the member has passed, and does not skip.
+func (a *applier) dropOutdatedFailures() {
+	count := len(a.failures)
+	a.failures = slices.DeleteFunc(a.failures, func(p extension.Position) bool {
+		return p.Index <= a.applied && !slices.Contains(a.Skips.All(), p.Index)
+	})
+	if len(a.failures) < count {
+		a.saveFailures()
+	}
+}
+
+func (a *applier) saveFailures() {
+	if err := a.trial.Failures.Save(a.failures); err != nil {
+		a.Logger.Warn("writing the note of failed commands", "error", err)
+	}
+}
