@@ -1,6 +1,7 @@
 package raftactor
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -9,6 +10,7 @@ import (
 	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/feed"
+	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/internal/paging"
 	"example.com/raftactor/internal/result"
 	"example.com/raftactor/internal/state"
@@ -32,6 +34,9 @@ type machine[S, C, R any] struct {
 	// shared is the image that readers of the whole state share, and pages are their transfers.
 	shared sharedImage
 	pages  paging.Sender
+	// ambiguous has the names of the queries about which warn was called.
+	ambiguous sync.Map
+	warn      func(message string, args ...any)
 }
 
 var (
@@ -48,6 +53,9 @@ func newMachine[S, C, R any](
 	return &machine[S, C, R]{
 		apply: apply, encoding: o.encoding(system, name), version: o.Version,
 		state: state.New[S](), feed: feed.New(backlogBytesMax),
+		warn: func(message string, args ...any) {
+			logging.NewQueue(o.Logger, system).With("group", name).Warn(message, args...)
+		},
 	}
 }
 

@@ -1,6 +1,7 @@
 package raftactor
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -39,11 +40,27 @@ func hasPrefix(payload []byte, request string) bool {
 	return len(payload) >= len(request) && string(payload[:len(request)]) == request
 }
 
+func isChange(payload []byte) bool {
+	return hasPrefix(payload, requestChange) && len(payload) >= len(requestChange)+8
+}
+
+// callIn returns the name and the argument in a requestAnswer or a requestChange.
+func callIn(payload []byte) []byte {
+	if isChange(payload) {
+		return payload[len(requestChange)+8:]
+	}
+	return payload[len(requestAnswer):]
+}
+
 // Query implements [raft.Machine].
 func (m *machine[S, C, R]) Query(payload []byte) (answer []byte, err error) {
 	switch {
-	case hasPrefix(payload, requestAnswer):
-		ask, err := findQuery[S](m.encoding, payload[len(requestAnswer):])
+	case hasPrefix(payload, requestAnswer), isChange(payload): // the latter only if it is ambiguous
+		ask, err := findQuery[S](m.encoding, callIn(payload))
+		if errors.Is(err, errAmbiguous) {
+			m.warnAmbiguous(callIn(payload))
+			return m.wholeImage()
+		}
 		if err == nil {
 			answer, err = ask(m.state.Read)
 		}
@@ -59,11 +76,33 @@ func (m *machine[S, C, R]) Query(payload []byte) (answer []byte, err error) {
 	return answer, cmp.Or(failure, err)
 }
 
+// wholeImage returns the state without pages. A client takes such a reply for that of a member
+// without queries, and answers its query itself.
+func (m *machine[S, C, R]) wholeImage() ([]byte, error) {
+	captured, err := m.capture()
+	if err != nil {
+		return nil, err
+	}
+	defer captured.Release()
+	var whole bytes.Buffer
+	_, err = captured.WriteTo(&whole)
+	return whole.Bytes(), err
+}
+
+// warnAmbiguous logs the first call of each ambiguous name.
+func (m *machine[S, C, R]) warnAmbiguous(call []byte) {
+	name, _, _ := bytes.Cut(call, []byte{0})
+	if _, hasWarned := m.ambiguous.LoadOrStore(string(name), true); !hasWarned {
+		m.warn("several queries have one name, so a client gets the whole state for each call: "+
+			"call NewQuery once, and pass what differs as the argument", "query", string(name))
+	}
+}
+
 // IsSlow implements [extension.SlowQuerier].
 func (*machine[S, C, R]) IsSlow(payload []byte) bool {
 	return hasPrefix(payload, paging.RequestPage) ||
 		hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
-		hasPrefix(payload, requestChange) && len(payload) >= len(requestChange)+8
+		isChange(payload) && !isAmbiguous[S](callIn(payload))
 }
 
 // StartQuery implements [extension.SlowQuerier].
@@ -113,7 +152,9 @@ func (m *machine[S, C, R]) awaitChange(
 	ctx context.Context, sum uint64, query []byte,
 ) ([]byte, error) {
 	ask, err := findQuery[S](m.encoding, query)
-	if err != nil {
+	if errors.Is(err, errAmbiguous) { // since IsSlow; the client asks again
+		return m.pages.Send(nil)
+	} else if err != nil {
 		return nil, err
 	}
 	watcher := m.state.NewWatcher()

@@ -37,8 +37,8 @@ type Queryable[S any] interface {
 //
 // NewQuery panics if answer is nil, or if another function has the name for a state of type S. The
 // same function may have it again, also with another receiver, other variables or other type
-// arguments. Members then answer for the latest query, and a client fetches the whole state to
-// answer an earlier one.
+// arguments. The name is then ambiguous: a client gets the whole state for each call, with a
+// warning, and answers the query itself.
 func NewQuery[S, A, T any](name string, answer func(*S, A) (T, error)) *Query[S, A, T] {
 	q := &Query[S, A, T]{name, answer, errors.Join(
 		codec.Check[A]("argument"), codec.Check[T]("answer"))}
@@ -112,8 +112,6 @@ type queryCall[S any] struct {
 	// encoded is the name, a zero byte and the argument.
 	encoded []byte
 	ask     asker[S]
-	// isReplaced reports whether members know another query by the name.
-	isReplaced func() bool
 }
 
 // An asker answers a query in the state that read shows, and returns the encoded result.
@@ -128,7 +126,7 @@ func (q *Query[S, A, T]) call(e encoding, argument A) (queryCall[S], error) {
 		return queryCall[S]{}, err
 	}
 	ask, err := q.bind(e, encoded)
-	return queryCall[S]{append(append([]byte(q.name), 0), encoded...), ask, q.isReplaced}, err
+	return queryCall[S]{append(append([]byte(q.name), 0), encoded...), ask}, err
 }
 
 // bind decodes an argument, so that a query means the same in this process and in others.

@@ -2,6 +2,7 @@ package raftactor
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"reflect"
 	"runtime"
@@ -29,6 +30,8 @@ type registeredQuery struct {
 	source string
 	// closure identifies the function together with its receiver, variables and type arguments.
 	closure unsafe.Pointer
+	// isAmbiguous: another closure has had the name, so the name does not determine the answer.
+	isAmbiguous bool
 }
 
 // A binder is a Query with any argument and answer.
@@ -43,11 +46,13 @@ func (q *Query[S, A, T]) register() {
 	name, source := queryName{reflect.TypeFor[S](), q.name}, sourceOf(q.answer)
 	queries.Lock()
 	defer queries.Unlock()
-	if other, exists := queries.byName[name]; exists && other.source != source {
+	other, exists := queries.byName[name]
+	if exists && other.source != source {
 		panic(fmt.Sprintf("raftactor: NewQuery(%q): the %s has this name for %v "+
 			"already: choose another name", q.name, other.source, name.state))
 	}
-	queries.byName[name] = registeredQuery{q, source, q.closure()}
+	isAmbiguous := exists && (other.isAmbiguous || other.closure != q.closure())
+	queries.byName[name] = registeredQuery{q, source, q.closure(), isAmbiguous}
 }
 
 // sourceOf describes the code of a function. Method values have no place of their own, and one
@@ -68,12 +73,16 @@ func (q *Query[S, A, T]) closure() unsafe.Pointer {
 	return *(*unsafe.Pointer)(unsafe.Pointer(&q.answer))
 }
 
-// isReplaced reports whether a later query has the name, and may have other answers.
-func (q *Query[S, A, T]) isReplaced() bool {
+// isAmbiguous reports whether the name in an encoded call belongs to several queries of this
+// process. Only the caller knows which one it means, so it has to answer the query itself.
+func isAmbiguous[S any](encoded []byte) bool {
+	name, _, _ := bytes.Cut(encoded, []byte{0})
 	queries.RLock()
 	defer queries.RUnlock()
-	return queries.byName[queryName{reflect.TypeFor[S](), q.name}].closure != q.closure()
+	return queries.byName[queryName{reflect.TypeFor[S](), string(name)}].isAmbiguous
 }
+
+var errAmbiguous = errors.New("several queries have the name: ask again")
 
 // findQuery decodes the query of a client.
 func findQuery[S any](e encoding, encoded []byte) (asker[S], error) {
@@ -84,6 +93,9 @@ func findQuery[S any](e encoding, encoded []byte) (asker[S], error) {
 	if !exists {
 		return nil, fmt.Errorf("the member's program has no query %.100q for %v: call NewQuery "+
 			"there, too, and upgrade the members first", name, reflect.TypeFor[S]())
+	}
+	if found.isAmbiguous {
+		return nil, errAmbiguous
 	}
 	return found.binder.(binder[S]).bind(e, argument)
 }

@@ -27,6 +27,8 @@ type stateReader[S any] struct {
 	local  *state.Guard[S]
 	// pollers returns the client for requests that wait for a change.
 	pollers func() *raft.Client
+	// warnAmbiguous is that of the value's machine.
+	warnAmbiguous func(call []byte)
 }
 
 // A stateCopy is a state that belongs to its reader.
@@ -124,12 +126,10 @@ func (r *stateReader[S]) readLocal(ctx context.Context, see func(*S)) error {
 func (r *stateReader[S]) askRemote(
 	ctx context.Context, client *raft.Client, request []byte, call queryCall[S],
 ) (whole []byte, isOwn bool, err error) {
-	if !call.isReplaced() {
-		whole, isOwn, err = r.askByName(ctx, client, request, call)
-		if !call.isReplaced() { // also while the request has waited
-			return whole, isOwn, err
-		}
+	if !isAmbiguous[S](call.encoded) {
+		return r.askByName(ctx, client, request, call)
 	}
+	r.warnAmbiguous(call.encoded)
 	fetched, err := r.fetch(ctx, requestState)
 	if err == nil {
 		whole, err = call.ask(func(see func(*S)) error {
@@ -140,7 +140,8 @@ func (r *stateReader[S]) askRemote(
 	return whole, true, err
 }
 
-// askByName sends a query to a member. One of 22dacac replies with its state.
+// askByName sends a query to a member. It replies with its state if the name is ambiguous there,
+// or if it is one of 22dacac.
 func (r *stateReader[S]) askByName(
 	ctx context.Context, client *raft.Client, request []byte, call queryCall[S],
 ) (whole []byte, isOld bool, err error) {

@@ -35,6 +35,7 @@ func newValue[S, C, R any](h handle, o Options, m *machine[S, C, R]) *Value[S, C
 		states: stateReader[S]{
 			group: h.group, member: h.member, encoding: m.encoding,
 			pollers: sync.OnceValue(h.group.NewPollingClient), askTimeout: o.askTimeout(),
+			warnAmbiguous: m.warnAmbiguous,
 		},
 	}
 	if h.member != nil {
