@@ -126,10 +126,15 @@ func (r *stateReader[S]) readLocal(ctx context.Context, see func(*S)) error {
 func (r *stateReader[S]) askRemote(
 	ctx context.Context, client *raft.Client, request []byte, call queryCall[S],
 ) (whole []byte, isOwn bool, err error) {
-	if !isAmbiguous[S](call.encoded) {
-		return r.askByName(ctx, client, request, call)
+	if isAmbiguous[S](call.encoded) {
+		r.warnAmbiguous(call.encoded)
+	} else {
+		whole, isOwn, err = r.askByName(ctx, client, request, call)
+		// Answers travel in pages. So a reply that is too large was the state, which fetch can get.
+		if !errors.Is(err, raft.ErrTooLarge) {
+			return whole, isOwn, err
+		}
 	}
-	r.warnAmbiguous(call.encoded)
 	fetched, err := r.fetch(ctx, requestState)
 	if err == nil {
 		whole, err = call.ask(func(see func(*S)) error {

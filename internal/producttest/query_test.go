@@ -3,6 +3,7 @@ package producttest
 import (
 	"context"
 	"iter"
+	"strings"
 	"testing"
 
 	"example.com/raftactor"
@@ -47,5 +48,31 @@ func TestAClientGetsItsOwnAnswerForANameThatIsAmbiguousAtTheMember(t *testing.T)
 			t.Errorf("Get: got %d, %v, want 6", got, err)
 		}
 		expectRecord(t, logs, "several queries have one name.*query=scaled")
+	})
+}
+
+func TestAnAmbiguousNameWorksWithAStateThatExceedsOneReply(t *testing.T) {
+	type clientText string
+	const size = 5 << 20
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Process()
+		member, err := raftactor.Open(p.System, "text", p.Options,
+			func(text *string, n int) (int, error) { *text = strings.Repeat("x", n); return 0, nil })
+		must(t, err)
+		defer member.Close(context.Background())
+		_, err = member.Propose(patient(t), size)
+		must(t, err)
+		for n := range 2 {
+			raftactor.NewQuery("length", func(*string, bool) (int, error) { return n, nil })
+		}
+		client, err := raftactor.Connect(w.System(), "text", p.Address,
+			raftactor.Options{Insecure: true}, func(*clientText, int) (int, error) { return 0, nil })
+		must(t, err)
+		defer client.Close(context.Background())
+		length := raftactor.NewQuery("length",
+			func(text *clientText, _ bool) (int, error) { return len(*text), nil })
+		if got, err := length.Get(patient(t), client, true); got != size {
+			t.Errorf("got %d, %v, want %d", got, err, size)
+		}
 	})
 }
