@@ -28,7 +28,7 @@ var imports = map[string]string{
 	"internal/async":     "internal/persystem protoactor protobuf hclog",
 	"internal/codec":     "protobuf",
 	"internal/extension": "actor/machine node",
-	"internal/feed":      "actor/machine",
+	"internal/feed":      "actor/machine internal/extension",
 	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging protoactor " +
 		"protobuf hclog",
 	"internal/member":      "actor raftpb persist node internal protoactor protobuf hclog",
