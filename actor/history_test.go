@@ -32,3 +32,24 @@ func TestAMomentIsAfterItsLogAndAfterEarlierTimes(t *testing.T) {
 		}
 	}
 }
+
+// A leader may confirm a read index before it has sent this member a heartbeat.
+func TestTheHistoryKeepsTheFirstTimeOfALeader(t *testing.T) {
+	storage, err := NewMemoryStore().Open("g", 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer storage.Close()
+	c := &core{storage: storage}
+	h := history{core: c, time: &commandTime{core: c}, catchUp: &catchUp{}}
+	h.timed = make(chan struct{})
+	h.catchUp.target.Store(5)
+	for offset, isKnown := range []bool{false, false, true, true} {
+		h.time.isKnown = isKnown
+		h.time.offset.Store(int64(offset))
+		h.update()
+	}
+	if h.firstOffset != 2 {
+		t.Errorf("got the offset %d, want 2", h.firstOffset)
+	}
+}
