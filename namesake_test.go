@@ -59,8 +59,7 @@ func (r reassignment) awaitConflict() {
 		r.prod.swapLeader(0)
 		return slices.ContainsFunc(s.Problems, func(p *raft.Problem) bool {
 			return p.Kind == raft.Problem_GROUP_CONFLICT &&
-				strings.Contains(p.Detail, r.prod.options[p.Member-1].Address) &&
-				strings.Contains(p.Detail, "remove the member there")
+				strings.Contains(p.Detail, r.prod.options[p.Member-1].Address)
 		})
 	})
 }

@@ -22,6 +22,8 @@ type peerFault struct {
 	fault node.Violation
 	// address is set for a member of another group whose messages do not reach the node.
 	address string
+	// isUndecided is set with an address while this member has no group, so that may be its own.
+	isUndecided bool
 }
 
 // faultInterval is the time between two reports of the same fault, and the time after which a
@@ -42,8 +44,12 @@ func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
 
 // reportNamesake reports a member of another group.
 func (f *peerFaults) reportNamesake(n namesakeHeard) {
-	f.report(peerFault{n.id, node.OtherGroup, n.address}, "it runs at "+n.address+", in another "+
-		"group of this name, whose messages this member ignores")
+	key := peerFault{n.id, node.OtherGroup, n.address, f.node.Status().Group == 0}
+	whose := "another group of this name"
+	if key.isUndecided {
+		whose = "a group that this member's options do not name"
+	}
+	f.report(key, "it runs at "+n.address+", in "+whose+", and this member ignores its messages")
 }
 
 // report reports a fault. It also publishes an event if the peer belongs to another group, or
@@ -73,7 +79,11 @@ func (f *peerFaults) report(key peerFault, detail string) {
 	remedy := "if the other group lists this member by mistake, remove the member there; to move " +
 		"a member to another group, start it with another, empty directory, and an address of " +
 		"that group in Join"
-	if key.fault == node.ConflictingEntry {
+	switch {
+	case key.isUndecided:
+		remedy = "if that is its group, add " + key.address + " to Join, and restart this member; " +
+			`if not, see "Two groups of one name" in docs/clustering.md`
+	case key.fault == node.ConflictingEntry:
 		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
 			"directories: keep the directory of the member that has them"
 	}
@@ -86,7 +96,8 @@ func (f *peerFaults) report(key peerFault, detail string) {
 func (f *peerFaults) onMessage(h *node.Header, address string) {
 	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
-		f.endConflict(peerFault{h.From, node.OtherGroup, address})
+		f.endConflict(peerFault{h.From, node.OtherGroup, address, false})
+		f.endConflict(peerFault{h.From, node.OtherGroup, address, true})
 	}
 }
 

@@ -14,6 +14,8 @@ type founding struct {
 	missing []ID
 	// hasData: the log had more than the founding entry at the last report.
 	hasData bool
+	// isContacted: an existing group was contacting the member at the last report.
+	isContacted bool
 }
 
 // tick reports missing founders whenever they change.
@@ -23,10 +25,11 @@ func (f *founding) tick() {
 	}
 	missing := f.node.AppendMissingFounders(nil)
 	hasData := f.storage.Log().LastIndex() > 1
-	if slices.Equal(missing, f.missing) && hasData == f.hasData {
+	isContacted := len(missing) > 0 && f.hearsExistingGroup()
+	if slices.Equal(missing, f.missing) && hasData == f.hasData && isContacted == f.isContacted {
 		return
 	}
-	f.missing, f.hasData = missing, hasData
+	f.missing, f.hasData, f.isContacted = missing, hasData, isContacted
 	if len(missing) == 0 {
 		f.problems.resolve(Problem_FOUNDING)
 		return
@@ -35,13 +38,22 @@ func (f *founding) tick() {
 	f.logger.Warn("waiting for founders: a new group accepts commands when all of them are up",
 		"missing", names)
 	remedy := " and no member has data, found the group again, with empty stores"
-	if hasData { // a migrated group has commands before its founding ends
+	switch {
+	case hasData: // a migrated group has commands before its founding ends
 		remedy = ", remove it with raftctl members remove, or without a majority use raftctl " +
 			"recover; keep all stores"
+	case isContacted:
+		remedy = " or has moved, add the address of a running member to Join: a group of this " +
+			"name exists, and contacts this member"
 	}
 	f.problems.report(Problem_FOUNDING, uint64(missing[0]),
 		"the group is not founded yet: it waits for the founders %s; all founders must be up "+
 			"once. If one of them is gone for good%s", names, remedy)
+}
+
+// hearsExistingGroup reports whether the member ignores a group of its name, or still examines one.
+func (f *founding) hearsExistingGroup() bool {
+	return f.problems.has(Problem_GROUP_CONFLICT) || f.keeper != nil && f.keeper.DelaysFounding(false)
 }
 
 // notFounded begins the result of waitReason.

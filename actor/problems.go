@@ -20,6 +20,12 @@ func (p *reportedProblems) all() []*Problem {
 	return slices.Clone(p.problems)
 }
 
+func (p *reportedProblems) has(kind Problem_Kind) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.problems, func(p *Problem) bool { return p.Kind == kind })
+}
+
 // report adds a problem to the status, and replaces one of the same kind.
 func (p *reportedProblems) report(kind Problem_Kind, member uint64, format string, args ...any) {
 	p.resolve(kind)
