@@ -41,6 +41,8 @@ type choice struct {
 	chosen uint64
 	// hasAnswered: a group has answered at a contact since the start.
 	hasAnswered bool
+	// waiting is that of [evidence]. It only grows, so that a lost answer decides nothing.
+	waiting map[raft.ID]bool
 	// source is the group whose entries the member has received since the start, or zero.
 	source    node.GroupID
 	strangers map[string]*stranger // by address
@@ -57,7 +59,10 @@ type stranger struct {
 }
 
 func newChoice(m *Member, cfg Config) *choice {
-	return &choice{member: m, options: optionsOf(cfg), strangers: map[string]*stranger{}}
+	return &choice{
+		member: m, options: optionsOf(cfg),
+		waiting: map[raft.ID]bool{}, strangers: map[string]*stranger{},
+	}
 }
 
 // screen implements [keeper.Keeper.Screen].
@@ -199,6 +204,11 @@ func (c *choice) classify(address string, status *raft.Status, contacts []*raft.
 	if status.GetGroupId() != s.group {
 		status = nil
 	}
+	for _, contact := range contacts {
+		if isWaiting(contact) {
+			c.waiting[raft.ID(contact.Id)] = true
+		}
+	}
 	before := s.standing
 	switch {
 	case s.group == chosen:
@@ -207,7 +217,7 @@ func (c *choice) classify(address string, status *raft.Status, contacts []*raft.
 		s.standing = foreign
 	default:
 		s.standing = c.options.classify(evidence{
-			own: own, stranger: status, contacts: contacts, hasAnswered: c.hasAnswered,
+			own: own, stranger: status, waiting: c.waiting, hasAnswered: c.hasAnswered,
 			waited: time.Since(s.first),
 		})
 	}

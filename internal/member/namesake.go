@@ -53,9 +53,10 @@ const (
 // evidence has all that a standing depends on while no group answers at the contacts.
 type evidence struct {
 	own *raft.Status
-	// stranger and the elements of contacts are nil without an answer.
+	// stranger is nil without an answer.
 	stranger *raft.Status
-	contacts []*raft.Status
+	// waiting has the IDs of the contacts that have been seen to wait for a group.
+	waiting map[raft.ID]bool
 	// hasAnswered: a group has answered at a contact earlier.
 	hasAnswered bool
 	// waited is the time since the stranger's first message.
@@ -67,7 +68,6 @@ type evidence struct {
 // a stranger can bring back a member that has lost its data.
 func (o options) classify(e evidence) standing {
 	listed := group.MemberIn(e.stranger, e.own.Id)
-	isContact := func(m *raft.MemberInfo) bool { return slices.Contains(o.contacts, m.Address) }
 	switch {
 	case e.stranger == nil && e.waited < o.patience:
 		return undecided
@@ -75,11 +75,11 @@ func (o options) classify(e evidence) standing {
 		return ambiguous
 	case listed == nil || o.contradicts(e.stranger):
 		return foreign
-	case slices.ContainsFunc(e.stranger.Members, isContact):
+	case o.names(e.stranger):
 		return accepted
 	case e.hasAnswered, !o.startsEmpty && !group.IsIncarnation(listed, e.own):
 		return foreign
-	case o.areFoundersWaiting(e.contacts):
+	case o.mayBeNewGroup(e):
 		return ambiguous
 	case e.waited < o.patience:
 		return undecided
@@ -95,14 +95,42 @@ func (o options) contradicts(s *raft.Status) bool {
 	})
 }
 
-// areFoundersWaiting reports whether there are other founders, and all of them run without a group.
-func (o options) areFoundersWaiting(contacts []*raft.Status) bool {
-	isMissing := func(founder raft.Member) bool {
-		return !slices.ContainsFunc(contacts, func(s *raft.Status) bool {
-			return s.GetId() == uint64(founder.ID) && s.GroupId == 0
-		})
+// names reports whether a group has all other founders or, if there are none, all contacts. Some of
+// them prove nothing: several machines of a namesake may have gone to this member's group.
+func (o options) names(s *raft.Status) bool {
+	if len(o.founders) > 0 {
+		return len(o.foundersOutside(s)) == 0
 	}
-	return len(o.founders) > 0 && !slices.ContainsFunc(o.founders, isMissing)
+	return !slices.ContainsFunc(o.contacts, func(address string) bool {
+		isThere := func(m *raft.MemberInfo) bool { return m.Address == address }
+		return !slices.ContainsFunc(s.Members, isThere)
+	})
+}
+
+// foundersOutside returns the other founders that a group lacks.
+func (o options) foundersOutside(s *raft.Status) []raft.Member {
+	return slices.DeleteFunc(slices.Clone(o.founders), func(founder raft.Member) bool {
+		return group.MemberIn(s, uint64(founder.ID)) != nil
+	})
+}
+
+// mayBeNewGroup reports whether the stranger's group lacks a founder that does not seem to have left
+// it. Such a founder waits for a group, or has a higher ID than a member that is no founder: a group
+// gives out IDs in ascending order.
+func (o options) mayBeNewGroup(e evidence) bool {
+	isFounder := func(id uint64) bool {
+		hasID := func(founder raft.Member) bool { return uint64(founder.ID) == id }
+		return id == e.own.Id || slices.ContainsFunc(o.founders, hasID)
+	}
+	return slices.ContainsFunc(o.foundersOutside(e.stranger), func(founder raft.Member) bool {
+		isOlder := func(m *raft.MemberInfo) bool { return m.Id < uint64(founder.ID) && !isFounder(m.Id) }
+		return e.waiting[founder.ID] || slices.ContainsFunc(e.stranger.Members, isOlder)
+	})
+}
+
+// isWaiting reports whether a contact, whose status may be nil, runs and waits for a group.
+func isWaiting(s *raft.Status) bool {
+	return s != nil && s.GroupId == 0 && !group.Has(s, raft.Problem_REMOVED)
 }
 
 // best returns the group to follow, of at least one that answers at the contacts. There are several

@@ -23,17 +23,23 @@ func TestTheStandingOfAStranger(t *testing.T) {
 	}})
 	joiner := optionsOf(Config{Address: "here", Join: "b"})
 	named := groupAt(map[uint64]string{1: "here", 2: "b", 7: "x"})
+	whole := groupAt(map[uint64]string{1: "here", 2: "b", 3: "c", 7: "x"})
 	unnamed := groupAt(map[uint64]string{1: "here", 7: "x"})
 	mixed := groupAt(map[uint64]string{1: "here", 2: "b", 3: "x"})
 	added := &raft.Status{Members: []*raft.MemberInfo{{Id: 1, Address: "here"}}}
-	one, both := []*raft.Status{{Id: 2}, nil}, []*raft.Status{{Id: 2}, {Id: 3}}
+	second, third := map[raft.ID]bool{2: true}, map[raft.ID]bool{3: true}
+	later := optionsOf(Config{Address: "here", Founders: []raft.Member{
+		{ID: 1, Address: "here"}, {ID: 2, Address: "b"}, {ID: 8, Address: "c"},
+	}})
 	const long = time.Minute
 	for name, c := range map[string]struct {
 		options  options
 		evidence evidence
 		want     standing
 	}{
-		"has a contact":           {founder, evidence{stranger: named}, accepted},
+		"has all founders":        {founder, evidence{stranger: whole, waiting: second}, accepted},
+		"lacks a founder":         {founder, evidence{stranger: named}, undecided},
+		"is older than a founder": {later, evidence{stranger: named, waited: long}, ambiguous},
 		"has a founder elsewhere": {founder, evidence{stranger: mixed, waited: long}, foreign},
 		"has removed the member":  {founder, evidence{stranger: groupAt(nil)}, foreign},
 		"does not answer yet":     {founder, evidence{}, undecided},
@@ -43,11 +49,15 @@ func TestTheStandingOfAStranger(t *testing.T) {
 		"contacts have answered": {
 			founder, evidence{stranger: unnamed, waited: long, hasAnswered: true}, foreign,
 		},
-		"one founder waits": {
-			founder, evidence{stranger: unnamed, waited: long, contacts: one}, accepted,
+		"a founder waits inside": {
+			founder, evidence{stranger: named, waited: long, waiting: second}, accepted,
 		},
-		"all founders wait": {
-			founder, evidence{stranger: unnamed, waited: long, contacts: both}, ambiguous,
+		"a founder waits outside": {
+			founder, evidence{stranger: named, waited: long, waiting: third}, ambiguous,
+		},
+		"has the joiner's contact": {joiner, evidence{stranger: named}, accepted},
+		"lacks one of its contacts": {
+			optionsOf(Config{Address: "here", Join: "b,c"}), evidence{stranger: named}, foreign,
 		},
 		"has added the joiner":    {joiner, evidence{stranger: added, waited: long}, accepted},
 		"expects another storage": {joiner, evidence{stranger: unnamed, waited: long}, foreign},
@@ -74,5 +84,12 @@ func TestTheBestOfSeveralGroupsAtTheContacts(t *testing.T) {
 		if got := o.best([]*raft.Status{c.worse, c.better}, 5); got != c.better {
 			t.Errorf("%s: got %v, want %v", name, got, c.better)
 		}
+	}
+}
+
+func TestAFounderThatHasLeftWaitsForNoGroup(t *testing.T) {
+	left := &raft.Status{Problems: []*raft.Problem{{Kind: raft.Problem_REMOVED}}}
+	if isWaiting(left) || isWaiting(nil) || !isWaiting(&raft.Status{}) {
+		t.Error("want only a running, empty member to wait")
 	}
 }
