@@ -78,7 +78,10 @@ type GroupList struct {
 	// Further names follow the last one.
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// The system takes no leaderships.
-	Draining      bool `protobuf:"varint,3,opt,name=draining,proto3" json:"draining,omitempty"`
+	Draining bool `protobuf:"varint,3,opt,name=draining,proto3" json:"draining,omitempty"`
+	// Groups whose members in the system have failed, and have not been opened again. Only the first
+	// reply has them, and at most 1,000. A system of 065d517 reports none.
+	Failed        []string `protobuf:"bytes,4,rep,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -132,6 +135,13 @@ func (x *GroupList) GetDraining() bool {
 		return x.Draining
 	}
 	return false
+}
+
+func (x *GroupList) GetFailed() []string {
+	if x != nil {
+		return x.Failed
+	}
+	return nil
 }
 
 // DrainProcess makes the system transfer all its leaderships, and take none. The reply is
@@ -451,11 +461,12 @@ const file_actor_process_proto_rawDesc = "" +
 	"\x13actor/process.proto\x12\fraftactor.v1\"\"\n" +
 	"\n" +
 	"ListGroups\x12\x14\n" +
-	"\x05after\x18\x01 \x01(\tR\x05after\"Q\n" +
+	"\x05after\x18\x01 \x01(\tR\x05after\"i\n" +
 	"\tGroupList\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x1a\n" +
-	"\bdraining\x18\x03 \x01(\bR\bdraining\"E\n" +
+	"\bdraining\x18\x03 \x01(\bR\bdraining\x12\x16\n" +
+	"\x06failed\x18\x04 \x03(\tR\x06failed\"E\n" +
 	"\fDrainProcess\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x1d\n" +
 	"\n" +

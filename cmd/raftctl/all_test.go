@@ -264,6 +264,51 @@ func TestTheWorstGroupComesFirstAndKeepsNoOtherFromItsBackup(t *testing.T) {
 	timed(t, exitOK, "All 2 groups work", status...)
 }
 
+func TestABackupThatLeavesOutAGroupFails(t *testing.T) {
+	t.Parallel()
+	at, system := proxytest.FreeAddress(t), actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	open := func(name string) *raftactor.Value[int, int, int] {
+		v, err := raftactor.Open(system, name, raftactor.Options{Address: at, Insecure: true},
+			func(_ *int, n int) (int, error) { return 1 / n, nil })
+		must(t, err)
+		t.Cleanup(func() { v.Close(context.Background()) })
+		return v
+	}
+	backUp := func(code int, want, at string) (dir string) {
+		t.Helper()
+		parent := t.TempDir()
+		timed(t, code, want, "backup", "--all", filepath.Join(parent, "b"), "--insecure", "--at", at)
+		dirs, _ := filepath.Glob(filepath.Join(parent, "*"))
+		return dirs[0]
+	}
+	_, err := open("good").Propose(withDeadline(t), 1)
+	must(t, err)
+	down := proxytest.FreeAddress(t)
+	dir := backUp(exitFailed, "lacks the groups at "+down, at+","+down)
+	timed(t, exitFailed, "the groups at "+down+" are missing", "verify", dir)
+	timed(t, exitOK, "Restored: 1 group", "restore", "--all", "--partial", dir, t.TempDir())
+
+	bad := open("bad")
+	_, _ = bad.Propose(withDeadline(t), 0) // it panics
+	<-bad.Done()
+	must(t, bad.Close(t.Context()))
+	dir = backUp(exitFailed, `group "bad": no member runs, and the one at `+at+" has failed", at)
+	timed(t, exitFailed, `group "bad": its backup has failed`, "verify", dir)
+
+	must(t, open("bad").Close(t.Context()))
+	backUp(exitOK, "has backups of 1 group", at)
+}
+
+func TestAllGroupsAreBackedUpWhileOneOfTheirProcessesIsDown(t *testing.T) {
+	t.Parallel()
+	hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
+	hosts[2].stop()
+	hosts[0].expectTotals(0, 7)
+	timed(t, exitOK, "groups that run only there are missing", "backup", "--all",
+		filepath.Join(t.TempDir(), "backups"), "--insecure",
+		"--at", hosts[2].options.Address+","+hosts[0].options.Address)
+}
+
 func TestASilentProcessIsAskedOnce(t *testing.T) {
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")

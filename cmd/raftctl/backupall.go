@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/verdict"
@@ -34,6 +35,7 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	if err != nil {
 		return err
 	}
+	groups = p.withFailed(groups)
 	p.warnOfUnlisted(out)
 	ctx, stop := untilSignal()
 	defer stop()
@@ -42,6 +44,7 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		return err
 	}
 	list := newContents(groups)
+	list.Unreached = p.unreached(groups)
 	if err := list.write(dir); err != nil { // names the missing groups if this process is killed
 		return errors.Join(err, os.RemoveAll(dir))
 	}
@@ -64,6 +67,10 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	if failures > 0 {
 		return fmt.Errorf("the backup has failed for %d of %s; %s has the others", failures,
 			count(len(groups), "group"), dir)
+	}
+	if len(list.Unreached) > 0 {
+		return fmt.Errorf("the backup lacks the groups at %s: start the process, or take it out "+
+			"of --at; %s has the others", strings.Join(list.Unreached, ", "), dir)
 	}
 	if err := rename(dir, name); err != nil {
 		return err

@@ -34,6 +34,8 @@ const contentsVersion = 1
 type contents struct {
 	Version int            `json:"version"`
 	Groups  []listedBackup `json:"groups"`
+	// Unreached has the addresses of processes whose groups are all missing, and unknown.
+	Unreached []string `json:"unreached,omitempty"`
 }
 
 // A listedBackup has an index and a checksum only if the backup of its group was finished.
@@ -83,15 +85,19 @@ func (c *contents) write(dir string) error {
 
 // readContents returns the list in a directory, or nil if there is none.
 func readContents(dir string) (*contents, error) {
+	isMissing := func(name string) bool { // unlike a link to nothing
+		_, err := os.Lstat(name)
+		return errors.Is(err, fs.ErrNotExist)
+	}
 	name := filepath.Join(dir, contentsName)
-	if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
+	if isMissing(name) {
 		name += gzipSuffix
 	}
-	var text bytes.Buffer
-	switch err := rescue.CopyUnpacked(&text, name); {
-	case errors.Is(err, fs.ErrNotExist):
+	if isMissing(name) {
 		return nil, nil
-	case err != nil:
+	}
+	var text bytes.Buffer
+	if err := rescue.CopyUnpacked(&text, name); err != nil {
 		return nil, fmt.Errorf("reading the list %s: %w", name, err)
 	}
 	var c contents

@@ -60,6 +60,37 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 	}
 }
 
+// withFailed adds the groups that a survey has missed because their members have failed.
+func (p *processes) withFailed(groups []surveyed) []surveyed {
+	isKnown := map[string]bool{}
+	for _, g := range groups {
+		isKnown[g.name] = true
+	}
+	for _, address := range p.asked() {
+		list, _ := p.list(address) // see unreached
+		for _, name := range list.GetFailed() {
+			if !isKnown[name] {
+				isKnown[name] = true
+				groups = append(groups, surveyed{name: name, err: fmt.Errorf("no member runs, and "+
+					"the one at %s has failed: the log of that process has the reason", address)})
+			}
+		}
+	}
+	return groups
+}
+
+// unreached returns the processes in --at that have not listed their groups, and that have a member
+// of none of the surveyed ones. So all their groups are missing.
+func (p *processes) unreached(groups []surveyed) []string {
+	return slices.DeleteFunc(slices.Clone(p.At), func(address string) bool {
+		isThere := func(m *raft.MemberInfo) bool { return m.Address == address }
+		_, err := p.list(address)
+		return err == nil || slices.ContainsFunc(groups, func(g surveyed) bool {
+			return g.err == nil && slices.ContainsFunc(g.Best.Members, isThere)
+		})
+	})
+}
+
 // statuses asks the members of a group. A silent process costs one wait, not one for each group.
 func (p *processes) statuses(name string, at []string) (*verdict.Group, error) {
 	c, release := p.client(name, at)

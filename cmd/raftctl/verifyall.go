@@ -99,6 +99,9 @@ func (s *backupSet) reject(format string, args ...any) {
 
 // chooseListed accepts only the files that backup --all has written together with the list.
 func (s *backupSet) chooseListed(list *contents) {
+	for _, address := range list.Unreached {
+		s.reject("the groups at %s are missing: the process did not answer the backup", address)
+	}
 	found := map[string][]backupFile{} // by listed name
 	for _, f := range s.files {
 		found[f.listedName()] = append(found[f.listedName()], f)

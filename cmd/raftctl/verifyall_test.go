@@ -132,6 +132,10 @@ func TestBackupsAreComparedWithTheirList(t *testing.T) {
 			func(c backupCopy) { c.write(contentsName, []byte("{}")) },
 			contentsName + " is damaged", "ann bob eve",
 		},
+		"a link to no list": {func(c backupCopy) {
+			c.remove(contentsName)
+			must(c.T, os.Symlink("nothing", filepath.Join(c.dir, contentsName)))
+		}, "reading the list", "ann bob eve"},
 		"a newer list": {
 			func(c backupCopy) { c.write(contentsName, []byte(`{"version":2,"groups":{}}`)) },
 			"use a newer raftctl", "ann bob eve",

@@ -28,6 +28,7 @@ func ListAt(
 			return nil, fmt.Errorf("listing the groups at %s: %w", address, err)
 		}
 		all.Names, all.Draining = append(all.Names, part.Names...), part.Draining
+		all.Failed = append(all.Failed, part.Failed...)
 		if !part.More || len(part.Names) == 0 {
 			return all, nil
 		}

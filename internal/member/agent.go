@@ -68,9 +68,14 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 		start++
 	}
 	end := min(start+listedMax, len(names))
-	return &raftpb.GroupList{
+	list := &raftpb.GroupList{
 		Names: names[start:end], More: end < len(names), Draining: a.process.isDrained.Load(),
 	}
+	if r.After == "" {
+		failed := a.process.failedGroups()
+		list.Failed = failed[:min(listedMax, len(failed))]
+	}
+	return list
 }
 
 func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {

@@ -18,6 +18,11 @@ func (m *Member) IsGone() bool {
 	return m.Err() == nil || errors.Is(m.Err(), group.ErrDeleted)
 }
 
+// hasFailed reports whether the member has ended against the will of the program.
+func (m *Member) hasFailed() bool {
+	return m.Err() != nil && !m.IsGone() && !errors.Is(m.Err(), errActorStopped)
+}
+
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
 
 // onStopped closes a member whose actor was stopped from outside.

@@ -27,6 +27,8 @@ type process struct {
 
 	members   map[string][]*Member // by group
 	observers map[*observer]struct{}
+	// failed has the groups whose last member has failed, until they are opened again.
+	failed map[string]struct{}
 }
 
 type observer struct{ onOpen func(*Member) }
@@ -35,6 +37,7 @@ var processes = persystem.NewSlot(newProcess)
 
 func newProcess(system *actor.ActorSystem) *process {
 	p := &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
+	p.failed = map[string]struct{}{}
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 	a := &agent{system: system, process: p}
 	system.ProcessRegistry.Add(group.Receiver(a.receive), keeper.AgentName)
@@ -46,6 +49,7 @@ func (p *process) add(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.members[m.Name()] = append(p.members[m.Name()], m)
+	delete(p.failed, m.Name())
 	for o := range p.observers {
 		o.onOpen(m)
 	}
@@ -55,8 +59,18 @@ func (p *process) add(m *Member) {
 		others := slices.DeleteFunc(p.members[m.Name()], func(o *Member) bool { return o == m })
 		if p.members[m.Name()] = others; len(others) == 0 {
 			delete(p.members, m.Name())
+			if m.hasFailed() {
+				p.failed[m.Name()] = struct{}{}
+			}
 		}
 	})
+}
+
+// failedGroups returns the names of the failed groups, in order.
+func (p *process) failedGroups() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Sorted(maps.Keys(p.failed))
 }
 
 // running returns the running members, in any order.
