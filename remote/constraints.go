@@ -33,25 +33,26 @@ func permits(ca *x509.Certificate, pattern, name string) bool {
 	if strings.Trim(pattern, "*.") == "" && net.ParseIP(name) != nil { // it fits addresses, too
 		pattern = name
 	}
-	name = strings.ToLower(name)
+	name = strings.TrimRight(strings.ToLower(name), ".") // a final dot names the same host
+	literal := strings.ToLower(wildcard.ReplaceAllString(pattern, ""))
 	switch {
-	case isURI(pattern):
+	case isURI(pattern), strings.HasPrefix(literal, "urn:"):
 		return len(ca.PermittedURIDomains)+len(ca.ExcludedURIDomains) == 0 || hasPlainHost(name)
-	case isAddressPattern(pattern):
+	case isAddressPattern(literal):
 		ip := net.ParseIP(name)
 		contains := func(r *net.IPNet) bool { return r.Contains(ip) }
 		return satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, contains)
-	case strings.Contains(pattern, "@"):
+	case strings.Contains(literal, "@"):
 		domain := name[strings.LastIndex(name, "@")+1:]
 		contains := func(c string) bool {
 			return strings.EqualFold(c, name) || isInDomain(domain, c)
 		}
 		return satisfies(ca.PermittedEmailAddresses, ca.ExcludedEmailAddresses, contains)
-	case strings.ContainsAny(pattern, " :/"): // such as "Billing Service", which is no host
+	case strings.ContainsAny(literal, " :/"): // such as "Billing Service", which is no host
 		return true
 	}
 	contains := func(domain string) bool { return isInDomain(name, domain) }
-	covers := func(domain string) bool { return name[0] == '*' && matches(name, domain) }
+	covers := func(domain string) bool { return strings.HasPrefix(name, "*") && matches(name, domain) }
 	return satisfies(ca.PermittedDNSDomains, ca.ExcludedDNSDomains, contains) &&
 		!slices.ContainsFunc(ca.ExcludedDNSDomains, covers)
 }
@@ -77,18 +78,15 @@ func hasPlainHost(name string) bool {
 	_, rest, _ := strings.Cut(name, "://")
 	seen, _, _ := strings.Cut(rest, "/")
 	uri, err := url.Parse(name)
-	return err == nil && uri.Host == seen
+	return err == nil && seen != "" && uri.Host == seen
 }
 
-// wildcard matches what stands for other characters in a pattern.
-var wildcard = regexp.MustCompile(`[*?]+|\[[^]]*]`)
+// wildcard matches the characters of a pattern that do not stand for themselves.
+var wildcard = regexp.MustCompile(`[*?\\]+|\[[^]]*]`)
 
-// isAddressPattern reports whether a pattern is for IP addresses.
-func isAddressPattern(pattern string) bool {
-	isIPv4 := strings.Count(pattern, ".") == 3 &&
-		strings.Trim(wildcard.ReplaceAllString(pattern, ""), ".0123456789") == ""
-	return isIPv4 || net.ParseIP(wildcard.ReplaceAllString(pattern, "0")) != nil
-}
+// isAddressPattern reports whether a pattern, in lower case and without its wildcards, is for IP
+// addresses. A star may stand for several groups of an IPv6 address.
+var isAddressPattern = regexp.MustCompile(`^(\d*(\.\d*){3}|([\da-f]{0,4}:)+[\da-f.]*)$`).MatchString
 
 // subjectConstraints are the parts of the extension for name constraints (RFC 5280, 4.2.1.10).
 type subjectConstraints struct {

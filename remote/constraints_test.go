@@ -25,6 +25,7 @@ func permittingSubjects(organization string) []pkix.Extension {
 func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 	type cert = x509.Certificate
 	_, network, _ := net.ParseCIDR("10.1.0.0/16")
+	_, network6, _ := net.ParseCIDR("fd01::/16")
 	common := func(name string, organization ...string) cert {
 		return cert{Subject: pkix.Name{CommonName: name, Organization: organization}}
 	}
@@ -35,7 +36,7 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 	ip := func(text string) cert { return cert{IPAddresses: []net.IP{net.ParseIP(text)}} }
 	hosts := cert{PermittedDNSDomains: []string{"dev.svc"}}
 	others := cert{ExcludedDNSDomains: []string{"DB.prod.svc"}}
-	addresses := cert{PermittedIPRanges: []*net.IPNet{network}}
+	addresses := cert{PermittedIPRanges: []*net.IPNet{network, network6}}
 	uris := cert{PermittedURIDomains: []string{"dev.svc"}}
 	mails := cert{PermittedEmailAddresses: []string{"dev.svc"}}
 	subjects := cert{ExtraExtensions: permittingSubjects("dev")}
@@ -60,6 +61,13 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 		"a host as an address": {
 			addresses, cert{DNSNames: []string{"10.2.0.1"}}, "10.2.0.[1-3]", false,
 		},
+		"a prefix of IPv6":      {addresses, common("fd00:1:2:3::1"), "FD00:1:2:3:*", false},
+		"no IPv6 address":       {addresses, common("fd00:x"), "fd00:*", false},
+		"a permitted prefix":    {addresses, common("fd01:1::1"), "fd01:*", true},
+		"a text with colons":    {addresses, common("system:node:db"), "system:node:*", true},
+		"a space in a class":    {hosts, common("db1.prod.svc"), "db[^ @].prod.svc", false},
+		"a final dot":           {others, common("db.prod.svc."), "db.prod.svc.", false},
+		"a URN":                 {uris, common("urn:prod:db"), "urn:prod:*", false},
 		"an address as a host":  {hosts, ip("db::1"), "db*", false},
 		"any address":           {hosts, ip("10.2.0.1"), "*.*.*.*", true},
 		"a permitted URI":       {uris, uri("spiffe://dev.svc/db"), "spiffe://*.svc/db", true},
@@ -76,14 +84,22 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 		c.issuer.Subject.CommonName = "ca"
 		c.issuer.IsCA, c.issuer.BasicConstraintsValid = true, true
 		c.issuer.NotAfter, c.leaf.NotAfter = root.Leaf.NotAfter, root.Leaf.NotAfter
-		holder := trusting(root, sign(t, sign(t, root, &c.issuer), &c.leaf))
-		other := trusting(root, issue(t, root, "raft://c/other", 0, time.Hour))
-		holder.Members, other.Members = []string{c.pattern}, []string{c.pattern}
-		_, own := holder.identityOf(holder.ownChains(holder.Certificate.Leaf))
-		for side, err := range map[string]error{"holder": own, "server": admit(t, other, holder)} {
-			if c.isMember && err != nil ||
-				!c.isMember && (err == nil || !strings.Contains(err.Error(), "name constraints")) {
-				t.Errorf("%s: the %s got %v, want a member: %t", name, side, err, c.isMember)
+		issuer := sign(t, root, &c.issuer)
+		below := sign(t, issuer, &cert{
+			Subject:  pkix.Name{CommonName: "below"},
+			NotAfter: root.Leaf.NotAfter, IsCA: true, BasicConstraintsValid: true,
+		})
+		for _, by := range []*tls.Certificate{issuer, below} {
+			holder := trusting(root, sign(t, by, &c.leaf))
+			other := trusting(root, issue(t, root, "raft://c/other", 0, time.Hour))
+			holder.Members, other.Members = []string{c.pattern}, []string{c.pattern}
+			_, own := holder.identityOf(holder.ownChains(holder.Certificate.Leaf))
+			for side, err := range map[string]error{"holder": own, "server": admit(t, other, holder)} {
+				isRefused := err != nil && strings.Contains(err.Error(), "name constraints")
+				if c.isMember && err != nil || !c.isMember && !isRefused {
+					t.Errorf("%s, by %s: the %s got %v, want a member: %t", name, by.Leaf.Subject,
+						side, err, c.isMember)
+				}
 			}
 		}
 	}
