@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 
 	"example.com/raftactor/internal/groupfile"
 	"example.com/raftactor/node"
@@ -64,12 +65,22 @@ func Read(dir, name string) (List, error) {
 	return append(older, newer...), err
 }
 
+// creating is held by a Write that creates Subdir. Another one would take it for the program's while
+// it is empty.
+var creating sync.Mutex
+
 // Write replaces the tombstones of a name, durably and all at once. No other call may write a name
 // that differs at most in case.
 func Write(dir, name string, list List) error {
 	var text []byte
 	for _, t := range list {
 		text = fmt.Appendf(text, lineFormat, uint64(t.Group), uint64(t.Incarnation), t.HasLeft)
+	}
+	creating.Lock()
+	if _, err := os.Lstat(filepath.Join(dir, Subdir)); err == nil {
+		creating.Unlock()
+	} else {
+		defer creating.Unlock()
 	}
 	usual, fallback := filepath.Join(dir, Subdir, name), fallbackFile(dir, name)
 	former, err := readShared(usual)
@@ -142,7 +153,8 @@ func mayCreate(file string) bool {
 	return !isOfProgram(subdir) && groupfile.IsFree(os.DirFS(subdir), filepath.Base(file))
 }
 
-// isOfProgram reports whether Subdir is no directory, or has files and no tombstones.
+// isOfProgram reports whether Subdir is no directory, or has no tombstones. The remains of an
+// interrupted Write count as tombstones if there is nothing else.
 func isOfProgram(subdir string) bool {
 	if info, err := os.Stat(subdir); err != nil || !info.IsDir() {
 		return true
@@ -152,12 +164,13 @@ func isOfProgram(subdir string) bool {
 		return true
 	}
 	defer d.Close()
-	for hasFiles := false; ; {
+	for hasFiles, hasRemains := false, false; ; {
 		names, err := d.Readdirnames(1) // usually the first one decides
 		if err != nil {
-			return hasFiles
+			return hasFiles || !hasRemains
 		}
 		if strings.HasPrefix(names[0], temporaryPrefix) {
+			hasRemains = true
 			continue
 		}
 		if text, _ := readShared(filepath.Join(subdir, names[0])); text != "" {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 )
@@ -89,6 +90,30 @@ func TestFilesOfTheProgramAreNoTombstones(t *testing.T) {
 			must(t, Write(dir, "a", List{deleted, left}))
 			expectTombstones(t, dir, "a", deleted, left)
 		})
+	}
+}
+
+func TestAnEmptyDirectoryIsTheProgramsToo(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(dir, Subdir), 0o700))
+	must(t, Write(dir, "a", List{deleted}))
+	must(t, os.Remove(filepath.Join(dir, Subdir))) // it is still empty
+	expectTombstones(t, dir, "a", deleted)
+}
+
+func TestTheFirstTombstonesShareTheirDirectory(t *testing.T) {
+	afterCrash := dirWith(t, map[string]string{"deleted/" + temporaryPrefix + "1": ""})
+	for _, dir := range []string{t.TempDir(), afterCrash} {
+		var writers sync.WaitGroup
+		for _, name := range strings.Split("abcdefgh", "") {
+			writers.Go(func() {
+				err := Write(dir, name, List{deleted})
+				if _, missing := os.Stat(filepath.Join(dir, Subdir, name)); missing != nil {
+					t.Error(err, missing)
+				}
+			})
+		}
+		writers.Wait()
 	}
 }
 
