@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	raft "example.com/raftactor/actor"
 )
 
@@ -26,12 +28,11 @@ func (w *watcher) since(c *cursor) ([]sample, []record) {
 }
 
 func (w *watcher) addRecords(m *member, events []*raft.Event) {
-	for _, e := range events {
-		// The numbers begin again with each start of the member.
-		if e.Number <= m.lastNumber && e.TimeUnixMs <= m.lastTimeMs {
-			continue
-		}
-		m.lastNumber, m.lastTimeMs = e.Number, e.TimeUnixMs
+	// The numbers begin again with each start of the member, and its clock may be set back. So all
+	// events are new unless the last one in the records is among them.
+	isLast := func(e *raft.Event) bool { return proto.Equal(e, m.lastEvent) }
+	for _, e := range events[slices.IndexFunc(events, isLast)+1:] {
+		m.lastEvent = e
 		w.records = append(w.records, record{m.id, e.TimeUnixMs, e.Level, e.Text})
 		w.recordCount++
 	}

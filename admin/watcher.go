@@ -55,9 +55,8 @@ type member struct {
 	status      *raft.Status
 	answeredMs  int64 // the time of status
 	isAnswering bool
-	// lastNumber and lastTimeMs are those of the newest event in the records.
-	lastNumber uint64
-	lastTimeMs int64
+	// lastEvent is the newest event in the records, or nil.
+	lastEvent *raft.Event
 }
 
 // isGone reports whether a group that the handler follows was closed or deleted.
