@@ -1,6 +1,7 @@
 package member
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -84,6 +85,20 @@ func TestBalancingWaitsForTheLastUpgrade(t *testing.T) {
 		u.mu.Unlock()
 		if tried, failed, _ := u.process.balancer.transfer(); tried != 2 || failed != 0 {
 			t.Errorf("%s is new: got %d transfers, %d failed, want 2, 0", name, tried, failed)
+		}
+	}
+}
+
+func TestBalancingWaitsForAProcessThatAnswersTooLate(t *testing.T) {
+	for failure, want := range map[error]bool{
+		context.DeadlineExceeded: true, // it runs, and may be old
+		raft.ErrUnreachable:      false,
+	} {
+		var p peers
+		p.answers.Store("2", func() (*raft.Status, error) { return nil, failure })
+		m := newUpgrade(t, "", 1).process.running()[0]
+		if got := p.mayHaveFirstRelease(m, []raft.Member{{ID: 2, Address: "2"}}); got != want {
+			t.Errorf("%v: got %t, want %t", failure, got, want)
 		}
 	}
 }
