@@ -36,6 +36,18 @@ func (i peerReceiver) Admits(e *node.PeerEnvelope) bool {
 	return admission == keeper.Admit
 }
 
+// Vouches reports whether the sender of an admitted envelope may have moved. An empty founder knows
+// only the addresses in its options, and no incarnation by which to recognize a member. Its keeper
+// has checked the sender's group instead.
+func (i peerReceiver) Vouches(e *node.PeerEnvelope) bool {
+	m := firstMessage(e)
+	if i.keeper == nil || m == nil || m.Head().Group == 0 {
+		return false
+	}
+	own, logged, _ := i.status.belonging()
+	return own == 0 && logged == 0
+}
+
 // Refused gets an envelope whose sender has the ID of a member that runs elsewhere.
 func (i peerReceiver) Refused(e *node.PeerEnvelope) {
 	own, _, _ := i.status.belonging()

@@ -42,6 +42,9 @@ type screener interface {
 	// Admits reports whether an envelope may be delivered. It comes before admit, which would route
 	// the member's requests for the sender's ID to the sender's address.
 	Admits(*node.PeerEnvelope) bool
+	// Vouches reports whether the sender of an admitted envelope may have left the address that
+	// the member knows, without further proof.
+	Vouches(*node.PeerEnvelope) bool
 	// Refused gets an envelope that admit has refused.
 	Refused(*node.PeerEnvelope)
 }
@@ -49,14 +52,14 @@ type screener interface {
 // screen reports whether an envelope is for delivery, and reports a refusal.
 func (m *member) screen(e *node.PeerEnvelope, c *conn) bool {
 	s, isScreener := m.inbox.(screener)
-	isAdmitted := true
+	isAdmitted, isVouched := true, false
 	if isScreener {
-		m.call(func(node.Receiver) { isAdmitted = s.Admits(e) })
+		m.call(func(node.Receiver) { isAdmitted, isVouched = s.Admits(e), s.Vouches(e) })
 	}
 	if !isAdmitted {
 		return false
 	}
-	err := m.admit(e, c)
+	err := m.admit(e, c, isVouched)
 	if err != nil {
 		c.peer.reportRefusal(err)
 		if isScreener {
@@ -68,7 +71,7 @@ func (m *member) screen(e *node.PeerEnvelope, c *conn) bool {
 
 // admit checks whether another system may speak for the sender of an envelope, and records the
 // address of a member that has moved.
-func (m *member) admit(e *node.PeerEnvelope, c *conn) error {
+func (m *member) admit(e *node.PeerEnvelope, c *conn, isVouched bool) error {
 	from, address := e.From, c.remote.address
 	m.mu.RLock()
 	known, _ := m.configured.Member(from)
@@ -80,7 +83,8 @@ func (m *member) admit(e *node.PeerEnvelope, c *conn) error {
 		return refuse("%q at %s speaks for member %d of group %q, which belongs to system %q: to "+
 			"move a member to another system without its data, remove it and add it again",
 			c.remote.system, address, from, m.group, known.System)
-	case known.Address != "" && known.Address != address && !hasMoved(e, known, route == address):
+	case known.Address != "" && known.Address != address && !isVouched &&
+		!hasMoved(e, known, route == address):
 		return refuse("%q at %s speaks for member %d of group %q, whose address is %s: check the "+
 			"members' addresses", c.remote.system, address, from, m.group, known.Address)
 	case route == address:
@@ -108,10 +112,13 @@ func (m *member) isConfigured(id node.ID) bool {
 // hasMoved reports whether the sender of an envelope is a member that has moved to another address:
 // it knows the incarnation of the member's storage.
 func hasMoved(e *node.PeerEnvelope, known node.Member, isAdmitted bool) bool {
+	if len(e.Messages) == 0 {
+		return isAdmitted
+	}
 	for _, m := range e.Messages {
 		if m.Head().FromIncarnation != known.Incarnation {
 			return false
 		}
 	}
-	return known.Incarnation != 0 && (isAdmitted || len(e.Messages) > 0)
+	return known.Incarnation != 0
 }
