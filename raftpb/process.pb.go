@@ -454,6 +454,107 @@ func (x *Deletion) GetDeleted() bool {
 	return false
 }
 
+// GetFounders asks how the system's member of a group has founded it. The reply is Founders.
+type GetFounders struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Group string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// As in Status.
+	GroupId       uint64 `protobuf:"fixed64,2,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetFounders) Reset() {
+	*x = GetFounders{}
+	mi := &file_actor_process_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetFounders) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetFounders) ProtoMessage() {}
+
+func (x *GetFounders) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetFounders.ProtoReflect.Descriptor instead.
+func (*GetFounders) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GetFounders) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *GetFounders) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
+}
+
+// Founders is empty if no such member runs, if it has joined the group, or if it has not been
+// restarted since the founding.
+type Founders struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The address of each founder at the founding, by ID.
+	Addresses     map[uint64]string `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Founders) Reset() {
+	*x = Founders{}
+	mi := &file_actor_process_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Founders) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Founders) ProtoMessage() {}
+
+func (x *Founders) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Founders.ProtoReflect.Descriptor instead.
+func (*Founders) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Founders) GetAddresses() map[uint64]string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 var File_actor_process_proto protoreflect.FileDescriptor
 
 const file_actor_process_proto_rawDesc = "" +
@@ -483,7 +584,15 @@ const file_actor_process_proto_rawDesc = "" +
 	"\bgroup_id\x18\x02 \x01(\x06R\agroupId\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\x06R\vincarnation\"$\n" +
 	"\bDeletion\x12\x18\n" +
-	"\adeleted\x18\x01 \x01(\bR\adeletedB\x1eZ\x1cexample.com/raftactor/raftpbb\x06proto3"
+	"\adeleted\x18\x01 \x01(\bR\adeleted\">\n" +
+	"\vGetFounders\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x19\n" +
+	"\bgroup_id\x18\x02 \x01(\x06R\agroupId\"\x8d\x01\n" +
+	"\bFounders\x12C\n" +
+	"\taddresses\x18\x01 \x03(\v2%.raftactor.v1.Founders.AddressesEntryR\taddresses\x1a<\n" +
+	"\x0eAddressesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x1eZ\x1cexample.com/raftactor/raftpbb\x06proto3"
 
 var (
 	file_actor_process_proto_rawDescOnce sync.Once
@@ -497,7 +606,7 @@ func file_actor_process_proto_rawDescGZIP() []byte {
 	return file_actor_process_proto_rawDescData
 }
 
-var file_actor_process_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_actor_process_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_actor_process_proto_goTypes = []any{
 	(*ListGroups)(nil),     // 0: raftactor.v1.ListGroups
 	(*GroupList)(nil),      // 1: raftactor.v1.GroupList
@@ -507,13 +616,17 @@ var file_actor_process_proto_goTypes = []any{
 	(*MemberDeleted)(nil),  // 5: raftactor.v1.MemberDeleted
 	(*GetDeletion)(nil),    // 6: raftactor.v1.GetDeletion
 	(*Deletion)(nil),       // 7: raftactor.v1.Deletion
+	(*GetFounders)(nil),    // 8: raftactor.v1.GetFounders
+	(*Founders)(nil),       // 9: raftactor.v1.Founders
+	nil,                    // 10: raftactor.v1.Founders.AddressesEntry
 }
 var file_actor_process_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	10, // 0: raftactor.v1.Founders.addresses:type_name -> raftactor.v1.Founders.AddressesEntry
+	1,  // [1:1] is the sub-list for method output_type
+	1,  // [1:1] is the sub-list for method input_type
+	1,  // [1:1] is the sub-list for extension type_name
+	1,  // [1:1] is the sub-list for extension extendee
+	0,  // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_actor_process_proto_init() }
@@ -527,7 +640,7 @@ func file_actor_process_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actor_process_proto_rawDesc), len(file_actor_process_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

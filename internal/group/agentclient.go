@@ -55,6 +55,16 @@ func ResumeAt(ctx context.Context, system *actor.ActorSystem, address string) er
 	return nil
 }
 
+// FoundersAt returns the first addresses of a group's founders, by ID, as the actor system at an
+// address has them. It returns nothing if that does not know them, or does not answer.
+func FoundersAt(
+	ctx context.Context, system *actor.ActorSystem, address, name string, groupID uint64,
+) map[uint64]string {
+	request := &raftpb.GetFounders{Group: name, GroupId: groupID}
+	reply, _ := ask[*raftpb.Founders](ctx, system, address, request)
+	return reply.GetAddresses()
+}
+
 // errNoAgent is the error of a system that runs, and has no agent.
 var errNoAgent = errors.New("the process has opened no group, or its release of raftactor is " +
 	"too old for this request")

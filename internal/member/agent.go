@@ -53,6 +53,8 @@ func (a *agent) receive(request proto.Message, sender *actor.PID) {
 		case *raftpb.GetDeletion:
 			tombstones := host.Tombstones(a.system, r.Group)
 			reply(&raftpb.Deletion{Deleted: isDeleted(tombstones, r.GroupId, r.Incarnation)})
+		case *raftpb.GetFounders:
+			reply(a.founders(r))
 		case *raftpb.DeleteMember:
 			a.delete(r, reply)
 		default:
@@ -76,6 +78,18 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 		list.Failed = failed[:min(listedMax, len(failed))]
 	}
 	return list
+}
+
+func (a *agent) founders(r *raftpb.GetFounders) *raftpb.Founders {
+	reply := &raftpb.Founders{Addresses: map[uint64]string{}}
+	for _, m := range a.process.membersOf(r.Group) {
+		if m.ownStatus().GetGroupId() == r.GroupId {
+			for _, founder := range m.storedFounders {
+				reply.Addresses[uint64(founder.ID)] = founder.Address
+			}
+		}
+	}
+	return reply
 }
 
 func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {

@@ -43,6 +43,8 @@ type choice struct {
 	hasAnswered bool
 	// waiting is that of [evidence]. It only grows, so that a lost answer decides nothing.
 	waiting map[raft.ID]bool
+	// sameFounding is the id of a group that was founded with the member's Founders, or zero.
+	sameFounding uint64
 	// source is the group whose entries the member has received since the start, or zero.
 	source    node.GroupID
 	strangers map[string]*stranger // by address
@@ -195,8 +197,12 @@ func (c *choice) remainingStrangers() []string {
 func (c *choice) classify(address string, status *raft.Status, contacts []*raft.Status) bool {
 	own := c.member.ownStatus()
 	chosen, isAnswered := c.choose(contacts...)
+	hasSameFounding := !isAnswered && c.member.hasSameFounding(status)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if hasSameFounding {
+		c.sameFounding = status.GroupId
+	}
 	s := c.strangers[address]
 	if s == nil || own == nil {
 		return false
@@ -218,7 +224,7 @@ func (c *choice) classify(address string, status *raft.Status, contacts []*raft.
 	default:
 		s.standing = c.options.classify(evidence{
 			own: own, stranger: status, waiting: c.waiting, hasAnswered: c.hasAnswered,
-			waited: time.Since(s.first),
+			hasSameFounding: s.group == c.sameFounding, waited: time.Since(s.first),
 		})
 	}
 	if s.standing == accepted {

@@ -50,6 +50,17 @@ func (m *Member) statusesAt(addresses []string) []*raft.Status {
 	return found
 }
 
+// hasSameFounding reports whether the members that contradict Founders have only moved: one of them
+// has founded its group with the addresses in Founders. The status may be nil.
+func (m *Member) hasSameFounding(s *raft.Status) bool {
+	o := m.choice.options
+	return slices.ContainsFunc(o.foundersElsewhere(s), func(address string) bool {
+		ctx, cancel := context.WithTimeout(m.Running(), group.StatusTimeout)
+		defer cancel()
+		return o.matchesFounding(group.FoundersAt(ctx, m.system, address, m.Name(), s.GroupId))
+	})
+}
+
 // hidesGroup reports whether a template names no member of the group. Its founders, started with
 // empty directories, would neither find the group nor hear from it.
 func (cfg Config) hidesGroup(own *raft.Status) bool {

@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/tombstone"
+	"example.com/raftactor/node"
 )
 
 // A Member is a member in this process. Its Group sends the requests through its raft actor, and
@@ -25,6 +26,8 @@ type Member struct {
 	addressed atomic.Pointer[actor.PID]
 	host      *host.Host
 	choice    *choice
+	// storedFounders are those that the store had at the start.
+	storedFounders []node.Member
 	// status is that of [keeper.Started].
 	status  atomic.Pointer[func() *raft.Status]
 	hasLeft atomic.Bool

@@ -57,6 +57,8 @@ type evidence struct {
 	stranger *raft.Status
 	// waiting has the IDs of the contacts that have been seen to wait for a group.
 	waiting map[raft.ID]bool
+	// hasSameFounding: the stranger's group was founded with the member's Founders.
+	hasSameFounding bool
 	// hasAnswered: a group has answered at a contact earlier.
 	hasAnswered bool
 	// waited is the time since the stranger's first message.
@@ -73,7 +75,7 @@ func (o options) classify(e evidence) standing {
 		return undecided
 	case e.stranger == nil:
 		return ambiguous
-	case listed == nil || o.contradicts(e.stranger):
+	case listed == nil, o.contradicts(e.stranger) && !e.hasSameFounding:
 		return foreign
 	case o.names(e.stranger):
 		return accepted
@@ -88,10 +90,23 @@ func (o options) classify(e evidence) standing {
 }
 
 // contradicts reports whether a group has the ID of a founder at another address.
-func (o options) contradicts(s *raft.Status) bool {
-	return slices.ContainsFunc(o.founders, func(founder raft.Member) bool {
+func (o options) contradicts(s *raft.Status) bool { return len(o.foundersElsewhere(s)) > 0 }
+
+// foundersElsewhere returns the addresses of the members that contradict the founders.
+func (o options) foundersElsewhere(s *raft.Status) (addresses []string) {
+	for _, founder := range o.founders {
 		address := group.MemberIn(s, uint64(founder.ID)).GetAddress()
-		return address != "" && address != founder.Address
+		if address != "" && address != founder.Address {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
+}
+
+// matchesFounding reports whether all other founders have these addresses, by ID.
+func (o options) matchesFounding(addresses map[uint64]string) bool {
+	return !slices.ContainsFunc(o.founders, func(founder raft.Member) bool {
+		return addresses[uint64(founder.ID)] != founder.Address
 	})
 }
 
@@ -107,10 +122,10 @@ func (o options) names(s *raft.Status) bool {
 	})
 }
 
-// foundersOutside returns the other founders that a group lacks.
+// foundersOutside returns the other founders that a group does not have at their addresses.
 func (o options) foundersOutside(s *raft.Status) []raft.Member {
 	return slices.DeleteFunc(slices.Clone(o.founders), func(founder raft.Member) bool {
-		return group.MemberIn(s, uint64(founder.ID)) != nil
+		return group.MemberIn(s, uint64(founder.ID)).GetAddress() == founder.Address
 	})
 }
 

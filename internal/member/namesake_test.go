@@ -55,6 +55,17 @@ func TestTheStandingOfAStranger(t *testing.T) {
 		"a founder waits outside": {
 			founder, evidence{stranger: named, waited: long, waiting: third}, ambiguous,
 		},
+		"a founder has moved": {
+			founder, evidence{stranger: mixed, hasSameFounding: true}, undecided,
+		},
+		"its old address stays silent": {
+			founder, evidence{stranger: mixed, hasSameFounding: true, waited: long}, accepted,
+		},
+		"its old address has a new founder": {
+			founder,
+			evidence{stranger: mixed, hasSameFounding: true, waited: long, waiting: third},
+			ambiguous,
+		},
 		"has the joiner's contact": {joiner, evidence{stranger: named}, accepted},
 		"lacks one of its contacts": {
 			optionsOf(Config{Address: "here", Join: "b,c"}), evidence{stranger: named}, foreign,

@@ -69,6 +69,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	if cfg.ID == 0 && m.id != 1 { // the group or the directory had the ID
 		stored = m.host.Stored(m.Name(), m.id)
 	}
+	m.storedFounders = stored.Founders
 	life, store := newLife(m, cfg), m.host.Store
 	if len(founders) > 1 {
 		store = m.host.FounderStore()

@@ -141,20 +141,41 @@ func TestVolumesAreReplacedWithUnchangedOptions(t *testing.T) {
 	}
 }
 
-// The member cannot tell its group from a namesake while the founders of a new group are down.
-func TestAFounderWhoseFellowsHaveMovedAsksForJoin(t *testing.T) {
+// move starts members with their data in new processes, with Address and Join. The last one leads.
+func (s site) move(w *simtest.World, ids ...int) {
+	for _, id := range ids {
+		s.stop(id)
+		moved := w.Process()
+		o := &moved.Options
+		o.ID, o.Dir, o.Join = uint64(id), s.processes[id].Options.Dir, s.processes[4].Address
+		s.processes[id] = moved
+		s.open(id)
+		time.Sleep(10 * time.Second)
+		must(s.T, s.members[id].TransferLeadership(patient(s.T), uint64(id)))
+	}
+}
+
+func TestAVolumeIsReplacedAfterTheOtherFoundersHaveMoved(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		s := newSite(t, w)
+		s.move(w, 1, 2)
+		s.wipe(3)
+		s.open(3)
+		s.expectTotal(999, 3)
+	})
+}
+
+// With new volumes, the moved founders have lost the proof of their first addresses.
+func TestAFounderThatCannotRecognizeItsGroupAsksForJoin(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		s := newSite(t, w)
+		s.move(w, 1, 2)
 		for id := 1; id <= 2; id++ {
-			s.stop(id)
-			moved, dir := w.Process(), s.processes[id].Options.Dir
-			o := &moved.Options
-			o.ID, o.Dir, o.Join = uint64(id), dir, s.processes[4].Address
-			s.processes[id] = moved
+			s.wipe(id)
 			s.open(id)
-			s.expectTotal(999, id)
-			time.Sleep(5 * time.Second)
+			time.Sleep(10 * time.Second)
 		}
+		must(t, s.members[1].TransferLeadership(patient(t), 1))
 		s.wipe(3)
 		s.open(3)
 		s.processes[3].Options.Join = s.expectWaiting(3)

@@ -58,6 +58,10 @@ func (t *Transport) equivalents(request proto.Message) (all []Request) {
 		for _, m := range t.allMembers() {
 			add(m, &raftpb.GetStatus{})
 		}
+	case *raftpb.GetFounders:
+		for _, m := range t.membersOf(r.Group) {
+			add(m, &raftpb.GetStatus{})
+		}
 	case *raftpb.DrainProcess:
 		for _, m := range t.allMembers() {
 			add(m, &raftpb.TransferLeadership{})
@@ -97,6 +101,7 @@ var requests = map[protoreflect.FullName]rights{
 	// To a whole system.
 	proto.MessageName(&raftpb.ListGroups{}):   ofClient,
 	proto.MessageName(&raftpb.GetDeletion{}):  ofClient,
+	proto.MessageName(&raftpb.GetFounders{}):  ofMember,
 	proto.MessageName(&raftpb.DrainProcess{}): ofMember,
 	proto.MessageName(&raftpb.DeleteMember{}): ofMember,
 }
