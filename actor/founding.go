@@ -53,7 +53,8 @@ func (f *founding) tick() {
 
 // hearsExistingGroup reports whether the member ignores a group of its name, or still examines one.
 func (f *founding) hearsExistingGroup() bool {
-	return f.problems.has(Problem_GROUP_CONFLICT) || f.keeper != nil && f.keeper.DelaysFounding(false)
+	return f.problems.has(Problem_GROUP_CONFLICT) ||
+		f.keeper != nil && f.keeper.DelaysFounding(false)
 }
 
 // notFounded begins the result of waitReason.

@@ -52,7 +52,9 @@ func permits(ca *x509.Certificate, pattern, name string) bool {
 		return true
 	}
 	contains := func(domain string) bool { return isInDomain(name, domain) }
-	covers := func(domain string) bool { return strings.HasPrefix(name, "*") && matches(name, domain) }
+	covers := func(domain string) bool {
+		return strings.HasPrefix(name, "*") && matches(name, domain)
+	}
 	return satisfies(ca.PermittedDNSDomains, ca.ExcludedDNSDomains, contains) &&
 		!slices.ContainsFunc(ca.ExcludedDNSDomains, covers)
 }

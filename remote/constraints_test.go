@@ -94,7 +94,8 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 			other := trusting(root, issue(t, root, "raft://c/other", 0, time.Hour))
 			holder.Members, other.Members = []string{c.pattern}, []string{c.pattern}
 			_, own := holder.identityOf(holder.ownChains(holder.Certificate.Leaf))
-			for side, err := range map[string]error{"holder": own, "server": admit(t, other, holder)} {
+			sides := map[string]error{"holder": own, "server": admit(t, other, holder)}
+			for side, err := range sides {
 				isRefused := err != nil && strings.Contains(err.Error(), "name constraints")
 				if c.isMember && err != nil || !c.isMember && !isRefused {
 					t.Errorf("%s, by %s: the %s got %v, want a member: %t", name, by.Leaf.Subject,

@@ -129,16 +129,18 @@ func (o options) foundersOutside(s *raft.Status) []raft.Member {
 	})
 }
 
-// mayBeNewGroup reports whether the stranger's group lacks a founder that does not seem to have left
-// it. Such a founder waits for a group, or has a higher ID than a member that is no founder: a group
-// gives out IDs in ascending order.
+// mayBeNewGroup reports whether the stranger's group lacks a founder that does not seem to have
+// left it. Such a founder waits for a group, or has a higher ID than a member that is no founder: a
+// group gives out IDs in ascending order.
 func (o options) mayBeNewGroup(e evidence) bool {
 	isFounder := func(id uint64) bool {
 		hasID := func(founder raft.Member) bool { return uint64(founder.ID) == id }
 		return id == e.own.Id || slices.ContainsFunc(o.founders, hasID)
 	}
 	return slices.ContainsFunc(o.foundersOutside(e.stranger), func(founder raft.Member) bool {
-		isOlder := func(m *raft.MemberInfo) bool { return m.Id < uint64(founder.ID) && !isFounder(m.Id) }
+		isOlder := func(m *raft.MemberInfo) bool {
+			return m.Id < uint64(founder.ID) && !isFounder(m.Id)
+		}
 		return e.waiting[founder.ID] || slices.ContainsFunc(e.stranger.Members, isOlder)
 	})
 }

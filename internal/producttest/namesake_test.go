@@ -80,7 +80,8 @@ func (s site) expectWaiting(id int) (address string) {
 		if strings.Contains(p.Detail, "remove") || strings.Contains(p.Detail, "empty") {
 			s.Errorf("the advice endangers the running group: %v", p)
 		}
-		if _, advice, ok := strings.Cut(p.Detail, "add "); ok && p.Kind == raft.Problem_GROUP_CONFLICT {
+		_, advice, ok := strings.Cut(p.Detail, "add ")
+		if ok && p.Kind == raft.Problem_GROUP_CONFLICT {
 			address, _, _ = strings.Cut(advice, " to Join")
 		}
 	}

@@ -65,8 +65,8 @@ func Read(dir, name string) (List, error) {
 	return append(older, newer...), err
 }
 
-// creating is held by a Write that creates Subdir. Another one would take it for the program's while
-// it is empty.
+// creating is held by a Write that creates Subdir. Another one would take it for the program's
+// while it is empty.
 var creating sync.Mutex
 
 // Write replaces the tombstones of a name, durably and all at once. No other call may write a name
