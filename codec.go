@@ -37,9 +37,9 @@ func (o Options) encoding(system *actor.ActorSystem, name string) encoding {
 	return encoding{o.Codec, codec.Settings{
 		Zones: zones, IsStrict: o.Strict,
 		OnLocalTime: sync.OnceFunc(func() {
-			warn("a time with the offset of this process goes into time.Local, as in the release " +
-				"22dacac: set Options.TimeZones or RAFTACTOR_TIME_ZONES on all members, to \"local\" " +
-				"to confirm that, or to \"fixed\" if the release 065d517 has applied the commands")
+			warn("a time with the offset of this process goes into time.Local, as in the " +
+				"release 22dacac: set Options.TimeZones or RAFTACTOR_TIME_ZONES on all members, " +
+				`to "local" if that release has begun the group, and otherwise to "fixed"`)
 		}),
 		OnEdit: func(err error) {
 			edit.Do(func() {

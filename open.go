@@ -133,7 +133,8 @@ func OpenLocal[S, C, R any](
 // Connect returns a value of a group without a member in this process. members is the address of
 // one of its members, or of several, separated by commas. The client finds the others. Read and
 // Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
-// Version, Codec, Strict, TimeZones, Remote, Limits and Logger apply, and this process needs no port.
+// Version, Codec, Strict, TimeZones, Remote, Limits and Logger apply, and this process needs no
+// port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {

@@ -64,10 +64,10 @@ type Options struct {
 	// Codec encodes the state, the commands and their results. It is the same on all members.
 	// Default: protobuf for protobuf messages, and JSON for everything else.
 	Codec Codec
-	// Strict turns these warnings into errors: a command that its MarshalJSON or MarshalText changes
-	// is rejected, a snapshot fails if the methods of a type would restore another state, a member
-	// does not restore a snapshot of which UnmarshalJSON drops a part, and Open refuses a method
-	// Alarm that is not that of an [Alarmer].
+	// Strict turns these warnings into errors: a command that its MarshalJSON or MarshalText
+	// changes is rejected, a snapshot fails if the methods of a type would restore another state, a
+	// member does not restore a snapshot of which UnmarshalJSON drops a part, and Open refuses a
+	// method Alarm that is not that of an [Alarmer].
 	Strict bool
 	// TimeZones is for a group that an earlier release has begun outside UTC. It is the same on all
 	// members and clients, for as long as the group exists. Default: LocalZones in such a group.

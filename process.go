@@ -11,7 +11,9 @@ import (
 // Drain transfers the leaderships of all groups in an actor system to other processes, so that this
 // one can stop without an election. Its members keep voting and serving, and take no leadership
 // until [Resume] or a restart, also after an error.
-func Drain(ctx context.Context, system *actor.ActorSystem) error { return member.Drain(ctx, system) }
+func Drain(ctx context.Context, system *actor.ActorSystem) error {
+	return member.Drain(ctx, system)
+}
 
 // Resume ends a [Drain].
 func Resume(system *actor.ActorSystem) { member.Resume(system) }

@@ -7,7 +7,8 @@ import (
 	"example.com/raftactor/internal/codec"
 )
 
-// copied returns a copy through the encoding, as a snapshot makes one, so that the two share nothing.
+// copied returns a copy through the encoding, as a snapshot makes one, so that the two share
+// nothing.
 func (c stateCopy[S]) copied(e encoding) (stateCopy[S], error) {
 	var data bytes.Buffer
 	if err := c.encode(e, &data); err != nil {

@@ -151,7 +151,8 @@ func (s *subscription[S, C, R]) followCopy(ctx context.Context) error {
 			return err
 		}
 		result, refusal := v.machine.apply(r.state, *command)
-		if err := s.send(c, r.origin, encodeResult(v.machine.encoding, result, refusal)); err != nil {
+		encoded := encodeResult(v.machine.encoding, result, refusal)
+		if err := s.send(c, r.origin, encoded); err != nil {
 			return err
 		}
 	}

@@ -81,7 +81,8 @@ func (l *warningLog) await(t *testing.T, text string) {
 	}
 }
 
-// In Berlin, six months after 09:00 in January is 07:00 UTC in time.Local, and 08:00 in a fixed zone.
+// In Berlin, six months after 09:00 in January is 07:00 UTC in time.Local, and 08:00 in a fixed
+// zone.
 func TestCommandsKeepTheirZonesOutsideUTC(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("TZ") != "Europe/Berlin" {

@@ -105,7 +105,7 @@ func (r *Remote) listen(system *actor.ActorSystem, all *remotes) (err error) {
 	if cfg.Listen != "" {
 		listen := persystem.EdgesOf(system).Listen
 		if listen == nil {
-			listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+			listen = func(at string) (net.Listener, error) { return net.Listen("tcp", at) }
 		}
 		if listener, err = listen(cfg.Listen); err != nil {
 			return &StartError{Listen: cfg.Listen, Err: err}

@@ -3,8 +3,8 @@ package async
 import "sync"
 
 // A Mutex is a lock that its holder may keep while it waits for time, a disk or a peer. A goroutine
-// that waits for a sync.Mutex stops the clock of testing/synctest, so that the holder would wait for
-// ever. The zero value is unlocked.
+// that waits for a sync.Mutex stops the clock of testing/synctest, so that the holder would wait
+// for ever. The zero value is unlocked.
 type Mutex struct {
 	mu       sync.Mutex
 	unlocked sync.Cond

@@ -83,7 +83,9 @@ func (w *blankWalker) value(v reflect.Value) error { return forParts(v, w.child)
 
 // forParts calls visit for the fields, elements and values directly within a part of a message that
 // may be or have blanks. setNil is nil for a field.
-func forParts(v reflect.Value, visit func(s step, v reflect.Value, setNil func()) error) (err error) {
+func forParts(
+	v reflect.Value, visit func(s step, v reflect.Value, setNil func()) error,
+) (err error) {
 	switch kind := v.Kind(); {
 	case kind == reflect.Pointer || kind == reflect.Interface:
 		return forParts(v.Elem(), visit)

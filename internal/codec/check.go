@@ -71,7 +71,7 @@ func remedyForKind(kind reflect.Kind) string {
 func (l lossFinder) findInKey(t reflect.Type, path string) *loss {
 	p := planOf(t)
 	switch {
-	case t.Kind() == reflect.String || isInteger(t.Kind()) || p.valueMarshalsText && p.unmarshalsText:
+	case t.Kind() == reflect.String || isInteger(t.Kind()), p.valueMarshalsText && p.unmarshalsText:
 		return nil
 	case l.isState && !layoutOf(t).hasReferences: // a snapshot encodes such a key like a value
 		return l.find(t, path+"[key]")
@@ -137,18 +137,20 @@ func (l lossFinder) findInMethods(t reflect.Type, path string) *loss {
 }
 
 // declaresEncoding reports whether the methods that encode and decode a struct are not inherited.
-// Only the names are constant: with others, the linker would keep all methods of the program.
+// The names are constants: with a variable, the linker would keep all methods of the program.
 func declaresEncoding(t reflect.Type) bool {
 	m := methodsOf(t)
-	marshal := func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("MarshalText") }
-	if m.marshalsJSON {
-		marshal = func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("MarshalJSON") }
-	}
-	parse := func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("UnmarshalText") }
-	if m.unmarshalsJSON {
-		parse = func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("UnmarshalJSON") }
-	}
-	return declares(t, marshal) && declares(t, parse)
+	return declares(t, func(t reflect.Type) (reflect.Method, bool) {
+		if m.marshalsJSON {
+			return t.MethodByName("MarshalJSON")
+		}
+		return t.MethodByName("MarshalText")
+	}) && declares(t, func(t reflect.Type) (reflect.Method, bool) {
+		if m.unmarshalsJSON {
+			return t.MethodByName("UnmarshalJSON")
+		}
+		return t.MethodByName("UnmarshalText")
+	})
 }
 
 // declares reports whether a method of a type, or of its pointer, has a source. Package reflect

@@ -19,8 +19,8 @@ func MarshalAfter(prefix []byte, v any) ([]byte, error) {
 	return Settings{}.marshal(prefix, v, modePlain)
 }
 
-// Unmarshal decodes a value at a member. An unknown field is an error unless it is zero, because the
-// members would otherwise have different states.
+// Unmarshal decodes a value at a member. An unknown field is an error unless it is zero, because
+// the members would otherwise have different states.
 func (Default) Unmarshal(data []byte, v any) error { return unmarshal(data, v, storedRules) }
 
 // Settings are the choices of a program. The functions may be nil, and are called on any goroutine.
@@ -35,8 +35,8 @@ type Settings struct {
 	OnEdit func(error)
 }
 
-// MarshalCommand encodes a command. Unlike Default.Marshal, it marks zeros with a meaning, so that a
-// program without their fields rejects them.
+// MarshalCommand encodes a command. Unlike Default.Marshal, it marks zeros with a meaning, so that
+// a program without their fields rejects them.
 func (s Settings) MarshalCommand(v any) ([]byte, error) { return s.marshal(nil, v, modeCommand) }
 
 // UnmarshalCommand is Default.Unmarshal for a command of a group with an origin.

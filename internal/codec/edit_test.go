@@ -188,7 +188,8 @@ func TestTheOrderOfAnOwnEncodingCountsUnlessItIsRandom(t *testing.T) {
 	}
 }
 
-// An aliased has the usual UnmarshalJSON, which drops unknown fields. Its next release has two more.
+// An aliased has the usual UnmarshalJSON, which drops unknown fields. Its next release has two
+// more.
 type (
 	aliased     struct{ URL string }
 	aliasedNext struct{ URL, Url, Note string }

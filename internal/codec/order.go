@@ -86,8 +86,8 @@ const (
 // A map of two elements changes its order in one of eight loops, so a decision takes many trials.
 const orderTrials, orderTrialBytesMax = 128, 64 << 20
 
-// keepsOrder reports whether the order of a type's encoding has a meaning. data is the encoding of a
-// value. An ordered map and a set both have a Go map, so only trials distinguish them.
+// keepsOrder reports whether the order of a type's encoding has a meaning. data is the encoding of
+// a value. An ordered map and a set both have a Go map, so only trials distinguish them.
 func (p *plan) keepsOrder(v reflect.Value, data []byte) bool {
 	if known := p.ordering.Load(); known != orderUnknown {
 		return known == orderKept

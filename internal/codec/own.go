@@ -82,7 +82,8 @@ func (e *encoder) tolerate(p *plan, v reflect.Value, start int, change error) er
 	if err := checkOwn(p, v, e.buf[start:], e.verifier()); err != nil {
 		return err
 	}
-	if e.onEdit != nil && (!p.isOpen || checkOwn(p, v, e.buf[start:], differ{isLoose: true}) != nil) {
+	isEdit := !p.isOpen || checkOwn(p, v, e.buf[start:], differ{isLoose: true}) != nil
+	if isEdit && e.onEdit != nil {
 		e.onEdit(change)
 	}
 	e.finishOwn(p, v, start)
@@ -118,8 +119,8 @@ func (p *plan) marshalers(isInMap bool) (useJSON, useText bool) {
 	return p.marshalsJSON, p.marshalsText
 }
 
-// readsBack reports whether the encoder checks the own encoding of a type. In a command, the methods
-// decide what arrives, unless the program is strict and the type cannot unmarshal itself.
+// readsBack reports whether the encoder checks the own encoding of a type. In a command, the
+// methods decide what arrives, unless the program is strict and the type cannot unmarshal itself.
 func (e *encoder) readsBack(p *plan) bool {
 	return e.mode == modeState && !isTrusted(p.t) ||
 		e.mode == modeCommand && e.isStrict && !p.unmarshals()
@@ -132,8 +133,8 @@ func isTrusted(t reflect.Type) bool {
 }
 
 // checkFields returns an error if a method should not get a value whose fields it follows. With a
-// cycle, or more levels than JSON has, it could overflow the stack. With many paths to shared values,
-// it might never return.
+// cycle, or more levels than JSON has, it could overflow the stack. With many paths to shared
+// values, it might never return.
 func (e *encoder) checkFields(p *plan, v reflect.Value) error {
 	allowance := int64(plainRepeatsMax)
 	if e.isExtended() {
@@ -327,8 +328,8 @@ func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 	return err
 }
 
-// checkKept reports data that a method has dropped. It may be that of a newer program, or the method
-// has moved it to another field on purpose.
+// checkKept reports data that a method has dropped. It may be that of a newer program, or the
+// method has moved it to another field on purpose.
 func (d *decoder) checkKept(p *plan, v reflect.Value, data []byte) error {
 	again, err := appendOwn(nil, p, v, false)
 	if err != nil || bytes.Equal(again, data) || editOfJSON(data, again) < editLoss {

@@ -185,7 +185,9 @@ func Contains(outer, inner reflect.Type) bool {
 
 // nestsItself reports whether a value of a type may have another one within it.
 func nestsItself(t reflect.Type) bool {
-	return slices.ContainsFunc(within(t), func(inner reflect.Type) bool { return Contains(inner, t) })
+	return slices.ContainsFunc(within(t), func(inner reflect.Type) bool {
+		return Contains(inner, t)
+	})
 }
 
 // reaches reports whether a type matches, or one at any depth within it.

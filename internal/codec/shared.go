@@ -100,8 +100,8 @@ func (e *encoder) record(id reference, p *plan, v reflect.Value) error {
 
 var errShared = errors.New("a part of the value is shared")
 
-// needsFields reports whether the fields of a value must stand in for its own encoding, which has no
-// labels. It is for the nodes of a graph. The first pass follows their fields to find out.
+// needsFields reports whether the fields of a value must stand in for its own encoding, which has
+// no labels. It is for the nodes of a graph. The first pass follows their fields to find out.
 func (l *labels) needsFields(p *plan, v reflect.Value) bool {
 	if l.isFirstPass {
 		l.hasProbed = true
@@ -163,8 +163,8 @@ func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
 
 // labelledValues are the values that a decoder has read, by their labels.
 type labelledValues struct {
-	// shared are those that replace a later value with their label. An entry of a collection that can
-	// be frozen begins with none, so it owns its values even if a map has shared them.
+	// shared are those that replace a later value with their label. An entry of a collection that
+	// can be frozen begins with none, so it owns its values even if a map has shared them.
 	shared map[string]reflect.Value
 	// inState and inEntry are all that a reference may name, by the scope of the label.
 	inState, inEntry map[string]reflect.Value

@@ -85,8 +85,8 @@ func (e *encoder) fold() uint64 {
 type reach uint8
 
 const (
-	// toMethods ends at a value that only its methods can encode, or whose methods may keep pointers
-	// to parents out.
+	// toMethods ends at a value that only its methods can encode, or whose methods may keep
+	// pointers to parents out.
 	toMethods reach = iota + 1
 	// toAllFields also follows the fields of the latter.
 	toAllFields

@@ -227,8 +227,8 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 	})
 }
 
-// localNote follows the own encoding of a value whose times are in time.Local. It is a noteExact with
-// the text "L".
+// localNote follows the own encoding of a value whose times are in time.Local. It is a noteExact
+// with the text "L".
 const localNote = string(noteExact) + " \t  \t\t  \n"
 
 // hasLocalTimes reports whether a value has times with an offset, and all are in time.Local.

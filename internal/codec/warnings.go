@@ -56,9 +56,10 @@ func riskOf(p *plan, role string, isWholeMessage bool) string {
 	case isState && encodesCollection(p.t):
 		return "has its own encoding, so writes wait while a snapshot encodes the Map within it, " +
 			"and any Map around it"
-	case isState && p.form == formCollection && !canClone(p.elem.t) && reaches(p.elem.t, isCollection):
-		return "has values with a Map beside a type with hidden fields, so a command that takes one " +
-			"during a snapshot waits until that whole value is encoded: keep large Maps apart"
+	case isState && p.form == formCollection && !canClone(p.elem.t) &&
+		reaches(p.elem.t, isCollection):
+		return "has values with a Map beside a type with hidden fields, so a command that takes " +
+			"one during a snapshot waits until that whole value is encoded: keep large Maps apart"
 	case !p.marshals() || p.unmarshals():
 		return ""
 	case isState:

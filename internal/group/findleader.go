@@ -15,8 +15,8 @@ var errNoLeader = errors.New("raftactor: the group has no leader")
 // SetLastHeard records addresses of members that run, which the search for the leader tries first.
 func (g *Group) SetLastHeard(addresses ...string) { g.lastHeard.Store(&addresses) }
 
-// FindLeader returns the leader's status. It begins with one member's, and asks each member of which
-// it learns once: first those that another one names as its leader.
+// FindLeader returns the leader's status. It begins with one member's, and asks each member of
+// which it learns once: first those that another one names as its leader.
 func (g *Group) FindLeader(ctx context.Context, first *raft.Status) (*raft.Status, error) {
 	unasked := slices.Clone(g.contacts)
 	if addresses := g.lastHeard.Load(); addresses != nil {

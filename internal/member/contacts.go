@@ -64,7 +64,9 @@ func (m *Member) hasSameFounding(s *raft.Status) bool {
 // hidesGroup reports whether a template names no member of the group. Its founders, started with
 // empty directories, would neither find the group nor hear from it.
 func (cfg Config) hidesGroup(own *raft.Status) bool {
-	isMember := func(founder raft.Member) bool { return group.MemberIn(own, uint64(founder.ID)) != nil }
+	isMember := func(founder raft.Member) bool {
+		return group.MemberIn(own, uint64(founder.ID)) != nil
+	}
 	if len(cfg.Founders) == 0 || cfg.Join == "" || slices.ContainsFunc(cfg.Founders, isMember) {
 		return false
 	}

@@ -34,8 +34,8 @@ func (m *Member) Delete(ctx context.Context, force bool) (missed []*raft.MemberI
 	return missed, m.Close(ctx)
 }
 
-// endAsDeleted ends the member with [group.ErrDeleted], deletes its data, and closes it. It calls report
-// while the host is still open.
+// endAsDeleted ends the member with [group.ErrDeleted], deletes its data, and closes it. It calls
+// report while the host is still open.
 func (m *Member) endAsDeleted(report func(error)) {
 	release, ok := m.host.Hold()
 	if !ok {

@@ -141,7 +141,8 @@ func (l *life) Ignores(h *node.Header) bool {
 
 const hasLeftDetail = "this member has left its group: stop it, add it again, or start it with " +
 	"Options.Join; to found a new group instead, remove the group's tombstone: its file in the " +
-	"store's directory \"" + tombstone.FallbackSubdir + "\", or else in \"" + tombstone.Subdir + "\""
+	"store's directory \"" + tombstone.FallbackSubdir + "\", or else in \"" +
+	tombstone.Subdir + "\""
 
 // staysOutside reports whether the member has left before its start, and has no order to join.
 func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeftBefore() }

@@ -155,7 +155,8 @@ func isWaiting(s *raft.Status) bool {
 func (o options) best(groups []*raft.Status, present uint64) *raft.Status {
 	flaws := func(s *raft.Status) []bool {
 		return []bool{
-			group.Has(s, raft.Problem_SUPERSEDED), o.contradicts(s), s.Leader == 0, s.GroupId != present,
+			group.Has(s, raft.Problem_SUPERSEDED), o.contradicts(s), s.Leader == 0,
+			s.GroupId != present,
 		}
 	}
 	return slices.MinFunc(groups, func(a, b *raft.Status) int {

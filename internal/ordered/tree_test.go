@@ -153,7 +153,7 @@ func TestAViewDoesNotTouchTheWatchersOfATreeWithinIt(t *testing.T) {
 	(*codec.In(&inner.intSlot)).Set(1, new(1))
 	(*codec.In(&inner.intSlot)).Attach(access)
 	(*codec.In(&outer.tableSlot)).Set(1, inner)
-	image, err := codec.Capture(&outer, nil)
+	image, err := codec.Settings{}.Capture(&outer, codec.OriginNew, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -79,7 +79,7 @@ func (c *conn) wait(p *pipe, times ...time.Time) {
 	}
 }
 
-func hasPassed(deadline time.Time) bool { return !deadline.IsZero() && !time.Now().Before(deadline) }
+func hasPassed(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
 
 func (c *conn) Read(b []byte) (n int, err error) {
 	c.network.mu.Lock()

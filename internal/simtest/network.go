@@ -14,8 +14,8 @@ import (
 // latency is that of each direction. It also lets time advance while a caller asks again and again.
 const latency = 100 * time.Microsecond
 
-// A network connects hosts as TCP does. One lock guards it and all its connections: tests are small,
-// and a change of a route concerns many of them.
+// A network connects hosts as TCP does. One lock guards it and all its connections: tests are
+// small, and a change of a route concerns many of them.
 type network struct {
 	mu sync.Mutex
 	// Guarded by mu.
@@ -106,7 +106,8 @@ func (n *network) dial(ctx context.Context, host, address string) (net.Conn, err
 		return nil, &net.DNSError{Err: "no such host", Name: address, IsNotFound: true}
 	}
 	fail := func(err error) (net.Conn, error) {
-		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(to), Err: err}
+		at := net.TCPAddrFromAddrPort(to)
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: at, Err: err}
 	}
 	r := route{host, to.Addr().String()}
 	n.mu.Lock()
