@@ -2,10 +2,42 @@ package raftactor_test
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
 )
+
+type bank struct{ Accounts map[string]int }
+
+type transfer struct {
+	From, To string
+	Amount   int
+}
+
+var errFunds = errors.New("insufficient funds")
+
+func apply(b *bank, t transfer) (balance int, err error) {
+	if b.Accounts == nil {
+		b.Accounts = map[string]int{"ann": 100}
+	}
+	if b.Accounts[t.From] < t.Amount {
+		return 0, errFunds
+	}
+	b.Accounts[t.From] -= t.Amount
+	b.Accounts[t.To] += t.Amount
+	return b.Accounts[t.From], nil
+}
+
+func newSystem() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler)
+	}))
+}
 
 func Example() {
 	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{}, apply)
@@ -22,4 +54,21 @@ func Example() {
 	// 0 insufficient funds
 	// map[ann:70 bob:30]
 	// <nil>
+}
+
+func ExampleMap() {
+	var ages raftactor.Map[string, int]
+	ages.Set("eve", 25)
+	ages.Set("ann", 30)
+	ages.Set("bob", 40)
+	for name, age := range ages.From("b") {
+		fmt.Println(name, age)
+	}
+	ages.Delete("bob")
+	encoded, _ := json.Marshal(ages)
+	fmt.Println(ages, string(encoded))
+	// Output:
+	// bob 40
+	// eve 25
+	// map[ann:30 eve:25] {"ann":30,"eve":25}
 }

@@ -1,209 +1,170 @@
 package producttest
 
 import (
-	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/simtest"
 )
 
-// A site has the processes of a test by ID, and the member of the group "sum" in each.
-type site struct {
-	*testing.T
-	processes map[int]*simtest.Process
-	members   map[int]*sumValue
+// A reassignment has two groups of one name. The third machine of prod is wiped, and goes to
+// staging. prod has the total 1000, and has not removed it.
+type reassignment struct {
+	prod, staging *fleet
 }
 
-// newSite has a group with the total 999, of three founders and the later members 4 and 5.
-func newSite(t *testing.T, w *simtest.World) site {
-	s := site{t, map[int]*simtest.Process{}, map[int]*sumValue{}}
-	founders := w.Processes(3)
-	for k, v := range openSum(t, founders...) {
-		s.processes[k+1], s.members[k+1] = founders[k], v
+// newReassignment starts prod. No member of staging runs yet.
+func newReassignment(t *testing.T, limits raft.Limits) reassignment {
+	prod := newFleet(t, 3)
+	a := []string{freeAddress(t), freeAddress(t), prod.options[2].Address}
+	staging := &fleet{T: t, values: make([]*sumValue, 3)}
+	for k := range 3 {
+		prod.options[k].Join, prod.options[k].Limits = "", limits
+		staging.options = append(staging.options, raftactor.Options{
+			ID: uint64(k + 1), Address: a[k], Dir: t.TempDir(), Insecure: true,
+			Founders: fmt.Sprintf("1=%s,2=%s,3=%s", a[0], a[1], a[2]),
+		})
 	}
-	for id := 4; id <= 5; id++ {
-		p := w.Process()
-		p.Options.ID, p.Options.Join = uint64(id), founders[0].Address
-		s.processes[id] = p
-		s.open(id)
-	}
-	add(t, s.members[1], 999)
-	time.Sleep(5 * time.Second)
-	return s
+	prod.start(0, 1, 2)
+	addAll(t, prod.values[0], slices.Repeat([]int{100}, 10)...)
+	prod.wipe(2)
+	return reassignment{prod, staging}
 }
 
-func (s site) open(ids ...int) {
-	s.Helper()
-	for _, id := range ids {
-		v, err := raftactor.Open(s.processes[id].System, "sum", s.processes[id].Options, addUp)
-		must(s.T, err)
-		s.Cleanup(func() { v.Close(context.Background()) })
-		s.members[id] = v
-	}
+// foundStaging founds staging with the total 1, and wipes the third machine again.
+func (r reassignment) foundStaging() {
+	r.staging.start(0, 1, 2)
+	addAll(r.staging.T, r.staging.values[0], 1)
+	r.staging.wipe(2)
 }
 
-func (s site) stop(ids ...int) {
-	for _, id := range ids {
-		must(s.T, s.members[id].Close(patient(s.T)))
-		s.processes[id].Restart()
+// swapLeader moves the leadership between a member and the next one. The new leader contacts all
+// members at once, instead of after a pause.
+func (f *fleet) swapLeader(k int) {
+	target := uint64(k + 1)
+	if f.status(k).Role == raft.Status_LEADER {
+		target++
 	}
+	_ = f.values[k].TransferLeadership(patient(f.T), target) // the caller repeats it
 }
 
-func (s site) wipe(ids ...int) {
-	s.stop(ids...)
-	for _, id := range ids {
-		s.processes[id].Options.Dir = s.TempDir()
-	}
+// awaitConflict waits until the third machine reports a member of prod.
+func (r reassignment) awaitConflict() {
+	r.staging.Helper()
+	r.staging.await(2, "reports prod", func(s *raft.Status) bool {
+		r.prod.swapLeader(0)
+		return slices.ContainsFunc(s.Problems, func(p *raft.Problem) bool {
+			return p.Kind == raft.Problem_GROUP_CONFLICT &&
+				strings.Contains(p.Detail, r.prod.options[p.Member-1].Address)
+		})
+	})
 }
 
-func (s site) expectTotal(want int, ids ...int) {
-	s.Helper()
-	for _, id := range ids {
-		if got := add(s.T, s.members[id], 0); got != want {
-			s.Errorf("member %d: got the total %d, want %d", id, got, want)
+// expectStaging checks that the third machine votes in staging, and has left prod alone.
+func (r reassignment) expectStaging() {
+	t := r.staging.T
+	t.Helper()
+	r.staging.await(2, "votes", isVoter)
+	total := 0
+	must(t, r.staging.values[2].Read(patient(t), func(n *int) { total = *n }))
+	if total != 1 {
+		t.Fatalf("got the total %d, want 1 as in staging", total)
+	}
+	if s := r.prod.status(0); !s.Members[2].Voter {
+		t.Errorf("the member has asked prod to replace its storage: %v", s)
+	}
+	r.prod.expectTotal(0, 1000)
+}
+
+func TestAnEmptyMemberJoinsOnlyTheGroupInItsOptions(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		r := newReassignment(t, raft.Limits{})
+		r.foundStaging()
+		founders, first := r.staging.options[2].Founders, r.staging.options[0].Address
+		own := r.staging.options[2].Address
+		for _, o := range []struct{ founders, join string }{
+			{founders, ""}, {founders, own + "," + first}, {"", first}, {"", own + "," + first},
+		} {
+			r.staging.options[2].Founders, r.staging.options[2].Join = o.founders, o.join
+			r.staging.open(2)
+			r.awaitConflict()
+			r.expectStaging()
+			r.staging.wipe(2)
 		}
-	}
+	})
 }
 
-// expectWaiting checks that a member stays empty, and returns the address that it advises for Join.
-func (s site) expectWaiting(id int) (address string) {
-	s.Helper()
-	time.Sleep(30 * time.Second)
-	status, err := s.members[id].Status(patient(s.T))
-	must(s.T, err)
-	for _, p := range status.Problems {
-		if strings.Contains(p.Detail, "remove") || strings.Contains(p.Detail, "empty") {
-			s.Errorf("the advice endangers the running group: %v", p)
-		}
-		_, advice, ok := strings.Cut(p.Detail, "add ")
-		if ok && p.Kind == raft.Problem_GROUP_CONFLICT {
-			address, _, _ = strings.Cut(advice, " to Join")
-		}
-	}
-	if status.LastIndex > 1 || address == "" {
-		s.Fatalf("got %v, want an empty member that names an address for Join", status)
-	}
-	return address
-}
-
-func TestFoundersOnTwoMachinesOfAnOldGroupDoNotServeItsData(t *testing.T) {
-	for name, c := range map[string]struct{ early, late []int }{
-		"an old machine is late":  {[]int{6, 4}, []int{5}},
-		"the new machine is late": {[]int{4, 5}, []int{6}},
+func TestAnEmptyMemberWaitsForItsGroupBesideANamesake(t *testing.T) {
+	for name, c := range map[string]struct {
+		limits      raft.Limits // of prod
+		hasFounders bool
+	}{
+		"a founder, and entries":       {hasFounders: true},
+		"a restart during the joining": {},
+		"a snapshot": {
+			hasFounders: true, limits: raft.Limits{SnapshotEntries: 2, RetainEntries: -1},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				s := newSite(t, w)
-				s.wipe(4, 5)
-				p := s.processes
-				p[6] = w.Process()
-				founders := fmt.Sprintf("4=%s,5=%s,6=%s", p[4].Address, p[5].Address, p[6].Address)
-				for id := 4; id <= 6; id++ {
-					o := &p[id].Options
-					o.ID, o.Founders, o.Join = uint64(id), founders, ""
+			simulate(t, func(t *testing.T) {
+				r := newReassignment(t, c.limits)
+				r.foundStaging()
+				o := &r.staging.options[2]
+				o.Join = r.staging.options[0].Address
+				if !c.hasFounders { // it gets its ID, and no message reaches it
+					o.Founders, o.Listen = "", freeAddress(t)
+					r.staging.values[1].Close(t.Context()) // and no leader replaces its storage
+					r.staging.await(0, "has no leader", reports(raft.Problem_NO_LEADER))
+					r.staging.open(2)
+					r.staging.values[2].Close(t.Context())
+					o.Listen = ""
 				}
-				s.open(c.early...)
-				s.expectWaiting(4)
-				s.open(c.late...)
-				s.expectWaiting(4)
-				must(t, s.members[1].Remove(patient(t), 4))
-				must(t, s.members[1].Remove(patient(t), 5))
-				s.expectTotal(0, 4, 5, 6)
-				s.expectTotal(999, 1)
+				r.staging.values[0].Close(t.Context())
+				r.staging.values[1].Close(t.Context())
+				if c.hasFounders { // then it has no founding entry, whose addresses contradict prod
+					markRepaired(t, o.Dir)
+				}
+				r.staging.open(2)
+				r.awaitConflict()
+				if s := r.staging.status(2); s.LastIndex != 0 {
+					t.Fatalf("the member has entries while its group is down: %v", s)
+				}
+				r.staging.open(0, 1)
+				r.expectStaging()
 			})
 		})
 	}
 }
 
-func TestVolumesAreReplacedWithUnchangedOptions(t *testing.T) {
-	for name, c := range map[string]struct{ left, wiped []int }{
-		"two founders":                 {nil, []int{2, 3}},
-		"a founder and a later member": {nil, []int{3, 4}},
-		"the last founder":             {[]int{1, 2}, []int{3}},
-		"the first founder":            {[]int{2, 3}, []int{1}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				s := newSite(t, w)
-				for _, id := range c.left {
-					must(t, s.members[id].Leave(patient(t)))
-					s.stop(id)
-				}
-				s.wipe(c.wiped...)
-				s.open(c.wiped...)
-				s.expectTotal(999, c.wiped...)
-			})
+// The old group has the founder's ID and address, and otherwise members that joined later.
+func TestFoundersWaitWhileAnOldGroupMayBeTheirs(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		old := newFleet(t, 5)
+		old.start(0, 1, 2, 3, 4)
+		addAll(t, old.values[0], 1000)
+		old.must(old.values[0].Leave(t.Context()))
+		old.must(old.values[1].Leave(t.Context()))
+		old.await(3, "votes", isVoter)
+		old.await(4, "votes", isVoter)
+		old.wipe(0, 1, 2)
+		for k := range 3 {
+			old.options[k].Join = old.options[0].Address
+		}
+		old.open(0, 1, 2)
+		old.await(2, "reports the old group", func(s *raft.Status) bool {
+			old.swapLeader(3)
+			return reports(raft.Problem_GROUP_CONFLICT)(s)
 		})
-	}
-}
-
-// move starts members with their data in new processes, with Address and Join. The last one leads.
-func (s site) move(w *simtest.World, ids ...int) {
-	for _, id := range ids {
-		s.stop(id)
-		moved := w.Process()
-		o := &moved.Options
-		o.ID, o.Dir, o.Join = uint64(id), s.processes[id].Options.Dir, s.processes[4].Address
-		s.processes[id] = moved
-		s.open(id)
-		time.Sleep(10 * time.Second)
-		must(s.T, s.members[id].TransferLeadership(patient(s.T), uint64(id)))
-	}
-}
-
-func TestAVolumeIsReplacedAfterTheOtherFoundersHaveMoved(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		s := newSite(t, w)
-		s.move(w, 1, 2)
-		s.wipe(3)
-		s.open(3)
-		s.expectTotal(999, 3)
-	})
-}
-
-// With new volumes, the moved founders have lost the proof of their first addresses.
-func TestAFounderThatCannotRecognizeItsGroupAsksForJoin(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		s := newSite(t, w)
-		s.move(w, 1, 2)
-		for id := 1; id <= 2; id++ {
-			s.wipe(id)
-			s.open(id)
-			time.Sleep(10 * time.Second)
+		if s := old.status(2); s.LastIndex > 1 {
+			t.Fatalf("the founder has decided by itself: %v", s)
 		}
-		must(t, s.members[1].TransferLeadership(patient(t), 1))
-		s.wipe(3)
-		s.open(3)
-		s.processes[3].Options.Join = s.expectWaiting(3)
-		s.stop(3)
-		s.open(3)
-		s.expectTotal(999, 3)
-	})
-}
-
-func TestAMemberWithAGroupAdvisesItsRemovalFromANamesake(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		s := newSite(t, w)
-		s.wipe(3)
-		p := s.processes
-		p[1], p[2] = w.Process(), w.Process()
-		founders := fmt.Sprintf("1=%s,2=%s,3=%s", p[1].Address, p[2].Address, p[3].Address)
-		for id := 1; id <= 3; id++ {
-			p[id].Options.ID, p[id].Options.Founders = uint64(id), founders
+		old.must(old.values[3].Remove(t.Context(), 3))
+		if got, err := old.values[2].Propose(patient(t), 1); got != 1 {
+			t.Errorf("got %d, %v, want 1 in the new group", got, err)
 		}
-		s.open(3)
-		s.expectWaiting(3)
-		s.open(1, 2)
-		s.expectTotal(0, 3)
-		time.Sleep(10 * time.Second)
-		status, err := s.members[3].Status(patient(t))
-		if !strings.Contains(fmt.Sprint(status.GetProblems()), "remove the member there") {
-			t.Errorf("got %v, %v, want the advice to remove the member", status.GetProblems(), err)
-		}
+		old.expectTotal(3, 1000)
 	})
 }

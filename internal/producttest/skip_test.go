@@ -1,122 +1,40 @@
 package producttest
 
 import (
-	"bytes"
-	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
-	"io"
-	"os"
-	"path/filepath"
 	"regexp"
-	"slices"
-	"strconv"
-	"strings"
 	"testing"
-	"time"
+	"testing/synctest"
 
-	"github.com/hashicorp/go-hclog"
+	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/simtest"
 )
 
 const poison = 1000
 
-type tallyState struct {
-	Total int
-	Index raft.Index
-}
-
-// A tally adds numbers. It panics in the middle of the poison, and fails in all later calls.
-type tally struct {
-	tallyState
-	// disk gets the state after each command.
-	disk             *tallyState
-	isCured, isDirty bool
-}
-
-func (m *tally) Apply(c raft.Command) ([]byte, error) {
-	n, err := strconv.Atoi(string(c.Data))
-	if m.Total += n; m.isDirty || n == poison && !m.isCured {
-		m.isDirty = true
+// addOrPanic panics at the poison, after it has changed the state.
+func addOrPanic(total *int, n int) (int, error) {
+	if *total += n; n == poison {
 		panic("poison")
 	}
-	m.Index = c.Index
-	*m.disk = m.tallyState
-	return []byte(strconv.Itoa(m.Total)), err
+	return *total, nil
 }
 
-func (m *tally) Query([]byte) ([]byte, error) { return nil, nil }
-func (m *tally) Restore(r io.Reader) error    { return json.NewDecoder(r).Decode(&m.tallyState) }
-
-func (m *tally) Snapshot() (raft.View, error) {
-	data, err := json.Marshal(m.tallyState)
-	return tallyView{bytes.NewReader(data)}, err
-}
-
-type tallyView struct{ *bytes.Reader }
-
-func (tallyView) Release() {}
-
-type durableTally struct{ *tally }
-
-func (m durableTally) AppliedIndex() raft.Index { return m.disk.Index }
-
-// A tallyProgram starts a process again and again. Its newMachine returns one machine each time.
-type tallyProgram struct {
-	*simtest.Process
-	isDurable, isCured bool
-	disk               tallyState
-	// problems are those at the end of the last run without a failure.
-	problems string
-}
-
-// run proposes numbers. It returns the last total, or the failure of the member.
-func (p *tallyProgram) run(t *testing.T, skip string, numbers ...int) (outcome string) {
+// poisonAndClose fails a group. It returns the setting that the error advises, and its index.
+func poisonAndClose(t *testing.T, members ...*sumValue) (setting, index string) {
 	t.Helper()
-	p.Restart()
-	p.Options.Skip = skip
-	var machine raft.Machine = &tally{disk: &p.disk, isCured: p.isCured}
-	if p.isDurable {
-		machine = durableTally{&tally{tallyState: p.disk, disk: &p.disk, isCured: p.isCured}}
+	go members[0].Propose(t.Context(), poison)
+	failures := make(chan error, len(members))
+	for _, v := range members {
+		go func() { <-v.Done(); failures <- v.Err() }()
 	}
-	m, err := raftactor.OpenMachine(p.System, "sum", p.Options,
-		func() raft.Machine { return machine })
-	if err != nil {
-		return err.Error()
+	failure := fmt.Sprint(<-failures)
+	for _, v := range members {
+		must(t, v.Close(t.Context()))
 	}
-	defer m.Close(context.Background())
-	for _, n := range numbers {
-		result, err := m.Client().Propose(patient(t), []byte(strconv.Itoa(n)))
-		if err != nil {
-			<-m.Done()
-			return m.Err().Error()
-		}
-		outcome = string(result.Data)
-	}
-	status, err := m.Status(patient(t))
-	must(t, err)
-	p.problems = fmt.Sprint(status.Problems)
-	return outcome
-}
-
-func (p *tallyProgram) expect(t *testing.T, skip, want string) {
-	t.Helper()
-	if got := p.run(t, skip, 1); got != want {
-		t.Fatalf("with the Skip %q: got %s, want %s", skip, got, want)
-	}
-}
-
-func (p *tallyProgram) notes() []string {
-	paths, _ := filepath.Glob(filepath.Join(p.Options.Dir, "failed-*"))
-	return paths
-}
-
-// adviceIn returns the setting that a failure advises, and its last index.
-func adviceIn(t *testing.T, failure string) (setting, index string) {
-	t.Helper()
 	advice := regexp.MustCompile(`RAFTACTOR_SKIP=(\S+:(\d+)) `).FindStringSubmatch(failure)
 	if advice == nil {
 		t.Fatalf("got %s, want a setting in it", failure)
@@ -124,111 +42,140 @@ func adviceIn(t *testing.T, failure string) (setting, index string) {
 	return advice[1], advice[2]
 }
 
-func withTallies(t *testing.T, test func(t *testing.T, p *tallyProgram)) {
-	for name, isDurable := range map[string]bool{"durable": true, "in memory": false} {
+func expectSkipping(t *testing.T, v *sumValue, total int, want bool) {
+	t.Helper()
+	if got := propose(t, v, 0); got != total {
+		t.Errorf("%s has the total %d, want %d", v.Name(), got, total)
+	}
+	must(t, v.Read(t.Context(), func(*int) {}))
+	s, err := v.Status(t.Context())
+	must(t, err)
+	if got := reports(raft.Problem_SKIPPING)(s); got != want || reports(raft.Problem_DIVERGED)(s) {
+		t.Errorf("%s has the problems %v, want SKIPPING to be %v", v.Name(), s.Problems, want)
+	}
+}
+
+func TestASkipLeavesOtherGroupsAlone(t *testing.T) {
+	t.Parallel()
+	for name, isBare := range map[string]bool{"with the group": false, "a bare index": true} {
 		t.Run(name, func(t *testing.T) {
-			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				test(t, &tallyProgram{Process: w.Process(), isDurable: isDurable})
+			withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+				o := raftactor.Options{Dir: t.TempDir()}
+				open := func(name string) *sumValue {
+					v, err := raftactor.Open(system, name, o, addOrPanic)
+					must(t, err)
+					return v
+				}
+				ann, bob := open("ann"), open("bob")
+				addAll(t, ann, 1, 1)
+				addAll(t, bob, 1, 1, 1, 1, 1)
+				must(t, bob.Close(t.Context()))
+				setting, index := poisonAndClose(t, ann)
+				if o.Skip = setting; isBare {
+					o.Skip = index
+				}
+				for _, c := range []struct {
+					name  string
+					total int
+				}{{"bob", 10}, {"ann", 7}, {"later", 5}} {
+					v := open(c.name)
+					addAll(t, v, 1, 1, 1, 1, 1)
+					expectSkipping(t, v, c.total, c.name == "ann")
+					must(t, v.Close(t.Context()))
+				}
 			})
 		})
 	}
 }
 
-func TestABareIndexSkipsTheCommandAtWhichAnOwnMachineHasFailed(t *testing.T) {
-	withTallies(t, func(t *testing.T, p *tallyProgram) {
-		_, index := adviceIn(t, p.run(t, "", 1, poison))
-		p.expect(t, index, "2")
-		p.expect(t, index, "3")
-		if !strings.Contains(p.problems, "SKIPPING") {
-			t.Errorf("got the problems %s, want SKIPPING", p.problems)
-		}
-	})
-}
-
-// So it is after a failure under 065d517, or with a new volume.
-func TestAMemberWithoutANoteOfTheFailureFailsOnceMore(t *testing.T) {
-	withTallies(t, func(t *testing.T, p *tallyProgram) {
-		_, index := adviceIn(t, p.run(t, "", 1, poison))
-		must(t, os.WriteFile(p.notes()[0], []byte("[{"), 0o600))
-		if got, _ := adviceIn(t, p.run(t, index, 1)); got != index+",sum:"+index {
-			t.Errorf("got the advice %s, want the index with its group", got)
-		}
-		p.expect(t, index, "2")
-	})
-}
-
-func TestANoteSkipsNoCommandThatHasSucceeded(t *testing.T) {
-	withTallies(t, func(t *testing.T, p *tallyProgram) {
-		_, index := adviceIn(t, p.run(t, "", 1, poison))
-		p.isCured = true
-		p.expect(t, "", "1002")
-		if notes := p.notes(); len(notes) > 0 {
-			t.Errorf("got %v, want no note", notes)
-		}
-		p.expect(t, index, "1003")
-		// A durable machine does not show whether 065d517 has skipped the command.
-		if got := strings.Contains(p.problems, "SKIPPING"); got != p.isDurable {
-			t.Errorf("got the problems %s, want SKIPPING to be %v", p.problems, p.isDurable)
-		}
-	})
-}
-
-func TestANoteSkipsNoOtherCommandWithItsIndex(t *testing.T) {
-	withTallies(t, func(t *testing.T, p *tallyProgram) {
-		_, index := adviceIn(t, p.run(t, "", 1, poison))
-		note := p.notes()[0]
-		p.Options.Dir, p.disk = t.TempDir(), tallyState{}
-		must(t, os.Rename(note, filepath.Join(p.Options.Dir, filepath.Base(note))))
-		time.Sleep(time.Second)
-		if got := p.run(t, index, slices.Repeat([]int{1}, 5)...); got != "5" {
-			t.Errorf("got %s, want 5", got)
-		}
-	})
-}
-
-func TestTheAdviceKeepsTheSkipsOfOtherGroups(t *testing.T) {
-	withTallies(t, func(t *testing.T, p *tallyProgram) {
-		setting, index := adviceIn(t, p.run(t, "bob : 5, 99", 1, poison))
-		if want := "bob:5,99,sum:" + index; setting != want {
-			t.Errorf("got %s, want %s", setting, want)
-		}
-		p.expect(t, setting, "2")
-	})
-}
-
-func TestAMemberWarnsWhenItAppliesTheCommandOfABareIndex(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := &tallyProgram{Process: w.Process()}
-		logs := logTo(p.Process)
-		p.run(t, "bob:5,8", slices.Repeat([]int{1}, 8)...)
-		expectRecord(t, logs, `applied a command .* setting="?bob:5,8,sum:8`)
-	})
-}
-
-// logTo sends the records of a process's groups to the channel.
-func logTo(p *simtest.Process) records {
-	logs := make(records, 1000)
-	p.Options.Logger = hclog.New(&hclog.LoggerOptions{Output: logs, Level: hclog.Warn})
-	return logs
-}
-
-type records chan string
-
-func (r records) Write(record []byte) (int, error) {
-	r <- string(record)
-	return len(record), nil
-}
-
-func expectRecord(t *testing.T, logs records, pattern string) {
-	t.Helper()
-	for want, timeout := regexp.MustCompile(pattern), time.After(time.Minute); ; {
-		select {
-		case record := <-logs:
-			if want.MatchString(record) {
-				return
-			}
-		case <-timeout:
-			t.Fatalf("no log record matches %s", pattern)
-		}
+func TestAVolumeCanBeReplacedAfterASkip(t *testing.T) {
+	for name, isBare := range map[string]bool{"with the group": false, "a bare index": true} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				f := newFleet(t, 3)
+				open := func(skip string, members ...int) {
+					for _, k := range members {
+						if f.options[k].Skip = skip; f.values[k] != nil {
+							f.values[k].Close(t.Context())
+						}
+						v, err := raftactor.Open(newSystem(t), "sum", f.options[k], addOrPanic)
+						f.values[k] = closing(t)(v, err)
+					}
+				}
+				open("", 0, 1, 2)
+				addAll(t, f.values[0], 1, 1)
+				setting, index := poisonAndClose(t, f.values...)
+				if isBare {
+					setting = index
+				}
+				open(setting, 0, 1, 2)
+				for _, v := range f.values {
+					expectSkipping(t, v, 2, true)
+					must(t, v.Snapshot(t.Context()))
+					expectSkipping(t, v, 2, false)
+				}
+				open("", 0, 1)
+				f.wipe(2)
+				open("", 2)
+				expectSkipping(t, f.values[2], 2, false)
+			})
+		})
 	}
+}
+
+func TestACorrectedProgramKeepsTheSkipOfABareIndex(t *testing.T) {
+	t.Parallel()
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		o := raftactor.Options{Dir: t.TempDir()}
+		v := closing(t)(raftactor.Open(system, "sum", o, addOrPanic))
+		addAll(t, v, 1)
+		_, o.Skip = poisonAndClose(t, v)
+		for _, apply := range []func(*int, int) (int, error){addOrPanic, addUp} {
+			v = closing(t)(raftactor.Open(system, "sum", o, apply))
+			expectSkipping(t, v, 1, true)
+			synctest.Wait()
+			must(t, v.Close(t.Context()))
+		}
+	})
+}
+
+// A codecWithoutStates fails at the total 3, which is no command in its test.
+type codecWithoutStates struct{ countingCodec }
+
+func (c *codecWithoutStates) Marshal(v any) ([]byte, error) {
+	if *v.(*int) == 3 {
+		return nil, errors.ErrUnsupported
+	}
+	return c.countingCodec.Marshal(v)
+}
+
+func TestABareIndexNeedsNoSnapshotWhileTheLogIsComplete(t *testing.T) {
+	t.Parallel()
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		o := raftactor.Options{Dir: t.TempDir(), Codec: new(codecWithoutStates)}
+		v := closing(t)(raftactor.Open(system, "sum", o, addOrPanic))
+		addAll(t, v, 1)
+		v.Propose(t.Context(), 2) // its result cannot be encoded
+		_, o.Skip = poisonAndClose(t, v)
+		v = closing(t)(raftactor.Open(system, "sum", o, addOrPanic))
+		defer v.Close(t.Context())
+		addAll(t, v, 1)
+		expectSkipping(t, v, 4, true)
+	})
+}
+
+func TestInvalidSkipsAreErrors(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		for _, skip := range []string{"eight", "0", "sum:", ":8", "8:sum", "sum=8", "b:0", "a b:8"} {
+			_, err := raftactor.Open(newSystem(t), "sum", raftactor.Options{Skip: "7, " + skip}, addUp)
+			expectError(t, err, fmt.Sprintf("invalid index %q in Skip: want GROUP:INDEX", skip))
+		}
+	})
+}
+
+func TestAClientIgnoresTheSkipsOfItsProcess(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		o := raftactor.Options{Insecure: true, Skip: "other:8"}
+		closing(t)(raftactor.Connect(newSystem(t), "sum", reachable(t).Address, o, addUp))
+	})
 }

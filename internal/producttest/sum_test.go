@@ -4,29 +4,10 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/simtest"
 )
-
-type sumValue = raftactor.Value[int, int, int]
-
-func addUp(total *int, n int) (int, error) { *total += n; return *total, nil }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// patient returns a context whose deadline only ends a test that hangs.
-func patient(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	t.Cleanup(cancel)
-	return ctx
-}
 
 // openSum opens the group "sum" in each process until the end of the test. The first one leads.
 func openSum(t *testing.T, processes ...*simtest.Process) (values []*sumValue) {

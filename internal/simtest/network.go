@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net"
@@ -72,28 +73,39 @@ func (n *network) freeAddress(host string) netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(host), 32768+n.lastPort%32768)
 }
 
+// floatingHost has the addresses on which any host can listen.
+const floatingHost = "127.0.0.1"
+
+func (n *network) floatingAddress() netip.AddrPort {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.freeAddress(floatingHost)
+}
+
 // listen listens on a host. The address may leave the host out, and its port may be 0.
 func (n *network) listen(host, address string) (net.Listener, error) {
 	name, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
-	at, err := netip.ParseAddrPort(net.JoinHostPort(host, port))
+	at, err := netip.ParseAddrPort(net.JoinHostPort(cmp.Or(name, host), port))
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
 	case err != nil:
-	case name != "" && name != host:
+	case name != "" && name != host && name != floatingHost:
 		err = syscall.EADDRNOTAVAIL
 	case at.Port() == 0:
-		at = n.freeAddress(host)
+		at = n.freeAddress(at.Addr().String())
 	case n.listeners[at] != nil:
 		err = syscall.EADDRINUSE
 	}
 	if err != nil {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
 	}
-	l := &listener{network: n, at: at, conns: make(chan *conn), closed: make(chan struct{})}
+	l := &listener{
+		network: n, host: host, at: at, conns: make(chan *conn), closed: make(chan struct{}),
+	}
 	n.listeners[at] = l
 	return l, nil
 }
@@ -111,6 +123,9 @@ func (n *network) dial(ctx context.Context, host, address string) (net.Conn, err
 	}
 	r := route{host, to.Addr().String()}
 	n.mu.Lock()
+	if l := n.listeners[to]; l != nil {
+		r.b = l.host
+	}
 	for n.isBlocked(r) {
 		healed := n.healed
 		n.mu.Unlock()
@@ -139,6 +154,7 @@ func (n *network) dial(ctx context.Context, host, address string) (net.Conn, err
 
 type listener struct {
 	network *network
+	host    string
 	at      netip.AddrPort
 	conns   chan *conn
 	closed  chan struct{}

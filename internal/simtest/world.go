@@ -40,7 +40,7 @@ type World struct {
 }
 
 // durationMax ends a test that waits for ever. The ticks of its members would keep time going.
-const durationMax = time.Hour
+const durationMax = 3 * time.Hour
 
 // Run runs a test in a bubble of testing/synctest. At the end, it shuts the actor systems down. The
 // test closes its members, also in t.Cleanup: a goroutine that is left over fails it. After a
@@ -53,12 +53,24 @@ func Run(t *testing.T, test func(*testing.T, *World)) {
 			panic(fmt.Sprintf("%s has taken %v of fake time; the latest log records:\n%s", t.Name(),
 				durationMax, w.logs.String()))
 		})
+		worlds.Store(t, w)
 		t.Cleanup(func() {
+			worlds.Delete(t)
 			w.close()
 			watchdog.Stop()
 		})
 		test(t, w)
 	})
+}
+
+var worlds sync.Map // testing.TB to *World
+
+// Of returns the world for the t that Run has passed to a test, and nil for any other. With it, a
+// helper serves tests in the simulation and outside.
+func Of(t testing.TB) *World {
+	found, _ := worlds.Load(t)
+	w, _ := found.(*World)
+	return w
 }
 
 func (w *World) close() {
@@ -105,6 +117,10 @@ func (w *World) Processes(count int) []*Process {
 
 // System returns the actor system of a new process that needs no address, such as a client.
 func (w *World) System() *actor.ActorSystem { return w.Process().System }
+
+// Address returns a new address that belongs to no host. Any process can listen on it, as with an
+// address that moves between machines.
+func (w *World) Address() string { return w.network.floatingAddress().String() }
 
 // newSystem returns an actor system whose records have the name of its host.
 func (w *World) newSystem(host string, options []actor.ConfigOption) *actor.ActorSystem {

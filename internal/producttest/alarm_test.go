@@ -1,0 +1,112 @@
+package producttest
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+)
+
+// A kitchen has timers, and records how late each has rung.
+type kitchen struct {
+	Timers []time.Time
+	Late   []time.Duration
+	Alarms int
+}
+
+// A kitchenCommand starts a timer, or without After rings those that are due.
+type kitchenCommand struct {
+	raftactor.Meta
+	After time.Duration
+}
+
+type kitchenValue = raftactor.Value[kitchen, kitchenCommand, bool]
+
+func (k *kitchen) Alarm() (time.Time, kitchenCommand, bool) {
+	if len(k.Timers) == 0 {
+		return time.Time{}, kitchenCommand{}, false
+	}
+	return k.Timers[0], kitchenCommand{}, true
+}
+
+func cook(k *kitchen, c kitchenCommand) (bool, error) {
+	if c.After > 0 {
+		k.Timers = append(k.Timers, c.Time.Add(c.After))
+		slices.SortFunc(k.Timers, time.Time.Compare)
+		return true, nil
+	}
+	for k.Alarms++; len(k.Timers) > 0 && !k.Timers[0].After(c.Time); k.Timers = k.Timers[1:] {
+		k.Late = append(k.Late, c.Time.Sub(k.Timers[0]))
+	}
+	return true, nil
+}
+
+func readKitchen(t *testing.T, v *kitchenValue) (k kitchen) {
+	t.Helper()
+	must(t, v.Read(t.Context(), func(s *kitchen) { k = *s }))
+	return k
+}
+
+func TestAlarmsAreOnTimeAcrossAFailover(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		all, err := raftactor.OpenLocal(system, "kitchen", 3, raftactor.Options{}, cook)
+		must(t, err)
+		for _, v := range all {
+			defer v.Close(t.Context())
+		}
+		propose(t, all[0], kitchenCommand{After: 3 * time.Minute}, kitchenCommand{After: 10 * time.Second})
+		time.Sleep(20 * time.Second)
+		status, err := all[0].Status(t.Context())
+		must(t, err)
+		must(t, all[status.Leader-1].Close(t.Context()))
+		time.Sleep(5 * time.Minute)
+		k := readKitchen(t, all[status.Leader%3])
+		if len(k.Late) != 2 || slices.Max(k.Late) > 10*time.Millisecond || k.Alarms != 2 {
+			t.Errorf("got %d alarms, which were %v late, want two on time", k.Alarms, k.Late)
+		}
+	})
+}
+
+func TestAnAlarmComesAfterARestart(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		o := raftactor.Options{Dir: t.TempDir()}
+		v := openValue(t, o, cook)
+		propose(t, v, kitchenCommand{After: 300 * time.Millisecond})
+		must(t, v.Snapshot(t.Context()))
+		must(t, v.Close(t.Context()))
+		v = openValue(t, o, cook)
+		eventually(t, "the timer rings", func() bool { return len(readKitchen(t, v).Late) == 1 })
+	})
+}
+
+func TestAnAlarmWithoutAnEffectIsRepeatedSlowly(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		v, err := raftactor.Open(system, "kitchen", raftactor.Options{},
+			func(k *kitchen, c kitchenCommand) (bool, error) {
+				k.Alarms++
+				k.Timers = []time.Time{{}}
+				return true, nil
+			})
+		must(t, err)
+		defer v.Close(t.Context())
+		propose(t, v, kitchenCommand{})
+		time.Sleep(time.Minute)
+		if got := readKitchen(t, v).Alarms; got < 50 || got > 80 {
+			t.Errorf("got %d commands in a minute, want about one a second", got)
+		}
+	})
+}
+
+func TestAnAlarmOfAnotherTypeIsReported(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		apply := func(*kitchen, *kitchenCommand) (int, error) { return 0, nil }
+		var log warningLog
+		openValue(t, raftactor.Options{Logger: log.logger()}, apply)
+		log.await(t, "the method Alarm")
+		_, err := raftactor.Open(newSystem(t), "kitchen", raftactor.Options{Strict: true}, apply)
+		expectError(t, err, "the method Alarm")
+	})
+}

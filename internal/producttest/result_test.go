@@ -1,0 +1,74 @@
+package producttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+func TestWrappedErrorsMatchOnEachPathOfAResult(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, 3)
+		refuse := func(_ *int, text string) (int, error) { return 0, fmt.Errorf("%w of ann: %s", errFunds, text) }
+		var all []*raftactor.Value[int, string, int]
+		for _, o := range f.options {
+			all = append(all, openValue(t, o, refuse))
+		}
+		all = append(all, connectValue(t, f.options[0].Join, 0, refuse))
+		for i, v := range all {
+			for named, want := range map[error]bool{
+				errNegative: true, errors.New("raft: locked"): true,
+				errors.New("raft: not applied"): true,
+				raft.ErrNotApplied:              false, raft.ErrUnknown: false, raft.ErrClosed: false,
+				raft.ErrOverloaded: false, context.DeadlineExceeded: false,
+			} {
+				_, err := v.Propose(t.Context(), named.Error())
+				if !errors.Is(err, errFunds) || errors.Is(err, named) != want ||
+					err.Error() != "insufficient funds of ann: "+named.Error() {
+					t.Errorf("value %d: %q must match what it wraps, and its part: %v", i, err, want)
+				}
+			}
+		}
+	})
+}
+
+// A client of 22dacac shows all of Data as the text.
+func TestTheDataOfAnErrorHasOnlyItsText(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		system := newSystem(t)
+		v, err := raftactor.Open(system, "value", raftactor.Options{},
+			func(*int, int) (int, error) { return 0, fmt.Errorf("ann: %w", errFunds) })
+		must(t, err)
+		defer v.Close(t.Context())
+		client := raft.NewClient(system, v.PID())
+		defer client.Close()
+		if got, err := client.Propose(t.Context(), []byte("1")); string(got.Data) != "\x01ann: insufficient funds" {
+			t.Errorf("got %q, %v", got.Data, err)
+		}
+	})
+}
+
+func TestCommandErrorsMatchWrappedErrors(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		err := &raftactor.CommandError{Reason: fmt.Errorf("ann: %w", errFunds).Error()}
+		if !errors.Is(err, errFunds) || errors.Is(err, errors.New("funds")) {
+			t.Errorf("%q must match only whole parts", err)
+		}
+	})
+}
+
+// A result from a restored snapshot, or from a member of 22dacac, has only its text.
+func TestTheTextOfAnErrorMatchesNoErrorOfRaft(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		for _, target := range []error{raft.ErrNotApplied, raft.ErrCompacted, raft.ErrFenced} {
+			err := &raftactor.CommandError{Reason: "inner: " + target.Error()}
+			if errors.Is(err, target) || !errors.Is(err, errors.New(target.Error())) {
+				t.Errorf("%q must match the program's error with this text, and not that of raft", err)
+			}
+		}
+	})
+}
