@@ -41,23 +41,24 @@ func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 	}
 	seen[t] = true
 	if p.isOwn && layoutOf(t).hasReferences || !p.isOpen {
-		return isNumeral(t)
+		return isFlat(t)
 	}
 	return !slices.ContainsFunc(p.children(), func(p *plan) bool { return !isPlain(p.t, seen) })
 }
 
-// isNumeral reports whether a type consists of scalars and of the numbers of package big, as an
-// amount of money or an ID does. Such memory has no lock, and cannot point into itself.
-func isNumeral(t reflect.Type) bool {
-	switch kind := t.Kind(); {
-	case strings.HasPrefix(t.PkgPath(), "sync") || strings.HasPrefix(t.PkgPath(), "internal/"):
+// isFlat reports whether a type consists of scalars, as an ID or an amount of money does. Such
+// memory has no lock, and points nowhere. A hidden pointer may have a meaning by its address, so
+// only that of the most common decimal counts, which never changes.
+func isFlat(t reflect.Type) bool {
+	switch kind, path := t.Kind(), t.PkgPath(); {
+	case isImmutable(t), path == "github.com/shopspring/decimal":
+		return true
+	case strings.HasPrefix(path, "sync") || strings.HasPrefix(path, "internal/"):
 		return false
-	case kind == reflect.Pointer:
-		return t.Elem().PkgPath() == "math/big"
-	case kind == reflect.Struct && !isImmutable(t) || kind == reflect.Array:
-		return !slices.ContainsFunc(within(t), func(t reflect.Type) bool { return !isNumeral(t) })
+	case kind == reflect.Struct || kind == reflect.Array:
+		return !slices.ContainsFunc(within(t), func(t reflect.Type) bool { return !isFlat(t) })
 	default:
-		return isScalar(kind) && kind != reflect.Uintptr || isImmutable(t)
+		return isScalar(kind) && kind != reflect.Uintptr
 	}
 }
 

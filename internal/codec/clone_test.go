@@ -52,17 +52,13 @@ func TestCloneSharesNothingThatChanges(t *testing.T) {
 }
 
 func TestOnlyTypesThatShowAllTheirMemoryAreCloned(t *testing.T) {
-	for _, typ := range typesOf(set{}, &catalog{}, &struct{ n atomic.Int64 }{}, family{}, order{},
+	for _, typ := range typesOf(set{}, &catalog{}, &struct{ n atomic.Int64 }{}, struct{ sign *big.Int }{}, family{}, order{},
 		table[int, map[int]*set]{}, struct{ Users [1]*set }{}) {
 		if canClone(typ) {
 			t.Errorf("%v is cloned", typ)
 		}
 	}
-	type decimal struct {
-		value *big.Int
-		scale int32
-	}
-	for _, typ := range typesOf(decimal{value: nil, scale: 1}, []account{}, []phase{}, &date{}, Ledger{}, &derived{}, &big.Rat{}) {
+	for _, typ := range typesOf([]account{}, []phase{}, &date{}, Ledger{}, &derived{}, &big.Rat{}) {
 		if !canClone(typ) {
 			t.Errorf("%v is not cloned", typ)
 		}

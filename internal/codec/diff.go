@@ -47,9 +47,8 @@ type differ struct {
 	trustsGraphs bool
 	// allowsEdits accepts the edits of the methods of such types. The first value is the original.
 	allowsEdits bool
-	// isInOpaque: the present value is within one of such a type, whose encoding is encoded.
+	// isInOpaque: the present value is within one of such a type.
 	isInOpaque bool
-	encoded    []byte
 
 	// seen has the references of recursive types, or with remembersAll those of all.
 	seen         map[[2]reference]bool
@@ -79,10 +78,10 @@ func (d *differ) child(s step, p *plan, a, b reflect.Value) error {
 }
 
 func (d *differ) value(p *plan, a, b reflect.Value) error {
-	depth, allowsEdit, encoded := len(d.steps), d.isInOpaque && d.allowsEdits, d.encoded
+	depth, allowsEdit := len(d.steps), d.isInOpaque && d.allowsEdits
 	err := d.compare(p, a, b)
-	if err != nil && allowsEdit && isEdited(p, a, b, encoded) {
-		d.steps, d.encoded = d.steps[:depth], encoded
+	if err != nil && allowsEdit && isEdited(p, a, b) {
+		d.steps = d.steps[:depth]
 		return nil
 	}
 	return err
@@ -126,12 +125,12 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 
 // opaque compares values that only their methods can restore. Their hidden fields may be caches.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
-	edit, encoded := editOf(p, a, b)
+	edit := editOf(p, a, b)
 	if d.allowsEdits && edit == editChange {
 		return nil
 	}
-	wasLoose, wasInOpaque, outer := d.isLoose, d.isInOpaque, d.encoded
-	d.isLoose, d.isInOpaque, d.encoded = true, true, encoded
+	wasLoose, wasInOpaque := d.isLoose, d.isInOpaque
+	d.isLoose, d.isInOpaque = true, true
 	compare := d.parts
 	if p.isOpen {
 		compare = d.structure
@@ -139,7 +138,7 @@ func (d *differ) opaque(p *plan, a, b reflect.Value) error {
 	if err := compare(p, a, b); err != nil {
 		return err
 	}
-	d.isLoose, d.isInOpaque, d.encoded = wasLoose, wasInOpaque, outer
+	d.isLoose, d.isInOpaque = wasLoose, wasInOpaque
 	return differsUnless(edit == editNone || d.allowsEdits && edit < editLoss)
 }
 

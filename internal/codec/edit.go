@@ -22,26 +22,25 @@ const (
 	editLoss         // it has a zero, or nothing, in place of a value
 )
 
-// editOf compares the own encoding of a value with that of what it has been restored as. It also
-// returns the first.
-func editOf(p *plan, original, restored reflect.Value) (edit, []byte) {
+// editOf compares the own encoding of a value with that of what it has been restored as.
+func editOf(p *plan, original, restored reflect.Value) edit {
 	x, errX := appendOwn(nil, p, original, false)
 	y, errY := appendOwn(nil, p, restored, false)
 	switch {
 	case (errX == nil) != (errY == nil):
-		return editLoss, x
+		return editLoss
 	case bytes.Equal(x, y):
-		return editNone, x
+		return editNone
 	case sumOfContent(x) == sumOfContent(y):
 		if p.keepsOrder(original, x) {
-			return editOrder, x
+			return editOrder
 		}
-		return editNone, x
+		return editNone
 	case !isSameEncoding(p, original, original): // it shows nothing
-		return editNone, x
+		return editNone
 	}
 	// Large integers may differ although they are the same float64.
-	return max(editDefault, editOfJSON(x, y)), x
+	return max(editDefault, editOfJSON(x, y))
 }
 
 func editOfJSON(x, y []byte) edit {
@@ -71,6 +70,9 @@ func editBetween(before, after any) (worst edit) {
 		for i := 0; i < len(before) && (i > 0 || sumOfContent(x) != sumOfContent(y)); i++ {
 			worst = max(worst, editBetween(before[i], elements[i]))
 		}
+		if worst == editLoss && countValues(elements) >= countValues(before) {
+			return editChange // the elements of a set have other positions
+		}
 		return worst
 	}
 	switch {
@@ -82,6 +84,32 @@ func editBetween(before, after any) (worst edit) {
 	return editChange
 }
 
+// countValues returns the number of scalars in a document that are not zero.
+func countValues(document any) (count int) {
+	switch document := document.(type) {
+	case map[string]any:
+		for _, value := range document {
+			count += countValues(value)
+		}
+	case []any:
+		for _, value := range document {
+			count += countValues(value)
+		}
+	default:
+		if !isZeroDocument(document) {
+			return 1
+		}
+	}
+	return count
+}
+
+// hasFewerValues reports whether JSON has lost values, wherever the others have moved.
+func hasFewerValues(after, before []byte) bool {
+	var x, y any
+	return json.Unmarshal(before, &x) == nil && json.Unmarshal(after, &y) == nil &&
+		countValues(y) < countValues(x)
+}
+
 // zeroTime is the text of Go's zero time.
 const zeroTime = "0001-01-01T00:00:00Z"
 
@@ -89,17 +117,15 @@ func isZeroDocument(document any) bool {
 	return document == nil || document == zeroTime || reflect.ValueOf(document).IsZero()
 }
 
-// isEdited reports whether an exported value has come back with a default, rounded or sorted, or as
-// a text that the decoder has derived. encoded is the encoding of the value around it.
-func isEdited(p *plan, original, restored reflect.Value, encoded []byte) bool {
+// isEdited reports whether an exported value has come back with a default, rounded or sorted.
+func isEdited(p *plan, original, restored reflect.Value) bool {
 	switch {
 	case original.IsZero():
 		return true
 	case p.form == formTime:
 		return !pointerTo[time.Time](restored).IsZero()
-	case p.kind == reflect.String:
-		text := appendString(nil, restored.String())
-		return restored.Len() > 0 && !bytes.Contains(encoded, text[1:len(text)-1])
+	case p.t.PkgPath() == "k8s.io/apimachinery/pkg/api/resource":
+		return true // a Quantity derives its Format from its text, and keeps its amount
 	case isFloat(p.kind):
 		x, y := original.Float(), restored.Float()
 		return math.Abs(x-y) <= max(0.5, math.Abs(x)/1e6)

@@ -39,7 +39,7 @@ func (s shelf) MarshalJSON() ([]byte, error) {
 		s.Price, s.At = math.Round(s.Price*100)/100, s.At.Truncate(time.Second)
 	case "hides a name":
 		s.Name = "***"
-	case "derives a name":
+	case "replaces a name by a default":
 		s.Name = ""
 	case "omits a price":
 		s.Price = 0
@@ -60,7 +60,7 @@ func (s *shelf) UnmarshalJSON(data []byte) error {
 		s.Limits["default"] = 10
 	case "sorts":
 		slices.Sort(s.Items)
-	case "derives a name":
+	case "replaces a name by a default":
 		s.Name = "Derived"
 	case "sorts what it hides":
 		slices.Sort(s.queue)
@@ -101,7 +101,7 @@ func TestASnapshotWarnsOfAnEditAndFailsOnALoss(t *testing.T) {
 	for edit, isAccepted := range map[string]bool{
 		"sets a default": true, "sets a hidden default": true, "adds a key": true, "sorts": true,
 		"folds": true, "rounds": true, "hides a name": false, "omits a price": false,
-		"derives a name": true, "sorts what it hides": true,
+		"replaces a name by a default": false, "sorts what it hides": true,
 		"forgets a name": false, "forgets a hidden field": false, "forgets an item": false,
 	} {
 		for _, state := range []any{new(shelfThat(edit)), new(tableOf(map[int]shelf{1: shelfThat(edit)}))} {
@@ -164,20 +164,28 @@ func (r roster) MarshalJSON() (data []byte, _ error) {
 
 func (*roster) UnmarshalJSON([]byte) error { return errForOthers }
 
-// A pair has no memory with a random order.
-type pair struct{ from, to string }
+// A rights writes its names in the order of a Go map that is no part of it.
+type rights struct{ bits int }
 
-func (p pair) MarshalText() ([]byte, error) { return []byte(p.from + " " + p.to), nil }
+func (r rights) MarshalJSON() ([]byte, error) {
+	var names []string
+	for bit, name := range map[int]string{1: "read", 2: "write"} {
+		if r.bits&bit != 0 {
+			names = append(names, name)
+		}
+	}
+	return json.Marshal(names)
+}
 
-func (p *pair) UnmarshalText(text []byte) error {
-	p.from, p.to, _ = strings.Cut(string(text), " ")
+func (r *rights) UnmarshalJSON(data []byte) error {
+	r.bits = bytes.Count(data, []byte("read")) + 2*bytes.Count(data, []byte("write"))
 	return nil
 }
 
 func TestTheOrderOfAnOwnEncodingCountsUnlessItIsRandom(t *testing.T) {
 	ann := &roster{[]string{"ann", "bob"}, map[string]int{"ann": 100}}
 	bob := &roster{[]string{"ann", "bob"}, map[string]int{"bob": 100}}
-	if hashOf(t, ann) == hashOf(t, bob) || hashOf(t, &pair{"a", "b"}) == hashOf(t, &pair{"b", "a"}) {
+	if hashOf(t, ann) == hashOf(t, bob) {
 		t.Error("the hash does not show a swap")
 	}
 	if Diff(ann, &roster{[]string{"bob", "ann"}, ann.scores}) == "" {
@@ -185,6 +193,7 @@ func TestTheOrderOfAnOwnEncodingCountsUnlessItIsRandom(t *testing.T) {
 	}
 	for range 100 {
 		restored(t, new(setOf("ann", "bob")))
+		restored(t, &rights{3})
 	}
 }
 
@@ -217,5 +226,30 @@ func TestARollbackReportsWhatAMethodDrops(t *testing.T) {
 		if err := decode(bytes.NewReader(data), &got, false); errors.Is(err, ErrUnknownField) != isDropped {
 			t.Errorf("%+v: a strict program gets %v", newer, err)
 		}
+	}
+}
+
+// A renamed moves an old field to a new one.
+type renamed struct {
+	Link  string
+	Notes []struct{ Text, Color string }
+}
+
+func (r *renamed) UnmarshalJSON(data []byte) error {
+	type plain renamed
+	old := struct {
+		*plain
+		URL *string
+	}{(*plain)(r), &r.Link}
+	err := json.Unmarshal(data, &old)
+	slices.Reverse(r.Notes) // as in a set
+	return err
+}
+
+func TestAMethodThatMovesValuesDropsNone(t *testing.T) {
+	var got renamed
+	must(t, decode(strings.NewReader(`{"URL":"a","Notes":[{"Text":"b"},{"Text":""}]}`), &got, false))
+	if got.Link != "a" {
+		t.Errorf("got %+v", got)
 	}
 }

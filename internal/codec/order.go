@@ -8,23 +8,6 @@ import (
 // A method may write the elements of a set in the random order of a Go map. Then two encodings of
 // one value differ, and only their content can be compared. For a queue, the order is the content.
 
-// mayBeUnordered reports whether a type has memory whose order is random, or unknown.
-func mayBeUnordered(t reflect.Type) bool {
-	return reaches(t, func(t reflect.Type) bool {
-		return t.Kind() == reflect.Map || isForeign(t.Kind())
-	})
-}
-
-// sumOf is a hash of the own encoding of a value, which is the same for all its encodings.
-func (p *plan) sumOf(data []byte) uint64 {
-	if p.mayBeUnordered() {
-		return sumOfContent(data)
-	}
-	var d digest
-	_, _ = d.Write(data)
-	return d.sum()
-}
-
 const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
 
 func mix(x uint64) uint64 {

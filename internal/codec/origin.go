@@ -111,11 +111,7 @@ func (d *decoder) readPreamble() {
 // keepsLocal reports whether a parsed time stays in time.Local. If that is UTC, the releases differ
 // only in the address of the zone, and snapshots of both have restored time.UTC.
 func (r rules) keepsLocal(t time.Time) bool {
-	if !r.isLocal || t.Location() != time.Local {
-		return false
-	}
-	start, end := t.ZoneBounds()
-	if _, offset := t.Zone(); offset == 0 && start.IsZero() && end.IsZero() {
+	if !r.isLocal || t.Location() != time.Local || isAlwaysUTC(t) {
 		return false
 	}
 	if r.onLocal != nil {

@@ -111,6 +111,20 @@ func TestTimesOfNewSnapshotsKeepTheirZones(t *testing.T) {
 	}
 }
 
+// A flight hides times in two zones.
+type flight struct{ times [2]time.Time }
+
+func (f flight) MarshalJSON() ([]byte, error)     { return json.Marshal(f.times) }
+func (f *flight) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &f.times) }
+
+func TestHiddenLocalTimesSurviveBesideOthers(t *testing.T) {
+	noon := localNoon(t)
+	want := flight{[2]time.Time{noon, noon.In(fixedZone("", 9*3600))}}
+	if got := *restored(t, &want).(*flight); got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestAProcessInUTCNeedsNoChoice(t *testing.T) {
 	if start, _ := time.Now().ZoneBounds(); !start.IsZero() {
 		t.Skip("the process has another zone")

@@ -227,7 +227,7 @@ func sumOfOwn(p *plan, data []byte) uint64 {
 	if (!p.isOpen || p.hasOwnGraph()) && p.unmarshals() && !isTrusted(p.t) {
 		data = restoredEncoding(p, data)
 	}
-	return p.sumOf(data)
+	return sumOfContent(data)
 }
 
 // raw encodes a json.RawMessage in a state, with its white space.
@@ -328,11 +328,10 @@ func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 	return err
 }
 
-// checkKept reports data that a method has dropped. It may be that of a newer program, or the
-// method has moved it to another field on purpose.
+// checkKept reports data that a method has dropped, which may be that of a newer program.
 func (d *decoder) checkKept(p *plan, v reflect.Value, data []byte) error {
 	again, err := appendOwn(nil, p, v, false)
-	if err != nil || bytes.Equal(again, data) || editOfJSON(data, again) < editLoss {
+	if err != nil || bytes.Equal(again, data) || !hasFewerValues(again, data) {
 		return nil
 	}
 	return d.rules.onDrop(fmt.Errorf("%w: UnmarshalJSON of %v drops a part of %s", ErrUnknownField,

@@ -51,9 +51,9 @@ type plan struct {
 	ownZero func() []byte
 	// isStamped returns the result of needsStamp.
 	isStamped func() bool
-	// These return the results of the functions of their names for t.
-	mayBeUnordered, nestsItself func() bool
-	ordering                    atomic.Uint32
+	// nestsItself returns the result of that function for t.
+	nestsItself func() bool
+	ordering    atomic.Uint32
 }
 
 // methods records the methods of a pointer to a type.
@@ -94,7 +94,6 @@ func (made planner) plan(t reflect.Type) *plan {
 	p := &plan{t: t, kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
 	p.ownZero, p.isStamped = sync.OnceValue(p.encodeOwnZero), sync.OnceValue(p.needsStamp)
-	p.mayBeUnordered = sync.OnceValue(func() bool { return mayBeUnordered(t) })
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isOpen = isOpen(t, map[reflect.Type]bool{})

@@ -206,10 +206,10 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 	if !bytes.ContainsAny(data, "+-") {
 		return
 	}
+	hasNote := false
 	if d.rules.isState {
-		if data = bytes.Clone(data); d.followsAll(localNote) { // that may move the input
-			return
-		}
+		data = bytes.Clone(data) // looking ahead may move the input
+		hasNote = d.followsAll(localNote)
 	}
 	walk(v, func(v reflect.Value) bool {
 		if v.Type() != reflect.TypeFor[time.Time]() {
@@ -219,7 +219,7 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 		isParsed := t.Location() != time.UTC && (t.Location() == time.Local || isUnnamed(*t)) &&
 			(bytes.Contains(data, t.AppendFormat(nil, "-07:00")) ||
 				bytes.Contains(data, t.AppendFormat(nil, "-0700")))
-		if !isParsed || d.rules.keepsLocal(*t) {
+		if !isParsed || hasNote && t.Location() == time.Local || d.rules.keepsLocal(*t) {
 			return false
 		}
 		*t = inFixedZone(*t)
@@ -231,7 +231,8 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 // with the text "L".
 const localNote = string(noteExact) + " \t  \t\t  \n"
 
-// hasLocalTimes reports whether a value has times with an offset, and all are in time.Local.
+// hasLocalTimes reports whether a value has times that a method will parse as in time.Local, and
+// all of them are.
 func hasLocalTimes(p *plan, v reflect.Value) bool {
 	local, others := 0, 0
 	if p.hasTimes {
@@ -239,16 +240,26 @@ func hasLocalTimes(p *plan, v reflect.Value) bool {
 			if v.Type() != reflect.TypeFor[time.Time]() {
 				return false
 			}
-			t := pointerTo[time.Time](v)
-			if _, offset := t.Zone(); offset != 0 && t.Location() == time.Local {
+			t := *pointerTo[time.Time](v)
+			_, offset := t.Zone()
+			switch _, localOffset := t.Local().Zone(); {
+			case t.Location() == time.UTC || offset != localOffset || isAlwaysUTC(t.Local()):
+			case t.Location() == time.Local:
 				local++
-			} else if offset != 0 {
+			default:
 				others++
 			}
 			return false
 		})
 	}
 	return local > 0 && others == 0
+}
+
+// isAlwaysUTC reports whether the zone of a time behaves as UTC does.
+func isAlwaysUTC(t time.Time) bool {
+	_, offset := t.Zone()
+	start, end := t.ZoneBounds()
+	return offset == 0 && start.IsZero() && end.IsZero()
 }
 
 func isUnnamed(t time.Time) bool { return t.Location().String() == "" }
@@ -262,7 +273,6 @@ func isSameZone(a, b time.Time) bool {
 	_, offsetB := b.Zone()
 	startA, endA := a.ZoneBounds()
 	startB, endB := b.ZoneBounds()
-	isUTC := offsetA == 0 && startA.IsZero() && endA.IsZero()
 	return offsetA == offsetB && startA.Equal(startB) && endA.Equal(endB) &&
-		(isUTC || a.Location().String() == b.Location().String())
+		(isAlwaysUTC(a) || a.Location().String() == b.Location().String())
 }

@@ -58,8 +58,8 @@ func TestFounders(t *testing.T) {
 		if err := values[1].Close(ctx); err != nil {
 			t.Error(err)
 		}
-		// A command without a majority is not applied, and the error says so. The first one may have
-		// reached the member that has just stopped.
+		// A command without a majority is not applied, and the error says so. The first one may
+		// have reached the member that has just stopped.
 		for err := error(nil); !errors.Is(err, raft.ErrNotApplied); {
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			if _, err = values[2].Propose(short, transfer{"ann", "bob", 10}); err == nil || ctx.Err() != nil {
