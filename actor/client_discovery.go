@@ -8,6 +8,9 @@ import (
 	"example.com/raftactor/internal/async"
 )
 
+// Members returns the members that the client was given, and then the voters that it has found.
+func (c *Client) Members() []*actor.PID { return slices.Clone(*c.known.Load()) }
+
 // tryNextMember selects the next member, unless another request has done so.
 func (w *clientWorker) tryNextMember(from *destination) {
 	if w.client.route.Load() != from {

@@ -26,7 +26,11 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 // Health returns the health of the leader. Without one, the error matches [raft.ErrNotReady]. Other
 // members may be down: the requests find their way around them.
 func (g *Group) Health(ctx context.Context) error {
-	leader, err := g.LeaderStatus(keeper.Brief(ctx))
+	ctx = keeper.Brief(ctx)
+	leader, err := firstStatus(ctx, g.client, g.client.Members())
+	if err == nil {
+		leader, err = g.FindLeader(ctx, leader)
+	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", raft.ErrNotReady, err)

@@ -39,3 +39,31 @@ func TestAClientIsReadyWhileItsGroupWorks(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientIsReadyThroughTheMembersThatItHasFound(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members, client := openSum(t, p...), connectSum(t, w, p[0])
+		add(t, client, 1)
+		time.Sleep(time.Second)
+		must(t, members[0].Close(patient(t)))
+		add(t, client, 1)
+		if err := client.Health(patient(t)); errors.Is(err, raft.ErrNotReady) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestDeleteClosesAClient(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		openSum(t, p...)
+		client := connectSum(t, w, p...)
+		must(t, client.Delete(patient(t)))
+		select {
+		case <-client.Done():
+		default:
+			t.Error("the client is still open")
+		}
+	})
+}
