@@ -1,19 +1,18 @@
 package raftactor
 
 import (
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/host"
 )
 
 // skips are the parts of Options.Skip that concern one group.
@@ -74,14 +73,12 @@ func (s skips) onTrial(
 // without it, the member tries the command again.
 type failureFile string
 
-// failureNotes returns those of a program's own machine, or nil without a directory. The name of
-// the file has a hash, because a file system may ignore the case of the group's name.
+// failureNotes returns those of a program's own machine, or nil without a directory.
 func failureNotes(dir, group string) extension.FailureNotes {
 	if dir == "" {
 		return nil
 	}
-	sum := sha256.Sum256([]byte(group))
-	return failureFile(filepath.Join(dir, fmt.Sprintf("failed-%x.json", sum[:8])))
+	return failureFile(host.FailureFile(dir, group))
 }
 
 // Load implements [extension.FailureNotes].

@@ -25,8 +25,8 @@ type OnTrial struct {
 	Failures FailureNotes
 }
 
-// FailureNotes keep the commands at which a machine has failed across restarts. Such a command
-// needs no further trial, which not every machine can undo.
+// FailureNotes keep the commands at which a machine has failed across restarts. A machine that
+// cannot undo a trial skips such a command without one.
 type FailureNotes interface {
 	Load() ([]Position, error)
 	Save([]Position) error

@@ -1,8 +1,11 @@
 package host
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
 	"example.com/raftactor/internal/groupfile"
@@ -21,6 +24,12 @@ const lastWritesTimeout = time.Minute
 
 // IDFile returns the file in which a member that has joined keeps its ID.
 func IDFile(dir, group string) string { return groupfile.ID(dir, group) }
+
+// FailureFile returns the file that notes the commands at which a member has failed. Its name has a
+// hash, because a file system may ignore the case of the group's name.
+func FailureFile(dir, group string) string {
+	return filepath.Join(dir, fmt.Sprintf("failed-%.8x.json", sha256.Sum256([]byte(group))))
+}
 
 // IsDurable reports whether the store is one of package persist.
 func (h *Host) IsDurable() bool { return h.dir() != "" }
@@ -83,6 +92,7 @@ func (h *Host) delete(group string, id node.ID) error {
 		if err := groupfile.RemoveID(dir, group); err != nil {
 			return err
 		}
+		_ = os.Remove(FailureFile(dir, group)) // it is rarely there, and fits no later command
 	}
 	store := h.Store.(deleter)
 	return whileInUse(lastWritesTimeout, func() error { return store.Delete(group, id) })

@@ -64,11 +64,13 @@ type durableTally struct{ *tally }
 
 func (m durableTally) AppliedIndex() raft.Index { return m.disk.Index }
 
-// A tallyProgram starts a process again and again. Its newMachine returns one machine each time.
+// A tallyProgram starts a process again and again.
 type tallyProgram struct {
 	*simtest.Process
 	isDurable, isCured bool
-	disk               tallyState
+	// isRenewed: newMachine returns another machine each time.
+	isRenewed bool
+	disk      tallyState
 	// problems are those at the end of the last run without a failure.
 	problems string
 }
@@ -82,8 +84,12 @@ func (p *tallyProgram) run(t *testing.T, skip string, numbers ...int) (outcome s
 	if p.isDurable {
 		machine = durableTally{&tally{tallyState: p.disk, disk: &p.disk, isCured: p.isCured}}
 	}
-	m, err := raftactor.OpenMachine(p.System, "sum", p.Options,
-		func() raft.Machine { return machine })
+	m, err := raftactor.OpenMachine(p.System, "sum", p.Options, func() raft.Machine {
+		if p.isRenewed {
+			return &tally{disk: &p.disk, isCured: p.isCured}
+		}
+		return machine
+	})
 	if err != nil {
 		return err.Error()
 	}
@@ -169,6 +175,33 @@ func TestANoteSkipsNoCommandThatHasSucceeded(t *testing.T) {
 		// A durable machine does not show whether 065d517 has skipped the command.
 		if got := strings.Contains(p.problems, "SKIPPING"); got != p.isDurable {
 			t.Errorf("got the problems %s, want SKIPPING to be %v", p.problems, p.isDurable)
+		}
+	})
+}
+
+// Other members may lack the note, and they try the command.
+func TestAMachineThatCanUndoATrialIgnoresItsNote(t *testing.T) {
+	for isCured, want := range map[bool]string{false: "2", true: "1002"} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			p := &tallyProgram{Process: w.Process(), isRenewed: true}
+			_, index := adviceIn(t, p.run(t, "", 1, fatal))
+			p.isCured = isCured
+			p.expect(t, index, want)
+		})
+	}
+}
+
+func TestANoteIsDeletedWithItsGroup(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := &tallyProgram{Process: w.Process()}
+		p.Options.Skip, _ = adviceIn(t, p.run(t, "", 1, fatal))
+		p.Restart()
+		m, err := raftactor.OpenMachine(p.System, "sum", p.Options,
+			func() raft.Machine { return &tally{disk: &p.disk} })
+		must(t, err)
+		must(t, m.Delete(patient(t)))
+		if notes := p.notes(); len(notes) > 0 {
+			t.Errorf("got %v, want no note", notes)
 		}
 	})
 }

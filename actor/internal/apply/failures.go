@@ -17,6 +17,12 @@ func (a *applier) loadFailures() {
 	if a.failures, err = a.trial.Failures.Load(); err != nil {
 		a.Logger.Warn("reading the note of failed commands", "error", err)
 	}
+	// A machine that can be replaced gets every trial, so that members with and without a note
+	// decide alike. It has no state yet.
+	if len(a.failures) > 0 && len(a.trial.Indices) > 0 && a.replaceMachine() == nil {
+		a.failures = nil
+		a.saveFailures()
+	}
 }
 
 // hasFailedAt reports whether the machine has failed at this entry, and not only at its index.
