@@ -15,7 +15,8 @@ import (
 // The name constraints of an authority limit the names that it may certify. Package x509 compares
 // each alternative name with the constraints of its own type, and does not look at the subject. But
 // a pattern matches the text of any name: a common name may pass for a host, and a DNS name for an
-// IP address. So a name must also satisfy the constraints of the type that its pattern asks for.
+// IP address. So a name must also satisfy the constraints of the type that its pattern asks for,
+// and an IP address always those on addresses.
 
 // isPermitted reports whether all authorities of one of the chains may certify a name that has
 // matched a pattern.
@@ -30,18 +31,19 @@ func isPermitted(chains [][]*x509.Certificate, pattern, name string) bool {
 }
 
 func permits(ca *x509.Certificate, pattern, name string) bool {
-	if strings.Trim(pattern, "*.") == "" && net.ParseIP(name) != nil { // it fits addresses, too
-		pattern = name
-	}
 	name = strings.TrimRight(strings.ToLower(name), ".") // a final dot names the same host
 	literal := strings.ToLower(wildcard.ReplaceAllString(pattern, ""))
+	ip := net.ParseIP(name)
+	inRange := func(r *net.IPNet) bool { return r.Contains(ip) }
+	if (ip != nil || isAddressPattern(pattern, literal)) &&
+		!satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, inRange) {
+		return false
+	}
 	switch {
 	case isURI(pattern), strings.HasPrefix(literal, "urn:"):
 		return len(ca.PermittedURIDomains)+len(ca.ExcludedURIDomains) == 0 || hasPlainHost(name)
-	case isAddressPattern(literal):
-		ip := net.ParseIP(name)
-		contains := func(r *net.IPNet) bool { return r.Contains(ip) }
-		return satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, contains)
+	case ip != nil && strings.Trim(literal, "0123456789.") == "":
+		return true
 	case strings.Contains(literal, "@"):
 		domain := name[strings.LastIndex(name, "@")+1:]
 		contains := func(c string) bool {
@@ -86,9 +88,18 @@ func hasPlainHost(name string) bool {
 // wildcard matches the characters of a pattern that do not stand for themselves.
 var wildcard = regexp.MustCompile(`[*?\\]+|\[[^]]*]`)
 
-// isAddressPattern reports whether a pattern, in lower case and without its wildcards, is for IP
-// addresses. A star may stand for several groups of an IPv6 address.
-var isAddressPattern = regexp.MustCompile(`^(\d*(\.\d*){3}|([\da-f]{0,4}:)+[\da-f.]*)$`).MatchString
+// isAddressPattern reports whether a pattern is only for IP addresses. literal is the pattern in
+// lower case and without its wildcards. A star may stand for several groups of an IPv6 address.
+func isAddressPattern(pattern, literal string) bool {
+	isText := shortPrefix.MatchString(pattern) && !strings.Contains(pattern, "::")
+	return addressForm.MatchString(literal) && literal != "..." && !isText
+}
+
+var (
+	addressForm = regexp.MustCompile(`^(\d*(\.\d*){3}|([\da-f]{0,4}:)+[\da-f.]*)$`)
+	// shortPrefix matches "db:". The IPv6 address of a host begins with four digits.
+	shortPrefix = regexp.MustCompile(`^\w{1,3}:`)
+)
 
 // subjectConstraints are the parts of the extension for name constraints (RFC 5280, 4.2.1.10).
 type subjectConstraints struct {
