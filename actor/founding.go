@@ -37,7 +37,8 @@ func (f *founding) tick() {
 	names := f.cfg.memberNames(missing)
 	f.logger.Warn("waiting for founders: a new group accepts commands when all of them are up",
 		"missing", names)
-	remedy := " and no member has data, found the group again, with empty stores"
+	remedy := " and no member has data, found the group again, with empty stores. If they " +
+		"all run, keep their stores, and see their own status: another group may list them"
 	switch {
 	case hasData: // a migrated group has commands before its founding ends
 		remedy = ", remove it with raftctl members remove, or without a majority use raftctl " +

@@ -107,8 +107,9 @@ warning: The group works, but may lose no more members. Member 2 cannot vote now
 warning: The group works, but may lose no members. Member 1, which was asked, is not in the group.
 bad: The group has more than one leader. Members 1 and 2 report that they lead.
 ` + strings.Repeat("bad: Members of different groups have met. Clients may reach either group. "+
-		"If one lists a member of the other by mistake, remove that member there. Otherwise "+
-		"stop the members of the wrong one. This report ends within a minute after that.\n", 2)
+		"An empty member may also be waiting for its own group. Read the members' problems before "+
+		"you remove or stop one, and keep all directories. This report ends within a minute "+
+		"after the conflict.\n", 2)
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

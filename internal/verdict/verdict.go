@@ -119,9 +119,9 @@ func (g *Group) Verdict() Verdict {
 			"them with other, empty directories."
 	case isReported(raft.Problem_GROUP_CONFLICT):
 		v.Title = "Members of different groups have met."
-		v.Reason = "Clients may reach either group. If one lists a member of the other by " +
-			"mistake, remove that member there. Otherwise stop the members of the wrong one. " +
-			"This report ends within a minute after that."
+		v.Reason = "Clients may reach either group. An empty member may also be waiting for " +
+			"its own group. Read the members' problems before you remove or stop one, and keep " +
+			"all directories. This report ends within a minute after the conflict."
 	case len(g.leaders) > 1:
 		v.Title = "The group has more than one leader."
 		v.Reason = fmt.Sprintf("Members %s report that they lead.",
