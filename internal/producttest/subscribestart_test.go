@@ -3,6 +3,7 @@ package producttest
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,6 +83,32 @@ func TestASubscriberOfARestartedMemberGetsExactlyTheNewCommands(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A member keeps 64 MiB of commands and results for its subscribers.
+func TestASubscriptionEndsIfTheNewCommandsOverflowBeforeItsStart(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, large := w.Processes(3), errors.New(strings.Repeat("x", 1<<20))
+		open := func(p *simtest.Process) *sumValue {
+			return closing(t)(raftactor.Open(p.System, "sum", p.Options,
+				func(*int, int) (int, error) { return 0, large }))
+		}
+		first, _, last := open(p[0]), open(p[1]), open(p[2])
+		_, _ = last.Propose(patient(t), 0)
+		must(t, last.Close(patient(t)))
+		p[2].Restart()
+		p[2].Silence()
+		got := subscribe(p[2], open(p[2]))
+		time.Sleep(time.Second)
+		for n := range 72 {
+			_, _ = first.Propose(patient(t), n)
+		}
+		p[2].Heal()
+		m := <-got
+		if _, isEnd := m.(*raftactor.SubscriptionEnded); !isEnd {
+			t.Errorf("got a %T, want the end", m)
+		}
+	})
 }
 
 // Each world begins at the same time, so the second one has set all clocks back by half an hour.
