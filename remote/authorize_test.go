@@ -5,9 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	groups "example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/raftpb"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
@@ -55,5 +59,44 @@ func TestADenialForOneGroupCoversTheRequestsToItsSystem(t *testing.T) {
 	check(t, open.Delete(ctx))
 	if names := raftactor.Groups(own); !slices.Contains(names, "g") {
 		t.Errorf("got the groups %v, want g among them", names)
+	}
+}
+
+func TestADenialOfTheStatusCoversTheFoundersAndAFailure(t *testing.T) {
+	t.Parallel()
+	own, other := newSystem(), newSystem()
+	r, err := raftremote.Start(own, raftremote.Config{
+		Listen: proxytest.FreeAddress(t), Insecure: true,
+		Authorize: func(_ raftremote.Identity, r raftremote.Request) error {
+			if _, ok := r.Message.(*raft.GetStatus); ok && r.Group == "secret" {
+				return errors.New("no such group")
+			}
+			return nil
+		},
+	})
+	check(t, err)
+	t.Cleanup(func() { check(t, r.Stop(patient(t))) })
+	openSum(t, own, "g", raftactor.Options{Remote: r})
+	secret, err := raftactor.Open(own, "secret", raftactor.Options{Remote: r},
+		func(*int, int) (int, error) { panic("poison") })
+	check(t, err)
+	connectSum(t, other, r.Address(), raftactor.Options{Insecure: true})
+	for name, want := range map[string]bool{"g": false, "secret": true} {
+		reply, err := other.Root.RequestFuture(actor.NewPID(r.Address(), keeper.AgentName),
+			&raftpb.GetFounders{Group: name}, patience).Result()
+		if _, isDenied := reply.(*raftpb.Rejected); err != nil || isDenied != want {
+			t.Errorf("the founders of %s: got %v, %v, want a denial: %t", name, reply, err, want)
+		}
+	}
+
+	_, _ = secret.Propose(patient(t), 1)
+	<-secret.Done()
+	check(t, secret.Close(patient(t)))
+	list, err := groups.ListAt(patient(t), other, r.Address())
+	for err == nil && len(list.Failed) == 0 { // the process records the failure a moment later
+		list, err = groups.ListAt(patient(t), other, r.Address())
+	}
+	if !errors.Is(err, raft.ErrDenied) {
+		t.Errorf("got %v, %v, want ErrDenied", list, err)
 	}
 }

@@ -74,8 +74,7 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 		Names: names[start:end], More: end < len(names), Draining: a.process.isDrained.Load(),
 	}
 	if r.After == "" {
-		failed := a.process.failedGroups()
-		list.Failed = failed[:min(listedMax, len(failed))]
+		list.Failed = a.process.failedGroups(listedMax)
 	}
 	return list
 }

@@ -7,6 +7,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/persystem"
 )
 
 // IsGone reports whether the member has ended on purpose, or is about to: it was closed, has left,
@@ -21,6 +22,15 @@ func (m *Member) IsGone() bool {
 // hasFailed reports whether the member has ended against the will of the program.
 func (m *Member) hasFailed() bool {
 	return m.Err() != nil && !m.IsGone() && !errors.Is(m.Err(), errActorStopped)
+}
+
+// failure returns what the process keeps of a failed member, which does not include its state.
+func (m *Member) failure() *persystem.Failure {
+	g, last := m.Group, m.lastStatus.Load()
+	isDeleted := func(ctx context.Context) bool {
+		return g.FindsTombstone(ctx, last.GetGroupId(), last.GetMembers())
+	}
+	return &persystem.Failure{Group: m.Name(), Member: uint64(m.id), IsDeleted: isDeleted}
 }
 
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)

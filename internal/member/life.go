@@ -208,6 +208,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 	if own == nil {
 		return rest, nil
 	}
+	m.lastStatus.Store(own)
 	var err error
 	s := l.observe(own)
 	m.place(placementOf(s))

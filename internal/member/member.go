@@ -29,9 +29,11 @@ type Member struct {
 	// storedFounders are those that the store had at the start.
 	storedFounders []node.Member
 	// status is that of [keeper.Started].
-	status  atomic.Pointer[func() *raft.Status]
-	hasLeft atomic.Bool
-	idFile  string // empty if the member has no directory, or has not joined
+	status atomic.Pointer[func() *raft.Status]
+	// lastStatus is that of the last step of its life, or nil.
+	lastStatus atomic.Pointer[raft.Status]
+	hasLeft    atomic.Bool
+	idFile     string // empty if the member has no directory, or has not joined
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -21,14 +22,13 @@ type process struct {
 	balancer  balancer
 	// probeTurn has a token while it is the turn of a [deletionProbe].
 	probeTurn chan struct{}
+	failures  *persystem.Failures
 
 	mu sync.Mutex
 	// Guarded by mu.
 
 	members   map[string][]*Member // by group
 	observers map[*observer]struct{}
-	// failed has the groups whose last member has failed, until they are opened again.
-	failed map[string]struct{}
 }
 
 type observer struct{ onOpen func(*Member) }
@@ -37,7 +37,7 @@ var processes = persystem.NewSlot(newProcess)
 
 func newProcess(system *actor.ActorSystem) *process {
 	p := &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
-	p.failed = map[string]struct{}{}
+	p.failures = persystem.FailuresOf(system)
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 	a := &agent{system: system, process: p}
 	system.ProcessRegistry.Add(group.Receiver(a.receive), keeper.AgentName)
@@ -49,7 +49,7 @@ func (p *process) add(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.members[m.Name()] = append(p.members[m.Name()], m)
-	delete(p.failed, m.Name())
+	p.failures.Clear(m.Name())
 	for o := range p.observers {
 		o.onOpen(m)
 	}
@@ -60,17 +60,34 @@ func (p *process) add(m *Member) {
 		if p.members[m.Name()] = others; len(others) == 0 {
 			delete(p.members, m.Name())
 			if m.hasFailed() {
-				p.failed[m.Name()] = struct{}{}
+				p.failures.Add(m.failure())
 			}
 		}
 	})
 }
 
-// failedGroups returns the names of the failed groups, in order.
-func (p *process) failedGroups() []string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Sorted(maps.Keys(p.failed))
+// tombstonePatience limits the time by which the failed groups delay a list of the groups.
+const tombstonePatience = 250 * time.Millisecond
+
+// failedGroups returns the names of the first failed groups, in order. A failed member misses the
+// deletion of its group, so the process asks for that now.
+func (p *process) failedGroups(limit int) (names []string) {
+	ctx, cancel := context.WithTimeout(context.Background(), tombstonePatience)
+	defer cancel()
+	var probes sync.WaitGroup
+	all := p.failures.All()
+	for _, f := range all[:min(limit, len(all))] {
+		probes.Go(func() {
+			if f.IsDeleted(ctx) {
+				p.failures.Remove(f)
+			}
+		})
+	}
+	probes.Wait()
+	for _, f := range p.failures.All() {
+		names = append(names, f.Group)
+	}
+	return names[:min(limit, len(names))]
 }
 
 // running returns the running members, in any order.

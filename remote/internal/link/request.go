@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -57,6 +58,9 @@ func (t *Transport) equivalents(request proto.Message) (all []Request) {
 	case *raftpb.ListGroups:
 		for _, m := range t.allMembers() {
 			add(m, &raftpb.GetStatus{})
+		}
+		for _, f := range persystem.FailuresOf(t.cfg.Actors).All() {
+			all = append(all, Request{f.Group, node.ID(f.Member), &raftpb.GetStatus{}})
 		}
 	case *raftpb.GetFounders:
 		for _, m := range t.membersOf(r.Group) {
