@@ -126,6 +126,9 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 // opaque compares values that only their methods can restore. Their hidden fields may be caches.
 func (d *differ) opaque(p *plan, a, b reflect.Value) error {
 	edit := editOf(p, a, b)
+	if edit == editChange && d.isInOpaque && b.IsZero() {
+		edit = editLoss // the value around it has left it out
+	}
 	if d.allowsEdits && edit == editChange {
 		return nil
 	}
@@ -267,7 +270,12 @@ func sortedEntries(p *plan, v reflect.Value) entrySeq {
 		text, _ := e.keyText(p.key, key) // without one, the order is random
 		entries = append(entries, entry{text.text, key, addressable(iter.Value())})
 	}
-	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.text, b.text) })
+	slices.SortFunc(entries, func(a, b entry) int {
+		if order := strings.Compare(a.text, b.text); order != 0 {
+			return order
+		}
+		return compareExactly(p.key, a.key, b.key)
+	})
 	return func(yield func(key, value reflect.Value) bool) {
 		for _, m := range entries {
 			if !yield(m.key, m.value) {

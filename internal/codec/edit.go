@@ -70,7 +70,7 @@ func editBetween(before, after any) (worst edit) {
 		for i := 0; i < len(before) && (i > 0 || sumOfContent(x) != sumOfContent(y)); i++ {
 			worst = max(worst, editBetween(before[i], elements[i]))
 		}
-		if worst == editLoss && countValues(elements) >= countValues(before) {
+		if worst == editLoss && !countValues(elements).lacksSomeOf(countValues(before)) {
 			return editChange // the elements of a set have other positions
 		}
 		return worst
@@ -84,30 +84,53 @@ func editBetween(before, after any) (worst edit) {
 	return editChange
 }
 
-// countValues returns the number of scalars in a document that are not zero.
-func countValues(document any) (count int) {
+// valueCounts has the number of scalars that are not zero, by the name of their member.
+type valueCounts map[string]int
+
+func countValues(document any) valueCounts {
+	counts := valueCounts{}
+	counts.add("", document)
+	return counts
+}
+
+func (c valueCounts) add(name string, document any) {
 	switch document := document.(type) {
 	case map[string]any:
-		for _, value := range document {
-			count += countValues(value)
+		for name, value := range document {
+			c.add(name, value)
 		}
 	case []any:
 		for _, value := range document {
-			count += countValues(value)
+			c.add(name, value)
 		}
 	default:
 		if !isZeroDocument(document) {
-			return 1
+			c[name]++
 		}
 	}
-	return count
+}
+
+func (c valueCounts) lacksSomeOf(other valueCounts) bool {
+	for name, count := range other {
+		if c[name] < count {
+			return true
+		}
+	}
+	return false
+}
+
+func (c valueCounts) total() (sum int) {
+	for _, count := range c {
+		sum += count
+	}
+	return sum
 }
 
 // hasFewerValues reports whether JSON has lost values, wherever the others have moved.
 func hasFewerValues(after, before []byte) bool {
 	var x, y any
 	return json.Unmarshal(before, &x) == nil && json.Unmarshal(after, &y) == nil &&
-		countValues(y) < countValues(x)
+		countValues(y).total() < countValues(x).total()
 }
 
 // zeroTime is the text of Go's zero time.
@@ -124,7 +147,7 @@ func isEdited(p *plan, original, restored reflect.Value) bool {
 		return true
 	case p.form == formTime:
 		return !pointerTo[time.Time](restored).IsZero()
-	case p.t.PkgPath() == "k8s.io/apimachinery/pkg/api/resource":
+	case p.kind == reflect.String && p.t.PkgPath() == "k8s.io/apimachinery/pkg/api/resource":
 		return true // a Quantity derives its Format from its text, and keeps its amount
 	case isFloat(p.kind):
 		x, y := original.Float(), restored.Float()

@@ -253,3 +253,69 @@ func TestAMethodThatMovesValuesDropsNone(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// A route is a key whose words have a meaning by their order.
+type route struct{ from, to string }
+
+func (r route) MarshalText() ([]byte, error) { return []byte(r.from + "|" + r.to), nil }
+
+func (r *route) UnmarshalText(text []byte) error {
+	r.from, r.to, _ = strings.Cut(string(text), "|")
+	return nil
+}
+
+func TestKeysWithTheSameWordsKeepTheirOrder(t *testing.T) {
+	type trip struct{ Way route }
+	there, back := route{"a", "b"}, route{"b", "a"}
+	for _, state := range []any{
+		&map[route]int{there: 1, back: 2}, &map[trip]int{{there}: 1, {back}: 2},
+	} {
+		first := hashOf(t, state)
+		for range 100 {
+			if hashOf(t, state) != first || Diff(state, state) != "" {
+				t.Fatalf("a %T differs from itself", state)
+			}
+		}
+	}
+}
+
+// An amount is never empty as a text.
+type amount struct{ cents int }
+
+func (a amount) MarshalText() ([]byte, error) { return fmt.Append(nil, a.cents), nil }
+
+func (a *amount) UnmarshalText(text []byte) error {
+	_, err := fmt.Sscan(string(text), &a.cents)
+	return err
+}
+
+// A ledger forgets its limit and the owners of its items, and gives these a default.
+type ledger struct {
+	Items []ledgerItem
+	Limit amount
+	cache int
+}
+
+type ledgerItem struct {
+	Owner   string
+	Version int
+}
+
+func (l ledger) MarshalJSON() ([]byte, error) { return json.Marshal(l.Items) }
+
+func (l *ledger) UnmarshalJSON(data []byte) error {
+	err := json.Unmarshal(data, &l.Items)
+	l.cache = 0
+	for i := range l.Items {
+		l.Items[i] = ledgerItem{Version: 1}
+	}
+	return err
+}
+
+func TestALossThatLooksLikeAnEditFailsTheSnapshot(t *testing.T) {
+	for _, state := range []*ledger{{Items: []ledgerItem{{Owner: "ann"}}}, {Limit: amount{5}}} {
+		if _, err := write(Settings{OnEdit: func(error) {}}, state, OriginNew); err == nil {
+			t.Errorf("the snapshot of %+v has succeeded", state)
+		}
+	}
+}

@@ -38,7 +38,12 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 			return err
 		}
 	}
-	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.text, b.text) })
+	slices.SortFunc(entries, func(a, b entry) int {
+		if order := strings.Compare(a.text, b.text); order != 0 {
+			return order
+		}
+		return compareExactly(p.key, keys.Index(a.index), keys.Index(b.index))
+	})
 	separator := "{"
 	for _, m := range entries {
 		e.write(separator)
@@ -49,6 +54,17 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 	}
 	e.write("}")
 	return nil
+}
+
+// compareExactly orders two keys whose hashes are equal, such as the same words in another order.
+func compareExactly(p *plan, a, b reflect.Value) int {
+	exact := func(key reflect.Value) string {
+		e := newEncoder(modeState, "")
+		defer e.release()
+		_ = e.value(p, key) // without an encoding, the order is random
+		return string(e.buf)
+	}
+	return strings.Compare(exact(a), exact(b))
 }
 
 // collection encodes a collection. A state distinguishes an empty one from the zero value, because
