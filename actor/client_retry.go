@@ -67,6 +67,8 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 		o.id.Session = 0
 	}
 	switch {
+	case rejected.Code == Code_DEADLINE && !o.isIdempotent() && o.isAboutToExpire():
+		// The context ends the request, so that its caller finds the context done.
 	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
 		o == w.sessionRequest && !slices.ContainsFunc(w.paused, (*clientRequest).needsSession):
 		w.end(o, nil)
@@ -80,6 +82,15 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 		o.time = w.clock.Ticks() + ticks + int64(w.jitter*float64(ticks+1))
 		w.paused = append(w.paused, o)
 	}
+}
+
+// lastMoment covers the time by which an attempt, which counts ticks, ends before its context.
+const lastMoment = 5 * clientTick
+
+// isAboutToExpire reports whether the context of a request ends within a moment.
+func (o *clientRequest) isAboutToExpire() bool {
+	deadline, ok := o.ctx.Deadline()
+	return ok && o.ctx.Done() != nil && time.Until(deadline) <= lastMoment
 }
 
 // noteRejection records a rejection for the request's error. That of a missing member does not

@@ -400,3 +400,19 @@ func TestAClientThatLosesItsSessionsPauses(t *testing.T) {
 		t.Error(a.err)
 	}
 }
+
+// Attempts time out by ticks, so the last one may end a little before the context.
+func TestARequestThatRunsOutOfTimeEndsWithItsContext(t *testing.T) {
+	f := newFixture(t)
+	f.newStub(1, script(rejects(Code_DEADLINE, Outcome_UNKNOWN)))
+	client := f.client(ClientConfig{NoSession: true}, 1)
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), lastMoment)
+	defer cancel()
+	proposal := f.proposes(ctx, client, "x")
+	f.settle()
+	<-ctx.Done()
+	if got := f.end(proposal); !errors.Is(got.err, context.DeadlineExceeded) {
+		t.Errorf("got %v, want the error of the context", got.err)
+	}
+}
