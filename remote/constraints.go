@@ -33,7 +33,8 @@ func isPermitted(chains [][]*x509.Certificate, pattern, name string) bool {
 func permits(ca *x509.Certificate, pattern, name string) bool {
 	name = strings.TrimRight(strings.ToLower(name), ".") // a final dot names the same host
 	literal := strings.ToLower(wildcard.ReplaceAllString(pattern, ""))
-	ip := net.ParseIP(name)
+	withoutZone, _, _ := strings.Cut(name, "%")
+	ip := net.ParseIP(withoutZone)
 	inRange := func(r *net.IPNet) bool { return r.Contains(ip) }
 	if (ip != nil || isAddressPattern(pattern, literal)) &&
 		!satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, inRange) {
@@ -91,14 +92,14 @@ var wildcard = regexp.MustCompile(`[*?\\]+|\[[^]]*]`)
 // isAddressPattern reports whether a pattern is only for IP addresses. literal is the pattern in
 // lower case and without its wildcards. A star may stand for several groups of an IPv6 address.
 func isAddressPattern(pattern, literal string) bool {
-	isText := shortPrefix.MatchString(pattern) && !strings.Contains(pattern, "::")
+	isText := strings.Contains(literal, ":") && !ipv6Form.MatchString(pattern)
 	return addressForm.MatchString(literal) && literal != "..." && !isText
 }
 
 var (
 	addressForm = regexp.MustCompile(`^(\d*(\.\d*){3}|([\da-f]{0,4}:)+[\da-f.]*)$`)
-	// shortPrefix matches "db:". The IPv6 address of a host begins with four digits.
-	shortPrefix = regexp.MustCompile(`^\w{1,3}:`)
+	// ipv6Form does not match "db:*": the IPv6 address of a host begins with four digits.
+	ipv6Form = regexp.MustCompile(`(?i)^[\da-f]{4}:|::`)
 )
 
 // subjectConstraints are the parts of the extension for name constraints (RFC 5280, 4.2.1.10).

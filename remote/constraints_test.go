@@ -66,6 +66,8 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 		"a permitted prefix":    {addresses, common("fd01:1::1"), "fd01:*", true},
 		"a text with colons":    {addresses, common("system:node:db"), "system:node:*", true},
 		"a text like IPv6":      {addresses, common("db:billing"), "db:*", true},
+		"a star before a colon": {addresses, common("app:billing"), "*:*", true},
+		"an address and a zone": {addresses, common("fd00::1%eth0"), "fd00*", false},
 		"an address as a text":  {addresses, common("db::1"), "db:*", false},
 		"a prefix, no colon":    {addresses, common("fd00::1"), "fd00*", false},
 		"four labels":           {others, common("a.db.prod.svc"), "[a-z]*.*.*.*", false},
