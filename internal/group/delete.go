@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/keeper"
@@ -312,17 +313,23 @@ func (g *Group) FindsTombstone(
 	for _, other := range members {
 		incarnations[other.Address] = other.Incarnation
 	}
+	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
+	defer cancel()
+	var questions sync.WaitGroup
+	var isFound atomic.Bool
 	for address, incarnation := range incarnations {
 		if groupID == 0 && incarnation == 0 {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, StatusTimeout)
-		reply, _ := ask[*raftpb.Deletion](limited, g.system, address,
-			&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
-		cancel()
-		if reply.GetDeleted() {
-			return true
-		}
+		questions.Go(func() {
+			reply, _ := ask[*raftpb.Deletion](ctx, g.system, address,
+				&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
+			if reply.GetDeleted() {
+				isFound.Store(true)
+				cancel()
+			}
+		})
 	}
-	return false
+	questions.Wait()
+	return isFound.Load()
 }

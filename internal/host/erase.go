@@ -62,7 +62,7 @@ func (h *Host) Erase(group string, id node.ID, hasLeft bool) error {
 		return err
 	}
 	err = h.addTombstone(group, tombstone.Tombstone{
-		Group: stored.group(), Incarnation: stored.Incarnation, HasLeft: hasLeft,
+		Group: stored.Group(), Incarnation: stored.Incarnation, HasLeft: hasLeft,
 	})
 	if err != nil {
 		return fmt.Errorf("recording the deletion: %w", err)
@@ -80,7 +80,7 @@ func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 	}
 	for _, id := range store.MembersOf(group) {
 		stored, unread := h.read(group, id, 0) // a member that is in use has been checked
-		if unread == nil && list.IsDeleted(stored.group(), stored.Incarnation) {
+		if unread == nil && list.IsDeleted(stored.Group(), stored.Incarnation) {
 			err = errors.Join(err, h.delete(group, id))
 		}
 	}

@@ -28,8 +28,8 @@ type Stored struct {
 // HasData reports whether the log has more than the founding entry.
 func (s Stored) HasData() bool { return s.LastIndex > 1 }
 
-// group returns the id of the newest group, or zero.
-func (s Stored) group() node.GroupID {
+// Group returns the id of the newest group, or zero.
+func (s Stored) Group() node.GroupID {
 	if len(s.Groups) == 0 {
 		return 0
 	}

@@ -30,7 +30,7 @@ type Member struct {
 	storedFounders []node.Member
 	// status is that of [keeper.Started].
 	status atomic.Pointer[func() *raft.Status]
-	// lastStatus is that of the last step of its life, or nil.
+	// lastStatus is that of the last step of its life. Before, it has the stored id, or is nil.
 	lastStatus atomic.Pointer[raft.Status]
 	hasLeft    atomic.Bool
 	idFile     string // empty if the member has no directory, or has not joined

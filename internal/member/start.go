@@ -10,6 +10,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
 )
 
 // Config has the settings of a member, as in raftactor.Options. They are valid.
@@ -70,6 +71,9 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		stored = m.host.Stored(m.Name(), m.id)
 	}
 	m.storedFounders = stored.Founders
+	if id := stored.Group(); id != 0 { // the member may fail before its first step
+		m.lastStatus.Store(&raft.Status{GroupId: keeper.PublicGroupID(id)})
+	}
 	life, store := newLife(m, cfg), m.host.Store
 	if len(founders) > 1 {
 		store = m.host.FounderStore()

@@ -53,3 +53,31 @@ func TestAProcessTellsOnlyTheFoundersOfTheGroupThatIsMeant(t *testing.T) {
 		}
 	})
 }
+
+func TestAMemberThatFailsAtItsStartIsForgottenWithItsGroup(t *testing.T) {
+	for range 6 { // the order of the failure and of the questions varies
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			p := w.Processes(3)
+			members := openSum(t, p...)
+			add(t, members[2], 1)
+			time.Sleep(5 * time.Second)
+			must(t, members[2].Close(patient(t)))
+			p[2].Restart()
+			for _, q := range p { // keeps the connections
+				closing(t)(raftactor.Open(q.System, "other", q.Options, addUp))
+			}
+			bad := closing(t)(raftactor.Open(p[2].System, "sum", p[2].Options,
+				func(*int, int) (int, error) { panic("poison") }))
+			<-bad.Done()
+			must(t, bad.Close(patient(t)))
+			time.Sleep(3 * time.Second)
+			must(t, members[0].Delete(patient(t)))
+			p[1].Silence()
+			defer p[1].Heal()
+			list, err := group.ListAt(patient(t), p[0].System, p[2].Address)
+			if err != nil || len(list.Failed) != 0 {
+				t.Errorf("got %v, %v, want no failed group", list, err)
+			}
+		})
+	}
+}
