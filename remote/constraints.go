@@ -33,11 +33,11 @@ func isPermitted(chains [][]*x509.Certificate, pattern, name string) bool {
 func permits(ca *x509.Certificate, pattern, name string) bool {
 	name = strings.TrimRight(strings.ToLower(name), ".") // a final dot names the same host
 	literal := strings.ToLower(wildcard.ReplaceAllString(pattern, ""))
+	// Any text can be a zone, so an address with one can only be refused.
 	withoutZone, _, _ := strings.Cut(name, "%")
-	ip := net.ParseIP(withoutZone)
-	inRange := func(r *net.IPNet) bool { return r.Contains(ip) }
-	if (ip != nil || isAddressPattern(pattern, literal)) &&
-		!satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, inRange) {
+	ip, bare := net.ParseIP(name), net.ParseIP(withoutZone)
+	if bare != nil && !permitsIP(ca, bare) ||
+		isAddressPattern(pattern, literal) && !permitsIP(ca, ip) {
 		return false
 	}
 	switch {
@@ -86,6 +86,11 @@ func hasPlainHost(name string) bool {
 	return err == nil && seen != "" && uri.Host == seen
 }
 
+func permitsIP(ca *x509.Certificate, ip net.IP) bool {
+	contains := func(r *net.IPNet) bool { return r.Contains(ip) }
+	return satisfies(ca.PermittedIPRanges, ca.ExcludedIPRanges, contains)
+}
+
 // wildcard matches the characters of a pattern that do not stand for themselves.
 var wildcard = regexp.MustCompile(`[*?\\]+|\[[^]]*]`)
 
@@ -99,7 +104,7 @@ func isAddressPattern(pattern, literal string) bool {
 var (
 	addressForm = regexp.MustCompile(`^(\d*(\.\d*){3}|([\da-f]{0,4}:)+[\da-f.]*)$`)
 	// ipv6Form does not match "db:*": the IPv6 address of a host begins with four digits.
-	ipv6Form = regexp.MustCompile(`(?i)^[\da-f]{4}:|::`)
+	ipv6Form = regexp.MustCompile(`(?i)^(([\da-f?]|\[[^]]*]){4}|[\da-f]{1,4}\*):|::`)
 )
 
 // subjectConstraints are the parts of the extension for name constraints (RFC 5280, 4.2.1.10).

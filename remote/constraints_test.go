@@ -68,6 +68,8 @@ func TestNoNameEscapesTheConstraintsOfItsIssuer(t *testing.T) {
 		"a text like IPv6":      {addresses, common("db:billing"), "db:*", true},
 		"a star before a colon": {addresses, common("app:billing"), "*:*", true},
 		"an address and a zone": {addresses, common("fd00::1%eth0"), "fd00*", false},
+		"a wildcard as a digit": {addresses, common("fd00:x"), "fd0[02]:*", false},
+		"a suffix in the zone":  {addresses, common("fd01::1%x.2.0.1"), "*.2.0.1", false},
 		"an address as a text":  {addresses, common("db::1"), "db:*", false},
 		"a prefix, no colon":    {addresses, common("fd00::1"), "fd00*", false},
 		"four labels":           {others, common("a.db.prod.svc"), "[a-z]*.*.*.*", false},
