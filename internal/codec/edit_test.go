@@ -319,3 +319,25 @@ func TestALossThatLooksLikeAnEditFailsTheSnapshot(t *testing.T) {
 		}
 	}
 }
+
+// A countedKey counts its encodings.
+type countedKey struct {
+	calls *int
+	id    int
+}
+
+func (k countedKey) MarshalText() ([]byte, error) {
+	*k.calls++
+	return fmt.Append(nil, k.id), nil
+}
+
+func TestCountingEntriesSortsNoKeysByTheirEncoding(t *testing.T) {
+	var calls int
+	state := &struct {
+		Keys  map[countedKey]int
+		Table table[int, int]
+	}{map[countedKey]int{{&calls, 1}: 1, {&calls, 2}: 2}, tableOf(map[int]int{1: 1})}
+	if CountEntries(state); calls > len(state.Keys) {
+		t.Errorf("got %d calls of MarshalText for %d keys", calls, len(state.Keys))
+	}
+}

@@ -39,8 +39,8 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 		}
 	}
 	slices.SortFunc(entries, func(a, b entry) int {
-		if order := strings.Compare(a.text, b.text); order != 0 {
-			return order
+		if order := strings.Compare(a.text, b.text); order != 0 || e.reach != 0 {
+			return order // a measurement needs none
 		}
 		return compareExactly(p.key, keys.Index(a.index), keys.Index(b.index))
 	})
@@ -59,7 +59,7 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 // compareExactly orders two keys whose hashes are equal, such as the same words in another order.
 func compareExactly(p *plan, a, b reflect.Value) int {
 	exact := func(key reflect.Value) string {
-		e := newEncoder(modeState, "")
+		e := newEncoder(modePlain, "")
 		defer e.release()
 		_ = e.value(p, key) // without an encoding, the order is random
 		return string(e.buf)
