@@ -264,11 +264,12 @@ func (r *route) UnmarshalText(text []byte) error {
 	return nil
 }
 
-func TestKeysWithTheSameWordsKeepTheirOrder(t *testing.T) {
+func TestKeysWithTheSameHashKeepTheirOrder(t *testing.T) {
 	type trip struct{ Way route }
-	there, back := route{"a", "b"}, route{"b", "a"}
+	there, back, utc := route{"a", "b"}, route{"b", "a"}, time.Unix(1, 0).UTC()
 	for _, state := range []any{
 		&map[route]int{there: 1, back: 2}, &map[trip]int{{there}: 1, {back}: 2},
+		&map[time.Time]int{utc: 1, utc.In(time.FixedZone("GMT", 0)): 2},
 	} {
 		first := hashOf(t, state)
 		for range 100 {

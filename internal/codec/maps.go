@@ -59,7 +59,7 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 // compareExactly orders two keys whose hashes are equal, such as the same words in another order.
 func compareExactly(p *plan, a, b reflect.Value) int {
 	exact := func(key reflect.Value) string {
-		e := newEncoder(modePlain, "")
+		e := newEncoder(modeState, "")
 		defer e.release()
 		_ = e.value(p, key) // without an encoding, the order is random
 		return string(e.buf)
