@@ -81,8 +81,8 @@ func (f *peerFaults) report(key peerFault, detail string) {
 		"that group in Join"
 	switch {
 	case key.isUndecided:
-		remedy = "if that is its group, add " + key.address + " to Join, and restart this member; " +
-			`if not, see "Two groups of one name" in docs/clustering.md`
+		remedy = "if that is its group, add " + key.address + " to Join, and restart this " +
+			`member; if not, see "Two groups of one name" in docs/clustering.md`
 	case key.fault == node.ConflictingEntry:
 		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
 			"directories: keep the directory of the member that has them"
