@@ -45,6 +45,7 @@ func TestAProcessTellsOnlyTheFoundersOfTheGroupThatIsMeant(t *testing.T) {
 		must(t, members[2].Close(patient(t)))
 		p[2].Restart()
 		add(t, closing(t)(raftactor.Open(p[2].System, "sum", p[2].Options, addUp)), 1)
+		time.Sleep(time.Second) // the question is not repeated, and the process has just returned
 		for id, want := range map[uint64]int{status.GroupId: 3, status.GroupId + 1: 0} {
 			got := group.FoundersAt(patient(t), p[0].System, p[2].Address, "sum", id)
 			if len(got) != want {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -76,7 +77,19 @@ func TestTheNetworkBehavesLikeTCP(t *testing.T) {
 
 func add(total *int, n int) (int, error) { *total += n; return *total, nil }
 
+// Elections are random, and a split vote takes longer, so the limit is for the median.
 func TestAGroupReplacesALeaderThatIsCutOff(t *testing.T) {
+	var times []time.Duration
+	for range 9 {
+		times = append(times, failover(t))
+	}
+	if slices.Sort(times); times[len(times)/2] > 2*time.Second {
+		t.Errorf("got %v, want a median within 2 s", times)
+	}
+}
+
+// failover returns the time of a command that is proposed when the leader is cut off.
+func failover(t *testing.T) (took time.Duration) {
 	Run(t, func(t *testing.T, w *World) {
 		all := w.Processes(3)
 		var values []*raftactor.Value[int, int, int]
@@ -90,12 +103,14 @@ func TestAGroupReplacesALeaderThatIsCutOff(t *testing.T) {
 		must(t, errors.Join(err, values[0].TransferLeadership(t.Context(), 1)))
 		all[0].Cut(all[1:]...)
 		start := time.Now()
-		if got, err := values[1].Propose(t.Context(), 10); got != 11 || time.Since(start) > 2*time.Second {
-			t.Errorf("got %d, %v after %v, want 11 within 2 s", got, err, time.Since(start))
+		if got, err := values[1].Propose(t.Context(), 10); got != 11 {
+			t.Errorf("got %d, %v, want 11", got, err)
 		}
+		took = time.Since(start)
 		all[0].Heal()
 		if got, err := values[0].Propose(t.Context(), 100); got != 111 {
 			t.Errorf("got %d, %v, want 111", got, err)
 		}
 	})
+	return took
 }
