@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -14,12 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/simtest"
 )
 
 type counter = raftactor.Value[int, int, int]
@@ -32,7 +29,7 @@ func add(sum *int, n int) (int, error) {
 // openGroup starts three members in one process.
 func openGroup(t *testing.T, name string) []*counter {
 	t.Helper()
-	members, err := raftactor.OpenLocal(newSystem(), name, 3, raftactor.Options{}, add)
+	members, err := raftactor.OpenLocal(simtest.Of(t).System(), name, 3, raftactor.Options{}, add)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,13 +42,6 @@ func openGroup(t *testing.T, name string) []*counter {
 	return members
 }
 
-// newSystem returns an actor system that logs nothing.
-func newSystem() *actor.ActorSystem {
-	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		return slog.New(slog.DiscardHandler)
-	}))
-}
-
 func anyone(*http.Request, string, admin.Action) bool { return true }
 
 // serve serves the handler below a path, as programs do.
@@ -59,9 +49,23 @@ func serve(t *testing.T, o admin.Options, group admin.Group, more ...admin.Group
 	t.Helper()
 	mux := http.NewServeMux()
 	mux.Handle("/raft/", http.StripPrefix("/raft", admin.Handler(o, group, more...)))
-	server := httptest.NewServer(mux)
-	t.Cleanup(server.Close)
-	return server.URL + "/raft/"
+	_, url := startServer(t, mux)
+	return url + "/raft/"
+}
+
+// startServer starts a server on the simulated network.
+func startServer(t *testing.T, h http.Handler) (server *http.Server, url string) {
+	p, server := simtest.Of(t).Process(), &http.Server{Handler: h}
+	go server.Serve(p.Listener(t, p.Address))
+	t.Cleanup(func() { _ = server.Close() })
+	return server, "http://" + p.Address
+}
+
+// newClient returns a client on the simulated network. Each request has a connection of its own.
+func newClient(t *testing.T) *http.Client {
+	return &http.Client{Transport: &http.Transport{
+		DialContext: simtest.Of(t).Dial, DisableKeepAlives: true,
+	}}
 }
 
 // expect checks the status code of a response, and a part of its body. It returns the body.
@@ -86,7 +90,7 @@ func send(t *testing.T, method, url string, header ...string) (int, string) {
 	for pair := range slices.Chunk(header, 2) {
 		r.Header.Set(pair[0], pair[1])
 	}
-	response, err := http.DefaultClient.Do(r)
+	response, err := newClient(t).Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,97 +134,101 @@ func await(t *testing.T, url string, isWanted func(status) bool) (s status) {
 }
 
 func TestStatusAndProbes(t *testing.T) {
-	t.Parallel()
-	members := openGroup(t, "bank")
-	url := serve(t, admin.Options{}, members[0])
-	s := await(t, url, func(s status) bool { return s.Verdict.Level == "good" })
-	if s.Group != "bank" || len(s.Members) != 3 || s.Members[s.Leader-1].Status.Role != "LEADER" ||
-		s.Verdict.Title != "The group works, and may lose 1 member." {
-		t.Errorf("got %+v", s)
-	}
-	for path, want := range map[string]string{
-		"": "<title>", "page.css": ":root", "page.js": "import", "livez": "ok", "readyz": "ok",
-	} {
-		expect(t, "GET", url+path, http.StatusOK, want)
-	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		members := openGroup(t, "bank")
+		url := serve(t, admin.Options{}, members[0])
+		s := await(t, url, func(s status) bool { return s.Verdict.Level == "good" })
+		if s.Group != "bank" || len(s.Members) != 3 ||
+			s.Members[s.Leader-1].Status.Role != "LEADER" ||
+			s.Verdict.Title != "The group works, and may lose 1 member." {
+			t.Errorf("got %+v", s)
+		}
+		for path, want := range map[string]string{
+			"": "<title>", "page.css": ":root", "page.js": "import", "livez": "ok", "readyz": "ok",
+		} {
+			expect(t, "GET", url+path, http.StatusOK, want)
+		}
 
-	_ = members[2].Close(t.Context())
-	s = await(t, url, func(s status) bool { return s.Verdict.Level == "warning" })
-	if s.Members[2].IsAnswering || s.Verdict.Reason != "Member 3 does not answer." {
-		t.Errorf("got %+v", s)
-	}
-	_ = members[1].Close(t.Context())
-	s = await(t, url, func(s status) bool { return s.Verdict.Level == "bad" })
-	if s.Verdict.Title != "The group does not work." {
-		t.Errorf("got %+v", s)
-	}
-	expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "no leader")
-	expect(t, "GET", url+"livez", http.StatusOK, "ok")
-	_ = members[0].Close(t.Context())
-	const stopped = "The member in this process has stopped."
-	await(t, url, func(s status) bool { return s.Verdict.Title == stopped })
-	expect(t, "GET", url+"livez", http.StatusServiceUnavailable, "stopped")
+		_ = members[2].Close(t.Context())
+		s = await(t, url, func(s status) bool { return s.Verdict.Level == "warning" })
+		if s.Members[2].IsAnswering || s.Verdict.Reason != "Member 3 does not answer." {
+			t.Errorf("got %+v", s)
+		}
+		_ = members[1].Close(t.Context())
+		s = await(t, url, func(s status) bool { return s.Verdict.Level == "bad" })
+		if s.Verdict.Title != "The group does not work." {
+			t.Errorf("got %+v", s)
+		}
+		expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "no leader")
+		expect(t, "GET", url+"livez", http.StatusOK, "ok")
+		_ = members[0].Close(t.Context())
+		const stopped = "The member in this process has stopped."
+		await(t, url, func(s status) bool { return s.Verdict.Title == stopped })
+		expect(t, "GET", url+"livez", http.StatusServiceUnavailable, "stopped")
+	})
 }
 
 // A process without a member can serve the page, too.
 func TestWithoutMember(t *testing.T) {
-	t.Parallel()
-	address := proxytest.FreeAddress(t)
-	member, err := raftactor.Open(newSystem(), "bank",
-		raftactor.Options{Founders: "1=" + address, Insecure: true}, add)
-	if err != nil {
-		t.Fatal(err)
-	}
-	client, err := raftactor.Connect(newSystem(), "bank", address,
-		raftactor.Options{Insecure: true}, add)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close(context.Background())
-	url := serve(t, admin.Options{}, client)
-	s := await(t, url, func(s status) bool { return s.Verdict.Level == "good" })
-	if s.Leader != 1 || s.Self != 0 {
-		t.Errorf("got %+v, want leader 1 and no member in this process", s)
-	}
-	_ = member.Close(t.Context())
-	const silent = "No member answers this process."
-	await(t, url, func(s status) bool { return s.Verdict.Title == silent })
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		address := w.Address()
+		member, err := raftactor.Open(w.System(), "bank",
+			raftactor.Options{Founders: "1=" + address, Insecure: true}, add)
+		if err != nil {
+			t.Fatal(err)
+		}
+		client, err := raftactor.Connect(w.System(), "bank", address,
+			raftactor.Options{Insecure: true}, add)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close(context.Background())
+		url := serve(t, admin.Options{}, client)
+		s := await(t, url, func(s status) bool { return s.Verdict.Level == "good" })
+		if s.Leader != 1 || s.Self != 0 {
+			t.Errorf("got %+v, want leader 1 and no member in this process", s)
+		}
+		_ = member.Close(t.Context())
+		const silent = "No member answers this process."
+		await(t, url, func(s status) bool { return s.Verdict.Title == silent })
+	})
 }
 
 func TestChanges(t *testing.T) {
-	t.Parallel()
-	url := serve(t, admin.Options{Authorize: anyone}, openGroup(t, "bank")[0])
-	s := await(t, url, func(s status) bool { return s.Leader != 0 })
-	target := s.Leader%3 + 1
-	for _, test := range []struct {
-		method, path string
-		code         int
-		text         string
-		want         func(status) bool
-	}{
-		{
-			"POST", fmt.Sprint("transfer?id=", target), 204, "",
-			func(s status) bool { return s.Leader == target },
-		},
-		{"POST", "snapshot", 204, "", nil},
-		{"POST", "snapshot", 204, "", nil}, // the member has one already
-		{"POST", "members?id=4", 204, "", func(s status) bool { return len(s.Members) == 4 }},
-		{"DELETE", "members?id=4", 204, "", func(s status) bool { return len(s.Members) == 3 }},
-		{"POST", "members?id=0", 400, "want the number", nil},
-		{"POST", "members?id=4&voter=yes", 400, "want true or false", nil},
-		{"DELETE", "members?id=x", 400, "want the number", nil},
-		{"POST", "transfer", 400, "want the number", nil},
-		{"POST", "transfer?id=9", 409, "9", nil},
-		{"POST", "snapshot?group=other", 404, "no group", nil},
-	} {
-		body := expect(t, test.method, url+test.path, test.code, test.text)
-		if strings.Contains(body, "NOT_APPLIED") {
-			t.Errorf("%s: %q is not for people", test.path, body)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		url := serve(t, admin.Options{Authorize: anyone}, openGroup(t, "bank")[0])
+		s := await(t, url, func(s status) bool { return s.Leader != 0 })
+		target := s.Leader%3 + 1
+		for _, test := range []struct {
+			method, path string
+			code         int
+			text         string
+			want         func(status) bool
+		}{
+			{
+				"POST", fmt.Sprint("transfer?id=", target), 204, "",
+				func(s status) bool { return s.Leader == target },
+			},
+			{"POST", "snapshot", 204, "", nil},
+			{"POST", "snapshot", 204, "", nil}, // the member has one already
+			{"POST", "members?id=4", 204, "", func(s status) bool { return len(s.Members) == 4 }},
+			{"DELETE", "members?id=4", 204, "", func(s status) bool { return len(s.Members) == 3 }},
+			{"POST", "members?id=0", 400, "want the number", nil},
+			{"POST", "members?id=4&voter=yes", 400, "want true or false", nil},
+			{"DELETE", "members?id=x", 400, "want the number", nil},
+			{"POST", "transfer", 400, "want the number", nil},
+			{"POST", "transfer?id=9", 409, "9", nil},
+			{"POST", "snapshot?group=other", 404, "no group", nil},
+		} {
+			body := expect(t, test.method, url+test.path, test.code, test.text)
+			if strings.Contains(body, "NOT_APPLIED") {
+				t.Errorf("%s: %q is not for people", test.path, body)
+			}
+			if test.want != nil {
+				await(t, url, test.want)
+			}
 		}
-		if test.want != nil {
-			await(t, url, test.want)
-		}
-	}
+	})
 }
 
 // A failing group fails after some bytes of a backup.
@@ -238,100 +246,103 @@ func (f failing) Backup(_ context.Context, w io.Writer) error {
 
 // A client does not take a part of a backup for the whole.
 func TestBackup(t *testing.T) {
-	t.Parallel()
-	member := openGroup(t, "bank")[0]
-	url := serve(t, admin.Options{Authorize: anyone}, member)
-	if data := expect(t, "POST", url+"backup", http.StatusOK, ""); data == "" {
-		t.Error("the backup is empty")
-	}
-	url = serve(t, admin.Options{Authorize: anyone}, failing{Group: member})
-	expect(t, "POST", url+"backup", http.StatusServiceUnavailable, "not applied")
-	h := admin.Handler(admin.Options{Authorize: anyone},
-		failing{member, strings.Repeat("x", 1<<20)})
-	recovering := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		defer func() { _ = recover() }() // as the middleware of many programs does
-		h.ServeHTTP(w, r)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		member := openGroup(t, "bank")[0]
+		url := serve(t, admin.Options{Authorize: anyone}, member)
+		if data := expect(t, "POST", url+"backup", http.StatusOK, ""); data == "" {
+			t.Error("the backup is empty")
+		}
+		url = serve(t, admin.Options{Authorize: anyone}, failing{Group: member})
+		expect(t, "POST", url+"backup", http.StatusServiceUnavailable, "not applied")
+		h := admin.Handler(admin.Options{Authorize: anyone},
+			failing{member, strings.Repeat("x", 1<<20)})
+		recovering := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			defer func() { _ = recover() }() // as the middleware of many programs does
+			h.ServeHTTP(w, r)
+		})
+		old, reply := httptest.NewRequest("POST", "/backup", nil), httptest.NewRecorder()
+		old.ProtoMinor = 0
+		if recovering(reply, old); reply.Code != http.StatusHTTPVersionNotSupported {
+			t.Errorf("got %d for HTTP/1.0, which cannot mark the end of a backup", reply.Code)
+		}
+		_, url = startServer(t, recovering)
+		response, err := newClient(t).Post(url+"/backup", "", nil)
+		if err == nil {
+			defer response.Body.Close()
+			_, err = io.Copy(io.Discard, response.Body)
+		}
+		if err == nil {
+			t.Error("the client cannot see that the backup is incomplete")
+		}
 	})
-	old, reply := httptest.NewRequest("POST", "/backup", nil), httptest.NewRecorder()
-	old.ProtoMinor = 0
-	if recovering(reply, old); reply.Code != http.StatusHTTPVersionNotSupported {
-		t.Errorf("got %d for HTTP/1.0, which cannot mark the end of a backup", reply.Code)
-	}
-	server := httptest.NewServer(recovering)
-	defer server.Close()
-	response, err := http.Post(server.URL+"/backup", "", nil)
-	if err == nil {
-		defer response.Body.Close()
-		_, err = io.Copy(io.Discard, response.Body)
-	}
-	if err == nil {
-		t.Error("the client cannot see that the backup is incomplete")
-	}
 }
 
 // Requests change nothing without permission, or from other origins.
 func TestRefusals(t *testing.T) {
-	t.Parallel()
-	member := openGroup(t, "bank")[0]
-	closed := serve(t, admin.Options{}, member)
-	open := serve(t, admin.Options{Authorize: anyone}, member)
-	some := serve(t, admin.Options{Authorize: func(r *http.Request, _ string, a admin.Action) bool {
-		return a == admin.TakeSnapshot
-	}}, member)
-	for _, test := range []struct {
-		method, url, want string
-		header            []string
-	}{
-		{"POST", closed + "snapshot", "needs Options.Authorize", nil},
-		{"POST", closed + "backup", "needs Options.Authorize", nil},
-		{"DELETE", closed + "members?id=1", "needs Options.Authorize", nil},
-		{"POST", some + "transfer?id=2", `does not allow "transfer"`, nil},
-		{"POST", open + "snapshot", "cross-origin", []string{"Sec-Fetch-Site", "cross-site"}},
-		{"POST", open + "snapshot", "cross-origin", []string{"Origin", "https://evil.example"}},
-	} {
-		expect(t, test.method, test.url, http.StatusForbidden, test.want, test.header...)
-	}
-	expect(t, "POST", some+"snapshot", http.StatusNoContent, "", "Sec-Fetch-Site", "same-origin")
-	response, err := http.Get(open)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	policy := response.Header.Get("Content-Security-Policy")
-	if !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") ||
-		!strings.Contains(policy, "frame-ancestors 'none'") {
-		t.Errorf("got the policy %q", policy)
-	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		member := openGroup(t, "bank")[0]
+		closed := serve(t, admin.Options{}, member)
+		open := serve(t, admin.Options{Authorize: anyone}, member)
+		some := serve(t,
+			admin.Options{Authorize: func(r *http.Request, _ string, a admin.Action) bool {
+				return a == admin.TakeSnapshot
+			}}, member)
+		for _, test := range []struct {
+			method, url, want string
+			header            []string
+		}{
+			{"POST", closed + "snapshot", "needs Options.Authorize", nil},
+			{"POST", closed + "backup", "needs Options.Authorize", nil},
+			{"DELETE", closed + "members?id=1", "needs Options.Authorize", nil},
+			{"POST", some + "transfer?id=2", `does not allow "transfer"`, nil},
+			{"POST", open + "snapshot", "cross-origin", []string{"Sec-Fetch-Site", "cross-site"}},
+			{"POST", open + "snapshot", "cross-origin", []string{"Origin", "https://evil.example"}},
+		} {
+			expect(t, test.method, test.url, http.StatusForbidden, test.want, test.header...)
+		}
+		expect(t, "POST", some+"snapshot", http.StatusNoContent, "", "Sec-Fetch-Site",
+			"same-origin")
+		response, err := newClient(t).Get(open)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		policy := response.Header.Get("Content-Security-Policy")
+		if !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") ||
+			!strings.Contains(policy, "frame-ancestors 'none'") {
+			t.Errorf("got the policy %q", policy)
+		}
+	})
 }
 
 // The events have the status, and all log records at first. They end when the server shuts down.
 func TestEvents(t *testing.T) {
-	t.Parallel()
-	bank, orders := openGroup(t, "bank")[0], openGroup(t, "orders")[0]
-	server := httptest.NewServer(admin.Handler(admin.Options{Authorize: anyone}, bank, orders))
-	defer server.Close()
-	response, err := http.Get(server.URL + "/events?group=orders")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	lines, texts := bufio.NewScanner(response.Body), ""
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() && !strings.Contains(texts, "leader changed") {
-		texts += lines.Text() + "\n"
-	}
-	for _, want := range []string{
-		"event: status\n", `"group":"orders"`,
-		`"allowed":["members","transfer","snapshot","backup"]`, `"groups":[{"name":"bank",`, "event: log\n", "member started",
-	} {
-		if !strings.Contains(texts, want) {
-			t.Errorf("%q is missing in\n%s", want, texts)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		bank, orders := openGroup(t, "bank")[0], openGroup(t, "orders")[0]
+		server, url := startServer(t, admin.Handler(admin.Options{Authorize: anyone}, bank, orders))
+		response, err := newClient(t).Get(url + "/events?group=orders")
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	start := time.Now()
-	if err := server.Config.Shutdown(t.Context()); err != nil || time.Since(start) > 3*time.Second {
-		t.Errorf("shutting down: %v after %v", err, time.Since(start))
-	}
+		defer response.Body.Close()
+		lines, texts := bufio.NewScanner(response.Body), ""
+		lines.Buffer(nil, 1<<20)
+		for lines.Scan() && !strings.Contains(texts, "leader changed") {
+			texts += lines.Text() + "\n"
+		}
+		for _, want := range []string{
+			"event: status\n", `"group":"orders"`,
+			`"allowed":["members","transfer","snapshot","backup"]`, `"groups":[{"name":"bank",`, "event: log\n", "member started",
+		} {
+			if !strings.Contains(texts, want) {
+				t.Errorf("%q is missing in\n%s", want, texts)
+			}
+		}
+		start := time.Now()
+		if err := server.Shutdown(t.Context()); err != nil || time.Since(start) > 3*time.Second {
+			t.Errorf("shutting down: %v after %v", err, time.Since(start))
+		}
+	})
 }
 
 // A removed group has a member that was removed, but still knows a leader.
@@ -343,54 +354,57 @@ func (removed) Status(context.Context) (*raft.Status, error) {
 }
 
 func TestRemovedMemberRejectsABackup(t *testing.T) {
-	t.Parallel()
-	url := serve(t, admin.Options{Authorize: anyone}, removed{openGroup(t, "bank")[0]})
-	expect(t, "POST", url+"backup", http.StatusServiceUnavailable, "not in the group")
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		url := serve(t, admin.Options{Authorize: anyone}, removed{openGroup(t, "bank")[0]})
+		expect(t, "POST", url+"backup", http.StatusServiceUnavailable, "not in the group")
+	})
 }
 
 func TestRequestsNameOneGroup(t *testing.T) {
-	t.Parallel()
-	h := admin.Handler(admin.Options{
-		Authorize: func(_ *http.Request, group string, _ admin.Action) bool {
-			return group == "orders"
-		},
-	}, openGroup(t, "bank")[0], openGroup(t, "orders")[0])
-	for _, test := range []struct {
-		method, path, form string
-		code               int
-	}{
-		{"DELETE", "/members?id=3", "group=orders", 400},
-		{"DELETE", "/members?id=3", "", 400},
-		{"POST", "/backup?group=orders", "group=bank", 400},
-		{"POST", "/backup?group=bank", "", 403},
-		{"POST", "/snapshot?group=orders", "", 204},
-		{"GET", "/readyz?group=no", "", 404},
-		{"GET", "/status", "", 400},
-		{"GET", "/", "", 200},
-		{"GET", "/?group=bank", "", 200},
-	} {
-		r := httptest.NewRequest(test.method, test.path, strings.NewReader(test.form))
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		w := httptest.NewRecorder()
-		if h.ServeHTTP(w, r); w.Code != test.code {
-			t.Errorf("%v: got %d, %.80q", test, w.Code, w.Body)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		h := admin.Handler(admin.Options{
+			Authorize: func(_ *http.Request, group string, _ admin.Action) bool {
+				return group == "orders"
+			},
+		}, openGroup(t, "bank")[0], openGroup(t, "orders")[0])
+		for _, test := range []struct {
+			method, path, form string
+			code               int
+		}{
+			{"DELETE", "/members?id=3", "group=orders", 400},
+			{"DELETE", "/members?id=3", "", 400},
+			{"POST", "/backup?group=orders", "group=bank", 400},
+			{"POST", "/backup?group=bank", "", 403},
+			{"POST", "/snapshot?group=orders", "", 204},
+			{"GET", "/readyz?group=no", "", 404},
+			{"GET", "/status", "", 400},
+			{"GET", "/", "", 200},
+			{"GET", "/?group=bank", "", 200},
+		} {
+			r := httptest.NewRequest(test.method, test.path, strings.NewReader(test.form))
+			r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+			reply := httptest.NewRecorder()
+			if h.ServeHTTP(reply, r); reply.Code != test.code {
+				t.Errorf("%v: got %d, %.80q", test, reply.Code, reply.Body)
+			}
 		}
-	}
+	})
 }
 
 // On plain HTTP, a browser sends no Sec-Fetch-Site. The button's form then has only its origin,
 // and only if the page's policy for referrers allows that.
 func TestTheBackupButtonWorksOnPlainHTTP(t *testing.T) {
-	t.Parallel()
-	h := admin.Handler(admin.Options{Authorize: anyone}, openGroup(t, "bank")[0])
-	page := httptest.NewRecorder()
-	h.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
-	if got := page.Header().Get("Referrer-Policy"); got != "same-origin" {
-		t.Errorf("got the policy %q, want same-origin", got)
-	}
-	form, reply := httptest.NewRequest("POST", "/backup", nil), httptest.NewRecorder()
-	form.Header.Set("Origin", "http://"+form.Host)
-	if h.ServeHTTP(reply, form); reply.Code != http.StatusOK {
-		t.Errorf("got %d, %s, want a backup", reply.Code, reply.Body)
-	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		h := admin.Handler(admin.Options{Authorize: anyone}, openGroup(t, "bank")[0])
+		page := httptest.NewRecorder()
+		h.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
+		if got := page.Header().Get("Referrer-Policy"); got != "same-origin" {
+			t.Errorf("got the policy %q, want same-origin", got)
+		}
+		form, reply := httptest.NewRequest("POST", "/backup", nil), httptest.NewRecorder()
+		form.Header.Set("Origin", "http://"+form.Host)
+		if h.ServeHTTP(reply, form); reply.Code != http.StatusOK {
+			t.Errorf("got %d, %s, want a backup", reply.Code, reply.Body)
+		}
+	})
 }

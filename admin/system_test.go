@@ -18,13 +18,12 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
-	"example.com/raftactor/remote/proxytest"
+	"example.com/raftactor/internal/simtest"
 )
 
 func serveSystem(t *testing.T, system *actor.ActorSystem) string {
-	server := httptest.NewServer(admin.SystemHandler(admin.Options{}, system))
-	t.Cleanup(server.Close)
-	return server.URL + "/"
+	_, url := startServer(t, admin.SystemHandler(admin.Options{}, system))
+	return url + "/"
 }
 
 func open(t *testing.T, system *actor.ActorSystem, name string, o raftactor.Options) *counter {
@@ -55,42 +54,43 @@ func awaitBody(t *testing.T, url, text string) (body string) {
 }
 
 func TestSystemHandlerFollowsGroups(t *testing.T) {
-	t.Parallel()
-	system := newSystem()
-	url := serveSystem(t, system)
-	expect(t, "GET", url, http.StatusOK, "All groups")
-	expect(t, "GET", url+"readyz", http.StatusOK, "ok")
-	expect(t, "GET", url+"groups", http.StatusOK, `"groups":[]`)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		system := w.System()
+		url := serveSystem(t, system)
+		expect(t, "GET", url, http.StatusOK, "All groups")
+		expect(t, "GET", url+"readyz", http.StatusOK, "ok")
+		expect(t, "GET", url+"groups", http.StatusOK, `"groups":[]`)
 
-	bank := open(t, system, "bank", raftactor.Options{})
-	awaitBody(t, url+"status", `"group":"bank"`)
-	orders := open(t, system, "orders", raftactor.Options{})
-	awaitBody(t, url+"groups", "All 2 groups work")
+		bank := open(t, system, "bank", raftactor.Options{})
+		awaitBody(t, url+"status", `"group":"bank"`)
+		orders := open(t, system, "orders", raftactor.Options{})
+		awaitBody(t, url+"groups", "All 2 groups work")
 
-	// A group that fails stays, and comes first, until it is opened again.
-	_, _ = orders.Propose(t.Context(), -1)
-	<-orders.Done()
-	expect(t, "GET", url+"livez", http.StatusServiceUnavailable, "negative")
-	var overview struct{ Groups []struct{ Name string } }
-	body := awaitBody(t, url+"groups", "1 of 2 groups does not work.")
-	if err := json.Unmarshal([]byte(body), &overview); err != nil ||
-		fmt.Sprint(overview.Groups) != "[{orders} {bank}]" {
-		t.Errorf("got %v, %v, want the failed group first", overview.Groups, err)
-	}
-	_ = orders.Close(t.Context())
-	open(t, system, "orders", raftactor.Options{})
-	expect(t, "GET", url+"livez", http.StatusOK, "ok")
+		// A group that fails stays, and comes first, until it is opened again.
+		_, _ = orders.Propose(t.Context(), -1)
+		<-orders.Done()
+		expect(t, "GET", url+"livez", http.StatusServiceUnavailable, "negative")
+		var overview struct{ Groups []struct{ Name string } }
+		body := awaitBody(t, url+"groups", "1 of 2 groups does not work.")
+		if err := json.Unmarshal([]byte(body), &overview); err != nil ||
+			fmt.Sprint(overview.Groups) != "[{orders} {bank}]" {
+			t.Errorf("got %v, %v, want the failed group first", overview.Groups, err)
+		}
+		_ = orders.Close(t.Context())
+		open(t, system, "orders", raftactor.Options{})
+		expect(t, "GET", url+"livez", http.StatusOK, "ok")
 
-	_ = bank.Close(t.Context())
-	expect(t, "GET", url+"livez", http.StatusOK, "ok")
-	expect(t, "GET", url+"status?group=bank", http.StatusNotFound, "no group")
+		_ = bank.Close(t.Context())
+		expect(t, "GET", url+"livez", http.StatusOK, "ok")
+		expect(t, "GET", url+"status?group=bank", http.StatusNotFound, "no group")
 
-	deleted := open(t, system, "tenant", raftactor.Options{})
-	if err := deleted.Delete(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	expect(t, "GET", url+"livez", http.StatusOK, "ok")
-	expect(t, "GET", url+"status?group=tenant", http.StatusNotFound, "no group")
+		deleted := open(t, system, "tenant", raftactor.Options{})
+		if err := deleted.Delete(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		expect(t, "GET", url+"livez", http.StatusOK, "ok")
+		expect(t, "GET", url+"status?group=tenant", http.StatusNotFound, "no group")
+	})
 }
 
 // A counted group counts the requests for its status.
@@ -160,36 +160,37 @@ func TestAnOverviewWaitsOnceForASilentProcess(t *testing.T) {
 }
 
 func TestThePageHasTheLeadersFromBeforeItWasOpened(t *testing.T) {
-	t.Parallel()
-	member := openGroup(t, "bank")[0]
-	url := serve(t, admin.Options{}, member)
-	for _, id := range []uint64{2, 3, 1} {
-		for member.TransferLeadership(t.Context(), id) != nil {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		member := openGroup(t, "bank")[0]
+		url := serve(t, admin.Options{}, member)
+		for _, id := range []uint64{2, 3, 1} {
+			for member.TransferLeadership(t.Context(), id) != nil {
+				time.Sleep(10 * time.Millisecond)
+			}
 		}
-	}
-	for isLogged := false; !isLogged; { // log records are written in the background
-		s, err := member.Status(t.Context())
-		if err != nil {
-			t.Fatal(err)
+		for isLogged := false; !isLogged; { // log records are written in the background
+			time.Sleep(time.Millisecond)
+			s, err := member.Status(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			isLogged = strings.Contains(fmt.Sprint(s.Events), fmt.Sprint("leader=1 term=", s.Term))
 		}
-		isLogged = strings.Contains(fmt.Sprint(s.Events), fmt.Sprint("leader=1 term=", s.Term))
-	}
-	body := awaitBody(t, url+"status", `{"leader":1,"term":`)
-	_, after, _ := strings.Cut(body, `{"leader":2,"term":`)
-	if !strings.Contains(after, `{"leader":3,`) {
-		t.Errorf("got %s, want the leaders 2 and 3", body)
-	}
+		body := awaitBody(t, url+"status", `{"leader":1,"term":`)
+		_, after, _ := strings.Cut(body, `{"leader":2,"term":`)
+		if !strings.Contains(after, `{"leader":3,`) {
+			t.Errorf("got %s, want the leaders 2 and 3", body)
+		}
+	})
 }
 
 // threeProcesses returns three actor systems with the group "bank", and their options.
 func threeProcesses(t *testing.T) (
 	systems [3]*actor.ActorSystem, options [3]raftactor.Options, banks [3]*counter,
 ) {
-	founders := fmt.Sprintf("1=%s,2=%s,3=%s", proxytest.FreeAddress(t), proxytest.FreeAddress(t),
-		proxytest.FreeAddress(t))
-	for k := range systems {
-		systems[k] = newSystem()
-		options[k] = raftactor.Options{ID: uint64(k + 1), Founders: founders, Insecure: true}
+	for k, p := range simtest.Of(t).Processes(3) {
+		p.Options.Dir = "" // a member that is closed loses its data
+		systems[k], options[k] = p.System, p.Options
 		banks[k] = open(t, systems[k], "bank", options[k])
 	}
 	if _, err := banks[0].Propose(t.Context(), 1); err != nil {
@@ -199,43 +200,45 @@ func threeProcesses(t *testing.T) (
 }
 
 func TestANewGroupThatWaitsLeavesTheProcessReady(t *testing.T) {
-	t.Parallel()
-	systems, options, _ := threeProcesses(t)
-	url := serveSystem(t, systems[0])
-	orders := open(t, systems[0], "orders", options[0])
-	open(t, systems[1], "orders", options[1])
-	awaitBody(t, url+"readyz?group=orders", "waits for the founders 3")
-	awaitBody(t, url+"readyz", "ok\n")
-	expect(t, "GET", url+"readyz?group=orders", http.StatusServiceUnavailable, "founders")
-	if err := orders.Health(t.Context()); !errors.Is(err, raft.ErrNotReady) {
-		t.Errorf("got %v, want ErrNotReady", err)
-	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		systems, options, _ := threeProcesses(t)
+		url := serveSystem(t, systems[0])
+		orders := open(t, systems[0], "orders", options[0])
+		open(t, systems[1], "orders", options[1])
+		awaitBody(t, url+"readyz?group=orders", "waits for the founders 3")
+		awaitBody(t, url+"readyz", "ok\n")
+		expect(t, "GET", url+"readyz?group=orders", http.StatusServiceUnavailable, "founders")
+		if err := orders.Health(t.Context()); !errors.Is(err, raft.ErrNotReady) {
+			t.Errorf("got %v, want ErrNotReady", err)
+		}
+	})
 }
 
 // A rolling restart must not go on after a founder has lost its data.
 func TestAnEmptiedFounderKeepsTheProcessUnready(t *testing.T) {
-	t.Parallel()
-	systems, options, banks := threeProcesses(t)
-	var orders [3]*counter
-	for k := range orders {
-		orders[k] = open(t, systems[k], "orders", options[k])
-	}
-	if err := orders[1].Read(t.Context(), func(*int) {}); err != nil {
-		t.Fatal(err)
-	}
-	url := serveSystem(t, systems[0])
-	open(t, systems[0], "cache", raftactor.Options{}) // ready without any other process
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		systems, options, banks := threeProcesses(t)
+		var orders [3]*counter
+		for k := range orders {
+			orders[k] = open(t, systems[k], "orders", options[k])
+		}
+		if err := orders[1].Read(t.Context(), func(*int) {}); err != nil {
+			t.Fatal(err)
+		}
+		url := serveSystem(t, systems[0])
+		open(t, systems[0], "cache", raftactor.Options{}) // ready without any other process
 
-	// Another founder knows the group, and "bank" is ready.
-	_, _ = orders[2].Close(t.Context()), orders[0].Close(t.Context())
-	emptied := open(t, systems[0], "orders", options[0])
-	for start := time.Now(); time.Since(start) < 2*time.Second; time.Sleep(50 * time.Millisecond) {
+		// Another founder knows the group, and "bank" is ready.
+		_, _ = orders[2].Close(t.Context()), orders[0].Close(t.Context())
+		emptied := open(t, systems[0], "orders", options[0])
+		for start := time.Now(); time.Since(start) < 2*time.Second; time.Sleep(50 * time.Millisecond) {
+			expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "orders")
+		}
+
+		// No other founder answers.
+		_, _, _ = orders[1].Close(t.Context()), emptied.Close(t.Context()), banks[0].Close(t.Context())
+		open(t, systems[0], "orders", options[0])
+		awaitBody(t, url+"readyz?group=orders", "waits for the founders")
 		expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "orders")
-	}
-
-	// No other founder answers.
-	_, _, _ = orders[1].Close(t.Context()), emptied.Close(t.Context()), banks[0].Close(t.Context())
-	open(t, systems[0], "orders", options[0])
-	awaitBody(t, url+"readyz?group=orders", "waits for the founders")
-	expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "orders")
+	})
 }
