@@ -93,7 +93,7 @@ func (c connection) connect(do func(*processes) error) (err error) {
 	if cfg.TLS, err = c.tls().Load(); err != nil {
 		return err
 	}
-	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	system := newSystem()
 	remote, err := raftremote.Start(system, cfg)
 	if err != nil {
 		return err
@@ -107,6 +107,11 @@ func (c connection) connect(do func(*processes) error) (err error) {
 // member returns the raft actor of a member. The id 0 is any member at the address.
 func (c *groupClient) member(address string, id uint64) *actor.PID {
 	return actor.NewPID(address, raft.Name(c.group, raft.ID(id)))
+}
+
+// newSystem returns the client's actor system. Tests in fake time replace it.
+var newSystem = func() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(quiet))
 }
 
 // quiet is the logger of the client's actor system: errors are printed once, by the command.

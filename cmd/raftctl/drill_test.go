@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,11 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A drill is the group of the guide, with TLS and disks, in which one row of "What if" happens.
@@ -60,7 +57,7 @@ func newDrill(t *testing.T, remedy string) *drill {
 
 func (d *drill) assignAddresses() {
 	for _, o := range d.options {
-		o.Address = proxytest.FreeAddress(d)
+		o.Address = freeAddress(d.T)
 	}
 	for _, o := range d.options {
 		o.Founders = fmt.Sprintf("1=%s,2=%s,3=%s", d.options[1].Address, d.options[2].Address,
@@ -81,9 +78,7 @@ func (d *drill) hasSeen(sign string) bool {
 }
 
 func (d *drill) open(id int) (*list, error) {
-	quiet := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
-	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
-	return raftactor.Open(system, "bank", *d.options[id], add)
+	return raftactor.Open(newSystem(), "bank", *d.options[id], add)
 }
 
 func (d *drill) start(ids ...int) {

@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/rescue"
@@ -42,7 +40,7 @@ var goldenSessions = []struct {
 // expectGoldenValue checks that a directory has the items and the sessions of so many runs.
 func expectGoldenValue(t *testing.T, dir string, runs int) {
 	t.Helper()
-	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	system := newSystem()
 	v, err := raftactor.Open(system, "list", raftactor.Options{Dir: dir, Version: 1},
 		func(s *[]string, item string) (int, error) {
 			if item == "" {

@@ -12,7 +12,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A workshop is the state with which 065d517 has written workshop.zip. Jobs and Queue share their
@@ -132,7 +131,7 @@ func listCalled(t *testing.T, system *actor.ActorSystem, name string, o raftacto
 }
 
 func loneFounder(t *testing.T, dir string) raftactor.Options {
-	at := proxytest.FreeAddress(t)
+	at := freeAddress(t)
 	return raftactor.Options{Dir: dir, Address: at, Founders: "1=" + at, Insecure: true}
 }
 
@@ -143,7 +142,7 @@ func TestTheGoldenWorkshopIsReadWhole(t *testing.T) {
 	if _, got, _ := ctl("groups", "stored", o.Dir); got != "list\nworkshop\n" {
 		t.Errorf("got the groups %q, want list and workshop", got)
 	}
-	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	system := newSystem()
 	expectWorkshop(t, openWorkshop(t, system, o), ""+
 		"bed 0 9 2026-12-26T07:48:02.474773602Z 2020-01-03T07:00:00Z [screw]\n"+
 		"desk 2 17 2026-12-26T07:48:02.518569953Z 2020-01-05T07:00:00Z []\n"+
@@ -166,7 +165,7 @@ func TestTheGoldenBackupsOfAllGroupsAreRestoredWhole(t *testing.T) {
 	expectOutput(t, exitOK, "2 groups are intact", "verify", backups)
 	timed(t, exitOK, "cannot check that "+backups+" is complete", "verify", backups)
 	expectOutput(t, exitOK, "Restored: 2 groups", "restore", "--all", backups, o.Dir)
-	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	system := newSystem()
 	expectWorkshop(t, openWorkshop(t, system, o), ""+
 		"bed 1 9 2026-12-26T07:48:02.474773602Z 2020-01-03T07:00:00Z [screw]\n"+
 		"shelf 2 11 2026-12-26T07:48:02.475569332Z 2020-01-04T07:00:00Z [screw]\n"+

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
@@ -83,7 +82,7 @@ func TestSalvageSeveralGroupsIntoOneDirectory(t *testing.T) {
 	expectTotals := func(dir string, want int) {
 		for _, group := range []string{"a", "b"} {
 			o := raftactor.Options{Dir: dir, Logger: hclog.NewNullLogger()}
-			v, err := raftactor.Open(actor.NewActorSystem(), group, o, add)
+			v, err := raftactor.Open(newSystem(), group, o, add)
 			must(t, err)
 			if got, err := v.Propose(t.Context(), 1); got != want {
 				t.Errorf("%s in %s: got %d, %v, want %d", group, dir, got, err, want)

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
@@ -274,7 +273,7 @@ func TestOutputThatCannotBeWrittenIsAnError(t *testing.T) {
 
 func TestDumpShowsCommandsOnRequest(t *testing.T) {
 	dir := t.TempDir()
-	v, err := raftactor.Open(actor.NewActorSystem(), "g", raftactor.Options{Dir: dir},
+	v, err := raftactor.Open(newSystem(), "g", raftactor.Options{Dir: dir},
 		func(*int, struct{ Name string }) (int, error) { return 0, nil })
 	must(t, err)
 	_, err = v.Propose(t.Context(), struct{ Name string }{"Zoë"})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -13,14 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
-	"example.com/raftactor/remote/proxytest"
 )
 
 type list = raftactor.Value[[]string, string, int]
@@ -40,11 +36,8 @@ func withDeadline(t *testing.T) context.Context {
 // openList starts a member of a replicated list in an actor system of its own.
 func openList(t *testing.T, o raftactor.Options) *list {
 	t.Helper()
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		return slog.New(slog.DiscardHandler)
-	}))
 	o.Insecure = true
-	v, err := raftactor.Open(system, "list", o, add)
+	v, err := raftactor.Open(newSystem(), "list", o, add)
 	must(t, err)
 	t.Cleanup(func() { _ = v.Close(context.Background()) })
 	return v
@@ -94,7 +87,7 @@ func openGroup(t *testing.T) (members map[uint64]*list, options func(id uint64) 
 	t.Helper()
 	var founders []string
 	for id := 1; id <= 3; id++ {
-		founders = append(founders, fmt.Sprintf("%d=%s", id, proxytest.FreeAddress(t)))
+		founders = append(founders, fmt.Sprintf("%d=%s", id, freeAddress(t)))
 	}
 	dir := t.TempDir()
 	options = func(id uint64) raftactor.Options {
@@ -111,64 +104,71 @@ func openGroup(t *testing.T) (members map[uint64]*list, options func(id uint64) 
 
 // A member whose store was repaired gets its data from the group, and has a vote again.
 func TestRepairedMemberReturns(t *testing.T) {
-	members, options := openGroup(t)
-	propose(t, members[1], "secretsecret", "b")
-	expectList(t, members[3], "secretsecret", "b")
-	must(t, members[3].Close(t.Context()))
-	spoil(t, options(3).Dir)
-	if code, out, errs := ctl("wal", "repair", options(3).Dir, "-yes"); code != exitOK || !strings.Contains(out, "from nothing: list/3") {
-		t.Fatalf("got %d, %s%s", code, out, errs)
-	}
-	repaired := openList(t, options(3))
-	expectList(t, repaired, "secretsecret", "b")
-	for isVoter := false; !isVoter; {
-		status, err := repaired.Status(withDeadline(t))
-		must(t, err)
-		isVoter = slices.ContainsFunc(status.Members, func(m *raft.MemberInfo) bool {
-			return m.Id == 3 && m.Voter && m.Incarnation == status.Incarnation
-		})
-	}
-	must(t, members[1].Close(t.Context()))
-	propose(t, repaired, "c") // with the votes of 2 and 3
+	simulate(t, func(t *testing.T) {
+		members, options := openGroup(t)
+		propose(t, members[1], "secretsecret", "b")
+		expectList(t, members[3], "secretsecret", "b")
+		must(t, members[3].Close(t.Context()))
+		spoil(t, options(3).Dir)
+		if code, out, errs := ctl("wal", "repair", options(3).Dir, "-yes"); code != exitOK ||
+			!strings.Contains(out, "from nothing: list/3") {
+			t.Fatalf("got %d, %s%s", code, out, errs)
+		}
+		repaired := openList(t, options(3))
+		expectList(t, repaired, "secretsecret", "b")
+		for isVoter := false; !isVoter; time.Sleep(10 * time.Millisecond) {
+			status, err := repaired.Status(withDeadline(t))
+			must(t, err)
+			isVoter = slices.ContainsFunc(status.Members, func(m *raft.MemberInfo) bool {
+				return m.Id == 3 && m.Voter && m.Incarnation == status.Incarnation
+			})
+		}
+		must(t, members[1].Close(t.Context()))
+		propose(t, repaired, "c") // with the votes of 2 and 3
+	})
 }
 
 // Two of three members are lost. The third one founds a new group with all its data, and others
 // join it. When an old member comes back, nothing mixes.
 func TestRecoverAfterALostMajority(t *testing.T) {
-	members, options := openGroup(t)
-	propose(t, members[2], "a", "b", "c")
-	expectList(t, members[1], "a", "b", "c")
-	if code, _, errs := ctl("recover", options(1).Dir, "-group", "list", "-yes"); code != exitFailed ||
-		!strings.Contains(errs, "another store uses the directory") {
-		t.Errorf("running member: got %d and %q", code, errs)
-	}
-	for _, v := range members {
-		must(t, v.Close(t.Context()))
-	}
-	must(t, os.RemoveAll(options(2).Dir))
+	simulate(t, func(t *testing.T) {
+		members, options := openGroup(t)
+		propose(t, members[2], "a", "b", "c")
+		expectList(t, members[1], "a", "b", "c")
+		if code, _, errs := ctl("recover", options(1).Dir, "-group", "list",
+			"-yes"); code != exitFailed ||
+			!strings.Contains(errs, "another store uses the directory") {
+			t.Errorf("running member: got %d and %q", code, errs)
+		}
+		for _, v := range members {
+			must(t, v.Close(t.Context()))
+		}
+		must(t, os.RemoveAll(options(2).Dir))
 
-	code, out, errs := ctl("recover", options(1).Dir, "-group", "list", "-yes")
-	t.Logf("got %d\n%s%s", code, out, errs)
-	if code != exitOK {
-		t.Fatal("recovery failed")
-	}
-	first := openList(t, options(1))
-	expectList(t, first, "a", "b", "c")
-	address, dir := first.PID().Address, t.TempDir()
-	for id := uint64(4); id <= 5; id++ {
-		joined := openList(t, raftactor.Options{
-			ID: id, Join: address, Address: proxytest.FreeAddress(t), Dir: filepath.Join(dir, fmt.Sprint(id)),
-		})
-		propose(t, joined, fmt.Sprint(id))
-	}
+		code, out, errs := ctl("recover", options(1).Dir, "-group", "list", "-yes")
+		t.Logf("got %d\n%s%s", code, out, errs)
+		if code != exitOK {
+			t.Fatal("recovery failed")
+		}
+		first := openList(t, options(1))
+		expectList(t, first, "a", "b", "c")
+		address, dir := first.PID().Address, t.TempDir()
+		for id := uint64(4); id <= 5; id++ {
+			joined := openList(t, raftactor.Options{
+				ID: id, Join: address, Address: freeAddress(t), Dir: filepath.Join(dir,
+					fmt.Sprint(id)),
+			})
+			propose(t, joined, fmt.Sprint(id))
+		}
 
-	old := openList(t, options(3))
-	awaitConflict(t, first)
-	awaitConflict(t, old)
-	expectList(t, first, "a", "b", "c", "4", "5")
-	if status, err := first.Status(t.Context()); err != nil || len(status.Members) != 3 {
-		t.Errorf("got %v and %v, want 3 members", status, err)
-	}
+		old := openList(t, options(3))
+		awaitConflict(t, first)
+		awaitConflict(t, old)
+		expectList(t, first, "a", "b", "c", "4", "5")
+		if status, err := first.Status(t.Context()); err != nil || len(status.Members) != 3 {
+			t.Errorf("got %v and %v, want 3 members", status, err)
+		}
+	})
 }
 
 // makeMember makes a store with a member of the group a, whose log ends in a term, and one of the
@@ -296,15 +296,18 @@ func TestRepair(t *testing.T) {
 
 // The second survivor must not come back under its ID in the old group.
 func TestJoinedSurvivorJoinsTheRecoveredGroup(t *testing.T) {
-	first := raftactor.Options{Address: proxytest.FreeAddress(t), Dir: t.TempDir()}
-	second := raftactor.Options{
-		Join: first.Address, Address: proxytest.FreeAddress(t), Dir: t.TempDir(), Learner: true,
-	}
-	founder, joined := openList(t, first), openList(t, second)
-	propose(t, founder, "a")
-	expectList(t, joined, "a")
-	must(t, errors.Join(joined.Close(t.Context()), founder.Close(t.Context())))
-	expectOutput(t, exitOK, "is deleted", "recover", first.Dir, second.Dir, "-group", "list", "-yes", "-force")
-	openList(t, first)
-	expectList(t, openList(t, second), "a")
+	simulate(t, func(t *testing.T) {
+		first := raftactor.Options{Address: freeAddress(t), Dir: t.TempDir()}
+		second := raftactor.Options{
+			Join: first.Address, Address: freeAddress(t), Dir: t.TempDir(), Learner: true,
+		}
+		founder, joined := openList(t, first), openList(t, second)
+		propose(t, founder, "a")
+		expectList(t, joined, "a")
+		must(t, errors.Join(joined.Close(t.Context()), founder.Close(t.Context())))
+		expectOutput(t, exitOK, "is deleted", "recover", first.Dir, second.Dir, "-group", "list",
+			"-yes", "-force")
+		openList(t, first)
+		expectList(t, openList(t, second), "a")
+	})
 }

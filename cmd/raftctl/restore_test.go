@@ -15,7 +15,6 @@ import (
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // backUp writes a backup of the newest snapshot in a directory, and returns its name.
@@ -40,27 +39,30 @@ func backUp(t *testing.T, dir, group string) string {
 
 // A group is restored in a new directory, and grows.
 func TestRestore(t *testing.T) {
-	dir := t.TempDir()
-	founder := openList(t, raftactor.Options{Dir: filepath.Join(dir, "old"), Address: proxytest.FreeAddress(t)})
-	propose(t, founder, "a", "b")
-	must(t, founder.Snapshot(t.Context()))
-	propose(t, founder, "later")
-	must(t, founder.Close(t.Context()))
-	file := backUp(t, filepath.Join(dir, "old"), "list")
+	simulate(t, func(t *testing.T) {
+		dir := t.TempDir()
+		founder := openList(t,
+			raftactor.Options{Dir: filepath.Join(dir, "old"), Address: freeAddress(t)})
+		propose(t, founder, "a", "b")
+		must(t, founder.Snapshot(t.Context()))
+		propose(t, founder, "later")
+		must(t, founder.Close(t.Context()))
+		file := backUp(t, filepath.Join(dir, "old"), "list")
 
-	code, out, errs := ctl("restore", file, filepath.Join(dir, "new"))
-	t.Logf("got %d\n%s%s", code, out, errs)
-	if code != exitOK {
-		t.Fatal("restoring failed")
-	}
-	address := proxytest.FreeAddress(t)
-	restored := openList(t, raftactor.Options{Dir: filepath.Join(dir, "new"), Address: address})
-	expectList(t, restored, "a", "b")
-	joined := openList(t, raftactor.Options{
-		Join: address, Address: proxytest.FreeAddress(t), Dir: filepath.Join(dir, "joined"),
+		code, out, errs := ctl("restore", file, filepath.Join(dir, "new"))
+		t.Logf("got %d\n%s%s", code, out, errs)
+		if code != exitOK {
+			t.Fatal("restoring failed")
+		}
+		address := freeAddress(t)
+		restored := openList(t, raftactor.Options{Dir: filepath.Join(dir, "new"), Address: address})
+		expectList(t, restored, "a", "b")
+		joined := openList(t, raftactor.Options{
+			Join: address, Address: freeAddress(t), Dir: filepath.Join(dir, "joined"),
+		})
+		propose(t, joined, "c")
+		expectList(t, restored, "a", "b", "c")
 	})
-	propose(t, joined, "c")
-	expectList(t, restored, "a", "b", "c")
 }
 
 // Errors leave everything as before.
@@ -109,16 +111,18 @@ func TestRestoreErrors(t *testing.T) {
 }
 
 func TestRestoreAndRecoverKeepTheVersion(t *testing.T) {
-	file, dir, backup := filepath.Join(t.TempDir(), "backup"), t.TempDir(), &bytes.Buffer{}
-	v := openList(t, raftactor.Options{Address: proxytest.FreeAddress(t), Version: 3})
-	propose(t, v, "a")
-	must(t, v.Backup(withDeadline(t), backup))
-	must(t, os.WriteFile(file, backup.Bytes(), 0o600))
-	expectOutput(t, exitOK, "", "restore", file, dir)
-	expectOutput(t, exitOK, "", "recover", dir, "-group", "list", "-yes", "-force")
-	store, err := persist.Inspect(dir)
-	must(t, err)
-	if got := store.Members[0].Configuration.Version; got != 3 {
-		t.Errorf("got version %d, want 3", got)
-	}
+	simulate(t, func(t *testing.T) {
+		file, dir, backup := filepath.Join(t.TempDir(), "backup"), t.TempDir(), &bytes.Buffer{}
+		v := openList(t, raftactor.Options{Address: freeAddress(t), Version: 3})
+		propose(t, v, "a")
+		must(t, v.Backup(withDeadline(t), backup))
+		must(t, os.WriteFile(file, backup.Bytes(), 0o600))
+		expectOutput(t, exitOK, "", "restore", file, dir)
+		expectOutput(t, exitOK, "", "recover", dir, "-group", "list", "-yes", "-force")
+		store, err := persist.Inspect(dir)
+		must(t, err)
+		if got := store.Members[0].Configuration.Version; got != 3 {
+			t.Errorf("got version %d, want 3", got)
+		}
+	})
 }

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 )
@@ -25,7 +23,7 @@ func TestOnlyOneOfSeveralSuccessorsServes(t *testing.T) {
 			mustCtl(t, "restore", backup, o.Dir, "--id", fmt.Sprint(o.ID))
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		simulateAs(t, name, func(t *testing.T) {
 			members, options := openGroup(t)
 			propose(t, members[1], "a")
 			for _, v := range members {
@@ -59,7 +57,7 @@ func openAtOnce(t *testing.T, all ...raftactor.Options) (opened int) {
 	var opening sync.WaitGroup
 	for k, o := range all {
 		o.Insecure = true
-		system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+		system := newSystem()
 		opening.Go(func() {
 			var err error
 			values[k], err = raftactor.Open(system, "list", o, add)

@@ -13,7 +13,6 @@ import (
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // expectOutput runs a command, and checks its exit code and a part of its output.
@@ -55,47 +54,51 @@ func damageEntry(t *testing.T, dir, command string) {
 
 // All logs are damaged, at different entries. No command is lost, also after a repair.
 func TestSalvageOfThreeDamagedLogs(t *testing.T) {
-	members, options := openGroup(t)
-	var items []string
-	for i := range 4 {
-		items = append(items, fmt.Sprint("item", i))
-		propose(t, members[1], items[i])
-		for id := range members { // so that each item has a batch of its own
-			awaitOutput(t, items[i], "wal", "dump", options(id).Dir, "-commands")
+	simulate(t, func(t *testing.T) {
+		members, options := openGroup(t)
+		var items []string
+		for i := range 4 {
+			items = append(items, fmt.Sprint("item", i))
+			propose(t, members[1], items[i])
+			for id := range members { // so that each item has a batch of its own
+				awaitOutput(t, items[i], "wal", "dump", options(id).Dir, "-commands")
+			}
 		}
-	}
-	for id, m := range members {
-		must(t, m.Close(t.Context()))
-		damageEntry(t, options(id).Dir, items[id-1])
-	}
-	expectOutput(t, exitFailed, "--into", "recover", options(1).Dir, "-group", "list")
-	former, into := filepath.Join(options(2).Dir, "old-1"), t.TempDir()
-	expectOutput(t, exitOK, "raftctl recover "+former, "wal", "repair", options(2).Dir, "-yes")
-	expectOutput(t, exitOK, "Member 2 in", "recover", former, options(1).Dir, options(3).Dir,
-		"-group", "list", "-into", into, "-yes")
-	address := proxytest.FreeAddress(t)
-	expectList(t, openList(t, raftactor.Options{ID: 2, Dir: into, Address: address}), items...)
-	joined := openList(t, raftactor.Options{
-		ID: 4, Join: address, Address: proxytest.FreeAddress(t),
+		for id, m := range members {
+			must(t, m.Close(t.Context()))
+			damageEntry(t, options(id).Dir, items[id-1])
+		}
+		expectOutput(t, exitFailed, "--into", "recover", options(1).Dir, "-group", "list")
+		former, into := filepath.Join(options(2).Dir, "old-1"), t.TempDir()
+		expectOutput(t, exitOK, "raftctl recover "+former, "wal", "repair", options(2).Dir, "-yes")
+		expectOutput(t, exitOK, "Member 2 in", "recover", former, options(1).Dir, options(3).Dir,
+			"-group", "list", "-into", into, "-yes")
+		address := freeAddress(t)
+		expectList(t, openList(t, raftactor.Options{ID: 2, Dir: into, Address: address}), items...)
+		joined := openList(t, raftactor.Options{
+			ID: 4, Join: address, Address: freeAddress(t),
+		})
+		expectList(t, joined, items...)
 	})
-	expectList(t, joined, items...)
 }
 
 // The log of a restored group has no entry before the first one of a new term.
 func TestSalvageContinuesASnapshot(t *testing.T) {
-	file, dir, into := filepath.Join(t.TempDir(), "backup"), t.TempDir(), t.TempDir()
-	v, backup := openList(t, raftactor.Options{Address: proxytest.FreeAddress(t)}), &bytes.Buffer{}
-	propose(t, v, "first")
-	must(t, v.Backup(withDeadline(t), backup))
-	must(t, os.WriteFile(file, backup.Bytes(), 0o600))
-	expectOutput(t, exitOK, "", "restore", file, dir)
-	v = openList(t, raftactor.Options{Dir: dir, Address: proxytest.FreeAddress(t)})
-	propose(t, v, "second", "third", "fourth")
-	must(t, v.Close(t.Context()))
-	damageEntry(t, dir, "third")
-	expectOutput(t, exitOK, "are LOST", "recover", dir, "-group", "list", "-into", into, "-yes")
-	v = openList(t, raftactor.Options{Dir: into, Address: proxytest.FreeAddress(t)})
-	expectList(t, v, "first", "second")
+	simulate(t, func(t *testing.T) {
+		file, dir, into := filepath.Join(t.TempDir(), "backup"), t.TempDir(), t.TempDir()
+		v, backup := openList(t, raftactor.Options{Address: freeAddress(t)}), &bytes.Buffer{}
+		propose(t, v, "first")
+		must(t, v.Backup(withDeadline(t), backup))
+		must(t, os.WriteFile(file, backup.Bytes(), 0o600))
+		expectOutput(t, exitOK, "", "restore", file, dir)
+		v = openList(t, raftactor.Options{Dir: dir, Address: freeAddress(t)})
+		propose(t, v, "second", "third", "fourth")
+		must(t, v.Close(t.Context()))
+		damageEntry(t, dir, "third")
+		expectOutput(t, exitOK, "are LOST", "recover", dir, "-group", "list", "-into", into, "-yes")
+		v = openList(t, raftactor.Options{Dir: into, Address: freeAddress(t)})
+		expectList(t, v, "first", "second")
+	})
 }
 
 // writeLog makes a store with a batch for each word. "3b" is entry 3 of term b, which replaces the

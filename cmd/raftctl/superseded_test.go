@@ -10,7 +10,6 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/remote/proxytest"
 )
 
 func awaitSuperseded(t *testing.T, v *list) {
@@ -45,7 +44,7 @@ func TestASuccessorStopsTheOldGroupOnlyInThePlaceOfAMember(t *testing.T) {
 			mustCtl(t, "restore", backUp(t, from, "list"), to)
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		simulateAs(t, name, func(t *testing.T) {
 			members, options := openGroup(t)
 			propose(t, members[1], "a")
 			expectList(t, members[1], "a")
@@ -62,7 +61,7 @@ func TestASuccessorStopsTheOldGroupOnlyInThePlaceOfAMember(t *testing.T) {
 				return raftactor.Options{ID: 1, Dir: dir, Founders: founders[name]}
 			}
 
-			drill := openList(t, at(proxytest.FreeAddress(t)))
+			drill := openList(t, at(freeAddress(t)))
 			propose(t, drill, "drill")
 			propose(t, members[2], "b")
 			must(t, drill.Close(t.Context()))

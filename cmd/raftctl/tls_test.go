@@ -9,13 +9,12 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
 	"example.com/raftactor/admin"
+	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/certs"
-	"example.com/raftactor/remote/proxytest"
 )
 
 type addition struct {
@@ -30,11 +29,14 @@ type sum = raftactor.Value[int, addition, int]
 func certifiedFounders(t *testing.T, prefix string) []raftactor.Options {
 	all, founders := make([]raftactor.Options, 3), make([]string, 3)
 	for i := range all {
-		_, port, _ := strings.Cut(proxytest.FreeAddress(t), ":")
+		address := freeAddress(t)
+		if simtest.Of(t) == nil { // the simulation has no names
+			address = strings.Replace(address, "127.0.0.1", "localhost", 1)
+		}
 		name := fmt.Sprint(prefix, i+1)
 		expectOutput(t, exitOK, "", "certs", ".", name)
 		all[i] = raftactor.Options{
-			ID: uint64(i + 1), Dir: fmt.Sprint(i + 1), TLS: name, Address: "localhost:" + port,
+			ID: uint64(i + 1), Dir: fmt.Sprint(i + 1), TLS: name, Address: address,
 		}
 		founders[i] = fmt.Sprint(i+1, "=", all[i].Address)
 	}
@@ -53,8 +55,7 @@ func openSums(t *testing.T, all ...raftactor.Options) (members []*sum, closeAll 
 		}
 	}
 	for _, o := range all {
-		system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
-		m, err := raftactor.Open(system, "sum", o, func(total *int, a addition) (int, error) {
+		m, err := raftactor.Open(newSystem(), "sum", o, func(total *int, a addition) (int, error) {
 			if a.N < 0 && o.ID == 3 {
 				panic("out of widgets")
 			}
@@ -78,54 +79,59 @@ func awaitReady(t *testing.T, address, flags string) {
 }
 
 func TestMembersMoveToHostsWithOtherCertificates(t *testing.T) {
-	t.Chdir(t.TempDir())
-	_, closeAll := openSums(t, certifiedFounders(t, "old")...)
-	closeAll()
+	simulate(t, func(t *testing.T) {
+		t.Chdir(t.TempDir())
+		_, closeAll := openSums(t, certifiedFounders(t, "old")...)
+		closeAll()
 
-	moved := certifiedFounders(t, "new")
-	members, closeAll := openSums(t, moved...)
-	for _, m := range members {
-		for ctx := withDeadline(t); m.Health(ctx) != nil; time.Sleep(10 * time.Millisecond) {
-			must(t, ctx.Err())
+		moved := certifiedFounders(t, "new")
+		members, closeAll := openSums(t, moved...)
+		for _, m := range members {
+			for ctx := withDeadline(t); m.Health(ctx) != nil; time.Sleep(10 * time.Millisecond) {
+				must(t, ctx.Err())
+			}
 		}
-	}
-	for range 16 { // a new member needs several messages for the old group's entries
-		_, err := members[0].Propose(withDeadline(t), addition{Padding: make([]byte, 512<<10)})
+		for range 16 { // a new member needs several messages for the old group's entries
+			_, err := members[0].Propose(withDeadline(t), addition{Padding: make([]byte, 512<<10)})
+			must(t, err)
+		}
+		closeAll()
+		store, err := persist.Inspect("1")
 		must(t, err)
-	}
-	closeAll()
-	store, err := persist.Inspect("1")
-	must(t, err)
-	if got := store.Members[0].Configuration.Members[0].System; got != "new1" {
-		t.Errorf("the group has the system %q, want new1", got)
-	}
+		if got := store.Members[0].Configuration.Members[0].System; got != "new1" {
+			t.Errorf("the group has the system %q, want new1", got)
+		}
 
-	expectOutput(t, exitOK, "", "recover", "1", "--group", "sum", "--yes")
-	last := certifiedFounders(t, "last")
-	last[1].ID, last[1].Dir, last[1].Founders, last[1].Join = 4, "4", "", last[0].Address
-	members, closeAll = openSums(t, last[:2]...)
-	defer closeAll()
-	awaitReady(t, last[1].Address, "--tls client")
-	if got, err := members[1].Propose(withDeadline(t), addition{}); got != 8 {
-		t.Errorf("got %d, %v, want 8", got, err)
-	}
+		expectOutput(t, exitOK, "", "recover", "1", "--group", "sum", "--yes")
+		last := certifiedFounders(t, "last")
+		last[1].ID, last[1].Dir, last[1].Founders, last[1].Join = 4, "4", "", last[0].Address
+		members, closeAll = openSums(t, last[:2]...)
+		defer closeAll()
+		awaitReady(t, last[1].Address, "--tls client")
+		if got, err := members[1].Propose(withDeadline(t), addition{}); got != 8 {
+			t.Errorf("got %d, %v, want 8", got, err)
+		}
+	})
 }
 
 func TestMembersGetNewNamesOneAfterTheOther(t *testing.T) {
-	t.Chdir(t.TempDir())
-	all, renamed := certifiedFounders(t, "old"), certifiedFounders(t, "new")
-	members, closeAll := openSums(t, all...)
-	defer closeAll()
-	for i := range all {
-		must(t, members[i].Close(withDeadline(t)))
-		all[i].TLS = renamed[i].TLS
-		_, closeOne := openSums(t, all[i])
-		defer closeOne()
-		awaitReady(t, all[i].Address, "--tls client")
-	}
+	simulate(t, func(t *testing.T) {
+		t.Chdir(t.TempDir())
+		all, renamed := certifiedFounders(t, "old"), certifiedFounders(t, "new")
+		members, closeAll := openSums(t, all...)
+		defer closeAll()
+		for i := range all {
+			must(t, members[i].Close(withDeadline(t)))
+			all[i].TLS = renamed[i].TLS
+			_, closeOne := openSums(t, all[i])
+			defer closeOne()
+			awaitReady(t, all[i].Address, "--tls client")
+		}
+	})
 }
 
-// A group changes to one certificate of another issuer, and keeps its data.
+// A group changes to one certificate of another issuer, and keeps its data. The test needs the
+// name localhost, so it runs on the real network.
 func TestOneCertificateForAllMembers(t *testing.T) {
 	for pattern, names := range map[string][]string{
 		"local*": {"", "localhost"}, "spiffe://x/db/*": {"spiffe://x/db/sum"},
@@ -162,30 +168,32 @@ func TestOneCertificateForAllMembers(t *testing.T) {
 }
 
 func TestTheReasonOfAFailureIsShownEverywhere(t *testing.T) {
-	t.Chdir(t.TempDir())
-	all := certifiedFounders(t, "db")
-	members, closeAll := openSums(t, all...)
-	defer closeAll()
-	_, err := members[0].Propose(withDeadline(t), addition{N: -1})
-	must(t, err)
-	<-members[2].Done()
-	for _, i := range []int{0, 2} {
-		awaitOutput(t, "out of widgets", "status", "--group", "sum", "--tls", "client", "--at",
-			all[i].Address)
-	}
-	for _, page := range []struct {
-		of   *sum
-		path string
-	}{{members[0], "/status"}, {members[2], "/status"}, {members[2], "/livez"}} {
-		handler, reply := admin.Handler(admin.Options{}, page.of), httptest.NewRecorder()
-		for ctx := withDeadline(t); !strings.Contains(reply.Body.String(), "out of widgets"); {
-			if time.Sleep(10 * time.Millisecond); ctx.Err() != nil {
-				t.Fatalf("%s: got %s, want the reason", page.path, reply.Body)
-			}
-			reply = httptest.NewRecorder()
-			handler.ServeHTTP(reply, httptest.NewRequest("GET", page.path, nil))
+	simulate(t, func(t *testing.T) {
+		t.Chdir(t.TempDir())
+		all := certifiedFounders(t, "db")
+		members, closeAll := openSums(t, all...)
+		defer closeAll()
+		_, err := members[0].Propose(withDeadline(t), addition{N: -1})
+		must(t, err)
+		<-members[2].Done()
+		for _, i := range []int{0, 2} {
+			awaitOutput(t, "out of widgets", "status", "--group", "sum", "--tls", "client", "--at",
+				all[i].Address)
 		}
-	}
+		for _, page := range []struct {
+			of   *sum
+			path string
+		}{{members[0], "/status"}, {members[2], "/status"}, {members[2], "/livez"}} {
+			handler, reply := admin.Handler(admin.Options{}, page.of), httptest.NewRecorder()
+			for ctx := withDeadline(t); !strings.Contains(reply.Body.String(), "out of widgets"); {
+				if time.Sleep(10 * time.Millisecond); ctx.Err() != nil {
+					t.Fatalf("%s: got %s, want the reason", page.path, reply.Body)
+				}
+				reply = httptest.NewRecorder()
+				handler.ServeHTTP(reply, httptest.NewRequest("GET", page.path, nil))
+			}
+		}
+	})
 }
 
 func TestMembersAndRaftctlReadTheSameVariables(t *testing.T) {

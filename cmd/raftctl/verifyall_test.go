@@ -9,16 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"example.com/raftactor"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // backUpTwice returns two directories from backup --all. Each group's list has its name in the
 // first, and also "later" in the second.
 func backUpTwice(t *testing.T, names ...string) (dirs [2]string) {
-	at, system := proxytest.FreeAddress(t), actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	at, system := freeAddress(t), newSystem()
 	var lists []*list
 	for _, name := range names {
 		o := raftactor.Options{Address: at, Founders: "1=" + at, Insecure: true}
@@ -207,7 +204,7 @@ func TestBackupsOfGroupsThatDifferInCaseShareNoFile(t *testing.T) {
 	}
 	o := raftactor.Options{Dir: t.TempDir()}
 	timed(t, exitOK, "Restored: 6 groups", "restore", "--all", backups.dir, o.Dir)
-	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
+	system := newSystem()
 	for _, name := range names {
 		expectList(t, listCalled(t, system, name, o), name)
 	}

@@ -5,16 +5,15 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -34,20 +33,21 @@ func TestWhatIf(t *testing.T) {
 		cells := strings.Split(row, "|")
 		event := strings.TrimSpace(cells[1])
 		t.Run(event, func(t *testing.T) {
-			t.Parallel()
 			if drills[event] == nil {
 				t.Fatal("the row has no drill")
 			}
 			if event == "A disk is full." && runInOwnProcess(t) {
 				return
 			}
-			d := newDrill(t, cells[3])
-			drills[event](d)
-			for _, sign := range quoted.FindAllStringSubmatch(cells[2], -1) {
-				d.observe(sign[1])
-			}
-			d.propose("afterwards")
-			d.expectData()
+			simulate(t, func(t *testing.T) {
+				d := newDrill(t, cells[3])
+				drills[event](d)
+				for _, sign := range quoted.FindAllStringSubmatch(cells[2], -1) {
+					d.observe(sign[1])
+				}
+				d.propose("afterwards")
+				d.expectData()
+			})
 		})
 	}
 }
@@ -74,8 +74,7 @@ var drills = map[string]func(*drill){
 	},
 	"A machine is lost.": func(d *drill) {
 		d.lose(3)
-		silent, err := net.Listen("tcp", d.options[3].Address)
-		must(d.T, err)
+		silent := simtest.Of(d.T).Process().Listener(d.T, d.options[3].Address)
 		defer silent.Close()
 		d.stop(2) // so that it has not seen the orderly end
 		d.start(2)
@@ -174,30 +173,30 @@ func fillDisks(d *drill) {
 func stallDisk(d *drill) {
 	disk := d.restartOnSlowDisk(2)
 	must(d.T, d.members[1].TransferLeadership(withDeadline(d.T), 2))
-	disk.Lock()
-	defer disk.Unlock()
+	disk.turn <- struct{}{}
+	defer func() { <-disk.turn }()
 	d.propose("meanwhile")
 	d.observe("STORAGE_STALLED")
 	d.observe("disk stalled")
 }
 
-// A slowDisk completes no sync while it is locked.
+// A slowDisk completes no sync while the test has its turn.
 type slowDisk struct {
-	sync.RWMutex
 	node.Storage
+	turn  chan struct{}
 	store *persist.Store
 }
 
 func (d *drill) restartOnSlowDisk(id int) *slowDisk {
 	d.stop(id)
 	o := d.options[id]
-	store, err := persist.Open(o.Dir, persist.Options{Logger: o.Logger})
+	store, err := persist.Open(o.Dir, persist.Options{Logger: o.Logger, SegmentBytes: segmentBytes})
 	must(d.T, err)
 	d.Cleanup(func() {
 		d.stop(id)
 		store.Close()
 	})
-	disk := &slowDisk{store: store}
+	disk := &slowDisk{store: store, turn: make(chan struct{}, 1)}
 	o.Dir, o.Store = "", disk
 	d.start(id)
 	d.expectData()
@@ -211,8 +210,8 @@ func (s *slowDisk) Open(group string, id node.ID) (_ node.Storage, err error) {
 
 func (s *slowDisk) Sync(seq uint64, done func(uint64, error)) bool {
 	return s.Storage.Sync(seq, func(seq uint64, err error) {
-		s.RLock()
-		defer s.RUnlock()
+		s.turn <- struct{}{}
+		defer func() { <-s.turn }()
 		done(seq, err)
 	})
 }
