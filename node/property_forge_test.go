@@ -42,6 +42,13 @@ func (s *simulation) attack() {
 		return
 	}
 	after := m.Node().Status()
+	// Any message in the name of a peer that is down ends a leader's pause, which gives the other
+	// peers a new timeout. The sender itself must not count as heard.
+	for k, p := range after.Peers[:min(len(after.Peers), len(before.Peers))] {
+		if p.ID != message.Head().From && p.TicksSinceContact == 0 {
+			before.Peers[k].TicksSinceContact = 0
+		}
+	}
 	for _, a := range actions {
 		switch a.(type) {
 		case *node.ProtocolViolation, *node.IncarnationMismatch:
