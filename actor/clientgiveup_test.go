@@ -12,7 +12,7 @@ import (
 
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
-	"example.com/raftactor/timer/timertest"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // A racedProposal is a proposal, and its context: that has an attempt begin just when the client
@@ -104,7 +104,7 @@ func TestACanceledProposalThatWasAcceptedIsUnknown(t *testing.T) {
 		accepted[command] = true
 		return applied
 	})
-	for round := range timertest.Rounds(t, 100) {
+	for round := range sampletest.Rounds(t, 1000) {
 		rejected, accepted, rejectsFirst = map[string]bool{}, map[string]bool{}, false
 		client := f.client(ClientConfig{NoSession: rng.IntN(2) == 0}, 1)
 		f.proposes(context.Background(), client, "opens the session")

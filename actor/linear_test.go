@@ -13,8 +13,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/timer/timertest"
 )
 
 // Each schedule has clients that propose, read and try again through any member, while messages are lost, repeated,
@@ -49,7 +49,7 @@ func TestHistoriesAreLinearizable(t *testing.T) {
 			}
 		})
 	}
-	for n := range timertest.Rounds(t, 20) {
+	for n := range sampletest.Rounds(t, 150) {
 		seeds <- uint64(n + 1)
 		trials++
 	}

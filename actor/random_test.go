@@ -11,8 +11,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/timer/timertest"
 )
 
 var seedFlag = flag.Uint64("seed", 0, "run the one schedule that has this seed, of TestRandomSchedules or TestHistoriesAreLinearizable")
@@ -26,7 +26,7 @@ func TestRandomSchedules(t *testing.T) {
 	}
 	var sum tally
 	schedules := 0
-	for n := range timertest.Rounds(t, 10) {
+	for n := range sampletest.Rounds(t, 100) {
 		runSchedule(t, uint64(n+1)).addTo(&sum)
 		schedules++
 	}

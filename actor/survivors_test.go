@@ -11,8 +11,8 @@ import (
 
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
-	"example.com/raftactor/timer/timertest"
 )
 
 // The answer may wait for the worker when the attempt counts as overdue.
@@ -77,7 +77,7 @@ func TestAClientTakesAReplyOnce(t *testing.T) {
 	f := newFixture(t)
 	client := f.client(ClientConfig{}, 1)
 	defer client.Close()
-	for range timertest.Rounds(t, 200) {
+	for range sampletest.Rounds(t, 50_000) {
 		var answers answerCount
 		sender := client.remoteRequests.add(&request.Request{Kind: request.OpenSession, Responder: &answers}, actor.NewPID("elsewhere:1", Name("g", 1)))
 		var both sync.WaitGroup

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/simfs"
@@ -83,6 +84,8 @@ type explorer struct {
 	hash  maphash.Seed
 	// perPoint is how many power losses are looked at of each moment.
 	perPoint int
+	// stride is the number of moments of which one is looked at.
+	stride int
 	// checked are states with what must be there, images those that differ in content, and opened
 	// counts all.
 	checked map[checkedState]bool
@@ -100,6 +103,7 @@ type checkedState struct {
 func newExplorer(seed uint64, plant *mistake, perPoint int) *explorer {
 	return &explorer{
 		rng: rand.New(rand.NewPCG(seed, 2)), plant: plant, hash: crashHash, perPoint: perPoint,
+		stride:  sampletest.Stride(6),
 		checked: map[checkedState]bool{}, images: map[uint64]bool{},
 	}
 }
@@ -122,6 +126,9 @@ const cutsMax = 14
 
 // point looks at a moment: at kills and power losses.
 func (x *explorer) point(p *crashPoint) {
+	if x.stride > 1 && x.rng.IntN(x.stride) > 0 {
+		return
+	}
 	for _, image := range p.kills {
 		x.state(image.Kill(), p)
 	}

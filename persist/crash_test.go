@@ -8,14 +8,14 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"example.com/raftactor/timer/timertest"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // Whatever moment a crash happens at, and whatever it leaves of the unsynced data: the store
 // opens again, has all that it had acknowledged, and nothing that had been truncated, released or
 // deleted. A workload is run on a simulated disk. At each operation of the disk the states are made
 // that a kill or a power loss may leave, and on each the store is opened and compared with what
-// must be there.
+// must be there. Without the flag -all, a sample of the operations stands for all.
 
 var crashSeed = flag.Uint64("seed", 0, "explore the crashes of the workload with this seed only; 0: of many")
 
@@ -60,7 +60,7 @@ func TestNoCrashLosesWhatWasAcknowledged(t *testing.T) {
 			}
 		})
 	}
-	for n := range timertest.Rounds(t, 1) {
+	for n := range sampletest.Rounds(t, 4) {
 		seeds <- uint64(n + 1)
 	}
 	close(seeds)
@@ -72,7 +72,8 @@ func TestNoCrashLosesWhatWasAcknowledged(t *testing.T) {
 func exploreSeed(t *testing.T, seed uint64) *explorer {
 	x, failure := explore(seed, nil, powerLosses, (*workload).random)
 	if failure != nil {
-		t.Errorf("%v\nagain: go test ./persist -run '^%s$' -seed %d", failure, t.Name(), seed)
+		t.Errorf("%v\nagain: go test ./persist -run '^%s$' -seed %d -all=%v", failure, t.Name(),
+			seed, x.stride == 1)
 	}
 	return x
 }
@@ -83,7 +84,8 @@ func TestNoCrashLosesWhatWasAcknowledgedInWrittenWorkloads(t *testing.T) {
 			t.Parallel()
 			x, failure := explore(1, nil, writtenPowerLosses, drive)
 			if failure != nil {
-				t.Errorf("%v\nagain: go test ./persist -run '^%s$'", failure, t.Name())
+				t.Errorf("%v\nagain: go test ./persist -run '^%s$' -all=%v", failure, t.Name(),
+					x.stride == 1)
 			}
 			t.Logf("%d states with different content; the store was opened %d times", len(x.images), x.opened)
 		})

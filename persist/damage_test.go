@@ -15,8 +15,8 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/persist/internal/simfs"
-	"example.com/raftactor/timer/timertest"
 )
 
 var allBits = flag.Bool("allbits", false, "the tests of damage flip all bits, under both boot ids: takes many minutes")
@@ -244,8 +244,8 @@ func collectRarely(t *testing.T) {
 	t.Cleanup(func() { debug.SetGCPercent(percent) })
 }
 
-// tryAll tries as many of the cases as there is time for, and counts the verdicts. Their order is
-// shuffled, the same way each time, so that the first ones are a sample of all.
+// tryAll tries some thousands of the cases, or all with -allbits, and counts the verdicts. Their
+// order is shuffled, the same way each time, so that the first ones are a sample of all.
 func (sp *specimen) tryAll(t *testing.T, cases []damageDone) (counts [verdicts]int) {
 	t.Helper()
 	im := sp.images()
@@ -271,7 +271,11 @@ func (sp *specimen) tryAll(t *testing.T, cases []damageDone) (counts [verdicts]i
 		})
 	}
 	order := rand.New(rand.NewPCG(1, 2)).Perm(len(cases))
-	for n := range timertest.Rounds(t, 1000) {
+	count := 8000 / sampletest.Stride(4)
+	if *allBits {
+		count = len(cases)
+	}
+	for n := range sampletest.Rounds(t, count) {
 		if n == len(order) {
 			break
 		}

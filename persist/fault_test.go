@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/simfs"
 )
@@ -323,7 +324,7 @@ func TestAFailedWriteOrSyncIsFinalAndNothingIsLost(t *testing.T) {
 		t.Run(kind.String(), func(t *testing.T) {
 			t.Parallel()
 			tried := 0
-			for n := 1; n <= count && !t.Failed(); n += faultStride {
+			for n := 1; n <= count && !t.Failed(); n += max(faultStride, sampletest.Stride(5)) {
 				for _, fault := range faultsOf(kind, n) {
 					failAt(t, kind, n, fault)
 					tried++

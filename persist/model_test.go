@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/simfs"
-	"example.com/raftactor/timer/timertest"
 )
 
 var modelSeed = flag.Uint64("modelseed", 0, "the one seed that TestTheStoreIsLikeLogsInMemory runs; 0: many")
@@ -369,7 +369,7 @@ func TestTheStoreIsLikeLogsInMemory(t *testing.T) {
 		must(t, runLife(*modelSeed, 200))
 		return
 	}
-	for n := range timertest.Rounds(t, 3) {
+	for n := range sampletest.Rounds(t, 40) {
 		must(t, runLife(uint64(n+1), 200))
 	}
 }

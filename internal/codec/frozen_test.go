@@ -13,7 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"example.com/raftactor/timer/timertest"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // A changer is a type with its own methods that a command changes in place.
@@ -195,7 +195,7 @@ func TestRandomValuesChangeWhileTheyAreFrozen(t *testing.T) {
 		}
 		return l
 	})
-	for round := range timertest.Rounds(t, 200) {
+	for round := range sampletest.Rounds(t, 2000) {
 		busy, idle := lenders.Example(round), lenders.Example(round)
 		image, hash := busy.freeze(modeState), busy.freeze(modeHash)
 		wantDigest := digestOf(t, (&lender{values: idle.values}).freeze(modeHash))

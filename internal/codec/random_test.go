@@ -14,7 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"example.com/raftactor/timer/timertest"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // A generator draws types and values. Only a wild one draws what plain JSON loses.
@@ -177,7 +177,7 @@ func forValues(t *testing.T, rounds iter.Seq[int], isWild bool, check func(*test
 }
 
 func TestRandomStatesSurvive(t *testing.T) {
-	forValues(t, timertest.Rounds(t, 500), true, func(t *testing.T, state any) {
+	forValues(t, sampletest.Rounds(t, 5000), true, func(t *testing.T, state any) {
 		clone := reflect.New(reflect.TypeOf(state).Elem())
 		clone.Elem().Set(reflect.ValueOf(state).Elem())
 		new(cloner).detach(clone.Elem(), 1)
@@ -191,7 +191,7 @@ func TestRandomStatesSurvive(t *testing.T) {
 }
 
 func TestRandomValuesMatchEncodingJSON(t *testing.T) {
-	forValues(t, timertest.Rounds(t, 500), false, func(t *testing.T, value any) {
+	forValues(t, sampletest.Rounds(t, 5000), false, func(t *testing.T, value any) {
 		want, err := json.Marshal(value)
 		must(t, err)
 		got, err := Default{}.Marshal(value)

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay/replaytest"
-	"example.com/raftactor/timer/timertest"
 )
 
 // A rewrite is the opening batch of a segment, written where another one, or nothing, was in an
@@ -136,7 +136,7 @@ func TestLostSectorsAfterAFailedSyncAreNoDamage(t *testing.T) {
 			return replaytest.NewEntry(1, node.Index(small()), random.IntN(300))
 		}
 	}
-	for round := range timertest.Rounds(t, 10) {
+	for round := range sampletest.Rounds(t, 10) {
 		random = rand.New(rand.NewPCG(5, uint64(round)))
 		var former, records [][]byte
 		for range random.IntN(60) {

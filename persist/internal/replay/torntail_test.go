@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay/replaytest"
 )
@@ -38,6 +39,9 @@ func TestAPrefixThatAKillLeavesIsDropped(t *testing.T) {
 		near := cut <= 700 || cut >= newest.Bytes-700 || cut%SectorBytes <= 1
 		if !near && cut%7 != 0 {
 			continue // at every byte near the ends and the sectors', and at every seventh elsewhere
+		}
+		if cut%SectorBytes > 1 && int(cut)%sampletest.Stride(5) != 0 {
+			continue
 		}
 		files := map[string][]byte{format.SegmentName(1): b.Files[format.SegmentName(1)], newest.File: slices.Clone(whole)}
 		b.Unwrite(files[newest.File], newest.File, newest.Offset+cut)

@@ -1,0 +1,40 @@
+package sampletest
+
+import (
+	"flag"
+	"iter"
+	"testing"
+
+	"example.com/raftactor/timer/timertest"
+)
+
+var all = flag.Bool("all", false, "try every case where tests otherwise try a sample")
+
+// isTimed reports whether the flag -for is set, which belongs to package timertest.
+func isTimed() bool { return flag.Lookup("for").Value.String() != "0s" }
+
+// Rounds returns the numbers from 0 to count-1, or a quarter of them with -short. With -for, it
+// returns numbers for that time instead. It ends when the test has failed.
+func Rounds(t *testing.T, count int) iter.Seq[int] {
+	if isTimed() {
+		return timertest.Rounds(t, 1)
+	}
+	if testing.Short() {
+		count = (count + 3) / 4
+	}
+	return func(yield func(int) bool) {
+		for n := 0; n < count && !t.Failed(); n++ {
+			if !yield(n) {
+				return
+			}
+		}
+	}
+}
+
+// Stride returns the number of cases of which a test tries one: usual, or 1 with -all or -for.
+func Stride(usual int) int {
+	if *all || isTimed() {
+		return 1
+	}
+	return usual
+}
