@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -56,8 +56,8 @@ func TestClientNeedsNoPort(t *testing.T) {
 func TestClientContinuesWithoutItsMember(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(g *group, id int){
-		"killed":  func(g *group, id int) { g.processes[id-1].kill() },
-		"stopped": func(g *group, id int) { g.processes[id-1].stop() },
+		"killed":  func(g *group, id int) { g.processes[id-1].Kill() },
+		"stopped": func(g *group, id int) { g.processes[id-1].Stop() },
 		"silent": func(g *group, id int) {
 			g.proxies[id-1].Silence(0, true)
 			g.proxies[id-1].Silence(1, true)
@@ -98,14 +98,14 @@ func TestRequestsSurviveASilentLeader(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		check(t, g.processes[leader-1].cmd.Process.Signal(syscall.SIGSTOP))
+		g.processes[leader-1].Pause()
 		start := time.Now()
 		if _, err := client.Propose(ctx, nil); err != nil {
 			t.Fatal(err)
 		}
 		times = append(times, time.Since(start).Round(time.Millisecond))
 		for _, p := range g.processes {
-			p.kill()
+			p.Kill()
 		}
 	}
 	slices.Sort(times)
@@ -131,7 +131,7 @@ func TestForwardedMessagesAreAnswered(t *testing.T) {
 }
 
 func TestErrorsHaveTheCauseOfAFailedConnection(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h := startHost(t, nil)
@@ -173,7 +173,7 @@ func TestErrorsHaveTheCauseOfAFailedConnection(t *testing.T) {
 }
 
 func TestTheErrorForAnUnknownGroupListsAllowedOnes(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h := startHost(t, func(_ raftremote.Identity, r raftremote.Request) error {

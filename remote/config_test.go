@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
 )
@@ -89,7 +90,7 @@ func TestStartErrors(t *testing.T) {
 }
 
 func TestAPortWithoutRemotingLogsTheRemedy(t *testing.T) {
-	var log logBuffer
+	var log proctest.Log
 	r, err := raftremote.Start(newSystem(), raftremote.Config{
 		Listen: "127.0.0.1:0", Insecure: true, Logger: newTestLogger(&log),
 	})

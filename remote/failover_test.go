@@ -42,15 +42,15 @@ func (g *group) failOver(work func()) time.Duration {
 	for ; time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		work()
 	}
-	process := g.processes[leader-1].cmd.Process
-	check(g, process.Signal(syscall.SIGSTOP))
+	process := g.processes[leader-1]
+	process.Pause()
 	begin := time.Now()
-	_, err = syscall.Wait4(process.Pid, nil, syscall.WUNTRACED, nil)
+	_, err = syscall.Wait4(process.PID, nil, syscall.WUNTRACED, nil)
 	check(g, err)
 	result, err := client.Propose(patient(g.T), nil)
 	check(g, err)
 	took := time.Since(begin)
-	check(g, process.Signal(syscall.SIGCONT))
+	process.Resume()
 	eventually(g, "the former leader catches up", func() bool {
 		return g.status(leader).GetAppliedIndex() >= uint64(result.Index)
 	})

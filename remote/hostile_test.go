@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
@@ -32,24 +31,8 @@ type host struct {
 	remote *raftremote.Remote
 	pid    *actor.PID
 	own    *raft.Client
-	log    logBuffer
+	log    proctest.Log
 	ctx    context.Context
-}
-
-// inOwnProcess reports whether the test has the process to itself. Otherwise it runs the test in a
-// new one. A host needs this: the start of remoting sets gRPC's global logger, without a lock.
-func inOwnProcess(t *testing.T) bool {
-	const variable = "RAFTREMOTE_TEST_ALONE"
-	if os.Getenv(variable) != "" {
-		return true
-	}
-	t.Parallel()
-	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=2m")
-	cmd.Env = append(os.Environ(), variable+"=1", "GORACE=atexit_sleep_ms=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
-	return false
 }
 
 func startHost(t *testing.T, authorize func(raftremote.Identity, raftremote.Request) error) *host {
@@ -149,7 +132,7 @@ func (h *host) send(certificate string, batches ...*remote.RemoteMessage) error 
 }
 
 func TestRemotingRejectsOtherClusters(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h := startHost(t, nil)
@@ -171,7 +154,7 @@ func TestRemotingRejectsOtherClusters(t *testing.T) {
 }
 
 func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h := startHost(t, nil)
@@ -196,7 +179,7 @@ func TestOtherSystemsCannotFloodTheLog(t *testing.T) {
 }
 
 func TestAuthorizeSeesEveryRequest(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h := startHost(t, func(from raftremote.Identity, r raftremote.Request) error {
@@ -240,7 +223,7 @@ func TestAuthorizeSeesEveryRequest(t *testing.T) {
 }
 
 func TestWatchesOfRemotingAreLimitedAndEndWithTheirStream(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h := startHost(t, nil)
@@ -269,7 +252,7 @@ func TestWatchesOfRemotingAreLimitedAndEndWithTheirStream(t *testing.T) {
 }
 
 func TestStreamsOfRemotingAreLimited(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h := startHost(t, nil)

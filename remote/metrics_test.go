@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/proxytest"
@@ -78,7 +79,7 @@ func TestACertificateThatExpiresSoonIsReported(t *testing.T) {
 	leaf.NotBefore = leaf.NotAfter.Add(-5 * 24 * time.Hour) // one day of five is left
 	reader := sdkmetric.NewManualReader()
 	provider := sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))
-	var log logBuffer
+	var log proctest.Log
 	r, err := raftremote.Start(actor.NewActorSystem(actor.WithMetricProviders(provider)),
 		raftremote.Config{TLS: material, Logger: newTestLogger(&log)})
 	check(t, err)

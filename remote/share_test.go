@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
@@ -108,7 +109,7 @@ func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
 			c.first.Address = address
 			first := openSum(t, s, "g", c.first)
 			logging := func(use func(options)) {
-				var log logBuffer
+				var log proctest.Log
 				o := c.second
 				o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Warn})
 				use(o)

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/proxytest"
@@ -167,8 +168,8 @@ func TestBothSidesLogWhyTheyDoNotConnect(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := startMember(t, test.member)
-			defer p.kill()
-			var log logBuffer
+			defer p.Kill()
+			var log proctest.Log
 			system := newSystem()
 			remote, err := raftremote.Start(system, raftremote.Config{
 				Insecure: test.client == "", TLS: loadTLS(test.client), Logger: newTestLogger(&log),
@@ -182,7 +183,8 @@ func TestBothSidesLogWhyTheyDoNotConnect(t *testing.T) {
 			if _, err := client.Propose(ctx, nil); err == nil {
 				t.Error("the client has access")
 			}
-			eventually(t, "the member logs the cause", func() bool { return strings.Contains(p.log.String(), test.logged) })
+			eventually(t, "the member logs the cause",
+				func() bool { return strings.Contains(p.Log.String(), test.logged) })
 			eventually(t, "the client logs "+test.caused, func() bool {
 				return strings.Contains(log.String(), test.caused)
 			})
@@ -235,14 +237,14 @@ func TestNoSystemSpeaksForAnother(t *testing.T) {
 	c := newCertificates(t)
 	g := startSecureGroup(t, c)
 	victim := g.leader()%3 + 1
-	g.processes[victim-1].kill()
+	g.processes[victim-1].Kill()
 	g.propose()
 	impostor := startMember(t, memberConfig{
 		ID: uint64(victim), Listen: g.processes[victim-1].listen, Advertise: g.addresses[victim-1], Founders: g.addresses,
 		Certificate: c.path("system4"),
 	})
 	eventually(t, "the members refuse the impostor", func() bool {
-		return strings.Contains(g.processes[g.leader()-1].log.String(), "which belongs to system")
+		return strings.Contains(g.processes[g.leader()-1].Log.String(), "which belongs to system")
 	})
 	time.Sleep(200 * time.Millisecond)
 	_, _, client := startClient(t, c.path("client"), g.pid(victim))
@@ -251,7 +253,7 @@ func TestNoSystemSpeaksForAnother(t *testing.T) {
 	if s.LastIndex > 1 || s.CommitIndex > 1 {
 		t.Errorf("the impostor has the log up to %d", s.LastIndex)
 	}
-	impostor.kill()
+	impostor.Kill()
 	c.authority.Validity = 0
 	startMember(t, memberConfig{
 		ID: uint64(victim), Listen: g.processes[victim-1].listen, Advertise: g.addresses[victim-1], Founders: g.addresses,
@@ -270,7 +272,7 @@ func TestInvalidTLSFilesAreIgnored(t *testing.T) {
 	check(t, c.authority.WriteFiles(c.dir, "system2", "raft://c/system2", "127.0.0.1"))
 	for _, p := range g.processes[:2] {
 		eventually(t, "the member logs the damage", func() bool {
-			return strings.Contains(p.log.String(), "cannot reload the TLS files")
+			return strings.Contains(p.Log.String(), "cannot reload the TLS files")
 		})
 	}
 	g.proxies[0].Cut()
@@ -368,7 +370,7 @@ func sendMutatedFrames(t *testing.T, r *rand.Rand, address string, config *tls.C
 
 // The authority is replaced without a restart, and open connections stay.
 func TestTheAuthorityIsReplaced(t *testing.T) {
-	if !inOwnProcess(t) {
+	if !proctest.IsAlone(t) {
 		return
 	}
 	h, next := startHost(t, nil), newCertificates(t)

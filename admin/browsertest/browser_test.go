@@ -20,6 +20,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/admin"
+	"example.com/raftactor/internal/proctest"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -73,21 +74,14 @@ func runMember(address string) error {
 type process struct {
 	page string // address
 	env  []string
-	cmd  *exec.Cmd
+	*proctest.Process
 }
 
 func (p *process) start(t *testing.T) {
 	t.Helper()
-	p.cmd = exec.Command(os.Args[0])
-	p.cmd.Env = append(os.Environ(), p.env...)
-	if err := p.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func (p *process) kill() {
-	_ = p.cmd.Process.Kill()
-	_ = p.cmd.Wait()
+	cmd := exec.Command(os.Args[0])
+	cmd.Env = append(os.Environ(), p.env...)
+	p.Process = proctest.Start(t, p.page, cmd)
 }
 
 func startGroup(t *testing.T, env ...string) (processes [3]*process) {
@@ -104,7 +98,6 @@ func startGroup(t *testing.T, env ...string) (processes [3]*process) {
 		}}
 		processes[i].env = append(processes[i].env, env...)
 		processes[i].start(t)
-		t.Cleanup(processes[i].kill)
 	}
 	return processes
 }
@@ -209,7 +202,7 @@ func TestPage(t *testing.T) {
 	b.expect("#events", "leader changed")
 	b.do("commits", "parseInt(document.querySelector('#charts strong')?.textContent) > 0")
 
-	processes[2].kill()
+	processes[2].Kill()
 	b.expect("#verdict", "The group works, but may lose no more members.")
 	b.expect("#verdict", "Member 3 does not answer.")
 	b.expect("tr[data-id='3']", "No answer")
@@ -236,7 +229,7 @@ func TestPage(t *testing.T) {
 	b.expect("#tables", "Leases")
 	b.checkLayout("single")
 
-	processes[0].kill()
+	processes[0].Kill()
 	b.expect("#verdict", "This process does not answer.")
 	b.expect("#connection", "Disconnected")
 	processes[0].start(t)

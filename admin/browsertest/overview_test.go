@@ -144,11 +144,11 @@ func TestOverviewOfAThousandGroups(t *testing.T) {
 		p.toggle(t, "shard-42-of-a-tenant-whose-name-is-far-wider-than-a-phone")
 	}
 	b.expectRows(11)
-	processes[2].kill()
+	processes[2].Kill()
 	b.expect("#verdict", "999 groups")
 	b.expect("#verdict", "Member 3 does not answer.")
 	b.checkLayout("warning")
 
-	processes[0].kill()
+	processes[0].Kill()
 	b.expect("#verdict", "This process does not answer.")
 }

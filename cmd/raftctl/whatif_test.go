@@ -6,13 +6,13 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/proctest"
 	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -36,7 +36,7 @@ func TestWhatIf(t *testing.T) {
 			if drills[event] == nil {
 				t.Fatal("the row has no drill")
 			}
-			if event == "A disk is full." && runInOwnProcess(t) {
+			if event == "A disk is full." && !proctest.IsAlone(t) { // the limit is for the process
 				return
 			}
 			simulate(t, func(t *testing.T) {
@@ -50,19 +50,6 @@ func TestWhatIf(t *testing.T) {
 			})
 		})
 	}
-}
-
-// runInOwnProcess runs a test in another process, unless this is that process.
-func runInOwnProcess(t *testing.T) bool {
-	if os.Getenv("DRILL") != "" {
-		return false
-	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", t.Name())
-	cmd.Env = append(os.Environ(), "DRILL=1")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
-	return true
 }
 
 var drills = map[string]func(*drill){

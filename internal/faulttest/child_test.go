@@ -4,7 +4,6 @@ package faulttest
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/rpc"
@@ -20,9 +19,7 @@ import (
 	"example.com/raftactor/internal/parallel"
 )
 
-// childVariable has a childConfig as JSON, and turns the test binary into a user's program.
-const childVariable = "FAULTTEST_CHILD"
-
+// A childConfig turns the test binary into a user's program.
 type childConfig struct {
 	Groups  []string
 	Options raftactor.Options
@@ -56,18 +53,15 @@ type pipes struct {
 }
 
 // runChild runs until the test closes the standard input.
-func runChild(encoded string) error {
-	var cfg childConfig
-	err := json.Unmarshal([]byte(encoded), &cfg)
-	if err == nil && cfg.IsDiskFull {
-		err = fillDisk()
+func runChild(cfg childConfig) error {
+	if cfg.IsDiskFull {
+		if err := fillDisk(); err != nil {
+			return err
+		}
 	}
 	c := newChild(len(cfg.Groups))
-	if err == nil {
-		c.openAll(cfg)
-		err = rpc.RegisterName("child", c)
-	}
-	if err != nil {
+	c.openAll(cfg)
+	if err := rpc.RegisterName("child", c); err != nil {
 		return err
 	}
 	rpc.ServeConn(pipes{os.Stdin, os.Stdout})

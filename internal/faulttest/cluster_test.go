@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"example.com/raftactor"
@@ -110,7 +109,7 @@ func (c *cluster) start(machines ...*machine) {
 func (c *cluster) kill(machines ...*machine) {
 	c.checkProcesses()
 	c.journal.record("kill %v", machines)
-	signalAll(syscall.SIGSTOP, machines)
+	signalAll((*process).Pause, machines)
 	for _, m := range machines {
 		m.powerOff()
 	}
@@ -143,14 +142,14 @@ func (c *cluster) erase(m *machine) {
 func (c *cluster) endFaults() {
 	c.journal.record("end all faults")
 	c.network.heal()
-	signalAll(syscall.SIGCONT, c.members)
+	signalAll((*process).Resume, c.members)
 	c.start(c.members...)
 }
 
 // checkProcesses ends the round if a process has ended by itself, or another goroutine has failed.
 func (c *cluster) checkProcesses() {
 	for _, m := range c.machines {
-		if m.process != nil && m.process.hasEnded() {
+		if m.process != nil && m.process.HasEnded() {
 			c.t.Errorf("%v has ended: %s", m, m.process.failure)
 		}
 	}
@@ -159,10 +158,10 @@ func (c *cluster) checkProcesses() {
 	}
 }
 
-func signalAll(s syscall.Signal, machines []*machine) {
+func signalAll(signal func(*process), machines []*machine) {
 	for _, m := range machines {
 		if m.process != nil {
-			m.process.signal(s)
+			signal(m.process)
 		}
 	}
 }

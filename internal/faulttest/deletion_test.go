@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/raftactor/timer/timertest"
+	"example.com/raftactor/internal/sampletest"
 )
 
 const (
@@ -34,7 +34,7 @@ func TestACrashLeavesADeletedGroupWholeOrGone(t *testing.T) {
 	if flag.Lookup("for").Value.String() == "0s" && *seedFlag == 0 {
 		t.Skip("a round takes 15 seconds: set -for or -seed")
 	}
-	for round := range timertest.Rounds(t, 1) {
+	for round := range sampletest.Rounds(t, 1) {
 		withSeed(t, round, "", runDeletionRound)
 	}
 }

@@ -2,8 +2,9 @@
 //
 //	go test ./internal/faulttest -run TestRandomFaults -for 30m -timeout 0
 //
-// A round founds a cluster, causes each fault once in a random order, and checks the history. Each
-// process is a copy of the test binary, with a member of every group, a directory and TLS:
+// A round founds a cluster, causes each fault once in a random order, and checks the history.
+// Without -all or -for, it has only the faults that need real processes. Each process is a copy of
+// the test binary, with a member of every group, a directory and TLS:
 //
 //	test ── pipes ──> process ──> proxy ──> process
 //

@@ -4,7 +4,6 @@ package faulttest
 
 import (
 	"slices"
-	"syscall"
 	"time"
 )
 
@@ -26,6 +25,9 @@ var faults = map[string]func(*cluster){
 	"rollout":    (*cluster).replaceVolumes,
 }
 
+// processFaults are the sample that runs without -all: those that no simulation can cause.
+var processFaults = []string{"full-disk", "kill", "pause", "twin"}
+
 // held lets a fault last for less or more than an election.
 func held(cause func(*cluster)) func(*cluster) {
 	return func(c *cluster) {
@@ -46,7 +48,7 @@ func (c *cluster) killTwice() {
 func (c *cluster) pause() {
 	some := c.victims(len(c.members))
 	c.journal.record("pause %v", some)
-	signalAll(syscall.SIGSTOP, some)
+	signalAll((*process).Pause, some)
 }
 
 // partition separates a minority from a busy or an idle cluster. The majority must serve, and the

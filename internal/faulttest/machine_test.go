@@ -52,7 +52,7 @@ func (m *machine) String() string { return m.name }
 func (m *machine) powerOff() {
 	if m.process != nil {
 		m.proxy.Close()
-		m.process.kill()
+		m.process.Kill()
 		m.process, m.proxy = nil, nil
 	}
 }

@@ -12,12 +12,14 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/raftactor/timer/timertest"
+	"example.com/raftactor/internal/proctest"
+	"example.com/raftactor/internal/sampletest"
 )
 
 var (
 	seedFlag   = flag.Uint64("seed", 0, "the seed of all rounds; 0: first 1, then random ones")
-	faultsFlag = flag.String("faults", "", "the faults to cause, with commas; empty: all")
+	faultsFlag = flag.String("faults", "",
+		"the faults to cause, with commas; empty: a sample, or see -all")
 	skipFlag   = flag.String("skipfaults", "", "the faults to leave out, with commas")
 	groupsFlag = flag.Int("groups", 2, "the number of groups in each process")
 )
@@ -27,9 +29,8 @@ var (
 var groups []string
 
 func TestMain(m *testing.M) {
-	config := os.Getenv(childVariable)
-	if config != "" {
-		exit(runChild(config))
+	if cfg, isChild := proctest.Settings[childConfig](); isChild {
+		exit(runChild(cfg))
 	}
 	flag.Parse()
 	if *groupsFlag < 1 {
@@ -43,7 +44,7 @@ func TestMain(m *testing.M) {
 
 func TestRandomFaultsBreakNoPromise(t *testing.T) {
 	names := selectFaults(t)
-	for round := range timertest.Rounds(t, 1) {
+	for round := range sampletest.Rounds(t, 1) {
 		withSeed(t, round, " -faults "+strings.Join(names, ","), func(t *testing.T, seed uint64) {
 			runRound(t, seed, names)
 		})
@@ -98,8 +99,8 @@ func selectFaults(t *testing.T) []string {
 	switch skipped := parse(*skipFlag); {
 	case *faultsFlag != "":
 		return without(parse(*faultsFlag), skipped...)
-	case testing.Short():
-		return without([]string{"kill", "wipe"}, skipped...)
+	case sampletest.Stride(2) > 1:
+		return without(processFaults, skipped...)
 	default:
 		return without(all, skipped...)
 	}

@@ -3,57 +3,34 @@
 package faulttest
 
 import (
-	"bufio"
-	"encoding/json"
-	"errors"
 	"net/rpc"
-	"os"
-	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/proctest"
 )
 
 // A process is one run of a child.
 type process struct {
-	t       *testing.T
-	name    string
-	command *exec.Cmd
-	client  *rpc.Client
-	// ended is closed when the process has ended. Then failure has its own reason, if any.
-	ended   chan struct{}
+	*proctest.Process
+	t      *testing.T
+	name   string
+	client *rpc.Client
+	// failure is the reason for which the process has ended by itself. Read it after the end.
 	failure string
 }
 
 func startProcess(t *testing.T, name string, cfg childConfig, j *journal) *process {
-	encoded, encodeErr := json.Marshal(cfg)
-	binary, binaryErr := os.Executable()
-	command := exec.Command(binary)
-	command.Env = append(os.Environ(), childVariable+"="+string(encoded), "GORACE=halt_on_error=1")
-	// If the test is killed, the system ends a paused process only in a group of its own.
-	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	in, inErr := command.StdinPipe()
-	out, outErr := command.StdoutPipe()
-	log, logErr := command.StderrPipe()
-	must(t, errors.Join(encodeErr, binaryErr, inErr, outErr, logErr))
-	must(t, command.Start())
-	p := &process{
-		t: t, name: name, command: command, client: rpc.NewClient(pipes{out, in}),
-		ended: make(chan struct{}),
-	}
-	go func() {
-		defer close(p.ended)
-		for lines := bufio.NewScanner(log); lines.Scan(); {
-			j.write(name, lines.Text())
-			if reason, ok := strings.CutPrefix(lines.Text(), failurePrefix); ok {
-				p.failure = reason
-			}
+	p, command := &process{t: t, name: name}, proctest.Child(t, cfg)
+	command.Stderr = proctest.Lines(func(line string) {
+		j.write(name, line)
+		if reason, ok := strings.CutPrefix(line, failurePrefix); ok {
+			p.failure = reason
 		}
-		if err := command.Wait(); command.ProcessState.ExitCode() > 1 {
-			t.Errorf("%s has crashed: %v", name, err)
-		}
-	}()
+	})
+	p.Process = proctest.Start(t, name, command)
+	p.client = rpc.NewClient(pipes{p.Output, p.Input})
 	return p
 }
 
@@ -72,29 +49,12 @@ func (p *process) call(q Request) Reply {
 	}
 }
 
-// signal has no effect on a process that has ended.
-func (p *process) signal(s syscall.Signal) { _ = p.command.Process.Signal(s) }
-
-func (p *process) kill() {
-	p.signal(syscall.SIGKILL)
-	<-p.ended
-}
-
-func (p *process) hasEnded() bool {
-	select {
-	case <-p.ended:
-		return true
-	default:
-		return false
-	}
-}
-
 // awaitFailure waits until the process ends by itself, with a reason that contains want.
 func (p *process) awaitFailure(want string) {
 	select {
-	case <-p.ended:
+	case <-p.Ended():
 	case <-time.After(patience):
-		p.kill()
+		p.Kill()
 	}
 	if !strings.Contains(p.failure, want) {
 		p.t.Fatalf("%s: got the failure %q, want %q", p.name, p.failure, want)

@@ -38,7 +38,7 @@ func (w *workload) start(p *process) {
 	timeoutsMs := []time.Duration{1, 5, 20, 200, 700, 3000}
 	inflight := make(chan struct{}, inflightMax)
 	w.workers.Go(func() {
-		for !w.isStopped.Load() && !p.hasEnded() {
+		for !w.isStopped.Load() && !p.HasEnded() {
 			time.Sleep(rand.N(pauseMax) * time.Duration(1+len(inflight)))
 			if w.isIdle.Load() {
 				continue

@@ -1,11 +1,9 @@
 package outsidetest
 
 import (
-	"bufio"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/proctest"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -61,8 +60,7 @@ type cluster struct {
 }
 
 type process struct {
-	*exec.Cmd
-	input io.Writer
+	*proctest.Process
 	// applied are the lines for commands, and from counts them by their process. Guarded by the
 	// cluster's mutex.
 	applied []string
@@ -71,25 +69,14 @@ type process struct {
 
 func (c *cluster) start(id int) *process {
 	args := append([]string{"-id", strconv.Itoa(id), "-dir", c.TempDir()}, c.addresses...)
-	p := &process{Cmd: exec.CommandContext(c.Context(), c.program, args...), from: map[string]int{}}
-	var log strings.Builder
-	p.Stderr = &log
-	input, inputErr := p.StdinPipe()
-	output, outputErr := p.StdoutPipe()
-	if err := errors.Join(inputErr, outputErr, p.Start()); err != nil {
-		c.Fatal(err)
-	}
-	p.input = input
-	c.Cleanup(func() {
-		if p.Wait(); c.Failed() {
-			c.Logf("member %d has the commands %v, and logged:\n%.5000s", id, p.from, &log)
+	p, cmd := &process{from: map[string]int{}}, exec.Command(c.program, args...)
+	cmd.Stdout = proctest.Lines(func(line string) { c.record(p, line) })
+	c.Cleanup(func() { // after the end of the process
+		if c.Failed() {
+			c.Logf("member %d has the commands %v", id, p.from)
 		}
 	})
-	go func() {
-		for lines := bufio.NewScanner(output); lines.Scan(); {
-			c.record(p, lines.Text())
-		}
-	}()
+	p.Process = proctest.Start(c, fmt.Sprint("member ", id), cmd)
 	return p
 }
 
@@ -123,14 +110,14 @@ func (c *cluster) awaitCommands(all []*process, count int) {
 	c.Helper()
 	for _, p := range all {
 		for _, from := range all {
-			c.await("commands", func() bool { return p.from[fmt.Sprint(from.Process.Pid)] == count })
+			c.await("commands", func() bool { return p.from[fmt.Sprint(from.PID)] == count })
 		}
 	}
 }
 
 func proposeUpTo(total int, all ...*process) {
 	for _, p := range all {
-		fmt.Fprintln(p.input, total)
+		fmt.Fprintln(p.Input, total)
 	}
 }
 
@@ -151,9 +138,7 @@ func TestSubscribersAgreeAfterTheLeaderIsKilled(t *testing.T) {
 		leader = c.leader
 		return len(leader.applied) > 400
 	})
-	if err := leader.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
+	leader.Kill()
 	k := slices.Index(all, leader)
 	all = slices.Delete(all, k, k+1)
 	proposeUpTo(1000, all...)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/proctest"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -48,19 +49,14 @@ func testService(t *testing.T, program, start string) {
 		start = strings.ReplaceAll(start, address, proxytest.FreeAddress(t))
 	}
 	var export string
-	var processes []*exec.Cmd
+	var processes []*proctest.Process
 	var addresses []string
 	for line := range strings.Lines(start) {
 		switch {
 		case strings.HasPrefix(line, "export "):
 			export = line
 		case strings.HasPrefix(line, "RAFTACTOR_ID="):
-			p := bash(export + line)
-			if err := p.Start(); err != nil {
-				t.Fatal(err)
-			}
-			defer p.Wait()
-			defer p.Process.Kill()
+			p := proctest.Start(t, line, bash(export+line))
 			words := strings.Fields(line)
 			processes, addresses = append(processes, p), append(addresses, words[len(words)-1])
 		case !strings.HasPrefix(line, "curl "):
@@ -89,9 +85,7 @@ func testService(t *testing.T, program, start string) {
 	for _, address := range addresses {
 		visit(address)
 	}
-	if err := processes[0].Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
+	processes[0].Kill()
 	visit(addresses[1])
 	visit(addresses[2])
 }

@@ -3,7 +3,7 @@ package faulttest
 import (
 	"flag"
 	"math/rand/v2"
-	"syscall"
+	"slices"
 	"testing"
 	"time"
 )
@@ -37,15 +37,14 @@ var faults = []fault{
 		f.network.isolate("")
 	}},
 	{"pause of the majority", func(f *fleet, survivor *member) {
-		for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
-			for _, m := range f.members {
-				if m != survivor {
-					f.check(m.Signal(signal))
-				}
-			}
-			if signal == syscall.SIGSTOP {
-				time.Sleep(lease * 3 / 2)
-			}
+		others := slices.DeleteFunc(slices.Clone(f.members),
+			func(m *member) bool { return m == survivor })
+		for _, m := range others {
+			m.Pause()
+		}
+		time.Sleep(lease * 3 / 2)
+		for _, m := range others {
+			m.Resume()
 		}
 	}},
 	{"join", func(f *fleet, victim *member) {
@@ -63,10 +62,10 @@ var faults = []fault{
 
 // pause lasts until all grains of the victim have successors.
 func pause(f *fleet, victim *member) {
-	f.check(victim.Signal(syscall.SIGSTOP))
+	victim.Pause()
 	time.Sleep(lease)
 	f.awaitWrites()
-	f.check(victim.Signal(syscall.SIGCONT))
+	victim.Resume()
 }
 
 func leave(f *fleet, victim *member) {

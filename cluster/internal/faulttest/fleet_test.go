@@ -11,8 +11,8 @@ import (
 	"time"
 
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/cluster/internal/child"
 	"example.com/raftactor/cluster/internal/loopback"
+	"example.com/raftactor/internal/proctest"
 )
 
 // patience is far above what a recovery takes on a busy machine.
@@ -30,7 +30,7 @@ type fleet struct {
 
 type member struct {
 	Settings
-	*child.Process
+	*proctest.Process
 }
 
 func newFleet(t *testing.T, hasFence bool) *fleet {
@@ -59,15 +59,7 @@ func newFleet(t *testing.T, hasFence bool) *fleet {
 func (f *fleet) check(err error) {
 	if err != nil {
 		f.Helper()
-		f.showLogs() // a process may have failed
 		f.Fatal(err)
-	}
-}
-
-func (f *fleet) showLogs() {
-	for _, m := range f.members {
-		text, _ := os.ReadFile(m.Dir + ".log")
-		f.Logf("the log of %s ends with:\n%s", m.Address, text[max(len(text)-6000, 0):])
 	}
 }
 
@@ -103,18 +95,13 @@ func (f *fleet) join() {
 func (f *fleet) drop(m *member) {
 	f.members = slices.DeleteFunc(f.members, func(other *member) bool { return other == m })
 	go func() {
-		<-m.Exited
+		<-m.Ended()
 		_ = os.RemoveAll(m.Dir) // TempDir reports what is left
 	}()
 }
 
 func (f *fleet) start(m *member) {
-	output, err := os.OpenFile(m.Dir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	f.check(err)
-	defer output.Close()
-	m.Process, err = child.Start(m.Settings, output)
-	f.check(err)
-	f.Cleanup(m.Process.Kill)
+	m.Process = proctest.Start(f, m.Address, proctest.Child(f, m.Settings))
 }
 
 // await returns when a check of the database finds no fault.
@@ -128,7 +115,6 @@ func (f *fleet) await(check func(*Database) error) {
 			return
 		}
 		if time.Now().After(deadline) {
-			f.showLogs()
 			f.Fatal(err)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/cluster/internal/child"
+	"example.com/raftactor/internal/proctest"
 )
 
 const (
@@ -41,7 +41,7 @@ type Settings struct {
 }
 
 func TestMain(m *testing.M) {
-	if settings, isChild := child.Settings[Settings](); isChild {
+	if settings, isChild := proctest.Settings[Settings](); isChild {
 		runMember(settings)
 	} else {
 		m.Run()
