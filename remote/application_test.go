@@ -31,6 +31,7 @@ func (f faulty) Meter(name string, _ ...metric.MeterOption) metric.Meter {
 }
 
 func TestNoLoggerHandlerOrMeterHoldsUpAMember(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]func(){
 		"blocked": func() { <-t.Context().Done() },
 		"panics":  func() { panic("a fault of the application") },

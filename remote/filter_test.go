@@ -14,6 +14,7 @@ type stateless struct{ raft.Machine }
 func (stateless) Apply(raft.Command) ([]byte, error) { return nil, nil }
 
 func TestTheFilterKnowsAllActorsOfTheLibrary(t *testing.T) {
+	t.Parallel()
 	system, logger := actor.NewActorSystem(), hclog.NewNullLogger()
 	r, err := Start(system, Config{Listen: "127.0.0.1:0", Insecure: true, Logger: logger})
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/node"
 	raftremote "example.com/raftactor/remote"
-	"example.com/raftactor/remote/proxytest"
 )
 
 // A countingTransport counts the messages that its members send.
@@ -39,36 +39,40 @@ func (c countingLink) Send(to node.ID, address string, e *node.PeerEnvelope) {
 
 // A leader that has nothing to do pauses between its heartbeats.
 func TestIdleGroupsAreCheap(t *testing.T) {
-	t.Parallel()
-	var members []raft.Member
-	for id := range raft.ID(3) {
-		members = append(members, raft.Member{ID: id + 1, Address: proxytest.FreeAddress(t)})
-	}
-	var sent atomic.Int64
-	for _, m := range members {
-		system := newSystem()
-		r, err := raftremote.Start(system, raftremote.Config{Listen: m.Address, Insecure: true})
-		check(t, err)
-		defer r.Stop(t.Context())
-		pid, err := raft.Spawn(system.Root, raft.Config{
-			Group: "g", ID: m.ID, Members: members, Store: raft.NewMemoryStore(),
-			Transport: countingTransport{r.Transport(), m.Address, &sent},
-		}, func() raft.Machine { return &counter{} })
-		check(t, err)
-		defer func() { _ = system.Root.StopFuture(pid).Wait() }()
-	}
-	_, _, client := startClient(t, "", actor.NewPID(members[0].Address, "raft/g/1"))
-	_, err := client.Propose(patient(t), nil)
-	check(t, err)
-
-	const window, round = 2 * time.Second, 4 // 20 usual intervals; two heartbeats and replies
-	for ctx := patient(t); ; {
-		sent.Store(0)
-		time.Sleep(window)
-		if got := sent.Load(); got <= round {
-			return
-		} else if ctx.Err() != nil {
-			t.Fatalf("got %d messages in %v, want at most %d", got, window, round)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		var members []raft.Member
+		for id := range raft.ID(3) {
+			members = append(members, raft.Member{ID: id + 1, Address: w.Address()})
 		}
-	}
+		var sent atomic.Int64
+		for _, m := range members {
+			system := w.System()
+			r, err := raftremote.Start(system, raftremote.Config{Listen: m.Address, Insecure: true})
+			check(t, err)
+			defer r.Stop(t.Context())
+			pid, err := raft.Spawn(system.Root, raft.Config{
+				Group: "g", ID: m.ID, Members: members, Store: raft.NewMemoryStore(),
+				Transport: countingTransport{r.Transport(), m.Address, &sent},
+			}, func() raft.Machine { return &counter{} })
+			check(t, err)
+			defer func() { _ = system.Root.StopFuture(pid).Wait() }()
+		}
+		system := w.System()
+		startLink(t, system)
+		client := raft.NewClient(system, actor.NewPID(members[0].Address, "raft/g/1"))
+		defer client.Close()
+		_, err := client.Propose(patient(t), nil)
+		check(t, err)
+
+		const window, round = 2 * time.Second, 4 // 20 usual intervals; two heartbeats and replies
+		for ctx := patient(t); ; {
+			sent.Store(0)
+			time.Sleep(window)
+			if got := sent.Load(); got <= round {
+				return
+			} else if ctx.Err() != nil {
+				t.Fatalf("got %d messages in %v, want at most %d", got, window, round)
+			}
+		}
+	})
 }

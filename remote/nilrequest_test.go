@@ -11,6 +11,7 @@ import (
 
 // A nil request has the encoding of an empty one, and an empty Propose is a command.
 func TestANilRequestToAnotherSystemIsInvalid(t *testing.T) {
+	t.Parallel()
 	o, s := ownPort(t), newSystem()
 	openSum(t, newSystem(), "g", o)
 	startLink(t, s)

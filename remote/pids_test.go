@@ -18,6 +18,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
@@ -77,8 +78,12 @@ var startOrders = map[string]func(*testing.T, *actor.ActorSystem) *sum{
 }
 
 func TestPIDsWorkEverywhereInEveryOrder(t *testing.T) {
+	t.Parallel()
 	for order, start := range startOrders {
 		t.Run(order, func(t *testing.T) {
+			if !proctest.IsAlone(t) {
+				return
+			}
 			own, linked := newSystem(), newSystem()
 			plain, both := startRemoting(t, newSystem()), startRemoting(t, newSystem())
 			startLink(t, linked)
@@ -125,6 +130,9 @@ func subscribeAndStop(t *testing.T, v *sum, s *actor.ActorSystem, pid *actor.PID
 }
 
 func TestAMemberWithoutAPortIsReachedByRemoting(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	v := openSum(t, startRemoting(t, newSystem()), "g", raftactor.Options{})
 	both := startRemoting(t, newSystem())
 	startLink(t, both)
@@ -132,6 +140,9 @@ func TestAMemberWithoutAPortIsReachedByRemoting(t *testing.T) {
 }
 
 func TestAPortOfRemotingIsNamedInTheError(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	v, s := openSum(t, startRemoting(t, newSystem()), "g", ownPort(t)), newSystem()
 	startLink(t, s)
 	pid := actor.NewPID(v.PID().Address, v.PID().Id)
@@ -142,6 +153,9 @@ func TestAPortOfRemotingIsNamedInTheError(t *testing.T) {
 }
 
 func TestRequestsKeepTLSAtAPortOfRemoting(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	one, two := twoCertificates(t)
 	own, other := startRemoting(t, newSystem()), startRemoting(t, newSystem())
 	var authorized atomic.Bool
@@ -163,6 +177,9 @@ func TestRequestsKeepTLSAtAPortOfRemoting(t *testing.T) {
 }
 
 func TestAParentGetsThePIDOfSpawn(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	s := newSystem()
 	r, start := sharePort(t, s)
 	check(t, r.Attach(s))
@@ -185,6 +202,9 @@ func TestAParentGetsThePIDOfSpawn(t *testing.T) {
 }
 
 func TestASharedPortKeepsTheApplicationReachable(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	s, both := newSystem(), startRemoting(t, newSystem())
 	startLink(t, both)
 	r, start := sharePort(t, s)
@@ -217,6 +237,9 @@ func TestASharedPortKeepsTheApplicationReachable(t *testing.T) {
 }
 
 func TestTheMembersPortReachesNoOtherActor(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	own, o := startRemoting(t, newSystem()), ownPort(t)
 	openSum(t, own, "g", o)
 	hidden, sender := newProbe(own), newProbe(startRemoting(t, newSystem()))

@@ -15,6 +15,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -68,6 +69,9 @@ func expectPlainly(t *testing.T, got chan any, want any) {
 }
 
 func TestPlainSubscribersShareAConnectionUntilItEnds(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	const subscribers, commands = 4, 30
 	proxy, got := subscribePlainly(t, subscribers, slices.Repeat([]int{200_000}, commands)...)
 	for range subscribers * commands {
@@ -80,6 +84,9 @@ func TestPlainSubscribersShareAConnectionUntilItEnds(t *testing.T) {
 }
 
 func TestAPlainSubscriberLearnsOfTooLargeACommand(t *testing.T) {
+	if !proctest.IsAlone(t) {
+		return
+	}
 	_, got := subscribePlainly(t, 1, 5<<20)
 	expectPlainly(t, got, raft.SubscriptionEnded_TOO_LARGE)
 }

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
@@ -43,7 +44,9 @@ func startWithRemoting(system *actor.ActorSystem, cfg raftremote.Config) (*raftr
 
 // An application keeps its remote actors, on one port with its members.
 func TestRemoteActorsKeepWorking(t *testing.T) {
-	t.Parallel()
+	if !proctest.IsAlone(t) {
+		return
+	}
 	address := proxytest.FreeAddress(t)
 	p := startMember(t, memberConfig{ID: 1, Listen: address, Advertise: address, Founders: []string{address}, Remoting: true})
 
@@ -77,7 +80,9 @@ func TestRemoteActorsKeepWorking(t *testing.T) {
 // Malformed frames and attacks on internal actors have no effect on the process. An application's
 // own actors can be stopped, as without this package.
 func TestRemotingIsFiltered(t *testing.T) {
-	t.Parallel()
+	if !proctest.IsAlone(t) {
+		return
+	}
 	address := proxytest.FreeAddress(t)
 	p := startMember(t, memberConfig{ID: 1, Listen: address, Advertise: address, Founders: []string{address}, Remoting: true})
 	_, _, client := startClient(t, "", p.pid())

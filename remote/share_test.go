@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/proctest"
+	"example.com/raftactor/internal/simtest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
@@ -27,61 +28,70 @@ func wantWords(t *testing.T, err error, words ...string) {
 }
 
 func TestAClientKeepsItsConnectionWhileMembersComeAndGo(t *testing.T) {
-	far, s, first := ownPort(t), newSystem(), ownPort(t)
-	openSum(t, newSystem(), "g", far)
-	client, p := connectSum(t, s, far.Address, raftactor.Options{Insecure: true}), newProbe(s)
-	p.watch(t, client.PID())
-	for _, o := range []raftactor.Options{first, ownPort(t), first} {
-		member := openSum(t, s, "h", o)
-		if got := member.PID().Address; got != o.Address {
-			t.Errorf("got a PID at %s, want %s", got, o.Address)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		far, s, first := ownPort(t), w.System(), ownPort(t)
+		openSum(t, w.System(), "g", far)
+		client, p := connectSum(t, s, far.Address, raftactor.Options{Insecure: true}), newProbe(s)
+		p.watch(t, client.PID())
+		for _, o := range []raftactor.Options{first, ownPort(t), first} {
+			member := openSum(t, s, "h", o)
+			if got := member.PID().Address; got != o.Address {
+				t.Errorf("got a PID at %s, want %s", got, o.Address)
+			}
+			check(t, member.Close(patient(t)))
+			increment(t, client)
+			p.watch(t, client.PID()) // fails after a Terminated
 		}
-		check(t, member.Close(patient(t)))
-		increment(t, client)
-		p.watch(t, client.PID()) // fails after a Terminated
-	}
+	})
 }
 
 func TestConnectReachesAMemberInItsOwnSystem(t *testing.T) {
-	s, o := newSystem(), ownPort(t)
-	member := openSum(t, s, "g", o)
-	client := connectSum(t, s, o.Address, raftactor.Options{})
-	check(t, member.Close(patient(t)))
-	openSum(t, s, "g", o)
-	newProbe(s).watch(t, client.PID())
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		s, o := w.System(), ownPort(t)
+		member := openSum(t, s, "g", o)
+		client := connectSum(t, s, o.Address, raftactor.Options{})
+		check(t, member.Close(patient(t)))
+		openSum(t, s, "g", o)
+		newProbe(s).watch(t, client.PID())
+	})
 }
 
 func TestValuesUseTheRemoteOfTheApplication(t *testing.T) {
-	s, o := newSystem(), ownPort(t)
-	r, err := raftremote.Start(s, raftremote.Config{Listen: o.Address, Insecure: true})
-	check(t, err)
-	defer r.Stop(patient(t))
-	check(t, openSum(t, s, "g", o).Close(patient(t)))
-	if r.Address() == "" {
-		t.Error("Close has stopped the application's Remote")
-	}
-	_, err = raftactor.Open(newSystem(), "g", raftactor.Options{Remote: r}, addTo)
-	wantWords(t, err, "belongs to actor system", s.ID)
-	_, err = raftactor.Connect(newSystem(), "g", o.Address, raftactor.Options{Remote: r}, addTo)
-	wantWords(t, err, "belongs to actor system", s.ID)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		s, o := w.System(), ownPort(t)
+		r, err := raftremote.Start(s, raftremote.Config{Listen: o.Address, Insecure: true})
+		check(t, err)
+		defer r.Stop(patient(t))
+		check(t, openSum(t, s, "g", o).Close(patient(t)))
+		if r.Address() == "" {
+			t.Error("Close has stopped the application's Remote")
+		}
+		_, err = raftactor.Open(w.System(), "g", raftactor.Options{Remote: r}, addTo)
+		wantWords(t, err, "belongs to actor system", s.ID)
+		_, err = raftactor.Connect(w.System(), "g", o.Address, raftactor.Options{Remote: r}, addTo)
+		wantWords(t, err, "belongs to actor system", s.ID)
+	})
 }
 
 func TestAPIDSurvivesItsRemote(t *testing.T) {
-	o, p := ownPort(t), newProbe(newSystem())
-	openSum(t, newSystem(), "g", o)
-	kept := actor.NewPID(o.Address, "raft/g/1")
-	for range 2 {
-		r := startLink(t, p.system)
-		p.request(kept, &raft.GetStatus{})
-		expect[*raft.Status](t, p)
-		check(t, r.Stop(patient(t)))
-		p.request(kept, &raft.GetStatus{})
-		expect[*actor.DeadLetterResponse](t, p)
-	}
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		o, p := ownPort(t), newProbe(w.System())
+		openSum(t, w.System(), "g", o)
+		kept := actor.NewPID(o.Address, "raft/g/1")
+		for range 2 {
+			r := startLink(t, p.system)
+			p.request(kept, &raft.GetStatus{})
+			expect[*raft.Status](t, p)
+			check(t, r.Stop(patient(t)))
+			p.request(kept, &raft.GetStatus{})
+			expect[*actor.DeadLetterResponse](t, p)
+		}
+	})
 }
 
 // In the first release, the first Open or Connect of an actor system decided.
 func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
+	t.Parallel()
 	type options = raftactor.Options
 	one, two := twoCertificates(t)
 	other, missing := proxytest.FreeAddress(t), filepath.Join(t.TempDir(), "missing")
@@ -137,6 +147,7 @@ func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
 }
 
 func TestConflictingOptionsNameBothValues(t *testing.T) {
+	t.Parallel()
 	type options = raftactor.Options
 	one, _ := twoCertificates(t)
 	address, other := proxytest.FreeAddress(t), proxytest.FreeAddress(t)
@@ -170,25 +181,29 @@ func TestConflictingOptionsNameBothValues(t *testing.T) {
 }
 
 func TestAMemberNeverGetsTheSettingsOfAClient(t *testing.T) {
-	one, _ := twoCertificates(t)
-	s, far := newSystem(), ownPort(t)
-	openSum(t, newSystem(), "g", far)
-	missing := raftactor.Options{TLS: one + "x", Insecure: true}
-	_, err := raftactor.Connect(s, "g", far.Address, missing, addTo)
-	wantWords(t, err, one+"x")
-	connectSum(t, s, far.Address, raftactor.Options{Insecure: true})
-	secure := raftactor.Options{Address: proxytest.FreeAddress(t), TLS: one}
-	_, err = raftactor.Open(s, "h", secure, addTo)
-	wantWords(t, err, "Insecure", one)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		one, _ := twoCertificates(t)
+		s, far := w.System(), ownPort(t)
+		openSum(t, w.System(), "g", far)
+		missing := raftactor.Options{TLS: one + "x", Insecure: true}
+		_, err := raftactor.Connect(s, "g", far.Address, missing, addTo)
+		wantWords(t, err, one+"x")
+		connectSum(t, s, far.Address, raftactor.Options{Insecure: true})
+		secure := raftactor.Options{Address: w.Address(), TLS: one}
+		_, err = raftactor.Open(s, "h", secure, addTo)
+		wantWords(t, err, "Insecure", one)
+	})
 }
 
 func TestCompatibleOptionsShareTheConnections(t *testing.T) {
-	one, _ := twoCertificates(t)
-	s, address := newSystem(), proxytest.FreeAddress(t)
-	openSum(t, s, "g", raftactor.Options{
-		Address: address, Listen: address, TLS: one, Limits: raft.Limits{CommandBytesMax: 1000},
-	})
-	openSum(t, s, "h", raftactor.Options{
-		Address: address, TLS: filepath.Dir(one) + "/./one.crt", Logger: hclog.NewNullLogger(),
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		one, _ := twoCertificates(t)
+		s, address := w.System(), w.Address()
+		openSum(t, s, "g", raftactor.Options{
+			Address: address, Listen: address, TLS: one, Limits: raft.Limits{CommandBytesMax: 1000},
+		})
+		openSum(t, s, "h", raftactor.Options{
+			Address: address, TLS: filepath.Dir(one) + "/./one.crt", Logger: hclog.NewNullLogger(),
+		})
 	})
 }

@@ -9,34 +9,40 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/proxytest"
 )
 
 func TestTheSenderGetsTheReplyAndTheSubscriberTheStream(t *testing.T) {
-	o, s := ownPort(t), newSystem()
-	v := openSum(t, newSystem(), "g", o)
-	sender, subscriber := newProbe(s), newProbe(s) // before their system has an address
-	openSum(t, s, "h", ownPort(t))
-	sender.request(actor.NewPID(o.Address, "raft/g/0"), &raft.Subscribe{Subscriber: subscriber.pid})
-	expect[*raft.SubscriptionStarted](t, sender)
-	expect[*raft.SubscriptionStarted](t, subscriber)
-	increment(t, v)
-	expect[*raft.Applied](t, subscriber)
-	for range 2 { // also without a subscription
-		sender.request(actor.NewPID(o.Address, "raft/g/1"),
-			&raft.Unsubscribe{Subscriber: subscriber.pid})
-		expect[*raft.SubscriptionEnded](t, sender)
-		expect[*raft.SubscriptionEnded](t, subscriber)
-	}
-	sender.request(actor.NewPID(o.Address, "raft/x/1"), &raft.Subscribe{Subscriber: subscriber.pid})
-	expect[*actor.DeadLetterResponse](t, sender)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		o, s := ownPort(t), w.System()
+		v := openSum(t, w.System(), "g", o)
+		sender, subscriber := newProbe(s), newProbe(s) // before their system has an address
+		openSum(t, s, "h", ownPort(t))
+		sender.request(actor.NewPID(o.Address, "raft/g/0"),
+			&raft.Subscribe{Subscriber: subscriber.pid})
+		expect[*raft.SubscriptionStarted](t, sender)
+		expect[*raft.SubscriptionStarted](t, subscriber)
+		increment(t, v)
+		expect[*raft.Applied](t, subscriber)
+		for range 2 { // also without a subscription
+			sender.request(actor.NewPID(o.Address, "raft/g/1"),
+				&raft.Unsubscribe{Subscriber: subscriber.pid})
+			expect[*raft.SubscriptionEnded](t, sender)
+			expect[*raft.SubscriptionEnded](t, subscriber)
+		}
+		sender.request(actor.NewPID(o.Address, "raft/x/1"),
+			&raft.Subscribe{Subscriber: subscriber.pid})
+		expect[*actor.DeadLetterResponse](t, sender)
 
-	future := s.Root.RequestFuture(actor.NewPID(o.Address, "raft/g/1"), &raft.Subscribe{}, patience)
-	reply, err := future.Result()
-	if _, ok := reply.(*raft.SubscriptionStarted); !ok {
-		t.Errorf("a future got %T, %v, want SubscriptionStarted", reply, err)
-	}
+		future := s.Root.RequestFuture(actor.NewPID(o.Address, "raft/g/1"), &raft.Subscribe{},
+			patience)
+		reply, err := future.Result()
+		if _, ok := reply.(*raft.SubscriptionStarted); !ok {
+			t.Errorf("a future got %T, %v, want SubscriptionStarted", reply, err)
+		}
+	})
 }
 
 func expectStopped(t *testing.T, p *probe, resume uint64) {
@@ -48,6 +54,7 @@ func expectStopped(t *testing.T, p *probe, resume uint64) {
 }
 
 func TestSubscriptionsEndWithTheirConnection(t *testing.T) {
+	t.Parallel()
 	o, far := ownPort(t), newSystem()
 	openSum(t, far, "g", o)
 	increment(t, openSum(t, far, "h", o))
@@ -74,6 +81,7 @@ func TestSubscriptionsEndWithTheirConnection(t *testing.T) {
 }
 
 func TestTooLargeACommandEndsASubscription(t *testing.T) {
+	t.Parallel()
 	o, s := ownPort(t), newSystem()
 	o.Limits.CommandBytesMax = 5 << 20
 	v, err := raftactor.Open(newSystem(), "g", o, func(*int, string) (int, error) { return 0, nil })
@@ -99,6 +107,7 @@ func TestTooLargeACommandEndsASubscription(t *testing.T) {
 }
 
 func TestABacklogLargerThanTheQueueArrives(t *testing.T) {
+	t.Parallel()
 	const count = 100
 	far, s := newSystem(), newSystem()
 	r, err := raftremote.Start(far,

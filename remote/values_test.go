@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/proxytest"
@@ -32,6 +33,9 @@ func patient(t *testing.T) context.Context {
 }
 
 func ownPort(t *testing.T) raftactor.Options {
+	if w := simtest.Of(t); w != nil {
+		return raftactor.Options{Address: w.Address(), Insecure: true}
+	}
 	return raftactor.Options{Address: proxytest.FreeAddress(t), Insecure: true}
 }
 
