@@ -20,6 +20,8 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/loopback"
+	"example.com/raftactor/internal/persystem"
+	"example.com/raftactor/internal/simtest"
 )
 
 // patience is far above what anything takes on a busy machine.
@@ -30,6 +32,7 @@ var showsLogs = flag.Bool("logs", false, "print the log records of all systems")
 // TestMain lets all tests wait together: Proto.Cluster sleeps at each start and stop.
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "8")
+	origin = origin.Add(-100 * 365 * 24 * time.Hour) // fake time begins in 2000, and must be later
 	os.Exit(m.Run())
 }
 
@@ -40,13 +43,21 @@ type node struct {
 	stop     func()
 }
 
-func quietSystem(address string) *actor.ActorSystem {
-	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+// segmentBytes keeps the stores small. Filling a file of the default size takes long.
+const segmentBytes = 256 << 10
+
+func quietSystem(t *testing.T, address string) *actor.ActorSystem {
+	if w := simtest.Of(t); w != nil {
+		return w.System()
+	}
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		if *showsLogs {
 			return slog.Default().With("at", address)
 		}
 		return slog.New(slog.DiscardHandler)
 	}))
+	persystem.EdgesOf(system).SegmentBytes = segmentBytes
+	return system
 }
 
 // configure returns a node that has not started.
@@ -56,7 +67,7 @@ func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	system := quietSystem(o.Raft.Address)
+	system := quietSystem(t, o.Raft.Address)
 	options = append([]cluster.ConfigOption{cluster.WithRequestTimeout(patience)}, options...)
 	config := cluster.Configure("test", nil, nil, remote.Configure("127.0.0.1", 0),
 		append(options, provider.Configure)...)
@@ -66,7 +77,7 @@ func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
 		if err := provider.Close(context.Background()); err != nil {
 			t.Error(err)
 		}
-		if n.Remote != nil && !system.IsStopped() {
+		if simtest.Of(t) == nil && n.Remote != nil && !system.IsStopped() {
 			system.Shutdown()
 			n.Remote.Shutdown(false)
 		}
@@ -78,8 +89,33 @@ func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
 func start(t *testing.T, o Options, kinds ...*cluster.Kind) *node {
 	t.Helper()
 	n := configure(t, o, cluster.WithKinds(kinds...))
-	n.StartMember()
+	if simtest.Of(t) != nil {
+		n.startWithoutRemoting(t)
+	} else {
+		n.StartMember()
+	}
 	return n
+}
+
+// startWithoutRemoting starts a member in fake time, where remoting has no port. The member has a
+// vote, a lease and shards, but it reaches no grain of another member.
+func (n *node) startWithoutRemoting(t *testing.T) {
+	t.Helper()
+	func() { // only StartMember registers the kinds; its next step panics at this port
+		defer func() { _ = recover() }()
+		n.Config.RemoteConfig.Port = -1
+		n.StartMember()
+	}()
+	if err := n.provider.start(n.Cluster, true); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func freeAddress(t *testing.T) string {
+	if w := simtest.Of(t); w != nil {
+		return w.Address()
+	}
+	return loopback.Address()
 }
 
 // founders returns the options of a new cluster.
@@ -88,7 +124,7 @@ func founders(t *testing.T, count int, lease time.Duration) []Options {
 	all := make([]Options, count)
 	for i := range all {
 		all[i] = Options{Lease: lease, Raft: raftactor.Options{
-			Dir: t.TempDir(), Address: loopback.Address(), Insecure: true,
+			Dir: t.TempDir(), Address: freeAddress(t), Insecure: true,
 		}}
 		list = append(list, fmt.Sprintf("%d=%s", i+1, all[i].Raft.Address))
 	}
@@ -101,7 +137,7 @@ func founders(t *testing.T, count int, lease time.Duration) []Options {
 // joiner returns the options of a new process.
 func joiner(t *testing.T, contact Options) Options {
 	return Options{Lease: contact.Lease, Raft: raftactor.Options{
-		Dir: t.TempDir(), Address: loopback.Address(), Join: contact.Raft.Address, Insecure: true,
+		Dir: t.TempDir(), Address: freeAddress(t), Join: contact.Raft.Address, Insecure: true,
 	}}
 }
 

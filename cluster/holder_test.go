@@ -10,22 +10,25 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/simtest"
 )
 
 func TestASuspectedLeaseIsNotRenewed(t *testing.T) {
-	t.Parallel()
-	h, held := startHolder(t, time.Second, func(s *state, c command) (epoch, error) {
-		if c.Op == opResume {
-			return 0, errors.New("lost")
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		h, held := startHolder(t, time.Second, func(s *state, c command) (epoch, error) {
+			if c.Op == opResume {
+				return 0, errors.New("lost")
+			}
+			return apply(s, c)
+		})
+		if _, err := h.group.Propose(t.Context(),
+			command{Op: opSuspect, Lease: held.id}); err != nil {
+			t.Fatal(err)
 		}
-		return apply(s, c)
+		if !poll(patience, func() bool { return !held.isValid() }) {
+			t.Error("the lease lasts")
+		}
 	})
-	if _, err := h.group.Propose(t.Context(), command{Op: opSuspect, Lease: held.id}); err != nil {
-		t.Fatal(err)
-	}
-	if !poll(patience, func() bool { return !held.isValid() }) {
-		t.Error("the lease lasts")
-	}
 }
 
 func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
@@ -59,7 +62,7 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 func startHolder(
 	t *testing.T, duration time.Duration, apply func(*state, command) (epoch, error),
 ) (*holder, *lease) {
-	system := quietSystem("")
+	system := quietSystem(t, "")
 	g, err := raftactor.Open(system, "test", raftactor.Options{}, apply)
 	if err != nil {
 		t.Fatal(err)

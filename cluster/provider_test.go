@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/simtest"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -155,22 +156,26 @@ func TestTheClusterReturnsAfterATimeWithoutAMajority(t *testing.T) {
 	}
 }
 
+// The removal needs short leases, which a busy machine would end again and again in real time.
 func TestARemovedMemberReturns(t *testing.T) {
-	t.Parallel()
 	for name, end := range map[string]func(*node, *Options){
-		"after a crash":    func(n *node, _ *Options) { n.stop() },
-		"after a shutdown": func(n *node, _ *Options) { n.Shutdown(true) },
+		"after a crash": func(n *node, _ *Options) { n.stop() },
+		"after a shutdown": func(n *node, _ *Options) { // as Cluster.Shutdown, without remoting
+			n.ActorSystem.Shutdown()
+			_ = n.Config.ClusterProvider.Shutdown(true) // the node's cleanup reports the error
+		},
 		"without its data": func(n *node, o *Options) { n.stop(); o.Raft.Dir += "/empty" },
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			options, kind := founders(t, 4, 2*time.Second), newKind(nil)
-			nodes := startAll(t, options, kind)
-			end(nodes[0], &options[0])
-			nodes[1].awaitMembers(t, 3)
-			nodes[0] = start(t, options[0], kind)
-			nodes[1].awaitMembers(t, 4)
-			settle(t, nodes...)
+			simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+				options, kind := founders(t, 4, 2*time.Second), newKind(nil)
+				nodes := startAll(t, options, kind)
+				end(nodes[0], &options[0])
+				nodes[1].awaitMembers(t, 3)
+				nodes[0] = start(t, options[0], kind)
+				nodes[1].awaitMembers(t, 4)
+				settle(t, nodes...)
+			})
 		})
 	}
 }
@@ -281,11 +286,12 @@ func TestASingletonFollowsItsShardWithoutRequests(t *testing.T) {
 }
 
 func TestAJoinerMayStartBeforeTheFounder(t *testing.T) {
-	t.Parallel()
-	first, kind := founders(t, 1, patience)[0], newKind(nil)
-	early := start(t, joiner(t, first), kind)
-	early.awaitProblem(t, "joining at") // its first attempt has failed
-	settle(t, early, start(t, first, kind))
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		first, kind := founders(t, 1, patience)[0], newKind(nil)
+		early := start(t, joiner(t, first), kind)
+		early.awaitProblem(t, "joining at") // its first attempt has failed
+		settle(t, early, start(t, first, kind))
+	})
 }
 
 func TestTheGroupCanShareThePortOfRemoting(t *testing.T) {
@@ -340,20 +346,23 @@ func TestStartMemberNamesAnErrorOfTheRaftOptions(t *testing.T) {
 }
 
 func TestAMissingFounderIsAProblem(t *testing.T) {
-	t.Parallel()
-	start(t, founders(t, 2, patience)[0]).awaitProblem(t, "FOUNDING")
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		start(t, founders(t, 2, patience)[0]).awaitProblem(t, "FOUNDING")
+	})
 }
 
 func TestAKindThatNoMemberHasIsNamed(t *testing.T) {
-	t.Parallel()
-	options := founders(t, 1, patience)
-	options[0].Singletons = []*cluster.ClusterIdentity{cluster.NewClusterIdentity("one", "clock")}
-	n := startAll(t, options)[0]
-	_, err := n.ask("g", "", cluster.WithTimeout(10*time.Millisecond))
-	if !errors.Is(err, ErrUnknownKind) || !errors.Is(err, ErrNotDelivered) {
-		t.Errorf("got %v, want ErrUnknownKind and ErrNotDelivered", err)
-	}
-	n.awaitProblem(t, `no member has the kind "clock"`)
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		options := founders(t, 1, patience)
+		options[0].Singletons = []*cluster.ClusterIdentity{cluster.NewClusterIdentity("one",
+			"clock")}
+		n := startAll(t, options)[0]
+		_, err := n.ask("g", "", cluster.WithTimeout(10*time.Millisecond))
+		if !errors.Is(err, ErrUnknownKind) || !errors.Is(err, ErrNotDelivered) {
+			t.Errorf("got %v, want ErrUnknownKind and ErrNotDelivered", err)
+		}
+		n.awaitProblem(t, `no member has the kind "clock"`)
+	})
 }
 
 func TestProcessesWithOneAddressAreAProblem(t *testing.T) {
@@ -365,11 +374,12 @@ func TestProcessesWithOneAddressAreAProblem(t *testing.T) {
 }
 
 func TestTwoClustersWithOneNameAreAProblem(t *testing.T) {
-	t.Parallel()
-	options := founders(t, 3, patience)
-	rival := options[2]
-	rival.Raft.Dir, rival.Raft.Founders = t.TempDir(), "3="+rival.Raft.Address
-	startAll(t, []Options{rival})[0].stop() // without data, it would join the other cluster
-	startAll(t, options)[2].stop()
-	start(t, rival).awaitProblem(t, "GROUP_CONFLICT")
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		options := founders(t, 3, patience)
+		rival := options[2]
+		rival.Raft.Dir, rival.Raft.Founders = t.TempDir(), "3="+rival.Raft.Address
+		startAll(t, []Options{rival})[0].stop() // without data, it would join the other cluster
+		startAll(t, options)[2].stop()
+		start(t, rival).awaitProblem(t, "GROUP_CONFLICT")
+	})
 }

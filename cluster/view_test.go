@@ -1,22 +1,27 @@
 package raftcluster
 
-import "testing"
+import (
+	"testing"
+	"testing/synctest"
+)
 
 // A caller may skip the states in which a process has drained and left.
 func TestRepliesAreAwaitedUnlessTheLeaseHasExpired(t *testing.T) {
-	for name, c := range map[string]struct {
-		after     []process
-		isAwaited bool
-	}{
-		"expired":   {[]process{{Lease: 1, HasEnded: true}}, false},
-		"left":      {[]process{{Lease: 1, HasEnded: true, IsLeaving: true}}, true},
-		"forgotten": {nil, true},
-	} {
-		before := (&view{}).next(&state{Processes: []process{{Lease: 1}}})
-		after := before.next(&state{Processes: c.after}).next(&state{})
-		if got := after.lingersUntil != 0; got != c.isAwaited {
-			t.Errorf("%s: got a wait: %t, want %t", name, got, c.isAwaited)
+	synctest.Test(t, func(t *testing.T) {
+		for name, c := range map[string]struct {
+			after     []process
+			isAwaited bool
+		}{
+			"expired":   {[]process{{Lease: 1, HasEnded: true}}, false},
+			"left":      {[]process{{Lease: 1, HasEnded: true, IsLeaving: true}}, true},
+			"forgotten": {nil, true},
+		} {
+			before := (&view{}).next(&state{Processes: []process{{Lease: 1}}})
+			after := before.next(&state{Processes: c.after}).next(&state{})
+			if got := after.lingersUntil != 0; got != c.isAwaited {
+				t.Errorf("%s: got a wait: %t, want %t", name, got, c.isAwaited)
+			}
+			<-before.peers[1].gone
 		}
-		<-before.peers[1].gone
-	}
+	})
 }
