@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/sampletest"
 )
 
 func TestEventsTellWhatHappens(t *testing.T) {
@@ -157,6 +158,7 @@ func (f *fixture) queueOf(id ID, name string) string {
 // A handler of events that never returns costs bounded memory. The last events are delivered also
 // then.
 func TestEventsThatNobodyTakesAreDropped(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	f := newFixture(t, 1)
 	f.spawnFounders()
 	f.elect()

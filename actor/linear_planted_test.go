@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/actor/internal/memory"
 	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 
 	"google.golang.org/protobuf/proto"
@@ -57,6 +58,7 @@ func stores(wrap func(Store) Store) func(*trial) {
 
 // A checker that cannot fail proves nothing: each mistake is found within a few schedules.
 func TestPlantedMistakesAreFound(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for name, mistake := range planted {
 		t.Run(name, func(t *testing.T) {
 			for seed := uint64(1); seed <= 100; seed++ {

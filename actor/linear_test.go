@@ -22,6 +22,7 @@ import (
 // are told must be what one dictionary could have told them, every command must have been applied once at most, and
 // every outcome must be true.
 func TestHistoriesAreLinearizable(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	if *seedFlag != 0 {
 		trial, failure := runTrial(t, *seedFlag, func(t *trial) { t.keepTrace = testing.Verbose() })
 		if testing.Verbose() {
@@ -62,6 +63,7 @@ func TestHistoriesAreLinearizable(t *testing.T) {
 }
 
 func TestEqualSeedsGiveEqualTrials(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for seed := uint64(1); seed <= 10; seed++ {
 		var sums [2]uint64
 		for k := range sums {

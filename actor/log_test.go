@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/alloctest"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // logTo has members log lines without their time.
@@ -133,6 +134,7 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 // When a blocked logger continues, it receives the records in order, and the number of missing
 // ones.
 func TestRecordsThatAreMissingAreTold(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	var out bytes.Buffer
 	f := newFixture(t, 1)
 	f.logTo(&out, hclog.Info)

@@ -20,6 +20,7 @@ var seedFlag = flag.Uint64("seed", 0, "run the one schedule that has this seed, 
 // Each schedule drives three members through loss, duplication, reordering, partitions, slow and failing
 // disks, stops, membership changes, transfers and snapshots, all of them drawn from its seed.
 func TestRandomSchedules(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	if *seedFlag != 0 {
 		runSchedule(t, *seedFlag)
 		return
@@ -37,6 +38,7 @@ func TestRandomSchedules(t *testing.T) {
 }
 
 func TestEqualSeedsGiveEqualRuns(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for seed := uint64(1); seed <= 10; seed++ {
 		first, second := runSchedule(t, seed), runSchedule(t, seed)
 		if a, b := first.hash.Sum64(), second.hash.Sum64(); a != b {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/raftactor/actor/internal/transfer"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 )
 
@@ -68,6 +69,7 @@ func (l *lag) caughtUp() {
 }
 
 func TestASnapshotOfAnySizeArrives(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for name, bytes := range map[string]int{
 		"no byte": 0, "one byte more than nothing": 1, "a chunk but for a byte": transfer.ChunkBytes - 1, "a chunk": transfer.ChunkBytes,
 		"a chunk and a byte": transfer.ChunkBytes + 1, "the window": transfer.InflightMax * transfer.ChunkBytes, "five megabytes": 5 << 20,
@@ -80,6 +82,7 @@ func TestASnapshotOfAnySizeArrives(t *testing.T) {
 }
 
 func TestASnapshotArrivesThroughABadNetwork(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for name, fault := range map[string]func(*rand.Rand, *node.PeerEnvelope) []*node.PeerEnvelope{
 		"loss": func(rng *rand.Rand, e *node.PeerEnvelope) []*node.PeerEnvelope {
 			if rng.IntN(5) == 0 {
@@ -113,6 +116,7 @@ func TestASnapshotArrivesThroughABadNetwork(t *testing.T) {
 }
 
 func TestASnapshotArrivesInAnyOrder(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	l := newLag(t, 4<<20)
 	rng := rand.New(rand.NewPCG(1, 2))
 	attempts := map[uint64]bool{}
@@ -342,6 +346,7 @@ func TestAChunkThatNobodyWaitsForIsTurnedDown(t *testing.T) {
 
 // A chunk that is only late must not be sent again and again: its copies delay the next ones.
 func TestASnapshotArrivesThroughASlowLink(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	const chunks, ticksPerChunk = 40, 40 // 1 Mbit/s
 	l := newLag(t, chunks*transfer.ChunkBytes)
 	var queue []*node.PeerEnvelope

@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 )
@@ -50,6 +51,7 @@ func TestBackup(t *testing.T) {
 }
 
 func TestDamagedBackup(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	content, _, _ := makeBackup(t)
 	name := filepath.Join(t.TempDir(), "backup")
 	expectDamage := func(content []byte, what string, at int) {

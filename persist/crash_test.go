@@ -43,6 +43,7 @@ const (
 )
 
 func TestNoCrashLosesWhatWasAcknowledged(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	if *crashSeed != 0 {
 		exploreSeed(t, *crashSeed)
 		return
@@ -79,6 +80,7 @@ func exploreSeed(t *testing.T, seed uint64) *explorer {
 }
 
 func TestNoCrashLosesWhatWasAcknowledgedInWrittenWorkloads(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for name, drive := range writtenWorkloads {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -341,6 +341,7 @@ func (sp *specimen) footer(file string) int64 {
 }
 
 func TestDamageIsNeverSilent(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	collectRarely(t)
 	for name, orderly := range map[string]bool{"closed": true, "killed": false} {
 		t.Run(name, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/simfs"
@@ -213,6 +214,7 @@ func TestASegmentThatAnotherStoreWroteIsDamage(t *testing.T) {
 
 // Damage while the store is open is found by reading, not by Open.
 func TestLaterDamageIsReportedByReading(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	sp := newSpecimen(t, true)
 	for _, file := range append(sp.segmentsOf(), sp.snapshotOf(MemberName{Group: "b", ID: 3}), sp.snapshotOf(MemberName{Group: "b", ID: 2})) {
 		counts := [verdicts]int{}

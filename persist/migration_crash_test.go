@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/simfs"
 	"example.com/raftactor/persist/internal/vfs"
@@ -33,6 +34,7 @@ func crashesOfOpen(t *testing.T, disk *simfs.FS, powerLosses int) (images []*sim
 }
 
 func TestMigrationSurvivesACrashAtEveryOperation(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for _, name := range earlyStores {
 		if name == "large-entry" { // it takes long, and has no other operations
 			continue
@@ -48,6 +50,7 @@ func TestMigrationSurvivesACrashAtEveryOperation(t *testing.T) {
 }
 
 func TestMigrationSurvivesASecondCrash(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	disk, want := earlyStore(t, "unproven-tail")
 	for i, first := range crashesOfOpen(t, disk, 2) {
 		// Neighbouring first crashes leave similar disks, so they share the second ones.
@@ -60,6 +63,7 @@ func TestMigrationSurvivesASecondCrash(t *testing.T) {
 }
 
 func TestMigrationSurvivesEveryFailedOperation(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	disk, want := earlyStore(t, "unproven-tail")
 	control := disk.Kill()
 	must(t, mustOpen(t, earlyDir, migrationOptions(control)).Close())

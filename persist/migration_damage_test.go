@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay"
@@ -35,6 +36,7 @@ func withFlippedBits(t *testing.T, disk *simfs.FS) iter.Seq2[*simfs.FS, string] 
 }
 
 func TestADamagedEarlyStoreIsReportedAndUnchanged(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	disk, want := earlyStore(t, "groups")
 	reported := map[string]bool{}
 	for image, file := range withFlippedBits(t, disk) {

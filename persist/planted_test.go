@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/simfs"
 	"example.com/raftactor/persist/internal/vfs"
@@ -59,6 +60,7 @@ var mistakes = map[string]*mistake{
 }
 
 func TestPlantedMistakesAreCaught(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	for name, m := range mistakes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

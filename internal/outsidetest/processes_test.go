@@ -123,6 +123,9 @@ func proposeUpTo(total int, all ...*process) {
 
 // Three members and a process with plain remoting propose 1,000 commands each, and lose the leader.
 func TestSubscribersAgreeAfterTheLeaderIsKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("building a program takes seconds")
+	}
 	c := &cluster{T: t, program: build(t)}
 	for range 3 {
 		c.addresses = append(c.addresses, proxytest.FreeAddress(t))

@@ -13,14 +13,14 @@ var all = flag.Bool("all", false, "try every case where tests otherwise try a sa
 // isTimed reports whether the flag -for is set, which belongs to package timertest.
 func isTimed() bool { return flag.Lookup("for").Value.String() != "0s" }
 
-// Rounds returns the numbers from 0 to count-1, or a quarter of them with -short. With -for, it
+// Rounds returns the numbers from 0 to count-1, or a tenth of them with -short. With -for, it
 // returns numbers for that time instead. It ends when the test has failed.
 func Rounds(t *testing.T, count int) iter.Seq[int] {
 	if isTimed() {
 		return timertest.Rounds(t, 1)
 	}
 	if testing.Short() {
-		count = (count + 3) / 4
+		count = (count + 9) / 10
 	}
 	return func(yield func(int) bool) {
 		for n := 0; n < count && !t.Failed(); n++ {
@@ -28,6 +28,16 @@ func Rounds(t *testing.T, count int) iter.Seq[int] {
 				return
 			}
 		}
+	}
+}
+
+// SkipIfShort skips a test with -short, which .ci/run sets for the race detector. It is for tests
+// that take ten times as long there, and in which the detector has little to find, because their
+// work is in one goroutine.
+func SkipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("too slow for -short")
 	}
 }
 

@@ -12,7 +12,7 @@ func TestFlagsDecideTheRoundsAndTheStride(t *testing.T) {
 		rounds, stride       int
 	}{
 		"no flag": {"false", "false", "0", 10, 8},
-		"-short":  {"false", "true", "0", 3, 8},
+		"-short":  {"false", "true", "0", 1, 8},
 		"-all":    {"true", "false", "0", 10, 1},
 		"-for":    {"false", "false", "1ns", 1, 1},
 	} {
