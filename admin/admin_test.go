@@ -61,10 +61,10 @@ func startServer(t *testing.T, h http.Handler) (server *http.Server, url string)
 	return server, "http://" + p.Address
 }
 
-// newClient returns a client on the simulated network. Each request has a connection of its own.
+// newClient returns a client on the simulated network. It keeps no idle connection.
 func newClient(t *testing.T) *http.Client {
 	return &http.Client{Transport: &http.Transport{
-		DialContext: simtest.Of(t).Dial, DisableKeepAlives: true,
+		DialContext: simtest.Of(t).Process().Dial, DisableKeepAlives: true,
 	}}
 }
 
@@ -332,7 +332,8 @@ func TestEvents(t *testing.T) {
 		}
 		for _, want := range []string{
 			"event: status\n", `"group":"orders"`,
-			`"allowed":["members","transfer","snapshot","backup"]`, `"groups":[{"name":"bank",`, "event: log\n", "member started",
+			`"allowed":["members","transfer","snapshot","backup"]`, `"groups":[{"name":"bank",`,
+			"event: log\n", "member started",
 		} {
 			if !strings.Contains(texts, want) {
 				t.Errorf("%q is missing in\n%s", want, texts)

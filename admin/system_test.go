@@ -231,12 +231,15 @@ func TestAnEmptiedFounderKeepsTheProcessUnready(t *testing.T) {
 		// Another founder knows the group, and "bank" is ready.
 		_, _ = orders[2].Close(t.Context()), orders[0].Close(t.Context())
 		emptied := open(t, systems[0], "orders", options[0])
-		for start := time.Now(); time.Since(start) < 2*time.Second; time.Sleep(50 * time.Millisecond) {
+		for range 40 {
 			expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "orders")
+			time.Sleep(50 * time.Millisecond)
 		}
 
 		// No other founder answers.
-		_, _, _ = orders[1].Close(t.Context()), emptied.Close(t.Context()), banks[0].Close(t.Context())
+		for _, v := range []*counter{orders[1], emptied, banks[0]} {
+			_ = v.Close(t.Context())
+		}
 		open(t, systems[0], "orders", options[0])
 		awaitBody(t, url+"readyz?group=orders", "waits for the founders")
 		expect(t, "GET", url+"readyz", http.StatusServiceUnavailable, "orders")

@@ -20,7 +20,7 @@ func (p *Process) Listener(t testing.TB, address string) net.Listener {
 	return l
 }
 
-// Dial connects from a host that no fault concerns. It has the form that an http.Transport needs.
-func (w *World) Dial(ctx context.Context, _, address string) (net.Conn, error) {
-	return w.network.dial(ctx, floatingHost, address)
+// Dial connects from the process. It has the form that an http.Transport needs.
+func (p *Process) Dial(ctx context.Context, _, address string) (net.Conn, error) {
+	return persystem.EdgesOf(p.System).Dial(ctx, address)
 }
