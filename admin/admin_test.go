@@ -53,19 +53,19 @@ func serve(t *testing.T, o admin.Options, group admin.Group, more ...admin.Group
 	return url + "/raft/"
 }
 
+// httpClient reaches the servers of the running test. startServer sets it, so no test is parallel.
+var httpClient *http.Client
+
 // startServer starts a server on the simulated network.
 func startServer(t *testing.T, h http.Handler) (server *http.Server, url string) {
 	p, server := simtest.Of(t).Process(), &http.Server{Handler: h}
 	go server.Serve(p.Listener(t, p.Address))
 	t.Cleanup(func() { _ = server.Close() })
-	return server, "http://" + p.Address
-}
-
-// newClient returns a client on the simulated network. It keeps no idle connection.
-func newClient(t *testing.T) *http.Client {
-	return &http.Client{Transport: &http.Transport{
-		DialContext: simtest.Of(t).Process().Dial, DisableKeepAlives: true,
+	httpClient = &http.Client{Transport: &http.Transport{
+		DialContext:       p.Dial,
+		DisableKeepAlives: true,
 	}}
+	return server, "http://" + p.Address
 }
 
 // expect checks the status code of a response, and a part of its body. It returns the body.
@@ -90,7 +90,7 @@ func send(t *testing.T, method, url string, header ...string) (int, string) {
 	for pair := range slices.Chunk(header, 2) {
 		r.Header.Set(pair[0], pair[1])
 	}
-	response, err := newClient(t).Do(r)
+	response, err := httpClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +266,7 @@ func TestBackup(t *testing.T) {
 			t.Errorf("got %d for HTTP/1.0, which cannot mark the end of a backup", reply.Code)
 		}
 		_, url = startServer(t, recovering)
-		response, err := newClient(t).Post(url+"/backup", "", nil)
+		response, err := httpClient.Post(url+"/backup", "", nil)
 		if err == nil {
 			defer response.Body.Close()
 			_, err = io.Copy(io.Discard, response.Body)
@@ -302,7 +302,7 @@ func TestRefusals(t *testing.T) {
 		}
 		expect(t, "POST", some+"snapshot", http.StatusNoContent, "", "Sec-Fetch-Site",
 			"same-origin")
-		response, err := newClient(t).Get(open)
+		response, err := httpClient.Get(open)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -320,7 +320,7 @@ func TestEvents(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		bank, orders := openGroup(t, "bank")[0], openGroup(t, "orders")[0]
 		server, url := startServer(t, admin.Handler(admin.Options{Authorize: anyone}, bank, orders))
-		response, err := newClient(t).Get(url + "/events?group=orders")
+		response, err := httpClient.Get(url + "/events?group=orders")
 		if err != nil {
 			t.Fatal(err)
 		}
