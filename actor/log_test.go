@@ -137,7 +137,10 @@ func TestRecordsThatAreMissingAreTold(t *testing.T) {
 	sampletest.SkipIfShort(t)
 	var out bytes.Buffer
 	f := newFixture(t, 1)
-	f.logTo(&out, hclog.Info)
+	logger := hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true})
+	f.configure = func(c *Config) { // each change of members reads all earlier ones in the log
+		c.Logger, c.SnapshotEntries, c.RetainEntries = logger, 100, 20
+	}
 	f.spawnFounders()
 	f.elect()
 	out.Reset()
