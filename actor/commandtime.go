@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 )
 
@@ -62,7 +63,7 @@ func (r clockReading) advanced(monotonic int64) int64 {
 func (t *commandTime) clocks() (wall, monotonic int64) {
 	if t.cfg.scheduler == nil {
 		now := time.Now()
-		return now.UnixNano(), int64(now.Sub(t.start))
+		return now.UnixNano() + persystem.ClockError(t.system), int64(now.Sub(t.start))
 	}
 	monotonic = t.ticks.Load() * int64(t.cfg.TickInterval)
 	if t.cfg.wallClock == nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/locks"
 	local "example.com/raftactor/internal/member"
 )
 
@@ -30,7 +30,7 @@ type watcher struct {
 	// followed is the group if the handler has found it in an actor system, and otherwise nil.
 	followed *local.Member
 
-	mu async.Mutex
+	mu locks.Mutex
 	// Guarded by mu.
 
 	at      time.Time // of the view

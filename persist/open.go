@@ -57,6 +57,9 @@ func open(dir string, opts Options) (*Store, error) {
 		return nil, err
 	}
 	wantedBytes := opts.SegmentBytes
+	if opts.fs == nil {
+		opts.fs = vfs.Of(dir)
+	}
 	opts = opts.withDefaults()
 	dir = filepath.Clean(dir)
 	err := opts.fs.MkdirAll(dir)

@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -48,7 +48,7 @@ type segmentPool struct {
 	// instead of 10 ms.
 	hurry atomic.Bool
 
-	mu sync.Mutex
+	mu locks.Mutex // held while a file is synced
 	// Guarded by mu.
 
 	// throttled: a log is being written at the same time.

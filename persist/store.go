@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/snapshot"
@@ -44,7 +45,7 @@ type Store struct {
 
 	// system has the records of the store itself. clusterMu is held while the cluster is set.
 	system    *member
-	clusterMu sync.Mutex
+	clusterMu locks.Mutex
 
 	mu      sync.Mutex
 	members map[MemberName]*member // guarded by mu

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/internal/link"
@@ -19,7 +19,7 @@ import (
 
 // remotes are the running Remotes of an actor system.
 type remotes struct {
-	mu               async.Mutex // held while one is started or stopped
+	mu               locks.Mutex // held while one is started or stopped
 	members, clients *running    // guarded by mu; with a port, and without one
 }
 

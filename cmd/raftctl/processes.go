@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/raftpb"
 )
@@ -67,7 +67,7 @@ func (p *processes) connectTo(name string, at []string) *group.Group {
 func (p *processes) list(address string) (*raftpb.GroupList, error) {
 	p.mu.Lock()
 	if p.listings[address] == nil {
-		p.listings[address] = async.OnceValues(func() (*raftpb.GroupList, error) {
+		p.listings[address] = locks.OnceValues(func() (*raftpb.GroupList, error) {
 			return p.requestList(address)
 		})
 	}

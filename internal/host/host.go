@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -46,7 +46,7 @@ type Host struct {
 	mu       sync.Mutex
 	isClosed bool // guarded by mu
 
-	closing async.Mutex
+	closing locks.Mutex
 	// releases are in the order of their calls. After Open, closing guards them.
 	releases []func(context.Context) error
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/persist"
@@ -21,7 +21,7 @@ type sharedStore struct {
 	// holders counts the users, with those that wait for mu. Guarded by all.mu.
 	holders int
 
-	mu     async.Mutex    // held while the store is opened or closed
+	mu     locks.Mutex    // held while the store is opened or closed
 	users  int            // guarded by mu
 	store  *persist.Store // does not change while there are users
 	logger *logging.Queue // guarded by mu

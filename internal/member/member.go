@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 )
@@ -37,7 +38,7 @@ type Member struct {
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.
-	erasing   async.Mutex
+	erasing   locks.Mutex
 	isErasing atomic.Bool
 	eraseErr  error // guarded by erasing
 	// process is the raft actor in this process, and stopped is closed when it has stopped.

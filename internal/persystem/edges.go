@@ -3,6 +3,7 @@ package persystem
 import (
 	"context"
 	"net"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
@@ -14,9 +15,20 @@ type Edges struct {
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 	// SegmentBytes is the size of the log's files in the stores that package host opens.
 	SegmentBytes int64
+	// ClockError is what the machine's wall clock is ahead, in nanoseconds. It may change at any
+	// time.
+	ClockError atomic.Int64
 }
 
 var edges = NewSlot[Edges](nil)
 
 // EdgesOf returns the edges of an actor system.
 func EdgesOf(system *actor.ActorSystem) *Edges { return edges.Of(system) }
+
+// ClockError returns [Edges].ClockError. It takes no lock.
+func ClockError(system *actor.ActorSystem) int64 {
+	if e := edges.Find(system); e != nil {
+		return e.ClockError.Load()
+	}
+	return 0
+}

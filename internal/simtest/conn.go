@@ -23,7 +23,7 @@ type pipe struct {
 	changed chan struct{}
 }
 
-// A packet is the data of one write. Without any, it is the end of the stream.
+// A packet has data of one write. Without any, it is the end of the stream.
 type packet struct {
 	data    []byte
 	arrival time.Time
@@ -34,26 +34,39 @@ func (p *pipe) notify() {
 	p.changed = make(chan struct{})
 }
 
-func (p *pipe) send(data []byte) {
-	p.packets = append(p.packets, packet{bytes.Clone(data), time.Now().Add(latency)})
-	p.bytes += len(data)
-	p.notify()
-}
-
 // A conn is one side of a connection.
 type conn struct {
 	network       *network
-	route         route
+	run           *run
+	route         route // from this side to the other
 	local, remote netip.AddrPort
 	in, out       *pipe
 	// The lock of the network guards these.
 	readDeadline, writeDeadline time.Time
 }
 
-func (n *network) connect(r route, from, to netip.AddrPort) (client, server *conn) {
+// connect is called with the lock.
+func (n *network) connect(caller *run, l *listener) (client, server *conn) {
 	up, down := &pipe{changed: make(chan struct{})}, &pipe{changed: make(chan struct{})}
-	return &conn{network: n, route: r, local: from, remote: to, in: down, out: up},
-		&conn{network: n, route: r, local: to, remote: from, in: up, out: down}
+	from := n.freeAddress(caller.host)
+	client = &conn{
+		network: n, run: caller, route: route{caller.host, l.run.host},
+		local: from, remote: l.at, in: down, out: up,
+	}
+	server = &conn{
+		network: n, run: l.run, route: route{l.run.host, caller.host},
+		local: l.at, remote: from, in: up, out: down,
+	}
+	n.conns[client], n.conns[server] = true, true
+	return client, server
+}
+
+// send is called with the lock.
+func (c *conn) send(data []byte) {
+	p := c.out
+	p.packets = append(p.packets, packet{bytes.Clone(data), c.network.transmit(c.route, len(data))})
+	p.bytes += len(data)
+	p.notify()
 }
 
 // wait releases the lock until a pipe changes, a route is healed, or the earliest of the times that
@@ -123,8 +136,8 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		case p.bytes >= bufferBytes:
 			c.wait(p, c.writeDeadline)
 		default:
-			part := b[n:min(len(b), n+bufferBytes-p.bytes)]
-			p.send(part)
+			part := b[n:min(len(b), n+packetBytes, n+bufferBytes-p.bytes)]
+			c.send(part)
 			n += len(part)
 		}
 	}
@@ -132,18 +145,23 @@ func (c *conn) Write(b []byte) (n int, err error) {
 }
 
 // CloseWrite ends the stream to the other side.
-func (c *conn) CloseWrite() error {
-	return c.change(func() {
-		if !c.out.isEnded {
-			c.out.isEnded = true
-			c.out.send(nil)
-		}
-	})
+func (c *conn) CloseWrite() error { return c.change(c.endStream) }
+
+func (c *conn) Close() error { return c.change(c.close) }
+
+// endStream is called with the lock, as is close.
+func (c *conn) endStream() {
+	if !c.out.isEnded {
+		c.out.isEnded = true
+		c.send(nil)
+	}
 }
 
-func (c *conn) Close() error {
-	_ = c.CloseWrite()
-	return c.change(func() { c.in.isShut = true })
+func (c *conn) close() {
+	c.endStream()
+	c.in.isShut = true
+	c.in.notify()
+	delete(c.network.conns, c)
 }
 
 // change calls f with the lock, and wakes the readers and writers of both sides.

@@ -12,15 +12,16 @@ import (
 	"time"
 )
 
-// latency is that of each direction. It also lets time advance while a caller asks again and again.
-const latency = 100 * time.Microsecond
-
 // A network connects hosts as TCP does. One lock guards it and all its connections: tests are
 // small, and a change of a route concerns many of them.
 type network struct {
 	mu sync.Mutex
 	// Guarded by mu.
 	listeners map[netip.AddrPort]*listener
+	conns     map[*conn]bool // those that are open
+	links     map[string]Link
+	// busyUntil is the time at which a narrow link has sent its packets from a to b.
+	busyUntil map[route]time.Time
 	blocked   map[route]bool
 	// healed is closed and replaced when a route is no longer blocked.
 	healed   chan struct{}
@@ -36,7 +37,28 @@ const anyHost = "*"
 func newNetwork() *network {
 	return &network{
 		listeners: map[netip.AddrPort]*listener{}, blocked: map[route]bool{},
+		conns: map[*conn]bool{}, links: map[string]Link{}, busyUntil: map[route]time.Time{},
 		healed: make(chan struct{}),
+	}
+}
+
+// kill closes the listeners and the connections of a run.
+func (n *network) kill(r *run) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if isClosed(r.killed) {
+		return
+	}
+	close(r.killed)
+	for _, l := range n.listeners {
+		if l.run == r {
+			l.close()
+		}
+	}
+	for c := range n.conns {
+		if c.run == r {
+			c.close()
+		}
 	}
 }
 
@@ -83,7 +105,8 @@ func (n *network) floatingAddress() netip.AddrPort {
 }
 
 // listen listens on a host. The address may leave the host out, and its port may be 0.
-func (n *network) listen(host, address string) (net.Listener, error) {
+func (n *network) listen(r *run, address string) (net.Listener, error) {
+	host := r.host
 	name, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -93,6 +116,8 @@ func (n *network) listen(host, address string) (net.Listener, error) {
 	defer n.mu.Unlock()
 	switch {
 	case err != nil:
+	case isClosed(r.killed):
+		err = syscall.ENETDOWN
 	case name != "" && name != host && name != floatingHost:
 		err = syscall.EADDRNOTAVAIL
 	case at.Port() == 0:
@@ -104,14 +129,14 @@ func (n *network) listen(host, address string) (net.Listener, error) {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
 	}
 	l := &listener{
-		network: n, host: host, at: at, conns: make(chan *conn), closed: make(chan struct{}),
+		network: n, run: r, at: at, conns: make(chan *conn), closed: make(chan struct{}),
 	}
 	n.listeners[at] = l
 	return l, nil
 }
 
 // dial connects from a host. Addresses have no names.
-func (n *network) dial(ctx context.Context, host, address string) (net.Conn, error) {
+func (n *network) dial(ctx context.Context, caller *run, address string) (net.Conn, error) {
 	time.Sleep(2 * latency)
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -121,10 +146,10 @@ func (n *network) dial(ctx context.Context, host, address string) (net.Conn, err
 		at := net.TCPAddrFromAddrPort(to)
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: at, Err: err}
 	}
-	r := route{host, to.Addr().String()}
+	r := route{caller.host, to.Addr().String()}
 	n.mu.Lock()
 	if l := n.listeners[to]; l != nil {
-		r.b = l.host
+		r.b = l.run.host
 	}
 	for n.isBlocked(r) {
 		healed := n.healed
@@ -136,25 +161,28 @@ func (n *network) dial(ctx context.Context, host, address string) (net.Conn, err
 		}
 		n.mu.Lock()
 	}
-	l, from := n.listeners[to], n.freeAddress(host)
-	n.mu.Unlock()
-	if l == nil {
+	l := n.listeners[to]
+	if l == nil || isClosed(caller.killed) {
+		n.mu.Unlock()
 		return fail(syscall.ECONNREFUSED)
 	}
-	client, server := n.connect(r, from, to)
+	client, server := n.connect(caller, l)
+	n.mu.Unlock()
 	select {
 	case l.conns <- server:
 		return client, nil
 	case <-l.closed:
-		return fail(syscall.ECONNREFUSED)
+		err = syscall.ECONNREFUSED
 	case <-ctx.Done():
-		return fail(os.ErrDeadlineExceeded)
+		err = os.ErrDeadlineExceeded
 	}
+	_, _ = client.Close(), server.Close()
+	return fail(err)
 }
 
 type listener struct {
 	network *network
-	host    string
+	run     *run
 	at      netip.AddrPort
 	conns   chan *conn
 	closed  chan struct{}
@@ -178,7 +206,12 @@ func (l *listener) Close() error {
 	if n.listeners[l.at] != l {
 		return net.ErrClosed
 	}
-	delete(n.listeners, l.at)
-	close(l.closed)
+	l.close()
 	return nil
+}
+
+// close is called with the lock.
+func (l *listener) close() {
+	delete(l.network.listeners, l.at)
+	close(l.closed)
 }

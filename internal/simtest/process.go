@@ -3,10 +3,12 @@ package simtest
 import (
 	"context"
 	"net"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/internal/persystem"
 )
 
@@ -20,23 +22,39 @@ type Process struct {
 	Address string
 	// Options are for the groups of this process. The test may change them.
 	Options raftactor.Options
+	// Disk has the directory that Options.Dir names at first.
+	Disk *Disk
 
-	world *World
-	host  string
+	world      *World
+	host       string
+	run        *run
+	clockError time.Duration
+}
+
+// A run is a process between one start and the next.
+type run struct {
+	host string
+	// killed is closed by Kill, with the lock of the network.
+	killed chan struct{}
 }
 
 // Restart gives the process a new actor system. Close its members first.
 func (p *Process) Restart(options ...actor.ConfigOption) {
-	n := p.world.network
-	p.System = p.world.newSystem(p.host, options)
-	*persystem.EdgesOf(p.System) = persystem.Edges{
-		Listen: func(address string) (net.Listener, error) { return n.listen(p.host, address) },
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			return n.dial(ctx, p.host, address)
-		},
-		SegmentBytes: segmentBytes,
+	n, r := p.world.network, &run{host: p.host, killed: make(chan struct{})}
+	p.System, p.run = p.world.newSystem(p.host, options), r
+	disk.Mount(p.Disk.dir, mount{p.Disk, r.killed})
+	edges := persystem.EdgesOf(p.System)
+	edges.Listen = func(address string) (net.Listener, error) { return n.listen(r, address) }
+	edges.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		return n.dial(ctx, r, address)
 	}
+	edges.SegmentBytes = segmentBytes
+	edges.ClockError.Store(int64(p.clockError))
 }
+
+// Kill ends the process as kill -9 does, as far as others can see: its connections are closed, and
+// it can neither make new ones nor change its store. The test still closes its members.
+func (p *Process) Kill() { p.world.network.kill(p.run) }
 
 // Silence holds all traffic from and to the process, as if its machine had lost its network.
 // Connections stay open, and attempts to connect time out.
@@ -51,3 +69,13 @@ func (p *Process) Cut(others ...*Process) {
 
 // Heal ends the silence of the process, and all cuts that concern it. The held traffic arrives.
 func (p *Process) Heal() { p.world.network.heal(p.host) }
+
+// SetLink changes the link of the process, for the traffic that is sent from now on.
+func (p *Process) SetLink(l Link) { p.world.network.setLink(p.host, l) }
+
+// SetClockError sets the clock from which members take the time of commands. With a positive error,
+// it is ahead. Timeouts and certificates keep the right time.
+func (p *Process) SetClockError(e time.Duration) {
+	p.clockError = e
+	persystem.EdgesOf(p.System).ClockError.Store(int64(e))
+}

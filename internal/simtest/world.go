@@ -9,15 +9,17 @@
 //	})
 //
 // Time advances when all goroutines of the test wait, so timeouts are exact, and a busy machine
-// changes nothing. The order of goroutines is not replayed. The stores are real files.
+// changes nothing. The order of goroutines is not replayed. The stores are real files, on disks
+// that can be slow or full. Their syncs take no real time.
 //
 // A goroutine that waits for a sync.Mutex does not count as waiting. So code that waits for time or
-// for a peer while it holds one hangs here: use an async.Mutex. A loop that polls needs a pause.
+// for a peer while it holds one hangs here: use a locks.Mutex. A loop that polls needs a pause.
 package simtest
 
 import (
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +27,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/disk"
 )
 
 // A World has the processes and the network of one test. It is safe for concurrent use.
@@ -37,6 +41,7 @@ type World struct {
 	// Guarded by mu.
 	hostCount int
 	systems   []*actor.ActorSystem
+	disks     []*Disk
 }
 
 // durationMax ends a test that waits for ever. The ticks of its members would keep time going.
@@ -48,7 +53,8 @@ const durationMax = 3 * time.Hour
 func Run(t *testing.T, test func(*testing.T, *World)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &World{t: t, network: newNetwork()}
+		w := &World{t: t, network: newNetwork(), logs: logs{t: t}}
+		w.newDisk(filepath.Dir(t.TempDir())) // for all directories that the test makes
 		watchdog := time.AfterFunc(durationMax, func() {
 			panic(fmt.Sprintf("%s has taken %v of fake time; the latest log records:\n%s", t.Name(),
 				durationMax, w.logs.String()))
@@ -79,14 +85,28 @@ func (w *World) close() {
 	}
 	w.network.healAll()
 	w.mu.Lock()
-	systems := w.systems
+	systems, disks := w.systems, w.disks
 	w.mu.Unlock()
+	for _, d := range disks {
+		d.Heal()
+		disk.Unmount(d.dir)
+	}
 	for _, system := range systems {
 		if !system.IsStopped() {
 			system.Shutdown()
 		}
 	}
 	time.Sleep(2 * time.Minute) // Proto.Actor's log of dead letters ends after a pause
+}
+
+// newDisk puts a disk below a directory, until the end of the test.
+func (w *World) newDisk(dir string) *Disk {
+	d := newDisk(dir)
+	disk.Mount(dir, mount{disk: d})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.disks = append(w.disks, d)
+	return d
 }
 
 // Process returns a new process on a host of its own. Its options have its address, a directory and
@@ -98,6 +118,7 @@ func (w *World) Process() *Process {
 	w.mu.Unlock()
 	p := &Process{Address: host + ":7001", world: w, host: host}
 	p.Options.Address, p.Options.Dir, p.Options.Insecure = p.Address, w.t.TempDir(), true
+	p.Disk = w.newDisk(p.Options.Dir)
 	p.Restart()
 	return p
 }
@@ -137,8 +158,10 @@ func (w *World) newSystem(host string, options []actor.ConfigOption) *actor.Acto
 // recordsMax limits the log records that a failed test shows.
 const recordsMax = 300
 
-// logs has the latest records. Each write is one.
+// logs has the latest records before the test has failed. Each write is one.
 type logs struct {
+	t *testing.T
+
 	mu      sync.Mutex
 	records []string // guarded by mu
 }
@@ -146,7 +169,9 @@ type logs struct {
 func (l *logs) Write(record []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.records = append(l.records[max(0, len(l.records)-recordsMax+1):], string(record))
+	if !l.t.Failed() {
+		l.records = append(l.records[max(0, len(l.records)-recordsMax+1):], string(record))
+	}
 	return len(record), nil
 }
 

@@ -3,9 +3,9 @@ package state
 import (
 	"context"
 	"reflect"
-	"sync"
 
 	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/ordered"
 )
 
@@ -13,7 +13,7 @@ import (
 type Guard[S any] struct {
 	shape shape
 
-	mu sync.RWMutex
+	mu locks.RWMutex // held while the application's functions run
 	// Guarded by mu.
 
 	state  *S
@@ -42,21 +42,8 @@ func (g *Guard[S]) Read(see func(*S)) error {
 
 // ReadWithin is like [Guard.Read], but waits for a writer only until ctx is done.
 func (g *Guard[S]) ReadWithin(ctx context.Context, see func(*S)) error {
-	if !g.mu.TryRLock() {
-		locked := make(chan struct{})
-		go func() {
-			g.mu.RLock()
-			select {
-			case locked <- struct{}{}:
-			case <-ctx.Done():
-				g.mu.RUnlock()
-			}
-		}()
-		select {
-		case <-locked:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+	if err := g.mu.RLockWithin(ctx); err != nil {
+		return err
 	}
 	defer g.mu.RUnlock()
 	if g.failure == nil {

@@ -1,10 +1,8 @@
-package async
+package locks
 
 import "sync"
 
-// A Mutex is a lock that its holder may keep while it waits for time, a disk or a peer. A goroutine
-// that waits for a sync.Mutex stops the clock of testing/synctest, so that the holder would wait
-// for ever. The zero value is unlocked.
+// A Mutex is a lock with one holder. The zero value is unlocked.
 type Mutex struct {
 	mu       sync.Mutex
 	unlocked sync.Cond
@@ -32,7 +30,7 @@ func (m *Mutex) Unlock() {
 	m.unlocked.Signal()
 }
 
-// OnceValues is sync.OnceValues for a function that waits, for the same reason.
+// OnceValues is sync.OnceValues for a function that waits.
 func OnceValues[T any](f func() (T, error)) func() (T, error) {
 	var mu Mutex
 	once := sync.OnceValues(f)

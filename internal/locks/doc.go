@@ -1,0 +1,6 @@
+// Package locks has locks that their holder may keep while it waits for time, a disk, a peer or the
+// application's code.
+//
+// A goroutine that waits for a lock of package sync stops the clock of testing/synctest, so that
+// the holder would wait for ever. One that waits for a lock of this package does not.
+package locks
