@@ -1,17 +1,17 @@
 package raftactor
 
 import (
-	"sync"
 	"sync/atomic"
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/locks"
 )
 
 // A sharedImage keeps an image for a short time, so that many readers of the whole state need one
 // encoding. The zero value is empty, and safe for concurrent use.
 type sharedImage struct {
-	mu      sync.Mutex
+	mu      locks.Mutex   // held while the capture waits for the state
 	current *countedImage // guarded by mu
 	expiry  *time.Timer   // guarded by mu
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"example.com/raftactor/internal/locks"
 )
 
 // Proto.Actor's remoting puts all messages that wait for an address into one frame, and a frame
@@ -38,7 +40,7 @@ func IsRemoting(process actor.Process) bool {
 type window struct {
 	lastUse time.Time // guarded by the mutex of windows
 
-	mu sync.Mutex // held while a message waits or is sent
+	mu locks.Mutex // held while a message waits or is sent
 	// bytes were sent after the last marker that has left the queue. Guarded by mu.
 	bytes int
 	// isGone: the last marker has timed out, and has not left the queue since.

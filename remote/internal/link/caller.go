@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/raftpb"
 )
 
@@ -21,7 +22,7 @@ type caller struct {
 	conn    *conn
 	address string
 	// streaming is held by the subscription that waits for room in the queue.
-	streaming sync.Mutex
+	streaming locks.Mutex
 
 	mu sync.Mutex
 	// watchers are the actors here that watch one of the other system. Guarded by mu.
