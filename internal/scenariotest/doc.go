@@ -1,0 +1,28 @@
+// Package scenariotest runs the whole product through its public API, in fake time and under random
+// faults. It has only tests.
+//
+//	go test ./internal/scenariotest                       # the fixed seeds
+//	go test ./internal/scenariotest -for 10m -timeout 0   # further ones
+//	go test ./internal/scenariotest -seed 7 -v -count 10  # one, with its schedule
+//
+// A seed chooses three to five programs with TLS, each with a member of every group, and a client.
+// All of them propose, read, query, watch and subscribe. The run is a series of episodes:
+//
+//	healthy ──> faults and operations, in any order ──> checks ──> repair ──> checks
+//
+// A seed repeats the faults and the operations, but not the order of goroutines, so a failure may
+// need several runs. It prints the seed, the schedule and the latest log records of the members.
+//
+// The checks are about four promises:
+//
+//   - Safety: histories are linearizable, each command has one outcome, and states are equal.
+//   - Liveness: a group with a connected majority of fit members answers within 20 election
+//     timeouts after a fault, and each call within 4 from then on, whatever its neighbours do.
+//   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
+//   - Truth: a ready member serves. No verdict, probe or metric says that all is well unless it
+//     is. A problem ends with its cause.
+//
+// The product still breaks some promises in known circumstances, which gaps_test.go lists. A run
+// counts these findings and passes. The flag -gaps makes them failures: "-gaps all", or names with
+// commas.
+package scenariotest

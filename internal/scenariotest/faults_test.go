@@ -1,0 +1,252 @@
+package scenariotest
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+// faults each take a program that has had none in this episode, and last until the repair.
+var faults = map[string]func(*scenario, *program){
+	"stop":      (*scenario).stop,
+	"kill":      (*scenario).kill,
+	"restart":   (*scenario).restart,
+	"power off": (*scenario).powerOff,
+	"silence":   (*scenario).silence,
+	"partition": (*scenario).partition,
+	"cut":       (*scenario).cutOneRoute,
+	"distance":  (*scenario).moveAway,
+	"clock":     (*scenario).stepClock,
+
+	"slow apply": func(s *scenario, p *program) { s.slowApply(p, slowMachine) },
+	"hung apply": func(s *scenario, p *program) { s.slowApply(p, hungMachine) },
+	"slow Read":  func(s *scenario, p *program) { s.slowRead(p, slowMachine) },
+	"hung Read":  func(s *scenario, p *program) { s.slowRead(p, hungMachine) },
+	"panic":      func(s *scenario, p *program) { s.poison(p) },
+	"slow disk":  func(s *scenario, p *program) { s.slowDisk(p, slowDisk) },
+	"hung disk":  func(s *scenario, p *program) { s.slowDisk(p, hungDisk) },
+	"full disk":  (*scenario).fillDisk,
+
+	"panic everywhere": func(s *scenario, _ *program) { s.poison(s.members...) },
+	"all disks slow":   (*scenario).slowAllDisks,
+	"flood":            (*scenario).flood,
+}
+
+// causeFault causes a random fault. What it draws from the seed does not depend on the product, so
+// that the seed repeats the schedule.
+func (s *scenario) causeFault() {
+	e := s.episode
+	candidates := without(s.members, slices.Collect(maps.Keys(e.victims))...)
+	if len(candidates) == 0 {
+		return
+	}
+	name, victim := pick(s, slices.Sorted(maps.Keys(faults))), pick(s, candidates)
+	s.logf("fault: %s, %v", name, victim)
+	e.victims[victim] = true
+	e.faultCount.Add(1)
+	faults[name](s, victim)
+}
+
+// endFaults ends all that needs no restart.
+func (s *scenario) endFaults() {
+	s.episode.endFaults()
+	for _, p := range s.members {
+		p.Heal()
+		p.Disk.Heal()
+		p.SetLink(simtest.Link{})
+		p.SetClockError(0)
+		for _, g := range s.groups {
+			p.ail(g, nil)
+		}
+	}
+}
+
+func (s *scenario) stop(p *program) {
+	s.episode.lost[p] = true
+	s.episode.callers.Go(p.stop)
+	time.Sleep(electionTimeout) // until then, its members are not lost for certain
+}
+
+func (s *scenario) kill(p *program) {
+	s.episode.lost[p] = true
+	p.Kill()
+	s.episode.callers.Go(p.stop)
+}
+
+func (s *scenario) restart(p *program) {
+	p.Kill()
+	p.stop()
+	time.Sleep(s.between(time.Millisecond, 2*time.Second))
+	p.start(s.groups)
+}
+
+func (s *scenario) powerOff(p *program) {
+	p.Silence()
+	s.kill(p)
+}
+
+func (s *scenario) silence(p *program) {
+	s.episode.lost[p] = true
+	p.Silence()
+}
+
+// partition separates a minority from the other members. The client reaches both sides.
+func (s *scenario) partition(p *program) {
+	minority := []*program{p}
+	if len(s.members) == 5 {
+		minority = append(minority, pick(s, s.members))
+	}
+	for _, one := range minority {
+		s.cut(one, without(s.members, minority...)...)
+	}
+}
+
+func (s *scenario) cutOneRoute(p *program) { s.cut(p, pick(s, without(s.members, p))) }
+
+func (s *scenario) cut(p *program, others ...*program) {
+	s.logf("  %v does not reach %v", p, others)
+	for _, other := range others {
+		s.episode.cuts[[2]*program{p, other}] = true
+		p.Cut(other.Process)
+	}
+}
+
+func (s *scenario) moveAway(p *program) {
+	link := simtest.Link{Delay: s.between(time.Millisecond, 40*time.Millisecond)}
+	s.logf("  by %v", link.Delay)
+	p.SetLink(link)
+}
+
+func (s *scenario) stepClock(p *program) {
+	step := s.between(time.Second, time.Hour) * pick(s, []time.Duration{-1, 1})
+	if s.episode.hasWrongClock { // a majority of wrong clocks moves the time for good
+		return
+	}
+	s.logf("  by %v", step)
+	s.episode.hasWrongClock = true
+	p.SetClockError(step)
+}
+
+// afflict records an illness of a program's members.
+func (s *scenario) afflict(p *program, groups []*group, i illness) {
+	for _, g := range groups {
+		s.episode.illnesses[seat{p, g}] = i
+	}
+}
+
+// someGroups returns one group, or all.
+func (s *scenario) someGroups() []*group {
+	return pick(s, [][]*group{s.groups, {pick(s, s.groups)}})
+}
+
+// duration returns the time for which an illness holds up each call or sync.
+func (s *scenario) duration(i illness) time.Duration {
+	if i == hungMachine || i == hungDisk {
+		return simtest.Forever
+	}
+	d := s.between(200*time.Millisecond, 3*time.Second)
+	s.logf("  by %v", d)
+	return d
+}
+
+func (s *scenario) slowApply(p *program, i illness) {
+	e, groups, d := s.episode, s.someGroups(), s.duration(i)
+	s.logf("  in %v", groups)
+	s.afflict(p, groups, i)
+	for _, g := range groups {
+		p.ail(g, func() { sleep(e.lasting, d) })
+	}
+}
+
+// slowRead has a caller hold the state of a member again and again.
+func (s *scenario) slowRead(p *program, i illness) {
+	e, groups, d := s.episode, s.someGroups(), s.duration(i)
+	s.logf("  in %v", groups)
+	s.afflict(p, groups, i)
+	for _, g := range groups {
+		e.callers.Go(func() {
+			for ; e.lasting.Err() == nil; sleep(e.lasting, 10*time.Millisecond) {
+				if r := p.replicaOf(g); r != nil {
+					_ = r.Read(e.lasting, func(*list) { sleep(e.lasting, d) })
+				}
+			}
+		})
+	}
+}
+
+var errPoison = errors.New("the program has a bug")
+
+// poison makes the next command of a group panic in some programs, and proposes one.
+func (s *scenario) poison(programs ...*program) {
+	g := pick(s, s.groups)
+	s.logf("  in %v", g)
+	for _, p := range programs {
+		s.episode.victims[p] = true
+		s.afflict(p, []*group{g}, panics)
+		p.ail(g, func() { panic(errPoison) })
+	}
+	s.burden(g, 1, 0)
+}
+
+func (s *scenario) slowDisk(p *program, i illness) {
+	s.afflict(p, s.groups, i)
+	p.Disk.SetSyncTime(s.duration(i))
+}
+
+// fillDisk leaves less room than the commands need that follow.
+func (s *scenario) fillDisk(p *program) {
+	s.afflict(p, s.groups, fullDisk)
+	p.Disk.Fill(pick(s, []int64{0, 64 << 10, 512 << 10}))
+	s.burden(pick(s, s.groups), 24, 48<<10)
+}
+
+// burden has the client propose commands, one after the other.
+func (s *scenario) burden(g *group, count, paddingBytes int) {
+	e, r := s.episode, s.client.replicaOf(g)
+	e.callers.Go(func() {
+		for ; count > 0 && e.lasting.Err() == nil; count-- {
+			_ = r.propose(e.lasting, paddingBytes)
+			sleep(e.lasting, 10*time.Millisecond)
+		}
+	})
+}
+
+// slowAllDisks leaves all members equally fit.
+func (s *scenario) slowAllDisks(*program) {
+	e := s.episode
+	e.slowSync = s.between(20*time.Millisecond, 3*time.Second)
+	s.logf("  %v for each sync", e.slowSync)
+	for _, p := range s.members {
+		if !e.has(s.groups[0], slowDisk, hungDisk) || !e.victims[p] {
+			p.Disk.SetSyncTime(e.slowSync)
+		}
+		e.victims[p] = true
+	}
+}
+
+// flood has one group import more than the links between the members can carry.
+func (s *scenario) flood(p *program) {
+	const importers, commandBytes, bytesPerSecond = 16, 64 << 10, 256 << 10
+	e, g := s.episode, pick(s, s.groups)
+	s.logf("  by %v", g)
+	e.flooder = g
+	for _, member := range s.members {
+		e.victims[member] = true
+		member.SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
+	}
+	for range importers {
+		e.callers.Go(func() {
+			for ; e.lasting.Err() == nil; sleep(e.lasting, 100*time.Millisecond) {
+				if r := p.replicaOf(g); r != nil {
+					ctx, cancel := context.WithTimeout(e.lasting, time.Minute)
+					_ = r.propose(ctx, commandBytes)
+					cancel()
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,141 @@
+package scenariotest
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+)
+
+const (
+	// recoveryTime is the time after a fault in which a group answers again, and answerTime that of
+	// each call from then on.
+	recoveryTime, answerTime = 20 * electionTimeout, 4 * electionTimeout
+	// syncsPerAnswer is added to both if all disks are slow. An election takes several syncs, and
+	// each may wait for the one before it.
+	syncsPerAnswer = 10
+	// calmTermsMax limits the elections during a recoveryTime without a change.
+	calmTermsMax = 4
+)
+
+// checkLiveness checks a group while the faults last.
+func (s *scenario) checkLiveness(g *group) {
+	e := s.episode
+	if e.has(g, panics, hungMachine) && g.isDoomed.Load() {
+		s.checkDeletionOfFailed(g)
+	}
+	if !e.mustAnswer(g) || g == e.flooder {
+		return
+	}
+	var fit, removed []*replica
+	for _, r := range replicasOf(g, s.all) {
+		switch p := r.program; {
+		case !e.isFit(p, g) || !e.reachesLeader(p):
+		case e.mayBeRemoved(p, g):
+			removed = append(removed, r)
+		default:
+			fit = append(fit, r)
+		}
+	}
+	slack := syncsPerAnswer * e.slowSync
+	if !s.allServe(fit, "after the last fault", recoveryTime+slack, recoveryTime+slack) {
+		return
+	}
+	time.Sleep(recoveryTime - time.Since(e.lastChange))
+	_, firstTerm := s.leaderOf(g)
+	if !s.allServe(fit, "for a call", answerTime+slack, 0) {
+		return
+	}
+	inParallel(append(fit, removed...), func(r *replica) {
+		if err := r.streams.await(answerTime + slack); err != nil && !s.seemsDeleted(g) {
+			s.report(cmp.Or(removedStream.when(e.shrinks[g] != nil), s.explain(g)), "streams: %v", err)
+		}
+	})
+	if e.has(g, slowDisk, hungDisk, slowMachine, hungMachine) || e.flooder != nil {
+		time.Sleep(recoveryTime)
+	}
+	if _, term := s.leaderOf(g); term > firstTerm+calmTermsMax {
+		s.report(s.explain(g), "liveness: the term of %v rises from %d to %d", g, firstTerm, term)
+	}
+}
+
+// allServe requires that each replica serves calls within a limit. It repeats them for some time.
+func (s *scenario) allServe(all []*replica, when string, limit, repeatFor time.Duration) bool {
+	failures := make(chan error, len(all))
+	inParallel(all, func(r *replica) {
+		serves := func(ctx context.Context) error { return r.serves(ctx, limit) }
+		var err error
+		if repeatFor > 0 {
+			err = await(repeatFor, serves)
+		} else {
+			err = serves(context.Background())
+		}
+		if err != nil && !s.isGone(r.group) {
+			failures <- err
+			s.report(s.explain(r.group), "liveness: %v does not serve within %v %s: %v", r, limit,
+				when, err)
+		}
+	})
+	return len(failures) == 0
+}
+
+// isGone reports whether a group has been deleted, or its last member is being deleted.
+func (s *scenario) isGone(g *group) bool {
+	if g.isDoomed.Load() {
+		time.Sleep(answerTime)
+	}
+	return s.seemsDeleted(g)
+}
+
+// checkDeletionOfFailed requires that an operator gets rid of a group whose members have failed or
+// hang, if all programs can be reached.
+func (s *scenario) checkDeletionOfFailed(g *group) {
+	if e := s.episode; e.faultCount.Load() > 1 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
+	defer cancel()
+	if err := s.client.replicaOf(g).Delete(ctx); err == nil {
+		g.isDeleted.Store(true)
+	} else if !s.seemsDeleted(g) {
+		s.report(deleteFailed, "liveness: %v", err)
+	}
+}
+
+// explain returns the gap that explains why a group serves badly or not at all.
+func (s *scenario) explain(g *group) gap {
+	e := s.episode
+	leader, _ := s.leaderOf(g)
+	isUnwell := slices.Contains([]illness{slowMachine, hungMachine}, e.illnesses[seat{leader, g}])
+	return cmp.Or(
+		shrinkAfterLoss.when(!e.survivesShrink(g) && e.shrinksAfterLoss(g)),
+		unwellLeader.when(isUnwell && leader == e.firstLeaders[g]),
+		unwellSuccessor.when(isUnwell),
+		floodedLink.when(e.flooder != nil),
+		slowCommit.when(e.slowSync > electionTimeout/2),
+		restlessLeaders.when(e.has(g, slowDisk)),
+	)
+}
+
+// leaderOf returns the program that leads in the highest term, or nil, and the highest term of all.
+func (s *scenario) leaderOf(g *group) (leader *program, term uint64) {
+	leaderTerm := uint64(0)
+	for _, r := range replicasOf(g, s.members) {
+		status := r.status()
+		if term = max(term, status.GetTerm()); status.GetRole() == raft.Status_LEADER &&
+			status.GetTerm() > leaderTerm {
+			leader, leaderTerm = r.program, status.GetTerm()
+		}
+	}
+	return leader, term
+}
+
+// status returns nil if the member does not answer.
+func (r *replica) status() *raft.Status {
+	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
+	defer cancel()
+	status, _ := r.Status(ctx)
+	return status
+}

@@ -1,0 +1,53 @@
+package scenariotest
+
+import (
+	"flag"
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+// The numbers of seeds without flags, and with -short.
+const seedCount, shortSeedCount = 8, 2
+
+var (
+	onlySeed = flag.Uint64("seed", 0, "run only this seed")
+	runTime  = flag.Duration("for", 0, "run random seeds for this time, in place of the fixed ones")
+)
+
+func TestTheProductKeepsItsPromises(t *testing.T) {
+	found := newFindings(t)
+	for seed := range seeds() {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if *runTime == 0 {
+				t.Parallel()
+			}
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				newScenario(t, w, seed, found).run()
+			})
+		})
+	}
+}
+
+func seeds() iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		switch {
+		case *onlySeed != 0:
+			yield(*onlySeed)
+		case *runTime > 0:
+			for start := time.Now(); time.Since(start) < *runTime && yield(1+rand.Uint64N(1e9)); {
+			}
+		default:
+			count := uint64(seedCount)
+			if testing.Short() {
+				count = shortSeedCount
+			}
+			for seed := uint64(1); seed <= count && yield(seed); seed++ {
+			}
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package scenariotest
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/sdk/metric"
+
+	"example.com/raftactor"
+	"example.com/raftactor/admin"
+	"example.com/raftactor/internal/historytest"
+	"example.com/raftactor/internal/simtest"
+)
+
+// A group is one life of a name: after a deletion, another one follows.
+type group struct {
+	name   string
+	ledger ledger
+	// isDoomed: a deletion may have begun. isDeleted: it is known to be complete. hasReturned: a
+	// program has opened the doomed group without data.
+	isDoomed, isDeleted, hasReturned atomic.Bool
+	// clock orders the beginnings and ends of calls, which fake time does not. It also makes values.
+	clock atomic.Int64
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	history      []historytest.Operation
+	acknowledged int // the highest length in a result
+}
+
+func (g *group) String() string { return g.name }
+
+// A program has a replica of each group, as docs/groups.md describes it. It is safe for concurrent
+// use.
+type program struct {
+	*simtest.Process
+	scenario *scenario
+	id       uint64 // zero for the client
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	run      *run // nil while the program is down
+	replicas map[*group]*replica
+	// ailments are called before each command of a group.
+	ailments map[*group]func()
+}
+
+// A run is a program between a start and its end.
+type run struct {
+	system  *actor.ActorSystem
+	admin   http.Handler
+	metrics *metric.ManualReader
+	// opening counts the calls of Open that are in progress.
+	opening sync.WaitGroup
+}
+
+// A replica is an open value: a member, or in the client a connection.
+type replica struct {
+	*value
+	program *program
+	run     *run
+	group   *group
+	streams *streams
+}
+
+func (p *program) String() string {
+	if p.id == 0 {
+		return "the client"
+	}
+	return fmt.Sprint("p", p.id)
+}
+
+func (r *replica) String() string { return fmt.Sprintf("%v at %v", r.group, r.program) }
+
+// hasEnded reports whether the value was closed, was deleted or has failed.
+func (r *replica) hasEnded() bool {
+	select {
+	case <-r.Done():
+		return true
+	default:
+		return false
+	}
+}
+
+// start gives the program a new actor system, and opens its groups.
+func (p *program) start(groups []*group) {
+	r := &run{metrics: metric.NewManualReader()}
+	p.Restart(actor.WithMetricProviders(metric.NewMeterProvider(metric.WithReader(r.metrics))))
+	r.system, r.admin = p.System, admin.SystemHandler(admin.Options{}, p.System)
+	p.mu.Lock()
+	p.run, p.replicas = r, map[*group]*replica{}
+	p.mu.Unlock()
+	if p.id == 0 {
+		inParallel(groups, p.open)
+		return
+	}
+	stored, err := raftactor.StoredGroups(r.system, p.Options)
+	if err != nil {
+		p.scenario.report(noGap, "listing the groups of %v: %v", p, err)
+	}
+	inParallel(groups, func(g *group) {
+		if !g.isDoomed.Load() || slices.Contains(stored, g.name) {
+			p.open(g)
+		}
+	})
+	for _, g := range groups {
+		if p.replicaOf(g) == nil && p.findsElsewhere(r, g) {
+			g.hasReturned.Store(true)
+			p.open(g)
+		}
+	}
+}
+
+// findsElsewhere reports whether another program lists a group.
+func (p *program) findsElsewhere(r *run, g *group) bool {
+	return slices.ContainsFunc(p.scenario.members, func(other *program) bool {
+		ctx, cancel := context.WithTimeout(context.Background(), electionTimeout)
+		defer cancel()
+		names, _ := raftactor.GroupsAt(ctx, r.system, other.Address, p.Options)
+		return slices.Contains(names, g.name)
+	})
+}
+
+// open opens a group, unless the program is down.
+func (p *program) open(g *group) {
+	p.mu.Lock()
+	r := &replica{program: p, run: p.run, group: g}
+	if r.run == nil || p.replicas[g] != nil {
+		p.mu.Unlock()
+		return
+	}
+	r.run.opening.Add(1)
+	defer r.run.opening.Done()
+	p.mu.Unlock()
+	var err error
+	if p.id == 0 {
+		members := p.scenario.addresses()
+		r.value, err = raftactor.Connect(r.run.system, g.name, members, p.Options, r.apply)
+	} else {
+		r.value, err = raftactor.Open(r.run.system, g.name, p.Options, r.apply)
+	}
+	if err != nil { // a fault may be the cause, and the repair tries again
+		p.scenario.logf("opening %v: %v", r, err)
+		return
+	}
+	r.streams = startStreams(r)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.replicas[g] = r
+}
+
+func (r *replica) apply(l *list, c command) (digest, error) {
+	r.program.mu.Lock()
+	ailment := r.program.ailments[r.group]
+	r.program.mu.Unlock()
+	if ailment != nil {
+		ailment()
+	}
+	result := l.apply(c)
+	if err := r.group.ledger.record(c, result); err != nil {
+		r.program.scenario.report(noGap, "safety: %v applies another command: %v", r, err)
+	}
+	return result, nil
+}
+
+// ail sets the function that a group calls before each command, or with nil removes it.
+func (p *program) ail(g *group, ailment func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.ailments == nil {
+		p.ailments = map[*group]func(){}
+	}
+	p.ailments[g] = ailment
+}
+
+// running returns nil while the program is down.
+func (p *program) running() *run {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.run
+}
+
+// replicaOf returns nil unless the group is open.
+func (p *program) replicaOf(g *group) *replica {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.replicas[g]
+}
+
+// replicasOf returns the open replicas of a group in some programs.
+func replicasOf(g *group, programs []*program) (open []*replica) {
+	for _, p := range programs {
+		if r := p.replicaOf(g); r != nil {
+			open = append(open, r)
+		}
+	}
+	return open
+}
+
+// closeTime limits the time in which a value closes.
+const closeTime = time.Minute
+
+func (r *replica) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTime)
+	defer cancel()
+	if _ = r.Close(ctx); ctx.Err() != nil { // a fault of the disk may be the error
+		r.program.scenario.report(noGap, "liveness: %v does not close", r)
+	}
+	r.streams.stop()
+	r.program.mu.Lock()
+	defer r.program.mu.Unlock()
+	if r.program.replicas[r.group] == r {
+		delete(r.program.replicas, r.group)
+	}
+}
+
+// stop closes the groups.
+func (p *program) stop() {
+	p.mu.Lock()
+	r := p.run
+	p.run = nil
+	p.mu.Unlock()
+	if r == nil {
+		return
+	}
+	r.opening.Wait()
+	inParallel(p.scenario.groups, func(g *group) {
+		if open := p.replicaOf(g); open != nil {
+			open.close()
+		}
+	})
+}

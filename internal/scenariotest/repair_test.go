@@ -1,0 +1,189 @@
+package scenariotest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/raftactor"
+)
+
+// repairTime is the time for each step of a repair. A member looks for a tombstone every 16 s.
+const repairTime = time.Minute
+
+// repair ends the faults, and does what the manual tells an operator: start the programs that are
+// down or have a failed member, finish deletions, and let removed members join again.
+func (s *scenario) repair() {
+	s.logf("repair")
+	s.endFaults()
+	s.episode.end()
+	if s.t.Failed() {
+		s.abandon()
+	}
+	for _, p := range s.all {
+		if slices.ContainsFunc(s.groups, p.hasFailed) {
+			s.logf("  %v has a failed member", p)
+			p.stop()
+		}
+	}
+	inParallel(s.all, func(p *program) {
+		if r := p.running(); r != nil {
+			raftactor.Resume(r.system)
+		} else {
+			p.start(s.groups)
+		}
+	})
+	for k, g := range s.groups {
+		if shrink := s.episode.shrinks[g]; g.isDoomed.Load() {
+			s.finishDeletion(g)
+			s.checkHistory(g)
+			s.groups[k] = &group{name: g.name}
+		} else if shrink != nil && shrink.target != nil && !shrink.isUndone.Load() {
+			s.finishRemoval(shrink.target.replicaOf(g))
+		}
+	}
+	inParallel(s.all, func(p *program) { inParallel(s.groups, p.open) })
+}
+
+func (p *program) hasFailed(g *group) bool {
+	r := p.replicaOf(g)
+	return r != nil && r.Err() != nil && !r.isDeleted()
+}
+
+func (r *replica) isDeleted() bool { return errors.Is(r.Err(), raftactor.ErrDeleted) }
+
+// seemsDeleted reports whether a caller or a member has learned of the group's deletion.
+func (s *scenario) seemsDeleted(g *group) bool {
+	return g.isDeleted.Load() || slices.ContainsFunc(replicasOf(g, s.all), (*replica).isDeleted)
+}
+
+// finishDeletion repeats a deletion until it has succeeded. Then all members must end.
+func (s *scenario) finishDeletion(g *group) {
+	s.logf("  finishing the deletion of %v", g)
+	s.require(deletedReturns.when(g.hasReturned.Load()), func(ctx context.Context) error {
+		open := replicasOf(g, s.members)
+		if !s.seemsDeleted(g) && len(open) > 0 {
+			ctx, cancel := context.WithTimeout(ctx, recoveryTime)
+			defer cancel()
+			if err := s.client.replicaOf(g).Delete(ctx); err != nil {
+				return fmt.Errorf("liveness: deleting %v again: %w", g, err)
+			}
+			g.isDeleted.Store(true)
+		}
+		for _, r := range open {
+			if !r.isDeleted() {
+				return fmt.Errorf("truth: %v is deleted, and its member has the error %v", r, r.Err())
+			}
+		}
+		return nil
+	})
+	inParallel(replicasOf(g, s.all), (*replica).close)
+}
+
+// finishRemoval has a member leave that may have been removed, or that has begun to leave.
+func (s *scenario) finishRemoval(r *replica) {
+	if r == nil {
+		return
+	}
+	s.logf("  %v leaves", r)
+	s.require(noGap, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, recoveryTime)
+		defer cancel()
+		if err := r.Leave(ctx); err != nil {
+			return fmt.Errorf("liveness: %v cannot leave: %w", r, err)
+		}
+		return nil
+	})
+	r.close()
+}
+
+// require abandons the run unless a step of the repair succeeds in time.
+func (s *scenario) require(g gap, step func(context.Context) error) {
+	if err := await(repairTime, step); err != nil {
+		s.report(g, "%v", err)
+		s.abandon()
+	}
+}
+
+// checkRecovery requires that nothing is left of the last episode: all members vote and serve,
+// without a problem or an alarm, and all states and streams are the same.
+func (s *scenario) checkRecovery() {
+	for _, g := range s.groups {
+		if open := replicasOf(g, s.all); len(open) < len(s.all) {
+			s.report(noGap, "liveness: after the repair, only %v are open", open)
+			s.abandon()
+		}
+	}
+	s.require(noGap, func(ctx context.Context) error {
+		for _, g := range s.groups {
+			if err := s.checkHealth(ctx, g); err != nil {
+				return fmt.Errorf("truth: after the repair: %w", err)
+			}
+		}
+		return nil
+	})
+	inParallel(s.groups, func(g *group) {
+		open := replicasOf(g, s.all)
+		inParallel(open, func(r *replica) {
+			if err := r.serves(context.Background(), answerTime); err != nil {
+				s.report(noGap, "truth: %v is healthy, and does not serve: %v", r, err)
+			}
+		})
+		if err := await(recoveryTime, func(ctx context.Context) error {
+			return compareStates(ctx, open)
+		}); err != nil {
+			s.report(noGap, "safety: %v", err)
+		}
+		for _, r := range open {
+			if err := r.streams.await(recoveryTime); err != nil {
+				s.report(noGap, "streams: after the repair, %v", err)
+			}
+		}
+	})
+	s.require(noGap, s.checkAllIsWell)
+	if s.t.Failed() {
+		s.abandon()
+	}
+}
+
+func (s *scenario) checkHealth(ctx context.Context, g *group) error {
+	for _, r := range replicasOf(g, s.all) {
+		if err := r.Health(ctx); err != nil {
+			return fmt.Errorf("%v: %w", r, err)
+		}
+		status, err := r.Status(ctx)
+		if err != nil {
+			return fmt.Errorf("%v: %w", r, err)
+		}
+		voters := 0
+		for _, m := range status.Members {
+			if m.Voter {
+				voters++
+			}
+		}
+		if voters != len(s.members) {
+			return fmt.Errorf("%v has the members %v, want %d voters", r, status.Members, len(s.members))
+		}
+	}
+	return nil
+}
+
+// compareStates returns nil if all replicas have the same state, and all its alarms have rung.
+func compareStates(ctx context.Context, open []*replica) error {
+	var first string
+	for _, r := range open {
+		var state string
+		var timers int
+		err := r.Read(ctx, func(l *list) { state, timers = fmt.Sprint(*l), l.Timers.Len() })
+		if first == "" {
+			first = state
+		}
+		if err != nil || state != first || timers > 0 {
+			return fmt.Errorf("%v has the state %s and the error %v, want %s without timers", r,
+				state, err, first)
+		}
+	}
+	return nil
+}

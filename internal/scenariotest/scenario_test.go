@@ -1,0 +1,213 @@
+package scenariotest
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+const (
+	episodeCount = 6
+	founderCount = 3
+	// electionTimeout is the default, and the unit of the promised times.
+	electionTimeout = 500 * time.Millisecond
+)
+
+// A scenario is the run of one seed. The test's goroutine owns its fields, and no other goroutine
+// runs between two episodes, except those of streams. Any goroutine may log and report.
+type scenario struct {
+	t        *testing.T
+	seed     uint64
+	random   *rand.Rand
+	findings *findings
+	start    time.Time
+
+	// members are the programs with members. All has the client, too.
+	members, all []*program
+	client       *program
+	groups       []*group
+	episode      *episode
+
+	mu       sync.Mutex
+	schedule []string // guarded by mu
+}
+
+func newScenario(t *testing.T, w *simtest.World, seed uint64, found *findings) *scenario {
+	s := &scenario{
+		t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), findings: found,
+		start: time.Now(),
+	}
+	processes := w.Processes(founderCount)
+	for id := range s.random.IntN(3) { // these join
+		p := w.Process()
+		p.Options.ID, p.Options.Founders = uint64(founderCount+1+id), processes[0].Options.Founders
+		processes = append(processes, p)
+	}
+	for _, p := range processes {
+		s.members = append(s.members, &program{Process: p, scenario: s, id: p.Options.ID})
+	}
+	s.client = &program{Process: w.Process(), scenario: s}
+	s.all = append(slices.Clone(s.members), s.client)
+	w.Secure(append(processes, s.client.Process)...)
+	s.client.Options = raftactor.Options{TLS: s.client.Options.TLS}
+	for _, p := range s.members {
+		p.Options.Join = s.addresses()
+		p.Options.Limits = raft.Limits{SnapshotEntries: 64, RetainEntries: 16}
+	}
+	for _, name := range []string{"ann", "bob", "eve"}[:2+s.random.IntN(2)] {
+		s.groups = append(s.groups, &group{name: name})
+	}
+	return s
+}
+
+func (s *scenario) addresses() string {
+	var all []string
+	for _, p := range s.members {
+		all = append(all, p.Address)
+	}
+	return strings.Join(all, ",")
+}
+
+func (s *scenario) run() {
+	s.episode = newEpisode(s)
+	defer s.finish()
+	s.logf("%d programs with members at %s, and %d groups", len(s.members), s.addresses(),
+		len(s.groups))
+	s.repair()
+	for range episodeCount {
+		s.checkRecovery()
+		s.episode = newEpisode(s)
+		s.play()
+		s.repair()
+	}
+	s.checkRecovery()
+}
+
+// play causes faults and starts operations. Mostly it lets the faults last, and checks the groups.
+func (s *scenario) play() {
+	e, isIdle := s.episode, s.random.IntN(4) == 0
+	s.logf("a new episode; idle: %v", isIdle)
+	if isIdle { // leaders pause their heartbeats
+		time.Sleep(s.between(time.Second, 6*time.Second))
+	} else {
+		s.startWorkload()
+	}
+	var steps []func()
+	for range pick(s, []int{0, 1, 1, 1, 1, 2, 2, 3}) {
+		steps = append(steps, s.causeFault)
+	}
+	for range pick(s, []int{0, 1, 1, 2, 3}) {
+		steps = append(steps, s.startOperation)
+	}
+	if s.random.IntN(2) == 0 { // otherwise the operations follow the faults
+		s.random.Shuffle(len(steps), func(i, k int) { steps[i], steps[k] = steps[k], steps[i] })
+	}
+	for _, step := range steps {
+		time.Sleep(s.between(100*time.Microsecond, time.Second))
+		step()
+	}
+	if s.random.IntN(5) == 0 {
+		time.Sleep(s.between(time.Millisecond, 3*time.Second))
+		return
+	}
+	e.lastChange = time.Now()
+	inParallel(s.groups, s.checkLiveness)
+	time.Sleep(reportTime - time.Since(e.lastChange))
+	s.checkTruth()
+}
+
+// finish ends the programs, and checks the histories. It also runs after abandon.
+func (s *scenario) finish() {
+	s.endFaults()
+	s.episode.end()
+	inParallel(s.all, (*program).stop)
+	for _, g := range s.groups {
+		s.checkHistory(g)
+	}
+	if s.t.Failed() || *onlySeed != 0 {
+		s.t.Logf("repeat: go test ./internal/scenariotest -seed %d -gaps %q -count 10\n%s", s.seed,
+			*strictGaps, strings.Join(s.schedule, "\n"))
+	}
+}
+
+// abandon ends a run that cannot go on, or that has failed. Only the test's goroutine calls it.
+func (s *scenario) abandon() {
+	if !s.t.Failed() {
+		s.t.Skip("a known gap has ended the run")
+	}
+	s.t.FailNow()
+}
+
+// logf adds a line to the schedule, until the test has failed.
+func (s *scenario) logf(format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.t.Failed() {
+		at := time.Now().UTC().Format("15:04:05.000")
+		s.schedule = append(s.schedule, at+" "+fmt.Sprintf(format, args...))
+	}
+}
+
+// report records a broken promise, with the gap that explains it.
+func (s *scenario) report(g gap, format string, args ...any) {
+	if s.t.Failed() {
+		return // it may be a consequence
+	}
+	text := fmt.Sprintf(format, args...)
+	if g != noGap {
+		text = fmt.Sprintf("%s [%s]", text, g)
+	}
+	if s.logf("%s", text); s.findings.add(g) {
+		s.t.Error(text)
+	}
+}
+
+// between returns a random time, each order of magnitude equally often.
+func (s *scenario) between(least, most time.Duration) time.Duration {
+	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), s.random.Float64()))
+}
+
+func pick[T any](s *scenario, from []T) T { return from[s.random.IntN(len(from))] }
+
+func inParallel[T any](all []T, f func(T)) {
+	var calls sync.WaitGroup
+	for _, one := range all {
+		calls.Go(func() { f(one) })
+	}
+	calls.Wait()
+}
+
+// await calls check until that returns nil, or with the last error when the time is up.
+func await(limit time.Duration, check func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	var failure error
+	for pause := time.Millisecond; ctx.Err() == nil; pause = min(2*pause, electionTimeout/2) {
+		err := check(ctx)
+		if err == nil {
+			return nil
+		}
+		if failure == nil || ctx.Err() == nil {
+			failure = err
+		}
+		sleep(ctx, pause)
+	}
+	return failure
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,215 @@
+package scenariotest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"time"
+
+	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+const (
+	// reportTime is the time after a fault in which the reports must show it.
+	reportTime = 24 * electionTimeout
+	// servingTime is the default timeout of a request. A ready member serves within it.
+	servingTime = 5 * time.Second
+)
+
+// checkTruth compares the reports of each running program with the facts, while the faults last.
+func (s *scenario) checkTruth() {
+	inParallel(s.groups, func(g *group) {
+		if !g.isDoomed.Load() {
+			inParallel(replicasOf(g, s.all), s.checkReadiness)
+		}
+	})
+	inParallel(s.members, func(p *program) {
+		if r := p.running(); r != nil {
+			s.checkVerdicts(p, r)
+			s.checkLivenessProbe(p, r)
+			s.checkListing(p, r)
+		}
+	})
+}
+
+func (r *replica) health() error {
+	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
+	defer cancel()
+	return r.Health(ctx)
+}
+
+func (r *replica) isReady() bool { return !errors.Is(r.health(), raft.ErrNotReady) }
+
+func (r *replica) reports(kind raft.Problem_Kind) bool {
+	return slices.ContainsFunc(r.status().GetProblems(), func(p *raft.Problem) bool {
+		return p.Kind == kind
+	})
+}
+
+// checkReadiness requires that a ready replica serves, or stops being ready.
+func (s *scenario) checkReadiness(r *replica) {
+	if !r.isReady() {
+		return
+	}
+	err := r.serves(context.Background(), servingTime+syncsPerAnswer*s.episode.slowSync)
+	if err == nil {
+		return
+	}
+	time.Sleep(answerTime) // an idle member may have noticed its problem only now
+	if e := s.episode; r.isReady() {
+		known := cmp.Or(s.explain(r.group),
+			slowIsReady.when(e.illnesses[seat{r.program, r.group}] == slowMachine),
+			stuckIsReady.when(!e.mustAnswer(r.group) && e.has(r.group, slowDisk, hungDisk)))
+		s.report(known, "truth: %v is ready, and does not serve: %v; its health: %v", r, err,
+			r.health())
+	}
+}
+
+// get returns the reply of a program's admin handler.
+func (r *run) get(path string) *httptest.ResponseRecorder {
+	reply := httptest.NewRecorder()
+	r.admin.ServeHTTP(reply, httptest.NewRequest(http.MethodGet, path, nil))
+	return reply
+}
+
+type verdict struct {
+	Works                bool
+	Level, Title, Reason string
+}
+
+// verdicts returns those of the overview, by group.
+func (r *run) verdicts() (map[string]verdict, error) {
+	var overview struct {
+		Groups []struct {
+			Name    string
+			Verdict verdict
+		}
+	}
+	err := json.NewDecoder(r.get("/groups").Body).Decode(&overview)
+	all := map[string]verdict{}
+	for _, g := range overview.Groups {
+		all[g.Name] = g.Verdict
+	}
+	return all, err
+}
+
+// checkVerdicts requires that the overview has each group, and calls none good that has lost a
+// member.
+func (s *scenario) checkVerdicts(p *program, r *run) {
+	e := s.episode
+	verdicts, err := r.verdicts()
+	for _, g := range s.groups {
+		v, isListed := verdicts[g.name]
+		isWhole := !slices.ContainsFunc(s.members, func(other *program) bool {
+			return !e.areConnected(p, other) || other.hasFailed(g)
+		})
+		switch {
+		case e.shrinks[g] != nil:
+		case !isListed:
+			s.report(noGap, "truth: the overview of %v lacks %v; error: %v", p, g, err)
+		case v.Level == "good" && !isWhole:
+			s.report(noGap, "truth: %v lacks a member, and the verdict of %v is %+v", g, p, v)
+		case v.Works && !s.hasRunningMajority(g):
+			s.report(noGap, "truth: %v has no majority, and the verdict of %v is %+v", g, p, v)
+		}
+	}
+}
+
+func (s *scenario) hasRunningMajority(g *group) bool {
+	isOut := func(p *program) bool { return s.episode.lost[p] || p.hasFailed(g) }
+	return len(slices.DeleteFunc(slices.Clone(s.members), isOut)) > len(s.members)/2
+}
+
+// checkLivenessProbe requires that the probe asks for a restart exactly if that can help.
+func (s *scenario) checkLivenessProbe(p *program, r *run) {
+	isEverywhere := func(g *group) bool {
+		return !slices.ContainsFunc(s.members, func(other *program) bool {
+			return s.episode.illnesses[seat{other, g}] != panics
+		})
+	}
+	needsRestart := func() bool {
+		return slices.ContainsFunc(s.groups, func(g *group) bool {
+			return p.hasFailed(g) && !isEverywhere(g)
+		})
+	}
+	before, reply := needsRestart(), r.get("/livez")
+	if isLive := reply.Code == http.StatusOK; isLive == before && isLive == needsRestart() {
+		s.report(tenantProbes.when(!isLive && slices.ContainsFunc(s.groups, isEverywhere)),
+			"truth: %v needs a restart: %v; /livez has %d %s", p, before, reply.Code, reply.Body)
+	}
+}
+
+// checkListing requires that a program's list of groups and its metrics have each open member.
+func (s *scenario) checkListing(p *program, r *run) {
+	if s.episode.lost[p] {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
+	defer cancel()
+	names, err := raftactor.GroupsAt(ctx, s.client.running().system, p.Address, s.client.Options)
+	roles := r.gauge("raftactor.role")
+	for _, g := range s.groups {
+		if s.episode.shrinks[g] != nil {
+			continue
+		}
+		if !slices.Contains(names, g.name) {
+			s.report(cmp.Or(failedUnlisted.when(p.hasFailed(g)), floodedLink.when(s.episode.flooder != nil)),
+				"truth: %v lists %v without %v; error: %v", p, names, g, err)
+		}
+		if _, ok := roles[g.name]; !ok {
+			s.report(failedNoMetric.when(p.hasFailed(g)), "truth: %v has no metrics of %v", p, g)
+		}
+	}
+}
+
+// gauge returns the highest value of an instrument for each group.
+func (r *run) gauge(name string) map[string]int64 {
+	var all metricdata.ResourceMetrics
+	_ = r.metrics.Collect(context.Background(), &all) // the caller notices what is missing
+	values := map[string]int64{}
+	for _, scope := range all.ScopeMetrics {
+		for _, m := range scope.Metrics {
+			if gauge, ok := m.Data.(metricdata.Gauge[int64]); ok && m.Name == name {
+				for _, point := range gauge.DataPoints {
+					group, _ := point.Attributes.Value("group")
+					values[group.AsString()] = max(values[group.AsString()], point.Value)
+				}
+			}
+		}
+	}
+	return values
+}
+
+// checkAllIsWell returns nil if no verdict, probe or alarm of docs/metrics.md shows a problem.
+func (s *scenario) checkAllIsWell(context.Context) error {
+	const leaderRole = 3
+	leaders := map[string]int{}
+	for _, p := range s.members {
+		r := p.running()
+		if reply := r.get("/readyz"); reply.Code != http.StatusOK {
+			return fmt.Errorf("truth: after the repair, /readyz of %v has %s", p, reply.Body)
+		}
+		for name, role := range r.gauge("raftactor.role") {
+			if role == leaderRole {
+				leaders[name]++
+			}
+		}
+	}
+	p := s.members[0]
+	verdicts, err := p.running().verdicts()
+	for _, g := range s.groups {
+		if v := verdicts[g.name]; v.Level != "good" || leaders[g.name] != 1 {
+			return fmt.Errorf("truth: after the repair, the metrics have %d leaders of %v, and the "+
+				"verdict of %v is %+v; error: %v", leaders[g.name], g, p, v, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,145 @@
+package scenariotest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"example.com/raftactor/internal/historytest"
+)
+
+const (
+	// rushTime is the part of an episode in which faults begin, and the workload is dense.
+	rushTime = 2 * time.Second
+	// The longest pauses between two volleys, in that part and later.
+	rushPause, calmPause = 150 * time.Millisecond, 1500 * time.Millisecond
+)
+
+// startWorkload sends volleys of calls until the episode ends.
+func (s *scenario) startWorkload() {
+	e, start := s.episode, time.Now()
+	e.callers.Go(func() {
+		for e.lasting.Err() == nil {
+			g := s.groups[rand.N(len(s.groups))]
+			e.callers.Go(func() { volley(replicasOf(g, s.all)) })
+			if time.Since(start) < rushTime {
+				sleep(e.lasting, rand.N(rushPause))
+			} else {
+				sleep(e.lasting, rand.N(calmPause))
+			}
+		}
+	})
+}
+
+// volley has a few callers overlap. Each may write anywhere, and then reads at the same replica as
+// the others, because a member lets its readers share a request.
+func volley(open []*replica) {
+	if len(open) == 0 {
+		return
+	}
+	timeouts := []time.Duration{
+		300 * time.Microsecond, 20 * time.Millisecond, 700 * time.Millisecond,
+		3 * time.Second, 3 * time.Second, 3 * time.Second,
+	}
+	reader, spread := open[rand.N(len(open))], time.Millisecond<<rand.N(6)
+	var callers sync.WaitGroup
+	for range 2 + rand.N(5) {
+		callers.Go(func() {
+			time.Sleep(rand.N(spread))
+			ctx, cancel := context.WithTimeout(context.Background(), timeouts[rand.N(len(timeouts))])
+			defer cancel()
+			if rand.N(2) == 0 {
+				_ = open[rand.N(len(open))].propose(ctx, 0)
+			}
+			if rand.N(2) == 0 {
+				_ = reader.read(ctx)
+			} else {
+				_ = reader.query(ctx)
+			}
+		})
+	}
+	callers.Wait()
+}
+
+func (r *replica) propose(ctx context.Context, paddingBytes int) error {
+	c := command{Value: int(r.group.clock.Add(1)), Padding: strings.Repeat("x", paddingBytes)}
+	return r.record(ctx, "Propose", c.Value, func() (digest, error) { return r.Propose(ctx, c) })
+}
+
+func (r *replica) read(ctx context.Context) error {
+	return r.record(ctx, "Read", 0, func() (d digest, err error) {
+		err = r.Read(ctx, func(l *list) { d = l.digest() })
+		return d, err
+	})
+}
+
+func (r *replica) query(ctx context.Context) error {
+	return r.record(ctx, "Get", 0, func() (digest, error) {
+		return latestQuery.Get(ctx, r.value, false)
+	})
+}
+
+// serves returns nil if a command and a read each succeed in time.
+func (r *replica) serves(ctx context.Context, limit time.Duration) error {
+	writing, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if err := r.propose(writing, 0); err != nil {
+		return fmt.Errorf("Propose: %w", err)
+	}
+	reading, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if err := r.read(reading); err != nil {
+		return fmt.Errorf("Read: %w", err)
+	}
+	return nil
+}
+
+// record makes a call, and adds it to the history of its group.
+func (r *replica) record(
+	ctx context.Context, method string, value int, call func() (digest, error),
+) (err error) {
+	g := r.group
+	o := historytest.Operation{
+		Call:  fmt.Sprintf("%s of %v at %s", method, r, time.Now().UTC().Format("15:04:05.000000")),
+		Value: value, Begin: g.clock.Add(1),
+	}
+	o.Result, err = call()
+	o.End, o.Outcome = g.clock.Add(1), historytest.OutcomeOf(err)
+	if err != nil {
+		o.Detail = err.Error()
+	}
+	r.program.scenario.checkReturn(ctx, o.Call)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.history = append(g.history, o)
+	if err == nil {
+		g.acknowledged = max(g.acknowledged, o.Result.Length)
+	}
+	return err
+}
+
+// checkReturn reports a call that has outlasted its context.
+func (s *scenario) checkReturn(ctx context.Context, call string) {
+	deadline, _ := ctx.Deadline()
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) && time.Since(deadline) > answerTime {
+		s.report(noGap, "liveness: %s returns %v after its context", call, time.Since(deadline))
+	}
+}
+
+// length returns the highest one that a caller has seen.
+func (g *group) length() int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.acknowledged
+}
+
+// checkHistory is called when the group has no open replica.
+func (s *scenario) checkHistory(g *group) {
+	if err := historytest.Check(g.history, g.ledger.values()); err != nil {
+		s.report(noGap, "safety: %v: %v", g, err)
+	}
+}
