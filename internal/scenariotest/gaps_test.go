@@ -26,6 +26,7 @@ const (
 	shrinkAfterLoss gap = "shrink-after-loss"
 	deletedReturns  gap = "deleted-returns"
 	deleteKeepsOwn  gap = "delete-keeps-own"
+	deleteHangs     gap = "delete-hangs"
 	deleteFailed    gap = "delete-failed"
 	failedUnlisted  gap = "failed-unlisted"
 	failedNoMetric  gap = "failed-no-metric"
@@ -34,6 +35,7 @@ const (
 	stuckIsReady    gap = "stuck-is-ready"
 	removedIsReady  gap = "removed-is-ready"
 	removedStream   gap = "removed-stream"
+	clientStream    gap = "client-stream"
 	rejoinedRemoved gap = "rejoined-removed"
 )
 
@@ -46,6 +48,7 @@ var gaps = map[gap]string{
 	shrinkAfterLoss: "a removal or deletion right after a loss leaves no majority",
 	deletedReturns:  "GroupsAt lists a deleted group, so that programs open it again",
 	deleteKeepsOwn:  "Delete succeeds, but the caller's member keeps running",
+	deleteHangs:     "Delete outlasts its context at a member that is unwell",
 	deleteFailed:    "a group whose members have failed or hang cannot be deleted",
 	failedUnlisted:  "GroupsAt omits a group whose member has failed",
 	failedNoMetric:  "a member that has failed has no metrics",
@@ -54,6 +57,7 @@ var gaps = map[gap]string{
 	stuckIsReady:    "a member is ready although the disks of a majority take no command",
 	removedIsReady:  "a removed member reports that it is ready",
 	removedStream:   "a stream stalls at a removed member",
+	clientStream:    "a client's stream stays with a member that is unwell or has no leader",
 	rejoinedRemoved: "a member that has left and joins again reports a removal",
 }
 

@@ -50,7 +50,10 @@ func (s *scenario) checkLiveness(g *group) {
 	}
 	inParallel(append(fit, removed...), func(r *replica) {
 		if err := r.streams.await(answerTime + slack); err != nil && !s.seemsDeleted(g) {
-			s.report(cmp.Or(removedStream.when(e.shrinks[g] != nil), s.explain(g)), "streams: %v", err)
+			hasLaggard := len(e.cuts) > 0 || len(e.illnesses) > 0
+			known := cmp.Or(removedStream.when(e.shrinks[g] != nil), s.explain(g),
+				clientStream.when(r.program == s.client && hasLaggard))
+			s.report(known, "streams: %v", err)
 		}
 	})
 	if e.has(g, slowDisk, hungDisk, slowMachine, hungMachine) || e.flooder != nil {

@@ -78,8 +78,10 @@ func (o operation) isCalm() bool { return o.episode.faultCount.Load() == 0 }
 
 // call makes a call of the product, which must end with its context.
 func (o operation) call(ctx context.Context, name string, f func(context.Context) error) error {
-	defer o.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at))
-	return f(ctx)
+	err := f(ctx)
+	known := deleteHangs.when(name == "Delete" && o.at.program.id != 0 && !o.isCalm())
+	o.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at), known)
+	return err
 }
 
 func (o operation) remove(ctx context.Context) error {

@@ -112,7 +112,7 @@ func (r *replica) record(
 	if err != nil {
 		o.Detail = err.Error()
 	}
-	r.program.scenario.checkReturn(ctx, o.Call)
+	r.program.scenario.checkReturn(ctx, o.Call, noGap)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.history = append(g.history, o)
@@ -123,10 +123,10 @@ func (r *replica) record(
 }
 
 // checkReturn reports a call that has outlasted its context.
-func (s *scenario) checkReturn(ctx context.Context, call string) {
+func (s *scenario) checkReturn(ctx context.Context, call string, known gap) {
 	deadline, _ := ctx.Deadline()
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) && time.Since(deadline) > answerTime {
-		s.report(noGap, "liveness: %s returns %v after its context", call, time.Since(deadline))
+		s.report(known, "liveness: %s returns %v after its context", call, time.Since(deadline))
 	}
 }
 
