@@ -125,6 +125,7 @@ func (s *scenario) checkRecovery() {
 		return nil
 	})
 	inParallel(s.groups, func(g *group) {
+		s.checkHistory(g)
 		open := replicasOf(g, s.all)
 		inParallel(open, func(r *replica) {
 			if err := r.serves(context.Background(), answerTime); err != nil {

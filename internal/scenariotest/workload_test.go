@@ -137,7 +137,7 @@ func (g *group) length() int {
 	return g.acknowledged
 }
 
-// checkHistory is called when the group has no open replica.
+// checkHistory is called while no call is in progress.
 func (s *scenario) checkHistory(g *group) {
 	if err := historytest.Check(g.history, g.ledger.values()); err != nil {
 		s.report(noGap, "safety: %v: %v", g, err)
