@@ -9,7 +9,7 @@ import (
 
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/reject"
-	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Status returns the group's status as a member sees it. It needs no leader.
@@ -17,7 +17,8 @@ func (c *Client) Status(ctx context.Context, member *actor.PID) (*Status, error)
 	if member == nil {
 		return nil, fmt.Errorf("raft: requesting a status: the PID is nil: %w", ErrNotApplied)
 	}
-	status, err := requestStatus(ctx, c.system, member, c.closed)
+	request := &GetStatus{Details: !raftstatus.IsBrief(ctx)}
+	status, err := requestStatus(ctx, c.system, member, request, c.closed)
 	if err != nil {
 		return nil, fmt.Errorf("raft: requesting the status of %s: %w", member.Id, err)
 	}
@@ -29,9 +30,9 @@ const statusRetryInterval = 2 * time.Second
 
 // requestStatus returns the status of a member.
 func requestStatus(
-	ctx context.Context, system *actor.ActorSystem, member *actor.PID, closed <-chan struct{},
+	ctx context.Context, system *actor.ActorSystem, member *actor.PID, request *GetStatus,
+	closed <-chan struct{},
 ) (*Status, error) {
-	request := &GetStatus{Details: !keeper.IsBrief(ctx)}
 	reply, err := requestInline(ctx, system, member, request, closed)
 	if err != nil {
 		return nil, err

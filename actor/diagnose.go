@@ -5,6 +5,7 @@ import (
 
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -17,7 +18,8 @@ func (c Config) configProblems(s *Status) (found []*Problem) {
 				"storage were lost, the member would found a second group; start it with "+
 				"Options.ID and Options.Join, or without Config.Members", c.ID, len(s.Members)))
 	}
-	if m := memberIn(s, c.ID); m != nil && s.Address != "" && m.Address != s.Address {
+	m := raftstatus.Member(s, uint64(c.ID))
+	if m != nil && s.Address != "" && m.Address != s.Address {
 		known := "knows it at " + m.Address
 		if m.Address == "" { // as after a restore
 			known = "has no address for it"

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/keeper"
 )
 
 // Errors that an [*UnhealthyError] matches.
@@ -71,7 +69,7 @@ func Health(ctx context.Context, system *actor.ActorSystem, member *actor.PID) e
 		return &UnhealthyError{nil, []*Problem{newProblem(Problem_STOPPED, 0,
 			"its PID is nil: it was never started")}}
 	}
-	status, err := requestStatus(keeper.Brief(ctx), system, member, nil)
+	status, err := requestStatus(ctx, system, member, &GetStatus{}, nil)
 	switch {
 	case errors.Is(err, ErrStopped):
 		return &UnhealthyError{member, []*Problem{newProblem(Problem_STOPPED, 0,

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -214,7 +215,7 @@ func TestAMemberMovesBack(t *testing.T) {
 	f, leader := newGroup(t)
 	id := f.others(leader)[0]
 	s := f.status(id)
-	home := memberIn(s, id).Address
+	home := raftstatus.Member(s, uint64(id)).Address
 	s.Address = "elsewhere"
 	f.system.Root.Send(f.pids[leader], &memberStatus{s}) // the reply to probeRemoval
 	for _, address := range []string{"elsewhere", home} {

@@ -8,6 +8,7 @@ import (
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -138,25 +139,25 @@ func (d *removalDetector) onStatus(s *Status) {
 	if s.Role == Status_LEADER && (isSameGroup || d.publishedStatus.groupHash == 0) {
 		d.notify(keeper.LeaderFound{Address: s.Address})
 	}
-	switch {
+	switch own := raftstatus.Member(s, uint64(d.cfg.ID)); {
 	case d.node.Leader() != node.None || s.Leader == 0 || Term(s.Term) < d.node.Term():
 	case !isSameGroup && d.publishedStatus.groupHash != 0:
 	case s.Role != Status_LEADER:
-		address := memberIn(s, ID(s.Leader)).GetAddress()
+		address := raftstatus.Member(s, s.Leader).GetAddress()
 		if pid := d.addresses.pidAt(ID(s.Leader), address); pid != nil {
 			d.requestStatus(pid)
 		}
 	case d.isConfirmed(d.cfg.ID, s) && d.node.Status().LastIndex > 0:
 		d.removed(ID(s.Id))
-	case memberIn(s, d.cfg.ID).GetContact() == MemberInfo_UNREACHABLE && s.Address != "":
+	case own.GetContact() == MemberInfo_UNREACHABLE && s.Address != "":
 		d.problems.report(Problem_TRANSPORT, s.Id, "the leader cannot reach this member at %s: "+
-			"check its ID, address, port and certificate", memberIn(s, d.cfg.ID).Address)
+			"check its ID, address, port and certificate", own.Address)
 	}
 }
 
 // isConfirmed reports whether a leader has committed a configuration without the member.
 func (d *removalDetector) isConfirmed(id ID, leader *Status) bool {
-	if memberIn(leader, id) != nil {
+	if raftstatus.Member(leader, uint64(id)) != nil {
 		d.term = 0
 		return false
 	}

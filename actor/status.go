@@ -174,13 +174,3 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 var replicationStates = map[string]MemberInfo_State{
 	"probe": MemberInfo_PROBE, "replicate": MemberInfo_REPLICATE, "snapshot": MemberInfo_SNAPSHOT,
 }
-
-// memberIn returns a member of the configuration, or nil.
-func memberIn(x *Status, id ID) *MemberInfo {
-	for _, m := range x.Members {
-		if ID(m.Id) == id {
-			return m
-		}
-	}
-	return nil
-}

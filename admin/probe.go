@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -25,7 +25,7 @@ type failure struct {
 // probe returns a handler that fails if a group has a problem of this kind.
 func (h *handler) probe(problem error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(keeper.Brief(r.Context()), probeTimeout)
+		ctx, cancel := context.WithTimeout(raftstatus.Brief(r.Context()), probeTimeout)
 		defer cancel()
 		var groups []*watcher
 		if r.FormValue("group") == "" {

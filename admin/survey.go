@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -58,7 +58,7 @@ func (r *surveyRound) run(groups []*watcher) {
 	summaries := make([]summary, len(groups))
 	var silent silence
 	parallel.Each(len(groups), surveyorsMax, func(i int) {
-		ctx, cancel := context.WithTimeout(keeper.Brief(context.Background()), surveyTimeout)
+		ctx, cancel := context.WithTimeout(raftstatus.Brief(context.Background()), surveyTimeout)
 		defer cancel()
 		g := groups[i].group
 		summaries[i] = summarize(g, requestStatuses(ctx, g, nil, &silent))

@@ -11,6 +11,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -207,7 +208,7 @@ func (d *deletion) statusOf(ctx context.Context, member *raft.MemberInfo) (*raft
 // isOfGroup reports whether a status is of the group that is deleted. A program may have opened a
 // new group of its name already.
 func (d *deletion) isOfGroup(s *raft.Status) bool {
-	known := MemberIn(&raft.Status{Members: d.known}, s.Id)
+	known := raftstatus.Member(&raft.Status{Members: d.known}, s.Id)
 	switch {
 	case s.GroupId != 0 && d.groupID != 0:
 		return s.GroupId == d.groupID
@@ -215,7 +216,8 @@ func (d *deletion) isOfGroup(s *raft.Status) bool {
 		return known.GetIncarnation() == s.Incarnation
 	}
 	// Any storage matches an unknown incarnation, but a new group may follow the own member's end.
-	return known != nil && IsIncarnation(known, s) && (known.Incarnation != 0 || !d.isOwnDeleted())
+	return known != nil && raftstatus.IsIncarnation(known, s) &&
+		(known.Incarnation != 0 || !d.isOwnDeleted())
 }
 
 var errCannotDelete = errors.New("no voter can delete its data")

@@ -5,12 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Status returns the group's status as a member that gets the requests sees it. It prefers one that
@@ -26,7 +25,7 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 // Health returns the health of the leader. Without one, the error matches [raft.ErrNotReady]. Other
 // members may be down: the requests find their way around them.
 func (g *Group) Health(ctx context.Context) error {
-	ctx = keeper.Brief(ctx)
+	ctx = raftstatus.Brief(ctx)
 	leader, err := firstStatus(ctx, g.client, g.client.Members())
 	if err == nil {
 		leader, err = g.FindLeader(ctx, leader)
@@ -107,24 +106,4 @@ func firstStatus(
 		return found, nil
 	}
 	return nil, err
-}
-
-// IsIncarnation reports whether a member of a configuration may be the storage with a status.
-func IsIncarnation(m *raft.MemberInfo, own *raft.Status) bool {
-	return m.Incarnation == 0 || m.Incarnation == own.Incarnation
-}
-
-// MemberIn returns a member of a configuration, or nil.
-func MemberIn(s *raft.Status, id uint64) *raft.MemberInfo {
-	for _, m := range s.GetMembers() {
-		if m.Id == id {
-			return m
-		}
-	}
-	return nil
-}
-
-// Has reports whether a status has a kind of problem.
-func Has(s *raft.Status, kind raft.Problem_Kind) bool {
-	return slices.ContainsFunc(s.Problems, func(p *raft.Problem) bool { return p.Kind == kind })
 }

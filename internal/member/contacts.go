@@ -8,7 +8,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // contacts returns the addresses at which other members may run.
@@ -37,7 +37,7 @@ func (m *Member) foundedGroups(statuses []*raft.Status) []*raft.Status {
 
 // statusesAt returns the status of the member at each address, or nil for one that does not answer.
 func (m *Member) statusesAt(addresses []string) []*raft.Status {
-	ctx, cancel := context.WithTimeout(keeper.Brief(m.Running()), group.StatusTimeout)
+	ctx, cancel := context.WithTimeout(raftstatus.Brief(m.Running()), group.StatusTimeout)
 	defer cancel()
 	client := raft.NewClient(m.system)
 	defer client.Close()
@@ -65,7 +65,7 @@ func (m *Member) hasSameFounding(s *raft.Status) bool {
 // empty directories, would neither find the group nor hear from it.
 func (cfg Config) hidesGroup(own *raft.Status) bool {
 	isMember := func(founder raft.Member) bool {
-		return group.MemberIn(own, uint64(founder.ID)) != nil
+		return raftstatus.Member(own, uint64(founder.ID)) != nil
 	}
 	if len(cfg.Founders) == 0 || cfg.Join == "" || slices.ContainsFunc(cfg.Founders, isMember) {
 		return false

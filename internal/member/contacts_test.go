@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
@@ -28,7 +28,7 @@ func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
 		"not yet a member":  {Config{Founders: founders, Join: "a,b"}, statusWith(nil, 2), false},
 	} {
 		problems := (&life{cfg: c.cfg, member: &Member{shared: new(process)}}).Problems(c.own)
-		got := group.Has(&raft.Status{Problems: problems}, raft.Problem_LONE_FOUNDER)
+		got := raftstatus.Has(&raft.Status{Problems: problems}, raft.Problem_LONE_FOUNDER)
 		if got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}

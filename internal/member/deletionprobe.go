@@ -7,6 +7,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // probePauseMin and probePauseMax are the pauses of a [deletionProbe].
@@ -62,7 +63,7 @@ func (p *deletionProbe) leaderlessStatus() *raft.Status {
 	if own == nil && p.member.Running().Err() == nil { // the actor has not started yet
 		p.checkAfter(2)
 	}
-	if own.GetLeader() != 0 && !group.Has(own, raft.Problem_REMOVED) {
+	if own.GetLeader() != 0 && !raftstatus.Has(own, raft.Problem_REMOVED) {
 		return nil
 	}
 	return own

@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPrecondition)
@@ -82,7 +82,7 @@ func (m *Member) successors(
 			err = fmt.Errorf("%w in another process", errNoOtherVoter)
 		case isDrain && errors.Is(failure, raft.ErrUnreachable):
 			err = failure
-		case isDrain && status != nil && group.Has(status, raft.Problem_DRAINED):
+		case isDrain && status != nil && raftstatus.Has(status, raft.Problem_DRAINED):
 			err = fmt.Errorf("%s is drained, too", voter.Address)
 		default: // the transfer shows any other failure
 			ids = append(ids, voter.ID)

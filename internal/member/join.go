@@ -12,6 +12,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -48,7 +49,7 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", cfg.Join, err)
 	}
 	other := m.host.OtherMember(m.Name(), id)
-	if id != 0 && !hasData && group.MemberIn(found, uint64(other)) != nil {
+	if id != 0 && !hasData && raftstatus.Member(found, uint64(other)) != nil {
 		return 0, wrongDirError(cfg.Dir, other, id)
 	}
 	running := m.NewClient(group.MembersAt(m.Name(), found.Address)...)

@@ -8,6 +8,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Remove removes a member from the group, which may be this one.
@@ -18,7 +19,7 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	// A member that is removed may get no reply, and has no leader to ask again.
 	for {
 		own, err := m.Status(ctx)
-		if err == nil && group.Has(own, raft.Problem_REMOVED) {
+		if err == nil && raftstatus.Has(own, raft.Problem_REMOVED) {
 			return nil
 		}
 		limited, cancel := context.WithTimeout(ctx, group.StepTimeout)

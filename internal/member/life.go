@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 )
@@ -150,7 +151,7 @@ func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeft
 // observe records what the member has reached, and returns its situation.
 func (l *life) observe(own *raft.Status) situation {
 	s := situation{own: own}
-	if s.isFollowing() && s.self().Voter && !group.Has(own, raft.Problem_CATCHING_UP) {
+	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}
 	s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
@@ -217,7 +218,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 		if s.leader, err = l.findOwnLeader(ctx, own); err != nil {
 			return askLeader, err
 		}
-		if group.MemberIn(s.leader, own.Id) != nil {
+		if raftstatus.Member(s.leader, own.Id) != nil {
 			l.hasJoined.Store(true)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // options are what the configuration of a member shows about its group.
@@ -69,7 +69,7 @@ type evidence struct {
 // not take the place of their group. But they may also have left the group for good, and then only
 // a stranger can bring back a member that has lost its data.
 func (o options) classify(e evidence) standing {
-	listed := group.MemberIn(e.stranger, e.own.Id)
+	listed := raftstatus.Member(e.stranger, e.own.Id)
 	switch {
 	case e.stranger == nil && e.waited < o.patience:
 		return undecided
@@ -79,7 +79,7 @@ func (o options) classify(e evidence) standing {
 		return foreign
 	case o.names(e.stranger):
 		return accepted
-	case e.hasAnswered, !o.startsEmpty && !group.IsIncarnation(listed, e.own):
+	case e.hasAnswered, !o.startsEmpty && !raftstatus.IsIncarnation(listed, e.own):
 		return foreign
 	case o.mayBeNewGroup(e):
 		return ambiguous
@@ -95,7 +95,7 @@ func (o options) contradicts(s *raft.Status) bool { return len(o.foundersElsewhe
 // foundersElsewhere returns the addresses of the members that contradict the founders.
 func (o options) foundersElsewhere(s *raft.Status) (addresses []string) {
 	for _, founder := range o.founders {
-		address := group.MemberIn(s, uint64(founder.ID)).GetAddress()
+		address := raftstatus.Member(s, uint64(founder.ID)).GetAddress()
 		if address != "" && address != founder.Address {
 			addresses = append(addresses, address)
 		}
@@ -125,7 +125,7 @@ func (o options) names(s *raft.Status) bool {
 // foundersOutside returns the other founders that a group does not have at their addresses.
 func (o options) foundersOutside(s *raft.Status) []raft.Member {
 	return slices.DeleteFunc(slices.Clone(o.founders), func(founder raft.Member) bool {
-		return group.MemberIn(s, uint64(founder.ID)).GetAddress() == founder.Address
+		return raftstatus.Member(s, uint64(founder.ID)).GetAddress() == founder.Address
 	})
 }
 
@@ -147,7 +147,7 @@ func (o options) mayBeNewGroup(e evidence) bool {
 
 // isWaiting reports whether a contact, whose status may be nil, runs and waits for a group.
 func isWaiting(s *raft.Status) bool {
-	return s != nil && s.GroupId == 0 && !group.Has(s, raft.Problem_REMOVED)
+	return s != nil && s.GroupId == 0 && !raftstatus.Has(s, raft.Problem_REMOVED)
 }
 
 // best returns the group to follow, of at least one that answers at the contacts. There are several
@@ -155,7 +155,7 @@ func isWaiting(s *raft.Status) bool {
 func (o options) best(groups []*raft.Status, present uint64) *raft.Status {
 	flaws := func(s *raft.Status) []bool {
 		return []bool{
-			group.Has(s, raft.Problem_SUPERSEDED), o.contradicts(s), s.Leader == 0,
+			raftstatus.Has(s, raft.Problem_SUPERSEDED), o.contradicts(s), s.Leader == 0,
 			s.GroupId != present,
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/locks"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // peers knows what holds for the whole process of another member: whether it runs, its release, and
@@ -21,7 +21,7 @@ type peers struct{ answers sync.Map } // a func() (*raft.Status, error) for each
 // status returns the status of any member in the process of a peer of m.
 func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.Status, error) {
 	ask := locks.OnceValues(func() (*raft.Status, error) {
-		ctx, cancel := context.WithTimeout(keeper.Brief(ctx), group.StatusTimeout)
+		ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), group.StatusTimeout)
 		defer cancel()
 		return m.Client().Status(ctx, actor.NewPID(peer.Address, raft.Name(m.Name(), peer.ID)))
 	})

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A placement is where a group's leader is, as far as one member knows. It does not change.
@@ -29,8 +29,8 @@ func placementOf(s situation) *placement {
 				p.voters = append(p.voters, m.Address)
 			}
 		}
-	case s.isFollowing() && s.self().Voter && !group.Has(own, raft.Problem_CATCHING_UP):
-		p.leader = group.MemberIn(own, own.Leader).GetAddress()
+	case s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP):
+		p.leader = raftstatus.Member(own, own.Leader).GetAddress()
 		for _, m := range own.Members {
 			if m.Id != own.Id && m.Address != "" {
 				p.others = append(p.others, raft.Member{ID: raft.ID(m.Id), Address: m.Address})

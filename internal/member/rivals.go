@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -23,8 +23,8 @@ func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 	for _, other := range m.groupsAtContacts() {
 		hasItsID := func(g node.GroupID) bool { return keeper.PublicGroupID(g) == other.GroupId }
 		isSame := slices.ContainsFunc(stored.Groups, hasItsID) ||
-			group.MemberIn(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
-		if !isSame && !group.Has(other, raft.Problem_SUPERSEDED) {
+			raftstatus.Member(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
+		if !isSame && !raftstatus.Has(other, raft.Problem_SUPERSEDED) {
 			return fmt.Errorf("this member's data was restored, recovered or founded separately, "+
 				"and %s has another group of this name: to replace that group, stop all its "+
 				"members first; to join it, start with another, empty directory (%w)",

@@ -2,7 +2,7 @@ package member
 
 import (
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // votersMax is the number of voters from which on a member stays a learner. More voters would make
@@ -43,9 +43,9 @@ type situation struct {
 // one that waits for an election.
 func (s situation) next() step {
 	switch {
-	case group.Has(s.own, raft.Problem_SUPERSEDED):
+	case raftstatus.Has(s.own, raft.Problem_SUPERSEDED):
 		return rest
-	case s.isFollowing() && s.awaitsVote() && !group.Has(s.own, raft.Problem_CATCHING_UP):
+	case s.isFollowing() && s.awaitsVote() && !raftstatus.Has(s.own, raft.Problem_CATCHING_UP):
 		return promote
 	case s.isFollowing() && s.mayInvite && s.own.Role == raft.Status_LEADER:
 		return invite
@@ -60,14 +60,15 @@ func (s situation) next() step {
 }
 
 func (s situation) nextByLeader() step {
-	known := group.MemberIn(s.leader, s.own.Id)
+	known := raftstatus.Member(s.leader, s.own.Id)
 	switch {
 	case known == nil && s.mayJoin && s.isEmpty():
 		return join
 	case known == nil: // the group has removed this member
 		return rest
 	}
-	hasLostStorage, hasMoved := !group.IsIncarnation(known, s.own), known.Address != s.own.Address
+	hasLostStorage := !raftstatus.IsIncarnation(known, s.own)
+	hasMoved := known.Address != s.own.Address
 	switch {
 	case hasLostStorage && hasMoved: // two processes may have the same ID
 		return rest
@@ -81,7 +82,7 @@ func (s situation) nextByLeader() step {
 
 // self returns this incarnation of the member in its own configuration, or nil.
 func (s situation) self() *raft.MemberInfo {
-	if m := group.MemberIn(s.own, s.own.Id); m != nil && group.IsIncarnation(m, s.own) {
+	if m := raftstatus.Member(s.own, s.own.Id); m != nil && raftstatus.IsIncarnation(m, s.own) {
 		return m
 	}
 	return nil
@@ -92,10 +93,10 @@ func (s situation) isFollowing() bool { return s.own.Leader != 0 && s.self() != 
 
 // isOutside reports whether the member knows that no leader will contact it as it is.
 func (s situation) isOutside() bool {
-	if group.Has(s.own, raft.Problem_REMOVED) || s.own.LastIndex == 0 {
-		return s.mayJoin && s.isEmpty() || group.Has(s.own, raft.Problem_INCARNATION_REJECTED)
+	if raftstatus.Has(s.own, raft.Problem_REMOVED) || s.own.LastIndex == 0 {
+		return s.mayJoin && s.isEmpty() || raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED)
 	}
-	return s.self() == nil || group.Has(s.own, raft.Problem_INCARNATION_REJECTED) ||
+	return s.self() == nil || raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED) ||
 		s.self().Address != s.own.Address
 }
 
@@ -111,5 +112,5 @@ func (s situation) awaitsVote() bool {
 		}
 	}
 	return s.wantsVote && !s.self().GetVoter() && others < votersMax &&
-		!group.Has(s.own, raft.Problem_REMOVED)
+		!raftstatus.Has(s.own, raft.Problem_REMOVED)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Foundings finds out whether the members of one process that wait for founders belong to new
@@ -20,7 +21,8 @@ func (f *Foundings) Add(s *raft.Status) bool {
 	isExpected := func(p *raft.Problem) bool { return p.Kind == raft.Problem_NO_LEADER }
 	others := &raft.Status{Problems: slices.DeleteFunc(slices.Clone(s.Problems), isExpected)}
 	f.unconfirmed = append(f.unconfirmed, s)
-	return has(s, raft.Problem_FOUNDING) && s.GroupId == 0 && s.LastIndex <= 1 && isReady(others)
+	return raftstatus.Has(s, raft.Problem_FOUNDING) && s.GroupId == 0 && s.LastIndex <= 1 &&
+		isReady(others)
 }
 
 // Confirm uses the contacts of a ready member of another group in the process. It reports whether

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // hasLostStorage reports whether a member answers from another storage than the group counts on.
@@ -13,7 +14,7 @@ func hasLostStorage(m *raft.MemberInfo, s *raft.Status) bool {
 	if s != nil && m.Incarnation != 0 {
 		return m.Incarnation != s.Incarnation
 	}
-	return has(s, raft.Problem_STORAGE_OUTDATED, raft.Problem_INCARNATION_REJECTED)
+	return raftstatus.Has(s, raft.Problem_STORAGE_OUTDATED, raft.Problem_INCARNATION_REJECTED)
 }
 
 // remedy returns the advice for a group that lacks more than its spare voters. Recovery discards

@@ -3,10 +3,10 @@ package verdict
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // CheckReady returns an error unless the group works, and all its members are ready. So must be
@@ -34,8 +34,8 @@ func (g *Group) CheckReady() error {
 // firstUnready returns the member with the lowest id that is neither ready nor removed, or nil.
 func (g *Group) firstUnready() (first *raft.Status) {
 	for _, s := range g.Answers {
-		isListed := func(m *raft.MemberInfo) bool { return m.Id == s.Id }
-		isRemoved := has(s, raft.Problem_REMOVED) && !slices.ContainsFunc(g.Best.Members, isListed)
+		isRemoved := raftstatus.Has(s, raft.Problem_REMOVED) &&
+			raftstatus.Member(g.Best, s.Id) == nil
 		if !isReady(s) && !isRemoved && (first == nil || s.Id < first.Id) {
 			first = s
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A Level is the colour of a verdict.
@@ -113,7 +114,7 @@ func (g *Group) Verdict() Verdict {
 		})
 	}
 	switch {
-	case has(g.Own, raft.Problem_SUPERSEDED):
+	case raftstatus.Has(g.Own, raft.Problem_SUPERSEDED):
 		v.Title = "A recovered or restored group has replaced this one."
 		v.Reason = "Its members serve nothing, and keep their data. To join the new group, start " +
 			"them with other, empty directories."
@@ -155,24 +156,16 @@ func (g *Group) Verdict() Verdict {
 
 // CheckBackup returns an error if a backup from this member would wait, maybe forever.
 func CheckBackup(s *raft.Status) error {
-	if s.Leader == 0 || has(s, raft.Problem_REMOVED, raft.Problem_INCARNATION_REJECTED) {
+	if s.Leader == 0 || raftstatus.Has(s, raft.Problem_REMOVED, raft.Problem_INCARNATION_REJECTED) {
 		return fmt.Errorf("member %d has no leader, or is not in the group: start the missing "+
 			"members, or ask another one", s.Id)
 	}
 	return nil
 }
 
-// has reports whether a member has one of these problems.
-func has(s *raft.Status, kinds ...raft.Problem_Kind) bool {
-	return slices.ContainsFunc(s.GetProblems(), func(p *raft.Problem) bool {
-		return slices.Contains(kinds, p.Kind)
-	})
-}
-
 // isOutside reports whether the member that was asked first is removed, or not yet added.
 func (g *Group) isOutside() bool {
-	isOwn := func(m *raft.MemberInfo) bool { return m.Id == g.Own.Id }
-	return has(g.Own, raft.Problem_REMOVED) || !slices.ContainsFunc(g.Best.Members, isOwn)
+	return raftstatus.Has(g.Own, raft.Problem_REMOVED) || raftstatus.Member(g.Best, g.Own.Id) == nil
 }
 
 // count returns the number of voters, those that do not count towards a majority now, and the
@@ -184,14 +177,14 @@ func (g *Group) count() (voters int, lost, silent []string) {
 		if g.Leader != nil {
 			isDown = m.Contact != raft.MemberInfo_REACHABLE
 		}
-		if s == nil || isDown && !has(s, raft.Problem_STORAGE_STALLED) {
+		if s == nil || isDown && !raftstatus.Has(s, raft.Problem_STORAGE_STALLED) {
 			silent = append(silent, fmt.Sprint(m.Id))
 		}
 		if !m.Voter {
 			continue
 		}
 		voters++
-		isStalled := has(s, raft.Problem_STALLED, raft.Problem_STORAGE_STALLED)
+		isStalled := raftstatus.Has(s, raft.Problem_STALLED, raft.Problem_STORAGE_STALLED)
 		if isDown || isStalled || hasLostStorage(m, s) {
 			lost = append(lost, fmt.Sprint(m.Id))
 		}
@@ -245,7 +238,7 @@ func (g *Group) problems() []Problem {
 	problems := []Problem{}
 	for _, s := range g.strangers {
 		detail := fmt.Sprintf("the process at %s belongs to another group of this name", s.Address)
-		if has(s, raft.Problem_SUPERSEDED) {
+		if raftstatus.Has(s, raft.Problem_SUPERSEDED) {
 			detail += ", which was superseded and has stopped serving"
 		}
 		problems = append(problems, Problem{s.Id, raft.Problem_GROUP_CONFLICT.String(), detail})

@@ -1,0 +1,3 @@
+// Package raftstatus answers the common questions about the status of a member. [Brief] makes a
+// request for a status cheaper.
+package raftstatus

@@ -1,0 +1,29 @@
+package raftstatus
+
+import (
+	"slices"
+
+	"example.com/raftactor/raftpb"
+)
+
+// Has reports whether a status, which may be nil, has one of these problems.
+func Has(s *raftpb.Status, kinds ...raftpb.Problem_Kind) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {
+		return slices.Contains(kinds, p.Kind)
+	})
+}
+
+// Member returns a member of the configuration in a status, or nil. The status may be nil.
+func Member(s *raftpb.Status, id uint64) *raftpb.MemberInfo {
+	for _, m := range s.GetMembers() {
+		if m.Id == id {
+			return m
+		}
+	}
+	return nil
+}
+
+// IsIncarnation reports whether a member of a configuration may be the storage with a status.
+func IsIncarnation(m *raftpb.MemberInfo, own *raftpb.Status) bool {
+	return m.Incarnation == 0 || m.Incarnation == own.Incarnation
+}
