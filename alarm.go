@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/state"
 )
 
@@ -109,7 +109,7 @@ func (a *alarms[S, C, R]) step(ctx context.Context) {
 		a.report(err)
 	}
 	if a.pause > 0 {
-		_ = group.Sleep(ctx, a.pause)
+		_ = async.Sleep(ctx, a.pause)
 	}
 	a.pause = min(max(2*a.pause, repeatPauseMin), repeatPauseMax)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
@@ -91,7 +92,7 @@ func (r *stateReader[S]) ask(
 		if pages.Discard(); !errors.Is(pages.Err(), paging.ErrLost) {
 			return pages.Err()
 		}
-		_ = group.Sleep(ctx, pause)
+		_ = async.Sleep(ctx, pause)
 	}
 }
 
@@ -221,7 +222,7 @@ func (r *stateReader[S]) watchRemote(
 			}
 		}
 		if isOwn {
-			_ = group.Sleep(ctx, pollPause)
+			_ = async.Sleep(ctx, pollPause)
 		}
 		request = binary.BigEndian.AppendUint64([]byte(requestChange), last)
 		request = append(request, call.encoded...)

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -27,16 +28,17 @@ import (
 // that actor still runs, the error is [ErrInUse].
 func Spawn(
 	parent actor.SpawnerContext, cfg Config, newMachine func() Machine,
-) (*actor.PID, error) {
-	deadline := time.Now().Add(cfg.withDefaults().RequestTimeout)
-	for pause := respawnPauseMin; ; pause = min(2*pause, respawnPauseMax) {
-		pid, err := trySpawn(parent, cfg, newMachine)
+) (pid *actor.PID, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), cfg.withDefaults().RequestTimeout)
+	defer cancel()
+	for range async.Attempts(ctx, respawnPauseMin, respawnPauseMax) {
+		pid, err = trySpawn(parent, cfg, newMachine)
 		if !errors.Is(err, ErrInUse) || cfg.scheduler != nil ||
-			running.conflicts(parent.ActorSystem(), cfg) || time.Now().After(deadline) {
-			return pid, err
+			running.conflicts(parent.ActorSystem(), cfg) {
+			break
 		}
-		time.Sleep(pause)
 	}
+	return pid, err
 }
 
 // Pauses while an earlier actor of a member ends. A store does not report when it is done.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 )
 
 // promotionPause is the pause between attempts to promote a new member.
@@ -27,7 +28,7 @@ func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 		if !errors.Is(err, raft.ErrFailedPrecondition) {
 			return err
 		}
-		if Sleep(ctx, promotionPause) != nil {
+		if async.Sleep(ctx, promotionPause) != nil {
 			return fmt.Errorf("raftactor: member %d is only a learner: %w: %w", id, ctx.Err(), err)
 		}
 	}

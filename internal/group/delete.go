@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
@@ -31,6 +32,8 @@ type deletion struct {
 	known []*raft.MemberInfo
 	// hasBegun: a request may have changed the group.
 	hasBegun bool
+	// cause is the error of the last step that has failed before the context ended, or nil.
+	cause error
 }
 
 // ErrDeleted is the reason why a member of a deleted group has ended.
@@ -100,27 +103,28 @@ func (d *deletion) record(s *raft.Status) {
 
 // deleteLast takes steps until the group is deleted.
 func (d *deletion) deleteLast(ctx context.Context) error {
-	var cause error
-	for pause := PauseMin; ; {
-		isDone, err := d.step(ctx)
-		switch {
-		case isDone:
-			return nil
-		case err == nil:
-			pause = PauseMin
-			continue
-		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
-			return d.explain(err)
-		case d.isOwnDeleted(): // by another deletion, before this one has learned the group's id
-			return ErrDeleted
-		case ctx.Err() == nil || cause == nil:
-			cause = err
+	for {
+		if isDone, err := d.repeatStep(ctx); isDone || err != nil {
+			return err
 		}
-		if Sleep(ctx, pause) != nil {
-			return fmt.Errorf("%w: %w", ctx.Err(), d.explain(cause))
-		}
-		pause = min(2*pause, PauseMax)
 	}
+}
+
+// repeatStep repeats a step until it succeeds. Its error ends the deletion.
+func (d *deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
+	for range async.Attempts(ctx, PauseMin, PauseMax) {
+		switch isDone, err := d.step(ctx); {
+		case isDone, err == nil:
+			return isDone, nil
+		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
+			return false, d.explain(err)
+		case d.isOwnDeleted(): // by another deletion, before this one has learned the group's id
+			return false, ErrDeleted
+		case ctx.Err() == nil || d.cause == nil:
+			d.cause = err
+		}
+	}
+	return false, fmt.Errorf("%w: %w", ctx.Err(), d.explain(d.cause))
 }
 
 // explain adds the outcome of the whole deletion to the error of a step.

@@ -6,33 +6,33 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 )
 
 // RemoveAt removes the member at an address, and reports whether the group had one.
 func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, err error) {
 	isThere := func(other *raft.MemberInfo) bool { return other.Address == address }
-	for pause := PauseMin; ; pause = min(2*pause, PauseMax) {
-		s, err := g.Status(ctx)
-		if err != nil {
+	for range async.Attempts(ctx, PauseMin, PauseMax) {
+		var s *raft.Status
+		if s, err = g.Status(ctx); err != nil {
 			return isMember, err
 		}
 		// The leader decides, because another member may have missed a change.
-		if s, err = g.FindLeader(ctx, s); err == nil {
-			k := slices.IndexFunc(s.Members, isThere)
-			if k < 0 {
-				return isMember, nil
-			}
-			isMember, err = true, g.removeBy(ctx, s, s.Members[k].Id)
-			if err == nil || errors.Is(err, raft.ErrDenied) ||
-				errors.Is(err, raft.ErrFailedPrecondition) {
-				return true, err
-			}
+		if s, err = g.FindLeader(ctx, s); err != nil {
+			continue
 		}
-		if Sleep(ctx, pause) != nil {
-			return isMember, err
+		k := slices.IndexFunc(s.Members, isThere)
+		if k < 0 {
+			return isMember, nil
+		}
+		isMember, err = true, g.removeBy(ctx, s, s.Members[k].Id)
+		if err == nil || errors.Is(err, raft.ErrDenied) ||
+			errors.Is(err, raft.ErrFailedPrecondition) {
+			break
 		}
 	}
+	return isMember, err
 }
 
 // removeBy asks the leader to remove a member.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
@@ -162,7 +163,7 @@ func (c *choice) choose(answers ...*raft.Status) (chosen uint64, isAnswered bool
 
 // examine classifies the strangers again and again, until none is left or the member has a group.
 func (c *choice) examine(ctx context.Context) {
-	for pause := group.PauseMin; ; pause = min(2*pause, group.PauseMax) {
+	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		addresses := c.remainingStrangers()
 		if len(addresses) == 0 {
 			return
@@ -173,9 +174,6 @@ func (c *choice) examine(ctx context.Context) {
 			if c.classify(address, answers[len(contacts)+k], answers[:len(contacts)]) {
 				c.onAccepted(address)
 			}
-		}
-		if group.Sleep(ctx, pause) != nil {
-			return
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
 )
@@ -76,7 +76,7 @@ func (p *deletionProbe) awaitTurn() *raft.Status {
 	defer func() { <-turn }()
 	own := p.leaderlessStatus()
 	if own != nil {
-		_ = group.Sleep(p.member.Running(), probeGap)
+		_ = async.Sleep(p.member.Running(), probeGap)
 	}
 	return own
 }

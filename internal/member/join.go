@@ -11,6 +11,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/raftstatus"
 )
@@ -74,7 +75,7 @@ func (m *Member) findGroup(ctx context.Context, cfg Config) (*raft.Status, error
 	outsider := group.Connect(m.system, cfg.group())
 	defer outsider.Disconnect()
 	status, err := outsider.Status(ctx)
-	if errors.Is(err, raft.ErrStopped) && group.Sleep(ctx, group.PauseMax) == nil {
+	if errors.Is(err, raft.ErrStopped) && async.Sleep(ctx, group.PauseMax) == nil {
 		status, err = outsider.Status(ctx) // its member may have been starting
 	}
 	if err != nil {

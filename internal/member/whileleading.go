@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 )
 
@@ -53,7 +54,7 @@ func (m *Member) keepAlive(f *Fence, props func(*Fence) *actor.Props) {
 		if time.Since(start) > group.PauseMax {
 			pause = group.PauseMin
 		}
-		_ = group.Sleep(f.leading, pause)
+		_ = async.Sleep(f.leading, pause)
 	}
 }
 

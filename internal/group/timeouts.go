@@ -1,7 +1,6 @@
 package group
 
 import (
-	"context"
 	"time"
 )
 
@@ -15,13 +14,3 @@ const (
 	// leaderTimeout limits the time for the status of a member that is known to lead.
 	leaderTimeout = 5 * time.Second
 )
-
-// Sleep waits for a duration, or returns the context's error.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
