@@ -10,7 +10,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/internal/async"
 )
 
@@ -202,13 +201,8 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 func subscribeTo(
 	system *actor.ActorSystem, member *actor.PID, from Index,
 ) (subscriber *actor.PID, messages chan any, unsubscribe func()) {
-	messages = make(chan any, creditWindow+8)
-	subscriber, remove := process.NewCallback(system, "applied", func(message any) {
-		select {
-		case messages <- message:
-		default: // the member ignores its credit
-		}
-	})
+	// The inbox is full only if the member ignores its credit.
+	subscriber, messages, remove := async.NewInbox(system, "applied", creditWindow+8)
 	process, exists := system.ProcessRegistry.Get(member)
 	if !exists {
 		messages <- &actor.Terminated{Who: member}

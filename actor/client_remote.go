@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/internal/async"
@@ -36,7 +35,7 @@ var _ async.DirectProcess = (*remoteRequests)(nil)
 
 func newRemoteRequests(system *actor.ActorSystem, awaited *awaitedReplies) *remoteRequests {
 	r := &remoteRequests{
-		system: system, id: process.RandomName(system, "replies"), awaited: awaited,
+		system: system, id: async.RandomName(system, "replies"), awaited: awaited,
 		open: map[uint32]remoteRequest{},
 	}
 	system.ProcessRegistry.Add(r, r.id)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -50,13 +50,7 @@ func requestInline(
 	ctx context.Context, system *actor.ActorSystem, member *actor.PID, request any,
 	closed <-chan struct{},
 ) (any, error) {
-	replies := make(chan any, 1)
-	sender, remove := process.NewCallback(system, "status", func(reply any) {
-		select {
-		case replies <- reply:
-		default:
-		}
-	})
+	sender, replies, remove := async.NewInbox(system, "status", 1)
 	defer remove()
 	for {
 		system.Root.RequestWithCustomSender(member, request, sender)

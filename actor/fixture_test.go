@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/actor/internal/apply"
-	"example.com/raftactor/actor/internal/process"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 	"example.com/raftactor/timer"
@@ -349,7 +349,7 @@ func (f *fixture) ask(id ID, request any) *inbox {
 // askAsClient is ask under the name of a Client, whose requests do not wait long for a leader.
 func (f *fixture) askAsClient(id ID, request any) *inbox {
 	in := &inbox{arrived: make(chan struct{}, 1)}
-	in.pid, _ = f.home(id).ProcessRegistry.Add(in, process.RandomName(f.home(id), "replies"))
+	in.pid, _ = f.home(id).ProcessRegistry.Add(in, async.RandomName(f.home(id), "replies"))
 	f.home(id).Root.RequestWithCustomSender(f.pids[id], request, in.pid)
 	return in
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
@@ -113,11 +112,11 @@ func (d *removalDetector) probeRemoval(elapsed int64) {
 
 func (d *removalDetector) requestStatus(member *actor.PID) {
 	if d.sender == nil {
-		d.sender, d.cancel = process.NewCallback(d.system, "status", func(reply any) {
+		d.sender, d.cancel = async.Callback(func(reply any, _ *actor.PID) {
 			if s, ok := reply.(*Status); ok {
 				d.mailbox.PostUserMessage(&memberStatus{s})
 			}
-		})
+		}).Register(d.system, "status")
 	}
 	async.Send(d.system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: d.sender})
 }

@@ -47,11 +47,11 @@ func SendToSubscriber(system *actor.ActorSystem, to *actor.PID, process actor.Pr
 
 // AfterSent calls f when the earlier messages to a subscriber have been sent. f must not block.
 func AfterSent(system *actor.ActorSystem, to *actor.PID, process actor.Process, f func()) {
-	queue(system, delivery{to, process, callback(f)}, false)
+	queue(system, delivery{to, process, afterSent(f)}, false)
 }
 
-// A callback is called in the place of a message.
-type callback func()
+// An afterSent is called in the place of a message.
+type afterSent func()
 
 // A BoundedProcess is an actor in another system whose connection has a limited queue.
 type BoundedProcess interface {
@@ -74,7 +74,7 @@ type delivery struct {
 
 func (d delivery) run(system *actor.ActorSystem) {
 	defer func() { _ = recover() }() // a panic is no fault of the member
-	if f, ok := d.message.(callback); ok {
+	if f, ok := d.message.(afterSent); ok {
 		f()
 	} else if bounded, ok := d.process.(BoundedProcess); ok {
 		bounded.SendWhenRoom(d.to, d.message)

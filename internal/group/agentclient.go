@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -82,14 +81,8 @@ func askActor[Reply proto.Message](
 	ctx context.Context, system *actor.ActorSystem, to *actor.PID, absent error,
 	request proto.Message,
 ) (none Reply, err error) {
-	replies := make(chan proto.Message, 1)
-	sender, _ := system.ProcessRegistry.Add(Receiver(func(reply proto.Message, _ *actor.PID) {
-		select {
-		case replies <- reply:
-		default:
-		}
-	}), fmt.Sprintf("raft-agent-%016x", rand.Uint64()))
-	defer system.ProcessRegistry.Remove(sender)
+	sender, replies, remove := async.NewInbox(system, "agent", 1)
+	defer remove()
 	if !async.Post(system, to, &actor.MessageEnvelope{Message: request, Sender: sender}) {
 		return none, absent
 	}

@@ -33,7 +33,7 @@ const (
 	listedMax = 1000
 )
 
-func (a *agent) receive(request proto.Message, sender *actor.PID) {
+func (a *agent) receive(request any, sender *actor.PID) {
 	if sender == nil {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/async"
 )
 
 // An upgrade is a process with the members 1 of groups in the processes "1", "2" and "3". All
@@ -34,7 +34,7 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
 	u := &upgrade{system: system, old: old, leader: leader}
 	u.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
-		return group.Receiver(func(request proto.Message, sender *actor.PID) {
+		return async.Callback(func(request any, sender *actor.PID) {
 			u.system.Root.Send(sender, u.answer(pid.Address, request))
 		}), true
 	})
@@ -50,7 +50,7 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 	return u
 }
 
-func (u *upgrade) answer(address string, request proto.Message) proto.Message {
+func (u *upgrade) answer(address string, request any) proto.Message {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if transfer, ok := request.(*raft.TransferLeadership); ok {

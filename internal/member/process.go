@@ -11,7 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/persystem"
 )
@@ -40,7 +40,7 @@ func newProcess(system *actor.ActorSystem) *process {
 	p.failures = persystem.FailuresOf(system)
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 	a := &agent{system: system, process: p}
-	system.ProcessRegistry.Add(group.Receiver(a.receive), keeper.AgentName)
+	system.ProcessRegistry.Add(async.Callback(a.receive), keeper.AgentName)
 	return p
 }
 

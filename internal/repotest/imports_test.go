@@ -62,7 +62,7 @@ var imports = map[string]string{
 	"internal/rescue": "persist node internal/groupfile internal/parallel internal/tombstone hclog",
 
 	"actor/machine":          "node",
-	"actor/internal/process": "internal/async protoactor",
+	"actor/internal/process": "protoactor",
 	"actor/internal/ticker":  "timer internal/lag",
 	"actor/internal/logread": "node protoactor",
 	"actor/internal/reject":  "raftpb protoactor protobuf",

@@ -6,11 +6,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 )
 
@@ -51,7 +51,7 @@ func TestAFrameThatIsNotKnownStopsTheMember(t *testing.T) {
 func TestWhatIsNotKnownToHaveBeenAppliedIsNotPublished(t *testing.T) {
 	system := quietSystem()
 	a := newApplier()
-	hub, remove := process.NewCallback(system, "hub", func(any) {})
+	hub, _, remove := async.NewInbox(system, "hub", 0)
 	defer remove()
 	a.Hub.Start(subscribe.Config{System: system}, func(actor.Producer) *actor.PID { return hub })
 	a.sessions.Suppressed.From = 5

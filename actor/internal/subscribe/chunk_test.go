@@ -7,8 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -43,7 +43,8 @@ func TestChunksLeaveOutWhatIsNotPublished(t *testing.T) {
 	system := actor.NewActorSystem()
 	defer system.Shutdown()
 	var got []any
-	pid, remove := process.NewCallback(system, "subscriber", func(m any) { got = append(got, m) })
+	pid, remove := async.Callback(func(m any, _ *actor.PID) { got = append(got, m) }).
+		Register(system, "subscriber")
 	defer remove()
 	in, _ := system.ProcessRegistry.Get(pid)
 	sub := &subscription{system: system, subscriber: pid, isLocal: true, next: 5, previous: 3}

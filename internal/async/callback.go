@@ -1,0 +1,62 @@
+package async
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// RandomName returns the name of a process. A reply to a process of an earlier actor system must
+// not reach it.
+func RandomName(system *actor.ActorSystem, name string) string {
+	return fmt.Sprintf("raft-%s$%d-%016x", name,
+		atomic.AddUint64(&system.ProcessRegistry.SequenceID, 1), rand.Uint64())
+}
+
+// A Callback is a process that calls a function with each message, on the sender's goroutine. The
+// function must not block. It also gets Terminated from the actors that the process watches.
+type Callback func(message any, sender *actor.PID)
+
+var _ DirectProcess = Callback(nil)
+
+// Register registers the process under a random name. It exists until remove.
+func (f Callback) Register(system *actor.ActorSystem, name string) (pid *actor.PID, remove func()) {
+	pid, _ = system.ProcessRegistry.Add(f, RandomName(system, name))
+	return pid, func() { system.ProcessRegistry.Remove(pid) }
+}
+
+// NewInbox registers a process that puts its messages into a channel, and drops them while that is
+// full. It is the sender of requests for whose replies a goroutine waits. It exists until remove.
+func NewInbox(
+	system *actor.ActorSystem, name string, capacity int,
+) (pid *actor.PID, messages chan any, remove func()) {
+	messages = make(chan any, capacity)
+	pid, remove = Callback(func(message any, _ *actor.PID) {
+		select {
+		case messages <- message:
+		default:
+		}
+	}).Register(system, name)
+	return pid, messages, remove
+}
+
+// IsDirect implements [DirectProcess].
+func (Callback) IsDirect() {}
+
+// SendUserMessage implements [actor.Process].
+func (f Callback) SendUserMessage(_ *actor.PID, posted any) {
+	_, message, sender := actor.UnwrapEnvelope(posted)
+	f(message, sender)
+}
+
+// SendSystemMessage implements [actor.Process].
+func (f Callback) SendSystemMessage(_ *actor.PID, message any) {
+	if m, ok := message.(*actor.Terminated); ok {
+		f(m, nil)
+	}
+}
+
+// Stop implements [actor.Process]. It does nothing.
+func (Callback) Stop(*actor.PID) {}
