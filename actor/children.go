@@ -54,6 +54,24 @@ func (c Config) childProps(producer actor.Producer) *actor.Props {
 	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(async.Spawn), async.WithAddress())
 }
 
+// queueGo returns the field Go of a member's [async.Queue]. Under a test's scheduler, an actor
+// takes the place of each goroutine.
+func (c Config) queueGo(system *actor.ActorSystem, name string) func(func()) {
+	if c.scheduler == nil {
+		return nil
+	}
+	lane := actor.WithMailbox(c.scheduler.NewSingleLane())
+	prefix := Name(c.Group, c.ID) + "/" + name + "/"
+	return func(run func()) {
+		system.Root.SpawnPrefix(actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(*actor.Started); ok {
+				run()
+				ctx.Stop(ctx.Self())
+			}
+		}, lane), prefix)
+	}
+}
+
 // criticalChildProps returns the props of a child whose panic fails the member.
 func (c Config) criticalChildProps(owner *actor.PID, producer actor.Producer) *actor.Props {
 	return c.childProps(func() actor.Actor {

@@ -31,7 +31,7 @@ type core struct {
 	stopped bool
 
 	// events and logger outlive the raft actor, because they report how it ended.
-	events   *async.Queue
+	events   *async.Queue[any]
 	logger   *async.Logger
 	stats    stats.Member
 	problems reportedProblems

@@ -2,7 +2,6 @@ package raft
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"example.com/raftactor/actor/internal/process"
@@ -140,19 +139,8 @@ func TestAHandlerThatPanicsLosesNoLaterEvent(t *testing.T) {
 	f.failure(1, errTest.Error())
 }
 
-// queueOf is the name of a queue of a member.
-func (f *fixture) queueOf(id ID, name string) string {
-	f.Helper()
-	for _, shard := range f.system.ProcessRegistry.LocalPIDs.LocalPIDs {
-		for _, pid := range shard.Keys() {
-			if strings.HasPrefix(pid, Name("g", id)+"/"+name+"/") {
-				return pid
-			}
-		}
-	}
-	f.Fatalf("member %d has no queue %q", id, name)
-	return ""
-}
+// queueOf is the prefix of the actors that run a queue of a member.
+func (f *fixture) queueOf(id ID, name string) string { return Name("g", id) + "/" + name + "/" }
 
 // A handler of events that never returns costs bounded memory. The last events are delivered also
 // then.

@@ -17,8 +17,7 @@ func newMemberLogger(
 ) (*async.Logger, *stats.LogRecorder) {
 	to := &stats.LogRecorder{Handler: newLogger(cfg.Logger, system, "raft", "group", cfg.Group,
 		"member", uint64(cfg.ID)).Handler()}
-	return async.NewLogger(to, counters.RecordDroppedNotice, system, cfg.childProps,
-		Name(cfg.Group, cfg.ID)+"/log/"), to
+	return async.NewLogger(to, system, counters.RecordDroppedNotice, cfg.queueGo(system, "log")), to
 }
 
 // NewSlogHandler returns a slog.Handler that logs to an hclog.Logger. Proto.Actor logs to slog.

@@ -53,8 +53,8 @@ func (n *notices) diskRecovered(a *node.DiskRecovered) {
 // newPublisher returns the queue for events. Their handlers run on the publishing goroutine.
 func newPublisher(cfg Config, system *actor.ActorSystem, counters *stats.Member,
 	logger *async.Logger,
-) *async.Queue {
-	q := &async.Queue{
+) *async.Queue[any] {
+	return &async.Queue[any]{
 		Deliver: func(event any) { system.EventStream.Publish(event) },
 		OnPanic: func(event, reason any) {
 			logger.Error("a handler of an event panics", "event", fmt.Sprintf("%T", event), "panic",
@@ -63,10 +63,8 @@ func newPublisher(cfg Config, system *actor.ActorSystem, counters *stats.Member,
 		Dropped: func(count int) any {
 			return &EventsDropped{Group: cfg.Group, Member: cfg.ID, Count: count}
 		},
-		OnDrop: counters.RecordDroppedNotice,
+		OnDrop: counters.RecordDroppedNotice, Go: cfg.queueGo(system, "events"),
 	}
-	q.Start(system, cfg.childProps, Name(cfg.Group, cfg.ID)+"/events/")
-	return q
 }
 
 // memberList returns the members for log records: "1 (db1:7001), 2 (db2:7001, learner)".

@@ -61,7 +61,7 @@ type running struct {
 	system       *actor.ActorSystem
 	transport    *link.Transport
 	logger       hclog.Logger
-	events       *async.Queue
+	events       *async.Queue[any]
 	listener     net.Listener   // nil if Proto.Actor's remoting listens
 	gateway      *gateway       // nil without a listener
 	records      *logging.Queue // of logger
@@ -188,19 +188,14 @@ func (r *Remote) start(
 	if listener != nil && other == nil && system.Address() == async.NoAddress {
 		system.ProcessRegistry.Address = address
 	}
-	s.events = &async.Queue{
+	s.events = &async.Queue[any]{
 		Deliver: func(event any) { system.EventStream.Publish(event) },
 		OnPanic: func(event, reason any) {
 			s.logger.Error("a handler of an event panicked", "event", fmt.Sprintf("%T", event),
 				"panic", reason)
 		},
 		Dropped: func(count int) any { return &EventsDropped{Count: count} },
-		OnDrop:  func() {},
 	}
-	props := func(p actor.Producer) *actor.Props {
-		return actor.PropsFromProducer(p, actor.WithSpawnFunc(async.Spawn))
-	}
-	s.events.Start(system, props, "raft-remote/events/")
 	cfg := link.Config{
 		Cluster: r.cfg.ClusterID, System: r.cfg.System, Address: address,
 		Authorize:     r.cfg.Authorize,

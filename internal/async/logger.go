@@ -14,48 +14,40 @@ const LevelTrace = slog.LevelDebug - 4
 // A Logger is a slog.Logger whose handler runs in a Queue. It is safe for concurrent use.
 type Logger struct {
 	*slog.Logger
-	queue Queue
+	queue Queue[slog.Record]
 }
 
-// NewLogger returns a logger to a handler. onDrop is called for each record that is dropped. The
-// other parameters are those of [Queue.Start].
+// NewLogger returns a logger to a handler, whose panics go to the actor system's logger. onDrop and
+// goFunc are the fields OnDrop and Go of its [Queue].
 func NewLogger(
-	to slog.Handler, onDrop func(),
-	system *actor.ActorSystem, props func(actor.Producer) *actor.Props, prefix string,
+	to slog.Handler, system *actor.ActorSystem, onDrop func(), goFunc func(func()),
 ) *Logger {
-	l := &Logger{queue: Queue{
-		Deliver: func(m any) { _ = to.Handle(context.Background(), m.(*record).Record) },
-		OnPanic: func(_, reason any) {
+	l := &Logger{queue: Queue[slog.Record]{
+		Deliver: func(r slog.Record) { _ = to.Handle(context.Background(), r) },
+		OnPanic: func(_ slog.Record, reason any) {
 			defer func() { _ = recover() }() // the actor system may have the same logger
 			system.Logger().Error("raft: the logger panics", "panic", reason)
 		},
-		Dropped: func(count int) any {
+		Dropped: func(count int) slog.Record {
 			r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records dropped", 0)
 			r.Add("count", count)
-			return &record{r}
+			return r
 		},
-		OnDrop: onDrop,
+		OnDrop: onDrop, Go: goFunc,
 	}}
 	l.Logger = slog.New(queueHandler{to, &l.queue, false})
-	l.queue.Start(system, props, prefix)
 	return l
 }
-
-// record is a log record in the queue.
-type record struct{ slog.Record }
-
-// IgnoreDeadLetterLogging keeps it out of Proto.Actor's logs.
-func (*record) IgnoreDeadLetterLogging() {}
 
 // A queueHandler passes records to a queue. No other loggers are derived from it.
 type queueHandler struct {
 	slog.Handler
-	queue  *Queue
+	queue  *Queue[slog.Record]
 	forced bool // even if the queue is full
 }
 
 func (h queueHandler) Handle(_ context.Context, r slog.Record) error {
-	h.queue.add(&record{r}, h.forced)
+	h.queue.add(r, h.forced)
 	return nil
 }
 
@@ -77,5 +69,5 @@ func (l *Logger) Trace(message string, args ...any) {
 // Len returns the number of waiting records.
 func (l *Logger) Len() int { return l.queue.Len() }
 
-// Close ends the queue after the waiting records. Later ones are dropped.
+// Close drops all later records. The waiting ones are logged.
 func (l *Logger) Close() { l.queue.Close() }

@@ -1,114 +1,133 @@
 package async
 
 import (
-	"math"
 	"sync"
-
-	"github.com/asynkron/protoactor-go/actor"
+	"time"
 )
 
-// QueueMax limits the messages in a Queue.
-const QueueMax = 4096
+const (
+	// QueueMax limits the messages in a Queue.
+	QueueMax = 4096
+	// flushTimeout is the time after which Flush takes the application for blocked.
+	flushTimeout = 100 * time.Millisecond
+)
 
-// A Queue is an actor that calls a function of the application with messages, one at a time. A full
-// queue drops messages until half of it is free, and then reports their number.
+// A Queue calls a function of the application with messages, one at a time, on a goroutine that
+// runs while messages wait. A full queue drops messages until half of it is free, and then reports
+// their number.
 //
-// All methods are safe for concurrent use, and none blocks. Set the functions before Start.
-type Queue struct {
-	// Deliver calls the application with a message, and OnPanic gets its panics.
-	Deliver func(message any)
-	OnPanic func(message, reason any)
-	// Dropped returns the message that reports dropped messages. OnDrop is called for each of them.
-	Dropped func(count int) any
+// All methods are safe for concurrent use, and only Flush blocks. Set the functions before the
+// first call.
+type Queue[T any] struct {
+	// Deliver calls the application with a message. OnPanic gets its panics, and may be nil.
+	Deliver func(message T)
+	OnPanic func(message T, reason any)
+	// Dropped returns the message that reports dropped messages. OnDrop is called for each of them,
+	// and may be nil. Both run under the queue's lock.
+	Dropped func(count int) T
 	OnDrop  func()
+	// Go replaces the go statement under a test's scheduler. Otherwise it is nil.
+	Go func(func())
 
-	system *actor.ActorSystem
-	pid    *actor.PID
+	mu sync.Mutex
+	// Guarded by mu.
 
-	mu           sync.Mutex
-	waiting      int  // guarded by mu; posted, and not delivered
-	droppedCount int  // guarded by mu; not yet reported
-	closed       bool // guarded by mu
-}
-
-// Start spawns the actor, which has a name that starts with prefix.
-func (q *Queue) Start(system *actor.ActorSystem, props func(actor.Producer) *actor.Props,
-	prefix string,
-) {
-	q.system = system
-	q.pid = system.Root.SpawnPrefix(props(func() actor.Actor { return q }), prefix)
+	// waiting begins with the message that is being delivered.
+	waiting      []T
+	droppedCount int // not yet reported
+	isClosed     bool
+	// idle is nil without a goroutine, and is closed at its end.
+	idle chan struct{}
 }
 
 // Post queues a message, or drops it if the queue is full.
-func (q *Queue) Post(message any) { q.add(message, false) }
+func (q *Queue[T]) Post(message T) { q.add(message, false) }
 
 // PostForced queues a message even if the queue is full.
-func (q *Queue) PostForced(message any) { q.add(message, true) }
+func (q *Queue[T]) PostForced(message T) { q.add(message, true) }
 
-func (q *Queue) add(message any, forced bool) {
+func (q *Queue[T]) add(message T, isForced bool) {
 	q.mu.Lock()
-	accepted := !q.closed && (forced || q.waiting < QueueMax && q.droppedCount == 0)
-	if accepted {
-		q.waiting++
-	} else {
-		q.droppedCount++
+	defer q.mu.Unlock()
+	isFull := len(q.waiting) >= QueueMax || q.droppedCount > 0
+	if q.isClosed || isFull && !isForced {
+		if !q.isClosed {
+			q.droppedCount++
+		}
+		if q.OnDrop != nil {
+			q.OnDrop()
+		}
+		return
 	}
-	q.mu.Unlock()
-	if accepted {
-		Post(q.system, q.pid, message)
+	q.waiting = append(q.waiting, message)
+	if q.idle != nil {
+		return
+	}
+	q.idle = make(chan struct{})
+	if q.Go != nil {
+		q.Go(func() { q.run(message) })
 	} else {
-		q.OnDrop()
+		go q.run(message)
 	}
 }
 
-// Receive delivers a message. Proto.Actor calls it.
-func (q *Queue) Receive(ctx actor.Context) {
-	switch m := ctx.Message().(type) {
-	case actor.SystemMessage, actor.AutoReceiveMessage:
-	default:
-		q.deliver(m)
-		q.mu.Lock()
-		q.waiting--
-		q.mu.Unlock()
-		q.reportDropped(QueueMax / 2)
+// run delivers the first message, and further ones until none waits.
+func (q *Queue[T]) run(message T) {
+	for isWaiting := true; isWaiting; message, isWaiting = q.next() {
+		q.deliver(message)
 	}
 }
 
-func (q *Queue) deliver(message any) {
+func (q *Queue[T]) deliver(message T) {
 	defer func() {
-		if reason := recover(); reason != nil {
+		if reason := recover(); reason != nil && q.OnPanic != nil {
 			q.OnPanic(message, reason)
 		}
 	}()
 	q.Deliver(message)
 }
 
-// reportDropped reports the number of dropped messages, unless more than queuedMax wait.
-func (q *Queue) reportDropped(waitingMax int) {
+// next removes the delivered message, and returns the next. Without one, the goroutine must end.
+func (q *Queue[T]) next() (message T, isWaiting bool) {
 	q.mu.Lock()
-	count := q.droppedCount
-	isDue := count > 0 && q.waiting <= waitingMax && !q.closed
-	if isDue {
-		q.droppedCount = 0
+	defer q.mu.Unlock()
+	clear(q.waiting[:1])
+	q.waiting = q.waiting[1:]
+	if q.droppedCount > 0 && len(q.waiting) <= QueueMax/2 {
+		q.waiting, q.droppedCount = append(q.waiting, q.Dropped(q.droppedCount)), 0
 	}
-	q.mu.Unlock()
-	if isDue {
-		q.PostForced(q.Dropped(count))
+	if len(q.waiting) > 0 {
+		return q.waiting[0], true
 	}
+	close(q.idle)
+	q.waiting, q.idle = nil, nil
+	return message, false
 }
 
 // Len returns the number of waiting messages.
-func (q *Queue) Len() int {
+func (q *Queue[T]) Len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.waiting
+	return len(q.waiting)
 }
 
-// Close ends the actor after the waiting messages. Later ones are dropped.
-func (q *Queue) Close() {
-	q.reportDropped(math.MaxInt)
+// Flush waits for the messages so far, unless the application is blocked. The process may end next.
+func (q *Queue[T]) Flush() {
 	q.mu.Lock()
-	q.closed = true
+	idle := q.idle
 	q.mu.Unlock()
-	q.system.Root.Poison(q.pid)
+	if idle == nil {
+		return
+	}
+	select {
+	case <-idle:
+	case <-time.After(flushTimeout):
+	}
+}
+
+// Close drops all later messages. The waiting ones are delivered.
+func (q *Queue[T]) Close() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.isClosed = true
 }

@@ -3,41 +3,42 @@ package async
 import (
 	"slices"
 	"testing"
-
-	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/mailbox"
+	"testing/synctest"
+	"time"
 )
 
-// A testQueue is a Queue for numbers, whose turns the test runs.
+// A testQueue is a Queue for numbers, whose goroutine the test runs.
 type testQueue struct {
-	Queue
-	scheduler mailbox.Scheduler
+	Queue[any]
+	due       func()
+	onDeliver func()
 	got       []int
 	panics    []string
 	dropped   int
 }
 
 func newTestQueue() *testQueue {
-	q := &testQueue{}
+	q := &testQueue{onDeliver: func() {}}
 	q.Deliver = func(message any) {
 		if message == "panic" {
 			panic("one")
 		}
 		q.got = append(q.got, message.(int))
+		q.onDeliver()
 	}
 	q.Dropped = func(count int) any { return -count }
 	q.OnPanic = func(message, reason any) { q.panics = append(q.panics, reason.(string)) }
 	q.OnDrop = func() { q.dropped++ }
-	props := func(producer actor.Producer) *actor.Props {
-		return actor.PropsFromProducer(producer, actor.WithMailbox(q.scheduler.NewSingleLane()))
-	}
-	q.Start(actor.NewActorSystem(), props, "test")
-	q.run()
+	q.Go = func(run func()) { q.due = run }
 	return q
 }
 
-func (q *testQueue) run() { q.scheduler.Run(1 << 20) }
+func (q *testQueue) run() {
+	if run := q.due; run != nil {
+		q.due = nil
+		run()
+	}
+}
 
 func TestAFullQueueDropsMessages(t *testing.T) {
 	q := newTestQueue()
@@ -48,9 +49,10 @@ func TestAFullQueueDropsMessages(t *testing.T) {
 	if q.Len() != QueueMax+1 || q.dropped != 100 {
 		t.Fatalf("%d wait, %d were dropped", q.Len(), q.dropped)
 	}
-	for len(q.got) < QueueMax/2 {
-		q.scheduler.Step(0)
-		q.Post(5000) // dropped, too, until half of the queue is free
+	q.onDeliver = func() {
+		if len(q.got) <= QueueMax/2 {
+			q.Post(5000) // dropped, too, until half of the queue is free
+		}
 	}
 	q.run()
 	q.Post(6000)
@@ -81,21 +83,31 @@ func TestAQueueSurvivesAPanic(t *testing.T) {
 
 func TestAClosedQueueDeliversTheWaitingMessages(t *testing.T) {
 	q := newTestQueue()
-	deadLetters := 0
-	q.system.EventStream.Subscribe(func(event any) {
-		if _, ok := event.(*actor.DeadLetterEvent); ok {
-			deadLetters++
-		}
-	})
 	q.Post(1)
 	q.Close()
 	q.Post(2)
 	q.run()
-	if _, exists := q.system.ProcessRegistry.Get(q.pid); exists || !slices.Equal(q.got, []int{1}) {
-		t.Errorf("got %v; the actor exists: %v", q.got, exists)
+	q.PostForced(3)
+	q.run()
+	if !slices.Equal(q.got, []int{1}) || q.dropped != 2 {
+		t.Errorf("got %v, and %d were dropped; want [1] and 2", q.got, q.dropped)
 	}
-	q.Post(3)
-	if q.dropped != 2 || deadLetters > 0 {
-		t.Errorf("%d were dropped, and %d became dead letters; want 2 and 0", q.dropped, deadLetters)
+}
+
+func TestFlushWaitsUnlessTheApplicationIsBlocked(t *testing.T) {
+	for takes, want := range map[time.Duration]time.Duration{
+		time.Millisecond: 2 * time.Millisecond,
+		time.Hour:        flushTimeout,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			q, start := Queue[time.Duration]{Deliver: time.Sleep}, time.Now()
+			q.Post(takes)
+			q.Post(takes)
+			q.Flush()
+			if got := time.Since(start); got != want {
+				t.Errorf("got %v, want %v", got, want)
+			}
+			time.Sleep(2 * takes) // the goroutine must end with the bubble
+		})
 	}
 }

@@ -3,30 +3,18 @@ package logging
 import (
 	"io"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor/internal/async"
 )
 
-const (
-	// waitingMax limits the records that wait for a logger.
-	waitingMax = 4096
-	// flushTimeout is the time after which Flush takes the logger for blocked.
-	flushTimeout = 100 * time.Millisecond
-)
-
-// A Queue is a logger that neither blocks nor panics. It passes its records to another one, on a
-// goroutine that runs while records wait. It is safe for concurrent use.
+// A Queue is a logger that neither blocks nor panics. It passes its records to another one, through
+// an [async.Queue]. It is safe for concurrent use.
 type Queue struct {
 	hclog.Logger
-	to hclog.Logger
-
-	mu      sync.Mutex
-	waiting []record      // guarded by mu
-	dropped int           // guarded by mu; records after the waiting ones
-	idle    chan struct{} // guarded by mu; nil without a goroutine, and closed at its end
+	records async.Queue[record]
 }
 
 type record struct {
@@ -39,68 +27,26 @@ type record struct {
 // NewQueue returns a queue to the logger that [New] returns.
 func NewQueue(configured hclog.Logger, system *actor.ActorSystem) *Queue {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard})
-	q := &Queue{Logger: logger, to: New(configured, system)}
+	to := New(configured, system)
+	q := &Queue{Logger: logger, records: async.Queue[record]{
+		Deliver: func(r record) { r.writeTo(to) }, // there is no other logger for its panics
+		Dropped: func(count int) record {
+			return record{"", hclog.Warn, "log records dropped", []any{"count", count}}
+		},
+	}}
 	logger.RegisterSink(q)
 	return q
 }
 
 // Accept implements [hclog.SinkAdapter].
 func (q *Queue) Accept(name string, level hclog.Level, message string, args ...any) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.waiting) >= waitingMax {
-		q.dropped++
-		return
-	}
-	q.waiting = append(q.waiting, record{name, level, message, slices.Clone(args)})
-	if q.idle == nil {
-		q.idle = make(chan struct{})
-		go q.run()
-	}
+	q.records.Post(record{name, level, message, slices.Clone(args)})
 }
 
 // Flush waits for the records so far, unless the logger is blocked. The process may end next.
-func (q *Queue) Flush() {
-	q.mu.Lock()
-	idle := q.idle
-	q.mu.Unlock()
-	if idle == nil {
-		return
-	}
-	select {
-	case <-idle:
-	case <-time.After(flushTimeout):
-	}
-}
+func (q *Queue) Flush() { q.records.Flush() }
 
-func (q *Queue) run() {
-	for records := q.take(); len(records) > 0; records = q.take() {
-		for _, r := range records {
-			q.write(r)
-		}
-	}
-}
-
-// take returns the waiting records. If there are none, the goroutine must end.
-func (q *Queue) take() []record {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	records := q.waiting
-	if q.dropped > 0 {
-		records = append(records,
-			record{"", hclog.Warn, "log records dropped", []any{"count", q.dropped}})
-	}
-	q.waiting, q.dropped = nil, 0
-	if len(records) == 0 {
-		close(q.idle)
-		q.idle = nil
-	}
-	return records
-}
-
-func (q *Queue) write(r record) {
-	defer func() { _ = recover() }() // there is no other logger to report it to
-	to := q.to
+func (r record) writeTo(to hclog.Logger) {
 	if r.name != "" {
 		to = to.Named(r.name)
 	}
