@@ -28,10 +28,9 @@ type summary struct {
 	CommitIndex   uint64          `json:"commit_index"`
 }
 
-func summarize(of Group, all statuses) summary {
-	g, result := all.verdict(of)
+func summarize(of Group, g statuses) summary {
 	s := summary{
-		Name: of.Name(), Verdict: result, Self: all.self(of),
+		Name: of.Name(), Verdict: g.verdict(of), Self: g.self(of),
 		Leader: g.Leader.GetId(), LeaderAddress: g.Leader.GetAddress(),
 		Members: len(g.Best.GetMembers()), CommitIndex: g.Best.GetCommitIndex(),
 	}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/raftstatus"
 )
@@ -56,12 +57,12 @@ func (s *survey) current(ctx context.Context) *overview {
 func (r *surveyRound) run(groups []*watcher) {
 	defer close(r.done)
 	summaries := make([]summary, len(groups))
-	var silent silence
+	var silent group.Silence
 	parallel.Each(len(groups), surveyorsMax, func(i int) {
 		ctx, cancel := context.WithTimeout(raftstatus.Brief(context.Background()), surveyTimeout)
 		defer cancel()
 		g := groups[i].group
-		summaries[i] = summarize(g, requestStatuses(ctx, g, nil, &silent))
+		summaries[i] = summarize(g, requestStatuses(ctx, g, &silent))
 	})
 	open := summaries[:0]
 	for i, s := range summaries {

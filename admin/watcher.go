@@ -8,6 +8,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/locks"
 	local "example.com/raftactor/internal/member"
 )
@@ -71,7 +72,7 @@ func (w *watcher) currentView() *view {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
 	defer cancel()
-	all := requestStatuses(ctx, w.group, slices.Collect(maps.Keys(w.members)), nil)
+	all := requestStatuses(ctx, w.group, new(group.Silence))
 	w.at = time.Now()
 	w.view = w.update(w.at, all)
 	return w.view
@@ -79,10 +80,9 @@ func (w *watcher) currentView() *view {
 
 // update adds the statuses to the known state, and returns the new view. The caller holds mu.
 func (w *watcher) update(now time.Time, all statuses) *view {
-	g, result := all.verdict(w.group)
-	w.addLeaders(all.own.GetEvents())
-	best, leader := g.Best, g.Leader
-	w.updateMembers(now, best, leader != nil, g.Answers)
+	w.addLeaders(all.Own.GetEvents())
+	best, leader, result := all.Best, all.Leader, all.verdict(w.group)
+	w.updateMembers(now, best, leader != nil, all.Answers)
 	members := slices.SortedFunc(maps.Values(w.members), func(a, b *member) int {
 		return cmp.Compare(a.id, b.id)
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
 )
 
 // answersOf returns the status of a leader and of its followers, with the contact to each.
@@ -28,6 +29,11 @@ func answersOf(contacts ...raft.MemberInfo_Contact) map[uint64]*raft.Status {
 	}
 	answers[1].Role = raft.Status_LEADER
 	return answers
+}
+
+// statusesOf returns the answers as the process of member 1 has them.
+func statusesOf(answers map[uint64]*raft.Status) statuses {
+	return statuses{Group: verdict.NewGroup(answers[1], answers)}
 }
 
 func TestVerdict(t *testing.T) {
@@ -77,7 +83,7 @@ func TestVerdict(t *testing.T) {
 		reports(2, raft.Problem_GROUP_CONFLICT),
 		with(func(a answers) { a[1].GroupId, a[2].GroupId, a[2].Role = 7, 8, raft.Status_LEADER }),
 	} {
-		v := (&watcher{group: named{}}).update(time.Now(), statuses{own: a[1], answers: a})
+		v := (&watcher{group: named{}}).update(time.Now(), statusesOf(a))
 		got += fmt.Sprintf("%s: %s %s\n", v.Verdict.Level, v.Verdict.Title, v.Verdict.Reason)
 		text, err := json.Marshal(v)
 		rest := strings.ReplaceAll(string(text), `"status":null`, "") // of a silent member
@@ -135,7 +141,7 @@ func TestRecordsOfARestartedMember(t *testing.T) {
 	} {
 		answers := answersOf(raft.MemberInfo_REACHABLE)
 		answers[1].Events = events
-		w.update(time.Now(), statuses{own: answers[1], answers: answers})
+		w.update(time.Now(), statusesOf(answers))
 		_, records := w.since(&seen)
 		for _, r := range records {
 			got += r.Text
@@ -158,7 +164,7 @@ func TestHistory(t *testing.T) {
 				s.LeaderSinceUnixMs = start.Add(after).UnixMilli() - 5
 			}
 		}
-		return w.update(start.Add(after), statuses{own: answers[1], answers: answers})
+		return w.update(start.Add(after), statusesOf(answers))
 	}
 	update(0, 100, 1)
 	update(2*time.Second, 300, 1)

@@ -11,7 +11,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/verdict"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -68,6 +70,9 @@ func (c connection) Validate() error {
 	return nil
 }
 
+// patience is the time for further members after one has replied, so that a frozen one fails alone.
+func (c connection) patience() time.Duration { return min(c.Timeout/4, 5*time.Second) }
+
 // use calls a function with a client of the group.
 func (c oneGroup) use(do func(*groupClient) error) error { return c.useGroup(c.Group, do) }
 
@@ -107,6 +112,29 @@ func (c connection) connect(do func(*processes) error) (err error) {
 // member returns the raft actor of a member. The id 0 is any member at the address.
 func (c *groupClient) member(address string, id uint64) *actor.PID {
 	return actor.NewPID(address, raft.Name(c.group, raft.ID(id)))
+}
+
+// survey prefers the addresses in the order of --at, for all of its patience.
+func (c *groupClient) survey() group.Survey {
+	return group.Survey{
+		Group: c.group, Ask: c.status, Patience: c.patience(), HeadStart: c.patience(),
+	}
+}
+
+// first returns the first member in --at whose status passes a check, and that status.
+func (c *groupClient) first(check func(*raft.Status) error) (*actor.PID, *raft.Status, error) {
+	r, err := c.survey().First(c.ctx, group.MembersAt(c.group, c.At...), check)
+	if err != nil {
+		return nil, nil, err
+	}
+	return c.member(r.Member.Address, r.Status.Id), r.Status, nil
+}
+
+// statuses asks the members in --at, and all others. It takes the time of --timeout at most.
+func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	return c.survey().All(ctx, nil, group.MembersAt(c.group, c.At...))
 }
 
 // quiet is the logger of the client's actor system: errors are printed once, by the command.

@@ -46,11 +46,7 @@ func (p *processes) client(name string, at []string) (c *groupClient, release fu
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	c = &groupClient{connection: p.connection, group: name, ctx: ctx}
 	c.At = at
-	var members []*actor.PID
-	for _, address := range at {
-		members = append(members, c.member(address, 0))
-	}
-	c.Client = raft.NewClient(p.system, members...)
+	c.Client = raft.NewClient(p.system, group.MembersAt(name, at...)...)
 	c.status = c.Status
 	return c, func() {
 		c.Close()

@@ -1,18 +1,15 @@
 package group
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -22,14 +19,7 @@ import (
 // leaves a smaller group that works. After it, the others delete their data: on request, or when
 // their probe finds a tombstone.
 type deletion struct {
-	// via does not depend on the member in this process, which is removed like the others.
-	via *Group
-	// isOwnDeleted reports whether that member has ended as deleted.
-	isOwnDeleted func() bool
-	// groupID is zero until a known storage has told it.
-	groupID uint64
-	// known are all members that the group has had since the deletion began.
-	known []*raft.MemberInfo
+	roster
 	// hasBegun: a request may have changed the group.
 	hasBegun bool
 	// cause is the error of the last step that has failed before the context ended, or nil.
@@ -70,8 +60,8 @@ func (g *Group) DeleteWithOwn(
 	if err != nil {
 		return nil, err
 	}
-	d := &deletion{via: New(g.system, g.cfg), isOwnDeleted: isOwnDeleted}
-	d.via.Enter(g.PID())
+	d := &deletion{roster: roster{via: New(g.system, g.cfg), isOwnDeleted: isOwnDeleted}}
+	d.via.Enter(g.entries[0])
 	defer d.via.Disconnect()
 	d.record(first)
 	if !force {
@@ -85,20 +75,6 @@ func (g *Group) DeleteWithOwn(
 		return nil, err
 	}
 	return missed, nil
-}
-
-// record adds a member, and those that it lists, to the known ones.
-func (d *deletion) record(s *raft.Status) {
-	d.groupID = cmp.Or(d.groupID, s.GroupId)
-	self := &raft.MemberInfo{Id: s.Id, Address: s.Address, Incarnation: s.Incarnation}
-	for _, member := range append([]*raft.MemberInfo{self}, s.Members...) {
-		isIt := func(k *raft.MemberInfo) bool { return k.Id == member.Id }
-		if k := slices.IndexFunc(d.known, isIt); k < 0 {
-			d.known = append(d.known, member)
-		} else if d.known[k].Incarnation == 0 {
-			d.known[k] = member
-		}
-	}
 }
 
 // deleteLast takes steps until the group is deleted.
@@ -180,50 +156,6 @@ func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 	return err == nil, err
 }
 
-func (d *deletion) findLeader(ctx context.Context) (*raft.Status, error) {
-	failure := errNoLeader
-	for _, member := range d.known {
-		s, err := d.statusOf(ctx, member)
-		if err != nil {
-			continue
-		}
-		d.groupID = cmp.Or(d.groupID, s.GroupId)
-		if s, failure = d.via.FindLeader(ctx, s); failure == nil && d.isOfGroup(s) {
-			return s, nil
-		}
-		failure = cmp.Or(failure, errNoLeader)
-	}
-	return nil, failure
-}
-
-// statusOf returns the status of a member, unless that belongs to another group by now.
-func (d *deletion) statusOf(ctx context.Context, member *raft.MemberInfo) (*raft.Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, StepTimeout)
-	defer cancel()
-	s, err := d.via.client.Status(ctx, d.via.Peer(&raft.Status{
-		Group: d.via.Name(), Members: d.known,
-	}, member.Id))
-	if err == nil && !d.isOfGroup(s) {
-		return nil, fmt.Errorf("%s has another group of this name", member.Address)
-	}
-	return s, err
-}
-
-// isOfGroup reports whether a status is of the group that is deleted. A program may have opened a
-// new group of its name already.
-func (d *deletion) isOfGroup(s *raft.Status) bool {
-	known := raftstatus.Member(&raft.Status{Members: d.known}, s.Id)
-	switch {
-	case s.GroupId != 0 && d.groupID != 0:
-		return s.GroupId == d.groupID
-	case s.GroupId != 0: // an ID does not prove it: the new group has the same founders
-		return known.GetIncarnation() == s.Incarnation
-	}
-	// Any storage matches an unknown incarnation, but a new group may follow the own member's end.
-	return known != nil && raftstatus.IsIncarnation(known, s) &&
-		(known.Incarnation != 0 || !d.isOwnDeleted())
-}
-
 var errCannotDelete = errors.New("no voter can delete its data")
 
 // chooseLast returns the voter that stays to the end: the leader, unless its process cannot delete
@@ -260,33 +192,23 @@ func (d *deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.
 	if len(others) == 0 {
 		return nil
 	}
-	_, failures := d.statusesOf(ctx, others)
-	return others[max(0, slices.IndexFunc(failures, func(err error) bool { return err != nil }))]
-}
-
-// statusesOf asks members at the same time.
-func (d *deletion) statusesOf(
-	ctx context.Context, members []*raft.MemberInfo,
-) (statuses []*raft.Status, failures []error) {
-	statuses, failures = make([]*raft.Status, len(members)), make([]error, len(members))
-	var all sync.WaitGroup
-	for k, member := range members {
-		all.Go(func() { statuses[k], failures[k] = d.statusOf(ctx, member) })
-	}
-	all.Wait()
-	return statuses, failures
+	hasFailed := func(r Reply) bool { return r.Err != nil }
+	return others[max(0, slices.IndexFunc(d.statuses(ctx, others), hasFailed))]
 }
 
 // deleteOthers deletes the known members, and returns those for which that has failed.
 func (d *deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo, err error) {
-	statuses, failures := d.statusesOf(ctx, d.known) // before the own member ends: see isOfGroup
+	replies := d.statuses(ctx, d.known) // before the own member ends: see isOfGroup
+	failures := make([]error, len(replies))
 	var all sync.WaitGroup
 	for k, member := range d.known {
-		if failures[k] == nil {
+		status := replies[k].Status
+		failures[k] = replies[k].Err
+		if status != nil {
 			all.Go(func() {
 				limited, cancel := context.WithTimeout(ctx, leaderTimeout)
 				defer cancel()
-				failures[k] = d.request(limited, member.Address, statuses[k].Incarnation, false)
+				failures[k] = d.request(limited, member.Address, status.Incarnation, false)
 			})
 		}
 	}
@@ -306,36 +228,4 @@ func (d *deletion) request(
 	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, address,
 		&raftpb.DeleteMember{Group: d.via.Name(), Incarnation: incarnation, DryRun: isDryRun})
 	return err
-}
-
-// FindsTombstone reports whether a group is deleted in the process of a member or of a contact.
-func (g *Group) FindsTombstone(
-	ctx context.Context, groupID uint64, members []*raft.MemberInfo,
-) bool {
-	incarnations := map[string]uint64{} // by address
-	for _, contact := range g.contacts {
-		incarnations[contact.Address] = 0
-	}
-	for _, other := range members {
-		incarnations[other.Address] = other.Incarnation
-	}
-	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
-	defer cancel()
-	var questions sync.WaitGroup
-	var isFound atomic.Bool
-	for address, incarnation := range incarnations {
-		if groupID == 0 && incarnation == 0 {
-			continue
-		}
-		questions.Go(func() {
-			reply, _ := ask[*raftpb.Deletion](ctx, g.system, address,
-				&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
-			if reply.GetDeleted() {
-				isFound.Store(true)
-				cancel()
-			}
-		})
-	}
-	questions.Wait()
-	return isFound.Load()
 }

@@ -3,7 +3,6 @@ package group
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -15,7 +14,7 @@ import (
 // Status returns the group's status as a member that gets the requests sees it. It prefers one that
 // knows a leader.
 func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
-	status, err := firstStatus(ctx, g.client, g.entries)
+	status, err := g.firstStatus(ctx, g.entries)
 	if failure := g.Err(); err != nil && failure != nil {
 		err = fmt.Errorf("%w: the member has failed: %w", raft.ErrStopped, failure)
 	}
@@ -26,7 +25,7 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 // members may be down: the requests find their way around them.
 func (g *Group) Health(ctx context.Context) error {
 	ctx = raftstatus.Brief(ctx)
-	leader, err := firstStatus(ctx, g.client, g.client.Members())
+	leader, err := g.firstStatus(ctx, g.client.Members())
 	if err == nil {
 		leader, err = g.FindLeader(ctx, leader)
 	}
@@ -43,11 +42,7 @@ func (g *Group) Health(ctx context.Context) error {
 func (g *Group) StatusOf(
 	ctx context.Context, own *raft.Status, member *actor.PID,
 ) (*raft.Status, error) {
-	s, err := g.client.Status(ctx, member)
-	if err == nil && s.GroupId != own.GroupId && s.GroupId != 0 && own.GroupId != 0 {
-		return nil, fmt.Errorf("raftactor: %s has another group of this name", member.Address)
-	}
-	return s, err
+	return Ask(g.ask).inGroupOf(own)(ctx, member)
 }
 
 // LeaderStatus returns the group's status as the leader sees it.
@@ -57,6 +52,22 @@ func (g *Group) LeaderStatus(ctx context.Context) (*raft.Status, error) {
 		return nil, err
 	}
 	return g.FindLeader(ctx, own)
+}
+
+// FindLeader returns the leader's status. It begins with the status of one member.
+func (g *Group) FindLeader(ctx context.Context, first *raft.Status) (*raft.Status, error) {
+	return g.survey(Ask(g.ask).within(leaderTimeout)).Leader(ctx, first, g.candidates())
+}
+
+// SetLastHeard records addresses of members that run, at which FindLeader also looks.
+func (g *Group) SetLastHeard(addresses ...string) { g.lastHeard.Store(&addresses) }
+
+// candidates returns the members to ask for a leader, besides those in a status.
+func (g *Group) candidates() []*actor.PID {
+	if addresses := g.lastHeard.Load(); addresses != nil {
+		return append(MembersAt(g.cfg.Name, *addresses...), g.contacts...)
+	}
+	return g.contacts
 }
 
 // MemberStatus returns the group's status as another member sees it.
@@ -70,40 +81,42 @@ func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, erro
 
 // Peer returns a member in a status.
 func (g *Group) Peer(status *raft.Status, id uint64) *actor.PID {
-	if id == status.Id && status.Address != "" { // the configuration may have a former one
-		return actor.NewPID(status.Address, raft.Name(status.Group, raft.ID(id)))
-	}
-	address := g.PID().Address
-	for _, peer := range status.Members {
-		if peer.Id == id {
-			address = cmp.Or(peer.Address, address)
-		}
-	}
-	return actor.NewPID(address, raft.Name(status.Group, raft.ID(id)))
+	return g.reachable(memberOf(g.cfg.Name, status, id))
+}
+
+// reachable gives a member without an address that of the first one that gets the requests.
+func (g *Group) reachable(member *actor.PID) *actor.PID {
+	return actor.NewPID(cmp.Or(member.Address, g.entries[0].Address), member.Id)
+}
+
+func (g *Group) ask(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+	return g.client.Status(ctx, g.reachable(member))
+}
+
+func (g *Group) survey(ask Ask) Survey {
+	return Survey{Group: g.cfg.Name, Ask: ask, Patience: StatusTimeout, HeadStart: headStart}
 }
 
 // firstStatus returns the status of the first member that knows a leader, or otherwise of any that
-// replies.
-func firstStatus(
-	ctx context.Context, c *raft.Client, members []*actor.PID,
-) (found *raft.Status, err error) {
+// replies. If none does, only the last one has all the time of ctx.
+func (g *Group) firstStatus(ctx context.Context, members []*actor.PID) (*raft.Status, error) {
 	if len(members) == 1 {
-		return c.Status(ctx, members[0])
+		return g.client.Status(ctx, members[0])
 	}
-	for i, member := range members {
-		limited, cancel := context.WithTimeout(ctx, StatusTimeout)
-		if i == len(members)-1 && found == nil {
-			limited = ctx
+	ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		if member == members[len(members)-1] {
+			return g.ask(ctx, member)
 		}
-		status, failure := c.Status(limited, member)
-		cancel()
-		if status.GetLeader() != 0 {
-			return status, nil
+		return Ask(g.ask).within(StatusTimeout)(ctx, member)
+	}
+	first, err := g.survey(ask).First(ctx, members, func(s *raft.Status) error {
+		if s.Leader == 0 {
+			return errNoLeader
 		}
-		found, err = cmp.Or(found, status), errors.Join(err, failure)
+		return nil
+	})
+	if first.Status == nil {
+		return nil, err
 	}
-	if found != nil {
-		return found, nil
-	}
-	return nil, err
+	return first.Status, nil
 }

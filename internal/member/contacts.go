@@ -3,7 +3,6 @@ package member
 import (
 	"context"
 	"slices"
-	"sync"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
@@ -36,17 +35,15 @@ func (m *Member) foundedGroups(statuses []*raft.Status) []*raft.Status {
 }
 
 // statusesAt returns the status of the member at each address, or nil for one that does not answer.
-func (m *Member) statusesAt(addresses []string) []*raft.Status {
+func (m *Member) statusesAt(addresses []string) (found []*raft.Status) {
 	ctx, cancel := context.WithTimeout(raftstatus.Brief(m.Running()), group.StatusTimeout)
 	defer cancel()
 	client := raft.NewClient(m.system)
 	defer client.Close()
-	found := make([]*raft.Status, len(addresses))
-	var asking sync.WaitGroup
-	for k, member := range group.MembersAt(m.Name(), addresses...) {
-		asking.Go(func() { found[k], _ = client.Status(ctx, member) })
+	survey := group.Survey{Ask: client.Status}
+	for _, reply := range survey.Each(ctx, group.MembersAt(m.Name(), addresses...)) {
+		found = append(found, reply.Status)
 	}
-	asking.Wait()
 	return found
 }
 

@@ -30,7 +30,7 @@ var imports = map[string]string{
 	"internal/extension": "actor/machine node",
 	"internal/feed":      "actor/machine internal/extension",
 	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging " +
-		"internal/raftstatus protoactor protobuf hclog",
+		"internal/raftstatus internal/verdict protoactor protobuf hclog",
 	"internal/member":      "actor raftpb persist node internal protoactor protobuf hclog",
 	"internal/groupfile":   "",
 	"internal/host":        "actor persist remote node internal protoactor hclog",

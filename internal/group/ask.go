@@ -1,0 +1,73 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+)
+
+// An Ask requests the status of a member for a [Survey]. It is safe for concurrent use, and returns
+// soon after ctx is done.
+type Ask func(ctx context.Context, member *actor.PID) (*raft.Status, error)
+
+// IDOf returns the id in the name of a member.
+func IDOf(member *actor.PID) uint64 {
+	id, _ := strconv.ParseUint(path.Base(member.Id), 10, 64) // see raft.Name
+	return id
+}
+
+// within limits the time of each request.
+func (ask Ask) within(timeout time.Duration) Ask {
+	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return ask(ctx, member)
+	}
+}
+
+// inGroupOf makes an error of a status with another group id than own.
+func (ask Ask) inGroupOf(own *raft.Status) Ask {
+	return ask.only(func(s *raft.Status) bool {
+		return s.GroupId == own.GroupId || s.GroupId == 0 || own.GroupId == 0
+	})
+}
+
+// only makes an error of a status from another group.
+func (ask Ask) only(isOfGroup func(*raft.Status) bool) Ask {
+	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		s, err := ask(ctx, member)
+		if err == nil && !isOfGroup(s) {
+			return nil, fmt.Errorf("raftactor: %s has another group of this name", member.Address)
+		}
+		return s, err
+	}
+}
+
+// A Silence has the addresses whose latest request has timed out. With it, the surveys of many
+// groups wait for a silent process once, and not once for each group. The zero value is ready for
+// use, and safe for concurrent use.
+type Silence struct{ errs sync.Map } // the error for each address
+
+// Skip returns an Ask that records silent addresses, and repeats their errors without a request.
+func (s *Silence) Skip(ask Ask) Ask {
+	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		if err, isSilent := s.errs.Load(member.Address); isSilent {
+			return nil, err.(error)
+		}
+		status, err := ask(ctx, member)
+		if errors.Is(err, context.DeadlineExceeded) && member.Address != "" {
+			s.errs.Store(member.Address, err)
+		} else {
+			s.errs.Delete(member.Address)
+		}
+		return status, err
+	}
+}

@@ -1,0 +1,84 @@
+package group
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// A roster has the members of a group that is being deleted, and asks them for their status. The
+// group's own list shrinks meanwhile, and a new group of its name may appear at the same addresses.
+type roster struct {
+	// via does not depend on the member in this process, which is removed like the others.
+	via *Group
+	// isOwnDeleted reports whether that member has ended as deleted.
+	isOwnDeleted func() bool
+	// groupID is zero until a known storage has told it.
+	groupID uint64
+	// known are all members that the group has had since the deletion began.
+	known []*raft.MemberInfo
+}
+
+// record adds a member, and those that it lists, to the known ones.
+func (r *roster) record(s *raft.Status) {
+	r.groupID = cmp.Or(r.groupID, s.GroupId)
+	self := &raft.MemberInfo{Id: s.Id, Address: s.Address, Incarnation: s.Incarnation}
+	for _, member := range append([]*raft.MemberInfo{self}, s.Members...) {
+		isIt := func(k *raft.MemberInfo) bool { return k.Id == member.Id }
+		if k := slices.IndexFunc(r.known, isIt); k < 0 {
+			r.known = append(r.known, member)
+		} else if r.known[k].Incarnation == 0 {
+			r.known[k] = member
+		}
+	}
+}
+
+// statuses returns the reply of each of these members.
+func (r *roster) statuses(ctx context.Context, members []*raft.MemberInfo) []Reply {
+	return Survey{Ask: r.ask(StepTimeout)}.Each(ctx, r.pids(members))
+}
+
+func (r *roster) findLeader(ctx context.Context) (*raft.Status, error) {
+	known, anyStatus := r.pids(r.known), func(*raft.Status) error { return nil }
+	first, err := r.via.survey(r.ask(StepTimeout)).First(ctx, known, anyStatus)
+	if err != nil {
+		return nil, errNoLeader
+	}
+	r.groupID = cmp.Or(r.groupID, first.Status.GroupId)
+	survey := r.via.survey(r.ask(leaderTimeout))
+	survey.Patience = StepTimeout
+	return survey.Leader(ctx, first.Status, append(known, r.via.contacts...))
+}
+
+// ask returns an Ask that fails for a member that belongs to another group by now.
+func (r *roster) ask(timeout time.Duration) Ask {
+	return Ask(r.via.ask).within(timeout).only(r.isOfGroup)
+}
+
+func (r *roster) pids(members []*raft.MemberInfo) (pids []*actor.PID) {
+	for _, m := range members {
+		pids = append(pids, actor.NewPID(m.Address, raft.Name(r.via.Name(), raft.ID(m.Id))))
+	}
+	return pids
+}
+
+// isOfGroup reports whether a status is of the group that is deleted. A program may have opened a
+// new group of its name already.
+func (r *roster) isOfGroup(s *raft.Status) bool {
+	known := raftstatus.Member(&raft.Status{Members: r.known}, s.Id)
+	switch {
+	case s.GroupId != 0 && r.groupID != 0:
+		return s.GroupId == r.groupID
+	case s.GroupId != 0: // an ID does not prove it: the new group has the same founders
+		return known.GetIncarnation() == s.Incarnation
+	}
+	// Any storage matches an unknown incarnation, but a new group may follow the own member's end.
+	return known != nil && raftstatus.IsIncarnation(known, s) &&
+		(known.Incarnation != 0 || !r.isOwnDeleted())
+}

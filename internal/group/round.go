@@ -1,0 +1,146 @@
+package group
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A Reply is the status of a member, or the reason why there is none.
+type Reply struct {
+	Member *actor.PID
+	Status *raft.Status
+	Err    error
+}
+
+// A round has the requests of one call of a [Survey]. That call's goroutine owns it.
+type round struct {
+	ctx context.Context
+	ask Ask
+	// requests are in the order in which they were made.
+	requests []*request
+	arrivals chan arrival
+	// since is the time from which the patience counts: that of the first status, or of the latest
+	// request after it. Before the first status, it is zero.
+	since time.Time
+}
+
+// A request has neither a status nor an error while it is open.
+type request struct {
+	Reply
+	isOpen bool
+	cancel context.CancelFunc
+}
+
+type arrival struct {
+	*request
+	status *raft.Status
+	err    error
+}
+
+func newRound(ctx context.Context, ask Ask) *round {
+	return &round{ctx: ctx, ask: ask, arrivals: make(chan arrival)}
+}
+
+// add records a status that the caller has already.
+func (r *round) add(member *actor.PID, status *raft.Status) {
+	r.requests = append(r.requests, &request{Reply: Reply{Member: member, Status: status}})
+	r.since = time.Now()
+}
+
+// start asks members at the same time.
+func (r *round) start(members ...*actor.PID) {
+	for _, member := range members {
+		ctx, cancel := context.WithCancel(r.ctx)
+		q := &request{Reply: Reply{Member: member}, isOpen: true, cancel: cancel}
+		r.requests = append(r.requests, q)
+		if !r.since.IsZero() {
+			r.since = time.Now()
+		}
+		go func() {
+			defer cancel()
+			status, err := r.ask(ctx, member)
+			r.arrivals <- arrival{q, status, err}
+		}()
+	}
+}
+
+// follow is start for the members that have not been asked yet, unless the context is done.
+func (r *round) follow(members ...*actor.PID) {
+	for _, member := range members {
+		if r.find(member) == nil && r.ctx.Err() == nil {
+			r.start(member)
+		}
+	}
+}
+
+// repeat asks the members again whose latest request has brought a status.
+func (r *round) repeat() {
+	r.since = time.Now() // also if there is none
+	for _, q := range r.requests {
+		if q.Status != nil && r.find(q.Member) == q && r.ctx.Err() == nil {
+			r.start(q.Member)
+		}
+	}
+}
+
+// find returns the latest request to a member, or nil.
+func (r *round) find(member *actor.PID) *request {
+	for _, q := range slices.Backward(r.requests) {
+		if q.Member.Equal(member) {
+			return q
+		}
+	}
+	return nil
+}
+
+func isAnyOpen(requests []*request) bool {
+	return slices.ContainsFunc(requests, func(q *request) bool { return q.isOpen })
+}
+
+// next waits for a request to end, and returns it. It returns nil if none is open, or after the
+// patience. A patience of zero has no limit.
+func (r *round) next(patience time.Duration) *request {
+	if !isAnyOpen(r.requests) {
+		return nil
+	}
+	var timeout <-chan time.Time
+	if patience > 0 && !r.since.IsZero() {
+		timeout = time.After(time.Until(r.since.Add(patience)))
+	}
+	select {
+	case <-timeout:
+		return nil
+	case a := <-r.arrivals:
+		a.isOpen, a.Err = false, a.err
+		if a.err == nil {
+			a.Status = a.status
+		}
+		if a.Status != nil && r.since.IsZero() {
+			r.since = time.Now()
+		}
+		return a.request
+	}
+}
+
+// finish waits for the open requests, and cancels those that outlast the patience.
+func (r *round) finish(patience time.Duration) {
+	for r.next(patience) != nil {
+	}
+	r.stop()
+}
+
+// stop cancels the open requests, and records their ends.
+func (r *round) stop() {
+	for _, q := range r.requests {
+		if q.isOpen {
+			q.cancel()
+		}
+	}
+	for r.next(0) != nil {
+	}
+}

@@ -1,0 +1,129 @@
+package group
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/verdict"
+)
+
+// A Survey asks members of a group for their status, at the same time. Any of them may be down,
+// silent, out of date, or in another group of this name. Each method waits only as long as its
+// result needs, and leaves no request open.
+type Survey struct {
+	Group string
+	Ask   Ask
+	// Patience is the time that the other members have once one has replied. So a frozen member
+	// does not use up the caller's time. Zero leaves the limit to the context.
+	Patience time.Duration
+	// HeadStart is the time for which a preferred member may delay the result, although another one
+	// could give it. First and Leader need it.
+	HeadStart time.Duration
+}
+
+// Each returns the reply of each member, in their order.
+func (s Survey) Each(ctx context.Context, members []*actor.PID) (replies []Reply) {
+	r := newRound(ctx, s.Ask)
+	r.start(members...)
+	r.finish(s.Patience)
+	for _, q := range r.requests {
+		replies = append(replies, q.Reply)
+	}
+	return replies
+}
+
+// First returns the first of the members whose status passes a check. It prefers the earlier ones,
+// so that repeated calls choose the same member. If none passes, it returns the errors of all, with
+// the first reply that has a status, if there is one.
+func (s Survey) First(
+	ctx context.Context, members []*actor.PID, check func(*raft.Status) error,
+) (Reply, error) {
+	r := newRound(ctx, s.Ask)
+	r.start(members...)
+	passes := func(q *request) bool { return q.Status != nil && check(q.Status) == nil }
+	for patience := s.Patience; r.next(patience) != nil; {
+		if k := slices.IndexFunc(r.requests, passes); k >= 0 {
+			if !isAnyOpen(r.requests[:k]) {
+				break
+			}
+			patience = s.HeadStart
+		}
+	}
+	r.stop()
+	var first Reply
+	var failures []error
+	for _, q := range r.requests {
+		switch {
+		case passes(q):
+			return q.Reply, nil
+		case q.Status == nil:
+			failures = append(failures, q.Err)
+		default:
+			failures, first = append(failures, check(q.Status)), cmp.Or(first, q.Reply)
+		}
+	}
+	return first, errors.Join(failures...)
+}
+
+// All returns the statuses of a whole group. It asks the contacts, and then the members in the
+// newest list, until none is new. The group is that of own or, if that is nil, of the first contact
+// that replies. Without any status, the error has those of all contacts.
+func (s Survey) All(
+	ctx context.Context, own *raft.Status, contacts []*actor.PID,
+) (*verdict.Group, error) {
+	r := newRound(ctx, s.Ask)
+	if own != nil {
+		r.add(memberOf(s.Group, own, own.Id), own)
+	}
+	r.start(contacts...)
+	r.finish(s.Patience)
+	var listed []*raft.Status
+	var failures []error
+	answers, errs := map[uint64]*raft.Status{}, map[uint64]error{}
+	for _, q := range r.requests {
+		failures = append(failures, q.Err)
+		if q.Status != nil {
+			listed = append(listed, q.Status)
+			answers[q.Status.Id] = cmp.Or(answers[q.Status.Id], q.Status)
+		}
+	}
+	if len(listed) == 0 {
+		return nil, errors.Join(failures...)
+	}
+	for {
+		g, asked := verdict.NewGroup(listed[0], answers, listed...), len(r.requests)
+		for _, m := range g.Best.Members {
+			if g.Answers[m.Id] == nil {
+				r.follow(memberOf(s.Group, g.Best, m.Id))
+			}
+		}
+		if !isAnyOpen(r.requests) {
+			g.Errors = errs
+			return g, nil
+		}
+		r.finish(s.Patience)
+		for _, q := range r.requests[asked:] {
+			id := IDOf(q.Member)
+			errs[id] = q.Err
+			if q.Status != nil {
+				answers[id] = q.Status
+			}
+		}
+	}
+}
+
+// memberOf returns a member in a status. Its address is empty if the status has none.
+func memberOf(group string, status *raft.Status, id uint64) *actor.PID {
+	address := raftstatus.Member(status, id).GetAddress()
+	if id == status.Id { // the configuration may have a former address
+		address = cmp.Or(status.Address, address)
+	}
+	return actor.NewPID(address, raft.Name(group, raft.ID(id)))
+}

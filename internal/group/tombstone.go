@@ -1,0 +1,42 @@
+package group
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/raftpb"
+)
+
+// FindsTombstone reports whether a group is deleted in the process of a member or of a contact.
+func (g *Group) FindsTombstone(
+	ctx context.Context, groupID uint64, members []*raft.MemberInfo,
+) bool {
+	incarnations := map[string]uint64{} // by address
+	for _, contact := range g.contacts {
+		incarnations[contact.Address] = 0
+	}
+	for _, other := range members {
+		incarnations[other.Address] = other.Incarnation
+	}
+	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
+	defer cancel()
+	var questions sync.WaitGroup
+	var isFound atomic.Bool
+	for address, incarnation := range incarnations {
+		if groupID == 0 && incarnation == 0 {
+			continue
+		}
+		questions.Go(func() {
+			reply, _ := ask[*raftpb.Deletion](ctx, g.system, address,
+				&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
+			if reply.GetDeleted() {
+				isFound.Store(true)
+				cancel()
+			}
+		})
+	}
+	questions.Wait()
+	return isFound.Load()
+}
