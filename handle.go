@@ -36,11 +36,13 @@ func memberHandle(m *member.Member) handle { return handle{m.Group, m, m} }
 
 // A client is the participant without a member.
 type client struct {
-	*group.Group
+	group.Outsider
 	host *host.Host
 }
 
-func clientHandle(g *group.Group, h *host.Host) handle { return handle{g, client{g, h}, nil} }
+func clientHandle(g group.Outsider, h *host.Host) handle {
+	return handle{g.Group, client{g, h}, nil}
+}
 
 func (c client) Close(ctx context.Context) error {
 	c.Disconnect()
@@ -48,7 +50,7 @@ func (c client) Close(ctx context.Context) error {
 }
 
 func (c client) Delete(ctx context.Context, force bool) ([]*raft.MemberInfo, error) {
-	missed, err := c.Group.Delete(ctx, force)
+	missed, err := c.Outsider.Delete(ctx, force)
 	if err != nil {
 		return nil, err
 	}

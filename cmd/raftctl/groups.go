@@ -91,7 +91,7 @@ func (c *deleteCommand) Run(out *printer) error {
 }
 
 // describe prints what --yes would delete.
-func (c *deleteCommand) describe(ctx context.Context, out *printer, member *group.Group) error {
+func (c *deleteCommand) describe(ctx context.Context, out *printer, member group.Outsider) error {
 	status, err := member.Status(ctx)
 	if err != nil {
 		return err

@@ -55,7 +55,7 @@ func (p *processes) client(name string, at []string) (c *groupClient, release fu
 }
 
 // connectTo returns a client for the administration of a group. The caller disconnects it.
-func (p *processes) connectTo(name string, at []string) *group.Group {
+func (p *processes) connectTo(name string, at []string) group.Outsider {
 	return group.Connect(p.system, group.Config{Name: name, Contacts: at})
 }
 

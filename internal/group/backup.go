@@ -22,7 +22,7 @@ func (g *Group) runningMember(ctx context.Context) *actor.PID {
 			return MembersAt(g.cfg.Name, status.Address)[0]
 		}
 	}
-	return g.PID()
+	return g.entries[0]
 }
 
 // Backup writes a copy of the group's state, with all commands that were acknowledged before.

@@ -34,11 +34,6 @@ func (g *Group) AddVoter(ctx context.Context, id uint64, address string) error {
 	}
 }
 
-// Remove removes a member from the group.
-func (g *Group) Remove(ctx context.Context, id uint64) error {
-	return g.client.RemoveMember(ctx, raft.ID(id))
-}
-
 // TransferLeadership makes another voter the leader, and returns when it leads.
 func (g *Group) TransferLeadership(ctx context.Context, id uint64) error {
 	return g.client.TransferLeadership(ctx, raft.ID(id))

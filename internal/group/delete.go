@@ -29,13 +29,6 @@ type deletion struct {
 // ErrDeleted is the reason why a member of a deleted group has ended.
 var ErrDeleted = errors.New("raftactor: the group was deleted")
 
-// Delete deletes the group. It returns the members that still have their data. With force, it needs
-// no leader, and deletes only the members that reply.
-func (g *Group) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
-	missed, err = g.DeleteWithOwn(ctx, force, func() bool { return false })
-	return missed, g.DeletionError(err)
-}
-
 // DeletionError adds the operation to an error that is not nil.
 func (g *Group) DeletionError(err error) error {
 	if err == nil {
@@ -44,8 +37,8 @@ func (g *Group) DeletionError(err error) error {
 	return fmt.Errorf("raftactor: deleting the group %q: %w", g.cfg.Name, err)
 }
 
-// DeleteWithOwn is Delete for a process that may have a member, which then ends with [ErrDeleted].
-// isOwnDeleted reports whether it has. The error lacks the operation.
+// DeleteWithOwn is [Outsider.Delete] for a process that may have a member, which then ends with
+// [ErrDeleted]. isOwnDeleted reports whether it has. The error lacks the operation.
 func (g *Group) DeleteWithOwn(
 	ctx context.Context, force bool, isOwnDeleted func() bool,
 ) ([]*raft.MemberInfo, error) {

@@ -25,7 +25,8 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// A Group is the way to the members of a group. All methods are safe for concurrent use.
+// A Group is the way to the members of a group. It has what an [Outsider] and a member in this
+// process do alike. All methods are safe for concurrent use.
 type Group struct {
 	system *actor.ActorSystem
 	cfg    Config
@@ -39,14 +40,6 @@ type Group struct {
 
 	running context.Context
 	end     context.CancelCauseFunc
-}
-
-// Connect returns the way to a group through its contacts, of which there is at least one. The
-// caller ends it.
-func Connect(system *actor.ActorSystem, cfg Config) *Group {
-	g := New(system, cfg)
-	g.Enter(g.contacts...)
-	return g
 }
 
 // New returns the way to a group for a member in this process, which needs it while its raft actor
@@ -73,9 +66,6 @@ func MembersAt(group string, addresses ...string) (members []*actor.PID) {
 
 // Name returns the name of the group.
 func (g *Group) Name() string { return g.cfg.Name }
-
-// PID returns the first member that gets the requests.
-func (g *Group) PID() *actor.PID { return g.entries[0] }
 
 // Client returns the client whose requests end with g.
 func (g *Group) Client() *raft.Client { return g.client }
@@ -104,8 +94,8 @@ func (g *Group) NewPollingClient() *raft.Client {
 	return client
 }
 
-// Logger returns a logger for the group that never blocks.
-func (g *Group) Logger() hclog.Logger {
+// NewLogger returns a logger for the group that never blocks.
+func (g *Group) NewLogger() hclog.Logger {
 	return logging.NewQueue(g.cfg.Logger, g.system).With("group", g.cfg.Name)
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
 )
 
 // Status returns the group's status as a member that gets the requests sees it. It prefers one that
@@ -19,23 +18,6 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 		err = fmt.Errorf("%w: the member has failed: %w", raft.ErrStopped, failure)
 	}
 	return status, err
-}
-
-// Health returns the health of the leader. Without one, the error matches [raft.ErrNotReady]. Other
-// members may be down: the requests find their way around them.
-func (g *Group) Health(ctx context.Context) error {
-	ctx = raftstatus.Brief(ctx)
-	leader, err := g.firstStatus(ctx, g.client.Members())
-	if err == nil {
-		leader, err = g.FindLeader(ctx, leader)
-	}
-	switch {
-	case err != nil:
-		return fmt.Errorf("%w: %w", raft.ErrNotReady, err)
-	case len(leader.Problems) > 0:
-		return &raft.UnhealthyError{Member: g.Peer(leader, leader.Id), Problems: leader.Problems}
-	}
-	return nil
 }
 
 // StatusOf returns the status of another member of the same group.

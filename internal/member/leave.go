@@ -14,7 +14,7 @@ import (
 // Remove removes a member from the group, which may be this one.
 func (m *Member) Remove(ctx context.Context, id uint64) error {
 	if raft.ID(id) != m.id {
-		return m.Group.Remove(ctx, id)
+		return m.Client().RemoveMember(ctx, raft.ID(id))
 	}
 	// A member that is removed may get no reply, and has no leader to ask again.
 	for {

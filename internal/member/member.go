@@ -68,4 +68,4 @@ func (m *Member) PID() *actor.PID {
 }
 
 // Logger returns a logger for the member that never blocks.
-func (m *Member) Logger() hclog.Logger { return m.Group.Logger().With("member", uint64(m.id)) }
+func (m *Member) Logger() hclog.Logger { return m.NewLogger().With("member", uint64(m.id)) }

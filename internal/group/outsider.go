@@ -1,0 +1,59 @@
+package group
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// An Outsider is the way to a group for a process without a member. It adds the methods that a
+// member has its own versions of.
+type Outsider struct{ *Group }
+
+// Connect returns the way to a group through its contacts, of which there is at least one. The
+// caller ends it.
+func Connect(system *actor.ActorSystem, cfg Config) Outsider {
+	g := New(system, cfg)
+	g.Enter(g.contacts...)
+	return Outsider{g}
+}
+
+// PID returns the member at the first contact.
+func (o Outsider) PID() *actor.PID { return o.contacts[0] }
+
+// Logger returns a logger for the group that never blocks.
+func (o Outsider) Logger() hclog.Logger { return o.NewLogger() }
+
+// Health returns the health of the leader. Without one, the error matches [raft.ErrNotReady]. Other
+// members may be down: the requests find their way around them.
+func (o Outsider) Health(ctx context.Context) error {
+	ctx = raftstatus.Brief(ctx)
+	leader, err := o.firstStatus(ctx, o.client.Members())
+	if err == nil {
+		leader, err = o.FindLeader(ctx, leader)
+	}
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", raft.ErrNotReady, err)
+	case len(leader.Problems) > 0:
+		return &raft.UnhealthyError{Member: o.Peer(leader, leader.Id), Problems: leader.Problems}
+	}
+	return nil
+}
+
+// Remove removes a member from the group.
+func (o Outsider) Remove(ctx context.Context, id uint64) error {
+	return o.client.RemoveMember(ctx, raft.ID(id))
+}
+
+// Delete deletes the group. It returns the members that still have their data. With force, it needs
+// no leader, and deletes only the members that reply.
+func (o Outsider) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
+	missed, err = o.DeleteWithOwn(ctx, force, func() bool { return false })
+	return missed, o.DeletionError(err)
+}
