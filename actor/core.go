@@ -8,6 +8,7 @@ import (
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
 )
@@ -21,6 +22,7 @@ type core struct {
 	mailbox *mailbox.Mailbox
 	storage node.Storage
 	keeper  keeper.Keeper // or nil
+	listed  persystem.Member
 	// node is for reading. A part that has events for it is handed the raft actor's step.
 	node *node.Node
 	// clock counts the handled ticks.

@@ -40,8 +40,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	defer close(r.started)
 	r.self = actor.NewPID(ctx.Self().Address, ctx.Self().Id) // the keeper may change the original
 	if r.cfg.scheduler == nil {
-		persystem.GroupsOf(r.system).Add(r.cfg.Group)
-		running.add(&r.core)
+		r.beginRunning()
 	}
 	r.logger, r.reporter.recorded = newMemberLogger(r.cfg, r.system, &r.stats)
 	r.events = newPublisher(r.cfg, r.system, &r.stats, r.logger)
@@ -109,7 +108,7 @@ func (r *raftActor) fail(err error) {
 		return
 	}
 	r.failure = err
-	running.remove(&r.core)
+	r.endRunning()
 	r.publishedStatus.stop() // before any event or reply
 	r.logger.ErrorForced("member failed", err)
 	r.notices.publishNoLeader()
@@ -130,7 +129,7 @@ func (r *raftActor) fail(err error) {
 
 // stop rejects all pending requests.
 func (r *raftActor) stop() {
-	running.remove(&r.core)
+	r.endRunning()
 	r.publishedStatus.stop()
 	r.disconnect()
 	if r.failure == nil {
@@ -157,7 +156,7 @@ func (r *raftActor) close() {
 			r.logger.Error("closing the storage", "error", err)
 		}
 	}
-	persystem.GroupsOf(r.system).Remove(r.cfg.Group)
+	persystem.GroupsOf(r.system).Remove(&r.listed)
 	r.notify(keeper.Stopped{Self: r.children.ctx.Self()})
 	r.feed.runner.Close()
 	r.children.stopMeter()

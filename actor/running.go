@@ -6,40 +6,52 @@ import (
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/persystem"
 )
 
-// runningMembers are the members in this process that have started, and have not begun to stop. So
-// Spawn can distinguish a second actor of a member, which is a mistake, from a successor.
-type runningMembers struct {
-	mu     sync.Mutex
-	byName map[string][]*core // guarded by mu
+// A member runs from its start until it fails or begins to stop. So Spawn can distinguish a second
+// actor of a running member, which is a mistake, from a successor.
+
+// storages has the *core of the running member for each storageKey. It is global, because actor
+// systems may share a store.
+var storages sync.Map
+
+type storageKey struct {
+	store Store
+	name  string
 }
 
-var running = runningMembers{byName: map[string][]*core{}}
-
-func (m *runningMembers) add(r *core) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	name := Name(r.cfg.Group, r.cfg.ID)
-	m.byName[name] = append(m.byName[name], r)
+// storageKey reports false for a store that cannot be compared.
+func (c Config) storageKey() (storageKey, bool) {
+	return storageKey{c.Store, Name(c.Group, c.ID)}, reflect.ValueOf(c.Store).Comparable()
 }
 
-func (m *runningMembers) remove(r *core) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	name := Name(r.cfg.Group, r.cfg.ID)
-	m.byName[name] = slices.DeleteFunc(m.byName[name], func(o *core) bool { return o == r })
-	if len(m.byName[name]) == 0 {
-		delete(m.byName, name)
+// beginRunning lists the member in its actor system.
+func (c *core) beginRunning() {
+	c.listed.Group, c.listed.ID, c.listed.Keeper = c.cfg.Group, uint64(c.cfg.ID), c.keeper
+	c.listed.IsRunning.Store(true)
+	persystem.GroupsOf(c.system).Add(&c.listed)
+	if key, ok := c.cfg.storageKey(); ok {
+		storages.Store(key, c)
 	}
 }
 
-// conflicts reports whether a running member has the name or the storage of a new one.
-func (m *runningMembers) conflicts(system *actor.ActorSystem, cfg Config) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	isComparable := reflect.ValueOf(cfg.Store).Comparable()
-	return slices.ContainsFunc(m.byName[Name(cfg.Group, cfg.ID)], func(r *core) bool {
-		return r.system == system || isComparable && r.cfg.Store == cfg.Store
-	})
+// endRunning lets a successor wait for the member, which stays listed until it is closed.
+func (c *core) endRunning() {
+	c.listed.IsRunning.Store(false)
+	if key, ok := c.cfg.storageKey(); ok {
+		storages.CompareAndDelete(key, c)
+	}
+}
+
+// isRunning reports whether a running member has the name or the storage of a new one.
+func isRunning(system *actor.ActorSystem, cfg Config) bool {
+	if key, ok := cfg.storageKey(); ok {
+		if _, isInUse := storages.Load(key); isInUse {
+			return true
+		}
+	}
+	isIt := func(m *persystem.Member) bool { return m.ID == uint64(cfg.ID) && m.IsRunning.Load() }
+	return slices.ContainsFunc(persystem.GroupsOf(system).MembersOf(cfg.Group), isIt)
 }

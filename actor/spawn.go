@@ -34,7 +34,7 @@ func Spawn(
 	for range async.Attempts(ctx, respawnPauseMin, respawnPauseMax) {
 		pid, err = trySpawn(parent, cfg, newMachine)
 		if !errors.Is(err, ErrInUse) || cfg.scheduler != nil ||
-			running.conflicts(parent.ActorSystem(), cfg) {
+			isRunning(parent.ActorSystem(), cfg) {
 			break
 		}
 	}

@@ -13,7 +13,6 @@ import (
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/raftpb"
 )
 
@@ -64,7 +63,7 @@ func (a *agent) receive(request any, sender *actor.PID) {
 }
 
 func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
-	names := persystem.GroupsOf(a.system).Names()
+	names := a.process.groups.Names()
 	start, isListed := slices.BinarySearch(names, r.After)
 	if isListed {
 		start++

@@ -83,9 +83,10 @@ func (m *Member) erase(hasLeft bool, cause error) error {
 	if m.isErasing.Load() {
 		return m.eraseErr
 	}
-	persystem.GroupsOf(m.system).Add(m.Name()) // Open rejects the name meanwhile
+	listed := &persystem.Member{Group: m.Name(), ID: uint64(m.id)}
+	m.shared.groups.Add(listed) // Open rejects the name meanwhile
 	if m.Running().Err() != nil {
-		persystem.GroupsOf(m.system).Remove(m.Name())
+		m.shared.groups.Remove(listed)
 		return fmt.Errorf("raftactor: deleting the data of %q: %w", m.Name(), raft.ErrClosed)
 	}
 	m.isErasing.Store(true)
@@ -95,7 +96,7 @@ func (m *Member) erase(hasLeft bool, cause error) error {
 		m.eraseErr = fmt.Errorf("raftactor: deleting the data of %q: %w", m.Name(), err)
 		cause = m.eraseErr
 	}
-	persystem.GroupsOf(m.system).Remove(m.Name())
+	m.shared.groups.Remove(listed)
 	m.End(cause)
 	return m.eraseErr
 }

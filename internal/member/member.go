@@ -33,8 +33,10 @@ type Member struct {
 	status atomic.Pointer[func() *raft.Status]
 	// lastStatus is that of the last step of its life. Before, it has the stored id, or is nil.
 	lastStatus atomic.Pointer[raft.Status]
-	hasLeft    atomic.Bool
-	idFile     string // empty if the member has no directory, or has not joined
+	// isOpen is set when Start is complete, and the process may use the member.
+	isOpen  atomic.Bool
+	hasLeft atomic.Bool
+	idFile  string // empty if the member has no directory, or has not joined
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.

@@ -13,6 +13,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 )
 
 // An upgrade is a process with the members 1 of groups in the processes "1", "2" and "3". All
@@ -44,7 +45,8 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 		m.id, m.pid = 1, actor.NewPID("1", raft.Name(m.Name(), 1))
 		m.Enter(m.pid)
 		m.placement.Store(placementOf(situation{own: u.answer("1", nil).(*raft.Status)}))
-		u.process.add(m)
+		u.process.groups.Add(&persystem.Member{Group: m.Name(), Keeper: &life{member: m}})
+		u.process.open(m)
 		t.Cleanup(m.Disconnect)
 	}
 	return u

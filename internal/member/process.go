@@ -3,7 +3,6 @@ package member
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,13 +21,12 @@ type process struct {
 	balancer  balancer
 	// probeTurn has a token while it is the turn of a [deletionProbe].
 	probeTurn chan struct{}
+	groups    *persystem.Groups
 	failures  *persystem.Failures
 
-	mu sync.Mutex
-	// Guarded by mu.
-
-	members   map[string][]*Member // by group
-	observers map[*observer]struct{}
+	// mu puts the openings and failures of members, and the starts of observers, in one order.
+	mu        sync.Mutex
+	observers map[*observer]struct{} // guarded by mu
 }
 
 type observer struct{ onOpen func(*Member) }
@@ -36,19 +34,19 @@ type observer struct{ onOpen func(*Member) }
 var processes = persystem.NewSlot(newProcess)
 
 func newProcess(system *actor.ActorSystem) *process {
-	p := &process{members: map[string][]*Member{}, observers: map[*observer]struct{}{}}
-	p.failures = persystem.FailuresOf(system)
+	p := &process{observers: map[*observer]struct{}{}}
+	p.groups, p.failures = persystem.GroupsOf(system), persystem.FailuresOf(system)
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 	a := &agent{system: system, process: p}
 	system.ProcessRegistry.Add(async.Callback(a.receive), keeper.AgentName)
 	return p
 }
 
-// add lists a member, until it stops or fails.
-func (p *process) add(m *Member) {
+// open announces a member that has started, and records its failure later.
+func (p *process) open(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.members[m.Name()] = append(p.members[m.Name()], m)
+	m.isOpen.Store(true)
 	p.failures.Clear(m.Name())
 	for o := range p.observers {
 		o.onOpen(m)
@@ -56,12 +54,8 @@ func (p *process) add(m *Member) {
 	context.AfterFunc(m.Running(), func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		others := slices.DeleteFunc(p.members[m.Name()], func(o *Member) bool { return o == m })
-		if p.members[m.Name()] = others; len(others) == 0 {
-			delete(p.members, m.Name())
-			if m.hasFailed() {
-				p.failures.Add(m.failure())
-			}
+		if m.hasFailed() && len(p.membersOf(m.Name())) == 0 {
+			p.failures.Add(m.failure())
 		}
 	})
 }
@@ -91,18 +85,20 @@ func (p *process) failedGroups(limit int) (names []string) {
 }
 
 // running returns the running members, in any order.
-func (p *process) running() []*Member {
-	p.mu.Lock()
-	all := slices.Concat(slices.Collect(maps.Values(p.members))...)
-	p.mu.Unlock()
-	return slices.DeleteFunc(all, func(m *Member) bool { return m.Running().Err() != nil })
-}
+func (p *process) running() []*Member { return runningOf(p.groups.Members()) }
 
-// membersOf returns the members of one group.
-func (p *process) membersOf(name string) []*Member {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Clone(p.members[name])
+// membersOf returns the running members of one group.
+func (p *process) membersOf(name string) []*Member { return runningOf(p.groups.MembersOf(name)) }
+
+// runningOf returns those of the listed members that this package has opened, and that run.
+func runningOf(listed []*persystem.Member) (members []*Member) {
+	for _, m := range listed {
+		l, ok := m.Keeper.(*life)
+		if ok && l.member.isOpen.Load() && l.member.Running().Err() == nil {
+			members = append(members, l.member)
+		}
+	}
+	return members
 }
 
 // Members returns the running members of an actor system, by name and ID.
@@ -121,10 +117,8 @@ func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observers[o] = struct{}{}
-	for _, members := range p.members {
-		for _, m := range members {
-			onOpen(m)
-		}
+	for _, m := range p.running() {
+		onOpen(m)
 	}
 	return func() {
 		p.mu.Lock()

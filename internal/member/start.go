@@ -95,7 +95,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	if err := m.checkRivals(cfg, stored); err != nil {
 		return errors.Join(err, m.Close(context.Background()))
 	}
-	m.shared.add(m)
+	m.shared.open(m)
 	go life.start(m.Running())
 	return nil
 }
