@@ -46,7 +46,7 @@ var imports = map[string]string{
 	"internal/raftstatus":  "raftpb",
 	"internal/reenter":     "internal/async internal/persystem protoactor",
 	"internal/persystem":   "internal/keeper protoactor",
-	"internal/simtest":     ". internal/persystem protoactor",
+	"internal/simtest":     ". remote/certs internal/disk internal/persystem protoactor",
 	"internal/repotest":    "",
 	"internal/state":       "internal/codec internal/locks internal/ordered",
 	"internal/tombstone":   "node internal/groupfile",
