@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/async"
-	"example.com/raftactor/internal/state"
+	"example.com/raftactor/internal/value/state"
 )
 
 // An Alarmer is a state that asks for a command at a time, for example to end a lease. Implement it

@@ -8,9 +8,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/logging"
-	"example.com/raftactor/internal/result"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/result"
 )
 
 // A Codec encodes states, commands and results. It is deterministic: equal values have equal

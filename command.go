@@ -6,7 +6,7 @@ import (
 	"reflect"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // A VersionedCommand is a command that knows which programs can apply it. With it, a rolling

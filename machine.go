@@ -7,13 +7,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/extension"
-	"example.com/raftactor/internal/feed"
 	"example.com/raftactor/internal/logging"
-	"example.com/raftactor/internal/paging"
-	"example.com/raftactor/internal/result"
-	"example.com/raftactor/internal/state"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/feed"
+	"example.com/raftactor/internal/value/paging"
+	"example.com/raftactor/internal/value/result"
+	"example.com/raftactor/internal/value/state"
 )
 
 // A machine is the [raft.Machine] of a [Value]. Its snapshots are in machine_snapshot.go, and its

@@ -10,7 +10,7 @@ import (
 	"io"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/paging"
+	"example.com/raftactor/internal/value/paging"
 )
 
 // Requests to a member, which answers in pages. Any other payload gets the whole state in one

@@ -7,8 +7,8 @@ import (
 	"io"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // capture returns an image of the present state. It is quick if the bulk of that is in Maps.

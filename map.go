@@ -7,8 +7,8 @@ import (
 	"iter"
 	"maps"
 
-	"example.com/raftactor/internal/codec"
-	"example.com/raftactor/internal/ordered"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/ordered"
 )
 
 // A Map is an ordered map for large states. Commands continue while a snapshot reads it, and a

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // Messages converts between the commands and results of a [Value] and the plain messages of its

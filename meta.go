@@ -6,7 +6,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // Meta is what the group knows about a command. Embed it in the type of the command, and the apply

@@ -8,9 +8,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/reenter"
-	"example.com/raftactor/internal/result"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/result"
 )
 
 // A Query is a function that reads a state of type S. It has an argument of type A, and an answer

@@ -10,11 +10,11 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
-	"example.com/raftactor/internal/paging"
-	"example.com/raftactor/internal/state"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/paging"
+	"example.com/raftactor/internal/value/state"
 )
 
 // A stateReader is the part of a [Value] that depends on its state alone. It reads the member in

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"reflect"
 
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // copied returns a copy through the encoding, as a snapshot makes one, so that the two share

@@ -6,7 +6,7 @@ import (
 	"reflect"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/result"
+	"example.com/raftactor/internal/value/result"
 )
 
 // CommandError is an error that the apply function, or that of a [Query], has returned. It has only

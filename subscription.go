@@ -7,10 +7,10 @@ import (
 	"sync"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/extension"
-	"example.com/raftactor/internal/feed"
 	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/feed"
 )
 
 // A subscription passes commands to one actor. After prepare, it belongs to its goroutine.

@@ -3,7 +3,7 @@ package raftactor
 import (
 	"fmt"
 
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // TimeZones says which zone a time in a command gets if its offset is that of the process. It

@@ -21,7 +21,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 const (

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        v3.21.12
-// source: internal/codec/internal/carts/hybrid.proto
+// source: internal/value/codec/internal/carts/hybrid.proto
 
 //go:build !protoopaque
 
@@ -40,7 +40,7 @@ type HybridCart struct {
 
 func (x *HybridCart) Reset() {
 	*x = HybridCart{}
-	mi := &file_internal_codec_internal_carts_hybrid_proto_msgTypes[0]
+	mi := &file_internal_value_codec_internal_carts_hybrid_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -52,7 +52,7 @@ func (x *HybridCart) String() string {
 func (*HybridCart) ProtoMessage() {}
 
 func (x *HybridCart) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_codec_internal_carts_hybrid_proto_msgTypes[0]
+	mi := &file_internal_value_codec_internal_carts_hybrid_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -245,7 +245,7 @@ func (b0 HybridCart_builder) Build() *HybridCart {
 type case_HybridCart_Payment protoreflect.FieldNumber
 
 func (x case_HybridCart_Payment) String() string {
-	md := file_internal_codec_internal_carts_hybrid_proto_msgTypes[0].Descriptor()
+	md := file_internal_value_codec_internal_carts_hybrid_proto_msgTypes[0].Descriptor()
 	if x == 0 {
 		return "not set"
 	}
@@ -268,11 +268,11 @@ func (*HybridCart_Gift) isHybridCart_Payment() {}
 
 func (*HybridCart_Card) isHybridCart_Payment() {}
 
-var File_internal_codec_internal_carts_hybrid_proto protoreflect.FileDescriptor
+var File_internal_value_codec_internal_carts_hybrid_proto protoreflect.FileDescriptor
 
-const file_internal_codec_internal_carts_hybrid_proto_rawDesc = "" +
+const file_internal_value_codec_internal_carts_hybrid_proto_rawDesc = "" +
 	"\n" +
-	"*internal/codec/internal/carts/hybrid.proto\x12\x0fraftactor.carts\"\xdc\x03\n" +
+	"0internal/value/codec/internal/carts/hybrid.proto\x12\x0fraftactor.carts\"\xdc\x03\n" +
 	"\n" +
 	"HybridCart\x12<\n" +
 	"\x05items\x18\x01 \x03(\v2&.raftactor.carts.HybridCart.ItemsEntryR\x05items\x121\n" +
@@ -288,15 +288,15 @@ const file_internal_codec_internal_carts_hybrid_proto_rawDesc = "" +
 	"\vByNameEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
 	"\x05value\x18\x02 \x01(\v2\x1b.raftactor.carts.HybridCartR\x05value:\x028\x01B\t\n" +
-	"\apaymentB5Z3example.com/raftactor/internal/codec/internal/cartsb\x06proto3"
+	"\apaymentB;Z9example.com/raftactor/internal/value/codec/internal/cartsb\x06proto3"
 
-var file_internal_codec_internal_carts_hybrid_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
-var file_internal_codec_internal_carts_hybrid_proto_goTypes = []any{
+var file_internal_value_codec_internal_carts_hybrid_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_internal_value_codec_internal_carts_hybrid_proto_goTypes = []any{
 	(*HybridCart)(nil), // 0: raftactor.carts.HybridCart
 	nil,                // 1: raftactor.carts.HybridCart.ItemsEntry
 	nil,                // 2: raftactor.carts.HybridCart.ByNameEntry
 }
-var file_internal_codec_internal_carts_hybrid_proto_depIdxs = []int32{
+var file_internal_value_codec_internal_carts_hybrid_proto_depIdxs = []int32{
 	1, // 0: raftactor.carts.HybridCart.items:type_name -> raftactor.carts.HybridCart.ItemsEntry
 	0, // 1: raftactor.carts.HybridCart.parts:type_name -> raftactor.carts.HybridCart
 	2, // 2: raftactor.carts.HybridCart.by_name:type_name -> raftactor.carts.HybridCart.ByNameEntry
@@ -310,12 +310,12 @@ var file_internal_codec_internal_carts_hybrid_proto_depIdxs = []int32{
 	0, // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_internal_codec_internal_carts_hybrid_proto_init() }
-func file_internal_codec_internal_carts_hybrid_proto_init() {
-	if File_internal_codec_internal_carts_hybrid_proto != nil {
+func init() { file_internal_value_codec_internal_carts_hybrid_proto_init() }
+func file_internal_value_codec_internal_carts_hybrid_proto_init() {
+	if File_internal_value_codec_internal_carts_hybrid_proto != nil {
 		return
 	}
-	file_internal_codec_internal_carts_hybrid_proto_msgTypes[0].OneofWrappers = []any{
+	file_internal_value_codec_internal_carts_hybrid_proto_msgTypes[0].OneofWrappers = []any{
 		(*HybridCart_Gift)(nil),
 		(*HybridCart_Card)(nil),
 	}
@@ -323,17 +323,17 @@ func file_internal_codec_internal_carts_hybrid_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_codec_internal_carts_hybrid_proto_rawDesc), len(file_internal_codec_internal_carts_hybrid_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_value_codec_internal_carts_hybrid_proto_rawDesc), len(file_internal_value_codec_internal_carts_hybrid_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_internal_codec_internal_carts_hybrid_proto_goTypes,
-		DependencyIndexes: file_internal_codec_internal_carts_hybrid_proto_depIdxs,
-		MessageInfos:      file_internal_codec_internal_carts_hybrid_proto_msgTypes,
+		GoTypes:           file_internal_value_codec_internal_carts_hybrid_proto_goTypes,
+		DependencyIndexes: file_internal_value_codec_internal_carts_hybrid_proto_depIdxs,
+		MessageInfos:      file_internal_value_codec_internal_carts_hybrid_proto_msgTypes,
 	}.Build()
-	File_internal_codec_internal_carts_hybrid_proto = out.File
-	file_internal_codec_internal_carts_hybrid_proto_goTypes = nil
-	file_internal_codec_internal_carts_hybrid_proto_depIdxs = nil
+	File_internal_value_codec_internal_carts_hybrid_proto = out.File
+	file_internal_value_codec_internal_carts_hybrid_proto_goTypes = nil
+	file_internal_value_codec_internal_carts_hybrid_proto_depIdxs = nil
 }

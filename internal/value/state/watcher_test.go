@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/raftactor/internal/ordered"
+	"example.com/raftactor/internal/value/ordered"
 )
 
 type table struct{ Tree *ordered.Tree[string, *int] }

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // A view is a frozen copy of a tree.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"example.com/raftactor/internal/codec"
+	"example.com/raftactor/internal/value/codec"
 )
 
 // A Tree is an ordered map. The zero value is empty, and so is a nil Tree for all reads.

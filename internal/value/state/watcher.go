@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"time"
 
-	"example.com/raftactor/internal/ordered"
+	"example.com/raftactor/internal/value/ordered"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/raftactor/internal/ordered"
+	"example.com/raftactor/internal/value/ordered"
 )
 
 // A shape describes the type of a state.

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        v3.21.12
-// source: internal/codec/internal/carts/open.proto
+// source: internal/value/codec/internal/carts/open.proto
 
 package carts
 
@@ -39,7 +39,7 @@ type OpenCart struct {
 
 func (x *OpenCart) Reset() {
 	*x = OpenCart{}
-	mi := &file_internal_codec_internal_carts_open_proto_msgTypes[0]
+	mi := &file_internal_value_codec_internal_carts_open_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -51,7 +51,7 @@ func (x *OpenCart) String() string {
 func (*OpenCart) ProtoMessage() {}
 
 func (x *OpenCart) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_codec_internal_carts_open_proto_msgTypes[0]
+	mi := &file_internal_value_codec_internal_carts_open_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -64,7 +64,7 @@ func (x *OpenCart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCart.ProtoReflect.Descriptor instead.
 func (*OpenCart) Descriptor() ([]byte, []int) {
-	return file_internal_codec_internal_carts_open_proto_rawDescGZIP(), []int{0}
+	return file_internal_value_codec_internal_carts_open_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OpenCart) GetItems() map[string]int64 {
@@ -136,11 +136,11 @@ func (*OpenCart_Gift) isOpenCart_Payment() {}
 
 func (*OpenCart_Card) isOpenCart_Payment() {}
 
-var File_internal_codec_internal_carts_open_proto protoreflect.FileDescriptor
+var File_internal_value_codec_internal_carts_open_proto protoreflect.FileDescriptor
 
-const file_internal_codec_internal_carts_open_proto_rawDesc = "" +
+const file_internal_value_codec_internal_carts_open_proto_rawDesc = "" +
 	"\n" +
-	"(internal/codec/internal/carts/open.proto\x12\x0fraftactor.carts\"\xce\x03\n" +
+	".internal/value/codec/internal/carts/open.proto\x12\x0fraftactor.carts\"\xce\x03\n" +
 	"\bOpenCart\x12:\n" +
 	"\x05items\x18\x01 \x03(\v2$.raftactor.carts.OpenCart.ItemsEntryR\x05items\x12/\n" +
 	"\x05parts\x18\x02 \x03(\v2\x19.raftactor.carts.OpenCartR\x05parts\x12>\n" +
@@ -155,27 +155,27 @@ const file_internal_codec_internal_carts_open_proto_rawDesc = "" +
 	"\vByNameEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.raftactor.carts.OpenCartR\x05value:\x028\x01B\t\n" +
-	"\apaymentB5Z3example.com/raftactor/internal/codec/internal/cartsb\x06proto3"
+	"\apaymentB;Z9example.com/raftactor/internal/value/codec/internal/cartsb\x06proto3"
 
 var (
-	file_internal_codec_internal_carts_open_proto_rawDescOnce sync.Once
-	file_internal_codec_internal_carts_open_proto_rawDescData []byte
+	file_internal_value_codec_internal_carts_open_proto_rawDescOnce sync.Once
+	file_internal_value_codec_internal_carts_open_proto_rawDescData []byte
 )
 
-func file_internal_codec_internal_carts_open_proto_rawDescGZIP() []byte {
-	file_internal_codec_internal_carts_open_proto_rawDescOnce.Do(func() {
-		file_internal_codec_internal_carts_open_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_internal_codec_internal_carts_open_proto_rawDesc), len(file_internal_codec_internal_carts_open_proto_rawDesc)))
+func file_internal_value_codec_internal_carts_open_proto_rawDescGZIP() []byte {
+	file_internal_value_codec_internal_carts_open_proto_rawDescOnce.Do(func() {
+		file_internal_value_codec_internal_carts_open_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_internal_value_codec_internal_carts_open_proto_rawDesc), len(file_internal_value_codec_internal_carts_open_proto_rawDesc)))
 	})
-	return file_internal_codec_internal_carts_open_proto_rawDescData
+	return file_internal_value_codec_internal_carts_open_proto_rawDescData
 }
 
-var file_internal_codec_internal_carts_open_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
-var file_internal_codec_internal_carts_open_proto_goTypes = []any{
+var file_internal_value_codec_internal_carts_open_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_internal_value_codec_internal_carts_open_proto_goTypes = []any{
 	(*OpenCart)(nil), // 0: raftactor.carts.OpenCart
 	nil,              // 1: raftactor.carts.OpenCart.ItemsEntry
 	nil,              // 2: raftactor.carts.OpenCart.ByNameEntry
 }
-var file_internal_codec_internal_carts_open_proto_depIdxs = []int32{
+var file_internal_value_codec_internal_carts_open_proto_depIdxs = []int32{
 	1, // 0: raftactor.carts.OpenCart.items:type_name -> raftactor.carts.OpenCart.ItemsEntry
 	0, // 1: raftactor.carts.OpenCart.parts:type_name -> raftactor.carts.OpenCart
 	2, // 2: raftactor.carts.OpenCart.by_name:type_name -> raftactor.carts.OpenCart.ByNameEntry
@@ -189,12 +189,12 @@ var file_internal_codec_internal_carts_open_proto_depIdxs = []int32{
 	0, // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_internal_codec_internal_carts_open_proto_init() }
-func file_internal_codec_internal_carts_open_proto_init() {
-	if File_internal_codec_internal_carts_open_proto != nil {
+func init() { file_internal_value_codec_internal_carts_open_proto_init() }
+func file_internal_value_codec_internal_carts_open_proto_init() {
+	if File_internal_value_codec_internal_carts_open_proto != nil {
 		return
 	}
-	file_internal_codec_internal_carts_open_proto_msgTypes[0].OneofWrappers = []any{
+	file_internal_value_codec_internal_carts_open_proto_msgTypes[0].OneofWrappers = []any{
 		(*OpenCart_Gift)(nil),
 		(*OpenCart_Card)(nil),
 	}
@@ -202,17 +202,17 @@ func file_internal_codec_internal_carts_open_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_codec_internal_carts_open_proto_rawDesc), len(file_internal_codec_internal_carts_open_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_value_codec_internal_carts_open_proto_rawDesc), len(file_internal_value_codec_internal_carts_open_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_internal_codec_internal_carts_open_proto_goTypes,
-		DependencyIndexes: file_internal_codec_internal_carts_open_proto_depIdxs,
-		MessageInfos:      file_internal_codec_internal_carts_open_proto_msgTypes,
+		GoTypes:           file_internal_value_codec_internal_carts_open_proto_goTypes,
+		DependencyIndexes: file_internal_value_codec_internal_carts_open_proto_depIdxs,
+		MessageInfos:      file_internal_value_codec_internal_carts_open_proto_msgTypes,
 	}.Build()
-	File_internal_codec_internal_carts_open_proto = out.File
-	file_internal_codec_internal_carts_open_proto_goTypes = nil
-	file_internal_codec_internal_carts_open_proto_depIdxs = nil
+	File_internal_value_codec_internal_carts_open_proto = out.File
+	file_internal_value_codec_internal_carts_open_proto_goTypes = nil
+	file_internal_value_codec_internal_carts_open_proto_depIdxs = nil
 }

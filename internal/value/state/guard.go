@@ -4,9 +4,9 @@ import (
 	"context"
 	"reflect"
 
-	"example.com/raftactor/internal/codec"
 	"example.com/raftactor/internal/locks"
-	"example.com/raftactor/internal/ordered"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/ordered"
 )
 
 // A Guard has a state of type S. It is safe for concurrent use.

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"example.com/raftactor/internal/codec/internal/carts"
+	"example.com/raftactor/internal/value/codec/internal/carts"
 )
 
 // A cart is a pointer to the message of any API.
