@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 )
 
@@ -42,7 +43,11 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 		if order := strings.Compare(a.text, b.text); order != 0 || e.reach != 0 {
 			return order // a measurement needs none
 		}
-		return compareExactly(p.key, keys.Index(a.index), keys.Index(b.index))
+		keyA, keyB := keys.Index(a.index), keys.Index(b.index)
+		if e.mode == modeHash && p.key.hasTimes {
+			keyA, keyB = withoutLocalZone(keyA), withoutLocalZone(keyB)
+		}
+		return compareExactly(p.key, keyA, keyB)
 	})
 	separator := "{"
 	for _, m := range entries {
@@ -65,6 +70,32 @@ func compareExactly(p *plan, a, b reflect.Value) int {
 		return string(e.buf)
 	}
 	return strings.Compare(exact(a), exact(b))
+}
+
+// withoutLocalZone returns a copy of a key in which one fixed zone stands for time.Local, so that
+// all processes order the key alike. No real zone is one minute west of UTC. So the key stays apart
+// from others, and has the place that time.Local has in a process in UTC.
+func withoutLocalZone(key reflect.Value) reflect.Value {
+	var replace func(reflect.Value)
+	replace = func(v reflect.Value) {
+		switch {
+		case v.Type() == reflect.TypeFor[time.Time]():
+			if t := pointerTo[time.Time](v); t.Location() == time.Local {
+				*t = t.In(fixedZone("", -60))
+			}
+		case v.Kind() == reflect.Struct:
+			for i := range v.NumField() {
+				replace(fieldOf(v, i))
+			}
+		case v.Kind() == reflect.Array:
+			for i := range v.Len() {
+				replace(v.Index(i))
+			}
+		}
+	}
+	key = addressable(key)
+	replace(key)
+	return key
 }
 
 // collection encodes a collection. A state distinguishes an empty one from the zero value, because

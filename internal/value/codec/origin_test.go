@@ -172,3 +172,21 @@ func TestOnlyACommandWithAPlaceForATimeHasAStamp(t *testing.T) {
 		}
 	}
 }
+
+// The keys have one hash, so their zones order them. Half an hour lies between UTC and Berlin.
+func TestTheOrderOfTimesInAHashDoesNotDependOnTheLocalZone(t *testing.T) {
+	noon := localNoon(t)
+	between := noon.In(time.FixedZone("", 30*60))
+	type slot struct{ Ends [1]time.Time }
+	for name, stateWith := range map[string]func(time.Time) any{
+		"time":     func(t time.Time) any { return &map[time.Time]int{t: 1, between: 2} },
+		"embedded": func(t time.Time) any { return &map[date]int{{t}: 1, {between}: 2} },
+		"nested": func(t time.Time) any {
+			return &map[slot]int{{[1]time.Time{t}}: 1, {[1]time.Time{between}}: 2}
+		},
+	} {
+		if hashOf(t, stateWith(noon)) != hashOf(t, stateWith(noon.UTC())) {
+			t.Errorf("%s: a member in UTC would report a difference", name)
+		}
+	}
+}
