@@ -5,6 +5,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value"
 	"example.com/raftactor/internal/value/codec"
 )
 
@@ -18,7 +19,7 @@ type Messages[C, R any] struct {
 
 // Propose returns the request for a command.
 func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
-	encoded, err := encodeCommand(encoding{own: m.Codec}, command)
+	encoded, err := value.EncodingOf(m.Codec).EncodeCommand(withoutMeta(&command))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: encoding a command: %w", err)
 	}
@@ -27,18 +28,21 @@ func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
 
 // Result returns the result in a reply. An error of the apply function is a [*CommandError].
 func (m Messages[C, R]) Result(reply *raft.Proposed) (R, error) {
-	return decodeResult[R](encoding{own: m.Codec}, reply.GetResult(), reply.GetDetail())
+	result := raft.Result{Data: reply.GetResult(), Detail: reply.GetDetail()}
+	return decodeResult[R](value.EncodingOf(m.Codec), result, nil)
 }
 
 // Command returns the command in a message to a subscriber. The apply function may have refused it:
 // only [Value.Subscribe] and [Value.Watch] have the results of other senders' commands.
 func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
-	decoded, err := decodeCommand[C](encoding{own: m.Codec}, raft.Command{
-		Index: raft.Index(applied.GetIndex()), Time: time.Unix(0, applied.GetTimeUnixNano()).UTC(),
-		Version: applied.GetVersion(), Data: applied.GetCommand(),
-	}, codec.OriginNew)
+	err = value.EncodingOf(m.Codec).DecodeCommand(
+		applied.GetCommand(), encodedPart(&command), codec.OriginNew)
 	if err != nil {
-		return command, fmt.Errorf("raftactor: decoding command %d: %w", applied.GetIndex(), err)
+		return *new(C), fmt.Errorf("raftactor: decoding command %d: %w", applied.GetIndex(), err)
 	}
-	return *decoded, nil
+	setMeta(&command, raft.Command{
+		Index: raft.Index(applied.GetIndex()), Time: time.Unix(0, applied.GetTimeUnixNano()).UTC(),
+		Version: applied.GetVersion(),
+	})
+	return command, nil
 }

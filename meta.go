@@ -39,7 +39,6 @@ func (m *Meta) meta() *Meta { return m }
 type wrapper interface {
 	// unwrap returns a pointer to the Command if outer is the WithMeta itself, and otherwise outer.
 	unwrap(outer any) any
-	checkCommand() (warnings []string, err error)
 }
 
 func (w *WithMeta[C]) unwrap(outer any) any {
@@ -49,21 +48,38 @@ func (w *WithMeta[C]) unwrap(outer any) any {
 	return outer
 }
 
-func (*WithMeta[C]) checkCommand() ([]string, error) {
-	return codec.Warnings[C]("command"), codec.Check[C]("command")
-}
-
-// encodedPart returns a pointer to the part of a command that is encoded.
-func encodedPart[C any](command *C) any {
-	if w, ok := any(command).(wrapper); ok {
+// encodedPart returns a pointer to the part of a command that is encoded. As in the following
+// functions, command is a pointer.
+func encodedPart(command any) any {
+	if w, ok := command.(wrapper); ok {
 		return w.unwrap(command)
 	}
 	return command
 }
 
+// withoutMeta clears the Meta in a copy of the caller's command, and returns the encoded part.
+func withoutMeta(command any) any {
+	if meta := metaIn(command); meta != nil && *meta != (Meta{}) {
+		if v := reflect.ValueOf(command).Elem(); v.Kind() == reflect.Pointer {
+			own := reflect.New(v.Type().Elem()) // the caller keeps the original
+			own.Elem().Set(v.Elem())
+			v.Set(own)
+		}
+		*metaIn(command) = Meta{}
+	}
+	return encodedPart(command)
+}
+
+// setMeta fills in the Meta of a command, if it has one.
+func setMeta(command any, from raft.Command) {
+	if meta := metaIn(command); meta != nil {
+		*meta = Meta{Index: uint64(from.Index), Time: from.Time, Version: from.Version}
+	}
+}
+
 // metaIn returns the Meta of a command, or nil.
-func metaIn[C any](command *C) *Meta {
-	holder, ok := any(command).(metaHolder)
+func metaIn(command any) *Meta {
+	holder, ok := command.(metaHolder)
 	if v := reflect.ValueOf(command).Elem(); v.Kind() == reflect.Pointer && !v.IsNil() {
 		holder, ok = v.Interface().(metaHolder)
 	}
@@ -73,13 +89,9 @@ func metaIn[C any](command *C) *Meta {
 	return holder.meta()
 }
 
-func metaOf(c raft.Command) Meta {
-	return Meta{Index: uint64(c.Index), Time: c.Time, Version: c.Version}
-}
-
 // checkMeta returns an error if a command has a Meta that members would not fill in.
-func checkMeta[C any]() error {
-	t, holder := reflect.TypeFor[C](), reflect.TypeFor[metaHolder]()
+func checkMeta(t reflect.Type) error {
+	holder := reflect.TypeFor[metaHolder]()
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}

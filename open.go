@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/persystem"
+	"example.com/raftactor/internal/value"
 )
 
 // Open starts a member of the group called name, with the zero value of S at first. All members
@@ -30,13 +31,21 @@ import (
 func Open[S, C, R any](
 	system *actor.ActorSystem, name string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
-	m := newMachine(system, name, o, apply)
-	own, err := o.open(system, name, checkApply(o, apply), m.self)
+	v, err := programOf(apply).open(system, name, o)
 	if err != nil {
 		return nil, err
 	}
-	logRisks[S, C, R](own.Logger(), o.Codec)
-	return newValue(memberHandle(own), o, m), nil
+	return newValue[S, C, R](v), nil
+}
+
+func (p *program) open(system *actor.ActorSystem, name string, o Options) (untypedValue, error) {
+	m := value.NewMachine(o.valueConfig(system, name, p))
+	own, err := o.open(system, name, p.check(o), m.Self)
+	if err != nil {
+		return untypedValue{}, err
+	}
+	p.logRisks(own.Logger(), o.Codec)
+	return p.memberValue(own, m), nil
 }
 
 // open starts a member, unless the options have faults, or the machine has.
@@ -93,6 +102,16 @@ func (o Options) spawn(
 func OpenLocal[S, C, R any](
 	system *actor.ActorSystem, name string, count int, o Options, apply func(*S, C) (R, error),
 ) (all []*Value[S, C, R], err error) {
+	untyped, err := programOf(apply).openLocal(system, name, count, o)
+	for _, v := range untyped {
+		all = append(all, newValue[S, C, R](v))
+	}
+	return all, err
+}
+
+func (p *program) openLocal(
+	system *actor.ActorSystem, name string, count int, o Options,
+) (all []untypedValue, err error) {
 	_, err = o.members()
 	if o.hasAddress() || o.ID != 0 {
 		err = errors.Join(err, errors.New("a local group has no ID, Founders, Join and addresses"))
@@ -100,7 +119,7 @@ func OpenLocal[S, C, R any](
 	if count < 1 {
 		err = errors.Join(err, fmt.Errorf("count is %d, want at least 1", count))
 	}
-	if err := errors.Join(err, checkApply(o, apply), checkName(system, name)); err != nil {
+	if err := errors.Join(err, p.check(o), checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
 	var members []raft.Member
@@ -116,14 +135,14 @@ func OpenLocal[S, C, R any](
 		if err == nil {
 			h.Transport = transport
 			var own *member.Member
-			machine := newMachine(system, name, o, apply)
-			if own, err = o.spawn(system, name, members, h, machine.self); err == nil {
-				all = append(all, newValue(memberHandle(own), o, machine))
+			machine := value.NewMachine(o.valueConfig(system, name, p))
+			if own, err = o.spawn(system, name, members, h, machine.Self); err == nil {
+				all = append(all, p.memberValue(own, machine))
 				continue
 			}
 		}
 		for _, v := range all {
-			err = errors.Join(err, v.Close(context.Background()))
+			err = errors.Join(err, v.handle.Close(context.Background()))
 		}
 		return nil, err
 	}
@@ -138,7 +157,17 @@ func OpenLocal[S, C, R any](
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
-	err := errors.Join(checkApply(o, apply), checkAddresses(members))
+	v, err := programOf(apply).connect(system, name, members, o)
+	if err != nil {
+		return nil, err
+	}
+	return newValue[S, C, R](v), nil
+}
+
+func (p *program) connect(
+	system *actor.ActorSystem, name, members string, o Options,
+) (untypedValue, error) {
+	err := errors.Join(p.check(o), checkAddresses(members))
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
 		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
@@ -149,12 +178,12 @@ func Connect[S, C, R any](
 		h, err = o.openClientHost(system)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
+		return untypedValue{}, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
 	}
 	g := group.Connect(system, group.Config{
 		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,
 	})
-	return newValue(clientHandle(g, h), o, newMachine(system, name, o, apply)), nil
+	return untypedValue{clientHandle(g, h), value.Connect(g.Group, o.valueConfig(system, name, p))}, nil
 }
 
 // openHost opens the host of a member, whose address may be empty.

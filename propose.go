@@ -2,32 +2,48 @@ package raftactor
 
 import (
 	"context"
-	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value"
 )
 
 // Propose has all members apply a command, and returns the result. The command is applied at most
 // once, however often it has to be sent. An error of the apply function is a [*CommandError]. Any
 // other error matches [raft.ErrNotApplied] or [raft.ErrUnknown].
 func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err error) {
-	encoded, err := v.encode(command)
-	if err != nil {
-		return result, fmt.Errorf("raftactor: proposing: %w: %w", raft.ErrNotApplied, err)
-	}
-	v.starts.wait(ctx)
-	reply, err := v.client.Propose(ctx, encoded)
-	if err != nil {
-		return result, v.group.Explain(err)
-	}
-	return decodeResult[R](v.machine.encoding, reply.Data, reply.Detail)
+	return v.proposer.propose(ctx, command)
 }
 
-// encode encodes a command. A client also checks it, because its member may be older.
-func (v *Value[S, C, R]) encode(command C) ([]byte, error) {
-	encoded, err := encodeCommand(v.machine.encoding, command)
-	if err == nil && v.member == nil {
-		_, err = v.machine.CheckCommand(encoded, v.machine.version)
+// Ask is [Value.Propose] for actors. It returns at once. done is called in a later turn of the same
+// actor, with the present message and sender in ctx. If the actor has stopped or restarted by then,
+// done is not called; the command may be applied nevertheless. The command times out after
+// Options.Limits.RequestTimeout. done may be nil.
+func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
+	v.proposer.ask(ctx, command, done)
+}
+
+// A proposer adds the types to the commands of a [Value] or a [Leadership].
+type proposer[C, R any] struct {
+	to     *value.Proposer
+	encode func(C) ([]byte, error)
+	decode func(raft.Result, error) (R, error)
+}
+
+func (p *proposer[C, R]) propose(ctx context.Context, command C) (R, error) {
+	encoded, err := p.encode(command)
+	if err != nil {
+		return *new(R), err
 	}
-	return encoded, err
+	return p.decode(p.to.Propose(ctx, encoded))
+}
+
+func (p *proposer[C, R]) ask(ctx actor.Context, command C, done func(R, error)) {
+	encode := func() ([]byte, error) { return p.encode(command) }
+	p.to.Ask(ctx, encode, func(reply raft.Result, err error) {
+		if done != nil {
+			done(p.decode(reply, err))
+		}
+	})
 }

@@ -2,6 +2,8 @@ package raftactor
 
 import (
 	"context"
+
+	"github.com/asynkron/protoactor-go/actor"
 )
 
 // Read calls see with the state, which contains all commands that were acknowledged to any client
@@ -9,31 +11,16 @@ import (
 // holds up further commands on this member, so it must be quick. An error means that see was not
 // called. A value of [Connect] fetches the whole state: use a [Query] for a part of a large one.
 func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
-	fetched, err := v.catchUp(ctx)
-	if err != nil {
-		return err
-	}
-	return v.show(ctx, fetched, see)
+	return v.core.Read(ctx, func(state any) { see(state.(*S)) })
 }
 
-// catchUp waits until the member in this process has all acknowledged commands, and returns its
-// index. Without a member, it fetches the state, too.
-func (v *Value[S, C, R]) catchUp(ctx context.Context) (fetched stateCopy[S], err error) {
-	if v.member == nil {
-		return v.states.fetch(ctx, requestState)
-	}
-	if fetched.Index, err = v.member.Ready(ctx); err != nil {
-		return fetched, v.group.Explain(err)
-	}
-	v.hasCaughtUp.Store(true)
-	return fetched, nil
-}
-
-// show calls see with the state after catchUp.
-func (v *Value[S, C, R]) show(ctx context.Context, fetched stateCopy[S], see func(*S)) error {
-	if v.member == nil {
-		see(fetched.state)
-		return nil
-	}
-	return v.states.readLocal(ctx, see)
+// AskRead is [Value.Read] for actors. It returns at once, and see is called as by [Value.Ask]: with
+// the state, or with nil and an error. The rules of Read apply to see: no command is applied on
+// this member until it returns. A [Value.Subscribe] in see begins with the first command after this
+// state.
+func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
+	v.core.AskRead(ctx, func(state any, err error) {
+		s, _ := state.(*S) // nil with an error
+		see(s, err)
+	})
 }

@@ -1,11 +1,10 @@
 package raftactor
 
 import (
-	"errors"
-	"fmt"
 	"reflect"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value"
 	"example.com/raftactor/internal/value/result"
 )
 
@@ -38,38 +37,17 @@ func isRaftError(err error) bool {
 	return reflect.TypeOf(err) == reflect.TypeOf(raft.ErrStopped) // the reasons of all codes
 }
 
-func encodeResult[R any](e encoding, r R, err error) []byte {
-	if err != nil {
-		return result.EncodeError(err)
+// decodeResult returns the result in a reply, unless the request has failed.
+func decodeResult[R any](e value.Encoding, reply raft.Result, failure error) (R, error) {
+	if failure != nil {
+		return *new(R), failure
 	}
-	encoded, err := e.marshalResult(&r)
-	if err != nil { // the command was applied, and the members must not fail
-		return result.EncodeError(fmt.Errorf("the result cannot be encoded as %T", r))
+	if reason, isRefused := value.Refusal(reply); isRefused {
+		return *new(R), &CommandError{Reason: reason, detail: string(reply.Detail)}
 	}
-	return encoded
-}
-
-var errForeignResult = errors.New("it is not that of a value: the members run another program")
-
-// decodeResult decodes a result that is apart from its detail. The command may have had its effect
-// even if that fails.
-func decodeResult[R any](e encoding, data, detail []byte) (r R, err error) {
-	switch {
-	case len(data) == 0 || data[0] > result.KindError:
-		err = errForeignResult
-	case data[0] == result.KindError:
-		return r, &CommandError{Reason: string(data[1:]), detail: string(detail)}
-	default:
-		err = e.unmarshal(data[1:], &r, lenient)
-	}
-	if err != nil {
-		return *new(R), fmt.Errorf("raftactor: decoding a result: %w: %w", raft.ErrUnknown, err)
+	var r R
+	if err := e.DecodeResult(reply, &r); err != nil {
+		return *new(R), err
 	}
 	return r, nil
-}
-
-// decodeWholeResult decodes a result as encodeResult returns it.
-func decodeWholeResult[R any](e encoding, whole []byte) (R, error) {
-	data, detail := result.Split(whole)
-	return decodeResult[R](e, data, detail)
 }

@@ -1,11 +1,9 @@
 package raftactor
 
 import (
-	"context"
-
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/reenter"
+	raft "example.com/raftactor/actor"
 )
 
 // Applied is a message of [Value.Subscribe]: a command that the group has applied.
@@ -31,9 +29,6 @@ type SubscriptionEnded struct {
 	Err error
 }
 
-// backlogBytesMax limits the commands and results that wait for the subscribers of a member.
-const backlogBytesMax = 64 << 20
-
 // Subscribe sends the actor an [*Applied] for each command from now on, in order and without a gap,
 // or a last [*SubscriptionEnded]. That includes all commands that this value proposes after the
 // call. At a member, it includes those of other processes, too. A member that is still catching up
@@ -48,18 +43,10 @@ const backlogBytesMax = 64 << 20
 // No message follows after stop, after another Subscribe of the actor to this value, or after the
 // actor has stopped or restarted. So subscribe when the actor gets Started.
 func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
-	instance := reenter.Of(ctx)
-	if stopEarlier := v.subscribers.Get(instance); stopEarlier != nil {
-		(*stopEarlier)()
-	}
-	life, cancel := context.WithCancel(instance.Life())
-	remove := v.subscribers.Set(instance, &cancel)
-	s := &subscription[S, C, R]{value: v, stream: instance.Stream(life)}
-	s.prepare(v.reading.Get(instance))
-	go func() {
-		defer remove()
-		defer cancel()
-		s.run(life)
-	}()
-	return cancel
+	group, encoding := v.Name(), v.core.Encoding()
+	return v.core.Subscribe(ctx, func(index raft.Index, command any, reply raft.Result) any {
+		m := &Applied[C, R]{Group: group, Index: uint64(index), Command: *command.(*C)}
+		m.Result, m.Err = decodeResult[R](encoding, reply, nil)
+		return m
+	}, func(err error) any { return &SubscriptionEnded{Group: group, Err: err} })
 }

@@ -2,51 +2,61 @@ package raftactor
 
 import (
 	"cmp"
-	"context"
-	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/member"
+	"example.com/raftactor/internal/value"
 )
 
 // A Value is a replicated value of type S. Commands of type C change it, and have results of type
 // R. All methods are safe for concurrent use.
 type Value[S, C, R any] struct {
 	handle
-	client  *raft.Client
-	machine *machine[S, C, R]
-	states  stateReader[S]
-
-	// hasCaughtUp: the member has applied the commands from before its start.
-	hasCaughtUp atomic.Bool
-	// starts holds commands back while subscriptions look for their first index.
-	starts gate
-	// reading has the state that an actor sees in AskRead, and subscribers end its subscription.
-	reading     reenter.Table[stateCopy[S]]
-	subscribers reenter.Table[context.CancelFunc]
+	core     *value.Value
+	proposer proposer[C, R]
 }
 
-// newValue returns the value of a member or a client, whose machine stays empty.
-func newValue[S, C, R any](h handle, o Options, m *machine[S, C, R]) *Value[S, C, R] {
-	v := &Value[S, C, R]{
-		handle: h, client: h.group.Client(), machine: m,
-		states: stateReader[S]{
-			group: h.group, member: h.member, encoding: m.encoding,
-			pollers: sync.OnceValue(h.group.NewPollingClient), askTimeout: o.askTimeout(),
-			warnAmbiguous: m.warnAmbiguous,
+// An untypedValue has the parts of a Value that do not depend on its types.
+type untypedValue struct {
+	handle handle
+	core   *value.Value
+}
+
+func newValue[S, C, R any](u untypedValue) *Value[S, C, R] {
+	core := u.core
+	return &Value[S, C, R]{handle: u.handle, core: core, proposer: proposer[C, R]{
+		to:     core.Proposer(),
+		encode: func(command C) ([]byte, error) { return core.Encode(withoutMeta(&command)) },
+		decode: func(reply raft.Result, err error) (R, error) {
+			return decodeResult[R](core.Encoding(), reply, err)
+		},
+	}}
+}
+
+// memberValue returns the value of a member that runs the machine, and starts its alarms.
+func (p *program) memberValue(own *member.Member, m *value.Machine) untypedValue {
+	if p.alarm != nil {
+		go m.RaiseAlarms(own, p.alarm)
+	}
+	return untypedValue{memberHandle(own), value.Open(own, m)}
+}
+
+// valueConfig returns the configuration of a value with valid options.
+func (o Options) valueConfig(system *actor.ActorSystem, name string, p *program) value.Config {
+	zones, _ := o.TimeZones.parse()
+	return value.Config{
+		Program: p, Codec: o.Codec, Zones: zones, IsStrict: o.Strict, Version: o.Version,
+		AskTimeout: o.askTimeout(),
+		Logger: func() hclog.Logger {
+			return logging.NewQueue(o.Logger, system).With("group", name)
 		},
 	}
-	if h.member != nil {
-		v.states.local = m.state
-		context.AfterFunc(h.group.Running(), m.close)
-		v.startAlarms()
-	}
-	return v
 }
-
-func (v *Value[S, C, R]) reader() *stateReader[S] { return &v.states }
 
 // askTimeout returns the timeout of an actor's requests.
 func (o Options) askTimeout() time.Duration {

@@ -2,10 +2,9 @@ package raftactor
 
 import (
 	"context"
-	"errors"
 	"iter"
 
-	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value"
 )
 
 // A Change is an element of [Value.Watch].
@@ -28,53 +27,15 @@ type Change[S, C, R any] struct {
 // applies the commands to it. To follow a part of a large state, use [Query.Watch].
 func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], error] {
 	return func(yield func(Change[S, C, R], error) bool) {
-		isOutdated := false
-		for request := requestRecentState; ; request = requestState {
-			isLeft := false
-			fetched, err := v.states.fetch(ctx, request)
-			if err == nil {
-				r := replica[S, C, R]{stateCopy: fetched, value: v, isOutdated: isOutdated}
-				isLeft, err = v.watch(ctx, r, yield)
+		err := v.core.Watch(ctx, func(c value.Change) bool {
+			change := Change[S, C, R]{Index: uint64(c.Index), State: c.State.(*S), Err: c.Err}
+			if c.Command != nil {
+				change.Command, change.Result = c.Command.(*C), *c.Result.(*R)
 			}
-			if isLeft {
-				return
-			}
-			if errors.Is(err, errOutdated) && !isOutdated {
-				isOutdated = true
-				v.self.Logger().Warn("a watcher gets states instead of commands", "error", err)
-			}
-			if !errors.Is(err, raft.ErrCompacted) && !errors.Is(err, errOutdated) {
-				yield(Change[S, C, R]{}, err)
-				return
-			}
-		}
-	}
-}
-
-// watch yields a state and the following commands, and reports whether the loop was left.
-func (v *Value[S, C, R]) watch(
-	ctx context.Context, r replica[S, C, R], yield func(Change[S, C, R], error) bool,
-) (isLeft bool, err error) {
-	commands := v.client.Applied(ctx, r.Index+1) // of the group that has this state
-	first := Change[S, C, R]{Index: uint64(r.Index), State: r.state}
-	if r.Pending <= r.Index && !yield(first, nil) {
-		return true, nil
-	}
-	for c, err := range commands {
+			return yield(change, nil)
+		})
 		if err != nil {
-			return false, err
-		}
-		change := Change[S, C, R]{Index: uint64(c.Index), State: r.state}
-		if change.Command, err = r.next(ctx, c); err != nil {
-			return false, err
-		}
-		change.Result, change.Err = v.machine.apply(r.state, *change.Command)
-		if c.Index == r.Pending { // the copy has reached the present state
-			change = Change[S, C, R]{Index: change.Index, State: r.state}
-		}
-		if c.Index >= r.Pending && !yield(change, nil) {
-			return true, nil
+			yield(Change[S, C, R]{}, err)
 		}
 	}
-	return false, ctx.Err()
 }

@@ -16,6 +16,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"reflect"
 	"runtime/debug"
 	"time"
 
@@ -52,7 +53,9 @@ var strict = codec.Settings{IsStrict: true}
 func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), commands ...C) error {
 	if o.Codec == nil {
 		err := errors.Join(
-			codec.Check[S]("state"), codec.Check[C]("command"), codec.Check[R]("result"))
+			codec.Check(reflect.TypeFor[S](), "state"),
+			codec.Check(reflect.TypeFor[C](), "command"),
+			codec.Check(reflect.TypeFor[R](), "result"))
 		if err != nil {
 			return fmt.Errorf("raftactortest: %w", err)
 		}

@@ -25,7 +25,7 @@ var imports = map[string]string{
 	"actor":              "raftpb node mailbox timer internal protoactor protobuf hclog otel",
 	"admin":              "actor raftpb internal protoactor protobuf",
 	"cmd":                "actor raftpb persist remote node internal protoactor protobuf hclog kong",
-	"internal/async":     "internal/persystem protoactor protobuf hclog",
+	"internal/async":     "internal/locks internal/persystem protoactor protobuf hclog",
 	"internal/extension": "actor/machine node",
 	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging protoactor " +
 		"protobuf hclog",
@@ -49,7 +49,7 @@ var imports = map[string]string{
 	"internal/verdict":     "actor raftpb internal/raftstatus",
 	"mailbox":              "protoactor",
 	"node":                 "",
-	"persist":              "node hclog",
+	"persist":              "node internal/disk internal/locks hclog",
 	"raftactortest":        ". actor internal/value/codec",
 	"raftpb":               "node protoactor protobuf",
 	"remote":               "raftpb node internal protoactor remoting protobuf hclog otel",
@@ -57,12 +57,14 @@ var imports = map[string]string{
 
 	"internal/rescue": "persist node internal/groupfile internal/parallel internal/tombstone hclog",
 
+	"internal/value": "actor internal/async internal/extension internal/group internal/member " +
+		"internal/locks internal/raftstatus internal/reenter protoactor hclog",
 	"internal/value/codec":   "protobuf",
 	"internal/value/feed":    "actor/machine internal/extension",
 	"internal/value/ordered": "internal/value/codec btree",
 	"internal/value/paging":  "",
 	"internal/value/result":  "",
-	"internal/value/state":   "internal/value/codec internal/value/ordered",
+	"internal/value/state":   "internal/locks internal/value/codec internal/value/ordered",
 
 	"actor/machine":          "node",
 	"actor/internal/process": "protoactor",

@@ -11,8 +11,7 @@ import (
 
 // Check returns an error with a remedy if the encoding does not restore all values of a type. role
 // is "state" for a type that only snapshots encode, which restore more than plain JSON does.
-func Check[T any](role string) error {
-	t := reflect.TypeFor[T]()
+func Check(t reflect.Type, role string) error {
 	if planOf(t).asMessage() != nil {
 		return nil
 	}

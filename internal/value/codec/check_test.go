@@ -46,19 +46,19 @@ func TestEachRefusalNamesARemedy(t *testing.T) {
 		N int `json:"-"`
 	}
 	for want, err := range map[string]error{
-		"codec.Scope, which embeds itself: give that field a name": Check[Scope]("state"),
-		"codec.Loop, which embeds itself: give":                    Check[Loop]("state"),
-		"[].n, which is not exported: export it":                   Check[table[int, struct{ n int }]]("state"),
-		"[key].n, which is not exported":                           Check[map[struct{ n int }]int]("state"),
-		`.N, which has the tag json:"-": remove the tag`:           Check[skipped]("state"),
-		"is of kind interface: use a struct":                       Check[[]any]("command"),
-		"is of kind chan: keep it outside":                         Check[chan int]("state"),
-		"is of kind complex64: use two floats":                     Check[complex64]("state"),
-		"has keys of type codec.point: use strings":                Check[map[point]int]("command"),
-		"has keys of type *int: use strings":                       Check[map[*int]int]("state"),
-		`the JSON name "id": give one of them another name`:        Check[twice]("state"),
-		"inherits the encoding of time.Time: give that field":      Check[stamped[int]]("command"),
-		"inherits the encoding of codec.signed[int]": Check[struct {
+		"codec.Scope, which embeds itself: give that field a name": checkType[Scope]("state"),
+		"codec.Loop, which embeds itself: give":                    checkType[Loop]("state"),
+		"[].n, which is not exported: export it":                   checkType[table[int, struct{ n int }]]("state"),
+		"[key].n, which is not exported":                           checkType[map[struct{ n int }]int]("state"),
+		`.N, which has the tag json:"-": remove the tag`:           checkType[skipped]("state"),
+		"is of kind interface: use a struct":                       checkType[[]any]("command"),
+		"is of kind chan: keep it outside":                         checkType[chan int]("state"),
+		"is of kind complex64: use two floats":                     checkType[complex64]("state"),
+		"has keys of type codec.point: use strings":                checkType[map[point]int]("command"),
+		"has keys of type *int: use strings":                       checkType[map[*int]int]("state"),
+		`the JSON name "id": give one of them another name`:        checkType[twice]("state"),
+		"inherits the encoding of time.Time: give that field":      checkType[stamped[int]]("command"),
+		"inherits the encoding of codec.signed[int]": checkType[struct {
 			signed[int]
 			n int
 		}]("state"),
@@ -70,7 +70,7 @@ func TestEachRefusalNamesARemedy(t *testing.T) {
 // accepts checks that a type is accepted as a state, and that a value of it survives.
 func accepts[S any](t *testing.T, state S) {
 	t.Helper()
-	must(t, Check[S]("state"))
+	must(t, checkType[S]("state"))
 	if got := *restored(t, &state).(*S); !reflect.DeepEqual(got, state) {
 		t.Errorf("got %+v, want %+v", got, state)
 	}
@@ -89,12 +89,12 @@ func TestTypesThatSnapshotsRestoreAreAccepted(t *testing.T) {
 	accepts(t, map[point]map[bool]map[float64]int{{1, 2}: {true: {0.5: 1}}, {}: nil})
 	accepts(t, stamped[string]{time.Unix(5, 0).UTC(), "ann"})
 	for name, err := range map[string]error{
-		"a wrapper":   Check[*wrapper]("command"),
-		"messages":    Check[table[string, *wrapperspb.StringValue]]("state"),
-		"marshalers":  Check[map[phase][]secret]("state"),
-		"a cache":     Check[catalog]("state"),
-		"embedded":    Check[derived]("result"),
-		"own methods": Check[struct{ signed[func()] }]("command"),
+		"a wrapper":   checkType[*wrapper]("command"),
+		"messages":    checkType[table[string, *wrapperspb.StringValue]]("state"),
+		"marshalers":  checkType[map[phase][]secret]("state"),
+		"a cache":     checkType[catalog]("state"),
+		"embedded":    checkType[derived]("result"),
+		"own methods": checkType[struct{ signed[func()] }]("command"),
 	} {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -128,24 +128,27 @@ func TestWarnings(t *testing.T) {
 		Handle func()
 	}
 	for want, got := range map[string][]string{
-		"[].Password can marshal but not": Warnings[map[int]struct{ Password secret }]("result"),
-		"loses its field Handle":          Warnings[*handler]("state"),
-		"ByID has pointers that other":    Warnings[indexed]("state"),
-		"[] has pointers that other": Warnings[struct {
+		"[].Password can marshal but not": warningsOf[map[int]struct{ Password secret }]("result"),
+		"loses its field Handle":          warningsOf[*handler]("state"),
+		"ByID has pointers that other":    warningsOf[indexed]("state"),
+		"[] has pointers that other": warningsOf[struct {
 			ByOwner map[int]table[int, []*put]
 			ByTag   map[int]table[int, []*put]
 		}]("state"),
-		"keep large Maps apart": Warnings[table[int, struct {
+		"keep large Maps apart": warningsOf[table[int, struct {
 			Tags set
 			Keys Ledger
 		}]]("state"),
-		"writes wait": Warnings[migrating]("state"),
+		"writes wait": warningsOf[migrating]("state"),
 	} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want one with %q", got, want)
 		}
 	}
-	if got := append(Warnings[ordinary]("state"), Warnings[wrapper]("state")...); got != nil {
+	if got := append(warningsOf[ordinary]("state"), warningsOf[wrapper]("state")...); got != nil {
 		t.Errorf("got %q, want none", got)
 	}
 }
+
+func checkType[T any](role string) error     { return Check(reflect.TypeFor[T](), role) }
+func warningsOf[T any](role string) []string { return Warnings(reflect.TypeFor[T](), role) }

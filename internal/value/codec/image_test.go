@@ -446,7 +446,7 @@ func TestTablesStandAnywhere(t *testing.T) {
 		InMap   map[string]Ledger
 		InTable table[float64, Ledger]
 	}
-	must(t, Check[state]("state"))
+	must(t, checkType[state]("state"))
 	ledger := func() Ledger { return tableOf(map[int]string{10: "b", 9: "a"}) }
 	s := state{
 		ledger(), new(ledger()),

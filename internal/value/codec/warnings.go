@@ -7,8 +7,8 @@ import (
 )
 
 // Warnings returns the risks of a type that Check accepts. role is "state", "command" or "result".
-func Warnings[T any](role string) (warnings []string) {
-	root := planOf(reflect.TypeFor[T]())
+func Warnings(t reflect.Type, role string) (warnings []string) {
+	root := planOf(t)
 	seen := map[*plan]bool{}
 	var visit func(p *plan, path string)
 	visit = func(p *plan, path string) {

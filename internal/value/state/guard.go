@@ -9,29 +9,31 @@ import (
 	"example.com/raftactor/internal/value/ordered"
 )
 
-// A Guard has a state of type S. It is safe for concurrent use.
-type Guard[S any] struct {
+// A Guard has a state, which is a pointer of the same type in all methods. It is safe for
+// concurrent use.
+type Guard struct {
 	shape shape
 
 	mu locks.RWMutex // held while the application's functions run
 	// Guarded by mu.
 
-	state  *S
+	state  any
 	access ordered.Access
 	// failure is the error of a write that may have left the state half changed.
 	failure error
-	sweeps  sweeps[S]
+	sweeps  sweeps
 }
 
-// New returns a guard of the zero value.
-func New[S any]() *Guard[S] {
-	s := shapeOf(reflect.TypeFor[S]())
-	s.isFlat = s.isFlat && !codec.HasLinkedCollections(reflect.TypeFor[S]())
-	return &Guard[S]{shape: s, state: new(S)}
+// New returns a guard of a state.
+func New(state any) *Guard {
+	t := reflect.TypeOf(state).Elem()
+	s := shapeOf(t)
+	s.isFlat = s.isFlat && !codec.HasLinkedCollections(t)
+	return &Guard{shape: s, state: state}
 }
 
 // Read calls see, which does not change the state, unless a write has failed.
-func (g *Guard[S]) Read(see func(*S)) error {
+func (g *Guard) Read(see func(state any)) error {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	if g.failure == nil {
@@ -41,7 +43,7 @@ func (g *Guard[S]) Read(see func(*S)) error {
 }
 
 // ReadWithin is like [Guard.Read], but waits for a writer only until ctx is done.
-func (g *Guard[S]) ReadWithin(ctx context.Context, see func(*S)) error {
+func (g *Guard) ReadWithin(ctx context.Context, see func(state any)) error {
 	if err := g.mu.RLockWithin(ctx); err != nil {
 		return err
 	}
@@ -53,7 +55,7 @@ func (g *Guard[S]) ReadWithin(ctx context.Context, see func(*S)) error {
 }
 
 // Write calls change. After an error of change, no reader sees the state any more.
-func (g *Guard[S]) Write(change func(*S) error) error {
+func (g *Guard) Write(change func(state any) error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.failure != nil {
@@ -67,7 +69,7 @@ func (g *Guard[S]) Write(change func(*S) error) error {
 }
 
 // Replace replaces the state, and calls then before a reader sees the new one.
-func (g *Guard[S]) Replace(state *S, then func()) {
+func (g *Guard) Replace(state any, then func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.state, g.failure = state, nil
@@ -78,7 +80,7 @@ func (g *Guard[S]) Replace(state *S, then func()) {
 
 // Freeze calls capture, which may freeze the Maps of the state. It first passes each to attach, so
 // that the Map can tell the writer from readers.
-func (g *Guard[S]) Freeze(capture func(state *S, attach func(codec.Collection))) error {
+func (g *Guard) Freeze(capture func(state any, attach func(codec.Collection))) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.failure == nil {

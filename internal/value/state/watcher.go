@@ -21,32 +21,32 @@ const (
 )
 
 // A Watcher reads the state again and again. It belongs to one goroutine.
-type Watcher[S any] struct {
-	guard  *Guard[S]
+type Watcher struct {
+	guard  *Guard
 	reader ordered.Reader
 	// cost is the time of the last read. It is written with the guard's lock.
 	cost time.Duration
 }
 
 // sweeps wake all watchers when the state has changed outside the trees that they track.
-type sweeps[S any] struct {
-	watchers map[*Watcher[S]]struct{}
+type sweeps struct {
+	watchers map[*Watcher]struct{}
 	// timer is not nil while a sweep is scheduled, and next is the earliest time for one.
 	timer *time.Timer
 	next  time.Time
-	// swept is a plain copy of a flat state, as all watchers have seen it or will see it, or nil.
-	swept *S
+	// swept is a plain copy of a flat state, as all watchers have seen it or will see it.
+	swept reflect.Value
 	// isForced: the next sweep wakes the watchers in any case.
 	isForced bool
 }
 
 // NewWatcher returns a watcher. Close it after use.
-func (g *Guard[S]) NewWatcher() *Watcher[S] {
-	return &Watcher[S]{guard: g, reader: ordered.Reader{Changed: make(chan struct{}, 1)}}
+func (g *Guard) NewWatcher() *Watcher {
+	return &Watcher{guard: g, reader: ordered.Reader{Changed: make(chan struct{}, 1)}}
 }
 
 // Read is like [Guard.Read], and records what see depends on.
-func (w *Watcher[S]) Read(see func(*S)) error {
+func (w *Watcher) Read(see func(state any)) error {
 	g := w.guard
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -54,7 +54,7 @@ func (w *Watcher[S]) Read(see func(*S)) error {
 		return g.failure
 	}
 	if g.sweeps.watchers == nil {
-		g.sweeps.watchers = map[*Watcher[S]]struct{}{}
+		g.sweeps.watchers = map[*Watcher]struct{}{}
 		g.recordSwept()
 	}
 	g.sweeps.watchers[w] = struct{}{}
@@ -69,7 +69,7 @@ func (w *Watcher[S]) Read(see func(*S)) error {
 }
 
 // Wait returns when a read may see something else than the last one, or when ctx is done.
-func (w *Watcher[S]) Wait(ctx context.Context) error {
+func (w *Watcher) Wait(ctx context.Context) error {
 	if w.cost >= slowRead {
 		select {
 		case <-time.After(w.cost * pauseFactor / 4):
@@ -84,25 +84,25 @@ func (w *Watcher[S]) Wait(ctx context.Context) error {
 }
 
 // Close ends the watcher.
-func (w *Watcher[S]) Close() {
+func (w *Watcher) Close() {
 	g := w.guard
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	w.reader.Reset()
 	delete(g.sweeps.watchers, w)
 	if len(g.sweeps.watchers) == 0 {
-		g.sweeps.watchers, g.sweeps.swept = nil, nil
+		g.sweeps.watchers, g.sweeps.swept = nil, reflect.Value{}
 	}
 }
 
 // scheduleSweep is called with the lock after each write, as are isChanged and recordSwept.
-func (g *Guard[S]) scheduleSweep() {
+func (g *Guard) scheduleSweep() {
 	if s := &g.sweeps; s.watchers != nil && s.timer == nil {
 		s.timer = time.AfterFunc(time.Until(s.next), g.sweep)
 	}
 }
 
-func (g *Guard[S]) sweep() {
+func (g *Guard) sweep() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s, cost := &g.sweeps, time.Duration(0)
@@ -117,13 +117,14 @@ func (g *Guard[S]) sweep() {
 }
 
 // isChanged reports whether the state may differ from the swept one outside its trees.
-func (g *Guard[S]) isChanged() bool {
-	return !g.shape.isFlat ||
-		!reflect.ValueOf(g.state).Elem().Equal(reflect.ValueOf(g.sweeps.swept).Elem())
+func (g *Guard) isChanged() bool {
+	return !g.shape.isFlat || !reflect.ValueOf(g.state).Elem().Equal(g.sweeps.swept)
 }
 
-func (g *Guard[S]) recordSwept() {
+func (g *Guard) recordSwept() {
 	if g.sweeps.isForced = false; g.shape.isFlat {
-		g.sweeps.swept = new(*g.state)
+		state := reflect.ValueOf(g.state).Elem()
+		g.sweeps.swept = reflect.New(state.Type()).Elem()
+		g.sweeps.swept.Set(state)
 	}
 }

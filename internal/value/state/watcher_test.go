@@ -32,12 +32,12 @@ func set(s *flat, key string) {
 // wakes reports whether a change wakes a watcher of key "a".
 func wakes[S any](t *testing.T, part func(*S) *flat, prepare, change func(*S)) (isWoken bool) {
 	synctest.Test(t, func(t *testing.T) {
-		g := New[S]()
-		write := func(f func(*S)) { _ = g.Write(func(s *S) error { f(s); return nil }) }
+		g := New(new(S))
+		write := func(f func(*S)) { _ = g.Write(func(s any) error { f(s.(*S)); return nil }) }
 		write(prepare)
 		w := g.NewWatcher()
 		defer w.Close()
-		_ = w.Read(func(s *S) { part(s).Items.Tree.Get("a") })
+		_ = w.Read(func(s any) { part(s.(*S)).Items.Tree.Get("a") })
 		write(change)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
@@ -76,14 +76,14 @@ func TestAWatcherOfOtherStatesWakesForAnyWrite(t *testing.T) {
 
 func TestAWatcherNoticesAFieldThatChangesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := New[flat]()
-		add := func(n int) { _ = g.Write(func(s *flat) error { s.Count += n; return nil }) }
+		g := New(new(flat))
+		add := func(n int) { _ = g.Write(func(s any) error { s.(*flat).Count += n; return nil }) }
 		first, second := g.NewWatcher(), g.NewWatcher()
-		_ = first.Read(func(*flat) {})
+		_ = first.Read(func(any) {})
 		add(0)
 		synctest.Wait() // the next sweep pauses
 		add(1)
-		_ = second.Read(func(*flat) {})
+		_ = second.Read(func(any) {})
 		add(-1)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
@@ -94,9 +94,9 @@ func TestAWatcherNoticesAFieldThatChangesBack(t *testing.T) {
 }
 
 func TestNoReaderSeesTheStateAfterAFailedWrite(t *testing.T) {
-	g, failure := New[flat](), errors.New("failure")
-	_ = g.Write(func(s *flat) error { s.Count++; return failure })
-	see := func(*flat) { t.Error("a reader sees the state") }
+	g, failure := New(new(flat)), errors.New("failure")
+	_ = g.Write(func(s any) error { s.(*flat).Count++; return failure })
+	see := func(any) { t.Error("a reader sees the state") }
 	for _, err := range []error{g.Read(see), g.NewWatcher().Read(see)} {
 		if !errors.Is(err, failure) {
 			t.Errorf("got %v, want %v", err, failure)
@@ -105,14 +105,14 @@ func TestNoReaderSeesTheStateAfterAFailedWrite(t *testing.T) {
 }
 
 func TestAReadWaitsForAWriterOnlyUntilItsContextIsDone(t *testing.T) {
-	g := New[flat]()
+	g := New(new(flat))
 	ctx, cancel := context.WithCancel(t.Context())
-	_ = g.Write(func(s *flat) error {
+	_ = g.Write(func(any) error {
 		go cancel()
-		if err := g.ReadWithin(ctx, func(*flat) { t.Error("a reader sees a write") }); err == nil {
+		if err := g.ReadWithin(ctx, func(any) { t.Error("a reader sees a write") }); err == nil {
 			t.Error("got no error")
 		}
 		return nil
 	})
-	_ = g.Write(func(s *flat) error { s.Count++; return nil }) // the reader has left no lock
+	_ = g.Write(func(s any) error { s.(*flat).Count++; return nil }) // the reader has left no lock
 }

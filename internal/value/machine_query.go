@@ -1,4 +1,4 @@
-package raftactor
+package value
 
 import (
 	"bytes"
@@ -53,16 +53,16 @@ func callIn(payload []byte) []byte {
 }
 
 // Query implements [raft.Machine].
-func (m *machine[S, C, R]) Query(payload []byte) (answer []byte, err error) {
+func (m *Machine) Query(payload []byte) (answer []byte, err error) {
 	switch {
 	case hasPrefix(payload, requestAnswer), isChange(payload): // the latter only if it is ambiguous
-		ask, err := findQuery[S](m.encoding, callIn(payload))
+		c, err := m.findCall(callIn(payload))
 		if errors.Is(err, errAmbiguous) {
 			m.warnAmbiguous(callIn(payload))
 			return m.wholeImage()
 		}
 		if err == nil {
-			answer, err = ask(m.state.Read)
+			answer, err = c.answer(m.state.Read)
 		}
 		if err != nil {
 			return nil, err
@@ -72,13 +72,13 @@ func (m *machine[S, C, R]) Query(payload []byte) (answer []byte, err error) {
 		return nil, errors.New("unknown request: upgrade the members before their clients")
 	}
 	// A client of 22dacac cannot read the extended forms of an image.
-	failure := m.state.Read(func(s *S) { answer, err = m.encoding.marshal(s) })
+	failure := m.state.Read(func(s any) { answer, err = m.encoding.marshal(s) })
 	return answer, cmp.Or(failure, err)
 }
 
 // wholeImage returns the state without pages. A client takes such a reply for that of a member
 // without queries, and answers its query itself.
-func (m *machine[S, C, R]) wholeImage() ([]byte, error) {
+func (m *Machine) wholeImage() ([]byte, error) {
 	captured, err := m.capture()
 	if err != nil {
 		return nil, err
@@ -89,24 +89,15 @@ func (m *machine[S, C, R]) wholeImage() ([]byte, error) {
 	return whole.Bytes(), err
 }
 
-// warnAmbiguous logs the first call of each ambiguous name.
-func (m *machine[S, C, R]) warnAmbiguous(call []byte) {
-	name, _, _ := bytes.Cut(call, []byte{0})
-	if _, hasWarned := m.ambiguous.LoadOrStore(string(name), true); !hasWarned {
-		m.warn("several queries have one name, so a client gets the whole state for each call: "+
-			"call NewQuery once, and pass what differs as the argument", "query", string(name))
-	}
-}
-
 // IsSlow implements [extension.SlowQuerier].
-func (*machine[S, C, R]) IsSlow(payload []byte) bool {
+func (m *Machine) IsSlow(payload []byte) bool {
 	return hasPrefix(payload, paging.RequestPage) ||
 		hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
-		isChange(payload) && !isAmbiguous[S](callIn(payload))
+		isChange(payload) && !m.isAmbiguous(callIn(payload))
 }
 
 // StartQuery implements [extension.SlowQuerier].
-func (m *machine[S, C, R]) StartQuery(
+func (m *Machine) StartQuery(
 	payload []byte, applied raft.Index,
 ) func(context.Context) ([]byte, error) {
 	switch {
@@ -125,7 +116,7 @@ func (m *machine[S, C, R]) StartQuery(
 }
 
 // startState sends a state with the commands up to minIndex, at least.
-func (m *machine[S, C, R]) startState(
+func (m *Machine) startState(
 	minIndex, applied raft.Index,
 ) func(context.Context) ([]byte, error) {
 	shared, err := m.shared.get(minIndex, applied, m.capture)
@@ -148,10 +139,10 @@ func (m *machine[S, C, R]) startState(
 }
 
 // awaitChange sends the first answer to a query that has another sum.
-func (m *machine[S, C, R]) awaitChange(
+func (m *Machine) awaitChange(
 	ctx context.Context, sum uint64, query []byte,
 ) ([]byte, error) {
-	ask, err := findQuery[S](m.encoding, query)
+	c, err := m.findCall(query)
 	if errors.Is(err, errAmbiguous) { // since IsSlow; the client asks again
 		return m.pages.Send(nil)
 	} else if err != nil {
@@ -160,7 +151,7 @@ func (m *machine[S, C, R]) awaitChange(
 	watcher := m.state.NewWatcher()
 	defer watcher.Close()
 	for {
-		answer, err := ask(watcher.Read)
+		answer, err := c.answer(watcher.Read)
 		switch {
 		case err != nil:
 			return nil, err

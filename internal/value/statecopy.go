@@ -1,4 +1,4 @@
-package raftactor
+package value
 
 import (
 	"bytes"
@@ -7,19 +7,28 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
+// A stateCopy is a state that belongs to its reader.
+type stateCopy struct {
+	stateHeader
+	state  any
+	origin codec.Origin
+	// isPartial: the group's state has fields that this program does not know.
+	isPartial bool
+}
+
 // copied returns a copy through the encoding, as a snapshot makes one, so that the two share
 // nothing.
-func (c stateCopy[S]) copied(e encoding) (stateCopy[S], error) {
+func (c stateCopy) copied(e Encoding) (stateCopy, error) {
 	var data bytes.Buffer
 	if err := c.encode(e, &data); err != nil {
 		return c, err
 	}
-	c.state = new(S)
+	c.state = reflect.New(reflect.TypeOf(c.state).Elem()).Interface()
 	_, err := e.decodeState(&data, c.state, stored)
 	return c, err
 }
 
-func (c stateCopy[S]) encode(e encoding, to *bytes.Buffer) error {
+func (c stateCopy) encode(e Encoding, to *bytes.Buffer) error {
 	if e.own != nil {
 		data, err := e.own.Marshal(c.state)
 		to.Write(data)
@@ -35,7 +44,7 @@ func (c stateCopy[S]) encode(e encoding, to *bytes.Buffer) error {
 }
 
 // isRestoredAs reports whether a state has the encoded content of one that was decoded.
-func (c stateCopy[S]) isRestoredAs(e encoding, decoded *S) bool {
+func (c stateCopy) isRestoredAs(e Encoding, decoded any) bool {
 	restored, err := c.copied(e)
 	switch {
 	case err != nil:

@@ -1,4 +1,4 @@
-package raftactor
+package value
 
 import (
 	"fmt"
@@ -11,7 +11,8 @@ import (
 const framesMax = 24
 
 // recoverAs is deferred, and turns a panic of the program's function into an error. That has the
-// stack from the panic up to the call by this package.
+// stack from the panic up to the call by this package, without the root package's frames, which
+// only add the types.
 func recoverAs(err *error, function string) {
 	p := recover()
 	if p == nil {
@@ -21,6 +22,7 @@ func recoverAs(err *error, function string) {
 	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
 	own, _ := frames.Next()
 	ownPackage := own.Function[:strings.LastIndex(own.Function, ".")+1]
+	rootPackage := strings.TrimSuffix(ownPackage, "/internal/value.") + "."
 	var place, stack strings.Builder
 	for count, more := 0, true; more && count < framesMax; {
 		var f runtime.Frame
@@ -29,7 +31,8 @@ func recoverAs(err *error, function string) {
 		switch {
 		case isOwn && count > 0:
 			more = false
-		case isOwn, strings.HasPrefix(f.Function, "runtime."):
+		case isOwn, strings.HasPrefix(f.Function, rootPackage),
+			strings.HasPrefix(f.Function, "runtime."):
 		default:
 			if count++; count == 1 {
 				fmt.Fprintf(&place, " at %s:%d", filepath.Base(f.File), f.Line)

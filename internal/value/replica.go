@@ -1,18 +1,19 @@
-package raftactor
+package value
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"time"
 
 	raft "example.com/raftactor/actor"
 )
 
 // A replica is a copy of the state, to which a reader applies the group's commands.
-type replica[S, C, R any] struct {
-	stateCopy[S]
-	value *Value[S, C, R]
+type replica struct {
+	stateCopy
+	reader *reader
 	// confirmed is the index up to which commands of a newer version lead to the group's state.
 	confirmed raft.Index
 	// isOutdated: this program has had another effect before. It then confirms single commands
@@ -26,17 +27,44 @@ var errOutdated = errors.New("this program is older than the group's: upgrade it
 // shortPause is the silence after which a stream has probably delivered all applied commands.
 const shortPause = 100 * time.Millisecond
 
+// commands returns the group's commands after the state with which the replica has begun.
+func (r *replica) commands(ctx context.Context) iter.Seq2[raft.Command, error] {
+	return r.reader.group.Client().Applied(ctx, r.Index+1)
+}
+
+// follow applies the commands, and yields each with its change. It returns nil when yield has
+// returned false.
+func (r *replica) follow(
+	ctx context.Context, commands iter.Seq2[raft.Command, error],
+	yield func(raft.Command, Change) bool,
+) error {
+	for c, err := range commands {
+		if err != nil {
+			return err
+		}
+		change := Change{Index: c.Index, State: r.state}
+		if change.Command, err = r.next(ctx, c); err != nil {
+			return err
+		}
+		change.Result, change.Err = r.reader.cfg.Program.Apply(r.state, change.Command)
+		if !yield(c, change) {
+			return nil
+		}
+	}
+	return ctx.Err()
+}
+
 // next returns the next command to apply, or errOutdated unless this program knows its effect.
-func (r *replica[S, C, R]) next(ctx context.Context, c raft.Command) (*C, error) {
+func (r *replica) next(ctx context.Context, c raft.Command) (any, error) {
 	if r.isPartial {
 		return nil, fmt.Errorf("%w: the state has unknown fields", errOutdated)
 	}
 	r.origin = r.origin.After(c.Data)
-	command, err := decodeCommand[C](r.value.machine.encoding, c, r.origin)
+	command, err := r.reader.decodeCommand(c, r.origin)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errOutdated, err)
 	}
-	if c.Version > r.value.machine.version && c.Index > r.confirmed {
+	if c.Version > r.reader.cfg.Version && c.Index > r.confirmed {
 		err = r.confirm(ctx, c)
 	}
 	return command, err
@@ -45,18 +73,18 @@ func (r *replica[S, C, R]) next(ctx context.Context, c raft.Command) (*C, error)
 // confirm checks commands of a newer version. A client may have the group's apply function, and
 // only lack Options.Version, or it may have an older one. So confirm applies the commands from
 // first on to another copy, and compares that with the group's present state.
-func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) error {
-	v := r.value
+func (r *replica) confirm(ctx context.Context, first raft.Command) error {
+	cfg, encoding := r.reader.cfg, r.reader.encoding
 	if r.confirmed == 0 && !r.isOutdated {
-		v.self.Logger().Warn("the group has a higher version, so this client fetches its state "+
-			"to check the effect of commands: upgrade the program, or set Options.Version",
-			"version", v.machine.version, "group-version", first.Version)
+		r.reader.logger().Warn("the group has a higher version, so this client fetches its "+
+			"state to check the effect of commands: upgrade the program, or set Options.Version",
+			"version", cfg.Version, "group-version", first.Version)
 	}
-	present, err := v.states.fetch(ctx, requestState)
+	present, err := r.reader.fetch(ctx, requestState)
 	if err != nil {
 		return err
 	}
-	trial, err := r.copied(v.machine.encoding)
+	trial, err := r.copied(encoding)
 	if err != nil {
 		return fmt.Errorf("%w: copying the state: %w", errOutdated, err)
 	}
@@ -68,11 +96,11 @@ func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) erro
 		last = first.Index
 	}
 	// The last entries of the present state may be no commands. Then only a pause shows the end.
-	for _, pause := range []time.Duration{shortPause, v.states.askTimeout} {
+	for _, pause := range []time.Duration{shortPause, cfg.AskTimeout} {
 		if err := r.tryThrough(ctx, &trial, last, pause); err != nil {
 			return err
 		}
-		if !present.isPartial && trial.isRestoredAs(v.machine.encoding, present.state) {
+		if !present.isPartial && trial.isRestoredAs(encoding, present.state) {
 			r.confirmed = trial.Index
 			return nil
 		}
@@ -81,13 +109,13 @@ func (r *replica[S, C, R]) confirm(ctx context.Context, first raft.Command) erro
 		}
 	}
 	return fmt.Errorf("%w: the group has version %d, Options.Version is %d, and the commands from "+
-		"index %d have another effect here", errOutdated, first.Version, v.machine.version,
+		"index %d have another effect here", errOutdated, first.Version, cfg.Version,
 		first.Index)
 }
 
 // tryThrough applies the next commands to a copy, up to an index or a pause.
-func (r *replica[S, C, R]) tryThrough(
-	ctx context.Context, trial *stateCopy[S], last raft.Index, pause time.Duration,
+func (r *replica) tryThrough(
+	ctx context.Context, trial *stateCopy, last raft.Index, pause time.Duration,
 ) error {
 	if trial.Index >= last {
 		return nil
@@ -96,7 +124,7 @@ func (r *replica[S, C, R]) tryThrough(
 	defer cancel()
 	silence := time.AfterFunc(pause, cancel)
 	defer silence.Stop()
-	for c, err := range r.value.client.Applied(flowing, trial.Index+1) {
+	for c, err := range r.reader.group.Client().Applied(flowing, trial.Index+1) {
 		switch {
 		case flowing.Err() != nil:
 			return ctx.Err()
@@ -116,16 +144,16 @@ func (r *replica[S, C, R]) tryThrough(
 }
 
 // try applies a command to a copy. An older apply function may panic at it.
-func (r *replica[S, C, R]) try(trial *stateCopy[S], c raft.Command) (err error) {
+func (r *replica) try(trial *stateCopy, c raft.Command) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("%w: %w", errOutdated, err)
 		}
 	}()
 	defer recoverAs(&err, "apply")
-	command, err := decodeCommand[C](r.value.machine.encoding, c, r.origin)
+	command, err := r.reader.decodeCommand(c, r.origin)
 	if err == nil {
-		_, _ = r.value.machine.apply(trial.state, *command)
+		_, _ = r.reader.cfg.Program.Apply(trial.state, command)
 		trial.Index = c.Index
 	}
 	return err

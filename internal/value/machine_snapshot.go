@@ -1,4 +1,4 @@
-package raftactor
+package value
 
 import (
 	"cmp"
@@ -12,13 +12,15 @@ import (
 )
 
 // capture returns an image of the present state. It is quick if the bulk of that is in Maps.
-func (m *machine[S, C, R]) capture() (captured image, err error) {
-	failure := m.state.Freeze(func(s *S, attach func(codec.Collection)) {
+func (m *Machine) capture() (captured image, err error) {
+	failure := m.state.Freeze(func(s any, attach func(codec.Collection)) {
 		if m.encoding.own == nil {
 			captured, err = m.encoding.settings.Capture(s, m.loadOrigin(), attach)
 			return
 		}
-		own := &ownImage[S]{codec: m.encoding.own, entries: codec.CountEntries(s)}
+		own := &ownImage{
+			codec: m.encoding.own, stateType: m.stateType, entries: codec.CountEntries(s),
+		}
 		own.data, err = own.codec.Marshal(s)
 		captured = own
 	})
@@ -29,7 +31,7 @@ func (m *machine[S, C, R]) capture() (captured image, err error) {
 }
 
 // Snapshot implements [raft.Machine].
-func (m *machine[S, C, R]) Snapshot() (raft.View, error) {
+func (m *Machine) Snapshot() (raft.View, error) {
 	captured, err := m.capture()
 	return verifiedView{captured}, err
 }
@@ -45,8 +47,8 @@ func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
 }
 
 // Restore implements [raft.Machine].
-func (m *machine[S, C, R]) Restore(r io.Reader) error {
-	restored := new(S)
+func (m *Machine) Restore(r io.Reader) error {
+	restored := m.cfg.Program.NewState()
 	origin, err := m.encoding.decodeState(r, restored, stored)
 	if errors.Is(err, codec.ErrUnknownField) {
 		return fmt.Errorf("%w: %w", extension.ErrOtherProgram, err)
@@ -59,10 +61,10 @@ func (m *machine[S, C, R]) Restore(r io.Reader) error {
 
 // HashState implements [raft.StateHasher]. A state with its own Codec may have parts that differ
 // between members for good reasons, and its encoding need not be canonical.
-func (m *machine[S, C, R]) HashState() (sum func() (uint64, error)) {
+func (m *Machine) HashState() (sum func() (uint64, error)) {
 	sum = func() (uint64, error) { return 0, errors.ErrUnsupported }
 	if m.encoding.own == nil {
-		_ = m.state.Freeze(func(s *S, attach func(codec.Collection)) {
+		_ = m.state.Freeze(func(s any, attach func(codec.Collection)) {
 			sum = codec.Hash(s, attach)
 		})
 	}

@@ -1,0 +1,131 @@
+package value
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/member"
+	"example.com/raftactor/internal/value/state"
+)
+
+// An AlarmFunc returns the earliest command that a state asks for, if there is one.
+type AlarmFunc func(state any) (at time.Time, command any, ok bool)
+
+const (
+	// clockCheck is the age at which the group's time is read again, because clocks can be set.
+	clockCheck = time.Second
+	// alarmWaitMax limits a single wait, for the same reason.
+	alarmWaitMax = time.Minute
+	// Pauses before an alarm is repeated that the command has not changed.
+	repeatPauseMin, repeatPauseMax = time.Millisecond, time.Second
+)
+
+// An alarm is a result of an [AlarmFunc]. Without a command, encoded is nil.
+type alarm struct {
+	at      time.Time
+	encoded []byte
+}
+
+// alarms proposes the alarms of a value during one leadership.
+type alarms struct {
+	earliest AlarmFunc
+	encoding Encoding
+	group    *group.Group
+	watcher  *state.Watcher
+	logger   hclog.Logger
+
+	// groupTime was the group's time at checked.
+	groupTime, checked time.Time
+	// last is the alarm that was last proposed, and pause the time before it is repeated.
+	last  alarm
+	pause time.Duration
+	// failure is the last one in the log.
+	failure string
+}
+
+// RaiseAlarms proposes the alarms of the machine's state whenever its member leads. It returns when
+// the member has ended.
+func (m *Machine) RaiseAlarms(own *member.Member, earliest AlarmFunc) {
+	for {
+		leading, _, err := own.AwaitLeadership(context.Background())
+		if err != nil {
+			return
+		}
+		a := alarms{
+			earliest: earliest, encoding: m.encoding, group: own.Group,
+			watcher: m.state.NewWatcher(), logger: own.Logger(),
+		}
+		for leading.Err() == nil {
+			a.step(leading)
+		}
+		a.watcher.Close()
+	}
+}
+
+// step waits for the next alarm or for a change of the state, or proposes an alarm that is due.
+func (a *alarms) step(ctx context.Context) {
+	next, err := a.next()
+	if a.report(err); next.encoded == nil {
+		_ = a.watcher.Wait(ctx)
+		return
+	}
+	if wait := next.at.Sub(a.now(ctx)); wait > 0 {
+		due, cancel := context.WithTimeout(ctx, min(wait, alarmWaitMax))
+		defer cancel()
+		_ = a.watcher.Wait(due)
+		return
+	}
+	if !next.at.Equal(a.last.at) || !bytes.Equal(next.encoded, a.last.encoded) {
+		a.last, a.pause, a.failure = next, 0, ""
+	}
+	_, err = a.group.Client().Propose(ctx, next.encoded)
+	if err == nil && a.pause == repeatPauseMax {
+		err = fmt.Errorf("the command for %v has not ended its alarm", next.at)
+	}
+	if ctx.Err() == nil {
+		a.report(err)
+	}
+	if a.pause > 0 {
+		_ = async.Sleep(ctx, a.pause)
+	}
+	a.pause = min(max(2*a.pause, repeatPauseMin), repeatPauseMax)
+}
+
+func (a *alarms) next() (next alarm, err error) {
+	defer recoverAs(&err, "Alarm")
+	_ = a.watcher.Read(func(s any) { // a failure ends the leadership
+		at, command, ok := a.earliest(s)
+		if !ok {
+			return
+		}
+		var encoded []byte
+		if encoded, err = a.encoding.EncodeCommand(command); err == nil {
+			next = alarm{at, append([]byte{}, encoded...)}
+		}
+	})
+	return next, err
+}
+
+// now returns a time that the next command will have at least. It may differ from this clock.
+func (a *alarms) now(ctx context.Context) time.Time {
+	if time.Since(a.checked) > clockCheck {
+		if status, err := a.group.Status(ctx); err == nil {
+			a.groupTime, a.checked = time.Unix(0, status.TimeUnixNano), time.Now()
+		}
+	}
+	return a.groupTime.Add(time.Since(a.checked))
+}
+
+// report logs a failure, unless it is the same as before.
+func (a *alarms) report(err error) {
+	if err != nil && err.Error() != a.failure {
+		a.failure = err.Error()
+		a.logger.Error("alarm failed", "error", err)
+	}
+}

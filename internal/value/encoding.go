@@ -1,0 +1,103 @@
+package value
+
+import (
+	"io"
+	"sync"
+
+	"example.com/raftactor/internal/value/codec"
+)
+
+// A Codec is a raftactor.Codec.
+type Codec interface {
+	Marshal(v any) ([]byte, error)
+	Unmarshal(data []byte, v any) error
+}
+
+// An Encoding is the program's Codec, or the default one if own is nil. Only that distinguishes
+// the uses of a value, and streams a state.
+type Encoding struct {
+	own      Codec
+	settings codec.Settings
+}
+
+// EncodingOf returns the encoding of a value with no other option than its Codec, which may be nil.
+func EncodingOf(own Codec) Encoding { return Encoding{own: own} }
+
+func newEncoding(cfg Config) Encoding {
+	warn := func(message string, args ...any) { cfg.Logger().Warn(message, args...) }
+	var edit sync.Once
+	return Encoding{cfg.Codec, codec.Settings{
+		Zones: cfg.Zones, IsStrict: cfg.IsStrict,
+		OnLocalTime: sync.OnceFunc(func() {
+			warn("a time with the offset of this process goes into time.Local, as in the " +
+				"release 22dacac: set Options.TimeZones or RAFTACTOR_TIME_ZONES on all members, " +
+				`to "local" if that release has begun the group, and otherwise to "fixed"`)
+		}),
+		OnEdit: func(err error) {
+			edit.Do(func() {
+				warn("the methods of a type change the state when a snapshot is restored: "+
+					"Options.Strict fails such a snapshot", "error", err)
+			})
+		},
+	}}
+}
+
+func (e Encoding) marshal(v any) ([]byte, error) {
+	if e.own != nil {
+		return e.own.Marshal(v)
+	}
+	return codec.Default{}.Marshal(v)
+}
+
+// EncodeCommand encodes a command or an argument, which members of all releases must be able to
+// read.
+func (e Encoding) EncodeCommand(v any) ([]byte, error) {
+	if e.own != nil {
+		return e.own.Marshal(v)
+	}
+	return e.settings.MarshalCommand(v)
+}
+
+// A strictness is the treatment of fields that this program does not know.
+type strictness int
+
+const (
+	// proposed is for commands that can still be rejected, and stored for what members accept.
+	proposed strictness = iota
+	stored
+	// lenient skips the fields. It is for what a client only shows.
+	lenient
+)
+
+func (e Encoding) unmarshal(data []byte, v any, s strictness) error {
+	switch {
+	case e.own != nil:
+		return e.own.Unmarshal(data, v)
+	case s == proposed:
+		return codec.UnmarshalProposed(data, v)
+	case s == stored:
+		return codec.Default{}.Unmarshal(data, v)
+	default:
+		return e.settings.UnmarshalLenient(data, v)
+	}
+}
+
+// DecodeCommand decodes a command in the log of a group with an origin.
+func (e Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
+	if e.own != nil {
+		return e.own.Unmarshal(data, v)
+	}
+	return e.settings.UnmarshalCommand(data, v, o)
+}
+
+// decodeState reads what an image has written.
+func (e Encoding) decodeState(r io.Reader, state any, s strictness) (codec.Origin, error) {
+	if e.own == nil {
+		return e.settings.Decode(r, state, s == lenient)
+	}
+	data, err := io.ReadAll(r)
+	if err == nil {
+		err = e.own.Unmarshal(data, state)
+	}
+	return codec.OriginOld, err
+}

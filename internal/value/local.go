@@ -1,0 +1,74 @@
+package value
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/member"
+)
+
+// local is the source of a value with a member in this process. It reads the state of the machine.
+type local struct {
+	member  *member.Member
+	machine *Machine
+	// hasCaughtUp: the member has applied the commands from before its start.
+	hasCaughtUp atomic.Bool
+}
+
+// check accepts all commands, because the member checks them.
+func (*local) check([]byte) error { return nil }
+
+func (l *local) catchUp(ctx context.Context) (view, error) {
+	present, err := l.ready(ctx)
+	if err == nil {
+		l.hasCaughtUp.Store(true)
+	}
+	return present, err
+}
+
+// ready waits until the member has applied all acknowledged commands.
+func (l *local) ready(ctx context.Context) (present view, err error) {
+	if present.Index, err = l.member.Ready(ctx); err != nil {
+		return view{}, l.member.Explain(err)
+	}
+	present.live = l.machine.state
+	return present, nil
+}
+
+func (l *local) answer(ctx context.Context, c *call) ([]byte, error) {
+	present, err := l.ready(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.answer(func(see func(state any)) error { return present.show(ctx, see) })
+}
+
+func (l *local) watch(ctx context.Context, c *call, yield func([]byte) bool) error {
+	if _, err := l.ready(ctx); err != nil {
+		return err
+	}
+	running, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(l.member.Running(), cancel)()
+	watcher := l.machine.state.NewWatcher()
+	defer watcher.Close()
+	for last, isFirst := uint64(0), true; ; isFirst = false {
+		whole, err := c.answer(watcher.Read)
+		if err != nil {
+			return err
+		}
+		if sum := answerSum(whole); isFirst || sum != last {
+			if last = sum; !yield(whole) {
+				return nil
+			}
+		}
+		if watcher.Wait(running) != nil {
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			return errors.Join(raft.ErrClosed, l.member.Err())
+		}
+	}
+}

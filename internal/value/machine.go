@@ -1,0 +1,101 @@
+package value
+
+import (
+	"sync/atomic"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/feed"
+	"example.com/raftactor/internal/value/paging"
+	"example.com/raftactor/internal/value/result"
+	"example.com/raftactor/internal/value/state"
+)
+
+// backlogBytesMax limits the commands and results that wait for the subscribers of a member.
+const backlogBytesMax = 64 << 20
+
+// A Machine is the [raft.Machine] of a [Value]. Its snapshots are in machine_snapshot.go, and its
+// queries in machine_query.go.
+type Machine struct {
+	*definition
+
+	state *state.Guard
+	// origin is the codec.Origin of the state. The applier writes it, and subscriptions read it.
+	origin atomic.Uint32
+	feed   *feed.Feed // for subscribers
+	// history is nil until the member has started its applier.
+	history atomic.Pointer[extension.History]
+	// lastCommand is the index of the last one since the start or a restore. Owned by the applier.
+	lastCommand raft.Index
+	// shared is the image that readers of the whole state share, and pages are their transfers.
+	shared sharedImage
+	pages  paging.Sender
+}
+
+var (
+	_ raft.CommandChecker      = (*Machine)(nil)
+	_ raft.StateHasher         = (*Machine)(nil)
+	_ extension.HistoryReader  = (*Machine)(nil)
+	_ extension.SlowQuerier    = (*Machine)(nil)
+	_ extension.ResultSplitter = (*Machine)(nil)
+)
+
+// NewMachine returns a machine with the zero state.
+func NewMachine(cfg Config) *Machine {
+	return &Machine{
+		definition: newDefinition(cfg),
+		state:      state.New(cfg.Program.NewState()),
+		feed:       feed.New(backlogBytesMax),
+	}
+}
+
+func (m *Machine) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load()) }
+
+// Self is the newMachine function of a value, whose readers keep one machine. The member asks for
+// another one to restore a snapshot into it, or to apply the log again, which Apply notices.
+func (m *Machine) Self() raft.Machine { return &struct{ *Machine }{m} }
+
+// close frees what the machine keeps for readers.
+func (m *Machine) close() {
+	m.pages.Close()
+	m.shared.drop()
+}
+
+// Apply implements [raft.Machine].
+func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
+	if c.Index <= m.lastCommand {
+		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown)
+	}
+	origin := m.loadOrigin()
+	if origin == codec.OriginUnknown {
+		origin = origin.After(c.Data)
+		m.origin.Store(uint32(origin))
+	}
+	command, err := m.decodeCommand(c, origin)
+	if err != nil {
+		return nil, err
+	}
+	m.lastCommand = c.Index
+	err = m.state.Write(func(s any) (err error) {
+		defer recoverAs(&err, "apply")
+		whole = m.encoding.encodeResult(m.cfg.Program.Apply(s, command))
+		m.feed.Append(feed.Item{Command: c, Result: whole})
+		return nil
+	})
+	return whole, err
+}
+
+// replace replaces the state.
+func (m *Machine) replace(s any, o codec.Origin) {
+	m.origin.Store(uint32(o))
+	m.shared.drop()
+	m.lastCommand = 0
+	m.state.Replace(s, m.feed.Skip)
+}
+
+// SetHistory implements [extension.HistoryReader].
+func (m *Machine) SetHistory(h extension.History) { m.history.Store(&h) }
+
+// SplitResult implements [extension.ResultSplitter].
+func (*Machine) SplitResult(whole []byte) (_, detail []byte) { return result.Split(whole) }

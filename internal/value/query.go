@@ -1,0 +1,126 @@
+package value
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/value/codec"
+)
+
+// A Query is a raftactor.Query without its types. Its methods take a pointer to the argument, and
+// return the answer as the reply to a command. They are safe for concurrent use.
+type Query struct {
+	name         string
+	argumentType reflect.Type
+	invoke       func(state, argument any) (answer any, err error)
+	// loss is the reason why the default encoding does not restore the argument or the answer.
+	loss error
+}
+
+// NewQuery returns a query, and makes it known to the members in this process. function is the
+// program's func(*S, A) (T, error), and invoke calls it, with pointers in place of A and T.
+func NewQuery(
+	name string, function any, invoke func(state, argument any) (answer any, err error),
+) *Query {
+	t := reflect.TypeOf(function)
+	q := &Query{
+		name: name, argumentType: t.In(1), invoke: invoke,
+		loss: errors.Join(codec.Check(t.In(1), "argument"), codec.Check(t.Out(0), "answer")),
+	}
+	register(q, reflect.ValueOf(function))
+	return q
+}
+
+// Get returns the answer for a state with all acknowledged commands.
+func (q *Query) Get(ctx context.Context, v *Value, argument any) (raft.Result, error) {
+	c, err := q.newCall(v.encoding, argument)
+	if err != nil {
+		return raft.Result{}, q.failure(err)
+	}
+	return q.get(ctx, v, c)
+}
+
+// Ask is Get for actors. It returns at once, and has done called in a later turn.
+func (q *Query) Ask(ctx actor.Context, v *Value, argument any, done func(raft.Result, error)) {
+	timeout, cancel := context.WithTimeout(reenter.Of(ctx).Life(), v.cfg.AskTimeout)
+	finish := reenter.Callback(ctx, cancel, done)
+	c, err := q.newCall(v.encoding, argument)
+	if err != nil {
+		finish(raft.Result{}, q.failure(err))
+		return
+	}
+	go func() { finish(q.get(timeout, v, c)) }()
+}
+
+// Watch yields the answer of Get, and then each new one, until yield returns false.
+func (q *Query) Watch(
+	ctx context.Context, v *Value, argument any, yield func(raft.Result) bool,
+) error {
+	c, err := q.newCall(v.encoding, argument)
+	if err == nil {
+		err = v.source.watch(ctx, c, func(whole []byte) bool { return yield(replyOf(whole)) })
+	}
+	if err != nil {
+		return q.failure(err)
+	}
+	return nil
+}
+
+func (q *Query) get(ctx context.Context, v *Value, c *call) (raft.Result, error) {
+	whole, err := v.source.answer(ctx, c)
+	if err != nil {
+		return raft.Result{}, q.failure(err)
+	}
+	return replyOf(whole), nil
+}
+
+func (q *Query) failure(err error) error {
+	return fmt.Errorf("raftactor: query %q: %w", q.name, err)
+}
+
+// A call is a query with its argument.
+type call struct {
+	query    *Query
+	encoding Encoding
+	argument any
+	// encoded is the name, a zero byte and the argument.
+	encoded []byte
+}
+
+func (q *Query) newCall(e Encoding, argument any) (*call, error) {
+	if e.own == nil && q.loss != nil {
+		return nil, q.loss
+	}
+	encoded, err := e.EncodeCommand(argument)
+	if err != nil {
+		return nil, err
+	}
+	return q.decodeCall(e, append(append([]byte(q.name), 0), encoded...))
+}
+
+// decodeCall decodes the argument. The caller's own call is decoded, too, so that a query means the
+// same in this process and in others.
+func (q *Query) decodeCall(e Encoding, encoded []byte) (*call, error) {
+	_, data, _ := bytes.Cut(encoded, []byte{0})
+	argument := reflect.New(q.argumentType).Interface()
+	if err := e.unmarshal(data, argument, stored); err != nil {
+		return nil, err
+	}
+	return &call{query: q, encoding: e, argument: argument, encoded: encoded}, nil
+}
+
+// answer returns the encoded result for the state that read shows.
+func (c *call) answer(read func(see func(state any)) error) (whole []byte, err error) {
+	defer recoverAs(&err, "the query")
+	err = read(func(state any) {
+		whole = c.encoding.encodeAnswer(c.query.invoke(state, c.argument))
+	})
+	return whole, err
+}

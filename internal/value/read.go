@@ -1,0 +1,122 @@
+package value
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/value/state"
+)
+
+// A view is a state with all commands up to its Index, or with more. It is no interface, so that
+// the function of a read does not escape to the heap.
+type view struct {
+	stateCopy
+	// live is the state of the member in this process, which replaces the copy, or nil.
+	live *state.Guard
+}
+
+// show calls see with the state, unless it returns an error.
+func (v view) show(ctx context.Context, see func(state any)) error {
+	if v.live == nil {
+		see(v.state)
+		return nil
+	}
+	switch err := v.live.ReadWithin(ctx, see); err {
+	case nil:
+		return nil
+	case ctx.Err():
+		return fmt.Errorf("raftactor: waiting for apply or a snapshot: %w: %w", raft.ErrNotApplied,
+			err)
+	default:
+		return fmt.Errorf("%w: the member has failed: %w", raft.ErrNotApplied, err)
+	}
+}
+
+// Read calls see with a state that has all acknowledged commands.
+func (v *Value) Read(ctx context.Context, see func(state any)) error {
+	present, err := v.source.catchUp(ctx)
+	if err != nil {
+		return err
+	}
+	return present.show(ctx, see)
+}
+
+// AskRead is Read for actors. It returns at once, and has see called in a later turn: with the
+// state, or with nil and an error.
+func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
+	timeout, cancel := context.WithTimeout(reenter.Of(ctx).Life(), v.cfg.AskTimeout)
+	finish := v.seeLater(ctx, firstStateWait, see)
+	go func() {
+		defer cancel()
+		finish(v.source.catchUp(timeout))
+	}()
+}
+
+// firstStateWait is the time for which an actor waits for a command that is being applied. After
+// it, the actor continues with its messages until that command has ended. Its next try waits
+// longer, so that a series of slow commands cannot starve it.
+const firstStateWait = 10 * time.Millisecond
+
+// seeLater returns a function that has see called in a later turn of the actor. That turn waits for
+// the state for a limited time. The state is not held until the turn begins: a busy actor would
+// hold up the member.
+func (v *Value) seeLater(
+	ctx actor.Context, wait time.Duration, see func(any, error),
+) (finish func(view, error)) {
+	return reenter.Callback(ctx, func() {}, func(present view, err error) {
+		if err != nil {
+			see(nil, err)
+			return
+		}
+		held := present.hold()
+		defer close(held.released)
+		if held.await(wait) != nil {
+			limit := v.cfg.AskTimeout
+			again := v.seeLater(ctx, limit, see)
+			go func() { again(present, held.await(limit)) }()
+			return
+		}
+		defer v.reading.Set(reenter.Of(ctx), &present)()
+		see(held.state, held.err)
+	})
+}
+
+// A heldState is the state, which another goroutine locks for reading until released is closed.
+type heldState struct {
+	ready, released chan struct{}
+	// One of state and err is set when ready is closed.
+	state any
+	err   error
+}
+
+func (v view) hold() *heldState {
+	h := &heldState{ready: make(chan struct{}), released: make(chan struct{})}
+	go func() {
+		err := v.show(context.Background(), func(state any) {
+			h.state = state
+			close(h.ready)
+			<-h.released
+		})
+		if err != nil {
+			h.err = err
+			close(h.ready)
+		}
+	}()
+	return h
+}
+
+// await waits until h is ready, or returns an error.
+func (h *heldState) await(limit time.Duration) error {
+	select {
+	case <-h.ready:
+		return nil
+	case <-time.After(limit):
+		return fmt.Errorf("raftactor: reading: %w: apply or another read has held the state for "+
+			"%v: %w", raft.ErrNotApplied, limit, context.DeadlineExceeded)
+	}
+}

@@ -1,0 +1,77 @@
+package value
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/value/paging"
+)
+
+// A reader gets copies of the state from the members of a group, in this process or in others.
+type reader struct {
+	*definition
+	group *group.Group
+	// logger also names the member in this process, if there is one.
+	logger func() hclog.Logger
+}
+
+// fetch returns a copy of the state.
+func (r *reader) fetch(ctx context.Context, request string) (c stateCopy, err error) {
+	read := func(s strictness) (decoding, err error) {
+		c = stateCopy{state: r.cfg.Program.NewState(), isPartial: s == lenient}
+		err = r.ask(ctx, r.group.Client(), []byte(request), func(pages *paging.Reader) {
+			c.state = r.cfg.Program.NewState()
+			if decoding = binary.Read(pages, binary.BigEndian, &c.stateHeader); decoding == nil {
+				c.origin, decoding = r.encoding.decodeState(pages, c.state, s)
+			}
+		}, func(old raft.Result) {
+			c.stateHeader = stateHeader{Index: old.Index}
+			c.origin, decoding = r.encoding.decodeState(bytes.NewReader(old.Data), c.state, s)
+		})
+		return decoding, err
+	}
+	decoding, err := read(stored)
+	if decoding != nil && err == nil {
+		decoding, err = read(lenient)
+	}
+	if decoding != nil && err == nil {
+		err = fmt.Errorf("raftactor: reading the state of %q: %w", r.group.Name(), decoding)
+	}
+	return c, err
+}
+
+// ask sends a request until read has got all pages of the answer that it wants. A member of 22dacac
+// replies with its whole state, which readOld gets.
+func (r *reader) ask(
+	ctx context.Context, client *raft.Client, request []byte,
+	read func(*paging.Reader), readOld func(raft.Result),
+) error {
+	for pause := time.Millisecond; ; pause = min(2*pause, time.Second) {
+		first, err := client.Query(ctx, request)
+		if err != nil {
+			return err
+		}
+		if !paging.IsPage(first.Data) {
+			readOld(first)
+			return nil
+		}
+		pages := paging.NewReader(first.Data, func(request []byte) ([]byte, error) {
+			page, err := client.QueryLocal(ctx, request, 0)
+			return page.Data, err
+		})
+		read(pages)
+		if pages.Discard(); !errors.Is(pages.Err(), paging.ErrLost) {
+			return pages.Err()
+		}
+		_ = async.Sleep(ctx, pause)
+	}
+}

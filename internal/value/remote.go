@@ -1,0 +1,146 @@
+package value
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/value/paging"
+)
+
+// remote is the source of a value without a member in this process. It asks a member in another.
+type remote struct {
+	*reader
+	// pollers returns the client for requests that wait for a change.
+	pollers func() *raft.Client
+}
+
+// pollPause is the time between the requests of a watcher for which no member can wait.
+const pollPause = 250 * time.Millisecond
+
+// check checks a command here, because the member may be older.
+func (r *remote) check(command []byte) error {
+	_, err := r.CheckCommand(command, r.cfg.Version)
+	return err
+}
+
+func (r *remote) catchUp(ctx context.Context) (view, error) {
+	fetched, err := r.fetch(ctx, requestState)
+	return view{stateCopy: fetched}, err
+}
+
+func (r *remote) answer(ctx context.Context, c *call) ([]byte, error) {
+	request := append([]byte(requestAnswer), c.encoded...)
+	whole, _, err := r.askMember(ctx, r.group.Client(), request, c)
+	return whole, err
+}
+
+// watch has each request wait at the member. So it needs nothing of a member that has failed,
+// and notices one that is cut off.
+func (r *remote) watch(ctx context.Context, c *call, yield func([]byte) bool) error {
+	request := append([]byte(requestAnswer), c.encoded...)
+	for last, isFirst := uint64(0), true; ; isFirst = false {
+		whole, isOwn, err := r.askMember(ctx, r.pollers(), request, c)
+		if err != nil {
+			return err
+		}
+		if sum := answerSum(whole); isFirst || len(whole) > 0 && sum != last {
+			if last = sum; !yield(whole) {
+				return nil
+			}
+		}
+		if isOwn {
+			_ = async.Sleep(ctx, pollPause)
+		}
+		request = binary.BigEndian.AppendUint64([]byte(requestChange), last)
+		request = append(request, c.encoded...)
+	}
+}
+
+// askMember returns the result of a query from a member. isOwn reports that this process has
+// computed it from the whole state, so that the member has not waited for a change.
+func (r *remote) askMember(
+	ctx context.Context, client *raft.Client, request []byte, c *call,
+) (whole []byte, isOwn bool, err error) {
+	if r.isAmbiguous(c.encoded) {
+		r.warnAmbiguous(c.encoded)
+	} else {
+		whole, isOwn, err = r.askByName(ctx, client, request, c)
+		// Answers travel in pages. So a reply that is too large was the state, which fetch can get.
+		if !errors.Is(err, raft.ErrTooLarge) {
+			return whole, isOwn, err
+		}
+	}
+	fetched, err := r.fetch(ctx, requestState)
+	if err == nil {
+		whole, err = c.answer(func(see func(state any)) error {
+			see(fetched.state)
+			return nil
+		})
+	}
+	return whole, true, err
+}
+
+// askByName sends a query to a member. It replies with its state if the name is ambiguous there,
+// or if it is one of 22dacac.
+func (r *remote) askByName(
+	ctx context.Context, client *raft.Client, request []byte, c *call,
+) (whole []byte, isOld bool, err error) {
+	var failure error
+	err = r.ask(ctx, client, request, func(pages *paging.Reader) {
+		whole, failure = pages.ReadAll()
+	}, func(old raft.Result) {
+		isOld = true
+		whole, failure = c.answer(func(see func(state any)) error {
+			s := r.cfg.Program.NewState()
+			_, err := r.encoding.decodeState(bytes.NewReader(old.Data), s, lenient)
+			if err == nil {
+				see(s)
+			}
+			return err
+		})
+	})
+	if err == nil {
+		err = failure
+	}
+	return whole, isOld, err
+}
+
+// subscribe begins with the state that the actor sees, or else with the present one.
+func (r *remote) subscribe(seen *view, starts *gate) subscription {
+	if seen != nil {
+		start, err := seen.copied(r.encoding) // the actor is still reading it
+		return func(ctx context.Context, send sender) error {
+			if err != nil {
+				return err
+			}
+			return r.follow(ctx, start, send)
+		}
+	}
+	_, release := starts.hold()
+	return func(ctx context.Context, send sender) error {
+		defer release() // the codec may panic
+		start, err := r.fetch(ctx, requestState)
+		if err != nil {
+			return err
+		}
+		release()
+		return r.follow(ctx, start, send)
+	}
+}
+
+// follow sends the commands in the group's log, with their results on a copy of the state.
+func (r *remote) follow(ctx context.Context, start stateCopy, send sender) error {
+	own := replica{stateCopy: start, reader: r.reader}
+	var failure error
+	err := own.follow(ctx, own.commands(ctx), func(c raft.Command, change Change) bool {
+		failure = send(c, own.origin, r.encoding.encodeResult(change.Result, change.Err))
+		return failure == nil
+	})
+	return cmp.Or(err, failure)
+}

@@ -1,0 +1,74 @@
+package value
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/member"
+	"example.com/raftactor/internal/reenter"
+)
+
+// A Value is a raftactor.Value without its types. That documents the promises of the methods. All
+// of them are safe for concurrent use.
+type Value struct {
+	*reader
+	source   source
+	proposer *Proposer
+
+	// reading has the state that an actor sees in AskRead, and subscribers end its subscription.
+	reading     reenter.Table[view]
+	subscribers reenter.Table[context.CancelFunc]
+}
+
+// A source is where a value gets its state from: [local] or [remote].
+type source interface {
+	// check returns an error for a command that must not be sent.
+	check(command []byte) error
+	// catchUp returns a state with all commands that were acknowledged before.
+	catchUp(context.Context) (view, error)
+	// answer returns the result of a query for such a state.
+	answer(context.Context, *call) ([]byte, error)
+	// watch yields that result, and then each new one, until yield returns false.
+	watch(ctx context.Context, c *call, yield func(whole []byte) bool) error
+	// subscribe fixes the start of a subscription, or holds starts closed until the subscription
+	// has found it. seen is the state that the actor is reading, or nil.
+	subscribe(seen *view, starts *gate) subscription
+}
+
+// Open returns the value of a member that runs the machine. It ends with the member.
+func Open(own *member.Member, m *Machine) *Value {
+	context.AfterFunc(own.Running(), m.close)
+	r := &reader{definition: m.definition, group: own.Group, logger: own.Logger}
+	return newValue(r, &local{member: own, machine: m})
+}
+
+// Connect returns the value of a group without a member in this process. It ends with g.
+func Connect(g *group.Group, cfg Config) *Value {
+	r := &reader{definition: newDefinition(cfg), group: g, logger: cfg.Logger}
+	return newValue(r, &remote{reader: r, pollers: sync.OnceValue(g.NewPollingClient)})
+}
+
+func newValue(r *reader, s source) *Value {
+	return &Value{reader: r, source: s, proposer: NewProposer(r.group, r.cfg.AskTimeout)}
+}
+
+// Encoding returns the encoding of the value's commands and results.
+func (v *Value) Encoding() Encoding { return v.encoding }
+
+// Proposer returns the way of the value's commands.
+func (v *Value) Proposer() *Proposer { return v.proposer }
+
+// Encode returns a command for the proposer. An error matches [raft.ErrNotApplied].
+func (v *Value) Encode(command any) ([]byte, error) {
+	encoded, err := v.encoding.EncodeCommand(command)
+	if err == nil {
+		err = v.source.check(encoded)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: proposing: %w: %w", raft.ErrNotApplied, err)
+	}
+	return encoded, nil
+}

@@ -1,0 +1,50 @@
+package value
+
+import (
+	"context"
+	"errors"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A Change is a raftactor.Change without its types. State, Command and Result are pointers, and the
+// last two are nil for a state without a command.
+type Change struct {
+	Index                  raft.Index
+	State, Command, Result any
+	Err                    error
+}
+
+// Watch yields the present state, and then each command with its result. It returns nil when yield
+// has returned false.
+func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
+	isOutdated := false
+	for request := requestRecentState; ; request = requestState {
+		fetched, err := v.fetch(ctx, request)
+		if err == nil {
+			r := replica{stateCopy: fetched, reader: v.reader, isOutdated: isOutdated}
+			err = r.watch(ctx, yield)
+		}
+		if errors.Is(err, errOutdated) && !isOutdated {
+			isOutdated = true
+			v.logger().Warn("a watcher gets states instead of commands", "error", err)
+		}
+		if !errors.Is(err, raft.ErrCompacted) && !errors.Is(err, errOutdated) {
+			return err
+		}
+	}
+}
+
+// watch yields the state, as soon as it has reached the present one, and the following commands.
+func (r *replica) watch(ctx context.Context, yield func(Change) bool) error {
+	commands := r.commands(ctx) // of the group that has this state
+	if r.Pending <= r.Index && !yield(Change{Index: r.Index, State: r.state}) {
+		return nil
+	}
+	return r.follow(ctx, commands, func(c raft.Command, change Change) bool {
+		if c.Index == r.Pending {
+			change = Change{Index: c.Index, State: r.state}
+		}
+		return c.Index < r.Pending || yield(change)
+	})
+}

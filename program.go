@@ -1,0 +1,98 @@
+package raftactor
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value"
+	"example.com/raftactor/internal/value/codec"
+)
+
+// A program is an apply function with its types, for code without type parameters. Go compiles
+// generic code again for each type, in the user's build. So the generic functions of this package
+// only convert, and leave the work to package value.
+type program struct {
+	state, command, result reflect.Type
+	// apply takes and returns pointers. It is nil if the program's function is.
+	apply func(state, command any) (result any, err error)
+	// alarm is nil unless the state is an [Alarmer].
+	alarm value.AlarmFunc
+}
+
+var _ value.Program = (*program)(nil)
+
+func programOf[S, C, R any](apply func(*S, C) (R, error)) *program {
+	p := &program{
+		state: reflect.TypeFor[S](), command: reflect.TypeFor[C](), result: reflect.TypeFor[R](),
+	}
+	if apply != nil {
+		p.apply = func(state, command any) (any, error) {
+			result, err := apply(state.(*S), *command.(*C))
+			return &result, err
+		}
+	}
+	if _, ok := any((*S)(nil)).(Alarmer[C]); ok {
+		p.alarm = func(state any) (time.Time, any, bool) {
+			at, command, ok := state.(Alarmer[C]).Alarm()
+			return at, withoutMeta(&command), ok
+		}
+	}
+	return p
+}
+
+// NewState implements [value.Program].
+func (p *program) NewState() any { return reflect.New(p.state).Interface() }
+
+// NewCommand implements [value.Program].
+func (p *program) NewCommand() (command, encoded any) {
+	command = reflect.New(p.command).Interface()
+	return command, encodedPart(command)
+}
+
+// SetMeta implements [value.Program].
+func (*program) SetMeta(command any, from raft.Command) { setMeta(command, from) }
+
+// Apply implements [value.Program].
+func (p *program) Apply(state, command any) (any, error) { return p.apply(state, command) }
+
+// check returns errors if apply is nil, or if members cannot work with the types.
+func (p *program) check(o Options) error {
+	_, err := o.TimeZones.parse()
+	if p.apply == nil {
+		err = errors.Join(err, errors.New("apply is nil"))
+	}
+	if o.Strict {
+		err = errors.Join(err, p.checkAlarmer())
+	}
+	if err = errors.Join(err, checkMeta(p.command)); o.Codec != nil {
+		return err
+	}
+	return errors.Join(err, codec.Check(p.state, "state"),
+		codec.Check(p.encodedCommand(), "command"), codec.Check(p.result, "result"))
+}
+
+// logRisks logs what may surprise a program with these types later.
+func (p *program) logRisks(logger hclog.Logger, own Codec) {
+	if err := p.checkAlarmer(); err != nil {
+		logger.Warn("the state gets no alarms", "error", err)
+	}
+	if own != nil {
+		return
+	}
+	all := slices.Concat(codec.Warnings(p.state, "state"),
+		codec.Warnings(p.encodedCommand(), "command"), codec.Warnings(p.result, "result"))
+	for _, risk := range all {
+		logger.Warn("a type has a risk", "risk", risk)
+	}
+}
+
+// encodedCommand returns the type of the part of a command that is encoded.
+func (p *program) encodedCommand() reflect.Type {
+	_, encoded := p.NewCommand()
+	return reflect.TypeOf(encoded).Elem()
+}
