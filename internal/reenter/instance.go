@@ -45,12 +45,14 @@ func (i *Instance) Life() context.Context { return i.life }
 func Callback[T any](
 	ctx actor.Context, release func(), done func(T, error),
 ) (finish func(T, error)) {
-	var result T
-	var failure error
+	var outcome struct { // one allocation
+		result T
+		err    error
+	}
 	i, system := Of(ctx), ctx.ActorSystem()
 	c := i.await(func() {
 		if done != nil {
-			done(result, failure)
+			done(outcome.result, outcome.err)
 		}
 	})
 	return func(r T, err error) {
@@ -59,7 +61,7 @@ func Callback[T any](
 			system.ProcessRegistry.Remove(c.pid)
 			return
 		}
-		result, failure = r, err
+		outcome.result, outcome.err = r, err
 		async.AfterSent(system, i.watcher, c.process, c.complete)
 	}
 }
