@@ -1,11 +1,8 @@
 package raftactor
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -69,40 +66,10 @@ func (s skips) onTrial(
 	}
 }
 
-// A failureFile is the path of a file that implements [extension.FailureNotes]. It needs no sync:
-// without it, the member tries the command again.
-type failureFile string
-
 // failureNotes returns those of a program's own machine, or nil without a directory.
 func failureNotes(dir, group string) extension.FailureNotes {
 	if dir == "" {
 		return nil
 	}
-	return failureFile(host.FailureFile(dir, group))
-}
-
-// Load implements [extension.FailureNotes].
-func (f failureFile) Load() (failures []extension.Position, err error) {
-	data, err := os.ReadFile(string(f))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	if err := json.Unmarshal(data, &failures); err != nil {
-		return nil, fmt.Errorf("decoding %s: %w", f, err)
-	}
-	return failures, nil
-}
-
-// Save implements [extension.FailureNotes].
-func (f failureFile) Save(failures []extension.Position) error {
-	if len(failures) == 0 {
-		return os.Remove(string(f))
-	}
-	data, err := json.Marshal(failures)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(string(f), data, 0o600)
+	return extension.FailureFile(host.FailureFile(dir, group))
 }
