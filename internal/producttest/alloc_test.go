@@ -11,6 +11,28 @@ import (
 	"example.com/raftactor/internal/alloctest"
 )
 
+// The function of a read, and the variables that it sets, stay on the caller's stack.
+func TestAllocationsOfRead(t *testing.T) {
+	system, ctx := newSystem(t), context.Background()
+	v := open(t, system, raftactor.Options{})
+	defer v.Close(ctx)
+	client := raft.NewClient(system, v.PID())
+	defer client.Close()
+	typed := alloctest.PerRun(1000, func() {
+		accounts := -1
+		if err := v.Read(ctx, func(b *bank) { accounts = len(b.Accounts) }); err != nil || accounts != 0 {
+			t.Fatalf("got %d accounts, %v, want none", accounts, err)
+		}
+	})
+	ready := alloctest.PerRun(1000, func() {
+		_, err := client.Ready(ctx, v.PID())
+		must(t, err)
+	})
+	if typed > ready {
+		t.Errorf("%.0f allocations, want at most those of Client.Ready, which are %.0f", typed, ready)
+	}
+}
+
 // A protobuf command needs at most twice the allocations of a command in bytes.
 func TestAllocationsOfPropose(t *testing.T) {
 	system, ctx := newSystem(t), context.Background()

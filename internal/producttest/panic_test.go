@@ -31,6 +31,21 @@ func TestTheOperatorSkipsACommandThatPanics(t *testing.T) {
 	})
 }
 
+func TestTheStackOfAPanicEndsWithTheProgramsFunction(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		v := openValue(t, raftactor.Options{}, applyRepeat)
+		_, inQuery := raftactor.NewQuery("repeat", applyRepeat).Get(t.Context(), v, -1)
+		_, _ = v.Propose(t.Context(), -1)
+		<-v.Done()
+		stack := regexp.MustCompile(`\n\tstrings\.Repeat .*\n\t.*\.applyRepeat .*($|\n[^\t])`)
+		for _, err := range []error{inQuery, v.Err()} {
+			if err == nil || !stack.MatchString(err.Error()) {
+				t.Errorf("got %v, want the frames of strings.Repeat and applyRepeat", err)
+			}
+		}
+	})
+}
+
 func applyRepeat(s *string, n int) (string, error) {
 	*s += "("
 	*s += strings.Repeat("x", n) + ")"

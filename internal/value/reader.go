@@ -27,14 +27,14 @@ type reader struct {
 // fetch returns a copy of the state.
 func (r *reader) fetch(ctx context.Context, request string) (c stateCopy, err error) {
 	read := func(s strictness) (decoding, err error) {
-		c = stateCopy{state: r.cfg.Program.NewState(), isPartial: s == lenient}
+		c = stateCopy{isPartial: s == lenient}
 		err = r.ask(ctx, r.group.Client(), []byte(request), func(pages *paging.Reader) {
 			c.state = r.cfg.Program.NewState()
 			if decoding = binary.Read(pages, binary.BigEndian, &c.stateHeader); decoding == nil {
 				c.origin, decoding = r.encoding.decodeState(pages, c.state, s)
 			}
 		}, func(old raft.Result) {
-			c.stateHeader = stateHeader{Index: old.Index}
+			c.state, c.stateHeader = r.cfg.Program.NewState(), stateHeader{Index: old.Index}
 			c.origin, decoding = r.encoding.decodeState(bytes.NewReader(old.Data), c.state, s)
 		})
 		return decoding, err
