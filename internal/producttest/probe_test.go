@@ -45,16 +45,19 @@ func closing(t *testing.T) func(*sumValue, error) *sumValue {
 // forMemberAndClient runs a test with the value of a member, and with one of Connect.
 func forMemberAndClient(t *testing.T, test func(*testing.T, *actor.ActorSystem, *sumValue)) {
 	t.Run("member", func(t *testing.T) {
-		system := newSystem(t)
-		test(t, system, closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp)))
+		simulate(t, func(t *testing.T) {
+			system := newSystem(t)
+			test(t, system, closing(t)(raftactor.Open(system, "sum", raftactor.Options{}, addUp)))
+		})
 	})
 	t.Run("client", func(t *testing.T) {
-		t.Parallel()
-		system, address := newSystem(t), freeAddress(t)
-		o := raftactor.Options{Address: address, Insecure: true}
-		closing(t)(raftactor.Open(newSystem(t), "sum", o, addUp))
-		o.Address = ""
-		test(t, system, closing(t)(raftactor.Connect(system, "sum", address, o, addUp)))
+		simulate(t, func(t *testing.T) {
+			system, address := newSystem(t), freeAddress(t)
+			o := raftactor.Options{Address: address, Insecure: true}
+			closing(t)(raftactor.Open(newSystem(t), "sum", o, addUp))
+			o.Address = ""
+			test(t, system, closing(t)(raftactor.Connect(system, "sum", address, o, addUp)))
+		})
 	})
 }
 

@@ -88,7 +88,9 @@ func reachable(t *testing.T) raftactor.Options {
 
 // withMemberAndClient runs a test on a table of each kind.
 func withMemberAndClient(t *testing.T, test func(*testing.T, *tableValue)) {
-	t.Run("member", func(t *testing.T) { test(t, openValue(t, raftactor.Options{}, applyEdit)) })
+	t.Run("member", func(t *testing.T) {
+		simulate(t, func(t *testing.T) { test(t, openValue(t, raftactor.Options{}, applyEdit)) })
+	})
 	t.Run("client", func(t *testing.T) {
 		simulate(t, func(t *testing.T) {
 			o := reachable(t)

@@ -106,46 +106,48 @@ func TestCommandsKeepTheirZonesOutsideUTC(t *testing.T) {
 		"a local one": {false, raftactor.LocalZones, "7"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var log warningLog
-			o := reachable(t)
-			o.Dir, o.TimeZones, o.Logger = t.TempDir(), c.zones, log.logger()
-			system := newSystem(t)
-			v, err := raftactor.Open(system, "value", o, applyRenew)
-			must(t, err)
-			if c.isOld {
-				client := raft.NewClient(system, v.PID())
-				_, err = client.Propose(t.Context(), released)
-				client.Close()
-			} else {
-				_, err = v.Propose(t.Context(), command)
-			}
-			must(t, errors.Join(err, v.Close(t.Context())))
+			simulate(t, func(t *testing.T) {
+				var log warningLog
+				o := reachable(t)
+				o.Dir, o.TimeZones, o.Logger = t.TempDir(), c.zones, log.logger()
+				system := newSystem(t)
+				v, err := raftactor.Open(system, "value", o, applyRenew)
+				must(t, err)
+				if c.isOld {
+					client := raft.NewClient(system, v.PID())
+					_, err = client.Propose(t.Context(), released)
+					client.Close()
+				} else {
+					_, err = v.Propose(t.Context(), command)
+				}
+				must(t, errors.Join(err, v.Close(t.Context())))
 
-			v = openValue(t, o, applyRenew) // from the log
-			afterLog := propose(t, v, command)
-			v = restarted(t, v, o, applyRenew)
-			if got := propose(t, v, command); afterLog+got != strings.Repeat(c.hour, 5) {
-				t.Errorf("got %s and %s, want only %s", afterLog, got, c.hour)
-			}
-			client, err := raftactor.Connect(newSystem(t), "value", o.Address,
-				raftactor.Options{Insecure: true, TimeZones: c.zones}, applyRenew)
-			must(t, err)
-			defer client.Close(t.Context())
-			for change, err := range client.Watch(t.Context()) {
-				if must(t, err); change.Command == nil {
-					propose(t, client, command)
-					continue
+				v = openValue(t, o, applyRenew) // from the log
+				afterLog := propose(t, v, command)
+				v = restarted(t, v, o, applyRenew)
+				if got := propose(t, v, command); afterLog+got != strings.Repeat(c.hour, 5) {
+					t.Errorf("got %s and %s, want only %s", afterLog, got, c.hour)
 				}
-				if change.Result != strings.Repeat(c.hour, 4) {
-					t.Errorf("a client's copy has %s, want only %s", change.Result, c.hour)
+				client, err := raftactor.Connect(newSystem(t), "value", o.Address,
+					raftactor.Options{Insecure: true, TimeZones: c.zones}, applyRenew)
+				must(t, err)
+				defer client.Close(t.Context())
+				for change, err := range client.Watch(t.Context()) {
+					if must(t, err); change.Command == nil {
+						propose(t, client, command)
+						continue
+					}
+					if change.Result != strings.Repeat(c.hour, 4) {
+						t.Errorf("a client's copy has %s, want only %s", change.Result, c.hour)
+					}
+					break
 				}
-				break
-			}
-			if name == "22dacac" {
-				log.await(t, "Options.TimeZones")
-			} else if log.has("Options.TimeZones") {
-				t.Error("got a warning")
-			}
+				if name == "22dacac" {
+					log.await(t, "Options.TimeZones")
+				} else if log.has("Options.TimeZones") {
+					t.Error("got a warning")
+				}
+			})
 		})
 	}
 }
