@@ -18,7 +18,7 @@ import (
 // only convert, and leave the work to package value.
 type program struct {
 	state, command, result reflect.Type
-	// apply takes and returns pointers. It is nil if the program's function is.
+	// apply takes and returns pointers. It is nil if the caller has passed no function.
 	apply func(state, command any) (result any, err error)
 	// alarm is nil unless the state is an [Alarmer].
 	alarm value.AlarmFunc

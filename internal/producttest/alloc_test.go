@@ -20,7 +20,8 @@ func TestAllocationsOfRead(t *testing.T) {
 	defer client.Close()
 	typed := alloctest.PerRun(1000, func() {
 		accounts := -1
-		if err := v.Read(ctx, func(b *bank) { accounts = len(b.Accounts) }); err != nil || accounts != 0 {
+		err := v.Read(ctx, func(b *bank) { accounts = len(b.Accounts) })
+		if err != nil || accounts != 0 {
 			t.Fatalf("got %d accounts, %v, want none", accounts, err)
 		}
 	})

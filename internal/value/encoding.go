@@ -13,8 +13,8 @@ type Codec interface {
 	Unmarshal(data []byte, v any) error
 }
 
-// An Encoding is the program's Codec, or the default one if own is nil. Only that distinguishes
-// the uses of a value, and streams a state.
+// An Encoding is the program's Codec, or the default one if own is nil. Only the default one
+// distinguishes the uses of a value, and streams a state.
 type Encoding struct {
 	own      Codec
 	settings codec.Settings

@@ -23,7 +23,8 @@ type localSubscription struct {
 	caughtUp raft.Index
 }
 
-// subscribe needs no state that the actor sees: the member has then caught up, and applies nothing.
+// subscribe ignores the state that the actor sees. While an actor reads, the member has caught up
+// and applies nothing, so the next command in the feed follows that state.
 func (l *local) subscribe(_ *view, starts *gate) subscription {
 	s := &localSubscription{source: l, feed: l.machine.feed.NewReader()}
 	if l.hasCaughtUp.Load() {

@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor/internal/reenter"
 )
 
-// A Value is a raftactor.Value without its types. That documents the promises of the methods. All
-// of them are safe for concurrent use.
+// A Value is a raftactor.Value without its types. The root package documents what the methods
+// promise. All of them are safe for concurrent use.
 type Value struct {
 	*reader
 	source   source
