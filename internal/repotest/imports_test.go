@@ -27,8 +27,8 @@ var imports = map[string]string{
 	"cmd":                "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":     "internal/locks internal/persystem protoactor protobuf hclog",
 	"internal/extension": "actor/machine node",
-	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging protoactor " +
-		"protobuf hclog",
+	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging " +
+		"internal/raftstatus internal/verdict protoactor protobuf hclog",
 	"internal/member":      "actor raftpb persist node internal protoactor protobuf hclog",
 	"internal/groupfile":   "",
 	"internal/host":        "actor persist remote node internal protoactor hclog",
