@@ -55,18 +55,22 @@ func askReadDuringApply(t *testing.T, timeout time.Duration) (p *probe, unblock 
 }
 
 func TestABlockedApplyHoldsUpNoActorInAskRead(t *testing.T) {
-	p, unblock := askReadDuringApply(t, 2*hangTimeout)
-	p.system.Root.Send(p.pid, "next")
-	nextOf[string](t, p.got)
-	unblock()
-	if got := nextOf[int](t, p.got); got != 3 {
-		t.Errorf("got the total %d, want 3", got)
-	}
+	simulate(t, func(t *testing.T) {
+		p, unblock := askReadDuringApply(t, 2*hangTimeout)
+		p.system.Root.Send(p.pid, "next")
+		nextOf[string](t, p.got)
+		unblock()
+		if got := nextOf[int](t, p.got); got != 3 {
+			t.Errorf("got the total %d, want 3", got)
+		}
+	})
 }
 
 func TestAskReadTimesOutWhileApplyBlocks(t *testing.T) {
-	p, _ := askReadDuringApply(t, 500*time.Millisecond)
-	if err := nextOf[error](t, p.got); !errors.Is(err, raft.ErrNotApplied) {
-		t.Errorf("got %v, want ErrNotApplied", err)
-	}
+	simulate(t, func(t *testing.T) {
+		p, _ := askReadDuringApply(t, 500*time.Millisecond)
+		if err := nextOf[error](t, p.got); !errors.Is(err, raft.ErrNotApplied) {
+			t.Errorf("got %v, want ErrNotApplied", err)
+		}
+	})
 }

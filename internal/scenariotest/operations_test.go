@@ -107,14 +107,15 @@ func (o operation) rejoin(ctx context.Context) error {
 	o.at.close()
 	time.Sleep(o.pause)
 	o.logf("  %v joins", o.at)
+	events := o.at.run.system.EventStream
+	defer events.Unsubscribe(events.Subscribe(func(event any) {
+		if removed, ok := event.(*raft.Removed); ok && removed.Group == g.name {
+			o.report(rejoinedRemoved, "truth: %v joins, and reports a removal", o.at)
+		}
+	}))
 	p.open(g)
 	o.shrink.isUndone.Store(true)
-	for start := time.Now(); time.Since(start) < answerTime; time.Sleep(electionTimeout / 10) {
-		if r := p.replicaOf(g); r != nil && o.isCalm() && r.reports(raft.Problem_REMOVED) {
-			o.report(rejoinedRemoved, "truth: %v has joined, and reports a removal", r)
-			break
-		}
-	}
+	time.Sleep(answerTime)
 	return nil
 }
 

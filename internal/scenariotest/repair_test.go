@@ -14,7 +14,8 @@ import (
 const repairTime = time.Minute
 
 // repair ends the faults, and does what the manual tells an operator: start the programs that are
-// down or have a failed member, finish deletions, and let removed members join again.
+// down or have a failed member, finish deletions, and let removed members join again. Now
+// and then, it restarts all programs.
 func (s *scenario) repair() {
 	s.logf("repair")
 	s.endFaults()
@@ -28,12 +29,22 @@ func (s *scenario) repair() {
 			p.stop()
 		}
 	}
+	if s.random.IntN(4) == 0 {
+		s.logf("  all programs stop")
+		inParallel(s.members, (*program).stop)
+	}
+	delays := map[*program]time.Duration{}
+	for _, p := range s.all {
+		delays[p] = s.between(time.Millisecond, 3*time.Second)
+	}
 	inParallel(s.all, func(p *program) {
 		if r := p.running(); r != nil {
 			raftactor.Resume(r.system)
-		} else {
-			p.start(s.groups)
+			return
 		}
+		time.Sleep(delays[p])
+		s.logf("  %v starts", p)
+		p.start(s.groups)
 	})
 	for k, g := range s.groups {
 		if shrink := s.episode.shrinks[g]; g.isDoomed.Load() {

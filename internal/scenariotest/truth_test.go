@@ -48,12 +48,6 @@ func (r *replica) health() error {
 
 func (r *replica) isReady() bool { return !errors.Is(r.health(), raft.ErrNotReady) }
 
-func (r *replica) reports(kind raft.Problem_Kind) bool {
-	return slices.ContainsFunc(r.status().GetProblems(), func(p *raft.Problem) bool {
-		return p.Kind == kind
-	})
-}
-
 // checkReadiness requires that a ready replica serves, or stops being ready.
 func (s *scenario) checkReadiness(r *replica) {
 	if !r.isReady() {
