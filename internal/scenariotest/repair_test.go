@@ -139,7 +139,7 @@ func (s *scenario) checkRecovery() {
 		s.checkHistory(g)
 		open := replicasOf(g, s.all)
 		inParallel(open, func(r *replica) {
-			if err := r.serves(context.Background(), answerTime); err != nil {
+			if err := r.serves(context.Background(), servingTime); err != nil {
 				s.report(noGap, "truth: %v is healthy, and does not serve: %v", r, err)
 			}
 		})
