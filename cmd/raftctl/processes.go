@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/raftpb"
 )
@@ -46,11 +46,7 @@ func (p *processes) client(name string, at []string) (c *groupClient, release fu
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	c = &groupClient{connection: p.connection, group: name, ctx: ctx}
 	c.At = at
-	var members []*actor.PID
-	for _, address := range at {
-		members = append(members, c.member(address, 0))
-	}
-	c.Client = raft.NewClient(p.system, members...)
+	c.Client = raft.NewClient(p.system, group.MembersAt(name, at...)...)
 	c.status = c.Status
 	return c, func() {
 		c.Close()
@@ -59,7 +55,7 @@ func (p *processes) client(name string, at []string) (c *groupClient, release fu
 }
 
 // connectTo returns a client for the administration of a group. The caller disconnects it.
-func (p *processes) connectTo(name string, at []string) *group.Group {
+func (p *processes) connectTo(name string, at []string) group.Outsider {
 	return group.Connect(p.system, group.Config{Name: name, Contacts: at})
 }
 
@@ -67,7 +63,7 @@ func (p *processes) connectTo(name string, at []string) *group.Group {
 func (p *processes) list(address string) (*raftpb.GroupList, error) {
 	p.mu.Lock()
 	if p.listings[address] == nil {
-		p.listings[address] = async.OnceValues(func() (*raftpb.GroupList, error) {
+		p.listings[address] = locks.OnceValues(func() (*raftpb.GroupList, error) {
 			return p.requestList(address)
 		})
 	}

@@ -3,12 +3,11 @@ package member
 import (
 	"context"
 	"slices"
-	"sync"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // contacts returns the addresses at which other members may run.
@@ -36,17 +35,15 @@ func (m *Member) foundedGroups(statuses []*raft.Status) []*raft.Status {
 }
 
 // statusesAt returns the status of the member at each address, or nil for one that does not answer.
-func (m *Member) statusesAt(addresses []string) []*raft.Status {
-	ctx, cancel := context.WithTimeout(keeper.Brief(m.Running()), group.StatusTimeout)
+func (m *Member) statusesAt(addresses []string) (found []*raft.Status) {
+	ctx, cancel := context.WithTimeout(raftstatus.Brief(m.Running()), group.StatusTimeout)
 	defer cancel()
 	client := raft.NewClient(m.system)
 	defer client.Close()
-	found := make([]*raft.Status, len(addresses))
-	var asking sync.WaitGroup
-	for k, member := range group.MembersAt(m.Name(), addresses...) {
-		asking.Go(func() { found[k], _ = client.Status(ctx, member) })
+	survey := group.Survey{Ask: client.Status}
+	for _, reply := range survey.Each(ctx, group.MembersAt(m.Name(), addresses...)) {
+		found = append(found, reply.Status)
 	}
-	asking.Wait()
 	return found
 }
 
@@ -65,7 +62,7 @@ func (m *Member) hasSameFounding(s *raft.Status) bool {
 // empty directories, would neither find the group nor hear from it.
 func (cfg Config) hidesGroup(own *raft.Status) bool {
 	isMember := func(founder raft.Member) bool {
-		return group.MemberIn(own, uint64(founder.ID)) != nil
+		return raftstatus.Member(own, uint64(founder.ID)) != nil
 	}
 	if len(cfg.Founders) == 0 || cfg.Join == "" || slices.ContainsFunc(cfg.Founders, isMember) {
 		return false

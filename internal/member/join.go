@@ -11,7 +11,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -48,7 +50,7 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 		return 0, fmt.Errorf("joining at %s, which must be a running member: %w", cfg.Join, err)
 	}
 	other := m.host.OtherMember(m.Name(), id)
-	if id != 0 && !hasData && group.MemberIn(found, uint64(other)) != nil {
+	if id != 0 && !hasData && raftstatus.Member(found, uint64(other)) != nil {
 		return 0, wrongDirError(cfg.Dir, other, id)
 	}
 	running := m.NewClient(group.MembersAt(m.Name(), found.Address)...)
@@ -73,7 +75,7 @@ func (m *Member) findGroup(ctx context.Context, cfg Config) (*raft.Status, error
 	outsider := group.Connect(m.system, cfg.group())
 	defer outsider.Disconnect()
 	status, err := outsider.Status(ctx)
-	if errors.Is(err, raft.ErrStopped) && group.Sleep(ctx, group.PauseMax) == nil {
+	if errors.Is(err, raft.ErrStopped) && async.Sleep(ctx, group.PauseMax) == nil {
 		status, err = outsider.Status(ctx) // its member may have been starting
 	}
 	if err != nil {

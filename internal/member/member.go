@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 )
@@ -32,12 +33,14 @@ type Member struct {
 	status atomic.Pointer[func() *raft.Status]
 	// lastStatus is that of the last step of its life. Before, it has the stored id, or is nil.
 	lastStatus atomic.Pointer[raft.Status]
-	hasLeft    atomic.Bool
-	idFile     string // empty if the member has no directory, or has not joined
+	// isOpen is set when Start is complete, and the process may use the member.
+	isOpen  atomic.Bool
+	hasLeft atomic.Bool
+	idFile  string // empty if the member has no directory, or has not joined
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.
-	erasing   async.Mutex
+	erasing   locks.Mutex
 	isErasing atomic.Bool
 	eraseErr  error // guarded by erasing
 	// process is the raft actor in this process, and stopped is closed when it has stopped.
@@ -67,4 +70,4 @@ func (m *Member) PID() *actor.PID {
 }
 
 // Logger returns a logger for the member that never blocks.
-func (m *Member) Logger() hclog.Logger { return m.Group.Logger().With("member", uint64(m.id)) }
+func (m *Member) Logger() hclog.Logger { return m.NewLogger().With("member", uint64(m.id)) }

@@ -12,7 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 )
 
 // An upgrade is a process with the members 1 of groups in the processes "1", "2" and "3". All
@@ -34,7 +35,7 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
 	u := &upgrade{system: system, old: old, leader: leader}
 	u.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
-		return group.Receiver(func(request proto.Message, sender *actor.PID) {
+		return async.Callback(func(request any, sender *actor.PID) {
 			u.system.Root.Send(sender, u.answer(pid.Address, request))
 		}), true
 	})
@@ -44,13 +45,14 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 		m.id, m.pid = 1, actor.NewPID("1", raft.Name(m.Name(), 1))
 		m.Enter(m.pid)
 		m.placement.Store(placementOf(situation{own: u.answer("1", nil).(*raft.Status)}))
-		u.process.add(m)
+		u.process.groups.Add(&persystem.Member{Group: m.Name(), Keeper: &life{member: m}})
+		u.process.open(m)
 		t.Cleanup(m.Disconnect)
 	}
 	return u
 }
 
-func (u *upgrade) answer(address string, request proto.Message) proto.Message {
+func (u *upgrade) answer(address string, request any) proto.Message {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if transfer, ok := request.(*raft.TransferLeadership); ok {

@@ -1,0 +1,202 @@
+package codec
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+// Check returns an error with a remedy if the encoding does not restore all values of a type. role
+// is "state" for a type that only snapshots encode, which restore more than plain JSON does.
+func Check(t reflect.Type, role string) error {
+	if planOf(t).asMessage() != nil {
+		return nil
+	}
+	finder := lossFinder{isState: role == "state", seen: map[reflect.Type]bool{}}
+	if l := finder.find(t, t.String()); l != nil {
+		return fmt.Errorf("the %s type %v: JSON does not restore %s, which %s: %s, or set "+
+			"Options.Codec", role, t, l.path, l.reason, l.remedy)
+	}
+	return nil
+}
+
+// A loss is a part of a type that the encoding does not restore.
+type loss struct{ path, reason, remedy string }
+
+// A lossFinder looks for the first loss of a type.
+type lossFinder struct {
+	isState bool
+	seen    map[reflect.Type]bool
+}
+
+func (l lossFinder) find(t reflect.Type, path string) *loss {
+	if l.seen[t] {
+		return nil
+	}
+	switch l.seen[t] = true; {
+	case isCollection(t):
+		return l.find(within(t)[1], path+"[]")
+	case methodsOf(t).unmarshals():
+		return l.findInMethods(t, path)
+	case isMessage(t):
+		return nil
+	case isForeign(t.Kind()):
+		return &loss{path, fmt.Sprintf("is of kind %v", t.Kind()), remedyForKind(t.Kind())}
+	}
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array:
+		return l.find(t.Elem(), path)
+	case reflect.Map:
+		return cmp.Or(l.findInKey(t.Key(), path), l.find(t.Elem(), path+"[]"))
+	case reflect.Struct:
+		return l.findInFields(t, path)
+	}
+	return nil
+}
+
+func remedyForKind(kind reflect.Kind) string {
+	switch kind {
+	case reflect.Interface:
+		return "use a struct with a pointer for each type, or json.RawMessage"
+	case reflect.Complex64, reflect.Complex128:
+		return "use two floats"
+	}
+	return "keep it outside, and refer to it by a name or a number"
+}
+
+func (l lossFinder) findInKey(t reflect.Type, path string) *loss {
+	p := planOf(t)
+	switch {
+	case t.Kind() == reflect.String || isInteger(t.Kind()), p.valueMarshalsText && p.unmarshalsText:
+		return nil
+	case l.isState && !layoutOf(t).hasReferences: // a snapshot encodes such a key like a value
+		return l.find(t, path+"[key]")
+	}
+	return &loss{
+		path, fmt.Sprintf("has keys of type %v", t),
+		"use strings or integers, or give that type MarshalText and UnmarshalText",
+	}
+}
+
+func (l lossFinder) findInFields(t reflect.Type, path string) *loss {
+	if embedsItself(t, nil) {
+		return &loss{path, "embeds itself", "give that field a name"}
+	}
+	if name := duplicateName(t, map[string]bool{}); name != "" {
+		return &loss{
+			path, fmt.Sprintf("has two fields with the JSON name %q", name),
+			"give one of them another name in its tag",
+		}
+	}
+	const orMethods = ", or give its struct, or a wrapper of that, MarshalJSON and UnmarshalJSON"
+	for f := range t.Fields() {
+		var found *loss
+		switch field := path + "." + f.Name; {
+		case isLeftOut(f) && isVoid(f):
+		case isHidden(f):
+			found = &loss{field, "is not exported", "export it" + orMethods}
+		case isLeftOut(f):
+			found = &loss{field, `has the tag json:"-"`, "remove the tag" + orMethods}
+		default:
+			found = l.find(f.Type, field)
+		}
+		if found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+// findInMethods checks a type that unmarshals itself. The methods of an embedded field know nothing
+// of the other fields.
+func (l lossFinder) findInMethods(t reflect.Type, path string) *loss {
+	if t.Kind() != reflect.Struct || declaresEncoding(t) {
+		return nil
+	}
+	for f := range t.Fields() {
+		switch m := methodsOf(f.Type); {
+		case !f.Anonymous || !m.valueMarshalsJSON && !m.valueMarshalsText && !m.unmarshals():
+		case embedsItself(t, nil):
+			return &loss{path, "embeds itself", "give that field a name"}
+		case t.NumField() == 1:
+			return l.findInMethods(pointedAt(f.Type), path)
+		case l.isState && planOf(t).isOpen && l.findInFields(t, path) == nil:
+			return nil // a snapshot notices the loss, and stores the fields
+		default:
+			return &loss{
+				path, fmt.Sprintf("inherits the encoding of %v", f.Type),
+				"give that field a name, or declare MarshalJSON and UnmarshalJSON for the struct",
+			}
+		}
+	}
+	return nil
+}
+
+// declaresEncoding reports whether the methods that encode and decode a struct are not inherited.
+// The names are constants: with a variable, the linker would keep all methods of the program.
+func declaresEncoding(t reflect.Type) bool {
+	m := methodsOf(t)
+	return declares(t, func(t reflect.Type) (reflect.Method, bool) {
+		if m.marshalsJSON {
+			return t.MethodByName("MarshalJSON")
+		}
+		return t.MethodByName("MarshalText")
+	}) && declares(t, func(t reflect.Type) (reflect.Method, bool) {
+		if m.unmarshalsJSON {
+			return t.MethodByName("UnmarshalJSON")
+		}
+		return t.MethodByName("UnmarshalText")
+	})
+}
+
+// declares reports whether a method of a type, or of its pointer, has a source. Package reflect
+// does not show that: the compiler generates an inherited method, and gives it this file.
+func declares(t reflect.Type, find func(reflect.Type) (reflect.Method, bool)) bool {
+	method, ok := find(t)
+	if !ok {
+		if method, ok = find(reflect.PointerTo(t)); !ok {
+			return false
+		}
+	}
+	f := runtime.FuncForPC(method.Func.Pointer())
+	file, _ := f.FileLine(f.Entry())
+	return file != "<autogenerated>"
+}
+
+// duplicateName returns a JSON name that two fields have, also in embedded structs, or "".
+func duplicateName(t reflect.Type, names map[string]bool) string {
+	for i := range t.NumField() {
+		f := t.Field(i)
+		if isLeftOut(f) && isVoid(f) {
+			continue
+		}
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if name == "" && isFlattened(f) {
+			if name := duplicateName(pointedAt(f.Type), names); name != "" {
+				return name
+			}
+			continue
+		}
+		if name = cmp.Or(name, f.Name); names[name] {
+			return name
+		}
+		names[name] = true
+	}
+	return ""
+}
+
+// embedsItself reports whether the flattening of a struct never ends. chain has the outer structs.
+func embedsItself(t reflect.Type, chain []reflect.Type) bool {
+	if slices.Contains(chain, t) {
+		return true
+	}
+	for f := range t.Fields() {
+		if isFlattened(f) && embedsItself(pointedAt(f.Type), append(chain, t)) {
+			return true
+		}
+	}
+	return false
+}

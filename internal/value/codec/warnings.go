@@ -1,0 +1,73 @@
+package codec
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+)
+
+// Warnings returns the risks of a type that Check accepts. role is "state", "command" or "result".
+func Warnings(t reflect.Type, role string) (warnings []string) {
+	root := planOf(t)
+	seen := map[*plan]bool{}
+	var visit func(p *plan, path string)
+	visit = func(p *plan, path string) {
+		if seen[p] {
+			return
+		}
+		seen[p] = true
+		risk := riskOf(p, role, p == root.asMessage())
+		if role == "state" && linkedIn(root)[p.t] == linkedByPointers {
+			risk = "has pointers that other parts of the state may share, so writes wait while a " +
+				"snapshot encodes it: for a large Map, store values, and refer to them by their keys"
+		}
+		if risk != "" {
+			text := fmt.Sprintf("the %s type %v: %s %s", role, root.t, path, risk)
+			warnings = append(warnings, text)
+		}
+		switch {
+		case p.unmarshals() && p != root.asMessage():
+		case p.key != nil:
+			visit(p.key, path+"[key]")
+			visit(p.elem, path+"[]")
+		case p.elem != nil:
+			visit(p.elem, path)
+		default:
+			for _, f := range p.parts {
+				visit(f.plan, path+"."+f.goName)
+			}
+		}
+	}
+	visit(root, root.t.String())
+	return warnings
+}
+
+func riskOf(p *plan, role string, isWholeMessage bool) string {
+	if isWholeMessage {
+		for f := range p.t.Fields() {
+			isKept := slices.ContainsFunc(p.parts, func(k field) bool { return k.name == f.Name })
+			if p.message != nil && !isKept && f.Name != "_" && f.Type.PkgPath() != "sync" {
+				return fmt.Sprintf("loses its field %s, which JSON does not restore", f.Name)
+			}
+		}
+		return ""
+	}
+	switch isState := role == "state"; {
+	case isState && encodesCollection(p.t):
+		return "has its own encoding, so writes wait while a snapshot encodes the Map within it, " +
+			"and any Map around it"
+	case isState && p.form == formCollection && !canClone(p.elem.t) &&
+		reaches(p.elem.t, isCollection):
+		return "has values with a Map beside a type with hidden fields, so a command that takes " +
+			"one during a snapshot waits until that whole value is encoded: keep large Maps apart"
+	case !p.marshals() || p.unmarshals():
+		return ""
+	case isState:
+		return "can marshal but not unmarshal itself: older programs cannot read a snapshot in " +
+			"which that loses the value"
+	case role == "command":
+		return "can marshal but not unmarshal itself: apply gets what that writes, and " +
+			"Options.Strict rejects a command that it changes"
+	}
+	return "can marshal but not unmarshal itself: the caller may get an error or another value"
+}

@@ -1,0 +1,164 @@
+package value
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"hash/crc64"
+	"io"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value/paging"
+)
+
+// Requests to a member, which answers in pages. Any other payload gets the whole state in one
+// reply. Numbers have 8 bytes, big-endian.
+const (
+	// requestState is answered by a stateHeader and the encoded state.
+	requestState = paging.Tag + "s"
+	// requestRecentState also accepts an older image, for a reader that applies commands.
+	requestRecentState = paging.Tag + "r"
+	// requestAnswer is followed by the name of a Query, a zero byte and the argument. The answer is
+	// a result.
+	requestAnswer = paging.Tag + "q"
+	// requestChange is followed by the answerSum of the last answer, and then as requestAnswer. It
+	// waits for another answer, and has an empty one when its time is up.
+	requestChange = paging.Tag + "w"
+)
+
+// A stateHeader precedes a state, which has all commands up to Index. If Pending is above that, it
+// is the last command that the member has applied.
+type stateHeader struct{ Index, Pending raft.Index }
+
+var sumTable = crc64.MakeTable(crc64.ECMA)
+
+func answerSum(answer []byte) uint64 { return crc64.Checksum(answer, sumTable) }
+
+func hasPrefix(payload []byte, request string) bool {
+	return len(payload) >= len(request) && string(payload[:len(request)]) == request
+}
+
+func isChange(payload []byte) bool {
+	return hasPrefix(payload, requestChange) && len(payload) >= len(requestChange)+8
+}
+
+// callIn returns the name and the argument in a requestAnswer or a requestChange.
+func callIn(payload []byte) []byte {
+	if isChange(payload) {
+		return payload[len(requestChange)+8:]
+	}
+	return payload[len(requestAnswer):]
+}
+
+// Query implements [raft.Machine].
+func (m *Machine) Query(payload []byte) (answer []byte, err error) {
+	switch {
+	case hasPrefix(payload, requestAnswer), isChange(payload): // the latter only if it is ambiguous
+		c, err := m.findCall(callIn(payload))
+		if errors.Is(err, errAmbiguous) {
+			m.warnAmbiguous(callIn(payload))
+			return m.wholeImage()
+		}
+		if err == nil {
+			answer, err = c.answer(m.state.Read)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return m.pages.Send(answer)
+	case hasPrefix(payload, paging.Tag):
+		return nil, errors.New("unknown request: upgrade the members before their clients")
+	}
+	// A client of 22dacac cannot read the extended forms of an image.
+	failure := m.state.Read(func(s any) { answer, err = m.encoding.marshal(s) })
+	return answer, cmp.Or(failure, err)
+}
+
+// wholeImage returns the state without pages. A client takes such a reply for that of a member
+// without queries, and answers its query itself.
+func (m *Machine) wholeImage() ([]byte, error) {
+	captured, err := m.capture()
+	if err != nil {
+		return nil, err
+	}
+	defer captured.Release()
+	var whole bytes.Buffer
+	_, err = captured.WriteTo(&whole)
+	return whole.Bytes(), err
+}
+
+// IsSlow implements [extension.SlowQuerier].
+func (m *Machine) IsSlow(payload []byte) bool {
+	return hasPrefix(payload, paging.RequestPage) ||
+		hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
+		isChange(payload) && !m.isAmbiguous(callIn(payload))
+}
+
+// StartQuery implements [extension.SlowQuerier].
+func (m *Machine) StartQuery(
+	payload []byte, applied raft.Index,
+) func(context.Context) ([]byte, error) {
+	switch {
+	case hasPrefix(payload, requestState):
+		return m.startState(m.lastCommand, applied)
+	case hasPrefix(payload, requestRecentState):
+		return m.startState(0, applied)
+	case hasPrefix(payload, requestChange):
+		rest := payload[len(requestChange):]
+		return func(ctx context.Context) ([]byte, error) {
+			return m.awaitChange(ctx, binary.BigEndian.Uint64(rest), rest[8:])
+		}
+	default:
+		return func(context.Context) ([]byte, error) { return m.pages.Page(payload) }
+	}
+}
+
+// startState sends a state with the commands up to minIndex, at least.
+func (m *Machine) startState(
+	minIndex, applied raft.Index,
+) func(context.Context) ([]byte, error) {
+	shared, err := m.shared.get(minIndex, applied, m.capture)
+	header := stateHeader{Index: applied}
+	if err == nil && shared.index < m.lastCommand {
+		header = stateHeader{Index: shared.index, Pending: m.lastCommand}
+	}
+	return func(context.Context) ([]byte, error) {
+		if err != nil {
+			return nil, err
+		}
+		return m.pages.Stream(func(w io.Writer) error {
+			if err := binary.Write(w, binary.BigEndian, header); err != nil {
+				return err
+			}
+			_, err := shared.WriteTo(w)
+			return err
+		}, shared.Release)
+	}
+}
+
+// awaitChange sends the first answer to a query that has another sum.
+func (m *Machine) awaitChange(
+	ctx context.Context, sum uint64, query []byte,
+) ([]byte, error) {
+	c, err := m.findCall(query)
+	if errors.Is(err, errAmbiguous) { // since IsSlow; the client asks again
+		return m.pages.Send(nil)
+	} else if err != nil {
+		return nil, err
+	}
+	watcher := m.state.NewWatcher()
+	defer watcher.Close()
+	for {
+		answer, err := c.answer(watcher.Read)
+		switch {
+		case err != nil:
+			return nil, err
+		case answerSum(answer) != sum:
+			return m.pages.Send(answer)
+		case watcher.Wait(ctx) != nil:
+			return m.pages.Send(nil)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package value
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/value/codec"
+)
+
+// capture returns an image of the present state. It is quick if the bulk of that is in Maps.
+func (m *Machine) capture() (captured image, err error) {
+	failure := m.state.Freeze(func(s any, attach func(codec.Collection)) {
+		if m.encoding.own == nil {
+			captured, err = m.encoding.settings.Capture(s, m.loadOrigin(), attach)
+			return
+		}
+		own := &ownImage{
+			codec: m.encoding.own, stateType: m.stateType, entries: codec.CountEntries(s),
+		}
+		own.data, err = own.codec.Marshal(s)
+		captured = own
+	})
+	if err = cmp.Or(failure, err); err != nil {
+		return nil, err
+	}
+	return captured, nil
+}
+
+// Snapshot implements [raft.Machine].
+func (m *Machine) Snapshot() (raft.View, error) {
+	captured, err := m.capture()
+	return verifiedView{captured}, err
+}
+
+// A verifiedView fails unless it restores the state, so that the log stays.
+type verifiedView struct{ image }
+
+func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
+	if err := v.Verify(); err != nil {
+		return 0, err
+	}
+	return v.image.WriteTo(w)
+}
+
+// Restore implements [raft.Machine].
+func (m *Machine) Restore(r io.Reader) error {
+	restored := m.cfg.Program.NewState()
+	origin, err := m.encoding.decodeState(r, restored, stored)
+	if errors.Is(err, codec.ErrUnknownField) {
+		return fmt.Errorf("%w: %w", extension.ErrOtherProgram, err)
+	} else if err != nil {
+		return err
+	}
+	m.replace(restored, origin)
+	return nil
+}
+
+// HashState implements [raft.StateHasher]. A state with its own Codec may have parts that differ
+// between members for good reasons, and its encoding need not be canonical.
+func (m *Machine) HashState() (sum func() (uint64, error)) {
+	sum = func() (uint64, error) { return 0, errors.ErrUnsupported }
+	if m.encoding.own == nil {
+		_ = m.state.Freeze(func(s any, attach func(codec.Collection)) {
+			sum = codec.Hash(s, attach)
+		})
+	}
+	return sum
+}

@@ -1,0 +1,60 @@
+package value
+
+import (
+	"bytes"
+	"reflect"
+
+	"example.com/raftactor/internal/value/codec"
+)
+
+// A stateCopy is a state that belongs to its reader.
+type stateCopy struct {
+	stateHeader
+	state  any
+	origin codec.Origin
+	// isPartial: the group's state has fields that this program does not know.
+	isPartial bool
+}
+
+// copied returns a copy through the encoding, as a snapshot makes one, so that the two share
+// nothing.
+func (c stateCopy) copied(e Encoding) (stateCopy, error) {
+	var data bytes.Buffer
+	if err := c.encode(e, &data); err != nil {
+		return c, err
+	}
+	c.state = reflect.New(reflect.TypeOf(c.state).Elem()).Interface()
+	_, err := e.decodeState(&data, c.state, stored)
+	return c, err
+}
+
+func (c stateCopy) encode(e Encoding, to *bytes.Buffer) error {
+	if e.own != nil {
+		data, err := e.own.Marshal(c.state)
+		to.Write(data)
+		return err
+	}
+	captured, err := e.settings.Capture(c.state, c.origin, nil)
+	if err != nil {
+		return err
+	}
+	defer captured.Release()
+	_, err = captured.WriteTo(to)
+	return err
+}
+
+// isRestoredAs reports whether a state has the encoded content of one that was decoded.
+func (c stateCopy) isRestoredAs(e Encoding, decoded any) bool {
+	restored, err := c.copied(e)
+	switch {
+	case err != nil:
+		return false
+	case e.own == nil:
+		return codec.DiffLoosely(restored.state, decoded) == ""
+	}
+	ownData, ownErr := e.own.Marshal(c.state)
+	data, err := e.own.Marshal(decoded)
+	// A Codec may write maps in any order.
+	return ownErr == nil && err == nil && bytes.Equal(ownData, data) ||
+		reflect.DeepEqual(restored.state, decoded)
+}
