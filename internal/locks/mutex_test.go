@@ -32,3 +32,25 @@ func TestFakeTimeAdvancesWhileCallersWaitForOneAnother(t *testing.T) {
 		}
 	})
 }
+
+func TestAHolderThatLocksAgainDoesNotStarveOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var mu Mutex
+		var holder sync.WaitGroup
+		holder.Go(func() {
+			for range 1000 {
+				mu.Lock()
+				time.Sleep(time.Second)
+				mu.Unlock()
+			}
+		})
+		synctest.Wait()
+		start := time.Now()
+		mu.Lock()
+		waited := time.Since(start)
+		mu.Unlock()
+		if holder.Wait(); waited != time.Second {
+			t.Errorf("got the lock after %v, want 1s", waited)
+		}
+	})
+}
