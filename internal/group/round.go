@@ -69,6 +69,13 @@ func (r *round) start(members ...*actor.PID) {
 	}
 }
 
+// askAhead asks one member while no request is open, and waits for it no longer than a head start.
+func (r *round) askAhead(member *actor.PID, headStart time.Duration) *request {
+	r.start(member)
+	r.nextBefore(time.After(headStart))
+	return r.find(member)
+}
+
 // follow is start for the members that have not been asked yet, unless the context is done.
 func (r *round) follow(members ...*actor.PID) {
 	for _, member := range members {
@@ -105,12 +112,15 @@ func isAnyOpen(requests []*request) bool {
 // next waits for a request to end, and returns it. It returns nil if none is open, or after the
 // patience. A patience of zero has no limit.
 func (r *round) next(patience time.Duration) *request {
+	if patience == 0 || r.since.IsZero() {
+		return r.nextBefore(nil)
+	}
+	return r.nextBefore(time.After(time.Until(r.since.Add(patience))))
+}
+
+func (r *round) nextBefore(timeout <-chan time.Time) *request {
 	if !isAnyOpen(r.requests) {
 		return nil
-	}
-	var timeout <-chan time.Time
-	if patience > 0 && !r.since.IsZero() {
-		timeout = time.After(time.Until(r.since.Add(patience)))
 	}
 	select {
 	case <-timeout:

@@ -40,17 +40,21 @@ func (s Survey) Each(ctx context.Context, members []*actor.PID) (replies []Reply
 }
 
 // First returns the first of the members whose status passes a check. It prefers the earlier ones,
-// so that repeated calls choose the same member. If none passes, it returns the errors of all, with
-// the first reply that has a status, if there is one.
+// so that repeated calls choose the same member, and asks the others only if the very first fails
+// or uses up its head start. If none passes, it returns the errors of all, with the first reply
+// that has a status, if there is one. There is at least one member.
 func (s Survey) First(
 	ctx context.Context, members []*actor.PID, check func(*raft.Status) error,
 ) (Reply, error) {
 	r := newRound(ctx, s.Ask)
-	r.start(members...)
 	passes := func(q *request) bool { return q.Status != nil && check(q.Status) == nil }
+	if q := r.askAhead(members[0], s.HeadStart); passes(q) {
+		return q.Reply, nil
+	}
+	r.start(members[1:]...)
 	for patience := s.Patience; r.next(patience) != nil; {
 		if k := slices.IndexFunc(r.requests, passes); k >= 0 {
-			if !isAnyOpen(r.requests[:k]) {
+			if k == 0 || !isAnyOpen(r.requests[1:k]) {
 				break
 			}
 			patience = s.HeadStart

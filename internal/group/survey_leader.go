@@ -17,8 +17,9 @@ var errNoLeader = errors.New("raftactor: the group has no leader")
 // members that any status of the group names.
 //
 // A member that is named as the leader has all the time that Ask gives it. It may be lost, so the
-// survey keeps asking the others meanwhile, which may elect a new one. A leader that is cut off may
-// not know of its successor, so it is the result only if that successor does not reply.
+// survey asks the others again after growing pauses, because they may elect a new one. A leader
+// that is cut off may not know of its successor. So if a member has a higher term, that leader is
+// the result only if no successor replies.
 func (s Survey) Leader(
 	ctx context.Context, first *raft.Status, contacts []*actor.PID,
 ) (*raft.Status, error) {
@@ -29,19 +30,19 @@ func (s Survey) Leader(
 	defer r.stop()
 	r.add(memberOf(s.Group, first, first.Id), first)
 	if first.Leader != 0 {
-		r.start(memberOf(s.Group, first, first.Leader))
-		r.next(s.HeadStart)
+		r.askAhead(memberOf(s.Group, first, first.Leader), s.HeadStart)
 	}
-	for {
-		leader, follower := r.latestLeader()
-		if leader != nil && leader.Term >= follower.GetTerm() {
+	for pause := s.HeadStart; ; {
+		leader, follower, term := r.latestLeader()
+		if leader != nil && leader.Term == term {
 			return leader, nil
 		}
 		named := s.followAll(r, contacts, follower)
 		switch {
 		case named.isOpen:
-			if ended := r.next(s.HeadStart); ended == nil || ended == named && ended.Err != nil {
+			if ended := r.next(pause); ended == nil || ended == named && ended.Err != nil {
 				r.repeat()
+				pause *= 2
 			}
 		case r.next(s.Patience) != nil:
 		case leader != nil:
@@ -70,9 +71,10 @@ func (s Survey) followAll(r *round, contacts []*actor.PID, follower *raft.Status
 }
 
 // latestLeader returns two statuses, each with the highest term of its kind: that of a leader, and
-// that of a member that knows one. Each may be nil.
-func (r *round) latestLeader() (leader, follower *raft.Status) {
+// that of a member that knows one. Each may be nil. It also returns the highest term of all.
+func (r *round) latestLeader() (leader, follower *raft.Status, term uint64) {
 	for _, q := range r.requests {
+		term = max(term, q.Status.GetTerm())
 		if q.Status.GetRole() == raft.Status_LEADER && q.Status.Term >= leader.GetTerm() {
 			leader = q.Status
 		}
@@ -80,5 +82,5 @@ func (r *round) latestLeader() (leader, follower *raft.Status) {
 			follower = q.Status
 		}
 	}
-	return leader, follower
+	return leader, follower, term
 }

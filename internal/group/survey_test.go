@@ -136,21 +136,24 @@ func TestFirstPrefersEarlierMembers(t *testing.T) {
 			func(s *stage) { s.delays["a"] = 200 * time.Millisecond }, "1 <nil> in 200ms",
 		},
 		"the first is silent":       {func(s *stage) { s.delays["a"] = silent }, "2 <nil> in 251ms"},
-		"the first is down":         {func(s *stage) { s.statuses["a"] = nil }, "2 <nil> in 1ms"},
-		"the first fails the check": {func(s *stage) { s.follow(0, 5, 1) }, "2 <nil> in 1ms"},
+		"the first is down":         {func(s *stage) { s.statuses["a"] = nil }, "2 <nil> in 2ms"},
+		"the first fails the check": {func(s *stage) { s.follow(0, 5, 1) }, "2 <nil> in 2ms"},
 		"only a slow one passes": {func(s *stage) {
 			s.follow(0, 5, 1, 2)
 			s.delays["c"] = 900 * time.Millisecond
-		}, "3 <nil> in 900ms"},
+		}, "3 <nil> in 901ms"},
 		"all are slow": {func(s *stage) {
 			s.delays = map[string]time.Duration{"a": silent, "b": silent, "c": 3 * time.Second}
-		}, "3 <nil> in 3.25s"},
+		}, "3 <nil> in 3.5s"},
 		"none passes": {func(s *stage) {
 			s.follow(0, 5, 2)
 			s.statuses["a"], s.delays["c"] = nil, silent
-		}, "2 a: refused; no leader; c: context canceled in 1.001s"},
+		}, "2 a: refused; no leader; c: context canceled in 1.002s"},
+		"all fail the check": {
+			func(s *stage) { s.follow(0, 5, 1, 2, 3) }, "1 no leader; no leader; no leader in 2ms",
+		},
 		"none replies": {
-			func(s *stage) { clear(s.statuses) }, "0 a: refused; b: refused; c: refused in 1ms",
+			func(s *stage) { clear(s.statuses) }, "0 a: refused; b: refused; c: refused in 2ms",
 		},
 	}, func(_ *stage, survey Survey) string {
 		members := MembersAt("g", "a", "b", "c")
@@ -161,6 +164,17 @@ func TestFirstPrefersEarlierMembers(t *testing.T) {
 			return nil
 		})
 		return fmt.Sprint(r.Status.GetId(), err)
+	})
+}
+
+func TestFirstAsksNoMoreThanItNeeds(t *testing.T) {
+	play(t, map[string]scene{
+		"the first replies": {func(*stage) {}, "1 [a] in 1ms"},
+		"the first is down": {func(s *stage) { s.statuses["a"] = nil }, "2 [abc] in 2ms"},
+	}, func(s *stage, survey Survey) string {
+		anyStatus := func(*raft.Status) error { return nil }
+		r, _ := survey.First(context.Background(), MembersAt("g", "a", "b", "c"), anyStatus)
+		return fmt.Sprintf("%d [%s]", r.Status.GetId(), s.requests())
 	})
 }
 
@@ -175,6 +189,10 @@ func TestLeaderAsksNoMoreThanItNeeds(t *testing.T) {
 		"the first leads":     {func(s *stage) { s.follow(1, 5, 1) }, "1 <nil> [] in 0s"},
 		"it knows the leader": {func(*stage) {}, "2 <nil> [b] in 1ms"},
 		"it knows none":       {func(s *stage) { s.follow(0, 5, 1) }, "2 <nil> [bcd] in 1ms"},
+		"the leader is slow": {
+			func(s *stage) { s.delays["b"] = 4500 * time.Millisecond },
+			"2 <nil> [aaaabcccccd] in 4.5s",
+		},
 	}, func(s *stage, survey Survey) string {
 		return fmt.Sprintf("%s [%s]", leaderFromMember1(s, survey), s.requests())
 	})
@@ -207,6 +225,13 @@ func TestLeaderIsFound(t *testing.T) {
 			s.statuses["b"], s.statuses["e"] = nil, statusOf(5, 5, 6)
 			s.statuses["c"] = listing(statusOf(3, 0, 6), 3, 5)
 		}, "5 <nil> in 2ms"},
+		"by a member without a group id": {
+			func(s *stage) { s.statuses["a"].GroupId = 0 }, "2 <nil> in 1ms",
+		},
+		"without a wait for the former address of the first": {func(s *stage) {
+			s.follow(0, 6, 1)
+			s.statuses["a"].Members[0].Address, s.delays["z"] = "z", silent
+		}, "2 <nil> in 1ms"},
 		"at a contact": {func(s *stage) {
 			s.statuses["b"], s.statuses["c"], s.statuses["d"] = nil, nil, statusOf(4, 4, 6)
 		}, "4 <nil> in 2ms"},
@@ -214,6 +239,11 @@ func TestLeaderIsFound(t *testing.T) {
 			s.follow(3, 6, 1, 3)
 			s.delays["c"] = 2 * time.Second
 		}, "3 <nil> in 2s"},
+		"instead of a deposed one, if the first knows only the term": {func(s *stage) {
+			s.follow(0, 6, 1)
+			s.follow(3, 6, 3)
+			s.delays["c"] = 2 * time.Millisecond
+		}, "3 <nil> in 2ms"},
 		"as a deposed one, if its successor is down": {func(s *stage) {
 			s.follow(3, 6, 1)
 			s.statuses["c"] = nil
