@@ -7,6 +7,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -24,10 +25,15 @@ func requestStatuses(ctx context.Context, g Group, silent *group.Silence) status
 	if err != nil {
 		return statuses{verdict.NewGroup(nil, nil), err}
 	}
-	ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+	byID := silent.Skip(func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		return g.MemberStatus(ctx, group.IDOf(member))
+	})
+	// MemberStatus uses the address that own has, also if another member knows a newer one.
+	ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		address := raftstatus.Member(own, group.IDOf(member)).GetAddress()
+		return byID(ctx, actor.NewPID(address, member.Id))
 	}
-	all, _ := group.Survey{Group: g.Name(), Ask: silent.Skip(ask)}.All(ctx, own, nil) // has own
+	all, _ := group.Survey{Group: g.Name(), Ask: ask}.All(ctx, own, nil) // has own
 	return statuses{Group: all}
 }
 
