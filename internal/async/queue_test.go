@@ -111,3 +111,13 @@ func TestFlushWaitsUnlessTheApplicationIsBlocked(t *testing.T) {
 		})
 	}
 }
+
+func TestAQueueWithoutOnPanicSurvivesAPanic(t *testing.T) {
+	q := newTestQueue()
+	q.OnPanic = nil
+	q.Post("panic")
+	q.Post(1)
+	if q.run(); !slices.Equal(q.got, []int{1}) {
+		t.Errorf("got %v, want [1]", q.got)
+	}
+}
