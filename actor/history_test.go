@@ -40,7 +40,7 @@ func TestTheHistoryKeepsTheFirstTimeOfALeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer storage.Close()
-	c := &core{storage: storage}
+	c := &core{storage: storage, system: quietSystem()}
 	h := history{core: c, time: &commandTime{core: c}, catchUp: &catchUp{}}
 	h.timed = make(chan struct{})
 	h.catchUp.target.Store(5)
