@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/historytest"
 	"example.com/raftactor/remote/certs"
 )
 
@@ -126,7 +127,7 @@ func (c *cluster) require(m *machine, v verb) {
 	c.journal.record("%s at %v", v, m)
 	c.forGroups(func(group int) {
 		r := m.process.call(Request{Verb: v, Group: group, Timeout: patience})
-		if r.Outcome != acknowledged {
+		if r.Outcome != historytest.Acknowledged {
 			c.t.Errorf("%s of %s at %v: %s", v, groups[group], m, r.Error)
 		}
 	})

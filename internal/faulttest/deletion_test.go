@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/historytest"
 	"example.com/raftactor/internal/sampletest"
 )
 
@@ -103,7 +104,7 @@ func (n *tenant) require(m *machine, v verb) Reply {
 		return Reply{}
 	}
 	r := n.call(m, v, patience)
-	if r.Outcome != acknowledged {
+	if r.Outcome != historytest.Acknowledged {
 		n.c.t.Errorf("%s of %s at %v: %s\n%s", v, n.name, m, r.Error, n.describe())
 	}
 	return r
@@ -116,7 +117,7 @@ func (n *tenant) found() {
 		n.require(m, openTenant)
 	}
 	for _, m := range n.c.members {
-		n.state = n.state.with(1)
+		n.state = n.state.With(1)
 		if got := n.require(m, propose).Digest; got != n.state && !n.c.t.Failed() {
 			n.c.t.Errorf("the new group %s at %v: got %v, want %v", n.name, m, got, n.state)
 		}
@@ -127,7 +128,7 @@ func (n *tenant) found() {
 // finishDeletion waits until no process has the group's data. If the group still works, it must
 // have its whole state, and one more Delete must succeed.
 func (n *tenant) finishDeletion() {
-	isDeleted, deadline := n.deletion.Outcome == acknowledged, time.Now().Add(2*patience)
+	isDeleted, deadline := n.deletion.Outcome == historytest.Acknowledged, time.Now().Add(2*patience)
 	for ; !n.c.t.Failed(); time.Sleep(50 * time.Millisecond) {
 		holders := n.holders()
 		if len(holders) == 0 {
@@ -139,7 +140,7 @@ func (n *tenant) finishDeletion() {
 		for _, m := range holders {
 			r := n.call(m, read, 200*time.Millisecond)
 			switch {
-			case r.Outcome != acknowledged:
+			case r.Outcome != historytest.Acknowledged:
 			case isDeleted:
 				n.c.t.Errorf("%s works at %v after its deletion:\n%s", n.name, m, n.describe())
 			case r.Digest != n.state:
@@ -158,7 +159,7 @@ func (n *tenant) finishDeletion() {
 func (n *tenant) holders() (holders []*machine) {
 	for _, m := range n.c.members {
 		r := n.call(m, findTenant, patience)
-		if r.Outcome != acknowledged || r.Status.GetIncarnation() == n.incarnations[m] {
+		if r.Outcome != historytest.Acknowledged || r.Status.GetIncarnation() == n.incarnations[m] {
 			holders = append(holders, m)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/historytest"
 )
 
 // A list is the state of a group. Each command appends a unique value, so the final list has the
@@ -34,7 +35,7 @@ var (
 	})
 	valuesQuery = raftactor.NewQuery("values", func(l *list, _ bool) (d digest, _ error) {
 		for _, value := range l.Values.All() {
-			d = d.with(value)
+			d = d.With(value)
 		}
 		return d, nil
 	})
@@ -47,16 +48,7 @@ func (l *list) Alarm() (at time.Time, c command, ok bool) {
 	return at, c, false
 }
 
-// A digest stands for the content of a list.
-type digest struct {
-	Length int
-	Hash   uint32
-}
-
-func (d digest) with(value int) digest {
-	const fnvPrime = 16777619
-	return digest{d.Length + 1, (d.Hash ^ uint32(value)) * fnvPrime}
-}
+type digest = historytest.Digest
 
 func apply(l *list, c command) (digest, error) {
 	if c.Time.Before(l.Time) {
@@ -67,7 +59,7 @@ func apply(l *list, c command) (digest, error) {
 		return l.Digest, nil
 	}
 	l.Values.Set(l.Digest.Length, c.Command)
-	if l.Digest = l.Digest.with(c.Command); l.Digest.Length%timerEvery == 0 {
+	if l.Digest = l.Digest.With(c.Command); l.Digest.Length%timerEvery == 0 {
 		l.Timers.Set(c.Index, c.Time.Add(timerAfter))
 	}
 	return l.Digest, nil

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/historytest"
 	"example.com/raftactor/internal/proctest"
 )
 
@@ -40,12 +41,12 @@ func (p *process) call(q Request) Reply {
 	select {
 	case call := <-p.client.Go("child.Serve", q, &reply, nil).Done:
 		if call.Error != nil {
-			return Reply{Outcome: unknown, Error: call.Error.Error()}
+			return Reply{Outcome: historytest.Unknown, Error: call.Error.Error()}
 		}
 		return reply
 	case <-time.After(q.Timeout + 2*patience):
 		p.t.Errorf("%s ignores the timeout of %+v", p.name, q)
-		return Reply{Outcome: unknown, Error: "no reply"}
+		return Reply{Outcome: historytest.Unknown, Error: "no reply"}
 	}
 }
 

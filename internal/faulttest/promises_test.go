@@ -9,6 +9,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/historytest"
 	"example.com/raftactor/internal/parallel"
 )
 
@@ -105,7 +106,7 @@ func (c *cluster) awaitUnready(m *machine) {
 func (c *cluster) checkServes(m *machine) {
 	c.forGroups(func(group int) {
 		for _, v := range []verb{propose, read} {
-			if r := c.workload.do(m.process, v, group, patience); r.Outcome != acknowledged {
+			if r := c.workload.do(m.process, v, group, patience); r.Outcome != historytest.Acknowledged {
 				c.t.Errorf("%s at %v does not serve: %s: %s", groups[group], m, v, r.Error)
 				return
 			}
@@ -123,7 +124,7 @@ func (c *cluster) heal() {
 	for _, m := range c.members {
 		c.await(m, "healthy", func(group int) error {
 			r, size := c.probe(m, group), len(c.members)
-			if r.Outcome != acknowledged {
+			if r.Outcome != historytest.Acknowledged {
 				return errors.New(r.Error)
 			}
 			if len(r.Status.Members) != size || len(voters(r.Status)) != min(size, votersMax) {
@@ -151,7 +152,7 @@ func (c *cluster) checkHistories() {
 		})
 		c.await(m, "through its alarms", func(group int) error {
 			r := w.do(m.process, readAll, group, patience)
-			if want := r.Digest.Length / timerEvery; r.Outcome != acknowledged || r.Rung != want {
+			if want := r.Digest.Length / timerEvery; r.Outcome != historytest.Acknowledged || r.Rung != want {
 				return fmt.Errorf("%d timers have rung, want %d: %s", r.Rung, want, r.Error)
 			}
 			return nil
@@ -159,10 +160,10 @@ func (c *cluster) checkHistories() {
 	}
 	for group, name := range groups {
 		final := w.do(c.members[0].process, readAll, group, patience)
-		if final.Outcome != acknowledged {
+		if final.Outcome != historytest.Acknowledged {
 			c.t.Fatalf("reading %s: %s", name, final.Error)
 		}
-		if err := checkHistory(w.histories[group], final.Values); err != nil {
+		if err := historytest.Check(w.histories[group], final.Values); err != nil {
 			c.t.Errorf("%s: %v", name, err)
 		}
 		c.t.Logf("%s: %d operations, %d applied commands", name, len(w.histories[group]),

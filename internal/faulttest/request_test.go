@@ -8,6 +8,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/historytest"
 )
 
 // A verb names a call in a child.
@@ -27,15 +28,6 @@ const (
 	failWrites verb = "fail writes"
 )
 
-type outcome string
-
-const (
-	acknowledged outcome = "acknowledged"
-	notApplied   outcome = "not applied"
-	unknown      outcome = "unknown"
-	unclassified outcome = "unclassified"
-)
-
 // A Request is a call of one group's value. Package rpc needs exported types.
 type Request struct {
 	Verb         verb
@@ -47,7 +39,7 @@ type Request struct {
 
 // A Reply is the result of a Request.
 type Reply struct {
-	Outcome outcome
+	Outcome historytest.Outcome
 	Error   string
 	Digest  digest
 	// Values and Rung are those of the list, for readAll.
@@ -62,7 +54,7 @@ func (c *child) Serve(q Request, r *Reply) error {
 	ctx, cancel := context.WithTimeout(context.Background(), q.Timeout)
 	defer cancel()
 	err := c.perform(ctx, q, r)
-	r.Outcome = outcomeOf(err)
+	r.Outcome = historytest.OutcomeOf(err)
 	if err != nil {
 		r.Error = err.Error()
 	}
@@ -107,17 +99,4 @@ func (c *child) perform(ctx context.Context, q Request, r *Reply) (err error) {
 		err = fillDisk()
 	}
 	return err
-}
-
-func outcomeOf(err error) outcome {
-	switch {
-	case err == nil:
-		return acknowledged
-	case errors.Is(err, raft.ErrNotApplied) == errors.Is(err, raft.ErrUnknown):
-		return unclassified
-	case errors.Is(err, raft.ErrNotApplied):
-		return notApplied
-	default:
-		return unknown
-	}
 }

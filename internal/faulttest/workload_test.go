@@ -3,10 +3,13 @@
 package faulttest
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/internal/historytest"
 )
 
 const (
@@ -24,11 +27,11 @@ type workload struct {
 	workers           sync.WaitGroup
 
 	mu        sync.Mutex
-	histories [][]operation // guarded by mu until stop has returned
+	histories [][]historytest.Operation // guarded by mu until stop has returned
 }
 
 func newWorkload() *workload {
-	return &workload{epoch: time.Now(), histories: make([][]operation, len(groups))}
+	return &workload{epoch: time.Now(), histories: make([][]historytest.Operation, len(groups))}
 }
 
 // start sends operations until the process ends. It slows down while they wait, so that a paused or
@@ -55,9 +58,16 @@ func (w *workload) start(p *process) {
 
 // do performs an operation, and records it.
 func (w *workload) do(p *process, v verb, group int, timeout time.Duration) Reply {
-	o := operation{at: p.name, verb: v, value: int(w.lastValue.Add(1)), begin: time.Since(w.epoch)}
-	r := p.call(Request{Verb: v, Group: group, Value: o.value, Timeout: timeout})
-	o.end, o.outcome, o.result, o.detail = time.Since(w.epoch), r.Outcome, r.Digest, r.Error
+	value := int(w.lastValue.Add(1))
+	o := historytest.Operation{Call: fmt.Sprintf("%s at %s", v, p.name)}
+	if v == propose {
+		o.Value = value
+	}
+	if v != watch && v != watchQuery { // these may be behind, but not ahead
+		o.Begin = int64(time.Since(w.epoch)) // the test itself is never paused
+	}
+	r := p.call(Request{Verb: v, Group: group, Value: value, Timeout: timeout})
+	o.End, o.Outcome, o.Result, o.Detail = int64(time.Since(w.epoch)), r.Outcome, r.Digest, r.Error
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.histories[group] = append(w.histories[group], o)
