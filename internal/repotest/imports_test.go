@@ -24,7 +24,8 @@ var imports = map[string]string{
 	".":                  "actor raftpb persist remote node internal protoactor protobuf hclog",
 	"actor":              "raftpb node mailbox timer internal protoactor protobuf hclog otel",
 	"admin":              "actor raftpb internal protoactor protobuf",
-	"cmd":                "actor raftpb persist remote node internal protoactor protobuf hclog kong",
+	"cmd":                "internal/raftctl",
+	"internal/raftctl":   "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":     "internal/locks internal/persystem protoactor protobuf hclog",
 	"internal/extension": "actor/machine node",
 	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging " +

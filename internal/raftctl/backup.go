@@ -1,0 +1,137 @@
+package raftctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
+	"example.com/raftactor/persist"
+)
+
+type backupCommand struct {
+	connection `embed:""`
+	selection  `embed:""`
+	File       string `arg:"" help:"New file, - for the standard output, or --all's directory."`
+	JSON       bool   `help:"Print the member and the index as JSON, unless the file is -."`
+}
+
+func (c *backupCommand) Run(out *printer) error {
+	if c.All {
+		return c.connect(func(p *processes) error { return c.backUpAll(out, p) })
+	}
+	return c.useGroup(c.Group, func(client *groupClient) error {
+		member, status, err := client.first(verdict.CheckBackup)
+		if err != nil {
+			return err
+		}
+		var index raft.Index
+		write := func(ctx context.Context, w io.Writer) (err error) {
+			index, err = client.backUp(ctx, member, w)
+			return err
+		}
+		if c.File == "-" {
+			return write(context.Background(), out.w)
+		}
+		ctx, stop := untilSignal()
+		defer stop()
+		switch err = createFile(ctx, c.File, write); {
+		case err != nil:
+		case c.JSON:
+			out.line(snapshotJSON, status.Id, index)
+		default:
+			out.line("%s has all commands up to index %d", c.File, index)
+		}
+		return err
+	})
+}
+
+// backUp writes a member's backup, and returns its index. A backup may take long, so the timeout
+// applies to each wait for the member.
+func (c *groupClient) backUp(
+	ctx context.Context, member *actor.PID, w io.Writer,
+) (raft.Index, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(c.Timeout, func() {
+		cancel(fmt.Errorf("backing up: %s has sent nothing for %v: raise --timeout, or ask "+
+			"another member", member.Address, c.Timeout))
+	})
+	meta, state, err := c.OpenSnapshot(ctx, member)
+	silence.Stop()
+	if err == nil {
+		err = persist.WriteBackup(w, c.group, meta, timedReader{state, silence, c.Timeout})
+	}
+	if err != nil {
+		return 0, cmp.Or(context.Cause(ctx), err)
+	}
+	return meta.Index, nil
+}
+
+// A timedReader runs a timer during each read.
+type timedReader struct {
+	from    io.Reader
+	timer   *time.Timer
+	timeout time.Duration
+}
+
+func (r timedReader) Read(b []byte) (int, error) {
+	r.timer.Reset(r.timeout)
+	defer r.timer.Stop()
+	return r.from.Read(b)
+}
+
+// untilSignal returns a context that a signal ends, so that the command can remove its files.
+func untilSignal() (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+}
+
+// createFile makes a new backup, which gets its name only when it is durable and verified.
+func createFile(
+	ctx context.Context, name string, write func(context.Context, io.Writer) error,
+) error {
+	checkNew := func() error {
+		if _, err := os.Lstat(name); err == nil {
+			return fmt.Errorf("%s exists: choose a new file, or - to write to a pipe", name)
+		}
+		return nil
+	}
+	if err := checkNew(); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.tmp")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	if err := errors.Join(write(ctx, file), file.Sync(), file.Close(), checkNew()); err != nil {
+		return err
+	}
+	written, err := persist.OpenBackup(file.Name())
+	if err != nil {
+		return err
+	}
+	written.Close()
+	return rename(file.Name(), name)
+}
+
+// rename renames a file or a directory durably.
+func rename(from, to string) error {
+	if err := os.Rename(from, to); err != nil {
+		return err
+	}
+	if dir, err := os.Open(filepath.Dir(to)); err == nil {
+		_, _ = dir.Sync(), dir.Close() // not every file system can sync a directory
+	}
+	return nil
+}

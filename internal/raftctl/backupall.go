@@ -1,0 +1,125 @@
+package raftctl
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
+)
+
+// incompleteInfix and a number follow the name of a directory until it has all backups.
+const incompleteInfix = ".incomplete-"
+
+// backUpAll makes a directory with a backup of each group, and a list of its contents. It gets its
+// name only if it has all.
+func (c *backupCommand) backUpAll(out *printer, p *processes) error {
+	name := filepath.Clean(c.File)
+	if name == "-" {
+		return errors.New("--all needs the name of a new directory, not -")
+	}
+	if _, err := os.Lstat(name); err == nil {
+		return fmt.Errorf("%s exists: choose a new directory", name)
+	}
+	groups, err := p.survey(out)
+	if err != nil {
+		return err
+	}
+	groups = p.withFailed(groups)
+	p.warnOfUnlisted(out)
+	ctx, stop := untilSignal()
+	defer stop()
+	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
+	if err != nil {
+		return err
+	}
+	list := newContents(groups)
+	list.Unreached = p.unreached(groups)
+	if err := list.write(dir); err != nil { // names the missing groups if this process is killed
+		return errors.Join(err, os.RemoveAll(dir))
+	}
+	lines := make([]string, len(groups))
+	failures := forEach(out, "backing up", groups, func(k int) (err error) {
+		if ctx.Err() == nil {
+			lines[k], err = p.backUp(ctx, groups[k], dir, &list.Groups[k])
+		}
+		return err
+	})
+	switch {
+	case ctx.Err() != nil:
+		return errors.Join(context.Cause(ctx), os.RemoveAll(dir))
+	case failures == len(groups):
+		return errors.Join(errors.New("the backup has failed for all groups"), os.RemoveAll(dir))
+	}
+	if err := list.write(dir); err != nil {
+		return fmt.Errorf("writing the list of the backups in %s: %w", dir, err)
+	}
+	if failures > 0 {
+		return fmt.Errorf("the backup has failed for %d of %s; %s has the others", failures,
+			count(len(groups), "group"), dir)
+	}
+	if len(list.Unreached) > 0 {
+		return fmt.Errorf("the backup lacks the groups at %s: start the process, or take it out "+
+			"of --at; %s has the others", strings.Join(list.Unreached, ", "), dir)
+	}
+	if err := rename(dir, name); err != nil {
+		return err
+	}
+	if !c.JSON {
+		lines = []string{fmt.Sprintf("%s has backups of %s", name, count(len(groups), "group"))}
+	}
+	for _, line := range lines {
+		out.line("%s", line)
+	}
+	return nil
+}
+
+// backUp writes the backup of a group into a directory, completes its item of the list, and returns
+// its line of JSON.
+func (p *processes) backUp(
+	ctx context.Context, g surveyed, dir string, listed *listedBackup,
+) (string, error) {
+	from, err := g.backupSource()
+	if err != nil {
+		return "", err
+	}
+	client, release := p.client(g.name, []string{from.Address})
+	defer release()
+	var index raft.Index
+	member, sum := client.member(from.Address, from.Id), sha256.New()
+	write := func(ctx context.Context, w io.Writer) (err error) {
+		index, err = client.backUp(ctx, member, io.MultiWriter(w, sum))
+		return err
+	}
+	if err := createFile(ctx, filepath.Join(dir, listed.File), write); err != nil {
+		return "", err
+	}
+	listed.Index, listed.SHA256 = index, hex.EncodeToString(sum.Sum(nil))
+	return fmt.Sprintf(`{"group":%q,"member":%d,"index":%d}`, g.name, from.Id, index), nil
+}
+
+// backupSource returns the leader, so that the work is spread as the leaders are, or else another
+// member that can make a backup.
+func (g surveyed) backupSource() (from *raft.Status, err error) {
+	if g.Leader != nil {
+		return g.Leader, nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+		unfit := verdict.CheckBackup(g.Answers[id])
+		if unfit == nil {
+			return g.Answers[id], nil
+		}
+		err = cmp.Or(err, unfit)
+	}
+	return nil, err
+}

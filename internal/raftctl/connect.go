@@ -1,0 +1,155 @@
+package raftctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/verdict"
+	raftremote "example.com/raftactor/remote"
+)
+
+// A connection is how a command reaches running processes.
+type connection struct {
+	At       []string      `required:"" placeholder:"HOST:PORT" help:"Addresses of any members."`
+	TLS      string        `placeholder:"FILE" env:"RAFTACTOR_TLS" help:"Certificate."`
+	Insecure bool          `env:"RAFTACTOR_INSECURE" help:"The members use no TLS."`
+	Timeout  time.Duration `default:"10s" help:"Longest time to wait."`
+
+	TLSCert string `placeholder:"FILE" env:"RAFTACTOR_TLS_CERT" help:"Certificate of any name."`
+	TLSKey  string `placeholder:"FILE" env:"RAFTACTOR_TLS_KEY" help:"Its private key."`
+	TLSCA   string `name:"tls-ca" placeholder:"FILE" env:"RAFTACTOR_TLS_CA" help:"Authorities."`
+
+	TLSMembers string `placeholder:"NAMES" env:"RAFTACTOR_TLS_MEMBERS" help:"As at the members."`
+	TLSClients string `placeholder:"NAMES" env:"RAFTACTOR_TLS_CLIENTS" help:"As at the members."`
+	TLSCluster string `placeholder:"NAME" env:"RAFTACTOR_TLS_CLUSTER" help:"As at the members."`
+
+	newSystem SystemFactory
+}
+
+// A SystemFactory returns a new actor system.
+type SystemFactory func() *actor.ActorSystem
+
+// NewSystem is the factory for the machine's own network.
+func NewSystem() *actor.ActorSystem { return actor.NewActorSystem(actor.WithLoggerFactory(quiet)) }
+
+// AfterApply keeps the factory of [Run]. The parser calls it.
+func (c *connection) AfterApply(newSystem SystemFactory) error {
+	c.newSystem = newSystem
+	return nil
+}
+
+// oneGroup has the flags of a command for one running group.
+type oneGroup struct {
+	connection `embed:""`
+	Group      string `required:"" placeholder:"G" help:"Name of the group."`
+}
+
+// A selection has the flags of a command for one group or for all.
+type selection struct {
+	Group string `required:"" xor:"groups" placeholder:"G" help:"Name of the group."`
+	All   bool   `required:"" xor:"groups" help:"All groups, instead of --group."`
+}
+
+func (c connection) tls() host.TLS {
+	return host.TLS{
+		Name: c.TLS, Cert: c.TLSCert, Key: c.TLSKey, CA: c.TLSCA, Members: c.TLSMembers,
+		Clients: c.TLSClients, Cluster: c.TLSCluster,
+	}
+}
+
+// A groupClient is a client of a running group.
+type groupClient struct {
+	*raft.Client
+	connection
+	group string
+	ctx   context.Context // ends after the timeout
+	// status is Client.Status, except in tests.
+	status func(context.Context, *actor.PID) (*raft.Status, error)
+}
+
+// Validate checks the flags. The parser calls it.
+func (c connection) Validate() error {
+	if len(c.At) > 0 && c.Insecure == c.tls().IsSet() {
+		return errors.New("use either --tls with a certificate, such as certs/db1, or --insecure")
+	}
+	return nil
+}
+
+// patience is the time for further members after one has replied, so that a frozen one fails alone.
+func (c connection) patience() time.Duration { return min(c.Timeout/4, 5*time.Second) }
+
+// use calls a function with a client of the group.
+func (c oneGroup) use(do func(*groupClient) error) error { return c.useGroup(c.Group, do) }
+
+// useGroup calls a function with a client of a group.
+func (c connection) useGroup(group string, do func(*groupClient) error) error {
+	return c.connect(func(p *processes) error {
+		client, release := p.client(group, p.At)
+		defer release()
+		return do(client)
+	})
+}
+
+// connect calls a function with connections to the processes, which all groups share.
+func (c connection) connect(do func(*processes) error) (err error) {
+	c.At = host.SplitList(c.At...)
+	if len(c.At) == 0 {
+		return errors.New("--at needs an address")
+	}
+	if c.Timeout <= 0 {
+		return fmt.Errorf("--timeout is %v, want a time such as 30s", c.Timeout)
+	}
+	cfg := raftremote.Config{Insecure: c.Insecure, Logger: hclog.NewNullLogger()}
+	if cfg.TLS, err = c.tls().Load(); err != nil {
+		return err
+	}
+	system := c.newSystem()
+	remote, err := raftremote.Start(system, cfg)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
+	defer cancel()
+	defer func() { _ = remote.Stop(ctx) }() // a long backup succeeds, although ctx has ended
+	return do(newProcesses(c, system))
+}
+
+// member returns the raft actor of a member. The id 0 is any member at the address.
+func (c *groupClient) member(address string, id uint64) *actor.PID {
+	return actor.NewPID(address, raft.Name(c.group, raft.ID(id)))
+}
+
+// survey prefers the addresses in the order of --at, for all of its patience.
+func (c *groupClient) survey() group.Survey {
+	return group.Survey{
+		Group: c.group, Ask: c.status, Patience: c.patience(), HeadStart: c.patience(),
+	}
+}
+
+// first returns the first member in --at whose status passes a check, and that status.
+func (c *groupClient) first(check func(*raft.Status) error) (*actor.PID, *raft.Status, error) {
+	r, err := c.survey().First(c.ctx, group.MembersAt(c.group, c.At...), check)
+	if err != nil {
+		return nil, nil, err
+	}
+	return c.member(r.Member.Address, r.Status.Id), r.Status, nil
+}
+
+// statuses asks the members in --at, and all others. It takes the time of --timeout at most.
+func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	return c.survey().All(ctx, nil, group.MembersAt(c.group, c.At...))
+}
+
+// quiet is the logger of the client's actor system: errors are printed once, by the command.
+func quiet(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }

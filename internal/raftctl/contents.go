@@ -1,0 +1,124 @@
+package raftctl
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/groupfile"
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/node"
+)
+
+// Names in a directory from backup --all. Each file may also be in gzip, with gzipSuffix.
+const (
+	// contentsName sorts before the backups, so that an interrupted copy tends to have it.
+	contentsName = "00-contents.json"
+	backupSuffix = ".backup"
+	gzipSuffix   = ".gz"
+)
+
+const contentsVersion = 1
+
+// contents lists the groups that a directory from backup --all is meant to have. Without the list,
+// a lost file would go unnoticed, and its group would be founded again, empty.
+type contents struct {
+	Version int            `json:"version"`
+	Groups  []listedBackup `json:"groups"`
+	// Unreached has the addresses of processes whose groups are all missing, and unknown.
+	Unreached []string `json:"unreached,omitempty"`
+}
+
+// A listedBackup has an index and a checksum only if the backup of its group was finished.
+type listedBackup struct {
+	Group string     `json:"group"`
+	File  string     `json:"file"`
+	Index raft.Index `json:"index,omitzero"`
+	// SHA256 is the checksum of the file without gzip.
+	SHA256 string `json:"sha256,omitzero"`
+}
+
+// newContents chooses the files for groups. No two names differ only in case, because a backup may
+// be copied to any file system.
+func newContents(groups []surveyed) *contents {
+	spellings := map[string]int{}
+	for _, g := range groups {
+		spellings[strings.ToLower(g.name)]++
+	}
+	c := &contents{Version: contentsVersion}
+	for _, g := range groups {
+		file := g.name
+		if lower := strings.ToLower(g.name); g.name != lower && spellings[lower] > 1 {
+			file = groupfile.Unique(g.name)
+		}
+		c.Groups = append(c.Groups, listedBackup{Group: g.name, File: file + backupSuffix})
+	}
+	return c
+}
+
+// write replaces the list in a directory, durably and all at once.
+func (c *contents) write(dir string) error {
+	text, err := json.MarshalIndent(c, "", "\t")
+	if err != nil {
+		return err
+	}
+	name := filepath.Join(dir, contentsName)
+	file, err := os.OpenFile(name+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(append(text, '\n'))
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return rename(file.Name(), name)
+}
+
+// readContents returns the list in a directory, or nil if there is none.
+func readContents(dir string) (*contents, error) {
+	isMissing := func(name string) bool { // unlike a link to nothing
+		_, err := os.Lstat(name)
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	name := filepath.Join(dir, contentsName)
+	if isMissing(name) {
+		name += gzipSuffix
+	}
+	if isMissing(name) {
+		return nil, nil
+	}
+	var text bytes.Buffer
+	if err := rescue.CopyUnpacked(&text, name); err != nil {
+		return nil, fmt.Errorf("reading the list %s: %w", name, err)
+	}
+	var c contents
+	err := json.Unmarshal(text.Bytes(), &c)
+	if c.Version > contentsVersion {
+		return nil, fmt.Errorf("the list %s has version %d: use a newer raftctl", name, c.Version)
+	}
+	if err == nil && (len(c.Groups) == 0 || slices.ContainsFunc(c.Groups, listedBackup.isInvalid)) {
+		err = errors.New("missing group or file")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the list %s is damaged: %w", name, err)
+	}
+	return &c, nil
+}
+
+func (b listedBackup) isInvalid() bool { return !node.IsGroupName(b.Group) || b.File == "" }
+
+// checksum returns the SHA-256 of a file without gzip.
+func checksum(name string) (string, error) {
+	sum := sha256.New()
+	err := rescue.CopyUnpacked(sum, name)
+	return hex.EncodeToString(sum.Sum(nil)), err
+}

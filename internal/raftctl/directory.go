@@ -1,0 +1,65 @@
+package raftctl
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/persist"
+)
+
+// inspect reads the store in a directory. The error for another directory has a hint.
+func inspect(
+	dir string, read func(string) (*persist.Inspection, error),
+) (*persist.Inspection, error) {
+	info, err := os.Stat(dir)
+	switch {
+	case err != nil:
+		return nil, err
+	case !info.IsDir():
+		return nil, fmt.Errorf("%s is no directory; for a backup, use raftctl verify", dir)
+	}
+	found, err := read(dir)
+	if errors.Is(err, persist.ErrNoStore) {
+		return nil, fmt.Errorf("%s has no store: it has no segments (*.wal)%s", dir,
+			storesBelow(dir))
+	}
+	return found, err
+}
+
+// storesMax limits the stores in an error.
+const storesMax = 5
+
+// storesBelow names some directories in this one that have stores.
+func storesBelow(dir string) string {
+	pattern := filepath.Join(rescue.Escape(dir), "*", "*.wal")
+	segments, _ := filepath.Glob(pattern) // the pattern is valid
+	var stores []string
+	for _, segment := range segments {
+		if store := filepath.Dir(segment); !slices.Contains(stores, store) {
+			stores = append(stores, store)
+		}
+	}
+	switch {
+	case len(stores) == 0:
+		return ""
+	case len(stores) > storesMax:
+		stores = append(stores[:storesMax], "others")
+	}
+	return ", but there are stores in " + strings.Join(stores, ", ")
+}
+
+// unknownGroup returns the error for a store without members of a group.
+func unknownGroup(store *persist.Inspection, group string) error {
+	var groups []string
+	for _, m := range store.Members {
+		groups = append(groups, m.Group)
+	}
+	return fmt.Errorf("%s has no data of the group %q; it has members of: %s", store.Dir, group,
+		cmp.Or(strings.Join(slices.Compact(groups), ", "), "no group"))
+}

@@ -1,0 +1,107 @@
+package raftctl
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/persist"
+)
+
+type listGroupsCommand struct {
+	connection `embed:""`
+}
+
+func (c *listGroupsCommand) Run(out *printer) error {
+	return c.connect(func(p *processes) error {
+		found, err := p.groupsAt(p.At)
+		if err != nil {
+			return err
+		}
+		p.warnOfUnlisted(out)
+		for _, name := range slices.Sorted(maps.Keys(found)) {
+			out.line("%s", name)
+		}
+		return nil
+	})
+}
+
+type storedGroupsCommand struct {
+	Dir string `arg:"" help:"Directory of the store. It may be in use."`
+}
+
+func (c *storedGroupsCommand) Run(out *printer) error {
+	store, err := inspect(c.Dir, persist.Inspect)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, m := range store.Members {
+		if !rescue.IsDeleted(rescue.Survivor{MemberInfo: m}, c.Dir) {
+			names = append(names, m.Group)
+		}
+	}
+	for _, name := range slices.Compact(names) {
+		out.line("%s", name)
+	}
+	if !store.OK() {
+		return fmt.Errorf("%s is damaged, so groups may be missing: see raftctl wal verify", c.Dir)
+	}
+	return nil
+}
+
+type deleteCommand struct {
+	oneGroup `embed:""`
+	Yes      bool `help:"Delete the group. Without it, the command only describes it."`
+	Force    bool `help:"Need no leader, and delete only the members that reply."`
+}
+
+// Help implements [kong.HelpProvider].
+func (*deleteCommand) Help() string {
+	return "The group must have a leader. A member that is down deletes its data when it reaches " +
+		"another process of the group again.\n\n" +
+		"--force is for a group that was never founded, or has lost its majority for good. If " +
+		"a majority is only cut off, it continues the group for some time."
+}
+
+func (c *deleteCommand) Run(out *printer) error {
+	return c.connect(func(p *processes) error {
+		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
+		defer cancel()
+		member := p.connectTo(c.Group, p.At)
+		defer member.Disconnect()
+		if !c.Yes {
+			return c.describe(ctx, out, member)
+		}
+		missed, err := member.Delete(ctx, c.Force)
+		if err != nil {
+			return err
+		}
+		out.line("The group %q is deleted.", c.Group)
+		for _, m := range missed {
+			out.line("Member %d at %s has not confirmed it, and may still have its data.", m.Id,
+				m.Address)
+		}
+		return nil
+	})
+}
+
+// describe prints what --yes would delete.
+func (c *deleteCommand) describe(ctx context.Context, out *printer, member group.Outsider) error {
+	status, err := member.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var addresses []string
+	for _, m := range status.Members {
+		addresses = append(addresses, m.Address)
+	}
+	out.line("The group %q has entries up to index %d, and members at %s.\nNothing has been "+
+		"changed. To delete it with its data, repeat the command with --yes.", c.Group,
+		status.LastIndex, strings.Join(addresses, ", "))
+	return nil
+}

@@ -1,0 +1,59 @@
+package raftctl
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+)
+
+// A printer buffers the output. After a failed write it does nothing.
+type printer struct {
+	w io.Writer
+	// notes gets progress and warnings at once.
+	notes io.Writer
+	buf   bytes.Buffer
+	err   error
+}
+
+const bufferBytes = 64 << 10
+
+func (p *printer) line(format string, args ...any) {
+	fmt.Fprintf(&p.buf, format+"\n", args...)
+	if p.buf.Len() > bufferBytes {
+		_ = p.flush()
+	}
+}
+
+func (p *printer) note(format string, args ...any) {
+	fmt.Fprintf(p.notes, "raftctl: "+format+"\n", args...)
+}
+
+func (p *printer) flush() error {
+	if p.err == nil {
+		_, p.err = p.buf.WriteTo(p.w)
+	}
+	p.buf.Reset()
+	return p.err
+}
+
+// table prints lines with aligned cells.
+func (p *printer) table(lines [][]string) {
+	t := tabwriter.NewWriter(&p.buf, 0, 0, 1, ' ', 0)
+	for _, cells := range lines {
+		fmt.Fprintln(t, strings.Join(cells, "\t"))
+	}
+	_ = t.Flush() // to a buffer
+}
+
+func count[N int | int64](n N, noun string) string {
+	switch {
+	case n == 1:
+		return "1 " + noun
+	case strings.HasSuffix(noun, "ch"):
+		return fmt.Sprintf("%d %ses", n, noun)
+	default:
+		return fmt.Sprintf("%d %ss", n, noun)
+	}
+}

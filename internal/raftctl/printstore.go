@@ -1,0 +1,118 @@
+package raftctl
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"example.com/raftactor/persist"
+)
+
+// list prints one line for each part of a store. Its first word is the kind of the part.
+func (p *printer) list(i *persist.Inspection) {
+	cluster := "none"
+	if i.Cluster != "" {
+		cluster = fmt.Sprintf("%q", i.Cluster)
+	}
+	p.line("store %016x cluster=%s", i.StoreID, cluster)
+	var lines [][]string
+	for _, g := range i.Segments {
+		state := fmt.Sprintf("batches=%d-%d", g.First, g.Last)
+		switch {
+		case g.Unused:
+			state = "unused"
+		case g.Last == 0:
+			state = "batches=none"
+		}
+		lines = append(lines, []string{
+			"segment", g.File, state, fmt.Sprintf("used=%d", g.Used),
+			fmt.Sprintf("size=%d", g.Bytes), "boot=" + cmp.Or(g.BootID, "none"),
+		})
+	}
+	p.table(lines)
+	lines = nil
+	for _, m := range i.Members {
+		entries := fmt.Sprintf("entries=%d-%d", m.First, m.Last)
+		if m.First > m.Last {
+			entries = fmt.Sprintf("entries=none-after-%d", m.Last)
+		}
+		snapshot := "snapshot=none"
+		if m.Snapshot > 0 {
+			snapshot = fmt.Sprintf("snapshot=%d", m.Snapshot)
+		}
+		lines = append(lines, []string{
+			"member", m.String(), fmt.Sprintf("incarnation=%016x", uint64(m.Incarnation)),
+			fmt.Sprintf("term=%d", m.Term), fmt.Sprintf("vote=%d", m.Vote), entries,
+			fmt.Sprintf("commit=%d", m.Commit), snapshot, fmt.Sprintf("bytes=%d", m.Bytes),
+		})
+	}
+	p.table(lines)
+	lines = nil
+	for _, f := range i.Snapshots {
+		member := "member=none"
+		if f.Member != nil {
+			member = "member=" + f.Member.String()
+		}
+		lines = append(lines, []string{"snapshot", f.File, fmt.Sprintf("size=%d", f.Bytes), member})
+	}
+	p.table(lines)
+}
+
+func (p *printer) record(r *persist.RecordInfo) {
+	member := "-"
+	switch {
+	case r.Member.Group != "":
+		member = r.Member.String()
+	case r.Incarnation != 0:
+		member = fmt.Sprintf("?/%016x", uint64(r.Incarnation))
+	}
+	line := fmt.Sprintf("%s offset=%-9d batch=%-7d %-10s %-14s index=%-7d term=%-5d bytes=%-6d %s",
+		r.File, r.Offset, r.Sequence, r.Kind, member, r.Index, r.Term, r.Bytes, r.Detail)
+	p.line("%s", strings.TrimRight(line, " "))
+}
+
+// faults prints a torn tail and all damage. It returns errReported if there is damage.
+func (p *printer) faults(i *persist.Inspection) error {
+	if t := i.Tail; t != nil {
+		reason := "torn by a power loss"
+		if t.SameBoot {
+			reason = "being written, or cut off by a kill or a failed write"
+		}
+		p.line("tail: %s offset=%d bytes=%d batch=%d: %s; the next start drops it",
+			t.File, t.Offset, t.Bytes, t.Sequence, reason)
+	}
+	for _, d := range i.Damage {
+		p.line("damaged: %s offset=%d: %s; affected members: %s", d.File, d.Offset, d.Detail,
+			cmp.Or(names(d.Members), "unknown"))
+	}
+	for _, err := range i.Unreadable {
+		p.line("unreadable: %v", err)
+	}
+	if !i.OK() {
+		return errReported
+	}
+	return nil
+}
+
+func names(members []persist.MemberName) string {
+	list := make([]string, len(members))
+	for i, m := range members {
+		list[i] = m.String()
+	}
+	return strings.Join(list, ", ")
+}
+
+// verdict is the last line of verify.
+func (p *printer) verdict(i *persist.Inspection) {
+	counts := strings.Join([]string{
+		count(len(i.Segments), "segment"), count(i.Batches, "batch"), count(i.Records, "record"),
+		count(len(i.Members), "member"), count(len(i.Snapshots), "snapshot"),
+	}, ", ")
+	if i.OK() {
+		p.line("sound: %s", counts)
+		return
+	}
+	p.line("not sound: %s, %s; the rest has %s. To repair the store, run: raftctl wal repair %s",
+		count(len(i.Damage), "damaged place"), count(len(i.Unreadable), "unreadable place"), counts,
+		i.Dir)
+}

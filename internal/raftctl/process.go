@@ -1,0 +1,105 @@
+package raftctl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+)
+
+// oneProcess has the flags of a command for one running process.
+type oneProcess struct {
+	connection `embed:""`
+}
+
+// use calls a function with the only address in --at.
+func (c oneProcess) use(do func(ctx context.Context, p *processes, address string) error) error {
+	return c.connect(func(p *processes) error {
+		if len(p.At) != 1 {
+			return fmt.Errorf("--at has %d addresses, want that of one process", len(p.At))
+		}
+		// Wait longer than the process does, so that its reason for a timeout arrives.
+		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout+p.patience())
+		defer cancel()
+		return do(ctx, p, p.At[0])
+	})
+}
+
+type drainCommand struct {
+	oneProcess `embed:""`
+}
+
+// Help implements [kong.HelpProvider].
+func (*drainCommand) Help() string {
+	return "The process at --at takes no leadership until it is resumed or restarted, also after " +
+		"an error. Its members keep voting and serving."
+}
+
+func (c *drainCommand) Run(out *printer) error {
+	return c.use(func(ctx context.Context, p *processes, address string) error {
+		err := group.DrainAt(ctx, p.system, address, p.Timeout)
+		if err == nil {
+			out.line("%s leads no group, and takes no leadership until it is resumed or restarted.",
+				address)
+		}
+		return err
+	})
+}
+
+type resumeCommand struct {
+	oneProcess `embed:""`
+}
+
+func (c *resumeCommand) Run(*printer) error {
+	return c.use(func(ctx context.Context, p *processes, address string) error {
+		return group.ResumeAt(ctx, p.system, address)
+	})
+}
+
+type removeProcessCommand struct {
+	connection `embed:""`
+	Address    string `arg:"" help:"Address of the process, as in the status. It may be down."`
+}
+
+func (c *removeProcessCommand) Run(out *printer) error {
+	return c.connect(func(p *processes) error {
+		groups, err := p.survey(out)
+		if err != nil {
+			return err
+		}
+		isThere := func(m *raft.MemberInfo) bool { return m.Address == c.Address }
+		groups = slices.DeleteFunc(groups, func(g surveyed) bool {
+			return g.err == nil && !slices.ContainsFunc(g.Best.Members, isThere)
+		})
+		if len(groups) == 0 {
+			return fmt.Errorf("no group has a member at %s; the known processes are %s", c.Address,
+				strings.Join(p.asked(), ", "))
+		}
+		failures := forEach(out, "removing", groups, func(k int) error {
+			return p.remove(groups[k], c.Address)
+		})
+		if failures > 0 {
+			return fmt.Errorf("the removal has failed for %d of %s: repeat the command for these",
+				failures, count(len(groups), "group"))
+		}
+		out.line("%s is removed from %s.", c.Address, count(len(groups), "group"))
+		return nil
+	})
+}
+
+// remove removes the member at an address from a group.
+func (p *processes) remove(g surveyed, address string) error {
+	if g.Leader == nil { // to wait for each such group would take long
+		v := g.Verdict()
+		return fmt.Errorf("%s %s", v.Title, v.Reason)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
+	defer cancel()
+	member := p.connectTo(g.name, g.answering())
+	defer member.Disconnect()
+	_, err := member.RemoveAt(ctx, address)
+	return err
+}

@@ -1,0 +1,126 @@
+package raftctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/locks"
+	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/raftpb"
+)
+
+// processes has the connections to the running processes, and remembers which groups each one has
+// listed. It is safe for concurrent use.
+type processes struct {
+	connection
+	system *actor.ActorSystem
+	// answered is done when the first process has listed its groups.
+	answered    context.Context
+	setAnswered context.CancelFunc
+
+	mu sync.Mutex
+	// listings has a function for each process that was asked for its groups, which waits for the
+	// reply. Guarded by mu.
+	listings map[string]func() (*raftpb.GroupList, error)
+}
+
+func newProcesses(c connection, system *actor.ActorSystem) *processes {
+	p := &processes{
+		connection: c, system: system, listings: map[string]func() (*raftpb.GroupList, error){},
+	}
+	p.answered, p.setAnswered = context.WithCancel(context.Background())
+	return p
+}
+
+// client returns a client of a group at some addresses.
+func (p *processes) client(name string, at []string) (c *groupClient, release func()) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
+	c = &groupClient{connection: p.connection, group: name, ctx: ctx}
+	c.At = at
+	c.Client = raft.NewClient(p.system, group.MembersAt(name, at...)...)
+	c.status = c.Status
+	return c, func() {
+		c.Close()
+		cancel()
+	}
+}
+
+// connectTo returns a client for the administration of a group. The caller disconnects it.
+func (p *processes) connectTo(name string, at []string) group.Outsider {
+	return group.Connect(p.system, group.Config{Name: name, Contacts: at})
+}
+
+// list returns the groups of a process. It asks each process once.
+func (p *processes) list(address string) (*raftpb.GroupList, error) {
+	p.mu.Lock()
+	if p.listings[address] == nil {
+		p.listings[address] = locks.OnceValues(func() (*raftpb.GroupList, error) {
+			return p.requestList(address)
+		})
+	}
+	listing := p.listings[address]
+	p.mu.Unlock()
+	return listing()
+}
+
+// requestList waits until the timeout, but at most for the patience after another process's reply.
+func (p *processes) requestList(address string) (*raftpb.GroupList, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
+	defer cancel()
+	defer context.AfterFunc(p.answered, func() { time.AfterFunc(p.patience(), cancel) })()
+	list, err := group.ListAt(ctx, p.system, address)
+	if err == nil {
+		p.setAnswered()
+	} else if ctx.Err() != nil {
+		err = fmt.Errorf("listing the groups at %s: %w", address, errSilent)
+	}
+	return list, err
+}
+
+var errSilent = errors.New("no reply in time")
+
+// asked returns the addresses that list has been called with, in order.
+func (p *processes) asked() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Sorted(maps.Keys(p.listings))
+}
+
+// groupsAt returns the addresses at which each group runs. The error is that of all processes, if
+// none has listed its groups.
+func (p *processes) groupsAt(addresses []string) (map[string][]string, error) {
+	parallel.Each(len(addresses), groupsAtOnce, func(k int) { _, _ = p.list(addresses[k]) })
+	found := map[string][]string{}
+	var failures []error
+	for _, address := range addresses {
+		list, err := p.list(address)
+		if err != nil {
+			failures = append(failures, err)
+		}
+		for _, name := range list.GetNames() {
+			found[name] = append(found[name], address)
+		}
+	}
+	if len(failures) == len(addresses) {
+		return nil, errors.Join(failures...)
+	}
+	return found, nil
+}
+
+// warnOfUnlisted reports the processes whose groups are unknown.
+func (p *processes) warnOfUnlisted(out *printer) {
+	for _, address := range p.asked() {
+		if _, err := p.list(address); err != nil {
+			out.note("%v; groups that run only there are missing", err)
+		}
+	}
+}

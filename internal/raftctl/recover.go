@@ -1,0 +1,267 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+type recoverCommand struct {
+	Dirs      []string `arg:"" name:"dir" help:"Directories of members that are left, and stopped."`
+	selection `embed:""`
+	Yes       bool   `help:"Make the changes. Without it, the command only describes them."`
+	Force     bool   `help:"Also if a majority survived."`
+	Into      string `placeholder:"NEW-DIR" help:"Salvage damaged directories into this new one."`
+
+	hasMajority bool
+}
+
+// Help implements [kong.HelpProvider].
+func (*recoverCommand) Help() string {
+	return "If a majority of a group is lost for good, the group accepts no more commands. This " +
+		"command founds a new group with one member: the surviving one with the newest log. The " +
+		"other groups in the directories stay as they are. --all does so for each group without " +
+		"a majority in the directories.\n\n" +
+		"With --into, the directories may be damaged, or the former files of a repair. The " +
+		"command only reads them, and combines their intact snapshots and entries."
+}
+
+func (c *recoverCommand) Run(out *printer) error {
+	run := func() error { return c.lockAndRecover(out) }
+	for _, dir := range c.Dirs {
+		inner := run
+		run = func() error { return rescue.KeepOwner(dir, inner) }
+	}
+	return run()
+}
+
+func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
+	var locks []io.Closer
+	unlock := func() (err error) {
+		for _, lock := range locks {
+			err = errors.Join(err, lock.Close())
+		}
+		locks = nil
+		return err
+	}
+	defer func() { err = errors.Join(err, unlock()) }()
+	var stores []*persist.Inspection
+	for i, dir := range c.Dirs {
+		if slices.ContainsFunc(c.Dirs[:i], func(other string) bool { return isSame(dir, other) }) {
+			return fmt.Errorf("the directory %s is named twice", dir)
+		}
+		store, err := inspect(dir, func(dir string) (*persist.Inspection, error) {
+			if !rescue.HasStore(dir) { // the lock would leave a file
+				return nil, persist.ErrNoStore
+			}
+			lock, err := persist.Lock(dir)
+			if err != nil {
+				return nil, err
+			}
+			locks = append(locks, lock)
+			return persist.Inspect(dir)
+		})
+		if err != nil {
+			return err
+		}
+		if len(store.Unreadable) > 0 {
+			return fmt.Errorf("%w; leave %s out, or name a copy of its readable parts",
+				store.Unreadable[0], dir)
+		}
+		stores = append(stores, store)
+	}
+	switch {
+	case c.Into != "" && c.All:
+		return c.salvageAll(out)
+	case c.Into != "":
+		return c.salvage(out)
+	case c.All:
+		return c.recoverAll(out, stores, unlock)
+	}
+	return c.recoverInPlace(out, stores, unlock)
+}
+
+// isSame reports whether two paths name the same directory.
+func isSame(a, b string) bool {
+	first, _ := os.Stat(a)
+	second, _ := os.Stat(b)
+	return os.SameFile(first, second)
+}
+
+// recoverInPlace continues with the newest log in the locked stores.
+func (c *recoverCommand) recoverInPlace(
+	out *printer, stores []*persist.Inspection, unlock func() error,
+) error {
+	var survivors []rescue.Survivor
+	for _, store := range stores {
+		found, err := c.survivorsIn(store)
+		if err != nil {
+			return err
+		}
+		survivors = append(survivors, found...)
+	}
+	rescue.SortNewestFirst(survivors)
+	if err := rescue.CheckGroupIDs(survivors); err != nil {
+		return err
+	}
+	c.describe(out, survivors)
+	if c.Yes && c.hasMajority && !c.Force {
+		return errors.New("a majority survived: use --force to found a new group all the same")
+	}
+	if !c.Yes {
+		out.line("\nNothing has been changed. If the other members are lost for good, repeat the " +
+			"command with --yes.")
+		return nil
+	}
+	if err := c.keepCopies(out, unlock); err != nil {
+		return err
+	}
+	return c.recover(out, survivors)
+}
+
+// keepCopies copies each store, and then unlocks all.
+func (c *recoverCommand) keepCopies(out *printer, unlock func() error) error {
+	out.line("")
+	var copies []string
+	for _, dir := range c.Dirs {
+		copied, err := persist.KeepCopy(dir)
+		if err != nil {
+			for _, earlier := range copies {
+				err = errors.Join(err, os.RemoveAll(earlier))
+			}
+			return err
+		}
+		copies = append(copies, copied)
+		out.line("The former files of %s are copied to %s.", dir, copied)
+	}
+	return unlock()
+}
+
+// survivorsIn returns the members of the group in a directory.
+func (c *recoverCommand) survivorsIn(
+	store *persist.Inspection,
+) (found []rescue.Survivor, err error) {
+	if err := checkIntact(store); err != nil {
+		return nil, err
+	}
+	isKnown := len(store.Members) == 0 // a repair may leave none
+	for _, m := range store.Members {
+		isKnown = isKnown || m.Group == c.Group
+		if m.Group == c.Group && hasEntries(m) {
+			found = append(found, rescue.Survivor{MemberInfo: m, Dir: store.Dir})
+		}
+	}
+	switch {
+	case !isKnown:
+		return nil, unknownGroup(store, c.Group)
+	case len(found) == 0:
+		return nil, fmt.Errorf("%s has no entries of the group %q: leave it out; after a repair, "+
+			"name its former files %s instead, and add --into NEW-DIR", store.Dir, c.Group,
+			filepath.Join(store.Dir, "old-NUMBER"))
+	}
+	return found, nil
+}
+
+// hasEntries reports whether a log has more than its first entry, which only lists the founders.
+func hasEntries(m persist.MemberInfo) bool { return m.Last > 1 }
+
+func checkIntact(store *persist.Inspection) error {
+	if store.OK() {
+		return nil
+	}
+	return fmt.Errorf("%s is damaged: add --into NEW-DIR to salvage its intact parts, or leave it "+
+		"out", store.Dir)
+}
+
+// countVoters returns the voters in the first survivor's log, and how many of them have survived.
+func countVoters(survivors []rescue.Survivor) (voters, surviving int) {
+	for _, m := range survivors[0].Configuration.Members {
+		if m.Suffrage == node.Voter {
+			voters++
+			isVoter := func(s rescue.Survivor) bool { return s.ID == m.ID }
+			if slices.ContainsFunc(survivors, isVoter) {
+				surviving++
+			}
+		}
+	}
+	return voters, surviving
+}
+
+// describe prints the survivors, and the missing entries. The first survivor has
+// the newest log.
+func (c *recoverCommand) describe(out *printer, survivors []rescue.Survivor) {
+	lines := [][]string{
+		{"MEMBER", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "DIRECTORY"},
+	}
+	for _, s := range survivors {
+		lines = append(lines, []string{
+			s.String(), fmt.Sprint(s.Last), fmt.Sprint(s.LastTerm), fmt.Sprint(s.Commit),
+			lastWrite(s.Time), s.Dir,
+		})
+	}
+	out.table(lines)
+	newest := survivors[0]
+	voters, surviving := countVoters(survivors)
+	out.line("\nThe group has %s, of which %d survived.", count(voters, "voter"), surviving)
+	if c.hasMajority = surviving > voters/2; c.hasMajority {
+		out.line("That is a majority: just start these members, and the group continues.")
+		out.line("Only if they report SUPERSEDED, recover them with --force.")
+	}
+	out.line("Member %d has the newest log, and becomes the only member of a new group.", newest.ID)
+	out.line("Entries after %d are missing, if the lost members have acknowledged any.",
+		newest.Last)
+	if newest.Commit < newest.Last {
+		out.line("Entries %d to %d are kept, although they may never have been acknowledged.",
+			newest.Commit+1, newest.Last)
+	}
+}
+
+// lastWrite describes the time of an entry. Entries of the early layout have none.
+func lastWrite(t time.Time) string {
+	if t.UnixNano() == 0 {
+		return "unknown"
+	}
+	age := time.Since(t).Round(time.Second)
+	return fmt.Sprintf("%s (%v ago)", t.UTC().Format(time.DateTime), age)
+}
+
+// recover makes the first survivor the only member of a new group, and deletes the others.
+func (c *recoverCommand) recover(out *printer, survivors []rescue.Survivor) error {
+	newest := survivors[0]
+	if err := rescue.Recover(survivors[:1], func() {}); err != nil {
+		return err
+	}
+	for _, other := range survivors[1:] {
+		if err := rescue.Delete(other); err != nil {
+			return fmt.Errorf("the new group exists, but the old member %v in %s does, too: %w",
+				other, other.Dir, err)
+		}
+		out.line("The old member %d is deleted from %s.", other.ID, other.Dir)
+	}
+	out.line("Member %d is the only member of the new group.\n\nNext steps:\n"+
+		"1. Start member %d as before.", newest.ID, newest.ID)
+	out.describeJoining(newest.ID, newest.Configuration)
+	return nil
+}
+
+// describeJoining prints how members join a new group. Members of the old configuration may come
+// back, so their IDs are not used again.
+func (p *printer) describeJoining(first node.ID, old node.Configuration) {
+	last := first
+	for _, m := range old.Members {
+		last = max(last, m.ID)
+	}
+	p.line("2. Start the other members as new ones: with directories without data of this group, "+
+		"with the address of member %d as Options.Join, and with Options.ID from %d on. "+
+		"Processes with Options.Founders can keep their options: start member %[1]d first.\n"+
+		"A member of the old group that comes back cannot join the new one. When they meet, "+
+		"it stops serving, and reports SUPERSEDED and GROUP_CONFLICT.", first, last+1)
+}

@@ -1,0 +1,122 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/persist"
+)
+
+// A recoveryPlan has what happens to all groups in the directories.
+type recoveryPlan struct {
+	// newest become the only members of new groups, and others are deleted.
+	newest, others []rescue.Survivor
+	// table has a line for each group. failures counts those that cannot be recovered.
+	table    [][]string
+	failures int
+}
+
+// deletedGroup is the plan for a group that has a tombstone.
+const deletedGroup = "skipped: the group was deleted"
+
+// recoverAll recovers each group without a majority in the locked stores.
+func (c *recoverCommand) recoverAll(
+	out *printer, stores []*persist.Inspection, unlock func() error,
+) error {
+	survivors := map[string][]rescue.Survivor{}
+	for _, store := range stores {
+		if err := checkIntact(store); err != nil {
+			return err
+		}
+		for _, m := range store.Members {
+			if hasEntries(m) {
+				v := rescue.Survivor{MemberInfo: m, Dir: store.Dir}
+				survivors[m.Group] = append(survivors[m.Group], v)
+			}
+		}
+	}
+	if len(survivors) == 0 {
+		return errors.New("the directories have no entries of any group; after a repair, name " +
+			"their former files old-NUMBER instead, and add --into NEW-DIR")
+	}
+	plan := &recoveryPlan{table: [][]string{
+		{"GROUP", "SURVIVED", "LAST INDEX", "LAST COMMIT", "LAST WRITE", "PLAN"},
+	}}
+	for _, name := range slices.Sorted(maps.Keys(survivors)) {
+		c.addToPlan(plan, survivors[name])
+	}
+	out.table(plan.table)
+	out.line("\nTo recover: %d of %s. Entries after the last index are missing, if the lost "+
+		"members have acknowledged any.", len(plan.newest), count(len(survivors), "group"))
+	switch {
+	case len(plan.newest) == 0:
+		out.line("Nothing has been changed.")
+	case !c.Yes:
+		out.line("Nothing has been changed. If the other members are lost for good, repeat the " +
+			"command with --yes.")
+	default:
+		if err := c.execute(out, plan, unlock); err != nil {
+			return err
+		}
+	}
+	return checkFailures(plan.failures)
+}
+
+// addToPlan decides what happens to the survivors of one group.
+func (c *recoverCommand) addToPlan(plan *recoveryPlan, all []rescue.Survivor) {
+	survivors := slices.DeleteFunc(slices.Clone(all), c.isDeleted)
+	if len(survivors) == 0 {
+		plan.table = append(plan.table, []string{all[0].Group, "-", "-", "-", "-", deletedGroup})
+		return
+	}
+	rescue.SortNewestFirst(survivors)
+	newest := survivors[0]
+	voters, surviving := countVoters(survivors)
+	action := fmt.Sprintf("recover with member %d in %s", newest.ID, newest.Dir)
+	switch err := rescue.CheckGroupIDs(survivors); {
+	case err != nil:
+		plan.failures++
+		action = "FAILED: " + err.Error()
+	case surviving > voters/2 && !c.Force:
+		action = "skipped: a majority survived"
+	default:
+		plan.newest = append(plan.newest, newest)
+		plan.others = append(plan.others, survivors[1:]...)
+	}
+	plan.table = append(plan.table, []string{
+		newest.Group, fmt.Sprintf("%d of %d", surviving, voters), fmt.Sprint(newest.Last),
+		fmt.Sprint(newest.Commit), lastWrite(newest.Time), action,
+	})
+}
+
+// isDeleted reports whether a survivor has missed the deletion of its group.
+func (c *recoverCommand) isDeleted(v rescue.Survivor) bool { return rescue.IsDeleted(v, c.Dirs...) }
+
+// execute founds all new groups before it deletes a member, so that a failure loses no log.
+func (c *recoverCommand) execute(out *printer, plan *recoveryPlan, unlock func() error) error {
+	if err := c.keepCopies(out, unlock); err != nil {
+		return err
+	}
+	err := rescue.Recover(plan.newest, out.progress("recovering", len(plan.newest)))
+	if err == nil {
+		err = rescue.Delete(plan.others...)
+	}
+	if err != nil {
+		return fmt.Errorf("only some groups are recovered; to begin again, name the copies and "+
+			"add --into NEW-DIR: %w", err)
+	}
+	out.line("Recovered: %s. Old members deleted: %d.\n\nNext steps:\n1. Start the processes of "+
+		"these directories as before.", count(len(plan.newest), "group"), len(plan.others))
+	out.describeJoiningAll()
+	return nil
+}
+
+func checkFailures(failures int) error {
+	if failures > 0 {
+		return fmt.Errorf("%s cannot be recovered: see FAILED above", count(failures, "group"))
+	}
+	return nil
+}

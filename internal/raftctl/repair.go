@@ -1,0 +1,52 @@
+package raftctl
+
+import (
+	"cmp"
+	"path/filepath"
+	"strings"
+
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/persist"
+)
+
+type repairCommand struct {
+	Dir string `arg:"" help:"Directory of the store. Stop its process first."`
+	Yes bool   `help:"Make the changes. Without it, the command only describes them."`
+}
+
+func (c *repairCommand) Run(out *printer) error {
+	return rescue.KeepOwner(c.Dir, func() error { return c.repair(out) })
+}
+
+func (c *repairCommand) repair(out *printer) error {
+	found, err := inspect(c.Dir, persist.Inspect)
+	if err != nil {
+		return err
+	}
+	if found.OK() {
+		out.line("%s is not damaged. Nothing has been changed.", c.Dir)
+		return nil
+	}
+	aside, err := persist.Repair(c.Dir, func(plan *persist.RepairPlan) bool {
+		_ = out.faults(plan.Found)
+		out.line("\nThe store loses these files: %s", strings.Join(plan.Moved, ", "))
+		out.line("These members keep their data: %s", cmp.Or(names(plan.Kept), "none"))
+		out.line("These members start again from nothing: %s", cmp.Or(names(plan.Lost), "all"))
+		return c.Yes
+	})
+	if err != nil {
+		return err
+	}
+	if aside == "" {
+		out.line("\nNothing has been changed. To repair the store, repeat the command with --yes.")
+		return errReported
+	}
+	marker := filepath.Join(c.Dir, persist.RepairedFile)
+	out.line("\nThe store is repaired. All former files are in %[1]s.\n"+
+		"Next, start the process as before. Members without data get it from their groups again, "+
+		"if a majority of the voters still has its data.\n"+
+		"Otherwise, stop all members, and salvage the group from the files of all of them: "+
+		"raftctl recover %[1]s OTHER-DIR... --group G --into NEW-DIR\n"+
+		"To found the group without its data, delete %[2]s.", aside, marker)
+	return nil
+}

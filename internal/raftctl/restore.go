@@ -1,0 +1,51 @@
+package raftctl
+
+import (
+	"errors"
+
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/node"
+)
+
+type restoreCommand struct {
+	File string  `arg:"" help:"Backup of the group, also in gzip, or - for the standard input."`
+	Dir  string  `arg:"" help:"New directory, or that of a stopped process."`
+	ID   node.ID `default:"1" placeholder:"N" help:"ID of the member."`
+	All  bool    `help:"The file is a directory from backup --all: restore all its groups."`
+
+	Partial bool `help:"With --all: restore the usable backups, also if others are not."`
+}
+
+// Validate is called by kong.
+func (c *restoreCommand) Validate() error {
+	if c.Partial && !c.All {
+		return errors.New("--partial needs --all")
+	}
+	return nil
+}
+
+// Help implements [kong.HelpProvider].
+func (*restoreCommand) Help() string {
+	return "The group has one member, with the state in the backup. It is a new group, also if " +
+		"the old one still exists. Started with the ID and address of an old member, it stops " +
+		"the old group. Other groups in the directory stay as they are."
+}
+
+func (c *restoreCommand) Run(out *printer) error {
+	if c.All {
+		return c.restoreAll(out)
+	}
+	backup, err := rescue.OpenBackup(c.File, c.Dir)
+	if err != nil {
+		return err
+	}
+	defer backup.Close()
+	if err := rescue.Restore(c.Dir, c.ID, backup); err != nil {
+		return err
+	}
+	out.line("The group %q is restored as of index %d, with member %d in %s.\n\nNext steps:\n"+
+		"1. Start member %d on this directory, with its usual options.",
+		backup.Group, backup.Meta.Index, c.ID, c.Dir, c.ID)
+	out.describeJoining(c.ID, backup.Meta.Configuration)
+	return nil
+}

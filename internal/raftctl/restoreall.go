@@ -1,0 +1,46 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+
+	"example.com/raftactor/internal/rescue"
+)
+
+// restoreAll restores all groups in a directory of backups, or none. With --partial, these are the
+// groups whose backups are usable.
+func (c *restoreCommand) restoreAll(out *printer) error {
+	backups, err := findBackups(c.File)
+	if err != nil {
+		return fmt.Errorf("--all needs a directory from backup --all: %w", err)
+	}
+	backups.verify(out, c.Dir)
+	groups := backups.usable
+	switch {
+	case len(groups) == 0:
+		return errors.New(backups.summary())
+	case len(backups.problems) > 0 && !c.Partial:
+		return fmt.Errorf("%s; nothing was restored: get a complete copy, or add --partial to "+
+			"restore only the usable backups", backups.summary())
+	}
+	err = rescue.RestoreAll(c.Dir, c.ID, groups, out.progress("restoring", len(groups)))
+	if err != nil {
+		return err
+	}
+	out.line("Restored: %s, each with member %d in %s.", count(len(groups), "group"), c.ID, c.Dir)
+	if len(backups.problems) > 0 {
+		out.line("A group that was left out is empty when the program opens it. If you have "+
+			"another backup of it, add that first: raftctl restore FILE %s --id %d", c.Dir, c.ID)
+	}
+	out.line("\nNext steps:\n1. Start the process on this directory, with its usual options.")
+	out.describeJoiningAll()
+	return nil
+}
+
+// describeJoiningAll prints how members join many new groups.
+func (p *printer) describeJoiningAll() {
+	p.line("2. Start the other processes with directories without data of these groups. Those " +
+		"with Options.Founders keep their options, and the others get Options.Join.\n" +
+		"A member of an old group that comes back cannot join the new one. When they meet, it " +
+		"stops serving, and reports SUPERSEDED and GROUP_CONFLICT.")
+}

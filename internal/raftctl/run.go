@@ -1,0 +1,119 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"runtime/debug"
+	"strings"
+
+	"github.com/alecthomas/kong"
+	"github.com/willabides/kongplete"
+)
+
+// commands are the commands of raftctl. The Run method of a command gets the [printer] for its
+// output. An error is printed, and ends the process with exitFailed.
+type commands struct {
+	Version kong.VersionFlag `help:"Show the version."`
+
+	WAL struct {
+		Ls     listCommand   `cmd:"" help:"List the segments, the members and the snapshots."`
+		Dump   dumpCommand   `cmd:"" help:"List every record of the log."`
+		Verify verifyCommand `cmd:"" help:"Read everything, and report damage."`
+		Repair repairCommand `cmd:"" help:"Move damaged files aside, so that the store opens."`
+	} `cmd:"" name:"wal" help:"Look at the directory of a store, or repair it."`
+	Status  statusCommand `cmd:"" help:"Show whether a running group works, and its members."`
+	Members struct {
+		Add     addCommand     `cmd:"" help:"Add a member, without a vote."`
+		Promote promoteCommand `cmd:"" help:"Give a member a vote when it has caught up."`
+		Remove  removeCommand  `cmd:"" help:"Remove a member."`
+	} `cmd:"" help:"Change the members of a running group."`
+	Groups struct {
+		List   listGroupsCommand   `cmd:"" help:"List the groups that run in processes."`
+		Stored storedGroupsCommand `cmd:"" help:"List the groups in a directory."`
+		Delete deleteCommand       `cmd:"" help:"Delete a running group with its data."`
+	} `cmd:"" help:"List groups, or delete one."`
+	Process struct {
+		Drain  drainCommand         `cmd:"" help:"Transfer all its leaderships to other processes."`
+		Resume resumeCommand        `cmd:"" help:"Let it lead again after a drain."`
+		Remove removeProcessCommand `cmd:"" help:"Remove its members from all groups."`
+	} `cmd:"" help:"Operate on all groups of a process."`
+	Transfer transferCommand `cmd:"" help:"Make another member the leader."`
+	Snapshot snapshotCommand `cmd:"" help:"Make a member save its state now."`
+	Backup   backupCommand   `cmd:"" help:"Copy the state of a running group to a file."`
+	Events   eventsCommand   `cmd:"" help:"Show the latest events of all members."`
+	Recover  recoverCommand  `cmd:"" help:"Found a group again after the loss of a majority."`
+	Restore  restoreCommand  `cmd:"" help:"Found a group from a backup."`
+	Certs    certsCommand    `cmd:"" help:"Make certificates for a first try of TLS."`
+
+	Verify verifyBackupCommand `cmd:"" help:"Read a backup, and report damage."`
+
+	Completion kongplete.InstallCompletions `cmd:"" help:"Show how to complete arguments."`
+}
+
+// Exit codes.
+const (
+	exitOK = iota
+	exitFailed
+	exitUsage
+)
+
+const description = `raftctl is for operators of raftactor.
+
+Exit code: 0 success, 1 failure or damage, 2 wrong usage.`
+
+// errReported ends a command whose output already has the reason.
+var errReported = errors.New("reported")
+
+// Run runs a command line, and returns the exit code. A command that connects to processes does so
+// from an actor system of newSystem.
+func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
+	isHelp := false
+	parser := kong.Must(&commands{}, kong.Name("raftctl"), kong.Description(description),
+		kong.Vars{"version": version()}, kong.Bind(newSystem),
+		kong.Writers(stdout, stderr), kong.Exit(func(int) { isHelp = true }))
+	kongplete.Complete(parser)
+	command, err := parser.Parse(withLongFlags(args))
+	if isHelp {
+		return exitOK
+	}
+	if wrong := (*kong.ParseError)(nil); errors.As(err, &wrong) {
+		fmt.Fprintf(stderr, "raftctl: %v\n\n", err)
+		parser.Stdout = stderr
+		_ = wrong.Context.PrintUsage(false)
+		return exitUsage
+	}
+	out := &printer{w: stdout, notes: stderr}
+	err = command.Run(out)
+	if failed := out.flush(); failed != nil {
+		err = fmt.Errorf("writing the output: %w", failed)
+	}
+	if err != nil && !errors.Is(err, errReported) {
+		fmt.Fprintln(stderr, "raftctl:", err)
+	}
+	if err != nil {
+		return exitFailed
+	}
+	return exitOK
+}
+
+// version returns the versions of the module and of Go.
+func version() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "raftctl (unknown)"
+	}
+	return fmt.Sprintf("raftctl %s %s", info.Main.Version, info.GoVersion)
+}
+
+// withLongFlags replaces -flag by --flag, so that both work, as in other Go programs.
+func withLongFlags(args []string) []string {
+	long := make([]string, len(args))
+	for i, arg := range args {
+		if len(arg) > 2 && arg[0] == '-' && !strings.HasPrefix(arg, "--") {
+			arg = "-" + arg
+		}
+		long[i] = arg
+	}
+	return long
+}

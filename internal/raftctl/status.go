@@ -1,0 +1,106 @@
+package raftctl
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"example.com/raftactor/internal/verdict"
+)
+
+type statusCommand struct {
+	connection `embed:""`
+	selection  `embed:""`
+	JSON       bool `help:"Print each member's status as a line of JSON, with the verdict."`
+	Wait       bool `help:"Wait until all members are ready, for the time of --timeout."`
+}
+
+// waitPause is the time between two checks of --wait.
+const waitPause = 200 * time.Millisecond
+
+func (c *statusCommand) Run(out *printer) error {
+	if c.All {
+		return c.connect(func(p *processes) error { return c.printAll(out, p) })
+	}
+	return c.useGroup(c.Group, func(client *groupClient) error { return c.print(out, client) })
+}
+
+// print returns an error unless the group works and, with --wait, all members are ready.
+func (c *statusCommand) print(out *printer, client *groupClient) error {
+	ctx, cancel := context.WithTimeout(context.Background(), client.Timeout)
+	defer cancel()
+	g, err := client.statuses(ctx)
+	for c.Wait && (err != nil || g.CheckReady() != nil) {
+		select {
+		case <-time.After(waitPause):
+		case <-ctx.Done():
+			if err == nil {
+				_, err = c.describe(out, g), g.CheckReady()
+			}
+			return fmt.Errorf("not ready after --timeout %v: %w", client.Timeout, err)
+		}
+		// A check that the timeout cuts short would blame members that are well.
+		if next, failed := client.statuses(ctx); ctx.Err() == nil {
+			g, err = next, failed
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return c.describe(out, g)
+}
+
+// describe returns errReported unless the group works.
+func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
+	v := g.Verdict()
+	if c.JSON {
+		text, _ := json.Marshal(v) // has no error for this type
+		for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+			// The verdict is a further field, because scripts take each line for a member.
+			status := protojson.MarshalOptions{}.Format(g.Answers[id])
+			out.line(`%s,"verdict":%s}`, strings.TrimSuffix(status, "}"), text)
+		}
+	} else {
+		out.line("%s %s", v.Title, v.Reason)
+		out.table(memberTable(g))
+		for _, p := range v.Problems {
+			out.line("member %d: %s: %s", p.Member, p.Kind, p.Detail)
+		}
+	}
+	if !v.Works {
+		return errReported
+	}
+	return nil
+}
+
+// memberTable returns a heading, and a line for each member.
+func memberTable(g *verdict.Group) [][]string {
+	table := [][]string{
+		{"ID", "ADDRESS", "ROLE", "VERSION", "TERM", "LAST", "APPLIED", "SYNC P99", "PROBLEMS"},
+	}
+	for _, m := range g.Best.Members {
+		line := []string{fmt.Sprint(m.Id), m.Address, "no reply", "-", "-", "-", "-", "-", ""}
+		if s := g.Answers[m.Id]; s != nil {
+			role := strings.ToLower(s.Role.String())
+			if !m.Voter {
+				role = "learner"
+			}
+			var problems []string
+			for _, p := range s.Problems {
+				problems = append(problems, p.Kind.String())
+			}
+			sync := time.Duration(s.SyncLatency.GetP99Us()) * time.Microsecond
+			line = append(line[:2], role, fmt.Sprint(s.Version), fmt.Sprint(s.Term),
+				fmt.Sprint(s.LastIndex), fmt.Sprint(s.AppliedIndex), sync.String(),
+				strings.Join(problems, " "))
+		}
+		table = append(table, line)
+	}
+	return table
+}

@@ -1,0 +1,129 @@
+package raftctl
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
+)
+
+// fakeGroup returns a client, and the statuses by address. Member 2 leads. Members without a status
+// are frozen.
+func fakeGroup(at ...string) (*groupClient, map[string]*raft.Status) {
+	statuses, members := map[string]*raft.Status{}, make([]*raft.MemberInfo, 3)
+	for id := uint64(1); id <= 3; id++ {
+		address := fmt.Sprint("db", id)
+		members[id-1] = &raft.MemberInfo{
+			Id: id, Address: address, Voter: true, Contact: raft.MemberInfo_REACHABLE,
+		}
+		statuses[address] = &raft.Status{Id: id, Leader: 2, Members: members}
+	}
+	statuses["db2"].Role = raft.Status_LEADER
+	return &groupClient{
+		connection: connection{newSystem: newSystem, At: at, Timeout: 10 * time.Second},
+		status: func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+			if statuses[member.Address] == nil {
+				<-ctx.Done()
+			}
+			return statuses[member.Address], ctx.Err()
+		},
+	}, statuses
+}
+
+func TestStatusWithAFrozenLeaderAndAMovedMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, s := fakeGroup("db2", "moved")
+		s["moved"], s["db1"], s["db2"] = s["db1"], nil, nil
+		s["db3"].Version = 7
+		s["db3"].Problems = []*raft.Problem{{Kind: raft.Problem_UPGRADING, Detail: "details"}}
+		out := &printer{}
+		err := (&statusCommand{}).print(out, client)
+		want := `The leader does not answer this process. Member 2 leads. Others may reach it.
+ID ADDRESS ROLE     VERSION TERM LAST APPLIED SYNC P99 PROBLEMS
+1  db1     follower 0       0    0    0       0s
+2  db2     no reply -       -    -    -       -
+3  db3     follower 7       0    0    0       0s       UPGRADING
+member 3: UPGRADING: details
+`
+		got := ""
+		for line := range strings.Lines(out.buf.String()) {
+			got += strings.TrimSpace(line) + "\n"
+		}
+		if got != want || err == nil {
+			t.Errorf("got %v and\n%s", err, got)
+		}
+	})
+}
+
+func TestEventsOutlastTimeoutsAndRestarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, s := fakeGroup("db1")
+		third, out, step := s["db3"], &printer{}, 0
+		third.Events = []*raft.Event{{Number: 5, TimeUnixMs: 1, Text: "before"}}
+		must(t, (&eventsCommand{}).print(out, client, func() bool {
+			time.Sleep(time.Minute)
+			clear(s)
+			if step++; step > 2 { // only member 3 starts again
+				third.Events = []*raft.Event{{Number: 1, TimeUnixMs: 2, Text: "after"}}
+				s["db3"] = third
+			}
+			return step < 5
+		}))
+		for _, want := range []string{"before", "no member replies", "after"} {
+			if strings.Count(out.buf.String(), want) != 1 {
+				t.Errorf("want %q once in\n%s", want, &out.buf)
+			}
+		}
+	})
+}
+
+func TestStatusWaitsUntilAllAreReady(t *testing.T) {
+	for readyAfter, want := range map[time.Duration]string{
+		5 * time.Second: "5s <nil>",
+		time.Minute:     "10s not ready after --timeout 10s: member 3 reports CATCHING_UP",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			client, s := fakeGroup("db1")
+			s["db3"].Problems = []*raft.Problem{{Kind: raft.Problem_CATCHING_UP}}
+			start, status := time.Now(), client.status
+			client.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+				if member.Address == "db3" && time.Since(start) >= readyAfter {
+					s["db3"].Problems = nil
+				}
+				return status(ctx, member)
+			}
+			err := (&statusCommand{Wait: true}).print(&printer{}, client)
+			if got := fmt.Sprint(time.Since(start), err); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestEveryAddressCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, s := fakeGroup("frozen", "empty", "db1")
+		client.ctx, s["empty"] = t.Context(), &raft.Status{Id: 4}
+		if member, _, err := client.first(verdict.CheckBackup); member.GetAddress() != "db1" {
+			t.Errorf("got %v, %v for a backup, want db1", member, err)
+		}
+		out := &printer{}
+		must(t, (&statusCommand{JSON: true}).print(out, client))
+		if got := out.buf.String(); strings.Count(got, `"verdict":{"works":true`) != 4 {
+			t.Errorf("got %s, want the verdict in four lines", got)
+		}
+		s["db1"].GroupId, s["twin"] = 7, &raft.Status{Id: 1, GroupId: 8}
+		client.At = []string{"db1", "twin"}
+		err := (&statusCommand{}).print(out, client)
+		if err == nil || !strings.Contains(out.buf.String(), "GROUP_CONFLICT") {
+			t.Errorf("got %v and %s, want a conflict", err, &out.buf)
+		}
+	})
+}

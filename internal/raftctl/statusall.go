@@ -1,0 +1,143 @@
+package raftctl
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"example.com/raftactor/internal/verdict"
+)
+
+// A statusLine is a group in the output of status --all.
+type statusLine struct {
+	surveyed
+	verdict verdict.Verdict
+}
+
+// printAll returns an error unless all groups work and, with --wait, all members are ready.
+func (c *statusCommand) printAll(out *printer, p *processes) error {
+	for deadline := time.Now().Add(p.Timeout); ; time.Sleep(waitPause) {
+		p = newProcesses(p.connection, p.system) // asks all processes again
+		groups, err := p.survey(out)
+		var unready error
+		if c.Wait {
+			unready = cmp.Or(err, checkAllReady(groups))
+		}
+		if unready != nil && time.Now().Before(deadline) {
+			continue
+		}
+		if err == nil {
+			err = c.describeAll(out, p, groups)
+		}
+		if unready != nil {
+			return fmt.Errorf("not ready after --timeout %v: %w", p.Timeout, unready)
+		}
+		return err
+	}
+}
+
+// checkAllReady returns the error of the first group that is not ready.
+func checkAllReady(groups []surveyed) error {
+	for _, g := range groups {
+		err := g.err
+		if err == nil {
+			err = g.CheckReady()
+		}
+		if err != nil {
+			return fmt.Errorf("group %q: %w", g.name, err)
+		}
+	}
+	return nil
+}
+
+// describeAll returns errReported unless all groups work.
+func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveyed) error {
+	all, verdicts := make([]statusLine, len(groups)), make([]verdict.Verdict, len(groups))
+	for k, g := range groups {
+		verdicts[k] = g.Verdict()
+		all[k] = statusLine{g, verdicts[k]}
+	}
+	slices.SortStableFunc(all, func(a, b statusLine) int {
+		return verdict.Compare(a.verdict, b.verdict)
+	})
+	overall := verdict.OfAll(verdicts)
+	if c.JSON {
+		p.warnOfUnlisted(out)
+		out.groupsAsJSON(overall, all)
+	} else {
+		out.line("%s %s\n", overall.Title, overall.Reason)
+		out.table(processTable(p, groups))
+		out.line("")
+		out.table(groupTable(all))
+	}
+	if !overall.Works {
+		return errReported
+	}
+	return nil
+}
+
+func (p *printer) groupsAsJSON(overall verdict.Verdict, groups []statusLine) {
+	text, _ := json.Marshal(overall) // has no error for these types
+	p.line(`{"groups":%d,"verdict":%s}`, len(groups), text)
+	for _, g := range groups {
+		var members []string
+		if g.err == nil {
+			for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+				members = append(members, protojson.MarshalOptions{}.Format(g.Answers[id]))
+			}
+		}
+		name, _ := json.Marshal(g.name)
+		text, _ := json.Marshal(g.verdict)
+		p.line(`{"group":%s,"verdict":%s,"members":[%s]}`, name, text, strings.Join(members, ","))
+	}
+}
+
+// processTable returns a heading, and a line for each process.
+func processTable(p *processes, groups []surveyed) [][]string {
+	leads := map[string]int{}
+	for _, g := range groups {
+		if g.err == nil && g.Leader != nil {
+			leads[g.Leader.Address]++
+		}
+	}
+	table := [][]string{{"PROCESS", "GROUPS", "LEADS", "STATE"}}
+	for _, address := range p.asked() {
+		list, err := p.list(address)
+		running := len(list.GetNames())
+		line := []string{address, fmt.Sprint(running), fmt.Sprint(leads[address]), "up"}
+		switch {
+		case err != nil:
+			line[1], line[3] = "-", errors.Unwrap(err).Error() // without the address
+		case list.Draining:
+			line[3] = "drained"
+		}
+		table = append(table, line)
+	}
+	return table
+}
+
+// groupTable returns a heading, and a line for each group.
+func groupTable(groups []statusLine) [][]string {
+	table := [][]string{{"GROUP", "LEVEL", "LEADER", "VERDICT"}}
+	for _, g := range groups {
+		leader, text := "-", g.verdict.Title+" "+g.verdict.Reason
+		if g.err == nil && g.Leader != nil {
+			leader = g.Leader.Address
+		}
+		var kinds []string
+		for _, problem := range g.verdict.Problems {
+			kinds = append(kinds, problem.Kind)
+		}
+		slices.Sort(kinds)
+		text = strings.Join(append([]string{text}, slices.Compact(kinds)...), " ")
+		table = append(table, []string{g.name, string(g.verdict.Level), leader, text})
+	}
+	return table
+}

@@ -1,0 +1,84 @@
+package raftctl
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+func awaitSuperseded(t *testing.T, v *list) {
+	t.Helper()
+	isIt := func(p *raft.Problem) bool { return p.Kind == raft.Problem_SUPERSEDED }
+	for ctx := withDeadline(t); ; time.Sleep(10 * time.Millisecond) {
+		status, err := v.Status(ctx)
+		must(t, errors.Join(err, ctx.Err()))
+		if slices.ContainsFunc(status.Problems, isIt) {
+			break
+		}
+	}
+	if err := v.Health(t.Context()); !errors.Is(err, raft.ErrNotReady) {
+		t.Errorf("got %v, want ErrNotReady", err)
+	}
+}
+
+func mustCtl(t *testing.T, args ...string) {
+	t.Helper()
+	if code, out, errs := ctl(args...); code != exitOK {
+		t.Fatalf("%v: got %d, %s%s", args, code, out, errs)
+	}
+}
+
+func TestASuccessorStopsTheOldGroupOnlyInThePlaceOfAMember(t *testing.T) {
+	for name, found := range map[string]func(t *testing.T, from, to string){
+		"recover": func(t *testing.T, from, to string) {
+			must(t, os.CopyFS(to, os.DirFS(from)))
+			mustCtl(t, "recover", to, "--group", "list", "--yes")
+		},
+		"restore": func(t *testing.T, from, to string) {
+			mustCtl(t, "restore", backUp(t, from, "list"), to)
+		},
+	} {
+		simulateAs(t, name, func(t *testing.T) {
+			members, options := openGroup(t)
+			propose(t, members[1], "a")
+			expectList(t, members[1], "a")
+			must(t, members[1].Snapshot(t.Context()))
+			home := members[1].PID().Address
+			must(t, members[1].Close(t.Context()))
+			dir := t.TempDir()
+			found(t, options(1).Dir, dir)
+			at := func(address string) raftactor.Options {
+				founders := map[string]string{
+					"recover": strings.Replace(options(1).Founders, home, address, 1),
+					"restore": "1=" + address,
+				}
+				return raftactor.Options{ID: 1, Dir: dir, Founders: founders[name]}
+			}
+
+			drill := openList(t, at(freeAddress(t)))
+			propose(t, drill, "drill")
+			propose(t, members[2], "b")
+			must(t, drill.Close(t.Context()))
+
+			successor := openList(t, at(home))
+			for id := uint64(2); id <= 3; id++ {
+				awaitSuperseded(t, members[id])
+			}
+			for _, v := range []*list{successor, members[2], members[3]} {
+				must(t, v.Close(t.Context()))
+			}
+			restarted := openList(t, options(2))
+			awaitSuperseded(t, restarted)
+			must(t, restarted.Close(t.Context()))
+
+			mustCtl(t, "recover", options(2).Dir, "--group", "list", "--yes")
+			expectList(t, openList(t, options(2)), "a", "b")
+		})
+	}
+}

@@ -1,0 +1,127 @@
+package raftctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/internal/verdict"
+)
+
+// statusesAtOnce is above groupsAtOnce: a status is cheap, and a busy process is slow to reply.
+const statusesAtOnce = 256
+
+// A surveyed group has the statuses of its members, or the reason why there are none.
+type surveyed struct {
+	name string
+	// at has the addresses of the processes that have listed the group.
+	at []string
+	// Group is nil if err is not.
+	*verdict.Group
+	err error
+}
+
+// survey returns all groups in order: those in the processes of --at, in the processes of their
+// other members, and so on.
+func (p *processes) survey(out *printer) (all []surveyed, err error) {
+	isKnown := map[string]bool{}
+	for addresses := p.At; ; addresses = p.asked() {
+		found, err := p.groupsAt(addresses)
+		if err != nil {
+			return nil, err
+		}
+		var next []surveyed
+		for name, at := range found {
+			if !isKnown[name] {
+				isKnown[name] = true
+				next = append(next, surveyed{name: name, at: at})
+			}
+		}
+		if len(next) == 0 && len(all) == 0 {
+			return nil, fmt.Errorf("no group runs at %s", strings.Join(p.At, ", "))
+		}
+		if len(next) == 0 {
+			slices.SortFunc(all, func(a, b surveyed) int { return strings.Compare(a.name, b.name) })
+			return all, nil
+		}
+		step := out.progress("asking", len(next))
+		parallel.Each(len(next), statusesAtOnce, func(k int) {
+			defer step()
+			next[k].Group, next[k].err = p.statuses(next[k].name, next[k].at)
+		})
+		all = append(all, next...)
+	}
+}
+
+// withFailed adds the groups that a survey has missed because their members have failed.
+func (p *processes) withFailed(groups []surveyed) []surveyed {
+	isKnown := map[string]bool{}
+	for _, g := range groups {
+		isKnown[g.name] = true
+	}
+	for _, address := range p.asked() {
+		list, _ := p.list(address) // see unreached
+		for _, name := range list.GetFailed() {
+			if !isKnown[name] {
+				isKnown[name] = true
+				groups = append(groups, surveyed{name: name, err: fmt.Errorf("no member runs, and "+
+					"the one at %s has failed: the log of that process has the reason", address)})
+			}
+		}
+	}
+	return groups
+}
+
+// unreached returns the processes in --at that have not listed their groups, and that have a member
+// of none of the surveyed ones. So all their groups are missing.
+func (p *processes) unreached(groups []surveyed) []string {
+	return slices.DeleteFunc(slices.Clone(p.At), func(address string) bool {
+		isThere := func(m *raft.MemberInfo) bool { return m.Address == address }
+		_, err := p.list(address)
+		return err == nil || slices.ContainsFunc(groups, func(g surveyed) bool {
+			return g.err == nil && slices.ContainsFunc(g.Best.Members, isThere)
+		})
+	})
+}
+
+// statuses asks the members of a group. A silent process costs one wait, not one for each group.
+func (p *processes) statuses(name string, at []string) (*verdict.Group, error) {
+	c, release := p.client(name, at)
+	defer release()
+	c.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		_, err := p.list(member.Address)
+		if errors.Is(err, errSilent) || errors.Is(err, raft.ErrUnreachable) {
+			return nil, err
+		}
+		return c.Status(ctx, member)
+	}
+	return c.statuses(c.ctx)
+}
+
+// Verdict is that of the group, also if no member has answered.
+func (g surveyed) Verdict() verdict.Verdict {
+	if g.err != nil {
+		return verdict.Disconnected(false, g.err)
+	}
+	return g.Group.Verdict()
+}
+
+// answering returns the addresses of the members that have answered, the leader's first.
+func (g surveyed) answering() (addresses []string) {
+	if g.Leader != nil {
+		addresses = append(addresses, g.Leader.Address)
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+		if s := g.Answers[id]; s != g.Leader {
+			addresses = append(addresses, s.Address)
+		}
+	}
+	return addresses
+}

@@ -1,0 +1,196 @@
+package raftctl
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/internal/rescue"
+)
+
+// A backupSet is a directory of backups.
+type backupSet struct {
+	dir   string
+	files []backupFile
+	// hasList is true if the directory has its contents, also damaged ones.
+	hasList bool
+
+	// verify sets the following.
+
+	// usable has the file of each group that can be restored.
+	usable map[string]string
+	// problems are the reasons why the directory is not as backup --all has made it.
+	problems []error
+}
+
+// A backupFile is a file of a backupSet. After read, it has either an error or the other fields.
+type backupFile struct {
+	path   string
+	err    error
+	group  string
+	index  raft.Index
+	sha256 string
+}
+
+// findBackups lists the backups in a directory, also those in gzip. It ignores other files, and
+// those that macOS adds to a copy.
+func findBackups(dir string) (*backupSet, error) {
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() { // to open a pipe would wait
+		return nil, fmt.Errorf("%s is no directory", dir)
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	s := &backupSet{dir: dir}
+	for _, e := range entries {
+		switch name := strings.TrimSuffix(e.Name(), gzipSuffix); {
+		case name == contentsName:
+			s.hasList = true
+		case strings.HasSuffix(name, backupSuffix) && !strings.HasPrefix(name, "._"):
+			s.files = append(s.files, backupFile{path: filepath.Join(dir, e.Name())})
+		}
+	}
+	if !s.hasList && len(s.files) == 0 {
+		return nil, fmt.Errorf("%s has no backups (*%s)", dir, backupSuffix)
+	}
+	return s, nil
+}
+
+// verify reads all files, and reports each problem. It unpacks gzip at tempDir.
+func (s *backupSet) verify(out *printer, tempDir string) {
+	list, err := readContents(s.dir)
+	switch {
+	case err != nil:
+		s.problems = append(s.problems, err)
+	case list == nil && isIncomplete(filepath.Clean(s.dir)):
+		s.reject("%s is what remains of a backup that has failed", s.dir)
+	case list == nil:
+		out.note("cannot check that %s is complete: it has no list of its groups (%s). Either an "+
+			"older raftctl has made it, or it is a copy that lacks files", s.dir, contentsName)
+	}
+	step := out.progress("verifying", len(s.files))
+	parallel.Each(len(s.files), groupsAtOnce, func(k int) {
+		defer step()
+		s.files[k].err = s.files[k].read(tempDir, list != nil)
+	})
+	s.usable = map[string]string{}
+	if list != nil {
+		s.chooseListed(list)
+	} else {
+		s.chooseIntact()
+	}
+	for _, problem := range s.problems {
+		out.note("%v", problem)
+	}
+}
+
+// isIncomplete reports whether a directory still has the name under which backup --all fills it.
+var isIncomplete = regexp.MustCompile(regexp.QuoteMeta(incompleteInfix) + `\d+$`).MatchString
+
+func (s *backupSet) reject(format string, args ...any) {
+	s.problems = append(s.problems, fmt.Errorf(format, args...))
+}
+
+// chooseListed accepts only the files that backup --all has written together with the list.
+func (s *backupSet) chooseListed(list *contents) {
+	for _, address := range list.Unreached {
+		s.reject("the groups at %s are missing: the process did not answer the backup", address)
+	}
+	found := map[string][]backupFile{} // by listed name
+	for _, f := range s.files {
+		found[f.listedName()] = append(found[f.listedName()], f)
+	}
+	for _, listed := range list.Groups {
+		files := found[listed.File]
+		delete(found, listed.File)
+		switch {
+		case len(files) == 0 && listed.SHA256 == "":
+			s.reject("group %q: its backup has failed, or was interrupted", listed.Group)
+		case len(files) == 0:
+			s.reject("group %q: %s is missing", listed.Group, filepath.Join(s.dir, listed.File))
+		}
+		for _, f := range files {
+			if err := f.compare(listed); err != nil {
+				s.reject("group %q: %w", listed.Group, err)
+				continue
+			}
+			if listed.SHA256 == "" { // the file is whole, and the list is the one from the start
+				s.reject("group %q: the list has no checksum of %s: the backup was interrupted",
+					listed.Group, f.path)
+			}
+			s.usable[f.group] = f.path
+		}
+	}
+	for _, f := range s.files {
+		switch other := s.usable[f.group]; {
+		case found[f.listedName()] == nil: // it is listed
+		case other != "":
+			s.reject("%s and %s are backups of the same group %q, and only the first is in the "+
+				"list: move the second away", other, f.path, f.group)
+		default:
+			s.reject("%s is not in the list of this backup: move it away", f.path)
+		}
+	}
+}
+
+// chooseIntact accepts each file that is intact, and is the only one of its group.
+func (s *backupSet) chooseIntact() {
+	first := map[string]string{}
+	for _, f := range s.files {
+		switch other := first[f.group]; {
+		case f.err != nil:
+			s.problems = append(s.problems, f.err)
+		case other != "":
+			s.reject("%s and %s are backups of the same group %q: move one away", other, f.path,
+				f.group)
+			delete(s.usable, f.group)
+		default:
+			first[f.group], s.usable[f.group] = f.path, f.path
+		}
+	}
+}
+
+// summary describes the directory after its problems.
+func (s *backupSet) summary() string {
+	return fmt.Sprintf("%s has %s, and usable backups of %s", s.dir,
+		count(len(s.problems), "problem"), count(len(s.usable), "group"))
+}
+
+func (f *backupFile) listedName() string {
+	return strings.TrimSuffix(filepath.Base(f.path), gzipSuffix)
+}
+
+func (f *backupFile) read(tempDir string, needsChecksum bool) error {
+	if info, err := os.Stat(f.path); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s is a directory, a pipe or a device: want a file", f.path)
+	}
+	backup, err := rescue.OpenBackup(f.path, tempDir)
+	if err != nil {
+		return err
+	}
+	f.group, f.index = backup.Group, backup.Meta.Index
+	if needsChecksum {
+		f.sha256, err = checksum(f.path)
+	}
+	return cmp.Or(err, backup.Close())
+}
+
+// compare returns an error unless the file is intact, and is the listed one.
+func (f *backupFile) compare(listed listedBackup) error {
+	switch {
+	case f.err != nil:
+		return f.err
+	case f.group != listed.Group:
+		return fmt.Errorf("%s has the group %q instead", f.path, f.group)
+	case listed.SHA256 != "" && f.sha256 != listed.SHA256:
+		return fmt.Errorf("%s is from another backup: it has index %d, and the list has index %d "+
+			"and another checksum", f.path, f.index, listed.Index)
+	}
+	return nil
+}

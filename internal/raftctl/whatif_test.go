@@ -1,0 +1,219 @@
+package raftctl
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/proctest"
+	"example.com/raftactor/internal/simtest"
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// Each event in the table "What if" happens, and shows its signs. After its remedy, the group is
+// healthy and has its data.
+func TestWhatIf(t *testing.T) {
+	guide, err := os.ReadFile("../../docs/problems.md")
+	must(t, err)
+	_, table, _ := strings.Cut(string(guide), "|---|---|---|\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	rows := strings.Split(table, "\n")
+	if len(rows) != len(drills) {
+		t.Errorf("the table has %d rows, and there are %d drills", len(rows), len(drills))
+	}
+	for _, row := range rows {
+		cells := strings.Split(row, "|")
+		event := strings.TrimSpace(cells[1])
+		t.Run(event, func(t *testing.T) {
+			if drills[event] == nil {
+				t.Fatal("the row has no drill")
+			}
+			if event == "A disk is full." && !proctest.IsAlone(t) { // the limit is for the process
+				return
+			}
+			simulate(t, func(t *testing.T) {
+				d := newDrill(t, cells[3])
+				drills[event](d)
+				for _, sign := range quoted.FindAllStringSubmatch(cells[2], -1) {
+					d.observe(sign[1])
+				}
+				d.propose("afterwards")
+				d.expectData()
+			})
+		})
+	}
+}
+
+var drills = map[string]func(*drill){
+	"A process ends.": func(d *drill) {
+		d.stop(3)
+		d.propose("meanwhile")
+		d.observe("VOTER_SILENT")
+		d.start(3)
+	},
+	"A machine is lost.": func(d *drill) {
+		d.lose(3)
+		silent := simtest.Of(d.T).Process().Listener(d.T, d.options[3].Address)
+		defer silent.Close()
+		d.stop(2) // so that it has not seen the orderly end
+		d.start(2)
+		d.propose("meanwhile")
+		d.observe("VOTER_SILENT")
+		d.observe("peer is unreachable")
+		d.runRemedy()
+		d.join(4)
+	},
+	"A majority is lost for good.": func(d *drill) {
+		d.lose(2, 3)
+		d.observe("NO_LEADER")
+		d.stop(1)
+		d.runRemedy()
+		d.start(1, 2, 3)
+	},
+	"A disk is full.": fillDisks,
+	"A disk is slow.": stallDisk,
+	"A disk is damaged.": func(d *drill) {
+		d.damage(1, "second")
+		d.runRemedy()
+		d.start(1)
+	},
+	"The disks of a majority, or of all, are damaged.": func(d *drill) {
+		d.propose("fourth")
+		d.expectData()
+		for k, command := range d.acknowledged[:3] {
+			d.damage(k+1, command)
+		}
+		d.runRemedy()
+		d.options[1].Dir = filepath.Join(d.dir, "salvaged")
+		d.options[2].Dir, d.options[3].Dir = d.TempDir(), d.TempDir()
+		d.start(1, 2, 3)
+	},
+	"A directory is lost.": func(d *drill) {
+		d.lose(3)
+		d.stop(2) // without a leader, the problem lasts
+		d.start(3)
+		d.observe("INCARNATION_REJECTED")
+		d.start(2)
+	},
+	"Machines have new addresses.": func(d *drill) {
+		d.stop(1, 2, 3)
+		d.assignAddresses()
+		d.start(1)
+		d.observe("ADDRESS_CHANGED")
+		d.start(2, 3)
+	},
+	"A certificate expires.": func(d *drill) {
+		ageCertificate(d)
+		d.observe("expires at")
+		d.observe("TRANSPORT")
+		d.runRemedy()
+	},
+	"A member was removed by mistake.": func(d *drill) {
+		must(d.T, d.members[1].Remove(withDeadline(d.T), 3))
+		d.observe("REMOVED")
+		d.lose(3)
+		d.join(3)
+	},
+	"A new version arrives.": func(d *drill) {
+		for id := 1; id <= 3; id++ {
+			d.stop(id)
+			d.options[id].Version = 1
+			d.start(id)
+			d.observe("UPGRADING")
+		}
+		d.expectData()
+		d.runRemedy()
+	},
+	"An old state is needed.": func(d *drill) {
+		d.run("backup bank.backup --at db1:7001 --group bank --tls certs/db1")
+		propose(d.T, d.members[1], "a mistake")
+		d.lose(1, 2, 3)
+		d.runRemedy()
+		d.options[1].Dir = filepath.Join(d.dir, "restored")
+		d.start(1, 2, 3)
+	},
+}
+
+// fillDisks makes all writes to files fail in this process.
+func fillDisks(d *drill) {
+	var limit syscall.Rlimit
+	must(d.T, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit))
+	must(d.T, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Max: limit.Max}))
+	ctx := withDeadline(d.T)
+	snapshotErr := d.members[1].Snapshot(ctx)
+	if _, err := d.members[1].Propose(ctx, "without room"); err == nil || snapshotErr == nil {
+		d.Errorf("got %v and %v, want errors", snapshotErr, err)
+	}
+	d.stop(1, 2, 3)
+	must(d.T, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit))
+	d.start(1, 2, 3)
+}
+
+func stallDisk(d *drill) {
+	disk := d.restartOnSlowDisk(2)
+	must(d.T, d.members[1].TransferLeadership(withDeadline(d.T), 2))
+	disk.turn <- struct{}{}
+	defer func() { <-disk.turn }()
+	d.propose("meanwhile")
+	d.observe("STORAGE_STALLED")
+	d.observe("disk stalled")
+}
+
+// A slowDisk completes no sync while the test has its turn.
+type slowDisk struct {
+	node.Storage
+	turn  chan struct{}
+	store *persist.Store
+}
+
+func (d *drill) restartOnSlowDisk(id int) *slowDisk {
+	d.stop(id)
+	o := d.options[id]
+	store, err := persist.Open(o.Dir, persist.Options{Logger: o.Logger, SegmentBytes: segmentBytes})
+	must(d.T, err)
+	d.Cleanup(func() {
+		d.stop(id)
+		store.Close()
+	})
+	disk := &slowDisk{store: store, turn: make(chan struct{}, 1)}
+	o.Dir, o.Store = "", disk
+	d.start(id)
+	d.expectData()
+	return disk
+}
+
+func (s *slowDisk) Open(group string, id node.ID) (_ node.Storage, err error) {
+	s.Storage, err = s.store.Open(group, id)
+	return s, err
+}
+
+func (s *slowDisk) Sync(seq uint64, done func(uint64, error)) bool {
+	return s.Storage.Sync(seq, func(seq uint64, err error) {
+		s.turn <- struct{}{}
+		defer func() { <-s.turn }()
+		done(seq, err)
+	})
+}
+
+// ageCertificate replaces the certificate of member 1 by one with an hour left.
+func ageCertificate(d *drill) {
+	file := func(name string) string { return filepath.Join(d.dir, "certs", name) }
+	ca, err := tls.LoadX509KeyPair(file("ca.crt"), file("authority/ca.key"))
+	must(d.T, err)
+	own, err := tls.LoadX509KeyPair(file("db1.crt"), file("db1.key"))
+	must(d.T, err)
+	leaf := own.Leaf
+	leaf.NotBefore, leaf.NotAfter = time.Now().Add(-24*time.Hour), time.Now().Add(time.Hour)
+	der, err := x509.CreateCertificate(rand.Reader, leaf, ca.Leaf, leaf.PublicKey, ca.PrivateKey)
+	must(d.T, err)
+	block := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	must(d.T, os.WriteFile(file("db1.crt"), block, 0o600))
+}
