@@ -19,8 +19,8 @@
 //   - Liveness: a group with a connected majority of fit members answers within 20 election
 //     timeouts after a fault, and each call within 4 from then on, whatever its neighbours do.
 //   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
-//   - Truth: a ready member serves. No verdict, probe or metric says that all is well unless it
-//     is. A problem ends with its cause.
+//   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
+//     unless it is. A problem ends with its cause.
 //
 // The product still breaks some promises in known circumstances, which gaps_test.go lists. A run
 // counts these findings and passes. The flag -gaps makes them failures: "-gaps all", or names with

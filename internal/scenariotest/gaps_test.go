@@ -50,7 +50,7 @@ var gaps = map[gap]string{
 	deleteKeepsOwn:  "Delete succeeds, but the caller's member keeps running",
 	deleteHangs:     "Delete outlasts its context at a member that is unwell",
 	deleteFailed:    "a group whose members have failed or hang cannot be deleted",
-	failedUnlisted:  "GroupsAt omits a group whose member has failed",
+	failedUnlisted:  "GroupsAt and status --all omit a group whose members have failed",
 	failedNoMetric:  "a member that has failed has no metrics",
 	tenantProbes:    "a command that fails everywhere fails the probes of all processes",
 	slowIsReady:     "a member whose machine is many seconds behind reports that it is ready",

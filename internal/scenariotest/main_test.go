@@ -1,10 +1,13 @@
 package scenariotest
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"iter"
 	"math/rand/v2"
+	"os"
+	"os/signal"
 	"testing"
 	"time"
 
@@ -18,6 +21,13 @@ var (
 	onlySeed = flag.Uint64("seed", 0, "run only this seed")
 	runTime  = flag.Duration("for", 0, "run random seeds for this time, in place of the fixed ones")
 )
+
+func TestMain(m *testing.M) {
+	// raftctl waits for signals. The first use starts goroutines, which must be in no simulation.
+	_, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	stop()
+	os.Exit(m.Run())
+}
 
 func TestTheProductKeepsItsPromises(t *testing.T) {
 	found := newFindings(t)

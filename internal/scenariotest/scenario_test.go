@@ -27,10 +27,10 @@ const (
 // runs between two episodes, except those of streams. Any goroutine may log and report.
 type scenario struct {
 	t        *testing.T
+	world    *simtest.World
 	seed     uint64
 	random   *rand.Rand
 	findings *findings
-	start    time.Time
 
 	// members are the programs with members. All has the client, too.
 	members, all []*program
@@ -44,8 +44,7 @@ type scenario struct {
 
 func newScenario(t *testing.T, w *simtest.World, seed uint64, found *findings) *scenario {
 	s := &scenario{
-		t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), findings: found,
-		start: time.Now(),
+		t: t, world: w, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), findings: found,
 	}
 	processes := w.Processes(founderCount)
 	for id := range s.random.IntN(3) { // these join

@@ -38,6 +38,7 @@ func (s *scenario) checkTruth() {
 			s.checkListing(p, r)
 		}
 	})
+	s.checkExitCodes()
 }
 
 func (r *replica) health() error {
@@ -182,7 +183,7 @@ func (r *run) gauge(name string) map[string]int64 {
 	return values
 }
 
-// checkAllIsWell returns nil if no verdict, probe or alarm of docs/metrics.md shows a problem.
+// checkAllIsWell returns nil if no probe, metric, exit code or verdict shows a problem.
 func (s *scenario) checkAllIsWell(context.Context) error {
 	const leaderRole = 3
 	leaders := map[string]int{}
@@ -196,6 +197,9 @@ func (s *scenario) checkAllIsWell(context.Context) error {
 				leaders[name]++
 			}
 		}
+	}
+	if hasSucceeded, output := s.raftctl("status"); !hasSucceeded {
+		return fmt.Errorf("truth: after the repair, status --all fails:\n%s", output)
 	}
 	p := s.members[0]
 	verdicts, err := p.running().verdicts()
