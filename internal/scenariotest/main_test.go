@@ -15,7 +15,7 @@ import (
 )
 
 // The numbers of seeds without flags, and with -short.
-const seedCount, shortSeedCount = 8, 2
+const seedCount, shortSeedCount = 12, 2
 
 var (
 	onlySeed = flag.Uint64("seed", 0, "run only this seed")
