@@ -22,7 +22,7 @@ const (
 	clockCheck = time.Second
 	// alarmWaitMax limits a single wait, for the same reason.
 	alarmWaitMax = time.Minute
-	// Pauses before an alarm is repeated that the command has not changed.
+	// The pauses before an alarm is proposed again, if its command has left the alarm unchanged.
 	repeatPauseMin, repeatPauseMax = time.Millisecond, time.Second
 )
 
@@ -45,7 +45,7 @@ type alarms struct {
 	// last is the alarm that was last proposed, and pause the time before it is repeated.
 	last  alarm
 	pause time.Duration
-	// failure is the last one in the log.
+	// failure is the text of the last error that was logged.
 	failure string
 }
 

@@ -22,7 +22,7 @@ type ownImage struct {
 	codec     Codec
 	stateType reflect.Type
 	data      []byte
-	// entries is the number of those in all Maps.
+	// entries is the number of entries in all Maps of the state.
 	entries int
 }
 

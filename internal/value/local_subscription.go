@@ -80,7 +80,8 @@ func (s *localSubscription) findStart(ctx context.Context) error {
 	return s.checkLost(ctx, skipped, feed.ErrTooSlow)
 }
 
-// checkLost returns an error if the last one of some entries that the feed lacks is a new one.
+// checkLost returns an error if the subscriber needs entries that the feed lacks. last is the
+// position of the last missing entry.
 func (s *localSubscription) checkLost(
 	ctx context.Context, last extension.Position, reason error,
 ) error {

@@ -26,7 +26,8 @@ type Machine struct {
 	feed   *feed.Feed // for subscribers
 	// history is nil until the member has started its applier.
 	history atomic.Pointer[extension.History]
-	// lastCommand is the index of the last one since the start or a restore. Owned by the applier.
+	// lastCommand is the index of the last command that was applied since the start or a restore.
+	// Owned by the applier.
 	lastCommand raft.Index
 	// shared is the image that readers of the whole state share, and pages are their transfers.
 	shared sharedImage
@@ -52,8 +53,9 @@ func NewMachine(cfg Config) *Machine {
 
 func (m *Machine) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load()) }
 
-// Self is the newMachine function of a value, whose readers keep one machine. The member asks for
-// another one to restore a snapshot into it, or to apply the log again, which Apply notices.
+// Self is the newMachine function of a value. The member calls it for a new machine when it
+// restores a snapshot or applies the log again. The value's readers keep using m, so Self returns m
+// in a new wrapper. Apply resets the state when an index repeats.
 func (m *Machine) Self() raft.Machine { return &struct{ *Machine }{m} }
 
 // close frees what the machine keeps for readers.

@@ -12,8 +12,8 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// A view is a state with all commands up to its Index, or with more. It is no interface, so that
-// the function of a read does not escape to the heap.
+// A view is a state with all commands up to its Index, or with more. It is a struct and not an
+// interface, so that the function of a read does not escape to the heap.
 type view struct {
 	stateCopy
 	// live is the state of the member in this process, which replaces the copy, or nil.

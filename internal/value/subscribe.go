@@ -12,7 +12,7 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// A subscription passes commands to send, until one of the two fails. It runs exactly once.
+// A subscription passes commands to send, until it or send fails. It runs exactly once.
 type subscription func(ctx context.Context, send sender) error
 
 // A sender passes a command with its encoded result to a subscriber.
