@@ -183,7 +183,8 @@ func (p *program) connect(
 	g := group.Connect(system, group.Config{
 		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,
 	})
-	return untypedValue{clientHandle(g, h), value.Connect(g.Group, o.valueConfig(system, name, p))}, nil
+	core := value.Connect(g.Group, o.valueConfig(system, name, p))
+	return untypedValue{clientHandle(g, h), core}, nil
 }
 
 // openHost opens the host of a member, whose address may be empty.

@@ -19,7 +19,7 @@ type Disk interface {
 	Space() (totalBytes, freeBytes int64)
 }
 
-// mounts has the disks by directory. It is global, as the names of files are.
+// mounts has the disks by directory. It is global, because file paths are global, too.
 var mounts sync.Map
 
 // Mount puts a disk below a directory, for the stores that are opened in or under it from now on.

@@ -33,14 +33,14 @@ func (ask Ask) within(timeout time.Duration) Ask {
 	}
 }
 
-// inGroupOf makes an error of a status with another group id than own.
+// inGroupOf returns an Ask that fails if a status has another group id than own.
 func (ask Ask) inGroupOf(own *raft.Status) Ask {
 	return ask.only(func(s *raft.Status) bool {
 		return s.GroupId == own.GroupId || s.GroupId == 0 || own.GroupId == 0
 	})
 }
 
-// only makes an error of a status from another group.
+// only returns an Ask that fails if isOfGroup rejects a status.
 func (ask Ask) only(isOfGroup func(*raft.Status) bool) Ask {
 	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		s, err := ask(ctx, member)

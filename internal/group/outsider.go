@@ -11,8 +11,8 @@ import (
 	"example.com/raftactor/internal/raftstatus"
 )
 
-// An Outsider is the way to a group for a process without a member. It adds the methods that a
-// member has its own versions of.
+// An Outsider is a [Group] in a process without a member. It adds the methods that a client and a
+// member implement differently. Package member has the member's versions.
 type Outsider struct{ *Group }
 
 // Connect returns the way to a group through its contacts, of which there is at least one. The

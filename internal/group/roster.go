@@ -19,7 +19,7 @@ type roster struct {
 	via *Group
 	// isOwnDeleted reports whether that member has ended as deleted.
 	isOwnDeleted func() bool
-	// groupID is zero until a known storage has told it.
+	// groupID is zero until a known member has reported it.
 	groupID uint64
 	// known are all members that the group has had since the deletion began.
 	known []*raft.MemberInfo

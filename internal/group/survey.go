@@ -20,8 +20,8 @@ import (
 type Survey struct {
 	Group string
 	Ask   Ask
-	// Patience is the time that the other members have once one has replied. So a frozen member
-	// does not use up the caller's time. Zero leaves the limit to the context.
+	// Patience limits the wait for the other members after one has replied, so that a frozen member
+	// does not use up the caller's time. With zero, only the context limits the wait.
 	Patience time.Duration
 	// HeadStart is the time for which a preferred member may delay the result, although another one
 	// could give it. First and Leader need it.
@@ -39,10 +39,11 @@ func (s Survey) Each(ctx context.Context, members []*actor.PID) (replies []Reply
 	return replies
 }
 
-// First returns the first of the members whose status passes a check. It prefers the earlier ones,
-// so that repeated calls choose the same member, and asks the others only if the very first fails
-// or uses up its head start. If none passes, it returns the errors of all, with the first reply
-// that has a status, if there is one. There is at least one member.
+// First returns the first of the members whose status passes a check. members must not be empty.
+//
+// It prefers earlier members, so that repeated calls choose the same one. It asks the others only
+// if members[0] fails or uses up its head start. If no status passes, First returns the errors of
+// all members, together with the first reply that has a status, if any.
 func (s Survey) First(
 	ctx context.Context, members []*actor.PID, check func(*raft.Status) error,
 ) (Reply, error) {
@@ -76,9 +77,10 @@ func (s Survey) First(
 	return first, errors.Join(failures...)
 }
 
-// All returns the statuses of a whole group. It asks the contacts, and then the members in the
-// newest list, until none is new. The group is that of own or, if that is nil, of the first contact
-// that replies. Without any status, the error has those of all contacts.
+// All returns the statuses of a whole group. It asks the contacts, and then the members of the
+// newest configuration, until it has asked them all. own is a status that the caller has already,
+// and decides which group is meant. If own is nil, the first of the contacts with a status decides.
+// If there is no status at all, All returns the errors of all contacts.
 func (s Survey) All(
 	ctx context.Context, own *raft.Status, contacts []*actor.PID,
 ) (*verdict.Group, error) {

@@ -12,14 +12,16 @@ import (
 
 var errNoLeader = errors.New("raftactor: the group has no leader")
 
-// Leader returns the status of the leader of the group that a first status belongs to. The member
-// that this status names as its leader has a head start. Then the survey asks the contacts, and all
-// members that any status of the group names.
+// Leader returns the leader's status. It begins with first, the status of any member of the group.
+// The leader that first names has a head start. Then the survey asks the contacts, and all members
+// that any status of the group names.
 //
-// A member that is named as the leader has all the time that Ask gives it. It may be lost, so the
-// survey asks the others again after growing pauses, because they may elect a new one. A leader
-// that is cut off may not know of its successor. So if a member has a higher term, that leader is
-// the result only if no successor replies.
+// Patience does not limit the wait for a member that is named as the leader: only Ask does. That
+// member may be lost, and the others may elect a new leader. So the survey asks them again
+// meanwhile, after growing pauses.
+//
+// A leader that is cut off may not know of its successor. If another member has a higher term, the
+// survey returns the old leader only if no successor replies.
 func (s Survey) Leader(
 	ctx context.Context, first *raft.Status, contacts []*actor.PID,
 ) (*raft.Status, error) {

@@ -15,10 +15,11 @@ const (
 )
 
 // IsNotAMember reports whether a leader has rejected a removal because it does not know the member.
-// It forgets a removed one at its next snapshot.
+// A leader forgets a removed member at its next snapshot.
 func IsNotAMember(err error) bool { return isRejectedAs(err, notAMember) }
 
-// IsPlaced reports whether a leader has rejected a transfer because an operator has placed it.
+// IsPlaced reports whether a leader has rejected a transfer because an operator has chosen it as
+// the leader.
 func IsPlaced(err error) bool { return isRejectedAs(err, placed) }
 
 func isRejectedAs(err error, text string) bool {

@@ -2,5 +2,5 @@
 // application's code.
 //
 // A goroutine that waits for a lock of package sync stops the clock of testing/synctest, so that
-// the holder would wait for ever. One that waits for a lock of this package does not.
+// the holder would wait for ever. A lock of this package lets the clock advance.
 package locks

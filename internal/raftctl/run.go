@@ -65,8 +65,8 @@ Exit code: 0 success, 1 failure or damage, 2 wrong usage.`
 // errReported ends a command whose output already has the reason.
 var errReported = errors.New("reported")
 
-// Run runs a command line, and returns the exit code. A command that connects to processes does so
-// from an actor system of newSystem.
+// Run runs a command line, and returns the exit code. A command that connects to processes calls
+// newSystem for its actor system.
 func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	isHelp := false
 	parser := kong.Must(&commands{}, kong.Name("raftctl"), kong.Description(description),

@@ -41,7 +41,7 @@ func SkipIfShort(t *testing.T) {
 	}
 }
 
-// Stride returns the number of cases of which a test tries one: usual, or 1 with -all or -for.
+// Stride returns n for a test that tries every nth case: usual, or 1 with -all or -for.
 func Stride(usual int) int {
 	if *all || isTimed() {
 		return 1
