@@ -34,7 +34,7 @@ func ListAt(
 	}
 }
 
-// DrainAt calls [Drain] in the actor system at an address, which has this much time for it.
+// DrainAt calls member.Drain in the actor system at an address, with this much time.
 func DrainAt(
 	ctx context.Context, system *actor.ActorSystem, address string, timeout time.Duration,
 ) error {
@@ -45,7 +45,7 @@ func DrainAt(
 	return nil
 }
 
-// ResumeAt calls [Resume] in the actor system at an address.
+// ResumeAt calls member.Resume in the actor system at an address.
 func ResumeAt(ctx context.Context, system *actor.ActorSystem, address string) error {
 	request := &raftpb.DrainProcess{Resume: true}
 	if _, err := ask[*raftpb.ProcessDrained](ctx, system, address, request); err != nil {
