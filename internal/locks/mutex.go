@@ -7,7 +7,7 @@ import "sync"
 type Mutex struct{ rw RWMutex }
 
 // Lock waits until the mutex is unlocked, and locks it.
-func (m *Mutex) Lock() { m.rw.Lock() }
+func (m *Mutex) Lock() { m.rw.lock(false) }
 
 // Unlock unlocks the mutex.
 func (m *Mutex) Unlock() { m.rw.Unlock() }

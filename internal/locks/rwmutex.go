@@ -8,25 +8,41 @@ import (
 
 // An RWMutex is held by one writer or by any number of readers. Those that wait get it in the order
 // of their calls, so neither kind starves. The zero value is unlocked.
+//
+// As with sync.Mutex, a new writer may take the lock while a waiting one is being woken. If the
+// lock belonged to a goroutine that does not run yet, all others would queue up behind it. A writer
+// that has woken in vain gets the lock handed over the next time.
 type RWMutex struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
 	readers   int
 	hasWriter bool
-	waiters   []waiter
+	waiters   []*waiter
 }
 
 type waiter struct {
 	isWriter bool
-	// admitted is closed when the waiter holds the lock.
-	admitted chan struct{}
+	// mayBePassed: the waiter is only woken when its turn has come, and takes the lock itself.
+	// Guarded by the mu of the mutex.
+	mayBePassed bool
+	// turn gets a value when the waiter may take the lock, and is closed when it holds it.
+	turn chan struct{}
 }
 
 // Lock locks the mutex for writing.
-func (m *RWMutex) Lock() {
-	if admitted := m.request(true); admitted != nil {
-		<-admitted
+func (m *RWMutex) Lock() { m.lock(true) }
+
+func (m *RWMutex) lock(mayBePassed bool) {
+	w := m.request(true, mayBePassed)
+	if w == nil {
+		return
+	}
+	for range w.turn {
+		m.mu.Lock()
+		w.mayBePassed = false
+		m.admitWaiters()
+		m.mu.Unlock()
 	}
 }
 
@@ -40,26 +56,26 @@ func (m *RWMutex) Unlock() {
 
 // RLock locks the mutex for reading.
 func (m *RWMutex) RLock() {
-	if admitted := m.request(false); admitted != nil {
-		<-admitted
+	if w := m.request(false, false); w != nil {
+		<-w.turn
 	}
 }
 
 // RLockWithin is like RLock, but waits only until ctx is done. Then it returns the error of ctx,
 // and the caller holds nothing.
 func (m *RWMutex) RLockWithin(ctx context.Context) error {
-	admitted := m.request(false)
-	if admitted == nil {
+	w := m.request(false, false)
+	if w == nil {
 		return nil
 	}
 	select {
-	case <-admitted:
+	case <-w.turn:
 		return nil
 	case <-ctx.Done():
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	k := slices.Index(m.waiters, waiter{admitted: admitted})
+	k := slices.Index(m.waiters, w)
 	if k < 0 { // it was admitted meanwhile
 		return nil
 	}
@@ -75,16 +91,16 @@ func (m *RWMutex) RUnlock() {
 	m.admitWaiters()
 }
 
-// request returns nil if the caller has got the lock, and otherwise the channel of its waiter.
-func (m *RWMutex) request(isWriter bool) chan struct{} {
+// request returns nil if the caller has got the lock, and otherwise its waiter.
+func (m *RWMutex) request(isWriter, mayBePassed bool) *waiter {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(m.waiters) == 0 && m.take(isWriter) {
+	if (isWriter || len(m.waiters) == 0) && m.take(isWriter) {
 		return nil
 	}
-	w := waiter{isWriter, make(chan struct{})}
+	w := &waiter{isWriter, mayBePassed, make(chan struct{}, 1)}
 	m.waiters = append(m.waiters, w)
-	return w.admitted
+	return w
 }
 
 // take records a further holder, and reports whether the present ones allow that.
@@ -100,9 +116,19 @@ func (m *RWMutex) take(isWriter bool) bool {
 	return true
 }
 
+// admitWaiters hands the lock to the first waiters, or wakes the first one.
 func (m *RWMutex) admitWaiters() {
-	for len(m.waiters) > 0 && m.take(m.waiters[0].isWriter) {
-		close(m.waiters[0].admitted)
-		m.waiters = m.waiters[1:]
+	for ; len(m.waiters) > 0; m.waiters = m.waiters[1:] {
+		w := m.waiters[0]
+		if w.mayBePassed {
+			if !m.hasWriter && m.readers == 0 && len(w.turn) == 0 {
+				w.turn <- struct{}{}
+			}
+			return
+		}
+		if !m.take(w.isWriter) {
+			return
+		}
+		close(w.turn)
 	}
 }

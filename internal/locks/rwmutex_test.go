@@ -3,6 +3,7 @@ package locks
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -50,6 +51,93 @@ func TestAReaderThatGivesUpHoldsNothing(t *testing.T) {
 		time.AfterFunc(time.Hour, m.Unlock)
 		if err := m.RLockWithin(t.Context()); err != nil {
 			t.Errorf("got %v after the writer, want nil", err)
+		}
+	})
+}
+
+// Otherwise each command waits for all watchers that the one before it has woken.
+func TestARunningWriterPassesOneThatIsBeingWoken(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		for range 100 { // the scheduler may run the other writer at any moment
+			var m RWMutex
+			var other sync.WaitGroup
+			hasPassed := true
+			m.Lock()
+			other.Go(func() {
+				m.Lock()
+				defer m.Unlock()
+				hasPassed = false
+			})
+			synctest.Wait()
+			m.Unlock()
+			m.Lock()
+			isDone := hasPassed
+			m.Unlock()
+			if other.Wait(); isDone {
+				return
+			}
+		}
+		t.Error("the running writer has always waited for the sleeping one")
+	})
+}
+
+func TestAWriterThatHasWokenInVainIsNext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var m RWMutex
+		var holder sync.WaitGroup
+		holder.Go(func() {
+			for range 1000 {
+				m.Lock()
+				time.Sleep(time.Second)
+				m.Unlock()
+			}
+		})
+		synctest.Wait()
+		start := time.Now()
+		m.Lock()
+		waited := time.Since(start)
+		m.Unlock()
+		if holder.Wait(); waited > 2*time.Second {
+			t.Errorf("got the lock after %v, want 2s at most", waited)
+		}
+	})
+}
+
+// A lost turn is a deadlock, which synctest reports.
+func TestAWriterHoldsTheLockAloneAmongManyCallers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var m RWMutex
+		var callers sync.WaitGroup
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		const each, rounds = 8, 500
+		begun, finished := 0, 0
+		for range each {
+			callers.Go(func() {
+				for range rounds {
+					m.Lock()
+					begun++
+					runtime.Gosched()
+					finished++
+					m.Unlock()
+				}
+			})
+			for _, ctx := range []context.Context{t.Context(), ended} {
+				callers.Go(func() {
+					for range rounds {
+						if m.RLockWithin(ctx) == nil {
+							if begun != finished {
+								t.Error("a reader sees half a write")
+							}
+							m.RUnlock()
+						}
+					}
+				})
+			}
+		}
+		if callers.Wait(); finished != each*rounds {
+			t.Errorf("got %d writes, want %d", finished, each*rounds)
 		}
 	})
 }
