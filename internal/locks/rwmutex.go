@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // An RWMutex is held by one writer or by any number of readers. Those that wait get it in the order
@@ -13,10 +14,14 @@ import (
 // lock belonged to a goroutine that does not run yet, all others would queue up behind it. A writer
 // that has woken in vain gets the lock handed over the next time.
 type RWMutex struct {
+	// Readers that meet no writer use only these two fields. A reader counts itself before it looks
+	// at isBusy, and a writer sets isBusy before it looks at the count, so one of them sees the other.
+	readers atomic.Int64
+	isBusy  atomic.Bool // a writer holds the lock, or a caller waits; written with mu
+
 	mu sync.Mutex
 	// Guarded by mu.
 
-	readers   int
 	hasWriter bool
 	waiters   []*waiter
 }
@@ -56,7 +61,7 @@ func (m *RWMutex) Unlock() {
 
 // RLock locks the mutex for reading.
 func (m *RWMutex) RLock() {
-	if w := m.request(false, false); w != nil {
+	if w := m.requestToRead(); w != nil {
 		<-w.turn
 	}
 }
@@ -64,7 +69,7 @@ func (m *RWMutex) RLock() {
 // RLockWithin is like RLock, but waits only until ctx is done. Then it returns the error of ctx,
 // and the caller holds nothing.
 func (m *RWMutex) RLockWithin(ctx context.Context) error {
-	w := m.request(false, false)
+	w := m.requestToRead()
 	if w == nil {
 		return nil
 	}
@@ -80,21 +85,37 @@ func (m *RWMutex) RLockWithin(ctx context.Context) error {
 		return nil
 	}
 	m.waiters = slices.Delete(m.waiters, k, k+1)
+	m.admitWaiters()
 	return ctx.Err()
 }
 
 // RUnlock ends an RLock.
 func (m *RWMutex) RUnlock() {
+	if m.readers.Add(-1) > 0 || !m.isBusy.Load() {
+		return
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.readers--
 	m.admitWaiters()
+}
+
+// requestToRead is request for a reader. It takes mu only beside a writer.
+func (m *RWMutex) requestToRead() *waiter {
+	m.readers.Add(1)
+	if !m.isBusy.Load() {
+		return nil
+	}
+	m.RUnlock()
+	return m.request(false, false)
 }
 
 // request returns nil if the caller has got the lock, and otherwise its waiter.
 func (m *RWMutex) request(isWriter, mayBePassed bool) *waiter {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if isWriter {
+		m.isBusy.Store(true)
+	}
 	if (isWriter || len(m.waiters) == 0) && m.take(isWriter) {
 		return nil
 	}
@@ -106,12 +127,12 @@ func (m *RWMutex) request(isWriter, mayBePassed bool) *waiter {
 // take records a further holder, and reports whether the present ones allow that.
 func (m *RWMutex) take(isWriter bool) bool {
 	switch {
-	case m.hasWriter, isWriter && m.readers > 0:
+	case m.hasWriter, isWriter && m.readers.Load() > 0:
 		return false
 	case isWriter:
 		m.hasWriter = true
 	default:
-		m.readers++
+		m.readers.Add(1)
 	}
 	return true
 }
@@ -121,7 +142,7 @@ func (m *RWMutex) admitWaiters() {
 	for ; len(m.waiters) > 0; m.waiters = m.waiters[1:] {
 		w := m.waiters[0]
 		if w.mayBePassed {
-			if !m.hasWriter && m.readers == 0 && len(w.turn) == 0 {
+			if !m.hasWriter && m.readers.Load() == 0 && len(w.turn) == 0 {
 				w.turn <- struct{}{}
 			}
 			return
@@ -131,4 +152,5 @@ func (m *RWMutex) admitWaiters() {
 		}
 		close(w.turn)
 	}
+	m.isBusy.Store(m.hasWriter)
 }

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -139,5 +140,41 @@ func TestAWriterHoldsTheLockAloneAmongManyCallers(t *testing.T) {
 		if callers.Wait(); finished != each*rounds {
 			t.Errorf("got %d writes, want %d", finished, each*rounds)
 		}
+	})
+}
+
+// A lost wake-up is a deadlock, which synctest reports.
+func TestAWriterHoldsTheLockAloneInACrowd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var m RWMutex
+		var callers sync.WaitGroup
+		var readers, writers atomic.Int64
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		for k := range 9 {
+			callers.Go(func() {
+				for range 20_000 {
+					own, unlock := &readers, m.RUnlock
+					switch k % 3 {
+					case 0:
+						m.Lock()
+						own, unlock = &writers, m.Unlock
+					case 1:
+						m.RLock()
+					default:
+						if m.RLockWithin(ended) != nil {
+							continue
+						}
+					}
+					own.Add(1)
+					if r, w := readers.Load(), writers.Load(); w > 1 || w == 1 && r > 0 {
+						t.Errorf("%d readers and %d writers hold the lock", r, w)
+					}
+					own.Add(-1)
+					unlock()
+				}
+			})
+		}
+		callers.Wait()
 	})
 }
