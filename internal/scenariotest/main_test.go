@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/metric/noop"
+
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -26,6 +29,9 @@ func TestMain(m *testing.M) {
 	// raftctl waits for signals. The first use starts goroutines, which must be in no simulation.
 	_, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	stop()
+	// Proto.Actor gives the global provider a callback for each actor. The default one keeps them,
+	// and so all actor systems: 90 MB for each seed.
+	otel.SetMeterProvider(noop.NewMeterProvider())
 	os.Exit(m.Run())
 }
 
