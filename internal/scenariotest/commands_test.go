@@ -32,8 +32,12 @@ func (s *scenario) checkExitCodes() {
 		return
 	}
 	if hasSucceeded, output := s.raftctl("status"); hasSucceeded {
-		hasFailed := func(p *program) bool { return slices.ContainsFunc(stopped, p.hasFailed) }
-		s.report(failedUnlisted.when(slices.ContainsFunc(s.members, hasFailed)),
+		runsAny := func(p *program) bool {
+			return !e.lost[p] && slices.ContainsFunc(stopped, func(g *group) bool {
+				return p.replicaOf(g) != nil && !p.hasFailed(g)
+			})
+		}
+		s.report(failedUnlisted.when(!slices.ContainsFunc(s.members, runsAny)),
 			"truth: %v have no majority, and status --all succeeds:\n%s", stopped, output)
 	}
 	dir := filepath.Join(s.t.TempDir(), "backups")

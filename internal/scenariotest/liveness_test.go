@@ -49,10 +49,12 @@ func (s *scenario) checkLiveness(g *group) {
 		return
 	}
 	inParallel(append(fit, removed...), func(r *replica) {
-		if err := r.streams.await(answerTime + slack); err != nil && !s.seemsDeleted(g) {
-			hasLaggard := len(e.cuts) > 0 || len(e.illnesses) > 0
-			known := cmp.Or(removedStream.when(e.shrinks[g] != nil), s.explain(g),
-				clientStream.when(r.program == s.client && hasLaggard))
+		isClient, mayEnd := r.program == s.client, e.mayBeRemoved(r.program, g)
+		if err := r.streams.await(answerTime+slack, mayEnd); err != nil && !s.seemsDeleted(g) {
+			isIll := func(p *program) bool { return e.illnesses[seat{p, g}] != 0 }
+			hasLaggard := len(e.cuts) > 0 || slices.ContainsFunc(s.members, isIll)
+			known := cmp.Or(removedStream.when(mayEnd || isClient && e.shrinks[g] != nil),
+				s.explain(g), clientStream.when(isClient && hasLaggard))
 			s.report(known, "streams: %v", err)
 		}
 	})
@@ -110,7 +112,7 @@ func (s *scenario) checkDeletionOfFailed(g *group) {
 // explain returns the gap that explains why a group serves badly or not at all.
 func (s *scenario) explain(g *group) gap {
 	e := s.episode
-	leader, _ := s.leaderOf(g)
+	leader, term := s.leaderOf(g)
 	isUnwell := slices.Contains([]illness{slowMachine, hungMachine}, e.illnesses[seat{leader, g}])
 	return cmp.Or(
 		shrinkAfterLoss.when(!e.survivesShrink(g) && e.shrinksAfterLoss(g)),
@@ -118,7 +120,7 @@ func (s *scenario) explain(g *group) gap {
 		unwellSuccessor.when(isUnwell),
 		floodedLink.when(e.flooder != nil),
 		slowCommit.when(e.slowSync > electionTimeout/2),
-		restlessLeaders.when(e.has(g, slowDisk)),
+		restlessLeaders.when(e.has(g, slowDisk) && term > e.firstTerms[g]+1),
 	)
 }
 

@@ -35,10 +35,8 @@ var operations = map[string]func(operation, context.Context) error{
 	"delete":   operation.delete,
 	"drain":    operation.drain,
 	"back up":  operation.backUp,
-	"snapshot": func(o operation, ctx context.Context) error { return o.at.Snapshot(ctx) },
-	"transfer": func(o operation, ctx context.Context) error {
-		return o.at.TransferLeadership(ctx, o.other.id)
-	},
+	"snapshot": operation.snapshot,
+	"transfer": operation.transfer,
 }
 
 // startOperation starts a random one. Its context may end at any moment.
@@ -91,11 +89,22 @@ func (o operation) remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if leader, _ := o.leaderOf(o.at.group); o.isCalm() && leader != nil && leader != o.other {
+		if r := leader.replicaOf(o.at.group); r != nil && r.lists(o.other) {
+			o.report(noGap, "truth: Remove has succeeded, and %v still has %v", r, o.other)
+		}
+	}
 	sleep(o.episode.lasting, answerTime)
 	if r := o.other.replicaOf(o.at.group); o.episode.lasting.Err() == nil && o.isCalm() && r.isReady() {
 		o.report(removedIsReady, "truth: %v is ready %v after its removal", r, answerTime)
 	}
 	return nil
+}
+
+// lists reports whether the status has a program's member.
+func (r *replica) lists(p *program) bool {
+	isOfProgram := func(m *raft.MemberInfo) bool { return m.Id == p.id }
+	return slices.ContainsFunc(r.status().GetMembers(), isOfProgram)
 }
 
 // rejoin has a member leave, and join again.
@@ -136,9 +145,42 @@ func (o operation) delete(ctx context.Context) error {
 }
 
 func (o operation) drain(ctx context.Context) error {
-	return o.call(ctx, "Drain", func(ctx context.Context) error {
+	mustGo := func(leader *program) bool { return leader == o.at.program }
+	return o.depose(ctx, "Drain", o.groups, mustGo, func(ctx context.Context) error {
 		return raftactor.Drain(ctx, o.at.run.system)
 	})
+}
+
+func (o operation) transfer(ctx context.Context) error {
+	groups, mustGo := []*group{o.at.group}, func(leader *program) bool { return leader != o.other }
+	return o.depose(ctx, "TransferLeadership", groups, mustGo, func(ctx context.Context) error {
+		return o.at.TransferLeadership(ctx, o.other.id)
+	})
+}
+
+// depose makes a call after whose success no leader that must go is still in its old term.
+func (o operation) depose(
+	ctx context.Context, name string, groups []*group, mustGo func(leader *program) bool,
+	f func(context.Context) error,
+) error {
+	terms := map[*group]uint64{}
+	for _, g := range groups {
+		_, terms[g] = o.leaderOf(g)
+	}
+	if err := o.call(ctx, name, f); err != nil || o.at.program.running() != o.at.run {
+		return err
+	}
+	for _, g := range groups {
+		if leader, term := o.leaderOf(g); leader != nil && mustGo(leader) && term == terms[g] {
+			o.report(noGap, "truth: %s of %v has succeeded, and %v still leads %v", name, o.at,
+				leader, g)
+		}
+	}
+	return nil
+}
+
+func (o operation) snapshot(ctx context.Context) error {
+	return o.call(ctx, "Snapshot", o.at.Snapshot)
 }
 
 // backUp requires that a backup has the commands that were acknowledged before it.

@@ -157,11 +157,15 @@ func (p *program) open(g *group) {
 	p.replicas[g] = r
 }
 
-func (r *replica) apply(l *list, c command) (digest, error) {
+// ailment returns nil if the apply function is well.
+func (r *replica) ailment() func() {
 	r.program.mu.Lock()
-	ailment := r.program.ailments[r.group]
-	r.program.mu.Unlock()
-	if ailment != nil {
+	defer r.program.mu.Unlock()
+	return r.program.ailments[r.group]
+}
+
+func (r *replica) apply(l *list, c command) (digest, error) {
+	if ailment := r.ailment(); ailment != nil {
 		ailment()
 	}
 	result := l.apply(c)
@@ -214,7 +218,7 @@ func (r *replica) close() {
 	if _ = r.Close(ctx); ctx.Err() != nil { // a fault of the disk may be the error
 		r.program.scenario.report(noGap, "liveness: %v does not close", r)
 	}
-	r.streams.stop()
+	r.streams.finish()
 	r.program.mu.Lock()
 	defer r.program.mu.Unlock()
 	if r.program.replicas[r.group] == r {

@@ -31,6 +31,13 @@ func (s *scenario) repair() {
 	}
 	if s.random.IntN(4) == 0 {
 		s.logf("  all programs stop")
+		inParallel(s.groups, func(g *group) { // the next leader inherits an alarm
+			ctx, cancel := context.WithTimeout(context.Background(), timerAfter/2)
+			defer cancel()
+			if r := s.client.replicaOf(g); r != nil {
+				_ = r.setTimer(ctx)
+			}
+		})
 		inParallel(s.members, (*program).stop)
 	}
 	delays := map[*program]time.Duration{}
@@ -138,25 +145,40 @@ func (s *scenario) checkRecovery() {
 	inParallel(s.groups, func(g *group) {
 		s.checkHistory(g)
 		open := replicasOf(g, s.all)
+		s.checkAgreement(open) // before a new command wakes an alarm or a stream that was forgotten
+		skips := map[*replica]int64{}
+		for _, r := range open {
+			skips[r] = r.streams.watch.skips.Load()
+		}
 		inParallel(open, func(r *replica) {
 			if err := r.serves(context.Background(), servingTime); err != nil {
 				s.report(noGap, "truth: %v is healthy, and does not serve: %v", r, err)
 			}
 		})
-		if err := await(recoveryTime, func(ctx context.Context) error {
-			return compareStates(ctx, open)
-		}); err != nil {
-			s.report(noGap, "safety: %v", err)
-		}
+		s.checkAgreement(open)
 		for _, r := range open {
-			if err := r.streams.await(recoveryTime); err != nil {
-				s.report(noGap, "streams: after the repair, %v", err)
+			if r.streams.watch.skips.Load() > skips[r] {
+				r.streams.watch.report("skips a command, although it has kept up")
 			}
 		}
 	})
 	s.require(noGap, s.checkAllIsWell)
 	if s.t.Failed() {
 		s.abandon()
+	}
+}
+
+// checkAgreement requires that the states and the streams of a healthy group become the same.
+func (s *scenario) checkAgreement(open []*replica) {
+	if err := await(recoveryTime, func(ctx context.Context) error {
+		return compareStates(ctx, open)
+	}); err != nil {
+		s.report(noGap, "safety: %v", err)
+	}
+	for _, r := range open {
+		if err := r.streams.await(recoveryTime, false); err != nil {
+			s.report(noGap, "streams: after the repair, %v", err)
+		}
 	}
 }
 

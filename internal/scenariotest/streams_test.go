@@ -18,33 +18,56 @@ const resumePause = 200 * time.Millisecond
 // streams are the three ways in which a program follows a replica.
 type streams struct {
 	watch, query, subscription stream
-	stop                       func()
+	cancel                     context.CancelFunc
+	// ended is closed when no stream runs or begins again.
+	ended chan struct{}
 }
 
 // A stream checks the order of its elements. One goroutine or actor gives them to it.
 type stream struct {
 	name    string
 	replica *replica
-	// length is that of the list in the last element. Any goroutine reads it.
+	// Any goroutine reads the other fields.
+
+	// length is that of the list in the last element.
 	length atomic.Int64
+	// hasEnded: no element has followed the last end.
+	hasEnded atomic.Bool
+	// skips counts the states that Value.Watch has yielded in place of commands.
+	skips atomic.Int64
 }
 
 func startStreams(r *replica) *streams {
+	ctx, cancel := context.WithCancel(context.Background())
 	all := &streams{
 		watch:        stream{name: "Value.Watch", replica: r},
 		query:        stream{name: "Query.Watch", replica: r},
 		subscription: stream{name: "Subscribe", replica: r},
+		cancel:       cancel,
+		ended:        make(chan struct{}),
 	}
-	ctx, cancel := context.WithCancel(context.Background())
 	var loops sync.WaitGroup
 	loops.Go(func() { all.watch.repeat(ctx, all.watch.watchValue) })
 	loops.Go(func() { all.query.repeat(ctx, all.query.watchQuery) })
 	loops.Go(func() { all.subscription.repeat(ctx, all.subscription.subscribe) })
-	all.stop = func() {
-		cancel()
+	go func() {
 		loops.Wait()
-	}
+		close(all.ended)
+	}()
 	return all
+}
+
+// finish requires that the streams of a closed value end by themselves.
+func (all *streams) finish() {
+	select {
+	case <-all.ended:
+	case <-time.After(closeTime):
+		if r := all.watch.replica; r.ailment() == nil { // it may hold up Value.Watch
+			r.program.scenario.report(noGap, "streams: %v is closed, and a stream has no end", r)
+		}
+	}
+	all.cancel()
+	<-all.ended
 }
 
 // repeat follows the replica until that ends. follow returns the cause of its own end.
@@ -54,6 +77,7 @@ func (s *stream) repeat(ctx context.Context, follow func(context.Context) error)
 		if follow(ctx) == nil {
 			s.report("ends without a cause")
 		}
+		s.hasEnded.Store(true)
 		sleep(ctx, resumePause)
 	}
 }
@@ -66,14 +90,22 @@ func (s *stream) watchValue(ctx context.Context) (err error) {
 			panic(cause)
 		}
 	}()
+	isFirst := true
 	for change, err := range s.replica.Watch(ctx) {
 		switch {
 		case err != nil:
 			return err
 		case change.Command == nil:
+			if !isFirst {
+				s.skips.Add(1)
+			}
+			isFirst = false
 			s.onState(change.State.digest())
 		default:
 			s.onCommand(*change.Command, change.Result)
+			if got := change.State.digest(); got != change.Result {
+				s.report("has the state %v after the result %v", got, change.Result)
+			}
 		}
 	}
 	return nil
@@ -119,6 +151,7 @@ func (s *stream) subscribe(ctx context.Context) error {
 
 // onState takes an element that may skip commands.
 func (s *stream) onState(state digest) {
+	s.hasEnded.Store(false)
 	if last := int(s.length.Swap(int64(state.Length))); state.Length < last {
 		s.report("goes back from the length %d to %d", last, state.Length)
 	}
@@ -140,12 +173,14 @@ func (s *stream) report(format string, args ...any) {
 		fmt.Sprintf(format, args...))
 }
 
-// await returns nil if all streams reach the commands that are acknowledged now.
-func (all *streams) await(limit time.Duration) error {
+// await returns nil if all streams reach the commands that are acknowledged now. With mayEnd,
+// an end with a cause will do.
+func (all *streams) await(limit time.Duration, mayEnd bool) error {
 	want := all.watch.replica.group.length()
 	return await(limit, func(context.Context) error {
 		for _, s := range []*stream{&all.watch, &all.query, &all.subscription} {
-			if got := int(s.length.Load()); got < want && !s.replica.hasEnded() {
+			hasEnded := s.replica.hasEnded() || mayEnd && s.hasEnded.Load()
+			if got := int(s.length.Load()); got < want && !hasEnded {
 				return fmt.Errorf("%s of %v stays at the length %d of %d", s.name, s.replica, got, want)
 			}
 		}

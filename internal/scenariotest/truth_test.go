@@ -15,6 +15,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -27,13 +28,14 @@ const (
 // checkTruth compares the reports of each running program with the facts, while the faults last.
 func (s *scenario) checkTruth() {
 	inParallel(s.groups, func(g *group) {
-		if !g.isDoomed.Load() {
+		if !g.isDoomed.Load() && g != s.episode.flooder { // its commands wait behind its own flood
 			inParallel(replicasOf(g, s.all), s.checkReadiness)
 		}
 	})
 	inParallel(s.members, func(p *program) {
 		if r := p.running(); r != nil {
 			s.checkVerdicts(p, r)
+			s.checkStalls(p, r)
 			s.checkLivenessProbe(p, r)
 			s.checkListing(p, r)
 		}
@@ -97,9 +99,16 @@ func (r *run) verdicts() (map[string]verdict, error) {
 }
 
 // checkVerdicts requires that the overview has each group, and calls none good that has lost a
-// member.
+// member, or in which one hangs.
 func (s *scenario) checkVerdicts(p *program, r *run) {
 	e := s.episode
+	hasStall := map[*group]bool{}
+	for _, g := range s.groups {
+		hasStall[g] = slices.ContainsFunc(replicasOf(g, s.members), func(r *replica) bool {
+			return s.stallMetric(r) != ""
+		})
+	}
+	time.Sleep(answerTime) // the overview may be from a moment ago
 	verdicts, err := r.verdicts()
 	for _, g := range s.groups {
 		v, isListed := verdicts[g.name]
@@ -112,8 +121,39 @@ func (s *scenario) checkVerdicts(p *program, r *run) {
 			s.report(noGap, "truth: the overview of %v lacks %v; error: %v", p, g, err)
 		case v.Level == "good" && !isWhole:
 			s.report(noGap, "truth: %v lacks a member, and the verdict of %v is %+v", g, p, v)
+		case v.Level == "good" && hasStall[g]:
+			s.report(noGap, "truth: a member of %v hangs, and the verdict of %v is %+v", g, p, v)
 		case v.Works && !s.hasRunningMajority(g):
 			s.report(noGap, "truth: %v has no majority, and the verdict of %v is %+v", g, p, v)
+		}
+	}
+}
+
+// stallMetric returns the gauge that must be above zero because a member hangs and reports it, or
+// the empty string.
+func (s *scenario) stallMetric(r *replica) string {
+	switch i, status := s.episode.illnesses[seat{r.program, r.group}], r.status(); {
+	case i == hungMachine && raftstatus.Has(status, raft.Problem_MACHINE_STALLED):
+		return "raftactor.apply.lag"
+	case i == hungDisk && raftstatus.Has(status, raft.Problem_STORAGE_STALLED):
+		return "raftactor.unsynced"
+	}
+	return ""
+}
+
+// checkStalls requires that the metrics and the group's readiness probe show a member that hangs.
+func (s *scenario) checkStalls(p *program, r *run) {
+	for _, g := range s.groups {
+		open := p.replicaOf(g)
+		if open == nil || s.episode.shrinks[g] != nil {
+			continue
+		}
+		switch name := s.stallMetric(open); {
+		case name == "":
+		case r.gauge(name)[g.name] == 0:
+			s.report(noGap, "truth: %v hangs, and %s is 0", open, name)
+		case r.get("/readyz?group="+g.name).Code == http.StatusOK:
+			s.report(noGap, "truth: %v hangs, and passes /readyz", open)
 		}
 	}
 }
@@ -125,6 +165,10 @@ func (s *scenario) hasRunningMajority(g *group) bool {
 
 // checkLivenessProbe requires that the probe asks for a restart exactly if that can help.
 func (s *scenario) checkLivenessProbe(p *program, r *run) {
+	hasPanic := func(g *group) bool { return s.episode.illnesses[seat{p, g}] == panics }
+	if s.episode.faultCount.Load() > 1 && slices.ContainsFunc(s.groups, hasPanic) {
+		return // another fault may hide from the program whether the others fail, too
+	}
 	isEverywhere := func(g *group) bool {
 		return !slices.ContainsFunc(s.members, func(other *program) bool {
 			return s.episode.illnesses[seat{other, g}] != panics

@@ -70,6 +70,13 @@ func (r *replica) propose(ctx context.Context, paddingBytes int) error {
 	return r.record(ctx, "Propose", c.Value, func() (digest, error) { return r.Propose(ctx, c) })
 }
 
+// setTimer proposes a command that sets a timer.
+func (r *replica) setTimer(ctx context.Context) error {
+	last := int(r.group.clock.Add(timerEvery)) // one of these values sets a timer
+	c := command{Value: last - (last-1)%timerEvery}
+	return r.record(ctx, "Propose", c.Value, func() (digest, error) { return r.Propose(ctx, c) })
+}
+
 func (r *replica) read(ctx context.Context) error {
 	return r.record(ctx, "Read", 0, func() (d digest, err error) {
 		err = r.Read(ctx, func(l *list) { d = l.digest() })
