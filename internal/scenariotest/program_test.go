@@ -235,6 +235,7 @@ func (p *program) stop() {
 	if r == nil {
 		return
 	}
+	r.admin = nil // its cleanup refers to the system, which refers to r: neither would be freed
 	r.opening.Wait()
 	inParallel(p.scenario.groups, func(g *group) {
 		if open := p.replicaOf(g); open != nil {
