@@ -171,7 +171,10 @@ func (s *scenario) checkRecovery() {
 // checkAgreement requires that the states and the streams of a healthy group become the same.
 func (s *scenario) checkAgreement(open []*replica) {
 	if err := await(recoveryTime, func(ctx context.Context) error {
-		return compareStates(ctx, open)
+		if err := compareStates(ctx, open); err != nil {
+			return err
+		}
+		return open[0].read(ctx) // so that the streams must also reach unacknowledged commands
 	}); err != nil {
 		s.report(noGap, "safety: %v", err)
 	}
