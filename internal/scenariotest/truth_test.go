@@ -62,9 +62,11 @@ func (s *scenario) checkReadiness(r *replica) {
 	}
 	time.Sleep(answerTime) // an idle member may have noticed its problem only now
 	if e := s.episode; r.isReady() {
+		// A panic replaces the illness of the disk in its own group.
+		hasIllDisk := func(g *group) bool { return e.has(g, slowDisk, hungDisk) }
 		known := cmp.Or(s.explain(r.group),
 			slowIsReady.when(e.illnesses[seat{r.program, r.group}] == slowMachine),
-			stuckIsReady.when(!e.mustAnswer(r.group) && e.has(r.group, slowDisk, hungDisk)))
+			stuckIsReady.when(!e.mustAnswer(r.group) && slices.ContainsFunc(s.groups, hasIllDisk)))
 		s.report(known, "truth: %v is ready, and does not serve: %v; its health: %v", r, err,
 			r.health())
 	}
