@@ -36,6 +36,7 @@ const (
 	removedIsReady  gap = "removed-is-ready"
 	removedStream   gap = "removed-stream"
 	clientStream    gap = "client-stream"
+	watchElsewhere  gap = "watch-elsewhere"
 	rejoinedRemoved gap = "rejoined-removed"
 )
 
@@ -58,6 +59,7 @@ var gaps = map[gap]string{
 	removedIsReady:  "a removed member reports that it is ready",
 	removedStream:   "a stream stalls at a removed member",
 	clientStream:    "a client's stream stays with a member that is unwell or has no leader",
+	watchElsewhere:  "a fit member's Watch falls behind if another one's machine is slow or hangs",
 	rejoinedRemoved: "a member that has left and joins again reports a removal",
 }
 

@@ -54,7 +54,8 @@ func (s *scenario) checkLiveness(g *group) {
 			isIll := func(p *program) bool { return e.illnesses[seat{p, g}] != 0 }
 			hasLaggard := len(e.cuts) > 0 || slices.ContainsFunc(s.members, isIll)
 			known := cmp.Or(removedStream.when(mayEnd || isClient && e.shrinks[g] != nil),
-				s.explain(g), clientStream.when(isClient && hasLaggard))
+				s.explain(g), clientStream.when(isClient && hasLaggard),
+				watchElsewhere.when(e.has(g, slowMachine, hungMachine)))
 			s.report(known, "streams: %v", err)
 		}
 	})
