@@ -44,7 +44,12 @@ func (s *scenario) causeFault() {
 	if len(candidates) == 0 {
 		return
 	}
-	name, victim := pick(s, slices.Sorted(maps.Keys(faults))), pick(s, candidates)
+	names := slices.Sorted(maps.Keys(faults))
+	name, victim := pick(s, names), pick(s, candidates)
+	if e.faultCount.Load() == 0 { // in turn, so that a few seeds in a row have every fault
+		name = names[s.turn%uint64(len(names))]
+		s.turn++
+	}
 	s.logf("fault: %s, %v", name, victim)
 	e.victims[victim] = true
 	e.faultCount.Add(1)

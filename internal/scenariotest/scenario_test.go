@@ -37,6 +37,8 @@ type scenario struct {
 	client       *program
 	groups       []*group
 	episode      *episode
+	// turn selects the first fault of the next episode.
+	turn uint64
 
 	mu       sync.Mutex
 	schedule []string // guarded by mu
@@ -45,6 +47,7 @@ type scenario struct {
 func newScenario(t *testing.T, w *simtest.World, seed uint64, found *findings) *scenario {
 	s := &scenario{
 		t: t, world: w, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), findings: found,
+		turn: seed * episodeCount,
 	}
 	processes := w.Processes(founderCount)
 	for id := range s.random.IntN(3) { // these join
@@ -173,7 +176,8 @@ func (s *scenario) report(g gap, format string, args ...any) {
 
 // between returns a random time, each order of magnitude equally often.
 func (s *scenario) between(least, most time.Duration) time.Duration {
-	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), s.random.Float64()))
+	factor := math.Pow(float64(most)/float64(least), s.random.Float64())
+	return time.Duration(float64(least) * factor)
 }
 
 func pick[T any](s *scenario, from []T) T { return from[s.random.IntN(len(from))] }

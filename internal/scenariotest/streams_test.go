@@ -169,7 +169,8 @@ func (s *stream) onCommand(c command, result digest) {
 }
 
 func (s *stream) report(format string, args ...any) {
-	s.replica.program.scenario.report(noGap, "streams: %s of %v %s", s.name, s.replica,
+	known := deletedReturns.when(s.replica.group.hasReturned.Load())
+	s.replica.program.scenario.report(known, "streams: %s of %v %s", s.name, s.replica,
 		fmt.Sprintf(format, args...))
 }
 
@@ -181,7 +182,8 @@ func (all *streams) await(limit time.Duration, mayEnd bool) error {
 		for _, s := range []*stream{&all.watch, &all.query, &all.subscription} {
 			hasEnded := s.replica.hasEnded() || mayEnd && s.hasEnded.Load()
 			if got := int(s.length.Load()); got < want && !hasEnded {
-				return fmt.Errorf("%s of %v stays at the length %d of %d", s.name, s.replica, got, want)
+				return fmt.Errorf("%s of %v stays at the length %d of %d", s.name, s.replica,
+					got, want)
 			}
 		}
 		return nil
