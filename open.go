@@ -40,7 +40,7 @@ func Open[S, C, R any](
 
 func (p *program) open(system *actor.ActorSystem, name string, o Options) (untypedValue, error) {
 	m := value.NewMachine(o.valueConfig(system, name, p))
-	own, err := o.open(system, name, p.check(o), m.Self)
+	own, err := o.open(system, name, p.check(o), m.NewMachine)
 	if err != nil {
 		return untypedValue{}, err
 	}
@@ -136,7 +136,7 @@ func (p *program) openLocal(
 			h.Transport = transport
 			var own *member.Member
 			machine := value.NewMachine(o.valueConfig(system, name, p))
-			if own, err = o.spawn(system, name, members, h, machine.Self); err == nil {
+			if own, err = o.spawn(system, name, members, h, machine.NewMachine); err == nil {
 				all = append(all, p.memberValue(own, machine))
 				continue
 			}

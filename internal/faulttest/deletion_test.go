@@ -128,7 +128,8 @@ func (n *tenant) found() {
 // finishDeletion waits until no process has the group's data. If the group still works, it must
 // have its whole state, and one more Delete must succeed.
 func (n *tenant) finishDeletion() {
-	isDeleted, deadline := n.deletion.Outcome == historytest.Acknowledged, time.Now().Add(2*patience)
+	isDeleted := n.deletion.Outcome == historytest.Acknowledged
+	deadline := time.Now().Add(2 * patience)
 	for ; !n.c.t.Failed(); time.Sleep(50 * time.Millisecond) {
 		holders := n.holders()
 		if len(holders) == 0 {

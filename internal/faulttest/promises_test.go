@@ -106,7 +106,8 @@ func (c *cluster) awaitUnready(m *machine) {
 func (c *cluster) checkServes(m *machine) {
 	c.forGroups(func(group int) {
 		for _, v := range []verb{propose, read} {
-			if r := c.workload.do(m.process, v, group, patience); r.Outcome != historytest.Acknowledged {
+			r := c.workload.do(m.process, v, group, patience)
+			if r.Outcome != historytest.Acknowledged {
 				c.t.Errorf("%s at %v does not serve: %s: %s", groups[group], m, v, r.Error)
 				return
 			}
@@ -152,7 +153,8 @@ func (c *cluster) checkHistories() {
 		})
 		c.await(m, "through its alarms", func(group int) error {
 			r := w.do(m.process, readAll, group, patience)
-			if want := r.Digest.Length / timerEvery; r.Outcome != historytest.Acknowledged || r.Rung != want {
+			want := r.Digest.Length / timerEvery
+			if r.Outcome != historytest.Acknowledged || r.Rung != want {
 				return fmt.Errorf("%d timers have rung, want %d: %s", r.Rung, want, r.Error)
 			}
 			return nil

@@ -114,7 +114,8 @@ func play(t *testing.T, scenes map[string]scene, result func(*stage, Survey) str
 func TestEachReturnsTheRepliesInOrder(t *testing.T) {
 	play(t, map[string]scene{
 		"the first is slow": {
-			func(s *stage) { s.delays["a"] = time.Second / 2 }, "1 <nil>; 2 <nil>; 3 <nil> in 500ms",
+			func(s *stage) { s.delays["a"] = time.Second / 2 },
+			"1 <nil>; 2 <nil>; 3 <nil> in 500ms",
 		},
 		"one is silent, and one is down": {
 			func(s *stage) { s.delays["a"], s.statuses["c"] = silent, nil },
@@ -135,7 +136,9 @@ func TestFirstPrefersEarlierMembers(t *testing.T) {
 		"the first is slow": {
 			func(s *stage) { s.delays["a"] = 200 * time.Millisecond }, "1 <nil> in 200ms",
 		},
-		"the first is silent":       {func(s *stage) { s.delays["a"] = silent }, "2 <nil> in 251ms"},
+		"the first is silent": {
+			func(s *stage) { s.delays["a"] = silent }, "2 <nil> in 251ms",
+		},
 		"the first is down":         {func(s *stage) { s.statuses["a"] = nil }, "2 <nil> in 2ms"},
 		"the first fails the check": {func(s *stage) { s.follow(0, 5, 1) }, "2 <nil> in 2ms"},
 		"only a slow one passes": {func(s *stage) {
@@ -207,7 +210,9 @@ func TestLeaderIsFound(t *testing.T) {
 			s.follow(0, 5, 1)
 			s.delays["c"] = silent
 		}, "2 <nil> in 1ms"},
-		"although it is slow": {func(s *stage) { s.delays["b"] = 4 * time.Second }, "2 <nil> in 4s"},
+		"although it is slow": {
+			func(s *stage) { s.delays["b"] = 4 * time.Second }, "2 <nil> in 4s",
+		},
 		"after a silent predecessor": {func(s *stage) {
 			s.follow(3, 6, 3)
 			s.delays["b"] = silent

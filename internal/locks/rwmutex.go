@@ -15,7 +15,8 @@ import (
 // that has woken in vain gets the lock handed over the next time.
 type RWMutex struct {
 	// Readers that meet no writer use only these two fields. A reader counts itself before it looks
-	// at isBusy, and a writer sets isBusy before it looks at the count, so one of them sees the other.
+	// at isBusy, and a writer sets isBusy before it looks at the count, so that one of them sees
+	// the other.
 	readers atomic.Int64
 	isBusy  atomic.Bool // a writer holds the lock, or a caller waits; written with mu
 

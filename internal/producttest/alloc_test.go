@@ -30,7 +30,7 @@ func TestAllocationsOfRead(t *testing.T) {
 		must(t, err)
 	})
 	if typed > ready {
-		t.Errorf("%.0f allocations, want at most those of Client.Ready, which are %.0f", typed, ready)
+		t.Errorf("%.0f allocations, want at most the %.0f of Client.Ready", typed, ready)
 	}
 }
 

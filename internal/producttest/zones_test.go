@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
@@ -15,6 +13,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/proctest"
 )
 
 // renewals has a hidden field, and sets the number of its schema when it is restored.
@@ -84,13 +83,7 @@ func (l *warningLog) await(t *testing.T, text string) {
 // In Berlin, six months after 09:00 in January is 07:00 UTC in time.Local, and 08:00 in a fixed
 // zone.
 func TestCommandsKeepTheirZonesOutsideUTC(t *testing.T) {
-	t.Parallel()
-	if os.Getenv("TZ") != "Europe/Berlin" {
-		child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-		child.Env = append(os.Environ(), "TZ=Europe/Berlin")
-		if out, err := child.CombinedOutput(); err != nil {
-			t.Errorf("in Berlin: %v\n%s", err, out)
-		}
+	if !proctest.IsAlone(t, "TZ=Europe/Berlin") {
 		return
 	}
 	command := renew{time.Date(2026, 1, 15, 9, 0, 0, 0, time.Local), 1}

@@ -24,7 +24,8 @@ func (s *scenario) checkExitCodes() {
 	var stopped []*group
 	for _, g := range s.groups {
 		hasMember := func(p *program) bool { return !e.lost[p] && p.replicaOf(g) != nil }
-		if e.shrinks[g] == nil && !s.hasRunningMajority(g) && slices.ContainsFunc(s.members, hasMember) {
+		isKnown := slices.ContainsFunc(s.members, hasMember)
+		if isKnown && e.shrinks[g] == nil && !s.hasRunningMajority(g) {
 			stopped = append(stopped, g)
 		}
 	}

@@ -47,10 +47,12 @@ func (s *scenario) startOperation() {
 		caller = pick(s, s.members)
 	}
 	o := operation{
-		scenario: s, episode: e, at: caller.replicaOf(g), other: pick(s, without(s.members, caller)),
+		scenario: s, episode: e, at: caller.replicaOf(g),
+		other: pick(s, without(s.members, caller)),
 		pause: s.between(time.Millisecond, 2*time.Second),
 	}
-	timeout := pick(s, []time.Duration{s.between(100*time.Microsecond, 3*time.Second), recoveryTime})
+	short := s.between(100*time.Microsecond, 3*time.Second)
+	timeout := pick(s, []time.Duration{short, recoveryTime})
 	targets := map[string]*program{"remove": o.other, "rejoin": caller, "delete": nil}
 	target, isShrink := targets[name]
 	// A program answers for its tombstones only while it has a group, so the first one stays.
@@ -95,7 +97,8 @@ func (o operation) remove(ctx context.Context) error {
 		}
 	}
 	sleep(o.episode.lasting, answerTime)
-	if r := o.other.replicaOf(o.at.group); o.episode.lasting.Err() == nil && o.isCalm() && r.isReady() {
+	r := o.other.replicaOf(o.at.group)
+	if o.episode.lasting.Err() == nil && o.isCalm() && r.isReady() {
 		o.report(removedIsReady, "truth: %v is ready %v after its removal", r, answerTime)
 	}
 	return nil

@@ -25,7 +25,8 @@ type group struct {
 	// isDoomed: a deletion may have begun. isDeleted: it is known to be complete. hasReturned: a
 	// program has opened the doomed group without data.
 	isDoomed, isDeleted, hasReturned atomic.Bool
-	// clock orders the beginnings and ends of calls, which fake time does not. It also makes values.
+	// clock orders the beginnings and ends of calls, which fake time does not. Its readings are
+	// also the values of commands.
 	clock atomic.Int64
 
 	mu sync.Mutex

@@ -92,7 +92,7 @@ func (s *scenario) finishDeletion(g *group) {
 		}
 		for _, r := range open {
 			if !r.isDeleted() {
-				return fmt.Errorf("truth: %v is deleted, and its member has the error %v", r, r.Err())
+				return fmt.Errorf("truth: %v is deleted, and has the error %v", r, r.Err())
 			}
 		}
 		return nil
@@ -201,7 +201,8 @@ func (s *scenario) checkHealth(ctx context.Context, g *group) error {
 			}
 		}
 		if voters != len(s.members) {
-			return fmt.Errorf("%v has the members %v, want %d voters", r, status.Members, len(s.members))
+			return fmt.Errorf("%v has the members %v, want %d voters", r, status.Members,
+				len(s.members))
 		}
 	}
 	return nil

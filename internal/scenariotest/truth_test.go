@@ -202,8 +202,9 @@ func (s *scenario) checkListing(p *program, r *run) {
 			continue
 		}
 		if !slices.Contains(names, g.name) {
-			s.report(cmp.Or(failedUnlisted.when(p.hasFailed(g)), floodedLink.when(s.episode.flooder != nil)),
-				"truth: %v lists %v without %v; error: %v", p, names, g, err)
+			known := cmp.Or(failedUnlisted.when(p.hasFailed(g)),
+				floodedLink.when(s.episode.flooder != nil))
+			s.report(known, "truth: %v lists %v without %v; error: %v", p, names, g, err)
 		}
 		if _, ok := roles[g.name]; !ok {
 			s.report(failedNoMetric.when(p.hasFailed(g)), "truth: %v has no metrics of %v", p, g)
@@ -251,8 +252,8 @@ func (s *scenario) checkAllIsWell(context.Context) error {
 	verdicts, err := p.running().verdicts()
 	for _, g := range s.groups {
 		if v := verdicts[g.name]; v.Level != "good" || leaders[g.name] != 1 {
-			return fmt.Errorf("truth: after the repair, the metrics have %d leaders of %v, and the "+
-				"verdict of %v is %+v; error: %v", leaders[g.name], g, p, v, err)
+			return fmt.Errorf("truth: after the repair, the metrics have %d leaders of %v, and "+
+				"the verdict of %v is %+v; error: %v", leaders[g.name], g, p, v, err)
 		}
 	}
 	return nil

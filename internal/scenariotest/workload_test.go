@@ -50,7 +50,8 @@ func volley(open []*replica) {
 	for range 2 + rand.N(5) {
 		callers.Go(func() {
 			time.Sleep(rand.N(spread))
-			ctx, cancel := context.WithTimeout(context.Background(), timeouts[rand.N(len(timeouts))])
+			timeout := timeouts[rand.N(len(timeouts))]
+			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
 			if rand.N(2) == 0 {
 				_ = open[rand.N(len(open))].propose(ctx, 0)

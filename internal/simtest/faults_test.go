@@ -45,8 +45,9 @@ func TestACommandWaitsForItsDisk(t *testing.T) {
 			v, start := openStamper(t, p), time.Now()
 			p.Disk.SetSyncTime(syncTime)
 			time.AfterFunc(time.Second, p.Disk.Heal)
-			if _, err := propose(v, ""); err != nil || time.Since(start) != want {
-				t.Errorf("syncs of %v: got %v after %v, want %v", syncTime, err, time.Since(start), want)
+			_, err := propose(v, "")
+			if took := time.Since(start); err != nil || took != want {
+				t.Errorf("syncs of %v: got %v after %v, want %v", syncTime, err, took, want)
 			}
 		})
 	}
@@ -87,7 +88,7 @@ func TestAKilledProcessLosesItsPortAndItsDisk(t *testing.T) {
 		start := time.Now()
 		p.Kill()
 		if _, err := io.ReadAll(c); err != nil || time.Since(start) != latency {
-			t.Errorf("the connection ends with %v after %v, want %v", err, time.Since(start), latency)
+			t.Errorf("got %v after %v, want an end after %v", err, time.Since(start), latency)
 		}
 		if _, err := dial(other, p.Address); !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("dialing: got %v, want a refusal", err)
@@ -119,8 +120,9 @@ func TestALinkHasItsDelayAndItsBandwidth(t *testing.T) {
 		_, err = c.Write(make([]byte, 10*packetBytes))
 		must(t, errors.Join(err, c.Close()))
 		got, err := io.ReadAll(<-accepted)
-		if want := 11*time.Second + latency; len(got) != 10*packetBytes || time.Since(start) != want {
-			t.Errorf("got %d bytes and %v after %v, want %v", len(got), err, time.Since(start), want)
+		took, want := time.Since(start), 11*time.Second+latency
+		if len(got) != 10*packetBytes || took != want {
+			t.Errorf("got %d bytes and %v after %v, want %v", len(got), err, took, want)
 		}
 	})
 }

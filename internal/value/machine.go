@@ -53,10 +53,10 @@ func NewMachine(cfg Config) *Machine {
 
 func (m *Machine) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load()) }
 
-// Self is the newMachine function of a value. The member calls it for a new machine when it
-// restores a snapshot or applies the log again. The value's readers keep using m, so Self returns m
-// in a new wrapper. Apply resets the state when an index repeats.
-func (m *Machine) Self() raft.Machine { return &struct{ *Machine }{m} }
+// NewMachine is the newMachine function of a value. The member calls it when it restores a snapshot
+// or applies the log again. The value's readers keep using m, so it returns m in a new wrapper.
+// Apply resets the state when an index repeats.
+func (m *Machine) NewMachine() raft.Machine { return &struct{ *Machine }{m} }
 
 // close frees what the machine keeps for readers.
 func (m *Machine) close() {
