@@ -70,7 +70,11 @@ func (r *round) start(members ...*actor.PID) {
 }
 
 // askAhead asks one member while no request is open, and waits for it no longer than a head start.
+// That leaves half of the context's time to the others.
 func (r *round) askAhead(member *actor.PID, headStart time.Duration) *request {
+	if deadline, ok := r.ctx.Deadline(); ok {
+		headStart = min(headStart, time.Until(deadline)/2)
+	}
 	r.start(member)
 	r.nextBefore(time.After(headStart))
 	return r.find(member)

@@ -18,7 +18,7 @@ var errNoLeader = errors.New("raftactor: the group has no leader")
 //
 // Patience does not limit the wait for a member that is named as the leader: only Ask does. That
 // member may be lost, and the others may elect a new leader. So the survey asks them again
-// meanwhile, after growing pauses.
+// meanwhile, after pauses that grow up to a second.
 //
 // A leader that is cut off may not know of its successor. If another member has a higher term, the
 // survey returns the old leader only if no successor replies.
@@ -44,7 +44,7 @@ func (s Survey) Leader(
 		case named.isOpen:
 			if ended := r.next(pause); ended == nil || ended == named && ended.Err != nil {
 				r.repeat()
-				pause *= 2
+				pause = min(2*pause, PauseMax)
 			}
 		case r.next(s.Patience) != nil:
 		case leader != nil:

@@ -194,7 +194,7 @@ func TestLeaderAsksNoMoreThanItNeeds(t *testing.T) {
 		"it knows none":       {func(s *stage) { s.follow(0, 5, 1) }, "2 <nil> [bcd] in 1ms"},
 		"the leader is slow": {
 			func(s *stage) { s.delays["b"] = 4500 * time.Millisecond },
-			"2 <nil> [aaaabcccccd] in 4.5s",
+			"2 <nil> [aaaaabccccccd] in 4.5s",
 		},
 	}, func(s *stage, survey Survey) string {
 		return fmt.Sprintf("%s [%s]", leaderFromMember1(s, survey), s.requests())
@@ -335,5 +335,17 @@ func TestSurveysWaitOnceForASilentAddress(t *testing.T) {
 			}
 		}
 		return s.requests()
+	})
+}
+
+func TestAHeadStartLeavesTimeForTheOthers(t *testing.T) {
+	play(t, map[string]scene{
+		"the first is silent": {func(s *stage) { s.delays["a"] = silent }, "2 <nil> in 101ms"},
+	}, func(_ *stage, survey Survey) string {
+		ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
+		defer cancel()
+		members := MembersAt("g", "a", "b")
+		r, err := survey.First(ctx, members, func(*raft.Status) error { return nil })
+		return fmt.Sprint(r.Status.GetId(), " ", err)
 	})
 }
