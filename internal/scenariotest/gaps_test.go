@@ -54,12 +54,12 @@ var gaps = map[gap]string{
 	failedUnlisted:  "GroupsAt and status --all omit a group whose members have failed",
 	failedNoMetric:  "a member that has failed has no metrics",
 	tenantProbes:    "a command that fails everywhere fails the probes of all processes",
-	slowIsReady:     "a member whose machine is many seconds behind reports that it is ready",
+	slowIsReady:     "a member is ready although its machine or disk is many seconds behind",
 	stuckIsReady:    "a member is ready although the disks of a majority take no command",
 	removedIsReady:  "a removed member reports that it is ready",
 	removedStream:   "a stream stalls at a removed member",
 	clientStream:    "a client's stream stays with a member that is unwell or has no leader",
-	watchElsewhere:  "a fit member's Watch falls behind if another one's machine is slow or hangs",
+	watchElsewhere:  "a fit member's Watch stays with another one that is unwell or has no leader",
 	rejoinedRemoved: "a member that has left and joins again reports a removal",
 }
 

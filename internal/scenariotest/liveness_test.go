@@ -3,6 +3,7 @@ package scenariotest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -55,7 +56,7 @@ func (s *scenario) checkLiveness(g *group) {
 			hasLaggard := len(e.cuts) > 0 || slices.ContainsFunc(s.members, isIll)
 			known := cmp.Or(removedStream.when(mayEnd || isClient && e.shrinks[g] != nil),
 				s.explain(g), clientStream.when(isClient && hasLaggard),
-				watchElsewhere.when(e.has(g, slowMachine, hungMachine)))
+				watchElsewhere.when(errors.Is(err, errOnlyWatch) && hasLaggard))
 			s.report(known, "streams: %v", err)
 		}
 	})

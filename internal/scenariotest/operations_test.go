@@ -166,15 +166,16 @@ func (o operation) depose(
 	ctx context.Context, name string, groups []*group, mustGo func(leader *program) bool,
 	f func(context.Context) error,
 ) error {
-	terms := map[*group]uint64{}
+	leaders, terms := map[*group]*program{}, map[*group]uint64{}
 	for _, g := range groups {
-		_, terms[g] = o.leaderOf(g)
+		leaders[g], terms[g] = o.leaderOf(g)
 	}
 	if err := o.call(ctx, name, f); err != nil || o.at.program.running() != o.at.run {
 		return err
 	}
 	for _, g := range groups {
-		if leader, term := o.leaderOf(g); leader != nil && mustGo(leader) && term == terms[g] {
+		leader, term := o.leaderOf(g)
+		if leader != nil && leader == leaders[g] && term == terms[g] && mustGo(leader) {
 			o.report(noGap, "truth: %s of %v has succeeded, and %v still leads %v", name, o.at,
 				leader, g)
 		}

@@ -1,7 +1,9 @@
 package scenariotest
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -174,17 +176,26 @@ func (s *stream) report(format string, args ...any) {
 		fmt.Sprintf(format, args...))
 }
 
+// errOnlyWatch is part of the error of await if the other streams have kept up.
+var errOnlyWatch = errors.New("the other streams keep up")
+
 // await returns nil if all streams reach the commands that are acknowledged now. With mayEnd,
 // an end with a cause will do.
 func (all *streams) await(limit time.Duration, mayEnd bool) error {
 	want := all.watch.replica.group.length()
+	check := func(s *stream) error {
+		hasEnded := s.replica.hasEnded() || mayEnd && s.hasEnded.Load()
+		if got := int(s.length.Load()); got < want && !hasEnded {
+			return fmt.Errorf("%s of %v stays at the length %d of %d", s.name, s.replica, got, want)
+		}
+		return nil
+	}
 	return await(limit, func(context.Context) error {
-		for _, s := range []*stream{&all.watch, &all.query, &all.subscription} {
-			hasEnded := s.replica.hasEnded() || mayEnd && s.hasEnded.Load()
-			if got := int(s.length.Load()); got < want && !hasEnded {
-				return fmt.Errorf("%s of %v stays at the length %d of %d", s.name, s.replica,
-					got, want)
-			}
+		if err := cmp.Or(check(&all.query), check(&all.subscription)); err != nil {
+			return err
+		}
+		if err := check(&all.watch); err != nil {
+			return fmt.Errorf("%w; %w", err, errOnlyWatch)
 		}
 		return nil
 	})

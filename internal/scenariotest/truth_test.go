@@ -64,8 +64,8 @@ func (s *scenario) checkReadiness(r *replica) {
 	if e := s.episode; r.isReady() {
 		// A panic replaces the illness of the disk in its own group.
 		hasIllDisk := func(g *group) bool { return e.has(g, slowDisk, hungDisk) }
-		known := cmp.Or(s.explain(r.group),
-			slowIsReady.when(e.illnesses[seat{r.program, r.group}] == slowMachine),
+		own := e.illnesses[seat{r.program, r.group}]
+		known := cmp.Or(s.explain(r.group), slowIsReady.when(own == slowMachine || own == slowDisk),
 			stuckIsReady.when(!e.mustAnswer(r.group) && slices.ContainsFunc(s.groups, hasIllDisk)))
 		s.report(known, "truth: %v is ready, and does not serve: %v; its health: %v", r, err,
 			r.health())
