@@ -157,7 +157,10 @@ func (g *diskGroup) expect(want uint64) {
 	g.Helper()
 	for id, pid := range g.pids {
 		through := raft.NewClient(g.system, pid)
-		result, err := through.Query(g.ctx, nil)
+		// Another member may answer a linearizable query, while this one is still behind.
+		index, err := through.Ready(g.ctx, pid)
+		g.must(err)
+		result, err := through.QueryLocal(g.ctx, nil, index)
 		through.Close()
 		g.must(err)
 		if got := count(result); got != want {
