@@ -36,6 +36,7 @@ const (
 	Code_DENIED              = raftpb.Code_DENIED
 	Code_SKIPPED             = raftpb.Code_SKIPPED
 	Code_FENCED              = raftpb.Code_FENCED
+	Code_NO_SPACE            = raftpb.Code_NO_SPACE
 )
 
 // Outcome reports whether a rejected request may have an effect.
@@ -110,6 +111,7 @@ const (
 	Problem_QUEUE_NEARLY_FULL    = raftpb.Problem_QUEUE_NEARLY_FULL
 	Problem_STORAGE_STALLED      = raftpb.Problem_STORAGE_STALLED
 	Problem_DISK_NEARLY_FULL     = raftpb.Problem_DISK_NEARLY_FULL
+	Problem_DISK_FULL            = raftpb.Problem_DISK_FULL
 	Problem_FOUNDING             = raftpb.Problem_FOUNDING
 	Problem_STORAGE_OUTDATED     = raftpb.Problem_STORAGE_OUTDATED
 	Problem_GROUP_CONFLICT       = raftpb.Problem_GROUP_CONFLICT

@@ -55,6 +55,8 @@ var (
 	ErrSkipped = raftpb.ErrSkipped
 	// ErrFenced: the command belongs to a leadership that has ended.
 	ErrFenced = raftpb.ErrFenced
+	// ErrNoSpace: the store lacks the room for further commands. Reads and deletions go on.
+	ErrNoSpace = raftpb.ErrNoSpace
 )
 
 // ErrClosed: the client was closed.

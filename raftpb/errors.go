@@ -59,6 +59,8 @@ var (
 	ErrSkipped error = codeError(Code_SKIPPED)
 	// ErrFenced: the command belongs to a leadership that has ended.
 	ErrFenced error = codeError(Code_FENCED)
+	// ErrNoSpace: the store lacks the room for further commands. Reads and deletions go on.
+	ErrNoSpace error = codeError(Code_NO_SPACE)
 )
 
 // A codeError is a code as an error to compare with.

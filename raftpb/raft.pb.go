@@ -126,6 +126,8 @@ const (
 	Code_SKIPPED Code = 20
 	// The member does not lead in the command's term: see ClientConfig.Term.
 	Code_FENCED Code = 21
+	// The store lacks the room for further commands. Enlarge the volume, or delete a group.
+	Code_NO_SPACE Code = 22
 )
 
 // Enum value maps for Code.
@@ -149,6 +151,7 @@ var (
 		15: "DENIED",
 		20: "SKIPPED",
 		21: "FENCED",
+		22: "NO_SPACE",
 	}
 	Code_value = map[string]int32{
 		"CODE_UNSPECIFIED":    0,
@@ -169,6 +172,7 @@ var (
 		"DENIED":              15,
 		"SKIPPED":             20,
 		"FENCED":              21,
+		"NO_SPACE":            22,
 	}
 )
 
@@ -549,6 +553,8 @@ const (
 	Problem_REPLICATION_STALLED Problem_Kind = 25
 	// The store is about to lack room for its log or its snapshots.
 	Problem_DISK_NEARLY_FULL Problem_Kind = 30
+	// The store has too little room for commands, so the member refuses them with NO_SPACE.
+	Problem_DISK_FULL Problem_Kind = 31
 	// This member's clock and the time of the group's commands are far apart.
 	Problem_CLOCK_SKEW Problem_Kind = 40
 	// The member skips an index that its log still has, or has not reached.
@@ -587,6 +593,7 @@ var (
 		24: "SUPERSEDED",
 		25: "REPLICATION_STALLED",
 		30: "DISK_NEARLY_FULL",
+		31: "DISK_FULL",
 		40: "CLOCK_SKEW",
 		41: "SKIPPING",
 		50: "DRAINED",
@@ -619,6 +626,7 @@ var (
 		"SUPERSEDED":           24,
 		"REPLICATION_STALLED":  25,
 		"DISK_NEARLY_FULL":     30,
+		"DISK_FULL":            31,
 		"CLOCK_SKEW":           40,
 		"SKIPPING":             41,
 		"DRAINED":              50,
@@ -3608,11 +3616,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\x92\x05\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xa1\x05\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xa6\x04\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xb5\x04\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3643,7 +3651,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"SUPERSEDED\x10\x18\x12\x17\n" +
 	"\x13REPLICATION_STALLED\x10\x19\x12\x14\n" +
-	"\x10DISK_NEARLY_FULL\x10\x1e\x12\x0e\n" +
+	"\x10DISK_NEARLY_FULL\x10\x1e\x12\r\n" +
+	"\tDISK_FULL\x10\x1f\x12\x0e\n" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +
@@ -3701,7 +3710,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\a \x01(\x04R\x03tag**\n" +
 	"\vConsistency\x12\x10\n" +
 	"\fLINEARIZABLE\x10\x00\x12\t\n" +
-	"\x05LOCAL\x10\x01*\xba\x02\n" +
+	"\x05LOCAL\x10\x01*\xc8\x02\n" +
 	"\x04Code\x12\x14\n" +
 	"\x10CODE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -3726,7 +3735,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x06DENIED\x10\x0f\x12\v\n" +
 	"\aSKIPPED\x10\x14\x12\n" +
 	"\n" +
-	"\x06FENCED\x10\x15*@\n" +
+	"\x06FENCED\x10\x15\x12\f\n" +
+	"\bNO_SPACE\x10\x16*@\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vNOT_APPLIED\x10\x01\x12\v\n" +
