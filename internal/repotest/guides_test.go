@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/sampletest"
 )
 
 // A block is a fenced block of a guide.
@@ -29,9 +31,7 @@ var (
 // Each block with "package main" is built and run. It is followed by "It prints `...`", by a block
 // of text with its output, or by the commands that start the service of testService.
 func TestProgramsOfTheGuides(t *testing.T) {
-	if testing.Short() {
-		t.Skip("building a program takes seconds")
-	}
+	sampletest.SkipUnlessAll(t)
 	guides, err := fs.Glob(os.DirFS(root), "docs/*.md")
 	if err != nil {
 		t.Fatal(err)

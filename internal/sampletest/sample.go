@@ -41,6 +41,15 @@ func SkipIfShort(t *testing.T) {
 	}
 }
 
+// SkipUnlessAll skips a test without -all, which .ci/run sets. It is for tests that take as long as
+// those of a whole package.
+func SkipUnlessAll(t *testing.T) {
+	t.Helper()
+	if !*all {
+		t.Skip("runs only with -all")
+	}
+}
+
 // Stride returns n for a test that tries every nth case: usual, or 1 with -all or -for.
 func Stride(usual int) int {
 	if *all || isTimed() {

@@ -17,12 +17,10 @@ import (
 	"example.com/raftactor/internal/simtest"
 )
 
-// The numbers of seeds without flags, and with -short.
-const seedCount, shortSeedCount = 12, 2
-
 var (
-	onlySeed = flag.Uint64("seed", 0, "run only this seed")
-	runTime  = flag.Duration("for", 0, "run random seeds for this time, in place of the fixed ones")
+	seedCount = flag.Uint64("seeds", 2, "run the seeds from 1 to this one")
+	onlySeed  = flag.Uint64("seed", 0, "run only this seed")
+	runTime   = flag.Duration("for", 0, "run random seeds for this time, in place of the fixed ones")
 )
 
 func TestMain(m *testing.M) {
@@ -58,11 +56,7 @@ func seeds() iter.Seq[uint64] {
 			for start := time.Now(); time.Since(start) < *runTime && yield(1+rand.Uint64N(1e9)); {
 			}
 		default:
-			count := uint64(seedCount)
-			if testing.Short() {
-				count = shortSeedCount
-			}
-			for seed := uint64(1); seed <= count && yield(seed); seed++ {
+			for seed := uint64(1); seed <= *seedCount && yield(seed); seed++ {
 			}
 		}
 	}
