@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -49,6 +50,8 @@ type snapshotStream struct {
 	member *actor.PID
 	part   *SnapshotPart
 	read   int // the bytes of the part that were read
+	// took is the time that the part has taken to arrive.
+	took time.Duration
 }
 
 // fetch requests the next part.
@@ -57,7 +60,8 @@ func (s *snapshotStream) fetch() error {
 	if s.part != nil {
 		request.Index, request.Offset = s.part.Index, s.part.Offset+int64(len(s.part.Data))
 	}
-	reply, err := requestInline(s.ctx, s.client.system, s.member, request, s.client.closed)
+	start := time.Now()
+	reply, err := requestInline(s.ctx, s.client.system, s.member, request, s.took, s.client.closed)
 	if err != nil {
 		return fmt.Errorf("raft: reading a snapshot of %s: %w", s.member.Id, err)
 	}
@@ -68,7 +72,7 @@ func (s *snapshotStream) fetch() error {
 	if async.IsLocal(s.client.system, s.member) {
 		transfer.Recycle(s.part.GetData())
 	}
-	s.part, s.read = part, 0
+	s.part, s.read, s.took = part, 0, time.Since(start)
 	return nil
 }
 

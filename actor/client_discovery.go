@@ -89,7 +89,7 @@ func (w *clientWorker) onStatus(s *Status) {
 			c.route.Store(c.resolve(from))
 			for _, o := range c.proposals.matching(w.isLate) {
 				if o.to == route {
-					o.abandonAttempt()
+					w.stopWaiting(o)
 				}
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"example.com/raftactor/actor/internal/session"
 )
@@ -17,6 +18,8 @@ type inflightRequests struct {
 	// sessions: the requests are commands in a session.
 	countMax, bytesMax int
 	sessions           bool
+	// replyTicks is the time that the last result has taken, or zero after a time without requests.
+	replyTicks atomic.Int64
 
 	mu sync.Mutex
 	// Guarded by mu.

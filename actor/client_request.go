@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -14,8 +13,8 @@ import (
 )
 
 // A clientRequest is one request of a client, from its start to its one outcome. It takes any
-// number of attempts, one at a time, and each attempt is a request to a member. The goroutine that
-// starts the request makes the first one, and the client's worker makes all others.
+// number of attempts, and each attempt is a request to a member. The goroutine that starts the
+// request makes the first one, and the client's worker makes all others.
 //
 // If a goroutine waits for the request, the first of these ends it: a successful attempt, the
 // context, or the worker. Any other request is ended by the worker.
@@ -35,8 +34,8 @@ type clientRequest struct {
 	// older and newer are the neighbors in flight. Guarded by inflight.mu.
 	older, newer *clientRequest
 
-	// The fields from here to err pass from the goroutine that starts the request to the one that
-	// answers the attempt, to the worker, and so on. attempt publishes them to the worker's checks.
+	// The fields from here to time pass from the goroutine that starts the request to the worker.
+	// attempt publishes them to the worker's checks.
 
 	// id identifies a command in its session. Every request in flight has a sequence.
 	id session.CommandID
@@ -44,65 +43,43 @@ type clientRequest struct {
 	payload []byte
 	to      *destination
 	// time is when the attempt was sent, or when the next one is due, by the worker's clock.
-	time  int64
+	time atomic.Int64
+
+	// reply is written by the goroutine that sets late to settled.
 	reply attemptReply
 	// err is the error of a request that has ended, or nil. An error itself would make the request
 	// larger than 384 bytes, which is a size class of the allocator.
 	err *error
 
-	// attempt is the one in flight, or nil.
+	// attempt is the one in flight, or nil. late are earlier ones that may still get a reply.
 	attempt       atomic.Pointer[request.Request]
+	late          atomic.Pointer[lateAttempt]
 	lastRejection atomic.Pointer[Rejected]
 
 	// Small fields stand together, as in a request.
 
-	outcome  atomic.Uint32
+	// inDoubt counts the attempts that may have had an effect, or may still have one.
+	inDoubt  atomic.Int32
 	hasEnded atomic.Bool
 	// bytes is the size of the command or the question, counted up to 2 GiB. Constant.
 	bytes int32
-	// The worker counts pauses, attempts that timed out, and retries without a pause.
-	pauses, timeouts, quickRetries uint8
+	// The worker counts pauses, late attempts, and retries without a pause.
+	pauses, lateCount, quickRetries uint8
 	// detailBytes belongs to reply.
 	detailBytes uint8
 }
 
-// An attemptReply is a request.Reply without its small field.
+// An attemptReply is the request.Reply with a result, without its small field.
 type attemptReply struct {
-	Index    Index
-	Term     Term
-	Result   []byte
-	Rejected *Rejected
-}
-
-func (o *clientRequest) setReply(r request.Reply) {
-	o.reply, o.detailBytes = attemptReply{r.Index, r.Term, r.Result, r.Rejected}, r.DetailBytes
+	Index  Index
+	Term   Term
+	Result []byte
 }
 
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
 func (*clientRequest) IgnoreDeadLetterLogging() {}
 
-// Values of clientRequest.outcome.
-const (
-	// outcomeNotApplied: no attempt had an effect, or will have one.
-	outcomeNotApplied uint32 = iota
-	// outcomeOpen: an attempt is in flight, and no attempt before it had an effect.
-	outcomeOpen
-	// outcomeUnknown: an attempt may have had an effect, and its reply is lost.
-	outcomeUnknown
-)
-
 var _ request.Responder = (*clientRequest)(nil)
-
-const (
-	// attemptMax is the timeout of an attempt that can be repeated. attemptPerByte is added for a
-	// command: a second copy of a large one would make a slow link slower. The machine executes
-	// each attempt of a query. So a query has no such limit in this actor system, where no message
-	// is lost. Elsewhere, each attempt has twice the time of the one before.
-	attemptMax     = 2 * time.Second
-	attemptPerByte = 10 * time.Microsecond
-	// lostAttemptMax is the time after which any other attempt counts as lost.
-	lostAttemptMax = time.Minute
-)
 
 // isIdempotent reports whether the request can be sent again after an attempt of unknown outcome.
 // The group applies a command once in a session, and accepts a membership change that was made
@@ -128,25 +105,6 @@ func (o *clientRequest) encode(command []byte) {
 	}
 }
 
-// timeout returns the timeout of an attempt that begins now. Zero is the member's default.
-func (o *clientRequest) timeout(isLocal bool) time.Duration {
-	limit := time.Duration(0)
-	switch isRead := !o.first.IsWrite(); {
-	case isRead && isLocal, o.first.Kind == request.Snapshot:
-		limit = request.TimeoutMax
-	case isRead:
-		limit = attemptMax << min(o.timeouts, 10)
-	case o.isIdempotent():
-		limit = attemptMax + time.Duration(o.bytes)*attemptPerByte
-	}
-	if deadline, ok := o.ctx.Deadline(); ok {
-		if left := max(time.Until(deadline), time.Millisecond); limit == 0 || left < limit {
-			return left
-		}
-	}
-	return limit
-}
-
 // newAttempt returns another attempt: a member may still hold the one before.
 func (o *clientRequest) newAttempt() *request.Request {
 	return &request.Request{
@@ -168,8 +126,9 @@ func (o *clientRequest) send(attempt *request.Request) {
 	if c.version != nil && attempt.Kind == request.Propose {
 		attempt.Version, attempt.HasVersion = *c.version, true
 	}
-	o.to, o.time = to, c.worker.clock.Ticks()
-	o.outcome.CompareAndSwap(outcomeNotApplied, outcomeOpen)
+	o.to = to
+	o.time.Store(c.worker.clock.Ticks())
+	o.inDoubt.Add(1)
 	o.attempt.Store(attempt) // from now on the worker may end this attempt, and make another one
 	if !o.hasEnded.Load() {  // otherwise its error may say that no attempt was made
 		to.send(attempt)
@@ -177,19 +136,27 @@ func (o *clientRequest) send(attempt *request.Request) {
 }
 
 // OnReply implements responder.
-func (o *clientRequest) OnReply(_ *request.Request, r request.Reply) {
-	if r.Rejected == nil {
-		o.inflight.client.worker.onResult(r.Term)
-	}
-	if r.Rejected != nil || o.done == nil {
+func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
+	worker := o.inflight.client.worker
+	if r.Rejected != nil {
 		if !o.hasEnded.Load() {
-			o.setReply(r)
-			o.inflight.client.worker.post(o)
+			worker.post(attemptRejected{o, attempt, r.Rejected})
 		}
 		return
 	}
-	if o.hasEnded.CompareAndSwap(false, true) {
-		o.setReply(r)
+	worker.onResult(r.Term)
+	late := o.late.Swap(settled)
+	if late == settled {
+		return
+	}
+	o.recordReplyTime(attempt, late)
+	if late != nil {
+		o.cancelAttempts(late)
+	}
+	o.reply, o.detailBytes = attemptReply{r.Index, r.Term, r.Result}, r.DetailBytes
+	if o.done == nil {
+		worker.post(resultArrived{o})
+	} else if o.hasEnded.CompareAndSwap(false, true) {
 		o.done <- struct{}{}
 	}
 }
@@ -217,9 +184,7 @@ func (o *clientRequest) end(cause error) bool {
 	if !o.hasEnded.CompareAndSwap(false, true) {
 		return false
 	}
-	if attempt := o.attempt.Load(); attempt != nil {
-		attempt.Answered.CompareAndSwap(false, true) // the member drops it
-	}
+	o.cancelAttempts(o.late.Swap(settled))
 	o.err = new(o.failure(cause))
 	return true
 }
@@ -237,7 +202,7 @@ func (o *clientRequest) result() (Result, error) {
 
 func (o *clientRequest) failure(cause error) error {
 	outcome, sentinel := Outcome_NOT_APPLIED, ErrNotApplied
-	if o.outcome.Load() != outcomeNotApplied && o.first.IsWrite() {
+	if o.inDoubt.Load() > 0 && o.first.IsWrite() {
 		outcome, sentinel = Outcome_UNKNOWN, ErrUnknown
 	}
 	last := o.lastRejection.Load()

@@ -16,7 +16,7 @@ func (w *clientWorker) sendDue() {
 		switch {
 		case o.hasEnded.Load():
 			return true
-		case o.time > now:
+		case o.time.Load() > now:
 			return false
 		case o.needsSession() && w.session == 0:
 			w.openSession()
@@ -34,17 +34,25 @@ func (w *clientWorker) sendDue() {
 	})
 }
 
-// onRejected sends a request again, or ends it.
-func (w *clientWorker) onRejected(o *clientRequest) {
-	rejected := o.reply.Rejected
+// onRejected handles the rejection of any attempt. That of a late one matters only if it is the
+// final answer to a read: for a write, the attempt in flight may still have an effect.
+func (w *clientWorker) onRejected(o *clientRequest, attempt *request.Request, rejected *Rejected) {
+	o.noteRejection(rejected)
+	if rejected.Outcome == Outcome_NOT_APPLIED {
+		o.inDoubt.Add(-1)
+	}
+	switch {
+	case attempt == o.attempt.Load():
+		w.retryOrEnd(o, rejected)
+	case !o.first.IsWrite() && !o.isRetryable(rejected.Code):
+		w.end(o, nil)
+	}
+}
+
+// retryOrEnd sends a request again after the attempt in flight, or ends it.
+func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *Rejected) {
 	isUnknown := rejected.Outcome != Outcome_NOT_APPLIED
 	o.attempt.Store(nil)
-	o.noteRejection(rejected)
-	if isUnknown {
-		o.outcome.Store(outcomeUnknown)
-	} else {
-		o.outcome.CompareAndSwap(outcomeOpen, outcomeNotApplied)
-	}
 	w.discoverAt = min(w.discoverAt, w.clock.Ticks()+discoverTicksMin)
 	retryNow := false
 	switch rejected.Code {
@@ -58,7 +66,7 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 	case Code_NOT_LEADER, Code_DEADLINE:
 		w.tryNextMember(o.to)
 	case Code_SESSION_EXPIRED:
-		if o.outcome.Load() != outcomeNotApplied {
+		if o.inDoubt.Load() > 0 {
 			break
 		}
 		if w.session == o.id.Session {
@@ -79,7 +87,7 @@ func (w *clientWorker) onRejected(o *clientRequest) {
 		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)
 		ticks := max(min(int64(1)<<o.pauses, pauseTicksMax), hint)
 		o.pauses = min(o.pauses+1, 16)
-		o.time = w.clock.Ticks() + ticks + int64(w.jitter*float64(ticks+1))
+		o.time.Store(w.clock.Ticks() + ticks + int64(w.jitter*float64(ticks+1)))
 		w.paused = append(w.paused, o)
 	}
 }
@@ -110,6 +118,8 @@ func (o *clientRequest) isRetryable(code Code) bool {
 		return o.onlyMember == nil && o.inflight.client.term == 0 || o.first.Kind == request.Ready
 	case Code_SESSION_EXPIRED:
 		return o.needsSession()
+	case Code_NO_SPACE: // a late attempt may have got the last room
+		return o.hasOpenAttempt()
 	case Code_NOT_LEADER, Code_OVERLOADED, Code_TRANSFERRING, Code_CHANGE_IN_PROGRESS,
 		Code_SUPERSEDED, Code_DEADLINE, Code_OUTCOME_COMPACTED, Code_UNREACHABLE:
 		return true

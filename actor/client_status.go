@@ -25,15 +25,12 @@ func (c *Client) Status(ctx context.Context, member *actor.PID) (*Status, error)
 	return status, nil
 }
 
-// statusRetryInterval is the time after which a request for a status is repeated.
-const statusRetryInterval = 2 * time.Second
-
 // requestStatus returns the status of a member.
 func requestStatus(
 	ctx context.Context, system *actor.ActorSystem, member *actor.PID, request *GetStatus,
 	closed <-chan struct{},
 ) (*Status, error) {
-	reply, err := requestInline(ctx, system, member, request, closed)
+	reply, err := requestInline(ctx, system, member, request, 0, closed)
 	if err != nil {
 		return nil, err
 	}
@@ -45,14 +42,15 @@ func requestStatus(
 }
 
 // requestInline sends a request that a member answers without a turn, and returns the reply. It
-// repeats the request, because messages can be lost.
+// repeats the request, because messages can be lost. usual is the time that the last such reply has
+// taken, or zero.
 func requestInline(
 	ctx context.Context, system *actor.ActorSystem, member *actor.PID, request any,
-	closed <-chan struct{},
+	usual time.Duration, closed <-chan struct{},
 ) (any, error) {
 	sender, replies, remove := async.NewInbox(system, "status", 1)
 	defer remove()
-	for {
+	for lateCount := uint8(0); ; lateCount = min(lateCount+1, 16) {
 		system.Root.RequestWithCustomSender(member, request, sender)
 		select {
 		case reply := <-replies:
@@ -63,7 +61,7 @@ func requestInline(
 				return nil, reject.Undelivered(member, m.Target).Err()
 			}
 			return reply, nil
-		case <-time.After(statusRetryInterval):
+		case <-time.After(patience(lateCount, usual)):
 		case <-closed:
 			return nil, ErrClosed
 		case <-ctx.Done():

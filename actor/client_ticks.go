@@ -1,25 +1,23 @@
 package raft
 
 import (
-	"cmp"
 	"time"
 
 	"example.com/raftactor/actor/internal/reject"
-	"example.com/raftactor/actor/internal/request"
 )
 
-// onTick ends requests whose context is done, and attempts that should have been answered some time
-// ago.
+// onTick ends requests whose context is done, and handles the attempts that are overdue.
 func (w *clientWorker) onTick(now int64) {
-	w.alarmAt = 0
+	w.alarmAt, w.overdueAt = 0, 0
 	isCanceled := func(o *clientRequest) bool { return o.done == nil && o.ctx.Err() != nil }
-	isDue := func(o *clientRequest) bool { return isCanceled(o) || o.isOverdue(now) }
+	isDue := func(o *clientRequest) bool { return isCanceled(o) || w.isOverdue(o, now) }
 	for _, f := range w.client.inflight() {
 		for _, o := range f.matching(isDue) {
 			if isCanceled(o) {
 				w.end(o, o.ctx.Err())
 			} else {
-				o.abandonAttempt()
+				o.lateCount = min(o.lateCount+1, 16)
+				w.stopWaiting(o)
 			}
 		}
 	}
@@ -36,25 +34,35 @@ func (w *clientWorker) onTick(now int64) {
 // isLate reports whether another system is late with an attempt that can be repeated.
 func (w *clientWorker) isLate(o *clientRequest) bool {
 	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
-		w.clock.Ticks()-o.time >= lateTicks
+		w.clock.Ticks()-o.time.Load() >= lateTicks
 }
 
-func (o *clientRequest) isOverdue(now int64) bool {
+// isOverdue reports whether the attempt in flight is overdue. If not, the worker wakes when it is.
+func (w *clientWorker) isOverdue(o *clientRequest, now int64) bool {
 	attempt := o.attempt.Load()
 	if attempt == nil {
 		return false
 	}
-	timeout := cmp.Or(attempt.Timeout, lostAttemptMax)
-	return now-o.time >= int64((timeout+timeout/4)/clientTick)
+	at := o.overdueAt(attempt)
+	if at > now && (w.overdueAt == 0 || at < w.overdueAt) {
+		w.overdueAt = at
+	}
+	return at <= now
 }
 
-// abandonAttempt rejects the attempt, unless it has just been answered.
-func (o *clientRequest) abandonAttempt() {
+// stopWaiting goes on without the reply to the attempt in flight, unless that has just arrived. If
+// another attempt follows, this one stays open.
+func (w *clientWorker) stopWaiting(o *clientRequest) {
 	attempt := o.attempt.Load()
-	if attempt.Answered.CompareAndSwap(false, true) {
-		o.timeouts++
-		o.OnReply(attempt, request.Reply{Rejected: reject.New(Code_DEADLINE, attempt.LostOutcome(),
-			"%s has not answered", o.to.pid.Id)})
+	rejected := reject.New(Code_DEADLINE, attempt.LostOutcome(), "%s has not answered", o.to.pid.Id)
+	switch {
+	case !o.isRepeatable(o.to.isLocal):
+		if attempt.Answered.CompareAndSwap(false, true) {
+			w.onRejected(o, attempt, rejected)
+		}
+	case !attempt.Answered.Load() && o.keepOpen(attempt):
+		o.noteRejection(rejected)
+		w.retryOrEnd(o, rejected)
 	}
 }
 
@@ -80,9 +88,13 @@ func (w *clientWorker) setAlarm() {
 	if w.hasCallbacks.Load() || route == nil || !route.isLocal {
 		at = now + 1
 	}
+	if w.overdueAt != 0 {
+		at = min(at, max(w.overdueAt, now+1))
+	}
 	for _, o := range w.paused {
-		if awaitsSession := o.needsSession() && w.session == 0; o.time > now || !awaitsSession {
-			at = min(at, max(o.time, now+1))
+		awaitsSession := o.needsSession() && w.session == 0
+		if due := o.time.Load(); due > now || !awaitsSession {
+			at = min(at, max(due, now+1))
 		}
 	}
 	if w.alarmAt == 0 || at < w.alarmAt {
@@ -99,6 +111,7 @@ func (w *clientWorker) stopTicksIfIdle() {
 		return
 	}
 	w.alarm.Close()
+	w.client.proposals.replyTicks.Store(0)
 	if w.isRealTime {
 		w.stoppedAt, w.stoppedTick = time.Now(), w.clock.Ticks()
 	}

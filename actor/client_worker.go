@@ -10,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/ticker"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/mailbox"
@@ -29,9 +30,10 @@ type clientWorker struct {
 	// wake-ups afterwards.
 	ticking atomic.Bool
 	alarm   *ticker.Alarm
-	// alarmAt is the time of the next wake-up.
-	alarmAt int64
-	idle    int
+	// alarmAt is the time of the next wake-up. overdueAt is the time at which the first of the
+	// attempts of the last wake-up is overdue, or zero.
+	alarmAt, overdueAt int64
+	idle               int
 	// hasCallbacks: the client has had a request whose context only the worker watches.
 	hasCallbacks atomic.Bool
 	// isRealTime: no test has set the timer. Then stoppedAt is the time when the ticks last ended,
@@ -65,8 +67,15 @@ type clientWorker struct {
 	logging atomic.Int32
 }
 
-// Messages to the worker, besides requests that it has to send, or whose attempt was answered.
+// Messages to the worker, besides requests that wait for a session.
 type (
+	// resultArrived: a request with a callback has its reply.
+	resultArrived   struct{ *clientRequest }
+	attemptRejected struct {
+		*clientRequest
+		rejectedAttempt *request.Request
+		rejected        *Rejected
+	}
 	ticksNeeded struct{}
 	// membersNeeded: the client needs the leader, or the members that it was not given.
 	membersNeeded struct{}
@@ -77,7 +86,7 @@ const (
 	clientTick = 10 * time.Millisecond
 	idleTicks  = 2
 	// relaxedTicks is the time between two wake-ups while a local member has all requests. That
-	// member keeps their deadlines.
+	// member keeps their deadlines, and no attempt is late so soon.
 	relaxedTicks = 50
 	// pauseTicksMax limits the pause before an attempt. The first one is a tick, and each further
 	// one is twice as long. A member may ask for a longer one.
@@ -140,15 +149,15 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 func (w *clientWorker) handle(message any) {
 	switch m := message.(type) {
 	case *clientRequest:
-		switch {
-		case m.attempt.Load() == nil:
-			w.queued++
-			w.paused = append(w.paused, m)
-		case m.hasEnded.Load():
-		case m.reply.Rejected != nil:
-			w.onRejected(m)
-		case m.hasEnded.CompareAndSwap(false, true):
-			w.complete(m)
+		w.queued++
+		w.paused = append(w.paused, m)
+	case resultArrived:
+		if m.hasEnded.CompareAndSwap(false, true) {
+			w.complete(m.clientRequest)
+		}
+	case attemptRejected:
+		if !m.hasEnded.Load() {
+			w.onRejected(m.clientRequest, m.rejectedAttempt, m.rejected)
 		}
 	case ticked:
 		w.onTick(w.clock.Ticks())

@@ -31,7 +31,7 @@ func TestAnAttemptThatWasAnsweredIsNotGivenUp(t *testing.T) {
 	got := f.proposes(context.Background(), client, "x")
 	f.settle()
 	f.held[client.worker.self.Id] = true
-	f.clock.Advance(2 * attemptMax)
+	f.clock.Advance(2 * patienceMin)
 	open.Answer(f.system, *applied)
 	clear(f.held)
 	if f.end(got); got.err != nil || got.result.Index != applied.Index {

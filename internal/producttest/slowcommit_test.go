@@ -1,0 +1,145 @@
+package producttest
+
+import (
+	"context"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+// A slowGroup has three members and a client. Its state counts the commands.
+type slowGroup struct {
+	processes []*simtest.Process
+	// values are those of the members, and then that of the client.
+	values    []*sumValue
+	applyTime atomic.Int64
+}
+
+func newSlowGroup(t *testing.T, w *simtest.World) *slowGroup {
+	g := &slowGroup{processes: w.Processes(3)}
+	apply := func(total *int, n int) (int, error) {
+		time.Sleep(time.Duration(g.applyTime.Load()))
+		return addUp(total, n)
+	}
+	for _, p := range g.processes {
+		p.Options.Limits.DiskStallTimeout = raft.Unlimited
+		g.values = append(g.values, closing(t)(raftactor.Open(p.System, "sum", p.Options, apply)))
+	}
+	must(t, g.values[0].TransferLeadership(patient(t), 1))
+	g.values = append(g.values, closing(t)(raftactor.Connect(w.System(), "sum",
+		g.processes[0].Address, raftactor.Options{Insecure: true}, addUp)))
+	return g
+}
+
+func (g *slowGroup) setSyncTime(d time.Duration) {
+	for _, p := range g.processes {
+		p.Disk.SetSyncTime(d)
+	}
+}
+
+func (g *slowGroup) lastIndex(t *testing.T) uint64 {
+	status, err := g.values[0].Status(patient(t))
+	must(t, err)
+	return status.LastIndex
+}
+
+func allowing(t *testing.T, d time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(context.Background(), d)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+func TestSlowCommitsHaveTheirResults(t *testing.T) {
+	const slow = 5 * time.Second
+	for name, slowDown := range map[string]func(*slowGroup, time.Duration){
+		"disks":    (*slowGroup).setSyncTime,
+		"machines": func(g *slowGroup, d time.Duration) { g.applyTime.Store(int64(d)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				g, total := newSlowGroup(t, w), 0
+				slowDown(g, slow)
+				defer slowDown(g, 0)
+				propose := func(v *sumValue) {
+					total++
+					if got, err := v.Propose(allowing(t, 5*slow), 1); got != total || err != nil {
+						t.Fatalf("got %d, %v, want %d", got, err, total)
+					}
+				}
+				for caller, v := range g.values {
+					propose(v) // opens a session, and shows how long a commit takes
+					before := g.lastIndex(t)
+					for range 3 {
+						propose(v)
+					}
+					if got := g.lastIndex(t) - before; got != 3 {
+						t.Errorf("caller %d: got %d entries, want 3", caller, got)
+					}
+					must(t, v.Read(allowing(t, 3*slow), func(*int) {}))
+				}
+			})
+		})
+	}
+}
+
+func TestCommandsThatQueueAreNotRepeated(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const commands = 100
+		g := newSlowGroup(t, w)
+		add(t, g.values[3], 0)
+		g.applyTime.Store(int64(100 * time.Millisecond))
+		before := g.lastIndex(t)
+		var callers sync.WaitGroup
+		for range commands {
+			callers.Go(func() {
+				if _, err := g.values[3].Propose(allowing(t, time.Minute), 1); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		callers.Wait()
+		if got := g.lastIndex(t) - before; got != commands {
+			t.Errorf("got %d entries, want %d", got, commands)
+		}
+	})
+}
+
+func TestASlowChangeOfMembersEndsWithItsCommit(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const slow = 5 * time.Second
+		g := newSlowGroup(t, w)
+		add(t, g.values[0], 0)
+		g.setSyncTime(slow)
+		defer g.setSyncTime(0)
+		must(t, g.values[0].Remove(allowing(t, 2*slow), 3))
+	})
+}
+
+func TestABackupOnASlowLinkIsNotSentAgainAndAgain(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const stateBytes, bytesPerSecond = 8 << 20, 200 << 10
+		member, client := w.Process(), w.Process()
+		grow := func(state *string, bytes int) (int, error) {
+			*state = strings.Repeat("x", bytes)
+			return 0, nil
+		}
+		v, err := raftactor.Open(member.System, "text", member.Options, grow)
+		must(t, err)
+		defer v.Close(context.Background())
+		_, err = v.Propose(patient(t), stateBytes)
+		must(t, err)
+		options := raftactor.Options{Insecure: true}
+		remote, err := raftactor.Connect(client.System, "text", member.Address, options, grow)
+		must(t, err)
+		defer remote.Close(context.Background())
+		client.SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
+		must(t, remote.Backup(allowing(t, 2*stateBytes/bytesPerSecond*time.Second), io.Discard))
+	})
+}
