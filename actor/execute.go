@@ -26,6 +26,8 @@ type executor struct {
 	// transfer is the request that waits for the end of a leadership transfer.
 	transfer *request.Request
 	propose  node.Propose // reused
+
+	rollCalls rollCalls
 }
 
 // execute starts a request that this member handles itself.
@@ -53,7 +55,7 @@ func (e *executor) execute(c *request.Request) {
 			e.transfer = c
 		}
 		e.stepRequests, c.Submitted = []*request.Request{c}, true
-		e.step(c.Change)
+		e.step(e.rollCalls.eventOf(c))
 		e.stepRequests = nil
 	}
 }
@@ -96,7 +98,9 @@ func (e *executor) onRejected(a *node.Rejected) {
 		if c == e.transfer {
 			e.transfer = nil
 		}
-		e.waiting.holdOrReject(c, rejected)
+		if !e.rollCalls.hold(c, a.Err, e.waiting) {
+			e.waiting.holdOrReject(c, rejected)
+		}
 	}
 }
 

@@ -25,15 +25,22 @@ func (n *Node) changeMembership(event Event) {
 	err := n.checkChange()
 	c := n.members.newest.configuration
 	if err == nil {
+		call, _ := event.(*RollCall)
+		if call != nil {
+			n.callRoll(call)
+			event = call.Change
+		}
 		switch e := event.(type) {
 		case *AddMember:
-			c, err = n.addMember(c, e)
+			c, err = n.addMember(c, e, call)
 		case *Promote:
 			c, err = n.promote(c, e.ID, e.VotersMax)
 		case *Demote:
-			c, err = n.demote(c, e)
+			c, err = n.demote(c, e, call)
 		case *RemoveMember:
-			c, err = n.removeMember(c, e)
+			c, err = n.removeMember(c, e, call)
+		default:
+			err = fmt.Errorf("node: RollCall.Change is a %T, want a membership change", event)
 		}
 	}
 	if err != nil {
@@ -56,7 +63,7 @@ func membershipError(id ID, format string, args ...any) error {
 // addMember adds a learner. A learner can be promoted to a voter when it has caught up. If a new
 // member could vote at once and did not reply, the group might be unable to commit anything, not
 // even this change.
-func (n *Node) addMember(c Configuration, e *AddMember) (Configuration, error) {
+func (n *Node) addMember(c Configuration, e *AddMember, call *RollCall) (Configuration, error) {
 	for _, m := range c.Members {
 		if m.ID != e.ID && m.Address == e.Address && e.Address != "" {
 			return c, membershipError(e.ID, "member %d has the address %s", m.ID, e.Address)
@@ -76,7 +83,7 @@ func (n *Node) addMember(c Configuration, e *AddMember) (Configuration, error) {
 				ID: e.ID, Suffrage: Learner, Address: e.Address, Incarnation: e.Incarnation,
 				System: m.System, // no other system may take over the member
 			})
-			return c, n.checkReduction(c, e.ID, false)
+			return c, n.checkReduction(c, e.ID, false, call)
 		case e.Incarnation != 0 && !isSame:
 			return c, membershipError(e.ID, "already a member, with incarnation %x; remove it "+
 				"first", uint64(known))
@@ -132,7 +139,7 @@ func (n *Node) promote(c Configuration, id ID, votersMax int) (Configuration, er
 	return c.with(m), nil
 }
 
-func (n *Node) demote(c Configuration, e *Demote) (Configuration, error) {
+func (n *Node) demote(c Configuration, e *Demote, call *RollCall) (Configuration, error) {
 	m, ok := c.Member(e.ID)
 	switch {
 	case !ok:
@@ -141,12 +148,14 @@ func (n *Node) demote(c Configuration, e *Demote) (Configuration, error) {
 		return c, nil
 	}
 	m.Suffrage = Learner
-	return c.with(m), n.checkReduction(c.with(m), e.ID, e.Force)
+	return c.with(m), n.checkReduction(c.with(m), e.ID, e.Force, call)
 }
 
-func (n *Node) removeMember(c Configuration, e *RemoveMember) (Configuration, error) {
+func (n *Node) removeMember(
+	c Configuration, e *RemoveMember, call *RollCall,
+) (Configuration, error) {
 	if _, ok := c.Member(e.ID); ok {
-		return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force)
+		return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force, call)
 	}
 	if n.members.hasMember(e.ID) {
 		return c, nil // the client repeats a request
@@ -155,13 +164,14 @@ func (n *Node) removeMember(c Configuration, e *RemoveMember) (Configuration, er
 }
 
 // checkReduction checks a configuration without the vote of member id. A majority of its voters
-// must be responsive, or the group could not commit it.
-func (n *Node) checkReduction(c Configuration, id ID, force bool) error {
+// must be responsive, or the group could not commit it. call may be nil.
+func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall) error {
 	silent, unproven := []ID{}, false
 	for _, m := range c.Members {
-		if m.Suffrage == Voter && m.ID != n.id && !n.isResponsive(m.ID) {
+		p := n.leaderState.progress(m.ID)
+		if m.Suffrage == Voter && m.ID != n.id && !(n.isResponsive(m.ID) && call.isAnsweredBy(p)) {
 			silent = append(silent, m.ID)
-			unproven = unproven || n.isUnproven(m.ID)
+			unproven = unproven || n.isRunning(m.ID)
 		}
 	}
 	live := c.VoterCount() - len(silent)

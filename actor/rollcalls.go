@@ -1,0 +1,54 @@
+package raft
+
+import (
+	"maps"
+
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/node"
+)
+
+// rollCalls has the requests that may take a vote away, and wait for the replies of the remaining
+// voters: see [node.RollCall]. Owned by the raft actor. The zero value has none.
+type rollCalls map[*request.Request]*node.RollCall
+
+// eventOf returns the event for a request other than a proposal.
+func (r *rollCalls) eventOf(c *request.Request) node.Event {
+	if !needsRollCall(c.Change) {
+		return c.Change
+	}
+	if *r == nil {
+		*r = rollCalls{}
+	}
+	maps.DeleteFunc(*r, func(other *request.Request, _ *node.RollCall) bool {
+		return other.Answered.Load()
+	})
+	if (*r)[c] == nil {
+		(*r)[c] = &node.RollCall{Change: c.Change}
+	}
+	return (*r)[c]
+}
+
+func needsRollCall(change node.Event) bool {
+	switch e := change.(type) {
+	case *node.AddMember:
+		return e.Replace
+	case *node.Demote:
+		return !e.Force
+	case *node.RemoveMember:
+		return !e.Force
+	}
+	return false
+}
+
+// hold has a request wait that the node has rejected with err, if its roll call is still open.
+// Otherwise it reports false, and a further attempt needs new replies.
+func (r rollCalls) hold(c *request.Request, err error, w *waitingRequests) bool {
+	if r[c] == nil || err != node.ErrNoContact {
+		delete(r, c)
+		return false
+	}
+	c.Submitted = false
+	w.hold(c)
+	w.seen = waitState{} // any turn may have the missing reply
+	return true
+}
