@@ -108,8 +108,7 @@ func (r *raftActor) fail(err error) {
 		return
 	}
 	r.failure = err
-	r.endRunning()
-	r.publishedStatus.stop() // before any event or reply
+	r.halt() // before any event or reply
 	r.logger.ErrorForced("member failed", err)
 	r.notices.publishNoLeader()
 	r.events.PostForced(&Failed{Group: r.cfg.Group, Member: r.cfg.ID, Err: err})
@@ -129,14 +128,24 @@ func (r *raftActor) fail(err error) {
 
 // stop rejects all pending requests.
 func (r *raftActor) stop() {
-	r.endRunning()
-	r.publishedStatus.stop()
+	r.halt()
 	r.disconnect()
 	if r.failure == nil {
 		r.notices.publishNoLeader()
 		r.logger.Info("member stopped")
 	}
 	r.stopped = true
+}
+
+// halt ends the member's status, and passes the last one to the keeper.
+func (r *raftActor) halt() {
+	r.endRunning()
+	last := r.publishedStatus.ownStatus()
+	r.publishedStatus.stop()
+	if last != nil {
+		_, group, _ := r.publishedStatus.belonging()
+		r.notify(keeper.Halted{Failure: r.failure, Status: last, Group: group})
+	}
 }
 
 // disconnect disconnects the member from the timer and the transport, and rejects all requests.

@@ -35,6 +35,16 @@ type CaughtUp struct{}
 // LeaderFound reports that the group has a leader, although the member has none.
 type LeaderFound struct{ Address string }
 
+// Halted reports that the member has failed or begins to stop. It sends no message and writes no
+// entry any more, but its storage stays open until the machine has returned.
+type Halted struct {
+	// Failure is nil unless the member has failed.
+	Failure error
+	// Status is the last one, and Group is the id in the member's newest configuration, or zero.
+	Status *raftpb.Status
+	Group  node.GroupID
+}
+
 // Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.
 type Stopped struct{ Self *actor.PID }
 
