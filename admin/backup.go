@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/raftactor/internal/printable"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -21,7 +22,7 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 		err = verdict.CheckBackup(status)
 	}
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		http.Error(w, printable.Text(err.Error()), http.StatusServiceUnavailable)
 		return
 	}
 	out := &download{ResponseWriter: w, name: g.Name() + ".backup"}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/printable"
 )
 
 // fail replies with an error.
@@ -14,7 +15,7 @@ func fail(w http.ResponseWriter, err error) {
 	if rejected := (*raft.RejectedError)(nil); errors.As(err, &rejected) {
 		text = cmp.Or(rejected.Detail, text) // for people
 	}
-	http.Error(w, text, statusCode(err))
+	http.Error(w, printable.Text(text), statusCode(err))
 }
 
 // errParameter is the error of a request with an invalid parameter.

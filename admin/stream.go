@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"example.com/raftactor/internal/printable"
 )
 
 // A stream is a response with server-sent events.
@@ -53,10 +55,11 @@ func (s *stream) sendTables(tables []Table) {
 	}
 }
 
+// marshal returns JSON for the page, in which invisible characters are visible.
 func marshal[T any](value T) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {
 		panic(err) // all types are ours
 	}
-	return text
+	return printable.JSON(text)
 }

@@ -73,5 +73,5 @@ func (h *handler) status(w http.ResponseWriter, r *http.Request) {
 
 func replyJSON[T any](w http.ResponseWriter, value T) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(value) // an error means that the client has left
+	_, _ = w.Write(append(marshal(value), '\n')) // an error means that the client has left
 }

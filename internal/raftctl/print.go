@@ -6,9 +6,12 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+
+	"example.com/raftactor/internal/printable"
 )
 
-// A printer buffers the output. After a failed write it does nothing.
+// A printer buffers the output. After a failed write it does nothing. It shows invisible
+// characters as escapes.
 type printer struct {
 	w io.Writer
 	// notes gets progress and warnings at once.
@@ -20,14 +23,14 @@ type printer struct {
 const bufferBytes = 64 << 10
 
 func (p *printer) line(format string, args ...any) {
-	fmt.Fprintf(&p.buf, format+"\n", args...)
+	fmt.Fprintln(&p.buf, printable.Text(fmt.Sprintf(format, args...)))
 	if p.buf.Len() > bufferBytes {
 		_ = p.flush()
 	}
 }
 
 func (p *printer) note(format string, args ...any) {
-	fmt.Fprintf(p.notes, "raftctl: "+format+"\n", args...)
+	fmt.Fprintln(p.notes, "raftctl:", printable.Text(fmt.Sprintf(format, args...)))
 }
 
 func (p *printer) flush() error {
@@ -42,7 +45,11 @@ func (p *printer) flush() error {
 func (p *printer) table(lines [][]string) {
 	t := tabwriter.NewWriter(&p.buf, 0, 0, 1, ' ', 0)
 	for _, cells := range lines {
-		fmt.Fprintln(t, strings.Join(cells, "\t"))
+		shown := make([]string, len(cells))
+		for k, cell := range cells {
+			shown[k] = printable.Line(cell)
+		}
+		fmt.Fprintln(t, strings.Join(shown, "\t"))
 	}
 	_ = t.Flush() // to a buffer
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/alecthomas/kong"
 	"github.com/willabides/kongplete"
+
+	"example.com/raftactor/internal/printable"
 )
 
 // commands are the commands of raftctl. The Run method of a command gets the [printer] for its
@@ -29,9 +31,9 @@ type commands struct {
 		Remove  removeCommand  `cmd:"" help:"Remove a member."`
 	} `cmd:"" help:"Change the members of a running group."`
 	Groups struct {
-		List   listGroupsCommand   `cmd:"" help:"List the groups that run in processes."`
+		List   listGroupsCommand   `cmd:"" help:"List the groups of running processes."`
 		Stored storedGroupsCommand `cmd:"" help:"List the groups in a directory."`
-		Delete deleteCommand       `cmd:"" help:"Delete a running group with its data."`
+		Delete deleteCommand       `cmd:"" help:"Delete a group with its data."`
 	} `cmd:"" help:"List groups, or delete one."`
 	Process struct {
 		Drain  drainCommand         `cmd:"" help:"Transfer all its leaderships to other processes."`
@@ -78,7 +80,7 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 		return exitOK
 	}
 	if wrong := (*kong.ParseError)(nil); errors.As(err, &wrong) {
-		fmt.Fprintf(stderr, "raftctl: %v\n\n", err)
+		fmt.Fprintf(stderr, "raftctl: %s\n\n", printable.Text(err.Error()))
 		parser.Stdout = stderr
 		_ = wrong.Context.PrintUsage(false)
 		return exitUsage
@@ -89,7 +91,7 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 		err = fmt.Errorf("writing the output: %w", failed)
 	}
 	if err != nil && !errors.Is(err, errReported) {
-		fmt.Fprintln(stderr, "raftctl:", err)
+		out.note("%v", err)
 	}
 	if err != nil {
 		return exitFailed

@@ -41,6 +41,7 @@ var imports = map[string]string{
 	"internal/logging":     "internal/async protoactor hclog",
 	"internal/outsidetest": "actor persist remote",
 	"internal/parallel":    "",
+	"internal/printable":   "",
 	"internal/raftstatus":  "raftpb",
 	"internal/reenter":     "internal/async internal/persystem protoactor",
 	"internal/persystem":   "internal/keeper protoactor",
