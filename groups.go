@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
+
+	"example.com/raftactor/internal/member"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -17,11 +20,13 @@ import (
 // ErrDeleted is the Err of a member whose group was deleted. It is no failure of the process.
 var ErrDeleted = group.ErrDeleted
 
-// Groups returns the names of the groups that have a member in an actor system, in order.
-func Groups(system *actor.ActorSystem) []string { return persystem.GroupsOf(system).Names() }
+// Groups returns the names of the groups that have a member in an actor system, in order. A member
+// that has failed counts until it is closed or deleted.
+func Groups(system *actor.ActorSystem) []string { return persystem.Names(system) }
 
-// GroupsAt returns the names of the groups that run in the process at an address, in order. It uses
-// the options for connections, as [Connect] does.
+// GroupsAt returns the [Groups] of the process at an address. It uses the options for connections,
+// as [Connect] does. The other process may have missed a deletion, so GroupsAt omits the groups
+// whose tombstones are in Options.Dir, or in a store that this actor system has used.
 func GroupsAt(
 	ctx context.Context, system *actor.ActorSystem, address string, o Options,
 ) ([]string, error) {
@@ -34,10 +39,14 @@ func GroupsAt(
 		return nil, fmt.Errorf("raftactor: listing the groups at %s: %w", address, err)
 	}
 	list, err := group.ListAt(ctx, system, addresses[0])
+	var names []string
+	if err == nil {
+		names = member.WithoutDeleted(ctx, system, o.Dir, addresses[0], list)
+	}
 	if err = errors.Join(err, h.Close(ctx)); err != nil {
 		return nil, fmt.Errorf("raftactor: %w", err)
 	}
-	return list.Names, nil
+	return names, nil
 }
 
 // StoredGroups returns the names of the groups with data in Options.Dir or Options.Store, in order,
@@ -59,17 +68,15 @@ func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: listing the stored groups: %w", err)
 	}
-	return names, nil
+	return slices.DeleteFunc(names, persystem.GroupsOf(system).IsErasing), nil
 }
 
-// Delete deletes the group with its data, in all processes, and closes this value. It needs a
-// leader. All members end with [ErrDeleted]: one that is down or cut off does so when it reaches
-// another process of the group again. Until then, it can neither continue the group nor disturb a
-// new one of this name.
+// Delete deletes the group with its data, in all processes, and closes this value. The group needs
+// a leader, unless it has none because too many members have failed. All members end with
+// [ErrDeleted]: one that is down or cut off does so when it reaches another process of the group
+// again. Until then, it can neither continue the group nor disturb a new one of this name.
 //
-// After an error that matches [raft.ErrUnknown], the group may run with fewer members: call Delete
-// again.
-func (h *handle) Delete(ctx context.Context) error {
-	_, err := h.self.Delete(ctx, false)
-	return err
-}
+// If Delete returns nil, the member of this value has ended. After an error that matches
+// [raft.ErrUnknown], the group may run with fewer members: call Delete again. If ctx ends when the
+// group is deleted already, the remaining members are deleted in the background.
+func (h *handle) Delete(ctx context.Context) error { return h.self.Delete(ctx) }

@@ -28,7 +28,7 @@ type participant interface {
 	Logger() hclog.Logger
 	Health(context.Context) error
 	Remove(ctx context.Context, id uint64) error
-	Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error)
+	Delete(context.Context) error
 	Close(context.Context) error
 }
 
@@ -49,12 +49,17 @@ func (c client) Close(ctx context.Context) error {
 	return c.host.Close(ctx)
 }
 
-func (c client) Delete(ctx context.Context, force bool) ([]*raft.MemberInfo, error) {
-	missed, err := c.Outsider.Delete(ctx, force)
-	if err != nil {
-		return nil, err
+func (c client) Delete(ctx context.Context) error {
+	release, ok := c.host.Hold() // the deletion may outlast the call
+	if !ok {
+		return c.DeletionError(raft.ErrClosed)
 	}
-	return missed, c.Close(ctx)
+	hasNoMember := func() bool { return false }
+	if err := c.StartDeletion(ctx, false, hasNoMember, release).Wait(ctx); err != nil {
+		return c.DeletionError(err)
+	}
+	c.Disconnect()
+	return c.host.CloseAfterDeletion(ctx)
 }
 
 // Name returns the name of the group.
@@ -76,7 +81,8 @@ func (h *handle) Done() <-chan struct{} {
 // Err returns the reason of the failure after Done, or nil. A member fails when it could otherwise
 // have wrong data: apply has panicked, or the disk has failed. Its process should then end, and
 // start again. If the program has stopped the member's actor, the reason matches [raft.ErrStopped].
-// [ErrDeleted] is no failure: the process can continue with its other groups.
+// [ErrDeleted] is no failure: the process can continue with its other groups. It replaces the
+// reason of a failed member whose group is deleted later.
 func (h *handle) Err() error {
 	return h.group.Err()
 }

@@ -87,7 +87,7 @@ func Handler(o Options, group Group, more ...Group) http.Handler {
 
 // SystemHandler returns a handler for all groups that package raftactor has opened in an actor
 // system, and for those that it opens later. A group that is closed or deleted disappears. One
-// that fails stays, and fails the probes, until it is opened again.
+// whose member has failed stays until it is closed, deleted or opened again.
 //
 // The probes cover only the open groups, so serve them after the program has opened its own.
 func SystemHandler(o Options, system *actor.ActorSystem) http.Handler {

@@ -26,9 +26,10 @@ func (s *groupSet) follow(system *actor.ActorSystem) (stop func()) {
 		w := &watcher{group: m, followed: m}
 		s.add(w)
 		s.remove(m.Name(), func(earlier *watcher) bool {
-			return earlier != w && isClosed(earlier.group.Done())
+			return earlier != w && isClosed(earlier.group.Done()) &&
+				earlier.followed.Failure() == nil // its actor was stopped
 		})
-		context.AfterFunc(m.Running(), func() { s.remove(m.Name(), (*watcher).isGone) })
+		context.AfterFunc(m.Present(), func() { s.remove(m.Name(), (*watcher).isGone) })
 	})
 }
 

@@ -25,7 +25,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ListGroups requests the names of the groups that run in the system. The reply is GroupList.
+// ListGroups requests the groups whose member in the system runs or has failed. The reply is
+// GroupList.
 type ListGroups struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list begins after this name.
@@ -79,9 +80,8 @@ type GroupList struct {
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// The system takes no leaderships.
 	Draining bool `protobuf:"varint,3,opt,name=draining,proto3" json:"draining,omitempty"`
-	// Groups whose members in the system have failed, and have not been opened again. Only the first
-	// reply has them, and at most 1,000. A system of 065d517 reports none.
-	Failed        []string `protobuf:"bytes,4,rep,name=failed,proto3" json:"failed,omitempty"`
+	// One for each name. A system of 065d517 sends none, and lists no group whose member has failed.
+	Groups        []*ListedGroup `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -137,9 +137,155 @@ func (x *GroupList) GetDraining() bool {
 	return false
 }
 
-func (x *GroupList) GetFailed() []string {
+func (x *GroupList) GetGroups() []*ListedGroup {
 	if x != nil {
-		return x.Failed
+		return x.Groups
+	}
+	return nil
+}
+
+// ListedGroup describes a group in a GroupList.
+type ListedGroup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in Status. It tells the group from others of its name, and is zero if it is not known.
+	GroupId uint64 `protobuf:"fixed64,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	// The reason why a member in the system has failed, or empty.
+	Failure       string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListedGroup) Reset() {
+	*x = ListedGroup{}
+	mi := &file_actor_process_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListedGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListedGroup) ProtoMessage() {}
+
+func (x *ListedGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListedGroup.ProtoReflect.Descriptor instead.
+func (*ListedGroup) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ListedGroup) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
+}
+
+func (x *ListedGroup) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+// GetFailedMembers requests the members of a group that have failed in the system, and have not
+// been closed, deleted or opened again. The reply is FailedMembers.
+type GetFailedMembers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetFailedMembers) Reset() {
+	*x = GetFailedMembers{}
+	mi := &file_actor_process_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetFailedMembers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetFailedMembers) ProtoMessage() {}
+
+func (x *GetFailedMembers) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetFailedMembers.ProtoReflect.Descriptor instead.
+func (*GetFailedMembers) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *GetFailedMembers) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+// FailedMembers has the last status of each, without a leader, and with the problem STOPPED.
+type FailedMembers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []*Status              `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailedMembers) Reset() {
+	*x = FailedMembers{}
+	mi := &file_actor_process_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailedMembers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailedMembers) ProtoMessage() {}
+
+func (x *FailedMembers) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailedMembers.ProtoReflect.Descriptor instead.
+func (*FailedMembers) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *FailedMembers) GetMembers() []*Status {
+	if x != nil {
+		return x.Members
 	}
 	return nil
 }
@@ -158,7 +304,7 @@ type DrainProcess struct {
 
 func (x *DrainProcess) Reset() {
 	*x = DrainProcess{}
-	mi := &file_actor_process_proto_msgTypes[2]
+	mi := &file_actor_process_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -170,7 +316,7 @@ func (x *DrainProcess) String() string {
 func (*DrainProcess) ProtoMessage() {}
 
 func (x *DrainProcess) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[2]
+	mi := &file_actor_process_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -183,7 +329,7 @@ func (x *DrainProcess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainProcess.ProtoReflect.Descriptor instead.
 func (*DrainProcess) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{2}
+	return file_actor_process_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DrainProcess) GetResume() bool {
@@ -209,7 +355,7 @@ type ProcessDrained struct {
 
 func (x *ProcessDrained) Reset() {
 	*x = ProcessDrained{}
-	mi := &file_actor_process_proto_msgTypes[3]
+	mi := &file_actor_process_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -221,7 +367,7 @@ func (x *ProcessDrained) String() string {
 func (*ProcessDrained) ProtoMessage() {}
 
 func (x *ProcessDrained) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[3]
+	mi := &file_actor_process_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -234,7 +380,7 @@ func (x *ProcessDrained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessDrained.ProtoReflect.Descriptor instead.
 func (*ProcessDrained) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{3}
+	return file_actor_process_proto_rawDescGZIP(), []int{6}
 }
 
 // DeleteMember stops a member of a deleted group, and deletes its data. The reply is MemberDeleted.
@@ -253,7 +399,7 @@ type DeleteMember struct {
 
 func (x *DeleteMember) Reset() {
 	*x = DeleteMember{}
-	mi := &file_actor_process_proto_msgTypes[4]
+	mi := &file_actor_process_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -265,7 +411,7 @@ func (x *DeleteMember) String() string {
 func (*DeleteMember) ProtoMessage() {}
 
 func (x *DeleteMember) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[4]
+	mi := &file_actor_process_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -278,7 +424,7 @@ func (x *DeleteMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMember.ProtoReflect.Descriptor instead.
 func (*DeleteMember) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{4}
+	return file_actor_process_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteMember) GetGroup() string {
@@ -318,7 +464,7 @@ type MemberDeleted struct {
 
 func (x *MemberDeleted) Reset() {
 	*x = MemberDeleted{}
-	mi := &file_actor_process_proto_msgTypes[5]
+	mi := &file_actor_process_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -330,7 +476,7 @@ func (x *MemberDeleted) String() string {
 func (*MemberDeleted) ProtoMessage() {}
 
 func (x *MemberDeleted) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[5]
+	mi := &file_actor_process_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -343,7 +489,7 @@ func (x *MemberDeleted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberDeleted.ProtoReflect.Descriptor instead.
 func (*MemberDeleted) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{5}
+	return file_actor_process_proto_rawDescGZIP(), []int{8}
 }
 
 // GetDeletion asks whether the system has deleted a group. The reply is Deletion.
@@ -360,7 +506,7 @@ type GetDeletion struct {
 
 func (x *GetDeletion) Reset() {
 	*x = GetDeletion{}
-	mi := &file_actor_process_proto_msgTypes[6]
+	mi := &file_actor_process_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -372,7 +518,7 @@ func (x *GetDeletion) String() string {
 func (*GetDeletion) ProtoMessage() {}
 
 func (x *GetDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[6]
+	mi := &file_actor_process_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -385,7 +531,7 @@ func (x *GetDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeletion.ProtoReflect.Descriptor instead.
 func (*GetDeletion) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{6}
+	return file_actor_process_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetDeletion) GetGroup() string {
@@ -419,7 +565,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_actor_process_proto_msgTypes[7]
+	mi := &file_actor_process_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -431,7 +577,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[7]
+	mi := &file_actor_process_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -444,7 +590,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{7}
+	return file_actor_process_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Deletion) GetDeleted() bool {
@@ -466,7 +612,7 @@ type GetFounders struct {
 
 func (x *GetFounders) Reset() {
 	*x = GetFounders{}
-	mi := &file_actor_process_proto_msgTypes[8]
+	mi := &file_actor_process_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -478,7 +624,7 @@ func (x *GetFounders) String() string {
 func (*GetFounders) ProtoMessage() {}
 
 func (x *GetFounders) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[8]
+	mi := &file_actor_process_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +637,7 @@ func (x *GetFounders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFounders.ProtoReflect.Descriptor instead.
 func (*GetFounders) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{8}
+	return file_actor_process_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetFounders) GetGroup() string {
@@ -520,7 +666,7 @@ type Founders struct {
 
 func (x *Founders) Reset() {
 	*x = Founders{}
-	mi := &file_actor_process_proto_msgTypes[9]
+	mi := &file_actor_process_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -532,7 +678,7 @@ func (x *Founders) String() string {
 func (*Founders) ProtoMessage() {}
 
 func (x *Founders) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_process_proto_msgTypes[9]
+	mi := &file_actor_process_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -545,7 +691,7 @@ func (x *Founders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Founders.ProtoReflect.Descriptor instead.
 func (*Founders) Descriptor() ([]byte, []int) {
-	return file_actor_process_proto_rawDescGZIP(), []int{9}
+	return file_actor_process_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Founders) GetAddresses() map[uint64]string {
@@ -559,15 +705,22 @@ var File_actor_process_proto protoreflect.FileDescriptor
 
 const file_actor_process_proto_rawDesc = "" +
 	"\n" +
-	"\x13actor/process.proto\x12\fraftactor.v1\"\"\n" +
+	"\x13actor/process.proto\x12\fraftactor.v1\x1a\x10actor/raft.proto\"\"\n" +
 	"\n" +
 	"ListGroups\x12\x14\n" +
-	"\x05after\x18\x01 \x01(\tR\x05after\"i\n" +
+	"\x05after\x18\x01 \x01(\tR\x05after\"\x84\x01\n" +
 	"\tGroupList\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x1a\n" +
-	"\bdraining\x18\x03 \x01(\bR\bdraining\x12\x16\n" +
-	"\x06failed\x18\x04 \x03(\tR\x06failed\"E\n" +
+	"\bdraining\x18\x03 \x01(\bR\bdraining\x121\n" +
+	"\x06groups\x18\x04 \x03(\v2\x19.raftactor.v1.ListedGroupR\x06groups\"B\n" +
+	"\vListedGroup\x12\x19\n" +
+	"\bgroup_id\x18\x01 \x01(\x06R\agroupId\x12\x18\n" +
+	"\afailure\x18\x02 \x01(\tR\afailure\"(\n" +
+	"\x10GetFailedMembers\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\"?\n" +
+	"\rFailedMembers\x12.\n" +
+	"\amembers\x18\x01 \x03(\v2\x14.raftactor.v1.StatusR\amembers\"E\n" +
 	"\fDrainProcess\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x1d\n" +
 	"\n" +
@@ -606,27 +759,33 @@ func file_actor_process_proto_rawDescGZIP() []byte {
 	return file_actor_process_proto_rawDescData
 }
 
-var file_actor_process_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_actor_process_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_actor_process_proto_goTypes = []any{
-	(*ListGroups)(nil),     // 0: raftactor.v1.ListGroups
-	(*GroupList)(nil),      // 1: raftactor.v1.GroupList
-	(*DrainProcess)(nil),   // 2: raftactor.v1.DrainProcess
-	(*ProcessDrained)(nil), // 3: raftactor.v1.ProcessDrained
-	(*DeleteMember)(nil),   // 4: raftactor.v1.DeleteMember
-	(*MemberDeleted)(nil),  // 5: raftactor.v1.MemberDeleted
-	(*GetDeletion)(nil),    // 6: raftactor.v1.GetDeletion
-	(*Deletion)(nil),       // 7: raftactor.v1.Deletion
-	(*GetFounders)(nil),    // 8: raftactor.v1.GetFounders
-	(*Founders)(nil),       // 9: raftactor.v1.Founders
-	nil,                    // 10: raftactor.v1.Founders.AddressesEntry
+	(*ListGroups)(nil),       // 0: raftactor.v1.ListGroups
+	(*GroupList)(nil),        // 1: raftactor.v1.GroupList
+	(*ListedGroup)(nil),      // 2: raftactor.v1.ListedGroup
+	(*GetFailedMembers)(nil), // 3: raftactor.v1.GetFailedMembers
+	(*FailedMembers)(nil),    // 4: raftactor.v1.FailedMembers
+	(*DrainProcess)(nil),     // 5: raftactor.v1.DrainProcess
+	(*ProcessDrained)(nil),   // 6: raftactor.v1.ProcessDrained
+	(*DeleteMember)(nil),     // 7: raftactor.v1.DeleteMember
+	(*MemberDeleted)(nil),    // 8: raftactor.v1.MemberDeleted
+	(*GetDeletion)(nil),      // 9: raftactor.v1.GetDeletion
+	(*Deletion)(nil),         // 10: raftactor.v1.Deletion
+	(*GetFounders)(nil),      // 11: raftactor.v1.GetFounders
+	(*Founders)(nil),         // 12: raftactor.v1.Founders
+	nil,                      // 13: raftactor.v1.Founders.AddressesEntry
+	(*Status)(nil),           // 14: raftactor.v1.Status
 }
 var file_actor_process_proto_depIdxs = []int32{
-	10, // 0: raftactor.v1.Founders.addresses:type_name -> raftactor.v1.Founders.AddressesEntry
-	1,  // [1:1] is the sub-list for method output_type
-	1,  // [1:1] is the sub-list for method input_type
-	1,  // [1:1] is the sub-list for extension type_name
-	1,  // [1:1] is the sub-list for extension extendee
-	0,  // [0:1] is the sub-list for field type_name
+	2,  // 0: raftactor.v1.GroupList.groups:type_name -> raftactor.v1.ListedGroup
+	14, // 1: raftactor.v1.FailedMembers.members:type_name -> raftactor.v1.Status
+	13, // 2: raftactor.v1.Founders.addresses:type_name -> raftactor.v1.Founders.AddressesEntry
+	3,  // [3:3] is the sub-list for method output_type
+	3,  // [3:3] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_actor_process_proto_init() }
@@ -634,13 +793,14 @@ func file_actor_process_proto_init() {
 	if File_actor_process_proto != nil {
 		return
 	}
+	file_actor_raft_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actor_process_proto_rawDesc), len(file_actor_process_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -91,12 +91,13 @@ func TestADenialOfTheStatusCoversTheFoundersAndAFailure(t *testing.T) {
 
 	_, _ = secret.Propose(patient(t), 1)
 	<-secret.Done()
-	check(t, secret.Close(patient(t)))
-	list, err := groups.ListAt(patient(t), other, r.Address())
-	for err == nil && len(list.Failed) == 0 { // the process records the failure a moment later
-		list, err = groups.ListAt(patient(t), other, r.Address())
-	}
-	if !errors.Is(err, raft.ErrDenied) {
+	defer secret.Close(patient(t))
+	if list, err := groups.ListAt(patient(t), other, r.Address()); !errors.Is(err, raft.ErrDenied) {
 		t.Errorf("got %v, %v, want ErrDenied", list, err)
+	}
+	reply, err := other.Root.RequestFuture(actor.NewPID(r.Address(), keeper.AgentName),
+		&raftpb.GetFailedMembers{Group: "secret"}, patience).Result()
+	if _, isDenied := reply.(*raftpb.Rejected); !isDenied {
+		t.Errorf("the failed members: got %v, %v, want a denial", reply, err)
 	}
 }

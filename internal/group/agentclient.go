@@ -16,7 +16,7 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// ListAt returns all groups that run in the actor system at an address.
+// ListAt returns all groups that run or have failed in the actor system at an address.
 func ListAt(
 	ctx context.Context, system *actor.ActorSystem, address string,
 ) (*raftpb.GroupList, error) {
@@ -27,7 +27,11 @@ func ListAt(
 			return nil, fmt.Errorf("listing the groups at %s: %w", address, err)
 		}
 		all.Names, all.Draining = append(all.Names, part.Names...), part.Draining
-		all.Failed = append(all.Failed, part.Failed...)
+		all.Groups = append(all.Groups, part.Groups...)
+		for len(all.Groups) < len(all.Names) { // the system is older
+			all.Groups = append(all.Groups, &raftpb.ListedGroup{})
+		}
+		all.Groups = all.Groups[:len(all.Names)]
 		if !part.More || len(part.Names) == 0 {
 			return all, nil
 		}

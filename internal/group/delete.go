@@ -1,11 +1,16 @@
 package group
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/raftstatus"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
@@ -13,17 +18,29 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A deletion first removes all members but one, by ordinary changes. From then on, no set of the
+// A Deletion first removes all members but one, by ordinary changes. From then on, no set of the
 // others can elect a leader, whatever they have missed, and whichever release they run. The
 // tombstone of the last member then deletes the group, in one durable step. Before it, a failure
 // leaves a smaller group that works. After it, the others delete their data: on request, or when
 // their probe finds a tombstone.
-type deletion struct {
+//
+// The request for that tombstone is the point of no return. The caller's context ends a deletion
+// only before it, so a deletion has a goroutine of its own, which owns its fields.
+type Deletion struct {
 	roster
 	// hasBegun: a request may have changed the group.
 	hasBegun bool
 	// cause is the error of the last step that has failed before the context ended, or nil.
 	cause error
+
+	// final is done from the point of no return on, and isDeleted is set when the group is deleted.
+	final     context.Context
+	setFinal  context.CancelFunc
+	isDeleted atomic.Bool
+	// done is closed after missed and err are set.
+	done   chan struct{}
+	missed []*raft.MemberInfo
+	err    error
 }
 
 // ErrDeleted is the reason why a member of a deleted group has ended.
@@ -37,33 +54,71 @@ func (g *Group) DeletionError(err error) error {
 	return fmt.Errorf("raftactor: deleting the group %q: %w", g.cfg.Name, err)
 }
 
-// DeleteWithOwn is [Outsider.Delete] for a process that may have a member, which then ends with
-// [ErrDeleted]. isOwnDeleted reports whether it has. The error lacks the operation.
-func (g *Group) DeleteWithOwn(
-	ctx context.Context, force bool, isOwnDeleted func() bool,
-) ([]*raft.MemberInfo, error) {
+// StartDeletion begins to delete the group, and calls release in the end. force is that of
+// [Outsider.Delete]. isOwnDeleted reports whether the member in this process ends with
+// [ErrDeleted].
+func (g *Group) StartDeletion(
+	ctx context.Context, force bool, isOwnDeleted func() bool, release func(),
+) *Deletion {
+	d := &Deletion{
+		roster: roster{via: New(g.system, g.cfg), isOwnDeleted: isOwnDeleted},
+		done:   make(chan struct{}),
+	}
+	d.final, d.setFinal = context.WithCancel(context.Background())
+	d.via.Enter(g.entries[0])
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(g.running, func() {
-		if !errors.Is(g.Err(), ErrDeleted) { // Close waits for the deletion
+	stop := context.AfterFunc(g.present, func() {
+		if !isOwnDeleted() { // Close waits for the deletion
 			cancel()
 		}
-	})()
-	first, err := g.Status(ctx)
+	})
+	go func() {
+		d.missed, d.err = d.run(ctx, g.entries, force)
+		stop()
+		cancel()
+		d.via.Disconnect()
+		release()
+		close(d.done)
+	}()
+	return d
+}
+
+// Wait returns nil if the group is deleted. ctx is that of the start. If it ends after the point of
+// no return, Wait returns while the deletion continues. The error lacks the operation.
+func (d *Deletion) Wait(ctx context.Context) error {
+	select {
+	case <-d.done:
+		return d.err
+	case <-ctx.Done():
+	}
+	select {
+	case <-d.done:
+		return d.err
+	case <-d.final.Done():
+	}
+	if d.isDeleted.Load() {
+		return nil
+	}
+	return fmt.Errorf("%w: the last member has not replied yet, so repeat the deletion: %w",
+		ctx.Err(), raft.ErrUnknown)
+}
+
+func (d *Deletion) run(
+	ctx context.Context, entries []*actor.PID, force bool,
+) (missed []*raft.MemberInfo, err error) {
+	first, err := d.via.firstStatus(ctx, entries, d.via.askAlsoFailed)
 	if err != nil {
 		return nil, err
 	}
-	d := &deletion{roster: roster{via: New(g.system, g.cfg), isOwnDeleted: isOwnDeleted}}
-	d.via.Enter(g.entries[0])
-	defer d.via.Disconnect()
 	d.record(first)
 	if !force {
-		err = d.deleteLast(ctx)
+		if err := d.deleteLast(ctx); err != nil {
+			return nil, err
+		}
+		d.isDeleted.Store(true)
 	}
-	if err != nil {
-		return nil, err
-	}
-	missed, err := d.deleteOthers(ctx)
+	d.setFinal()
+	missed, err = d.deleteOthers(context.WithoutCancel(ctx))
 	if force && len(missed) == len(d.known) {
 		return nil, err
 	}
@@ -71,7 +126,7 @@ func (g *Group) DeleteWithOwn(
 }
 
 // deleteLast takes steps until the group is deleted.
-func (d *deletion) deleteLast(ctx context.Context) error {
+func (d *Deletion) deleteLast(ctx context.Context) error {
 	for {
 		if isDone, err := d.repeatStep(ctx); isDone || err != nil {
 			return err
@@ -80,7 +135,7 @@ func (d *deletion) deleteLast(ctx context.Context) error {
 }
 
 // repeatStep repeats a step until it succeeds. Its error ends the deletion.
-func (d *deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
+func (d *Deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
 	for range async.Attempts(ctx, PauseMin, PauseMax) {
 		switch isDone, err := d.step(ctx); {
 		case isDone, err == nil:
@@ -97,7 +152,7 @@ func (d *deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
 }
 
 // explain adds the outcome of the whole deletion to the error of a step.
-func (d *deletion) explain(err error) error {
+func (d *Deletion) explain(err error) error {
 	switch {
 	case d.hasBegun:
 		return fmt.Errorf("%v; the group may have lost members, so repeat the deletion: %w", err,
@@ -109,10 +164,16 @@ func (d *deletion) explain(err error) error {
 }
 
 // step removes a member, or deletes the last one.
-func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
+func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 	leader, err := d.findLeader(ctx)
-	if err != nil { // an earlier attempt may have succeeded
-		return d.via.FindsTombstone(ctx, d.groupID, d.known), err
+	if err != nil {
+		if d.via.FindsTombstone(ctx, d.groupID, d.known) { // an earlier attempt has succeeded
+			return true, nil
+		}
+		if failure := d.deleteFailed(ctx); failure != errNoLeader {
+			err = failure
+		}
+		return err == nil, err
 	}
 	d.record(leader)
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
@@ -128,32 +189,55 @@ func (d *deletion) step(ctx context.Context) (isDone bool, err error) {
 			&raftpb.TransferLeadership{Target: last, Direct: true, GroupId: d.groupID})
 		return false, err
 	}
-	d.hasBegun = true
 	if next := d.nextToRemove(ctx, leader); next != nil {
-		_, err = askActor[*raftpb.MembersChanged](ctx, system, to, errNoLeader,
-			&raftpb.ChangeMembers{
-				Change: raftpb.ChangeMembers_REMOVE, Id: next.Id, Direct: true, GroupId: d.groupID,
-			})
-		if keeper.IsNotAMember(err) {
-			err = nil
-		}
-		return false, err
+		return false, d.remove(ctx, to, next.Id)
 	}
-	_, err = ask[*raftpb.MemberDeleted](ctx, system, leader.Address, &raftpb.DeleteMember{
-		Group: d.via.Name(), Incarnation: leader.Incarnation,
-		OnlyIfAlone: true, // others may have joined meanwhile
-	})
-	if err == nil {
-		d.known = slices.DeleteFunc(d.known, func(k *raft.MemberInfo) bool { return k.Id == last })
-	}
+	err = d.deleteDecisive(ctx, leader, true) // others may have joined meanwhile
 	return err == nil, err
+}
+
+// remove asks the leader to remove a member. The reply waits for the leader's machine, which may
+// hang. So remove gives up early, and the next step finds the result in the leader's status.
+func (d *Deletion) remove(ctx context.Context, leader *actor.PID, id uint64) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
+	defer cancel()
+	d.hasBegun = true
+	_, err := askActor[*raftpb.MembersChanged](ctx, d.via.system, leader, errNoLeader,
+		&raftpb.ChangeMembers{
+			Change: raftpb.ChangeMembers_REMOVE, Id: id, Direct: true, GroupId: d.groupID,
+		})
+	if keeper.IsNotAMember(err) {
+		return nil
+	}
+	return err
+}
+
+// deleteDecisive deletes the member whose tombstone deletes the group.
+func (d *Deletion) deleteDecisive(ctx context.Context, s *raft.Status, onlyIfAlone bool) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaderTimeout)
+	defer cancel()
+	d.setFinal()
+	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, s.Address, &raftpb.DeleteMember{
+		Group: d.via.Name(), Incarnation: s.Incarnation, OnlyIfAlone: onlyIfAlone,
+	})
+	d.hasBegun = d.hasBegun || !errors.Is(err, raft.ErrNotApplied)
+	if err == nil {
+		d.known = slices.DeleteFunc(d.known, func(k *raft.MemberInfo) bool { return k.Id == s.Id })
+	}
+	return err
 }
 
 var errCannotDelete = errors.New("no voter can delete its data")
 
 // chooseLast returns the voter that stays to the end: the leader, unless its process cannot delete
 // members.
-func (d *deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64, error) {
+func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64, error) {
 	cause := d.request(ctx, leader.Address, leader.Incarnation, true)
 	if !errors.Is(cause, errNoAgent) && !errors.Is(cause, raft.ErrFailedPrecondition) {
 		return leader.Id, cause
@@ -169,8 +253,9 @@ func (d *deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64,
 
 // nextToRemove returns a member other than the leader, or nil. Learners come first, because they
 // would take the free votes. Silent voters follow, because the others need a running majority. A
-// leader notices a silence late, above all while it pauses, so each voter has to reply now.
-func (d *deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.MemberInfo {
+// leader notices a silence late, above all while it pauses, so each voter has to reply now. Of
+// those that do, one that cannot store entries goes first, or else the one that lags most.
+func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.MemberInfo {
 	others := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
 		return m.Id == leader.Id
 	})
@@ -185,37 +270,20 @@ func (d *deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.
 	if len(others) == 0 {
 		return nil
 	}
-	hasFailed := func(r Reply) bool { return r.Err != nil }
-	return others[max(0, slices.IndexFunc(d.statuses(ctx, others), hasFailed))]
+	replies := d.statuses(ctx, others)
+	isLost := func(r Reply) bool {
+		return r.Err != nil ||
+			raftstatus.Has(r.Status, raft.Problem_STOPPED, raft.Problem_STORAGE_STALLED)
+	}
+	if k := slices.IndexFunc(replies, isLost); k >= 0 {
+		return others[k]
+	}
+	return slices.MaxFunc(others, func(a, b *raft.MemberInfo) int {
+		return cmp.Compare(a.Lag, b.Lag)
+	})
 }
 
-// deleteOthers deletes the known members, and returns those for which that has failed.
-func (d *deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo, err error) {
-	replies := d.statuses(ctx, d.known) // before the own member ends: see isOfGroup
-	failures := make([]error, len(replies))
-	var all sync.WaitGroup
-	for k, member := range d.known {
-		status := replies[k].Status
-		failures[k] = replies[k].Err
-		if status != nil {
-			all.Go(func() {
-				limited, cancel := context.WithTimeout(ctx, leaderTimeout)
-				defer cancel()
-				failures[k] = d.request(limited, member.Address, status.Incarnation, false)
-			})
-		}
-	}
-	all.Wait()
-	for k, member := range d.known {
-		if failures[k] != nil {
-			missed = append(missed, member)
-		}
-	}
-	isSame := func(a, b error) bool { return a != nil && b != nil && a.Error() == b.Error() }
-	return missed, errors.Join(slices.CompactFunc(failures, isSame)...) // such as a denial
-}
-
-func (d *deletion) request(
+func (d *Deletion) request(
 	ctx context.Context, address string, incarnation uint64, isDryRun bool,
 ) error {
 	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, address,

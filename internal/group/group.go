@@ -40,6 +40,11 @@ type Group struct {
 
 	running context.Context
 	end     context.CancelCauseFunc
+	// present outlasts running after a failure.
+	present     context.Context
+	endPresence context.CancelFunc
+	failure     atomic.Pointer[Failure]
+	isDeleted   atomic.Bool
 }
 
 // New returns the way to a group for a member in this process, which needs it while its raft actor
@@ -47,6 +52,7 @@ type Group struct {
 func New(system *actor.ActorSystem, cfg Config) *Group {
 	g := &Group{system: system, cfg: cfg, contacts: MembersAt(cfg.Name, cfg.Contacts...)}
 	g.running, g.end = context.WithCancelCause(context.Background())
+	g.present, g.endPresence = context.WithCancel(context.Background())
 	return g
 }
 
@@ -109,14 +115,30 @@ func (g *Group) Done() <-chan struct{} { return g.running.Done() }
 // first call counts.
 func (g *Group) End(cause error) { g.end(cause) }
 
+// EndAsDeleted is End with [ErrDeleted], which also replaces an earlier failure.
+func (g *Group) EndAsDeleted() {
+	g.isDeleted.Store(true)
+	g.End(ErrDeleted)
+}
+
+// Present returns a context that is done after EndPresence.
+func (g *Group) Present() context.Context { return g.present }
+
+// EndPresence records that the member in this process was closed, deleted or opened again.
+func (g *Group) EndPresence() { g.endPresence() }
+
 // Disconnect is End without a failure, and returns when the requests have ended.
 func (g *Group) Disconnect() {
 	g.End(nil)
+	g.EndPresence()
 	g.client.Close()
 }
 
 // Err returns the cause of End, or nil.
 func (g *Group) Err() error {
+	if g.isDeleted.Load() {
+		return ErrDeleted
+	}
 	if err := context.Cause(g.running); !errors.Is(err, context.Canceled) {
 		return err
 	}

@@ -33,7 +33,7 @@ func (o Outsider) Logger() hclog.Logger { return o.NewLogger() }
 // members may be down: the requests find their way around them.
 func (o Outsider) Health(ctx context.Context) error {
 	ctx = raftstatus.Brief(ctx)
-	leader, err := o.firstStatus(ctx, o.client.Members())
+	leader, err := o.firstStatus(ctx, o.client.Members(), o.ask)
 	if err == nil {
 		leader, err = o.FindLeader(ctx, leader)
 	}
@@ -48,12 +48,15 @@ func (o Outsider) Health(ctx context.Context) error {
 
 // Remove removes a member from the group.
 func (o Outsider) Remove(ctx context.Context, id uint64) error {
+	o.PrepareRemoval(ctx, id)
 	return o.client.RemoveMember(ctx, raft.ID(id))
 }
 
-// Delete deletes the group. It returns the members that still have their data. With force, it needs
-// no leader, and deletes only the members that reply.
+// Delete deletes the group, and returns the members that still have their data. With force, it
+// needs no leader, and deletes only the members that reply. It returns at the end of the deletion,
+// which may be some seconds after that of ctx.
 func (o Outsider) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
-	missed, err = o.DeleteWithOwn(ctx, force, func() bool { return false })
-	return missed, o.DeletionError(err)
+	d := o.StartDeletion(ctx, force, func() bool { return false }, func() {})
+	<-d.done
+	return d.missed, o.DeletionError(d.err)
 }

@@ -37,6 +37,7 @@ func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, er
 
 // removeBy asks the leader to remove a member.
 func (g *Group) removeBy(ctx context.Context, leader *raft.Status, id uint64) error {
+	g.awaitLosses(ctx, leader, id)
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	client := g.NewClient(g.Peer(leader, leader.Id))

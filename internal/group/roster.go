@@ -17,7 +17,7 @@ import (
 type roster struct {
 	// via does not depend on the member in this process, which is removed like the others.
 	via *Group
-	// isOwnDeleted reports whether that member has ended as deleted.
+	// isOwnDeleted reports whether that member has ended as deleted, or is about to.
 	isOwnDeleted func() bool
 	// groupID is zero until a known member has reported it.
 	groupID uint64
@@ -56,9 +56,10 @@ func (r *roster) findLeader(ctx context.Context) (*raft.Status, error) {
 	return survey.Leader(ctx, first.Status, append(known, r.via.contacts...))
 }
 
-// ask returns an Ask that fails for a member that belongs to another group by now.
+// ask returns an Ask that fails for a member that belongs to another group by now. It returns the
+// last status of one that has failed.
 func (r *roster) ask(timeout time.Duration) Ask {
-	return Ask(r.via.ask).within(timeout).only(r.isOfGroup)
+	return Ask(r.via.askAlsoFailed).within(timeout).only(r.isOfGroup)
 }
 
 func (r *roster) pids(members []*raft.MemberInfo) (pids []*actor.PID) {

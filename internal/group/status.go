@@ -13,9 +13,15 @@ import (
 // Status returns the group's status as a member that gets the requests sees it. It prefers one that
 // knows a leader.
 func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
-	status, err := g.firstStatus(ctx, g.entries)
-	if failure := g.Err(); err != nil && failure != nil {
-		err = fmt.Errorf("%w: the member has failed: %w", raft.ErrStopped, failure)
+	status, err := g.firstStatus(ctx, g.entries, g.ask)
+	switch {
+	case err == nil:
+	case g.Failure() != nil:
+		err = fmt.Errorf("%w: %w", raft.ErrStopped, g.Failure())
+	case g.Err() == ErrDeleted:
+		err = fmt.Errorf("%w: %w", raft.ErrStopped, ErrDeleted)
+	case g.Err() != nil:
+		err = fmt.Errorf("%w: the member has failed: %w", raft.ErrStopped, g.Err())
 	}
 	return status, err
 }
@@ -52,8 +58,14 @@ func (g *Group) candidates() []*actor.PID {
 	return g.contacts
 }
 
-// MemberStatus returns the group's status as another member sees it.
+// MemberStatus returns the group's status as another member sees it, also if this one has failed.
 func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	if f := g.Failure(); f != nil && f.Last.Id != id {
+		peer := g.Peer(f.Last, id)
+		client := g.NewClient(peer) // that of g has ended
+		defer client.Close()
+		return Ask(client.Status).inGroupOf(f.Last)(ctx, peer)
+	}
 	status, err := g.Status(ctx)
 	if err != nil || status.Id == id {
 		return status, err
@@ -81,17 +93,19 @@ func (g *Group) survey(ask Ask) Survey {
 
 // firstStatus returns the status of the first member that knows a leader, or otherwise of any that
 // replies. If none does, only the last one has all the time of ctx.
-func (g *Group) firstStatus(ctx context.Context, members []*actor.PID) (*raft.Status, error) {
+func (g *Group) firstStatus(
+	ctx context.Context, members []*actor.PID, ask Ask,
+) (*raft.Status, error) {
 	if len(members) == 1 {
-		return g.client.Status(ctx, members[0])
+		return ask(ctx, members[0])
 	}
-	ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+	limited := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		if member == members[len(members)-1] {
-			return g.ask(ctx, member)
+			return ask(ctx, member)
 		}
-		return Ask(g.ask).within(StatusTimeout)(ctx, member)
+		return ask.within(StatusTimeout)(ctx, member)
 	}
-	first, err := g.survey(ask).First(ctx, members, func(s *raft.Status) error {
+	first, err := g.survey(limited).First(ctx, members, func(s *raft.Status) error {
 		if s.Leader == 0 {
 			return errNoLeader
 		}

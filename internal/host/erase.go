@@ -51,23 +51,13 @@ func (h *Host) CheckErase() error {
 	return nil
 }
 
-// Erase deletes the data of a stopped member, which has left its group, or whose group is deleted.
-// The tombstone is durable first, so that [Host.FinishErasing] can continue after a crash.
-func (h *Host) Erase(group string, id node.ID, hasLeft bool) error {
-	if err := h.CheckErase(); err != nil {
-		return err
-	}
-	stored, err := h.read(group, id, lastWritesTimeout)
-	if err != nil {
-		return err
-	}
-	err = h.addTombstone(group, tombstone.Tombstone{
-		Group: stored.Group(), Incarnation: stored.Incarnation, HasLeft: hasLeft,
-	})
-	if err != nil {
+// Bury records durably that a member has left its group, or that its group is deleted. From then
+// on, [Host.FinishErasing] deletes the data of a deleted group, also after a crash.
+func (h *Host) Bury(group string, t tombstone.Tombstone) error {
+	if err := h.addTombstone(group, t); err != nil {
 		return fmt.Errorf("recording the deletion: %w", err)
 	}
-	return h.delete(group, id)
+	return nil
 }
 
 // FinishErasing deletes the members of a deleted group that are still in the store, and returns the
@@ -81,13 +71,14 @@ func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 	for _, id := range store.MembersOf(group) {
 		stored, unread := h.read(group, id, 0) // a member that is in use has been checked
 		if unread == nil && list.IsDeleted(stored.Group(), stored.Incarnation) {
-			err = errors.Join(err, h.delete(group, id))
+			err = errors.Join(err, h.Erase(group, id))
 		}
 	}
 	return list, err
 }
 
-func (h *Host) delete(group string, id node.ID) error {
+// Erase deletes the data of a stopped member, after [Host.CheckErase] and [Host.Bury].
+func (h *Host) Erase(group string, id node.ID) error {
 	if dir := h.dir(); dir != "" {
 		if err := groupfile.RemoveID(dir, group); err != nil {
 			return err

@@ -162,3 +162,16 @@ func (h *Host) Close(ctx context.Context) error {
 	h.releases = nil
 	return errors.Join(errs...)
 }
+
+// CloseAfterDeletion is Close for the host of a deleted group, whose deletion may still hold it. If
+// ctx ends first, it returns nil, and the host closes in the background.
+func (h *Host) CloseAfterDeletion(ctx context.Context) error {
+	closed := make(chan error, 1)
+	go func() { closed <- h.Close(ctx) }()
+	select {
+	case err := <-closed:
+		return err
+	case <-ctx.Done():
+		return nil
+	}
+}

@@ -3,7 +3,6 @@ package member
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -25,12 +24,8 @@ type agent struct {
 	inflight atomic.Int64
 }
 
-const (
-	// agentInflightMax limits the requests that an agent handles at a time.
-	agentInflightMax = 1024
-	// listedMax limits the names in one reply.
-	listedMax = 1000
-)
+// agentInflightMax limits the requests that an agent handles at a time.
+const agentInflightMax = 1024
 
 func (a *agent) receive(request any, sender *actor.PID) {
 	if sender == nil {
@@ -52,6 +47,8 @@ func (a *agent) receive(request any, sender *actor.PID) {
 		case *raftpb.GetDeletion:
 			tombstones := host.Tombstones(a.system, r.Group)
 			reply(&raftpb.Deletion{Deleted: isDeleted(tombstones, r.GroupId, r.Incarnation)})
+		case *raftpb.GetFailedMembers:
+			reply(a.failedMembers(r))
 		case *raftpb.GetFounders:
 			reply(a.founders(r))
 		case *raftpb.DeleteMember:
@@ -62,20 +59,14 @@ func (a *agent) receive(request any, sender *actor.PID) {
 	}()
 }
 
-func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
-	names := a.process.groups.Names()
-	start, isListed := slices.BinarySearch(names, r.After)
-	if isListed {
-		start++
+func (a *agent) failedMembers(r *raftpb.GetFailedMembers) *raftpb.FailedMembers {
+	reply := &raftpb.FailedMembers{}
+	for _, m := range failedOf(a.process.failures.Of(r.Group)) {
+		if f := m.Failure(); f != nil {
+			reply.Members = append(reply.Members, f.Last)
+		}
 	}
-	end := min(start+listedMax, len(names))
-	list := &raftpb.GroupList{
-		Names: names[start:end], More: end < len(names), Draining: a.process.isDrained.Load(),
-	}
-	if r.After == "" {
-		list.Failed = a.process.failedGroups(listedMax)
-	}
-	return list
+	return reply
 }
 
 func (a *agent) founders(r *raftpb.GetFounders) *raftpb.Founders {
@@ -132,10 +123,10 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 	})
 }
 
-// find returns the running member with an incarnation and its status, or nil.
+// find returns the member with an incarnation and its status, or nil. It may have failed.
 func (a *agent) find(name string, incarnation uint64) (*Member, *raftpb.Status) {
-	for _, m := range a.process.membersOf(name) {
-		if s, err := m.Status(m.Running()); err == nil && s.Incarnation == incarnation {
+	for _, m := range a.process.presentOf(name) {
+		if s := m.presentStatus(); s != nil && s.Incarnation == incarnation && m.isOpen.Load() {
 			return m, s
 		}
 	}

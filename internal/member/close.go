@@ -6,38 +6,17 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
-	"example.com/raftactor/internal/persystem"
 )
 
-// IsGone reports whether the member has ended on purpose, or is about to: it was closed, has left,
-// or its group was deleted.
-func (m *Member) IsGone() bool {
-	if m.Running().Err() == nil {
-		return m.isErasing.Load()
-	}
-	return m.Err() == nil || errors.Is(m.Err(), group.ErrDeleted)
-}
-
-// hasFailed reports whether the member has ended against the will of the program.
-func (m *Member) hasFailed() bool {
-	return m.Err() != nil && !m.IsGone() && !errors.Is(m.Err(), errActorStopped)
-}
-
-// failure returns what the process keeps of a failed member, which does not include its state.
-func (m *Member) failure() *persystem.Failure {
-	g, last := m.Group, m.lastStatus.Load()
-	isDeleted := func(ctx context.Context) bool {
-		return g.FindsTombstone(ctx, last.GetGroupId(), last.GetMembers())
-	}
-	return &persystem.Failure{Group: m.Name(), Member: uint64(m.id), IsDeleted: isDeleted}
-}
+// IsGone reports whether the member was closed, has left, was deleted or was opened again, or is
+// about to end like that.
+func (m *Member) IsGone() bool { return m.Present().Err() != nil || m.erasure() != nil }
 
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
 
 // onStopped closes a member whose actor was stopped from outside.
 func (m *Member) onStopped() {
-	if m.Running().Err() == nil && !m.isErasing.Load() {
+	if m.Running().Err() == nil && m.erasure() == nil {
 		m.End(errors.Join(errActorStopped, m.host.Close(context.Background())))
 	}
 	close(m.stopped)
@@ -46,6 +25,7 @@ func (m *Member) onStopped() {
 // Close stops this member.
 func (m *Member) Close(ctx context.Context) error {
 	m.Disconnect()
+	m.shared.forget(m)
 	if m.process != nil {
 		m.process.Stop(m.pid)
 	}

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -18,8 +19,8 @@ const probePauseMin, probePauseMax = time.Second, 16 * time.Second
 const probeGap = 4 * time.Millisecond
 
 // A deletionProbe detects that a member has missed the deletion of its group. Such a member never
-// has a leader again. So while it has none, the probe asks the other processes for a tombstone. It
-// is safe for concurrent use.
+// has a leader again. So while it has none, also after a failure, the probe asks the other
+// processes for a tombstone. It is safe for concurrent use.
 type deletionProbe struct {
 	member *Member
 
@@ -59,14 +60,19 @@ func (p *deletionProbe) checkAfter(factor time.Duration) {
 
 // leaderlessStatus returns the member's status if it may have missed a deletion, or nil.
 func (p *deletionProbe) leaderlessStatus() *raft.Status {
-	own := p.member.ownStatus()
+	own := p.member.presentStatus()
 	if own == nil && p.member.Running().Err() == nil { // the actor has not started yet
 		p.checkAfter(2)
 	}
-	if own.GetLeader() != 0 && !raftstatus.Has(own, raft.Problem_REMOVED) {
+	if !mayBeDeleted(own) || p.member.system.IsStopped() {
 		return nil
 	}
 	return own
+}
+
+// mayBeDeleted reports whether a member, whose status may be nil, may have missed a deletion.
+func mayBeDeleted(own *raft.Status) bool {
+	return own != nil && (own.Leader == 0 || raftstatus.Has(own, raft.Problem_REMOVED))
 }
 
 // awaitTurn waits for the earlier probes of the process, and then returns leaderlessStatus.
@@ -76,7 +82,7 @@ func (p *deletionProbe) awaitTurn() *raft.Status {
 	defer func() { <-turn }()
 	own := p.leaderlessStatus()
 	if own != nil {
-		_ = async.Sleep(p.member.Running(), probeGap)
+		_ = async.Sleep(p.member.Present(), probeGap)
 	}
 	return own
 }
@@ -86,13 +92,20 @@ func (p *deletionProbe) check() {
 	if own == nil {
 		return
 	}
+	if m.findsTombstone(m.Present(), own) && m.host.CheckErase() == nil {
+		e := m.erase(false)
+		if <-e.ended; e.err == nil {
+			return
+		}
+	}
+	p.checkAfter(2)
+}
+
+// findsTombstone reports whether another process has deleted the group of a member with a status.
+func (m *Member) findsTombstone(ctx context.Context, own *raft.Status) bool {
 	groupID := own.GroupId
 	if left, ok := m.tombstones.Left(); ok && own.LastIndex == 0 {
 		groupID = keeper.PublicGroupID(left.Group)
 	}
-	if m.FindsTombstone(m.Running(), groupID, own.Members) && m.host.CheckErase() == nil {
-		m.endAsDeleted(func(error) {}) // Err has the result
-		return
-	}
-	p.checkAfter(2)
+	return m.FindsTombstone(ctx, groupID, own.Members)
 }

@@ -1,71 +1,137 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 )
 
-// Delete deletes the group, and closes this member. It returns the members that still have their
-// data.
-func (m *Member) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
-	release, ok := m.host.Hold() // the connections outlive the member
-	if err = cmp.Or(m.Err(), raft.ErrClosed); ok {
-		missed, err = m.DeleteWithOwn(ctx, force, m.hasEndedAsDeleted)
-		release()
-	}
-	if m.hasEndedAsDeleted() { // maybe by another process, at the same time
-		err = nil
-	} else if err == nil {
-		err = m.Err() // this member could not delete its data
-	}
-	if err != nil {
-		return nil, m.DeletionError(err)
-	}
-	return missed, m.Close(ctx)
+// An erasure deletes the data of a member, on a goroutine of its own.
+type erasure struct {
+	// hasLeft: the member has left its group. Otherwise the group is deleted.
+	hasLeft bool
+	// ended is closed after err is set, and the member has ended. If its machine hangs, that is
+	// before its data is deleted.
+	ended chan struct{}
+	err   error
 }
 
-// endAsDeleted ends the member with [group.ErrDeleted], deletes its data, and closes it. It calls
-// report while the host is still open.
-func (m *Member) endAsDeleted(report func(error)) {
-	release, ok := m.host.Hold()
-	if !ok {
-		report(raft.ErrClosed)
+// stopPatience is the time for which the end of a deleted member waits for its machine.
+const stopPatience = time.Second
+
+// erasure returns the one that has begun and has not failed, or nil.
+func (m *Member) erasure() *erasure {
+	m.shared.mu.Lock()
+	defer m.shared.mu.Unlock()
+	return m.ending.erasure
+}
+
+// erase begins to stop a member that runs or has failed, to delete its data, and to close it. It
+// returns the erasure, which may have begun earlier.
+func (m *Member) erase(hasLeft bool) *erasure {
+	m.shared.mu.Lock()
+	defer m.shared.mu.Unlock()
+	if m.ending.erasure != nil {
+		return m.ending.erasure
+	}
+	e := &erasure{hasLeft: hasLeft, ended: make(chan struct{})}
+	var release func()
+	if m.Present().Err() == nil {
+		release, _ = m.host.Hold()
+	}
+	if release == nil {
+		e.err = m.erasureError(raft.ErrClosed)
+		close(e.ended)
+		return e
+	}
+	m.ending.erasure = e
+	erased := make(chan struct{})
+	listed := &persystem.Member{Group: m.Name(), ID: uint64(m.id), Erased: erased}
+	m.shared.groups.Add(listed) // Open waits meanwhile
+	go m.runErasure(e, release, func() {
+		m.shared.groups.Remove(listed)
+		close(erased)
+	})
+	return e
+}
+
+// runErasure ends the member only when its name is free, so that the program can open a new group
+// at once. But a machine may hang for ever, and keep the storage open. Then the tombstone is
+// enough: the data is deleted when the machine returns, or at the next start.
+func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
+	m.process.Stop(m.pid)
+	<-m.ending.halted
+	canErase, hasEnded := m.host.CheckErase() == nil, false
+	var err error
+	if last := m.ending.last; canErase {
+		err = m.host.Bury(m.Name(), tombstone.Tombstone{
+			Group: last.Group, Incarnation: node.Incarnation(last.Status.Incarnation),
+			HasLeft: e.hasLeft,
+		})
+	}
+	select {
+	case <-m.stopped:
+	case <-time.After(stopPatience):
+		m.endErasure(e, err)
+		hasEnded = true
+		<-m.stopped
+	}
+	if err == nil && canErase {
+		err = m.host.Erase(m.Name(), m.id)
+	}
+	releaseName()
+	if !hasEnded {
+		m.endErasure(e, err)
+	}
+	releaseHost()
+	if e.err == nil {
+		_ = m.host.Close(context.Background()) // the store has logged its errors
+	}
+}
+
+// endErasure ends the member. After an error, it is a failed one, whose deletion can be repeated.
+func (m *Member) endErasure(e *erasure, err error) {
+	defer close(e.ended)
+	if err != nil {
+		e.err = m.erasureError(err)
+		m.recordFailure(e.err)
+		m.End(e.err)
+		m.shared.mu.Lock()
+		defer m.shared.mu.Unlock()
+		m.ending.erasure = nil
 		return
 	}
-	err := m.erase(false, group.ErrDeleted)
-	if err == nil {
-		m.Logger().Warn("the group was deleted: this member has stopped, and has deleted its data")
+	m.shared.forget(m)
+	if e.hasLeft {
+		m.End(nil)
+		return
 	}
-	report(err)
-	release()
-	_ = m.host.Close(context.Background()) // the store has logged its errors
+	m.Logger().Warn("the group was deleted: this member has stopped, and deletes its data")
+	m.EndAsDeleted()
+}
+
+func (m *Member) erasureError(err error) error {
+	return fmt.Errorf("raftactor: deleting the data of %q: %w", m.Name(), err)
 }
 
 // closeAfterLeaving closes a member whose removal is committed, and deletes its durable data. If
 // ctx ends first, that continues in the background.
 func (m *Member) closeAfterLeaving(ctx context.Context) error {
-	if !m.host.IsDurable() {
+	if !m.host.IsDurable() || m.Present().Err() != nil { // or again
 		return m.Close(ctx)
 	}
-	release, ok := m.host.Hold()
-	if !ok {
-		return m.Close(ctx) // again
-	}
-	closed := make(chan error, 1)
+	e, closed := m.erase(true), make(chan error, 1)
 	go func() {
-		err := m.erase(true, nil)
-		release()
-		closed <- errors.Join(err, m.Close(context.Background()))
+		<-e.ended
+		closed <- errors.Join(e.err, m.Close(context.Background()))
 	}()
 	select {
 	case err := <-closed:
@@ -73,39 +139,6 @@ func (m *Member) closeAfterLeaving(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-}
-
-// erase stops the member, and deletes its data. Only then does the member end, with this cause, so
-// that the program can open a new group at once. The caller holds the host.
-func (m *Member) erase(hasLeft bool, cause error) error {
-	m.erasing.Lock()
-	defer m.erasing.Unlock()
-	if m.isErasing.Load() {
-		return m.eraseErr
-	}
-	listed := &persystem.Member{Group: m.Name(), ID: uint64(m.id)}
-	m.shared.groups.Add(listed) // Open rejects the name meanwhile
-	if m.Running().Err() != nil {
-		m.shared.groups.Remove(listed)
-		return fmt.Errorf("raftactor: deleting the data of %q: %w", m.Name(), raft.ErrClosed)
-	}
-	m.isErasing.Store(true)
-	m.process.Stop(m.pid)
-	<-m.stopped
-	if err := m.host.Erase(m.Name(), m.id, hasLeft); err != nil {
-		m.eraseErr = fmt.Errorf("raftactor: deleting the data of %q: %w", m.Name(), err)
-		cause = m.eraseErr
-	}
-	m.shared.groups.Remove(listed)
-	m.End(cause)
-	return m.eraseErr
-}
-
-// hasEndedAsDeleted reports whether Err is [group.ErrDeleted]. It waits while the data is deleted.
-func (m *Member) hasEndedAsDeleted() bool {
-	m.erasing.Lock()
-	defer m.erasing.Unlock()
-	return errors.Is(m.Err(), group.ErrDeleted)
 }
 
 // hasLeftBefore reports whether the last member of this name in the store has left its group.

@@ -13,6 +13,7 @@ import (
 
 // Remove removes a member from the group, which may be this one.
 func (m *Member) Remove(ctx context.Context, id uint64) error {
+	m.PrepareRemoval(ctx, id)
 	if raft.ID(id) != m.id {
 		return m.Client().RemoveMember(ctx, raft.ID(id))
 	}

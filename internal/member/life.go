@@ -65,6 +65,10 @@ func (l *life) OnEvent(event any) {
 		l.onNews(e.Address)
 	case keeper.LeaderFound:
 		l.onNews(e.Address)
+	case keeper.Halted:
+		l.member.onHalted(e, l)
+		l.probe.schedule()
+		return
 	case keeper.Stopped:
 		if pid := l.member.addressed.Load(); pid != nil {
 			e.Self.Address = pid.Address
@@ -162,7 +166,7 @@ func (l *life) observe(own *raft.Status) situation {
 // start takes the first steps.
 func (l *life) start(ctx context.Context) {
 	l.probe.start()
-	context.AfterFunc(ctx, l.probe.stop)
+	context.AfterFunc(l.member.Present(), l.probe.stop)
 	own := l.member.ownStatus()
 	if own == nil { // the actor has not started yet, or has ended
 		own, _ = l.member.Status(ctx)
@@ -209,7 +213,6 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 	if own == nil {
 		return rest, nil
 	}
-	m.lastStatus.Store(own)
 	var err error
 	s := l.observe(own)
 	m.place(placementOf(s))

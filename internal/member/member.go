@@ -11,7 +11,6 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 )
@@ -31,18 +30,13 @@ type Member struct {
 	storedFounders []node.Member
 	// status is that of [keeper.Started].
 	status atomic.Pointer[func() *raft.Status]
-	// lastStatus is that of the last step of its life. Before, it has the stored id, or is nil.
-	lastStatus atomic.Pointer[raft.Status]
 	// isOpen is set when Start is complete, and the process may use the member.
 	isOpen  atomic.Bool
 	hasLeft atomic.Bool
 	idFile  string // empty if the member has no directory, or has not joined
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
-	// erasing is held while the member's data is deleted. isErasing is set before its actor stops.
-	erasing   locks.Mutex
-	isErasing atomic.Bool
-	eraseErr  error // guarded by erasing
+	ending     ending
 	// process is the raft actor in this process, and stopped is closed when it has stopped.
 	process    actor.Process
 	stopped    chan struct{}

@@ -2,11 +2,9 @@ package member
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -25,6 +23,7 @@ type process struct {
 	failures  *persystem.Failures
 
 	// mu puts the openings and failures of members, and the starts of observers, in one order.
+	// It also guards a part of the ending of each member.
 	mu        sync.Mutex
 	observers map[*observer]struct{} // guarded by mu
 }
@@ -42,46 +41,15 @@ func newProcess(system *actor.ActorSystem) *process {
 	return p
 }
 
-// open announces a member that has started, and records its failure later.
+// open announces a member that has started.
 func (p *process) open(m *Member) {
+	p.replaceFailed(m)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	m.isOpen.Store(true)
-	p.failures.Clear(m.Name())
 	for o := range p.observers {
 		o.onOpen(m)
 	}
-	context.AfterFunc(m.Running(), func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if m.hasFailed() && len(p.membersOf(m.Name())) == 0 {
-			p.failures.Add(m.failure())
-		}
-	})
-}
-
-// tombstonePatience limits the time by which the failed groups delay a list of the groups.
-const tombstonePatience = 250 * time.Millisecond
-
-// failedGroups returns the names of the first failed groups, in order. A failed member misses the
-// deletion of its group, so the process asks for that now.
-func (p *process) failedGroups(limit int) (names []string) {
-	ctx, cancel := context.WithTimeout(context.Background(), tombstonePatience)
-	defer cancel()
-	var probes sync.WaitGroup
-	all := p.failures.All()
-	for _, f := range all[:min(limit, len(all))] {
-		probes.Go(func() {
-			if f.IsDeleted(ctx) {
-				p.failures.Remove(f)
-			}
-		})
-	}
-	probes.Wait()
-	for _, f := range p.failures.All() {
-		names = append(names, f.Group)
-	}
-	return names[:min(limit, len(names))]
 }
 
 // running returns the running members, in any order.
@@ -110,15 +78,22 @@ func Members(system *actor.ActorSystem) []*Member {
 	return all
 }
 
-// Observe calls onOpen for each member that runs in an actor system, and for each that starts until
-// stop is called. onOpen must not block, and must not call this package.
+// Observe calls onOpen for each member that runs or has failed in an actor system, and for each
+// that starts until stop is called. onOpen must not block, and must not call this package.
 func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
 	p, o := processes.Of(system), &observer{onOpen}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observers[o] = struct{}{}
 	for _, m := range p.running() {
-		onOpen(m)
+		if m.ending.listed == nil {
+			onOpen(m)
+		}
+	}
+	for _, m := range failedOf(p.failures.All()) {
+		if m.isOpen.Load() {
+			onOpen(m)
+		}
 	}
 	return func() {
 		p.mu.Lock()

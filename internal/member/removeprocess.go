@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"example.com/raftactor/internal/persystem"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
@@ -16,12 +18,18 @@ import (
 // removalsMax limits the groups from which a process is removed at a time.
 const removalsMax = 64
 
-// RemoveProcess removes the members at an address from all groups that run in an actor system.
+// RemoveProcess removes the members at an address from all groups of an actor system.
 func RemoveProcess(ctx context.Context, system *actor.ActorSystem, address string) error {
 	if address == "" {
 		return errors.New("raftactor: removing a process: the address is empty, want HOST:PORT")
 	}
 	members := Members(system)
+	for _, m := range failedOf(persystem.FailuresOf(system).All()) {
+		isThere := func(other *raft.MemberInfo) bool { return other.Address == address }
+		if slices.ContainsFunc(m.presentStatus().GetMembers(), isThere) {
+			members = append(members, m) // so that the error names its group
+		}
+	}
 	failures := make([]error, len(members))
 	var isFound atomic.Bool
 	parallel.Each(len(members), removalsMax, func(k int) {

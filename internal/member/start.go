@@ -10,7 +10,6 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
-	"example.com/raftactor/internal/keeper"
 )
 
 // Config has the settings of a member, as in raftactor.Options. They are valid.
@@ -44,6 +43,7 @@ func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 	return &Member{
 		Group: group.New(system, cfg.group()), system: system, host: h,
 		shared: processes.Of(system), stopped: make(chan struct{}),
+		ending: ending{halted: make(chan struct{})},
 	}
 }
 
@@ -71,9 +71,6 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		stored = m.host.Stored(m.Name(), m.id)
 	}
 	m.storedFounders = stored.Founders
-	if id := stored.Group(); id != 0 { // the member may fail before its first step
-		m.lastStatus.Store(&raft.Status{GroupId: keeper.PublicGroupID(id)})
-	}
 	life, store := newLife(m, cfg), m.host.Store
 	if len(founders) > 1 {
 		store = m.host.FounderStore()

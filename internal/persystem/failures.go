@@ -1,64 +1,72 @@
 package persystem
 
 import (
-	"context"
+	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/keeper"
 )
 
-// A Failure stands for a group whose last member in an actor system has failed.
+// A Failure stands for a member of package raftactor, from its failure until it is closed, deleted
+// or opened again.
 type Failure struct {
 	Group  string
 	Member uint64
-	// IsDeleted asks the other processes whether the group has been deleted since.
-	IsDeleted func(context.Context) bool
+	// Keeper has looked after the member.
+	Keeper keeper.Keeper
 }
 
-// Failures has the failed groups of an actor system. It is safe for concurrent use.
+// Failures has the failed members of an actor system. It is safe for concurrent use.
 type Failures struct {
 	mu      sync.Mutex
-	byGroup map[string]*Failure // guarded by mu
+	byGroup map[string][]*Failure // guarded by mu
 }
 
 var failures = NewSlot(func(*actor.ActorSystem) *Failures {
-	return &Failures{byGroup: map[string]*Failure{}}
+	return &Failures{byGroup: map[string][]*Failure{}}
 })
 
-// FailuresOf returns the failed groups of an actor system.
+// FailuresOf returns the failed members of an actor system.
 func FailuresOf(system *actor.ActorSystem) *Failures { return failures.Of(system) }
 
 // Add records a failure.
 func (f *Failures) Add(failure *Failure) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.byGroup[failure.Group] = failure
+	f.byGroup[failure.Group] = append(f.byGroup[failure.Group], failure)
 }
 
-// Clear forgets the failure of a group that is opened again.
-func (f *Failures) Clear(group string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	delete(f.byGroup, group)
-}
-
-// Remove forgets a failure, but no later one of its group.
+// Remove forgets a failure, if it is listed.
 func (f *Failures) Remove(failure *Failure) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.byGroup[failure.Group] == failure {
+	others := slices.DeleteFunc(f.byGroup[failure.Group], func(o *Failure) bool {
+		return o == failure
+	})
+	f.byGroup[failure.Group] = others
+	if len(others) == 0 {
 		delete(f.byGroup, failure.Group)
 	}
 }
 
-// All returns the failures, in the order of their groups.
+// Of returns the failures in one group.
+func (f *Failures) Of(group string) []*Failure {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.byGroup[group])
+}
+
+// All returns the failures, by group and member.
 func (f *Failures) All() []*Failure {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.SortedFunc(maps.Values(f.byGroup), func(a, b *Failure) int {
-		return strings.Compare(a.Group, b.Group)
+	all := slices.Concat(slices.Collect(maps.Values(f.byGroup))...)
+	slices.SortFunc(all, func(a, b *Failure) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Member, b.Member))
 	})
+	return all
 }

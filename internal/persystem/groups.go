@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -27,6 +28,9 @@ type Member struct {
 	Keeper keeper.Keeper
 	// IsRunning is true until the raft actor fails or begins to stop.
 	IsRunning atomic.Bool
+	// Erased is nil, except in the entry that stands for the deletion of a member's data. It is
+	// closed when that has ended.
+	Erased <-chan struct{}
 }
 
 var groups = NewSlot(func(*actor.ActorSystem) *Groups {
@@ -54,14 +58,52 @@ func (g *Groups) Remove(m *Member) {
 	}
 }
 
-// Has reports whether a group has a member.
-func (g *Groups) Has(name string) bool { return len(g.MembersOf(name)) > 0 }
+// erasureTimeout limits the wait for the deletion of a member's data.
+const erasureTimeout = 5 * time.Second
 
-// Names returns the names of the groups with a member, in order.
-func (g *Groups) Names() []string {
+// Has reports whether a group has a member. It waits a while for those whose data is being deleted.
+func (g *Groups) Has(name string) bool {
+	deadline := time.Now().Add(erasureTimeout)
+	for _, m := range g.MembersOf(name) {
+		if m.Erased != nil {
+			select {
+			case <-m.Erased:
+			case <-time.After(time.Until(deadline)):
+			}
+		}
+	}
+	return len(g.MembersOf(name)) > 0
+}
+
+// IsErasing reports whether a group has only members whose data is being deleted.
+func (g *Groups) IsErasing(name string) bool { return areErasing(g.MembersOf(name)) }
+
+func areErasing(members []*Member) bool {
+	for _, m := range members {
+		isItsErasure := func(o *Member) bool { return o.ID == m.ID && o.Erased != nil }
+		if !slices.ContainsFunc(members, isItsErasure) {
+			return false
+		}
+	}
+	return len(members) > 0
+}
+
+// Names returns the names of the groups with a member that runs or has failed, in order.
+func Names(system *actor.ActorSystem) (names []string) {
+	g := GroupsOf(system)
 	g.mu.Lock()
-	defer g.mu.Unlock()
-	return slices.Sorted(maps.Keys(g.members))
+	for name, members := range g.members {
+		if !areErasing(members) {
+			names = append(names, name)
+		}
+	}
+	g.mu.Unlock()
+	// A member is among the failures before it leaves the groups, so this order misses none.
+	for _, f := range FailuresOf(system).All() {
+		names = append(names, f.Group)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // MembersOf returns the members of one group.

@@ -21,14 +21,13 @@ func TestAFailedGroupIsListedUntilItIsDeleted(t *testing.T) {
 		expectFailed := func(want int) {
 			t.Helper()
 			list, err := group.ListAt(patient(t), p[0].System, p[2].Address)
-			if err != nil || len(list.Failed) != want {
+			if err != nil || len(list.Names) != 1+want {
 				t.Fatalf("got %v, %v, want %d failed", list, err, want)
 			}
 		}
 		time.Sleep(time.Second)
 		add(t, members[0], 1)
 		<-bad.Done()
-		must(t, bad.Close(patient(t)))
 		expectFailed(1)
 		must(t, members[0].Delete(patient(t)))
 		expectFailed(0)
@@ -70,13 +69,12 @@ func TestAMemberThatFailsAtItsStartIsForgottenWithItsGroup(t *testing.T) {
 			bad := closing(t)(raftactor.Open(p[2].System, "sum", p[2].Options,
 				func(*int, int) (int, error) { panic("poison") }))
 			<-bad.Done()
-			must(t, bad.Close(patient(t)))
 			time.Sleep(3 * time.Second)
 			must(t, members[0].Delete(patient(t)))
 			p[1].Silence()
 			defer p[1].Heal()
 			list, err := group.ListAt(patient(t), p[0].System, p[2].Address)
-			if err != nil || len(list.Failed) != 0 {
+			if err != nil || len(list.Names) != 1 {
 				t.Errorf("got %v, %v, want no failed group", list, err)
 			}
 		})

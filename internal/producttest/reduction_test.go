@@ -23,7 +23,8 @@ func TestAReductionRightAfterALossKeepsTheMajority(t *testing.T) {
 				defer client.Close()
 				time.Sleep(2 * time.Second)
 				p[2].Silence()
-				if err := reduce(client, patient(t), 2); !errors.Is(err, raft.ErrFailedPrecondition) {
+				err := reduce(client, patient(t), 2)
+				if !errors.Is(err, raft.ErrFailedPrecondition) {
 					t.Fatalf("got %v, want ErrFailedPrecondition", err)
 				}
 				must(t, reduce(client, patient(t), 3))

@@ -295,12 +295,10 @@ func TestABackupThatLeavesOutAGroupFails(t *testing.T) {
 		bad := open("bad")
 		_, _ = bad.Propose(withDeadline(t), 0) // it panics
 		<-bad.Done()
-		must(t, bad.Close(t.Context()))
-		dir = backUp(exitFailed, `group "bad": no member runs, and the one at `+at+" has failed",
-			at)
+		dir = backUp(exitFailed, `group "bad": at `+at+", the member has failed: ", at)
 		timed(t, exitFailed, `group "bad": its backup has failed`, "verify", dir)
 
-		must(t, open("bad").Close(t.Context()))
+		must(t, bad.Close(t.Context()))
 		backUp(exitOK, "has backups of 1 group", at)
 	})
 }

@@ -35,7 +35,6 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	if err != nil {
 		return err
 	}
-	groups = p.withFailed(groups)
 	p.warnOfUnlisted(out)
 	ctx, stop := untilSignal()
 	defer stop()
@@ -120,6 +119,11 @@ func (g surveyed) backupSource() (from *raft.Status, err error) {
 			return g.Answers[id], nil
 		}
 		err = cmp.Or(err, unfit)
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.Errors)) { // a better cause than "no leader"
+		if reason, hasFailed := verdict.FailureOf(g.Errors[id]); hasFailed {
+			return nil, fmt.Errorf("no leader, and member %d has failed: %s", id, reason)
+		}
 	}
 	return nil, err
 }

@@ -25,6 +25,9 @@ func (c *listGroupsCommand) Run(out *printer) error {
 		p.warnOfUnlisted(out)
 		for _, name := range slices.Sorted(maps.Keys(found)) {
 			out.line("%s", name)
+			if err := p.failureOf(name, found[name]); err != nil {
+				out.note("group %q: %v", name, err)
+			}
 		}
 		return nil
 	})
@@ -62,8 +65,9 @@ type deleteCommand struct {
 
 // Help implements [kong.HelpProvider].
 func (*deleteCommand) Help() string {
-	return "The group must have a leader. A member that is down deletes its data when it reaches " +
-		"another process of the group again.\n\n" +
+	return "The group must have a leader, unless it has none because too many members have " +
+		"failed. A member that is down deletes its data when it reaches another process of the " +
+		"group again.\n\n" +
 		"--force is for a group that was never founded, or has lost its majority for good. If " +
 		"a majority is only cut off, it continues the group for some time."
 }
@@ -92,7 +96,7 @@ func (c *deleteCommand) Run(out *printer) error {
 
 // describe prints what --yes would delete.
 func (c *deleteCommand) describe(ctx context.Context, out *printer, member group.Outsider) error {
-	status, err := member.Status(ctx)
+	status, err := member.LastStatus(ctx)
 	if err != nil {
 		return err
 	}

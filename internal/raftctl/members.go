@@ -32,10 +32,14 @@ type removeCommand struct {
 }
 
 func (c *removeCommand) Run(*printer) error {
-	return c.use(func(client *groupClient) error {
+	return c.connect(func(p *processes) error {
+		client, release := p.client(c.Group, p.At)
+		defer release()
 		if c.Force {
 			return client.ForceRemoveMember(client.ctx, raft.ID(c.ID))
 		}
-		return client.RemoveMember(client.ctx, raft.ID(c.ID))
+		members := p.connectTo(c.Group, p.At)
+		defer members.Disconnect()
+		return members.Remove(client.ctx, c.ID)
 	})
 }

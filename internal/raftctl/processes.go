@@ -95,8 +95,8 @@ func (p *processes) asked() []string {
 	return slices.Sorted(maps.Keys(p.listings))
 }
 
-// groupsAt returns the addresses at which each group runs. The error is that of all processes, if
-// none has listed its groups.
+// groupsAt returns the addresses at which each group runs or has failed. The error is that of all
+// processes, if none has listed its groups.
 func (p *processes) groupsAt(addresses []string) (map[string][]string, error) {
 	parallel.Each(len(addresses), groupsAtOnce, func(k int) { _, _ = p.list(addresses[k]) })
 	found := map[string][]string{}

@@ -86,6 +86,9 @@ func memberTable(g *verdict.Group) [][]string {
 	}
 	for _, m := range g.Best.Members {
 		line := []string{fmt.Sprint(m.Id), m.Address, "no reply", "-", "-", "-", "-", "-", ""}
+		if _, hasFailed := verdict.FailureOf(g.Errors[m.Id]); hasFailed {
+			line[2] = "failed"
+		}
 		if s := g.Answers[m.Id]; s != nil {
 			role := strings.ToLower(s.Role.String())
 			if !m.Voter {

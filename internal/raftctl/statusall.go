@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"example.com/raftactor/internal/verdict"
+	"example.com/raftactor/raftpb"
 )
 
 // A statusLine is a group in the output of status --all.
@@ -57,7 +58,7 @@ func checkAllReady(groups []surveyed) error {
 	return nil
 }
 
-// describeAll returns errReported unless all groups work.
+// describeAll returns an error unless all groups are known, and work.
 func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveyed) error {
 	all, verdicts := make([]statusLine, len(groups)), make([]verdict.Verdict, len(groups))
 	for k, g := range groups {
@@ -79,6 +80,10 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 	}
 	if !overall.Works {
 		return errReported
+	}
+	if unreached := p.unreached(groups); len(unreached) > 0 {
+		return fmt.Errorf("the status lacks the groups at %s: start the process, or take it out "+
+			"of --at", strings.Join(unreached, ", "))
 	}
 	return nil
 }
@@ -110,13 +115,17 @@ func processTable(p *processes, groups []surveyed) [][]string {
 	table := [][]string{{"PROCESS", "GROUPS", "LEADS", "STATE"}}
 	for _, address := range p.asked() {
 		list, err := p.list(address)
-		running := len(list.GetNames())
-		line := []string{address, fmt.Sprint(running), fmt.Sprint(leads[address]), "up"}
+		listed := len(list.GetNames())
+		line := []string{address, fmt.Sprint(listed), fmt.Sprint(leads[address]), "up"}
 		switch {
 		case err != nil:
 			line[1], line[3] = "-", errors.Unwrap(err).Error() // without the address
 		case list.Draining:
 			line[3] = "drained"
+		}
+		isRunning := func(g *raftpb.ListedGroup) bool { return g.Failure == "" }
+		if failed := slices.DeleteFunc(slices.Clone(list.GetGroups()), isRunning); len(failed) > 0 {
+			line[3] += ", with " + count(len(failed), "failed member")
 		}
 		table = append(table, line)
 	}

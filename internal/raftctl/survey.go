@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,23 +61,15 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 	}
 }
 
-// withFailed adds the groups that a survey has missed because their members have failed.
-func (p *processes) withFailed(groups []surveyed) []surveyed {
-	isKnown := map[string]bool{}
-	for _, g := range groups {
-		isKnown[g.name] = true
-	}
-	for _, address := range p.asked() {
-		list, _ := p.list(address) // see unreached
-		for _, name := range list.GetFailed() {
-			if !isKnown[name] {
-				isKnown[name] = true
-				groups = append(groups, surveyed{name: name, err: fmt.Errorf("no member runs, and "+
-					"the one at %s has failed: the log of that process has the reason", address)})
-			}
+// failureOf returns an error if one of some processes has listed its member of a group as failed.
+func (p *processes) failureOf(name string, at []string) error {
+	for _, address := range at {
+		list, _ := p.list(address)
+		if k, ok := slices.BinarySearch(list.GetNames(), name); ok && list.Groups[k].Failure != "" {
+			return fmt.Errorf("at %s, the member has failed: %s", address, list.Groups[k].Failure)
 		}
 	}
-	return groups
+	return nil
 }
 
 // unreached returns the processes in --at that have not listed their groups, and that have a member
@@ -102,7 +95,11 @@ func (p *processes) statuses(name string, at []string) (*verdict.Group, error) {
 		}
 		return c.Status(ctx, member)
 	}
-	return c.statuses(c.ctx)
+	g, err := c.statuses(c.ctx)
+	if err != nil {
+		err = cmp.Or(p.failureOf(name, at), err)
+	}
+	return g, err
 }
 
 // Verdict is that of the group, also if no member has answered.

@@ -23,6 +23,12 @@ func Member(s *raftpb.Status, id uint64) *raftpb.MemberInfo {
 	return nil
 }
 
+// Voters returns the voters of the configuration in a status, which may be nil.
+func Voters(s *raftpb.Status) []*raftpb.MemberInfo {
+	isLearner := func(m *raftpb.MemberInfo) bool { return !m.Voter }
+	return slices.DeleteFunc(slices.Clone(s.GetMembers()), isLearner)
+}
+
 // IsIncarnation reports whether a member of a configuration may be the storage with a status.
 func IsIncarnation(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	return m.Incarnation == 0 || m.Incarnation == own.Incarnation

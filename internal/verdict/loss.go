@@ -30,10 +30,14 @@ func (g *Group) remedy(lost []string, spare int) string {
 		return "Too many have lost their data. Give them their directories back, or see " +
 			"raftctl recover."
 	}
+	if failures := g.failures(); len(failures) > 0 {
+		return fmt.Sprintf("%s: %s", describeFailures(failures), withAdvice(failures[0].Detail))
+	}
 	return fmt.Sprintf("Bring back member %s, or repair the network.", strings.Join(lost, " or "))
 }
 
-// followed returns the leader that the members follow in the highest term, or 0.
+// followed returns the leader that the members follow in the highest term, unless it has
+// failed, or 0.
 func (g *Group) followed() uint64 {
 	newest := g.Own
 	for _, s := range g.Answers {
@@ -41,25 +45,8 @@ func (g *Group) followed() uint64 {
 			newest = s
 		}
 	}
-	return newest.Leader
-}
-
-// failureMark precedes the reason when a system replies for a member that has failed. It is part of
-// the protocol between systems.
-const failureMark = "the member has failed: "
-
-// failures returns a problem for each member whose process has reported its failure.
-func (g *Group) failures() (problems []Problem) {
-	for _, m := range g.Best.Members {
-		if _, reason, ok := strings.Cut(fmt.Sprint(g.Errors[m.Id]), failureMark); ok {
-			problems = append(problems, Problem{m.Id, raft.Problem_STOPPED.String(), reason})
-		}
+	if g.hasFailed(newest.Leader) {
+		return 0
 	}
-	return problems
-}
-
-// firstLine returns the text of an error without the stack of a panic.
-func firstLine(text string) string {
-	line, _, _ := strings.Cut(text, "\n")
-	return line
+	return newest.Leader
 }

@@ -17,6 +17,8 @@ func (g *Group) CheckReady() error {
 	}
 	_, lost, silent := g.count()
 	switch s := g.firstUnready(); {
+	case len(g.failures()) > 0:
+		return errors.New(strings.ToLower(describeFailures(g.failures())))
 	case len(silent) > 0:
 		return fmt.Errorf("member %s does not answer", silent[0])
 	case s != nil:

@@ -93,12 +93,18 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 func Disconnected(isClosed bool, cause error) Verdict {
 	v := Verdict{Level: bad, Problems: []Problem{}}
 	v.Title, v.Reason = "No member answers this process.", "Start one, or repair the network."
-	if isClosed {
-		v.Title = "The member in this process has stopped."
-		v.Reason = "Restart the process. The pages of other members still show the group."
+	const elsewhere = " The pages of other members still show the group."
+	const stopped = "The member in this process has stopped."
+	switch reason, hasFailed := FailureOf(cause); {
+	case isClosed && hasFailed:
+		v.Title, v.Reason = stopped, "It has failed: "+withAdvice(reason)+elsewhere
+	case isClosed:
+		v.Title, v.Reason = stopped, "Restart the process."+elsewhere
 		if cause != nil {
 			v.Reason = fmt.Sprintf("%s. %s", firstLine(cause.Error()), v.Reason)
 		}
+	case hasFailed:
+		v.Title, v.Reason = doesNotWork, "No member runs, and one has failed: "+withAdvice(reason)
 	}
 	return v
 }
@@ -209,9 +215,11 @@ func tolerance(spare int, hasLost bool) string {
 
 // working returns the level of a group that works, and the reason.
 func (g *Group) working(lost, silent []string, problems []Problem) (Level, string) {
-	switch members := len(g.Best.Members); {
+	switch members, failures := len(g.Best.Members), g.failures(); {
 	case g.isOutside():
 		return warning, fmt.Sprintf("Member %d, which was asked, is not in the group.", g.Own.Id)
+	case len(failures) > 0:
+		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures), failures[0].Detail)
 	case len(silent) == 1:
 		return warning, fmt.Sprintf("Member %s does not answer.", silent[0])
 	case len(silent) > 1:

@@ -54,14 +54,20 @@ func (t *Transport) equivalents(request proto.Message) (all []Request) {
 	add := func(m *member, message proto.Message) {
 		all = append(all, Request{m.group, m.id, message})
 	}
+	failures := persystem.FailuresOf(t.cfg.Actors)
+	addFailed := func(failed []*persystem.Failure, message proto.Message) {
+		for _, f := range failed {
+			all = append(all, Request{f.Group, node.ID(f.Member), message})
+		}
+	}
 	switch r := request.(type) {
 	case *raftpb.ListGroups:
 		for _, m := range t.allMembers() {
 			add(m, &raftpb.GetStatus{})
 		}
-		for _, f := range persystem.FailuresOf(t.cfg.Actors).All() {
-			all = append(all, Request{f.Group, node.ID(f.Member), &raftpb.GetStatus{}})
-		}
+		addFailed(failures.All(), &raftpb.GetStatus{})
+	case *raftpb.GetFailedMembers:
+		addFailed(failures.Of(r.Group), &raftpb.GetStatus{})
 	case *raftpb.GetFounders:
 		for _, m := range t.membersOf(r.Group) {
 			add(m, &raftpb.GetStatus{})
@@ -73,6 +79,10 @@ func (t *Transport) equivalents(request proto.Message) (all []Request) {
 	case *raftpb.DeleteMember:
 		for _, m := range t.membersOf(r.Group) {
 			add(m, &raftpb.ChangeMembers{Change: raftpb.ChangeMembers_REMOVE, Id: uint64(m.id)})
+		}
+		for _, f := range failures.Of(r.Group) {
+			removal := &raftpb.ChangeMembers{Change: raftpb.ChangeMembers_REMOVE, Id: f.Member}
+			all = append(all, Request{f.Group, node.ID(f.Member), removal})
 		}
 	}
 	return all
@@ -103,11 +113,12 @@ var requests = map[protoreflect.FullName]rights{
 	proto.MessageName(&raftpb.ReadSnapshot{}):       ofMember,
 
 	// To a whole system.
-	proto.MessageName(&raftpb.ListGroups{}):   ofClient,
-	proto.MessageName(&raftpb.GetDeletion{}):  ofClient,
-	proto.MessageName(&raftpb.GetFounders{}):  ofMember,
-	proto.MessageName(&raftpb.DrainProcess{}): ofMember,
-	proto.MessageName(&raftpb.DeleteMember{}): ofMember,
+	proto.MessageName(&raftpb.ListGroups{}):       ofClient,
+	proto.MessageName(&raftpb.GetDeletion{}):      ofClient,
+	proto.MessageName(&raftpb.GetFailedMembers{}): ofClient,
+	proto.MessageName(&raftpb.GetFounders{}):      ofMember,
+	proto.MessageName(&raftpb.DrainProcess{}):     ofMember,
+	proto.MessageName(&raftpb.DeleteMember{}):     ofMember,
 }
 
 // NeedsMember reports whether a message needs a member's rights.

@@ -1,0 +1,43 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	raft "example.com/raftactor/actor"
+)
+
+// deleteOthers deletes the known members, and returns those for which that has failed.
+func (d *Deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo, err error) {
+	failures := make([]error, len(d.known))
+	// A member with an unknown incarnation is recognized only until the own one ends: see
+	// isOfGroup. Otherwise, no member waits for another one, which may be silent.
+	var identified, all sync.WaitGroup
+	identified.Add(len(d.known))
+	for k, member := range d.known {
+		all.Go(func() {
+			identify := sync.OnceFunc(identified.Done)
+			if member.Incarnation != 0 {
+				identify()
+			}
+			reply := d.statuses(ctx, d.known[k:k+1])[0]
+			identify()
+			identified.Wait()
+			if failures[k] = reply.Err; reply.Err == nil {
+				limited, cancel := context.WithTimeout(ctx, leaderTimeout)
+				defer cancel()
+				failures[k] = d.request(limited, member.Address, reply.Status.Incarnation, false)
+			}
+		})
+	}
+	all.Wait()
+	for k, member := range d.known {
+		if failures[k] != nil {
+			missed = append(missed, member)
+		}
+	}
+	isSame := func(a, b error) bool { return a != nil && b != nil && a.Error() == b.Error() }
+	return missed, errors.Join(slices.CompactFunc(failures, isSame)...) // such as a denial
+}

@@ -1,0 +1,63 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/raftpb"
+)
+
+// A Failure is what remains of a failed member in this process. The error of [Group.Status] wraps
+// it.
+type Failure struct {
+	Cause error
+	// Last is the member's last status. It names no leader, and its only problem is STOPPED, with
+	// the first line of the cause. Do not change it.
+	Last *raft.Status
+	// IsDurable reports whether the member's log outlives the process.
+	IsDurable bool
+}
+
+func (f *Failure) Error() string { return fmt.Sprint("the member has failed: ", f.Cause) }
+
+func (f *Failure) Unwrap() error { return f.Cause }
+
+// Reason returns the first line of the cause.
+func (f *Failure) Reason() string { return f.Last.Problems[0].Detail }
+
+// SetFailure records the failure of the member in this process, before its End.
+func (g *Group) SetFailure(f *Failure) { g.failure.Store(f) }
+
+// Failure returns that of the member in this process, or nil if it has none or is no longer
+// present.
+func (g *Group) Failure() *Failure {
+	if g.present.Err() != nil {
+		return nil
+	}
+	return g.failure.Load()
+}
+
+// LastStatus is [Group.Status], which also accepts [Failure].Last of a member that has failed.
+func (g *Group) LastStatus(ctx context.Context) (*raft.Status, error) {
+	return g.firstStatus(ctx, g.entries, g.askAlsoFailed)
+}
+
+// askAlsoFailed is an [Ask] that returns [Failure].Last for a member that has failed.
+func (g *Group) askAlsoFailed(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+	status, err := g.ask(ctx, member)
+	if !errors.Is(err, raft.ErrStopped) {
+		return status, err
+	}
+	failed, _ := ask[*raftpb.FailedMembers](ctx, g.system, g.reachable(member).Address,
+		&raftpb.GetFailedMembers{Group: g.cfg.Name}) // an older release has none
+	for _, last := range failed.GetMembers() {
+		if id := IDOf(member); id == 0 || id == last.Id {
+			return last, nil
+		}
+	}
+	return nil, err
+}

@@ -1,0 +1,69 @@
+package group
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// A leader removes a voter only if a majority of the remaining ones replies to a new round. Leaders
+// of 22dacac and 065d517 trust their last contact instead, which may be from before a loss. So the
+// caller asks the remaining voters, too. It may not reach all that the leader does, so it rejects
+// nothing: it only gives the leader the time to notice a loss.
+
+// lossTimeout is the time in which a leader notices a silent process, with the default timeouts.
+const lossTimeout = 2 * time.Second
+
+// PrepareRemoval returns when a removal is safe with an older leader, as far as this process knows.
+func (g *Group) PrepareRemoval(ctx context.Context, id uint64) {
+	limited, cancel := context.WithTimeout(ctx, patienceWithin(ctx))
+	defer cancel()
+	if leader, err := g.LeaderStatus(raftstatus.Brief(limited)); err == nil {
+		g.awaitLosses(ctx, leader, id)
+	}
+}
+
+// awaitLosses waits if the leader counts on a majority without a member, and none replies now.
+func (g *Group) awaitLosses(ctx context.Context, leader *raft.Status, id uint64) {
+	if !raftstatus.Member(leader, id).GetVoter() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), patienceWithin(ctx))
+	defer cancel()
+	remaining := slices.DeleteFunc(raftstatus.Voters(leader), func(m *raft.MemberInfo) bool {
+		return m.Id == id
+	})
+	r, missing := newRound(ctx, Ask(g.ask).inGroupOf(leader)), len(remaining)/2+1
+	defer r.stop()
+	for _, m := range remaining {
+		if m.Id == leader.Id {
+			missing--
+		} else if m.Contact == raft.MemberInfo_REACHABLE {
+			r.start(g.Peer(leader, m.Id))
+		}
+	}
+	if len(r.requests) < missing {
+		return // the leader rejects the removal
+	}
+	for missing > 0 {
+		q := r.next(0)
+		if q == nil {
+			<-ctx.Done()
+			return
+		}
+		if q.Status != nil {
+			missing--
+		}
+	}
+}
+
+// patienceWithin returns lossTimeout, but leaves half of the context's time to the removal.
+func patienceWithin(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(lossTimeout, time.Until(deadline)/2)
+	}
+	return lossTimeout
+}

@@ -1,0 +1,64 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
+)
+
+// Delete deletes the group, and closes this member, which may have failed. It returns nil only if
+// the member has ended with [group.ErrDeleted].
+func (m *Member) Delete(ctx context.Context) error {
+	err := cmp.Or(m.Err(), raft.ErrClosed)
+	if m.Present().Err() == nil {
+		if release, ok := m.host.Hold(); ok { // the connections outlive the member
+			err = m.StartDeletion(ctx, false, m.isBeingDeleted, release).Wait(ctx)
+		}
+	}
+	if err != nil && !m.isBeingDeleted() { // maybe by another process, at the same time
+		return m.DeletionError(err)
+	}
+	e := m.erase(false)
+	select {
+	case <-e.ended:
+	case <-ctx.Done():
+	}
+	switch {
+	case errors.Is(m.Err(), group.ErrDeleted):
+	case ctx.Err() != nil:
+		return m.DeletionError(fmt.Errorf("this member is still being deleted: %w: %w",
+			raft.ErrUnknown, ctx.Err()))
+	default:
+		return m.DeletionError(cmp.Or(e.err, raft.ErrClosed))
+	}
+	select {
+	case <-m.stopped:
+		return m.host.CloseAfterDeletion(ctx)
+	default: // the machine hangs, and the erasure closes the host
+		return nil
+	}
+}
+
+// endAsDeleted ends the member with [group.ErrDeleted], deletes its data, and closes it. It calls
+// report while the host is still open.
+func (m *Member) endAsDeleted(report func(error)) {
+	release, ok := m.host.Hold()
+	if !ok {
+		report(raft.ErrClosed)
+		return
+	}
+	defer release()
+	e := m.erase(false)
+	<-e.ended
+	report(e.err)
+}
+
+// isBeingDeleted reports whether the member has ended with [group.ErrDeleted], or is about to.
+func (m *Member) isBeingDeleted() bool {
+	e := m.erasure()
+	return e != nil && !e.hasLeft
+}

@@ -1,0 +1,103 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/tombstone"
+
+	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/internal/persystem"
+	"example.com/raftactor/raftpb"
+)
+
+const (
+	// listedMax limits the groups in one reply.
+	listedMax = 1000
+	// tombstonePatience limits the time by which the search for tombstones delays a reply.
+	tombstonePatience = 250 * time.Millisecond
+	// searchesMax limits the groups whose tombstones are searched at a time.
+	searchesMax = 64
+)
+
+// list returns a part of the groups. Programs open the listed groups, and would found a deleted one
+// again. So a member without a leader looks for a tombstone now, and not only at its next probe.
+func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
+	names := persystem.Names(a.system)
+	start, isListed := slices.BinarySearch(names, r.After)
+	if isListed {
+		start++
+	}
+	list := &raftpb.GroupList{Draining: a.process.isDrained.Load()}
+	ctx, cancel := context.WithTimeout(context.Background(), tombstonePatience)
+	defer cancel()
+	// The caller continues after the last name, so only the last part may be empty.
+	for names = names[start:]; len(names) > 0 && len(list.Names) == 0; {
+		groups := make([]*raftpb.ListedGroup, min(listedMax, len(names)))
+		parallel.Each(len(groups), searchesMax, func(k int) {
+			groups[k] = a.describe(ctx, names[k])
+		})
+		for k, g := range groups {
+			if g != nil {
+				list.Names, list.Groups = append(list.Names, names[k]), append(list.Groups, g)
+			}
+		}
+		names = names[len(groups):]
+	}
+	list.More = len(names) > 0
+	return list
+}
+
+// describe returns a group for a list, or nil if it turns out to be deleted.
+func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
+	listed := &raftpb.ListedGroup{}
+	for _, m := range a.process.presentOf(name) {
+		own := m.presentStatus()
+		if mayBeDeleted(own) && ctx.Err() == nil && m.findsTombstone(ctx, own) {
+			if m.isOpen.Load() && m.host.CheckErase() == nil {
+				m.erase(false)
+			}
+			return nil
+		}
+		listed.GroupId = cmp.Or(listed.GroupId, own.GetGroupId())
+		if f := m.Failure(); f != nil {
+			listed.Failure = f.Reason()
+		}
+	}
+	isGone := len(a.process.groups.MembersOf(name)) == 0 && listed.Failure == ""
+	if isGone || a.process.groups.IsErasing(name) { // since the start of the request
+		return nil
+	}
+	return listed
+}
+
+// WithoutDeleted returns the names in a list from an address, except those of groups that this
+// system has deleted, or the store in dir, which may be empty.
+func WithoutDeleted(
+	ctx context.Context, system *actor.ActorSystem, dir, address string, list *raftpb.GroupList,
+) (names []string) {
+	for k, name := range list.Names {
+		tombstones, id := host.Tombstones(system, name), list.Groups[k].GroupId
+		if dir != "" {
+			stored, _ := tombstone.Read(dir, name) // the start of a member reports damage
+			tombstones = append(tombstones, stored...)
+		}
+		if id == 0 && len(tombstones) > 0 { // the other system may be older
+			g := group.Connect(system, group.Config{Name: name, Contacts: []string{address}})
+			status, _ := g.Status(raftstatus.Brief(ctx))
+			g.Disconnect()
+			id = status.GetGroupId()
+		}
+		if id == 0 || !isDeleted(tombstones, id, 0) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

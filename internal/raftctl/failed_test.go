@@ -1,0 +1,50 @@
+package raftctl
+
+import (
+	"context"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	"example.com/raftactor/internal/simtest"
+)
+
+func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
+	for name, failing := range map[string]uint64{"everywhere": 3, "in a majority": 2} {
+		simulateAs(t, name, func(t *testing.T) {
+			all := simtest.Of(t).Processes(3)
+			var bad *raftactor.Value[int, int, int]
+			for _, p := range all {
+				apply := func(*int, int) (int, error) {
+					if time.Sleep(time.Second); p.Options.ID <= failing {
+						panic("no user \u202eevil")
+					}
+					return 0, nil
+				}
+				for _, name := range []string{"good", "bad"} {
+					v, err := raftactor.Open(p.System, name, p.Options, apply)
+					must(t, err)
+					t.Cleanup(func() { v.Close(context.Background()) })
+					bad = v
+				}
+			}
+			_, _ = bad.Propose(withDeadline(t), 1)
+			time.Sleep(5 * time.Second)
+			expect := func(code int, want string, args ...string) {
+				t.Helper()
+				timed(t, code, want, append(args, "--insecure", "--at", all[0].Address)...)
+			}
+			const reason = `no user \u202eevil`
+			expect(exitOK, reason, "groups", "list")
+			expect(exitFailed, reason, "status", "--group", "bad")
+			expect(exitFailed, "correct the program, or skip the command", "status", "--all")
+			expect(exitFailed, reason, "backup", "--all", filepath.Join(t.TempDir(), "b"))
+			expect(exitOK, "Nothing has been changed", "groups", "delete", "--group", "bad")
+			expect(exitOK, "is deleted", "groups", "delete", "--group", "bad", "--yes")
+			expect(exitOK, "The group works", "status", "--all")
+			expect(exitFailed, "the status lacks the groups at", "status", "--all", "--at",
+				freeAddress(t))
+		})
+	}
+}

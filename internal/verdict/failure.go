@@ -1,0 +1,67 @@
+package verdict
+
+import (
+	"fmt"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+)
+
+// These texts are part of the protocol between systems, also of older releases.
+const (
+	// failureMark precedes the reason when a system replies for a member that has failed.
+	failureMark = "the member has failed: "
+	// machineMark is in the reason if the machine has failed, and commandMark if that was at a
+	// command.
+	machineMark, commandMark = "the machine failed to ", "the machine failed to apply "
+)
+
+// FailureOf returns the first line of the reason if the error of a request, which may be nil,
+// reports that the member has failed.
+func FailureOf(err error) (reason string, hasFailed bool) {
+	_, reason, hasFailed = strings.Cut(fmt.Sprint(err), failureMark)
+	return firstLine(reason), hasFailed
+}
+
+// failures returns a problem for each member whose process has reported its failure.
+func (g *Group) failures() (problems []Problem) {
+	for _, m := range g.Best.Members {
+		if reason, ok := FailureOf(g.Errors[m.Id]); ok {
+			problems = append(problems, Problem{m.Id, raft.Problem_STOPPED.String(), reason})
+		}
+	}
+	return problems
+}
+
+// hasFailed reports whether the process of a member has reported its failure.
+func (g *Group) hasFailed(id uint64) bool {
+	_, hasFailed := FailureOf(g.Errors[id])
+	return hasFailed
+}
+
+// describeFailures names the failed members, of which there is at least one.
+func describeFailures(failures []Problem) string {
+	var ids []string
+	for _, p := range failures {
+		ids = append(ids, fmt.Sprint(p.Member))
+	}
+	if len(ids) == 1 {
+		return fmt.Sprintf("Member %s has failed", ids[0])
+	}
+	return fmt.Sprintf("Members %s have failed", strings.Join(ids, " and "))
+}
+
+// withAdvice returns the reason of a failure, and the way out.
+func withAdvice(reason string) string {
+	if strings.Contains(reason, commandMark) {
+		return reason + ". A restart applies this command again: correct the program, or skip " +
+			"the command."
+	}
+	return reason + ". Remove the cause, and restart the process."
+}
+
+// firstLine returns the text of an error without the stack of a panic.
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
+}
