@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/printable"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
@@ -20,9 +21,12 @@ const reasonsMax = 20
 type failure struct {
 	group Group
 	err   error
+	// isCommon: all members of the group have the cause in common.
+	isCommon bool
 }
 
-// probe returns a handler that fails if a group has a problem of this kind.
+// probe returns a handler that fails if a group has a problem of this kind. A probe of the whole
+// process ignores problems that neither a restart nor another process can cure.
 func (h *handler) probe(problem error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(raftstatus.Brief(r.Context()), probeTimeout)
@@ -41,14 +45,17 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 			switch err := g.group.Health(ctx); {
 			case g.isGone():
 			case errors.Is(err, problem):
-				failures = append(failures, failure{g.group, err})
+				failures = append(failures, failure{group: g.group, err: err})
 			default:
 				passed = append(passed, g.group)
 			}
 		}
+		if len(failures) > 0 {
+			failures = curable(ctx, problem, failures, passed)
+		}
 		isOK := len(failures) == 0 || problem == raft.ErrNotReady && areNew(ctx, failures, passed)
 		if !isOK {
-			http.Error(w, reasons(failures), http.StatusServiceUnavailable)
+			http.Error(w, printable.Text(reasons(failures)), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, "ok")

@@ -25,6 +25,13 @@ func requestStatuses(ctx context.Context, g Group, silent *group.Silence) status
 	if err != nil {
 		return statuses{verdict.NewGroup(nil, nil), err}
 	}
+	return statuses{Group: surveyFrom(ctx, g, own, silent)}
+}
+
+// surveyFrom asks the other members in the status of one.
+func surveyFrom(
+	ctx context.Context, g Group, own *raft.Status, silent *group.Silence,
+) *verdict.Group {
 	byID := silent.Skip(func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		return g.MemberStatus(ctx, group.IDOf(member))
 	})
@@ -34,7 +41,7 @@ func requestStatuses(ctx context.Context, g Group, silent *group.Silence) status
 		return byID(ctx, actor.NewPID(address, member.Id))
 	}
 	all, _ := group.Survey{Group: g.Name(), Ask: ask}.All(ctx, own, nil) // has own
-	return statuses{Group: all}
+	return all
 }
 
 func (s statuses) verdict(of Group) verdict.Verdict {
