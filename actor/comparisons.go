@@ -14,6 +14,9 @@ import (
 const (
 	// pauseMin is the time without entries after which all members probably are at the same index.
 	pauseMin = 200 * time.Millisecond
+	// pauseWaitMax is the time after which a member hashes without a pause. Commands that come so
+	// rarely leave the others at the same index long enough.
+	pauseWaitMax = 5 * time.Second
 	// A hash in a pause is paid for by the entries since the last one, and by 0.2 % of the time.
 	pauseHashCostPerEntry, pauseHashTimeDivisor = 20 * time.Microsecond, 500
 	// hashCostMin stands for the messages, which cost more than a command if the state is small.
@@ -88,7 +91,8 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 	if now.Applied != c.applied {
 		c.applied, c.appliedAt = now.Applied, c.clock
 	}
-	if c.hashesState && hasCaughtUp && c.applied > c.hashed && c.isInPause() &&
+	isOverdue := c.clock-c.hashedAt >= int64(c.cfg.ticks(pauseWaitMax))
+	if c.hashesState && hasCaughtUp && c.applied > c.hashed && (c.isInPause() || isOverdue) &&
 		len(now.Configuration.Members) > 1 && c.credit() >= c.cost {
 		c.hashed, c.hashedAt, c.costMin = c.applied, c.clock, hashCostMin
 		c.feed.work.Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
