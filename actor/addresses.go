@@ -21,6 +21,9 @@ type addressBook struct {
 	unreachable []ID
 	// moved has the new addresses of members, by their addresses in the configuration.
 	moved map[Member]string
+	// linked are the members that the transport knows. removed are earlier ones, which the leader
+	// still tells of their removal.
+	linked, removed []node.Member
 }
 
 // pidAt returns the raft actor of another member: in this actor system or, with remoting, at its
@@ -67,7 +70,10 @@ func (b *addressBook) configuration() node.Configuration {
 }
 
 func (b *addressBook) addressOf(id ID) string {
-	m, _ := b.node.Configuration().Member(id)
+	m, ok := b.node.Configuration().Member(id)
+	if !ok && b.node.Role() == node.Leader {
+		m, _ = node.Configuration{Members: b.removed}.Member(id)
+	}
 	return cmp.Or(b.moved[Member{id, m.Address}], m.Address)
 }
 
@@ -86,6 +92,12 @@ func (b *addressBook) setUnreachable(peer ID) {
 
 // membershipChanged drops the moves that the configuration has recorded.
 func (b *addressBook) membershipChanged() {
+	peers := b.node.Status().Peers
+	b.removed = slices.DeleteFunc(slices.Concat(b.linked, b.removed), func(m node.Member) bool {
+		return !slices.ContainsFunc(peers, func(p node.PeerStatus) bool {
+			return p.ID == m.ID && p.Removed
+		})
+	})
 	maps.DeleteFunc(b.moved, func(old Member, _ string) bool {
 		m, _ := b.node.Configuration().Member(old.ID)
 		return m.Address != old.Address
@@ -106,5 +118,6 @@ func (b *addressBook) configureLink() {
 		// A new member catches up. Its leader may have had another address or system back then.
 		c = node.Configuration{}
 	}
+	b.linked = c.Members
 	b.link.Configure(c)
 }

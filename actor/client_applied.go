@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
 )
 
 // ErrCompacted matches every [*CompactedError].
@@ -48,8 +50,8 @@ const (
 	// before the last one.
 	creditWindow      = 1024
 	creditWindowBytes = 4 << 20
-	// appliedTimeout is how long a stream waits for a message of its member before it subscribes at
-	// the next one. Silence after the start is normal in this process, where no message is lost.
+	// appliedTimeout is how long a stream waits for a message of its member before it subscribes
+	// again. Silence after the start is normal in this process, where no message is lost.
 	appliedTimeout = 10 * time.Second
 	// Pauses after failed subscriptions.
 	appliedPauseMin = 5 * time.Millisecond
@@ -58,7 +60,8 @@ const (
 
 // Applied yields the applied commands from an index, in order, each once and without a gap. From
 // index 0 it yields the commands that are applied from now on. They come from the first of the
-// client's members, and when that stops, from another one whose log has the next command.
+// client's members. When that stops or is not ready, they come from another one whose log has the
+// next command.
 //
 // The last element is an error: the context's, wrapped; [ErrClosed] when the client is closed; or a
 // [*CompactedError] when no available member has the next command in its log. Leaving the loop ends
@@ -108,6 +111,11 @@ type appliedStream struct {
 	messages              chan any
 	number, bytes         uint64
 	granted, grantedBytes uint64
+
+	// choices come while the stream has a member. chosen is the next member, or nil for the next in
+	// turn. stalled is one that has stopped delivering, and is passed over until another delivers.
+	choices         chan memberChoice
+	chosen, stalled *actor.PID
 }
 
 // run subscribes at one member after the other.
@@ -118,13 +126,29 @@ func (s *appliedStream) run(ctx context.Context) error {
 	for attempt := 0; ; attempt++ {
 		s.client.worker.post(membersNeeded{})
 		members := *s.client.known.Load()
-		resume, err := s.stream(ctx, members[attempt%len(members)])
+		isChosen := func(m *actor.PID) bool { return m.Equal(s.chosen) }
+		if k := slices.IndexFunc(members, isChosen); k >= 0 {
+			attempt = k
+		}
+		member := members[attempt%len(members)]
+		s.chosen = nil
+		resume, err := Index(0), error(nil)
+		if s.stalled == nil || !isSameMember(member, s.stalled) || s.failures > len(members) {
+			resume, err = s.stream(ctx, member)
+		}
 		if err != nil || s.isEnded {
 			return err
 		}
+		if s.chosen != nil {
+			continue
+		}
+		s.client.askForDeletion(s.group, member)
 		s.failures++
 		if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
 			s.resume = resume
+		}
+		if s.client.deletion.isDeleted(s.group) {
+			return keeper.ErrDeleted
 		}
 		if s.resume != 0 && s.failures >= len(members) {
 			return &CompactedError{Requested: s.next, FirstAvailable: s.resume}
@@ -132,9 +156,9 @@ func (s *appliedStream) run(ctx context.Context) error {
 		if s.metOtherGroup && s.failures >= len(members) {
 			return otherGroupError{}
 		}
-		s.messages = nil
+		s.messages, s.choices = nil, nil
 		pause := min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax)
-		if _, err := s.receive(ctx, pause); err != nil {
+		if _, _, err := s.receive(ctx, pause); err != nil {
 			return err
 		}
 	}
@@ -147,12 +171,29 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 	defer unsubscribe()
 	s.messages, s.number, s.bytes = messages, 0, 0
 	s.granted, s.grantedBytes = creditWindow, creditWindowBytes
+	checking, stopChecks := context.WithCancel(ctx)
+	defer stopChecks()
+	s.choices = make(chan memberChoice)
+	go s.client.chooseMembers(checking, member, s.choices)
 	previous, isStarted := uint64(0), false
+	var silence time.Duration // since the last message, as far as the stream has waited
+	isReady := false
 	for {
-		message, err := s.receive(ctx, s.timeout)
+		message, waited, err := s.receive(ctx, s.timeout-silence)
 		if err != nil {
 			return 0, err
 		}
+		if choice, ok := message.(memberChoice); ok {
+			silence += waited
+			if isReady = choice.member.Equal(member); isReady {
+				continue
+			}
+			if s.chosen = choice.member; choice.isEscape && silence >= memberCheckInterval/2 {
+				s.stalled = member
+			}
+			return 0, nil
+		}
+		silence = 0
 		switch m := message.(type) {
 		case *SubscriptionStarted:
 			if isStarted || s.next != 0 && uint64(s.next) != m.PreviousIndex+1 ||
@@ -160,7 +201,7 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 				return 0, nil
 			}
 			isStarted, previous, s.next = true, m.PreviousIndex, Index(m.PreviousIndex+1)
-			s.failures, s.resume, s.metOtherGroup = 0, 0, false
+			s.failures, s.resume, s.metOtherGroup, s.stalled = 0, 0, false, nil
 		case *Applied:
 			if !isStarted || m.PreviousIndex != previous || m.Index <= previous ||
 				m.Number != s.number+1 {
@@ -188,9 +229,13 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 			}
 			return 0, nil
 		case nil:
-			if !isStarted || !async.IsLocal(s.client.system, member) {
-				return 0, nil
+			if isStarted && async.IsLocal(s.client.system, member) {
+				continue
 			}
+			if isStarted && isReady { // its last message may be lost
+				s.chosen = member
+			}
+			return 0, nil
 		default: // the member has terminated, or does not exist
 			return 0, nil
 		}
@@ -219,29 +264,34 @@ func subscribeTo(
 	}
 }
 
-// receive returns the next message, or nil after a timeout.
-func (s *appliedStream) receive(ctx context.Context, timeout time.Duration) (any, error) {
+// receive returns the next message or choice, or nil after a timeout. It reports how long it has
+// waited for a choice.
+func (s *appliedStream) receive(
+	ctx context.Context, timeout time.Duration,
+) (message any, waited time.Duration, err error) {
 	select {
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return nil, 0, ctx.Err()
 	case <-s.client.closed:
-		return nil, ErrClosed
+		return nil, 0, ErrClosed
 	default:
 	}
 	if len(s.messages) > 0 {
-		return <-s.messages, nil
+		return <-s.messages, 0, nil
 	}
-	timer := time.NewTimer(timeout)
+	start, timer := time.Now(), time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
 	case message := <-s.messages:
-		return message, nil
+		return message, 0, nil
+	case choice := <-s.choices:
+		return choice, time.Since(start), nil
 	case <-timer.C:
-		return nil, nil
+		return nil, 0, nil
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return nil, 0, ctx.Err()
 	case <-s.client.closed:
-		return nil, ErrClosed
+		return nil, 0, ErrClosed
 	}
 }
 

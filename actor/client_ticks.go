@@ -27,6 +27,7 @@ func (w *clientWorker) onTick(now int64) {
 		len(w.client.proposals.matching(w.isLate)) > 0 {
 		w.discoverAt = now + lateTicks
 	}
+	w.endIfDeleted(now)
 	w.discover(now)
 	w.stopTicksIfIdle()
 }

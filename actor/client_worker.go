@@ -63,6 +63,8 @@ type clientWorker struct {
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64
+	// inquireAt is the time from which on the worker may ask for a deletion again.
+	inquireAt int64
 	// logging counts the goroutines that log.
 	logging atomic.Int32
 }
@@ -216,9 +218,13 @@ func (w *clientWorker) stop() {
 	if w.ticking.Load() {
 		w.alarm.Close()
 	}
+	w.endAll(ErrClosed)
+}
+
+func (w *clientWorker) endAll(cause error) {
 	for _, f := range w.client.inflight() {
 		for _, o := range f.matching(func(*clientRequest) bool { return true }) {
-			w.end(o, ErrClosed)
+			w.end(o, cause)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	}
 	r.outbox.link, r.addresses.link = link, link
 	r.addresses.configureLink()
-	r.removalDetector.updateMembership(false)
+	r.removalDetector.updateMembership(0)
 	r.feed.start(&r.children, r.newMachine)
 	r.transfers.lastID = r.cfg.seed
 	r.random = rand.New(rand.NewPCG(r.cfg.seed, r.cfg.seed))

@@ -2,6 +2,7 @@ package raft
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -24,3 +25,6 @@ func Groups(system *actor.ActorSystem) (groups []string) {
 // Name returns the name of a member's actor. A client in another actor system can use id 0 for any
 // member of the group in that system.
 func Name(group string, id ID) string { return fmt.Sprintf("raft/%s/%d", group, id) }
+
+// groupOf returns the group in the name of a member's actor.
+func groupOf(member *actor.PID) string { return path.Base(path.Dir(member.GetId())) }

@@ -68,7 +68,7 @@ func (r *raftActor) performNotification(a node.Action) {
 		r.notices.logMembers(a)
 		r.addresses.membershipChanged()
 		r.notices.publishMembers(a)
-		r.removalDetector.updateMembership(a.Committed)
+		r.removalDetector.onMembershipChanged(a)
 	case *node.LeaderChanged:
 		if a.Leader != node.None {
 			r.problems.resolve(Problem_TRANSPORT)

@@ -20,10 +20,18 @@ func (p *reportedProblems) all() []*Problem {
 	return slices.Clone(p.problems)
 }
 
-func (p *reportedProblems) has(kind Problem_Kind) bool {
+func (p *reportedProblems) has(kind Problem_Kind) bool { return p.find(kind) != nil }
+
+// find returns the problem of a kind, or nil.
+func (p *reportedProblems) find(kind Problem_Kind) *Problem {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.ContainsFunc(p.problems, func(p *Problem) bool { return p.Kind == kind })
+	for _, problem := range p.problems {
+		if problem.Kind == kind {
+			return problem
+		}
+	}
+	return nil
 }
 
 // report adds a problem to the status, and replaces one of the same kind.

@@ -19,10 +19,13 @@ type removalDetector struct {
 	addresses       *addressBook
 	publishedStatus *publishedStatus
 	ticks           *tickCounter
+	catchUp         *catchUp
 
 	// isMember: the newest configuration has this incarnation of the member, or had it until
 	// reported.
 	isMember bool
+	// isNamed: such a configuration has named the incarnation, so it meant no former member.
+	isNamed bool
 	// reported: Removed has been published.
 	reported bool
 	// leaderless counts the ticks without a leader since the last request for a status.
@@ -43,14 +46,27 @@ type memberStatus struct{ *Status }
 
 func (*memberStatus) IgnoreDeadLetterLogging() {}
 
-// updateMembership looks for this member in its newest configuration. committed reports that a
-// configuration was committed.
-func (d *removalDetector) updateMembership(committed bool) {
-	switch _, ok := d.node.Configuration().Member(d.cfg.ID); {
+func (d *removalDetector) onMembershipChanged(a *node.MembershipChanged) {
+	if _, ok := a.Configuration.Member(d.cfg.ID); a.Committed && !ok {
+		d.updateMembership(a.Index)
+	} else {
+		d.updateMembership(0)
+	}
+}
+
+// updateMembership looks for this member in its newest configuration. committed is the index of a
+// configuration without the member that has just been committed, or zero.
+//
+// A member that joins reads the removal of an earlier one with its ID in the log. So a removal
+// counts only if the member was named before, or had learned a lower commit index from the leader.
+func (d *removalDetector) updateMembership(committed Index) {
+	m, ok := d.node.Configuration().Member(d.cfg.ID)
+	known := Index(d.catchUp.target.Load())
+	switch {
 	case d.isIn(d.node.Configuration()):
-		d.isMember, d.reported = true, false
+		d.isMember, d.isNamed, d.reported = true, d.isNamed || m.Incarnation != 0, false
 		d.problems.resolve(Problem_REMOVED)
-	case !ok && committed && d.isMember:
+	case !ok && committed != 0 && d.isMember && (d.isNamed || known != 0 && known < committed):
 		d.removed(d.node.Leader())
 	}
 }

@@ -1,12 +1,20 @@
 package raft
 
-import "example.com/raftactor/node"
+import (
+	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/node"
+)
 
 // standing logs and reports the problems in the node's status, for as long as they are there.
 type standing struct {
 	*core
+	hub             *subscribe.Hub
+	removalDetector *removalDetector
 
 	isSuperseded, isReplicationStalled bool
+	// exclusion is the problem because of which the member gets no more commands, or nil.
+	exclusion *Problem
 }
 
 const supersededDetail = "the group was recovered or restored without this member, which has " +
@@ -20,6 +28,7 @@ func (s *standing) update(now *node.Status) {
 		s.logger.Error("superseded: "+supersededDetail, "peer", uint64(now.SupersededBy))
 		s.problems.report(Problem_SUPERSEDED, uint64(now.SupersededBy), supersededDetail)
 	}
+	s.updateExclusion(now)
 	if now.ReplicationStalled == s.isReplicationStalled {
 		return
 	}
@@ -32,4 +41,20 @@ func (s *standing) update(now *node.Status) {
 		"the MTU and the bandwidth of its network, and the disks of the others"
 	s.logger.Error("replication stalled: "+detail, "stepped-down", now.Role != node.Leader)
 	s.problems.report(Problem_REPLICATION_STALLED, 0, detail)
+}
+
+// updateExclusion ends the streams of a member that has belonged to the group, and no longer does.
+func (s *standing) updateExclusion(now *node.Status) {
+	kind := Problem_KIND_UNSPECIFIED
+	switch {
+	case s.isSuperseded:
+		kind = Problem_SUPERSEDED
+	case s.removalDetector.reported && now.LastIndex > 1:
+		kind = Problem_REMOVED
+	}
+	if kind != s.exclusion.GetKind() {
+		s.exclusion = s.problems.find(kind)
+		s.hub.SetExclusion(s.exclusion.GetDetail())
+		s.notify(keeper.Excluded{Problem: s.exclusion})
+	}
 }

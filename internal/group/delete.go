@@ -44,7 +44,7 @@ type Deletion struct {
 }
 
 // ErrDeleted is the reason why a member of a deleted group has ended.
-var ErrDeleted = errors.New("raftactor: the group was deleted")
+var ErrDeleted = keeper.ErrDeleted
 
 // DeletionError adds the operation to an error that is not nil.
 func (g *Group) DeletionError(err error) error {

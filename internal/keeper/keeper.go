@@ -3,6 +3,8 @@
 package keeper
 
 import (
+	"errors"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/node"
@@ -45,6 +47,10 @@ type Halted struct {
 	Group  node.GroupID
 }
 
+// Excluded reports that the member gets no more commands, because of a problem. If that is nil, the
+// member belongs to its group again.
+type Excluded struct{ Problem *raftpb.Problem }
+
 // Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.
 type Stopped struct{ Self *actor.PID }
 
@@ -52,3 +58,6 @@ type Stopped struct{ Self *actor.PID }
 // the form of a raft actor's child, so that it has the same route. No group's name begins with a
 // dot.
 const AgentName = "raft/.system/1/agent"
+
+// ErrDeleted is the reason why a member of a deleted group, or a client's request to it, has ended.
+var ErrDeleted = errors.New("raftactor: the group was deleted")

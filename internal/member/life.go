@@ -73,6 +73,8 @@ func (l *life) OnEvent(event any) {
 		if pid := l.member.addressed.Load(); pid != nil {
 			e.Self.Address = pid.Address
 		}
+	case keeper.Excluded:
+		l.member.setExclusion(e.Problem)
 	case *raft.Removed:
 		l.votedAs.Store(0)
 		l.probe.schedule()

@@ -42,6 +42,7 @@ type Member struct {
 	stopped    chan struct{}
 	leadership leadership
 	reads      sharedReads
+	belonging  belonging
 
 	// shared is the member's process. The rest is for its balancer.
 	shared    *process

@@ -46,12 +46,32 @@ func (l *local) answer(ctx context.Context, c *call) ([]byte, error) {
 }
 
 func (l *local) watch(ctx context.Context, c *call, yield func([]byte) bool) error {
+	return l.whileBelonging(ctx, func(ctx context.Context) error {
+		return l.yieldAnswers(ctx, c, yield)
+	})
+}
+
+// whileBelonging runs a stream until the member gets no more commands, and returns that cause.
+func (l *local) whileBelonging(ctx context.Context, stream func(context.Context) error) error {
+	belonging := l.member.Belonging()
+	running, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(belonging, cancel)()
+	switch err := stream(running); {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil || belonging.Err() == nil || !errors.Is(err, context.Canceled):
+		return err
+	case l.member.Running().Err() != nil:
+		return errors.Join(raft.ErrClosed, l.member.Err())
+	}
+	return context.Cause(belonging)
+}
+
+func (l *local) yieldAnswers(ctx context.Context, c *call, yield func([]byte) bool) error {
 	if _, err := l.ready(ctx); err != nil {
 		return err
 	}
-	running, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(l.member.Running(), cancel)()
 	watcher := l.machine.state.NewWatcher()
 	defer watcher.Close()
 	for last, isFirst := uint64(0), true; ; isFirst = false {
@@ -64,11 +84,8 @@ func (l *local) watch(ctx context.Context, c *call, yield func([]byte) bool) err
 				return nil
 			}
 		}
-		if watcher.Wait(running) != nil {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			return errors.Join(raft.ErrClosed, l.member.Err())
+		if watcher.Wait(ctx) != nil {
+			return ctx.Err()
 		}
 	}
 }

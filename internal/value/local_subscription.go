@@ -40,6 +40,10 @@ func (l *local) subscribe(_ *view, starts *gate) subscription {
 
 func (s *localSubscription) run(ctx context.Context, send sender) error {
 	defer s.feed.Close()
+	return s.source.whileBelonging(ctx, func(ctx context.Context) error { return s.pass(ctx, send) })
+}
+
+func (s *localSubscription) pass(ctx context.Context, send sender) error {
 	if s.release != nil {
 		if err := s.findStart(ctx); err != nil {
 			return err
@@ -47,7 +51,9 @@ func (s *localSubscription) run(ctx context.Context, send sender) error {
 	}
 	for {
 		item, err := s.feed.Next(ctx)
-		if err != nil {
+		if err != nil && err == ctx.Err() {
+			return err
+		} else if err != nil {
 			return &missedError{err}
 		}
 		isOld, err := s.isOld(ctx, item.Command)

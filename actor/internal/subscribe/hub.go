@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/stats"
@@ -54,6 +55,8 @@ type Hub struct {
 	started   uint64 // counts subscriptions
 	open      bool   // the member runs
 	chunk     chunk  // reused
+	// exclusion is the reason why the member gets no more commands, or "".
+	exclusion string
 }
 
 // subscriberKey identifies a subscriber.
@@ -133,6 +136,7 @@ func (h *Hub) setUnready(s *subscription) {
 // there is none, it reads the next entry as soon as that is applied. The caller holds mu.
 func (h *Hub) readMore() {
 	applied := node.Index(h.Applied.Load())
+	h.endIfExcluded(applied)
 	if h.ready.Len() == 0 || h.requested != 0 && h.requested <= applied {
 		return // no subscription has credit, or a chunk is being read
 	}
@@ -144,6 +148,33 @@ func (h *Hub) readMore() {
 		h.requested = next
 		async.Post(h.system, h.member, &LogRequest{next})
 	}
+}
+
+// SetExclusion makes each subscription end when it has all applied commands, because no further
+// ones will come. With an empty reason, they go on.
+func (h *Hub) SetExclusion(reason string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.exclusion = reason
+	h.readMore()
+}
+
+// endIfExcluded ends the subscriptions that wait in vain. The caller holds mu.
+func (h *Hub) endIfExcluded(applied node.Index) {
+	for e := h.ready.Front(); e != nil && h.exclusion != ""; {
+		s := e.Value.(*subscription)
+		if e = e.Next(); s.next > applied {
+			h.end(s, h.stopped(s))
+		}
+	}
+}
+
+// stopped returns the end of a subscription that has to go on at another member. The caller holds
+// mu.
+func (h *Hub) stopped(s *subscription) *raftpb.SubscriptionEnded {
+	end := EndOf(raftpb.SubscriptionEnded_STOPPED, s.next)
+	end.Detail = h.exclusion
+	return end
 }
 
 // remove ends a subscription without a message. The caller holds mu.
@@ -158,12 +189,12 @@ func (h *Hub) remove(s *subscription) {
 }
 
 // end removes a subscription, and sends the index from which to resume. The caller holds mu.
-func (h *Hub) end(s *subscription, reason raftpb.SubscriptionEnded_Reason, resume node.Index) {
+func (h *Hub) end(s *subscription, last *raftpb.SubscriptionEnded) {
 	process, exists := s.resolveProcess()
-	s.reply(EndOf(reason, resume))
+	s.reply(proto.CloneOf(last))
 	h.remove(s)
 	if exists {
-		s.send(process, EndOf(reason, resume))
+		s.send(process, last)
 	}
 }
 
@@ -197,7 +228,7 @@ func (h *Hub) Receive(ctx actor.Context) {
 	case *actor.Stopping:
 		h.open = false
 		for _, s := range h.inOrder() {
-			h.end(s, raftpb.SubscriptionEnded_STOPPED, s.next)
+			h.end(s, h.stopped(s))
 		}
 	}
 }
@@ -237,7 +268,7 @@ func (h *Hub) publish(m *LogChunk) error {
 	if m.First > 0 {
 		for _, s := range h.inOrder() {
 			if s.next < m.First {
-				h.end(s, raftpb.SubscriptionEnded_SNAPSHOT, m.First)
+				h.end(s, EndOf(raftpb.SubscriptionEnded_SNAPSHOT, m.First))
 			}
 		}
 	}

@@ -66,8 +66,8 @@ func (h *Hub) subscribe(m *raftpb.Subscribe, subscriber, requester *actor.PID) {
 	s.first, s.previous = s.next, s.next-1
 	before := h.subscriptions[h.keyOf(subscriber)]
 	switch {
-	case !h.open:
-		h.reply(EndOf(raftpb.SubscriptionEnded_STOPPED, s.next), subscriber, requester)
+	case !h.open, h.exclusion != "" && s.next > applied && before == nil:
+		h.reply(h.stopped(s), subscriber, requester)
 		return
 	case before != nil:
 		h.remove(before)
@@ -101,7 +101,7 @@ func (h *Hub) unsubscribe(subscriber, requester *actor.PID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if s := h.subscriptions[h.keyOf(subscriber)]; s != nil {
-		h.end(s, raftpb.SubscriptionEnded_UNSUBSCRIBED, s.next)
+		h.end(s, EndOf(raftpb.SubscriptionEnded_UNSUBSCRIBED, s.next))
 		h.reply(EndOf(raftpb.SubscriptionEnded_UNSUBSCRIBED, s.next), requester)
 	} else if h.open {
 		h.reply(EndOf(raftpb.SubscriptionEnded_UNSUBSCRIBED, 0), subscriber, requester)

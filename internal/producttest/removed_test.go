@@ -1,0 +1,270 @@
+package producttest
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+var latestSum = raftactor.NewQuery("latest", func(total *int, _ bool) (int, error) {
+	return *total, nil
+})
+
+// A follower has the latest total of a stream, and its end.
+type follower struct {
+	total atomic.Int64
+	end   atomic.Pointer[error]
+}
+
+func (f *follower) err() error {
+	if end := f.end.Load(); end != nil {
+		return *end
+	}
+	return nil
+}
+
+// follow runs a loop until the end of the test.
+func follow[T any](t *testing.T, all iter.Seq2[T, error], totalOf func(T) int) *follower {
+	f := new(follower)
+	var loop sync.WaitGroup
+	t.Cleanup(loop.Wait)
+	loop.Go(func() {
+		for element, err := range all {
+			if err != nil {
+				f.end.Store(&err)
+				return
+			}
+			f.total.Store(int64(totalOf(element)))
+		}
+	})
+	time.Sleep(100 * time.Millisecond)
+	return f
+}
+
+func followValue(t *testing.T, v *sumValue) *follower {
+	return follow(t, v.Watch(t.Context()), func(c raftactor.Change[int, int, int]) int {
+		return *c.State
+	})
+}
+
+func followQuery(t *testing.T, v *sumValue) *follower {
+	return follow(t, latestSum.Watch(t.Context(), v, false), func(total int) int { return total })
+}
+
+func followAsActor(system *actor.ActorSystem, v *sumValue) *follower {
+	f := new(follower)
+	system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+		switch m := c.Message().(type) {
+		case *actor.Started:
+			v.Subscribe(c)
+		case *raftactor.Applied[int, int]:
+			f.total.Store(int64(m.Result))
+		case *raftactor.SubscriptionEnded:
+			f.end.Store(&m.Err)
+			c.Stop(c.Self())
+		}
+	}))
+	time.Sleep(100 * time.Millisecond)
+	return f
+}
+
+// expectToKeepUp adds a number, and requires that each follower shows it soon.
+func expectToKeepUp(t *testing.T, v *sumValue, followers map[string]*follower) {
+	t.Helper()
+	want := add(t, v, 1)
+	time.Sleep(3 * time.Second)
+	for name, f := range followers {
+		if got := int(f.total.Load()); got != want || f.err() != nil {
+			t.Errorf("%s: got %d, %v, want %d", name, got, f.err(), want)
+		}
+	}
+}
+
+func isRemoval(err error) bool {
+	unhealthy, ok := errors.AsType[*raft.UnhealthyError](err)
+	return ok && reports(raft.Problem_REMOVED)(&raft.Status{Problems: unhealthy.Problems})
+}
+
+func TestARemovedMemberOfAQuietGroupKnowsItAtOnce(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		w.Secure(p...)
+		members := openSum(t, p...)
+		time.Sleep(3 * time.Second)
+		must(t, members[0].Remove(patient(t), 3))
+		time.Sleep(200 * time.Millisecond)
+		if err := members[2].Health(patient(t)); !isRemoval(err) {
+			t.Errorf("got %v, want the problem REMOVED", err)
+		}
+	})
+}
+
+func TestStreamsOfARemovedMemberGoOnOrEndWithTheCause(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members, client := openSum(t, p...), connectSum(t, w, p[2], p[0])
+		going := map[string]*follower{
+			"Watch":                  followValue(t, members[2]),
+			"a client's Watch":       followValue(t, client),
+			"a client's Query.Watch": followQuery(t, client),
+		}
+		ending := map[string]*follower{
+			"Query.Watch": followQuery(t, members[2]),
+			"Subscribe":   followAsActor(p[2].System, members[2]),
+		}
+		must(t, members[0].Remove(patient(t), 3))
+		expectToKeepUp(t, members[0], going)
+		ending["a later Query.Watch"] = followQuery(t, members[2])
+		ending["a later Subscribe"] = followAsActor(p[2].System, members[2])
+		for name, f := range ending {
+			if !isRemoval(f.err()) {
+				t.Errorf("%s: got the end %v, want the problem REMOVED", name, f.err())
+			}
+		}
+
+		operator := raft.NewClient(p[0].System, members[0].PID())
+		defer operator.Close()
+		must(t, operator.AddMember(patient(t), 3, p[2].Address))
+		time.Sleep(time.Second)
+		going["Query.Watch after the return"] = followQuery(t, members[2])
+		expectToKeepUp(t, members[0], going)
+	})
+}
+
+func TestARemovedMemberSendsItsLogAndEndsTheSubscription(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSum(t, p...)
+		must(t, members[0].Remove(patient(t), 3))
+		time.Sleep(time.Second)
+		var commands atomic.Int64
+		ends := make(chan *raft.SubscriptionEnded, 1)
+		p[2].System.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+			switch m := c.Message().(type) {
+			case *actor.Started:
+				c.Request(members[2].PID(), &raft.Subscribe{FromIndex: 1})
+			case *raft.Applied:
+				commands.Add(1)
+			case *raft.SubscriptionEnded:
+				ends <- m
+				c.Stop(c.Self())
+			}
+		}))
+		select {
+		case end := <-ends:
+			if end.Reason != raft.SubscriptionEnded_STOPPED || end.Detail == "" || commands.Load() != 2 {
+				t.Errorf("got %v after %d commands, want STOPPED and its cause after 2", end,
+					commands.Load())
+			}
+		case <-time.After(time.Second):
+			t.Error("the subscription has no end")
+		}
+	})
+}
+
+func TestAClientsStreamsLeaveAMemberThatIsCutOff(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members, client := openSum(t, p...), connectSum(t, w, p[2], p[1], p[0])
+		followers := map[string]*follower{
+			"Watch": followValue(t, client), "Query.Watch": followQuery(t, client),
+		}
+		p[2].Cut(p[0], p[1])
+		time.Sleep(2 * time.Second)
+		expectToKeepUp(t, members[0], followers)
+	})
+}
+
+func TestAClientLearnsOfADeletion(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members, client := openSum(t, p...), connectSum(t, w, p...)
+		for _, each := range p { // it keeps the process listening
+			closing(t)(raftactor.Open(each.System, "other", each.Options, addUp))
+		}
+		add(t, client, 1)
+		followers := map[string]*follower{
+			"a client's Watch":       followValue(t, client),
+			"a client's Query.Watch": followQuery(t, client),
+			"Query.Watch":            followQuery(t, members[2]),
+			"Subscribe":              followAsActor(p[2].System, members[2]),
+		}
+		must(t, members[0].Delete(patient(t)))
+		time.Sleep(3 * time.Second)
+		for name, f := range followers {
+			if !errors.Is(f.err(), raftactor.ErrDeleted) {
+				t.Errorf("%s: got the end %v, want ErrDeleted", name, f.err())
+			}
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+		_, err := client.Propose(ctx, 1)
+		if !errors.Is(err, raftactor.ErrDeleted) || !errors.Is(err, raft.ErrNotApplied) {
+			t.Errorf("Propose: got %v, want ErrDeleted and ErrNotApplied", err)
+		}
+		if err := client.Read(ctx, func(*int) {}); !errors.Is(err, raftactor.ErrDeleted) {
+			t.Errorf("Read: got %v, want ErrDeleted", err)
+		}
+
+		openSum(t, p...)
+		if total := add(t, client, 5); total != 5 {
+			t.Errorf("in a new group of the name: got %d, want 5", total)
+		}
+	})
+}
+
+func TestAFounderThatJoinsAgainReportsNoRemoval(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSum(t, p...)
+		must(t, members[2].Leave(patient(t)))
+		var load sync.WaitGroup
+		for range 2000 { // more than the first message to the member carries
+			load.Go(func() { members[0].Propose(patient(t), 0) })
+		}
+		load.Wait()
+		p[2].Restart()
+		var removals atomic.Int64
+		p[2].System.EventStream.Subscribe(func(event any) {
+			if _, ok := event.(*raft.Removed); ok {
+				removals.Add(1)
+			}
+		})
+		again := closing(t)(raftactor.Open(p[2].System, "sum", raftactor.Options{
+			ID: 3, Address: p[2].Address, Join: p[0].Address, Dir: t.TempDir(), Insecure: true,
+		}, addUp))
+		must(t, again.Read(patient(t), func(*int) {}))
+		time.Sleep(time.Second)
+		if n := removals.Load(); n > 0 {
+			t.Errorf("got %d events Removed while the member joined", n)
+		}
+	})
+}
+
+// The commands leave no pause, and are too few for a comparison by their number.
+func TestADivergenceIsFoundInATrickleOfCommands(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		var member *sumValue
+		for k, p := range w.Processes(2) {
+			member = closing(t)(raftactor.Open(p.System, "sum", p.Options,
+				func(total *int, n int) (int, error) { return addUp(total, n*(k+1)) }))
+		}
+		for range 200 {
+			add(t, member, 1)
+			time.Sleep(100 * time.Millisecond)
+		}
+		if s, err := member.Status(patient(t)); err != nil || !reports(raft.Problem_DIVERGED)(s) {
+			t.Errorf("got the problems %v, %v, want DIVERGED", s.GetProblems(), err)
+		}
+	})
+}
