@@ -141,7 +141,7 @@ type StorageOutdated struct {
 type DiskStalled struct {
 	// Ticks is the age of the oldest write.
 	Ticks int
-	// SteppedDown reports that this member led until now.
+	// SteppedDown reports that this member led until now, or is transferring its leadership.
 	SteppedDown bool
 }
 

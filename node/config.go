@@ -39,7 +39,7 @@ type Config struct {
 	IdleHeartbeatTicks int
 
 	// DiskStallTicks is the maximum duration of a write. After that, the disk counts as stalled: a
-	// leader steps down, unless it is the only voter, and a follower does not campaign. Default
+	// leader hands over to a voter with a faster disk, and a follower does not campaign. Default
 	// twice ElectionTicks. [Unlimited] disables it.
 	DiskStallTicks int
 

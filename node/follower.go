@@ -55,8 +55,7 @@ func (n *Node) rejectAppend(m *AppendEntries) {
 	})
 }
 
-// handleHeartbeat confirms the leader. The reply depends on the term only, so it waits until the
-// term is durable, but not for entries.
+// handleHeartbeat confirms the leader.
 func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.commit = max(n.commit, m.Commit)
 	if m.Round == 0 { // it travels with the entries, so its pause may have ended
@@ -65,9 +64,19 @@ func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.election.elapsed = -int(min(m.Pause, pauseMax))
 	n.reachedVersion = m.Version
 	n.announceStart(&m.Header)
+	n.leaderIncarnation = m.FromIncarnation
+	n.sendHeartbeatReply(n.replyTo(m), m.Round)
+}
+
+// sendHeartbeatReply sends a reply that depends on the term only. So it waits until the term is
+// durable, but not for entries.
+func (n *Node) sendHeartbeatReply(h Header, round uint64) {
 	reply := HeartbeatReply{
-		Header: n.replyTo(m), Round: m.Round, Commit: n.commit, Version: n.cfg.Version,
+		Header: h, Round: round, Commit: n.commit, Version: n.cfg.Version,
 		RequiresVersion: n.cfg.Version > 0,
+	}
+	if n.reportedFitness.Condition != 0 {
+		reply.Fitness, reply.Applied = n.fitness(), n.machine.applied
 	}
 	if n.disk.hardSeq > n.disk.synced {
 		sendAfterSync(n, reply)

@@ -56,10 +56,8 @@ func (n *Node) TicksUntilDue() int {
 	case n.transfer.target != None:
 	case n.role == Leader:
 		due = n.ticksUntilHeartbeat()
-	case n.election.yielding:
-		due = n.cfg.HeartbeatTicks - n.election.elapsed
 	default:
-		due = n.election.timeout - n.election.elapsed
+		due = n.electionTimeout() - n.election.elapsed
 		if n.reads.queue.count > 0 {
 			due = min(due, n.readRetryTicks()-n.reads.sinceRequest)
 		}
@@ -75,6 +73,7 @@ func (n *Node) TicksUntilDue() int {
 func (n *Node) handleHeartbeatReply(p *progress, m *HeartbeatReply) {
 	p.round, p.version, p.awaitsVersion = max(p.round, m.Round), m.Version, !m.RequiresVersion
 	n.updateReachedVersion()
+	n.recordFitness(p, m)
 	n.confirmReads()
 	p.paused = false
 	n.replicateTo(p)

@@ -11,7 +11,8 @@ package node
 func (n *Node) nextPause() int {
 	l := n.leaderState
 	mayPause := n.cfg.IdleHeartbeatTicks > n.cfg.HeartbeatTicks && n.canServeReads() &&
-		!n.isBeingFounded() && n.transfer.target == None && n.members.newest.index <= n.commit
+		!n.isBeingFounded() && n.transfer.target == None && n.members.newest.index <= n.commit &&
+		!n.needsCurrentFitness()
 	for _, p := range l.peers {
 		p.isDown = !n.isActive(p)
 		follows := !p.isDown && p.state == replicating && p.round > l.doubtedRound

@@ -148,18 +148,20 @@ func TestAPauseBeginsAgainWhenAllHaveReplied(t *testing.T) {
 	equal(t, "pause", s.leaderState.pause, 100)
 }
 
-func TestALeaderEndsThePauseBeforeItStepsDown(t *testing.T) {
+func TestALeaderEndsThePauseBeforeItHandsOver(t *testing.T) {
 	s := pausedLeader(t)
 	s.proposes("a") // its sync never ends
 	s.gets(s.ack(2, s.last()))
 	s.gets(s.ack(3, s.last()))
 	actions, err := s.Step(&Tick{Elapsed: s.TicksUntilDue(), Collected: s.TicksUntilDue() - 1})
 	equal(t, "error", err, nil)
-	equal(t, "role", s.role, Follower)
+	equal(t, "transferring", s.transfer.target != None, true)
 	ended := 0
 	for _, a := range actions {
-		if send, ok := a.(*Send); ok && send.Message.(*Heartbeat).Pause == 0 {
-			ended++
+		if send, ok := a.(*Send); ok {
+			if m, ok := send.Message.(*Heartbeat); ok && m.Pause == 0 {
+				ended++
+			}
 		}
 	}
 	equal(t, "followers that learn of it", ended, 2)
@@ -203,7 +205,7 @@ func TestAPlacedLeaderRejectsABalancingTransfer(t *testing.T) {
 	wantSome(t, s.does(&TransferLeadership{Target: 2, Purpose: TransferYields}), "->2 TimeoutNow")
 }
 
-func TestALeaderThatStepsDownRightAfterAPauseAnnouncesItsEnd(t *testing.T) {
+func TestALeaderThatHandsOverRightAfterAPauseAnnouncesItsEnd(t *testing.T) {
 	s := pausedLeader(t)
 	s.proposes("a") // its sync never ends
 	s.gets(s.ack(2, s.last()))
@@ -211,7 +213,7 @@ func TestALeaderThatStepsDownRightAfterAPauseAnnouncesItsEnd(t *testing.T) {
 	s.ticks(s.cfg.DiskStallTicks - 1)
 	s.does(&PeerSilent{Peer: 3, Ticks: 6})
 	wantSome(t, s.ticks(1), "->2 Heartbeat")
-	equal(t, "role", s.role, Follower)
+	equal(t, "transferring", s.transfer.target != None, true)
 }
 
 // pausesIn returns the pauses that the heartbeats of a step announce.

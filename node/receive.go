@@ -18,9 +18,7 @@ func (n *Node) receive(m Message) {
 	case *RequestVote:
 		n.handleRequestVote(m)
 	case *RequestVoteReply:
-		if n.role == Candidate && m.Granted {
-			n.recordVote(m)
-		}
+		n.handleRequestVoteReply(m)
 	case *AppendEntries:
 		n.handleAppendEntries(m)
 	case *AppendEntriesReply:

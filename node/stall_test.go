@@ -1,9 +1,6 @@
 package node
 
-import (
-	"slices"
-	"testing"
-)
+import "testing"
 
 // inOffice lets ticks pass one by one, and lets follower 2 answer each of them, until the node does
 // not lead.
@@ -19,23 +16,23 @@ func (s *subject) inOffice(ticks int) (lines []string) {
 	return lines
 }
 
-// TestLeaderWhoseDiskHangsStepsDown: its heartbeats would keep the others from electing one that
+// TestLeaderWhoseDiskHangsHandsOver: its heartbeats would keep the others from electing one that
 // works, and what it is given would never be applied there.
-func TestLeaderWhoseDiskHangsStepsDown(t *testing.T) {
+func TestLeaderWhoseDiskHangsHandsOver(t *testing.T) {
 	for name, c := range map[string]struct {
 		configured, overdue int
 	}{"by default": {0, 20}, "as configured": {7, 7}, "at once": {1, 1}} {
 		t.Run(name, func(t *testing.T) {
 			s := start(t, given{cfg: Config{DiskStallTicks: c.configured}}).leads()
+			s.ticks(2) // a heartbeat
 			s.proposes("a")
+			s.gets(s.ack(2, s.last()))
+			s.gets(s.pulse(2))
 			wantNo(t, s.inOffice(c.overdue-1), "disk")
-			equal(t, "role just before", s.role, Leader)
+			equal(t, "successor just before", s.transfer.target, None)
 			got := s.inOffice(1)
-			if k := slices.IndexFunc(got, func(line string) bool { return some([]string{line}, "disk stalled for") }); k < 0 ||
-				got[k+1] != "leader 0 t2" {
-				t.Errorf("got %q, want the stall and then the loss of leadership", got)
-			}
-			equal(t, "role", s.role, Follower)
+			wantSome(t, got, "disk stalled for")
+			wantSome(t, got, "->2 TimeoutNow")
 		})
 	}
 }
@@ -88,7 +85,7 @@ func TestOnlyVoterGoesOnLeadingWhileItsDiskHangs(t *testing.T) {
 	wantSome(t, s.syncs(), "apply")
 }
 
-func TestLeaderThatBecomesOneOfSeveralStepsDownBecauseOfAStall(t *testing.T) {
+func TestLeaderThatBecomesOneOfSeveralHandsOverBecauseOfAStall(t *testing.T) {
 	s := start(t, given{members: founders(1).with(learner(2))})
 	s.timesOut()
 	s.syncs()
@@ -97,8 +94,8 @@ func TestLeaderThatBecomesOneOfSeveralStepsDownBecauseOfAStall(t *testing.T) {
 	s.proposes("a")
 	wantSome(t, s.inOffice(20), "disk stalled for 20 gave up=false")
 	wantSome(t, s.does(&Promote{ID: 2}), "accepted")
-	s.ticks(1)
-	equal(t, "role", s.role, Follower)
+	s.gets(s.ack(2, s.last()))
+	wantSome(t, s.ticks(1), "->2 TimeoutNow")
 }
 
 func TestStallCanBeSwitchedOff(t *testing.T) {

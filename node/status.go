@@ -60,6 +60,8 @@ type PeerStatus struct {
 	TicksSinceContact uint64
 	// Removed reports that the member was removed and is being informed.
 	Removed bool
+	// Fitness is the last one that the member has reported, or zero.
+	Fitness Fitness
 }
 
 // Status returns the node's status. It allocates nothing in steady state.
@@ -86,7 +88,7 @@ func (n *Node) Status() Status {
 		n.peerStatus = append(n.peerStatus, PeerStatus{
 			ID: p.id, State: string(p.state), Match: p.match, Next: p.next, Paused: p.paused,
 			InflightMessages: p.inflights.runs.count, InflightBytes: p.inflights.bytes,
-			TicksSinceContact: n.silentTicks(p), Removed: p.removedAt != 0,
+			TicksSinceContact: n.silentTicks(p), Removed: p.removedAt != 0, Fitness: p.fitness,
 		})
 	}
 	s.Peers = n.peerStatus

@@ -3,12 +3,19 @@ package node
 // When a leader stops, its followers elect another leader at once, instead of after an election
 // timeout. Members that start do the same. They may all send pre-votes at the same time. To avoid a
 // split vote, they agree on one candidate: the one with the most up-to-date log, and among equals
-// the one with the lowest random number. It campaigns when all others have granted it their
-// pre-votes. If one of them does not reply within a heartbeat interval, a majority is enough.
+// the one with the lowest number, which has its rank and then random bits. It campaigns when all
+// others have granted it their pre-votes. If one of them does not reply within a heartbeat
+// interval, a majority is enough.
 
-// roundMin is the least random number of a member. Older releases draw from the whole range, so
+// roundMin is the least number of a member. Older releases draw from the whole range, so
 // their members succeed a leader first: they may not be able to read the snapshots of this one.
 const roundMin = 0xFFFF << 48
+
+// drawRound returns the number of a pre-vote.
+func (n *Node) drawRound() uint64 {
+	const randomBits = 48 - rankBits
+	return roundMin | n.reportedFitness.rank()<<randomBits | n.rng.next()>>(64-randomBits)
+}
 
 // onPeerStopped starts the succession if the peer was the leader.
 func (n *Node) onPeerStopped(peer ID) {

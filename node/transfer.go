@@ -15,7 +15,7 @@ type transfer struct {
 	sent bool
 	// confirmed reports that the target has asked for confirmation. From then on, it may campaign.
 	confirmed bool
-	// automatic reports that the leader began the transfer itself, because it was removed.
+	// automatic reports that the leader began the transfer itself.
 	automatic bool
 }
 
@@ -42,6 +42,10 @@ func (n *Node) transferLeadership(target ID, purpose TransferPurpose) {
 	case !n.isResponsive(target):
 		reject("no reply within an election timeout")
 	default:
+		if objection := n.objectionTo(n.leaderState.progress(target), purpose); objection != "" {
+			reject(objection)
+			return
+		}
 		n.beginTransfer(transfer{target: target}, purpose)
 	}
 }
@@ -57,18 +61,12 @@ func (n *Node) isUnproven(id ID) bool {
 	return p != nil && !p.recentlyActive && n.isActive(p)
 }
 
-// transferToMostUpToDate transfers the leadership of a removed leader to the most up-to-date voter.
-func (n *Node) transferToMostUpToDate() {
+// transferAfterRemoval transfers the leadership of a removed leader to the best voter.
+func (n *Node) transferAfterRemoval() {
 	if n.transfer.target != None {
 		return
 	}
-	var best *progress
-	for _, p := range n.leaderState.peers {
-		canLead := n.members.voters.contains(p.id) && n.isResponsive(p.id)
-		if canLead && (best == nil || p.match > best.match) {
-			best = p
-		}
-	}
+	best := n.bestVoter(0, func(*progress) bool { return true })
 	if best == nil {
 		n.stepDown()
 		return
@@ -99,9 +97,10 @@ func (n *Node) sendTimeoutNow() {
 
 // handleTimeoutNow asks the leader to confirm the transfer, because the message may be old: it must
 // not depose a healthy leader. After the confirmation, the member campaigns. A member that does not
-// vote, or whose log differs from the leader's, ignores the message.
+// vote, never leads, or whose log differs from the leader's, ignores the message.
 func (n *Node) handleTimeoutNow(m *TimeoutNow) {
-	if m.LastIndex == n.last() && n.members.voters.contains(n.id) && n.mayCampaign() {
+	if m.LastIndex == n.last() && n.members.voters.contains(n.id) && n.mayCampaign() &&
+		!n.reportedFitness.neverLeads() {
 		n.election.round, n.election.confirmationSent = m.Transfer, n.clock
 		n.sendPreVote(m.From)
 	}
@@ -169,7 +168,9 @@ func (n *Node) endTransfer(err error) {
 	ended := TransferEnded{Target: n.transfer.target, Err: err}
 	automatic := n.transfer.automatic
 	n.transfer = transfer{id: n.transfer.id}
-	if !automatic {
+	if automatic {
+		n.recordHandOver(ended.Target, err == nil)
+	} else {
 		emit(n, ended)
 	}
 }

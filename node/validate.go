@@ -39,7 +39,7 @@ func validateMessage(m Message) string {
 		}
 		return validateIndex(m.Match)
 	case *HeartbeatReply:
-		return validateIndex(m.Commit)
+		return validateIndex(max(m.Commit, m.Applied))
 	case *InstallSnapshot:
 		return validateSnapshot(&m.Meta, m.Term)
 	case *InstallSnapshotReply:

@@ -1,0 +1,110 @@
+package node
+
+// A leader whose machine or disk hangs still sends heartbeats, so no follower would replace it.
+// And an election knows nothing of priorities. So the leader looks for a better one in each tick,
+// and begins a transfer by itself. The comparison is relative: if a command or all disks are slow
+// for every member, another leader would gain nothing.
+
+const (
+	// speedupMin is the factor by which a successor must be faster than a stalled leader. On equal
+	// disks, a write takes one or two syncs, depending on when it arrives.
+	speedupMin = 3
+	// handOverWaitMax limits the wait after failed transfers to a voter, in election timeouts.
+	handOverWaitMax = 128
+)
+
+// A handOverBackoff delays the next transfer to a voter after one has failed: each attempt holds up
+// commands, and may cost an election. It outlasts the leadership.
+type handOverBackoff struct{ until, ticks uint64 }
+
+// handOver begins a transfer if another voter should lead.
+func (n *Node) handOver() {
+	if n.transfer.target != None || n.leaderState.removed || n.isBeingFounded() {
+		return
+	}
+	if p := n.successor(); p != nil {
+		n.beginTransfer(transfer{target: p.id, automatic: true}, TransferYields)
+	}
+}
+
+// successor returns the best of the voters that should lead instead of this member, or nil. Group
+// and term decide between equals, so that the groups of a process do not all move to the same one.
+func (n *Node) successor() *progress {
+	return n.bestVoter(uint64(n.group)>>32+uint64(n.hardState.Term), func(p *progress) bool {
+		isCurrent := p.hasFitness && p.state == replicating && p.match >= n.leaderState.ends[0]
+		return isCurrent && n.shouldReplace(p) && n.clock >= n.handOverBackoffs[p.id].until
+	})
+}
+
+// shouldReplace is the rule by which a voter should lead instead of this member.
+func (n *Node) shouldReplace(p *progress) bool {
+	own, other := n.fitness(), p.fitness
+	switch {
+	case own.neverLeads() && other.Condition < Stalled:
+		return true
+	case own.Condition >= Stalled:
+		return n.isAhead(p) && speedupMin*uint64(other.DelayTicks) <= uint64(own.DelayTicks)
+	default:
+		return other.Condition <= Fit && other.Priority > own.Priority && !n.leaderState.isPlaced
+	}
+}
+
+// isAhead reports whether a voter has done the work at which this leader is stuck, if there is any.
+// One that has only just received it has no delay either.
+func (n *Node) isAhead(p *progress) bool {
+	applied := p.applied
+	if p.fitness.Condition == 0 {
+		applied = p.commitAcked
+	}
+	return n.isDiskStalled() && p.match > n.disk.durable || applied > n.machine.applied ||
+		n.machine.applied == n.last()
+}
+
+// bestVoter returns the best leader among the responsive voters that pass a test, or nil. Among
+// equals, it prefers the longest log. Then it takes the first one from an offset on.
+func (n *Node) bestVoter(offset uint64, passes func(*progress) bool) (best *progress) {
+	peers := n.leaderState.peers
+	for k := range peers {
+		p := peers[(uint64(k)+offset)%uint64(len(peers))]
+		if !passes(p) || p.fitness.neverLeads() || !n.members.voters.contains(p.id) ||
+			!n.isResponsive(p.id) {
+			continue
+		}
+		if best == nil {
+			best = p
+		} else if order := p.fitness.compare(best.fitness); order > 0 ||
+			order == 0 && p.match > best.match {
+			best = p
+		}
+	}
+	return best
+}
+
+// objectionTo returns the reason why a requested transfer would be undone at once, or "".
+func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
+	own, other := n.fitness(), p.fitness
+	switch {
+	case other.neverLeads():
+		return "it is set never to lead: choose another voter, or change its priority"
+	case other.Condition >= Stalled && own.Condition < Slow,
+		other.Condition > Fit && purpose == TransferBalances:
+		return "it is unfit to lead: its status has the cause"
+	case other.Priority < own.Priority && purpose == TransferBalances:
+		return "the leader has a higher priority"
+	}
+	return ""
+}
+
+// recordHandOver records the outcome of a transfer that this member has begun by itself.
+func (n *Node) recordHandOver(target ID, hasSucceeded bool) {
+	if hasSucceeded {
+		delete(n.handOverBackoffs, target)
+		return
+	}
+	if n.handOverBackoffs == nil {
+		n.handOverBackoffs = map[ID]handOverBackoff{}
+	}
+	timeout := uint64(n.cfg.ElectionTicks)
+	ticks := min(max(2*n.handOverBackoffs[target].ticks, timeout), handOverWaitMax*timeout)
+	n.handOverBackoffs[target] = handOverBackoff{until: n.clock + ticks, ticks: ticks}
+}

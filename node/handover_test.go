@@ -1,0 +1,127 @@
+package node
+
+import "testing"
+
+// reports is a follower's reply with a fitness, after it has applied the whole log.
+func (s *subject) reports(id ID, f Fitness) {
+	s.tb.Helper()
+	s.gets(s.ack(id, s.last()))
+	reply := s.pulse(id).(*HeartbeatReply)
+	reply.Fitness, reply.Applied = f, s.last()
+	s.gets(reply)
+}
+
+// leaderWithFitness returns member 1 as the leader, with a command that its machine has not applied.
+func leaderWithFitness(t *testing.T, own, second, third Fitness) *subject {
+	s := start(t, given{}).leads()
+	s.ticks(s.cfg.HeartbeatTicks)
+	s.proposes("a")
+	s.syncs()
+	s.does(&own)
+	s.reports(2, second)
+	s.reports(3, third)
+	return s
+}
+
+func TestALeaderHandsOverToABetterOne(t *testing.T) {
+	fit, never := Fitness{Condition: Fit}, Fitness{Condition: Fit, Priority: NeverLeads}
+	preferred := func(c Condition, priority int16) Fitness { return Fitness{c, priority, 0} }
+	stalled := func(ticks uint32) Fitness { return Fitness{Stalled, 0, ticks} }
+	for name, c := range map[string]struct {
+		own, second, third Fitness
+		want               ID
+	}{
+		"equals":                       {fit, fit, fit, None},
+		"the highest priority":         {fit, preferred(Fit, 1), preferred(Fit, 2), 3},
+		"the highest fit one":          {fit, preferred(Fit, 1), preferred(Reluctant, 2), 2},
+		"a lower priority":             {preferred(Fit, 2), preferred(Fit, 1), Fitness{}, None},
+		"slow is not stalled":          {Fitness{Slow, 0, 15}, fit, fit, None},
+		"stalled":                      {stalled(20), preferred(Reluctant, 9), fit, 3},
+		"stalled, and none is fit":     {stalled(20), preferred(Reluctant, 0), never, 2},
+		"stalled everywhere":           {stalled(60), stalled(60), stalled(50), None},
+		"the others were slow, too":    {stalled(60), Fitness{Fit, 0, 50}, Fitness{Fit, 0, 21}, None},
+		"far slower than the others":   {stalled(90), stalled(31), stalled(30), 3},
+		"stalled beside an old member": {stalled(20), never, Fitness{}, 3},
+		"never leads":                  {never, never, preferred(Reluctant, 0), 3},
+		"no other one can lead":        {never, never, stalled(20), None},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := leaderWithFitness(t, c.own, c.second, c.third)
+			s.ticks(1)
+			equal(t, "successor", s.transfer.target, c.want)
+		})
+	}
+}
+
+func TestAFollowerThatHasNotReachedASlowCommandIsNoSuccessor(t *testing.T) {
+	s := leaderWithFitness(t, Fitness{Stalled, 0, 20}, Fitness{Stalled, 0, 20}, Fitness{Stalled, 0, 20})
+	s.does(&MachineApplied{Index: s.last() - 1})
+	reply := s.pulse(2).(*HeartbeatReply)
+	reply.Fitness, reply.Applied = Fitness{Condition: Fit}, s.last()-1
+	s.gets(reply)
+	wantNo(t, s.ticks(1), "->2 TimeoutNow")
+}
+
+func TestFailedHandOversBecomeRarer(t *testing.T) {
+	fit, preferred := Fitness{Condition: Fit}, Fitness{Condition: Fit, Priority: 1}
+	s := leaderWithFitness(t, fit, preferred, fit)
+	for range 100 * s.cfg.ElectionTicks {
+		s.ticks(1)
+		s.reports(2, preferred)
+	}
+	equal(t, "transfers", s.transfer.id, 7)
+}
+
+func TestAPlacedLeaderGivesWayOnlyIfItStalls(t *testing.T) {
+	fit := Fitness{Condition: Fit}
+	s := leaderWithFitness(t, fit, Fitness{Condition: Fit, Priority: 1}, fit)
+	s.does(&TransferLeadership{Target: 1, Purpose: TransferPlaces})
+	wantNo(t, s.ticks(1), "->2 TimeoutNow")
+	s.does(&Fitness{Condition: Stalled, DelayTicks: 20})
+	wantSome(t, s.ticks(1), "->2 TimeoutNow")
+}
+
+func TestATransferThatWouldBeUndoneIsRejected(t *testing.T) {
+	for name, c := range map[string]struct {
+		target  Fitness
+		purpose TransferPurpose
+		want    ID
+	}{
+		"never leads":               {Fitness{Fit, NeverLeads, 0}, TransferPlaces, None},
+		"stalled":                   {Fitness{Stalled, 1, 20}, TransferYields, None},
+		"reluctant":                 {Fitness{Reluctant, 0, 0}, TransferPlaces, 2},
+		"reluctant, for balance":    {Fitness{Reluctant, 1, 0}, TransferBalances, None},
+		"equal, for balance":        {Fitness{Fit, 1, 0}, TransferBalances, 2},
+		"an old release's balancer": {Fitness{}, TransferBalances, None},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := leaderWithFitness(t, Fitness{Fit, 1, 0}, c.target, Fitness{})
+			s.does(&TransferLeadership{Target: 2, Purpose: c.purpose})
+			equal(t, "target", s.transfer.target, c.want)
+		})
+	}
+}
+
+func TestAFollowerAnnouncesANewCondition(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 1})
+	wantSome(t, s.does(&Fitness{Condition: Stalled, DelayTicks: 20}), "->1 HeartbeatReply")
+	want(t, s.does(&Fitness{Condition: Stalled, DelayTicks: 30}))
+}
+
+func TestAMemberThatNeverLeadsIgnoresATransfer(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.does(&Fitness{Condition: Fit, Priority: NeverLeads})
+	want(t, s.gets(&TimeoutNow{Header: s.from(1, 2), Transfer: 1, LastIndex: s.last()}))
+}
+
+func TestALateVoteCounts(t *testing.T) {
+	s := start(t, given{}).becomes(Candidate)
+	s.timesOut()
+	equal(t, "role", s.role, PreCandidate)
+	s.gets(s.voteGrant(2))
+	equal(t, "role", s.role, Leader)
+	s.ticks(2 * s.cfg.ElectionTicks) // no reply
+	s.gets(s.voteGrant(3))
+	equal(t, "leads its term again", s.role == Leader, false)
+}
