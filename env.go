@@ -17,9 +17,9 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 
 // OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_ID,
 // RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN, RAFTACTOR_SKIP,
-// RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and RAFTACTOR_INSECURE, and for TLSCert and the like
-// RAFTACTOR_TLS_CERT and so on. An unknown variable with this prefix is an error. Spaces and quotes
-// around a value are ignored.
+// RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and
+// RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. An unknown
+// variable with this prefix is an error. Spaces and quotes around a value are ignored.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -63,6 +63,8 @@ func OptionsFromEnv() (o Options, err error) {
 			o.TLSShared, err = strconv.ParseBool(value)
 		case "SKIP":
 			o.Skip = value
+		case "PRIORITY":
+			o.Priority, err = parsePriority(value)
 		case "TIME_ZONES":
 			o.TimeZones = TimeZones(value)
 			_, err = o.TimeZones.parse()
@@ -80,4 +82,15 @@ func OptionsFromEnv() (o Options, err error) {
 		return Options{}, fmt.Errorf("raftactor: invalid environment: %w", errors.Join(faults...))
 	}
 	return o, nil
+}
+
+func parsePriority(value string) (int, error) {
+	if strings.EqualFold(value, "never") {
+		return NeverLeads, nil
+	}
+	priority, err := strconv.Atoi(value)
+	if err != nil || priority < 0 || priority > priorityMax {
+		return 0, fmt.Errorf(`want a number from 0 to %d, or "never"`, priorityMax)
+	}
+	return priority, nil
 }

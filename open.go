@@ -83,7 +83,7 @@ func (o Options) spawn(
 	own, err := member.Start(system, h, member.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
-		Skip: skip.named,
+		Skip: skip.named, Priority: o.Priority,
 	}, skip.onTrial(newMachine, failureNotes(o.Dir, name)))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)

@@ -32,6 +32,9 @@ type Options struct {
 	Join string
 	// Learner keeps the member from voting. It receives all commands.
 	Learner bool
+	// Priority says which processes lead: the fit ones with the highest priority, from 0 to 1,000.
+	// With [NeverLeads], the member votes, and passes each leadership on at once. Clients ignore it.
+	Priority int
 	// Address is the address at which the others reach this member, as HOST:PORT. Default: that in
 	// Founders. Required for a member that joins, unless Remote is set.
 	Address string
@@ -83,6 +86,10 @@ type Options struct {
 	// logs to the logger of the group that has opened it.
 	Logger hclog.Logger
 }
+
+// NeverLeads is the [Options].Priority of a voter that should not lead, for example at a third site
+// that only breaks ties.
+const NeverLeads = raft.NeverLeads
 
 func (o Options) id() raft.ID { return raft.ID(max(o.ID, 1)) }
 

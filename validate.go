@@ -12,6 +12,9 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
+// priorityMax is the highest priority, as in package raft.
+const priorityMax = 1000
+
 // members returns the founders, or all errors of the options.
 func (o Options) members() (members []raft.Member, err error) {
 	_, err = o.tls().Load()
@@ -22,6 +25,10 @@ func (o Options) members() (members []raft.Member, err error) {
 	}
 	if o.Dir != "" && o.Store != nil {
 		faults = append(faults, errors.New("set Dir or Store, not both"))
+	}
+	if o.Priority < NeverLeads || o.Priority > priorityMax {
+		faults = append(faults, fmt.Errorf("the Priority is %d: want 0 to %d, or NeverLeads",
+			o.Priority, priorityMax))
 	}
 	if o.Join != "" {
 		faults = append(faults, checkAddresses(o.Join))

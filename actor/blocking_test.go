@@ -11,13 +11,13 @@ import (
 	"example.com/raftactor/timer"
 )
 
-// The applier gets no turn, as if the machine were busy, for a minute. The group goes on without it.
+// No applier gets a turn, as if all machines were busy, for a minute. The group goes on without them.
 func TestABusyMachineHoldsNothingUp(t *testing.T) {
 	f, leader := newGroup(t)
 	f.apply(leader, "a")
 	follower := f.others(leader)[0]
 	term := f.status(leader).Term
-	for _, id := range []ID{leader, follower} {
+	for _, id := range []ID{1, 2, 3} {
 		f.held[Name("g", id)+"/applier"] = true
 	}
 	propose := f.ask(leader, &Propose{Command: []byte("b"), TimeoutMs: 30_000})

@@ -37,6 +37,10 @@ type Config struct {
 	// the same ones on all members, and keep them until the problem SKIPPING has ended on each. The
 	// proposer gets the code SKIPPED, and subscribers do not get the command.
 	Skip []Index
+	// Priority says which member leads: a fit one with the highest priority, from 0 to 1,000. With
+	// [NeverLeads], the member votes, and passes each leadership on at once. A leader that was
+	// placed with TransferLeadership stays, whatever its priority.
+	Priority int
 
 	// Store keeps the member's log. Required.
 	Store Store
@@ -78,8 +82,8 @@ type Limits struct {
 	// actual time is random, up to twice as long. Default 500 ms.
 	ElectionTimeout time.Duration
 	// DiskStallTimeout is the time after which a write counts as stalled. Then the member publishes
-	// [DiskStalled], a leader steps down unless it is the only voter, and the member does not
-	// campaign. [Unlimited] switches it off. Default: two election timeouts.
+	// [DiskStalled], a leader hands over to a voter whose disk is much faster, and the member does
+	// not campaign. [Unlimited] switches it off. Default: two election timeouts.
 	DiskStallTimeout time.Duration
 	// RequestTimeout is the timeout of requests without one. It also limits requests without a
 	// sender, and reads of an index after the log; a Client repeats those. Default 5 s.

@@ -37,6 +37,9 @@ func (c Config) Validate() error {
 		fault("Skip takes up to %d indices from 1 up, as in the error of the failed member",
 			apply.SkipMax)
 	}
+	if c.Priority < NeverLeads || c.Priority > priorityMax {
+		fault("Priority is %d: want 0 to %d, or NeverLeads", c.Priority, priorityMax)
+	}
 	for _, d := range full.durations() {
 		if *d.value < time.Millisecond {
 			fault("%s is %v: at least 1ms", d.name, *d.value)

@@ -80,11 +80,10 @@ func (c Config) problems(s *Status) (found []*Problem) {
 	if s.AppliedIndex < s.SnapshotIndex {
 		add(Problem_MACHINE_BEHIND, 0, "the machine has not restored the snapshot at %d yet",
 			s.SnapshotIndex)
-	} else if behind := stats.Unapplied(s); behind > applyLagMax ||
-		nearlyFull(s.Queues.UnappliedBytes, c.UnappliedBytesMax) {
+	} else if c.hasTooMuchToApply(s) {
 		add(Problem_MACHINE_BEHIND, 0, "the machine has %d committed entries to apply, of %d "+
 			"bytes in memory",
-			behind, s.Queues.UnappliedBytes)
+			stats.Unapplied(s), s.Queues.UnappliedBytes)
 	}
 	for _, m := range s.Members {
 		if m.Voter && m.LastContactMs >= c.ElectionTimeout.Milliseconds() {
@@ -117,6 +116,34 @@ func (c Config) problems(s *Status) (found []*Problem) {
 			s.Queues.Events)
 	}
 	return found
+}
+
+func (c Config) hasTooMuchToApply(s *Status) bool {
+	return stats.Unapplied(s) > applyLagMax ||
+		nearlyFull(s.Queues.UnappliedBytes, c.UnappliedBytesMax)
+}
+
+// lateMachineProblems returns the problem of a machine that works, but so late that requests time
+// out, unless the status shows a more precise one.
+func (c Config) lateMachineProblems(s *Status, delay time.Duration) []*Problem {
+	if delay < c.RequestTimeout || s.MachineStalledMs >= c.RequestTimeout.Milliseconds() ||
+		s.AppliedIndex < s.SnapshotIndex || c.hasTooMuchToApply(s) {
+		return nil
+	}
+	return []*Problem{newProblem(Problem_MACHINE_BEHIND, 0,
+		"the machine applies entries %v after their commit, and %d wait", delay, stats.Unapplied(s))}
+}
+
+// commitStallTimeouts is the wait for a commit, in election timeouts, that is a problem.
+const commitStallTimeouts = 10
+
+// lateCommitProblems returns the problem of a follower whose leader commits nothing in time.
+func (c Config) lateCommitProblems(delay time.Duration) []*Problem {
+	if delay/commitStallTimeouts < c.ElectionTimeout {
+		return nil
+	}
+	return []*Problem{newProblem(Problem_REPLICATION_STALLED, 0, "this member's entries have "+
+		"waited for a majority for %v: check the disks and the network of the others", delay)}
 }
 
 // nearlyFull reports whether more than 3/4 of a limit are used.

@@ -55,13 +55,14 @@ type SnapshotRestored struct {
 }
 
 // DiskStalled is published when a member's oldest write has taken longer than
-// [Config].DiskStallTimeout. A leader then steps down. [DiskRecovered] follows.
+// [Config].DiskStallTimeout. A leader then hands over to a voter whose disk is much faster.
+// [DiskRecovered] follows.
 type DiskStalled struct {
 	Group  string
 	Member ID
 	// Duration is the duration of the write so far.
 	Duration time.Duration
-	// SteppedDown reports whether the member has stepped down.
+	// SteppedDown reports whether the member gives up its leadership at this moment.
 	SteppedDown bool
 }
 

@@ -46,7 +46,8 @@ func (e *UnhealthyError) Is(target error) bool {
 			}
 		case Problem_NO_LEADER, Problem_MACHINE_STALLED, Problem_MACHINE_BEHIND,
 			Problem_STORAGE_STALLED, Problem_CATCHING_UP, Problem_AWAITING_VOTE,
-			Problem_REMOVED, Problem_SUPERSEDED, Problem_INCARNATION_REJECTED, Problem_OVERLOADED:
+			Problem_REMOVED, Problem_SUPERSEDED, Problem_INCARNATION_REJECTED, Problem_OVERLOADED,
+			Problem_REPLICATION_STALLED:
 			if target == ErrNotReady {
 				return true
 			}

@@ -17,6 +17,7 @@ type idleKeeper struct{ actor.SpawnerContext }
 
 func (idleKeeper) OnEvent(any)                 {}
 func (idleKeeper) Problems(*Status) []*Problem { return nil }
+func (idleKeeper) Reluctance() string          { return "" }
 func (idleKeeper) DelaysFounding(bool) bool    { return false }
 func (idleKeeper) Ignores(*node.Header) bool   { return false }
 

@@ -52,11 +52,12 @@ func TestALeaderWhoseDiskStallsGivesUpAndSaysSo(t *testing.T) {
 			if s := f.status(leader); s.Role != Status_FOLLOWER || s.UnsyncedMs != c.overdue.Milliseconds() {
 				t.Errorf("when it is overdue: %v", s)
 			}
-			f.unwell(leader, Problem_NO_LEADER, Problem_STORAGE_STALLED)
+			f.unwell(leader, Problem_STORAGE_STALLED) // it has handed over, so it has a leader
 			f.bad(leader, true, false)
 			f.until("another leader", func() bool { l := f.leader(); return l != 0 && l != leader })
 			f.apply(f.leader(), "b")
-			f.unwell(leader, Problem_STORAGE_STALLED, Problem_CATCHING_UP)
+			f.pass(1)
+			f.unwell(leader, Problem_STORAGE_STALLED)
 			f.noReply(in)
 
 			f.store(leader).slow = false

@@ -19,6 +19,7 @@ type publishedStatus struct {
 	feed      *applierFeed
 	ticks     *tickCounter
 	history   *history
+	fitness   *fitness
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -33,7 +34,9 @@ type publishedStatus struct {
 	// entries were committed. updatedAt is the current tick.
 	applied              Index
 	appliedAt, updatedAt int64
-	hasEnded             bool
+	// unapplied and uncommitted time the entries that wait for the machine, and for a majority.
+	unapplied, uncommitted backlog
+	hasEnded               bool
 	// groupHash is a hash of the group's id. The id itself would let a stranger speak as a leader.
 	groupHash uint64
 	// snapshot is the latest one in the log.
@@ -100,6 +103,12 @@ func (p *publishedStatus) update() {
 	if applied != p.applied || applied >= min(now.Commit, now.Durable) {
 		p.applied, p.appliedAt = applied, p.clock
 	}
+	p.unapplied.update(applied, min(now.Commit, now.Durable), p.clock)
+	if now.Role == node.Follower && now.Leader != node.None {
+		p.uncommitted.update(now.Commit, now.Durable, p.clock)
+	} else {
+		p.uncommitted = backlog{}
+	}
 }
 
 // ownStatus returns the published part of the status.
@@ -123,6 +132,7 @@ func (p *publishedStatus) ownStatus() *Status {
 		StalledMs: p.ticks.overdue() * tickMs,
 		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
 		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
+		Priority: new(int32(p.cfg.Priority)), Unfit: p.fitness.unfitCause(),
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
@@ -137,6 +147,11 @@ func (p *publishedStatus) ownStatus() *Status {
 	for _, m := range now.Configuration.Members {
 		s.Members = append(s.Members, p.memberInfo(m))
 	}
+	delay := func(b backlog) time.Duration { return milliseconds(b.delay(p.updatedAt+ticks) * tickMs) }
+	if applied < min(now.Commit, now.Durable) {
+		s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, delay(p.unapplied))...)
+	}
+	s.Problems = append(s.Problems, p.cfg.lateCommitProblems(delay(p.uncommitted))...)
 	return s
 }
 
@@ -152,6 +167,9 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 	}
 	if p.now.Role == node.Leader {
 		match := p.now.Durable
+		if m.ID == p.cfg.ID {
+			info.Priority, info.Unfit = int32(p.cfg.Priority), p.fitness.unfitCause() != ""
+		}
 		isPeer := func(p node.PeerStatus) bool { return p.ID == m.ID }
 		if k := slices.IndexFunc(p.peers, isPeer); k >= 0 {
 			peer := &p.peers[k]
@@ -160,6 +178,7 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 			info.LastContactMs = int64(peer.TicksSinceContact) * p.cfg.TickInterval.Milliseconds()
 			info.InflightMessages, info.InflightBytes = uint64(peer.InflightMessages),
 				uint64(peer.InflightBytes)
+			info.Priority, info.Unfit = int32(peer.Fitness.Priority), peer.Fitness.Condition > node.Fit
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))

@@ -388,9 +388,11 @@ type TransferLeadership_Purpose int32
 const (
 	// The target is meant to lead. That holds until its term ends.
 	TransferLeadership_PLACE TransferLeadership_Purpose = 0
-	// The leader gives way, and any other may lead.
+	// The leader gives way, and any other may lead. A fit voter with a higher priority than the
+	// target takes the leadership from it.
 	TransferLeadership_YIELD TransferLeadership_Purpose = 1
-	// The target leads fewer groups. A leader that was placed rejects it as FAILED_PRECONDITION.
+	// The target leads fewer groups. A leader that was placed rejects it as FAILED_PRECONDITION,
+	// and so does any leader if the target is unfit, or has a lower priority.
 	TransferLeadership_BALANCE TransferLeadership_Purpose = 2
 )
 
@@ -502,7 +504,8 @@ const (
 	// entries.
 	Problem_MACHINE_STALLED Problem_Kind = 4
 	// The machine has a snapshot to restore, or more than 65,536 entries to apply, or more than 3/4
-	// of Config.UnappliedBytesMax.
+	// of Config.UnappliedBytesMax, or it applies entries more than Config.RequestTimeout after
+	// their commit.
 	Problem_MACHINE_BEHIND Problem_Kind = 5
 	// The leader has received nothing from a voter for an election timeout.
 	Problem_VOTER_SILENT Problem_Kind = 6
@@ -549,7 +552,8 @@ const (
 	// requests any more.
 	Problem_SUPERSEDED Problem_Kind = 24
 	// This leader's entries reach no majority although its heartbeats do, or it has stepped down
-	// for that reason.
+	// for that reason. On a follower: its entries have waited for their commit for ten election
+	// timeouts.
 	Problem_REPLICATION_STALLED Problem_Kind = 25
 	// The store is about to lack room for its log or its snapshots.
 	Problem_DISK_NEARLY_FULL Problem_Kind = 30
@@ -1952,7 +1956,8 @@ func (x *MembersChanged) GetTag() uint64 {
 }
 
 // TransferLeadership transfers the leadership to another voter. The reply is LeadershipTransferred,
-// when that voter leads.
+// when that voter leads. A target that never leads, or that is stalled while the leader is not, is
+// rejected with FAILED_PRECONDITION.
 type TransferLeadership struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Target    uint64                 `protobuf:"varint,1,opt,name=target,proto3" json:"target,omitempty"`
@@ -2472,6 +2477,10 @@ type Status struct {
 	TimeUnixNano int64 `protobuf:"varint,51,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// Distinguishes groups of the same name, for example after a recovery. 0: not known yet.
 	GroupId uint64 `protobuf:"fixed64,31,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	// As in Config.Priority: -1 never leads. Unset from members of older releases, for which it is 0.
+	Priority *int32 `protobuf:"zigzag32,60,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
+	// The cause for which the member is unfit to lead, for people. Empty: it is fit.
+	Unfit string `protobuf:"bytes,61,opt,name=unfit,proto3" json:"unfit,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -2728,6 +2737,20 @@ func (x *Status) GetGroupId() uint64 {
 		return x.GroupId
 	}
 	return 0
+}
+
+func (x *Status) GetPriority() int32 {
+	if x != nil && x.Priority != nil {
+		return *x.Priority
+	}
+	return 0
+}
+
+func (x *Status) GetUnfit() string {
+	if x != nil {
+		return x.Unfit
+	}
+	return ""
 }
 
 func (x *Status) GetProposalLatency() *Latency {
@@ -3030,6 +3053,9 @@ type MemberInfo struct {
 	// The messages and bytes that are sent and not acknowledged.
 	InflightMessages uint64 `protobuf:"varint,8,opt,name=inflight_messages,json=inflightMessages,proto3" json:"inflight_messages,omitempty"`
 	InflightBytes    uint64 `protobuf:"varint,9,opt,name=inflight_bytes,json=inflightBytes,proto3" json:"inflight_bytes,omitempty"`
+	// The member's priority, and whether it is unfit to lead, as it has last reported them.
+	Priority int32 `protobuf:"zigzag32,12,opt,name=priority,proto3" json:"priority,omitempty"`
+	Unfit    bool  `protobuf:"varint,13,opt,name=unfit,proto3" json:"unfit,omitempty"`
 	// The incarnation of the member's storage. 0: the leader does not know it yet.
 	Incarnation uint64 `protobuf:"fixed64,10,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Whether the reporting member has contact with this one.
@@ -3129,6 +3155,20 @@ func (x *MemberInfo) GetInflightBytes() uint64 {
 		return x.InflightBytes
 	}
 	return 0
+}
+
+func (x *MemberInfo) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *MemberInfo) GetUnfit() bool {
+	if x != nil {
+		return x.Unfit
+	}
+	return false
 }
 
 func (x *MemberInfo) GetIncarnation() uint64 {
@@ -3550,8 +3590,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xf6\n" +
-	"\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xba\v\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -3589,7 +3628,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\rgroup_version\x18\x1e \x01(\rR\fgroupVersion\x12.\n" +
 	"\x10required_version\x182 \x01(\rH\x00R\x0frequiredVersion\x88\x01\x01\x12$\n" +
 	"\x0etime_unix_nano\x183 \x01(\x03R\ftimeUnixNano\x12\x19\n" +
-	"\bgroup_id\x18\x1f \x01(\x06R\agroupId\x12@\n" +
+	"\bgroup_id\x18\x1f \x01(\x06R\agroupId\x12\x1f\n" +
+	"\bpriority\x18< \x01(\x11H\x01R\bpriority\x88\x01\x01\x12\x14\n" +
+	"\x05unfit\x18= \x01(\tR\x05unfit\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +
@@ -3600,7 +3641,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\tCANDIDATE\x10\x02\x12\n" +
 	"\n" +
 	"\x06LEADER\x10\x03B\x13\n" +
-	"\x11_required_version\"7\n" +
+	"\x11_required_versionB\v\n" +
+	"\t_priority\"7\n" +
 	"\aLatency\x12\x15\n" +
 	"\x06p50_us\x18\x01 \x01(\x03R\x05p50Us\x12\x15\n" +
 	"\x06p99_us\x18\x02 \x01(\x03R\x05p99Us\"~\n" +
@@ -3656,7 +3698,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +
-	"\aDRAINED\x102\"\x9b\x04\n" +
+	"\aDRAINED\x102\"\xcd\x04\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -3668,7 +3710,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03lag\x18\x06 \x01(\x04R\x03lag\x12&\n" +
 	"\x0flast_contact_ms\x18\a \x01(\x03R\rlastContactMs\x12+\n" +
 	"\x11inflight_messages\x18\b \x01(\x04R\x10inflightMessages\x12%\n" +
-	"\x0einflight_bytes\x18\t \x01(\x04R\rinflightBytes\x12 \n" +
+	"\x0einflight_bytes\x18\t \x01(\x04R\rinflightBytes\x12\x1a\n" +
+	"\bpriority\x18\f \x01(\x11R\bpriority\x12\x14\n" +
+	"\x05unfit\x18\r \x01(\bR\x05unfit\x12 \n" +
 	"\vincarnation\x18\n" +
 	" \x01(\x06R\vincarnation\x12:\n" +
 	"\acontact\x18\v \x01(\x0e2 .raftactor.v1.MemberInfo.ContactR\acontact\"F\n" +

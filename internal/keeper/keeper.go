@@ -20,6 +20,9 @@ type Keeper interface {
 	// DelaysFounding reports whether an empty founder still listens for an existing group. isEarly
 	// is true until the members of such a group have had the time to contact it.
 	DelaysFounding(isEarly bool) bool
+	// Reluctance returns the cause for which the member should not lead although it works, or "".
+	// The member calls it in each turn.
+	Reluctance() string
 	// Screen decides about an envelope before the transport trusts its address. Any goroutine calls
 	// it.
 	Screen(Arrival) Admission
@@ -28,8 +31,14 @@ type Keeper interface {
 }
 
 // Started is the first event. Status returns the member's status without details, or nil after its
-// end. It is safe for concurrent use, and needs no message.
-type Started struct{ Status func() *raftpb.Status }
+// end. It is safe for concurrent use, and needs no message. Wake causes a turn.
+type Started struct {
+	Status func() *raftpb.Status
+	Wake   func()
+}
+
+// FitnessChanged reports that the member has become fit to lead, or unfit.
+type FitnessChanged struct{}
 
 // CaughtUp is the end of the problem CATCHING_UP.
 type CaughtUp struct{}

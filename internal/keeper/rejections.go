@@ -12,6 +12,7 @@ import (
 const (
 	notAMember = ": not a member"
 	placed     = ": an operator has placed the leader"
+	outranked  = ": the leader has a higher priority"
 )
 
 // IsNotAMember reports whether a leader has rejected a removal because it does not know the member.
@@ -21,6 +22,9 @@ func IsNotAMember(err error) bool { return isRejectedAs(err, notAMember) }
 // IsPlaced reports whether a leader has rejected a transfer because an operator has chosen it as
 // the leader.
 func IsPlaced(err error) bool { return isRejectedAs(err, placed) }
+
+// IsOutranked reports whether a leader has rejected a transfer because of its higher priority.
+func IsOutranked(err error) bool { return isRejectedAs(err, outranked) }
 
 func isRejectedAs(err error, text string) bool {
 	rejected, ok := errors.AsType[*raftpb.RejectedError](err)

@@ -26,8 +26,9 @@ const (
 )
 
 // A balancer spreads the leaders over the processes. It compares its process with each other one,
-// in the groups in which both vote, and asks for leaderships if it has fewer. A process that is
-// down, behind or drained asks for none, so no process needs to know that of another.
+// in the groups in which both vote, and asks for leaderships if it has fewer. A member that is
+// down or unfit asks for none, and a leader with a higher priority refuses. So no process needs to
+// know that of another.
 type balancer struct {
 	process *process
 
@@ -97,11 +98,15 @@ func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
 	}
 	var failures atomic.Int64
 	var known peers
-	wanted := wantedLeaderships(members, func(m *Member) bool {
+	mayAsk := func(m *Member) bool {
 		mustWait := known.mayHaveFirstRelease(m, m.placement.Load().others)
 		isDeferred = isDeferred || mustWait
 		return !mustWait
-	})
+	}
+	wanted := claimedLeaderships(members, &known, mayAsk)
+	if len(wanted) == 0 {
+		wanted = wantedLeaderships(members, mayAsk)
+	}
 	parallel.Each(len(wanted), transfersMax, func(k int) {
 		if !wanted[k].askForLeadership() {
 			failures.Add(1)
@@ -116,6 +121,28 @@ func leadersOf(members []*Member) []*Member {
 		p := m.placement.Load()
 		return p == nil || len(p.voters) == 0
 	})
+}
+
+// mayReplace reports whether the member may ask the leader of a placement to give way.
+func (m *Member) mayReplace(p *placement) bool {
+	return p != nil && p.leader != "" && p.mayLead && m.refusedTerm.Load() != p.term
+}
+
+// claimedLeaderships returns a batch of members that pass mayAsk, and whose priority is above that
+// of a leader of an older release. A newer leader hands over by itself.
+func claimedLeaderships(members []*Member, known *peers, mayAsk func(*Member) bool) (batch []*Member) {
+	for _, m := range members {
+		p := m.placement.Load()
+		if len(batch) == transfersMax || !m.mayReplace(p) || !p.hasPriority {
+			continue
+		}
+		isLeader := func(other raft.Member) bool { return other.Address == p.leader }
+		leader, err := known.status(m.Running(), m, p.others[slices.IndexFunc(p.others, isLeader)])
+		if err == nil && leader.Priority == nil && mayAsk(m) {
+			batch = append(batch, m)
+		}
+	}
+	return batch
 }
 
 // A share compares this process with another, in the groups in which both vote.
@@ -147,7 +174,7 @@ func wantedLeaderships(members []*Member, mayLead func(*Member) bool) []*Member 
 		if p.leader != "" {
 			s := with(p.leader)
 			s.theirs++
-			if !m.hasSteppedDown.Load() && m.placedTerm.Load() != p.term {
+			if m.mayReplace(p) {
 				s.movable = append(s.movable, m)
 			}
 		}
@@ -181,14 +208,15 @@ func (s *share) deficit() int {
 	return min(max(1, difference/6), transfersMax)
 }
 
-// askForLeadership reports whether the member has become the leader, or the leader is placed.
+// askForLeadership reports whether the member has become the leader, or the leader stays
+// for the rest of its term.
 func (m *Member) askForLeadership() bool {
 	ctx, cancel := context.WithTimeout(m.Running(), group.StepTimeout)
 	defer cancel()
 	term := m.placement.Load().term
 	err := m.Client().TransferLeadershipFor(ctx, m.id, raft.TransferLeadership_BALANCE)
-	if keeper.IsPlaced(err) {
-		m.placedTerm.Store(term)
+	if keeper.IsPlaced(err) || keeper.IsOutranked(err) {
+		m.refusedTerm.Store(term)
 		return true
 	}
 	return err == nil

@@ -25,6 +25,9 @@ func Drain(ctx context.Context, system *actor.ActorSystem) error {
 func (p *process) drain(ctx context.Context) error {
 	p.isDrained.Store(true)
 	defer p.balancer.wake()
+	for _, m := range p.running() {
+		m.updateFitness()
+	}
 	for {
 		failures := handOverAll(ctx, p.running())
 		if len(failures) == 0 {
@@ -45,6 +48,7 @@ func (p *process) resume() {
 	p.isDrained.Store(false)
 	for _, m := range p.running() {
 		m.hasSteppedDown.Store(false)
+		m.updateFitness()
 	}
 	p.balancer.wake()
 }

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,10 +16,11 @@ import (
 
 var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPrecondition)
 
-// StepDown transfers the leadership to another voter, if this member leads. The balancer does not
-// take it back.
+// StepDown transfers the leadership to another voter, if this member leads. Neither the balancer
+// nor the member's priority takes it back.
 func (m *Member) StepDown(ctx context.Context) error {
 	m.hasSteppedDown.Store(true)
+	m.updateFitness()
 	err := m.handOver(ctx, &peers{}, false)
 	if errors.Is(err, errNoOtherVoter) {
 		return fmt.Errorf("raftactor: stepping down: %w", err)
@@ -44,9 +46,13 @@ func handOverAll(ctx context.Context, members []*Member) (failures []error) {
 // handOver transfers the leadership to another voter, if this member leads. For a drain, the voter
 // must be in another process that is not drained.
 func (m *Member) handOver(ctx context.Context, known *peers, isDrain bool) error {
-	own, err := m.Status(ctx)
-	if err != nil || own.Role != raft.Status_LEADER {
+	own := m.ownStatus() // which needs no time, so that an ended ctx fails for leaders only
+	if own == nil {
+		_, err := m.Status(ctx)
 		return err
+	}
+	if own.Role != raft.Status_LEADER {
+		return nil
 	}
 	successors, err := m.successors(ctx, known, own, isDrain)
 	for _, id := range successors {
@@ -64,10 +70,15 @@ func (m *Member) successors(
 	ctx context.Context, known *peers, own *raft.Status, isDrain bool,
 ) (ids []raft.ID, err error) {
 	err = errNoOtherVoter
-	// At random, so that the groups of a process do not all move to the same other one.
-	for _, i := range rand.Perm(len(own.Members)) {
-		voter := raft.Member{ID: raft.ID(own.Members[i].Id), Address: own.Members[i].Address}
-		if !own.Members[i].Voter || voter.ID == m.id {
+	for _, info := range bestFirst(own.Members) {
+		voter := raft.Member{ID: raft.ID(info.Id), Address: info.Address}
+		if !info.Voter || voter.ID == m.id {
+			continue
+		}
+		if info.Priority == raft.NeverLeads {
+			if err == errNoOtherVoter { //nolint:errorlint // any other reason says more
+				err = fmt.Errorf("%w that may lead", errNoOtherVoter)
+			}
 			continue
 		}
 		var status *raft.Status
@@ -89,4 +100,21 @@ func (m *Member) successors(
 		}
 	}
 	return ids, err
+}
+
+// bestFirst returns the fit members by priority, and then the unfit ones. Equals are in a random
+// order, so that the groups of a process do not all move to the same other one.
+func bestFirst(members []*raft.MemberInfo) []*raft.MemberInfo {
+	members = slices.Clone(members)
+	rand.Shuffle(len(members), func(i, k int) { members[i], members[k] = members[k], members[i] })
+	slices.SortStableFunc(members, func(a, b *raft.MemberInfo) int {
+		switch {
+		case a.Unfit == b.Unfit:
+			return cmp.Compare(b.Priority, a.Priority)
+		case a.Unfit:
+			return 1
+		}
+		return -1
+	})
+	return members
 }

@@ -61,6 +61,7 @@ func (l *life) OnEvent(event any) {
 	switch e := event.(type) {
 	case keeper.Started:
 		l.member.status.Store(&e.Status)
+		l.member.wake.Store(&e.Wake)
 	case *raft.IncarnationRejected:
 		l.onNews(e.Address)
 	case keeper.LeaderFound:
@@ -83,7 +84,7 @@ func (l *life) OnEvent(event any) {
 		if e.Leader == 0 {
 			l.probe.schedule()
 		}
-	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
+	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp, keeper.FitnessChanged:
 	default:
 		return
 	}
@@ -135,6 +136,17 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 // founders, and that have outlived them.
 func (l *life) DelaysFounding(isEarly bool) bool {
 	return isEarly && l.cfg.Join != "" || l.member.choice.delaysFounding()
+}
+
+// Reluctance implements [keeper.Keeper].
+func (l *life) Reluctance() string {
+	switch {
+	case l.member.shared.isDrained.Load():
+		return "its process is drained"
+	case l.member.hasSteppedDown.Load():
+		return "it has stepped down"
+	}
+	return ""
 }
 
 // Screen implements [keeper.Keeper].

@@ -28,8 +28,9 @@ type Member struct {
 	choice    *choice
 	// storedFounders are those that the store had at the start.
 	storedFounders []node.Member
-	// status is that of [keeper.Started].
+	// status and wake are those of [keeper.Started].
 	status atomic.Pointer[func() *raft.Status]
+	wake   atomic.Pointer[func()]
 	// isOpen is set when Start is complete, and the process may use the member.
 	isOpen  atomic.Bool
 	hasLeft atomic.Bool
@@ -47,8 +48,9 @@ type Member struct {
 	// shared is the member's process. The rest is for its balancer.
 	shared    *process
 	placement atomic.Pointer[placement]
-	// placedTerm is the last term whose leader an operator has placed, as far as is known.
-	placedTerm     atomic.Uint64
+	// refusedTerm is the last term whose leader has refused to give way, because an operator has
+	// placed it, or because of its priority.
+	refusedTerm    atomic.Uint64
 	hasSteppedDown atomic.Bool
 }
 
@@ -62,6 +64,13 @@ func (m *Member) PID() *actor.PID {
 		m.addressed.CompareAndSwap(nil, actor.NewPID(address, m.pid.Id))
 	}
 	return cmp.Or(m.addressed.Load(), m.pid)
+}
+
+// updateFitness makes the raft actor ask for [life.Reluctance], which an idle one would do late.
+func (m *Member) updateFitness() {
+	if wake := m.wake.Load(); wake != nil {
+		(*wake)()
+	}
 }
 
 // Logger returns a logger for the member that never blocks.

@@ -45,6 +45,7 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 		m.id, m.pid = 1, actor.NewPID("1", raft.Name(m.Name(), 1))
 		m.Enter(m.pid)
 		m.placement.Store(placementOf(situation{own: u.answer("1", nil).(*raft.Status)}))
+		m.status.Store(new(func() *raft.Status { return u.answer("1", nil).(*raft.Status) }))
 		u.process.groups.Add(&persystem.Member{Group: m.Name(), Keeper: &life{member: m}})
 		u.process.open(m)
 		t.Cleanup(m.Disconnect)

@@ -13,10 +13,13 @@ type placement struct {
 	// isLeader: this member leads. Then voters are the addresses of the other voters.
 	isLeader bool
 	voters   []string
-	// leader is the address of another process that leads, if this member could take its place.
-	// Then others are all members besides this one.
-	leader string
-	others []raft.Member
+	// leader is the address of another process that leads, if this member votes. Then others are
+	// all members besides this one, and mayLead reports whether this one is fit to take its place.
+	leader  string
+	others  []raft.Member
+	mayLead bool
+	// hasPriority: this member's priority is above that of a member of an older release.
+	hasPriority bool
 }
 
 func placementOf(s situation) *placement {
@@ -29,8 +32,10 @@ func placementOf(s situation) *placement {
 				p.voters = append(p.voters, m.Address)
 			}
 		}
-	case s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP):
+	case s.isFollowing() && s.self().Voter:
 		p.leader = raftstatus.Member(own, own.Leader).GetAddress()
+		p.mayLead = own.Unfit == "" && own.GetPriority() != raft.NeverLeads
+		p.hasPriority = own.GetPriority() > 0
 		for _, m := range own.Members {
 			if m.Id != own.Id && m.Address != "" {
 				p.others = append(p.others, raft.Member{ID: raft.ID(m.Id), Address: m.Address})
@@ -44,7 +49,8 @@ func placementOf(s situation) *placement {
 func (m *Member) place(now *placement) {
 	before := m.placement.Swap(now)
 	if before == nil || before.term != now.term || before.isLeader != now.isLeader ||
-		before.leader != now.leader || !slices.Equal(before.voters, now.voters) {
+		before.leader != now.leader || before.mayLead != now.mayLead ||
+		!slices.Equal(before.voters, now.voters) {
 		m.shared.balancer.wake()
 	}
 }

@@ -20,6 +20,7 @@ type Config struct {
 	Founders      []raft.Member
 	Join, Address string
 	Learner       bool
+	Priority      int
 	Dir           string
 	Version       uint32
 	Skip          []raft.Index
@@ -77,7 +78,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	}
 	m.pid, err = raft.Spawn(life, raft.Config{
 		Group: m.Name(), ID: m.id, Members: founders, Contacts: cfg.contacts(),
-		Store: store, Transport: m.host.Transport,
+		Store: store, Transport: m.host.Transport, Priority: cfg.Priority,
 		Version: cfg.Version, Skip: cfg.Skip, Limits: cfg.Limits, Logger: cfg.Logger,
 		OnFailure: m.End, OnStopped: m.onStopped,
 	}, newMachine)

@@ -1,0 +1,180 @@
+package raft
+
+import (
+	"math"
+	"sync/atomic"
+
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/node"
+)
+
+// NeverLeads is the [Config].Priority of a voter that passes each leadership on at once.
+const NeverLeads = node.NeverLeads
+
+// priorityMax is the highest [Config].Priority.
+const priorityMax = 1000
+
+// Durations in election timeouts.
+const (
+	// machineStallTimeouts is the delay from which on a machine counts as stalled.
+	machineStallTimeouts = 2
+	// probationTimeouts is the first wait of a member after a stall, and probationTimeoutsMax the
+	// longest. A member that has been fit for that long begins with the first one again.
+	probationTimeouts, probationTimeoutsMax = 10, 640
+)
+
+// The causes for which a member is unfit to lead, as in its status.
+const (
+	causeDiskStalled    = "its disk is stalled"
+	causeMachineStalled = "its machine is stalled, or far behind"
+	causeDiskFull       = "its disk is full"
+	causeDiskSlow       = "its disk is slow"
+	causeMachineSlow    = "its machine is slow"
+	causeCatchingUp     = "it is catching up"
+	causeProbation      = "it was stalled a short time ago"
+)
+
+// fitness judges whether the member is fit to lead. The node compares the result with that of the
+// others, in elections and transfers. The balancer of the process reads it from the status.
+type fitness struct {
+	*core
+	step    func(node.Event) []node.Action
+	catchUp *catchUp
+	held    *heldMessages
+
+	// now counts the ticks without those in which the process was suspended or short of CPU. All
+	// times below are on this clock, so a busy host makes no member unfit.
+	now     int64
+	machine backlog
+	// delay is the present one of the machine or the disk, or -1 if neither has work.
+	delay int64
+	// peak is the highest recent delay, which counts until peakUntil.
+	peak, peakUntil int64
+	probation       probation
+	reported        node.Fitness
+	// cause is nil for a fit member. Any goroutine reads it.
+	cause atomic.Pointer[string]
+}
+
+// update judges the member after a turn. It reports whether the node has something to send or to
+// sync because of that.
+func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
+	f.machine.update(applied, min(s.Commit, s.Durable), f.now)
+	machine, disk := f.machine.delay(f.now), int64(s.UnsyncedTicks)
+	if f.delay = max(machine, disk); f.machine.awaited == 0 && s.UnsyncedSeq == 0 {
+		f.delay = -1
+	}
+	condition, cause := f.judge(machine, disk)
+	isLeader := s.Role == node.Leader
+	if f.probation.update(f.now, s, condition == node.Stalled, cause == causeDiskStalled) {
+		f.step(&node.ProbeDisk{})
+		f.probation.probe, hasActions = f.held.requested, true
+	}
+	if condition == node.Fit && f.probation.isActive() && !isLeader {
+		condition, cause = node.Reluctant, causeProbation
+	}
+	now := node.Fitness{
+		Condition: condition, Priority: int16(f.cfg.Priority),
+		DelayTicks: uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
+	}
+	if now != f.reported {
+		f.reported = now
+		hasActions = len(f.step(&f.reported)) > 0 || hasActions
+	}
+	f.publishCause(cause)
+	return hasActions
+}
+
+// judge is the rule that says whether the member is fit to lead. The first cause that applies wins.
+func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
+	machineLimit, diskLimit := f.machineLimit(), f.diskLimit()
+	switch {
+	case disk >= diskLimit:
+		return node.Stalled, causeDiskStalled
+	case machine >= machineLimit:
+		return node.Stalled, causeMachineStalled
+	case f.isDiskFull():
+		return node.Stalled, causeDiskFull
+	case disk > (diskLimit-1)/2:
+		return node.Slow, causeDiskSlow
+	case machine >= machineLimit/2:
+		return node.Slow, causeMachineSlow
+	case !f.catchUp.isDone:
+		return node.Reluctant, causeCatchingUp
+	}
+	if f.keeper != nil {
+		if cause := f.keeper.Reluctance(); cause != "" {
+			return node.Reluctant, cause
+		}
+	}
+	return node.Fit, ""
+}
+
+func (f *fitness) isDiskFull() bool { return false }
+
+func (f *fitness) machineLimit() int64 {
+	return machineStallTimeouts * int64(f.cfg.ticks(f.cfg.ElectionTimeout))
+}
+
+func (f *fitness) diskLimit() int64 { return int64(f.cfg.ticks(f.cfg.DiskStallTimeout)) }
+
+// noticeableDelay is the least delay that matters in a comparison with a stalled leader.
+func (f *fitness) noticeableDelay() int64 { return max(1, min(f.machineLimit(), f.diskLimit())/4) }
+
+// comparableDelay returns node.Fitness.DelayTicks. A follower's peak lasts until a leader at the
+// same command is slower by the factor that the node requires.
+func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
+	delay := f.delay
+	if delay < f.noticeableDelay() {
+		delay = 0
+	}
+	if delay >= f.peak || f.now >= f.peakUntil {
+		f.peak, f.peakUntil = delay, f.now+2*delay
+	}
+	if !isLeader {
+		delay = f.peak
+	}
+	if cause == causeDiskFull { // such a member still serves reads, which one that hangs does not
+		delay = max(delay, f.machineLimit())
+	}
+	return delay
+}
+
+func (f *fitness) publishCause(cause string) {
+	before := f.unfitCause()
+	if cause == before {
+		return
+	}
+	if cause == "" {
+		f.cause.Store(nil)
+	} else {
+		f.cause.Store(new(cause))
+	}
+	if cause == causeMachineStalled && f.node.Role() == node.Leader {
+		f.logger.Warn("machine stalled; a voter that is much faster would take over")
+	}
+	if cause == "" || before == "" {
+		f.notify(keeper.FitnessChanged{})
+	}
+}
+
+// unfitCause returns Status.Unfit. It is safe for concurrent use.
+func (f *fitness) unfitCause() string {
+	if cause := f.cause.Load(); cause != nil {
+		return *cause
+	}
+	return ""
+}
+
+// ticksUntilDue returns the time of the next update. Neither a machine nor a disk that hangs causes
+// a turn.
+func (f *fitness) ticksUntilDue() int64 {
+	due := int64(math.MaxInt64)
+	if f.delay >= 0 {
+		due = max(f.noticeableDelay()-f.delay, int64(f.cfg.ticks(f.cfg.HeartbeatInterval)))
+	}
+	if f.probation.until > f.now {
+		due = min(due, f.probation.until-f.now)
+	}
+	return due
+}
