@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -8,6 +9,7 @@ import (
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 )
 
 // children spawns the other actors of a member.
@@ -31,9 +33,11 @@ func (c *children) spawnChild(
 	return pid
 }
 
+var meterRegistries = persystem.NewSlot[stats.Registry](nil)
+
 // spawnMeter spawns the metrics actor, if the actor system has metrics. It is no child, so that
 // stopping does not wait for the metrics provider.
-func (c *children) spawnMeter(status func() *Status) {
+func (c *children) spawnMeter(status func() *Status, clock stats.Clock) {
 	provider := c.system.Config.MetricsProvider
 	if provider == nil {
 		return
@@ -41,7 +45,7 @@ func (c *children) spawnMeter(status func() *Status) {
 	c.metricsActor = c.system.Root.SpawnPrefix(c.cfg.childProps(func() actor.Actor {
 		return &stats.Meter{
 			Provider: provider, Group: c.cfg.Group, ID: c.cfg.ID, Stats: &c.stats, Logger: c.logger,
-			Status: status,
+			Status: status, Clock: clock, Registry: meterRegistries.Of(c.system),
 		}
 	}), Name(c.cfg.Group, c.cfg.ID)+"/meter/")
 }
@@ -88,4 +92,18 @@ func (c *children) stopMeter() {
 	if c.metricsActor != nil {
 		c.system.Root.Stop(c.metricsActor)
 	}
+}
+
+// meterFailure keeps a member that has failed in the metrics: until its keeper gives it up, or it
+// is spawned again.
+func (c *children) meterFailure() {
+	if c.metricsActor == nil {
+		return
+	}
+	until := context.Background()
+	if c.keeper != nil {
+		until = c.keeper.Present()
+	}
+	async.Post(c.system, c.metricsActor, &stats.Failed{Until: until})
+	c.metricsActor = nil // it stops by itself
 }

@@ -2,6 +2,7 @@ package raft
 
 import (
 	"bytes"
+	"context"
 	"strings"
 	"testing"
 
@@ -19,6 +20,7 @@ func (idleKeeper) OnEvent(any)                 {}
 func (idleKeeper) Problems(*Status) []*Problem { return nil }
 func (idleKeeper) Reluctance() string          { return "" }
 func (idleKeeper) DelaysFounding(bool) bool    { return false }
+func (idleKeeper) Present() context.Context    { return context.Background() }
 func (idleKeeper) Ignores(*node.Header) bool   { return false }
 
 func (idleKeeper) Screen(keeper.Arrival) keeper.Admission { return keeper.Admit }

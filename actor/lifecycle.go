@@ -54,7 +54,8 @@ func (r *raftActor) start(ctx actor.Context) {
 	}, func(hub actor.Producer) *actor.PID { return r.children.spawnChild("subscriptions", hub) })
 	r.mailbox = mailbox.FromContext(ctx)
 	r.mailbox.Intercept(r.inline.handle)
-	r.children.spawnMeter(r.reporter.status)
+	clock := tickerOf(r.system, r.cfg.timer, r.cfg.TickInterval)
+	r.children.spawnMeter(r.reporter.status, clock)
 	link, err := r.cfg.Transport.Register(r.cfg.Group, r.cfg.ID,
 		peerReceiver{r.mailbox, &r.transportReports, r.keeper, &r.publishedStatus})
 	if err != nil {
@@ -67,7 +68,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.feed.start(&r.children, r.newMachine)
 	r.transfers.lastID = r.cfg.seed
 	r.random = rand.New(rand.NewPCG(r.cfg.seed, r.cfg.seed))
-	r.ticks.start(tickerOf(r.system, r.cfg.timer, r.cfg.TickInterval), r.mailbox)
+	r.ticks.start(clock, r.mailbox)
 	r.storage.OnCompactionNeeded(r.snapshots.onCompactionNeeded)
 	r.storage.OnFailure(func(err error) { r.mailbox.PostUserMessage(&process.Failed{Err: err}) })
 	r.notices.started()
@@ -112,6 +113,7 @@ func (r *raftActor) fail(err error) {
 	}
 	r.failure = err
 	r.halt() // before any event or reply
+	r.children.meterFailure()
 	r.logger.ErrorForced("member failed", err)
 	r.notices.publishNoLeader()
 	r.events.PostForced(&Failed{Group: r.cfg.Group, Member: r.cfg.ID, Err: err})

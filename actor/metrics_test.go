@@ -484,7 +484,8 @@ func BenchmarkMetrics(b *testing.B) {
 			if name == "otel" {
 				meter := stats.Meter{
 					Provider: newCollector().provider, Group: "g", ID: 1, Stats: &v,
-					Status: func() *Status { return nil },
+					Registry: new(stats.Registry),
+					Status:   func() *Status { return nil },
 				}
 				if err := meter.Start(); err != nil {
 					b.Fatal(err)
@@ -554,7 +555,7 @@ func everythingExported(t *testing.T) map[string]metricdata.Metrics {
 	f.ask(leader, "what")
 	f.settle()
 	f.hold(4, "")
-	for f.status(4).Queues.PeerDropped == 0 {
+	for f.status(4).Queues.PeerDropped == 0 { // it has the problem STALLED by then
 		f.pass(1)
 	}
 	return c.collect(t)
@@ -587,6 +588,8 @@ func described(t *testing.T, m metricdata.Metrics) (kind, attributes string) {
 		for _, p := range data.DataPoints {
 			add(p.Attributes)
 		}
+	case metricdata.Sum[float64]: // of the whole system
+		return "counter", ""
 	default:
 		t.Fatalf("%s is a %T", m.Name, data)
 	}

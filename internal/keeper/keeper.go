@@ -3,6 +3,7 @@
 package keeper
 
 import (
+	"context"
 	"errors"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -26,6 +27,9 @@ type Keeper interface {
 	// Screen decides about an envelope before the transport trusts its address. Any goroutine calls
 	// it.
 	Screen(Arrival) Admission
+	// Present returns a context that is done when the program has no use for the member any more,
+	// which may be long after a failure.
+	Present() context.Context
 	// Ignores reports whether a message comes from a deleted group. Any goroutine calls it.
 	Ignores(*node.Header) bool
 }

@@ -149,6 +149,9 @@ func (l *life) Reluctance() string {
 	return ""
 }
 
+// Present implements [keeper.Keeper].
+func (l *life) Present() context.Context { return l.member.Present() }
+
 // Screen implements [keeper.Keeper].
 func (l *life) Screen(a keeper.Arrival) keeper.Admission { return l.member.choice.screen(a) }
 

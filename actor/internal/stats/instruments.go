@@ -48,6 +48,10 @@ var durations = [...]instrument{
 	{"raftactor.sync.duration", "s", "From the end of a turn until its writes are durable."},
 }
 
+var timeoutsDelay = instrument{
+	"raftactor.timeouts.delay", "s", "Time that timeouts have not counted, for lack of CPU.",
+}
+
 var secondsBounds = metric.WithExplicitBucketBoundaries(
 	0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10)
 
@@ -56,6 +60,8 @@ type statusMetric struct {
 	instrument
 	isSum bool // an up-down counter, not a gauge
 	read  func(*raftpb.Status, observer)
+	// outlastsFailure: a member that has failed has it, too.
+	outlastsFailure bool
 }
 
 // An observer gets a value, and the key and value of an attribute if there is one.
@@ -63,11 +69,11 @@ type observer func(value int64, attribute ...string)
 
 func gauge(name, unit, description string, value func(*raftpb.Status) int64) statusMetric {
 	read := func(s *raftpb.Status, o observer) { o(value(s)) }
-	return statusMetric{instrument{name, unit, description}, false, read}
+	return statusMetric{instrument: instrument{name, unit, description}, read: read}
 }
 
 func sum(name, unit, description string, read func(*raftpb.Status, observer)) statusMetric {
-	return statusMetric{instrument{name, unit, description}, true, read}
+	return statusMetric{instrument: instrument{name, unit, description}, isSum: true, read: read}
 }
 
 // diskGauge has no value for a member without a disk: zero free bytes would raise an alarm.
@@ -77,14 +83,31 @@ func diskGauge(name, description string, value func(*raftpb.Status) int64) statu
 			o(value(s))
 		}
 	}
-	return statusMetric{instrument{name, "By", description}, false, read}
+	return statusMetric{instrument: instrument{name, "By", description}, read: read}
 }
 
 var statusMetrics = []statusMetric{
 	gauge("raftactor.term", "{term}", "The current term.",
 		func(s *raftpb.Status) int64 { return int64(s.Term) }),
-	gauge("raftactor.role", "", "0: follower, 1: pre-candidate, 2: candidate, 3: leader.",
-		func(s *raftpb.Status) int64 { return int64(s.Role) }),
+	{
+		instrument: instrument{
+			"raftactor.role", "", "0: follower, 1: pre-candidate, 2: candidate, 3: leader.",
+		},
+		read:            func(s *raftpb.Status, o observer) { o(int64(s.Role)) },
+		outlastsFailure: true,
+	},
+	{
+		instrument: instrument{
+			"raftactor.problem", "{problem}", "1 for each kind of problem that the member has.",
+		},
+		read: readProblems, outlastsFailure: true,
+	},
+	{
+		instrument: instrument{
+			"raftactor.voters.spare", "{voter}", "Voters that the group may still lose. Leader only.",
+		},
+		read: readSpareVoters,
+	},
 	gauge("raftactor.commit.index", "{entry}", "The commit index.",
 		func(s *raftpb.Status) int64 { return int64(s.CommitIndex) }),
 	gauge("raftactor.applied.index", "{entry}", "The applied index.",
@@ -106,8 +129,10 @@ var statusMetrics = []statusMetric{
 	sum("raftactor.subscribers", "{subscriber}", "Subscribers of this member.",
 		func(s *raftpb.Status, o observer) { o(int64(s.Subscribers)) }),
 	{
-		instrument{"raftactor.peer.lag", "{entry}", "Entries that a follower lacks. Leader only."},
-		false, func(s *raftpb.Status, o observer) {
+		instrument: instrument{
+			"raftactor.peer.lag", "{entry}", "Entries that a follower lacks. Leader only.",
+		},
+		read: func(s *raftpb.Status, o observer) {
 			for _, peer := range s.Members {
 				if s.Role == raftpb.Status_LEADER && peer.Id != s.Id {
 					o(int64(peer.Lag), "peer", strconv.FormatUint(peer.Id, 10))
@@ -131,6 +156,29 @@ var statusMetrics = []statusMetric{
 			o(int64(s.Queues.UncommittedBytes), "queue", "uncommitted")
 			o(int64(s.Queues.UnappliedBytes), "queue", "unapplied")
 		}),
+}
+
+func readProblems(s *raftpb.Status, o observer) {
+	for _, p := range s.Problems {
+		o(1, "kind", p.Kind.String())
+	}
+}
+
+// readSpareVoters counts the voters beyond a majority that reply to the leader, and take its log.
+func readSpareVoters(s *raftpb.Status, o observer) {
+	voters, working := int64(0), int64(0)
+	for _, m := range s.Members {
+		if !m.Voter {
+			continue
+		}
+		voters++
+		if m.Contact == raftpb.MemberInfo_REACHABLE && m.State != raftpb.MemberInfo_SNAPSHOT {
+			working++
+		}
+	}
+	if s.Role == raftpb.Status_LEADER {
+		o(working - (voters/2 + 1))
+	}
 }
 
 // Unapplied returns the number of committed entries that the machine has not applied.

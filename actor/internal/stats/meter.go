@@ -15,21 +15,31 @@ import (
 // locks while it collects, so the raft actor does not wait for this actor.
 type Meter struct {
 	Provider metric.MeterProvider
-	Group    string
-	ID       node.ID
-	Stats    *Member
-	Logger   *async.Logger
-	Status   func() *raftpb.Status
-	metrics  *metrics
+	Registry *Registry
+	// Clock is that of the member's timeouts, or nil.
+	Clock   Clock
+	Group   string
+	ID      node.ID
+	Stats   *Member
+	Logger  *async.Logger
+	Status  func() *raftpb.Status
+	metrics *metrics
 }
+
+// Failed tells a [Meter] that its member has failed. That stays in the metrics until the context is
+// done, or the member starts again.
+type Failed struct{ Until context.Context }
 
 // Receive starts and stops the meter with its actor.
 func (m *Meter) Receive(ctx actor.Context) {
-	switch ctx.Message().(type) {
+	switch message := ctx.Message().(type) {
 	case *actor.Started:
 		if err := m.Start(); err != nil {
 			m.Logger.Warn("no metrics", "error", err)
 		}
+	case *Failed:
+		m.keepFailed(message.Until)
+		ctx.Stop(ctx.Self())
 	case *actor.Stopping, *actor.Restarting:
 		m.Stop()
 	}
@@ -37,7 +47,7 @@ func (m *Meter) Receive(ctx actor.Context) {
 
 // Start creates the instruments.
 func (m *Meter) Start() error {
-	made, err := newMetrics(m.Provider, m.Group, m.ID, m.Status)
+	made, err := m.Registry.add(m)
 	if err != nil {
 		return err
 	}
@@ -50,4 +60,17 @@ func (m *Meter) Start() error {
 }
 
 // Stop ends the observation of the status.
-func (m *Meter) Stop() { m.metrics.stop() }
+func (m *Meter) Stop() {
+	if m.metrics != nil {
+		m.Registry.remove(m.metrics)
+	}
+}
+
+// keepFailed leaves the metrics to the registry, without a reference to the member and its state.
+func (m *Meter) keepFailed(until context.Context) {
+	if registry, kept := m.Registry, m.metrics; kept != nil {
+		kept.status.Store(nil)
+		context.AfterFunc(until, func() { registry.remove(kept) })
+		m.metrics = nil
+	}
+}

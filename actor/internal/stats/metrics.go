@@ -4,18 +4,23 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
-	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
 
 // metrics are the instruments of one member. They are nil if the actor system has no meter
 // provider: then their methods do nothing. All methods are safe for concurrent use.
 type metrics struct {
+	key memberKey
+	// part is the index of the scope. Guarded by the registry's mutex.
+	part int
+	// status returns nil when the member has stopped. It is nil itself after a failure.
+	status atomic.Pointer[func() *raftpb.Status]
 	// member has the attributes of all measurements: group and member.
 	member             attribute.Set
 	attributeSet       metric.MeasurementOption
@@ -25,16 +30,14 @@ type metrics struct {
 	statusRegistration metric.Registration
 }
 
-// newMetrics creates the instruments of a member. The collector's goroutine calls status, which
-// returns nil when the member has stopped.
-func newMetrics(
-	provider metric.MeterProvider, group string, id node.ID, status func() *raftpb.Status,
-) (*metrics, error) {
-	meter := provider.Meter("example.com/raftactor")
-	m := &metrics{byCode: map[raftpb.Code]metric.MeasurementOption{}, member: attribute.NewSet(
-		attribute.String("group", group),
-		attribute.String("member", strconv.FormatUint(uint64(id), 10)),
-	)}
+// newMetrics creates the instruments of a member. The collector's goroutine calls status.
+func newMetrics(meter metric.Meter, key memberKey, status func() *raftpb.Status) (*metrics, error) {
+	m := &metrics{key: key, byCode: map[raftpb.Code]metric.MeasurementOption{}}
+	m.status.Store(&status)
+	m.member = attribute.NewSet(
+		attribute.String("group", key.group),
+		attribute.String("member", strconv.FormatUint(uint64(key.id), 10)),
+	)
 	m.attributeSet = m.attributes()
 	for code, name := range raftpb.Code_name {
 		m.byCode[raftpb.Code(code)] = m.attributes("code", name)
@@ -50,10 +53,10 @@ func newMetrics(
 		h, err := meter.Float64Histogram(i.name, unit, description, secondsBounds)
 		m.durations[k], errs = h, append(errs, err)
 	}
-	return m, errors.Join(append(errs, m.observeStatus(meter, status))...)
+	return m, errors.Join(append(errs, m.observeStatus(meter))...)
 }
 
-func (m *metrics) observeStatus(meter metric.Meter, status func() *raftpb.Status) error {
+func (m *metrics) observeStatus(meter metric.Meter) error {
 	observables := make([]metric.Observable, len(statusMetrics))
 	for k, i := range statusMetrics {
 		unit, description := i.options()
@@ -68,11 +71,14 @@ func (m *metrics) observeStatus(meter metric.Meter, status func() *raftpb.Status
 		}
 	}
 	callback := func(_ context.Context, o metric.Observer) error {
-		s := status()
-		if s == nil {
-			return nil
+		s, status := failedStatus, m.status.Load()
+		if status != nil {
+			s = (*status)()
 		}
 		for k, i := range statusMetrics {
+			if s == nil || status == nil && !i.outlastsFailure {
+				continue
+			}
 			i.read(s, func(value int64, attribute ...string) {
 				o.ObserveInt64(observables[k].(metric.Int64Observable), value,
 					m.attributes(attribute...))
@@ -94,9 +100,10 @@ func (m *metrics) attributes(more ...string) metric.MeasurementOption {
 	return metric.WithAttributeSet(attribute.NewSet(attributes...))
 }
 
-// stop ends the observation. The provider keeps the counters, which continue when the member is
-// spawned again.
-func (m *metrics) stop() {
+// failedStatus stands for any member that has failed.
+var failedStatus = &raftpb.Status{Problems: []*raftpb.Problem{{Kind: raftpb.Problem_STOPPED}}}
+
+func (m *metrics) unregister() {
 	if m != nil && m.statusRegistration != nil {
 		_ = m.statusRegistration.Unregister() // it always succeeds
 	}

@@ -18,6 +18,8 @@ type Ticker struct {
 	interval time.Duration
 	// ticks have passed, in so many calls of the source. They are written with mu.
 	ticks, calls atomic.Int64
+	// uncounted is ticks minus calls, in one number.
+	uncounted atomic.Int64
 	// probes counts the calls of AllowProbe in the current tick.
 	probes atomic.Int64
 	// changed lists the alarms that were set in the current tick. It has no lock, because the gauge
@@ -53,6 +55,10 @@ func (t *Ticker) Ticks() int64 { return t.ticks.Load() }
 // Calls returns the number of ticks in which the process was running. The source reports those of a
 // suspension in one call.
 func (t *Ticker) Calls() int64 { return t.calls.Load() }
+
+// Withheld returns the time that has not counted as a call: the process was short of CPU, or
+// suspended. It never decreases.
+func (t *Ticker) Withheld() time.Duration { return time.Duration(t.uncounted.Load()) * t.interval }
 
 // probesMax limits the probes of all members in a tick.
 const probesMax = 8
@@ -91,6 +97,7 @@ func (t *Ticker) tick(elapsed int) {
 	}
 	t.calls.Add(1)
 	now := t.ticks.Add(t.withheld) // first: an alarm that misses takeChanges sees this tick
+	t.uncounted.Add(max(t.withheld-1, 0))
 	t.withheld = 0
 	t.probes.Store(0)
 	t.takeChanges()

@@ -117,3 +117,14 @@ func TestNoAlarmIsLostWhileTicksPass(t *testing.T) {
 	}
 	members.Wait()
 }
+
+func TestTheTimeOfASuspensionIsWithheld(t *testing.T) {
+	source := timer.NewManual()
+	ticker := New(source, time.Second)
+	defer ticker.NewAlarm(func() {}).Close()
+	source.Advance(5 * time.Second)
+	source.Jump(4 * time.Second)
+	if got := ticker.Withheld(); got != 3*time.Second {
+		t.Errorf("got %v, want 3s", got)
+	}
+}
