@@ -80,6 +80,8 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		uvarint(c, &m.Version)
 		c.bool(&m.RequiresVersion)
 		c.int(&m.Time)
+		c.fitness(&m.Fitness)
+		uvarint(c, &m.Applied)
 		return 8
 	case *node.InstallSnapshot:
 		c.snapshotMeta(&m.Meta)
@@ -100,6 +102,16 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		return 13
 	default:
 		panic("link: unknown kind of message") // node has added one
+	}
+}
+
+func (c *coder) fitness(f *node.Fitness) {
+	priority := uint32(uint16(f.Priority))
+	uvarint(c, &f.Condition)
+	uvarint(c, &priority)
+	uvarint(c, &f.DelayTicks)
+	if c.decodes {
+		f.Priority = int16(priority)
 	}
 }
 
