@@ -22,10 +22,19 @@ func (b *backlog) update(position, target Index, now int64) {
 	}
 }
 
-// delay returns the time for which the oldest work has waited, as far as the last update shows.
+// delay returns the least time for which work is known to wait, as far as the last update shows.
 func (b backlog) delay(now int64) int64 {
 	if b.awaited == 0 {
 		return 0
 	}
 	return max(b.waited, now-b.since)
+}
+
+// steadyDelay returns the longest time for which work may wait while the position advances, or zero
+// if it has not advanced: the awaited work may have arrived just after the target before it.
+func (b backlog) steadyDelay(now int64) int64 {
+	if b.awaited == 0 || b.waited == 0 {
+		return 0
+	}
+	return b.waited + now - b.since
 }

@@ -131,7 +131,8 @@ func (c Config) lateMachineProblems(s *Status, delay time.Duration) []*Problem {
 		return nil
 	}
 	return []*Problem{newProblem(Problem_MACHINE_BEHIND, 0,
-		"the machine applies entries %v after their commit, and %d wait", delay, stats.Unapplied(s))}
+		"the machine applies entries up to %v after their commit, and %d wait", delay,
+		stats.Unapplied(s))}
 }
 
 // commitStallTimeouts is the wait for a commit, in election timeouts, that is a problem.

@@ -147,11 +147,13 @@ func (p *publishedStatus) ownStatus() *Status {
 	for _, m := range now.Configuration.Members {
 		s.Members = append(s.Members, p.memberInfo(m))
 	}
-	delay := func(b backlog) time.Duration { return milliseconds(b.delay(p.updatedAt+ticks) * tickMs) }
+	clock := p.updatedAt + ticks
 	if applied < min(now.Commit, now.Durable) {
-		s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, delay(p.unapplied))...)
+		delay := max(p.unapplied.delay(clock), p.unapplied.steadyDelay(clock))
+		s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, milliseconds(delay*tickMs))...)
 	}
-	s.Problems = append(s.Problems, p.cfg.lateCommitProblems(delay(p.uncommitted))...)
+	commitDelay := milliseconds(p.uncommitted.delay(clock) * tickMs)
+	s.Problems = append(s.Problems, p.cfg.lateCommitProblems(commitDelay)...)
 	return s
 }
 

@@ -35,7 +35,8 @@ type drainCommand struct {
 // Help implements [kong.HelpProvider].
 func (*drainCommand) Help() string {
 	return "The process at --at takes no leadership until it is resumed or restarted, also after " +
-		"an error. Its members keep voting and serving."
+		"an error. Its members keep voting and serving. A warning names the groups that would " +
+		"lose their majority if the process stopped now."
 }
 
 func (c *drainCommand) Run(out *printer) error {
@@ -45,6 +46,7 @@ func (c *drainCommand) Run(out *printer) error {
 			out.line("%s leads no group, and takes no leadership until it is resumed or restarted.",
 				address)
 		}
+		p.warnOfLostMajorities(out, address)
 		return err
 	})
 }

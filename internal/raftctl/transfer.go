@@ -7,6 +7,12 @@ type transferCommand struct {
 	ID       uint64 `arg:"" help:"Number of the next leader."`
 }
 
+// Help implements [kong.HelpProvider].
+func (*transferCommand) Help() string {
+	return "The new leader stays whatever its priority, until it stalls or stops. The command " +
+		"fails for a member that is set never to lead, or that is stalled while the leader is not."
+}
+
 func (c *transferCommand) Run(*printer) error {
 	return c.use(func(client *groupClient) error {
 		return client.TransferLeadership(client.ctx, raft.ID(c.ID))

@@ -1,0 +1,322 @@
+package producttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+// A trio is a group of three members whose machines and disks can be made slow. Member 1 leads at
+// first, unless there are priorities.
+type trio struct {
+	*testing.T
+	processes  []*simtest.Process
+	values     []*sumValue
+	applyTimes [3]atomic.Int64
+}
+
+func withTrio(t *testing.T, priorities [3]int, test func(*trio)) {
+	t.Helper()
+	simtest.Run(t, func(t *testing.T, world *simtest.World) {
+		w := &trio{T: t, processes: world.Processes(3), values: make([]*sumValue, 3)}
+		for k, p := range w.processes {
+			p.Options.Priority = priorities[k]
+			w.open(k)
+		}
+		defer w.heal()
+		add(t, w.values[0], 0)
+		if priorities == [3]int{} {
+			must(t, w.values[0].TransferLeadership(patient(t), 1))
+		}
+		time.Sleep(time.Second) // the leader pauses its heartbeats
+		test(w)
+	})
+}
+
+func (w *trio) open(k int) {
+	apply := func(total *int, n int) (int, error) {
+		for start := time.Now(); time.Since(start) < time.Duration(w.applyTimes[k].Load()); {
+			time.Sleep(50 * time.Millisecond)
+		}
+		return addUp(total, n)
+	}
+	p := w.processes[k]
+	w.values[k] = closing(w.T)(raftactor.Open(p.System, "sum", p.Options, apply))
+}
+
+func (w *trio) setApplyTime(k int, d time.Duration) { w.applyTimes[k].Store(int64(d)) }
+
+func (w *trio) heal() {
+	for k, p := range w.processes {
+		w.setApplyTime(k, 0)
+		p.Disk.Heal()
+	}
+}
+
+func (w *trio) kill(k int) {
+	w.processes[k].Kill()
+	_ = w.values[k].Close(w.Context()) // its store has failed
+}
+
+func (w *trio) status(k int) *raft.Status {
+	w.Helper()
+	s, err := w.values[k].Status(w.Context())
+	must(w.T, err)
+	return s
+}
+
+// awaitLeader returns the time until a member leads, which must be within a limit.
+func (w *trio) awaitLeader(k int, limit time.Duration) time.Duration {
+	w.Helper()
+	start := time.Now()
+	for ; w.status(k).Role != raft.Status_LEADER; time.Sleep(max(limit/200, time.Millisecond)) {
+		if time.Since(start) > limit {
+			w.Fatalf("member %d does not lead after %v: %v", k+1, limit, w.status(k))
+		}
+	}
+	return time.Since(start)
+}
+
+// write has a member propose one command after the other for some time. It returns the longest time
+// without a result.
+func (w *trio) write(k int, duration time.Duration) (longest time.Duration) {
+	for start := time.Now(); time.Since(start) < duration; time.Sleep(100 * time.Millisecond) {
+		before := time.Now()
+		add(w.T, w.values[k], 1)
+		longest = max(longest, time.Since(before))
+	}
+	return longest
+}
+
+func (w *trio) isReady(k int) bool {
+	return !errors.Is(w.values[k].Health(w.Context()), raft.ErrNotReady)
+}
+
+// With -v, this test logs the figures of docs/performance.md.
+func TestAnUnwellLeaderIsReplaced(t *testing.T) {
+	for name, afflict := range map[string]func(*trio){
+		"apply hangs":   func(w *trio) { w.setApplyTime(0, simtest.Forever) },
+		"apply is slow": func(w *trio) { w.setApplyTime(0, 1500*time.Millisecond) },
+		"disk hangs":    func(w *trio) { w.processes[0].Disk.SetSyncTime(simtest.Forever) },
+		"Read hangs": func(w *trio) {
+			go w.values[0].Read(w.Context(), func(*int) { <-w.Context().Done() })
+			time.Sleep(time.Millisecond)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withTrio(t, [3]int{}, func(w *trio) {
+				afflict(w)
+				term := w.status(1).Term
+				longest := w.write(1, 4*time.Second)
+				w.Logf("time without writes: %v", longest)
+				if now := w.status(1).Term; longest > 1500*time.Millisecond || now != term+1 {
+					w.Errorf("got %v without writes and %d elections, want one", longest, now-term)
+				}
+				if w.status(0).Unfit == "" {
+					w.Error("the status has no cause")
+				}
+			})
+		})
+	}
+}
+
+func TestSlownessEverywhereCausesNoElection(t *testing.T) {
+	for name, afflict := range map[string]func(w *trio, k int, d time.Duration){
+		"apply": (*trio).setApplyTime,
+		"disk":  func(w *trio, k int, d time.Duration) { w.processes[k].Disk.SetSyncTime(d) },
+	} {
+		for _, d := range []time.Duration{800 * time.Millisecond, 3 * time.Second} {
+			t.Run(fmt.Sprint(name, " ", d), func(t *testing.T) {
+				withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
+					term := w.status(0).Term
+					afflict(w, 0, d*13/10) // no two hosts are equal
+					afflict(w, 1, d)
+					afflict(w, 2, d)
+					var writers sync.WaitGroup
+					for k := range 2 {
+						writers.Go(func() { w.write(k, 4*d) })
+					}
+					writers.Wait()
+					if now := w.status(0).Term; now != term {
+						w.Errorf("got %d elections", now-term)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestAnUnfitMemberLeadsIfNoFitOneIsLeft(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		for _, p := range w.processes {
+			p.Disk.SetSyncTime(2 * time.Second)
+		}
+		w.kill(0)
+		add(w.T, w.values[1], 1)
+	})
+}
+
+func TestASlowDiskGetsItsLeadershipBackOnlyWhenItIsFast(t *testing.T) {
+	withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
+		w.processes[0].Disk.SetSyncTime(1500 * time.Millisecond)
+		add(w.T, w.values[1], 1)
+		term := w.status(1).Term
+		time.Sleep(time.Minute)
+		if s := w.status(0); s.Term != term || s.Role == raft.Status_LEADER || s.Unfit == "" {
+			w.Errorf("got %v, want an unfit follower in term %d", s, term)
+		}
+		w.heal()
+		w.awaitLeader(0, time.Minute)
+	})
+}
+
+func TestAMemberWaitsLongerAfterEachStall(t *testing.T) {
+	withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
+		w.setApplyTime(0, 1500*time.Millisecond)
+		var last time.Duration
+		for range 3 {
+			add(w.T, w.values[1], 1)
+			time.Sleep(time.Second)
+			wait := w.awaitLeader(0, 30*time.Second)
+			if wait < max(3*time.Second, last*3/2) {
+				w.Errorf("got a wait of %v after one of %v", wait, last)
+			}
+			last = wait
+		}
+	})
+}
+
+func TestTheFitMemberWithTheHighestPriorityLeads(t *testing.T) {
+	withTrio(t, [3]int{raftactor.NeverLeads, 1, 2}, func(w *trio) {
+		w.awaitLeader(2, 0)
+		if got := w.status(0).GetPriority(); got != raftactor.NeverLeads {
+			w.Errorf("got the priority %d in the status", got)
+		}
+		expectError(w.T, w.values[1].TransferLeadership(w.Context(), 1), "never to lead")
+
+		must(w.T, raftactor.Drain(patient(w.T), w.processes[2].System))
+		time.Sleep(10 * time.Second)
+		w.awaitLeader(1, 0)
+		raftactor.Resume(w.processes[2].System)
+		w.awaitLeader(2, 200*time.Millisecond)
+
+		term := w.status(1).Term
+		w.kill(2)
+		w.awaitLeader(1, 10*time.Millisecond)
+		if now := w.status(1).Term; now != term+1 {
+			w.Errorf("got %d elections, want one", now-term)
+		}
+		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+		defer cancel()
+		expectError(w.T, raftactor.Drain(ctx, w.processes[1].System), "still leads 1 ")
+		raftactor.Resume(w.processes[1].System)
+		w.processes[2].Restart()
+		w.open(2)
+		add(w.T, w.values[2], 1) // the others have dialed it again
+		w.awaitLeader(2, 300*time.Millisecond)
+
+		must(w.T, w.values[1].TransferLeadership(patient(w.T), 2))
+		time.Sleep(10 * time.Second)
+		w.awaitLeader(1, 0) // it is placed
+	})
+}
+
+func TestAMemberThatNeverLeadsHandsOverIfOnlyItCanBeElected(t *testing.T) {
+	withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+		w.processes[0].Cut(w.processes[1])
+		add(w.T, w.values[0], 1) // member 2 lacks this entry
+		w.kill(0)
+		w.processes[1].Heal()
+		w.awaitLeader(1, 300*time.Millisecond)
+	})
+}
+
+func TestATransferToAStalledMemberIsRejected(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(1, simtest.Forever)
+		w.write(0, 1500*time.Millisecond)
+		expectError(w.T, w.values[0].TransferLeadership(w.Context(), 2), "unfit to lead")
+	})
+}
+
+func TestLeadersSpreadOverTheHighestPriority(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := &shards{fleet: newFleet(t, 3), count: 8}
+		for k, priority := range []int{5, 0, 5} {
+			s.options[k].Join, s.options[k].Priority = "", priority
+			s.open(k)
+		}
+		s.awaitLeaders(4, 0, 4)
+		s.close(0)
+		s.awaitLeaders(0, 0, 8)
+		s.open(0)
+		s.awaitLeaders(4, 0, 4)
+	})
+}
+
+func TestAMemberThatIsSecondsBehindIsNotReady(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(2, 400*time.Millisecond)
+		w.write(0, 7*time.Second)
+		if w.isReady(2) || !reports(raft.Problem_MACHINE_BEHIND)(w.status(2)) || !w.isReady(1) {
+			w.Errorf("got the problems %v and %v", w.status(1).Problems, w.status(2).Problems)
+		}
+		w.heal()
+		time.Sleep(100 * time.Millisecond)
+		must(w.T, w.values[2].Health(w.Context()))
+	})
+}
+
+func TestNoMemberIsReadyWhileTheDisksOfAMajorityHang(t *testing.T) {
+	for name, healthy := range map[string]int{"the leader's works": 0, "a follower's works": 1} {
+		t.Run(name, func(t *testing.T) {
+			withTrio(t, [3]int{}, func(w *trio) {
+				w.processes[1-healthy].Disk.SetSyncTime(simtest.Forever)
+				w.processes[2].Disk.SetSyncTime(simtest.Forever)
+				ctx, cancel := context.WithTimeout(w.Context(), 6*time.Second)
+				defer cancel()
+				if _, err := w.values[healthy].Propose(ctx, 1); err == nil || w.isReady(healthy) {
+					w.Errorf("got %v and the status %v", err, w.status(healthy))
+				}
+				w.heal()
+				add(w.T, w.values[healthy], 1)
+				time.Sleep(200 * time.Millisecond)
+				must(w.T, w.values[healthy].Health(w.Context()))
+			})
+		})
+	}
+}
+
+func TestTheErrorOfADrainCountsTheLedGroups(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newShards(t, 6)
+		s.awaitLeaders(2, 2, 2)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		expectError(t, raftactor.Drain(ctx, s.systems[0]), "still leads 2 of its groups")
+	})
+}
+
+func TestAPriorityIsChecked(t *testing.T) {
+	for value, want := range map[string]int{"7": 7, "Never": raftactor.NeverLeads} {
+		t.Setenv("RAFTACTOR_PRIORITY", value)
+		if got, err := raftactor.OptionsFromEnv(); got.Priority != want || err != nil {
+			t.Errorf("%s: got %d and %v, want %d", value, got.Priority, err, want)
+		}
+	}
+	for _, value := range []string{"-1", "1001", "high"} {
+		t.Setenv("RAFTACTOR_PRIORITY", value)
+		_, err := raftactor.OptionsFromEnv()
+		expectError(t, err, `want a number from 0 to 1000, or "never"`)
+	}
+	_, err := raftactor.Open(newSystem(t), "sum", raftactor.Options{Priority: -2}, addUp)
+	expectError(t, err, "Priority is -2")
+}
