@@ -19,9 +19,9 @@
 //	POST   /backup   download all data, for raftctl restore
 //
 // Parameters are in the URL; a request with a body is rejected. With several groups, the parameter
-// group is required, except that probes without it cover all. These ignore a problem that all
-// members of one group have, unless no group of the process passes. The last five paths need
-// [Options.Authorize]. These paths are about all groups:
+// group is required, except that probes without it cover all. These fail only for what a
+// restart or another process can cure, and not for a problem that all members of a group have. The
+// last five paths need [Options.Authorize]. These paths are about all groups:
 //
 //	GET /groups        JSON: one verdict, and a summary of each group, the worst first
 //	GET /groups/events server-sent events: "groups" and "tables" when they change, or "alive"

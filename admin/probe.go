@@ -21,8 +21,8 @@ const reasonsMax = 20
 type failure struct {
 	group Group
 	err   error
-	// isCommon: all members of the group have the cause in common.
-	isCommon bool
+	// isIncurable: the effect of a failed probe would not cure it.
+	isIncurable bool
 }
 
 // probe returns a handler that fails if a group has a problem of this kind. A probe of the whole
@@ -32,7 +32,8 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 		ctx, cancel := context.WithTimeout(raftstatus.Brief(r.Context()), probeTimeout)
 		defer cancel()
 		var groups []*watcher
-		if r.FormValue("group") == "" {
+		isOfProcess := r.FormValue("group") == ""
+		if isOfProcess {
 			groups = h.groups.members()
 		} else if g := h.find(w, r); g != nil {
 			groups = []*watcher{g}
@@ -50,7 +51,7 @@ func (h *handler) probe(problem error) http.HandlerFunc {
 				passed = append(passed, g.group)
 			}
 		}
-		if len(failures) > 0 {
+		if len(failures) > 0 && isOfProcess {
 			failures = curable(ctx, problem, failures, passed)
 		}
 		isOK := len(failures) == 0 || problem == raft.ErrNotReady && areNew(ctx, failures, passed)

@@ -21,7 +21,7 @@ const cureTimeout = 400 * time.Millisecond
 // process can, for raft.ErrNotReady. After it has found one that is no new group, it takes the rest
 // as curable, too: the probe fails anyway. passed are the groups without a failure.
 func curable(ctx context.Context, problem error, failures []failure, passed []Group) []failure {
-	if len(passed) == 0 { // no group gains from this process
+	if len(passed) == 0 && problem == raft.ErrNotReady { // the process serves nothing
 		return failures
 	}
 	var silent group.Silence
@@ -44,15 +44,18 @@ func curable(ctx context.Context, problem error, failures []failure, passed []Gr
 		case problem == raft.ErrNotReady:
 			all := surveyFrom(ctx, g, own, &silent)
 			isCutOff := !isConnected && !allReply(all.Errors)
-			failures[k].isCommon = all.IsUnreadyEverywhere() && !isCutOff
-		case hasFailed && (failed.IsDurable || len(own.Members) > 1): // or the log ends, too
-			failures[k].isCommon = surveyFrom(ctx, g, own, &silent).FailsEverywhere(failed.Reason())
+			failures[k].isIncurable = all.IsUnreadyEverywhere() && !isCutOff
+		case hasFailed:
+			all := surveyFrom(ctx, g, own, &silent)
+			// If no group is live, a restart harms none, and is worth a try in case of doubt.
+			failures[k].isIncurable = all.OutlastsRestart(failed.Reason(), failed.IsDurable) &&
+				(len(passed) > 0 || all.HasFailedMachine())
 		}
-		if !failures[k].isCommon && !raftstatus.Has(own, raft.Problem_FOUNDING) {
+		if !failures[k].isIncurable && !raftstatus.Has(own, raft.Problem_FOUNDING) {
 			isDecided.Store(true)
 		}
 	})
-	return slices.DeleteFunc(failures, func(f failure) bool { return f.isCommon })
+	return slices.DeleteFunc(failures, func(f failure) bool { return f.isIncurable })
 }
 
 // hasPeers reports whether one of the ready groups needs another process. Then this process is not

@@ -129,3 +129,24 @@ func TestANewHandlerShowsAFailureWithoutInvisibleCharacters(t *testing.T) {
 		}
 	})
 }
+
+func TestTheOnlyGroupOfAProcessAsksForARestartUnlessOthersHaveFailedToo(t *testing.T) {
+	for count, want := range map[int]string{1: "livez1 readyz1", 3: "readyz1"} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			p := w.Processes(count)
+			var last *counter
+			for _, q := range p {
+				last = open(t, q.System, "bad", q.Options)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			_, _ = last.Propose(ctx, -1)
+			time.Sleep(10 * time.Second)
+			for _, q := range p { // one member may not have learned of the commit
+				if ask(q, "/livez?group=bad").Code != http.StatusOK && failingProbes(q) != want {
+					t.Errorf("%d members: got %q, want %q", count, failingProbes(q), want)
+				}
+			}
+		})
+	}
+}

@@ -12,10 +12,16 @@ import (
 // common failed it, it would fail in all their processes, and the other groups would lose them. The
 // methods in this file recognize such causes.
 
-// FailsEverywhere reports whether a restart would only repeat the failure of a member: no other
-// member has got further, and the machine has failed, or another member has for the same reason.
-// Own is the last status of the failed member.
-func (g *Group) FailsEverywhere(reason string) bool {
+// OutlastsRestart reports whether a restart would not cure the failure of a member, whose last
+// status is Own. That is so if the member keeps a state that has diverged. It is also so if no
+// other member has got further, and the machine has failed, or another member for the same reason.
+func (g *Group) OutlastsRestart(reason string, isDurable bool) bool {
+	switch {
+	case strings.Contains(reason, divergenceMark):
+		return isDurable
+	case !isDurable && len(g.Own.Members) == 1: // the log ends with the process
+		return false
+	}
 	for id, s := range g.Answers {
 		if id != g.Own.Id && s.AppliedIndex >= max(g.Own.CommitIndex, 1) {
 			return false
@@ -23,6 +29,13 @@ func (g *Group) FailsEverywhere(reason string) bool {
 	}
 	isSame := func(p Problem) bool { return p.Detail == reason }
 	return strings.Contains(reason, machineMark) || slices.ContainsFunc(g.failures(), isSame)
+}
+
+// HasFailedMachine reports whether the machine of another member is known to have failed.
+func (g *Group) HasFailedMachine() bool {
+	return slices.ContainsFunc(g.failures(), func(p Problem) bool {
+		return strings.Contains(p.Detail, machineMark)
+	})
 }
 
 // IsUnreadyEverywhere reports whether no member serves, and none is about to. It reports false if

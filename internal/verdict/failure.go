@@ -14,6 +14,8 @@ const (
 	// machineMark is in the reason if the machine has failed, and commandMark if that was at a
 	// command.
 	machineMark, commandMark = "the machine failed to ", "the machine failed to apply "
+	// divergenceMark is in the reason if a majority has had other results.
+	divergenceMark = "the machine is not deterministic"
 )
 
 // FailureOf returns the first line of the reason if the error of a request, which may be nil,
@@ -53,9 +55,12 @@ func describeFailures(failures []Problem) string {
 
 // withAdvice returns the reason of a failure, and the way out.
 func withAdvice(reason string) string {
-	if strings.Contains(reason, commandMark) {
+	switch {
+	case strings.Contains(reason, commandMark):
 		return reason + ". A restart applies this command again: correct the program, or skip " +
 			"the command."
+	case strings.Contains(reason, divergenceMark):
+		return reason + ". Correct the program, and see DIVERGED in docs/problems.md."
 	}
 	return reason + ". Remove the cause, and restart the process."
 }
