@@ -75,3 +75,10 @@ func (t transport) Register(group string, id node.ID, inbox node.Receiver) (node
 
 // Cluster returns the name of the cluster, to which a value binds its directory.
 func (t transport) Cluster() string { return t.remote.cfg.ClusterID }
+
+// ForgetFailure ends the reports about the failed member of a group that has been deleted.
+func (t transport) ForgetFailure(group string) {
+	if s := t.remote.running.Load(); s != nil {
+		s.transport.ForgetFailure(group)
+	}
+}

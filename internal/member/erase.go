@@ -114,6 +114,9 @@ func (m *Member) endErasure(e *erasure, err error) {
 		m.End(nil)
 		return
 	}
+	if t, ok := m.host.Transport.(interface{ ForgetFailure(group string) }); ok {
+		t.ForgetFailure(m.Name())
+	}
 	m.Logger().Warn("the group was deleted: this member has stopped, and deletes its data")
 	m.EndAsDeleted()
 }

@@ -42,6 +42,7 @@ func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
 			expect(exitFailed, reason, "backup", "--all", filepath.Join(t.TempDir(), "b"))
 			expect(exitOK, "Nothing has been changed", "groups", "delete", "--group", "bad")
 			expect(exitOK, "is deleted", "groups", "delete", "--group", "bad", "--yes")
+			expect(exitFailed, `no member of group "bad" is running`, "status", "--group", "bad")
 			expect(exitOK, "The group works", "status", "--all")
 			expect(exitFailed, "the status lacks the groups at", "status", "--all", "--at",
 				freeAddress(t))

@@ -29,7 +29,7 @@ func (c *statusCommand) printAll(out *printer, p *processes) error {
 		groups, err := p.survey(out)
 		var unready error
 		if c.Wait {
-			unready = cmp.Or(err, checkAllReady(groups))
+			unready = cmp.Or(err, checkAllReady(groups), p.checkReached(groups))
 		}
 		if unready != nil && time.Now().Before(deadline) {
 			continue
@@ -81,6 +81,11 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 	if !overall.Works {
 		return errReported
 	}
+	return p.checkReached(groups)
+}
+
+// checkReached returns an error if all groups of a process in --at may be missing.
+func (p *processes) checkReached(groups []surveyed) error {
 	if unreached := p.unreached(groups); len(unreached) > 0 {
 		return fmt.Errorf("the status lacks the groups at %s: start the process, or take it out "+
 			"of --at", strings.Join(unreached, ", "))

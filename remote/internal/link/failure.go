@@ -27,6 +27,13 @@ func (m *member) RecordFailure(reason error) {
 	}
 }
 
+// ForgetFailure drops the reason for a group that has been deleted.
+func (t *Transport) ForgetFailure(group string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.failures, group)
+}
+
 // describeFailure returns why a raft actor has failed, or nil. It needs the right to a status.
 func (r *caller) describeFailure(name string) []byte {
 	t := r.conn.t
