@@ -69,6 +69,10 @@ spec:
     metadata:
       labels:
         app: kv
+      # Many setups of Prometheus find pods by these. alerts.yaml and dashboard.json use the metrics.
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "8080"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

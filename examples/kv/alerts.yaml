@@ -1,0 +1,119 @@
+# Alert rules for Prometheus. They fit any program with raftactor: replace the job "kv" with yours.
+# docs/problems.md explains each kind of problem, and its remedy.
+#
+#   promtool check rules examples/kv/alerts.yaml
+groups:
+  - name: raftactor
+    rules:
+      - alert: RaftNoLeader
+        expr: max by (namespace, job, group) (raftactor_role) != 3
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The group {{ $labels.group }} has no leader, and takes no commands.
+          description: Start the members that are down. "raftctl status" names them, and the cause.
+
+      - alert: RaftMemberFailed
+        expr: raftactor_problem{kind="STOPPED"}
+        labels:
+          severity: critical
+        annotations:
+          summary: Member {{ $labels.member }} of the group {{ $labels.group }} has failed.
+          description: The log record "member failed" of {{ $labels.instance }} has the cause.
+
+      # A program may end with its member, as kv does. Then it has no metrics that could show that.
+      - alert: RaftProcessDown
+        expr: up{job="kv"} == 0 or absent(up{job="kv"})
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: A process of {{ $labels.job }} is down, or Prometheus cannot reach it.
+          description: Read the end of the log of {{ $labels.instance }}, and start it again.
+
+      - alert: RaftDiverged
+        expr: max by (namespace, job, group) (raftactor_problem{kind="DIVERGED"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The members of the group {{ $labels.group }} have different states or results.
+          description: The apply function is not deterministic. "raftctl status" names the members.
+
+      # The groups of a process share its disk.
+      - alert: RaftDiskFull
+        expr: max by (namespace, job, instance) (raftactor_problem{kind="DISK_FULL"})
+        labels:
+          severity: critical
+        annotations:
+          summary: The disk of {{ $labels.instance }} is full, and its members refuse commands.
+          description: Enlarge the volume, or delete a group. Never delete files of the store.
+
+      - alert: RaftDiskNearlyFull
+        expr: max by (namespace, job, instance) (raftactor_problem{kind="DISK_NEARLY_FULL"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of {{ $labels.instance }} is nearly full.
+          description: Enlarge the volume before the members have to refuse commands.
+
+      # A group with one member has no followers, and is not meant to survive a loss.
+      - alert: RaftNoSpareVoter
+        expr: >-
+          min by (namespace, job, group) (raftactor_voters_spare) < 1
+          and on (namespace, job, group) raftactor_peer_lag
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The group {{ $labels.group }} stops if it loses one more voter.
+          description: Start or replace the missing voters, and stop no other process until then.
+
+      - alert: RaftMemberProblem
+        expr: >-
+          count by (namespace, job, instance, kind)
+          (raftactor_problem{kind!~"STOPPED|DIVERGED|DISK_FULL|DISK_NEARLY_FULL"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} members at {{ $labels.instance }} have the problem {{ $labels.kind }}."
+          description: '"raftctl status --all" names the groups, and the remedy.'
+
+      - alert: RaftLeaderChangesOften
+        expr: max by (namespace, job, group) (increase(raftactor_leader_changes_total[15m])) > 10
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The group {{ $labels.group }} has had more than ten leaders in 15 minutes.
+          description: Its members, their disks or the network are overloaded.
+
+      - alert: RaftOverloaded
+        expr: >-
+          sum by (namespace, job, group) (rate(raftactor_rejections_total{code="OVERLOADED"}[5m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The group {{ $labels.group }} gets more requests than it can handle.
+          description: Send fewer requests, or make the apply function faster.
+
+      - alert: RaftShortOfCPU
+        expr: rate(raftactor_timeouts_delay_seconds_total[5m]) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is short of CPU, so its timeouts and failovers take longer."
+          description: Give the process more CPU, or move groups to other processes.
+
+      - alert: RaftCertificateExpires
+        expr: raftactor_tls_expiry_seconds < 14 * 24 * 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.instance }} expires within two weeks.
+          description: Renew it. The process reads the new files without a restart.

@@ -1,0 +1,231 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"log/slog"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	client "github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"go.opentelemetry.io/otel/exporters/prometheus"
+	"go.opentelemetry.io/otel/sdk/metric"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/disk"
+)
+
+var prometheusProgram = flag.String("prometheus", "", "the `program` of Prometheus")
+
+// A patient is a process with one member, whose apply function and disk can go wrong. The program kv
+// has no such faults.
+type patient struct {
+	t       *testing.T
+	system  *actor.ActorSystem
+	options raftactor.Options
+	metrics *httptest.Server
+	sum     *raftactor.Value[int, int, int]
+
+	panics, miscounts, isFull atomic.Bool
+}
+
+// newPatients starts the three founders of a group.
+func newPatients(t *testing.T) (all []*patient) {
+	certs, founders := certificates(t, "kv1", "kv2", "kv3"), ""
+	for id := range 3 {
+		founders += fmt.Sprintf("%d=%s,", id+1, localAddress(t))
+	}
+	for id := range uint64(3) {
+		registry := client.NewRegistry()
+		exporter, err := prometheus.New(prometheus.WithRegisterer(registry))
+		check(t, err)
+		p := &patient{t: t, options: raftactor.Options{
+			ID: id + 1, Founders: founders, TLS: fmt.Sprint(certs, "/kv", id+1),
+		}}
+		p.system = actor.NewActorSystem(
+			actor.WithMetricProviders(metric.NewMeterProvider(metric.WithReader(exporter))),
+			actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+				return slog.New(slog.DiscardHandler)
+			}))
+		p.metrics = httptest.NewServer(promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
+		p.replaceDisk()
+		p.open()
+		t.Cleanup(p.metrics.Close)
+		all = append(all, p)
+	}
+	return all
+}
+
+func (p *patient) replaceDisk() {
+	dir := p.t.TempDir()
+	disk.Mount(dir, p)
+	p.t.Cleanup(func() { disk.Unmount(dir) })
+	p.options.Dir = dir
+}
+
+// Change implements [disk.Disk].
+func (*patient) Change(int64) error { return nil }
+
+// Sync implements [disk.Disk].
+func (*patient) Sync() error { return nil }
+
+// Space implements [disk.Disk].
+func (p *patient) Space() (totalBytes, freeBytes int64) {
+	if p.isFull.Load() {
+		return 10 << 30, 1 << 10
+	}
+	return 10 << 30, 9 << 30
+}
+
+func (p *patient) open() {
+	sum, err := raftactor.Open(p.system, "sum", p.options, func(total *int, n int) (int, error) {
+		if p.panics.Load() {
+			panic("a bug")
+		}
+		if *total += n; p.miscounts.Load() {
+			*total++
+		}
+		return *total, nil
+	})
+	check(p.t, err)
+	p.t.Cleanup(func() { sum.Close(context.Background()) })
+	p.sum = sum
+}
+
+func (p *patient) close() { p.sum.Close(p.t.Context()) }
+
+func (p *patient) add() error {
+	ctx, cancel := context.WithTimeout(p.t.Context(), 30*time.Second)
+	defer cancel()
+	_, err := p.sum.Propose(ctx, 1)
+	return err
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestAlertsFireAndEnd(t *testing.T) {
+	if *prometheusProgram == "" {
+		t.Skip("needs -prometheus")
+	}
+	p := newPatients(t)
+	server := startPrometheus(t, p)
+	check(t, p[0].add())
+	server.awaitSeries("raftactor_voters_spare == 1")
+	server.awaitAlerts()
+
+	p[2].close()
+	server.awaitAlerts("RaftNoSpareVoter", "RaftMemberProblem")
+	p[1].close()
+	server.awaitAlerts("RaftNoLeader")
+	p[1].open()
+	p[2].open()
+	server.awaitAlerts()
+
+	p[2].panics.Store(true)
+	check(t, p[0].add())
+	server.awaitAlerts("RaftMemberFailed")
+	p[2].panics.Store(false)
+	p[2].open()
+	server.awaitAlerts()
+
+	p[2].miscounts.Store(true)
+	check(t, p[0].add())
+	server.awaitAlerts("RaftDiverged")
+	p[2].close()
+	p[2].miscounts.Store(false)
+	p[2].replaceDisk()
+	p[2].open()
+	server.awaitAlerts()
+
+	for _, each := range p {
+		each.isFull.Store(true)
+	}
+	server.awaitAlerts("RaftDiskFull", "RaftDiskNearlyFull")
+	if err := p[0].add(); !errors.Is(err, raft.ErrNoSpace) {
+		t.Errorf("with full disks: got %v, want ErrNoSpace", err)
+	}
+	for _, each := range p {
+		each.isFull.Store(false)
+	}
+	server.awaitAlerts()
+	check(t, p[0].add())
+
+	variables := strings.NewReplacer("$job", "kv", "$group", ".+", "$__rate_interval", "1m")
+	for _, query := range dashboardQueries(t) {
+		server.awaitSeries(variables.Replace(query))
+	}
+	p[2].metrics.Close()
+	server.awaitAlerts("RaftProcessDown")
+}
+
+// A query with a wrong name is silent, so it looks as if all were well.
+func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
+	t.Parallel()
+	p := newPatients(t)
+	check(t, p[0].add())
+	rules, err := os.ReadFile("alerts.yaml")
+	check(t, err)
+	missing := regexp.MustCompile(`raftactor_\w+`).
+		FindAllString(string(rules)+strings.Join(dashboardQueries(t), " "), -1)
+	p[2].close() // the others have a problem
+	eventually(t, func() error {
+		for _, each := range p[:2] {
+			_ = each.sum.Remove(t.Context(), 99) // a rejection
+			page := httptest.NewRecorder()
+			each.metrics.Config.Handler.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
+			missing = slices.DeleteFunc(missing, func(name string) bool {
+				return strings.Contains(page.Body.String(), "\n"+name+"{")
+			})
+		}
+		if len(missing) > 0 {
+			return errors.Join(fmt.Errorf("no process exports %v", missing), p[0].add())
+		}
+		return nil
+	})
+}
+
+func dashboardQueries(t *testing.T) (queries []string) {
+	var dashboard struct {
+		Panels []struct{ Targets []struct{ Expr string } }
+	}
+	text, err := os.ReadFile("dashboard.json")
+	check(t, errors.Join(err, json.Unmarshal(text, &dashboard)))
+	for _, panel := range dashboard.Panels {
+		for _, target := range panel.Targets {
+			queries = append(queries, target.Expr)
+		}
+	}
+	if len(queries) == 0 {
+		t.Fatal("the dashboard has no queries")
+	}
+	return queries
+}
+
+// eventually repeats a check until it succeeds, for a minute at most.
+func eventually(t *testing.T, try func() error) {
+	t.Helper()
+	for start := time.Now(); ; time.Sleep(200 * time.Millisecond) {
+		if err := try(); err == nil {
+			return
+		} else if time.Since(start) > time.Minute {
+			t.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/raftactor/remote/proxytest"
+)
+
+// A prometheusServer is a real one, on loopback.
+type prometheusServer struct {
+	t       *testing.T
+	address string
+	started time.Time
+}
+
+// startPrometheus has it scrape the processes, with the rules of alerts.yaml. These wait for two
+// seconds instead of minutes.
+func startPrometheus(t *testing.T, processes []*patient) *prometheusServer {
+	rules, err := os.ReadFile("alerts.yaml")
+	check(t, err)
+	rules = regexp.MustCompile(`(?m)^( +for:) \w+$`).ReplaceAll(rules, []byte("$1 2s"))
+	var targets []string
+	for _, p := range processes {
+		targets = append(targets, p.metrics.Listener.Addr().String())
+	}
+	config := fmt.Appendf(nil, `
+global: {scrape_interval: 500ms, evaluation_interval: 500ms}
+rule_files: [alerts.yaml]
+scrape_configs: [{job_name: kv, static_configs: [{targets: ["%s"]}]}]
+`, strings.Join(targets, `", "`))
+	s := &prometheusServer{t: t, address: proxytest.FreeAddress(t), started: time.Now()}
+	dir := t.TempDir()
+	check(t, os.WriteFile(filepath.Join(dir, "alerts.yaml"), rules, 0o600))
+	check(t, os.WriteFile(filepath.Join(dir, "prometheus.yaml"), config, 0o600))
+	process := exec.CommandContext(t.Context(), *prometheusProgram, "--log.level=warn",
+		"--config.file=prometheus.yaml", "--storage.tsdb.path=data", "--web.listen-address="+s.address)
+	process.Dir, process.Stderr = dir, t.Output()
+	check(t, process.Start())
+	t.Cleanup(func() { _ = process.Wait() }) // the end of the test kills it
+	return s
+}
+
+// query returns the labels of each series that an endpoint of the API finds.
+func (s *prometheusServer) query(endpoint string, form url.Values) ([]map[string]string, error) {
+	response, err := http.PostForm("http://"+s.address+"/api/v1/"+endpoint, form)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	var reply struct {
+		Error string
+		Data  struct {
+			Result []struct{ Metric map[string]string }
+		}
+	}
+	if err := json.NewDecoder(response.Body).Decode(&reply); err != nil || reply.Error != "" {
+		return nil, fmt.Errorf("%s: %s%v", form.Get("query"), reply.Error, err)
+	}
+	var all []map[string]string
+	for _, series := range reply.Data.Result {
+		all = append(all, series.Metric)
+	}
+	return all, nil
+}
+
+// awaitSeries waits until a query has had a result at some time.
+func (s *prometheusServer) awaitSeries(query string) {
+	s.t.Helper()
+	eventually(s.t, func() error {
+		found, err := s.query("query_range", url.Values{
+			"query": {query}, "step": {"1s"},
+			"start": {s.started.Format(time.RFC3339)}, "end": {time.Now().Format(time.RFC3339)},
+		})
+		if err == nil && len(found) == 0 {
+			err = fmt.Errorf("%s has no result", query)
+		}
+		return err
+	})
+}
+
+// awaitAlerts waits until these alerts fire. Without any, it waits until none fires or is pending,
+// except those about the load: the test's machine may be busy, and its leaders change often.
+func (s *prometheusServer) awaitAlerts(names ...string) {
+	s.t.Helper()
+	query := `ALERTS{alertname!~"RaftShortOfCPU|RaftLeaderChangesOften"}`
+	if len(names) > 0 {
+		query = `ALERTS{alertstate="firing"}`
+	}
+	eventually(s.t, func() error {
+		alerts, err := s.query("query", url.Values{"query": {query}})
+		isSilent := func(name string) bool {
+			return !slices.ContainsFunc(alerts, func(labels map[string]string) bool {
+				return labels["alertname"] == name
+			})
+		}
+		if err == nil && (slices.ContainsFunc(names, isSilent) || len(names) == 0 && len(alerts) > 0) {
+			err = fmt.Errorf("got the alerts %v, want %v", alerts, names)
+		}
+		return err
+	})
+	s.t.Logf("after %v: alerts %v", time.Since(s.started).Round(time.Second), names)
+}
