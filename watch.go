@@ -23,8 +23,9 @@ type Change[S, C, R any] struct {
 }
 
 // Watch yields the present state, and then each command with its result, in order. The loop ends
-// with an error when ctx is done or the member is closed. Each loop has a copy of the state, and
-// applies the commands to it. To follow a part of a large state, use [Query.Watch].
+// with an error when ctx is done, the member is closed or the group is deleted. While the member is
+// not ready, the commands come from another one. Each loop has a copy of the state, and applies the
+// commands to it. To follow a part of a large state, use [Query.Watch].
 func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], error] {
 	return func(yield func(Change[S, C, R], error) bool) {
 		err := v.core.Watch(ctx, func(c value.Change) bool {

@@ -75,31 +75,32 @@ func (d *deletionInquiry) unregister() {
 }
 
 const (
-	// deletionTicks is the time between two inquiries for requests that find no member.
-	deletionTicks = 10
+	// A client asks every inquiryTicks, until suspicionTicks after it has last found no member. A
+	// member stops before its tombstone is written.
+	inquiryTicks, suspicionTicks = 10, 30
 	// deletionPauses is the number of pauses in which a request can find a new group of the name.
 	deletionPauses = 5
 )
+
+// suspectDeletion has the next ticks ask for a deletion, because a process has no member.
+func (w *clientWorker) suspectDeletion() { w.inquireUntil = w.clock.Ticks() + suspicionTicks }
 
 // endIfDeleted ends the requests when they find no member because their group was deleted.
 func (w *clientWorker) endIfDeleted(now int64) {
 	c := w.client
 	id := c.groupID.Load()
 	isDeleted := c.deletion.isDeleted(id)
-	findsNoMember := func(o *clientRequest) bool {
-		code := o.lastRejection.Load().GetCode()
-		return !o.hasEnded.Load() && (code == Code_STOPPED || isDeleted && code == Code_UNREACHABLE)
+	isHopeless := func(o *clientRequest) bool {
+		return o.pauses >= deletionPauses && !o.hasEnded.Load()
 	}
-	isHopeless := func(o *clientRequest) bool { return o.pauses >= deletionPauses && findsNoMember(o) }
 	switch {
-	case now < w.inquireAt || !slices.ContainsFunc(w.paused, findsNoMember):
-		return
-	case !isDeleted:
-		c.askForDeletion(id, w.members...)
-	case slices.ContainsFunc(w.paused, isHopeless):
+	case isDeleted && slices.ContainsFunc(w.paused, isHopeless):
 		w.endAll(keeper.ErrDeleted)
-	default:
-		w.discoverAt = now
+	case now < w.inquireAt:
+	case isDeleted:
+		w.inquireAt, w.discoverAt = now+inquiryTicks, now
+	case now < w.inquireUntil:
+		w.inquireAt = now + inquiryTicks
+		c.askForDeletion(id, w.members...)
 	}
-	w.inquireAt = now + deletionTicks
 }

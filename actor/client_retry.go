@@ -54,6 +54,9 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *Rejected) {
 	isUnknown := rejected.Outcome != Outcome_NOT_APPLIED
 	o.attempt.Store(nil)
 	w.discoverAt = min(w.discoverAt, w.clock.Ticks()+discoverTicksMin)
+	if rejected.Code == Code_STOPPED {
+		w.suspectDeletion()
+	}
 	retryNow := false
 	switch rejected.Code {
 	case Code_UNREACHABLE, Code_STOPPED:

@@ -63,8 +63,8 @@ type clientWorker struct {
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64
-	// inquireAt is the time from which on the worker may ask for a deletion again.
-	inquireAt int64
+	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
+	inquireAt, inquireUntil int64
 	// logging counts the goroutines that log.
 	logging atomic.Int32
 }

@@ -261,7 +261,8 @@ const (
 	SubscriptionEnded_REASON_UNSPECIFIED SubscriptionEnded_Reason = 0
 	// The subscriber has sent Unsubscribe.
 	SubscriptionEnded_UNSUBSCRIBED SubscriptionEnded_Reason = 1
-	// The member has stopped. Subscribe at another one.
+	// The member has stopped, or has sent its whole log and is no longer in the group. Subscribe at
+	// another one.
 	SubscriptionEnded_STOPPED SubscriptionEnded_Reason = 2
 	// The log no longer contains the index, because a snapshot covers it. Use a Query for the
 	// earlier state, and subscribe from resume_index.
@@ -1673,7 +1674,7 @@ type SubscriptionEnded struct {
 	// The index from which to subscribe again: the first one that was not sent, or the first in the
 	// log.
 	ResumeIndex uint64 `protobuf:"varint,2,opt,name=resume_index,json=resumeIndex,proto3" json:"resume_index,omitempty"`
-	// The command and the remedy, with TOO_LARGE.
+	// The command and the remedy, with TOO_LARGE. With STOPPED, why the member is not in the group.
 	Detail        string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -89,11 +89,24 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	}
 	releaseName()
 	if !hasEnded {
+		m.awaitInquiries(e)
 		m.endErasure(e, err)
 	}
 	releaseHost()
 	if e.err == nil {
 		_ = m.host.Close(context.Background()) // the store has logged its errors
+	}
+}
+
+// inquiryTime is that in which a client notices the end of a member, and asks for the tombstone.
+const inquiryTime = 250 * time.Millisecond
+
+// awaitInquiries delays the end of the last member of a process, because the port closes with it.
+func (m *Member) awaitInquiries(e *erasure) {
+	isOther := func(other *Member) bool { return other != m && other.erasure() == nil }
+	_, hasPort := m.host.Transport.(node.AddressedTransport)
+	if !e.hasLeft && hasPort && !slices.ContainsFunc(m.shared.running(), isOther) {
+		time.Sleep(inquiryTime)
 	}
 }
 

@@ -189,9 +189,6 @@ func TestAClientLearnsOfADeletion(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
 		members, client := openSum(t, p...), connectSum(t, w, p...)
-		for _, each := range p { // it keeps the process listening
-			closing(t)(raftactor.Open(each.System, "other", each.Options, addUp))
-		}
 		add(t, client, 1)
 		followers := map[string]*follower{
 			"a client's Watch":       followValue(t, client),
