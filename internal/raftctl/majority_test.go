@@ -7,6 +7,18 @@ import (
 	"example.com/raftactor"
 )
 
+func TestTheStatusShowsPrioritiesAndUnfitMembers(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(k int, o *raftactor.Options) {
+			o.Insecure, o.Priority = true, []int{5, 0, raftactor.NeverLeads}[k]
+		})
+		at := hosts[0].options.Address
+		timed(t, exitOK, "leads no group", "process", "drain", "--insecure", "--at", at)
+		timed(t, exitOK, "member 1 has the priority 5, and is unfit to lead: its process is "+
+			"drained\nmember 3 never leads\n", "status", "--group", "g0000", "--insecure", "--at", at)
+	})
+}
+
 func TestADrainWarnsOfGroupsThatNeedTheProcess(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })

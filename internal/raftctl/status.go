@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -72,11 +73,32 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 		for _, p := range v.Problems {
 			out.line("member %d: %s: %s", p.Member, p.Kind, p.Detail)
 		}
+		for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+			if note := leadingNote(g.Answers[id]); note != "" {
+				out.line("member %d %s", id, note)
+			}
+		}
 	}
 	if !v.Works {
 		return errReported
 	}
 	return nil
+}
+
+// leadingNote returns a member's priority and the cause for which it is unfit to lead, or "" if it
+// has neither.
+func leadingNote(s *raft.Status) string {
+	var facts []string
+	switch priority := s.GetPriority(); {
+	case priority == raft.NeverLeads:
+		return "never leads"
+	case priority > 0:
+		facts = append(facts, fmt.Sprint("has the priority ", priority))
+	}
+	if s.Unfit != "" {
+		facts = append(facts, "is unfit to lead: "+s.Unfit)
+	}
+	return strings.Join(facts, ", and ")
 }
 
 // memberTable returns a heading, and a line for each member.
