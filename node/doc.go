@@ -37,6 +37,9 @@
 //   - call Step with a [Tick] regularly, after the messages that have arrived before it;
 //   - stop when Step returns an error or panics.
 //
+// A driver may also report a [Fitness]. Then a leader whose machine is stalled, or whose priority
+// is lower than that of a fit voter, transfers the leadership by itself.
+//
 // Section numbers (§) refer to Diego Ongaro's dissertation, "Consensus: Bridging Theory and
 // Practice" (2014).
 package node

@@ -34,7 +34,8 @@ func handOverAll(ctx context.Context, members []*Member) (failures []error) {
 	var known peers
 	parallel.Each(len(members), transfersMax, func(k int) {
 		m := members[k]
-		if err := m.handOver(ctx, &known, true); err != nil && m.Running().Err() == nil {
+		err := m.handOver(ctx, &known, true)
+		if err != nil && m.Running().Err() == nil && m.ownStatus().GetRole() == raft.Status_LEADER {
 			mu.Lock()
 			defer mu.Unlock()
 			failures = append(failures, fmt.Errorf("group %q: %w", m.Name(), err))
