@@ -14,14 +14,8 @@ const NeverLeads = node.NeverLeads
 // priorityMax is the highest [Config].Priority.
 const priorityMax = 1000
 
-// Durations in election timeouts.
-const (
-	// machineStallTimeouts is the delay from which on a machine counts as stalled.
-	machineStallTimeouts = 2
-	// probationTimeouts is the first wait of a member after a stall, and probationTimeoutsMax the
-	// longest. A member that has been fit for that long begins with the first one again.
-	probationTimeouts, probationTimeoutsMax = 10, 640
-)
+// machineStallTimeouts is the delay, in election timeouts, from which on a machine is stalled.
+const machineStallTimeouts = 2
 
 // The causes for which a member is unfit to lead, as in its status.
 const (
@@ -52,6 +46,8 @@ type fitness struct {
 	peak, peakUntil int64
 	probation       probation
 	reported        node.Fitness
+	// notified is the last event for the keeper.
+	notified keeper.FitnessChanged
 	// cause is nil for a fit member. Any goroutine reads it.
 	cause atomic.Pointer[string]
 }
@@ -82,6 +78,11 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 		hasActions = len(f.step(&f.reported)) > 0 || hasActions
 	}
 	f.publishCause(cause)
+	news := keeper.FitnessChanged{IsFit: cause == "", DoubtsDisk: f.probation.doubtsDisk()}
+	if news != f.notified {
+		f.notified = news
+		f.notify(f.notified)
+	}
 	return hasActions
 }
 
@@ -141,8 +142,7 @@ func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 }
 
 func (f *fitness) publishCause(cause string) {
-	before := f.unfitCause()
-	if cause == before {
+	if cause == f.unfitCause() {
 		return
 	}
 	if cause == "" {
@@ -152,9 +152,6 @@ func (f *fitness) publishCause(cause string) {
 	}
 	if cause == causeMachineStalled && f.node.Role() == node.Leader {
 		f.logger.Warn("machine stalled; a voter that is much faster would take over")
-	}
-	if cause == "" || before == "" {
-		f.notify(keeper.FitnessChanged{})
 	}
 }
 

@@ -75,7 +75,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.notify(keeper.Started{
 		Status: r.reporter.status, Wake: func() { r.mailbox.PostUserMessage(ticksPassed{}) },
 	})
-	r.step(&node.Tick{Time: r.time.now()}) // restores the snapshot, and syncs the founding entry
+	r.step(&node.Tick{Time: r.time.now()})                            // restores the snapshot, and syncs the founding entry
 	r.fitness.update(&r.publishedStatus.now, r.feed.machineApplied()) // a campaign has the priority
 	if r.mayLeadAtOnce() && !r.founding.isDelayed() {
 		r.step(&node.Campaign{Yield: true})

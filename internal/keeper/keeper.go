@@ -41,8 +41,13 @@ type Started struct {
 	Wake   func()
 }
 
-// FitnessChanged reports that the member has become fit to lead, or unfit.
-type FitnessChanged struct{}
+// FitnessChanged reports that the member has become fit to lead, or unfit, or has changed its
+// opinion of the disk.
+type FitnessChanged struct {
+	IsFit bool
+	// DoubtsDisk: the disk has stalled, and has not proved to be fast since.
+	DoubtsDisk bool
+}
 
 // CaughtUp is the end of the problem CATCHING_UP.
 type CaughtUp struct{}

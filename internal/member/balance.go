@@ -96,6 +96,10 @@ func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
 		leaders := leadersOf(members)
 		return len(leaders), len(handOverAll(context.Background(), leaders)), false
 	}
+	// Idle members share the disk, and would notice its stall only in their elections.
+	if slices.ContainsFunc(members, func(m *Member) bool { return m.doubtsDisk.Load() }) {
+		return 0, 0, false
+	}
 	var failures atomic.Int64
 	var known peers
 	mayAsk := func(m *Member) bool {

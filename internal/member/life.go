@@ -84,7 +84,11 @@ func (l *life) OnEvent(event any) {
 		if e.Leader == 0 {
 			l.probe.schedule()
 		}
-	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp, keeper.FitnessChanged:
+	case keeper.FitnessChanged:
+		if l.member.doubtsDisk.Swap(e.DoubtsDisk) != e.DoubtsDisk {
+			l.member.shared.balancer.wake()
+		}
+	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
 	default:
 		return
 	}

@@ -52,6 +52,8 @@ type Member struct {
 	// placed it, or because of its priority.
 	refusedTerm    atomic.Uint64
 	hasSteppedDown atomic.Bool
+	// doubtsDisk is that of the last [keeper.FitnessChanged].
+	doubtsDisk atomic.Bool
 }
 
 // PID returns the raft actor. If that has started without an address, it gets the first one that

@@ -220,7 +220,9 @@ func TestTheFitMemberWithTheHighestPriorityLeads(t *testing.T) {
 		raftactor.Resume(w.processes[1].System)
 		w.processes[2].Restart()
 		w.open(2)
-		add(w.T, w.values[2], 1) // the others have dialed it again
+		for w.status(2).Leader == 0 { // the others pause between their attempts to connect
+			time.Sleep(10 * time.Millisecond)
+		}
 		w.awaitLeader(2, 300*time.Millisecond)
 
 		must(w.T, w.values[1].TransferLeadership(patient(w.T), 2))
@@ -319,4 +321,38 @@ func TestAPriorityIsChecked(t *testing.T) {
 	}
 	_, err := raftactor.Open(newSystem(t), "sum", raftactor.Options{Priority: -2}, addUp)
 	expectError(t, err, "Priority is -2")
+}
+
+func TestAProcessWithAStalledDiskLeavesIdleGroupsAlone(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		s, processes := &shards{fleet: &fleet{T: t}}, w.Processes(3)
+		for k, p := range processes {
+			for i := range 6 {
+				v, err := raftactor.Open(p.System, fmt.Sprint("shard", i), p.Options, addUp)
+				s.members[k] = append(s.members[k], closing(t)(v, err))
+			}
+		}
+		s.awaitLeaders(2, 2, 2)
+		terms := func() (sum uint64) {
+			for _, v := range s.members[0] {
+				status, _ := v.Status(t.Context())
+				sum += status.GetTerm()
+			}
+			return sum
+		}
+		before := terms()
+		processes[2].Disk.SetSyncTime(simtest.Forever)
+		defer processes[2].Disk.Heal()
+		for i, v := range s.members[2] {
+			if status, _ := v.Status(t.Context()); status.GetRole() == raft.Status_LEADER {
+				add(t, s.members[0][i], 1)
+			}
+		}
+		time.Sleep(20 * time.Second)
+		if got := terms() - before; got > 3 { // the other two may even out their shares
+			t.Errorf("got %d elections, want one for each of the two busy groups", got)
+		}
+		processes[2].Disk.Heal()
+		s.awaitLeaders(2, 2, 2)
+	})
 }
