@@ -66,6 +66,10 @@ func newScenario(t *testing.T, w *simtest.World, seed uint64, found *findings) *
 		p.Options.Join = s.addresses()
 		p.Options.Limits = raft.Limits{SnapshotEntries: 64, RetainEntries: 16}
 	}
+	if seed%2 == 0 { // not drawn, so that the schedule of a seed stays
+		s.members[seed/2%3].Options.Priority = 1
+		s.members[(seed/2+1)%3].Options.Priority = raftactor.NeverLeads
+	}
 	for _, name := range []string{"ann", "bob", "eve"}[:2+s.random.IntN(2)] {
 		s.groups = append(s.groups, &group{name: name})
 	}

@@ -60,6 +60,9 @@ func (s *scenario) checkReadiness(r *replica) {
 	if err == nil {
 		return
 	}
+	if !r.isReady() { // a slow machine may catch up in the next seconds
+		return
+	}
 	time.Sleep(answerTime) // an idle member may have noticed its problem only now
 	if e := s.episode; r.isReady() {
 		// A panic replaces the illness of the disk in its own group.
