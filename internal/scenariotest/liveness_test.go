@@ -105,6 +105,7 @@ func (s *scenario) checkDeletionOfFailed(g *group) {
 	ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
 	defer cancel()
 	if err := s.client.replicaOf(g).Delete(ctx); err == nil {
+		g.isDoomed.Store(true) // the operation may have ended meanwhile, without an effect
 		g.isDeleted.Store(true)
 	} else if !s.seemsDeleted(g) {
 		s.report(deleteFailed, "liveness: %v", err)
