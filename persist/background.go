@@ -43,6 +43,7 @@ func (s *Store) dropSnapshot(name string) {
 		if err := s.snapshots.Remove(name); err != nil {
 			s.logger.Warn("cannot delete an unused snapshot", "file", name, "error", err)
 		}
+		s.remeasure()
 	})
 }
 

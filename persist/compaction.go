@@ -22,6 +22,9 @@ func (s *Store) releaseSegments() {
 				s.fail(fmt.Errorf("persist: releasing the segment %s: %w", g.name, err))
 			}
 		}
+		if len(released) > 0 {
+			s.remeasure()
+		}
 	})
 }
 
@@ -44,22 +47,25 @@ func (s *Store) oldestNeededSegment() uint64 {
 
 // requestCompaction asks members to release their entries in segments that are too old. When room
 // is short, these are all but the newest, unless the member's snapshot would only fill the disk.
+// When commands lack room, any snapshot is worth one attempt: the state may have become smaller.
 func (s *Store) requestCompaction() {
 	segments, room := s.wal.segments, s.room.Load()
-	if len(segments) <= s.opts.SegmentsMax && !room.isShort() {
+	lacksRoom := s.lacksRoom()
+	if len(segments) <= s.opts.SegmentsMax && !room.isShort() && !lacksRoom {
 		return
 	}
 	for _, m := range s.sortedMembers() {
 		oldest := segments[max(0, len(segments)-s.opts.SegmentsMax)].number
 		snapshot, _ := m.state.snapshot.Handle.(string)
-		if room.isShort() && room.fits(room.snapshots.sizes[snapshot]) {
+		if lacksRoom || room.isShort() && room.fits(room.snapshots.sizes[snapshot]) {
 			oldest = s.wal.segment.number
 		}
 		m.mu.Lock()
-		request := m.onCompactionNeeded
+		request, mayFit := m.onCompactionNeeded, m.maySnapshotFit()
 		m.mu.Unlock()
 		entries, through := m.state.entries, m.state.last
-		if request == nil || len(entries) == 0 || m.state.oldestSegment().number >= oldest {
+		if request == nil || !mayFit || len(entries) == 0 ||
+			m.state.oldestSegment().number >= oldest {
 			continue
 		}
 		for i := len(entries) - 1; entries[i].segment.number >= oldest; i-- {

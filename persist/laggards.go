@@ -50,6 +50,11 @@ func (s *Store) copySome() bool {
 		if batch == nil {
 			continue
 		}
+		if batch.bytes() > s.entryRoom() { // a later choice continues the copy
+			batch.free()
+			s.laggards = nil
+			return false
+		}
 		if err := s.write(batch); err != nil {
 			s.fail(err)
 			return false

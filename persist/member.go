@@ -33,6 +33,8 @@ type member struct {
 	// writtenCommit is the last commit index in a record, durable or not.
 	writtenCommit node.Index
 	open          bool
+	// failedSnapshot is the last one that found no room, or zero.
+	failedSnapshot failedSnapshot
 	// onCompactionNeeded and onFailure are callbacks of the user, or nil.
 	onCompactionNeeded func(through node.Index)
 	onFailure          func(err error)
@@ -83,8 +85,11 @@ func (m *member) Sync(seq uint64, done func(seq uint64, err error)) bool {
 
 // submit adds the staged records to the next batch. It is called with mu held, and releases it.
 func (m *member) submit(seq uint64, done func(uint64, error)) {
+	if m.log.staged != nil {
+		m.log.countStaged()
+	}
 	batch, err := m.store.submit(m.log.staged, waiter{member: m, seq: seq, done: done})
-	m.log.staged, m.pending = nil, batch
+	m.log.staged, m.log.countedBytes, m.pending = nil, 0, batch
 	m.mu.Unlock()
 	if err != nil && done != nil {
 		done(seq, err)
@@ -174,7 +179,11 @@ func (m *member) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, er
 	if err := m.store.failure(); err != nil {
 		return nil, err
 	}
-	return m.store.snapshots.Create(m.state.owner(), meta)
+	w, err := m.store.snapshots.Create(m.state.owner(), meta)
+	if err != nil {
+		return nil, err
+	}
+	return m.trackSnapshot(w, meta.Index), nil
 }
 
 // OpenSnapshot implements [node.Storage].

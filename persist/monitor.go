@@ -3,6 +3,7 @@ package persist
 import (
 	"io/fs"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,8 @@ type monitor struct {
 
 	// snapshots is the latest listing. It is never nil.
 	snapshots atomic.Pointer[snapshotListing]
+	// measuring keeps an older measurement from replacing a newer one.
+	measuring sync.Mutex
 	// wasLow is the state that was logged last. Owned by check.
 	wasLow bool
 }
@@ -89,6 +92,7 @@ func (m *monitor) check() {
 		s.logger.Warn("the disk is nearly full", "dir", s.dir, "free-bytes", now.FreeBytes)
 	}
 	m.wasLow = now.isLow()
+	s.checkLogRoom()
 }
 
 // checkOpenFiles returns an error if the lock or a segment has lost its name.
@@ -156,14 +160,20 @@ func (m *monitor) listSnapshots(dir string, used map[string]bool) (*snapshotList
 
 // measureRoom updates the room of the store, and returns it. It is safe for concurrent use.
 func (m *monitor) measureRoom() *room {
-	r := &room{segmentBytes: m.store.opts.SegmentBytes, snapshots: *m.snapshots.Load()}
-	r.Space, _ = m.volume.Space(m.dir)  // zero means unknown
+	m.measuring.Lock()
+	defer m.measuring.Unlock()
+	r := &room{
+		segmentBytes: m.store.opts.SegmentBytes, snapshots: *m.snapshots.Load(),
+		snapshotBytes: m.store.logRoom.snapshotBytes.Load(),
+	}
 	names, _ := m.volume.ReadDir(m.dir) // without spares, the estimate is on the safe side
 	for _, name := range names {
 		if isScratchName(name) {
 			r.spareBytes += m.size(filepath.Join(m.dir, name))
 		}
 	}
+	// A spare may be growing, so the free space comes last. Zero means unknown.
+	r.Space, _ = m.volume.Space(m.dir)
 	m.store.room.Store(r)
 	return r
 }

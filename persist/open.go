@@ -90,6 +90,7 @@ func open(dir string, opts Options) (*Store, error) {
 		s.background.stop()
 		return nil, errors.Join(err, s.wal.close(), s.lock.Close())
 	}
+	s.logRoom.restBytes.Store(s.wal.restBytes())
 	s.monitor = newMonitor(s)
 	if s.monitor != nil {
 		s.monitor.check()

@@ -23,6 +23,8 @@ type room struct {
 	spareBytes   int64
 	segmentBytes int64
 	snapshots    snapshotListing
+	// snapshotBytes is that of [logRoom] before the measurement.
+	snapshotBytes int64
 }
 
 // usable returns the space for new segments and snapshots.

@@ -181,11 +181,39 @@ func (p *segmentPool) fill(f vfs.File, size int64) error {
 func (p *segmentPool) shrink() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return p.removeSpares(1)
+}
+
+// removeSpares is called with mu held, as is leaveReserve.
+func (p *segmentPool) removeSpares(kept int) bool {
 	before := len(p.ready)
-	for len(p.ready) > 1 && p.fs.Remove(p.path(p.ready[0].name)) == nil {
+	for len(p.ready) > kept && p.fs.Remove(p.path(p.ready[0].name)) == nil {
 		p.ready = p.ready[1:]
 	}
 	return len(p.ready) < before
+}
+
+// leaveReserve shortens a spare that would take the store's last reserve with it.
+func (p *segmentPool) leaveReserve(taken *spare, least int64) error {
+	volume, ok := p.fs.(vfs.Volume)
+	if !ok {
+		return nil
+	}
+	r := room{}
+	r.Space, _ = volume.Space(p.dir) // zero means unknown
+	for _, s := range p.ready {
+		r.spareBytes += s.size
+	}
+	size := segmentBytesWithin(r.usable(), p.size, least)
+	if r.TotalBytes == 0 || size >= taken.size {
+		return nil
+	}
+	f, err := p.fs.OpenWritable(p.path(taken.name))
+	if err != nil {
+		return err
+	}
+	taken.size = size
+	return errors.Join(f.Truncate(size), f.Sync(), f.Close())
 }
 
 // take opens a spare with room for least bytes under a new name, which is not durable yet. It makes
@@ -198,10 +226,17 @@ func (p *segmentPool) take(name string, least int64) (vfs.File, error) {
 	p.throttled = true
 	i := slices.IndexFunc(p.ready, func(s spare) bool { return s.size >= least })
 	if i < 0 {
-		if err := p.build(least); err != nil {
+		err := p.build(least)
+		if isFull(err) && p.removeSpares(0) { // they are too small, and take the room
+			err = p.build(least)
+		}
+		if err != nil {
 			return nil, err
 		}
 		i = len(p.ready) - 1
+	}
+	if err := p.leaveReserve(&p.ready[i], least); err != nil {
+		return nil, err
 	}
 	if err := p.fs.Rename(p.path(p.ready[i].name), p.path(name)); err != nil {
 		return nil, err

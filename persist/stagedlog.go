@@ -17,6 +17,8 @@ type stagedLog struct {
 	key    node.Incarnation
 	// staged are the records that have not been submitted, or nil.
 	staged *writeBatch
+	// countedBytes is the part of staged that the store counts as unwritten.
+	countedBytes int
 	// entries are the last entries. Those before are durable.
 	entries node.EntryBuffer
 }
@@ -88,7 +90,15 @@ func (l *stagedLog) stage(record func([]byte) []byte) error {
 		l.staged = newWriteBatch()
 	}
 	l.staged.add(record)
+	l.countStaged()
 	return nil
+}
+
+// countStaged adds the records that were staged since its last call to the store's unwritten ones.
+func (l *stagedLog) countStaged() {
+	bytes := len(l.staged.records())
+	l.member.store.logRoom.unwrittenBytes.Add(int64(bytes - l.countedBytes))
+	l.countedBytes = bytes
 }
 
 func (l *stagedLog) Append(entries []node.Entry) error {
@@ -116,6 +126,7 @@ func (l *stagedLog) Append(entries []node.Entry) error {
 		}
 		l.staged.buffer = format.AppendEntry(l.staged.buffer, l.key, e)
 	}
+	l.countStaged()
 	// Durable entries can be read from disk.
 	if quota := l.member.store.recentBytes(); l.entries.Bytes() > quota {
 		l.member.mu.Lock()

@@ -64,6 +64,7 @@ type Store struct {
 	// monitor is nil on a simulated disk. room is its latest measurement, and never nil.
 	monitor *monitor
 	room    atomic.Pointer[room]
+	logRoom logRoom
 	// needsRoom asks the writer to release segments now.
 	needsRoom atomic.Bool
 	// hasCommits: a member may have a commit index that is in no record.

@@ -133,6 +133,9 @@ func (w *wal) endSegment(end tip) error {
 	return end.write(b)
 }
 
+// restBytes returns the room for further batches in the segment.
+func (t *tip) restBytes() int64 { return t.segment.size - t.offset - successorBytes }
+
 // write writes a batch, makes it durable and moves behind it.
 func (t *tip) write(b *recordBuffer) error {
 	g, length := t.segment, b.bytes()

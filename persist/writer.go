@@ -72,11 +72,13 @@ func (s *Store) writeNext() bool {
 	}
 	b := s.queue.take()
 	if b != nil {
+		bytes := int64(len(b.records()))
 		if err := s.write(b); err != nil {
 			s.fail(err)
 			s.failAll(b)
 			return false
 		}
+		s.logRoom.unwrittenBytes.Add(-bytes)
 	}
 	return s.copySome() || b != nil
 }
@@ -90,7 +92,7 @@ func (s *Store) write(b *writeBatch) error {
 	if b.bytes() > math.MaxUint32 {
 		return fmt.Errorf("persist: a member writes %d bytes at once: at most 4 GiB", b.bytes())
 	}
-	if w.offset+b.bytes()+successorBytes > w.segment.size {
+	if b.bytes() > w.restBytes() {
 		if err := s.rotate(b.bytes()); err != nil {
 			return err
 		}
@@ -99,6 +101,7 @@ func (s *Store) write(b *writeBatch) error {
 	if err := w.write(&b.recordBuffer); err != nil {
 		return err
 	}
+	s.logRoom.restBytes.Store(w.restBytes())
 	s.watermarkWritten = false
 	if !s.nextPrepared { // early, so that there is time to fill the file slowly
 		s.nextPrepared = true
@@ -160,6 +163,7 @@ func (s *Store) rotate(room int64) error {
 	if s.monitor != nil {
 		s.monitor.measureRoom() // a fast log fills several segments between two checks
 	}
+	s.logRoom.restBytes.Store(w.restBytes())
 	s.releaseSegments()
 	s.requestCompaction()
 	s.chooseLaggards()

@@ -48,6 +48,13 @@ func (d *Disk) Fill(freeBytes int64) {
 	d.limitBytes = max(1, d.usedBytes()+freeBytes)
 }
 
+// SetSize gives the disk a size, as a volume has one. Set it before the store opens, or enlarge it.
+func (d *Disk) SetSize(bytes int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.limitBytes = bytes
+}
+
 // Heal makes the disk fast and large again.
 func (d *Disk) Heal() {
 	d.SetSyncTime(0)

@@ -32,6 +32,8 @@ type Dir struct {
 	onFailure func(error)
 	// MakeRoom frees room on a full disk, and reports whether it did. It may be nil.
 	MakeRoom func() bool
+	// TakeRoom reports whether so many bytes may be written. It may be nil.
+	TakeRoom func(bytes int64) bool
 	// Random returns random numbers for salts and names.
 	Random func() uint64
 	// syncBytes is syncBytesMax, or less in a test.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"syscall"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/vfs"
@@ -83,6 +84,9 @@ func (w *writer) do(name string, operation func() error) {
 
 func (w *writer) write(b []byte) {
 	w.do("writing", func() error {
+		if w.dir.TakeRoom != nil && !w.dir.TakeRoom(int64(len(b))) {
+			return fmt.Errorf("%w, except for the reserve of the log", syscall.ENOSPC)
+		}
 		return w.dir.retry(func() error {
 			_, err := w.file.WriteAt(b, w.offset)
 			return err

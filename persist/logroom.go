@@ -1,0 +1,136 @@
+package persist
+
+import (
+	"math"
+	"sync/atomic"
+
+	"example.com/raftactor/persist/internal/format"
+)
+
+// A write that finds no room fails the store, and with it all members. So the store keeps a last
+// reserve for the records of elections, changes of members, deletions and restarts. Members ask for
+// the room above it before they accept commands, and snapshots fail before they reach it.
+//
+// The reserve is small on purpose. A volume that is nearly full may work for ever, as long as its
+// snapshots let the store reuse the log.
+
+// lastReserve returns the size of that reserve. A restart with its election takes about 40 KiB.
+func lastReserve(segmentBytes int64) int64 {
+	return max(segmentBytes/2, min(2*segmentBytes, 256<<10), smallSegmentBytes)
+}
+
+// smallSegmentBytes is the least size to which a segment is shortened. Three of its blocks have no
+// entries.
+const smallSegmentBytes = 16 * format.BlockBytes
+
+// fullChecks is the number of the monitor's checks after which a shortage counts as lasting. Until
+// then, snapshots may end it.
+const fullChecks = 2
+
+// logRoom follows the room for the log between two measurements of the volume. Any goroutine uses
+// it.
+type logRoom struct {
+	// restBytes is the room in the newest segment.
+	restBytes atomic.Int64
+	// unwrittenBytes is the size of the records that are staged or submitted.
+	unwrittenBytes atomic.Int64
+	// snapshotBytes counts all bytes that snapshots have written.
+	snapshotBytes atomic.Int64
+	// wantedBytes is the size of the last command that did not fit, until it does.
+	wantedBytes atomic.Int64
+	// openSnapshots counts those that are being written. hasNewSnapshot: one was saved since the
+	// last check.
+	openSnapshots  atomic.Int64
+	hasNewSnapshot atomic.Bool
+	// shortChecks counts the checks in a row that found too little room, and no remedy in progress.
+	shortChecks atomic.Int64
+}
+
+// usableBytes returns the room for new segments and snapshots, or a large number if it is unknown.
+func (s *Store) usableBytes() int64 {
+	r := s.room.Load()
+	if r.TotalBytes == 0 {
+		return math.MaxInt64 / 2
+	}
+	return r.usable() - (s.logRoom.snapshotBytes.Load() - r.snapshotBytes)
+}
+
+// roomAbove returns the size of the records that fit without the use of a reserve. It is half of
+// the room, because a batch that exceeds the rest of a segment wastes that rest.
+func (s *Store) roomAbove(reserve int64) int64 {
+	return (s.usableBytes() + s.logRoom.restBytes.Load() - reserve) / 2
+}
+
+// commandRoom returns the room for new commands, without regard to unwritten records.
+func (s *Store) commandRoom() int64 { return s.roomAbove(lastReserve(s.opts.SegmentBytes)) }
+
+// entryRoom returns the room for commands that a leader has accepted. They may use a quarter of
+// the reserve, because a follower that drops them falls behind.
+func (s *Store) entryRoom() int64 {
+	return s.roomAbove(lastReserve(s.opts.SegmentBytes)/4*3) - s.logRoom.unwrittenBytes.Load()
+}
+
+// lacksRoom reports whether there is no room for commands, or none for the last one that failed.
+func (s *Store) lacksRoom() bool { return s.commandRoom() < max(1, s.logRoom.wantedBytes.Load()) }
+
+// isFull reports whether the store lacks room, and cannot make any.
+func (s *Store) isFull() bool { return s.logRoom.shortChecks.Load() >= fullChecks && s.lacksRoom() }
+
+// checkLogRoom decides whether a shortage lasts. The monitor calls it after each measurement.
+func (s *Store) checkLogRoom() {
+	l := &s.logRoom
+	wasFull := l.shortChecks.Load() >= fullChecks
+	isCompacting := l.hasNewSnapshot.Swap(false) || l.openSnapshots.Load() > 0
+	switch {
+	case !s.lacksRoom():
+		l.shortChecks.Store(0)
+		l.wantedBytes.Store(0)
+		if wasFull {
+			s.logger.Info("the disk has room for commands again", "dir", s.dir)
+		}
+	case wasFull:
+	case isCompacting:
+		l.shortChecks.Store(0)
+	case l.shortChecks.Add(1) == fullChecks:
+		s.logger.Error("the disk is full, so commands are refused: enlarge it, or delete a group",
+			"dir", s.dir)
+	}
+}
+
+// remeasure measures a volume with little room after files were released, so that waiting commands
+// need not wait for the monitor.
+func (s *Store) remeasure() {
+	if s.room.Load().isShort() {
+		s.monitor.measureRoom()
+	}
+}
+
+// Room returns the bytes of the commands that the member may accept now: from clients, and from its
+// leader. Package raft calls it, and the next two methods.
+func (m *member) Room() (proposedBytes, replicatedBytes int64) {
+	s := m.store
+	return s.commandRoom() - s.logRoom.unwrittenBytes.Load(), s.entryRoom()
+}
+
+// NeedRoom has the store make room for a command, and reports whether it has given up.
+func (m *member) NeedRoom(bytes int64) (isFull bool) {
+	s := m.store
+	if bytes <= s.commandRoom() {
+		return false // only until the unwritten records are written
+	}
+	if s.logRoom.wantedBytes.Swap(bytes) == 0 {
+		s.needsRoom.Store(true)
+		s.wakeWriter()
+	}
+	return s.isFull()
+}
+
+// IsFull reports whether the store refuses commands until an operator makes room.
+func (m *member) IsFull() bool { return m.store.isFull() }
+
+// segmentBytesWithin returns the size of a new segment that leaves the last reserve, or else most
+// of it. That reserve must be outside the newest segment, because a restart needs a new one.
+func segmentBytesWithin(usableBytes, segmentBytes, least int64) int64 {
+	reserve := lastReserve(segmentBytes)
+	return format.RoundUp(max(usableBytes-reserve, reserve/16, smallSegmentBytes, least))
+}

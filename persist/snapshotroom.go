@@ -1,0 +1,88 @@
+package persist
+
+import (
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// takeSnapshotRoom reports whether a part of a snapshot leaves the log its room, and counts it.
+func (s *Store) takeSnapshotRoom(bytes int64) bool {
+	fits := func() bool {
+		overflow := max(0, 2*s.logRoom.unwrittenBytes.Load()-s.logRoom.restBytes.Load())
+		return bytes <= s.usableBytes()-lastReserve(s.opts.SegmentBytes)-overflow
+	}
+	if !fits() {
+		if s.monitor.measureRoom(); !fits() {
+			return false
+		}
+	}
+	s.logRoom.snapshotBytes.Add(bytes)
+	return true
+}
+
+// A failedSnapshot has found no room. Another attempt is in vain until the state changes, or there
+// is more room than that.
+type failedSnapshot struct {
+	index     node.Index
+	roomBytes int64
+}
+
+// maySnapshotFit reports whether it is worth asking a member for a snapshot. It is called with the
+// member's mu held.
+func (m *member) maySnapshotFit() bool {
+	failed := m.failedSnapshot
+	return failed.index == 0 || m.log.commit > failed.index ||
+		m.store.usableBytes() > failed.roomBytes+lastReserve(m.store.opts.SegmentBytes)
+}
+
+// A trackedSnapshot is a snapshot that is being written. The store expects room from its end.
+type trackedSnapshot struct {
+	node.SnapshotWriter
+	member *member
+	index  node.Index
+	// isOutOfRoom: a write has failed because the disk is full.
+	isOutOfRoom, hasEnded bool
+}
+
+func (m *member) trackSnapshot(w node.SnapshotWriter, index node.Index) *trackedSnapshot {
+	m.store.logRoom.openSnapshots.Add(1)
+	return &trackedSnapshot{SnapshotWriter: w, member: m, index: index}
+}
+
+// Write implements [node.SnapshotWriter].
+func (t *trackedSnapshot) Write(p []byte) (int, error) {
+	n, err := t.SnapshotWriter.Write(p)
+	t.isOutOfRoom = err != nil && vfs.IsFull(err)
+	return n, err
+}
+
+// Commit implements [node.SnapshotWriter].
+func (t *trackedSnapshot) Commit() (any, error) {
+	handle, err := t.SnapshotWriter.Commit()
+	if t.isOutOfRoom = vfs.IsFull(err); err == nil {
+		t.member.store.logRoom.hasNewSnapshot.Store(true)
+	}
+	t.end()
+	return handle, err
+}
+
+// Abort implements [node.SnapshotWriter].
+func (t *trackedSnapshot) Abort() {
+	t.SnapshotWriter.Abort()
+	t.end()
+}
+
+func (t *trackedSnapshot) end() {
+	if t.hasEnded {
+		return
+	}
+	t.hasEnded = true
+	m, s := t.member, t.member.store
+	s.logRoom.openSnapshots.Add(-1)
+	if t.isOutOfRoom && s.monitor != nil {
+		roomBytes := s.monitor.measureRoom().usable()
+		m.mu.Lock()
+		m.failedSnapshot = failedSnapshot{t.index, roomBytes}
+		m.mu.Unlock()
+	}
+}
