@@ -16,6 +16,7 @@ import (
 type backups struct {
 	*core
 	publishedStatus *publishedStatus
+	streams         *backupStreams
 
 	readers transfer.Readers
 	// reads counts the parts that are being read for clients. Any goroutine uses it.
@@ -40,6 +41,9 @@ func (b *backups) startSnapshotRead(m *ReadSnapshot, sender *actor.PID) {
 }
 
 func (b *backups) readSnapshot(m *ReadSnapshot) (reply any) {
+	if m.Index == streamIndex {
+		return b.streams.read(m)
+	}
 	latest := b.publishedStatus.latestSnapshot()
 	index := cmp.Or(Index(m.Index), latest.Index)
 	meta, size, data, err := b.readers.Read(b.storage, latest, index, m.Offset)

@@ -2,8 +2,10 @@ package raft
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -22,18 +24,16 @@ func (c *Client) TakeSnapshot(ctx context.Context, member *actor.PID) (Index, er
 
 // OpenSnapshot takes a snapshot of an up-to-date member, and returns its data. A pause of a
 // minute between two reads is an error. The metadata and the data are a complete backup of the
-// group, which package persist can write to a file.
+// group, which package persist can write to a file. If the member's disk has no room for a
+// snapshot, the data comes directly from its machine.
 func (c *Client) OpenSnapshot(
 	ctx context.Context, member *actor.PID,
 ) (meta node.SnapshotMeta, data io.Reader, err error) {
 	if _, err := c.Ready(ctx, member); err != nil {
 		return meta, nil, err
 	}
-	if _, err := c.TakeSnapshot(ctx, member); err != nil {
-		return meta, nil, err
-	}
 	s := &snapshotStream{ctx: ctx, client: c, member: member}
-	if err := s.fetch(); err != nil {
+	if err := s.open(); err != nil {
 		return meta, nil, err
 	}
 	configuration, err := node.DecodeConfiguration(s.part.Configuration)
@@ -50,8 +50,27 @@ type snapshotStream struct {
 	member *actor.PID
 	part   *SnapshotPart
 	read   int // the bytes of the part that were read
+	// streamID is zero, unless the snapshot has no file.
+	streamID uint64
 	// took is the time that the part has taken to arrive.
 	took time.Duration
+}
+
+// open has the member take a snapshot, and requests the first part.
+func (s *snapshotStream) open() error {
+	for {
+		_, err := s.client.TakeSnapshot(s.ctx, s.member)
+		if s.streamID = 0; errors.Is(err, ErrNoSpace) {
+			s.streamID = rand.Uint64() | 1
+		} else if err != nil {
+			return err
+		}
+		err = s.fetch()
+		if s.streamID == 0 || !errors.Is(err, ErrOverloaded) ||
+			async.Sleep(s.ctx, pauseTicksMax*clientTick) != nil {
+			return err
+		}
+	}
 }
 
 // fetch requests the next part.
@@ -59,6 +78,9 @@ func (s *snapshotStream) fetch() error {
 	request := &ReadSnapshot{}
 	if s.part != nil {
 		request.Index, request.Offset = s.part.Index, s.part.Offset+int64(len(s.part.Data))
+	}
+	if s.streamID != 0 {
+		request.Index, request.Tag = streamIndex, s.streamID
 	}
 	start := time.Now()
 	reply, err := requestInline(s.ctx, s.client.system, s.member, request, s.took, s.client.closed)

@@ -19,6 +19,7 @@ type executor struct {
 	feed      *applierFeed
 	rejecter  *rejecter
 	time      *commandTime
+	diskRoom  *diskRoom
 
 	// turnProposals are the proposals of the turn, and stepRequests are the requests for the event
 	// of the current step.
@@ -38,6 +39,10 @@ func (e *executor) execute(c *request.Request) {
 		if c.Kind == request.OpenSession {
 			command = session.EncodeOpenSession(e.random.Uint64(), e.cfg.SessionsMax,
 				e.cfg.SessionBytesMax)
+		}
+		if rejected := e.diskRoom.take(command, len(e.turnProposals) == 0); rejected != nil {
+			c.Reject(e.system, rejected)
+			return
 		}
 		c.Submitted = true
 		e.turnProposals = append(e.turnProposals, c)

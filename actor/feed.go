@@ -16,6 +16,7 @@ import (
 // An applierFeed supplies the applier with work.
 type applierFeed struct {
 	*core
+	streams *backupStreams
 	fail    func(error)
 	hub     *subscribe.Hub
 	history *history
@@ -53,7 +54,8 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 	}
 	applier := children.spawnChild("applier", func() actor.Actor {
 		return apply.New(apply.Config{
-			NewMachine: newMachine, Storage: f.storage, System: f.system, Member: f.self,
+			Storage:    streamingStorage{f.storage, f.streams},
+			NewMachine: newMachine, System: f.system, Member: f.self,
 			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
 			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,

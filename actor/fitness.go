@@ -94,7 +94,7 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.Stalled, causeDiskStalled
 	case machine >= machineLimit:
 		return node.Stalled, causeMachineStalled
-	case f.isDiskFull():
+	case isDiskFull(f.storage):
 		return node.Stalled, causeDiskFull
 	case disk > (diskLimit-1)/2:
 		return node.Slow, causeDiskSlow
@@ -110,8 +110,6 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 	}
 	return node.Fit, ""
 }
-
-func (f *fitness) isDiskFull() bool { return false }
 
 func (f *fitness) machineLimit() int64 {
 	return machineStallTimeouts * int64(f.cfg.ticks(f.cfg.ElectionTimeout))

@@ -38,7 +38,8 @@ func (i peerReceiver) Deliver(e *node.PeerEnvelope) {
 	if i.keeper != nil && len(e.Messages) > 0 && i.keeper.Ignores(e.Messages[0].Head()) {
 		return
 	}
-	if len(e.Messages) > 0 || e.Chunk != nil || e.Ack != nil || e.Checksum != nil || e.Stopped {
+	if len(e.Messages) > 0 || e.Chunk != nil || e.Ack != nil || e.Checksum != nil ||
+		e.Room != nil || e.Stopped {
 		i.mailbox.PostUserMessage(e)
 	}
 }

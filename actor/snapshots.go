@@ -4,12 +4,14 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/actor/internal/transfer"
 	"example.com/raftactor/node"
 )
 
@@ -108,6 +110,22 @@ func (s *ownSnapshots) snapshotEnded(m *apply.SnapshotEnded) {
 // snapshotFailed reports a failed snapshot. The node requests the next one after the usual number
 // of entries.
 func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
+	isStreamed := errors.Is(m.Err, transfer.ErrStreamed)
+	if !isStreamed {
+		s.reportFailure(m)
+	}
+	s.step(&node.SnapshotFailed{Index: m.Meta.Index})
+	rejected := reject.New(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", m.Err)
+	if isStreamed || errors.Is(m.Err, syscall.ENOSPC) || errors.Is(m.Err, syscall.EDQUOT) {
+		rejected = reject.New(Code_NO_SPACE, Outcome_NOT_APPLIED, "%v: %s", m.Err, noSpaceRemedy)
+	}
+	for _, c := range s.requests {
+		c.Reject(s.system, rejected)
+	}
+	s.requests = nil
+}
+
+func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 	args := []any{"index", uint64(m.Meta.Index), "error", m.Err}
 	var panicked *apply.MachinePanic
 	if errors.As(m.Err, &panicked) {
@@ -120,12 +138,6 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 		Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index,
 		Err: m.Err,
 	})
-	s.step(&node.SnapshotFailed{Index: m.Meta.Index})
-	rejected := reject.New(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", m.Err)
-	for _, c := range s.requests {
-		c.Reject(s.system, rejected)
-	}
-	s.requests = nil
 }
 
 // snapshotDeferred ends an attempt that has come too early for a durable machine.

@@ -33,7 +33,7 @@ func (r *statusReporter) status() *Status {
 	}
 	box := r.mailbox.Stats()
 	s.Sessions, s.Subscribers = uint64(r.stats.Sessions.Load()), uint64(r.hub.Count.Load())
-	addStorageStats(s, r.storage.Stats())
+	addStorageStats(s, r.storage)
 	q := s.Queues
 	q.Requests, q.RequestBytes = uint64(box.Requests.Waiting), uint64(box.Requests.Bytes)
 	q.PeerMessages, q.PeerBytes, q.PeerDropped = uint64(box.Peer.Waiting), uint64(box.Peer.Bytes),
@@ -61,13 +61,20 @@ func (r *statusReporter) addDetails(s *Status) {
 	s.Snapshot, s.Events = r.stats.SavedSnapshot.Load(), r.recorded.Events()
 }
 
-// addStorageStats adds the sizes of the storage, and the problem of a disk that is nearly full.
-func addStorageStats(s *Status, storage node.StorageStats) {
-	s.PinnedBytes = storage.RetainedBytes
-	s.DiskBytes, s.DiskFreeBytes = storage.DiskBytes, storage.DiskFreeBytes
-	if storage.DiskNearlyFull {
+// addStorageStats adds the sizes of the storage, and the problems of its disk.
+func addStorageStats(s *Status, storage node.Storage) {
+	sizes := storage.Stats()
+	s.PinnedBytes = sizes.RetainedBytes
+	s.DiskBytes, s.DiskFreeBytes = sizes.DiskBytes, sizes.DiskFreeBytes
+	if isDiskFull(storage) {
+		s.Problems = append(s.Problems, newProblem(Problem_DISK_FULL, 0,
+			"the disk of %d MiB is full, so the member refuses commands: %s", s.DiskBytes>>20,
+			noSpaceRemedy))
+	}
+	if sizes.DiskNearlyFull {
 		s.Problems = append(s.Problems, newProblem(Problem_DISK_NEARLY_FULL, 0,
-			"the disk has %d of %d MiB free, and the member stops when it is full: enlarge it, "+
-				"or delete files of other programs", s.DiskFreeBytes>>20, s.DiskBytes>>20))
+			"the disk has %d of %d MiB free, and the member refuses commands when it is full: "+
+				"enlarge it, or delete files of other programs", s.DiskFreeBytes>>20,
+			s.DiskBytes>>20))
 	}
 }

@@ -15,6 +15,8 @@ type PeerEnvelope struct {
 	Ack   *SnapshotAck
 	// Checksum covers the results of a block of commands. It may be nil.
 	Checksum *ResultChecksum
+	// Room is a report or a question about the room on a disk. It may be nil.
+	Room *DiskRoom
 	// Stopped reports that From was stopped, or that its process has ended. The transport creates
 	// this envelope, and delivers it after all others from From. Silence is no reason for it.
 	Stopped bool
@@ -22,6 +24,17 @@ type PeerEnvelope struct {
 
 // IgnoreDeadLetterLogging keeps the envelope out of Proto.Actor's logs.
 func (*PeerEnvelope) IgnoreDeadLetterLogging() {}
+
+// DiskRoom is a follower's report of its room for commands, or the leader's request for one. If a
+// transport drops it, the leader also accepts commands that its followers cannot store.
+type DiskRoom struct {
+	// WantedBytes is the size of a command that the leader could not accept. It is zero in a report.
+	WantedBytes int64
+	// FreeBytes is the size of the commands that the follower can accept.
+	FreeBytes int64
+	// IsFull reports that the follower's store cannot make the room that is wanted.
+	IsFull bool
+}
 
 // A ForwardedRequest is a request that a follower forwards to its leader, in a [PeerEnvelope]. It
 // is delivered at most once, and may be lost. A transport that knows of the loss calls Drop.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/persystem"
 )
 
@@ -53,16 +54,17 @@ func TestACommandWaitsForItsDisk(t *testing.T) {
 	}
 }
 
-func TestAFullDiskStopsItsMember(t *testing.T) {
+func TestAFullDiskRefusesCommands(t *testing.T) {
 	Run(t, func(t *testing.T, w *World) {
 		p := w.Process()
 		v := openStamper(t, p)
 		p.Disk.Fill(0)
+		var err error
 		for range 8 {
-			_, _ = propose(v, strings.Repeat("x", segmentBytes/2))
+			_, err = propose(v, strings.Repeat("x", segmentBytes/2))
 		}
-		if err := v.Err(); !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("got %v, want a full disk", err)
+		if !errors.Is(err, raft.ErrNoSpace) || v.Err() != nil {
+			t.Errorf("got %v and the failure %v, want only ErrNoSpace", err, v.Err())
 		}
 	})
 }

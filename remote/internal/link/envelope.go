@@ -9,6 +9,7 @@ const (
 	partAck
 	partChecksum
 	partStopped
+	partRoom
 )
 
 func (c *coder) encodeEnvelope(e *node.PeerEnvelope, forwards []answer) {
@@ -35,6 +36,9 @@ func (c *coder) encodeEnvelope(e *node.PeerEnvelope, forwards []answer) {
 	}
 	if e.Checksum != nil {
 		c.encodePart(partChecksum, func() { c.checksum(e.Checksum) })
+	}
+	if e.Room != nil {
+		c.encodePart(partRoom, func() { c.room(e.Room) })
 	}
 	if e.Stopped {
 		c.encodePart(partStopped, func() {})
@@ -69,6 +73,9 @@ func (c *coder) decodeEnvelope() (e *node.PeerEnvelope, forwards []answer, unkno
 		case kind == partChecksum:
 			e.Checksum = new(node.ResultChecksum)
 			c.checksum(e.Checksum)
+		case kind == partRoom:
+			e.Room = new(node.DiskRoom)
+			c.room(e.Room)
 		case kind == partStopped:
 			e.Stopped = true
 		default:

@@ -202,3 +202,9 @@ func (c *coder) checksum(s *node.ResultChecksum) {
 	fixed(c, &s.Comparison.Value)
 	c.bool(&s.Comparison.IsReply)
 }
+
+func (c *coder) room(r *node.DiskRoom) {
+	c.size(&r.WantedBytes)
+	c.size(&r.FreeBytes)
+	c.bool(&r.IsFull)
+}

@@ -6,7 +6,7 @@ import "example.com/raftactor/node"
 // most, or one message or request. After one that was not sent, there are no more of its kind.
 func (m *member) split(e *node.PeerEnvelope, send func(connKind, *node.PeerEnvelope) bool) {
 	if len(e.Messages) == 1 && len(e.Forwards) == 0 && e.Chunk == nil && e.Ack == nil &&
-		e.Checksum == nil { // most envelopes
+		e.Checksum == nil && e.Room == nil { // most envelopes
 		send(connFor(e.Messages[0]), e)
 		return
 	}
@@ -47,6 +47,9 @@ func (m *member) split(e *node.PeerEnvelope, send func(connKind, *node.PeerEnvel
 	}
 	if e.Checksum != nil {
 		part(controlConn, 0).Checksum = e.Checksum
+	}
+	if e.Room != nil {
+		part(controlConn, 0).Room = e.Room
 	}
 	for kind := range connKinds {
 		flush(kind)

@@ -1,0 +1,235 @@
+package raft
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/node"
+)
+
+// A limitedStorage knows the room on its disk, as that of package persist does.
+type limitedStorage interface {
+	// Room returns the bytes of the commands that the member may accept now: from clients, and
+	// from its leader.
+	Room() (proposedBytes, replicatedBytes int64)
+	// NeedRoom has the store make room for a command, and reports whether it has given up.
+	NeedRoom(bytes int64) (isFull bool)
+	// IsFull reports whether the store refuses commands until an operator makes room.
+	IsFull() bool
+}
+
+// isDiskFull reports whether a member refuses commands for lack of room. It is safe for concurrent
+// use, and waits for nothing.
+func isDiskFull(storage node.Storage) bool {
+	limited, isLimited := storage.(limitedStorage)
+	return isLimited && limited.IsFull()
+}
+
+// diskRoom keeps commands from filling the disks of a group, because a write without room stops the
+// member. The leader accepts a command only if its own disk has room, and those of a majority. An
+// entry that no majority can store would block elections and changes of members, too. Followers
+// with little room report it to the leader, and drop entries that do not fit.
+type diskRoom struct {
+	*core
+	outbox *outbox
+
+	// ownBytes and majorityBytes are the room that is left for the commands of this turn.
+	ownBytes, majorityBytes int64
+	// reports are those of followers with little room. askedAt is the time of the last question.
+	reports map[ID]roomReport
+	askedAt int64
+	sorted  []int64 // reused
+
+	// reportedBytes is the room that this follower has reported in reportedTerm.
+	reportedBytes int64
+	reportedTerm  Term
+}
+
+type roomReport struct {
+	node.DiskRoom
+	receivedAt int64 // in ticks
+}
+
+const (
+	// ampleBytes is the room from which on a follower reports nothing.
+	ampleBytes = 128 << 20
+	// entryBytes is about the size of an entry on disk, without its command.
+	entryBytes = 64
+	// reportLife is the time for which the leader believes that a follower's disk is full.
+	reportLife = time.Second
+)
+
+const noSpaceRemedy = "enlarge the volume, or delete a group or files of other programs"
+
+// makingRoom rejects a command while snapshots may still make room. Clients try again.
+var makingRoom = reject.Overloaded("a disk has little room, and its store is making more")
+
+// take takes the room for a command at the leader, or returns its rejection.
+func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *Rejected {
+	storage, isLimited := d.storage.(limitedStorage)
+	if isFirstOfTurn {
+		d.ownBytes, d.majorityBytes = math.MaxInt64, d.majorityRoom()
+		if isLimited {
+			d.ownBytes, _ = storage.Room()
+		}
+	}
+	bytes := int64(entryBytes + len(command))
+	switch {
+	case bytes > d.ownBytes && storage.NeedRoom(bytes):
+		return d.noSpace([]ID{d.cfg.ID}, command)
+	case bytes > d.ownBytes:
+		return makingRoom
+	case bytes > d.majorityBytes:
+		if full := d.askFollowers(bytes); len(full) > 0 {
+			return d.noSpace(full, command)
+		}
+		return makingRoom
+	}
+	d.ownBytes -= bytes
+	d.majorityBytes -= bytes
+	return nil
+}
+
+func (d *diskRoom) noSpace(members []ID, command []byte) *Rejected {
+	names := make([]string, len(members))
+	for i, id := range members {
+		names[i] = fmt.Sprint("member ", id)
+	}
+	return reject.New(Code_NO_SPACE, Outcome_NOT_APPLIED,
+		"no room for a command of %d bytes on the disk of %s: %s", len(command),
+		strings.Join(names, " and "), noSpaceRemedy)
+}
+
+// majorityRoom returns the room that enough followers have to commit a command.
+func (d *diskRoom) majorityRoom() int64 {
+	if len(d.reports) == 0 {
+		return math.MaxInt64
+	}
+	return d.roomOfMajority(func(r roomReport) int64 { return r.FreeBytes }) -
+		int64(d.node.Status().UncommittedBytes)
+}
+
+// roomOfMajority returns the highest room that enough live followers have for a majority. One
+// without a report has any room.
+func (d *diskRoom) roomOfMajority(roomOf func(roomReport) int64) int64 {
+	s := d.node.Status()
+	d.sorted = d.sorted[:0]
+	for _, p := range s.Peers {
+		isLive := p.TicksSinceContact <= uint64(d.cfg.ticks(d.cfg.ElectionTimeout))
+		if !isLive || !s.Configuration.IsVoter(p.ID) {
+			continue
+		}
+		room := int64(math.MaxInt64)
+		if report, exists := d.reports[p.ID]; exists {
+			room = roomOf(report)
+		}
+		d.sorted = append(d.sorted, room)
+	}
+	needed := s.Configuration.VoterCount()/2 + 1
+	if s.Configuration.IsVoter(d.cfg.ID) {
+		needed--
+	}
+	if needed == 0 || needed > len(d.sorted) {
+		return math.MaxInt64 // room is not what the group lacks
+	}
+	slices.Sort(d.sorted)
+	return d.sorted[len(d.sorted)-needed]
+}
+
+// askFollowers asks the followers that lack room for a command to make some. It returns those whose
+// disks are full, if they leave no majority.
+func (d *diskRoom) askFollowers(bytes int64) (full []ID) {
+	isFull := func(r roomReport) bool {
+		return r.IsFull && r.FreeBytes < bytes &&
+			d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
+	}
+	for id, report := range d.reports {
+		if _, isMember := d.node.Configuration().Member(id); !isMember {
+			delete(d.reports, id)
+			continue
+		}
+		if d.askedAt != d.clock {
+			d.outbox.peerMessages.envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
+		}
+		if isFull(report) {
+			full = append(full, id)
+		}
+	}
+	d.askedAt = d.clock
+	hope := d.roomOfMajority(func(r roomReport) int64 {
+		if isFull(r) {
+			return 0
+		}
+		return bytes
+	})
+	if hope > 0 {
+		return nil
+	}
+	slices.Sort(full)
+	return full
+}
+
+// onPeer handles the question of a leader, or the report of a follower.
+func (d *diskRoom) onPeer(from ID, room *node.DiskRoom) {
+	_, isMember := d.node.Configuration().Member(from)
+	switch {
+	case !isMember:
+	case room.WantedBytes > 0:
+		d.report(from, room.WantedBytes)
+	case room.FreeBytes >= ampleBytes:
+		delete(d.reports, from)
+	default:
+		if d.reports == nil {
+			d.reports = map[ID]roomReport{}
+		}
+		d.reports[from] = roomReport{*room, d.clock}
+	}
+}
+
+// report sends the room of this member to its leader, which lacks wantedBytes, or zero.
+func (d *diskRoom) report(leader ID, wantedBytes int64) {
+	room := &node.DiskRoom{FreeBytes: ampleBytes}
+	if storage, isLimited := d.storage.(limitedStorage); isLimited {
+		free, _ := storage.Room()
+		room.FreeBytes = min(max(free, 0), ampleBytes)
+		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes)
+	}
+	d.reportedBytes = room.FreeBytes
+	d.outbox.peerMessages.envelope(leader).Room = room
+}
+
+// allows reports whether the disk has room for a message. The leader repeats one that is dropped.
+func (d *diskRoom) allows(message node.Message) bool {
+	m, hasEntries := message.(*node.AppendEntries)
+	storage, isLimited := d.storage.(limitedStorage)
+	if !hasEntries || !isLimited || len(m.Entries) == 0 {
+		return true
+	}
+	free, room := storage.Room()
+	if free = min(max(free, 0), ampleBytes); d.reportedTerm != m.Term {
+		d.reportedTerm, d.reportedBytes = m.Term, ampleBytes
+	}
+	if change := free - d.reportedBytes; max(change, -change) > free/8 {
+		d.report(m.From, 0)
+	}
+	bytes := int64(0)
+	for i := range m.Entries {
+		if e := &m.Entries[i]; e.Kind == node.EntryCommand {
+			bytes += int64(entryBytes + len(e.Data))
+		}
+	}
+	if bytes == 0 || bytes <= room || d.hasEntry(&m.Entries[len(m.Entries)-1]) {
+		return true
+	}
+	d.report(m.From, bytes)
+	return false
+}
+
+func (d *diskRoom) hasEntry(e *node.Entry) bool {
+	term, err := d.storage.Log().Term(e.Index)
+	return err == nil && term == e.Term
+}

@@ -1,0 +1,186 @@
+package producttest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+type textValue = raftactor.Value[string, string, int]
+
+// appendText appends a command to the state, unless it starts with "=": then it replaces the state.
+func appendText(state *string, text string) (int, error) {
+	if strings.HasPrefix(text, "=") {
+		*state = ""
+	}
+	*state += text
+	return len(*state), nil
+}
+
+// openText opens a group in each process. The first one leads.
+func openText(t *testing.T, name string, processes ...*simtest.Process) (values []*textValue) {
+	t.Helper()
+	for _, p := range processes {
+		v, err := raftactor.Open(p.System, name, p.Options, appendText)
+		must(t, err)
+		t.Cleanup(func() { v.Close(context.Background()) })
+		values = append(values, v)
+	}
+	must(t, values[0].TransferLeadership(patient(t), 1))
+	return values
+}
+
+const volumeBytes, textBytes = 2 << 20, 30 << 10
+
+// withVolumes returns processes whose disks have these sizes. Zero means large.
+func withVolumes(w *simtest.World, sizes ...int64) []*simtest.Process {
+	processes := w.Processes(len(sizes))
+	for i, p := range processes {
+		p.Disk.SetSize(sizes[i])
+	}
+	return processes
+}
+
+// outgrow lets a state grow until commands are refused, and returns the bytes that it has added.
+func outgrow(t *testing.T, v *textValue) int {
+	t.Helper()
+	var callers sync.WaitGroup
+	var added atomic.Int64
+	for range 8 {
+		callers.Go(func() {
+			var err error
+			for err == nil && added.Load() < 4*volumeBytes {
+				if _, err = v.Propose(patient(t), strings.Repeat("x", textBytes)); err == nil {
+					added.Add(textBytes)
+				}
+			}
+			if !errors.Is(err, raft.ErrNoSpace) || !errors.Is(err, raft.ErrNotApplied) ||
+				!strings.Contains(err.Error(), "enlarge the volume") {
+				t.Errorf("got %v, want ErrNoSpace and ErrNotApplied, with a remedy", err)
+			}
+		})
+	}
+	if callers.Wait(); t.Failed() {
+		t.FailNow()
+	}
+	return int(added.Load())
+}
+
+func expectTextBytes(t *testing.T, want int, values ...*textValue) {
+	t.Helper()
+	for _, v := range values {
+		must(t, v.Read(patient(t), func(state *string) {
+			if len(*state) != want {
+				t.Errorf("got a state of %d bytes, want %d", len(*state), want)
+			}
+		}))
+	}
+}
+
+func reportsFullDisk(t *testing.T, v *textValue) bool {
+	t.Helper()
+	status, err := v.Status(patient(t))
+	must(t, err)
+	return slices.ContainsFunc(status.Problems, func(p *raft.Problem) bool {
+		return p.Kind == raft.Problem_DISK_FULL
+	})
+}
+
+// expectRoom checks that a group accepts commands again within seconds, and reports no full disk.
+func expectRoom(t *testing.T, values []*textValue) {
+	t.Helper()
+	time.Sleep(3 * time.Second)
+	_, err := values[0].Propose(patient(t), strings.Repeat("x", textBytes))
+	must(t, err)
+	if slices.ContainsFunc(values, func(v *textValue) bool { return reportsFullDisk(t, v) }) {
+		t.Error("a member still reports a full disk")
+	}
+}
+
+func TestAGroupThatOutgrowsItsVolumesOnlyRefusesCommands(t *testing.T) {
+	for name, sizes := range map[string][]int64{
+		"equal volumes":     {volumeBytes, volumeBytes, volumeBytes},
+		"smaller followers": {0, volumeBytes, volumeBytes},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				processes := withVolumes(w, sizes...)
+				values := openText(t, "text", processes...)
+				size := outgrow(t, values[0])
+				if !slices.ContainsFunc(values, func(v *textValue) bool {
+					return reportsFullDisk(t, v)
+				}) {
+					t.Error("no member reports a full disk")
+				}
+				expectTextBytes(t, size, values...)
+				var backup bytes.Buffer
+				must(t, values[1].Backup(patient(t), &backup))
+				if got := bytes.Count(backup.Bytes(), []byte("x")); got < size {
+					t.Errorf("got a backup with %d bytes of the state, want %d", got, size)
+				}
+				for range 3 {
+					for i, p := range processes {
+						must(t, values[i].Close(patient(t)))
+						p.Restart()
+					}
+					values = openText(t, "text", processes...)
+				}
+				expectTextBytes(t, size, values...)
+				must(t, values[0].Remove(patient(t), 3))
+				for _, p := range processes {
+					p.Disk.Heal()
+				}
+				expectRoom(t, values[:2])
+			})
+		})
+	}
+}
+
+func TestTheDeletionOfAGroupMakesRoomForItsNeighbor(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := withVolumes(w, volumeBytes, volumeBytes, volumeBytes)
+		small, large := openText(t, "small", processes...), openText(t, "large", processes...)
+		_, err := small[0].Propose(patient(t), "x")
+		must(t, err)
+		outgrow(t, large[0])
+		outgrow(t, small[0])
+		must(t, large[0].Delete(patient(t)))
+		expectRoom(t, small)
+	})
+}
+
+func TestAFollowerWithAFullDiskFallsBehindAndCatchesUp(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const commands = volumeBytes / textBytes
+		processes := withVolumes(w, 0, 0, volumeBytes/2)
+		values := openText(t, "text", processes...)
+		for range commands {
+			_, err := values[0].Propose(patient(t), strings.Repeat("x", textBytes))
+			must(t, err)
+		}
+		eventually(t, "the report", func() bool { return reportsFullDisk(t, values[2]) })
+		processes[2].Disk.Heal()
+		expectTextBytes(t, commands*textBytes, values[2])
+	})
+}
+
+// The volume never has the reserve below which it is nearly full.
+func TestAStateThatFitsItsSmallVolumeIsNeverRefused(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		v := openText(t, "text", withVolumes(w, volumeBytes/2)...)[0]
+		for range 4 * volumeBytes / textBytes {
+			_, err := v.Propose(patient(t), "="+strings.Repeat("x", textBytes))
+			must(t, err)
+		}
+	})
+}
