@@ -51,6 +51,7 @@ func (s *Store) oldestNeededSegment() uint64 {
 func (s *Store) requestCompaction() {
 	segments, room := s.wal.segments, s.room.Load()
 	lacksRoom := s.lacksRoom()
+	s.logRoom.keptBytes.Store(0)
 	if len(segments) <= s.opts.SegmentsMax && !room.isShort() && !lacksRoom {
 		return
 	}
@@ -70,6 +71,12 @@ func (s *Store) requestCompaction() {
 		}
 		for i := len(entries) - 1; entries[i].segment.number >= oldest; i-- {
 			through = entries[i].first - 1
+		}
+		if through > m.state.snapshot.Index {
+			// The state may have grown, and a snapshot cannot use the room in segments.
+			bytes := max(room.snapshots.sizes[snapshot], m.snapshotBytes.Load())
+			bytes += bytes/4 + 2*s.opts.SegmentBytes
+			s.logRoom.keptBytes.Store(max(s.logRoom.keptBytes.Load(), bytes))
 		}
 		request(through)
 	}

@@ -36,6 +36,9 @@ type logRoom struct {
 	unwrittenBytes atomic.Int64
 	// snapshotBytes counts all bytes that snapshots have written.
 	snapshotBytes atomic.Int64
+	// keptBytes is the room for which commands wait while a requested snapshot needs it. If a fast
+	// log took that room, no snapshot could release the log any more.
+	keptBytes atomic.Int64
 	// wantedBytes is the size of the last command that did not fit, until it does.
 	wantedBytes atomic.Int64
 	// openSnapshots counts those that are being written. hasNewSnapshot: one was saved since the
@@ -109,14 +112,15 @@ func (s *Store) remeasure() {
 // leader. Package raft calls it, and the next two methods.
 func (m *member) Room() (proposedBytes, replicatedBytes int64) {
 	s := m.store
-	return s.commandRoom() - s.logRoom.unwrittenBytes.Load(), s.entryRoom()
+	reserve := lastReserve(s.opts.SegmentBytes) + s.logRoom.keptBytes.Load()
+	return s.roomAbove(reserve) - s.logRoom.unwrittenBytes.Load(), s.entryRoom()
 }
 
 // NeedRoom has the store make room for a command, and reports whether it has given up.
 func (m *member) NeedRoom(bytes int64) (isFull bool) {
 	s := m.store
 	if bytes <= s.commandRoom() {
-		return false // only until the unwritten records are written
+		return false // only until the unwritten records or a snapshot are written
 	}
 	if s.logRoom.wantedBytes.Swap(bytes) == 0 {
 		s.needsRoom.Store(true)

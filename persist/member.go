@@ -3,6 +3,7 @@ package persist
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
@@ -17,6 +18,8 @@ type member struct {
 	// log belongs to the goroutine that steps the node. The writer reads its commit index, which
 	// changes only with mu held.
 	log stagedLog
+	// snapshotBytes is the size of the last snapshot that was saved since the store was opened.
+	snapshotBytes atomic.Int64
 
 	mu sync.Mutex
 	// Guarded by mu.

@@ -40,6 +40,7 @@ type trackedSnapshot struct {
 	node.SnapshotWriter
 	member *member
 	index  node.Index
+	bytes  int64
 	// isOutOfRoom: a write has failed because the disk is full.
 	isOutOfRoom, hasEnded bool
 }
@@ -52,6 +53,7 @@ func (m *member) trackSnapshot(w node.SnapshotWriter, index node.Index) *tracked
 // Write implements [node.SnapshotWriter].
 func (t *trackedSnapshot) Write(p []byte) (int, error) {
 	n, err := t.SnapshotWriter.Write(p)
+	t.bytes += int64(n)
 	t.isOutOfRoom = err != nil && vfs.IsFull(err)
 	return n, err
 }
@@ -60,6 +62,7 @@ func (t *trackedSnapshot) Write(p []byte) (int, error) {
 func (t *trackedSnapshot) Commit() (any, error) {
 	handle, err := t.SnapshotWriter.Commit()
 	if t.isOutOfRoom = vfs.IsFull(err); err == nil {
+		t.member.snapshotBytes.Store(t.bytes)
 		t.member.store.logRoom.hasNewSnapshot.Store(true)
 	}
 	t.end()
@@ -78,7 +81,9 @@ func (t *trackedSnapshot) end() {
 	}
 	t.hasEnded = true
 	m, s := t.member, t.member.store
-	s.logRoom.openSnapshots.Add(-1)
+	if s.logRoom.openSnapshots.Add(-1) == 0 {
+		s.logRoom.keptBytes.Store(0)
+	}
 	if t.isOutOfRoom && s.monitor != nil {
 		roomBytes := s.monitor.measureRoom().usable()
 		m.mu.Lock()
