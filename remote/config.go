@@ -47,6 +47,7 @@ type Config struct {
 	CommandBytesMax int
 	// QueueBytesMax limits the messages that wait for one connection. There are up to four to each
 	// system. Default 16 MiB.
+	// Beyond it, only groups with few waiting messages may add more, up to twice as much.
 	QueueBytesMax int
 	// MemberConnectionsMax limits the connections that other systems open if they have members, up
 	// to four each, and ClientConnectionsMax those of all others. Defaults 1,024 each.

@@ -32,6 +32,7 @@ func (c *conn) serve(welcomed func()) {
 			defer c.caller.close()
 		} else {
 			c.peer = t.peer(c.remote.address)
+			c.peer.onReturn()
 			defer c.peer.notifyLost()
 		}
 		err = c.run()

@@ -25,6 +25,7 @@ type conn struct {
 	isDialed bool
 	frames   *frameReader
 	queue    *queue
+	window   window
 	// peer is the system at the other end, or nil if that only has clients.
 	peer *peer
 	// caller relays the replies to clients. Nil, unless this system has accepted a clientConn.
@@ -147,6 +148,14 @@ func (c *conn) handle(f *coder, kind uint8) {
 		if f.actorMessage(&m); !f.failed {
 			c.relay(&m)
 		}
+	case kind == partMark || kind == partEcho:
+		var m mark
+		if f.mark(&m); kind == partMark {
+			c.window.onMark(m)
+		} else {
+			c.window.onEcho(m)
+		}
+		c.queue.notify()
 	case kind == partEnvelope || kind == partAnswer || kind == partActorMessage:
 		f.fail()
 	}
@@ -166,13 +175,18 @@ func (c *conn) write() error {
 	var lastSender *member
 	keepalives := c.extraKeepalives()
 	for {
-		items = c.queue.take(items, frameBytes)
+		isShared := !c.t.isAlone.Load()
+		floodBytes, pieceBytes, isDue := c.window.room(isShared)
+		if int64(pieceBytes) != c.queue.pieceBytes.Load() {
+			c.queue.pieceBytes.Store(int64(pieceBytes))
+		}
+		items = c.queue.take(items, floodBytes)
 		if len(items) == 0 && c.queue.isFinished() {
 			_ = closeWrite(c.Conn)
 			<-c.done // when the other side has read everything
 			return c.err
 		}
-		if len(items) == 0 && !c.keepalive.Swap(false) {
+		if len(items) == 0 && !isDue && !c.keepalive.Swap(false) {
 			select {
 			case <-c.queue.wake:
 				continue
@@ -182,9 +196,11 @@ func (c *conn) write() error {
 			}
 		}
 		f := newFrame(buffer)
+		emptyBytes := len(f.data)
 		for i := range items {
 			c.encode(f, &items[i])
 		}
+		c.window.finishFrame(f, len(f.data)-emptyBytes, isShared)
 		if _, err := c.Write(f.frame()); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"os"
 	"time"
 
 	"example.com/raftactor/internal/persystem"
@@ -44,6 +45,24 @@ func (o *outbound) dialLocked() bool {
 		}
 	}
 	return o.running
+}
+
+// onReturn ends the pauses after attempts that found no process, because the peer has just dialed
+// this system. Otherwise the replies to its first requests would be dropped.
+func (p *peer) onReturn() {
+	for kind := range p.outbound {
+		o := &p.outbound[kind]
+		o.mu.Lock()
+		if isNoProcess(o.failure) || os.IsTimeout(o.failure) {
+			o.retryAt = time.Time{}
+			o.queue.reopen()
+			select {
+			case o.returned <- struct{}{}:
+			default:
+			}
+		}
+		o.mu.Unlock()
+	}
 }
 
 // run dials, and serves the connections until there is no need for another one.
@@ -94,6 +113,8 @@ func (o *outbound) run() {
 		}
 		select {
 		case <-time.After(wait):
+			o.queue.reopen()
+		case <-o.returned:
 			o.queue.reopen()
 		case <-o.peer.t.ctx.Done():
 		}

@@ -83,7 +83,7 @@ type checkedForward interface {
 // acceptForward decodes and authorizes a forwarded request, or answers it and returns nil.
 func (c *conn) acceptForward(m *member, encoded answer) (f node.ForwardedRequest) {
 	var err error
-	reply := c.replyTo(encoded.number)
+	reply := c.replyTo(m.group, encoded.number)
 	m.call(func(inbox node.Receiver) { f, err = inbox.NewForward(encoded.data, reply) })
 	if err != nil {
 		c.t.Warn("invalid forwarded request", c.remote.address, err)
@@ -104,14 +104,14 @@ func (c *conn) acceptForward(m *member, encoded answer) (f node.ForwardedRequest
 // declineForwards reports that no member has received the requests.
 func (c *conn) declineForwards(forwards []answer) {
 	for _, f := range forwards {
-		c.replyTo(f.number)(nil)
+		c.replyTo("", f.number)(nil)
 	}
 }
 
 // replyTo returns a function that sends the reply to a forwarded request.
-func (c *conn) replyTo(number uint64) func([]byte) {
+func (c *conn) replyTo(group string, number uint64) func([]byte) {
 	return func(data []byte) {
-		i := item{answer: &answer{number, data}, bytes: itemBytes + len(data)}
+		i := item{answer: &answer{number, data}, answeredGroup: group, bytes: itemBytes + len(data)}
 		if !c.peer.outbound[controlConn].send(i, true) {
 			c.t.metrics.drop(dropUnreachable, 1)
 		}

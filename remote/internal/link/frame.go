@@ -26,6 +26,8 @@ const (
 	partAnswer
 	partActorMessage
 	partClaim
+	partMark
+	partEcho
 )
 
 // encodePart appends a part to a frame or an envelope.

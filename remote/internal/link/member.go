@@ -42,8 +42,11 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 		m.sendLocally(e)
 		return
 	}
-	m.split(e, func(kind connKind, part *node.PeerEnvelope) bool {
-		if m.t.peer(address).outbound[kind].send(newEnvelopeItem(m, part), isUrgent(part)) {
+	p := m.t.peer(address)
+	m.split(e, int(p.outbound[entriesConn].queue.pieceBytes.Load()), func(
+		kind connKind, part *node.PeerEnvelope,
+	) bool {
+		if p.outbound[kind].send(newEnvelopeItem(m, part), isUrgent(part)) {
 			return true
 		}
 		m.t.metrics.drop(dropUnreachable, 1)

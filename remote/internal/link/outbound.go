@@ -17,6 +17,8 @@ type outbound struct {
 	peer  *peer
 	kind  connKind
 	queue *queue
+	// returned has a token when the pause before the next attempt is to end.
+	returned chan struct{}
 
 	mu      sync.Mutex
 	running bool      // a goroutine dials or serves the connection; guarded by mu

@@ -58,7 +58,7 @@ func (t *Transport) peerLocked(address string) *peer {
 		p.subscriptions = map[string][]*subscription{}
 		for kind := range p.outbound {
 			p.outbound[kind] = outbound{
-				peer: p, kind: connKind(kind),
+				peer: p, kind: connKind(kind), returned: make(chan struct{}, 1),
 				queue: newQueue(t.cfg.QueueBytesMax),
 			}
 		}

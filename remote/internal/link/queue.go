@@ -2,6 +2,7 @@ package link
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -15,7 +16,9 @@ type item struct {
 	envelope *node.PeerEnvelope
 	sender   *member // of the envelope
 	answer   *answer
-	message  *actorMessage
+	// answeredGroup is the group of the member that answers.
+	answeredGroup string
+	message       *actorMessage
 	// reply is the content of message, or nil if that is encoded. The writer encodes one reply at a
 	// time, so that the subscribers of a command share its memory.
 	reply proto.Message
@@ -49,8 +52,8 @@ func messageBytes(m node.Message) int {
 	return bytes
 }
 
-// A queue holds the items for one connection, in order. It is limited in bytes, and rejects items
-// while the connection cannot be made. It is safe for concurrent use.
+// A queue holds the items for one connection, each group's in order. It is limited in bytes, and
+// rejects items while the connection cannot be made. It is safe for concurrent use.
 type queue struct {
 	bytesMax int
 	// wake has a token when there is something to send.
@@ -58,10 +61,12 @@ type queue struct {
 	// taken has a token when the writer has taken items.
 	taken chan struct{}
 
+	// pieceBytes is the size above which senders split their entries, or zero. The writer sets it.
+	pieceBytes atomic.Int64
+
 	mu     sync.Mutex
-	items  []item // guarded by mu
-	bytes  int    // guarded by mu
-	closed bool   // guarded by mu
+	flows  flows // guarded by mu
+	closed bool  // guarded by mu
 	// finishing: the writer ends when the queue is empty. Guarded by mu.
 	finishing bool
 	// coalescing wakes the writer for items that may wait for others. Guarded by mu.
@@ -76,15 +81,14 @@ func newQueue(bytesMax int) *queue {
 	return &queue{bytesMax: bytesMax, wake: make(chan struct{}, 1), taken: make(chan struct{}, 1)}
 }
 
-// put adds an item, and reports whether there was room. An empty queue takes an item of any size.
+// put adds an item, and reports whether there was room.
 func (q *queue) put(i item, isUrgent bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.closed || q.bytes > 0 && q.bytes+i.bytes > q.bytesMax {
+	if q.closed || !q.flows.hasRoom(&i, q.bytesMax) {
 		return false
 	}
-	q.items = append(q.items, i)
-	q.bytes += i.bytes
+	q.flows.add(&i)
 	if isUrgent {
 		q.notify()
 	} else if !q.isCoalescing {
@@ -102,7 +106,7 @@ func (q *queue) flushCoalesced() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.isCoalescing = false
-	if len(q.items) > 0 {
+	if q.flows.first != nil {
 		q.notify()
 	}
 }
@@ -114,49 +118,39 @@ func (q *queue) notify() {
 	}
 }
 
-// take returns the first items: one, and further ones up to a size. It reuses the slice of the last
-// call.
-func (q *queue) take(last []item, bytesMax int) []item {
+// take returns the items of the next frame, of which floods get floodBytes. It reuses the slice of
+// the last call.
+func (q *queue) take(last []item, floodBytes int) []item {
 	clear(last)
-	last = last[:0]
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	n, bytes := 0, 0
-	for n < len(q.items) && (n == 0 || bytes+q.items[n].bytes <= bytesMax) {
-		bytes += q.items[n].bytes
-		n++
+	if q.finishing {
+		floodBytes = frameBytes
 	}
-	q.bytes -= bytes
+	last = q.flows.take(last[:0], frameBytes, floodBytes)
 	select {
 	case q.taken <- struct{}{}:
 	default:
 	}
-	if n == len(q.items) {
-		q.items, last = last, q.items
-		return last
-	}
-	last = append(last, q.items[:n]...)
-	clear(q.items[:n])
-	q.items = q.items[n:]
 	return last
 }
 
-// first returns the first item, or an empty one.
+// first returns the next item, or an empty one.
 func (q *queue) first() item {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.items) == 0 {
-		return item{}
+	if f := q.flows.first; f != nil {
+		return f.items[f.head]
 	}
-	return q.items[0]
+	return item{}
 }
 
 // drain removes all items. A closed queue rejects further ones.
 func (q *queue) drain(closed bool) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	items := q.items
-	q.items, q.bytes, q.closed = nil, 0, closed
+	items := q.flows.all()
+	q.flows, q.closed = flows{}, closed
 	return items
 }
 
@@ -169,7 +163,7 @@ func (q *queue) reopen() {
 func (q *queue) size() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.bytes
+	return q.flows.bytes
 }
 
 // finish ends the writer after the waiting items.
@@ -183,5 +177,5 @@ func (q *queue) finish() {
 func (q *queue) isFinished() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.finishing && len(q.items) == 0
+	return q.finishing && q.flows.first == nil
 }

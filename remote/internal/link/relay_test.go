@@ -62,7 +62,7 @@ func TestACommandIsNotEncodedForAllSubscribersAtOnce(t *testing.T) {
 	if !errors.Is(r.conn.err, errFull) {
 		t.Errorf("got %v, want %v", r.conn.err, errFull)
 	}
-	if slices.ContainsFunc(r.conn.queue.items, func(i item) bool { return i.message.data != nil }) {
+	if slices.ContainsFunc(r.conn.queue.flows.all(), func(i item) bool { return i.message.data != nil }) {
 		t.Error("a waiting reply has a copy of the command")
 	}
 }
@@ -113,7 +113,7 @@ func TestSystemMessagesDoNotPileUp(t *testing.T) {
 	watcher := member.got[0].(*actor.Watch).Watcher
 	process, _ := s.cfg.Actors.ProcessRegistry.Get(watcher)
 	process.SendSystemMessage(watcher, &actor.Terminated{Who: s.localPID("raft/g/1", 0)})
-	if got := r.conn.queue.items; len(got) != 1 || got[0].message.to != "x" {
+	if got := r.conn.queue.flows.all(); len(got) != 1 || got[0].message.to != "x" {
 		t.Errorf("got %v, want the end of the member", got)
 	}
 }

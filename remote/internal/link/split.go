@@ -1,10 +1,21 @@
 package link
 
-import "example.com/raftactor/node"
+import (
+	"slices"
+
+	"example.com/raftactor/node"
+)
 
 // split passes on the parts of an envelope for each kind of connection. A part has frameBytes at
 // most, or one message or request. After one that was not sent, there are no more of its kind.
-func (m *member) split(e *node.PeerEnvelope, send func(connKind, *node.PeerEnvelope) bool) {
+// Unless pieceBytes is zero, it limits the parts, too, and the entries in a message.
+func (m *member) split(
+	e *node.PeerEnvelope, pieceBytes int, send func(connKind, *node.PeerEnvelope) bool,
+) {
+	partBytes := frameBytes
+	if pieceBytes > 0 {
+		e.Messages, partBytes = splitEntries(e.Messages, pieceBytes), min(pieceBytes, frameBytes)
+	}
 	if len(e.Messages) == 1 && len(e.Forwards) == 0 && e.Chunk == nil && e.Ack == nil &&
 		e.Checksum == nil && e.Room == nil { // most envelopes
 		send(connFor(e.Messages[0]), e)
@@ -22,7 +33,7 @@ func (m *member) split(e *node.PeerEnvelope, send func(connKind, *node.PeerEnvel
 		parts[kind], sizes[kind] = nil, 0
 	}
 	part := func(kind connKind, bytes int) *node.PeerEnvelope {
-		if sizes[kind]+bytes > frameBytes {
+		if sizes[kind]+bytes > partBytes {
 			flush(kind)
 		}
 		if parts[kind] == nil {
@@ -54,6 +65,30 @@ func (m *member) split(e *node.PeerEnvelope, send func(connKind, *node.PeerEnvel
 	for kind := range connKinds {
 		flush(kind)
 	}
+}
+
+// splitEntries replaces each large AppendEntries by consecutive ones, between which other groups
+// have their turns. Each has one entry, and further ones up to pieceBytes.
+func splitEntries(messages []node.Message, pieceBytes int) []node.Message {
+	for i := 0; i < len(messages); i++ {
+		whole, ok := messages[i].(*node.AppendEntries)
+		if !ok {
+			continue
+		}
+		n, bytes := 0, 0
+		for ; n < len(whole.Entries); n++ {
+			if bytes += node.EntriesBytes(whole.Entries[n : n+1]); n > 0 && bytes > pieceBytes {
+				break
+			}
+		}
+		if n < len(whole.Entries) {
+			rest, last := *whole, &whole.Entries[n-1]
+			rest.PrevIndex, rest.PrevTerm, rest.Entries = last.Index, last.Term, whole.Entries[n:]
+			whole.Entries = whole.Entries[:n:n]
+			messages = slices.Insert(messages, i+1, node.Message(&rest))
+		}
+	}
+	return messages
 }
 
 // connFor returns the kind of connection for a message.
