@@ -75,8 +75,9 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.notify(keeper.Started{
 		Status: r.reporter.status, Wake: func() { r.mailbox.PostUserMessage(ticksPassed{}) },
 	})
-	r.step(&node.Tick{Time: r.time.now()})                            // restores the snapshot, and syncs the founding entry
-	r.fitness.update(&r.publishedStatus.now, r.feed.machineApplied()) // a campaign has the priority
+	r.step(&node.Tick{Time: r.time.now()}) // restores the snapshot, and syncs the founding entry
+	// The first campaign needs the priority.
+	r.fitness.update(&r.publishedStatus.now, r.feed.machineApplied())
 	if r.mayLeadAtOnce() && !r.founding.isDelayed() {
 		r.step(&node.Campaign{Yield: true})
 	}
