@@ -123,28 +123,39 @@ func (c Config) hasTooMuchToApply(s *Status) bool {
 		nearlyFull(s.Queues.UnappliedBytes, c.UnappliedBytesMax)
 }
 
-// lateMachineProblems returns the problem of a machine that works, but so late that requests time
-// out, unless the status shows a more precise one.
+// isTooLate reports whether a delay leaves a request less than a quarter of its time.
+func (c Config) isTooLate(delay time.Duration) bool {
+	return delay >= c.RequestTimeout-c.RequestTimeout/4
+}
+
+// lateMachineProblems returns the problem of a machine that applies its entries too late, unless
+// the status shows a more precise one.
 func (c Config) lateMachineProblems(s *Status, delay time.Duration) []*Problem {
-	if delay < c.RequestTimeout || s.MachineStalledMs >= c.RequestTimeout.Milliseconds() ||
+	if !c.isTooLate(delay) || s.MachineStalledMs >= c.RequestTimeout.Milliseconds() ||
 		s.AppliedIndex < s.SnapshotIndex || c.hasTooMuchToApply(s) {
 		return nil
 	}
 	return []*Problem{newProblem(Problem_MACHINE_BEHIND, 0,
-		"the machine applies entries up to %v after their commit, and %d wait", delay,
-		stats.Unapplied(s))}
+		"the machine is %v behind, and has %d committed entries to apply", delay, stats.Unapplied(s))}
 }
 
 // commitStallTimeouts is the wait for a commit, in election timeouts, that is a problem.
 const commitStallTimeouts = 10
 
-// lateCommitProblems returns the problem of a follower whose leader commits nothing in time.
-func (c Config) lateCommitProblems(delay time.Duration) []*Problem {
-	if delay/commitStallTimeouts < c.ElectionTimeout {
-		return nil
+// lateLeaderProblems returns the problem of a follower whose commands would get no reply in time,
+// because the leader does not commit them, or does not apply them.
+func (c Config) lateLeaderProblems(s *Status, commitDelay, leaderDelay time.Duration) []*Problem {
+	switch {
+	case commitDelay/commitStallTimeouts >= c.ElectionTimeout:
+		return []*Problem{newProblem(Problem_REPLICATION_STALLED, 0, "this member's entries have "+
+			"waited for a majority for %v: check the disks and the network of the others",
+			commitDelay)}
+	case c.isTooLate(leaderDelay):
+		return []*Problem{newProblem(Problem_MACHINE_BEHIND, s.Leader, "the leader, member %d, is "+
+			"%v behind with its commands, and no voter that may lead is much faster", s.Leader,
+			leaderDelay)}
 	}
-	return []*Problem{newProblem(Problem_REPLICATION_STALLED, 0, "this member's entries have "+
-		"waited for a majority for %v: check the disks and the network of the others", delay)}
+	return nil
 }
 
 // nearlyFull reports whether more than 3/4 of a limit are used.

@@ -2,6 +2,7 @@ package raft
 
 import (
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"example.com/raftactor/internal/keeper"
@@ -16,6 +17,10 @@ const priorityMax = 1000
 
 // machineStallTimeouts is the delay, in election timeouts, from which on a machine is stalled.
 const machineStallTimeouts = 2
+
+// peakTimeoutsMax limits the time, in election timeouts, for which a delay counts after its end.
+// If all members have hung, one that has recovered must soon replace a leader that has not.
+const peakTimeoutsMax = 5
 
 // The causes for which a member is unfit to lead, as in its status.
 const (
@@ -42,22 +47,25 @@ type fitness struct {
 	machine backlog
 	// delay is the present one of the machine or the disk, or -1 if neither has work.
 	delay int64
-	// peak is the highest recent delay, which counts until peakUntil.
-	peak, peakUntil int64
-	probation       probation
-	reported        node.Fitness
+	// peaks are the recent delays that no later one has reached, the highest first.
+	peaks     []peak
+	probation probation
+	reported  node.Fitness
 	// notified is the last event for the keeper.
 	notified keeper.FitnessChanged
 	// cause is nil for a fit member. Any goroutine reads it.
 	cause atomic.Pointer[string]
 }
 
+// A peak is a delay that counts until a time.
+type peak struct{ delay, until int64 }
+
 // update judges the member after a turn. It reports whether the node has something to send or to
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	f.machine.update(applied, min(s.Commit, s.Durable), f.now)
 	machine, disk := f.machine.delay(f.now), int64(s.UnsyncedTicks)
-	if f.delay = max(machine, disk); f.machine.awaited == 0 && s.UnsyncedSeq == 0 {
+	if f.delay = max(machine, disk); f.machine.isEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
 	}
 	condition, cause := f.judge(machine, disk)
@@ -121,17 +129,21 @@ func (f *fitness) diskLimit() int64 { return int64(f.cfg.ticks(f.cfg.DiskStallTi
 func (f *fitness) noticeableDelay() int64 { return max(1, min(f.machineLimit(), f.diskLimit())/4) }
 
 // comparableDelay returns node.Fitness.DelayTicks. A follower's peak lasts until a leader at the
-// same command is slower by the factor that the node requires.
+// same command is slower by the factor that the node requires, or has had peakTimeoutsMax more.
 func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 	delay := f.delay
 	if delay < f.noticeableDelay() {
 		delay = 0
 	}
-	if delay >= f.peak || f.now >= f.peakUntil {
-		f.peak, f.peakUntil = delay, f.now+2*delay
+	f.peaks = slices.DeleteFunc(f.peaks, func(p peak) bool {
+		return p.delay <= delay || p.until <= f.now
+	})
+	if delay > 0 {
+		lengthMax := peakTimeoutsMax * int64(f.cfg.ticks(f.cfg.ElectionTimeout))
+		f.peaks = append(f.peaks, peak{delay, f.now + min(2*delay, lengthMax)})
 	}
-	if !isLeader {
-		delay = f.peak
+	if !isLeader && len(f.peaks) > 0 {
+		delay = f.peaks[0].delay
 	}
 	if cause == causeDiskFull { // such a member still serves reads, which one that hangs does not
 		delay = max(delay, f.machineLimit())

@@ -148,12 +148,14 @@ func (p *publishedStatus) ownStatus() *Status {
 		s.Members = append(s.Members, p.memberInfo(m))
 	}
 	clock := p.updatedAt + ticks
-	if applied < min(now.Commit, now.Durable) {
-		delay := max(p.unapplied.delay(clock), p.unapplied.steadyDelay(clock))
-		s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, milliseconds(delay*tickMs))...)
+	// A machine that has not advanced since its work began has the problem MACHINE_STALLED later.
+	if applied < min(now.Commit, now.Durable) && p.unapplied.delay(p.appliedAt) > 0 {
+		delay := milliseconds(p.unapplied.delay(clock) * tickMs)
+		s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, delay)...)
 	}
 	commitDelay := milliseconds(p.uncommitted.delay(clock) * tickMs)
-	s.Problems = append(s.Problems, p.cfg.lateCommitProblems(commitDelay)...)
+	leaderDelay := milliseconds(int64(now.LeaderDelayTicks) * tickMs)
+	s.Problems = append(s.Problems, p.cfg.lateLeaderProblems(s, commitDelay, leaderDelay)...)
 	return s
 }
 

@@ -80,6 +80,15 @@ func (n *Node) needsCurrentFitness() bool {
 	return n.role == Leader && n.reportedFitness.Condition >= Slow && n.machine.applied < n.last()
 }
 
+// announcedDelay returns Heartbeat.DelayTicks. A leader that announces a delay does not pause, so
+// the followers also learn of its end.
+func (n *Node) announcedDelay() uint32 {
+	if !n.needsCurrentFitness() {
+		return 0
+	}
+	return n.reportedFitness.DelayTicks
+}
+
 // recordFitness records the fitness in a follower's reply. A better leader need not wait for the
 // next heartbeat.
 func (n *Node) recordFitness(p *progress, m *HeartbeatReply) {

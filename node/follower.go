@@ -64,7 +64,7 @@ func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.election.elapsed = -int(min(m.Pause, pauseMax))
 	n.reachedVersion = m.Version
 	n.announceStart(&m.Header)
-	n.leaderIncarnation = m.FromIncarnation
+	n.leaderIncarnation, n.leaderDelayTicks = m.FromIncarnation, m.DelayTicks
 	n.sendHeartbeatReply(n.replyTo(m), m.Round)
 }
 

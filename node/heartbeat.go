@@ -23,7 +23,7 @@ func (n *Node) startRound(only *progress) {
 		send(n, Heartbeat{
 			Header: n.header(p.id, p.incarnation), Round: l.round,
 			Commit: commit, Match: p.match, Pause: n.announcedPause(),
-			Version: n.reachedVersion,
+			Version: n.reachedVersion, DelayTicks: n.announcedDelay(),
 		})
 	}
 	n.confirmReads()

@@ -12,6 +12,8 @@ type Status struct {
 	Vote ID
 	// Leader is None if no leader is known.
 	Leader ID
+	// LeaderDelayTicks is the DelayTicks of the leader's last [Heartbeat], on a follower.
+	LeaderDelayTicks uint32
 	// FirstIndex and LastIndex describe the log. Snapshot is the index of its snapshot.
 	FirstIndex, LastIndex, Snapshot Index
 	// Applied is the highest index that the machine has received. MachineApplied is the highest
@@ -74,6 +76,7 @@ func (n *Node) Status() Status {
 		Configuration: n.members.newest.configuration, TransferTarget: n.transfer.target,
 		UnappliedBytes: n.machine.bytes, Group: n.group, ReachedVersion: n.ReachedVersion(),
 		ReplicationStalled: n.isReplicationStalled(), SupersededBy: n.superseded.by,
+		LeaderDelayTicks: n.leaderDelayTicks,
 	}
 	if n.disk.pending.count > 0 {
 		oldest := n.disk.pending.at(0)

@@ -505,8 +505,8 @@ const (
 	// entries.
 	Problem_MACHINE_STALLED Problem_Kind = 4
 	// The machine has a snapshot to restore, or more than 65,536 entries to apply, or more than 3/4
-	// of Config.UnappliedBytesMax, or it applies entries more than Config.RequestTimeout after
-	// their commit.
+	// of Config.UnappliedBytesMax, or it is behind by 3/4 of Config.RequestTimeout. A follower also
+	// reports the last of these for its leader, which is then the member of the problem.
 	Problem_MACHINE_BEHIND Problem_Kind = 5
 	// The leader has received nothing from a voter for an election timeout.
 	Problem_VOTER_SILENT Problem_Kind = 6

@@ -356,3 +356,47 @@ func TestAProcessWithAStalledDiskLeavesIdleGroupsAlone(t *testing.T) {
 		s.awaitLeaders(2, 2, 2)
 	})
 }
+
+func TestAFollowerIsNotReadyWhileItsLeaderHangs(t *testing.T) {
+	withTrio(t, [3]int{0, raftactor.NeverLeads, raftactor.NeverLeads}, func(w *trio) {
+		w.setApplyTime(0, simtest.Forever)
+		ctx, cancel := context.WithTimeout(w.Context(), 4*time.Second)
+		defer cancel()
+		if _, err := w.values[1].Propose(ctx, 1); err == nil || w.isReady(1) {
+			w.Errorf("got %v and the status %v", err, w.status(1))
+		}
+		w.heal()
+		time.Sleep(300 * time.Millisecond)
+		must(w.T, w.values[1].Health(w.Context()))
+	})
+}
+
+func TestALeaderThatAloneDoesNotRecoverIsReplaced(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		for k := range 3 {
+			w.setApplyTime(k, simtest.Forever)
+		}
+		time.AfterFunc(10*time.Second, func() { w.setApplyTime(1, 0) })
+		if got := w.write(1, time.Second); got > 13*time.Second {
+			w.Errorf("got a result after %v, want it within 3 s of the recovery", got)
+		}
+	})
+}
+
+func TestALeaderWithAFullDiskHandsOver(t *testing.T) {
+	withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
+		w.processes[0].Disk.Fill(0)
+		for start := time.Now(); w.status(0).Role == raft.Status_LEADER; {
+			if time.Sleep(time.Millisecond); time.Since(start) > time.Minute {
+				w.Fatalf("it still leads: %v", w.status(0))
+			}
+			_, _ = w.values[1].Propose(patient(w.T), 1) // it may be refused
+		}
+		add(w.T, w.values[1], 1)
+		if got := w.status(0).Unfit; got != "its disk is full" {
+			w.Errorf("got the cause %q", got)
+		}
+		w.heal()
+		w.awaitLeader(0, 30*time.Second)
+	})
+}
