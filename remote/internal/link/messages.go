@@ -73,6 +73,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		uvarint(c, &m.Pause)
 		uvarint(c, &m.Version)
 		c.int(&m.Time)
+		uvarint(c, &m.DelayTicks)
 		return 7
 	case *node.HeartbeatReply:
 		uvarint(c, &m.Round)
