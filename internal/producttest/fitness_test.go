@@ -137,7 +137,9 @@ func TestSlownessEverywhereCausesNoElection(t *testing.T) {
 			t.Run(fmt.Sprint(name, " ", d), func(t *testing.T) {
 				withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
 					term := w.status(0).Term
-					afflict(w, 0, d*13/10) // no two hosts are equal
+					// No two hosts are equal. A leader that is still at work when the others have
+					// been done for 2.5 s counts as one that has not recovered.
+					afflict(w, 0, d+400*time.Millisecond)
 					afflict(w, 1, d)
 					afflict(w, 2, d)
 					var writers sync.WaitGroup
