@@ -33,19 +33,13 @@ func (s *scenario) checkExitCodes() {
 		return
 	}
 	if hasSucceeded, output := s.raftctl("status"); hasSucceeded {
-		runsAny := func(p *program) bool {
-			return !e.lost[p] && slices.ContainsFunc(stopped, func(g *group) bool {
-				return p.replicaOf(g) != nil && !p.hasFailed(g)
-			})
-		}
-		s.report(failedUnlisted.when(!slices.ContainsFunc(s.members, runsAny)),
-			"truth: %v have no majority, and status --all succeeds:\n%s", stopped, output)
+		s.report("truth: %v have no majority, and status --all succeeds:\n%s", stopped, output)
 	}
 	dir := filepath.Join(s.t.TempDir(), "backups")
 	hasSucceeded, output := s.raftctl("backup", dir)
 	for _, g := range stopped {
 		if _, err := os.Stat(filepath.Join(dir, g.name+".backup")); hasSucceeded && err != nil {
-			s.report(noGap, "truth: backup --all succeeds without %v:\n%s", g, output)
+			s.report("truth: backup --all succeeds without %v:\n%s", g, output)
 		}
 	}
 }

@@ -6,7 +6,8 @@
 //	go test ./internal/scenariotest -seed 7 -v -count 10  # one, with its schedule
 //
 // A seed chooses three to five programs with TLS, each with a member of every group, and a client.
-// All of them propose, read, query, watch and subscribe. The run is a series of episodes:
+// With an even seed, one program has a higher priority, and one never leads. All of them
+// propose, read, query, watch and subscribe. The run is a series of episodes:
 //
 //	healthy ──> faults and operations, in any order ──> checks ──> repair ──> checks
 //
@@ -21,8 +22,4 @@
 //   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
 //   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
 //     unless it is. A problem ends with its cause.
-//
-// The product still breaks some promises in known circumstances, which gaps_test.go lists. A run
-// counts these findings and passes. The flag -gaps makes them failures: "-gaps all", or names with
-// commas.
 package scenariotest

@@ -30,9 +30,6 @@ type episode struct {
 	cuts map[[2]*program]bool
 	// illnesses are those of members that are reachable, but not fit.
 	illnesses map[seat]illness
-	// firstLeaders are the programs that led before the faults, in firstTerms.
-	firstLeaders map[*group]*program
-	firstTerms   map[*group]uint64
 	// slowSync is the time of a sync if all disks are slow.
 	slowSync time.Duration
 	// flooder is the group that floods narrow links, or nil.
@@ -71,11 +68,7 @@ func newEpisode(s *scenario) *episode {
 	e := &episode{
 		members: s.members, victims: map[*program]bool{}, lost: map[*program]bool{},
 		cuts: map[[2]*program]bool{}, illnesses: map[seat]illness{},
-		firstLeaders: map[*group]*program{}, firstTerms: map[*group]uint64{},
 		shrinks: map[*group]*shrink{},
-	}
-	for _, g := range s.groups {
-		e.firstLeaders[g], e.firstTerms[g] = s.leaderOf(g)
 	}
 	e.lasting, e.endFaults = context.WithCancel(context.Background())
 	return e

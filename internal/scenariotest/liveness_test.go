@@ -1,10 +1,7 @@
 package scenariotest
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"slices"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -50,21 +47,16 @@ func (s *scenario) checkLiveness(g *group) {
 		return
 	}
 	inParallel(append(fit, removed...), func(r *replica) {
-		isClient, mayEnd := r.program == s.client, e.mayBeRemoved(r.program, g)
+		mayEnd := e.mayBeRemoved(r.program, g)
 		if err := r.streams.await(answerTime+slack, mayEnd); err != nil && !s.seemsDeleted(g) {
-			isIll := func(p *program) bool { return e.illnesses[seat{p, g}] != 0 }
-			hasLaggard := len(e.cuts) > 0 || slices.ContainsFunc(s.members, isIll)
-			known := cmp.Or(removedStream.when(mayEnd || isClient && e.shrinks[g] != nil),
-				s.explain(g), clientStream.when(isClient && hasLaggard),
-				watchElsewhere.when(errors.Is(err, errOnlyWatch) && hasLaggard))
-			s.report(known, "streams: %v", err)
+			s.report("streams: %v", err)
 		}
 	})
 	if e.has(g, slowDisk, hungDisk, slowMachine, hungMachine) || e.flooder != nil {
 		time.Sleep(recoveryTime)
 	}
 	if _, term := s.leaderOf(g); term > firstTerm+calmTermsMax {
-		s.report(s.explain(g), "liveness: the term of %v rises from %d to %d", g, firstTerm, term)
+		s.report("liveness: the term of %v rises from %d to %d", g, firstTerm, term)
 	}
 }
 
@@ -81,7 +73,7 @@ func (s *scenario) allServe(all []*replica, when string, limit, repeatFor time.D
 		}
 		if err != nil && !s.isGone(r.group) {
 			failures <- err
-			s.report(s.explain(r.group), "liveness: %v does not serve within %v %s: %v", r, limit,
+			s.report("liveness: %v does not serve within %v %s: %v", r, limit,
 				when, err)
 		}
 	})
@@ -108,23 +100,8 @@ func (s *scenario) checkDeletionOfFailed(g *group) {
 		g.isDoomed.Store(true) // the operation may have ended meanwhile, without an effect
 		g.isDeleted.Store(true)
 	} else if !s.seemsDeleted(g) {
-		s.report(deleteFailed, "liveness: %v", err)
+		s.report("liveness: %v", err)
 	}
-}
-
-// explain returns the gap that explains why a group serves badly or not at all.
-func (s *scenario) explain(g *group) gap {
-	e := s.episode
-	leader, term := s.leaderOf(g)
-	isUnwell := slices.Contains([]illness{slowMachine, hungMachine}, e.illnesses[seat{leader, g}])
-	return cmp.Or(
-		shrinkAfterLoss.when(!e.survivesShrink(g) && e.shrinksAfterLoss(g)),
-		unwellLeader.when(isUnwell && leader == e.firstLeaders[g]),
-		unwellSuccessor.when(isUnwell),
-		floodedLink.when(e.flooder != nil),
-		slowCommit.when(e.slowSync > electionTimeout/2),
-		restlessLeaders.when(e.has(g, slowDisk) && term > e.firstTerms[g]+1),
-	)
 }
 
 // leaderOf returns the program that leads in the highest term, or nil, and the highest term of all.

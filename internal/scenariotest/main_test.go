@@ -34,14 +34,13 @@ func TestMain(m *testing.M) {
 }
 
 func TestTheProductKeepsItsPromises(t *testing.T) {
-	found := newFindings(t)
 	for seed := range seeds() {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			if *runTime == 0 {
 				t.Parallel()
 			}
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				newScenario(t, w, seed, found).run()
+				newScenario(t, w, seed).run()
 			})
 		})
 	}

@@ -79,8 +79,7 @@ func (o operation) isCalm() bool { return o.episode.faultCount.Load() == 0 }
 // call makes a call of the product, which must end with its context.
 func (o operation) call(ctx context.Context, name string, f func(context.Context) error) error {
 	err := f(ctx)
-	known := deleteHangs.when(name == "Delete" && o.at.program.id != 0 && !o.isCalm())
-	o.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at), known)
+	o.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at))
 	return err
 }
 
@@ -93,13 +92,13 @@ func (o operation) remove(ctx context.Context) error {
 	}
 	if leader, _ := o.leaderOf(o.at.group); o.isCalm() && leader != nil && leader != o.other {
 		if r := leader.replicaOf(o.at.group); r != nil && r.lists(o.other) {
-			o.report(noGap, "truth: Remove has succeeded, and %v still has %v", r, o.other)
+			o.report("truth: Remove has succeeded, and %v still has %v", r, o.other)
 		}
 	}
 	sleep(o.episode.lasting, answerTime)
 	r := o.other.replicaOf(o.at.group)
 	if o.episode.lasting.Err() == nil && o.isCalm() && r.isReady() {
-		o.report(removedIsReady, "truth: %v is ready %v after its removal", r, answerTime)
+		o.report("truth: %v is ready %v after its removal", r, answerTime)
 	}
 	return nil
 }
@@ -122,7 +121,7 @@ func (o operation) rejoin(ctx context.Context) error {
 	events := o.at.run.system.EventStream
 	defer events.Unsubscribe(events.Subscribe(func(event any) {
 		if removed, ok := event.(*raft.Removed); ok && removed.Group == g.name {
-			o.report(rejoinedRemoved, "truth: %v joins, and reports a removal", o.at)
+			o.report("truth: %v joins, and reports a removal", o.at)
 		}
 	}))
 	p.open(g)
@@ -138,7 +137,7 @@ func (o operation) delete(ctx context.Context) error {
 	case err == nil:
 		r.group.isDeleted.Store(true)
 		if r.program.id != 0 && r.program.running() == r.run && r.Err() == nil {
-			o.report(deleteKeepsOwn, "truth: Delete of %v has succeeded, and the member has the "+
+			o.report("truth: Delete of %v has succeeded, and the member has the "+
 				"error %v", r, r.Err())
 		}
 	case errors.Is(err, raft.ErrNotApplied): // the repair requires all members then
@@ -176,7 +175,7 @@ func (o operation) depose(
 	for _, g := range groups {
 		leader, term := o.leaderOf(g)
 		if leader != nil && leader == leaders[g] && term == terms[g] && mustGo(leader) {
-			o.report(noGap, "truth: %s of %v has succeeded, and %v still leads %v", name, o.at,
+			o.report("truth: %s of %v has succeeded, and %v still leads %v", name, o.at,
 				leader, g)
 		}
 	}
@@ -201,11 +200,11 @@ func (o operation) backUp(ctx context.Context) error {
 	}
 	backup, err := persist.OpenBackup(name)
 	if err != nil {
-		o.report(noGap, "truth: Backup of %v has succeeded: %v", o.at, err)
+		o.report("truth: Backup of %v has succeeded: %v", o.at, err)
 		return err
 	}
 	if got := uint64(backup.Meta.Index); got < want {
-		o.report(noGap, "safety: the backup of %v ends at the index %d, want %d", o.at, got, want)
+		o.report("safety: the backup of %v ends at the index %d, want %d", o.at, got, want)
 	}
 	return backup.Close()
 }

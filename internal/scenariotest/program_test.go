@@ -22,9 +22,8 @@ import (
 type group struct {
 	name   string
 	ledger ledger
-	// isDoomed: a deletion may have begun. isDeleted: it is known to be complete. hasReturned: a
-	// program has opened the doomed group without data.
-	isDoomed, isDeleted, hasReturned atomic.Bool
+	// isDoomed: a deletion may have begun. isDeleted: it is known to be complete.
+	isDoomed, isDeleted atomic.Bool
 	// clock orders the beginnings and ends of calls, which fake time does not. Its readings are
 	// also the values of commands.
 	clock atomic.Int64
@@ -105,7 +104,7 @@ func (p *program) start(groups []*group) {
 	}
 	stored, err := raftactor.StoredGroups(r.system, p.Options)
 	if err != nil {
-		p.scenario.report(noGap, "listing the groups of %v: %v", p, err)
+		p.scenario.report("listing the groups of %v: %v", p, err)
 	}
 	inParallel(groups, func(g *group) {
 		if !g.isDoomed.Load() || slices.Contains(stored, g.name) {
@@ -114,7 +113,6 @@ func (p *program) start(groups []*group) {
 	})
 	for _, g := range groups {
 		if p.replicaOf(g) == nil && p.findsElsewhere(r, g) {
-			g.hasReturned.Store(true)
 			p.open(g)
 		}
 	}
@@ -171,7 +169,7 @@ func (r *replica) apply(l *list, c command) (digest, error) {
 	}
 	result := l.apply(c)
 	if err := r.group.ledger.record(c, result); err != nil {
-		r.program.scenario.report(noGap, "safety: %v applies another command: %v", r, err)
+		r.program.scenario.report("safety: %v applies another command: %v", r, err)
 	}
 	return result, nil
 }
@@ -217,7 +215,7 @@ func (r *replica) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
 	if _ = r.Close(ctx); ctx.Err() != nil { // a fault of the disk may be the error
-		r.program.scenario.report(noGap, "liveness: %v does not close", r)
+		r.program.scenario.report("liveness: %v does not close", r)
 	}
 	r.streams.finish()
 	r.program.mu.Lock()

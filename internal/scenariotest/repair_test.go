@@ -21,7 +21,7 @@ func (s *scenario) repair() {
 	s.endFaults()
 	s.episode.end()
 	if s.t.Failed() {
-		s.abandon()
+		s.t.FailNow()
 	}
 	for _, p := range s.all {
 		if slices.ContainsFunc(s.groups, p.hasFailed) {
@@ -80,7 +80,7 @@ func (s *scenario) seemsDeleted(g *group) bool {
 // finishDeletion repeats a deletion until it has succeeded. Then all members must end.
 func (s *scenario) finishDeletion(g *group) {
 	s.logf("  finishing the deletion of %v", g)
-	s.require(deletedReturns.when(g.hasReturned.Load()), func(ctx context.Context) error {
+	s.require(func(ctx context.Context) error {
 		open := replicasOf(g, s.members)
 		if !s.seemsDeleted(g) && len(open) > 0 {
 			ctx, cancel := context.WithTimeout(ctx, recoveryTime)
@@ -106,7 +106,7 @@ func (s *scenario) finishRemoval(r *replica) {
 		return
 	}
 	s.logf("  %v leaves", r)
-	s.require(noGap, func(ctx context.Context) error {
+	s.require(func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, recoveryTime)
 		defer cancel()
 		if err := r.Leave(ctx); err != nil {
@@ -118,10 +118,10 @@ func (s *scenario) finishRemoval(r *replica) {
 }
 
 // require abandons the run unless a step of the repair succeeds in time.
-func (s *scenario) require(g gap, step func(context.Context) error) {
+func (s *scenario) require(step func(context.Context) error) {
 	if err := await(repairTime, step); err != nil {
-		s.report(g, "%v", err)
-		s.abandon()
+		s.report("%v", err)
+		s.t.FailNow()
 	}
 }
 
@@ -130,11 +130,11 @@ func (s *scenario) require(g gap, step func(context.Context) error) {
 func (s *scenario) checkRecovery() {
 	for _, g := range s.groups {
 		if open := replicasOf(g, s.all); len(open) < len(s.all) {
-			s.report(noGap, "liveness: after the repair, only %v are open", open)
-			s.abandon()
+			s.report("liveness: after the repair, only %v are open", open)
+			s.t.FailNow()
 		}
 	}
-	s.require(noGap, func(ctx context.Context) error {
+	s.require(func(ctx context.Context) error {
 		for _, g := range s.groups {
 			if err := s.checkHealth(ctx, g); err != nil {
 				return fmt.Errorf("truth: after the repair: %w", err)
@@ -152,7 +152,7 @@ func (s *scenario) checkRecovery() {
 		}
 		inParallel(open, func(r *replica) {
 			if err := r.serves(context.Background(), servingTime); err != nil {
-				s.report(noGap, "truth: %v is healthy, and does not serve: %v", r, err)
+				s.report("truth: %v is healthy, and does not serve: %v", r, err)
 			}
 		})
 		s.checkAgreement(open)
@@ -162,9 +162,9 @@ func (s *scenario) checkRecovery() {
 			}
 		}
 	})
-	s.require(noGap, s.checkAllIsWell)
+	s.require(s.checkAllIsWell)
 	if s.t.Failed() {
-		s.abandon()
+		s.t.FailNow()
 	}
 }
 
@@ -176,11 +176,11 @@ func (s *scenario) checkAgreement(open []*replica) {
 		}
 		return open[0].read(ctx) // so that the streams must also reach unacknowledged commands
 	}); err != nil {
-		s.report(noGap, "safety: %v", err)
+		s.report("safety: %v", err)
 	}
 	for _, r := range open {
 		if err := r.streams.await(recoveryTime, false); err != nil {
-			s.report(noGap, "streams: after the repair, %v", err)
+			s.report("streams: after the repair, %v", err)
 		}
 	}
 }

@@ -26,11 +26,10 @@ const (
 // A scenario is the run of one seed. The test's goroutine owns its fields, and no other goroutine
 // runs between two episodes, except those of streams. Any goroutine may log and report.
 type scenario struct {
-	t        *testing.T
-	world    *simtest.World
-	seed     uint64
-	random   *rand.Rand
-	findings *findings
+	t      *testing.T
+	world  *simtest.World
+	seed   uint64
+	random *rand.Rand
 
 	// members are the programs with members. All has the client, too.
 	members, all []*program
@@ -44,10 +43,9 @@ type scenario struct {
 	schedule []string // guarded by mu
 }
 
-func newScenario(t *testing.T, w *simtest.World, seed uint64, found *findings) *scenario {
+func newScenario(t *testing.T, w *simtest.World, seed uint64) *scenario {
 	s := &scenario{
-		t: t, world: w, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), findings: found,
-		turn: seed * episodeCount,
+		t: t, world: w, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), turn: seed * episodeCount,
 	}
 	processes := w.Processes(founderCount)
 	for id := range s.random.IntN(3) { // these join
@@ -132,7 +130,7 @@ func (s *scenario) play() {
 	s.checkTruth()
 }
 
-// finish ends the programs, and checks the histories. It also runs after abandon.
+// finish ends the programs, and checks the histories. It also runs after a failure.
 func (s *scenario) finish() {
 	s.endFaults()
 	s.episode.end()
@@ -141,17 +139,9 @@ func (s *scenario) finish() {
 		s.checkHistory(g)
 	}
 	if s.t.Failed() || *onlySeed != 0 {
-		s.t.Logf("repeat: go test ./internal/scenariotest -seed %d -gaps %q -count 10\n%s", s.seed,
-			*strictGaps, strings.Join(s.schedule, "\n"))
+		s.t.Logf("repeat: go test ./internal/scenariotest -seed %d -count 10\n%s", s.seed,
+			strings.Join(s.schedule, "\n"))
 	}
-}
-
-// abandon ends a run that cannot go on, or that has failed. Only the test's goroutine calls it.
-func (s *scenario) abandon() {
-	if !s.t.Failed() {
-		s.t.Skip("a known gap has ended the run")
-	}
-	s.t.FailNow()
 }
 
 // logf adds a line to the schedule, until the test has failed.
@@ -164,17 +154,11 @@ func (s *scenario) logf(format string, args ...any) {
 	}
 }
 
-// report records a broken promise, with the gap that explains it.
-func (s *scenario) report(g gap, format string, args ...any) {
-	if s.t.Failed() {
-		return // it may be a consequence
-	}
-	text := fmt.Sprintf(format, args...)
-	if g != noGap {
-		text = fmt.Sprintf("%s [%s]", text, g)
-	}
-	if s.logf("%s", text); s.findings.add(g) {
-		s.t.Error(text)
+// report records a broken promise.
+func (s *scenario) report(format string, args ...any) {
+	if !s.t.Failed() { // otherwise it may be a consequence
+		s.logf(format, args...)
+		s.t.Errorf(format, args...)
 	}
 }
 

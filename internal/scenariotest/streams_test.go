@@ -3,7 +3,6 @@ package scenariotest
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -65,7 +64,7 @@ func (all *streams) finish() {
 	case <-all.ended:
 	case <-time.After(closeTime):
 		if r := all.watch.replica; r.ailment() == nil { // it may hold up Value.Watch
-			r.program.scenario.report(noGap, "streams: %v is closed, and a stream has no end", r)
+			r.program.scenario.report("streams: %v is closed, and a stream has no end", r)
 		}
 	}
 	all.cancel()
@@ -171,13 +170,9 @@ func (s *stream) onCommand(c command, result digest) {
 }
 
 func (s *stream) report(format string, args ...any) {
-	known := deletedReturns.when(s.replica.group.hasReturned.Load())
-	s.replica.program.scenario.report(known, "streams: %s of %v %s", s.name, s.replica,
+	s.replica.program.scenario.report("streams: %s of %v %s", s.name, s.replica,
 		fmt.Sprintf(format, args...))
 }
-
-// errOnlyWatch is part of the error of await if the other streams have kept up.
-var errOnlyWatch = errors.New("the other streams keep up")
 
 // await returns nil if all streams reach the commands that are acknowledged now. With mayEnd,
 // an end with a cause will do.
@@ -191,12 +186,6 @@ func (all *streams) await(limit time.Duration, mayEnd bool) error {
 		return nil
 	}
 	return await(limit, func(context.Context) error {
-		if err := cmp.Or(check(&all.query), check(&all.subscription)); err != nil {
-			return err
-		}
-		if err := check(&all.watch); err != nil {
-			return fmt.Errorf("%w; %w", err, errOnlyWatch)
-		}
-		return nil
+		return cmp.Or(check(&all.query), check(&all.subscription), check(&all.watch))
 	})
 }

@@ -1,7 +1,6 @@
 package scenariotest
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -64,13 +63,8 @@ func (s *scenario) checkReadiness(r *replica) {
 		return
 	}
 	time.Sleep(answerTime) // an idle member may have noticed its problem only now
-	if e := s.episode; r.isReady() {
-		// A panic replaces the illness of the disk in its own group.
-		hasIllDisk := func(g *group) bool { return e.has(g, slowDisk, hungDisk) }
-		own := e.illnesses[seat{r.program, r.group}]
-		known := cmp.Or(s.explain(r.group), slowIsReady.when(own == slowMachine || own == slowDisk),
-			stuckIsReady.when(!e.mustAnswer(r.group) && slices.ContainsFunc(s.groups, hasIllDisk)))
-		s.report(known, "truth: %v is ready, and does not serve: %v; its health: %v", r, err,
+	if r.isReady() {
+		s.report("truth: %v is ready, and does not serve: %v; its health: %v", r, err,
 			r.health())
 	}
 }
@@ -123,13 +117,13 @@ func (s *scenario) checkVerdicts(p *program, r *run) {
 		switch {
 		case e.shrinks[g] != nil:
 		case !isListed:
-			s.report(noGap, "truth: the overview of %v lacks %v; error: %v", p, g, err)
+			s.report("truth: the overview of %v lacks %v; error: %v", p, g, err)
 		case v.Level == "good" && !isWhole:
-			s.report(noGap, "truth: %v lacks a member, and the verdict of %v is %+v", g, p, v)
+			s.report("truth: %v lacks a member, and the verdict of %v is %+v", g, p, v)
 		case v.Level == "good" && hasStall[g]:
-			s.report(noGap, "truth: a member of %v hangs, and the verdict of %v is %+v", g, p, v)
+			s.report("truth: a member of %v hangs, and the verdict of %v is %+v", g, p, v)
 		case v.Works && !s.hasRunningMajority(g):
-			s.report(noGap, "truth: %v has no majority, and the verdict of %v is %+v", g, p, v)
+			s.report("truth: %v has no majority, and the verdict of %v is %+v", g, p, v)
 		}
 	}
 }
@@ -156,9 +150,9 @@ func (s *scenario) checkStalls(p *program, r *run) {
 		switch name := s.stallMetric(open); {
 		case name == "":
 		case r.gauge(name)[g.name] == 0:
-			s.report(noGap, "truth: %v hangs, and %s is 0", open, name)
+			s.report("truth: %v hangs, and %s is 0", open, name)
 		case r.get("/readyz?group="+g.name).Code == http.StatusOK:
-			s.report(noGap, "truth: %v hangs, and passes /readyz", open)
+			s.report("truth: %v hangs, and passes /readyz", open)
 		}
 	}
 }
@@ -186,8 +180,7 @@ func (s *scenario) checkLivenessProbe(p *program, r *run) {
 	}
 	before, reply := needsRestart(), r.get("/livez")
 	if isLive := reply.Code == http.StatusOK; isLive == before && isLive == needsRestart() {
-		s.report(tenantProbes.when(!isLive && slices.ContainsFunc(s.groups, isEverywhere)),
-			"truth: %v needs a restart: %v; /livez has %d %s", p, before, reply.Code, reply.Body)
+		s.report("truth: %v needs a restart: %v; /livez has %d %s", p, before, reply.Code, reply.Body)
 	}
 }
 
@@ -205,12 +198,14 @@ func (s *scenario) checkListing(p *program, r *run) {
 			continue
 		}
 		if !slices.Contains(names, g.name) {
-			known := cmp.Or(failedUnlisted.when(p.hasFailed(g)),
-				floodedLink.when(s.episode.flooder != nil))
-			s.report(known, "truth: %v lists %v without %v; error: %v", p, names, g, err)
+			s.report("truth: %v lists %v without %v; error: %v", p, names, g, err)
 		}
 		if _, ok := roles[g.name]; !ok {
-			s.report(failedNoMetric.when(p.hasFailed(g)), "truth: %v has no metrics of %v", p, g)
+			s.report("truth: %v has no metrics of %v", p, g)
+		}
+		if open := p.replicaOf(g); open != nil && open.health() != nil &&
+			r.gauge("raftactor.problem")[g.name] == 0 && open.health() != nil {
+			s.report("truth: %v has no problem in its metrics, and the health %v", open, open.health())
 		}
 	}
 }
@@ -242,8 +237,18 @@ func (s *scenario) checkAllIsWell(context.Context) error {
 		if reply := r.get("/readyz"); reply.Code != http.StatusOK {
 			return fmt.Errorf("truth: after the repair, /readyz of %v has %s", p, reply.Body)
 		}
+		if problems := r.gauge("raftactor.problem"); len(problems) > 0 {
+			return fmt.Errorf("truth: after the repair, %v has problems in the metrics of %v", p, problems)
+		}
+		spare := r.gauge("raftactor.voters.spare")
 		for name, role := range r.gauge("raftactor.role") {
-			if role == leaderRole {
+			switch {
+			case role != leaderRole:
+			case p.Options.Priority == raftactor.NeverLeads:
+				return fmt.Errorf("liveness: after the repair, %v leads %s, and never should", p, name)
+			case int(spare[name]) != (len(s.members)-1)/2:
+				return fmt.Errorf("truth: after the repair, %s has %d spare voters", name, spare[name])
+			default:
 				leaders[name]++
 			}
 		}

@@ -120,7 +120,7 @@ func (r *replica) record(
 	if err != nil {
 		o.Detail = err.Error()
 	}
-	r.program.scenario.checkReturn(ctx, o.Call, noGap)
+	r.program.scenario.checkReturn(ctx, o.Call)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.history = append(g.history, o)
@@ -131,10 +131,10 @@ func (r *replica) record(
 }
 
 // checkReturn reports a call that has outlasted its context.
-func (s *scenario) checkReturn(ctx context.Context, call string, known gap) {
+func (s *scenario) checkReturn(ctx context.Context, call string) {
 	deadline, _ := ctx.Deadline()
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) && time.Since(deadline) > answerTime {
-		s.report(known, "liveness: %s returns %v after its context", call, time.Since(deadline))
+		s.report("liveness: %s returns %v after its context", call, time.Since(deadline))
 	}
 }
 
@@ -148,6 +148,6 @@ func (g *group) length() int {
 // checkHistory is called while no call is in progress.
 func (s *scenario) checkHistory(g *group) {
 	if err := historytest.Check(g.history, g.ledger.values()); err != nil {
-		s.report(noGap, "safety: %v: %v", g, err)
+		s.report("safety: %v: %v", g, err)
 	}
 }
