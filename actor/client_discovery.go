@@ -45,13 +45,17 @@ func (w *clientWorker) discover(now int64) {
 		if route.isLocal && !async.IsLocal(system, member) {
 			continue
 		}
-		self := actor.NewPID(system.Address(), w.self.Id)
-		async.Post(system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: self})
+		w.requestStatus(member)
 	}
 }
 
-// onStatus learns the leader and the voters. A client stays with its member if it only reads, and
-// with local members in any case: they forward requests to a leader elsewhere.
+func (w *clientWorker) requestStatus(member *actor.PID) {
+	self := actor.NewPID(w.client.system.Address(), w.self.Id)
+	async.Post(w.client.system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: self})
+}
+
+// onStatus learns the leader and the voters. A client stays with its member if it only reads and
+// that is well, and with local members in any case: they forward requests to a leader elsewhere.
 func (w *clientWorker) onStatus(s *Status) {
 	c := w.client
 	var from *actor.PID
@@ -74,6 +78,9 @@ func (w *clientWorker) onStatus(s *Status) {
 	if (fromIsLocal || isGiven) && s.GroupId != 0 && c.groupID.Swap(s.GroupId) != s.GroupId {
 		w.term = 0
 	}
+	if from != nil && w.checked != nil && isSameMember(from, w.checked.pid) {
+		defer w.onChecked(s)
+	}
 	group := c.groupID.Load()
 	if from == nil || s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
 		return
@@ -84,7 +91,8 @@ func (w *clientWorker) onStatus(s *Status) {
 		w.discoverAt = w.clock.Ticks() + discoverTicks
 	}
 	if s.Role == Status_LEADER {
-		isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
+		isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal) ||
+			w.unwell == route && gradeOf(s) == gradeFit
 		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
 			c.route.Store(c.resolve(from))
 			for _, o := range c.proposals.matching(w.isLate) {

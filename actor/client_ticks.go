@@ -28,6 +28,7 @@ func (w *clientWorker) onTick(now int64) {
 		w.discoverAt = now + lateTicks
 	}
 	w.endIfDeleted(now)
+	w.checkReadMember(now)
 	w.discover(now)
 	w.stopTicksIfIdle()
 }

@@ -63,6 +63,10 @@ type clientWorker struct {
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64
+	// checkAt is the time for checkReadMember. checked is the route whose status it awaits, and
+	// unwell one that has failed the last check. Both may be nil.
+	checkAt         int64
+	checked, unwell *destination
 	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
 	inquireAt, inquireUntil int64
 	// logging counts the goroutines that log.

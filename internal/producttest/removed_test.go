@@ -265,3 +265,22 @@ func TestADivergenceIsFoundInATrickleOfCommands(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientsStreamsLeaveASlowMember(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		closing(t)(raftactor.Open(p[2].System, "sum", p[2].Options, func(total *int, n int) (int, error) {
+			time.Sleep(time.Duration(n) * 700 * time.Millisecond)
+			return addUp(total, n)
+		}))
+		members, client := openSum(t, p[:2]...), connectSum(t, w, p[2], p[1], p[0])
+		followers := map[string]*follower{
+			"Watch": followValue(t, client), "Query.Watch": followQuery(t, client),
+		}
+		for range 20 {
+			add(t, members[0], 1)
+			time.Sleep(300 * time.Millisecond)
+		}
+		expectToKeepUp(t, members[0], followers)
+	})
+}
