@@ -45,6 +45,8 @@ type logRoom struct {
 	// last check.
 	openSnapshots  atomic.Int64
 	hasNewSnapshot atomic.Bool
+	// hasFailedSnapshot: a member may have a failedSnapshot.
+	hasFailedSnapshot atomic.Bool
 	// shortChecks counts the checks in a row that found too little room, and no remedy in progress.
 	shortChecks atomic.Int64
 }

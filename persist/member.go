@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/vfs"
 )
 
 // A member is the [node.Storage] of one member. One caller at a time has it open.
@@ -183,6 +184,9 @@ func (m *member) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, er
 		return nil, err
 	}
 	w, err := m.store.snapshots.Create(m.state.owner(), meta)
+	if vfs.IsFull(err) {
+		m.recordFailedSnapshot(meta.Index)
+	}
 	if err != nil {
 		return nil, err
 	}

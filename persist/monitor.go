@@ -93,6 +93,7 @@ func (m *monitor) check() {
 	}
 	m.wasLow = now.isLow()
 	s.checkLogRoom()
+	s.retrySnapshots()
 }
 
 // checkOpenFiles returns an error if the lock or a segment has lost its name.

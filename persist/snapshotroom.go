@@ -27,12 +27,49 @@ type failedSnapshot struct {
 	roomBytes int64
 }
 
+// recordFailedSnapshot records that a snapshot has found no room.
+func (m *member) recordFailedSnapshot(index node.Index) {
+	s := m.store
+	if s.monitor == nil {
+		return
+	}
+	roomBytes := s.monitor.measureRoom().usable()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.failedSnapshot = failedSnapshot{index, roomBytes}
+	s.logRoom.hasFailedSnapshot.Store(true)
+}
+
 // maySnapshotFit reports whether it is worth asking a member for a snapshot. It is called with the
-// member's mu held.
+// member's mu held, as is hasMoreRoom.
 func (m *member) maySnapshotFit() bool {
-	failed := m.failedSnapshot
-	return failed.index == 0 || m.log.commit > failed.index ||
-		m.store.usableBytes() > failed.roomBytes+lastReserve(m.store.opts.SegmentBytes)
+	return m.failedSnapshot.index == 0 || m.log.commit > m.failedSnapshot.index || m.hasMoreRoom()
+}
+
+func (m *member) hasMoreRoom() bool {
+	return m.store.usableBytes() > m.failedSnapshot.roomBytes+lastReserve(m.store.opts.SegmentBytes)
+}
+
+// retrySnapshots asks for the snapshots that have found no room, when there is more. Otherwise an
+// idle member would report its failure for ever.
+func (s *Store) retrySnapshots() {
+	if !s.logRoom.hasFailedSnapshot.Swap(false) {
+		return
+	}
+	for _, m := range s.sortedMembers() {
+		m.mu.Lock()
+		index, request := m.failedSnapshot.index, m.onCompactionNeeded
+		isDue := index != 0 && m.hasMoreRoom()
+		if isDue {
+			m.failedSnapshot = failedSnapshot{}
+		}
+		m.mu.Unlock()
+		if isDue && request != nil {
+			request(index)
+		} else if index != 0 {
+			s.logRoom.hasFailedSnapshot.Store(true)
+		}
+	}
 }
 
 // A trackedSnapshot is a snapshot that is being written. The store expects room from its end.
@@ -84,10 +121,7 @@ func (t *trackedSnapshot) end() {
 	if s.logRoom.openSnapshots.Add(-1) == 0 {
 		s.logRoom.keptBytes.Store(0)
 	}
-	if t.isOutOfRoom && s.monitor != nil {
-		roomBytes := s.monitor.measureRoom().usable()
-		m.mu.Lock()
-		m.failedSnapshot = failedSnapshot{t.index, roomBytes}
-		m.mu.Unlock()
+	if t.isOutOfRoom {
+		m.recordFailedSnapshot(t.index)
 	}
 }
