@@ -33,7 +33,8 @@ type Options struct {
 	// Learner keeps the member from voting. It receives all commands.
 	Learner bool
 	// Priority says which processes lead: the fit ones with the highest priority, from 0 to 1,000.
-	// With [NeverLeads], the member votes, and passes each leadership on at once. Clients ignore it.
+	// With [NeverLeads], the member votes, and passes each leadership on at once. A client
+	// ignores it.
 	Priority int
 	// Address is the address at which the others reach this member, as HOST:PORT. Default: that in
 	// Founders. Required for a member that joins, unless Remote is set.

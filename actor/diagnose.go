@@ -136,7 +136,8 @@ func (c Config) lateMachineProblems(s *Status, delay time.Duration) []*Problem {
 		return nil
 	}
 	return []*Problem{newProblem(Problem_MACHINE_BEHIND, 0,
-		"the machine is %v behind, and has %d committed entries to apply", delay, stats.Unapplied(s))}
+		"the machine is %v behind, and has %d committed entries to apply", delay,
+		stats.Unapplied(s))}
 }
 
 // commitStallTimeouts is the wait for a commit, in election timeouts, that is a problem.

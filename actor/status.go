@@ -182,7 +182,8 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 			info.LastContactMs = int64(peer.TicksSinceContact) * p.cfg.TickInterval.Milliseconds()
 			info.InflightMessages, info.InflightBytes = uint64(peer.InflightMessages),
 				uint64(peer.InflightBytes)
-			info.Priority, info.Unfit = int32(peer.Fitness.Priority), peer.Fitness.Condition > node.Fit
+			info.Priority = int32(peer.Fitness.Priority)
+			info.Unfit = peer.Fitness.Condition > node.Fit
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))

@@ -11,7 +11,7 @@ func (s *subject) reports(id ID, f Fitness) {
 	s.gets(reply)
 }
 
-// leaderWithFitness returns member 1 as the leader, with a command that its machine has not applied.
+// leaderWithFitness returns member 1 as the leader. Its machine has not applied the last command.
 func leaderWithFitness(t *testing.T, own, second, third Fitness) *subject {
 	s := start(t, given{}).leads()
 	s.ticks(s.cfg.HeartbeatTicks)
@@ -26,6 +26,7 @@ func leaderWithFitness(t *testing.T, own, second, third Fitness) *subject {
 func TestALeaderHandsOverToABetterOne(t *testing.T) {
 	fit, never := Fitness{Condition: Fit}, Fitness{Condition: Fit, Priority: NeverLeads}
 	preferred := func(c Condition, priority int16) Fitness { return Fitness{c, priority, 0} }
+	late := func(ticks uint32) Fitness { return Fitness{Fit, 0, ticks} }
 	stalled := func(ticks uint32) Fitness { return Fitness{Stalled, 0, ticks} }
 	for name, c := range map[string]struct {
 		own, second, third Fitness
@@ -39,7 +40,7 @@ func TestALeaderHandsOverToABetterOne(t *testing.T) {
 		"stalled":                      {stalled(20), preferred(Reluctant, 9), fit, 3},
 		"stalled, and none is fit":     {stalled(20), preferred(Reluctant, 0), never, 2},
 		"stalled everywhere":           {stalled(60), stalled(60), stalled(50), None},
-		"the others were slow, too":    {stalled(60), Fitness{Fit, 0, 50}, Fitness{Fit, 0, 21}, None},
+		"all were slow":                {stalled(60), late(50), late(21), None},
 		"far slower than the others":   {stalled(90), stalled(31), stalled(30), 3},
 		"stalled beside an old member": {stalled(20), never, Fitness{}, 3},
 		"never leads":                  {never, never, preferred(Reluctant, 0), 3},
@@ -54,7 +55,8 @@ func TestALeaderHandsOverToABetterOne(t *testing.T) {
 }
 
 func TestAFollowerThatHasNotReachedASlowCommandIsNoSuccessor(t *testing.T) {
-	s := leaderWithFitness(t, Fitness{Stalled, 0, 20}, Fitness{Stalled, 0, 20}, Fitness{Stalled, 0, 20})
+	stalled := Fitness{Stalled, 0, 20}
+	s := leaderWithFitness(t, stalled, stalled, stalled)
 	s.does(&MachineApplied{Index: s.last() - 1})
 	reply := s.pulse(2).(*HeartbeatReply)
 	reply.Fitness, reply.Applied = Fitness{Condition: Fit}, s.last()-1

@@ -134,7 +134,9 @@ func (m *Member) mayReplace(p *placement) bool {
 
 // claimedLeaderships returns a batch of members that pass mayAsk, and whose priority is above that
 // of a leader of an older release. A newer leader hands over by itself.
-func claimedLeaderships(members []*Member, known *peers, mayAsk func(*Member) bool) (batch []*Member) {
+func claimedLeaderships(
+	members []*Member, known *peers, mayAsk func(*Member) bool,
+) (batch []*Member) {
 	for _, m := range members {
 		p := m.placement.Load()
 		if len(batch) == transfersMax || !m.mayReplace(p) || !p.hasPriority {

@@ -106,6 +106,21 @@ func TestBalancingWaitsForAProcessThatAnswersTooLate(t *testing.T) {
 	}
 }
 
+// No status of these processes has a priority, as in 065d517.
+func TestAHigherPriorityAsksAnOlderLeader(t *testing.T) {
+	for old, want := range map[string]int{"": 12, "3": 0} {
+		u := newUpgrade(t, old, 2)
+		for _, m := range u.process.running() {
+			own := m.ownStatus()
+			own.Priority = new(int32(1))
+			m.placement.Store(placementOf(situation{own: own}))
+		}
+		if tried, _, _ := u.process.balancer.transfer(); tried != want {
+			t.Errorf("with 22dacac in %q: got %d transfers, want %d", old, tried, want)
+		}
+	}
+}
+
 func TestALeaderHandsOverToTheOldRelease(t *testing.T) {
 	u := newUpgrade(t, "3", 1)
 	members := u.process.running()
