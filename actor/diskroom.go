@@ -13,9 +13,9 @@ import (
 
 // A limitedStorage knows the room on its disk, as that of package persist does.
 type limitedStorage interface {
-	// Room returns the bytes of the commands that the member may accept now: from clients, and
-	// from its leader.
-	Room() (proposedBytes, replicatedBytes int64)
+	// Room returns the bytes of the commands that the member may accept now: from clients, from
+	// its leader, and from a leader that has no majority without it.
+	Room() (proposedBytes, replicatedBytes, neededBytes int64)
 	// NeedRoom has the store make room for a command, and reports whether it has given up.
 	NeedRoom(bytes int64) (isFull bool)
 	// IsFull reports whether the store refuses commands until an operator makes room.
@@ -47,6 +47,8 @@ type diskRoom struct {
 	// reportedBytes is the room that this follower has reported in reportedTerm.
 	reportedBytes int64
 	reportedTerm  Term
+	// droppedThrough is the highest index of the entries that this follower has dropped.
+	droppedThrough Index
 }
 
 type roomReport struct {
@@ -74,7 +76,7 @@ func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *Rejected {
 	if isFirstOfTurn {
 		d.ownBytes, d.majorityBytes = math.MaxInt64, d.majorityRoom()
 		if isLimited {
-			d.ownBytes, _ = storage.Room()
+			d.ownBytes, _, _ = storage.Room()
 		}
 	}
 	bytes := int64(entryBytes + len(command))
@@ -194,7 +196,7 @@ func (d *diskRoom) onPeer(from ID, room *node.DiskRoom) {
 func (d *diskRoom) report(leader ID, wantedBytes int64) {
 	room := &node.DiskRoom{FreeBytes: ampleBytes}
 	if storage, isLimited := d.storage.(limitedStorage); isLimited {
-		free, _ := storage.Room()
+		free, _, _ := storage.Room()
 		room.FreeBytes = min(max(free, 0), ampleBytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes)
 	}
@@ -209,7 +211,11 @@ func (d *diskRoom) allows(message node.Message) bool {
 	if !hasEntries || !isLimited || len(m.Entries) == 0 {
 		return true
 	}
-	free, room := storage.Room()
+	free, room, lastRoom := storage.Room()
+	first, last := &m.Entries[0], &m.Entries[len(m.Entries)-1]
+	if first.Index <= d.droppedThrough && first.Index > m.Commit {
+		room = lastRoom // no majority has stored the entries since this member dropped them
+	}
 	if free = min(max(free, 0), ampleBytes); d.reportedTerm != m.Term {
 		d.reportedTerm, d.reportedBytes = m.Term, ampleBytes
 	}
@@ -222,9 +228,10 @@ func (d *diskRoom) allows(message node.Message) bool {
 			bytes += int64(entryBytes + len(e.Data))
 		}
 	}
-	if bytes == 0 || bytes <= room || d.hasEntry(&m.Entries[len(m.Entries)-1]) {
+	if bytes == 0 || bytes <= room || d.hasEntry(last) {
 		return true
 	}
+	d.droppedThrough = max(d.droppedThrough, last.Index)
 	d.report(m.From, bytes)
 	return false
 }

@@ -156,6 +156,7 @@ func (s *ownSnapshots) restored(m *apply.Restored) {
 			"the member has built its state from the log: %v", m.Index, m.Err)
 		s.owedAt = m.Index + 1
 	case !m.IsKept:
+		s.problems.resolve(Problem_SNAPSHOT_FAILED) // a received one has shortened the log
 		s.publish(&SnapshotRestored{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Index})
 	}
 	s.serveSnapshotRequests()

@@ -75,6 +75,13 @@ func (s *Store) entryRoom() int64 {
 	return s.roomAbove(lastReserve(s.opts.SegmentBytes)/4*3) - s.logRoom.unwrittenBytes.Load()
 }
 
+// lastRoom returns the size of the largest batch that leaves a quarter of the reserve.
+func (s *Store) lastRoom() int64 {
+	rest := s.logRoom.restBytes.Load()
+	room := s.usableBytes() + rest - lastReserve(s.opts.SegmentBytes)/4
+	return max(min(rest, room), room-rest) - s.logRoom.unwrittenBytes.Load()
+}
+
 // lacksRoom reports whether there is no room for commands, or none for the last one that failed.
 func (s *Store) lacksRoom() bool { return s.commandRoom() < max(1, s.logRoom.wantedBytes.Load()) }
 
@@ -110,12 +117,13 @@ func (s *Store) remeasure() {
 	}
 }
 
-// Room returns the bytes of the commands that the member may accept now: from clients, and from its
-// leader. Package raft calls it, and the next two methods.
-func (m *member) Room() (proposedBytes, replicatedBytes int64) {
+// Room returns the bytes of the commands that the member may accept now: from clients, from its
+// leader, and from a leader that has no majority without it. Package raft calls it, and the next
+// two methods.
+func (m *member) Room() (proposedBytes, replicatedBytes, neededBytes int64) {
 	s := m.store
 	reserve := lastReserve(s.opts.SegmentBytes) + s.logRoom.keptBytes.Load()
-	return s.roomAbove(reserve) - s.logRoom.unwrittenBytes.Load(), s.entryRoom()
+	return s.roomAbove(reserve) - s.logRoom.unwrittenBytes.Load(), s.entryRoom(), s.lastRoom()
 }
 
 // NeedRoom has the store make room for a command, and reports whether it has given up.
