@@ -6,9 +6,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -36,9 +38,10 @@ type patient struct {
 	system  *actor.ActorSystem
 	options raftactor.Options
 	metrics *httptest.Server
-	sum     *raftactor.Value[int, int, int]
+	volume  *volume
+	diary   *raftactor.Value[string, string, int]
 
-	panics, miscounts, isFull atomic.Bool
+	panics, misspells atomic.Bool
 }
 
 // newPatients starts the three founders of a group.
@@ -69,48 +72,59 @@ func newPatients(t *testing.T) (all []*patient) {
 }
 
 func (p *patient) replaceDisk() {
-	dir := p.t.TempDir()
-	disk.Mount(dir, p)
-	p.t.Cleanup(func() { disk.Unmount(dir) })
-	p.options.Dir = dir
-}
-
-// Change implements [disk.Disk].
-func (*patient) Change(int64) error { return nil }
-
-// Sync implements [disk.Disk].
-func (*patient) Sync() error { return nil }
-
-// Space implements [disk.Disk].
-func (p *patient) Space() (totalBytes, freeBytes int64) {
-	if p.isFull.Load() {
-		return 10 << 30, 1 << 10
-	}
-	return 10 << 30, 9 << 30
+	v := &volume{dir: p.t.TempDir()}
+	v.size.Store(4 << 20)
+	disk.Mount(v.dir, v)
+	p.t.Cleanup(func() { disk.Unmount(v.dir) })
+	p.volume, p.options.Dir = v, v.dir
 }
 
 func (p *patient) open() {
-	sum, err := raftactor.Open(p.system, "sum", p.options, func(total *int, n int) (int, error) {
-		if p.panics.Load() {
-			panic("a bug")
-		}
-		if *total += n; p.miscounts.Load() {
-			*total++
-		}
-		return *total, nil
-	})
+	diary, err := raftactor.Open(p.system, "diary", p.options, p.apply)
 	check(p.t, err)
-	p.t.Cleanup(func() { sum.Close(context.Background()) })
-	p.sum = sum
+	p.t.Cleanup(func() { diary.Close(context.Background()) })
+	p.diary = diary
 }
 
-func (p *patient) close() { p.sum.Close(p.t.Context()) }
+func (p *patient) apply(diary *string, text string) (int, error) {
+	if p.panics.Load() {
+		panic("a bug")
+	}
+	if *diary += text; p.misspells.Load() {
+		*diary += "!"
+	}
+	return len(*diary), nil
+}
 
-func (p *patient) add() error {
+func (p *patient) close() { p.diary.Close(p.t.Context()) }
+
+func (p *patient) write(bytes int) error {
 	ctx, cancel := context.WithTimeout(p.t.Context(), 30*time.Second)
 	defer cancel()
-	_, err := p.sum.Propose(ctx, 1)
+	_, err := p.diary.Propose(ctx, strings.Repeat("x", bytes))
 	return err
+}
+
+// A volume is a [disk.Disk] of a certain size, which a store must not exceed by itself.
+type volume struct {
+	dir  string
+	size atomic.Int64
+}
+
+func (*volume) Change(int64) error { return nil }
+
+func (*volume) Sync() error { return nil }
+
+func (v *volume) Space() (totalBytes, freeBytes int64) {
+	totalBytes = v.size.Load()
+	freeBytes = totalBytes
+	_ = filepath.Walk(v.dir, func(_ string, file fs.FileInfo, err error) error {
+		if err == nil { // otherwise it was just deleted
+			freeBytes -= file.Size()
+		}
+		return nil
+	})
+	return totalBytes, max(freeBytes, 0)
 }
 
 func check(t *testing.T, err error) {
@@ -126,7 +140,7 @@ func TestAlertsFireAndEnd(t *testing.T) {
 	}
 	p := newPatients(t)
 	server := startPrometheus(t, p)
-	check(t, p[0].add())
+	check(t, p[0].write(1))
 	server.awaitSeries("raftactor_voters_spare == 1")
 	server.awaitAlerts()
 
@@ -139,33 +153,34 @@ func TestAlertsFireAndEnd(t *testing.T) {
 	server.awaitAlerts()
 
 	p[2].panics.Store(true)
-	check(t, p[0].add())
+	check(t, p[0].write(1))
 	server.awaitAlerts("RaftMemberFailed")
 	p[2].panics.Store(false)
 	p[2].open()
 	server.awaitAlerts()
 
-	p[2].miscounts.Store(true)
-	check(t, p[0].add())
+	p[2].misspells.Store(true)
+	check(t, p[0].write(1))
 	server.awaitAlerts("RaftDiverged")
 	p[2].close()
-	p[2].miscounts.Store(false)
+	p[2].misspells.Store(false)
 	p[2].replaceDisk()
 	p[2].open()
 	server.awaitAlerts()
 
-	for _, each := range p {
-		each.isFull.Store(true)
+	err := p[0].write(1)
+	for k := 0; k < 1000 && err == nil; k++ {
+		err = p[0].write(30 << 10)
+	}
+	if !errors.Is(err, raft.ErrNoSpace) {
+		t.Fatalf("filling the disks: got %v, want ErrNoSpace", err)
 	}
 	server.awaitAlerts("RaftDiskFull", "RaftDiskNearlyFull")
-	if err := p[0].add(); !errors.Is(err, raft.ErrNoSpace) {
-		t.Errorf("with full disks: got %v, want ErrNoSpace", err)
-	}
 	for _, each := range p {
-		each.isFull.Store(false)
+		each.volume.size.Store(1 << 30)
 	}
 	server.awaitAlerts()
-	check(t, p[0].add())
+	check(t, p[0].write(1))
 
 	variables := strings.NewReplacer("$job", "kv", "$group", ".+", "$__rate_interval", "1m")
 	for _, query := range dashboardQueries(t) {
@@ -179,7 +194,7 @@ func TestAlertsFireAndEnd(t *testing.T) {
 func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 	t.Parallel()
 	p := newPatients(t)
-	check(t, p[0].add())
+	check(t, p[0].write(1))
 	rules, err := os.ReadFile("alerts.yaml")
 	check(t, err)
 	missing := regexp.MustCompile(`raftactor_\w+`).
@@ -187,7 +202,7 @@ func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 	p[2].close() // the others have a problem
 	eventually(t, func() error {
 		for _, each := range p[:2] {
-			_ = each.sum.Remove(t.Context(), 99) // a rejection
+			_ = each.diary.Remove(t.Context(), 99) // a rejection
 			page := httptest.NewRecorder()
 			each.metrics.Config.Handler.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
 			missing = slices.DeleteFunc(missing, func(name string) bool {
@@ -195,7 +210,7 @@ func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 			})
 		}
 		if len(missing) > 0 {
-			return errors.Join(fmt.Errorf("no process exports %v", missing), p[0].add())
+			return errors.Join(fmt.Errorf("no process exports %v", missing), p[0].write(1))
 		}
 		return nil
 	})

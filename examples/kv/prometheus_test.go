@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -25,11 +26,12 @@ type prometheusServer struct {
 }
 
 // startPrometheus has it scrape the processes, with the rules of alerts.yaml. These wait for two
-// seconds instead of minutes.
+// seconds, and look back for seconds instead of minutes.
 func startPrometheus(t *testing.T, processes []*patient) *prometheusServer {
 	rules, err := os.ReadFile("alerts.yaml")
 	check(t, err)
 	rules = regexp.MustCompile(`(?m)^( +for:) \w+$`).ReplaceAll(rules, []byte("$1 2s"))
+	rules = bytes.ReplaceAll(rules, []byte("m])"), []byte("s])"))
 	var targets []string
 	for _, p := range processes {
 		targets = append(targets, p.metrics.Listener.Addr().String())
@@ -90,10 +92,10 @@ func (s *prometheusServer) awaitSeries(query string) {
 }
 
 // awaitAlerts waits until these alerts fire. Without any, it waits until none fires or is pending,
-// except those about the load: the test's machine may be busy, and its leaders change often.
+// except that about the CPU: the test's machine may be busy.
 func (s *prometheusServer) awaitAlerts(names ...string) {
 	s.t.Helper()
-	query := `ALERTS{alertname!~"RaftShortOfCPU|RaftLeaderChangesOften"}`
+	query := `ALERTS{alertname!="RaftShortOfCPU"}`
 	if len(names) > 0 {
 		query = `ALERTS{alertstate="firing"}`
 	}
