@@ -35,7 +35,8 @@ func isDiskFull(storage node.Storage) bool {
 // with little room report it to the leader, and drop entries that do not fit.
 type diskRoom struct {
 	*core
-	outbox *outbox
+	outbox  *outbox
+	catchUp *catchUp
 
 	// ownBytes and majorityBytes are the room that is left for the commands of this turn.
 	ownBytes, majorityBytes int64
@@ -232,8 +233,16 @@ func (d *diskRoom) allows(message node.Message) bool {
 		return true
 	}
 	d.droppedThrough = max(d.droppedThrough, last.Index)
+	d.catchUp.restart() // the member is not ready until it has the committed entries
 	d.report(m.From, bytes)
 	return false
+}
+
+// onChunk ends the readiness of a member that needs a snapshot for which it may have no room.
+func (d *diskRoom) onChunk(chunk *node.SnapshotChunk) {
+	if chunk.Offset == 0 && d.storage.Stats().DiskNearlyFull {
+		d.catchUp.restart()
+	}
 }
 
 func (d *diskRoom) hasEntry(e *node.Entry) bool {

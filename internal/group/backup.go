@@ -6,6 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
 
@@ -25,9 +27,27 @@ func (g *Group) runningMember(ctx context.Context) *actor.PID {
 	return g.entries[0]
 }
 
+// backupMember is runningMember, but the leader replaces a follower that lacks room on its disk:
+// that one may drop entries and snapshots, and so never have all commands.
+func (g *Group) backupMember(ctx context.Context) *actor.PID {
+	status, err := g.Status(ctx)
+	if err != nil {
+		return g.entries[0]
+	}
+	leader := raftstatus.Member(status, status.Leader).GetAddress()
+	isFull := raftstatus.Has(status, raft.Problem_DISK_FULL, raft.Problem_DISK_NEARLY_FULL)
+	switch {
+	case isFull && status.Leader != status.Id && leader != "":
+		return MembersAt(g.cfg.Name, leader)[0]
+	case len(g.entries) > 1:
+		return MembersAt(g.cfg.Name, status.Address)[0]
+	}
+	return g.entries[0]
+}
+
 // Backup writes a copy of the group's state, with all commands that were acknowledged before.
 func (g *Group) Backup(ctx context.Context, w io.Writer) error {
-	meta, state, err := g.client.OpenSnapshot(ctx, g.runningMember(ctx))
+	meta, state, err := g.client.OpenSnapshot(ctx, g.backupMember(ctx))
 	if err != nil {
 		return g.Explain(err)
 	}

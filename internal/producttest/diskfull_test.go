@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -87,12 +88,12 @@ func expectTextBytes(t *testing.T, want int, values ...*textValue) {
 	}
 }
 
-func reportsFullDisk(t *testing.T, v *textValue) bool {
+func textReports(t *testing.T, v *textValue, kind raft.Problem_Kind) bool {
 	t.Helper()
 	status, err := v.Status(patient(t))
 	must(t, err)
 	return slices.ContainsFunc(status.Problems, func(p *raft.Problem) bool {
-		return p.Kind == raft.Problem_DISK_FULL
+		return p.Kind == kind
 	})
 }
 
@@ -102,8 +103,11 @@ func expectRoom(t *testing.T, values []*textValue) {
 	time.Sleep(3 * time.Second)
 	_, err := values[0].Propose(patient(t), strings.Repeat("x", textBytes))
 	must(t, err)
-	if slices.ContainsFunc(values, func(v *textValue) bool { return reportsFullDisk(t, v) }) {
-		t.Error("a member still reports a full disk")
+	for _, v := range values {
+		if textReports(t, v, raft.Problem_DISK_FULL) ||
+			textReports(t, v, raft.Problem_SNAPSHOT_FAILED) {
+			t.Error("a member still reports a full disk, or a failed snapshot")
+		}
 	}
 }
 
@@ -118,7 +122,7 @@ func TestAGroupThatOutgrowsItsVolumesOnlyRefusesCommands(t *testing.T) {
 				values := openText(t, "text", processes...)
 				size := outgrow(t, values[0])
 				if !slices.ContainsFunc(values, func(v *textValue) bool {
-					return reportsFullDisk(t, v)
+					return textReports(t, v, raft.Problem_DISK_FULL)
 				}) {
 					t.Error("no member reports a full disk")
 				}
@@ -168,7 +172,10 @@ func TestAFollowerWithAFullDiskFallsBehindAndCatchesUp(t *testing.T) {
 			_, err := values[0].Propose(patient(t), strings.Repeat("x", textBytes))
 			must(t, err)
 		}
-		eventually(t, "the report", func() bool { return reportsFullDisk(t, values[2]) })
+		eventually(t, "the report", func() bool {
+			return textReports(t, values[2], raft.Problem_DISK_FULL)
+		})
+		must(t, values[2].Backup(patient(t), io.Discard)) // from the leader
 		processes[2].Disk.Heal()
 		expectTextBytes(t, commands*textBytes, values[2])
 	})
