@@ -35,6 +35,7 @@ type episode struct {
 	// flooder is the group that floods narrow links, or nil.
 	flooder       *group
 	hasWrongClock bool
+	areDisksFull  bool
 	shrinks       map[*group]*shrink
 }
 

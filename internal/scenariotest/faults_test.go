@@ -33,6 +33,7 @@ var faults = map[string]func(*scenario, *program){
 
 	"panic everywhere": func(s *scenario, _ *program) { s.poison(s.members...) },
 	"all disks slow":   (*scenario).slowAllDisks,
+	"all disks full":   (*scenario).fillAllDisks,
 	"flood":            (*scenario).flood,
 }
 
@@ -67,6 +68,9 @@ func (s *scenario) endFaults() {
 		for _, g := range s.groups {
 			p.ail(g, nil)
 		}
+	}
+	if s.episode.areDisksFull { // a store notices its room in a second, and its leader in another
+		time.Sleep(2 * time.Second)
 	}
 }
 
@@ -207,6 +211,26 @@ func (s *scenario) fillDisk(p *program) {
 	s.afflict(p, s.groups, fullDisk)
 	p.Disk.Fill(pick(s, []int64{0, 64 << 10, 512 << 10}))
 	s.burden(pick(s, s.groups), 24, 48<<10)
+}
+
+// fillAllDisks leaves all programs less room than the commands need that follow.
+func (s *scenario) fillAllDisks(*program) {
+	e := s.episode
+	e.areDisksFull = true
+	for _, p := range s.members {
+		e.victims[p] = true
+		s.afflictIfWell(p, fullDisk)
+		p.Disk.Fill(pick(s, []int64{0, 64 << 10, 512 << 10}))
+	}
+	s.burden(pick(s, s.groups), 24, 48<<10)
+}
+
+func (s *scenario) afflictIfWell(p *program, i illness) {
+	for _, g := range s.groups {
+		if s.episode.illnesses[seat{p, g}] == 0 {
+			s.afflict(p, []*group{g}, i)
+		}
+	}
 }
 
 // burden has the client propose commands, one after the other.

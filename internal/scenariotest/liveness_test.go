@@ -2,6 +2,8 @@ package scenariotest
 
 import (
 	"context"
+	"errors"
+	"io"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -24,6 +26,9 @@ func (s *scenario) checkLiveness(g *group) {
 	if e.has(g, panics, hungMachine) && g.isDoomed.Load() {
 		s.checkDeletionOfFailed(g)
 	}
+	if e.areDisksFull && e.faultCount.Load() == 1 && e.shrinks[g] == nil {
+		s.checkFullDisks(g)
+	}
 	if !e.mustAnswer(g) || g == e.flooder {
 		return
 	}
@@ -38,6 +43,9 @@ func (s *scenario) checkLiveness(g *group) {
 		}
 	}
 	slack := syncsPerAnswer * e.slowSync
+	if e.has(g, fullDisk) { // large commands fill segments, and each new one takes seven syncs
+		slack *= 3
+	}
 	if !s.allServe(fit, "after the last fault", recoveryTime+slack, recoveryTime+slack) {
 		return
 	}
@@ -58,6 +66,26 @@ func (s *scenario) checkLiveness(g *group) {
 	if _, term := s.leaderOf(g); term > firstTerm+calmTermsMax {
 		s.report("liveness: the term of %v rises from %d to %d", g, firstTerm, term)
 	}
+}
+
+// checkFullDisks requires that full disks stop nothing but commands, and those with a clear error.
+func (s *scenario) checkFullDisks(g *group) {
+	time.Sleep(recoveryTime - time.Since(s.episode.lastChange))
+	inParallel(replicasOf(g, s.all), func(r *replica) {
+		ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
+		defer cancel()
+		err := r.propose(ctx, 48<<10)
+		if errors.Is(err, raft.ErrNoSpace) {
+			err = nil
+		}
+		// A follower that has no room for the entries of a majority falls behind.
+		if leader, _ := s.leaderOf(g); r.program == leader || r.program == s.client {
+			err = errors.Join(err, r.query(ctx))
+		}
+		if err = errors.Join(err, r.Backup(ctx, io.Discard)); err != nil {
+			s.report("liveness: %v does not serve with full disks: %v", r, err)
+		}
+	})
 }
 
 // allServe requires that each replica serves calls within a limit. It repeats them for some time.

@@ -56,7 +56,7 @@ func (s *scenario) checkReadiness(r *replica) {
 		return
 	}
 	err := r.serves(context.Background(), servingTime+syncsPerAnswer*s.episode.slowSync)
-	if err == nil {
+	if err == nil || errors.Is(err, raft.ErrNoSpace) { // the disks of other members may be full
 		return
 	}
 	if !r.isReady() { // a slow machine may catch up in the next seconds
