@@ -38,19 +38,23 @@ func gradeOf(s *Status) grade {
 	return gradeFit
 }
 
-// checkReadMember asks for the status of a member in another system that gets linearizable reads,
-// but no commands.
+// checkReadMember asks for the status of a member in another system for which a linearizable read
+// waits.
 func (w *clientWorker) checkReadMember(now int64) {
 	c, route := w.client, w.client.route.Load()
-	if now < w.checkAt || route == nil || route.isLocal || c.proposals.isUsed() {
+	if now < w.checkAt || route == nil || route.isLocal {
 		return
 	}
-	w.checkAt = now + int64(memberCheckInterval/clientTick)
-	isLinearizable := func(o *clientRequest) bool { return !o.first.AllowStale && o.onlyMember == nil }
-	if len(c.queries.matching(isLinearizable)) > 0 {
-		w.checked = route
+	w.checkAt = now + lateTicks
+	if len(c.queries.matching(w.isLateRead)) > 0 {
+		w.checked, w.checkAt = route, now+int64(memberCheckInterval/clientTick)
 		w.requestStatus(route.pid)
 	}
+}
+
+// isLateRead reports whether a query is late that any member can answer.
+func (w *clientWorker) isLateRead(o *clientRequest) bool {
+	return !o.first.AllowStale && o.onlyMember == nil && w.isLate(o)
 }
 
 // onChecked looks for the leader if the status of the checked member shows that it is unwell.

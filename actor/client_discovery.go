@@ -95,7 +95,11 @@ func (w *clientWorker) onStatus(s *Status) {
 			w.unwell == route && gradeOf(s) == gradeFit
 		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
 			c.route.Store(c.resolve(from))
-			for _, o := range c.proposals.matching(w.isLate) {
+			late := c.proposals.matching(w.isLate)
+			if w.unwell == route {
+				late = append(late, c.queries.matching(w.isLateRead)...)
+			}
+			for _, o := range late {
 				if o.to == route {
 					w.stopWaiting(o)
 				}
