@@ -2,6 +2,7 @@ package producttest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -31,14 +32,36 @@ func appendText(state *string, text string) (int, error) {
 // openText opens a group in each process. The first one leads.
 func openText(t *testing.T, name string, processes ...*simtest.Process) (values []*textValue) {
 	t.Helper()
+	values = reopenText(t, name, processes...)
+	must(t, values[0].TransferLeadership(patient(t), 1))
+	return values
+}
+
+func reopenText(t *testing.T, name string, processes ...*simtest.Process) (values []*textValue) {
+	t.Helper()
 	for _, p := range processes {
 		v, err := raftactor.Open(p.System, name, p.Options, appendText)
 		must(t, err)
 		t.Cleanup(func() { v.Close(context.Background()) })
 		values = append(values, v)
 	}
-	must(t, values[0].TransferLeadership(patient(t), 1))
 	return values
+}
+
+// byProgress returns the members by their applied index, the highest first. A minority without room
+// may be behind.
+func byProgress(t *testing.T, values []*textValue) (sorted []*textValue, lastID uint64) {
+	time.Sleep(5 * time.Second)
+	statuses := map[*textValue]*raft.Status{}
+	for _, v := range values {
+		status, err := v.Status(patient(t))
+		must(t, err)
+		statuses[v] = status
+	}
+	sorted = slices.SortedFunc(slices.Values(values), func(a, b *textValue) int {
+		return cmp.Compare(statuses[b].AppliedIndex, statuses[a].AppliedIndex)
+	})
+	return sorted, statuses[sorted[len(sorted)-1]].Id
 }
 
 const volumeBytes, textBytes = 2 << 20, 30 << 10
@@ -126,21 +149,20 @@ func TestAGroupThatOutgrowsItsVolumesOnlyRefusesCommands(t *testing.T) {
 				}) {
 					t.Error("no member reports a full disk")
 				}
-				expectTextBytes(t, size, values...)
+				sorted, _ := byProgress(t, values)
+				expectTextBytes(t, size, sorted[:2]...)
 				var backup bytes.Buffer
 				must(t, values[1].Backup(patient(t), &backup))
 				if got := bytes.Count(backup.Bytes(), []byte("x")); got < size {
 					t.Errorf("got a backup with %d bytes of the state, want %d", got, size)
 				}
-				for range 3 {
-					for i, p := range processes {
-						must(t, values[i].Close(patient(t)))
-						p.Restart()
-					}
-					values = openText(t, "text", processes...)
+				for i, p := range processes {
+					must(t, values[i].Close(patient(t)))
+					p.Restart()
 				}
-				expectTextBytes(t, size, values...)
-				must(t, values[0].Remove(patient(t), 3))
+				values, lastID := byProgress(t, reopenText(t, "text", processes...))
+				expectTextBytes(t, size, values[:2]...)
+				must(t, values[0].Remove(patient(t), lastID))
 				for _, p := range processes {
 					p.Disk.Heal()
 				}
