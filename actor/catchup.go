@@ -1,15 +1,17 @@
 package raft
 
 import (
+	"math"
 	"sync/atomic"
+	"time"
 
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 )
 
-// catchUp finds out when the machine has reached the leader's commit index, after the start and
-// after each longer time without a leader. A heartbeat does not show that: it has no index beyond
-// the follower's log. A read index does.
+// catchUp finds out when the machine has reached the leader's commit index, after the start, after
+// each longer time without a leader, and after the member has lacked committed entries for seconds.
+// A heartbeat does not show that: it has no index beyond the follower's log. A read index does.
 type catchUp struct {
 	*core
 	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
@@ -19,6 +21,12 @@ type catchUp struct {
 	askAt int64
 	// isAsking: the node has a request, which it repeats until it succeeds or fails.
 	isAsking bool
+	// leaderCommit is the highest commit index that a leader has named, and missing times the entries
+	// up to there that the member lacks, for example because its disk is full.
+	leaderCommit Index
+	missing      backlog
+	// group is the id of the member's group. A namesake's indices mean nothing.
+	group node.GroupID
 }
 
 func (c *catchUp) restart() {
@@ -41,7 +49,16 @@ func (c *catchUp) needsReadIndex() bool {
 	return true
 }
 
+// ticksUntilDue returns the time after which the member has to look at its missing entries again.
+func (c *catchUp) ticksUntilDue() int64 {
+	if c.missing.isEmpty() || !c.isDone {
+		return math.MaxInt64
+	}
+	return int64(c.cfg.ticks(c.cfg.ElectionTimeout))
+}
+
 func (c *catchUp) onReadIndex(index Index) {
+	c.leaderCommit = max(c.leaderCommit, index)
 	if c.isAsking = false; !c.isDone {
 		c.target.CompareAndSwap(0, uint64(index))
 	}
@@ -49,8 +66,26 @@ func (c *catchUp) onReadIndex(index Index) {
 
 func (c *catchUp) onReadFailed() { c.isAsking = false }
 
-// update notifies the keeper when the machine has reached the target.
-func (c *catchUp) update(applied Index) {
+// onMessage records the leader's commit index, also from entries that the member cannot store.
+func (c *catchUp) onMessage(message node.Message) {
+	m, ok := message.(*node.AppendEntries)
+	if ok && m.Commit > c.leaderCommit && m.From == c.node.Leader() && m.Term == c.node.Term() &&
+		m.Group == c.group {
+		c.leaderCommit = m.Commit
+	}
+}
+
+// update notifies the keeper when the machine has reached the target, and begins again if the
+// member has fallen behind.
+func (c *catchUp) update(s *node.Status, applied Index) {
+	c.group = s.Group
+	c.missing.update(s.Commit, c.leaderCommit, c.clock)
+	if c.cfg.isTooLate(time.Duration(c.missing.delay(c.clock)) * c.cfg.TickInterval) {
+		if c.isDone {
+			c.restart()
+		}
+		return
+	}
 	if target := c.target.Load(); !c.isDone && target != 0 && uint64(applied) >= target {
 		c.isDone = true
 		c.notify(keeper.CaughtUp{})

@@ -545,7 +545,8 @@ const (
 	Problem_TRANSPORT Problem_Kind = 20
 	// This member has a newer version than other members. Commands that need it are rejected.
 	Problem_UPGRADING Problem_Kind = 21
-	// The member has not reached the leader's commit index since its start, or since it was cut off.
+	// The member has not reached the leader's commit index since its start, or since it was cut
+	// off, or has lacked committed entries for 3/4 of Config.RequestTimeout.
 	Problem_CATCHING_UP Problem_Kind = 22
 	// The member is meant to vote, and does not yet. Do not stop another member.
 	Problem_AWAITING_VOTE Problem_Kind = 23

@@ -402,3 +402,21 @@ func TestALeaderWithAFullDiskHandsOver(t *testing.T) {
 		w.awaitLeader(0, 30*time.Second)
 	})
 }
+
+func TestAFollowerThatLacksCommittedEntriesIsNotReady(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.processes[2].Disk.Fill(0)
+		for w.status(2).LastIndex+10 > w.status(0).LastIndex { // until it drops entries
+			add(w.T, w.values[0], 1)
+		}
+		time.Sleep(4 * time.Second)
+		if w.isReady(2) {
+			w.Errorf("got %v, want a member that is not ready", w.status(2))
+		}
+		w.heal()
+		eventually(w.T, "readiness", func() bool { return w.isReady(2) })
+		if got, want := w.status(2).AppliedIndex, w.status(0).CommitIndex; got != want {
+			w.Errorf("got a ready member at %d, want %d", got, want)
+		}
+	})
+}
