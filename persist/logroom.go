@@ -19,7 +19,7 @@ func lastReserve(segmentBytes int64) int64 {
 	return max(segmentBytes/2, min(2*segmentBytes, 256<<10), smallSegmentBytes)
 }
 
-// smallSegmentBytes is the least size to which a segment is shortened. Three of its blocks have no
+// smallSegmentBytes is the usual least size of a shortened segment. Three of its blocks have no
 // entries.
 const smallSegmentBytes = 16 * format.BlockBytes
 
@@ -75,10 +75,10 @@ func (s *Store) entryRoom() int64 {
 	return s.roomAbove(lastReserve(s.opts.SegmentBytes)/4*3) - s.logRoom.unwrittenBytes.Load()
 }
 
-// lastRoom returns the size of the largest batch that leaves a quarter of the reserve.
+// lastRoom returns the size of the largest batch that leaves half of the reserve.
 func (s *Store) lastRoom() int64 {
 	rest := s.logRoom.restBytes.Load()
-	room := s.usableBytes() + rest - lastReserve(s.opts.SegmentBytes)/4
+	room := s.usableBytes() + rest - lastReserve(s.opts.SegmentBytes)/2
 	return max(min(rest, room), room-rest) - s.logRoom.unwrittenBytes.Load()
 }
 
@@ -142,9 +142,10 @@ func (m *member) NeedRoom(bytes int64) (isFull bool) {
 // IsFull reports whether the store refuses commands until an operator makes room.
 func (m *member) IsFull() bool { return m.store.isFull() }
 
-// segmentBytesWithin returns the size of a new segment that leaves the last reserve, or else most
-// of it. That reserve must be outside the newest segment, because a restart needs a new one.
+// segmentBytesWithin returns the size of a new segment that leaves the last reserve, or else half
+// of the rest. Some room must be outside the newest segment, because a restart needs a new one.
 func segmentBytesWithin(usableBytes, segmentBytes, least int64) int64 {
 	reserve := lastReserve(segmentBytes)
-	return format.RoundUp(max(usableBytes-reserve, reserve/16, smallSegmentBytes, least))
+	small := min(max(reserve/16, smallSegmentBytes), usableBytes/2)
+	return format.RoundUp(max(usableBytes-reserve, small, segmentBytesMin, least))
 }
