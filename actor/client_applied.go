@@ -96,13 +96,15 @@ type appliedStream struct {
 
 	// next is the first index that was not received. Zero: the stream has not started yet.
 	next Index
-	// failures counts the members that were tried since the last start, and resume is the lowest
-	// index that one of them has offered instead of next, or zero.
+	// failures counts the subscriptions that have failed since the last start.
 	failures int
-	resume   Index
+	// passed are the members that have failed or stalled since one has last served, and resume is
+	// the lowest index that one of them has offered instead of next, or zero.
+	passed []*actor.PID
+	resume Index
 
-	// group is the id of the group to which next belongs, or zero. metOtherGroup: a member that was
-	// tried since the last start has another one.
+	// group is the id of the group to which next belongs, or zero. metOtherGroup: a passed member
+	// has another one.
 	group         uint64
 	metOtherGroup bool
 
@@ -113,9 +115,9 @@ type appliedStream struct {
 	granted, grantedBytes uint64
 
 	// choices come while the stream has a member. chosen is the next member, or nil for the next in
-	// turn. stalled is one that has stopped delivering, and is passed over until another delivers.
-	choices         chan memberChoice
-	chosen, stalled *actor.PID
+	// turn.
+	choices chan memberChoice
+	chosen  *actor.PID
 }
 
 // run subscribes at one member after the other.
@@ -123,45 +125,79 @@ func (s *appliedStream) run(ctx context.Context) error {
 	if s.client.unusable != nil {
 		return s.client.unusable
 	}
-	for attempt := 0; ; attempt++ {
+	for member := s.client.members[0]; ; {
 		s.client.worker.post(membersNeeded{})
-		members := *s.client.known.Load()
-		isChosen := func(m *actor.PID) bool { return m.Equal(s.chosen) }
-		if k := slices.IndexFunc(members, isChosen); k >= 0 {
-			attempt = k
-		}
-		member := members[attempt%len(members)]
 		s.chosen = nil
-		resume, err := Index(0), error(nil)
-		if s.stalled == nil || !isSameMember(member, s.stalled) || s.failures > len(members) {
-			resume, err = s.stream(ctx, member)
-		}
+		resume, err := s.stream(ctx, member)
 		if err != nil || s.isEnded {
 			return err
 		}
-		if s.chosen != nil {
-			continue
+		if s.chosen == nil {
+			if err := s.onFailure(ctx, member, resume); err != nil {
+				return err
+			}
 		}
-		s.client.askForDeletion(s.group, member)
-		s.failures++
-		if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
-			s.resume = resume
-		}
-		if s.client.deletion.isDeleted(s.group) {
-			return keeper.ErrDeleted
-		}
-		if s.resume != 0 && s.failures >= len(members) {
-			return &CompactedError{Requested: s.next, FirstAvailable: s.resume}
-		}
-		if s.metOtherGroup && s.failures >= len(members) {
-			return otherGroupError{}
-		}
-		s.messages, s.choices = nil, nil
-		pause := min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax)
-		if _, _, err := s.receive(ctx, pause); err != nil {
+		if member, err = s.nextMember(member); err != nil {
 			return err
 		}
 	}
+}
+
+// onFailure records that a subscription has failed, and pauses.
+func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume Index) error {
+	s.client.askForDeletion(s.group, member)
+	s.failures, s.passed = s.failures+1, append(s.passed, member)
+	if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
+		s.resume = resume
+	}
+	s.messages, s.choices = nil, nil
+	_, _, err := s.receive(ctx, min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax))
+	if err == nil && s.client.deletion.isDeleted(s.group) {
+		return keeper.ErrDeleted
+	}
+	return err
+}
+
+// nextMember returns the chosen member or the next in turn, unless they were passed. When all were,
+// it returns the reason why none can continue the stream, or begins another round.
+func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
+	members := s.client.Members()
+	k := slices.IndexFunc(members, last.Equal) + 1
+	members = slices.Concat(members[k:], members[:k])
+	if s.chosen != nil {
+		members = slices.Insert(members, 0, s.chosen)
+	}
+	for _, m := range members {
+		if !slices.ContainsFunc(s.passed, func(p *actor.PID) bool { return isSameMember(p, m) }) {
+			return m, nil
+		}
+	}
+	switch {
+	case s.resume != 0:
+		return nil, &CompactedError{Requested: s.next, FirstAvailable: s.resume}
+	case s.metOtherGroup:
+		return nil, otherGroupError{}
+	}
+	s.endRound()
+	return members[0], nil
+}
+
+func (s *appliedStream) endRound() { s.passed, s.resume, s.metOtherGroup = nil, 0, false }
+
+// staysAfter reports whether the stream keeps its member after a check.
+func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence time.Duration) bool {
+	if !c.isEscape {
+		s.endRound()
+	} else if silence >= memberCheckInterval/2 {
+		s.passed = append(s.passed, member)
+	}
+	// A member that still delivers is better than one that lacks the next command.
+	stays := c.member.Equal(member) ||
+		c.firstIndex > s.next && s.next != 0 && !slices.Contains(s.passed, member)
+	if !stays {
+		s.chosen = c.member
+	}
+	return stays
 }
 
 // stream yields the commands from one member until the subscription fails. Then resume is the first
@@ -185,11 +221,8 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 		}
 		if choice, ok := message.(memberChoice); ok {
 			silence += waited
-			if isReady = choice.member.Equal(member); isReady {
+			if isReady = !choice.isEscape; s.staysAfter(choice, member, silence) {
 				continue
-			}
-			if s.chosen = choice.member; choice.isEscape && silence >= memberCheckInterval/2 {
-				s.stalled = member
 			}
 			return 0, nil
 		}
@@ -201,7 +234,7 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 				return 0, nil
 			}
 			isStarted, previous, s.next = true, m.PreviousIndex, Index(m.PreviousIndex+1)
-			s.failures, s.resume, s.metOtherGroup, s.stalled = 0, 0, false, nil
+			s.failures = 0
 		case *Applied:
 			if !isStarted || m.PreviousIndex != previous || m.Index <= previous ||
 				m.Number != s.number+1 {
@@ -209,6 +242,7 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 			}
 			previous, s.next, s.number = m.Index, Index(m.Index+1), m.Number
 			s.group = cmp.Or(s.group, m.GroupId)
+			s.endRound()
 			s.bytes += m.CreditBytes()
 			s.isEnded = !s.yield(Command{
 				Index: s.next - 1, Term: Term(m.Term), Time: time.Unix(0, m.TimeUnixNano).UTC(),

@@ -1,10 +1,8 @@
 package raft
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -65,55 +63,53 @@ func (w *clientWorker) onChecked(s *Status) {
 	w.checked = nil
 }
 
-// A memberChoice is the member that serves a stream best.
+// A memberChoice is the member that serves a stream best, with the first index in its log.
 type memberChoice struct {
-	member *actor.PID
+	member     *actor.PID
+	firstIndex Index
 	// isEscape: the stream's present member has a lower grade.
 	isEscape bool
 }
 
-// chooseMembers sends a choice after each check at which a member is ready. Of those with the best
-// grade, a stream prefers the members in this actor system, and then its present one.
+// chooseMembers sends a choice after each check at which a member is ready.
 func (c *Client) chooseMembers(
 	ctx context.Context, present *actor.PID, choices chan<- memberChoice,
 ) {
-	rank := func(m *actor.PID) int {
-		switch isLocal := async.IsLocal(c.system, m); {
-		case m.Equal(present) && isLocal:
-			return 0
-		case isLocal:
-			return 1
-		case m.Equal(present):
-			return 2
-		}
-		return 3
-	}
-	check := func(m *actor.PID) grade {
-		ctx, cancel := context.WithTimeout(ctx, memberCheckInterval)
-		defer cancel()
-		s, _ := requestStatus(ctx, c.system, m, &GetStatus{}, c.closed)
-		return gradeOf(s)
-	}
 	for async.Sleep(ctx, memberCheckInterval) == nil {
-		members := c.Members()
-		slices.SortStableFunc(members, func(a, b *actor.PID) int {
-			return cmp.Compare(rank(a), rank(b))
-		})
-		chosen, best := present, gradeNotReady
-		for k := 0; k < len(members) && best < gradeFit; k++ {
-			if g := check(members[k]); g > best {
-				chosen, best = members[k], g
-			}
-		}
-		if best == gradeNotReady {
+		choice, isReady := c.chooseMember(ctx, present)
+		if !isReady {
 			c.worker.post(membersNeeded{})
 			continue
 		}
 		select {
-		case choices <- memberChoice{chosen, rank(chosen) > rank(present)}:
+		case choices <- choice:
 		case <-ctx.Done():
 		}
 	}
+}
+
+// chooseMember returns a member with the best grade. It prefers one in this actor system, and then
+// the present one.
+func (c *Client) chooseMember(ctx context.Context, present *actor.PID) (memberChoice, bool) {
+	check := func(m *actor.PID) *Status {
+		ctx, cancel := context.WithTimeout(ctx, memberCheckInterval)
+		defer cancel()
+		s, _ := requestStatus(ctx, c.system, m, &GetStatus{}, c.closed)
+		return s
+	}
+	choice, own := memberChoice{member: present}, gradeOf(check(present))
+	best := own
+	for _, m := range c.Members() {
+		isCloser := async.IsLocal(c.system, m) && !async.IsLocal(c.system, choice.member)
+		if isSameMember(m, present) || best == gradeFit && !isCloser {
+			continue
+		}
+		s := check(m)
+		if g := gradeOf(s); g > best || g == best && g != gradeNotReady && isCloser {
+			choice, best = memberChoice{m, Index(s.FirstIndex), g > own}, g
+		}
+	}
+	return choice, best != gradeNotReady
 }
 
 // isSameMember reports whether two PIDs mean one member. The id 0 stands for any at its address.

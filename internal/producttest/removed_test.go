@@ -284,3 +284,32 @@ func TestAClientsStreamsLeaveASlowMember(t *testing.T) {
 		expectToKeepUp(t, members[0], followers)
 	})
 }
+
+// The first member is fit, and lacks the command. The next two would wait for it for ever.
+func TestAStreamPassesOverSeveralMembersThatAreCutOff(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(5)
+		p[0].Options.Limits = raft.Limits{SnapshotEntries: 10, RetainEntries: -1}
+		members := openSum(t, p...)
+		p[1].Cut(p[0], p[3], p[4])
+		p[2].Cut(p[0], p[3], p[4])
+		add(t, members[0], 1)
+		s, err := members[0].Status(patient(t))
+		must(t, err)
+		for range 30 {
+			add(t, members[0], 1)
+		}
+		var pids []*actor.PID
+		for _, m := range members {
+			pids = append(pids, m.PID())
+		}
+		client := raft.NewClient(p[0].System, pids...)
+		defer client.Close()
+		for command, err := range client.Applied(patient(t), raft.Index(s.LastIndex)) {
+			if err != nil || uint64(command.Index) != s.LastIndex {
+				t.Errorf("got the index %d, %v, want %d", command.Index, err, s.LastIndex)
+			}
+			break
+		}
+	})
+}
