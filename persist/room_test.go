@@ -123,7 +123,7 @@ func TestSegmentsThatTheVolumeCannotHoldGiveWayToTheDefault(t *testing.T) {
 		"half":              {0, 2 << 20, standard},
 		"above the volume":  {0, 8 << 20, standard},
 		"a volume in use":   {2 << 20, 512 << 10, standard},
-		"below the default": {volumeBytes, 64 << 10, 64 << 10},
+		"below the default": {volumeBytes - 384<<10, 64 << 10, 64 << 10},
 	} {
 		dir := t.TempDir()
 		for range 2 { // the store's own files leave the result as it is
