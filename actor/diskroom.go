@@ -13,9 +13,9 @@ import (
 
 // A limitedStorage knows the room on its disk, as that of package persist does.
 type limitedStorage interface {
-	// Room returns the bytes of the commands that the member may accept now: from clients, from
-	// its leader, and from a leader that has no majority without it.
-	Room() (proposedBytes, replicatedBytes, neededBytes int64)
+	// Room returns the bytes of the commands that the member may accept now, from clients and from
+	// its leader.
+	Room() (proposedBytes, replicatedBytes int64)
 	// NeedRoom has the store make room for a command, and reports whether it has given up.
 	NeedRoom(bytes int64) (isFull bool)
 	// IsFull reports whether the store refuses commands until an operator makes room.
@@ -30,11 +30,12 @@ func isDiskFull(storage node.Storage) bool {
 }
 
 // diskRoom keeps commands from filling the disks of a group, because a write without room stops the
-// member. The leader accepts a command only if its own disk has room, and those of a majority. An
-// entry that no majority can store would block elections and changes of members, too. Followers
-// with little room report it to the leader, and drop entries that do not fit.
+// member. The leader accepts a command only if its own disk has room, and those of a majority.
+// Followers with little room report it to the leader, and drop entries that do not fit. If a report
+// came too late, so that no majority can store an entry, the leader gives that entry up.
 type diskRoom struct {
 	*core
+	step    func(node.Event) []node.Action
 	outbox  *outbox
 	catchUp *catchUp
 
@@ -45,11 +46,13 @@ type diskRoom struct {
 	askedAt int64
 	sorted  []int64 // reused
 
-	// reportedBytes is the room that this follower has reported in reportedTerm.
+	// reportedBytes is the room that this follower has reported in term.
 	reportedBytes int64
-	reportedTerm  Term
-	// droppedThrough is the highest index of the entries that this follower has dropped.
-	droppedThrough Index
+	term          Term
+	// droppedBytes is the size of the entries that this follower has dropped in term, when its log
+	// ended at droppedAt. It is zero if the follower does not wait for room.
+	droppedBytes int64
+	droppedAt    Index
 }
 
 type roomReport struct {
@@ -77,7 +80,7 @@ func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *Rejected {
 	if isFirstOfTurn {
 		d.ownBytes, d.majorityBytes = math.MaxInt64, d.majorityRoom()
 		if isLimited {
-			d.ownBytes, _, _ = storage.Room()
+			d.ownBytes, _ = storage.Room()
 		}
 	}
 	bytes := int64(entryBytes + len(command))
@@ -112,25 +115,28 @@ func (d *diskRoom) majorityRoom() int64 {
 	if len(d.reports) == 0 {
 		return math.MaxInt64
 	}
-	return d.roomOfMajority(func(r roomReport) int64 { return r.FreeBytes }) -
-		int64(d.node.Status().UncommittedBytes)
+	room := d.roomOfMajority(func(p *node.PeerStatus) int64 {
+		if report, exists := d.reports[p.ID]; exists {
+			return report.FreeBytes
+		}
+		if p.Match == 0 {
+			return 0 // a new leader does not know yet whether it is down
+		}
+		return math.MaxInt64
+	})
+	return room - int64(d.node.Status().UncommittedBytes)
 }
 
-// roomOfMajority returns the highest room that enough live followers have for a majority. One
-// without a report has any room.
-func (d *diskRoom) roomOfMajority(roomOf func(roomReport) int64) int64 {
+// roomOfMajority returns the highest room that enough live followers have for a majority.
+func (d *diskRoom) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
 	s := d.node.Status()
 	d.sorted = d.sorted[:0]
-	for _, p := range s.Peers {
+	for i := range s.Peers {
+		p := &s.Peers[i]
 		isLive := p.TicksSinceContact <= uint64(d.cfg.ticks(d.cfg.ElectionTimeout))
-		if !isLive || !s.Configuration.IsVoter(p.ID) {
-			continue
+		if isLive && s.Configuration.IsVoter(p.ID) {
+			d.sorted = append(d.sorted, roomOf(p))
 		}
-		room := int64(math.MaxInt64)
-		if report, exists := d.reports[p.ID]; exists {
-			room = roomOf(report)
-		}
-		d.sorted = append(d.sorted, room)
 	}
 	needed := s.Configuration.VoterCount()/2 + 1
 	if s.Configuration.IsVoter(d.cfg.ID) {
@@ -146,10 +152,7 @@ func (d *diskRoom) roomOfMajority(roomOf func(roomReport) int64) int64 {
 // askFollowers asks the followers that lack room for a command to make some. It returns those whose
 // disks are full, if they leave no majority.
 func (d *diskRoom) askFollowers(bytes int64) (full []ID) {
-	isFull := func(r roomReport) bool {
-		return r.IsFull && r.FreeBytes < bytes &&
-			d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
-	}
+	isFull := func(r roomReport) bool { return d.isFull(r) && r.FreeBytes < bytes }
 	for id, report := range d.reports {
 		if _, isMember := d.node.Configuration().Member(id); !isMember {
 			delete(d.reports, id)
@@ -163,17 +166,24 @@ func (d *diskRoom) askFollowers(bytes int64) (full []ID) {
 		}
 	}
 	d.askedAt = d.clock
-	hope := d.roomOfMajority(func(r roomReport) int64 {
-		if isFull(r) {
-			return 0
-		}
-		return bytes
-	})
-	if hope > 0 {
+	if d.hasMajorityWithout(isFull) {
 		return nil
 	}
 	slices.Sort(full)
 	return full
+}
+
+func (d *diskRoom) isFull(r roomReport) bool {
+	return r.IsFull && d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
+}
+
+func (d *diskRoom) hasMajorityWithout(isExcluded func(roomReport) bool) bool {
+	return d.roomOfMajority(func(p *node.PeerStatus) int64 {
+		if isExcluded(d.reports[p.ID]) {
+			return 0
+		}
+		return 1
+	}) > 0
 }
 
 // onPeer handles the question of a leader, or the report of a follower.
@@ -190,38 +200,75 @@ func (d *diskRoom) onPeer(from ID, room *node.DiskRoom) {
 			d.reports = map[ID]roomReport{}
 		}
 		d.reports[from] = roomReport{*room, d.clock}
+		isStuck := func(r roomReport) bool { return r.HasDropped && d.isFull(r) }
+		if isStuck(d.reports[from]) && !d.hasMajorityWithout(isStuck) {
+			d.step(&node.FollowersFull{})
+		}
 	}
 }
 
 // report sends the room of this member to its leader, which lacks wantedBytes, or zero.
 func (d *diskRoom) report(leader ID, wantedBytes int64) {
-	room := &node.DiskRoom{FreeBytes: ampleBytes}
+	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: d.droppedBytes > 0}
 	if storage, isLimited := d.storage.(limitedStorage); isLimited {
-		free, _, _ := storage.Room()
-		room.FreeBytes = min(max(free, 0), ampleBytes)
+		room.FreeBytes = d.freeBytes(storage)
+		wantedBytes = max(wantedBytes, d.droppedBytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes)
 	}
 	d.reportedBytes = room.FreeBytes
 	d.outbox.peerMessages.envelope(leader).Room = room
 }
 
-// allows reports whether the disk has room for a message. The leader repeats one that is dropped.
+// freeBytes returns the room of this follower for new commands, which come after dropped ones.
+func (d *diskRoom) freeBytes(storage limitedStorage) int64 {
+	if d.droppedBytes > 0 {
+		return 0
+	}
+	free, _ := storage.Room()
+	return min(max(free, 0), ampleBytes)
+}
+
+// allows reports whether the node may get a message.
 func (d *diskRoom) allows(message node.Message) bool {
-	m, hasEntries := message.(*node.AppendEntries)
 	storage, isLimited := d.storage.(limitedStorage)
-	if !hasEntries || !isLimited || len(m.Entries) == 0 {
+	if !isLimited || message.Head().Term < d.node.Term() {
 		return true
 	}
-	free, room, lastRoom := storage.Room()
-	first, last := &m.Entries[0], &m.Entries[len(m.Entries)-1]
-	if first.Index <= d.droppedThrough && first.Index > m.Commit {
-		room = lastRoom // no majority has stored the entries since this member dropped them
+	switch m := message.(type) {
+	case *node.Heartbeat:
+		d.onLeader(storage, &m.Header)
+	case *node.AppendEntries:
+		d.onLeader(storage, &m.Header)
+		return d.allowsEntries(storage, m)
 	}
-	if free = min(max(free, 0), ampleBytes); d.reportedTerm != m.Term {
-		d.reportedTerm, d.reportedBytes = m.Term, ampleBytes
+	return true
+}
+
+// onLeader keeps the leader informed. The room also changes while the group is idle, because other
+// groups and programs use the disk.
+func (d *diskRoom) onLeader(storage limitedStorage, h *node.Header) {
+	if d.term != h.Term {
+		d.term, d.reportedBytes, d.droppedBytes = h.Term, ampleBytes, 0
 	}
-	if change := free - d.reportedBytes; max(change, -change) > free/8 {
-		d.report(m.From, 0)
+	hadDropped := d.droppedBytes > 0
+	if hadDropped {
+		_, room := storage.Room()
+		if d.droppedBytes <= room || d.droppedAt != d.storage.Log().LastIndex() {
+			d.droppedBytes = 0
+		}
+	}
+	free := d.freeBytes(storage)
+	if change := free - d.reportedBytes; hadDropped || max(change, -change) > free/8 {
+		d.report(h.From, 0)
+	}
+}
+
+// allowsEntries drops entries that do not fit, and all later ones until there is room. The node
+// would reject the later ones, and the leader would then repeat them all in each round trip.
+func (d *diskRoom) allowsEntries(storage limitedStorage, m *node.AppendEntries) bool {
+	last := d.storage.Log().LastIndex()
+	if m.PrevIndex > last {
+		return d.droppedBytes == 0
 	}
 	bytes := int64(0)
 	for i := range m.Entries {
@@ -229,12 +276,13 @@ func (d *diskRoom) allows(message node.Message) bool {
 			bytes += int64(entryBytes + len(e.Data))
 		}
 	}
-	if bytes == 0 || bytes <= room || d.hasEntry(last) {
+	_, room := storage.Room()
+	if bytes == 0 || bytes <= room || d.hasEntry(&m.Entries[len(m.Entries)-1]) {
 		return true
 	}
-	d.droppedThrough = max(d.droppedThrough, last.Index)
+	d.droppedBytes, d.droppedAt = bytes, last
 	d.catchUp.restart() // the member is not ready until it has the committed entries
-	d.report(m.From, bytes)
+	d.report(m.From, 0)
 	return false
 }
 

@@ -42,10 +42,15 @@ func (n *Node) stepDownIfBlocked(ticks int) bool {
 	if n.members.voters.hasMajority(n.receivesEntries) {
 		return false
 	}
-	n.resign()
-	n.election.timeout += abstainTimeouts * n.cfg.ElectionTicks
+	n.abstain()
 	n.wasBlocked = true
 	return true
+}
+
+// abstain steps down, and leaves the next election to the other voters.
+func (n *Node) abstain() {
+	n.resign()
+	n.election.timeout += abstainTimeouts * n.cfg.ElectionTicks
 }
 
 func (n *Node) receivesEntries(id ID) bool {

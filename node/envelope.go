@@ -32,6 +32,8 @@ type DiskRoom struct {
 	WantedBytes int64
 	// FreeBytes is the size of the commands that the follower can accept.
 	FreeBytes int64
+	// HasDropped reports that the follower has dropped entries, and still lacks the room for them.
+	HasDropped bool
 	// IsFull reports that the follower's store cannot make the room that is wanted.
 	IsFull bool
 }

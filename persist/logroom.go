@@ -69,16 +69,11 @@ func (s *Store) roomAbove(reserve int64) int64 {
 // commandRoom returns the room for new commands, without regard to unwritten records.
 func (s *Store) commandRoom() int64 { return s.roomAbove(lastReserve(s.opts.SegmentBytes)) }
 
-// entryRoom returns the room for commands that a leader has accepted. They may use a quarter of
-// the reserve, because a follower that drops them falls behind.
+// entryRoom returns the size of the largest batch of commands that a leader has accepted. They may
+// use a quarter of the reserve, because a follower that drops them falls behind.
 func (s *Store) entryRoom() int64 {
-	return s.roomAbove(lastReserve(s.opts.SegmentBytes)/4*3) - s.logRoom.unwrittenBytes.Load()
-}
-
-// lastRoom returns the size of the largest batch that leaves half of the reserve.
-func (s *Store) lastRoom() int64 {
 	rest := s.logRoom.restBytes.Load()
-	room := s.usableBytes() + rest - lastReserve(s.opts.SegmentBytes)/2
+	room := s.usableBytes() + rest - lastReserve(s.opts.SegmentBytes)/4*3
 	return max(min(rest, room), room-rest) - s.logRoom.unwrittenBytes.Load()
 }
 
@@ -117,13 +112,12 @@ func (s *Store) remeasure() {
 	}
 }
 
-// Room returns the bytes of the commands that the member may accept now: from clients, from its
-// leader, and from a leader that has no majority without it. Package raft calls it, and the next
-// two methods.
-func (m *member) Room() (proposedBytes, replicatedBytes, neededBytes int64) {
+// Room returns the bytes of the commands that the member may accept now, from clients and from its
+// leader. Package raft calls it, and the next two methods.
+func (m *member) Room() (proposedBytes, replicatedBytes int64) {
 	s := m.store
 	reserve := lastReserve(s.opts.SegmentBytes) + s.logRoom.keptBytes.Load()
-	return s.roomAbove(reserve) - s.logRoom.unwrittenBytes.Load(), s.entryRoom(), s.lastRoom()
+	return s.roomAbove(reserve) - s.logRoom.unwrittenBytes.Load(), s.entryRoom()
 }
 
 // NeedRoom has the store make room for a command, and reports whether it has given up.

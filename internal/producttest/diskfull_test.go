@@ -213,3 +213,58 @@ func TestAStateThatFitsItsSmallVolumeIsNeverRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestAFullFollowerIsNotSentItsBacklogAgainAndAgain(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := withVolumes(w, 0, 0, volumeBytes/4)
+		processes[2].SetLink(simtest.Link{Delay: 2 * time.Millisecond})
+		values := openText(t, "text", processes...)
+		for _, size := range []int{200 << 10, 200 << 10, 200 << 10, 1} {
+			_, err := values[0].Propose(patient(t), strings.Repeat("x", size))
+			must(t, err)
+		}
+		time.Sleep(time.Second)
+		before := w.SentBytes()
+		time.Sleep(time.Second)
+		if got := w.SentBytes() - before; got > 10<<10 {
+			t.Errorf("got %d bytes in a second of an idle group, want only heartbeats", got)
+		}
+	})
+}
+
+// Another program fills the disks of the followers. The leader may not know that yet.
+func TestACommandThatNoMajorityCanStoreBlocksNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		voters, running int
+		notice          time.Duration
+	}{
+		"three voters":      {3, 3, time.Second},
+		"one voter is down": {3, 2, time.Second},
+		"two voters":        {2, 2, time.Second},
+		"long before":       {2, 2, 30 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				processes := w.Processes(c.voters)
+				values := openText(t, "text", processes...)
+				_, err := values[0].Propose(patient(t), "x")
+				must(t, err)
+				for _, v := range values[c.running:] {
+					must(t, v.Close(patient(t)))
+				}
+				time.Sleep(5 * time.Second)
+				for _, p := range processes[1:] {
+					p.Disk.Fill(0)
+				}
+				time.Sleep(c.notice)
+				_, err = values[0].Propose(patient(t), strings.Repeat("x", 300<<10))
+				if !errors.Is(err, raft.ErrNoSpace) || !errors.Is(err, raft.ErrNotApplied) {
+					t.Errorf("got %v, want ErrNoSpace and ErrNotApplied", err)
+				}
+				expectTextBytes(t, 1, values[:c.running]...)
+				must(t, values[0].Backup(patient(t), io.Discard))
+				must(t, values[0].Delete(patient(t)))
+			})
+		})
+	}
+}

@@ -26,6 +26,7 @@ func (n *network) setLink(host string, l Link) {
 // transmit returns the time at which a packet from r.a arrives at r.b. It is called with the lock.
 func (n *network) transmit(r route, bytes int) time.Time {
 	sent := time.Now()
+	n.sentBytes += int64(bytes)
 	if r.a == r.b {
 		return sent.Add(latency)
 	}
@@ -45,4 +46,11 @@ func (l Link) timeOf(bytes int) time.Duration {
 		return 0
 	}
 	return time.Duration(bytes) * time.Second / time.Duration(l.BytesPerSecond)
+}
+
+// SentBytes returns the bytes that all hosts have sent so far.
+func (w *World) SentBytes() int64 {
+	w.network.mu.Lock()
+	defer w.network.mu.Unlock()
+	return w.network.sentBytes
 }

@@ -24,8 +24,9 @@ type network struct {
 	busyUntil map[route]time.Time
 	blocked   map[route]bool
 	// healed is closed and replaced when a route is no longer blocked.
-	healed   chan struct{}
-	lastPort uint16
+	healed    chan struct{}
+	lastPort  uint16
+	sentBytes int64
 }
 
 // A route is between two hosts, in both directions.

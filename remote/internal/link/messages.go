@@ -207,5 +207,6 @@ func (c *coder) checksum(s *node.ResultChecksum) {
 func (c *coder) room(r *node.DiskRoom) {
 	c.size(&r.WantedBytes)
 	c.size(&r.FreeBytes)
+	c.bool(&r.HasDropped)
 	c.bool(&r.IsFull)
 }
