@@ -7,7 +7,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// rollCalls has the requests that may take a vote away, and wait for the replies of the remaining
+// rollCalls has the requests that may take a vote away, and wait for the answers of the remaining
 // voters: see [node.RollCall]. Owned by the raft actor. The zero value has none.
 type rollCalls map[*request.Request]*node.RollCall
 

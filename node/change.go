@@ -168,10 +168,9 @@ func (n *Node) removeMember(
 func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall) error {
 	silent, unproven := []ID{}, false
 	for _, m := range c.Members {
-		p := n.leaderState.progress(m.ID)
-		if m.Suffrage == Voter && m.ID != n.id && !(n.isResponsive(m.ID) && call.isAnsweredBy(p)) {
+		if m.Suffrage == Voter && !n.hasAnswered(m.ID, call) {
 			silent = append(silent, m.ID)
-			unproven = unproven || n.isRunning(m.ID)
+			unproven = unproven || n.mayAnswer(m.ID, call)
 		}
 	}
 	live := c.VoterCount() - len(silent)

@@ -2,42 +2,50 @@ package node
 
 // A RollCall is a membership change that needs fresh evidence.
 //
-// A leader notices the loss of a voter late, above all in a pause. If it removes another voter
-// meanwhile, the group has no majority left, and cannot undo the change. So the first Step with a
-// RollCall starts a heartbeat round, and only voters that reply to it count for the majority of the
-// new configuration. While replies are missing, the node rejects the event with [ErrNoContact]:
-// pass the same event again after later steps. Any other reply is as for Change alone.
+// A leader notices the loss of a voter late, above all in a pause, and a hanging disk only when
+// there is something to write. If it removes another voter meanwhile, the group has no majority
+// left, and cannot undo the change. So the first Step with a RollCall appends an empty entry, and
+// only voters that store it count for the majority of the new configuration. While replies are
+// missing, the node rejects the event with [ErrNoContact]: pass the same event again after later
+// steps. Any other reply is as for Change alone.
 type RollCall struct {
 	// Change is an [*AddMember], a [*Demote] or a [*RemoveMember].
 	Change Event
 
-	// The node sets the rest at the start of the round.
-	term   Term
-	round  uint64
-	commit Index
-	// matches are those of the peers.
-	matches map[ID]Index
+	// The node sets the rest. term and index are those of the entry.
+	term  Term
+	index Index
+	// until is the time at which the replies are overdue.
+	until uint64
 }
 
 func (*RollCall) isEvent() {}
 
-// callRoll starts the round of a roll call, unless this leader has done so.
+// rollCallTimeouts is the wait for a voter that replies, but has not stored the entry, in election
+// timeouts. It begins when the leader has stored it, because all disks may be slow.
+const rollCallTimeouts = 3
+
+// callRoll appends the entry of a roll call, unless this leader has done so.
 func (n *Node) callRoll(e *RollCall) {
-	if e.term == n.hardState.Term {
-		return
+	if e.term != n.hardState.Term {
+		n.endPause() // a voter that does not reply is silent after an election timeout
+		n.appendOwn(append(n.scratch[:0], Entry{Kind: EntryEmpty}))
+		e.term, e.index = n.hardState.Term, n.last()
 	}
-	n.endPause() // a voter that does not reply is silent after an election timeout
-	n.broadcastHeartbeat()
-	e.term, e.round, e.commit = n.hardState.Term, n.leaderState.round, n.commit
-	e.matches = map[ID]Index{}
-	for _, p := range n.leaderState.peers {
-		e.matches[p.id] = p.match
+	if n.disk.durable < e.index {
+		e.until = n.clock + rollCallTimeouts*uint64(n.cfg.ElectionTicks)
 	}
 }
 
-// isAnsweredBy reports whether a peer has replied to the round. One that lacked committed entries
-// must also have stored further ones, because a member whose disk hangs still replies. All peers
-// have answered a nil roll call.
-func (e *RollCall) isAnsweredBy(p *progress) bool {
-	return e == nil || p.round >= e.round && (p.match >= e.commit || p.match > e.matches[p.id])
+// hasAnswered reports whether a voter counts for a new configuration. call may be nil.
+func (n *Node) hasAnswered(id ID, call *RollCall) bool {
+	if id == n.id {
+		return call == nil || n.disk.durable >= call.index
+	}
+	return n.isResponsive(id) && (call == nil || n.leaderState.progress(id).match >= call.index)
+}
+
+// mayAnswer reports whether it is worth waiting for a voter that has not answered.
+func (n *Node) mayAnswer(id ID, call *RollCall) bool {
+	return n.isRunning(id) && (call == nil || n.clock < call.until)
 }

@@ -32,7 +32,10 @@ func (n *Node) handOver() {
 func (n *Node) successor() *progress {
 	return n.bestVoter(uint64(n.group)>>32+uint64(n.hardState.Term), func(p *progress) bool {
 		isCurrent := p.hasFitness && p.state == replicating && p.match >= n.leaderState.ends[0]
-		return isCurrent && n.shouldReplace(p) && n.clock >= n.handOverBackoffs[p.id].until
+		// A voter that never leads can still send the entries that this disk withholds.
+		mayLead := !p.fitness.neverLeads() || n.isDiskStalled() && !n.reportedFitness.neverLeads()
+		return isCurrent && mayLead && n.shouldReplace(p) &&
+			n.clock >= n.handOverBackoffs[p.id].until
 	})
 }
 
@@ -66,8 +69,7 @@ func (n *Node) bestVoter(offset uint64, passes func(*progress) bool) (best *prog
 	peers := n.leaderState.peers
 	for k := range peers {
 		p := peers[(uint64(k)+offset)%uint64(len(peers))]
-		if !passes(p) || p.fitness.neverLeads() || !n.members.voters.contains(p.id) ||
-			!n.isResponsive(p.id) {
+		if !passes(p) || !n.members.voters.contains(p.id) || !n.isResponsive(p.id) {
 			continue
 		}
 		if best == nil {

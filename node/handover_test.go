@@ -127,3 +127,20 @@ func TestALateVoteCounts(t *testing.T) {
 	s.gets(s.voteGrant(3))
 	equal(t, "leads its term again", s.role == Leader, false)
 }
+
+// Member 2 needs entries from the leader's disk, so only member 3 can bring it up to date.
+func TestALeaderWithAStalledDiskGivesWayToAVoterThatNeverLeads(t *testing.T) {
+	s := start(t, given{}).leads()
+	s.proposes("a")
+	s.syncs()
+	s.gets(s.ack(3, s.last()))
+	s.proposes("b") // never synced
+	s.gets(s.ack(3, s.last()))
+	for range 2 * (s.cfg.DiskStallTicks + s.cfg.ElectionTicks) {
+		s.reports(3, Fitness{Condition: Fit, Priority: NeverLeads})
+		if s.ticks(1); s.transfer.target == 3 {
+			return
+		}
+	}
+	t.Errorf("no transfer to member 3; the disk is stalled: %v", s.isDiskStalled())
+}

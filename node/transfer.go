@@ -66,7 +66,7 @@ func (n *Node) transferAfterRemoval() {
 	if n.transfer.target != None {
 		return
 	}
-	best := n.bestVoter(0, func(*progress) bool { return true })
+	best := n.bestVoter(0, func(p *progress) bool { return !p.fitness.neverLeads() })
 	if best == nil {
 		n.stepDown()
 		return

@@ -37,6 +37,8 @@ type Deletion struct {
 	final     context.Context
 	setFinal  context.CancelFunc
 	isDeleted atomic.Bool
+	// isPartial is set while the failed voters get their tombstones, and if too few have got one.
+	isPartial atomic.Bool
 	// done is closed after missed and err are set.
 	done   chan struct{}
 	missed []*raft.MemberInfo
@@ -140,7 +142,8 @@ func (d *Deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
 		switch isDone, err := d.step(ctx); {
 		case isDone, err == nil:
 			return isDone, nil
-		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
+		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete),
+			errors.Is(err, errTooFewDeleted):
 			return false, d.explain(err)
 		case d.isOwnDeleted(): // by another deletion, before this one has learned the group's id
 			return false, ErrDeleted

@@ -13,13 +13,15 @@ import (
 // Delete deletes the group, and closes this member, which may have failed. It returns nil only if
 // the member has ended with [group.ErrDeleted].
 func (m *Member) Delete(ctx context.Context) error {
-	err := cmp.Or(m.Err(), raft.ErrClosed)
+	err, isPartial := cmp.Or(m.Err(), raft.ErrClosed), false
 	if m.Present().Err() == nil {
 		if release, ok := m.host.Hold(); ok { // the connections outlive the member
-			err = m.StartDeletion(ctx, false, m.isBeingDeleted, release).Wait(ctx)
+			d := m.StartDeletion(ctx, false, m.isBeingDeleted, release)
+			err, isPartial = d.Wait(ctx), d.IsPartial()
 		}
 	}
-	if err != nil && !m.isBeingDeleted() { // maybe by another process, at the same time
+	// Another process may be deleting the group at the same time.
+	if err != nil && (isPartial || !m.isBeingDeleted()) {
 		return m.DeletionError(err)
 	}
 	e := m.erase(false)

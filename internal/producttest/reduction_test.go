@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
@@ -32,4 +33,60 @@ func TestAReductionRightAfterALossKeepsTheMajority(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The member replies to heartbeats, and an idle group has no write that would show its fault.
+func TestAReductionKeepsTheMajorityIfAnIdleDiskHangs(t *testing.T) {
+	for _, sick := range []int{1, 2} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			p := w.Processes(3)
+			members := openSum(t, p...)
+			time.Sleep(3 * time.Second)
+			p[sick].Disk.SetSyncTime(simtest.Forever)
+			defer p[sick].Disk.Heal()
+			if sick == 1 {
+				if err := members[0].Remove(patient(t), 3); !errors.Is(err, raft.ErrFailedPrecondition) {
+					t.Errorf("removing the healthy member: got %v, want ErrFailedPrecondition", err)
+				}
+				add(t, members[0], 1)
+			}
+			must(t, members[0].Delete(patient(t)))
+		})
+	}
+}
+
+// A restart would bring the other two back, and they are a majority.
+func TestOneTombstoneDoesNotDeleteAFailedGroup(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		all := newWard(t, w, panicsAt(0, 1, 2))
+		all.infect()
+		all.p[0].SetLink(simtest.Link{Delay: 5 * time.Millisecond})
+		go func() {
+			for all.members[0].Err() != raftactor.ErrDeleted && t.Context().Err() == nil {
+				time.Sleep(time.Millisecond)
+			}
+			all.p[0].Silence()
+		}()
+		if err := all.members[0].Delete(patient(t)); !errors.Is(err, raft.ErrUnknown) {
+			t.Errorf("got %v, want ErrUnknown", err)
+		}
+		all.p[0].Heal()
+		must(t, all.members[1].Delete(patient(t)))
+		time.Sleep(time.Second)
+		all.expectDeleted(0, 1, 2)
+	})
+}
+
+func TestAGroupWithAMajorityIsNotDeletedThroughAFailedMember(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		all := newWard(t, w, panicsAt(0))
+		all.infect()
+		all.p[1].Cut(all.p[2])
+		time.Sleep(5 * time.Second)
+		if err := all.members[0].Delete(timeout(t, 5*time.Second)); !errors.Is(err, raft.ErrNotApplied) {
+			t.Errorf("got %v, want ErrNotApplied", err)
+		}
+		all.p[1].Heal()
+		add(t, all.members[1], 1)
+	})
 }
