@@ -14,6 +14,20 @@ groups:
           summary: The group {{ $labels.group }} has no leader, and takes no commands.
           description: Start the members that are down. "raftctl status" names them, and the cause.
 
+      # A stalled leader hands over if it can, so the other members are no better.
+      - alert: RaftGroupStalled
+        expr: >-
+          max by (namespace, job, group) (
+            raftactor_problem{kind=~"STALLED|MACHINE_STALLED|STORAGE_STALLED|REPLICATION_STALLED"}
+            and ignoring (kind) raftactor_role == 3
+          )
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The group {{ $labels.group }} has a leader, but its commands do not finish.
+          description: An apply function, a read or the disks hang. "raftctl status" has the cause.
+
       - alert: RaftMemberFailed
         expr: raftactor_problem{kind="STOPPED"}
         labels:

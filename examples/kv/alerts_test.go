@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -150,6 +151,21 @@ func TestAlertsFireAndEnd(t *testing.T) {
 	server.awaitAlerts("RaftNoLeader")
 	p[1].open()
 	p[2].open()
+	server.awaitAlerts()
+
+	var reads sync.WaitGroup
+	release := make(chan struct{})
+	for _, each := range p {
+		reads.Add(1)
+		go each.diary.Read(t.Context(), func(*string) {
+			reads.Done()
+			<-release
+		})
+	}
+	reads.Wait()
+	go p[0].write(1)
+	server.awaitAlerts("RaftGroupStalled")
+	close(release)
 	server.awaitAlerts()
 
 	p[2].panics.Store(true)

@@ -40,16 +40,30 @@ type waiter struct {
 func (m *RWMutex) Lock() { m.lock(true) }
 
 func (m *RWMutex) lock(mayBePassed bool) {
-	w := m.request(true, mayBePassed)
-	if w == nil {
-		return
+	_ = m.await(context.Background(), m.request(true, mayBePassed))
+}
+
+// LockWithin is like Lock, but waits only until ctx is done. Then it returns the error of ctx, and
+// the caller holds nothing.
+func (m *RWMutex) LockWithin(ctx context.Context) error { return m.await(ctx, m.request(true, true)) }
+
+// await returns nil when a waiter holds the lock, which a nil one does already.
+func (m *RWMutex) await(ctx context.Context, w *waiter) error {
+	for w != nil {
+		select {
+		case _, isWoken := <-w.turn:
+			if !isWoken {
+				return nil
+			}
+			m.mu.Lock()
+			w.mayBePassed = false
+			m.admitWaiters()
+			m.mu.Unlock()
+		case <-ctx.Done():
+			return m.giveUp(ctx, w)
+		}
 	}
-	for range w.turn {
-		m.mu.Lock()
-		w.mayBePassed = false
-		m.admitWaiters()
-		m.mu.Unlock()
-	}
+	return nil
 }
 
 // Unlock ends a Lock.
@@ -70,15 +84,10 @@ func (m *RWMutex) RLock() {
 // RLockWithin is like RLock, but waits only until ctx is done. Then it returns the error of ctx,
 // and the caller holds nothing.
 func (m *RWMutex) RLockWithin(ctx context.Context) error {
-	w := m.requestToRead()
-	if w == nil {
-		return nil
-	}
-	select {
-	case <-w.turn:
-		return nil
-	case <-ctx.Done():
-	}
+	return m.await(ctx, m.requestToRead())
+}
+
+func (m *RWMutex) giveUp(ctx context.Context, w *waiter) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	k := slices.Index(m.waiters, w)

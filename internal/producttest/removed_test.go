@@ -313,3 +313,24 @@ func TestAStreamPassesOverSeveralMembersThatAreCutOff(t *testing.T) {
 		}
 	})
 }
+
+func TestAWatcherEndsWhileItsMachineHangs(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		all := newWard(t, w, func(k int) {
+			if k == 2 {
+				<-t.Context().Done()
+			}
+		})
+		total := func(total int) int { return total }
+		limited := follow(t, latestSum.Watch(timeout(t, 10*time.Second), all.members[2], false), total)
+		unlimited := followQuery(t, all.members[2])
+		all.infect()
+		time.Sleep(10 * time.Second)
+		must(t, all.members[0].Remove(patient(t), 3))
+		time.Sleep(2 * time.Second)
+		if !errors.Is(limited.err(), context.DeadlineExceeded) || !isRemoval(unlimited.err()) {
+			t.Errorf("got the ends %v and %v, want the deadline and the removal", limited.err(),
+				unlimited.err())
+		}
+	})
+}

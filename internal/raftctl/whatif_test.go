@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/proctest"
 	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/node"
@@ -36,7 +38,7 @@ func TestWhatIf(t *testing.T) {
 			if drills[event] == nil {
 				t.Fatal("the row has no drill")
 			}
-			if event == "A disk is full." && !proctest.IsAlone(t) { // the limit is for the process
+			if event == "A disk is broken." && !proctest.IsAlone(t) { // the limit is for the process
 				return
 			}
 			simulate(t, func(t *testing.T) {
@@ -78,8 +80,10 @@ var drills = map[string]func(*drill){
 		d.runRemedy()
 		d.start(1, 2, 3)
 	},
-	"A disk is full.": fillDisks,
-	"A disk is slow.": stallDisk,
+	"A disk is full.":                    fillDisks,
+	"A disk is broken.":                  breakDisks,
+	"An apply function or a read hangs.": holdState,
+	"A disk is slow.":                    stallDisk,
 	"A disk is damaged.": func(d *drill) {
 		d.damage(1, "second")
 		d.runRemedy()
@@ -142,8 +146,42 @@ var drills = map[string]func(*drill){
 	},
 }
 
-// fillDisks makes all writes to files fail in this process.
+// fillDisks moves the members to small volumes, and lets the state outgrow them.
 func fillDisks(d *drill) {
+	for id := 1; id <= 3; id++ {
+		volume := simtest.Of(d.T).Process()
+		volume.Disk.SetSize(2 << 20)
+		defer volume.Disk.Heal()
+		d.lose(id)
+		d.options[id].Dir = volume.Options.Dir
+		d.start(id)
+		d.expectData()
+	}
+	for item := strings.Repeat("x", 60<<10); ; d.acknowledged = append(d.acknowledged, item) {
+		if _, err := d.members[1].Propose(withDeadline(d.T), item); errors.Is(err, raft.ErrNoSpace) {
+			break
+		} else if err != nil {
+			d.Fatal(err)
+		}
+	}
+	d.observe("DISK_FULL")
+}
+
+func holdState(d *drill) {
+	must(d.T, d.members[1].TransferLeadership(withDeadline(d.T), 2))
+	holding, release := make(chan struct{}), make(chan struct{})
+	defer close(release)
+	go d.members[2].Read(d.Context(), func(*[]string) {
+		close(holding)
+		<-release
+	})
+	<-holding
+	d.propose("meanwhile")
+	d.observe("MACHINE_STALLED")
+}
+
+// breakDisks makes all writes to files fail in this process.
+func breakDisks(d *drill) {
 	var limit syscall.Rlimit
 	must(d.T, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit))
 	must(d.T, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Max: limit.Max}))

@@ -74,8 +74,9 @@ func (l *local) yieldAnswers(ctx context.Context, c *call, yield func([]byte) bo
 	}
 	watcher := l.machine.state.NewWatcher()
 	defer watcher.Close()
+	read := func(see func(state any)) error { return watcher.ReadWithin(ctx, see) }
 	for last, isFirst := uint64(0), true; ; isFirst = false {
-		whole, err := c.answer(watcher.Read)
+		whole, err := c.answer(read)
 		if err != nil {
 			return err
 		}

@@ -150,9 +150,12 @@ func (m *Machine) awaitChange(
 	}
 	watcher := m.state.NewWatcher()
 	defer watcher.Close()
+	read := func(see func(state any)) error { return watcher.ReadWithin(ctx, see) }
 	for {
-		answer, err := c.answer(watcher.Read)
+		answer, err := c.answer(read)
 		switch {
+		case err != nil && err == ctx.Err():
+			return m.pages.Send(nil)
 		case err != nil:
 			return nil, err
 		case answerSum(answer) != sum:

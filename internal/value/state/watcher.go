@@ -46,9 +46,14 @@ func (g *Guard) NewWatcher() *Watcher {
 }
 
 // Read is like [Guard.Read], and records what see depends on.
-func (w *Watcher) Read(see func(state any)) error {
+func (w *Watcher) Read(see func(state any)) error { return w.ReadWithin(context.Background(), see) }
+
+// ReadWithin is like [Watcher.Read], but waits for the state only until ctx is done.
+func (w *Watcher) ReadWithin(ctx context.Context, see func(state any)) error {
 	g := w.guard
-	g.mu.Lock()
+	if err := g.mu.LockWithin(ctx); err != nil {
+		return err
+	}
 	defer g.mu.Unlock()
 	if g.failure != nil {
 		return g.failure
@@ -83,10 +88,22 @@ func (w *Watcher) Wait(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Close ends the watcher.
+// Close ends the watcher. It does not wait for the state, which a function that hangs may hold.
 func (w *Watcher) Close() {
+	done, cancel := context.WithCancel(context.Background())
+	cancel()
+	if w.guard.mu.LockWithin(done) == nil {
+		w.closeAndUnlock()
+		return
+	}
+	go func() {
+		w.guard.mu.Lock()
+		w.closeAndUnlock()
+	}()
+}
+
+func (w *Watcher) closeAndUnlock() {
 	g := w.guard
-	g.mu.Lock()
 	defer g.mu.Unlock()
 	w.reader.Reset()
 	delete(g.sweeps.watchers, w)
