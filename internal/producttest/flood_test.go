@@ -67,3 +67,26 @@ func TestAGroupServesBesideOneThatFloodsTheLinks(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientsStreamKeepsUpBesideOneThatFloodsItsConnection(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, client := w.Process(), w.Process()
+		quiet, bulk := openSum(t, p)[0], openText(t, "bulk", p)[0]
+		options := raftactor.Options{Insecure: true}
+		sums := closing(t)(raftactor.Connect(client.System, "sum", p.Address, options, addUp))
+		texts, err := raftactor.Connect(client.System, "bulk", p.Address, options, appendText)
+		must(t, err)
+		t.Cleanup(func() { texts.Close(context.Background()) })
+		watcher := followValue(t, sums)
+		follow(t, texts.Watch(t.Context()), func(raftactor.Change[string, string, int]) int { return 0 })
+		client.SetLink(simtest.Link{BytesPerSecond: 256 << 10})
+		for range 60 {
+			_, err := bulk.Propose(patient(t), "="+strings.Repeat("x", 64<<10))
+			must(t, err)
+		}
+		for range 30 {
+			add(t, quiet, 1)
+		}
+		expectToKeepUp(t, quiet, map[string]*follower{"Watch": watcher})
+	})
+}

@@ -102,6 +102,16 @@ func (q *queue) put(i item, isUrgent bool) bool {
 	return true
 }
 
+// isLight reports whether a flow would be no flood with further bytes, and the queue has much room.
+func (q *queue) isLight(key flowKey, bytes int) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if f := q.flows.byKey[key]; f != nil {
+		bytes += f.bytes
+	}
+	return bytes+itemBytes <= lightBytes && q.flows.bytes+bytes <= q.bytesMax/8
+}
+
 func (q *queue) flushCoalesced() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

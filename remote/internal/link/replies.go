@@ -71,8 +71,14 @@ var _ async.BoundedProcess = (*caller)(nil)
 const roomTimeout = time.Minute
 
 // SendWhenRoom implements [async.BoundedProcess]. Subscriptions fill the next frame at most, so
-// that they leave room for replies, and for other clients.
+// that they leave room for replies, and for other clients. One with little to send does not wait
+// for those that flood the connection.
 func (r *caller) SendWhenRoom(pid *actor.PID, message any) {
+	m, _ := actor.UnwrapEnvelopeMessage(message).(proto.Message)
+	if r.conn.queue.isLight(flowKey{name: pid.Id}, proto.Size(m)) {
+		r.SendUserMessage(pid, message)
+		return
+	}
 	r.streaming.Lock()
 	defer r.streaming.Unlock()
 	for q := r.conn.queue; q.size() > min(frameBytes, q.bytesMax/4); {
