@@ -69,7 +69,7 @@ func TestAProcessFailsItsProbesOnlyForWhatARestartOrAnotherProcessCures(t *testi
 	}{
 		"a panic everywhere":       {panics: []int{0, 1, 2}},
 		"a panic in one process":   {panics: []int{1}, want: "livez2 readyz2"},
-		"a panic in two processes": {panics: []int{0, 1}, want: "livez1 livez2"},
+		"a panic in two processes": {panics: []int{0, 1}},
 		"a hang everywhere":        {hangs: []int{0, 1, 2}},
 		"a hang in one process":    {hangs: []int{2}, want: "readyz3"},
 	} {

@@ -156,6 +156,9 @@ func (d *Deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
 
 // explain adds the outcome of the whole deletion to the error of a step.
 func (d *Deletion) explain(err error) error {
+	if errors.Is(err, errNoLeader) {
+		err = fmt.Errorf("%w (if it cannot get one, use raftctl groups delete --force)", err)
+	}
 	switch {
 	case d.hasBegun:
 		return fmt.Errorf("%v; the group may have lost members, so repeat the deletion: %w", err,

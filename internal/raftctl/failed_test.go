@@ -49,3 +49,26 @@ func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
 		})
 	}
 }
+
+func TestAGroupIsFoundBeyondTheProcessInWhichItHasFailed(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		all := simtest.Of(t).Processes(3)
+		var bad *raftactor.Value[int, int, int]
+		for _, p := range all {
+			for _, name := range []string{"good", "bad"} {
+				v, err := raftactor.Open(p.System, name, p.Options, func(*int, int) (int, error) {
+					if p == all[0] {
+						panic("only here")
+					}
+					return 0, nil
+				})
+				must(t, err)
+				t.Cleanup(func() { v.Close(context.Background()) })
+				bad = v
+			}
+		}
+		_, _ = bad.Propose(withDeadline(t), 1)
+		time.Sleep(5 * time.Second)
+		timed(t, exitOK, "All 2 groups work", "status", "--all", "--insecure", "--at", all[0].Address)
+	})
+}

@@ -51,6 +51,10 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 			g, err = next, failed
 		}
 	}
+	if _, hasFailed := verdict.FailureOf(err); hasFailed && !c.JSON {
+		v := verdict.Disconnected(false, err)
+		out.line("%s %s", v.Title, v.Reason)
+	}
 	if err != nil {
 		return err
 	}

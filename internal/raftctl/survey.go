@@ -49,6 +49,13 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 			return nil, fmt.Errorf("no group runs at %s", strings.Join(p.At, ", "))
 		}
 		if len(next) == 0 {
+			parallel.Each(len(all), statusesAtOnce, func(k int) {
+				// A failed member names no others, which may have been found since.
+				if g := &all[k]; g.err != nil && len(found[g.name]) > len(g.at) {
+					g.at = found[g.name]
+					g.Group, g.err = p.statuses(g.name, g.at)
+				}
+			})
 			slices.SortFunc(all, func(a, b surveyed) int { return strings.Compare(a.name, b.name) })
 			return all, nil
 		}

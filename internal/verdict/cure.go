@@ -13,17 +13,22 @@ import (
 // methods in this file recognize such causes.
 
 // OutlastsRestart reports whether a restart would not cure the failure of a member, whose last
-// status is Own. That is so if the member keeps a state that has diverged. It is also so if no
-// other member has got further, and the machine has failed, or another member for the same reason.
+// status is Own. That is so if the member keeps a state that has diverged. It is also so if its
+// machine has failed, and that of another member, too: restarts of both would cost the other
+// groups their majority, and seldom help. Otherwise it is so if no member with the same program has
+// got further, and the machine has failed, or another member for the same reason.
 func (g *Group) OutlastsRestart(reason string, isDurable bool) bool {
 	switch {
 	case strings.Contains(reason, divergenceMark):
 		return isDurable
 	case !isDurable && len(g.Own.Members) == 1: // the log ends with the process
 		return false
+	case strings.Contains(reason, machineMark) && g.HasFailedMachine():
+		return true
 	}
 	for id, s := range g.Answers {
-		if id != g.Own.Id && s.AppliedIndex >= max(g.Own.CommitIndex, 1) {
+		isCorrected := s.Version > g.Own.Version || raftstatus.Has(s, raft.Problem_SKIPPING)
+		if id != g.Own.Id && s.AppliedIndex >= max(g.Own.CommitIndex, 1) && !isCorrected {
 			return false
 		}
 	}
