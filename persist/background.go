@@ -47,10 +47,10 @@ func (s *Store) dropSnapshot(name string) {
 	})
 }
 
-// prepareSpare prepares the file for the next segment.
-func (s *Store) prepareSpare() {
+// prepareSpare prepares the file for the next segment, unless there is one of so many bytes.
+func (s *Store) prepareSpare(bytes int64) {
 	s.background.start(func() {
-		err := s.pool.prepare()
+		err := s.pool.prepareUnless(bytes)
 		if isFull(err) { // there may be room when the segment is needed
 			s.logger.Warn("no room for the next segment of the log", "dir", s.dir, "error", err)
 			return

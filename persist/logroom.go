@@ -3,11 +3,12 @@ package persist
 import (
 	"math"
 	"sync/atomic"
+	"time"
 
 	"example.com/raftactor/persist/internal/format"
 )
 
-// A write that finds no room fails the store, and with it all members. So the store keeps a last
+// A write that finds no room holds up the store, and with it all members. So the store keeps a last
 // reserve for the records of elections, changes of members, deletions and restarts. Members ask for
 // the room above it before they accept commands, and snapshots fail before they reach it.
 //
@@ -102,6 +103,35 @@ func (s *Store) checkLogRoom() {
 		s.logger.Error("the disk is full, so commands are refused: enlarge it, or delete a group",
 			"dir", s.dir)
 	}
+}
+
+// beginWhenRoom begins a segment. If the reserve is used up, or another program has taken it, the
+// writer waits for room: nothing is damaged, and a failed store would also need a restart.
+func (s *Store) beginWhenRoom(end tip, bytes int64) error {
+	for next := s.wal.next; ; {
+		err := s.wal.begin(end, bytes)
+		hasBegun := s.wal.next != next
+		if !isFull(err) || hasBegun || s.monitor == nil {
+			return err
+		}
+		s.monitor.measureRoom()
+		s.logRoom.wantedBytes.Store(bytes)
+		if !s.awaitCheck() {
+			return err
+		}
+	}
+}
+
+// awaitCheck waits for an interval of the monitor, and reports whether the store still runs.
+func (s *Store) awaitCheck() bool {
+	for timeout := time.After(monitorInterval); !s.isEnding(); {
+		select {
+		case <-s.wake:
+		case <-timeout:
+			return !s.isEnding()
+		}
+	}
+	return false
 }
 
 // remeasure measures a volume with little room after files were released, so that waiting commands

@@ -88,6 +88,9 @@ func (m *monitor) check() {
 		s.needsRoom.Store(true)
 		s.wakeWriter()
 	}
+	if before.isShort() && !now.isShort() { // only a spare keeps its room from other programs
+		s.prepareSpare(s.opts.SegmentBytes)
+	}
 	if now.isLow() && !m.wasLow {
 		s.logger.Warn("the disk is nearly full", "dir", s.dir, "free-bytes", now.FreeBytes)
 	}

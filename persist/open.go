@@ -36,7 +36,7 @@ func Open(dir string, opts Options) (*Store, error) {
 	}
 	if !s.opts.synchronous {
 		go s.run()
-		s.prepareSpare() // for the next segment or the next opening
+		s.prepareSpare(segmentBytesMin) // for the next segment or the next opening
 		if s.monitor != nil {
 			s.background.start(s.monitor.run)
 		}

@@ -107,10 +107,13 @@ func (p *segmentPool) usableBytes(name string, names []string, next uint64) int6
 }
 
 // prepare makes a spare if there is none.
-func (p *segmentPool) prepare() error {
+func (p *segmentPool) prepare() error { return p.prepareUnless(segmentBytesMin) }
+
+// prepareUnless makes a spare unless there is one of so many bytes.
+func (p *segmentPool) prepareUnless(bytes int64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.ready) > 0 {
+	if slices.ContainsFunc(p.ready, func(s spare) bool { return s.size >= bytes }) {
 		return nil
 	}
 	return p.build(segmentBytesMin)

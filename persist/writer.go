@@ -38,14 +38,18 @@ func (s *Store) run() {
 		for s.writeNext() {
 		}
 		idle.Reset(idleTime)
-		s.mu.Lock()
-		closing := s.closing
-		s.mu.Unlock()
-		if closing || s.failure() != nil {
+		if s.isEnding() {
 			s.end()
 			return
 		}
 	}
+}
+
+// isEnding reports whether the store is being closed, or has failed.
+func (s *Store) isEnding() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.closing || s.failure() != nil
 }
 
 // end writes the remaining batches and a watermark. Later records are rejected.
@@ -105,7 +109,7 @@ func (s *Store) write(b *writeBatch) error {
 	s.watermarkWritten = false
 	if !s.nextPrepared { // early, so that there is time to fill the file slowly
 		s.nextPrepared = true
-		s.prepareSpare()
+		s.prepareSpare(segmentBytesMin)
 	}
 	return s.complete(b, at)
 }
@@ -150,7 +154,7 @@ func (s *Store) rotate(room int64) error {
 	}
 	w, end := s.wal, s.wal.tip
 	opening := s.checkpoint()
-	if err := w.begin(end, opening.bytes()+room); err != nil {
+	if err := s.beginWhenRoom(end, opening.bytes()+room); err != nil {
 		return err
 	}
 	if err := w.write(opening); err != nil {
