@@ -1,13 +1,16 @@
 package raft
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/node"
 )
 
@@ -29,8 +32,8 @@ func isDiskFull(storage node.Storage) bool {
 	return isLimited && limited.IsFull()
 }
 
-// diskRoom keeps commands from filling the disks of a group, because a write without room stops the
-// member. The leader accepts a command only if its own disk has room, and those of a majority.
+// diskRoom keeps commands from filling the disks of a group, because a write without room holds up
+// the member. The leader accepts a command only if its own disk has room, and those of a majority.
 // Followers with little room report it to the leader, and drop entries that do not fit. If a report
 // came too late, so that no majority can store an entry, the leader gives that entry up.
 type diskRoom struct {
@@ -49,10 +52,18 @@ type diskRoom struct {
 	// reportedBytes is the room that this follower has reported in term.
 	reportedBytes int64
 	term          Term
-	// droppedBytes is the size of the entries that this follower has dropped in term, when its log
-	// ended at droppedAt. It is zero if the follower does not wait for room.
-	droppedBytes int64
-	droppedAt    Index
+	shortage      shortage
+	// roomBeforeSnapshot is the room for entries when the latest snapshot began to arrive.
+	roomBeforeSnapshot int64
+}
+
+// A shortage makes a follower wait for room. It also ends with the term, and when the log changes.
+// The zero value is no shortage.
+type shortage struct {
+	// bytes is the room at which the follower tries again.
+	bytes int64
+	// last is the end of its log, and snapshot the index of the snapshot that did not fit, or zero.
+	last, snapshot Index
 }
 
 type roomReport struct {
@@ -209,10 +220,10 @@ func (d *diskRoom) onPeer(from ID, room *node.DiskRoom) {
 
 // report sends the room of this member to its leader, which lacks wantedBytes, or zero.
 func (d *diskRoom) report(leader ID, wantedBytes int64) {
-	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: d.droppedBytes > 0}
+	room := &node.DiskRoom{FreeBytes: ampleBytes, HasDropped: d.shortage.bytes > 0}
 	if storage, isLimited := d.storage.(limitedStorage); isLimited {
 		room.FreeBytes = d.freeBytes(storage)
-		wantedBytes = max(wantedBytes, d.droppedBytes)
+		wantedBytes = max(wantedBytes, d.shortage.bytes)
 		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes)
 	}
 	d.reportedBytes = room.FreeBytes
@@ -221,7 +232,7 @@ func (d *diskRoom) report(leader ID, wantedBytes int64) {
 
 // freeBytes returns the room of this follower for new commands, which come after dropped ones.
 func (d *diskRoom) freeBytes(storage limitedStorage) int64 {
-	if d.droppedBytes > 0 {
+	if d.shortage.bytes > 0 {
 		return 0
 	}
 	free, _ := storage.Room()
@@ -248,13 +259,13 @@ func (d *diskRoom) allows(message node.Message) bool {
 // groups and programs use the disk.
 func (d *diskRoom) onLeader(storage limitedStorage, h *node.Header) {
 	if d.term != h.Term {
-		d.term, d.reportedBytes, d.droppedBytes = h.Term, ampleBytes, 0
+		d.term, d.reportedBytes, d.shortage = h.Term, ampleBytes, shortage{}
 	}
-	hadDropped := d.droppedBytes > 0
+	hadDropped := d.shortage.bytes > 0
 	if hadDropped {
 		_, room := storage.Room()
-		if d.droppedBytes <= room || d.droppedAt != d.storage.Log().LastIndex() {
-			d.droppedBytes = 0
+		if d.shortage.bytes <= room || d.shortage.last != d.storage.Log().LastIndex() {
+			d.shortage = shortage{}
 		}
 	}
 	free := d.freeBytes(storage)
@@ -268,7 +279,7 @@ func (d *diskRoom) onLeader(storage limitedStorage, h *node.Header) {
 func (d *diskRoom) allowsEntries(storage limitedStorage, m *node.AppendEntries) bool {
 	last := d.storage.Log().LastIndex()
 	if m.PrevIndex > last {
-		return d.droppedBytes == 0
+		return d.shortage.bytes == 0
 	}
 	bytes := int64(0)
 	for i := range m.Entries {
@@ -280,17 +291,56 @@ func (d *diskRoom) allowsEntries(storage limitedStorage, m *node.AppendEntries) 
 	if bytes == 0 || bytes <= room || d.hasEntry(&m.Entries[len(m.Entries)-1]) {
 		return true
 	}
-	d.droppedBytes, d.droppedAt = bytes, last
-	d.catchUp.restart() // the member is not ready until it has the committed entries
-	d.report(m.From, 0)
+	d.awaitRoom(m.From, shortage{bytes: bytes, last: last})
 	return false
 }
 
-// onChunk ends the readiness of a member that needs a snapshot for which it may have no room.
-func (d *diskRoom) onChunk(chunk *node.SnapshotChunk) {
-	if chunk.Offset == 0 && d.storage.Stats().DiskNearlyFull {
-		d.catchUp.restart()
+func (d *diskRoom) awaitRoom(leader ID, s shortage) {
+	d.shortage = s
+	d.catchUp.restart() // the member is not ready until it has the committed entries
+	d.report(leader, 0)
+}
+
+// rejectRead returns the rejection of a read that needs entries which this follower has dropped,
+// or nil. Clients ask another member, or this one again while its store may still make room.
+func (d *diskRoom) rejectRead(c *request.Request, index Index) *Rejected {
+	if d.shortage.bytes == 0 || index <= d.storage.Log().LastIndex() {
+		return nil
 	}
+	const format = "member %d is behind, because its disk is full: read at another member, or %s"
+	if c.Kind == request.Ready && isDiskFull(d.storage) {
+		return reject.New(Code_NO_SPACE, Outcome_NOT_APPLIED, format, d.cfg.ID, noSpaceRemedy)
+	}
+	return reject.ForNow(Code_NOT_LEADER, Outcome_NOT_APPLIED, format, d.cfg.ID, noSpaceRemedy)
+}
+
+// allowsChunk drops the start of a snapshot that has not fit, until there is more room. Otherwise
+// the leader would send it again after each heartbeat.
+func (d *diskRoom) allowsChunk(chunk *node.SnapshotChunk) bool {
+	storage, isLimited := d.storage.(limitedStorage)
+	if !isLimited || chunk.Offset > 0 || chunk.Snapshot == nil {
+		return true
+	}
+	_, d.roomBeforeSnapshot = storage.Room()
+	return d.shortage.bytes <= d.roomBeforeSnapshot ||
+		d.shortage.snapshot != chunk.Snapshot.Meta.Index
+}
+
+// onSnapshotFailed handles a snapshot that this member could not receive.
+func (d *diskRoom) onSnapshotFailed(m *node.InstallSnapshot, err error) {
+	storage, isLimited := d.storage.(limitedStorage)
+	if !isLimited || !isNoSpace(err) {
+		return
+	}
+	_, room := storage.Room()
+	d.awaitRoom(m.From, shortage{
+		bytes: max(room, d.roomBeforeSnapshot, 0) + 1,
+		last:  d.storage.Log().LastIndex(), snapshot: m.Meta.Index,
+	})
+}
+
+func isNoSpace(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
 func (d *diskRoom) hasEntry(e *node.Entry) bool {

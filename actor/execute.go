@@ -134,7 +134,9 @@ func (e *executor) onReadReady(a *node.ReadReady) {
 	applied := e.feed.machineApplied()
 	for _, c := range e.queries.takeAnswered(a.ID) {
 		index := max(a.Index, c.MinIndex)
-		if c.Kind == request.Ready && applied >= max(index, e.feed.startIndex) {
+		if rejected := e.diskRoom.rejectRead(c, a.Index); rejected != nil {
+			c.Reject(e.system, rejected)
+		} else if c.Kind == request.Ready && applied >= max(index, e.feed.startIndex) {
 			e.admitted.accepted(c)
 			c.Answer(e.system, request.Reply{Index: applied})
 		} else {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"example.com/raftactor/actor/internal/apply"
@@ -116,7 +115,7 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 	}
 	s.step(&node.SnapshotFailed{Index: m.Meta.Index})
 	rejected := reject.New(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", m.Err)
-	if isStreamed || errors.Is(m.Err, syscall.ENOSPC) || errors.Is(m.Err, syscall.EDQUOT) {
+	if isStreamed || isNoSpace(m.Err) {
 		rejected = reject.New(Code_NO_SPACE, Outcome_NOT_APPLIED, "%v: %s", m.Err, noSpaceRemedy)
 	}
 	for _, c := range s.requests {

@@ -22,6 +22,7 @@ type snapshotTransfers struct {
 	addresses *addressBook
 	outbox    *outbox
 	snapshots *ownSnapshots
+	diskRoom  *diskRoom
 
 	senders map[ID]*transfer.Transfer
 	// receiver is the running receiver, or nil. newest is the last one that was started.
@@ -151,6 +152,7 @@ func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 	}
 	if m.Err != nil {
 		s.logger.Warn("receiving a snapshot failed", "from", uint64(t.Peer), "error", m.Err)
+		s.diskRoom.onSnapshotFailed(m.Snapshot, m.Err)
 	} else {
 		s.stats.Count(stats.SnapshotsInstalled)
 		s.step(&node.SnapshotReceived{Message: m.Snapshot, Handle: m.Handle})

@@ -32,7 +32,7 @@ type DiskRoom struct {
 	WantedBytes int64
 	// FreeBytes is the size of the commands that the follower can accept.
 	FreeBytes int64
-	// HasDropped reports that the follower has dropped entries, and still lacks the room for them.
+	// HasDropped reports that the follower has dropped entries or a snapshot, and waits for room.
 	HasDropped bool
 	// IsFull reports that the follower's store cannot make the room that is wanted.
 	IsFull bool

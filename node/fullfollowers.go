@@ -11,17 +11,34 @@ package node
 // onFollowersFull frees the group of entries that it cannot commit. The leader stays if no
 // successor could commit an entry either: it may still serve reads, and elections take room.
 func (n *Node) onFollowersFull() {
-	if n.role != Leader || n.commit == n.last() {
-		return
+	switch {
+	case n.role != Leader || n.commit == n.last():
+	case n.canServeReads():
+		n.restartAtCommit()
+	case n.members.voters.hasMajority(n.isResponsive):
+		n.abstain() // entries of earlier terms must stay, but the followers can elect a shorter log
 	}
-	hasCommitted := func(id ID) bool {
+}
+
+// restartAtCommit removes the uncommitted entries, and transfers the leadership to this member's
+// next term. An open election could be won by a follower that has these entries.
+func (n *Node) restartAtCommit() {
+	wouldVote := func(id ID) bool {
+		return id == n.id || n.isResponsive(id) && n.leaderState.progress(id).match <= n.commit
+	}
+	couldAppend := func(id ID) bool {
 		return id == n.id || n.isResponsive(id) && n.leaderState.progress(id).match >= n.commit
 	}
-	switch isOwnTerm := n.commit >= n.leaderState.firstIndex; {
-	case isOwnTerm && n.members.voters.hasMajority(hasCommitted):
-		n.resign()
-		n.truncate(n.commit + 1)
-	case !isOwnTerm && n.members.voters.hasMajority(n.isResponsive):
-		n.abstain() // entries of earlier terms must stay, but the followers can elect a shorter log
+	if !n.members.voters.hasMajority(wouldVote) || !n.members.voters.hasMajority(couldAppend) {
+		return
+	}
+	transfer := uint64(1)
+	if n.leaderState.isPlaced {
+		transfer |= transferPlaces
+	}
+	n.resign()
+	n.truncate(n.commit + 1)
+	if n.mayCampaign() {
+		n.campaign(transfer)
 	}
 }

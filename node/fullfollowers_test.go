@@ -10,7 +10,7 @@ func TestALeaderGivesUpTheEntriesThatItsFollowersCannotStore(t *testing.T) {
 	s.proposes("a")
 	s.syncs()
 	s.does(&FollowersFull{})
-	equal(t, "role", s.role, Follower)
+	equal(t, "role", s.role, Candidate)
 	equal(t, "last index", s.last(), committed)
 }
 

@@ -198,7 +198,12 @@ func TestAFollowerWithAFullDiskFallsBehindAndCatchesUp(t *testing.T) {
 			return textReports(t, values[2], raft.Problem_DISK_FULL)
 		})
 		must(t, values[2].Backup(patient(t), io.Discard)) // from the leader
+		err := values[2].Read(patient(t), func(*string) {})
+		if !errors.Is(err, raft.ErrNoSpace) || !strings.Contains(err.Error(), "another member") {
+			t.Errorf("got %v, want ErrNoSpace with a remedy", err)
+		}
 		processes[2].Disk.Heal()
+		time.Sleep(time.Second) // the store notices the room
 		expectTextBytes(t, commands*textBytes, values[2])
 	})
 }
@@ -215,21 +220,40 @@ func TestAStateThatFitsItsSmallVolumeIsNeverRefused(t *testing.T) {
 }
 
 func TestAFullFollowerIsNotSentItsBacklogAgainAndAgain(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		processes := withVolumes(w, 0, 0, volumeBytes/4)
-		processes[2].SetLink(simtest.Link{Delay: 2 * time.Millisecond})
-		values := openText(t, "text", processes...)
-		for _, size := range []int{200 << 10, 200 << 10, 200 << 10, 1} {
-			_, err := values[0].Propose(patient(t), strings.Repeat("x", size))
-			must(t, err)
-		}
-		time.Sleep(time.Second)
-		before := w.SentBytes()
-		time.Sleep(time.Second)
-		if got := w.SentBytes() - before; got > 10<<10 {
-			t.Errorf("got %d bytes in a second of an idle group, want only heartbeats", got)
-		}
-	})
+	for name, c := range map[string]struct {
+		limits   raft.Limits
+		bytesMax int64 // in a second
+	}{
+		"entries":  {raft.Limits{}, 10 << 10},
+		"snapshot": {raft.Limits{SnapshotEntries: 2, RetainEntries: 1}, 1 << 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				processes := withVolumes(w, 0, 0, volumeBytes/4)
+				processes[0].Options.Limits = c.limits
+				processes[2].SetLink(simtest.Link{Delay: 2 * time.Millisecond})
+				values := openText(t, "text", processes...)
+				expectTextBytes(t, 0, values...)
+				time.Sleep(time.Second)
+				processes[2].Silence()
+				for _, size := range []int{200 << 10, 200 << 10, 200 << 10, 1, 1, 1, 1} {
+					_, err := values[0].Propose(patient(t), strings.Repeat("x", size))
+					must(t, err)
+				}
+				time.Sleep(20 * time.Second)
+				processes[2].Heal()
+				time.Sleep(20 * time.Second)
+				before := w.SentBytes()
+				time.Sleep(10 * time.Second)
+				if got := (w.SentBytes() - before) / 10; got > c.bytesMax {
+					t.Errorf("got %d bytes a second while idle, want at most %d", got, c.bytesMax)
+				}
+				processes[2].Disk.Heal()
+				time.Sleep(time.Second)
+				expectTextBytes(t, 600<<10+4, values[2])
+			})
+		})
+	}
 }
 
 // Another program fills the disks of the followers. The leader may not know that yet.
@@ -267,4 +291,21 @@ func TestACommandThatNoMajorityCanStoreBlocksNothing(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAStoreWhoseReserveIsUsedUpGoesOnWhenThereIsRoom(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(1)
+		values := openText(t, "text", processes...)
+		processes[0].Disk.Fill(0) // the store does not know that yet
+		time.AfterFunc(5*time.Second, func() {
+			if !textReports(t, values[0], raft.Problem_DISK_FULL) {
+				t.Error("the member reports no full disk")
+			}
+			processes[0].Disk.Heal()
+		})
+		_, err := values[0].Propose(patient(t), strings.Repeat("x", 600<<10))
+		must(t, err)
+		expectRoom(t, values)
+	})
 }
