@@ -173,6 +173,12 @@ func (f *fitness) unfitCause() string {
 	return ""
 }
 
+// stalls reports which part of the member is stalled, if any. It is safe for concurrent use.
+func (f *fitness) stalls() (disk, machine bool) {
+	cause := f.unfitCause()
+	return cause == causeDiskStalled || cause == causeDiskFull, cause == causeMachineStalled
+}
+
 // ticksUntilDue returns the time of the next update. Neither a machine nor a disk that hangs causes
 // a turn.
 func (f *fitness) ticksUntilDue() int64 {

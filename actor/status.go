@@ -173,6 +173,7 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 		match := p.now.Durable
 		if m.ID == p.cfg.ID {
 			info.Priority, info.Unfit = int32(p.cfg.Priority), p.fitness.unfitCause() != ""
+			info.DiskStalled, info.MachineStalled = p.fitness.stalls()
 		}
 		isPeer := func(p node.PeerStatus) bool { return p.ID == m.ID }
 		if k := slices.IndexFunc(p.peers, isPeer); k >= 0 {
@@ -184,6 +185,8 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 				uint64(peer.InflightBytes)
 			info.Priority = int32(peer.Fitness.Priority)
 			info.Unfit = peer.Fitness.Condition > node.Fit
+			info.DiskStalled = peer.DiskStalled
+			info.MachineStalled = peer.Fitness.Condition == node.Stalled && !peer.DiskStalled
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))

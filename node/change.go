@@ -177,7 +177,11 @@ func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall
 	switch {
 	case c.VoterCount() == 0:
 		return membershipError(id, "the last voter")
-	case live > c.VoterCount()/2 || force:
+	case force:
+		return nil
+	case live > c.VoterCount()/2 && id == n.id && call != nil:
+		return n.checkSuccessors(c, call)
+	case live > c.VoterCount()/2:
 		return nil
 	case unproven:
 		return ErrNoContact

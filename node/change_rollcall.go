@@ -7,7 +7,8 @@ package node
 // left, and cannot undo the change. So the first Step with a RollCall appends an empty entry, and
 // only voters that store it count for the majority of the new configuration. While replies are
 // missing, the node rejects the event with [ErrNoContact]: pass the same event again after later
-// steps. Any other reply is as for Change alone.
+// steps. A leader also keeps its own vote if the machines of all other voters hang. Any other reply
+// is as for Change alone.
 type RollCall struct {
 	// Change is an [*AddMember], a [*Demote] or a [*RemoveMember].
 	Change Event
@@ -15,8 +16,8 @@ type RollCall struct {
 	// The node sets the rest. term and index are those of the entry.
 	term  Term
 	index Index
-	// until is the time at which the replies are overdue.
-	until uint64
+	// since is the time of the entry, and until the time at which the replies are overdue.
+	since, until uint64
 }
 
 func (*RollCall) isEvent() {}
@@ -30,7 +31,7 @@ func (n *Node) callRoll(e *RollCall) {
 	if e.term != n.hardState.Term {
 		n.endPause() // a voter that does not reply is silent after an election timeout
 		n.appendOwn(append(n.scratch[:0], Entry{Kind: EntryEmpty}))
-		e.term, e.index = n.hardState.Term, n.last()
+		e.term, e.index, e.since = n.hardState.Term, n.last(), n.clock
 	}
 	if n.disk.durable < e.index {
 		e.until = n.clock + rollCallTimeouts*uint64(n.cfg.ElectionTicks)

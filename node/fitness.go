@@ -96,10 +96,20 @@ func (n *Node) recordFitness(p *progress, m *HeartbeatReply) {
 		return
 	}
 	isNews := !p.hasFitness || p.fitness.compare(m.Fitness) != 0
+	if p.hasFitness && m.Applied > p.applied {
+		p.appliedAt = n.clock
+	}
 	p.fitness, p.applied, p.hasFitness = m.Fitness, m.Applied, true
 	if isNews && n.successor() != nil {
 		n.leaderState.sinceHeartbeat = max(n.leaderState.pause, n.cfg.HeartbeatTicks)
 	}
+}
+
+// isPeerDiskStalled reports whether a follower's stall is one of its disk. The follower does not
+// name the cause. It is the disk if the log lags, or if the machine has nothing to do.
+func (n *Node) isPeerDiskStalled(p *progress) bool {
+	return p.fitness.Condition == Stalled &&
+		(p.match < n.leaderState.ends[0] || p.applied >= min(p.match, n.commit))
 }
 
 // probeDisk handles a [ProbeDisk]. The record changes nothing, so no message has to wait for it.

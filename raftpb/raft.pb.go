@@ -3058,6 +3058,10 @@ type MemberInfo struct {
 	// The member's priority, and whether it is unfit to lead, as it has last reported them.
 	Priority int32 `protobuf:"zigzag32,12,opt,name=priority,proto3" json:"priority,omitempty"`
 	Unfit    bool  `protobuf:"varint,13,opt,name=unfit,proto3" json:"unfit,omitempty"`
+	// The member has reported a stall. Either it stores no commands, because its disk hangs or is
+	// full, or it stores them, and its machine hangs or is far behind.
+	DiskStalled    bool `protobuf:"varint,14,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
+	MachineStalled bool `protobuf:"varint,15,opt,name=machine_stalled,json=machineStalled,proto3" json:"machine_stalled,omitempty"`
 	// The incarnation of the member's storage. 0: the leader does not know it yet.
 	Incarnation uint64 `protobuf:"fixed64,10,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Whether the reporting member has contact with this one.
@@ -3169,6 +3173,20 @@ func (x *MemberInfo) GetPriority() int32 {
 func (x *MemberInfo) GetUnfit() bool {
 	if x != nil {
 		return x.Unfit
+	}
+	return false
+}
+
+func (x *MemberInfo) GetDiskStalled() bool {
+	if x != nil {
+		return x.DiskStalled
+	}
+	return false
+}
+
+func (x *MemberInfo) GetMachineStalled() bool {
+	if x != nil {
+		return x.MachineStalled
 	}
 	return false
 }
@@ -3700,7 +3718,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +
-	"\aDRAINED\x102\"\xcd\x04\n" +
+	"\aDRAINED\x102\"\x99\x05\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -3714,7 +3732,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x11inflight_messages\x18\b \x01(\x04R\x10inflightMessages\x12%\n" +
 	"\x0einflight_bytes\x18\t \x01(\x04R\rinflightBytes\x12\x1a\n" +
 	"\bpriority\x18\f \x01(\x11R\bpriority\x12\x14\n" +
-	"\x05unfit\x18\r \x01(\bR\x05unfit\x12 \n" +
+	"\x05unfit\x18\r \x01(\bR\x05unfit\x12!\n" +
+	"\fdisk_stalled\x18\x0e \x01(\bR\vdiskStalled\x12'\n" +
+	"\x0fmachine_stalled\x18\x0f \x01(\bR\x0emachineStalled\x12 \n" +
 	"\vincarnation\x18\n" +
 	" \x01(\x06R\vincarnation\x12:\n" +
 	"\acontact\x18\v \x01(\x0e2 .raftactor.v1.MemberInfo.ContactR\acontact\"F\n" +

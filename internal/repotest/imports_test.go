@@ -75,7 +75,8 @@ var imports = map[string]string{
 	"actor/internal/ticker":  "timer internal/lag",
 	"actor/internal/logread": "node protoactor",
 	"actor/internal/reject":  "raftpb protoactor protobuf",
-	"actor/internal/stats":   "raftpb node internal/async internal/locks protoactor otel",
+	"actor/internal/stats": "raftpb node internal/async internal/locks internal/raftstatus " +
+		"protoactor otel",
 	"actor/internal/request": "actor/internal/process actor/internal/reject " +
 		"actor/internal/session actor/internal/stats raftpb node internal/async protoactor protobuf",
 	"actor/internal/subscribe": "actor/internal/process actor/internal/reject " +

@@ -5,6 +5,7 @@ import (
 
 	"go.opentelemetry.io/otel/metric"
 
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/raftpb"
 )
 
@@ -164,21 +165,20 @@ func readProblems(s *raftpb.Status, o observer) {
 	}
 }
 
-// readSpareVoters counts the voters beyond a majority that reply to the leader, and take its log.
+// readSpareVoters counts from the leader's status alone.
 func readSpareVoters(s *raftpb.Status, o observer) {
-	voters, working := int64(0), int64(0)
-	for _, m := range s.Members {
-		if !m.Voter {
-			continue
-		}
-		voters++
-		if m.Contact == raftpb.MemberInfo_REACHABLE && m.State != raftpb.MemberInfo_SNAPSHOT {
-			working++
-		}
+	if s.Role != raftpb.Status_LEADER {
+		return
 	}
-	if s.Role == raftpb.Status_LEADER {
-		o(working - (voters/2 + 1))
+	var tally raftstatus.Tally
+	for _, m := range raftstatus.Voters(s) {
+		var own *raftpb.Status
+		if m.Id == s.Id {
+			own = s
+		}
+		tally.Add(raftstatus.FaultOf(s, m, own))
 	}
+	o(int64(tally.Spare()))
 }
 
 // Unapplied returns the number of committed entries that the machine has not applied.

@@ -1,0 +1,82 @@
+package raftstatus
+
+import "example.com/raftactor/raftpb"
+
+// A Fault is the reason why a voter does not work. The metric of spare voters, the verdict and the
+// warning of a drain all count by [FaultOf].
+type Fault int
+
+// The faults. After MachineStalled, they keep a voter from storing new commands.
+const (
+	NoFault Fault = iota
+	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader.
+	MachineStalled
+	// Absent: the voter does not answer, or does so from another storage than the group counts on.
+	Absent
+	// ActorStalled: its raft actor gets no turn.
+	ActorStalled
+	DiskStalled
+	DiskFull
+	// NeedsSnapshot: it takes no entries until it has the leader's snapshot.
+	NeedsSnapshot
+)
+
+// Stores reports whether a voter with this fault counts for a majority.
+func (f Fault) Stores() bool { return f <= MachineStalled }
+
+// FaultOf returns the fault of a member in the status view. own is the member's own status, which
+// is more recent than a leader's knowledge, or nil.
+func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Fault {
+	isSilent := own == nil
+	if view.Role == raftpb.Status_LEADER {
+		isSilent = m.Contact != raftpb.MemberInfo_REACHABLE
+	}
+	switch {
+	case Has(own, raftpb.Problem_STORAGE_STALLED):
+		return DiskStalled
+	case Has(own, raftpb.Problem_STALLED):
+		return ActorStalled
+	case isSilent, HasLostStorage(m, own):
+		return Absent
+	case Has(own, raftpb.Problem_DISK_FULL):
+		return DiskFull
+	case own == nil && m.DiskStalled:
+		return DiskStalled
+	case m.State == raftpb.MemberInfo_SNAPSHOT:
+		return NeedsSnapshot
+	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED):
+		return MachineStalled
+	}
+	return NoFault
+}
+
+// HasLostStorage reports whether a member answers from another storage than the group counts on.
+// The incarnations decide if they are known: older members report a problem after its end.
+func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
+	if own != nil && m.Incarnation != 0 {
+		return m.Incarnation != own.Incarnation
+	}
+	return Has(own, raftpb.Problem_STORAGE_OUTDATED, raftpb.Problem_INCARNATION_REJECTED)
+}
+
+// A Tally counts the voters of a group. A group works while a majority of them stores commands, and
+// one of these also applies them.
+type Tally struct{ Voters, Storing, Applying int }
+
+// Add counts a voter.
+func (t *Tally) Add(f Fault) {
+	t.Voters++
+	if f.Stores() {
+		t.Storing++
+	}
+	if f == NoFault {
+		t.Applying++
+	}
+}
+
+// Needed returns the size of a majority.
+func (t Tally) Needed() int { return t.Voters/2 + 1 }
+
+// Spare returns the number of voters that the group may lose, whichever they are. It is negative if
+// the group does not work.
+func (t Tally) Spare() int { return min(t.Storing-t.Needed(), t.Applying-1) }
