@@ -15,6 +15,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 	"example.com/raftactor/persist"
 )
@@ -31,9 +32,12 @@ func (c *backupCommand) Run(out *printer) error {
 		return c.connect(func(p *processes) error { return c.backUpAll(out, p) })
 	}
 	return c.useGroup(c.Group, func(client *groupClient) error {
-		member, status, err := client.first(verdict.CheckBackup)
+		member, status, err := client.backupSource()
 		if err != nil {
 			return err
+		}
+		if raftstatus.Has(status, raft.Problem_DIVERGED) {
+			warnOfDivergence(out, c.Group)
 		}
 		var index raft.Index
 		write := func(ctx context.Context, w io.Writer) (err error) {
@@ -54,6 +58,33 @@ func (c *backupCommand) Run(out *printer) error {
 		}
 		return err
 	})
+}
+
+// warnOfDivergence names the groups, if any, whose members have different states.
+func warnOfDivergence(out *printer, names ...string) {
+	if len(names) > 0 {
+		out.note("members report DIVERGED in %s, so a backup has the state of only one member: %s",
+			count(len(names), "group"), firstNames(names))
+	}
+}
+
+// backupSource returns the first member in --at that can make a backup. It waits for an election.
+func (c *groupClient) backupSource() (*actor.PID, *raft.Status, error) {
+	member, status, err := c.first(verdict.CheckBackup)
+	for isElecting := true; err != nil && isElecting; {
+		g, failed := c.statuses(c.ctx)
+		if failed != nil {
+			break
+		}
+		if isElecting = g.IsElecting(); isElecting {
+			time.Sleep(waitPause)
+		}
+		// The end of the timeout is a worse cause than the last one.
+		if m, s, next := c.first(verdict.CheckBackup); next == nil || c.ctx.Err() == nil {
+			member, status, err = m, s, next
+		}
+	}
+	return member, status, err
 }
 
 // backUp writes a member's backup, and returns its index. A backup may take long, so the timeout

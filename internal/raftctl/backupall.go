@@ -13,8 +13,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -31,11 +33,17 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	if _, err := os.Lstat(name); err == nil {
 		return fmt.Errorf("%s exists: choose a new directory", name)
 	}
+	deadline := time.Now().Add(p.Timeout)
 	groups, err := p.survey(out)
+	for slices.ContainsFunc(groups, surveyed.isElecting) && time.Now().Before(deadline) {
+		time.Sleep(waitPause)
+		groups, err = p.survey(out)
+	}
 	if err != nil {
 		return err
 	}
 	p.warnOfUnlisted(out)
+	warnOfDivergence(out, divergedNames(groups)...)
 	ctx, stop := untilSignal()
 	defer stop()
 	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
@@ -81,6 +89,20 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		out.line("%s", line)
 	}
 	return nil
+}
+
+// divergedNames returns the groups in which a member reports a divergence.
+func divergedNames(groups []surveyed) (names []string) {
+	hasDiverged := func(s *raft.Status) bool { return raftstatus.Has(s, raft.Problem_DIVERGED) }
+	for _, g := range groups {
+		if g.err != nil {
+			continue
+		}
+		if slices.ContainsFunc(slices.Collect(maps.Values(g.Answers)), hasDiverged) {
+			names = append(names, g.name)
+		}
+	}
+	return names
 }
 
 // backUp writes the backup of a group into a directory, completes its item of the list, and returns

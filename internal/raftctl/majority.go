@@ -2,9 +2,10 @@ package raftctl
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
@@ -13,29 +14,32 @@ import (
 // namedGroupsMax limits the names in a warning.
 const namedGroupsMax = 20
 
-// warnOfLostMajorities names the groups that need the process at an address for their majority.
+// warnOfLostMajorities names the groups that would not work without the process at an address.
 func (p *processes) warnOfLostMajorities(out *printer, address string) {
 	list, err := p.list(address)
 	if err != nil {
 		return // the drain has failed for the same reason
 	}
-	isNeeded, failures := make([]bool, len(list.Names)), make([]error, len(list.Names))
+	lacks, failures := make([]string, len(list.Names)), make([]error, len(list.Names))
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
-		g, err := p.statuses(list.Names[k], []string{address})
-		isNeeded[k], failures[k] = err == nil && needsOwnProcess(g), err
+		var g *verdict.Group
+		if g, failures[k] = p.statuses(list.Names[k], []string{address}); failures[k] == nil {
+			lacks[k] = lackWithoutOwnProcess(g)
+		}
 	})
 	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
-	var needing, unknown []string
+	var unknown []string
+	needing := map[string][]string{} // by lack
 	for k, name := range list.Names {
-		if isNeeded[k] {
-			needing = append(needing, name)
+		if lacks[k] != "" {
+			needing[lacks[k]] = append(needing[lacks[k]], name)
 		} else if failures[k] != nil && !hasFailed(k) {
 			unknown = append(unknown, name)
 		}
 	}
-	if len(needing) > 0 {
-		out.note("do not stop %s yet: without it, %s would have no majority: %s", address,
-			count(len(needing), "group"), firstNames(needing))
+	for _, lack := range slices.Sorted(maps.Keys(needing)) {
+		out.note("do not stop %s yet: without it, %s would have %s: %s", address,
+			count(len(needing[lack]), "group"), lack, firstNames(needing[lack]))
 	}
 	if len(unknown) > 0 {
 		out.note("it is unknown whether %s can do without %s, because no status has arrived: %s",
@@ -43,26 +47,28 @@ func (p *processes) warnOfLostMajorities(out *printer, address string) {
 	}
 }
 
-// needsOwnProcess reports whether the process that was asked first has a voter of a group, and the
-// working voters in other processes are no majority.
-func needsOwnProcess(g *verdict.Group) bool {
-	voters, own, others := 0, 0, 0
-	for _, m := range g.Best.Members {
-		if !m.Voter {
-			continue
-		}
-		voters++
+// lackWithoutOwnProcess returns what a group would lack without the process that was asked first,
+// or "". Only voters that have just answered count, because the leader notices a loss late.
+func lackWithoutOwnProcess(g *verdict.Group) string {
+	var own, rest raftstatus.Tally
+	for _, m := range raftstatus.Voters(g.Best) {
 		switch s := g.Answers[m.Id]; {
 		case s == nil:
+			rest.Add(raftstatus.Absent)
 		case s.Address == g.Own.Address:
-			own++
-		case raftstatus.IsIncarnation(m, s) && m.Contact != raft.MemberInfo_UNREACHABLE &&
-			!raftstatus.Has(s, raft.Problem_STALLED, raft.Problem_STORAGE_STALLED,
-				raft.Problem_STORAGE_OUTDATED, raft.Problem_DISK_FULL):
-			others++
+			own.Add(g.FaultOf(m))
+			rest.Add(raftstatus.Absent)
+		default:
+			rest.Add(g.FaultOf(m))
 		}
 	}
-	return own > 0 && others <= voters/2
+	switch {
+	case own.Voters > 0 && rest.Storing < rest.Needed():
+		return "no majority"
+	case own.Applying > 0 && rest.Applying == 0:
+		return "no member that applies commands"
+	}
+	return ""
 }
 
 func firstNames(names []string) string {

@@ -25,6 +25,15 @@ type statusCommand struct {
 // waitPause is the time between two checks of --wait.
 const waitPause = 200 * time.Millisecond
 
+// noticeTime is the time in which a leader notices a loss, with the default timeouts.
+const noticeTime = 3 * time.Second
+
+// awaitNotice waits until the leaders have noticed the losses from before a time, but leaves half
+// of the timeout for asking them again.
+func (c connection) awaitNotice(since time.Time) {
+	time.Sleep(min(noticeTime, c.Timeout/2) - time.Since(since))
+}
+
 func (c *statusCommand) Run(out *printer) error {
 	if c.All {
 		return c.connect(func(p *processes) error { return c.printAll(out, p) })
@@ -36,7 +45,12 @@ func (c *statusCommand) Run(out *printer) error {
 func (c *statusCommand) print(out *printer, client *groupClient) error {
 	ctx, cancel := context.WithTimeout(context.Background(), client.Timeout)
 	defer cancel()
+	start := time.Now()
 	g, err := client.statuses(ctx)
+	if err == nil && !c.Wait && g.MayBeOutdated() {
+		client.awaitNotice(start)
+		g, err = client.statuses(context.Background())
+	}
 	for c.Wait && (err != nil || g.CheckReady() != nil) {
 		select {
 		case <-time.After(waitPause):

@@ -26,7 +26,13 @@ type statusLine struct {
 func (c *statusCommand) printAll(out *printer, p *processes) error {
 	for deadline := time.Now().Add(p.Timeout); ; time.Sleep(waitPause) {
 		p = newProcesses(p.connection, p.system) // asks all processes again
+		start := time.Now()
 		groups, err := p.survey(out)
+		if !c.Wait && slices.ContainsFunc(groups, surveyed.mayBeOutdated) {
+			p.awaitNotice(start)
+			p = newProcesses(p.connection, p.system)
+			groups, err = p.survey(out)
+		}
 		var unready error
 		if c.Wait {
 			unready = cmp.Or(err, checkAllReady(groups), p.checkReached(groups))

@@ -117,6 +117,10 @@ func (g surveyed) Verdict() verdict.Verdict {
 	return g.Group.Verdict()
 }
 
+func (g surveyed) mayBeOutdated() bool { return g.err == nil && g.MayBeOutdated() }
+
+func (g surveyed) isElecting() bool { return g.err == nil && g.IsElecting() }
+
 // answering returns the addresses of the members that have answered, the leader's first.
 func (g surveyed) answering() (addresses []string) {
 	if g.Leader != nil {

@@ -8,33 +8,72 @@ import (
 	"example.com/raftactor/internal/raftstatus"
 )
 
-// hasLostStorage reports whether a member answers from another storage than the group counts on.
-// The incarnations decide if they are known: older members report a problem after its end.
-func hasLostStorage(m *raft.MemberInfo, s *raft.Status) bool {
-	if s != nil && m.Incarnation != 0 {
-		return m.Incarnation != s.Incarnation
-	}
-	return raftstatus.Has(s, raft.Problem_STORAGE_OUTDATED, raft.Problem_INCARNATION_REJECTED)
+// FaultOf returns the fault of a member in Best.
+func (g *Group) FaultOf(m *raft.MemberInfo) raftstatus.Fault {
+	return raftstatus.FaultOf(g.Best, m, g.Answers[m.Id])
 }
 
-// remedy returns the advice for a group that lacks more than its spare voters. Recovery discards
-// data, so it needs proof: silent members may be a working majority beyond a broken network.
-func (g *Group) remedy(lost []string, spare int) string {
-	gone := 0
-	for _, m := range g.Best.Members {
-		if m.Voter && hasLostStorage(m, g.Answers[m.Id]) {
+// remedies has the advice for each fault that costs a majority, with a place for the members.
+var remedies = []struct {
+	fault  raftstatus.Fault
+	advice string
+}{
+	{raftstatus.DiskStalled, "Repair the hanging disk of member %s."},
+	{raftstatus.DiskFull, makeRoom},
+	{raftstatus.ActorStalled, "Give the stalled process of member %s more CPU, or restart it."},
+	{raftstatus.NeedsSnapshot, "Wait until member %s has received the leader's snapshot."},
+	{raftstatus.Absent, "Bring back member %s, or repair the network."},
+}
+
+const makeRoom = "Make room on the full disk of member %s: enlarge the volume, or delete a group " +
+	"or files of other programs."
+
+// remedy returns the advice for a group that lacks a majority. It follows from what the members
+// report. Recovery discards data, so it needs proof: silent members may be a working majority
+// beyond a broken network.
+func (g *Group) remedy(tally raftstatus.Tally) string {
+	gone, ids := 0, map[raftstatus.Fault][]string{}
+	for _, m := range raftstatus.Voters(g.Best) {
+		if raftstatus.HasLostStorage(m, g.Answers[m.Id]) {
 			gone++
 		}
+		fault := g.FaultOf(m)
+		ids[fault] = append(ids[fault], fmt.Sprint(m.Id))
 	}
-	if g.Leader == nil && gone > spare {
+	if g.Leader == nil && gone > tally.Voters-tally.Needed() {
 		return "Too many have lost their data. Give them their directories back, or see " +
 			"raftctl recover."
 	}
+	var advice []string
 	if failures := g.failures(); len(failures) > 0 {
-		return fmt.Sprintf("%s: %s", describeFailures(failures), withAdvice(failures[0].Detail))
+		advice = append(advice, describeFailures(failures)+": "+withAdvice(failures[0].Detail))
+		delete(ids, raftstatus.Absent)
 	}
-	return fmt.Sprintf("Bring back member %s, or repair the network.", strings.Join(lost, " or "))
+	for _, r := range remedies {
+		if len(ids[r.fault]) > 0 {
+			advice = append(advice, fmt.Sprintf(r.advice, strings.Join(ids[r.fault], " or ")))
+		}
+	}
+	return strings.Join(advice, " ")
 }
+
+// unconfirmed returns the voters that the leader counts on, although they have not answered this
+// process. Either this process cannot reach them, or the leader has yet to notice their loss.
+func (g *Group) unconfirmed() (ids []string) {
+	for _, m := range raftstatus.Voters(g.Leader) {
+		if g.Answers[m.Id] == nil && g.FaultOf(m).Stores() {
+			ids = append(ids, fmt.Sprint(m.Id))
+		}
+	}
+	return ids
+}
+
+// MayBeOutdated reports whether the verdict rests on contacts of the leader that this process could
+// not confirm. A later status of the leader decides.
+func (g *Group) MayBeOutdated() bool { return len(g.unconfirmed()) > 0 && g.Verdict().Works }
+
+// IsElecting reports whether the group lacks only a leader, and has the voters to elect one.
+func (g *Group) IsElecting() bool { return g.Verdict().Reason == electing }
 
 // followed returns the leader that the members follow in the highest term, unless it has
 // failed, or 0.

@@ -28,7 +28,7 @@ func (g *Group) CheckReady() error {
 		}
 		return fmt.Errorf("member %d reports %s", s.Id, strings.Join(kinds, ", "))
 	case len(lost) > 0:
-		return fmt.Errorf("member %s cannot vote now", lost[0])
+		return fmt.Errorf("member %d cannot vote now", lost[0].Id)
 	}
 	return nil
 }

@@ -34,7 +34,10 @@ type Verdict struct {
 	spare int // the number of members that a working group may lose
 }
 
-const doesNotWork = "The group does not work."
+const (
+	doesNotWork = "The group does not work."
+	electing    = "It has no leader. An election is in progress."
+)
 
 // A Problem is a problem of a member.
 type Problem struct {
@@ -111,8 +114,7 @@ func Disconnected(isClosed bool, cause error) Verdict {
 
 // Verdict returns the verdict. Own must not be nil.
 func (g *Group) Verdict() Verdict {
-	voters, lost, silent := g.count()
-	running, needed := voters-len(lost), voters/2+1
+	tally, lost, silent := g.count()
 	v := Verdict{Level: bad, Title: doesNotWork, Problems: g.problems()}
 	isReported := func(kind raft.Problem_Kind) bool {
 		return slices.ContainsFunc(v.Problems, func(p Problem) bool {
@@ -136,7 +138,7 @@ func (g *Group) Verdict() Verdict {
 	case isReported(raft.Problem_FOUNDING) && g.Leader.GetGroupId() == 0:
 		v.Title = "The new group does not work yet."
 		v.Reason = "All its founders must be up at the same time once."
-	case voters == 0:
+	case tally.Voters == 0:
 		v.Title = "This member has no data and no leader."
 		v.Reason = "It waits for its group. Ask another member."
 	case g.Leader == nil && g.isOutside():
@@ -145,16 +147,18 @@ func (g *Group) Verdict() Verdict {
 	case g.Leader == nil && g.followed() != 0:
 		v.Level, v.Title = warning, "The leader does not answer this process."
 		v.Reason = fmt.Sprintf("Member %d leads. Others may reach it.", g.followed())
-	case running < needed:
-		v.Reason = fmt.Sprintf("It needs %d of its %d voters, and has %d. %s", needed, voters,
-			running, g.remedy(lost, voters-needed))
+	case tally.Storing < tally.Needed():
+		v.Reason = fmt.Sprintf("It needs %d of its %d voters, and has %d. %s", tally.Needed(),
+			tally.Voters, tally.Storing, g.remedy(tally))
 	case g.Leader == nil:
-		v.Reason = "It has no leader. An election is in progress."
+		v.Reason = electing
+	case raftstatus.Has(g.Leader, raft.Problem_DISK_FULL):
+		v.Reason = "Its leader refuses commands. " + fmt.Sprintf(makeRoom, fmt.Sprint(g.Leader.Id))
 	case !isReady(g.Leader):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
-		v.Works, v.spare = true, running-needed
-		v.Title = "The group works, " + tolerance(v.spare, len(lost) > 0)
+		v.Works, v.spare = true, max(tally.Spare(), 0) // a ready leader may be at a slow command
+		v.Title = "The group works, " + tolerance(v.spare, v.spare < tally.Voters-tally.Needed())
 		v.Level, v.Reason = g.working(lost, silent, v.Problems)
 	}
 	return v
@@ -174,28 +178,24 @@ func (g *Group) isOutside() bool {
 	return raftstatus.Has(g.Own, raft.Problem_REMOVED) || raftstatus.Member(g.Best, g.Own.Id) == nil
 }
 
-// count returns the number of voters, those that do not count towards a majority now, and the
+// count returns the tally of the voters, those that do not count towards a majority now, and the
 // members that do not answer the leader or this process.
-func (g *Group) count() (voters int, lost, silent []string) {
+func (g *Group) count() (tally raftstatus.Tally, lost []*raft.MemberInfo, silent []string) {
 	for _, m := range g.Best.Members {
-		s := g.Answers[m.Id]
-		isDown := s == nil
-		if g.Leader != nil {
-			isDown = m.Contact != raft.MemberInfo_REACHABLE
-		}
-		if s == nil || isDown && !raftstatus.Has(s, raft.Problem_STORAGE_STALLED) {
+		s, fault := g.Answers[m.Id], g.FaultOf(m)
+		isCutOff := g.Leader != nil && m.Contact != raft.MemberInfo_REACHABLE
+		if s == nil || isCutOff && fault != raftstatus.DiskStalled {
 			silent = append(silent, fmt.Sprint(m.Id))
 		}
 		if !m.Voter {
 			continue
 		}
-		voters++
-		isStalled := raftstatus.Has(s, raft.Problem_STALLED, raft.Problem_STORAGE_STALLED)
-		if isDown || isStalled || hasLostStorage(m, s) {
-			lost = append(lost, fmt.Sprint(m.Id))
+		tally.Add(fault)
+		if !fault.Stores() {
+			lost = append(lost, m)
 		}
 	}
-	return voters, lost, silent
+	return tally, lost, silent
 }
 
 // tolerance says how many more members a group may lose.
@@ -214,18 +214,25 @@ func tolerance(spare int, hasLost bool) string {
 }
 
 // working returns the level of a group that works, and the reason.
-func (g *Group) working(lost, silent []string, problems []Problem) (Level, string) {
-	switch members, failures := len(g.Best.Members), g.failures(); {
+func (g *Group) working(
+	lost []*raft.MemberInfo, silent []string, problems []Problem,
+) (Level, string) {
+	switch members, failures, unconfirmed := len(g.Best.Members), g.failures(), g.unconfirmed(); {
 	case g.isOutside():
 		return warning, fmt.Sprintf("Member %d, which was asked, is not in the group.", g.Own.Id)
 	case len(failures) > 0:
 		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures), failures[0].Detail)
+	case len(unconfirmed) > 1 && len(unconfirmed) == len(silent):
+		return warning, fmt.Sprintf("Members %s do not answer this process, but the leader has "+
+			"noticed no loss.", strings.Join(unconfirmed, " and "))
 	case len(silent) == 1:
 		return warning, fmt.Sprintf("Member %s does not answer.", silent[0])
 	case len(silent) > 1:
 		return warning, fmt.Sprintf("Members %s do not answer.", strings.Join(silent, " and "))
+	case len(lost) > 0 && g.FaultOf(lost[0]) == raftstatus.DiskFull:
+		return warning, fmt.Sprintf(makeRoom, fmt.Sprint(lost[0].Id))
 	case len(lost) > 0:
-		return warning, fmt.Sprintf("Member %s cannot vote now.", lost[0])
+		return warning, fmt.Sprintf("Member %d cannot vote now.", lost[0].Id)
 	case g.firstUnready() != nil:
 		return warning, fmt.Sprintf("Member %d is not ready: stop no other one.",
 			g.firstUnready().Id)
