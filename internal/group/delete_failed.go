@@ -11,8 +11,8 @@ import (
 )
 
 // errTooFewDeleted ends the deletion of a failed group between its tombstones.
-var errTooFewDeleted = errors.New("some failed members are deleted, but the others could continue " +
-	"the group if they were opened again")
+var errTooFewDeleted = errors.New("some failed members are deleted, but the others could " +
+	"continue the group if they were opened again")
 
 // deleteFailed deletes the failed voters of a group that cannot elect a leader without them, until
 // the others are no majority even after a restart. For any other group, it returns errNoLeader.

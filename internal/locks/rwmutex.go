@@ -45,7 +45,9 @@ func (m *RWMutex) lock(mayBePassed bool) {
 
 // LockWithin is like Lock, but waits only until ctx is done. Then it returns the error of ctx, and
 // the caller holds nothing.
-func (m *RWMutex) LockWithin(ctx context.Context) error { return m.await(ctx, m.request(true, true)) }
+func (m *RWMutex) LockWithin(ctx context.Context) error {
+	return m.await(ctx, m.request(true, true))
+}
 
 // await returns nil when a waiter holds the lock, which a nil one does already.
 func (m *RWMutex) await(ctx context.Context, w *waiter) error {

@@ -40,7 +40,9 @@ func (l *local) subscribe(_ *view, starts *gate) subscription {
 
 func (s *localSubscription) run(ctx context.Context, send sender) error {
 	defer s.feed.Close()
-	return s.source.whileBelonging(ctx, func(ctx context.Context) error { return s.pass(ctx, send) })
+	return s.source.whileBelonging(ctx, func(ctx context.Context) error {
+		return s.pass(ctx, send)
+	})
 }
 
 func (s *localSubscription) pass(ctx context.Context, send sender) error {

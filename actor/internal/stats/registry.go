@@ -82,7 +82,8 @@ func meterOf(provider metric.MeterProvider, part int) metric.Meter {
 	if part == 0 {
 		return provider.Meter(scopeName)
 	}
-	return provider.Meter(scopeName, metric.WithInstrumentationVersion("part-"+strconv.Itoa(part+1)))
+	version := "part-" + strconv.Itoa(part+1)
+	return provider.Meter(scopeName, metric.WithInstrumentationVersion(version))
 }
 
 // remove ends the observation of a member, unless it has ended. The provider keeps the counters.
