@@ -87,6 +87,8 @@ func (c *groupClient) backupSource() (*actor.PID, *raft.Status, error) {
 	return member, status, err
 }
 
+var errSentNothing = errors.New("has sent nothing")
+
 // backUp writes a member's backup, and returns its index. A backup may take long, so the timeout
 // applies to each wait for the member.
 func (c *groupClient) backUp(
@@ -95,8 +97,8 @@ func (c *groupClient) backUp(
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(c.Timeout, func() {
-		cancel(fmt.Errorf("backing up: %s has sent nothing for %v: raise --timeout, or ask "+
-			"another member", member.Address, c.Timeout))
+		cancel(fmt.Errorf("backing up: %s %w for %v: raise --timeout, or ask another member",
+			member.Address, errSentNothing, c.Timeout))
 	})
 	meta, state, err := c.OpenSnapshot(ctx, member)
 	silence.Stop()

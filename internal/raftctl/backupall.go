@@ -106,7 +106,8 @@ func divergedNames(groups []surveyed) (names []string) {
 }
 
 // backUp writes the backup of a group into a directory, completes its item of the list, and returns
-// its line of JSON.
+// its line of JSON. An idle member does not know that its disk hangs, so a second one gets a
+// chance if the first one sends nothing.
 func (p *processes) backUp(
 	ctx context.Context, g surveyed, dir string, listed *listedBackup,
 ) (string, error) {
@@ -114,7 +115,18 @@ func (p *processes) backUp(
 	if err != nil {
 		return "", err
 	}
-	client, release := p.client(g.name, []string{from.Address})
+	line, err := p.backUpFrom(ctx, g.name, from, dir, listed)
+	if other := g.workingVoterBesides(from); errors.Is(err, errSentNothing) && other != nil {
+		return p.backUpFrom(ctx, g.name, other, dir, listed)
+	}
+	return line, err
+}
+
+// backUpFrom is backUp with one member.
+func (p *processes) backUpFrom(
+	ctx context.Context, name string, from *raft.Status, dir string, listed *listedBackup,
+) (string, error) {
+	client, release := p.client(name, []string{from.Address})
 	defer release()
 	var index raft.Index
 	member, sum := client.member(from.Address, from.Id), sha256.New()
@@ -126,7 +138,7 @@ func (p *processes) backUp(
 		return "", err
 	}
 	listed.Index, listed.SHA256 = index, hex.EncodeToString(sum.Sum(nil))
-	return fmt.Sprintf(`{"group":%q,"member":%d,"index":%d}`, g.name, from.Id, index), nil
+	return fmt.Sprintf(`{"group":%q,"member":%d,"index":%d}`, name, from.Id, index), nil
 }
 
 // backupSource returns the leader, so that the work is spread as the leaders are, or else another
@@ -148,4 +160,14 @@ func (g surveyed) backupSource() (from *raft.Status, err error) {
 		}
 	}
 	return nil, err
+}
+
+// workingVoterBesides returns the status of another voter that has answered and works, or nil.
+func (g surveyed) workingVoterBesides(first *raft.Status) *raft.Status {
+	for _, m := range raftstatus.Voters(g.Best) {
+		if s := g.Answers[m.Id]; s != nil && s != first && g.FaultOf(m) == raftstatus.NoFault {
+			return s
+		}
+	}
+	return nil
 }

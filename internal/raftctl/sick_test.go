@@ -200,3 +200,13 @@ func TestABackupWarnsOfDivergedMembers(t *testing.T) {
 		}
 	})
 }
+
+func TestABackupOfAllGroupsAvoidsALeaderWhoseDiskHangs(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[0].Disk.SetSyncTime(simtest.Forever) // an idle leader does not notice it
+		dir := filepath.Join(t.TempDir(), "b")
+		g.expect(exitOK, `"member":2`, "backup", "--all", "--json", dir)
+		timed(t, exitOK, "", "verify", dir)
+	})
+}
