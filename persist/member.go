@@ -185,7 +185,9 @@ func (m *member) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, er
 	}
 	w, err := m.store.snapshots.Create(m.state.owner(), meta)
 	if vfs.IsFull(err) {
-		m.recordFailedSnapshot(meta.Index)
+		m.recordFailedSnapshot(meta.Index, 0)
+	} else if err != nil {
+		m.clearFailedSnapshot()
 	}
 	if err != nil {
 		return nil, err

@@ -145,3 +145,25 @@ func TestSegmentsThatTheVolumeCannotHoldGiveWayToTheDefault(t *testing.T) {
 		t.Errorf("the highest size: got %d, want %d", got, standard)
 	}
 }
+
+func TestAFailedSnapshotIsRequestedUntilAnotherOneHasEnded(t *testing.T) {
+	volume, s := onSmallVolume(t)
+	m, requests := mustMember(t, s, "g", 1), 0
+	appendSome(t, m, 1, 1, 100, node.EntryCommand)
+	commitAll(t, s, m)
+	m.OnCompactionNeeded(func(node.Index) { requests++ })
+	w, err := fillSnapshot(m, 1, int(volume.bytes))
+	if !vfs.IsFull(err) {
+		t.Fatalf("got %v, want a full disk", err)
+	}
+	s.monitor.check()
+	volume.bytes *= 2 // before the machine has returned
+	w.Abort()
+	s.monitor.check()
+	s.monitor.check()
+	makeSnapshot(t, m, 1, 1, 100)
+	s.monitor.check()
+	if requests != 2 {
+		t.Errorf("got %d requests, want 2: after the room, and before the snapshot", requests)
+	}
+}

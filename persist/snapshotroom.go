@@ -27,17 +27,24 @@ type failedSnapshot struct {
 	roomBytes int64
 }
 
-// recordFailedSnapshot records that a snapshot has found no room.
-func (m *member) recordFailedSnapshot(index node.Index) {
+// recordFailedSnapshot records that a snapshot has found no room, and has a file of so many bytes.
+// It is called at once, because an operator may make room before the snapshot ends.
+func (m *member) recordFailedSnapshot(index node.Index, fileBytes int64) {
 	s := m.store
 	if s.monitor == nil {
 		return
 	}
-	roomBytes := s.monitor.measureRoom().usable()
+	roomBytes := s.monitor.measureRoom().usable() + fileBytes
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.failedSnapshot = failedSnapshot{index, roomBytes}
 	s.logRoom.hasFailedSnapshot.Store(true)
+}
+
+func (m *member) clearFailedSnapshot() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.failedSnapshot = failedSnapshot{}
 }
 
 // maySnapshotFit reports whether it is worth asking a member for a snapshot. It is called with the
@@ -51,23 +58,22 @@ func (m *member) hasMoreRoom() bool {
 }
 
 // retrySnapshots asks for the snapshots that have found no room, when there is more. Otherwise an
-// idle member would report its failure for ever.
+// idle member would report its failure for ever. A member ignores the request while it is busy
+// with a snapshot, so each check repeats it until another one has ended.
 func (s *Store) retrySnapshots() {
 	if !s.logRoom.hasFailedSnapshot.Swap(false) {
 		return
 	}
 	for _, m := range s.sortedMembers() {
 		m.mu.Lock()
-		index, request := m.failedSnapshot.index, m.onCompactionNeeded
-		isDue := index != 0 && m.hasMoreRoom()
-		if isDue {
-			m.failedSnapshot = failedSnapshot{}
-		}
+		index, request, isDue := m.failedSnapshot.index, m.onCompactionNeeded, m.hasMoreRoom()
 		m.mu.Unlock()
+		if index == 0 {
+			continue
+		}
+		s.logRoom.hasFailedSnapshot.Store(true)
 		if isDue && request != nil {
 			request(index)
-		} else if index != 0 {
-			s.logRoom.hasFailedSnapshot.Store(true)
 		}
 	}
 }
@@ -91,14 +97,15 @@ func (m *member) trackSnapshot(w node.SnapshotWriter, index node.Index) *tracked
 func (t *trackedSnapshot) Write(p []byte) (int, error) {
 	n, err := t.SnapshotWriter.Write(p)
 	t.bytes += int64(n)
-	t.isOutOfRoom = err != nil && vfs.IsFull(err)
+	t.checkRoom(err, t.bytes)
 	return n, err
 }
 
 // Commit implements [node.SnapshotWriter].
 func (t *trackedSnapshot) Commit() (any, error) {
 	handle, err := t.SnapshotWriter.Commit()
-	if t.isOutOfRoom = vfs.IsFull(err); err == nil {
+	t.checkRoom(err, 0)
+	if err == nil {
 		t.member.snapshotBytes.Store(t.bytes)
 		t.member.store.logRoom.hasNewSnapshot.Store(true)
 	}
@@ -112,6 +119,13 @@ func (t *trackedSnapshot) Abort() {
 	t.end()
 }
 
+func (t *trackedSnapshot) checkRoom(err error, fileBytes int64) {
+	if err != nil && !t.isOutOfRoom && vfs.IsFull(err) {
+		t.isOutOfRoom = true
+		t.member.recordFailedSnapshot(t.index, fileBytes)
+	}
+}
+
 func (t *trackedSnapshot) end() {
 	if t.hasEnded {
 		return
@@ -121,7 +135,7 @@ func (t *trackedSnapshot) end() {
 	if s.logRoom.openSnapshots.Add(-1) == 0 {
 		s.logRoom.keptBytes.Store(0)
 	}
-	if t.isOutOfRoom {
-		m.recordFailedSnapshot(t.index)
+	if !t.isOutOfRoom {
+		m.clearFailedSnapshot()
 	}
 }
