@@ -4,7 +4,7 @@ package node
 // majority can store. No later entry could be committed either: no change of members, no deletion,
 // and not the first entry of the next term, without which there are no reads.
 //
-// So the leader steps down, and removes its uncommitted entries. That is safe for the entries of
+// So the leader ends its term, and removes its uncommitted entries. That is safe for the entries of
 // its own term. No other leader has counted its copies, so the removal equals a crash before they
 // were durable. As after a crash, a follower that has got them may still commit them.
 
