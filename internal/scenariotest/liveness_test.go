@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -29,7 +30,7 @@ func (s *scenario) checkLiveness(g *group) {
 	if e.areDisksFull && e.faultCount.Load() == 1 && e.shrinks[g] == nil {
 		s.checkFullDisks(g)
 	}
-	if !e.mustAnswer(g) || g == e.flooder {
+	if !e.mustAnswer(g) || g == e.flooder || e.flooder != nil && slices.Contains(e.burdened, g) {
 		return
 	}
 	var fit, removed []*replica
