@@ -28,7 +28,7 @@ func (*PeerEnvelope) IgnoreDeadLetterLogging() {}
 // DiskRoom is a follower's report of its room for commands, or the leader's request for one. If a
 // transport drops it, the leader also accepts commands that its followers cannot store.
 type DiskRoom struct {
-	// WantedBytes is the size of a command that the leader could not accept. It is zero in a report.
+	// WantedBytes is the size of a command that the leader could not accept, or zero in a report.
 	WantedBytes int64
 	// FreeBytes is the size of the commands that the follower can accept.
 	FreeBytes int64
