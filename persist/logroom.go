@@ -40,6 +40,9 @@ type logRoom struct {
 	// keptBytes is the room for which commands wait while a requested snapshot needs it. If a fast
 	// log took that room, no snapshot could release the log any more.
 	keptBytes atomic.Int64
+	// stuckChecks counts the checks in a row at which room was kept, and no snapshot had grown
+	// beyond checkedBytes. A machine that hangs must not hold up the commands of other groups.
+	stuckChecks, checkedBytes atomic.Int64
 	// wantedBytes is the size of the last command that did not fit, until it does.
 	wantedBytes atomic.Int64
 	// openSnapshots counts those that are being written. hasNewSnapshot: one was saved since the
@@ -88,7 +91,14 @@ func (s *Store) isFull() bool { return s.logRoom.shortChecks.Load() >= fullCheck
 func (s *Store) checkLogRoom() {
 	l := &s.logRoom
 	wasFull := l.shortChecks.Load() >= fullChecks
-	isCompacting := l.hasNewSnapshot.Swap(false) || l.openSnapshots.Load() > 0
+	written := l.snapshotBytes.Load()
+	hasGrown := l.checkedBytes.Swap(written) != written
+	if hasGrown || l.keptBytes.Load() == 0 {
+		l.stuckChecks.Store(0)
+	} else {
+		l.stuckChecks.Add(1)
+	}
+	isCompacting := l.hasNewSnapshot.Swap(false) || l.openSnapshots.Load() > 0 && hasGrown
 	switch {
 	case !s.lacksRoom():
 		l.shortChecks.Store(0)
@@ -146,7 +156,10 @@ func (s *Store) remeasure() {
 // leader. Package raft calls it, and the next two methods.
 func (m *member) Room() (proposedBytes, replicatedBytes int64) {
 	s := m.store
-	reserve := lastReserve(s.opts.SegmentBytes) + s.logRoom.keptBytes.Load()
+	reserve := lastReserve(s.opts.SegmentBytes)
+	if s.logRoom.stuckChecks.Load() < fullChecks {
+		reserve += s.logRoom.keptBytes.Load()
+	}
 	return s.roomAbove(reserve) - s.logRoom.unwrittenBytes.Load(), s.entryRoom()
 }
 
