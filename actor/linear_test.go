@@ -63,7 +63,7 @@ func TestHistoriesAreLinearizable(t *testing.T) {
 }
 
 func TestEqualSeedsGiveEqualTrials(t *testing.T) {
-	sampletest.SkipIfShort(t)
+	sampletest.SkipUnlessAll(t)
 	for seed := uint64(1); seed <= 10; seed++ {
 		var sums [2]uint64
 		for k := range sums {

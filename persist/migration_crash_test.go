@@ -50,7 +50,7 @@ func TestMigrationSurvivesACrashAtEveryOperation(t *testing.T) {
 }
 
 func TestMigrationSurvivesASecondCrash(t *testing.T) {
-	sampletest.SkipIfShort(t)
+	sampletest.SkipUnlessAll(t)
 	disk, want := earlyStore(t, "unproven-tail")
 	for i, first := range crashesOfOpen(t, disk, 2) {
 		// Neighbouring first crashes leave similar disks, so they share the second ones.

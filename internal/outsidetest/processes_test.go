@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/proctest"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -123,9 +124,7 @@ func proposeUpTo(total int, all ...*process) {
 
 // Three members and a process with plain remoting propose 1,000 commands each, and lose the leader.
 func TestSubscribersAgreeAfterTheLeaderIsKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("building a program takes seconds")
-	}
+	sampletest.SkipUnlessAll(t)
 	c := &cluster{T: t, program: build(t)}
 	for range 3 {
 		c.addresses = append(c.addresses, proxytest.FreeAddress(t))

@@ -118,7 +118,8 @@ func TestASlowChangeOfMembersEndsWithItsCommit(t *testing.T) {
 		add(t, g.values[0], 0)
 		g.setSyncTime(slow)
 		defer g.setSyncTime(0)
-		must(t, g.values[0].Remove(allowing(t, 2*slow), 3))
+		// The roll call and the change each take a sync, and may wait for one that has begun.
+		must(t, g.values[0].Remove(allowing(t, 4*slow+time.Second), 3))
 	})
 }
 

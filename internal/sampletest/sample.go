@@ -13,13 +13,13 @@ var all = flag.Bool("all", false, "try every case where tests otherwise try a sa
 // isTimed reports whether the flag -for is set, which belongs to package timertest.
 func isTimed() bool { return flag.Lookup("for").Value.String() != "0s" }
 
-// Rounds returns the numbers from 0 to count-1, or a tenth of them with -short. With -for, it
-// returns numbers for that time instead. It ends when the test has failed.
+// Rounds returns the numbers from 0 to count-1 with -all, and otherwise the first tenth. With -for,
+// it returns numbers for that time instead. It ends when the test has failed.
 func Rounds(t *testing.T, count int) iter.Seq[int] {
 	if isTimed() {
 		return timertest.Rounds(t, 1)
 	}
-	if testing.Short() {
+	if !*all {
 		count = (count + 9) / 10
 	}
 	return func(yield func(int) bool) {

@@ -11,7 +11,7 @@ func TestFlagsDecideTheRoundsAndTheStride(t *testing.T) {
 		all, short, duration string
 		rounds, stride       int
 	}{
-		"no flag": {"false", "false", "0", 10, 8},
+		"no flag": {"false", "false", "0", 1, 8},
 		"-short":  {"false", "true", "0", 1, 8},
 		"-all":    {"true", "false", "0", 10, 1},
 		"-for":    {"false", "false", "1ns", 1, 1},

@@ -19,6 +19,8 @@ import (
 	"time"
 	_ "time/tzdata"
 
+	"example.com/raftactor/internal/sampletest"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -345,6 +347,7 @@ func TestOlderMembersReadLocalTimes(t *testing.T) {
 }
 
 func TestDeepValuesNeedNoDeepStack(t *testing.T) {
+	sampletest.SkipUnlessAll(t)
 	defer debug.SetMaxStack(debug.SetMaxStack(16 << 20))
 	list := listOf(30_000)
 	if path := Diff(restored(t, list), Clone(list)); path != "" {

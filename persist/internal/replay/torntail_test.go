@@ -147,6 +147,7 @@ func TestSectorsThatAreLostUnderTheSameBootAreTorn(t *testing.T) {
 // A record that is bad in the sector of the header has not been lost with the sector, and one of
 // which a single bit is wrong neither.
 func TestGarbageUnderTheSameBootIsDamage(t *testing.T) {
+	sampletest.SkipUnlessAll(t)
 	b, newest := replaytest.WithNewest()
 	record := int64(format.RecordHeaderBytes + format.EntryHeaderBytes + 300)
 	var torn int
@@ -173,6 +174,7 @@ func TestGarbageUnderTheSameBootIsDamage(t *testing.T) {
 // Short records fill a sector many times, so a flip in one is not taken for a sector that was lost,
 // unless the record lies in two.
 func TestAFlipAmongShortRecordsIsDamage(t *testing.T) {
+	sampletest.SkipUnlessAll(t)
 	b := replaytest.NewBuilder()
 	b.Begin(1, 0, format.Position{})
 	b.Fill(2)

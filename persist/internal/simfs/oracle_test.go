@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -239,6 +240,7 @@ func (r *run) sync(id int) {
 }
 
 func TestTheStatesOfAPowerLossAreThoseOfBruteForce(t *testing.T) {
+	sampletest.SkipUnlessAll(t)
 	const statesMax = 1000
 	checked := 0
 	for seed := range uint64(80) {
