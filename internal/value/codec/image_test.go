@@ -19,13 +19,12 @@ import (
 	"time"
 	_ "time/tzdata"
 
-	"example.com/raftactor/internal/sampletest"
-
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/internal/alloctest"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // A failer is a *testing.T or a *rapid.T.
