@@ -1,6 +1,9 @@
 package node
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // checkChange returns the reason why no membership change can begin now, or nil.
 func (n *Node) checkChange() error {
@@ -185,6 +188,9 @@ func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall
 		return nil
 	case unproven:
 		return ErrNoContact
+	case slices.ContainsFunc(silent, n.isRunning): // it may only be slow
+		return membershipError(id, "only %d of the remaining %d voters store entries: check the "+
+			"disks and links of %v, and try again", live, c.VoterCount(), silent)
 	}
 	return membershipError(id, "only %d of the remaining %d voters reply: remove %v first, or "+
 		"force the change", live, c.VoterCount(), silent)

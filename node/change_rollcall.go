@@ -18,13 +18,11 @@ type RollCall struct {
 	index Index
 	// since is the time of the entry, and until the time at which the replies are overdue.
 	since, until uint64
+	// stored is the sum of the peers' matches, as far as they are below the entry.
+	stored Index
 }
 
 func (*RollCall) isEvent() {}
-
-// rollCallTimeouts is the wait for a voter that replies, but has not stored the entry, in election
-// timeouts. It begins when the leader has stored it, because all disks may be slow.
-const rollCallTimeouts = 3
 
 // callRoll appends the entry of a roll call, unless this leader has done so.
 func (n *Node) callRoll(e *RollCall) {
@@ -33,8 +31,13 @@ func (n *Node) callRoll(e *RollCall) {
 		n.appendOwn(append(n.scratch[:0], Entry{Kind: EntryEmpty}))
 		e.term, e.index, e.since = n.hardState.Term, n.last(), n.clock
 	}
-	if n.disk.durable < e.index {
-		e.until = n.clock + rollCallTimeouts*uint64(n.cfg.ElectionTicks)
+	stored := Index(0)
+	for _, p := range n.leaderState.peers {
+		stored += min(p.match, e.index)
+	}
+	// The wait begins again while this disk is as slow, and while a voter catches up.
+	if n.disk.durable < e.index || stored != e.stored {
+		e.until, e.stored = n.clock+progressTimeouts*uint64(n.cfg.ElectionTicks), stored
 	}
 }
 

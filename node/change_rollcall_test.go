@@ -37,7 +37,7 @@ func TestARollCallEndsWhenAVoterRepliesAndStoresNothing(t *testing.T) {
 	s, call := start(t, given{}).leads(), &RollCall{Change: &RemoveMember{ID: 2}}
 	s.does(call)
 	s.syncs()
-	for range rollCallTimeouts * s.cfg.ElectionTicks {
+	for range progressTimeouts * s.cfg.ElectionTicks {
 		wantSome(t, s.does(call), "rejected 0+1: "+ErrNoContact.Error())
 		s.ticks(1)
 		s.gets(s.pulse(2))

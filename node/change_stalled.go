@@ -1,7 +1,7 @@
 package node
 
-// progressTimeouts is the wait for the progress of a stalled machine, in election timeouts. With
-// the defaults, it ends before the timeout of a request, which a slower machine would miss, too.
+// progressTimeouts is the wait for the progress of a voter's disk or machine, in election timeouts.
+// With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
 const progressTimeouts = 8
 
 // checkSuccessors checks a configuration without the vote of this leader. A voter whose machine

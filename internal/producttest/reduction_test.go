@@ -90,3 +90,15 @@ func TestAGroupWithAMajorityIsNotDeletedThroughAFailedMember(t *testing.T) {
 		add(t, all.members[1], 1)
 	})
 }
+
+func TestALostVoterIsRemovedBesideASlowOne(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSum(t, p...)
+		p[2].Kill()
+		p[1].Disk.SetSyncTime(2 * time.Second)
+		defer p[1].Disk.Heal()
+		add(t, members[0], 1)
+		must(t, members[0].Remove(patient(t), 3))
+	})
+}
