@@ -50,10 +50,12 @@ func (w *clientWorker) checkReadMember(now int64) {
 	}
 }
 
-// isLateRead reports whether a query is late that any member can answer.
-func (w *clientWorker) isLateRead(o *clientRequest) bool {
-	return !o.first.AllowStale && o.onlyMember == nil && w.isLate(o)
+// isMovableRead reports whether a query is in flight that any member can answer.
+func isMovableRead(o *clientRequest) bool {
+	return o.attempt.Load() != nil && !o.first.AllowStale && o.onlyMember == nil
 }
+
+func (w *clientWorker) isLateRead(o *clientRequest) bool { return isMovableRead(o) && w.isLate(o) }
 
 // onChecked looks for the leader if the status of the checked member shows that it is unwell.
 func (w *clientWorker) onChecked(s *Status) {

@@ -97,7 +97,7 @@ func (w *clientWorker) onStatus(s *Status) {
 			c.route.Store(c.resolve(from))
 			late := c.proposals.matching(w.isLate)
 			if w.unwell == route {
-				late = append(late, c.queries.matching(w.isLateRead)...)
+				late = append(late, c.queries.matching(isMovableRead)...)
 			}
 			for _, o := range late {
 				if o.to == route {

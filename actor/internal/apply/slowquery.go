@@ -15,8 +15,9 @@ const (
 	// not count as pending, or watchers would take the room of reads.
 	slowQueriesMax    = 1 << 16
 	slowQueryBytesMax = 64 << 20
-	// slowQueryMax is the time of a slow query if its request has more, or names none.
-	slowQueryMax = 4 * time.Second
+	// slowQueryMax is the time of a slow query if its request has more, or names none. A client
+	// that gets no reply within that time asks the next member, which may be unwell.
+	slowQueryMax = 2 * time.Second
 )
 
 // slowQueries are the queries that run on goroutines of their own.
