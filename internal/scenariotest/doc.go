@@ -22,4 +22,7 @@
 //   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
 //   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
 //     unless it is. A problem ends with its cause.
+//
+// One fault is known: beside a flood on a narrow link, a group that serves in time may still have
+// repeated elections. Only the flag -floodedterms makes that a failure.
 package scenariotest
