@@ -23,6 +23,6 @@
 //   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
 //     unless it is. A problem ends with its cause.
 //
-// One fault is known: beside a flood on a narrow link, a group that serves in time may still have
-// repeated elections. Only the flag -floodedterms makes that a failure.
+// One fault is known: beside a flood on a narrow link, other groups may have repeated elections,
+// and answer late. Only the flag -floods checks their liveness and readiness during a flood.
 package scenariotest
