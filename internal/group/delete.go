@@ -24,12 +24,19 @@ import (
 // leaves a smaller group that works. After it, the others delete their data: on request, or when
 // their probe finds a tombstone.
 //
-// The request for that tombstone is the point of no return. The caller's context ends a deletion
-// only before it, so a deletion has a goroutine of its own, which owns its fields.
+// A group whose members have failed cannot remove any. It is deleted only when the voters without a
+// tombstone are no majority, so a deletion that has found no leader counts them in the end.
+//
+// The request for the first tombstone is the point of no return. The caller's context ends a
+// deletion only before it, so a deletion has a goroutine of its own, which owns its fields.
 type Deletion struct {
 	roster
 	// hasBegun: a request may have changed the group.
 	hasBegun bool
+	// hasFoundLeader: the group has worked during this deletion, and has not failed since.
+	hasFoundLeader bool
+	// newest has the voters, as far as they are known without a leader.
+	newest *raft.Status
 	// cause is the error of the last step that has failed before the context ended, or nil.
 	cause error
 
@@ -37,7 +44,7 @@ type Deletion struct {
 	final     context.Context
 	setFinal  context.CancelFunc
 	isDeleted atomic.Bool
-	// isPartial is set while the failed voters get their tombstones, and if too few have got one.
+	// isPartial is set from a tombstone that may not delete the group, until enough have one.
 	isPartial atomic.Bool
 	// done is closed after missed and err are set.
 	done   chan struct{}
@@ -113,21 +120,29 @@ func (d *Deletion) run(
 		return nil, err
 	}
 	d.record(first)
+	d.newest = first
 	if !force {
 		if err := d.deleteLast(ctx); err != nil {
 			return nil, err
 		}
-		d.isDeleted.Store(true)
+		d.isDeleted.Store(!d.IsPartial())
 	}
 	d.setFinal()
-	missed, err = d.deleteOthers(context.WithoutCancel(ctx))
+	ctx = context.WithoutCancel(ctx)
+	missed, err = d.deleteOthers(ctx)
 	if force && len(missed) == len(d.known) {
 		return nil, err
+	}
+	if d.IsPartial() {
+		if err := d.via.ConfirmDeletion(ctx, d.newest, missed); err != nil {
+			return nil, err
+		}
+		d.isPartial.Store(false)
 	}
 	return missed, nil
 }
 
-// deleteLast takes steps until the group is deleted.
+// deleteLast takes steps until a member has a tombstone.
 func (d *Deletion) deleteLast(ctx context.Context) error {
 	for {
 		if isDone, err := d.repeatStep(ctx); isDone || err != nil {
@@ -142,8 +157,7 @@ func (d *Deletion) repeatStep(ctx context.Context) (isDone bool, err error) {
 		switch isDone, err := d.step(ctx); {
 		case isDone, err == nil:
 			return isDone, nil
-		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete),
-			errors.Is(err, errTooFewDeleted):
+		case errors.Is(err, raft.ErrDenied), errors.Is(err, errCannotDelete):
 			return false, d.explain(err)
 		case d.isOwnDeleted(): // by another deletion, before this one has learned the group's id
 			return false, ErrDeleted
@@ -173,7 +187,8 @@ func (d *Deletion) explain(err error) error {
 func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 	leader, err := d.findLeader(ctx)
 	if err != nil {
-		if d.via.FindsTombstone(ctx, d.groupID, d.known) { // an earlier attempt has succeeded
+		if d.via.FindsTombstone(ctx, d.groupID, d.known) { // of an earlier attempt
+			d.isPartial.Store(!d.hasFoundLeader)
 			return true, nil
 		}
 		if failure := d.deleteFailed(ctx); failure != errNoLeader {
@@ -182,6 +197,8 @@ func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 		return err == nil, err
 	}
 	d.record(leader)
+	d.hasFoundLeader = true
+	d.isPartial.Store(false)
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	last, err := d.chooseLast(ctx, leader)

@@ -3,19 +3,22 @@ package group
 import (
 	"cmp"
 	"context"
-	"errors"
+	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/raftstatus"
 )
 
-// errTooFewDeleted ends the deletion of a failed group between its tombstones.
-var errTooFewDeleted = errors.New("some failed members are deleted, but the others could " +
-	"continue the group if they were opened again")
+// errTooFewDeleted is the error of a deletion whose tombstones are not known to be enough.
+var errTooFewDeleted = fmt.Errorf("some members are deleted, but a majority has not confirmed it, "+
+	"and could continue the group, so repeat the deletion where a member is left: %w",
+	raft.ErrUnknown)
 
-// deleteFailed deletes the failed voters of a group that cannot elect a leader without them, until
-// the others are no majority even after a restart. For any other group, it returns errNoLeader.
+// deleteFailed deletes one failed voter of a group that cannot elect a leader without its failed
+// ones. For any other group, it returns errNoLeader.
 func (d *Deletion) deleteFailed(ctx context.Context) error {
 	var statuses []*raft.Status
 	for _, reply := range d.statuses(ctx, d.known) {
@@ -24,36 +27,56 @@ func (d *Deletion) deleteFailed(ctx context.Context) error {
 			d.record(reply.Status)
 		}
 	}
-	failed, voters := blockingFailures(statuses)
-	err, left := errNoLeader, voters
-	defer func() { d.isPartial.Store(left < voters && left > voters/2) }()
-	d.isPartial.Store(len(failed) > 0)
-	for _, s := range failed {
-		if err = d.deleteDecisive(ctx, s, false); err != nil {
-			continue
-		}
-		if left--; left <= voters/2 {
-			return nil
-		}
-		ctx = context.WithoutCancel(ctx)
+	failed, newest := blockingFailures(statuses)
+	if len(failed) > 0 {
+		d.newest, d.hasFoundLeader = newest, false
+		d.isPartial.Store(true)
 	}
-	if left < voters {
-		return errors.Join(errTooFewDeleted, err)
+	err := errNoLeader
+	for _, s := range failed {
+		if err = d.deleteDecisive(ctx, s, false); err == nil {
+			break
+		}
 	}
 	return err
+}
+
+// ConfirmDeletion returns an error if a majority of the voters in a status may still have their
+// data. It asks for the tombstones of the doubtful members, and takes the others for deleted.
+func (g *Group) ConfirmDeletion(
+	ctx context.Context, s *raft.Status, doubtful []*raft.MemberInfo,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
+	defer cancel()
+	var left atomic.Int64
+	var questions sync.WaitGroup
+	for _, m := range doubtful {
+		questions.Go(func() {
+			isVoter := raftstatus.Member(s, m.Id).GetVoter()
+			if isVoter && !g.hasTombstone(ctx, m.Address, s.GroupId, m.Incarnation) {
+				left.Add(1)
+			}
+		})
+	}
+	questions.Wait()
+	if int(left.Load()) > len(raftstatus.Voters(s))/2 {
+		return errTooFewDeleted
+	}
+	return nil
 }
 
 // IsPartial reports whether some members may have a tombstone, although the group can go on.
 func (d *Deletion) IsPartial() bool { return d.isPartial.Load() }
 
-// blockingFailures returns the failed voters if the others are no majority. A failed member may
-// have missed changes, so a majority of the voters must have replied, and none may have a leader.
-func blockingFailures(statuses []*raft.Status) (failed []*raft.Status, voters int) {
+// blockingFailures returns the failed voters if the others are no majority, and the status with the
+// newest voters. A failed member may have missed changes, so a majority of the voters must have
+// replied, and none may have a leader.
+func blockingFailures(statuses []*raft.Status) (failed []*raft.Status, newest *raft.Status) {
 	hasLeader := func(s *raft.Status) bool { return s.Leader != 0 }
 	if len(statuses) == 0 || slices.ContainsFunc(statuses, hasLeader) {
-		return nil, 0
+		return nil, nil
 	}
-	newest := slices.MaxFunc(statuses, func(a, b *raft.Status) int {
+	newest = slices.MaxFunc(statuses, func(a, b *raft.Status) int {
 		return cmp.Or(cmp.Compare(a.CommitIndex, b.CommitIndex),
 			cmp.Compare(a.LastIndex, b.LastIndex))
 	})
@@ -66,9 +89,9 @@ func blockingFailures(statuses []*raft.Status) (failed []*raft.Status, voters in
 			}
 		}
 	}
-	voters = len(raftstatus.Voters(newest))
+	voters := len(raftstatus.Voters(newest))
 	if replied <= voters/2 || voters-len(failed) > voters/2 {
-		return nil, 0
+		return nil, nil
 	}
-	return failed, voters
+	return failed, newest
 }

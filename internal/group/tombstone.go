@@ -29,9 +29,7 @@ func (g *Group) FindsTombstone(
 			continue
 		}
 		questions.Go(func() {
-			reply, _ := ask[*raftpb.Deletion](ctx, g.system, address,
-				&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
-			if reply.GetDeleted() {
+			if g.hasTombstone(ctx, address, groupID, incarnation) {
 				isFound.Store(true)
 				cancel()
 			}
@@ -39,4 +37,13 @@ func (g *Group) FindsTombstone(
 	}
 	questions.Wait()
 	return isFound.Load()
+}
+
+// hasTombstone reports whether the process at an address confirms the deletion of its member.
+func (g *Group) hasTombstone(
+	ctx context.Context, address string, groupID, incarnation uint64,
+) bool {
+	reply, _ := ask[*raftpb.Deletion](ctx, g.system, address,
+		&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
+	return reply.GetDeleted()
 }

@@ -21,7 +21,8 @@ func (m *Member) Delete(ctx context.Context) error {
 		}
 	}
 	// Another process may be deleting the group at the same time.
-	if err != nil && (isPartial || !m.isBeingDeleted()) {
+	isByAnother := err != nil
+	if isByAnother && (isPartial || !m.isBeingDeleted()) {
 		return m.DeletionError(err)
 	}
 	e := m.erase(false)
@@ -36,6 +37,11 @@ func (m *Member) Delete(ctx context.Context) error {
 			raft.ErrUnknown, ctx.Err()))
 	default:
 		return m.DeletionError(cmp.Or(e.err, raft.ErrClosed))
+	}
+	if last := m.ending.last; isByAnother && last.Failure != nil { // one tombstone is not enough
+		if err := m.ConfirmDeletion(ctx, last.Status, last.Status.Members); err != nil {
+			return m.DeletionError(err)
+		}
 	}
 	select {
 	case <-m.stopped:

@@ -27,7 +27,11 @@ type ward struct {
 
 // newWard calls ill before the member with the index k applies the command sickening. Member 0 leads.
 func newWard(t *testing.T, w *simtest.World, ill func(k int)) ward {
-	all := ward{t: t, p: w.Processes(3)}
+	return newWardOf(t, w.Processes(3), ill)
+}
+
+func newWardOf(t *testing.T, processes []*simtest.Process, ill func(k int)) ward {
+	all := ward{t: t, p: processes}
 	for k, p := range all.p {
 		closing(t)(raftactor.Open(p.System, "other", p.Options, addUp))
 		all.members = append(all.members, closing(t)(raftactor.Open(p.System, "sum", p.Options,

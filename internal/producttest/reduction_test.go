@@ -55,22 +55,27 @@ func TestAReductionKeepsTheMajorityIfAnIdleDiskHangs(t *testing.T) {
 	}
 }
 
+// interruptDeletion has the failed member 0 delete its group, and cuts it off after its tombstone.
+func (w ward) interruptDeletion() {
+	w.p[0].SetLink(simtest.Link{Delay: 5 * time.Millisecond})
+	go func() {
+		for w.members[0].Err() != raftactor.ErrDeleted && w.t.Context().Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		w.p[0].Silence()
+	}()
+	if err := w.members[0].Delete(patient(w.t)); !errors.Is(err, raft.ErrUnknown) {
+		w.t.Errorf("got %v, want ErrUnknown", err)
+	}
+	w.p[0].Heal()
+}
+
 // A restart would bring the other two back, and they are a majority.
 func TestOneTombstoneDoesNotDeleteAFailedGroup(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		all := newWard(t, w, panicsAt(0, 1, 2))
 		all.infect()
-		all.p[0].SetLink(simtest.Link{Delay: 5 * time.Millisecond})
-		go func() {
-			for all.members[0].Err() != raftactor.ErrDeleted && t.Context().Err() == nil {
-				time.Sleep(time.Millisecond)
-			}
-			all.p[0].Silence()
-		}()
-		if err := all.members[0].Delete(patient(t)); !errors.Is(err, raft.ErrUnknown) {
-			t.Errorf("got %v, want ErrUnknown", err)
-		}
-		all.p[0].Heal()
+		all.interruptDeletion()
 		must(t, all.members[1].Delete(patient(t)))
 		time.Sleep(time.Second)
 		all.expectDeleted(0, 1, 2)
