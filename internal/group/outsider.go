@@ -58,5 +58,5 @@ func (o Outsider) Remove(ctx context.Context, id uint64) error {
 func (o Outsider) Delete(ctx context.Context, force bool) (missed []*raft.MemberInfo, err error) {
 	d := o.StartDeletion(ctx, force, func() bool { return false }, func() {})
 	<-d.done
-	return d.missed, o.DeletionError(d.err)
+	return d.missed, o.DeletionError(d.Advise(d.err))
 }

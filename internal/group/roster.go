@@ -23,6 +23,7 @@ type roster struct {
 	groupID uint64
 	// known are all members that the group has had since the deletion began.
 	known []*raft.MemberInfo
+	disks diskFaults
 }
 
 // record adds a member, and those that it lists, to the known ones.
@@ -59,7 +60,14 @@ func (r *roster) findLeader(ctx context.Context) (*raft.Status, error) {
 // ask returns an Ask that fails for a member that belongs to another group by now. It returns the
 // last status of one that has failed.
 func (r *roster) ask(timeout time.Duration) Ask {
-	return Ask(r.via.askAlsoFailed).within(timeout).only(r.isOfGroup)
+	ask := Ask(r.via.askAlsoFailed).within(timeout).only(r.isOfGroup)
+	return func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		s, err := ask(ctx, member)
+		if err == nil {
+			r.disks.record(s)
+		}
+		return s, err
+	}
 }
 
 func (r *roster) pids(members []*raft.MemberInfo) (pids []*actor.PID) {

@@ -14,16 +14,17 @@ import (
 // the member has ended with [group.ErrDeleted].
 func (m *Member) Delete(ctx context.Context) error {
 	err, isPartial := cmp.Or(m.Err(), raft.ErrClosed), false
+	advise := func(err error) error { return err }
 	if m.Present().Err() == nil {
 		if release, ok := m.host.Hold(); ok { // the connections outlive the member
 			d := m.StartDeletion(ctx, false, m.isBeingDeleted, release)
-			err, isPartial = d.Wait(ctx), d.IsPartial()
+			err, isPartial, advise = d.Wait(ctx), d.IsPartial(), d.Advise
 		}
 	}
 	// Another process may be deleting the group at the same time.
 	isByAnother := err != nil
 	if isByAnother && (isPartial || !m.isBeingDeleted()) {
-		return m.DeletionError(err)
+		return m.DeletionError(advise(err))
 	}
 	e := m.erase(false)
 	select {
@@ -33,8 +34,8 @@ func (m *Member) Delete(ctx context.Context) error {
 	switch {
 	case errors.Is(m.Err(), group.ErrDeleted):
 	case ctx.Err() != nil:
-		return m.DeletionError(fmt.Errorf("this member is still being deleted: %w: %w",
-			raft.ErrUnknown, ctx.Err()))
+		return m.DeletionError(advise(fmt.Errorf("this member is still being deleted, and waits "+
+			"for its disk: %w: %w", raft.ErrUnknown, ctx.Err())))
 	default:
 		return m.DeletionError(cmp.Or(e.err, raft.ErrClosed))
 	}

@@ -2,6 +2,7 @@ package producttest
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,4 +68,35 @@ func TestAllFailedMembersDeleteTheirGroupAtOnce(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestADeletionNamesTheDisksThatHoldItUp(t *testing.T) {
+	hang := func(p *simtest.Process) { p.Disk.SetSyncTime(simtest.Forever) }
+	fill := func(p *simtest.Process) { p.Disk.Fill(0) }
+	for name, c := range map[string]struct {
+		members, healthy int
+		harm             func(*simtest.Process)
+		want             string
+	}{
+		"two hang":   {3, 1, hang, "repair the hanging disk of member 2 and member 3"},
+		"all hang":   {3, 0, hang, "repair the hanging disk of member 1"},
+		"one hangs":  {1, 0, hang, "repair the hanging disk of member 1"},
+		"no reserve": {1, 0, fill, "make room on the full disk of member 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				processes := w.Processes(c.members)
+				v := openText(t, "text", processes...)[0]
+				for _, p := range processes[c.healthy:] {
+					c.harm(p)
+					defer p.Disk.Heal()
+				}
+				_, _ = v.Propose(timeout(t, 5*time.Second), strings.Repeat("x", 600<<10))
+				err := v.Delete(timeout(t, 10*time.Second))
+				if err == nil || !strings.Contains(err.Error(), c.want) {
+					t.Errorf("got %v, want %q", err, c.want)
+				}
+			})
+		})
+	}
 }

@@ -13,6 +13,14 @@ func Has(s *raftpb.Status, kinds ...raftpb.Problem_Kind) bool {
 	})
 }
 
+// HasFullDisk reports whether the disk of a member is full. A member also has the problem DISK_FULL
+// if those of others make its group refuse commands: that one names another member.
+func HasFullDisk(s *raftpb.Status) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {
+		return p.Kind == raftpb.Problem_DISK_FULL && p.Member == 0
+	})
+}
+
 // Member returns a member of the configuration in a status, or nil. The status may be nil.
 func Member(s *raftpb.Status, id uint64) *raftpb.MemberInfo {
 	for _, m := range s.GetMembers() {

@@ -1,0 +1,54 @@
+package group
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// diskFaults has what the members last reported of their disks. Each step of a deletion needs a
+// write, and one that waits for it only times out. The zero value is ready for use, and safe for
+// concurrent use.
+type diskFaults struct {
+	mu sync.Mutex
+	// remedies has the advice for each member, with a place for its ID, or "". Guarded by mu.
+	remedies map[uint64]string
+}
+
+func (f *diskFaults) record(s *raft.Status) {
+	remedy := ""
+	switch {
+	case raftstatus.HasFullDisk(s):
+		remedy = "make room on the full disk of member %s"
+	case raftstatus.Has(s, raft.Problem_STORAGE_STALLED):
+		remedy = "repair the hanging disk of member %s"
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.remedies == nil {
+		f.remedies = map[uint64]string{}
+	}
+	f.remedies[s.Id] = remedy
+}
+
+// Advise adds the disks that hang or are full to an error of the deletion, which may be nil.
+func (d *Deletion) Advise(err error) error {
+	d.disks.mu.Lock()
+	defer d.disks.mu.Unlock()
+	ids := map[string][]string{} // by remedy
+	for _, id := range slices.Sorted(maps.Keys(d.disks.remedies)) {
+		if remedy := d.disks.remedies[id]; remedy != "" && err != nil {
+			ids[remedy] = append(ids[remedy], fmt.Sprint(id))
+		}
+	}
+	for _, remedy := range slices.Sorted(maps.Keys(ids)) {
+		err = fmt.Errorf("%w; a deletion has to write, so %s", err,
+			fmt.Sprintf(remedy, strings.Join(ids[remedy], " and member ")))
+	}
+	return err
+}
