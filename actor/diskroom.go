@@ -41,6 +41,7 @@ type diskRoom struct {
 	step    func(node.Event) []node.Action
 	outbox  *outbox
 	catchUp *catchUp
+	refusal diskRefusal
 
 	// ownBytes and majorityBytes are the room that is left for the commands of this turn.
 	ownBytes, majorityBytes int64
@@ -197,13 +198,15 @@ func (d *diskRoom) hasMajorityWithout(isExcluded func(roomReport) bool) bool {
 	}) > 0
 }
 
-// onPeer handles the question of a leader, or the report of a follower.
+// onPeer handles the question or the notice of a leader, or the report of a follower.
 func (d *diskRoom) onPeer(from ID, room *node.DiskRoom) {
 	_, isMember := d.node.Configuration().Member(from)
 	switch {
 	case !isMember:
 	case room.WantedBytes > 0:
 		d.report(from, room.WantedBytes)
+	case from == d.node.Leader():
+		d.refusal.onNotice(room)
 	case room.FreeBytes >= ampleBytes:
 		delete(d.reports, from)
 	default:
@@ -224,7 +227,7 @@ func (d *diskRoom) report(leader ID, wantedBytes int64) {
 	if storage, isLimited := d.storage.(limitedStorage); isLimited {
 		room.FreeBytes = d.freeBytes(storage)
 		wantedBytes = max(wantedBytes, d.shortage.bytes)
-		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes)
+		room.IsFull = wantedBytes > 0 && storage.NeedRoom(wantedBytes) || storage.IsFull()
 	}
 	d.reportedBytes = room.FreeBytes
 	d.outbox.peerMessages.envelope(leader).Room = room
@@ -269,7 +272,8 @@ func (d *diskRoom) onLeader(storage limitedStorage, h *node.Header) {
 		}
 	}
 	free := d.freeBytes(storage)
-	if change := free - d.reportedBytes; hadDropped || max(change, -change) > free/8 {
+	change := free - d.reportedBytes
+	if hadDropped || storage.IsFull() || max(change, -change) > free/8 {
 		d.report(h.From, 0)
 	}
 }

@@ -25,8 +25,9 @@ type PeerEnvelope struct {
 // IgnoreDeadLetterLogging keeps the envelope out of Proto.Actor's logs.
 func (*PeerEnvelope) IgnoreDeadLetterLogging() {}
 
-// DiskRoom is a follower's report of its room for commands, or the leader's request for one. If a
-// transport drops it, the leader also accepts commands that its followers cannot store.
+// DiskRoom is a follower's report of its room for commands, or the leader's request for one. From
+// the leader, one without WantedBytes reports in IsFull whether it refuses commands. If a transport
+// drops it, the leader also accepts commands that its followers cannot store.
 type DiskRoom struct {
 	// WantedBytes is the size of a command that the leader could not accept, or zero in a report.
 	WantedBytes int64

@@ -57,7 +57,7 @@ groups:
 
       # The groups of a process share its disk.
       - alert: RaftDiskFull
-        expr: max by (namespace, job, instance) (raftactor_problem{kind="DISK_FULL"})
+        expr: max by (namespace, job, instance) (raftactor_problem{kind="DISK_FULL", disk!="other"})
         labels:
           severity: critical
         annotations:

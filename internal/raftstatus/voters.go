@@ -38,7 +38,8 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 		return ActorStalled
 	case isSilent, HasLostStorage(m, own):
 		return Absent
-	case Has(own, raftpb.Problem_DISK_FULL):
+	case HasFullDisk(own),
+		own == nil && m.DiskStalled && Has(view, raftpb.Problem_DISK_FULL):
 		return DiskFull
 	case own == nil && m.DiskStalled:
 		return DiskStalled

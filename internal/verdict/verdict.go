@@ -152,7 +152,7 @@ func (g *Group) Verdict() Verdict {
 			tally.Voters, tally.Storing, g.remedy(tally))
 	case g.Leader == nil:
 		v.Reason = electing
-	case raftstatus.Has(g.Leader, raft.Problem_DISK_FULL):
+	case raftstatus.HasFullDisk(g.Leader):
 		v.Reason = "Its leader refuses commands. " + fmt.Sprintf(makeRoom, fmt.Sprint(g.Leader.Id))
 	case !isReady(g.Leader):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)

@@ -65,7 +65,7 @@ type statusMetric struct {
 	outlastsFailure bool
 }
 
-// An observer gets a value, and the key and value of an attribute if there is one.
+// An observer gets a value, and the key and value of each further attribute.
 type observer func(value int64, attribute ...string)
 
 func gauge(name, unit, description string, value func(*raftpb.Status) int64) statusMetric {
@@ -161,7 +161,11 @@ var statusMetrics = []statusMetric{
 
 func readProblems(s *raftpb.Status, o observer) {
 	for _, p := range s.Problems {
-		o(1, "kind", p.Kind.String())
+		if p.Kind == raftpb.Problem_DISK_FULL && p.Member != 0 { // an alert names the full one
+			o(1, "kind", p.Kind.String(), "disk", "other")
+		} else {
+			o(1, "kind", p.Kind.String())
+		}
 	}
 }
 

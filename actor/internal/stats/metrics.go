@@ -91,10 +91,10 @@ func (m *metrics) observeStatus(meter metric.Meter) error {
 	return err
 }
 
-// attributes returns the attributes of the member, and one more if its key and value are set.
+// attributes returns the attributes of the member, and more, each as a key and a value.
 func (m *metrics) attributes(more ...string) metric.MeasurementOption {
 	attributes := m.member.ToSlice()
-	if len(more) > 0 {
+	for ; len(more) > 0; more = more[2:] {
 		attributes = append(attributes, attribute.String(more[0], more[1]))
 	}
 	return metric.WithAttributeSet(attribute.NewSet(attributes...))
