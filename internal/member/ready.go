@@ -14,6 +14,10 @@ import (
 // failure, each of them makes its own, whose error has its cause.
 const sharedReadTimeoutMin = 200 * time.Millisecond
 
+// crowdMin is the number of callers from which on they share requests at a slow member, too.
+// Separate requests would soon wait for room in the client.
+const crowdMin = 1024
+
 // sharedReads lets concurrent callers of Ready share one request. It is sent after they have all
 // arrived, so it is linearizable for each of them. The zero value is ready for use.
 type sharedReads struct {
@@ -40,7 +44,7 @@ type sharedRead struct {
 // Ready waits until the member has applied all acknowledged commands, and returns its index.
 func (m *Member) Ready(ctx context.Context) (raft.Index, error) {
 	defer m.reads.callers.Add(-1)
-	if m.reads.callers.Add(1) > 1 && m.reads.hasTimeToShare(ctx) {
+	if m.reads.isWorthSharing(m.reads.callers.Add(1)) && m.reads.hasTimeToShare(ctx) {
 		shared := m.joinRead()
 		select {
 		case <-shared.done:
@@ -65,6 +69,12 @@ func (m *Member) requestReady(ctx context.Context) (raft.Index, error) {
 // timeout returns that of a shared request. It is longer on a slow link.
 func (s *sharedReads) timeout() time.Duration {
 	return max(sharedReadTimeoutMin, 3*time.Duration(s.took.Load()))
+}
+
+// isWorthSharing reports whether so many callers gain by sharing. A caller waits for two shared
+// requests, and loses both waits if they time out. At a slow member, that would take seconds.
+func (s *sharedReads) isWorthSharing(callers int64) bool {
+	return callers >= crowdMin || callers > 1 && s.timeout() == sharedReadTimeoutMin
 }
 
 // hasTimeToShare reports whether a caller has time for a request of its own, after it has waited

@@ -124,9 +124,8 @@ func TestReadsOnASlowLinkLoseNoTimeBySharing(t *testing.T) {
 			readers.Wait()
 			slowest = time.Since(start)
 		}
-		// A read waits for the request in flight, and for the next one.
-		if slowest > roundTrip*5/2 {
-			t.Errorf("got %v, want about two round trips of %v", slowest, roundTrip)
+		if slowest > roundTrip*3/2 {
+			t.Errorf("got %v, want about one round trip of %v", slowest, roundTrip)
 		}
 	})
 }

@@ -97,6 +97,7 @@ type applier struct {
 	// accepted, and queries are those for an index that is not applied.
 	awaited, queries []*request.Request
 	slow             slowQueries
+	headStart        headStart
 	// isSkipping: an older snapshot was skipped. The applier applies and answers nothing until it
 	// has restored the newest.
 	isSkipping bool
@@ -208,6 +209,7 @@ func (a *applier) process(ctx actor.Context, item any) error {
 		if err := a.applyCollected(); err != nil {
 			return err
 		}
+		a.headStart.give()
 		return a.takeSnapshot(ctx, item)
 	case *RestoreSnapshot:
 		if err := a.applyCollected(); err != nil {

@@ -39,7 +39,8 @@ func (a *applier) apply(entries []node.Entry) error {
 	if len(entries) > 0 && entries[0].Index != a.applied+1 {
 		return fmt.Errorf("raft: applying index %d after %d", entries[0].Index, a.applied)
 	}
-	applyRun := a.applyEach
+	a.headStart.give()
+	start, applyRun := time.Now(), a.applyEach
 	if a.batch.machine != nil {
 		applyRun = a.applyBatch
 	}
@@ -57,6 +58,7 @@ func (a *applier) apply(entries []node.Entry) error {
 		rest = rest[count:]
 		a.hashIfDue()
 	}
+	a.headStart.recordRun(start)
 	// The raft actor reads the applied index in each tick. It needs a turn before that only to pass
 	// more entries to the machine or to subscribers.
 	a.unreportedBytes += node.EntriesBytes(entries)

@@ -22,7 +22,9 @@ func (a *applier) serveQueries() {
 
 func (a *applier) serve(c *request.Request) {
 	r := request.Reply{Index: a.applied}
-	if c.Kind != request.Ready && !c.Answered.Load() { // it may have timed out just now
+	if c.Kind == request.Ready {
+		a.headStart.recordReady()
+	} else if !c.Answered.Load() { // it may have timed out just now
 		if a.startSlowQuery(c) {
 			return
 		}

@@ -1,0 +1,51 @@
+package producttest
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"time"
+)
+
+// readWithin requires that a member is ready, and that it serves a read within a time.
+func (w *trio) readWithin(k int, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(w.Context(), limit)
+	defer cancel()
+	if !w.isReady(k) {
+		w.Errorf("member %d is not ready", k+1)
+	}
+	if err := w.values[k].Read(ctx, func(*int) {}); err != nil {
+		w.Errorf("member %d is ready, and does not serve: %v", k+1, err)
+	}
+}
+
+func TestAReadDoesNotWaitForALaterSlowCommand(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(1, 3*time.Second)
+		add(w.T, w.values[0], 1)
+		var reader sync.WaitGroup
+		reader.Go(func() { w.readWithin(1, 5*time.Second) })
+		time.Sleep(2500 * time.Millisecond)
+		add(w.T, w.values[0], 1)
+		reader.Wait()
+	})
+}
+
+func TestConcurrentReadsLoseLittleTimeAtAMachineThatGetsSlower(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(1, 700*time.Millisecond)
+		add(w.T, w.values[0], 1)
+		w.readWithin(1, 5*time.Second)
+		var readers sync.WaitGroup
+		for k := range 8 { // the machine falls 3 s behind, and stays there
+			for range max(1, 4-3*k) {
+				add(w.T, w.values[0], 1)
+			}
+			for range 2 {
+				readers.Go(func() { w.readWithin(1, 5*time.Second) })
+			}
+			time.Sleep(700 * time.Millisecond)
+		}
+		readers.Wait()
+	})
+}
