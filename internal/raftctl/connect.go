@@ -56,7 +56,7 @@ type oneGroup struct {
 // A selection has the flags of a command for one group or for all.
 type selection struct {
 	Group string `required:"" xor:"groups" placeholder:"G" help:"Name of the group."`
-	All   bool   `required:"" xor:"groups" help:"All groups, instead of --group."`
+	All   bool   `required:"" xor:"groups" help:"All open groups, instead of --group."`
 }
 
 func (c connection) tls() host.TLS {
@@ -70,8 +70,9 @@ func (c connection) tls() host.TLS {
 type groupClient struct {
 	*raft.Client
 	connection
-	group string
-	ctx   context.Context // ends after the timeout
+	system *actor.ActorSystem
+	group  string
+	ctx    context.Context // ends after the timeout
 	// status is Client.Status, except in tests.
 	status func(context.Context, *actor.PID) (*raft.Status, error)
 }
@@ -148,7 +149,24 @@ func (c *groupClient) first(check func(*raft.Status) error) (*actor.PID, *raft.S
 func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	return c.survey().All(ctx, nil, group.MembersAt(c.group, c.At...))
+	g, err := c.survey().All(ctx, nil, group.MembersAt(c.group, c.At...))
+	if _, hasFailed := verdict.FailureOf(err); !hasFailed {
+		return g, err
+	}
+	// The group may work without the failed members. Their last status names the others.
+	failed := group.Connect(c.system, group.Config{Name: c.group, Contacts: c.At})
+	defer failed.Disconnect()
+	limited, cancelLast := context.WithTimeout(ctx, c.patience())
+	defer cancelLast()
+	last, _ := failed.LastStatus(limited)
+	var others []string
+	for _, m := range last.GetMembers() {
+		others = append(others, m.Address)
+	}
+	if g, _ := c.survey().All(ctx, nil, group.MembersAt(c.group, others...)); g != nil {
+		return g, nil
+	}
+	return nil, err
 }
 
 // quiet is the logger of the client's actor system: errors are printed once, by the command.

@@ -38,6 +38,9 @@ func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
 			const reason = `no user \u202eevil`
 			expect(exitOK, reason, "groups", "list")
 			expect(exitFailed, reason, "status", "--group", "bad")
+			const verdict = `"verdict":{"works":false,"level":"bad"`
+			expect(exitFailed, verdict, "status", "--group", "bad", "--json")
+			expect(exitFailed, verdict, "status", "--group", "bad", "--json", "--wait")
 			expect(exitFailed, "correct the program, or skip the command", "status", "--all")
 			expect(exitFailed, reason, "backup", "--all", filepath.Join(t.TempDir(), "b"))
 			expect(exitOK, "Nothing has been changed", "groups", "delete", "--group", "bad")
@@ -70,5 +73,7 @@ func TestAGroupIsFoundBeyondTheProcessInWhichItHasFailed(t *testing.T) {
 		_, _ = bad.Propose(withDeadline(t), 1)
 		time.Sleep(5 * time.Second)
 		timed(t, exitOK, "All 2 groups work", "status", "--all", "--insecure", "--at", all[0].Address)
+		timed(t, exitOK, "The group works, but may lose no more members. Member 1 has failed",
+			"status", "--group", "bad", "--insecure", "--at", all[0].Address)
 	})
 }

@@ -44,7 +44,7 @@ func newProcesses(c connection, system *actor.ActorSystem) *processes {
 // client returns a client of a group at some addresses.
 func (p *processes) client(name string, at []string) (c *groupClient, release func()) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
-	c = &groupClient{connection: p.connection, group: name, ctx: ctx}
+	c = &groupClient{connection: p.connection, system: p.system, group: name, ctx: ctx}
 	c.At = at
 	c.Client = raft.NewClient(p.system, group.MembersAt(name, at...)...)
 	c.status = c.Status

@@ -57,6 +57,8 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 		case <-ctx.Done():
 			if err == nil {
 				_, err = c.describe(out, g), g.CheckReady()
+			} else {
+				c.describeFailure(out, err)
 			}
 			return fmt.Errorf("not ready after --timeout %v: %w", client.Timeout, err)
 		}
@@ -65,14 +67,25 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 			g, err = next, failed
 		}
 	}
-	if _, hasFailed := verdict.FailureOf(err); hasFailed && !c.JSON {
-		v := verdict.Disconnected(false, err)
-		out.line("%s %s", v.Title, v.Reason)
-	}
 	if err != nil {
+		c.describeFailure(out, err)
 		return err
 	}
 	return c.describe(out, g)
+}
+
+// describeFailure prints the verdict if no member has answered, and one has failed.
+func (c *statusCommand) describeFailure(out *printer, err error) {
+	if _, hasFailed := verdict.FailureOf(err); !hasFailed {
+		return
+	}
+	v := verdict.Disconnected(false, err)
+	if c.JSON {
+		text, _ := json.Marshal(v) // has no error for this type
+		out.line(`{"verdict":%s}`, text)
+	} else {
+		out.line("%s %s", v.Title, v.Reason)
+	}
 }
 
 // describe returns errReported unless the group works.
