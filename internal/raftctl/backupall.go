@@ -83,7 +83,8 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		return err
 	}
 	if !c.JSON {
-		lines = []string{fmt.Sprintf("%s has backups of %s", name, count(len(groups), "group"))}
+		lines = []string{fmt.Sprintf("%s has backups of %s: those that are open in a process.",
+			name, count(len(groups), "group"))}
 	}
 	for _, line := range lines {
 		out.line("%s", line)

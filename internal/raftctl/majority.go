@@ -47,25 +47,33 @@ func (p *processes) warnOfLostMajorities(out *printer, address string) {
 	}
 }
 
-// lackWithoutOwnProcess returns what a group would lack without the process that was asked first,
-// or "". Only voters that have just answered count, because the leader notices a loss late.
+// lackWithoutOwnProcess returns what a group has now, and would lack without the process that was
+// asked first, or "". Only voters that have just answered count, because the leader notices a loss
+// late. Those with full disks store no commands, but their majority still serves reads.
 func lackWithoutOwnProcess(g *verdict.Group) string {
-	var own, rest raftstatus.Tally
+	var now, rest raftstatus.Tally
+	answering, answeringElsewhere := 0, 0
 	for _, m := range raftstatus.Voters(g.Best) {
-		switch s := g.Answers[m.Id]; {
-		case s == nil:
-			rest.Add(raftstatus.Absent)
-		case s.Address == g.Own.Address:
-			own.Add(g.FaultOf(m))
-			rest.Add(raftstatus.Absent)
-		default:
-			rest.Add(g.FaultOf(m))
+		s, fault := g.Answers[m.Id], raftstatus.Absent
+		if s != nil {
+			fault = g.FaultOf(m)
+		}
+		if now.Add(fault); fault != raftstatus.Absent {
+			answering++
+		}
+		if s != nil && s.Address == g.Own.Address {
+			fault = raftstatus.Absent
+		}
+		if rest.Add(fault); fault != raftstatus.Absent {
+			answeringElsewhere++
 		}
 	}
+	needed := now.Needed()
 	switch {
-	case own.Voters > 0 && rest.Storing < rest.Needed():
+	case now.Storing >= needed && rest.Storing < needed,
+		answering >= needed && answeringElsewhere < needed:
 		return "no majority"
-	case own.Applying > 0 && rest.Applying == 0:
+	case now.Spare() >= 0 && rest.Applying == 0:
 		return "no member that applies commands"
 	}
 	return ""

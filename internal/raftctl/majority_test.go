@@ -3,8 +3,12 @@ package raftctl
 import (
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/simtest"
 )
 
 func TestTheStatusShowsPrioritiesAndUnfitMembers(t *testing.T) {
@@ -32,5 +36,44 @@ func TestADrainWarnsOfGroupsThatNeedTheProcess(t *testing.T) {
 		if code, _, stderr := ctl(drain...); code != exitOK || !strings.HasSuffix(stderr, want) {
 			t.Errorf("got %d and %q, want %q", code, stderr, want)
 		}
+	})
+}
+
+func TestADrainDoesNotWarnOfAGroupThatHasNoMajorityAnyway(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[1].Kill()
+		g.processes[2].Kill()
+		g.propose()
+		code, _, stderr := ctl("process", "drain", "--insecure", "--at", g.processes[0].Address)
+		if code != exitOK || stderr != "" {
+			t.Errorf("got %d and %q, want no warning", code, stderr)
+		}
+	})
+}
+
+func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		w := simtest.Of(t)
+		g, operator := &sickGroup{t: t, processes: w.Processes(3)}, w.Process()
+		var values []*raftactor.Value[int, string, int]
+		for _, p := range g.processes {
+			v, err := raftactor.Open(p.System, "g", p.Options,
+				func(*int, string) (int, error) { return 0, nil })
+			must(t, err)
+			defer v.Close(t.Context())
+			values = append(values, v)
+		}
+		must(t, values[0].TransferLeadership(withDeadline(t), 1))
+		for _, p := range g.processes[1:] {
+			p.Disk.Fill(0)
+		}
+		time.Sleep(30 * time.Second)
+		_, _ = values[0].Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
+		time.Sleep(time.Second)
+		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
+		operator.Cut(g.processes[1:]...)
+		newSystem = func() *actor.ActorSystem { return operator.System }
+		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
 	})
 }
