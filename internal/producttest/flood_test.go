@@ -2,6 +2,7 @@ package producttest
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -9,15 +10,16 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
 
-// flood has callers propose commands of 64 KiB as fast as they can, until the end of the test.
-func flood(t *testing.T, values ...*textValue) {
+// flood has callers propose large commands as fast as they can, until the end of the test.
+func flood(t *testing.T, commandBytes int, values ...*textValue) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var callers sync.WaitGroup
 	t.Cleanup(func() { cancel(); callers.Wait() })
-	command := "=" + strings.Repeat("x", 64<<10)
+	command := "=" + strings.Repeat("x", commandBytes)
 	for i := range 48 {
 		callers.Go(func() {
 			for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
@@ -41,7 +43,7 @@ func TestAGroupServesBesideOneThatFloodsTheLinks(t *testing.T) {
 		for _, each := range p {
 			each.SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
 		}
-		flood(t, bulk...)
+		flood(t, 64<<10, bulk...)
 		time.Sleep(2 * time.Second)
 		timeOf := func(v *sumValue) time.Duration {
 			start := time.Now()
@@ -68,6 +70,73 @@ func TestAGroupServesBesideOneThatFloodsTheLinks(t *testing.T) {
 	})
 }
 
+// Members, a client and its stream flood each link in both directions, on several connections. A
+// single command needs half an election timeout there, or several.
+func TestAFloodOfNarrowLinksCausesNoElectionsNextDoor(t *testing.T) {
+	const bytesPerSecond, commandTimeMax = 256 << 10, time.Second
+	for _, commandBytes := range []int{64 << 10, 512 << 10} {
+		t.Run(fmt.Sprint(commandBytes), func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				quiet, bulk := openSum(t, p...), openText(t, "bulk", p...)
+				system, options := w.System(), raftactor.Options{Insecure: true}
+				sums := closing(t)(raftactor.Connect(system, "sum", p[0].Address, options, addUp))
+				texts, err := raftactor.Connect(system, "bulk", p[0].Address, options, appendText)
+				must(t, err)
+				t.Cleanup(func() { texts.Close(context.Background()) })
+				follow(t, texts.Watch(t.Context()), func(textChange) int { return 0 })
+				add(t, sums, 0)
+				time.Sleep(10 * time.Second) // the balancer has finished
+				for _, each := range p {
+					each.SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
+				}
+				term, applied := statusOf(t, quiet[0]).Term, statusOf(t, bulk[0]).AppliedIndex
+				flood(t, commandBytes, append(bulk, texts)...)
+				var slowest time.Duration
+				for end := time.Now().Add(30 * time.Second); time.Now().Before(end); {
+					for _, v := range append(quiet, sums) {
+						start := time.Now()
+						add(t, v, 1)
+						slowest = max(slowest, time.Since(start))
+					}
+				}
+				elections := statusOf(t, quiet[0]).Term - term
+				imported := statusOf(t, bulk[0]).AppliedIndex - applied
+				t.Logf("slowest command: %v; the flood has applied %d", slowest, imported)
+				if elections > 0 || slowest > commandTimeMax || imported == 0 {
+					t.Errorf("got %d elections; want none, at most %v for a command, and progress",
+						elections, commandTimeMax)
+				}
+			})
+		})
+	}
+}
+
+// The limit on floods must not waste a link, also after its route has become longer.
+func TestAFloodFillsALongLink(t *testing.T) {
+	const bytesPerSecond, commandBytes, seconds = 1 << 20, 64 << 10, 4
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(2)
+		openSum(t, p...)
+		bulk := openText(t, "bulk", p...)[0]
+		time.Sleep(10 * time.Second) // the balancer has finished
+		p[1].SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
+		flood(t, commandBytes, bulk)
+		for _, delay := range []time.Duration{0, 100 * time.Millisecond} {
+			p[1].SetLink(simtest.Link{BytesPerSecond: bytesPerSecond, Delay: delay})
+			time.Sleep(seconds * time.Second)
+			before := statusOf(t, bulk).AppliedIndex
+			time.Sleep(seconds * time.Second)
+			got := (statusOf(t, bulk).AppliedIndex - before) * commandBytes / seconds
+			if got < bytesPerSecond*8/10 {
+				t.Errorf("got %d bytes per second with a delay of %v, want 80 %% of the link", got, delay)
+			}
+		}
+	})
+}
+
+type textChange = raftactor.Change[string, string, int]
+
 func TestAClientsStreamKeepsUpBesideOneThatFloodsItsConnection(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p, client := w.Process(), w.Process()
@@ -78,7 +147,7 @@ func TestAClientsStreamKeepsUpBesideOneThatFloodsItsConnection(t *testing.T) {
 		must(t, err)
 		t.Cleanup(func() { texts.Close(context.Background()) })
 		watcher := followValue(t, sums)
-		follow(t, texts.Watch(t.Context()), func(raftactor.Change[string, string, int]) int { return 0 })
+		follow(t, texts.Watch(t.Context()), func(textChange) int { return 0 })
 		client.SetLink(simtest.Link{BytesPerSecond: 256 << 10})
 		for range 60 {
 			_, err := bulk.Propose(patient(t), "="+strings.Repeat("x", 64<<10))
@@ -89,4 +158,11 @@ func TestAClientsStreamKeepsUpBesideOneThatFloodsItsConnection(t *testing.T) {
 		}
 		expectToKeepUp(t, quiet, map[string]*follower{"Watch": watcher})
 	})
+}
+
+func statusOf[S, C, R any](t *testing.T, v *raftactor.Value[S, C, R]) *raft.Status {
+	t.Helper()
+	status, err := v.Status(patient(t))
+	must(t, err)
+	return status
 }

@@ -22,7 +22,4 @@
 //   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
 //   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
 //     unless it is. A problem ends with its cause.
-//
-// One fault is known: beside a flood on a narrow link, other groups may have repeated elections,
-// and answer late. Only the flag -floods checks their liveness and readiness during a flood.
 package scenariotest

@@ -33,9 +33,7 @@ type episode struct {
 	// slowSync is the time of a sync if all disks are slow.
 	slowSync time.Duration
 	// flooder is the group that floods narrow links, or nil.
-	flooder *group
-	// burdened are the groups that get large commands. On narrow links, they flood, too.
-	burdened      []*group
+	flooder       *group
 	hasWrongClock bool
 	areDisksFull  bool
 	shrinks       map[*group]*shrink

@@ -236,7 +236,6 @@ func (s *scenario) afflictIfWell(p *program, i illness) {
 // burden has the client propose commands, one after the other.
 func (s *scenario) burden(g *group, count, paddingBytes int) {
 	e, r := s.episode, s.client.replicaOf(g)
-	e.burdened = append(e.burdened, g)
 	e.callers.Go(func() {
 		for ; count > 0 && e.lasting.Err() == nil; count-- {
 			_ = r.propose(e.lasting, paddingBytes)

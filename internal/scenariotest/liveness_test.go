@@ -3,9 +3,7 @@ package scenariotest
 import (
 	"context"
 	"errors"
-	"flag"
 	"io"
-	"slices"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -22,13 +20,6 @@ const (
 	calmTermsMax = 4
 )
 
-// strictFloods is the switch of a known fault, which seed 4 shows in many runs.
-var strictFloods = flag.Bool("floods", false,
-	"require that groups serve in time beside one that floods a narrow link")
-
-// excusesFlood reports whether the episode has a flood, and the switch is off.
-func (e *episode) excusesFlood() bool { return e.flooder != nil && !*strictFloods }
-
 // checkLiveness checks a group while the faults last.
 func (s *scenario) checkLiveness(g *group) {
 	e := s.episode
@@ -38,7 +29,7 @@ func (s *scenario) checkLiveness(g *group) {
 	if e.areDisksFull && e.faultCount.Load() == 1 && e.shrinks[g] == nil {
 		s.checkFullDisks(g)
 	}
-	if e.excusesFlood() || !e.mustAnswer(g) || g == e.flooder || e.flooder != nil && slices.Contains(e.burdened, g) {
+	if !e.mustAnswer(g) || g == e.flooder {
 		return
 	}
 	var fit, removed []*replica

@@ -52,7 +52,7 @@ func (r *replica) isReady() bool { return !errors.Is(r.health(), raft.ErrNotRead
 
 // checkReadiness requires that a ready replica serves, or stops being ready.
 func (s *scenario) checkReadiness(r *replica) {
-	if s.episode.excusesFlood() || !r.isReady() {
+	if !r.isReady() {
 		return
 	}
 	err := r.serves(context.Background(), servingTime+syncsPerAnswer*s.episode.slowSync)

@@ -6,12 +6,9 @@ import (
 	"io"
 	"net"
 	"os"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"example.com/raftactor/raftpb"
 )
 
 // A conn is a connection to another system. One goroutine reads it, and another one writes what
@@ -25,7 +22,8 @@ type conn struct {
 	isDialed bool
 	frames   *frameReader
 	queue    *queue
-	window   window
+	window   *window
+	assembly assembly // owned by the reader
 	// peer is the system at the other end, or nil if that only has clients.
 	peer *peer
 	// caller relays the replies to clients. Nil, unless this system has accepted a clientConn.
@@ -75,7 +73,7 @@ func (c *conn) run() error {
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		c.close(c.write())
+		c.close((&writer{conn: c}).write())
 	}()
 	c.close(c.read())
 	<-written
@@ -83,6 +81,7 @@ func (c *conn) run() error {
 }
 
 func (c *conn) read() error {
+	defer c.assembly.reset()
 	for {
 		f, err := c.frames.read()
 		if err != nil {
@@ -103,19 +102,30 @@ const (
 	largeFrameTimeout = time.Minute
 )
 
-// readLarge reads a client's large frame when it is its turn. So incomplete frames use little
-// memory, and delay only connections with other large ones.
-func (c *conn) readLarge(length int) (*coder, error) {
+// awaitLargeTurn waits until a client may send a large frame. So incomplete frames use little
+// memory, and delay only connections with other large ones. It returns nil if the connection ends.
+func (c *conn) awaitLargeTurn() (end func()) {
 	c.isPaused.Store(true)
 	select {
 	case c.t.largeFrames <- struct{}{}:
-		defer func() { <-c.t.largeFrames }()
 	case <-c.done:
-		return nil, c.err
+		return nil
 	}
 	c.isPaused.Store(false)
 	timeout := time.AfterFunc(largeFrameTimeout, func() { c.close(os.ErrDeadlineExceeded) })
-	defer timeout.Stop()
+	return func() {
+		timeout.Stop()
+		<-c.t.largeFrames
+	}
+}
+
+// readLarge reads a client's large frame when it is its turn.
+func (c *conn) readLarge(length int) (*coder, error) {
+	endTurn := c.awaitLargeTurn()
+	if endTurn == nil {
+		return nil, c.err
+	}
+	defer endTurn()
 	f := &coder{decodes: true, data: make([]byte, length)}
 	_, err := io.ReadFull(c.frames.in, f.data)
 	return f, err
@@ -152,107 +162,16 @@ func (c *conn) handle(f *coder, kind uint8) {
 		var m mark
 		if f.mark(&m); kind == partMark {
 			c.window.onMark(m)
-		} else {
-			c.window.onEcho(m)
+		} else if c.window.onEcho(m) {
+			c.t.probeRoute(c.remote.process)
 		}
 		c.queue.notify()
+	case kind == partFragment:
+		c.receiveFragment(f)
 	case kind == partEnvelope || kind == partAnswer || kind == partActorMessage:
 		f.fail()
 	}
 }
-
-const (
-	// frameBytes is the size that a frame with several items does not exceed.
-	frameBytes = 256 << 10
-	// frameRestBytes is the size of a frame besides its largest item.
-	frameRestBytes = 64 << 10
-)
-
-// write sends the items of the queue.
-func (c *conn) write() error {
-	var items []item
-	var buffer []byte
-	var lastSender *member
-	keepalives := c.extraKeepalives()
-	for {
-		isShared := !c.t.isAlone.Load()
-		floodBytes, pieceBytes, isDue := c.window.room(isShared)
-		if int64(pieceBytes) != c.queue.pieceBytes.Load() {
-			c.queue.pieceBytes.Store(int64(pieceBytes))
-		}
-		items = c.queue.take(items, floodBytes)
-		if len(items) == 0 && c.queue.isFinished() {
-			_ = closeWrite(c.Conn)
-			<-c.done // when the other side has read everything
-			return c.err
-		}
-		if len(items) == 0 && !isDue && !c.keepalive.Swap(false) {
-			select {
-			case <-c.queue.wake:
-				continue
-			case <-keepalives:
-			case <-c.done:
-				return c.err
-			}
-		}
-		f := newFrame(buffer)
-		emptyBytes := len(f.data)
-		for i := range items {
-			c.encode(f, &items[i])
-		}
-		c.window.finishFrame(f, len(f.data)-emptyBytes, isShared)
-		if _, err := c.Write(f.frame()); err != nil {
-			return err
-		}
-		c.t.metrics.sent.Add(int64(len(f.data)))
-		if len(items) > 0 && items[0].sender != lastSender {
-			lastSender = items[0].sender
-			runtime.Gosched() // other groups have their turns, and fill the next frame
-		}
-		if buffer = f.data; cap(buffer) > keptBytesMax {
-			buffer = nil
-		}
-	}
-}
-
-// encode adds an item to a frame, unless it is larger than the other side accepts.
-func (c *conn) encode(f *coder, i *item) {
-	start := len(f.data)
-	switch {
-	case i.answer != nil:
-		f.encodePart(partAnswer, func() { f.answer(i.answer) })
-	case i.claim != nil:
-		f.encodePart(partClaim, func() { f.claim(i.claim) })
-	case i.message != nil:
-		m := *i.message
-		if i.reply != nil {
-			if err := m.encode(i.reply); err != nil {
-				_ = m.encode(lostReply(i.reply, raftpb.Code_INVALID, "encoding the reply: %v", err))
-			}
-		}
-		if c.isDialed {
-			c.peer.markSent(&m)
-			m.from = c.peer.tag(m.from)
-		}
-		f.encodePart(partActorMessage, func() { f.actorMessage(&m) })
-	case i.envelope != nil:
-		if !c.introduce(f, i.sender, i.envelope.To) {
-			c.t.metrics.drop(dropNotAdmitted, 1)
-			dropForwards(i.envelope)
-			return
-		}
-		f.encodeEnvelope(i.envelope,
-			c.peer.encodeForwards(c.remote.system, i.envelope.Forwards))
-	}
-	if size := len(f.data) - start; size > c.itemBytesMax() {
-		f.data = f.data[:start]
-		c.t.metrics.drop(dropTooLarge, 1)
-		c.rejectTooLarge(f, i, size)
-	}
-}
-
-// itemBytesMax is the size of the largest item that the other side accepts.
-func (c *conn) itemBytesMax() int { return int(c.remote.frameBytesMax) - frameRestBytes }
 
 // relay handles a message on a clientConn.
 func (c *conn) relay(m *actorMessage) {
@@ -266,6 +185,6 @@ func (c *conn) relay(m *actorMessage) {
 func (t *Transport) newConn(secured net.Conn, activity *Activity, identity Identity) *conn {
 	return &conn{
 		Conn: secured, t: t, activity: activity, identity: identity, done: make(chan struct{}),
-		frames: newFrameReader(secured, t.frameBytesMax()),
+		frames: newFrameReader(secured, t.frameBytesMax()), window: newWindow(),
 	}
 }

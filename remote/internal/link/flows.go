@@ -101,30 +101,40 @@ func (fs *flows) pushBack(f *flow) {
 	fs.last = f
 }
 
-// take appends the items of a frame to taken: one, and further ones up to bytesMax. Floods stop
-// when they have had floodBytes.
-func (fs *flows) take(taken []item, bytesMax, floodBytes int) []item {
+// take appends the items of a frame to taken: one, and further ones up to frameBytes. It ends with
+// the item by which floods reach floodBytes, and returns their bytes. Unless held is nil, that flow
+// and all floods wait.
+func (fs *flows) take(taken []item, floodBytes int, held *flowKey) (_ []item, flooded int) {
 	for bytes, skipped := 0, 0; skipped < len(fs.byKey); {
 		f := fs.first
-		if bytes > 0 && bytes+f.items[f.head].bytes > bytesMax {
+		if bytes > 0 && bytes+f.items[f.head].bytes > frameBytes {
 			break
 		}
-		if fs.first = f.next; f.bytes > lightBytes && bytes >= floodBytes {
+		isFlood := f.bytes > lightBytes
+		if fs.first = f.next; isFlood && floodBytes == 0 || held != nil && (isFlood || f.key == *held) {
 			fs.pushBack(f)
 			skipped++
 			continue
 		}
-		before := f.bytes
-		taken = f.take(taken, min(turnBytes, bytesMax-bytes))
-		bytes += before - f.bytes
-		fs.bytes -= before - f.bytes
+		before, turn := f.bytes, min(turnBytes, frameBytes-bytes)
+		if isFlood {
+			turn = min(turn, floodBytes-flooded)
+		}
+		taken = f.take(taken, turn)
+		size := before - f.bytes
+		bytes, fs.bytes = bytes+size, fs.bytes-size
 		if skipped = 0; len(f.items) > 0 {
 			fs.pushBack(f)
 		} else {
 			fs.remove(f)
 		}
+		if isFlood {
+			if flooded += size; flooded >= floodBytes {
+				break
+			}
+		}
 	}
-	return taken
+	return taken, flooded
 }
 
 // remove keeps an empty flow for reuse.

@@ -23,7 +23,8 @@ func TestGroupsTakeTurnsAndKeepTheirOrder(t *testing.T) {
 	}
 	next := map[string]node.ID{}
 	for q.size() > 0 {
-		for _, i := range q.take(nil, math.MaxInt) {
+		taken, _ := q.take(nil, math.MaxInt, nil)
+		for _, i := range taken {
 			e := i.envelope
 			if e.To != next[e.Group] || e.Group == "quiet" && next["flood"] > 1 {
 				t.Fatalf("got item %d of %s after %v", e.To, e.Group, next)
@@ -43,7 +44,7 @@ func TestAFullQueueRejectsOnlyTheFlood(t *testing.T) {
 	if size := q.size(); size != 1<<20 || !q.put(itemOf("quiet", 0, 128), true) {
 		t.Fatalf("a flood of %d bytes leaves no room for its neighbor", size)
 	}
-	if got := q.take(nil, 0); len(got) != 1 || got[0].envelope.Group != "quiet" {
+	if got, _ := q.take(nil, 0, nil); len(got) != 1 || got[0].envelope.Group != "quiet" {
 		t.Errorf("got %d items while the window is full, want that of the neighbor", len(got))
 	}
 }
@@ -56,7 +57,7 @@ func TestTurnsAllocateNothing(t *testing.T) {
 		for _, i := range items {
 			q.put(i, true)
 		}
-		taken = q.take(taken, math.MaxInt)
+		taken, _ = q.take(taken, math.MaxInt, nil)
 	})
 	if allocations != 0 {
 		t.Errorf("got %v allocations, want 0", allocations)

@@ -28,6 +28,7 @@ const (
 	partClaim
 	partMark
 	partEcho
+	partFragment
 )
 
 // encodePart appends a part to a frame or an envelope.

@@ -63,12 +63,12 @@ type queue struct {
 
 	// pieceBytes is the size above which senders split their entries, or zero. The writer sets it.
 	pieceBytes atomic.Int64
+	// finishing: the writer ends when the queue is empty. It is set with mu.
+	finishing atomic.Bool
 
 	mu     sync.Mutex
 	flows  flows // guarded by mu
 	closed bool  // guarded by mu
-	// finishing: the writer ends when the queue is empty. Guarded by mu.
-	finishing bool
 	// coalescing wakes the writer for items that may wait for others. Guarded by mu.
 	coalescing   *time.Timer
 	isCoalescing bool // guarded by mu
@@ -128,21 +128,17 @@ func (q *queue) notify() {
 	}
 }
 
-// take returns the items of the next frame, of which floods get floodBytes. It reuses the slice of
-// the last call.
-func (q *queue) take(last []item, floodBytes int) []item {
+// take returns the items of the next frame, as [flows.take] does. It reuses the slice of the last
+// call.
+func (q *queue) take(last []item, floodBytes int, held *flowKey) (items []item, flooded int) {
 	clear(last)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.finishing {
-		floodBytes = frameBytes
-	}
-	last = q.flows.take(last[:0], frameBytes, floodBytes)
 	select {
 	case q.taken <- struct{}{}:
 	default:
 	}
-	return last
+	return q.flows.take(last[:0], floodBytes, held)
 }
 
 // first returns the next item, or an empty one.
@@ -180,12 +176,13 @@ func (q *queue) size() int {
 func (q *queue) finish() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.closed, q.finishing = true, true
+	q.closed = true
+	q.finishing.Store(true)
 	q.notify()
 }
 
 func (q *queue) isFinished() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.finishing && q.flows.first == nil
+	return q.finishing.Load() && q.flows.first == nil
 }

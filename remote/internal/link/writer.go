@@ -1,0 +1,127 @@
+package link
+
+import (
+	"runtime"
+
+	"example.com/raftactor/raftpb"
+)
+
+const (
+	// frameBytes is the size that a frame with several items does not exceed.
+	frameBytes = 256 << 10
+	// frameRestBytes is the size of a frame besides its largest item.
+	frameRestBytes = 64 << 10
+)
+
+// A writer has the state of the goroutine that sends the items of a connection's queue.
+type writer struct {
+	*conn
+	items  []item // of the next frame
+	frame  coder
+	cutter cutter
+}
+
+// write sends frames until the connection ends.
+func (w *writer) write() error {
+	var lastSender *member
+	keepalives := w.extraKeepalives()
+	for {
+		f := w.nextFrame()
+		if f == nil && w.cutter.held() == nil && w.queue.isFinished() {
+			_ = closeWrite(w.Conn)
+			<-w.done // when the other side has read everything
+			return w.err
+		}
+		if f == nil {
+			select {
+			case <-w.queue.wake:
+			case <-keepalives:
+				w.keepalive.Store(true)
+			case <-w.done:
+				return w.err
+			}
+			continue
+		}
+		if _, err := w.Write(f.frame()); err != nil {
+			return err
+		}
+		w.t.metrics.sent.Add(int64(len(f.data)))
+		if len(w.items) > 0 && w.items[0].sender != lastSender {
+			lastSender = w.items[0].sender
+			runtime.Gosched() // other groups have their turns, and fill the next frame
+		}
+		if cap(f.data) > keptBytesMax {
+			f.data = nil
+		}
+	}
+}
+
+// nextFrame returns nil if nothing can be sent now.
+func (w *writer) nextFrame() *coder {
+	isShared := !w.t.isAlone.Load() && !w.queue.finishing.Load()
+	isLimited := isShared && w.remote.knowsMarks
+	q := w.window.quota(isLimited)
+	if isShared && !isLimited {
+		q.pieceBytes = frameBytes
+	}
+	if int64(q.pieceBytes) != w.queue.pieceBytes.Load() {
+		w.queue.pieceBytes.Store(int64(q.pieceBytes))
+	}
+	var flooded int
+	w.items, flooded = w.queue.take(w.items, q.floodBytes, w.cutter.held())
+	hasFragment := w.cutter.held() != nil && q.floodBytes > 0
+	if len(w.items) == 0 && !hasFragment && !q.isDue && !w.keepalive.Swap(false) {
+		return nil
+	}
+	f := &w.frame
+	*f = *newFrame(f.data)
+	for i := range w.items {
+		next, start := &w.items[i], len(f.data)
+		if w.encode(f, next); next.bytes > q.wholeBytes { // it has used up the quota, so it is the last
+			w.cutter.begin(next.flowKey(), f, start)
+			flooded -= next.bytes
+		}
+	}
+	flooded += w.cutter.addFragment(f, q.floodBytes-flooded)
+	w.window.finishFrame(f, flooded, isLimited)
+	return f
+}
+
+// encode adds an item to a frame, unless it is larger than the other side accepts.
+func (c *conn) encode(f *coder, i *item) {
+	start := len(f.data)
+	switch {
+	case i.answer != nil:
+		f.encodePart(partAnswer, func() { f.answer(i.answer) })
+	case i.claim != nil:
+		f.encodePart(partClaim, func() { f.claim(i.claim) })
+	case i.message != nil:
+		m := *i.message
+		if i.reply != nil {
+			if err := m.encode(i.reply); err != nil {
+				_ = m.encode(lostReply(i.reply, raftpb.Code_INVALID, "encoding the reply: %v", err))
+			}
+		}
+		if c.isDialed {
+			c.peer.markSent(&m)
+			m.from = c.peer.tag(m.from)
+		}
+		f.encodePart(partActorMessage, func() { f.actorMessage(&m) })
+	case i.envelope != nil:
+		if !c.introduce(f, i.sender, i.envelope.To) {
+			c.t.metrics.drop(dropNotAdmitted, 1)
+			dropForwards(i.envelope)
+			return
+		}
+		f.encodeEnvelope(i.envelope,
+			c.peer.encodeForwards(c.remote.system, i.envelope.Forwards))
+	}
+	if size := len(f.data) - start; size > c.itemBytesMax() {
+		f.data = f.data[:start]
+		c.t.metrics.drop(dropTooLarge, 1)
+		c.rejectTooLarge(f, i, size)
+	}
+}
+
+// itemBytesMax is the size of the largest item that the other side accepts.
+func (c *conn) itemBytesMax() int { return int(c.remote.frameBytesMax) - frameRestBytes }
