@@ -5,7 +5,8 @@ package node
 // split vote, they agree on one candidate: the one with the most up-to-date log, and among equals
 // the one with the lowest number, which has its rank and then random bits. It campaigns when all
 // others have granted it their pre-votes. If one of them does not reply within a heartbeat
-// interval, a majority is enough.
+// interval, a majority is enough. The order of the candidates still holds then, because on a slow
+// route they have not even heard of each other.
 
 // roundMin is the least number of a member. Older releases draw from the whole range, so
 // their members succeed a leader first: they may not be able to read the snapshots of this one.

@@ -66,6 +66,34 @@ func TestStoppedLeaderIsSucceededWithoutATick(t *testing.T) {
 	}
 }
 
+// On a long or flooded route, each message takes longer than a heartbeat interval.
+func TestSuccessionOnASlowRouteSplitsNoVote(t *testing.T) {
+	for _, ids := range [][]ID{{1, 2, 3}, {1, 2, 3, 4, 5}} {
+		p := stopped(t, 1, nil, ids...)
+		term := p.nodes[2].hardState.Term
+		for _, id := range ids[1:] {
+			p.step(id, &PeerStopped{Peer: 1})
+		}
+		for range 4 { // pre-votes, votes, and their replies
+			sent := p.queue
+			p.queue = nil
+			for _, id := range ids[1:] {
+				for range p.nodes[id].cfg.HeartbeatTicks {
+					p.step(id, &Tick{Elapsed: 1})
+				}
+			}
+			for _, m := range sent {
+				if m.Head().To != 1 {
+					p.step(m.Head().To, &Receive{Message: m})
+				}
+			}
+		}
+		if got := p.leaders(); len(got) != 1 || p.nodes[got[0]].hardState.Term != term+1 {
+			t.Errorf("%d voters: %v lead, want one in the next term", len(ids), got)
+		}
+	}
+}
+
 // TestFoundersElectALeaderWithoutATick: they start in any order, and messages to one that does
 // not run yet is lost. Exactly one of them leads when all have started.
 func TestFoundersElectALeaderWithoutATick(t *testing.T) {
