@@ -58,18 +58,30 @@ func New(options Options) actor.MailboxProducer {
 				wakeup <- struct{}{}
 				return
 			}
-			go func() {
-				for {
-					for t := m.next(); t.kind != noTurn; t = m.next() {
-						m.deliver(t)
-					}
-					if m.stopped {
-						return
-					}
-					<-wakeup
-				}
-			}()
+			go m.serve(wakeup)
 		})
+	}
+}
+
+// serve runs turns until the actor has stopped. If one ends the goroutine by runtime.Goexit,
+// another goroutine continues, so that the actor can still stop.
+func (m *Mailbox) serve(wakeup <-chan struct{}) {
+	isInTurn := false
+	defer func() {
+		if isInTurn {
+			go m.serve(wakeup)
+		}
+	}()
+	for {
+		for t := m.next(); t.kind != noTurn; t = m.next() {
+			isInTurn = true
+			m.deliver(t)
+			isInTurn = false
+		}
+		if m.stopped {
+			return
+		}
+		<-wakeup
 	}
 }
 

@@ -73,7 +73,16 @@ func (q *Queue[T]) add(message T, isForced bool) {
 
 // run delivers the first message, and further ones until none waits.
 func (q *Queue[T]) run(message T) {
-	for isWaiting := true; isWaiting; message, isWaiting = q.next() {
+	isWaiting := true
+	defer func() {
+		if !isWaiting {
+			return
+		}
+		if message, isWaiting = q.next(); isWaiting { // after a runtime.Goexit
+			go q.run(message)
+		}
+	}()
+	for ; isWaiting; message, isWaiting = q.next() {
 		q.deliver(message)
 	}
 }

@@ -1,6 +1,7 @@
 package async
 
 import (
+	"runtime"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -120,4 +121,20 @@ func TestAQueueWithoutOnPanicSurvivesAPanic(t *testing.T) {
 	if q.run(); !slices.Equal(q.got, []int{1}) {
 		t.Errorf("got %v, want [1]", q.got)
 	}
+}
+
+func TestAQueueOutlivesAHandlerThatEndsItsGoroutine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		delivered := 0
+		q := Queue[int]{Deliver: func(int) {
+			delivered++
+			runtime.Goexit()
+		}}
+		for k := range 3 {
+			q.Post(k)
+		}
+		if synctest.Wait(); delivered != 3 || q.Len() != 0 {
+			t.Errorf("got %d delivered and %d waiting, want 3 and 0", delivered, q.Len())
+		}
+	})
 }

@@ -71,7 +71,7 @@ var imports = map[string]string{
 	"internal/value/state":   "internal/locks internal/value/codec internal/value/ordered",
 
 	"actor/machine":          "node",
-	"actor/internal/process": "protoactor",
+	"actor/internal/process": "internal/async protoactor",
 	"actor/internal/ticker":  "timer internal/lag",
 	"actor/internal/logread": "node protoactor",
 	"actor/internal/reject":  "raftpb protoactor protobuf",

@@ -7,7 +7,9 @@ import (
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/raftpb"
 )
 
 const (
@@ -19,6 +21,8 @@ const (
 	// that gets no reply within that time asks the next member, which may be unwell.
 	slowQueryMax = 2 * time.Second
 )
+
+var exited = reject.New(raftpb.Code_QUERY_FAILED, raftpb.Outcome_NOT_APPLIED, "%v", async.ErrGoexit)
 
 // slowQueries are the queries that run on goroutines of their own.
 type slowQueries struct {
@@ -62,8 +66,9 @@ func (a *applier) startSlowQuery(c *request.Request) bool {
 	ctx, cancel := context.WithTimeout(s.running, limit)
 	go func() {
 		defer cancel()
+		defer func() { a.complete(c, r) }()
+		r.Rejected = exited
 		r.Result, r.Rejected = a.query(func() ([]byte, error) { return answer(ctx) })
-		a.complete(c, r)
 	}()
 	return true
 }

@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
 )
 
 // A Dispatcher keeps the goroutine of one actor while that is idle. Proto.Actor's own starts a new
@@ -20,6 +22,15 @@ var _ actor.Dispatcher = (*Dispatcher)(nil)
 
 // NewDispatcher returns a dispatcher without a goroutine.
 func NewDispatcher() *Dispatcher { return &Dispatcher{work: make(chan func(), 1)} }
+
+// Transient is the dispatcher of other actors that call the machine. It keeps no goroutine, but
+// also continues after a runtime.Goexit.
+var Transient actor.Dispatcher = transient{}
+
+type transient struct{}
+
+func (transient) Schedule(f func()) { go async.Resuming(f) }
+func (transient) Throughput() int   { return 300 }
 
 // Schedule implements [actor.Dispatcher].
 func (d *Dispatcher) Schedule(f func()) {
@@ -47,7 +58,7 @@ func (d *Dispatcher) Close() {
 
 func (d *Dispatcher) run(f func()) {
 	for ; f != nil; f = d.park() {
-		f()
+		async.Resuming(f)
 	}
 }
 

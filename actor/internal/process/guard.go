@@ -1,11 +1,12 @@
 package process
 
 import (
-	"errors"
 	"fmt"
 	"runtime/debug"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
 )
 
 // A Guard reports a panic of an actor to the member. After that, it delivers only Stopping, so
@@ -28,8 +29,8 @@ func (g *Guard) Receive(ctx actor.Context) {
 			Fail(ctx, g.Member, fmt.Errorf("raft: panic: %v\n%s", p, debug.Stack()))
 			return
 		}
-		Fail(ctx, g.Member, errors.New("raft: the machine ended its goroutine by runtime.Goexit, "+
-			"as FailNow of a test does"))
+		// With these words, the probes of a process take it for a panic of the machine.
+		Fail(ctx, g.Member, fmt.Errorf("raft: the machine failed to return: %w", async.ErrGoexit))
 	}()
 	if _, stopping := ctx.Message().(*actor.Stopping); stopping || !g.hasFailed {
 		g.Actor.Receive(ctx)
