@@ -108,16 +108,25 @@ type appliedStream struct {
 	group         uint64
 	metOtherGroup bool
 
-	// messages come from the present member. number and bytes count its commands, up to granted and
-	// grantedBytes.
-	messages              chan any
-	number, bytes         uint64
-	granted, grantedBytes uint64
-
+	// present is the latest subscription, and messages come from its member.
+	present  appliedSubscription
+	messages chan any
 	// choices come while the stream has a member. chosen is the next member, or nil for the next in
 	// turn.
 	choices chan memberChoice
 	chosen  *actor.PID
+}
+
+// An appliedSubscription is the part of a stream that comes from one member.
+type appliedSubscription struct {
+	member, subscriber *actor.PID
+	// isStarted: the member has confirmed the subscription. isReady: it has passed the last check.
+	isStarted, isReady bool
+	// silence is the time since the last message, as far as the stream has waited.
+	silence time.Duration
+	// number and bytes count the commands, up to granted and grantedBytes.
+	number, bytes         uint64
+	granted, grantedBytes uint64
 }
 
 // run subscribes at one member after the other.
@@ -205,75 +214,94 @@ func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence ti
 func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume Index, err error) {
 	subscriber, messages, unsubscribe := subscribeTo(s.client.system, member, s.next)
 	defer unsubscribe()
-	s.messages, s.number, s.bytes = messages, 0, 0
-	s.granted, s.grantedBytes = creditWindow, creditWindowBytes
 	checking, stopChecks := context.WithCancel(ctx)
 	defer stopChecks()
-	s.choices = make(chan memberChoice)
+	s.messages, s.choices = messages, make(chan memberChoice)
 	go s.client.chooseMembers(checking, member, s.choices)
-	previous, isStarted := uint64(0), false
-	var silence time.Duration // since the last message, as far as the stream has waited
-	isReady := false
-	for {
-		message, waited, err := s.receive(ctx, s.timeout-silence)
+	s.present = appliedSubscription{
+		member: member, subscriber: subscriber,
+		granted: creditWindow, grantedBytes: creditWindowBytes,
+	}
+	sub := &s.present
+	for goesOn := true; goesOn; {
+		message, waited, err := s.receive(ctx, s.timeout-sub.silence)
 		if err != nil {
 			return 0, err
 		}
 		if choice, ok := message.(memberChoice); ok {
-			silence += waited
-			if isReady = !choice.isEscape; s.staysAfter(choice, member, silence) {
-				continue
-			}
-			return 0, nil
+			sub.silence, sub.isReady = sub.silence+waited, !choice.isEscape
+			goesOn = s.staysAfter(choice, member, sub.silence)
+			continue
 		}
-		silence = 0
+		sub.silence = 0
 		switch m := message.(type) {
 		case *SubscriptionStarted:
-			if isStarted || s.next != 0 && uint64(s.next) != m.PreviousIndex+1 ||
-				m.GroupId != nil && !s.acceptGroup(*m.GroupId) {
-				return 0, nil
-			}
-			isStarted, previous, s.next = true, m.PreviousIndex, Index(m.PreviousIndex+1)
-			s.failures = 0
+			goesOn = s.onStarted(sub, m)
 		case *Applied:
-			if !isStarted || m.PreviousIndex != previous || m.Index <= previous ||
-				m.Number != s.number+1 {
-				return 0, nil // a message was lost
-			}
-			previous, s.next, s.number = m.Index, Index(m.Index+1), m.Number
-			s.group = cmp.Or(s.group, m.GroupId)
-			s.endRound()
-			s.bytes += m.CreditBytes()
-			s.isEnded = !s.yield(Command{
-				Index: s.next - 1, Term: Term(m.Term), Time: time.Unix(0, m.TimeUnixNano).UTC(),
-				Data: m.Command, Version: m.Version,
-			}, nil)
-			if s.isEnded {
-				return 0, nil
-			}
-			s.grantCredit(member, subscriber)
-		case *SubscriptionEnded:
-			if m.Reason == SubscriptionEnded_SNAPSHOT {
-				resume = Index(m.ResumeIndex)
-			}
-			return resume, nil
-		case *Rejected:
-			if m.Code != Code_OVERLOADED && m.Code != Code_STOPPED && m.Code != Code_UNREACHABLE {
-				return 0, m.Err()
-			}
-			return 0, nil
+			goesOn = s.onApplied(sub, m)
 		case nil:
-			if isStarted && async.IsLocal(s.client.system, member) {
-				continue
-			}
-			if isStarted && isReady { // its last message may be lost
-				s.chosen = member
-			}
-			return 0, nil
-		default: // the member has terminated, or does not exist
-			return 0, nil
+			goesOn = s.onTimeout(sub)
+		default:
+			return causeOfEnd(message)
 		}
 	}
+	return 0, nil
+}
+
+// onStarted reports whether a subscription continues the stream.
+func (s *appliedStream) onStarted(sub *appliedSubscription, m *SubscriptionStarted) bool {
+	if sub.isStarted || s.next != 0 && uint64(s.next) != m.PreviousIndex+1 ||
+		m.GroupId != nil && !s.acceptGroup(*m.GroupId) {
+		return false
+	}
+	sub.isStarted, s.next, s.failures = true, Index(m.PreviousIndex+1), 0
+	return true
+}
+
+// onApplied yields a command. It returns false if a message was lost, or the loop was left.
+func (s *appliedStream) onApplied(sub *appliedSubscription, m *Applied) bool {
+	previous := uint64(s.next - 1)
+	if !sub.isStarted || m.PreviousIndex != previous || m.Index <= previous ||
+		m.Number != sub.number+1 {
+		return false
+	}
+	sub.number, sub.bytes = m.Number, sub.bytes+m.CreditBytes()
+	s.next, s.group = Index(m.Index+1), cmp.Or(s.group, m.GroupId)
+	s.endRound()
+	s.isEnded = !s.yield(Command{
+		Index: Index(m.Index), Term: Term(m.Term), Time: time.Unix(0, m.TimeUnixNano).UTC(),
+		Data: m.Command, Version: m.Version,
+	}, nil)
+	if !s.isEnded {
+		sub.grantCredit(s.client.system)
+	}
+	return !s.isEnded
+}
+
+// onTimeout reports whether a silent subscription goes on.
+func (s *appliedStream) onTimeout(sub *appliedSubscription) bool {
+	if sub.isStarted && async.IsLocal(s.client.system, sub.member) {
+		return true
+	}
+	if sub.isStarted && sub.isReady { // its last message may be lost
+		s.chosen = sub.member
+	}
+	return false
+}
+
+// causeOfEnd returns the results of [appliedStream.stream] for the last message of a subscription.
+func causeOfEnd(message any) (resume Index, err error) {
+	switch m := message.(type) {
+	case *SubscriptionEnded:
+		if m.Reason == SubscriptionEnded_SNAPSHOT {
+			return Index(m.ResumeIndex), nil
+		}
+	case *Rejected:
+		if m.Code != Code_OVERLOADED && m.Code != Code_STOPPED && m.Code != Code_UNREACHABLE {
+			return 0, m.Err()
+		}
+	}
+	return 0, nil // for example, the member has terminated, or does not exist
 }
 
 // subscribeTo subscribes at a member, with a window of credit.
@@ -337,11 +365,11 @@ func (s *appliedStream) acceptGroup(id uint64) bool {
 }
 
 // grantCredit grants another window when half of the last one is used up.
-func (s *appliedStream) grantCredit(member, subscriber *actor.PID) {
+func (s *appliedSubscription) grantCredit(system *actor.ActorSystem) {
 	if s.number+creditWindow/2 >= s.granted || s.bytes+creditWindowBytes/2 >= s.grantedBytes {
 		s.granted, s.grantedBytes = s.number+creditWindow, s.bytes+creditWindowBytes
-		async.Post(s.client.system, member, &GrantCredit{
-			Subscriber: subscriber, UpTo: s.granted, UpToBytes: s.grantedBytes,
+		async.Post(system, s.member, &GrantCredit{
+			Subscriber: s.subscriber, UpTo: s.granted, UpToBytes: s.grantedBytes,
 		})
 	}
 }
