@@ -26,6 +26,8 @@ type Watcher struct {
 	reader ordered.Reader
 	// cost is the time of the last read. It is written with the guard's lock.
 	cost time.Duration
+	// hasRead: the guard knows the watcher.
+	hasRead bool
 }
 
 // sweeps wake all watchers when the state has changed outside the trees that they track.
@@ -62,7 +64,7 @@ func (w *Watcher) ReadWithin(ctx context.Context, see func(state any)) error {
 		g.sweeps.watchers = map[*Watcher]struct{}{}
 		g.recordSwept()
 	}
-	g.sweeps.watchers[w] = struct{}{}
+	g.sweeps.watchers[w], w.hasRead = struct{}{}, true
 	if g.shape.isFlat && g.isChanged() { // it may change back before the sweep
 		g.sweeps.isForced = true
 	}
@@ -90,6 +92,9 @@ func (w *Watcher) Wait(ctx context.Context) error {
 
 // Close ends the watcher. It does not wait for the state, which a function that hangs may hold.
 func (w *Watcher) Close() {
+	if !w.hasRead {
+		return
+	}
 	done, cancel := context.WithCancel(context.Background())
 	cancel()
 	if w.guard.mu.LockWithin(done) == nil {

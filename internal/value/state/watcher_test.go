@@ -116,3 +116,18 @@ func TestAReadWaitsForAWriterOnlyUntilItsContextIsDone(t *testing.T) {
 	})
 	_ = g.Write(func(s any) error { s.(*flat).Count++; return nil }) // the reader has left no lock
 }
+
+// Remote watchers repeat their requests while a function holds the state.
+func TestAWatcherThatNeverGetsTheStateLeavesNoGoroutine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // it fails if a goroutine remains
+		g := New(new(flat))
+		g.mu.Lock()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		w := g.NewWatcher()
+		if err := w.ReadWithin(ctx, func(any) {}); err == nil {
+			t.Error("got no error")
+		}
+		w.Close()
+	})
+}
