@@ -196,11 +196,20 @@ func TestAClientLearnsOfADeletion(t *testing.T) {
 			"Query.Watch":            followQuery(t, members[2]),
 			"Subscribe":              followAsActor(p[2].System, members[2]),
 		}
+		var own []*follower
+		for _, member := range members {
+			own = append(own, followValue(t, member))
+		}
 		must(t, members[0].Delete(patient(t)))
 		time.Sleep(3 * time.Second)
 		for name, f := range followers {
 			if !errors.Is(f.err(), raftactor.ErrDeleted) {
 				t.Errorf("%s: got the end %v, want ErrDeleted", name, f.err())
+			}
+		}
+		for _, f := range own { // programs of 065d517 expect ErrClosed
+			if err := f.err(); !errors.Is(err, raftactor.ErrDeleted) || !errors.Is(err, raft.ErrClosed) {
+				t.Errorf("a member's Watch: got the end %v, want ErrDeleted and ErrClosed", err)
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)

@@ -3,9 +3,11 @@ package value
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 )
 
@@ -49,6 +51,17 @@ func (l *local) watch(ctx context.Context, c *call, yield func([]byte) bool) err
 	return l.whileBelonging(ctx, func(ctx context.Context) error {
 		return l.yieldAnswers(ctx, c, yield)
 	})
+}
+
+// explainEnd has both causes after a deletion, whichever of them the stream has noticed first.
+func (l *local) explainEnd(err error) error {
+	switch isClosed, isDeleted := errors.Is(err, raft.ErrClosed), errors.Is(err, group.ErrDeleted); {
+	case isDeleted && !isClosed:
+		return fmt.Errorf("%w (%w)", err, raft.ErrClosed)
+	case isClosed && !isDeleted && errors.Is(l.member.Err(), group.ErrDeleted):
+		return fmt.Errorf("%w (%w)", err, group.ErrDeleted)
+	}
+	return err
 }
 
 // whileBelonging runs a stream until the member gets no more commands, and returns that cause.

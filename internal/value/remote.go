@@ -29,6 +29,8 @@ func (r *remote) check(command []byte) error {
 	return err
 }
 
+func (*remote) explainEnd(err error) error { return err }
+
 func (r *remote) catchUp(ctx context.Context) (view, error) {
 	fetched, err := r.fetch(ctx, requestState)
 	return view{stateCopy: fetched}, err

@@ -33,6 +33,8 @@ type source interface {
 	answer(context.Context, *call) ([]byte, error)
 	// watch yields that result, and then each new one, until yield returns false.
 	watch(ctx context.Context, c *call, yield func(whole []byte) bool) error
+	// explainEnd returns the error with which a stream of commands ends for the caller.
+	explainEnd(error) error
 	// subscribe fixes the start of a subscription, or holds starts closed until the subscription
 	// has found it. seen is the state that the actor is reading, or nil.
 	subscribe(seen *view, starts *gate) subscription

@@ -30,7 +30,7 @@ func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
 			v.logger().Warn("a watcher gets states instead of commands", "error", err)
 		}
 		if !errors.Is(err, raft.ErrCompacted) && !errors.Is(err, errOutdated) {
-			return err
+			return v.source.explainEnd(err)
 		}
 	}
 }
