@@ -11,7 +11,8 @@ import (
 	"example.com/raftactor/timer"
 )
 
-// No applier gets a turn, as if all machines were busy, for a minute. The group goes on without them.
+// No applier gets a turn, as if all machines were busy, for a minute. The group goes on without
+// them.
 func TestABusyMachineHoldsNothingUp(t *testing.T) {
 	f, leader := newGroup(t)
 	f.apply(leader, "a")

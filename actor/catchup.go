@@ -21,8 +21,8 @@ type catchUp struct {
 	askAt int64
 	// isAsking: the node has a request, which it repeats until it succeeds or fails.
 	isAsking bool
-	// leaderCommit is the highest commit index that a leader has named, and missing times the entries
-	// up to there that the member lacks, for example because its disk is full.
+	// leaderCommit is the highest commit index that a leader has named, and missing times the
+	// entries up to there that the member lacks, for example because its disk is full.
 	leaderCommit Index
 	missing      backlog
 	// group is the id of the member's group. A namesake's indices mean nothing.

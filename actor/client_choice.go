@@ -30,7 +30,7 @@ func gradeOf(s *Status) grade {
 	switch {
 	case s == nil || errors.Is(&UnhealthyError{Problems: s.Problems}, ErrNotReady):
 		return gradeNotReady
-	case s.Unfit != "":
+	case s.UnfitReason != "":
 		return gradeUnfit
 	}
 	return gradeFit

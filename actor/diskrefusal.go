@@ -96,7 +96,7 @@ func (d *diskRoom) fullFollower() ID {
 	}
 	full := node.None
 	room := d.roomOfMajority(func(p *node.PeerStatus) int64 {
-		if d.reports[p.ID].IsFull && p.Fitness.Condition == node.Stalled {
+		if d.reports[p.ID].IsFull && p.Fitness.Condition == node.ConditionStalled {
 			full = p.ID
 			return 0
 		}

@@ -70,15 +70,15 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	}
 	condition, cause := f.judge(machine, disk)
 	isLeader := s.Role == node.Leader
-	if f.probation.update(f.now, s, condition == node.Stalled, cause == causeDiskStalled) {
+	if f.probation.update(f.now, s, condition == node.ConditionStalled, cause == causeDiskStalled) {
 		f.step(&node.ProbeDisk{})
 		f.probation.probe, hasActions = f.held.requested, true
 	}
-	if condition == node.Fit && f.probation.isActive() && !isLeader {
-		condition, cause = node.Reluctant, causeProbation
+	if condition == node.ConditionFit && f.probation.isActive() && !isLeader {
+		condition, cause = node.ConditionReluctant, causeProbation
 	}
 	now := node.Fitness{
-		Condition: condition, Priority: int16(f.cfg.Priority),
+		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.cfg.Priority),
 		DelayTicks: uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
 	}
 	if now != f.reported {
@@ -99,24 +99,24 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 	machineLimit, diskLimit := f.machineLimit(), f.diskLimit()
 	switch {
 	case disk >= diskLimit:
-		return node.Stalled, causeDiskStalled
+		return node.ConditionStalled, causeDiskStalled
 	case machine >= machineLimit:
-		return node.Stalled, causeMachineStalled
+		return node.ConditionStalled, causeMachineStalled
 	case isDiskFull(f.storage):
-		return node.Stalled, causeDiskFull
+		return node.ConditionStalled, causeDiskFull
 	case disk > (diskLimit-1)/2:
-		return node.Slow, causeDiskSlow
+		return node.ConditionSlow, causeDiskSlow
 	case machine >= machineLimit/2:
-		return node.Slow, causeMachineSlow
+		return node.ConditionSlow, causeMachineSlow
 	case !f.catchUp.isDone:
-		return node.Reluctant, causeCatchingUp
+		return node.ConditionReluctant, causeCatchingUp
 	}
 	if f.keeper != nil {
 		if cause := f.keeper.Reluctance(); cause != "" {
-			return node.Reluctant, cause
+			return node.ConditionReluctant, cause
 		}
 	}
-	return node.Fit, ""
+	return node.ConditionFit, ""
 }
 
 func (f *fitness) machineLimit() int64 {
@@ -128,8 +128,9 @@ func (f *fitness) diskLimit() int64 { return int64(f.cfg.ticks(f.cfg.DiskStallTi
 // noticeableDelay is the least delay that matters in a comparison with a stalled leader.
 func (f *fitness) noticeableDelay() int64 { return max(1, min(f.machineLimit(), f.diskLimit())/4) }
 
-// comparableDelay returns node.Fitness.DelayTicks. A follower's peak lasts until a leader at the
-// same command is slower by the factor that the node requires, or has had peakTimeoutsMax more.
+// comparableDelay returns node.Fitness.DelayTicks. A follower that has just finished a command that
+// is slow everywhere must not seem faster than a leader that is still at it. So it goes on to
+// report the delay for twice that time, and for peakTimeoutsMax at most.
 func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 	delay := f.delay
 	if delay < f.noticeableDelay() {
@@ -165,7 +166,7 @@ func (f *fitness) publishCause(cause string) {
 	}
 }
 
-// unfitCause returns Status.Unfit. It is safe for concurrent use.
+// unfitCause returns Status.UnfitReason. It is safe for concurrent use.
 func (f *fitness) unfitCause() string {
 	if cause := f.cause.Load(); cause != nil {
 		return *cause
@@ -176,8 +177,10 @@ func (f *fitness) unfitCause() string {
 // stalls reports which part of the member is stalled, if any. It is safe for concurrent use.
 func (f *fitness) stalls() (disk, machine bool) {
 	cause := f.unfitCause()
-	return cause == causeDiskStalled || cause == causeDiskFull, cause == causeMachineStalled
+	return stallsDisk(cause), cause == causeMachineStalled
 }
+
+func stallsDisk(cause string) bool { return cause == causeDiskStalled || cause == causeDiskFull }
 
 // ticksUntilDue returns the time of the next update. Neither a machine nor a disk that hangs causes
 // a turn.

@@ -10,17 +10,17 @@ func TestALeaderWhoseMachineHangsHandsOver(t *testing.T) {
 	f.held[Name("g", leader)+"/applier"] = true
 	f.propose(leader, "a")
 	f.pass(int(1200 * time.Millisecond / step))
-	if s := f.status(leader); s.Role == Status_LEADER || s.Unfit != causeMachineStalled {
+	if s := f.status(leader); s.Role == Status_LEADER || s.UnfitReason != causeMachineStalled {
 		t.Fatalf("got %v, want a follower with the cause", s)
 	}
 	f.apply(f.leader(), "b")
 	clear(f.held)
 	f.pass(5)
-	if got := f.status(leader).Unfit; got != causeProbation {
+	if got := f.status(leader).UnfitReason; got != causeProbation {
 		t.Errorf("got the cause %q, want %q", got, causeProbation)
 	}
 	f.pass(int(5 * time.Second / step))
-	if got := f.status(leader).Unfit; got != "" {
+	if got := f.status(leader).UnfitReason; got != "" {
 		t.Errorf("got the cause %q, want none", got)
 	}
 }
@@ -44,7 +44,7 @@ func TestLostTimeMakesNoMemberUnfit(t *testing.T) {
 	f.settle()
 	f.clock.Advance(time.Minute)
 	f.settle()
-	if s := f.status(leader); s.Role != Status_LEADER || s.Unfit != "" {
+	if s := f.status(leader); s.Role != Status_LEADER || s.UnfitReason != "" {
 		t.Errorf("got %v, want a fit leader", s)
 	}
 }

@@ -132,7 +132,7 @@ func (p *publishedStatus) ownStatus() *Status {
 		StalledMs: p.ticks.overdue() * tickMs,
 		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
 		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
-		Priority: new(int32(p.cfg.Priority)), Unfit: p.fitness.unfitCause(),
+		Priority: new(int32(p.cfg.Priority)), UnfitReason: p.fitness.unfitCause(),
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
@@ -184,9 +184,9 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 			info.InflightMessages, info.InflightBytes = uint64(peer.InflightMessages),
 				uint64(peer.InflightBytes)
 			info.Priority = int32(peer.Fitness.Priority)
-			info.Unfit = peer.Fitness.Condition > node.Fit
-			info.DiskStalled = peer.DiskStalled
-			info.MachineStalled = peer.Fitness.Condition == node.Stalled && !peer.DiskStalled
+			info.Unfit = peer.Fitness.Condition > node.ConditionFit
+			info.DiskStalled = peer.Fitness.DiskStalled
+			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled && !info.DiskStalled
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))

@@ -27,8 +27,8 @@ func (n *Node) checkChange() error {
 func (n *Node) changeMembership(event Event) {
 	err := n.checkChange()
 	c := n.members.newest.configuration
+	call, _ := event.(*RollCall)
 	if err == nil {
-		call, _ := event.(*RollCall)
 		if call != nil {
 			n.callRoll(call)
 			event = call.Change
@@ -45,6 +45,9 @@ func (n *Node) changeMembership(event Event) {
 		default:
 			err = fmt.Errorf("node: RollCall.Change is a %T, want a membership change", event)
 		}
+	}
+	if call != nil && err != ErrNoContact {
+		*call = RollCall{Change: call.Change} // another change needs new replies
 	}
 	if err != nil {
 		n.reject(0, 1, err)

@@ -45,3 +45,13 @@ func TestARollCallEndsWhenAVoterRepliesAndStoresNothing(t *testing.T) {
 	}
 	wantSome(t, s.does(call), "rejected 0+1: node: membership change of member 2: only 1 of")
 }
+
+func TestARollCallThatIsUsedAgainNeedsNewReplies(t *testing.T) {
+	s, call := start(t, given{}).leads(), &RollCall{Change: &RemoveMember{ID: 9}}
+	wantSome(t, s.does(call), "rejected 0+1: node: membership change of member 9: not a member")
+	s.syncs()
+	s.gets(s.ack(2, s.last()))
+	s.gets(s.ack(3, s.last()))
+	call.Change = &RemoveMember{ID: 2}
+	wantSome(t, s.does(call), "rejected 0+1: node: the leader has not heard from the member")
+}

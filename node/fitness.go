@@ -15,23 +15,34 @@ type Fitness struct {
 	// DelayTicks is the time by which the member's machine or disk is late. A follower reports its
 	// recent maximum, so that it does not seem fast just after a command that is slow everywhere.
 	DelayTicks uint32
+	// DiskStalled reports that the cause of [ConditionStalled] is a disk that hangs or is full, so
+	// that the member stores no commands. Otherwise the cause is its machine.
+	DiskStalled bool
 }
 
 // A Condition is the state of a member's machine and disk. Higher values are worse.
 type Condition uint8
 
-// The conditions. Zero is that of a member that reports none, as in older releases. It counts as
-// fit.
+// The conditions. Zero counts as fit. A leader sees it for a member that reports no fitness, as in
+// older releases.
 const (
-	// Fit: the member leads if no fit one has a higher priority.
-	Fit Condition = iota + 1
-	// Reluctant: the member works, but gets the leadership only from a leader that must give way.
-	Reluctant
-	// Slow: the member may stall soon. As a leader, it keeps its knowledge of the others current.
-	Slow
-	// Stalled: the member does not serve in time. As a leader, it gives way to a much faster voter.
-	Stalled
+	// ConditionFit: the member leads if no fit one has a higher priority.
+	ConditionFit Condition = iota + 1
+	// ConditionReluctant: the member works, but gets the leadership only from a leader that must
+	// give way.
+	ConditionReluctant
+	// ConditionSlow: the member may stall soon. As a leader, it keeps its knowledge of the others
+	// current.
+	ConditionSlow
+	// ConditionStalled: the member does not serve in time. As a leader, it gives way to a much
+	// faster voter.
+	ConditionStalled
 )
+
+// String returns the name of the condition in lower case.
+func (c Condition) String() string {
+	return [...]string{"unknown", "fit", "reluctant", "slow", "stalled"}[min(c, ConditionStalled)]
+}
 
 // compare returns a positive number if f is the better leader, and zero if the two are equal.
 func (f Fitness) compare(other Fitness) int { return cmp.Compare(other.rank(), f.rank()) }
@@ -41,9 +52,9 @@ const rankBits = 19
 
 // rank orders the members as leaders. The best one has the lowest.
 func (f Fitness) rank() uint64 {
-	class := 2 * uint64(max(f.Condition, Fit)-Fit)
+	class := 2 * uint64(max(f.Condition, ConditionFit)-ConditionFit)
 	if f.neverLeads() {
-		class = max(class, 2*uint64(Stalled-Fit)-1) // only a stalled member is worse
+		class = max(class, 2*uint64(ConditionStalled-ConditionFit)-1) // only a stalled member is worse
 	}
 	return min(class, 7)<<16 | uint64(1<<15-1-int(f.Priority))
 }
@@ -54,7 +65,7 @@ func (f Fitness) neverLeads() bool { return f.Priority <= NeverLeads }
 func (n *Node) fitness() Fitness {
 	f := n.reportedFitness
 	if n.isDiskStalled() {
-		f.Condition = Stalled
+		f.Condition, f.DiskStalled = ConditionStalled, true
 		f.DelayTicks = max(f.DelayTicks, uint32(n.clock-n.disk.pending.at(0).since))
 	}
 	return f
@@ -63,7 +74,9 @@ func (n *Node) fitness() Fitness {
 // setFitness handles a [Fitness]. A leader that pauses would not ask for seconds, so a follower
 // announces a new condition by itself.
 func (n *Node) setFitness(f Fitness) {
-	isNews := f.Condition != n.reportedFitness.Condition
+	f.Condition = max(f.Condition, ConditionFit) // zero would mean that there is no report
+	isNews := f.Condition != n.reportedFitness.Condition ||
+		f.DiskStalled != n.reportedFitness.DiskStalled
 	n.reportedFitness = f
 	switch {
 	case !isNews:
@@ -77,7 +90,8 @@ func (n *Node) setFitness(f Fitness) {
 // needsCurrentFitness reports whether this member leads, and may soon have to compare itself with
 // the others.
 func (n *Node) needsCurrentFitness() bool {
-	return n.role == Leader && n.reportedFitness.Condition >= Slow && n.machine.applied < n.last()
+	return n.role == Leader && n.reportedFitness.Condition >= ConditionSlow &&
+		n.machine.applied < n.last()
 }
 
 // announcedDelay returns Heartbeat.DelayTicks. A leader that announces a delay does not pause, so
@@ -103,13 +117,6 @@ func (n *Node) recordFitness(p *progress, m *HeartbeatReply) {
 	if isNews && n.successor() != nil {
 		n.leaderState.sinceHeartbeat = max(n.leaderState.pause, n.cfg.HeartbeatTicks)
 	}
-}
-
-// isPeerDiskStalled reports whether a follower's stall is one of its disk. The follower does not
-// name the cause. It is the disk if the log lags, or if the machine has nothing to do.
-func (n *Node) isPeerDiskStalled(p *progress) bool {
-	return p.fitness.Condition == Stalled &&
-		(p.match < n.leaderState.ends[0] || p.applied >= min(p.match, n.commit))
 }
 
 // probeDisk handles a [ProbeDisk]. The record changes nothing, so no message has to wait for it.

@@ -43,12 +43,12 @@ func (n *Node) successor() *progress {
 func (n *Node) shouldReplace(p *progress) bool {
 	own, other := n.fitness(), p.fitness
 	switch {
-	case own.neverLeads() && other.Condition < Stalled:
+	case own.neverLeads() && other.Condition < ConditionStalled:
 		return true
-	case own.Condition >= Stalled:
+	case own.Condition >= ConditionStalled:
 		return n.isAhead(p) && speedupMin*uint64(other.DelayTicks) <= uint64(own.DelayTicks)
 	default:
-		return other.Condition <= Fit && other.Priority > own.Priority && !n.leaderState.isPlaced
+		return other.Condition <= ConditionFit && other.Priority > own.Priority && !n.leaderState.isPlaced
 	}
 }
 
@@ -88,8 +88,8 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 	switch {
 	case other.neverLeads():
 		return "it is set never to lead: choose another voter, or change its priority"
-	case other.Condition >= Stalled && own.Condition < Slow,
-		other.Condition > Fit && purpose == TransferBalances:
+	case other.Condition >= ConditionStalled && own.Condition < ConditionSlow,
+		other.Condition > ConditionFit && purpose == TransferBalances:
 		return "it is unfit to lead: its status has the cause"
 	case other.Priority < own.Priority && purpose == TransferBalances:
 		return "the leader has a higher priority"

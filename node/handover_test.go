@@ -24,26 +24,26 @@ func leaderWithFitness(t *testing.T, own, second, third Fitness) *subject {
 }
 
 func TestALeaderHandsOverToABetterOne(t *testing.T) {
-	fit, never := Fitness{Condition: Fit}, Fitness{Condition: Fit, Priority: NeverLeads}
-	preferred := func(c Condition, priority int16) Fitness { return Fitness{c, priority, 0} }
-	late := func(ticks uint32) Fitness { return Fitness{Fit, 0, ticks} }
-	stalled := func(ticks uint32) Fitness { return Fitness{Stalled, 0, ticks} }
+	fit, never := Fitness{Condition: ConditionFit}, Fitness{Condition: ConditionFit, Priority: NeverLeads}
+	preferred := func(c Condition, priority int16) Fitness { return Fitness{Condition: c, Priority: priority} }
+	late := func(ticks uint32) Fitness { return Fitness{Condition: ConditionFit, DelayTicks: ticks} }
+	stalled := func(ticks uint32) Fitness { return Fitness{Condition: ConditionStalled, DelayTicks: ticks} }
 	for name, c := range map[string]struct {
 		own, second, third Fitness
 		want               ID
 	}{
 		"equals":                       {fit, fit, fit, None},
-		"the highest priority":         {fit, preferred(Fit, 1), preferred(Fit, 2), 3},
-		"the highest fit one":          {fit, preferred(Fit, 1), preferred(Reluctant, 2), 2},
-		"a lower priority":             {preferred(Fit, 2), preferred(Fit, 1), Fitness{}, None},
-		"slow is not stalled":          {Fitness{Slow, 0, 15}, fit, fit, None},
-		"stalled":                      {stalled(20), preferred(Reluctant, 9), fit, 3},
-		"stalled, and none is fit":     {stalled(20), preferred(Reluctant, 0), never, 2},
+		"the highest priority":         {fit, preferred(ConditionFit, 1), preferred(ConditionFit, 2), 3},
+		"the highest fit one":          {fit, preferred(ConditionFit, 1), preferred(ConditionReluctant, 2), 2},
+		"a lower priority":             {preferred(ConditionFit, 2), preferred(ConditionFit, 1), Fitness{}, None},
+		"slow is not stalled":          {Fitness{Condition: ConditionSlow, DelayTicks: 15}, fit, fit, None},
+		"stalled":                      {stalled(20), preferred(ConditionReluctant, 9), fit, 3},
+		"stalled, and none is fit":     {stalled(20), preferred(ConditionReluctant, 0), never, 2},
 		"stalled everywhere":           {stalled(60), stalled(60), stalled(50), None},
 		"all were slow":                {stalled(60), late(50), late(21), None},
 		"far slower than the others":   {stalled(90), stalled(31), stalled(30), 3},
 		"stalled beside an old member": {stalled(20), never, Fitness{}, 3},
-		"never leads":                  {never, never, preferred(Reluctant, 0), 3},
+		"never leads":                  {never, never, preferred(ConditionReluctant, 0), 3},
 		"no other one can lead":        {never, never, stalled(20), None},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -55,17 +55,17 @@ func TestALeaderHandsOverToABetterOne(t *testing.T) {
 }
 
 func TestAFollowerThatHasNotReachedASlowCommandIsNoSuccessor(t *testing.T) {
-	stalled := Fitness{Stalled, 0, 20}
+	stalled := Fitness{Condition: ConditionStalled, DelayTicks: 20}
 	s := leaderWithFitness(t, stalled, stalled, stalled)
 	s.does(&MachineApplied{Index: s.last() - 1})
 	reply := s.pulse(2).(*HeartbeatReply)
-	reply.Fitness, reply.Applied = Fitness{Condition: Fit}, s.last()-1
+	reply.Fitness, reply.Applied = Fitness{Condition: ConditionFit}, s.last()-1
 	s.gets(reply)
 	wantNo(t, s.ticks(1), "->2 TimeoutNow")
 }
 
 func TestFailedHandOversBecomeRarer(t *testing.T) {
-	fit, preferred := Fitness{Condition: Fit}, Fitness{Condition: Fit, Priority: 1}
+	fit, preferred := Fitness{Condition: ConditionFit}, Fitness{Condition: ConditionFit, Priority: 1}
 	s := leaderWithFitness(t, fit, preferred, fit)
 	for range 100 * s.cfg.ElectionTicks {
 		s.ticks(1)
@@ -75,11 +75,11 @@ func TestFailedHandOversBecomeRarer(t *testing.T) {
 }
 
 func TestAPlacedLeaderGivesWayOnlyIfItStalls(t *testing.T) {
-	fit := Fitness{Condition: Fit}
-	s := leaderWithFitness(t, fit, Fitness{Condition: Fit, Priority: 1}, fit)
+	fit := Fitness{Condition: ConditionFit}
+	s := leaderWithFitness(t, fit, Fitness{Condition: ConditionFit, Priority: 1}, fit)
 	s.does(&TransferLeadership{Target: 1, Purpose: TransferPlaces})
 	wantNo(t, s.ticks(1), "->2 TimeoutNow")
-	s.does(&Fitness{Condition: Stalled, DelayTicks: 20})
+	s.does(&Fitness{Condition: ConditionStalled, DelayTicks: 20})
 	wantSome(t, s.ticks(1), "->2 TimeoutNow")
 }
 
@@ -89,15 +89,15 @@ func TestATransferThatWouldBeUndoneIsRejected(t *testing.T) {
 		purpose TransferPurpose
 		want    ID
 	}{
-		"never leads":               {Fitness{Fit, NeverLeads, 0}, TransferPlaces, None},
-		"stalled":                   {Fitness{Stalled, 1, 20}, TransferYields, None},
-		"reluctant":                 {Fitness{Reluctant, 0, 0}, TransferPlaces, 2},
-		"reluctant, for balance":    {Fitness{Reluctant, 1, 0}, TransferBalances, None},
-		"equal, for balance":        {Fitness{Fit, 1, 0}, TransferBalances, 2},
+		"never leads":               {Fitness{Condition: ConditionFit, Priority: NeverLeads}, TransferPlaces, None},
+		"stalled":                   {Fitness{Condition: ConditionStalled, Priority: 1, DelayTicks: 20}, TransferYields, None},
+		"reluctant":                 {Fitness{Condition: ConditionReluctant}, TransferPlaces, 2},
+		"reluctant, for balance":    {Fitness{Condition: ConditionReluctant, Priority: 1}, TransferBalances, None},
+		"equal, for balance":        {Fitness{Condition: ConditionFit, Priority: 1}, TransferBalances, 2},
 		"an old release's balancer": {Fitness{}, TransferBalances, None},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := leaderWithFitness(t, Fitness{Fit, 1, 0}, c.target, Fitness{})
+			s := leaderWithFitness(t, Fitness{Condition: ConditionFit, Priority: 1}, c.target, Fitness{})
 			s.does(&TransferLeadership{Target: 2, Purpose: c.purpose})
 			equal(t, "target", s.transfer.target, c.want)
 		})
@@ -107,13 +107,13 @@ func TestATransferThatWouldBeUndoneIsRejected(t *testing.T) {
 func TestAFollowerAnnouncesANewCondition(t *testing.T) {
 	s := start(t, given{id: 2}).follows(1, 2)
 	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 1})
-	wantSome(t, s.does(&Fitness{Condition: Stalled, DelayTicks: 20}), "->1 HeartbeatReply")
-	want(t, s.does(&Fitness{Condition: Stalled, DelayTicks: 30}))
+	wantSome(t, s.does(&Fitness{Condition: ConditionStalled, DelayTicks: 20}), "->1 HeartbeatReply")
+	want(t, s.does(&Fitness{Condition: ConditionStalled, DelayTicks: 30}))
 }
 
 func TestAMemberThatNeverLeadsIgnoresATransfer(t *testing.T) {
 	s := start(t, given{id: 2}).follows(1, 2)
-	s.does(&Fitness{Condition: Fit, Priority: NeverLeads})
+	s.does(&Fitness{Condition: ConditionFit, Priority: NeverLeads})
 	want(t, s.gets(&TimeoutNow{Header: s.from(1, 2), Transfer: 1, LastIndex: s.last()}))
 }
 
@@ -137,7 +137,7 @@ func TestALeaderWithAStalledDiskGivesWayToAVoterThatNeverLeads(t *testing.T) {
 	s.proposes("b") // never synced
 	s.gets(s.ack(3, s.last()))
 	for range 2 * (s.cfg.DiskStallTicks + s.cfg.ElectionTicks) {
-		s.reports(3, Fitness{Condition: Fit, Priority: NeverLeads})
+		s.reports(3, Fitness{Condition: ConditionFit, Priority: NeverLeads})
 		if s.ticks(1); s.transfer.target == 3 {
 			return
 		}

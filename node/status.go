@@ -64,8 +64,6 @@ type PeerStatus struct {
 	Removed bool
 	// Fitness is the last one that the member has reported, or zero.
 	Fitness Fitness
-	// DiskStalled reports that the member is [Stalled], and not only because of its machine.
-	DiskStalled bool
 }
 
 // Status returns the node's status. It allocates nothing in steady state.
@@ -94,7 +92,6 @@ func (n *Node) Status() Status {
 			ID: p.id, State: string(p.state), Match: p.match, Next: p.next, Paused: p.paused,
 			InflightMessages: p.inflights.runs.count, InflightBytes: p.inflights.bytes,
 			TicksSinceContact: n.silentTicks(p), Removed: p.removedAt != 0, Fitness: p.fitness,
-			DiskStalled: n.isPeerDiskStalled(p),
 		})
 	}
 	s.Peers = n.peerStatus

@@ -32,8 +32,8 @@ import (
 
 var prometheusProgram = flag.String("prometheus", "", "the `program` of Prometheus")
 
-// A patient is a process with one member, whose apply function and disk can go wrong. The program kv
-// has no such faults.
+// A patient is a process with one member, whose apply function and disk can go wrong. The program
+// kv has no such faults.
 type patient struct {
 	t       *testing.T
 	system  *actor.ActorSystem

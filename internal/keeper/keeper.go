@@ -42,7 +42,7 @@ type Started struct {
 }
 
 // FitnessChanged reports that the member has become fit to lead, or unfit, or has changed its
-// opinion of the disk.
+// opinion of the disk. The keeper then reads the status again, for the balancer.
 type FitnessChanged struct {
 	IsFit bool
 	// DoubtsDisk: the disk has stalled, and has not proved to be fast since.

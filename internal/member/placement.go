@@ -34,7 +34,7 @@ func placementOf(s situation) *placement {
 		}
 	case s.isFollowing() && s.self().Voter:
 		p.leader = raftstatus.Member(own, own.Leader).GetAddress()
-		p.mayLead = own.Unfit == "" && own.GetPriority() != raft.NeverLeads
+		p.mayLead = own.UnfitReason == "" && own.GetPriority() != raft.NeverLeads
 		p.hasPriority = own.GetPriority() > 0
 		for _, m := range own.Members {
 			if m.Id != own.Id && m.Address != "" {

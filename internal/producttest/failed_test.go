@@ -25,7 +25,8 @@ type ward struct {
 	members []*sumValue
 }
 
-// newWard calls ill before the member with the index k applies the command sickening. Member 0 leads.
+// newWard calls ill before the member with the index k applies the command sickening. Member 0
+// leads.
 func newWard(t *testing.T, w *simtest.World, ill func(k int)) ward {
 	return newWardOf(t, w.Processes(3), ill)
 }

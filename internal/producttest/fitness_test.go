@@ -120,7 +120,7 @@ func TestAnUnwellLeaderIsReplaced(t *testing.T) {
 				if now := w.status(1).Term; longest > 1500*time.Millisecond || now != term+1 {
 					w.Errorf("got %v without writes and %d elections, want one", longest, now-term)
 				}
-				if w.status(0).Unfit == "" {
+				if w.status(0).UnfitReason == "" {
 					w.Error("the status has no cause")
 				}
 			})
@@ -172,7 +172,7 @@ func TestASlowDiskGetsItsLeadershipBackOnlyWhenItIsFast(t *testing.T) {
 		add(w.T, w.values[1], 1)
 		term := w.status(1).Term
 		time.Sleep(time.Minute)
-		if s := w.status(0); s.Term != term || s.Role == raft.Status_LEADER || s.Unfit == "" {
+		if s := w.status(0); s.Term != term || s.Role == raft.Status_LEADER || s.UnfitReason == "" {
 			w.Errorf("got %v, want an unfit follower in term %d", s, term)
 		}
 		w.heal()
@@ -395,7 +395,7 @@ func TestALeaderWithAFullDiskHandsOver(t *testing.T) {
 			_, _ = w.values[1].Propose(patient(w.T), 1) // it may be refused
 		}
 		add(w.T, w.values[1], 1)
-		if got := w.status(0).Unfit; got != "its disk is full" {
+		if got := w.status(0).UnfitReason; got != "its disk is full" {
 			w.Errorf("got the cause %q", got)
 		}
 		w.heal()

@@ -126,8 +126,8 @@ func leadingNote(s *raft.Status) string {
 	case priority > 0:
 		facts = append(facts, fmt.Sprint("has the priority ", priority))
 	}
-	if s.Unfit != "" {
-		facts = append(facts, "is unfit to lead: "+s.Unfit)
+	if s.UnfitReason != "" {
+		facts = append(facts, "is unfit to lead: "+s.UnfitReason)
 	}
 	return strings.Join(facts, ", and ")
 }

@@ -6,7 +6,7 @@ import "example.com/raftactor/raftpb"
 // warning of a drain all count by [FaultOf].
 type Fault int
 
-// The faults. After MachineStalled, they keep a voter from storing new commands.
+// The faults. Those below MachineStalled in this list keep a voter from storing new commands.
 const (
 	NoFault Fault = iota
 	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader.

@@ -107,7 +107,8 @@ func Disconnected(isClosed bool, cause error) Verdict {
 			v.Reason = fmt.Sprintf("%s. %s", firstLine(cause.Error()), v.Reason)
 		}
 	case hasFailed:
-		v.Title, v.Reason = doesNotWork, "No member runs, and one has failed: "+withAdvice(reason)
+		v.Title = doesNotWork
+		v.Reason = "No member runs. The first failure that was found: " + withAdvice(reason)
 	}
 	return v
 }

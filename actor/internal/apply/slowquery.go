@@ -17,8 +17,8 @@ const (
 	// not count as pending, or watchers would take the room of reads.
 	slowQueriesMax    = 1 << 16
 	slowQueryBytesMax = 64 << 20
-	// slowQueryMax is the time of a slow query if its request has more, or names none. A client
-	// that gets no reply within that time asks the next member, which may be unwell.
+	// slowQueryMax limits the timeout of a slow query, of which it may use three quarters. It is a
+	// client's patienceMin: after that, the client asks the next member, which may be unwell.
 	slowQueryMax = 2 * time.Second
 )
 

@@ -6,7 +6,8 @@ import "strings"
 // So no heartbeat, commit notice or goodbye overtakes the entries of its own group.
 type flowKey struct {
 	name string
-	// isAnswers: replies to forwarded requests may be large, and must not delay their group's votes.
+	// isAnswers: replies to forwarded requests may be large, and must not delay their group's
+	// votes.
 	isAnswers bool
 }
 

@@ -111,6 +111,7 @@ func (c *coder) fitness(f *node.Fitness) {
 	uvarint(c, &f.Condition)
 	uvarint(c, &priority)
 	uvarint(c, &f.DelayTicks)
+	c.bool(&f.DiskStalled)
 	if c.decodes {
 		f.Priority = int16(priority)
 	}

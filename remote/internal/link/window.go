@@ -25,8 +25,8 @@ const (
 	// again then, after probeIntervalMin. It is also measured after probeIntervalMax, because the
 	// clocks of two systems drift.
 	probeIntervalMin, probeIntervalMax = 5 * time.Second, 10 * time.Minute
-	// probeMarks are sent one after the other while floods wait. The first one follows all that is on
-	// its way, so the second one finds the route empty.
+	// probeMarks are sent one after the other while floods wait. The first one follows all that is
+	// on its way, so the second one finds the route empty.
 	probeMarks = 2
 )
 
