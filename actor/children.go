@@ -80,7 +80,7 @@ func (c Config) queueGo(system *actor.ActorSystem, name string) func(func()) {
 func (c Config) criticalChildProps(owner *actor.PID, producer actor.Producer) *actor.Props {
 	return c.childProps(func() actor.Actor {
 		return &process.Guard{Actor: producer(), Member: owner}
-	})
+	}).Configure(actor.WithDispatcher(process.Transient))
 }
 
 func (c *children) spawnTransfer(child actor.Actor) *actor.PID {

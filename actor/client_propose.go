@@ -40,8 +40,8 @@ func (c *Client) Propose(ctx context.Context, command []byte) (Result, error) {
 //
 // All calls of done come from one goroutine of the client, one at a time, in the order of the
 // answers. They must not block, because all answers wait for them: in particular they propose with
-// [Client.TryProposeAsync]. A panic in one is logged and otherwise ignored. When ctx is done, done
-// is called within some 10 ms.
+// [Client.TryProposeAsync]. A panic in one is logged and otherwise ignored, and runtime.Goexit
+// closes the client. When ctx is done, done is called within some 10 ms.
 func (c *Client) ProposeAsync(ctx context.Context, command []byte, done func(Result, error)) error {
 	return c.proposeAsync(ctx, command, done, true)
 }

@@ -194,13 +194,19 @@ func (w *clientWorker) complete(o *clientRequest) {
 	if o.callback == nil {
 		return
 	}
+	hasReturned := false
 	defer func() {
 		if p := recover(); p != nil {
 			err := fmt.Errorf("%v\n%s", p, debug.Stack())
 			w.logPanic(err)
+		} else if !hasReturned { // the rest of the turn is lost, so no request may wait for it
+			w.logPanic(async.ErrGoexit)
+			w.client.Close()
+			w.endAll(ErrClosed)
 		}
 	}()
 	o.callback(o.result())
+	hasReturned = true
 }
 
 // logPanic logs on another goroutine, so that a blocked logger holds no answer up. It drops the

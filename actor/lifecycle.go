@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/mailbox"
@@ -20,19 +21,24 @@ import (
 var errRestartUnsafe = errors.New("raft: a member cannot be restarted in place, because it " +
 	"could vote twice: spawn it again")
 
-func (r *raftActor) recoverPanic() {
+// recoverPanic is deferred, and fails the member after a panic or a runtime.Goexit.
+func (r *raftActor) recoverPanic(hasReturned *bool) {
+	if *hasReturned {
+		return
+	}
+	err := fmt.Errorf("raft: %w", async.ErrGoexit)
 	if p := recover(); p != nil {
-		err, ok := p.(error)
-		if !ok {
+		var isError bool
+		if err, isError = p.(error); !isError {
 			err = fmt.Errorf("%v", p)
 		}
 		var invariant *node.InvariantError
 		if !errors.As(err, &invariant) {
 			err = fmt.Errorf("raft: panic: %w\n%s", err, debug.Stack())
 		}
-		r.fail(err)
-		r.intake.handleRequests() // rejects the remaining ones of the turn
 	}
+	r.fail(err)
+	r.intake.handleRequests() // rejects the remaining ones of the turn
 }
 
 // start opens the member and starts its children. An error fails the member.

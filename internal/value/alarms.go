@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -62,9 +63,23 @@ func (m *Machine) RaiseAlarms(own *member.Member, earliest AlarmFunc) {
 			watcher: m.state.NewWatcher(), logger: own.Logger(),
 		}
 		for leading.Err() == nil {
-			a.step(leading)
+			a.run(leading)
 		}
 		a.watcher.Close()
+	}
+}
+
+// run takes steps on another goroutine, until ctx is done or the program ends that goroutine.
+func (a *alarms) run(ctx context.Context) {
+	var steps sync.WaitGroup
+	steps.Go(func() {
+		for ctx.Err() == nil {
+			a.step(ctx)
+		}
+	})
+	if steps.Wait(); ctx.Err() == nil {
+		a.report(async.ErrGoexit)
+		_ = a.watcher.Wait(ctx)
 	}
 }
 

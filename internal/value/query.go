@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/reenter"
 	"example.com/raftactor/internal/value/codec"
 )
@@ -56,7 +57,11 @@ func (q *Query) Ask(ctx actor.Context, v *Value, argument any, done func(raft.Re
 		finish(raft.Result{}, q.failure(err))
 		return
 	}
-	go func() { finish(q.get(timeout, v, c)) }()
+	go func() {
+		result, err := raft.Result{}, async.ErrGoexit
+		defer func() { finish(result, err) }()
+		result, err = q.get(timeout, v, c)
+	}()
 }
 
 // Watch yields the answer of Get, and then each new one, until yield returns false.

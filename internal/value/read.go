@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/reenter"
 	"example.com/raftactor/internal/value/state"
 )
@@ -53,7 +54,9 @@ func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
 	finish := v.seeLater(ctx, firstStateWait, see)
 	go func() {
 		defer cancel()
-		finish(v.source.catchUp(timeout))
+		present, err := view{}, async.ErrGoexit // in the codec
+		defer func() { finish(present, err) }()
+		present, err = v.source.catchUp(timeout)
 	}()
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/reenter"
 	"example.com/raftactor/internal/value/codec"
 )
@@ -42,11 +43,14 @@ func (v *Value) Subscribe(
 	go func() {
 		defer remove()
 		defer cancel()
-		err := v.run(life, s, send)
+		err := async.ErrGoexit
+		defer func() {
+			stream.Send(ended(fmt.Errorf("raftactor: following %q: %w", v.group.Name(), err)))
+		}()
+		err = v.run(life, s, send)
 		if v.group.Running().Err() != nil {
 			err = errors.Join(raft.ErrClosed, v.group.Err())
 		}
-		stream.Send(ended(fmt.Errorf("raftactor: following %q: %w", v.group.Name(), err)))
 	}()
 	return cancel
 }

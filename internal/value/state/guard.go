@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"errors"
 	"reflect"
 
 	"example.com/raftactor/internal/locks"
@@ -23,6 +24,9 @@ type Guard struct {
 	failure error
 	sweeps  sweeps
 }
+
+// errInterrupted is the failure of a write that has ended its goroutine.
+var errInterrupted = errors.New("apply has not returned")
 
 // New returns a guard of a state.
 func New(state any) *Guard {
@@ -62,6 +66,7 @@ func (g *Guard) Write(change func(state any) error) error {
 		return g.failure
 	}
 	g.access.IsWriting = true
+	g.failure = errInterrupted
 	g.failure = change(g.state)
 	g.access.IsWriting = false
 	g.scheduleSweep()
