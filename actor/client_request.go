@@ -211,6 +211,11 @@ func (o *clientRequest) failure(cause error) error {
 	}
 	last = proto.CloneOf(last)
 	last.Outcome = outcome // of all attempts
+	c := o.inflight.client
+	if last.Code == Code_UNREACHABLE && c.groupID.Load() != 0 && !c.route.Load().isLocal {
+		// A process closes its port with its last group, and then cannot report a deletion.
+		last.Detail += "; if no process of the group answers, the group may have been deleted"
+	}
 	rejected := last.Err()
 	if cause == nil {
 		return fmt.Errorf("raft: %s: %w", o.describe(), rejected)
