@@ -49,13 +49,19 @@ func (n *Node) setPause(pause int) {
 	n.leaderState.pause = pause
 }
 
-// resign makes the leader step down. Its followers must not wait for the end of a pause.
+// resign makes the leader step down.
 func (n *Node) resign() {
-	if n.leaderState.isPauseAnnounced {
+	n.revokePause()
+	n.stepDown()
+}
+
+// revokePause keeps the followers of a leader that is about to step down from waiting for the end
+// of its pause. There may be no next leader, or one that does not reach all of them.
+func (n *Node) revokePause() {
+	if n.role == Leader && n.leaderState.isPauseAnnounced {
 		n.setPause(0)
 		n.broadcastHeartbeat()
 	}
-	n.stepDown()
 }
 
 // awaitsReply reports whether a peer that is not down has yet to confirm an entry or a heartbeat.

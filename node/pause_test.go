@@ -297,3 +297,11 @@ func TestABlockedLeaderEndsThePauseBeforeItStepsDown(t *testing.T) {
 	equal(t, "pauses", fmt.Sprint(s.pausesIn(&Tick{Elapsed: 1})), "[0 0]")
 	equal(t, "role", s.role, Follower)
 }
+
+// The next leader may not reach member 3, which would follow this one for the whole pause.
+func TestADeposedLeaderEndsThePause(t *testing.T) {
+	s := pausedLeader(t)
+	news := &Heartbeat{Header: s.from(2, s.Term()+1), Round: 1}
+	equal(t, "pauses", fmt.Sprint(s.pausesIn(&Receive{Message: news})), "[0 0]")
+	equal(t, "role", s.role, Follower)
+}

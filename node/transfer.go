@@ -68,7 +68,7 @@ func (n *Node) transferAfterRemoval() {
 	}
 	best := n.bestVoter(0, func(p *progress) bool { return !p.fitness.neverLeads() })
 	if best == nil {
-		n.stepDown()
+		n.resign()
 		return
 	}
 	n.beginTransfer(transfer{target: best.id, automatic: true}, TransferYields)
@@ -145,7 +145,7 @@ func (n *Node) expireTransfer() {
 		Target: n.transfer.target, Reason: reason, OutcomeUnknown: n.transfer.confirmed,
 	})
 	if n.role == Leader && n.leaderState.removed {
-		n.stepDown()
+		n.resign()
 	}
 }
 
