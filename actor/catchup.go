@@ -17,6 +17,9 @@ type catchUp struct {
 	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
 	target atomic.Uint64
 	isDone bool
+	// lacksRoomIn is the term of a leader whose entries the member has no room for, or zero. They
+	// may be uncommitted, but no later command can pass them. Any goroutine reads it.
+	lacksRoomIn atomic.Uint64
 	// askAt is the time of the next request for a read index, in ticks.
 	askAt int64
 	// isAsking: the node has a request, which it repeats until it succeeds or fails.
@@ -97,6 +100,9 @@ func (c *catchUp) update(s *node.Status, applied Index) {
 func (c *catchUp) problemsOf(s *Status) []*Problem {
 	switch target := c.target.Load(); {
 	case s.Leader == 0:
+	case c.lacksRoomIn.Load() == s.Term:
+		return []*Problem{newProblem(Problem_CATCHING_UP, 0,
+			"catching up: the disk has no room for the leader's latest entries")}
 	case target == 0:
 		return []*Problem{newProblem(Problem_CATCHING_UP, 0,
 			"catching up: the leader has not confirmed its commit index yet")}

@@ -54,8 +54,9 @@ type diskRoom struct {
 	reportedBytes int64
 	term          Term
 	shortage      shortage
-	// roomBeforeSnapshot is the room for entries when the latest snapshot began to arrive.
-	roomBeforeSnapshot int64
+	// roomBeforeSnapshot is the room for entries when the latest snapshot began to arrive, and
+	// snapshotBytes is its size.
+	roomBeforeSnapshot, snapshotBytes int64
 }
 
 // A shortage makes a follower wait for room. It also ends with the term, and when the log changes.
@@ -262,13 +263,14 @@ func (d *diskRoom) allows(message node.Message) bool {
 // groups and programs use the disk.
 func (d *diskRoom) onLeader(storage limitedStorage, h *node.Header) {
 	if d.term != h.Term {
-		d.term, d.reportedBytes, d.shortage = h.Term, ampleBytes, shortage{}
+		d.term, d.reportedBytes = h.Term, ampleBytes
+		d.endShortage()
 	}
 	hadDropped := d.shortage.bytes > 0
 	if hadDropped {
 		_, room := storage.Room()
 		if d.shortage.bytes <= room || d.shortage.last != d.storage.Log().LastIndex() {
-			d.shortage = shortage{}
+			d.endShortage()
 		}
 	}
 	free := d.freeBytes(storage)
@@ -302,7 +304,13 @@ func (d *diskRoom) allowsEntries(storage limitedStorage, m *node.AppendEntries) 
 func (d *diskRoom) awaitRoom(leader ID, s shortage) {
 	d.shortage = s
 	d.catchUp.restart() // the member is not ready until it has the committed entries
+	d.catchUp.lacksRoomIn.Store(uint64(d.term))
 	d.report(leader, 0)
+}
+
+func (d *diskRoom) endShortage() {
+	d.shortage = shortage{}
+	d.catchUp.lacksRoomIn.Store(0)
 }
 
 // rejectRead returns the rejection of a read that needs entries which this follower has dropped,
@@ -326,6 +334,7 @@ func (d *diskRoom) allowsChunk(chunk *node.SnapshotChunk) bool {
 		return true
 	}
 	_, d.roomBeforeSnapshot = storage.Room()
+	d.snapshotBytes = chunk.Size
 	return d.shortage.bytes <= d.roomBeforeSnapshot ||
 		d.shortage.snapshot != chunk.Snapshot.Meta.Index
 }
@@ -337,8 +346,10 @@ func (d *diskRoom) onSnapshotFailed(m *node.InstallSnapshot, err error) {
 		return
 	}
 	_, room := storage.Room()
+	// The earlier figure may be from before another program has filled the disk.
+	before := min(d.roomBeforeSnapshot, max(room, 0)+d.snapshotBytes)
 	d.awaitRoom(m.From, shortage{
-		bytes: max(room, d.roomBeforeSnapshot, 0) + 1,
+		bytes: max(room, before, 0) + 1,
 		last:  d.storage.Log().LastIndex(), snapshot: m.Meta.Index,
 	})
 }

@@ -35,6 +35,10 @@ type logRoom struct {
 	restBytes atomic.Int64
 	// unwrittenBytes is the size of the records that are staged or submitted.
 	unwrittenBytes atomic.Int64
+	// stalledBytes are the unwritten ones if no write has ended between the last two checks, and
+	// hasWritten reports whether one has ended since the last check.
+	stalledBytes atomic.Int64
+	hasWritten   atomic.Bool
 	// snapshotBytes counts all bytes that snapshots have written.
 	snapshotBytes atomic.Int64
 	// keptBytes is the room for which commands wait while a requested snapshot needs it. If a fast
@@ -70,8 +74,18 @@ func (s *Store) roomAbove(reserve int64) int64 {
 	return (s.usableBytes() + s.logRoom.restBytes.Load() - reserve) / 2
 }
 
-// commandRoom returns the room for new commands, without regard to unwritten records.
-func (s *Store) commandRoom() int64 { return s.roomAbove(lastReserve(s.opts.SegmentBytes)) }
+// commandRoom returns the room for new commands. Unwritten records count only while the disk hangs:
+// commands would otherwise wait for their room without an end, and without a reported cause.
+func (s *Store) commandRoom() int64 {
+	return s.roomAbove(lastReserve(s.opts.SegmentBytes)) - s.logRoom.stalledBytes.Load()
+}
+
+// recordWritten records the end of a write of staged records.
+func (l *logRoom) recordWritten(bytes int64) {
+	l.unwrittenBytes.Add(-bytes)
+	l.hasWritten.Store(true)
+	l.stalledBytes.Store(0)
+}
 
 // entryRoom returns the size of the largest batch of commands that a leader has accepted. They may
 // use a quarter of the reserve, because a follower that drops them falls behind.
@@ -91,6 +105,11 @@ func (s *Store) isFull() bool { return s.logRoom.shortChecks.Load() >= fullCheck
 func (s *Store) checkLogRoom() {
 	l := &s.logRoom
 	wasFull := l.shortChecks.Load() >= fullChecks
+	if l.hasWritten.Swap(false) {
+		l.stalledBytes.Store(0)
+	} else {
+		l.stalledBytes.Store(l.unwrittenBytes.Load())
+	}
 	written := l.snapshotBytes.Load()
 	hasGrown := l.checkedBytes.Swap(written) != written
 	if hasGrown || l.keptBytes.Load() == 0 {

@@ -82,7 +82,7 @@ func (s *Store) writeNext() bool {
 			s.failAll(b)
 			return false
 		}
-		s.logRoom.unwrittenBytes.Add(-bytes)
+		s.logRoom.recordWritten(bytes)
 	}
 	return s.copySome() || b != nil
 }
