@@ -72,6 +72,8 @@ type applier struct {
 	term    node.Term
 	// lastCommand is at least the index of the last command that the machine has.
 	lastCommand node.Index
+	// gap is the latest series of entries without commands at which a snapshot was taken.
+	gap subscribe.Gap
 	// storedIndex is the AppliedIndex of a durable machine at its start. Until the applier has
 	// reached it, the state of the machine is ahead.
 	storedIndex node.Index
@@ -237,6 +239,7 @@ func (a *applier) publish(m *subscribe.LogChunk) {
 			m.Suppressed, m.Versions = known.Between(lo, hi), a.versions
 		}
 	}
+	m.Gap = a.gap
 	a.Hub.Post(m)
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
 )
 
@@ -37,6 +38,9 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 		return nil
 	}
 	a.hashes.stall = time.Since(start)
+	if a.lastCommand < meta.Index {
+		a.gap = subscribe.Gap{Lo: a.lastCommand + 1, Hi: meta.Index + 1}
+	}
 	// A snapshot has one version, so it cannot serve subscribers with commands of an earlier one.
 	a.sessions.Suppressed.DropBefore(max(m.First, a.versionFrom))
 	header := session.EncodeHeader(a.sessions)

@@ -110,7 +110,15 @@ type LogChunk struct {
 	Versions   Versions
 	// First is the first index in the log, if it has changed.
 	First node.Index
+	// Gap has entries that a subscriber does not miss if they were compacted.
+	Gap Gap
 }
+
+// A Gap is a part of the log without commands for the machine, such as the entries of elections. It
+// is from Lo up to, but without Hi.
+type Gap struct{ Lo, Hi node.Index }
+
+func (g Gap) covers(lo, hi node.Index) bool { return g.Lo <= lo && hi <= g.Hi }
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (*LogChunk) IgnoreDeadLetterLogging() {}

@@ -262,15 +262,27 @@ func (h *Hub) inOrder() []*subscription {
 	return slices.SortedFunc(maps.Values(h.subscriptions), byOrder)
 }
 
+// onCompacted ends the subscriptions that may lack a command before the first index in the log.
+// The caller holds mu.
+func (h *Hub) onCompacted(first node.Index, gap Gap) {
+	for _, s := range h.inOrder() {
+		if s.next >= first {
+			continue
+		}
+		if process, exists := s.resolveProcess(); exists && gap.covers(s.next, first) {
+			s.start(process)
+			s.next = first
+		} else {
+			h.end(s, EndOf(raftpb.SubscriptionEnded_SNAPSHOT, first))
+		}
+	}
+}
+
 // publish sends a chunk to the subscriptions whose next index is in it. They are last in the next
 // turn. The caller holds mu.
 func (h *Hub) publish(m *LogChunk) error {
 	if m.First > 0 {
-		for _, s := range h.inOrder() {
-			if s.next < m.First {
-				h.end(s, EndOf(raftpb.SubscriptionEnded_SNAPSHOT, m.First))
-			}
-		}
+		h.onCompacted(m.First, m.Gap)
 	}
 	if len(m.Entries) == 0 {
 		return nil
