@@ -141,7 +141,7 @@ func (c Config) lateMachineProblems(s *Status, delay time.Duration) []*Problem {
 }
 
 // commitStallTimeouts is the wait for a commit, in election timeouts, that is a problem.
-const commitStallTimeouts = 10
+const commitStallTimeouts = 8
 
 // lateLeaderProblems returns the problem of a follower whose commands would get no reply in time,
 // because the leader does not commit them, or does not apply them.

@@ -10,8 +10,9 @@ const (
 	blockedTimeouts = 4
 	// abstainTimeouts delays the next campaign of a blocked leader, whose longer log would win.
 	abstainTimeouts = 4
-	// commitStallTimeouts is the time without a commit after which a leader reports a stall.
-	commitStallTimeouts = 10
+	// commitStallTimeouts is the time without a commit after which a leader reports a stall. With
+	// the default timeouts, the report comes before a command that waits for the commit fails.
+	commitStallTimeouts = 8
 )
 
 // losses are the times of the first and the last loss of entries since a peer's last progress.

@@ -554,7 +554,7 @@ const (
 	// requests any more.
 	Problem_SUPERSEDED Problem_Kind = 24
 	// This leader's entries reach no majority although its heartbeats do, or it has stepped down
-	// for that reason. On a follower: its entries have waited for their commit for ten election
+	// for that reason. On a follower: its entries have waited for their commit for eight election
 	// timeouts.
 	Problem_REPLICATION_STALLED Problem_Kind = 25
 	// The store is about to lack room for its log or its snapshots.

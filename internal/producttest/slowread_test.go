@@ -49,3 +49,16 @@ func TestConcurrentReadsLoseLittleTimeAtAMachineThatGetsSlower(t *testing.T) {
 		readers.Wait()
 	})
 }
+
+func TestALeaderIsNotReadyBeforeACommandWithoutAMajorityTimesOut(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		for _, p := range w.processes[1:] {
+			p.Disk.SetSyncTime(6 * time.Second)
+		}
+		ctx, cancel := context.WithTimeout(w.Context(), 4500*time.Millisecond)
+		defer cancel()
+		if _, err := w.values[0].Propose(ctx, 1); err == nil || w.isReady(0) {
+			w.Errorf("got %v and the status %v, want a timeout and a problem", err, w.status(0))
+		}
+	})
+}
