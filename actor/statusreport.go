@@ -2,6 +2,7 @@ package raft
 
 import (
 	"slices"
+	"time"
 
 	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/stats"
@@ -61,8 +62,17 @@ func (r *statusReporter) addDetails(s *Status) {
 	s.Snapshot, s.Events = r.stats.SavedSnapshot.Load(), r.recorded.Events()
 }
 
+// A sharedStorage writes together with those of other members, as that of package persist does.
+type sharedStorage interface {
+	// WriteAge returns the time for which the store has been busy with its current write, or zero.
+	WriteAge() time.Duration
+}
+
 // addStorageStats adds the sizes of the storage, and the problems of its disk.
 func addStorageStats(s *Status, storage node.Storage) {
+	if shared, ok := storage.(sharedStorage); ok { // an idle member has no write of its own
+		s.UnsyncedMs = max(s.UnsyncedMs, shared.WriteAge().Milliseconds())
+	}
 	sizes := storage.Stats()
 	s.PinnedBytes = sizes.RetainedBytes
 	s.DiskBytes, s.DiskFreeBytes = sizes.DiskBytes, sizes.DiskFreeBytes

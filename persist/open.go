@@ -6,6 +6,7 @@ import (
 	"io"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
@@ -73,6 +74,7 @@ func open(dir string, opts Options) (*Store, error) {
 	s.wal.pool, s.background.synchronous = s.pool, opts.synchronous
 	s.closeOnce = sync.OnceValue(s.close)
 	s.room.Store(&room{})
+	s.writeTimer.origin = time.Now()
 	if err == nil {
 		s.lock, err = lock(opts.fs, dir)
 	}

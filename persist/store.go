@@ -65,6 +65,8 @@ type Store struct {
 	monitor *monitor
 	room    atomic.Pointer[room]
 	logRoom logRoom
+	// writeTimer shows idle members that the disk hangs.
+	writeTimer writeTimer
 	// needsRoom asks the writer to release segments now.
 	needsRoom atomic.Bool
 	// hasCommits: a member may have a commit index that is in no record.

@@ -89,6 +89,8 @@ func (s *Store) writeNext() bool {
 
 // write writes a batch, in a new segment if necessary, and completes it.
 func (s *Store) write(b *writeBatch) error {
+	s.writeTimer.begin()
+	defer s.writeTimer.end()
 	w := s.wal
 	if b.count == 0 && len(b.waiters) > 0 { // earlier batches are durable
 		return s.complete(b, position{})
