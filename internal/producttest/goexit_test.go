@@ -28,6 +28,9 @@ func TestAnApplyFunctionThatEndsItsGoroutineFailsItsMember(t *testing.T) {
 		if err := all.members[0].Err(); !strings.Contains(fmt.Sprint(err), "runtime.Goexit") {
 			t.Errorf("got %v, want the cause", err)
 		}
+		if err := all.members[0].Err(); !strings.Contains(fmt.Sprint(err), "RAFTACTOR_SKIP=sum:") {
+			t.Errorf("got %v, want the way out", err)
+		}
 		must(t, all.members[0].Close(patient(t)))
 		must(t, all.members[1].Delete(patient(t)))
 		all.expectDeleted(1, 2)
@@ -145,6 +148,19 @@ func TestAQueryThatEndsItsGoroutineFails(t *testing.T) {
 		if err := <-failure; !strings.Contains(fmt.Sprint(err), "runtime.Goexit") {
 			t.Errorf("got %v, want the cause", err)
 		}
+	})
+}
+
+func TestAClientsQueryThatEndsItsGoroutineFailsNoMember(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Process()
+		v, client := openSum(t, p)[0], connectSum(t, w, p)
+		_, err := exitingQuery.Get(timeout(t, 5*time.Second), client, 0)
+		if !strings.Contains(fmt.Sprint(err), "runtime.Goexit") {
+			t.Errorf("got %v, want the cause", err)
+		}
+		must(t, v.Err())
+		add(t, client, 1)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"io"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/value/paging"
 )
 
@@ -52,8 +53,21 @@ func callIn(payload []byte) []byte {
 	return payload[len(requestAnswer):]
 }
 
-// Query implements [raft.Machine].
+// Query implements [raft.Machine]. The program's functions get a goroutine of their own, because a
+// runtime.Goexit on that of the caller would fail the member.
 func (m *Machine) Query(payload []byte) (answer []byte, err error) {
+	ended := make(chan struct{})
+	err = async.ErrGoexit
+	go func() {
+		defer close(ended)
+		defer recoverAs(&err, "the codec")
+		answer, err = m.query(payload)
+	}()
+	<-ended
+	return answer, err
+}
+
+func (m *Machine) query(payload []byte) (answer []byte, err error) {
 	switch {
 	case hasPrefix(payload, requestAnswer), isChange(payload): // the latter only if it is ambiguous
 		c, err := m.findCall(callIn(payload))

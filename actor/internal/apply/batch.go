@@ -83,7 +83,7 @@ func (a *applier) applyCommands(commands []machine.Command) (results [][]byte, e
 		return nil, nil
 	}
 	first, last := &commands[0], &commands[len(commands)-1]
-	err = CallMachine("ApplyBatch", func() (err error) {
+	err = a.callApply("ApplyBatch", first, last, func() (err error) {
 		results, err = a.batch.machine.ApplyBatch(commands)
 		return err
 	})

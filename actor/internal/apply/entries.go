@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -94,13 +95,27 @@ func (a *applier) applyEach(entries []node.Entry) (err error) {
 
 // applyCommand has the machine apply a command.
 func (a *applier) applyCommand(c *machine.Command) (result []byte, err error) {
-	if err := CallMachine("Apply", func() (err error) {
+	if err := a.callApply("Apply", c, c, func() (err error) {
 		result, err = a.machine.Apply(*c)
 		return err
 	}); err != nil {
 		return nil, a.applyFailed(c, c, err)
 	}
 	return result, nil
+}
+
+// callApply is [CallMachine] for a method that applies the commands from first to last. After a
+// runtime.Goexit it cannot return, so it fails the member itself, while the index is known.
+func (a *applier) callApply(method string, first, last *machine.Command, call func() error) error {
+	hasReturned := false
+	defer func() {
+		if !hasReturned {
+			a.check(a.applyFailed(first, last, async.ErrGoexit))
+		}
+	}()
+	err := CallMachine(method, call)
+	hasReturned = true
+	return err
 }
 
 // applyFailed returns the error of a machine at one of some commands, with the way out, and the
