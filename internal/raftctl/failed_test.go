@@ -3,6 +3,7 @@ package raftctl
 import (
 	"context"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,6 +39,12 @@ func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
 			const reason = `no user \u202eevil`
 			expect(exitOK, reason, "groups", "list")
 			expect(exitFailed, reason, "status", "--group", "bad")
+			expect(exitFailed, "RAFTACTOR_SKIP=bad:", "status", "--group", "bad")
+			_, _, stderr := ctl("status", "--group", "bad", "--insecure", "--at",
+				all[0].Address+","+all[1].Address)
+			if strings.Contains(stderr, reason) {
+				t.Errorf("got %q, want the reason only in the verdict", stderr)
+			}
 			const verdict = `"verdict":{"works":false,"level":"bad"`
 			expect(exitFailed, verdict, "status", "--group", "bad", "--json")
 			expect(exitFailed, verdict, "status", "--group", "bad", "--json", "--wait")
@@ -75,5 +82,9 @@ func TestAGroupIsFoundBeyondTheProcessInWhichItHasFailed(t *testing.T) {
 		timed(t, exitOK, "All 2 groups work", "status", "--all", "--insecure", "--at", all[0].Address)
 		timed(t, exitOK, "The group works, but may lose no more members. Member 1 has failed",
 			"status", "--group", "bad", "--insecure", "--at", all[0].Address)
+		code, _, stderr := ctl("process", "drain", "--insecure", "--at", all[0].Address)
+		if code != exitOK || stderr != "" {
+			t.Errorf("got %d and %q, want no warning for the failed member's process", code, stderr)
+		}
 	})
 }

@@ -20,14 +20,18 @@ func (p *processes) warnOfLostMajorities(out *printer, address string) {
 	if err != nil {
 		return // the drain has failed for the same reason
 	}
+	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
 	lacks, failures := make([]string, len(list.Names)), make([]error, len(list.Names))
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
 		var g *verdict.Group
 		if g, failures[k] = p.statuses(list.Names[k], []string{address}); failures[k] == nil {
-			lacks[k] = lackWithoutOwnProcess(g)
+			own := g.Own.Address // the operator may have spelled it differently
+			if hasFailed(k) {    // then another process has answered
+				own = address
+			}
+			lacks[k] = lackWithout(g, own)
 		}
 	})
-	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
 	var unknown []string
 	needing := map[string][]string{} // by lack
 	for k, name := range list.Names {
@@ -47,10 +51,10 @@ func (p *processes) warnOfLostMajorities(out *printer, address string) {
 	}
 }
 
-// lackWithoutOwnProcess returns what a group has now, and would lack without the process that was
-// asked first, or "". Only voters that have just answered count, because the leader notices a loss
-// late. Those with full disks store no commands, but their majority still serves reads.
-func lackWithoutOwnProcess(g *verdict.Group) string {
+// lackWithout returns what a group has now, and would lack without the process at an address, or
+// "". Only voters that have just answered count, because the leader notices a loss late. Those with
+// full disks store no commands, but their majority still serves reads.
+func lackWithout(g *verdict.Group, address string) string {
 	var now, rest raftstatus.Tally
 	answering, answeringElsewhere := 0, 0
 	for _, m := range raftstatus.Voters(g.Best) {
@@ -61,7 +65,7 @@ func lackWithoutOwnProcess(g *verdict.Group) string {
 		if now.Add(fault); fault != raftstatus.Absent {
 			answering++
 		}
-		if s != nil && s.Address == g.Own.Address {
+		if s != nil && s.Address == address {
 			fault = raftstatus.Absent
 		}
 		if rest.Add(fault); fault != raftstatus.Absent {

@@ -58,7 +58,7 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 			if err == nil {
 				_, err = c.describe(out, g), g.CheckReady()
 			} else {
-				c.describeFailure(out, err)
+				err = c.describeFailure(out, err)
 			}
 			return fmt.Errorf("not ready after --timeout %v: %w", client.Timeout, err)
 		}
@@ -68,16 +68,16 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 		}
 	}
 	if err != nil {
-		c.describeFailure(out, err)
-		return err
+		return c.describeFailure(out, err)
 	}
 	return c.describe(out, g)
 }
 
-// describeFailure prints the verdict if no member has answered, and one has failed.
-func (c *statusCommand) describeFailure(out *printer, err error) {
+// describeFailure prints the verdict if no member has answered, and one has failed. It returns
+// the part of the error that remains to be reported.
+func (c *statusCommand) describeFailure(out *printer, err error) error {
 	if _, hasFailed := verdict.FailureOf(err); !hasFailed {
-		return
+		return err
 	}
 	v := verdict.Disconnected(false, err)
 	if c.JSON {
@@ -85,7 +85,9 @@ func (c *statusCommand) describeFailure(out *printer, err error) {
 		out.line(`{"verdict":%s}`, text)
 	} else {
 		out.line("%s %s", v.Title, v.Reason)
+		adviseSkip(out, c.Group, v)
 	}
+	return withoutRepetitions(c.Group, err)
 }
 
 // describe returns errReported unless the group works.
@@ -100,6 +102,7 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 		}
 	} else {
 		out.line("%s %s", v.Title, v.Reason)
+		adviseSkip(out, c.Group, v)
 		out.table(memberTable(g))
 		for _, p := range v.Problems {
 			out.line("member %d: %s: %s", p.Member, p.Kind, p.Detail)
