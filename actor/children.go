@@ -107,3 +107,10 @@ func (c *children) meterFailure() {
 	async.Post(c.system, c.metricsActor, &stats.Failed{Until: until})
 	c.metricsActor = nil // it stops by itself
 }
+
+// meterLateFailure is meterFailure for a member that has stopped. It is safe for concurrent use.
+func (c *children) meterLateFailure() {
+	late := children{core: c.core}
+	late.spawnMeter(func() *Status { return nil }, nil)
+	late.meterFailure()
+}

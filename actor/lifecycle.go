@@ -156,7 +156,9 @@ func (r *raftActor) halt() {
 	r.publishedStatus.stop()
 	if last != nil {
 		_, group, _ := r.publishedStatus.belonging()
-		r.notify(keeper.Halted{Failure: r.failure, Status: last, Group: group})
+		r.notify(keeper.Halted{
+			Failure: r.failure, Status: last, Group: group, MeterFailure: r.children.meterLateFailure,
+		})
 	}
 }
 

@@ -259,7 +259,7 @@ func (d *Deletion) deleteDecisive(ctx context.Context, s *raft.Status, onlyIfAlo
 var errCannotDelete = errors.New("no voter can delete its data")
 
 // chooseLast returns the voter that stays to the end: the leader, unless its process cannot delete
-// members.
+// members, or cannot write a tombstone.
 func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64, error) {
 	cause := d.request(ctx, leader.Address, leader.Incarnation, true)
 	if !errors.Is(cause, errNoAgent) && !errors.Is(cause, raft.ErrFailedPrecondition) {

@@ -34,6 +34,12 @@ func (d *Deletion) deleteFailed(ctx context.Context) error {
 	}
 	err := errNoLeader
 	for _, s := range failed {
+		limited, cancel := context.WithTimeout(ctx, leaderTimeout)
+		err = d.request(limited, s.Address, s.Incarnation, true) // before the point of no return
+		cancel()
+		if err != nil {
+			continue
+		}
 		if err = d.deleteDecisive(ctx, s, false); err == nil {
 			break
 		}

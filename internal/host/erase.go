@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -47,6 +48,21 @@ func (h *Host) CheckErase() error {
 	if _, ok := h.Store.(deleter); !ok {
 		return fmt.Errorf("the store, a %T, has no method Delete(group string, id raft.ID) error",
 			h.Store)
+	}
+	return nil
+}
+
+// TryBury returns the error that [Host.Bury] would have now, as far as a trial shows it.
+func (h *Host) TryBury(group string) error {
+	if !h.IsDurable() {
+		return nil
+	}
+	_, err := h.Tombstones(group)
+	if err = cmp.Or(h.checkDir(), err); err == nil {
+		err = tombstone.TryWrite(h.dir())
+	}
+	if err != nil {
+		return fmt.Errorf("the deletion could not be recorded: %w", err)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io/fs"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -40,6 +41,8 @@ type Host struct {
 	Transport raft.Transport
 	own       *persist.Store // that of Config.Dir, or nil
 
+	// lock is the lock file of a durable store, as Open has found it.
+	lock       fs.FileInfo
 	tombstones *tombstones
 	// holds counts the calls of Hold that are not released.
 	holds    sync.WaitGroup
@@ -83,6 +86,7 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		h.Store = raft.NewMemoryStore()
 	}
 	if h.IsDurable() {
+		h.lock = statLock(h.dir())
 		h.tombstones.addDir(h.dir())
 	}
 	return h, nil

@@ -77,6 +77,9 @@ func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
 	}
 	all, list := h.tombstones, list.With(t)
 	if dir := h.dir(); dir != "" {
+		if err := h.checkDir(); err != nil {
+			return err
+		}
 		defer all.addDir(dir)
 		return tombstone.Write(dir, name, list)
 	}

@@ -111,7 +111,11 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 		return
 	}
 	if r.DryRun {
-		reply(&raftpb.MemberDeleted{})
+		if err := m.host.TryBury(r.Group); err != nil {
+			reply(rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err))
+		} else {
+			reply(&raftpb.MemberDeleted{})
+		}
 		return
 	}
 	m.endAsDeleted(func(err error) {

@@ -8,6 +8,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Delete deletes the group, and closes this member, which may have failed. It returns nil only if
@@ -20,6 +21,9 @@ func (m *Member) Delete(ctx context.Context) error {
 			d := m.StartDeletion(ctx, false, m.isBeingDeleted, release)
 			err, isPartial, advise = d.Wait(ctx), d.IsPartial(), d.Advise
 		}
+	}
+	if isPartial {
+		m.ending.doubtsDeletion.Store(true)
 	}
 	// Another process may be deleting the group at the same time.
 	isByAnother := err != nil
@@ -39,7 +43,7 @@ func (m *Member) Delete(ctx context.Context) error {
 	default:
 		return m.DeletionError(cmp.Or(e.err, raft.ErrClosed))
 	}
-	if last := m.ending.last; isByAnother && last.Failure != nil { // one tombstone is not enough
+	if last := m.ending.last; isByAnother && m.mayBePartlyDeleted() {
 		if err := m.ConfirmDeletion(ctx, last.Status, last.Status.Members); err != nil {
 			return m.DeletionError(err)
 		}
@@ -50,6 +54,16 @@ func (m *Member) Delete(ctx context.Context) error {
 	default: // the machine hangs, and the erasure closes the host
 		return nil
 	}
+}
+
+// mayBePartlyDeleted reports whether the group of a deleted member may have had no leader during
+// its deletion. Then no members were removed, and one tombstone is not enough.
+func (m *Member) mayBePartlyDeleted() bool {
+	last := m.ending.last
+	isRemoved := raftstatus.Has(last.Status, raft.Problem_REMOVED) ||
+		raftstatus.Member(last.Status, last.Status.Id) == nil
+	return last.Failure != nil || m.ending.doubtsDeletion.Load() ||
+		last.Status.Leader == 0 && !isRemoved
 }
 
 // endAsDeleted ends the member with [group.ErrDeleted], deletes its data, and closes it. It calls

@@ -93,6 +93,7 @@ func (p *deletionProbe) check() {
 		return
 	}
 	if m.findsTombstone(m.Present(), own) && m.host.CheckErase() == nil {
+		m.ending.doubtsDeletion.Store(true)
 		e := m.erase(false)
 		if <-e.ended; e.err == nil {
 			return

@@ -87,6 +87,10 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	if err == nil && canErase {
 		err = m.host.Erase(m.Name(), m.id)
 	}
+	if err != nil && !hasEnded { // before a new member can take its place
+		m.endErasure(e, err)
+		hasEnded = true
+	}
 	releaseName()
 	if !hasEnded {
 		m.awaitInquiries(e)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -23,6 +24,8 @@ type ending struct {
 	halted chan struct{}
 	last   keeper.Halted
 	keeper keeper.Keeper
+	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
+	doubtsDeletion atomic.Bool
 
 	// Guarded by the mutex of the process.
 
@@ -58,6 +61,9 @@ func (m *Member) recordFailure(cause error) {
 		Group: m.Name(), Member: uint64(m.id), Keeper: m.ending.keeper,
 	}
 	p.failures.Add(m.ending.listed)
+	if m.ending.last.Failure == nil { // the actor has stopped normally, and its metrics have ended
+		m.ending.last.MeterFailure()
+	}
 }
 
 // failedStatus returns [group.Failure].Last.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/internal/groupfile"
 	"example.com/raftactor/node"
 )
@@ -186,7 +187,11 @@ const temporaryPrefix = ".tombstones-"
 // replace writes a file in a subdirectory of a store, durably and all at once.
 func replace(name string, text []byte) error {
 	subdir := filepath.Dir(name)
-	if err := os.MkdirAll(subdir, 0o700); err != nil {
+	if err := checkSimulatedDisk(name, text); err != nil {
+		return err
+	}
+	// A store's directory that is gone must not be made again.
+	if err := os.Mkdir(subdir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	file, err := os.CreateTemp(subdir, temporaryPrefix)
@@ -201,6 +206,14 @@ func replace(name string, text []byte) error {
 		return errors.Join(err, os.Remove(file.Name()))
 	}
 	return errors.Join(syncDir(subdir), syncDir(filepath.Dir(subdir)))
+}
+
+// checkSimulatedDisk returns the error of a simulation's disk for a new file.
+func checkSimulatedDisk(name string, text []byte) error {
+	if d := disk.Below(name); d != nil {
+		return d.Change(int64(len(text)))
+	}
+	return nil
 }
 
 func syncDir(name string) error {

@@ -1,0 +1,27 @@
+package host
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// lockName is the file that a store of package persist keeps open. It identifies the directory.
+const lockName = "LOCK"
+
+// statLock returns the lock file in a directory, or nil.
+func statLock(dir string) fs.FileInfo {
+	info, _ := os.Stat(filepath.Join(dir, lockName))
+	return info
+}
+
+// checkDir returns an error unless the path of a durable store still leads to its data. A tombstone
+// in any other place would be counted, although the data can come back without it.
+func (h *Host) checkDir() error {
+	if os.SameFile(h.lock, statLock(h.dir())) {
+		return nil
+	}
+	return fmt.Errorf("the store's directory %s was deleted, unmounted, moved or replaced: put it "+
+		"back, and restart", h.dir())
+}
