@@ -157,7 +157,8 @@ func (r *raftActor) halt() {
 	if last != nil {
 		_, group, _ := r.publishedStatus.belonging()
 		r.notify(keeper.Halted{
-			Failure: r.failure, Status: last, Group: group, MeterFailure: r.children.meterLateFailure,
+			Failure: r.failure, Status: last, Group: group,
+			MeterFailure: r.children.meterLateFailure,
 		})
 	}
 }

@@ -63,8 +63,8 @@ type Halted struct {
 	// Status is the last one, and Group is the id in the member's newest configuration, or zero.
 	Status *raftpb.Status
 	Group  node.GroupID
-	// MeterFailure shows the member as failed in the metrics. The keeper calls it for a failure after
-	// a normal stop. It does not wait.
+	// MeterFailure shows the member as failed in the metrics. The keeper calls it for a failure
+	// after a normal stop. It does not wait.
 	MeterFailure func()
 }
 

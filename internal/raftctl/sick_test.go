@@ -210,3 +210,24 @@ func TestABackupOfAllGroupsAvoidsALeaderWhoseDiskHangs(t *testing.T) {
 		timed(t, exitOK, "", "verify", dir)
 	})
 }
+
+// The leader hands over at its next write, so the group works.
+func TestAnIdleLeaderOnAHangingDiskIsAWarning(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		p := g.processes[0]
+		o := p.Options
+		o.Founders, o.ID = "", 0
+		busy, err := raftactor.Open(p.System, "busy", o,
+			func(*int, int) (int, error) { return 0, nil })
+		must(t, err)
+		defer busy.Close(t.Context())
+		defer p.Disk.Heal()
+		p.Disk.SetSyncTime(simtest.Forever)
+		_, _ = busy.Propose(withDeadline(t), 1)
+		g.expect(exitOK, "may lose no more members. Member 1 cannot vote", "status", "--group", "g")
+		g.expect(exitFailed, "STORAGE_STALLED", "status", "--group", "g", "--wait")
+		_, err = g.values[1].Propose(withDeadline(t), 1)
+		must(t, err)
+	})
+}

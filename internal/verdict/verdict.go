@@ -155,7 +155,7 @@ func (g *Group) Verdict() Verdict {
 		v.Reason = electing
 	case raftstatus.HasFullDisk(g.Leader):
 		v.Reason = "Its leader refuses commands. " + fmt.Sprintf(makeRoom, fmt.Sprint(g.Leader.Id))
-	case !isReady(g.Leader):
+	case !isReady(g.Leader) && !isIdleOnStalledDisk(g.Leader):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
 		v.Works, v.spare = true, max(tally.Spare(), 0) // a ready leader may be at a slow command
@@ -163,6 +163,14 @@ func (g *Group) Verdict() Verdict {
 		v.Level, v.Reason = g.working(lost, silent, v.Problems)
 	}
 	return v
+}
+
+// isIdleOnStalledDisk reports whether a leader is unready only because of the writes of other
+// groups. It serves reads, and hands over when a write of its own stalls.
+func isIdleOnStalledDisk(leader *raft.Status) bool {
+	isStall := func(p *raft.Problem) bool { return p.Kind == raft.Problem_STORAGE_STALLED }
+	others := slices.DeleteFunc(slices.Clone(leader.Problems), isStall)
+	return leader.AppliedIndex == leader.LastIndex && isReady(&raft.Status{Problems: others})
 }
 
 // CheckBackup returns an error if a backup from this member would wait, maybe forever.
