@@ -7,11 +7,14 @@ import (
 
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/actor/internal/transfer"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 )
 
 // receiversMax limits the receivers of snapshots, including the stopped ones whose storage hangs.
 const receiversMax = 2
+
+var runningSenders = persystem.NewSlot[atomic.Int64](nil)
 
 // snapshotTransfers are the transfers of a member: at most one to each peer, and one from a peer.
 // Owned by the raft actor.
@@ -45,7 +48,8 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	snapshot := node.Clone(a.Message).(*node.InstallSnapshot)
 	t.PID = s.children.spawnTransfer(&transfer.Sender{
 		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
-		Send: func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
+		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
+		Running: runningSenders.Of(s.system),
 	})
 	if s.senders == nil {
 		s.senders = map[ID]*transfer.Transfer{}

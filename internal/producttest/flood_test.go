@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -73,6 +74,7 @@ func TestAGroupServesBesideOneThatFloodsTheLinks(t *testing.T) {
 // Members, a client and its stream flood each link in both directions, on several connections. A
 // single command needs half an election timeout there, or several.
 func TestAFloodOfNarrowLinksCausesNoElectionsNextDoor(t *testing.T) {
+	sampletest.SkipUnlessAll(t)
 	const bytesPerSecond, commandTimeMax = 256 << 10, time.Second
 	for _, commandBytes := range []int{64 << 10, 512 << 10} {
 		t.Run(fmt.Sprint(commandBytes), func(t *testing.T) {
@@ -114,7 +116,8 @@ func TestAFloodOfNarrowLinksCausesNoElectionsNextDoor(t *testing.T) {
 
 // The limit on floods must not waste a link, also after its route has become longer.
 func TestAFloodFillsALongLink(t *testing.T) {
-	const bytesPerSecond, commandBytes, seconds = 1 << 20, 64 << 10, 4
+	sampletest.SkipUnlessAll(t)
+	const bytesPerSecond, commandBytes, seconds = 1 << 20, 64 << 10, 8
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(2)
 		openSum(t, p...)
@@ -122,7 +125,7 @@ func TestAFloodFillsALongLink(t *testing.T) {
 		time.Sleep(10 * time.Second) // the balancer has finished
 		p[1].SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
 		flood(t, commandBytes, bulk)
-		for _, delay := range []time.Duration{0, 100 * time.Millisecond} {
+		for _, delay := range []time.Duration{0, 48 * time.Millisecond, 150 * time.Millisecond} {
 			p[1].SetLink(simtest.Link{BytesPerSecond: bytesPerSecond, Delay: delay})
 			time.Sleep(seconds * time.Second)
 			before := statusOf(t, bulk).AppliedIndex

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -18,12 +20,17 @@ type Sender struct {
 	Snapshot *node.InstallSnapshot
 	// Send sends an envelope to the peer. It is safe for concurrent use.
 	Send func(*node.PeerEnvelope)
+	// Running counts the senders of the actor system, which share its links.
+	Running *atomic.Int64
 
 	reader node.SnapshotReader
 	// These are offsets: up to sent, chunks were sent; up to acked, they were acknowledged; up to
 	// checksummed, they are in checksum.
 	sent, acked, checksummed int64
 	checksum                 uint32
+	// ends are those of the chunks that are not acknowledged. A chunk that is sent again keeps its
+	// bounds, because the receiver may get either copy.
+	ends []int64
 	// isComplete: the last chunk was sent, and nothing was lost since.
 	isComplete       bool
 	ticksWithoutAcks int
@@ -36,6 +43,7 @@ type Sender struct {
 func (s *Sender) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
+		s.Running.Add(1)
 		reader, err := s.Storage.OpenSnapshot(s.Snapshot.Meta)
 		if err != nil {
 			s.end(ctx, fmt.Errorf("opening it: %w", err))
@@ -50,6 +58,7 @@ func (s *Sender) Receive(ctx actor.Context) {
 		s.Transfer.waiting.Add(-1)
 		s.onTick(ctx)
 	case *actor.Stopping:
+		s.Running.Add(-1)
 		if s.reader != nil {
 			s.reader.Close()
 		}
@@ -66,6 +75,7 @@ func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
 	case m.Received > s.acked && m.Received <= s.reader.Size():
 		s.acked = m.Received
 		s.sent = max(s.sent, s.acked)
+		s.ends = slices.DeleteFunc(s.ends, func(end int64) bool { return end <= s.acked })
 		s.sendChunks(ctx)
 	}
 }
@@ -85,8 +95,15 @@ func (s *Sender) onTick(ctx actor.Context) {
 // sendChunks sends as many chunks as may be in flight. An empty snapshot has one chunk, too.
 func (s *Sender) sendChunks(ctx actor.Context) {
 	size := s.reader.Size()
-	for !s.isComplete && s.sent-s.acked < InflightMax*ChunkBytes {
-		data := make([]byte, min(ChunkBytes, size-s.sent))
+	for !s.isComplete {
+		k, _ := slices.BinarySearch(s.ends, s.sent+1)
+		if k == InflightMax {
+			return
+		}
+		if k == len(s.ends) {
+			s.ends = append(s.ends, min(s.sent+s.chunkBytes(), size))
+		}
+		data := make([]byte, s.ends[k]-s.sent)
 		if _, err := s.reader.ReadAt(data, s.sent); err != nil && err != io.EOF {
 			s.end(ctx, fmt.Errorf("reading it: %w", err))
 			return
@@ -104,6 +121,12 @@ func (s *Sender) sendChunks(ctx actor.Context) {
 		}
 		s.Send(&node.PeerEnvelope{Chunk: chunk})
 	}
+}
+
+// chunkBytes returns the size of a new chunk. Transfers take turns on a link. If each of many had
+// large chunks, all would wait for so long that they time out, again and again.
+func (s *Sender) chunkBytes() int64 {
+	return max(ChunkBytes/max(s.Running.Load(), 1), chunkBytesMin)
 }
 
 func (s *Sender) end(ctx actor.Context, err error) {

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// ChunkBytes is the size of a chunk.
-	ChunkBytes = 256 << 10
+	// ChunkBytes is the size of a chunk. The transfers of an actor system divide it among them,
+	// down to chunkBytesMin.
+	ChunkBytes, chunkBytesMin = 256 << 10, 4 << 10
 	// InflightMax limits the chunks that are not acknowledged.
 	InflightMax = 8
 	// WaitingMax limits the messages that wait for a sender or a receiver whose storage hangs.

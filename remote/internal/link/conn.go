@@ -23,7 +23,8 @@ type conn struct {
 	frames   *frameReader
 	queue    *queue
 	window   *window
-	assembly assembly // owned by the reader
+	// assemblies are owned by the reader.
+	assemblies [sizeClasses]assembly
 	// peer is the system at the other end, or nil if that only has clients.
 	peer *peer
 	// caller relays the replies to clients. Nil, unless this system has accepted a clientConn.
@@ -81,7 +82,9 @@ func (c *conn) run() error {
 }
 
 func (c *conn) read() error {
-	defer c.assembly.reset()
+	for k := range c.assemblies {
+		defer c.assemblies[k].reset()
+	}
 	for {
 		f, err := c.frames.read()
 		if err != nil {

@@ -1,6 +1,11 @@
 package link
 
-import "strings"
+import (
+	"slices"
+	"strings"
+
+	"example.com/raftactor/node"
+)
 
 // A flowKey names the items that keep their order: those of one group, or the replies to one actor.
 // So no heartbeat, commit notice or goodbye overtakes the entries of its own group.
@@ -33,6 +38,8 @@ type flow struct {
 	items []item
 	head  int
 	bytes int
+	// cutBytes is the part of the first item that has left in fragments.
+	cutBytes int
 	// next is the flow with the next turn, or the next unused one.
 	next *flow
 }
@@ -45,13 +52,15 @@ type flows struct {
 	first, last *flow
 	unused      *flow
 	bytes       int
+	// isCutting has the size classes of which an item is leaving in fragments.
+	isCutting [sizeClasses]bool
 }
 
 const (
 	// turnBytes is what a flow sends in its turn, unless a single item is larger.
 	turnBytes = 16 << 10
-	// lightBytes is the size up to which a flow is no flood, and ignores the window.
-	lightBytes = 8 << 10
+	// lightBytes is the size up to which a flow is in the light lane.
+	lightBytes = 2 << 10
 	// keptItemsMax limits the memory of an unused flow.
 	keptItemsMax = 256
 )
@@ -74,10 +83,29 @@ func (fs *flows) add(i *item) {
 	}
 	if f == nil {
 		f = fs.newFlow(key)
+	} else if i.envelope != nil && i.envelope.Chunk != nil && fs.replaceChunks(f, i.envelope) {
+		return
 	}
 	f.items = append(f.items, *i)
 	f.bytes += i.bytes
 	fs.bytes += i.bytes
+}
+
+// replaceChunks removes the waiting chunks of an earlier transfer to a member, and reports whether
+// the new one waits already. A sender repeats late chunks, which would make a slow link slower.
+func (fs *flows) replaceChunks(f *flow, e *node.PeerEnvelope) (isWaiting bool) {
+	first := f.head + min(f.cutBytes, 1)
+	for k := len(f.items) - 1; k >= f.head; k-- {
+		switch old := f.items[k].envelope; {
+		case old == nil || old.Chunk == nil || old.To != e.To:
+		case old.Chunk.Transfer == e.Chunk.Transfer:
+			isWaiting = isWaiting || old.Chunk.Offset == e.Chunk.Offset
+		case k >= first:
+			f.bytes, fs.bytes = f.bytes-f.items[k].bytes, fs.bytes-f.items[k].bytes
+			f.items = slices.Delete(f.items, k, k+1)
+		}
+	}
+	return isWaiting
 }
 
 func (fs *flows) newFlow(key flowKey) *flow {
@@ -102,40 +130,56 @@ func (fs *flows) pushBack(f *flow) {
 	fs.last = f
 }
 
-// take appends the items of a frame to taken: one, and further ones up to frameBytes. It ends with
-// the item by which floods reach floodBytes, and returns their bytes. Unless held is nil, that flow
-// and all floods wait.
-func (fs *flows) take(taken []item, floodBytes int, held *flowKey) (_ []item, flooded int) {
-	for bytes, skipped := 0, 0; skipped < len(fs.byKey); {
+// take appends the items of a frame to taken: one, and further ones up to frameBytes. It returns
+// their sizes, as far as they count for the quota.
+func (fs *flows) take(taken []item, q *quota) (_ []item, used laneBytes) {
+	for bytes, skipped := 0, 0; skipped < len(fs.byKey) && bytes < frameBytes; {
 		f := fs.first
-		if bytes > 0 && bytes+f.items[f.head].bytes > frameBytes {
+		next, lane := &f.items[f.head], f.lane()
+		isLimited := !q.limitsOnlyAnswers || f.key.isAnswers
+		turn := min(turnBytes, frameBytes-bytes)
+		if isLimited {
+			turn = min(turn, int(q.room[lane]-used[lane]))
+		}
+		isCut := f.cutBytes > 0 || isLimited && next.bytes > q.wholeBytes
+		if !isCut && bytes > 0 && bytes+next.bytes > frameBytes {
 			break
 		}
-		isFlood := f.bytes > lightBytes
-		if fs.first = f.next; isFlood && floodBytes == 0 || held != nil && (isFlood || f.key == *held) {
+		fs.first = f.next
+		if turn <= 0 || isCut && f.cutBytes == 0 && fs.isCutting[classOf(next.bytes)] {
 			fs.pushBack(f)
 			skipped++
 			continue
 		}
-		before, turn := f.bytes, min(turnBytes, frameBytes-bytes)
-		if isFlood {
-			turn = min(turn, floodBytes-flooded)
+		before := f.bytes
+		if isCut {
+			taken = append(taken, fs.cut(f, max(turn, fragmentBytesMin)))
+		} else {
+			taken = f.take(taken, turn)
 		}
-		taken = f.take(taken, turn)
 		size := before - f.bytes
-		bytes, fs.bytes = bytes+size, fs.bytes-size
+		if bytes, fs.bytes = bytes+size, fs.bytes-size; isLimited {
+			used[lane] += int64(size)
+		}
 		if skipped = 0; len(f.items) > 0 {
 			fs.pushBack(f)
 		} else {
 			fs.remove(f)
 		}
-		if isFlood {
-			if flooded += size; flooded >= floodBytes {
-				break
-			}
-		}
 	}
-	return taken, flooded
+	return taken, used
+}
+
+// cut returns the next part of a flow's first item. That stays in the flow until its last part.
+func (fs *flows) cut(f *flow, bytesMax int) item {
+	part := f.items[f.head]
+	part.part = span{from: f.cutBytes, to: min(f.cutBytes+bytesMax, part.bytes)}
+	f.cutBytes, f.bytes = part.part.to, f.bytes-(part.part.to-part.part.from)
+	if fs.isCutting[classOf(part.bytes)] = f.cutBytes < part.bytes; f.cutBytes == part.bytes {
+		f.cutBytes = 0
+		f.advance(f.head + 1)
+	}
+	return part
 }
 
 // remove keeps an empty flow for reuse.
@@ -150,12 +194,19 @@ func (fs *flows) remove(f *flow) {
 	f.key, f.next, fs.unused = flowKey{}, fs.unused, f
 }
 
-// all returns the items, each flow's in order.
+// all returns the items that have not begun to leave, each flow's in order.
 func (fs *flows) all() (items []item) {
 	for f := fs.first; f != nil; f = f.next {
-		items = append(items, f.items[f.head:]...)
+		items = append(items, f.items[f.head+min(f.cutBytes, 1):]...)
 	}
 	return items
+}
+
+func (f *flow) lane() lane {
+	if f.bytes <= lightBytes {
+		return lightLane
+	}
+	return floodLane
 }
 
 // take appends one item to taken, and further ones up to a size.
@@ -165,11 +216,17 @@ func (f *flow) take(taken []item, bytesMax int) []item {
 		bytes += f.items[end].bytes
 	}
 	taken = append(taken, f.items[f.head:end]...)
-	clear(f.items[f.head:end])
-	f.head, f.bytes = end, f.bytes-bytes
-	if rest := f.items[end:]; len(rest) <= end { // moving costs no more than the items have
+	f.bytes -= bytes
+	f.advance(end)
+	return taken
+}
+
+// advance removes the items before an index.
+func (f *flow) advance(head int) {
+	clear(f.items[f.head:head])
+	f.head = head
+	if rest := f.items[head:]; len(rest) <= head { // moving costs no more than the items have
 		f.items, f.head = f.items[:copy(f.items, rest)], 0
 		clear(rest)
 	}
-	return taken
 }

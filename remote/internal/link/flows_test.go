@@ -23,7 +23,7 @@ func TestGroupsTakeTurnsAndKeepTheirOrder(t *testing.T) {
 	}
 	next := map[string]node.ID{}
 	for q.size() > 0 {
-		taken, _ := q.take(nil, math.MaxInt, nil)
+		taken, _ := q.take(nil, &noLimit)
 		for _, i := range taken {
 			e := i.envelope
 			if e.To != next[e.Group] || e.Group == "quiet" && next["flood"] > 1 {
@@ -44,7 +44,8 @@ func TestAFullQueueRejectsOnlyTheFlood(t *testing.T) {
 	if size := q.size(); size != 1<<20 || !q.put(itemOf("quiet", 0, 128), true) {
 		t.Fatalf("a flood of %d bytes leaves no room for its neighbor", size)
 	}
-	if got, _ := q.take(nil, 0, nil); len(got) != 1 || got[0].envelope.Group != "quiet" {
+	full := &quota{room: laneBytes{lightLane: 1}, wholeBytes: math.MaxInt}
+	if got, _ := q.take(nil, full); len(got) != 1 || got[0].envelope.Group != "quiet" {
 		t.Errorf("got %d items while the window is full, want that of the neighbor", len(got))
 	}
 }
@@ -57,7 +58,7 @@ func TestTurnsAllocateNothing(t *testing.T) {
 		for _, i := range items {
 			q.put(i, true)
 		}
-		taken, _ = q.take(taken, math.MaxInt, nil)
+		taken, _ = q.take(taken, &noLimit)
 	})
 	if allocations != 0 {
 		t.Errorf("got %v allocations, want 0", allocations)
@@ -79,5 +80,27 @@ func TestPiecesOfEntriesFollowEachOther(t *testing.T) {
 	}
 	if want := []piece{{10, 1, 2, 9}, {12, 3, 1, 9}, {13, 4, 1, 9}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestAChunkWaitsOnlyOnceAndReplacesThoseOfAnEarlierTransfer(t *testing.T) {
+	type chunk struct {
+		to       node.ID
+		transfer uint64
+		offset   int64
+	}
+	q := newQueue(1 << 20)
+	for _, c := range []chunk{{2, 1, 0}, {3, 1, 0}, {2, 1, 10}, {2, 2, 0}, {2, 2, 10}, {2, 2, 0}} {
+		i := itemOf("g", int(c.to), 128)
+		i.envelope.Chunk = &node.SnapshotChunk{Transfer: c.transfer, Offset: c.offset}
+		q.put(i, true)
+	}
+	size := q.size()
+	var got []chunk
+	for _, i := range q.drain(false) {
+		got = append(got, chunk{i.envelope.To, i.envelope.Chunk.Transfer, i.envelope.Chunk.Offset})
+	}
+	if want := []chunk{{3, 1, 0}, {2, 2, 0}, {2, 2, 10}}; !slices.Equal(got, want) || size != 3*128 {
+		t.Errorf("got %v with %d bytes, want %v", got, size, want)
 	}
 }

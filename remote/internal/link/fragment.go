@@ -1,59 +1,69 @@
 package link
 
+import "bytes"
+
 // On a narrow link, a single command or a chunk of a snapshot may take longer than an election
-// timeout. So an item that is larger than the window travels in fragments, between which the small
-// items of other groups pass. A connection has one such item at a time in each direction.
+// timeout. So an item that is larger than the window travels in fragments, between which the other
+// groups have their turns.
+
+// A sizeClass has items of similar sizes. Each direction of a connection has at most one item of a
+// class in fragments. That limits the receiver's memory, and no item waits for a much larger one.
+type sizeClass uint8
+
+const sizeClasses = 3
+
+func classOf(bytes int) sizeClass {
+	switch {
+	case bytes <= 48<<10:
+		return 0
+	case bytes <= frameBytes+itemBytes: // as a chunk of a snapshot
+		return 1
+	}
+	return 2
+}
+
+// A span is a part of an item, in the unit of its approximate size.
+type span struct{ from, to int }
 
 // A fragment is a part of an encoded item.
 type fragment struct {
+	class  sizeClass
 	isLast bool
 	data   []byte
 }
 
 func (c *coder) fragment(f *fragment) {
+	uvarint(c, &f.class)
 	c.bool(&f.isLast)
 	c.bytes(&f.data)
 }
 
-// fragmentBytesMin keeps a window that is nearly full from causing tiny frames.
+// fragmentBytesMin keeps a window that is nearly full from causing tiny fragments.
 const fragmentBytesMin = 2 << 10
 
-// A cutter has the rest of the item that a connection's writer sends in fragments.
-type cutter struct {
-	key  flowKey
-	rest []byte
-}
+// A cutter has the encoded rest of the items that a connection's writer sends in fragments.
+type cutter [sizeClasses][]byte
 
-// held returns the flow whose further items must wait, or nil if no item is being sent.
-func (c *cutter) held() *flowKey {
-	if c.rest == nil {
-		return nil
+// addFragment adds the part of an item to a frame. It encodes the item at its first part.
+func (c *cutter) addFragment(f *coder, i *item, encode func(*coder, *item)) {
+	class := classOf(i.bytes)
+	if i.part.from == 0 {
+		whole := coder{data: make([]byte, 0, i.bytes+itemBytes)}
+		encode(&whole, i)
+		c[class] = whole.data
 	}
-	return &c.key
-}
-
-// begin takes an item out of a frame, where it starts at an offset.
-func (c *cutter) begin(key flowKey, f *coder, start int) {
-	c.key, c.rest, f.data = key, append([]byte(nil), f.data[start:]...), f.data[:start]
-}
-
-// addFragment adds the next fragment to a frame if there is room, and returns its size.
-func (c *cutter) addFragment(f *coder, roomBytes int) int {
-	if c.rest == nil || roomBytes <= 0 {
-		return 0
-	}
-	n := min(len(c.rest), max(fragmentBytesMin, min(roomBytes, frameBytes-len(f.data))))
-	next := fragment{isLast: n == len(c.rest), data: c.rest[:n]}
+	rest := c[class]
+	n := int64(len(rest)) * int64(i.part.to-i.part.from) / int64(i.bytes-i.part.from)
+	next := fragment{class: class, isLast: i.part.to == i.bytes, data: rest[:n]}
 	f.encodePart(partFragment, func() { f.fragment(&next) })
-	if c.rest = c.rest[n:]; next.isLast {
-		c.rest = nil
+	if c[class] = rest[n:]; next.isLast {
+		c[class] = nil
 	}
-	return n
 }
 
 // An assembly has the fragments that a connection's reader has received of an item.
 type assembly struct {
-	data []byte
+	data bytes.Buffer
 	// endTurn is set while a client's item counts as a large frame.
 	endTurn func()
 }
@@ -68,10 +78,13 @@ func (a *assembly) reset() {
 // receiveFragment handles an item after its last fragment. Items have the limits of frames.
 func (c *conn) receiveFragment(f *coder) {
 	var next fragment
-	f.fragment(&next)
-	a := &c.assembly
-	size := len(a.data) + len(next.data)
-	if f.failed || size > c.frames.bytesMax {
+	if f.fragment(&next); f.failed || next.class >= sizeClasses {
+		f.fail()
+		return
+	}
+	a := &c.assemblies[next.class]
+	size := a.data.Len() + len(next.data)
+	if size > c.frames.bytesMax {
 		f.fail()
 		return
 	}
@@ -81,10 +94,10 @@ func (c *conn) receiveFragment(f *coder) {
 			return
 		}
 	}
-	if a.data = append(a.data, next.data...); !next.isLast {
+	if a.data.Write(next.data); !next.isLast {
 		return
 	}
-	whole := &coder{decodes: true, data: a.data, parts: f.parts}
+	whole := &coder{decodes: true, data: a.data.Bytes(), parts: f.parts}
 	a.reset()
 	whole.decodeParts(func(kind uint8) {
 		if kind == partFragment {

@@ -2,32 +2,55 @@ package link
 
 import (
 	"bytes"
-	"math"
+	"fmt"
+	"slices"
 	"testing"
 )
 
-func TestOnlyOtherSmallItemsPassOneInFragments(t *testing.T) {
-	q := newQueue(1 << 20)
-	q.put(itemOf("large", 0, 64<<10), true)
-	q.put(itemOf("large", 1, 128), true)
-	q.put(itemOf("flood", 0, 64<<10), true)
-	taken, flooded := q.take(nil, 4<<10, nil)
-	if len(taken) != 1 || flooded != 64<<10 {
-		t.Fatalf("got %d items with %d bytes, want only the first", len(taken), flooded)
+func TestItemsInFragmentsTakeTurnsBySizeClass(t *testing.T) {
+	q := newQueue(16 << 20)
+	for _, i := range []item{
+		itemOf("large", 0, 1<<20), itemOf("large", 1, 128), itemOf("second", 0, 1<<20),
+		itemOf("medium", 0, 10<<10), itemOf("small", 0, 128),
+	} {
+		q.put(i, true)
 	}
-	q.put(itemOf("quiet", 0, 128), true)
-	held := taken[0].flowKey()
-	taken, flooded = q.take(nil, math.MaxInt, &held)
-	if len(taken) != 1 || taken[0].envelope.Group != "quiet" || flooded != 0 {
-		t.Errorf("got %d items with %d bytes of floods, want only the quiet one", len(taken), flooded)
+	narrow := &quota{room: laneBytes{4 << 10, 4 << 10}, wholeBytes: 8 << 10}
+	var order []string
+	var sent laneBytes
+	for q.size() > 0 {
+		taken, used := q.take(nil, narrow)
+		for _, i := range taken {
+			if i.part == (span{}) || i.part.to == i.bytes {
+				order = append(order, fmt.Sprint(i.envelope.Group, i.envelope.To))
+			}
+		}
+		if sent[floodLane] += used[floodLane]; len(order) < 2 && sent.sum() > 32<<10 {
+			t.Fatalf("got only %v after %d bytes", order, sent.sum())
+		}
+	}
+	if want := []string{"small0", "medium0", "large0", "large1", "second0"}; !slices.Equal(order, want) {
+		t.Errorf("got %v, want %v", order, want)
+	}
+}
+
+func TestAnItemThatHasBegunToLeaveIsNotUndelivered(t *testing.T) {
+	q := newQueue(1 << 20)
+	q.put(itemOf("g", 0, 64<<10), true)
+	q.put(itemOf("g", 1, 128), true)
+	q.take(nil, &quota{room: laneBytes{floodLane: 1}, wholeBytes: 8 << 10})
+	if got := q.drain(false); len(got) != 1 || got[0].envelope.To != 1 {
+		t.Errorf("got %d items, want the second one", len(got))
 	}
 }
 
 // receiveInFragments passes an encoded item to a connection, and reports whether it is accepted.
 func receiveInFragments(c *conn, encoded []byte, inBetween func()) bool {
-	for cut := (cutter{rest: encoded}); cut.held() != nil; inBetween() {
+	var cut cutter
+	for i := (item{bytes: len(encoded) + itemBytes}); i.part.to < i.bytes; inBetween() {
 		f := new(coder)
-		cut.addFragment(f, 64<<10)
+		i.part = span{i.part.to, min(i.part.to+64<<10, i.bytes)}
+		cut.addFragment(f, &i, func(whole *coder, _ *item) { whole.data = encoded })
 		f.decodes = true
 		if f.decodeParts(func(kind uint8) { c.handle(f, kind) }); f.failed {
 			return false
@@ -66,7 +89,7 @@ func TestItemsInFragmentsHaveTheLimitsOfFrames(t *testing.T) {
 			if got && len(s.largeFrames) > 0 {
 				t.Error("the turn outlasts the item")
 			}
-			c.assembly.reset()
+			c.assemblies[sizeClasses-1].reset()
 		})
 	}
 }

@@ -24,6 +24,8 @@ type item struct {
 	reply proto.Message
 	// bytes is the approximate size in memory.
 	bytes int
+	// part is zero, unless the writer is to send only a fragment of the item.
+	part span
 }
 
 // itemBytes is the size of an item without data.
@@ -102,14 +104,15 @@ func (q *queue) put(i item, isUrgent bool) bool {
 	return true
 }
 
-// isLight reports whether a flow would be no flood with further bytes, and the queue has much room.
-func (q *queue) isLight(key flowKey, bytes int) bool {
+// isShort reports whether a flow would have half a turn at most with further bytes, and the queue
+// has much room.
+func (q *queue) isShort(key flowKey, bytes int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if f := q.flows.byKey[key]; f != nil {
 		bytes += f.bytes
 	}
-	return bytes+itemBytes <= lightBytes && q.flows.bytes+bytes <= q.bytesMax/8
+	return bytes+itemBytes <= turnBytes/2 && q.flows.bytes+bytes <= q.bytesMax/8
 }
 
 func (q *queue) flushCoalesced() {
@@ -130,7 +133,7 @@ func (q *queue) notify() {
 
 // take returns the items of the next frame, as [flows.take] does. It reuses the slice of the last
 // call.
-func (q *queue) take(last []item, floodBytes int, held *flowKey) (items []item, flooded int) {
+func (q *queue) take(last []item, quota *quota) (items []item, used laneBytes) {
 	clear(last)
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -138,7 +141,7 @@ func (q *queue) take(last []item, floodBytes int, held *flowKey) (items []item, 
 	case q.taken <- struct{}{}:
 	default:
 	}
-	return q.flows.take(last[:0], floodBytes, held)
+	return q.flows.take(last[:0], quota)
 }
 
 // first returns the next item, or an empty one.

@@ -75,7 +75,7 @@ const roomTimeout = time.Minute
 // for those that flood the connection.
 func (r *caller) SendWhenRoom(pid *actor.PID, message any) {
 	m, _ := actor.UnwrapEnvelopeMessage(message).(proto.Message)
-	if r.conn.queue.isLight(flowKey{name: pid.Id}, proto.Size(m)) {
+	if r.conn.queue.isShort(flowKey{name: pid.Id}, proto.Size(m)) {
 		r.SendUserMessage(pid, message)
 		return
 	}

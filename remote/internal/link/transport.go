@@ -9,7 +9,6 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -62,9 +61,6 @@ type Security interface {
 // All methods are safe for concurrent use. The locks are taken in this order: Transport, peer,
 // outbound, queue. A member may be called with its own lock.
 type Transport struct {
-	// isAlone: the system has one member, so no neighbor needs a limit on floods.
-	isAlone atomic.Bool
-
 	// Watches are those of other systems on the raft actors here.
 	Watches *watches.Table
 
@@ -215,7 +211,6 @@ func (t *Transport) Register(group string, id node.ID, inbox node.Receiver) (nod
 	m := &member{t: t, group: group, id: id, inbox: inbox, name: MemberName{group, id}.String()}
 	delete(t.failures, group)
 	t.members[key], t.groups[group] = m, append(t.groups[group], m)
-	t.isAlone.Store(len(t.members) == 1)
 	t.cfg.Actors.ProcessRegistry.Add(localActor{t.router}, MemberName{Group: group}.String())
 	return m, nil
 }
@@ -224,7 +219,6 @@ func (t *Transport) unregister(m *member) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.members, memberKey{m.group, m.id})
-	t.isAlone.Store(len(t.members) == 1)
 	t.groups[m.group] = slices.DeleteFunc(t.groups[m.group], func(o *member) bool { return o == m })
 	if len(t.groups[m.group]) == 0 {
 		delete(t.groups, m.group)

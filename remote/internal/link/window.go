@@ -8,7 +8,7 @@ import (
 
 // Turns in the queue do not help against bytes that have left it: the buffers of sockets and
 // routers hold seconds of a slow link, and every later message waits behind them. So a writer adds
-// marks to a flood, which the other side echoes, and limits the bytes without an echo. The limit
+// marks to its frames, which the other side echoes, and limits the bytes without an echo. The limit
 // grows while marks arrive as fast as on the empty route, and shrinks when they are late.
 //
 // Only the way there counts. Otherwise two systems that flood each other would each take the
@@ -17,39 +17,65 @@ const (
 	// queueingMax is the delay that floods may cause, besides a quarter of a round trip.
 	queueingMax = 50 * time.Millisecond
 
-	windowBytesMin, windowBytesFirst, windowBytesMax = lightBytes, 32 << 10, 256 << 20
+	windowBytesMin, windowBytesFirst, windowBytesMax = 8 << 10, 32 << 10, 256 << 20
 	// pieceBytesMin limits the number of messages into which entries are split.
 	pieceBytesMin = 32 << 10
 
-	// Late marks with the smallest window may mean that the route has become longer. It is measured
-	// again then, after probeIntervalMin. It is also measured after probeIntervalMax, because the
-	// clocks of two systems drift.
+	// Late marks may also mean that the route has become longer. So it is measured again while
+	// there are any, after probeIntervalMin and probeRoundTrips. It is also measured after
+	// probeIntervalMax, because the clocks of two systems drift.
+	probeRoundTrips                    = 50
 	probeIntervalMin, probeIntervalMax = 5 * time.Second, 10 * time.Minute
 	// probeMarks are sent one after the other while floods wait. The first one follows all that is
 	// on its way, so the second one finds the route empty.
 	probeMarks = 2
 )
 
-// A mark is a position in the floods of a connection. Its times are in nanoseconds, and each is on
+// A lane has the flows of one size. Each lane may fill the window, so a flood does not hold up
+// the groups with little to send, and many of those cannot starve it.
+type lane int
+
+const (
+	lightLane lane = iota
+	floodLane
+)
+
+// laneBytes has a number for each lane.
+type laneBytes [2]int64
+
+func (b laneBytes) sum() int64 { return b[lightLane] + b[floodLane] }
+
+// A mark is a position in each lane of a connection. Its times are in nanoseconds, and each is on
 // the clock of its own side.
-type mark struct{ offset, sentAt, arrivedAt int64 }
+type mark struct {
+	offsets           laneBytes
+	sentAt, arrivedAt int64
+}
 
 func (c *coder) mark(m *mark) {
-	c.size(&m.offset)
+	c.size(&m.offsets[lightLane])
+	c.size(&m.offsets[floodLane])
 	c.size(&m.sentAt)
 	c.size(&m.arrivedAt)
 }
 
 // A quota is what the next frame may have.
 type quota struct {
-	// floodBytes is the room for floods. Their last item may exceed it.
-	floodBytes int
+	// room may be exceeded by the last item of a lane.
+	room laneBytes
+	// limitsOnlyAnswers is for the control connection, where votes and heartbeats never wait.
+	limitsOnlyAnswers bool
 	// wholeBytes is the size above which an item is sent in fragments.
 	wholeBytes int
-	// pieceBytes is the size above which senders split their entries, or zero.
+	// pieceBytes is the size above which senders split their entries.
 	pieceBytes int
 	// isDue: a frame is needed even without items.
 	isDue bool
+}
+
+// noLimit is the quota towards an older system, and that of a connection's last frames.
+var noLimit = quota{
+	room: laneBytes{math.MaxInt32, math.MaxInt32}, wholeBytes: math.MaxInt, pieceBytes: frameBytes,
 }
 
 // A window has the marks of a connection, in both directions. Its reader and its writer use it.
@@ -61,9 +87,10 @@ type window struct {
 
 	// bytes is the limit.
 	bytes int64
-	// These are offsets: up to sent, floods were written; marked has the last mark, and echoed the
-	// last echo.
-	sent, marked, echoed int64
+	// Up to sent, items were written, and echoed has the last echo. marked is the sum of the
+	// offsets in the last mark.
+	sent, echoed laneBytes
+	marked       int64
 	// promptTransit is the longest transit that is not late. A transit is the time from sentAt to
 	// arrivedAt, so it includes the unknown difference between the clocks.
 	promptTransit time.Duration
@@ -93,18 +120,19 @@ func (w *window) stepBytes() int64 {
 }
 
 // quota returns that of the next frame.
-func (w *window) quota(isLimited bool) quota {
+func (w *window) quota() quota {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !isLimited {
-		return quota{floodBytes: math.MaxInt, wholeBytes: math.MaxInt, isDue: w.owesEcho}
+	limits, step := laneBytes{w.bytes, w.bytes}, w.stepBytes()
+	if w.probes > 0 {
+		limits = laneBytes{lightLane: windowBytesMin}
 	}
 	q := quota{
-		wholeBytes: int(w.bytes), pieceBytes: int(max(w.stepBytes(), pieceBytesMin)),
+		wholeBytes: int(w.bytes), pieceBytes: int(max(step, pieceBytesMin)),
 		isDue: w.owesEcho || w.needsMark(),
 	}
-	if w.probes == 0 {
-		q.floodBytes = int(max(0, min(w.stepBytes(), w.bytes-(w.sent-w.echoed))))
+	for l, limit := range limits {
+		q.room[l] = min(step, limit-(w.sent[l]-w.echoed[l]), math.MaxInt32)
 	}
 	return q
 }
@@ -114,26 +142,24 @@ func (w *window) needsMark() bool {
 	if w.probes > 0 {
 		return !w.isProbing
 	}
-	return w.sent-w.marked >= w.stepBytes()/2
+	return w.sent.sum()-w.marked >= w.stepBytes()/2
 }
 
-// finishFrame counts the floods of a frame, and adds the echo and the mark that are due.
-func (w *window) finishFrame(f *coder, floodBytes int, isLimited bool) {
+// finishFrame counts the items of a frame, and adds the echo and the mark that are due.
+func (w *window) finishFrame(f *coder, used laneBytes) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.owesEcho {
 		w.owesEcho = false
 		f.encodePart(partEcho, func() { f.mark(&w.received) })
 	}
-	if !isLimited {
+	w.sent[lightLane] += used[lightLane]
+	if w.sent[floodLane] += used[floodLane]; !w.needsMark() {
 		return
 	}
-	if w.sent += int64(floodBytes); !w.needsMark() {
-		return
-	}
-	w.sent++ // so each mark has an offset of its own
-	w.marked, w.isProbing = w.sent, w.probes > 0
-	m := mark{offset: w.sent, sentAt: int64(time.Since(w.start))}
+	w.sent[lightLane]++ // so each mark has a position of its own
+	w.marked, w.isProbing = w.sent.sum(), w.probes > 0
+	m := mark{offsets: w.sent, sentAt: int64(time.Since(w.start))}
 	f.encodePart(partMark, func() { f.mark(&m) })
 }
 
@@ -149,14 +175,15 @@ func (w *window) onMark(m mark) {
 func (w *window) onEcho(m mark) (needsProbe bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if m.offset <= w.echoed || m.offset > w.marked {
+	arrived := m.offsets.sum() - w.echoed.sum()
+	if arrived <= 0 || m.offsets.sum() > w.marked {
 		return false
 	}
 	now := time.Since(w.start)
 	transit, roundTrip := time.Duration(m.arrivedAt-m.sentAt), max(1, now-time.Duration(m.sentAt))
-	arrived, wasUsed := m.offset-w.echoed, w.sent-w.echoed >= w.bytes/2
-	w.echoed = m.offset
-	if w.isProbing && m.offset == w.marked {
+	wasUsed := w.sent.sum()-w.echoed.sum() >= w.bytes/2
+	w.echoed = m.offsets
+	if w.isProbing && m.offsets.sum() == w.marked {
 		w.probes, w.isProbing, w.probedAt = w.probes-1, false, now
 		w.roundTrip = roundTrip
 		w.promptTransit = transit + w.allowance()
@@ -166,15 +193,14 @@ func (w *window) onEcho(m mark) (needsProbe bool) {
 		return false
 	}
 	w.promptTransit = min(w.promptTransit, transit+w.allowance())
-	switch late := transit - w.promptTransit; {
-	case late <= 0 && wasUsed:
-		w.bytes = min(w.bytes+arrived, windowBytesMax)
-	case late <= 0:
-	case w.bytes > windowBytesMin:
+	late := transit - w.promptTransit
+	if late > 0 {
 		excess := float64(arrived) * min(1, float64(late)/float64(roundTrip))
 		w.bytes = max(w.bytes-int64(excess), windowBytesMin)
-	default:
-		return now-w.probedAt > probeIntervalMin
+		return now-w.probedAt > max(probeIntervalMin, probeRoundTrips*w.roundTrip)
+	}
+	if wasUsed {
+		w.bytes = min(w.bytes+arrived, windowBytesMax)
 	}
 	return now-w.probedAt > probeIntervalMax
 }

@@ -27,7 +27,7 @@ func (w *writer) write() error {
 	keepalives := w.extraKeepalives()
 	for {
 		f := w.nextFrame()
-		if f == nil && w.cutter.held() == nil && w.queue.isFinished() {
+		if f == nil && w.queue.isFinished() {
 			_ = closeWrite(w.Conn)
 			<-w.done // when the other side has read everything
 			return w.err
@@ -58,32 +58,31 @@ func (w *writer) write() error {
 
 // nextFrame returns nil if nothing can be sent now.
 func (w *writer) nextFrame() *coder {
-	isShared := !w.t.isAlone.Load() && !w.queue.finishing.Load()
-	isLimited := isShared && w.remote.knowsMarks
-	q := w.window.quota(isLimited)
-	if isShared && !isLimited {
-		q.pieceBytes = frameBytes
+	q := noLimit
+	if w.remote.knowsMarks && !w.queue.finishing.Load() {
+		q = w.window.quota()
+		q.limitsOnlyAnswers = w.remote.kind == controlConn
 	}
 	if int64(q.pieceBytes) != w.queue.pieceBytes.Load() {
 		w.queue.pieceBytes.Store(int64(q.pieceBytes))
 	}
-	var flooded int
-	w.items, flooded = w.queue.take(w.items, q.floodBytes, w.cutter.held())
-	hasFragment := w.cutter.held() != nil && q.floodBytes > 0
-	if len(w.items) == 0 && !hasFragment && !q.isDue && !w.keepalive.Swap(false) {
+	var used laneBytes
+	w.items, used = w.queue.take(w.items, &q)
+	if len(w.items) == 0 && !q.isDue && !w.keepalive.Swap(false) {
 		return nil
 	}
 	f := &w.frame
 	*f = *newFrame(f.data)
 	for i := range w.items {
-		next, start := &w.items[i], len(f.data)
-		if w.encode(f, next); next.bytes > q.wholeBytes { // it has used up the quota, so it is the last
-			w.cutter.begin(next.flowKey(), f, start)
-			flooded -= next.bytes
+		if next := &w.items[i]; next.part == (span{}) {
+			w.encode(f, next)
+		} else {
+			w.cutter.addFragment(f, next, w.encode)
 		}
 	}
-	flooded += w.cutter.addFragment(f, q.floodBytes-flooded)
-	w.window.finishFrame(f, flooded, isLimited)
+	if w.remote.knowsMarks {
+		w.window.finishFrame(f, used)
+	}
 	return f
 }
 
