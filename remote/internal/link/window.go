@@ -170,8 +170,9 @@ func (w *window) onMark(m mark) {
 	w.received, w.owesEcho = m, true
 }
 
-// onEcho adjusts the limit by the bytes that have arrived: it doubles in a round trip at most. It
-// reports whether the route is to be measured again.
+// onEcho adjusts the limit by the bytes that have arrived. On an empty route it doubles in a round
+// trip, and it grows more slowly as the delay nears the allowance. onEcho reports whether the route
+// is to be measured again.
 func (w *window) onEcho(m mark) (needsProbe bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -200,7 +201,8 @@ func (w *window) onEcho(m mark) (needsProbe bool) {
 		return now-w.probedAt > max(probeIntervalMin, probeRoundTrips*w.roundTrip)
 	}
 	if wasUsed {
-		w.bytes = min(w.bytes+arrived, windowBytesMax)
+		gain := float64(arrived) * float64(-late) / float64(w.allowance())
+		w.bytes = min(w.bytes+int64(gain), windowBytesMax)
 	}
 	return now-w.probedAt > probeIntervalMax
 }
