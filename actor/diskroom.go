@@ -98,7 +98,7 @@ func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *Rejected {
 	}
 	bytes := int64(entryBytes + len(command))
 	switch {
-	case bytes > d.ownBytes && storage.NeedRoom(bytes):
+	case bytes > d.ownBytes && storage.NeedRoom(bytes) && !d.expectsSuccessor(bytes):
 		return d.noSpace([]ID{d.cfg.ID}, command)
 	case bytes > d.ownBytes:
 		return makingRoom

@@ -32,11 +32,6 @@ func TestALeaderIsReplacedIfANeighborsHangingWritesTakeItsRoom(t *testing.T) {
 			must(t, proposeBriefly(t, neighbor[1], textBytes))
 		}
 		time.Sleep(5 * time.Second)
-		// An idle leader may notice its shortage only at this command.
-		if err := proposeBriefly(t, values[1], 1); !errors.Is(err, raft.ErrNoSpace) {
-			must(t, err)
-		}
-		time.Sleep(time.Second)
 		must(t, proposeBriefly(t, values[1], 1))
 	})
 }
