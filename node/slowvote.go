@@ -1,0 +1,29 @@
+package node
+
+// On slow disks, an election takes longer than the election timeout: the candidate writes its vote,
+// and then the voters write theirs. The members that have written first would begin the next
+// election before this one can end. So a member refuses pre-votes while its own disk suggests that
+// votes are still being written. It must not grant them later instead: the grants would arrive
+// together with the votes, and depose the winner.
+
+// voteWaitMax limits the wait for the disks of others after a stalled write, in election timeouts.
+const voteWaitMax = 10
+
+// awaitsVotes reports whether the election of this term may still be decided by a slow write.
+func (n *Node) awaitsVotes() bool {
+	isWritingVote := n.hardState.Vote != None && n.disk.hardSeq > n.disk.synced
+	return n.termLeader == None && (isWritingVote || n.clock < n.election.votesDue)
+}
+
+// extendElection runs in each tick in which the term or the vote is not durable. The other voters
+// probably need as long for their writes. The timer waits for them only until the disk stalls, so
+// that a member whose disk alone has hung campaigns soon after. It reports whether the timer waits.
+func (n *Node) extendElection(ticks int) bool {
+	if !n.isDiskStalled() {
+		n.election.elapsed -= ticks
+		return true
+	}
+	waited := n.clock - n.disk.pending.at(0).since
+	n.election.votesDue = n.clock + min(waited, voteWaitMax*uint64(n.cfg.ElectionTicks))
+	return false
+}
