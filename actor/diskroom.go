@@ -145,9 +145,7 @@ func (d *diskRoom) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
 	s := d.node.Status()
 	d.sorted = d.sorted[:0]
 	for i := range s.Peers {
-		p := &s.Peers[i]
-		isLive := p.TicksSinceContact <= uint64(d.cfg.ticks(d.cfg.ElectionTimeout))
-		if isLive && s.Configuration.IsVoter(p.ID) {
+		if p := &s.Peers[i]; d.isLiveVoter(p) {
 			d.sorted = append(d.sorted, roomOf(p))
 		}
 	}
@@ -160,6 +158,11 @@ func (d *diskRoom) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
 	}
 	slices.Sort(d.sorted)
 	return d.sorted[len(d.sorted)-needed]
+}
+
+func (d *diskRoom) isLiveVoter(p *node.PeerStatus) bool {
+	return d.node.Configuration().IsVoter(p.ID) &&
+		p.TicksSinceContact <= uint64(d.cfg.ticks(d.cfg.ElectionTimeout))
 }
 
 // askFollowers asks the followers that lack room for a command to make some. It returns those whose

@@ -80,3 +80,26 @@ func TestASnapshotThatHasFoundNoRoomNeedsNoMoreThanItsSize(t *testing.T) {
 		expectTextBytes(t, 9*textBytes, values[2])
 	})
 }
+
+func TestACommandWaitsForSlowVotersToReplaceALeaderWithAFullDisk(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(3)
+		values := openText(t, "text", processes...)
+		must(t, proposeBriefly(t, values[0], 1))
+		for _, p := range processes {
+			defer p.Disk.Heal()
+		}
+		processes[1].Disk.SetSyncTime(8 * time.Second)
+		processes[2].Disk.SetSyncTime(8 * time.Second)
+		go func() { _ = proposeBriefly(t, values[0], 1) }() // makes the followers late
+		time.Sleep(time.Second)
+		processes[0].Disk.Fill(0)
+		time.Sleep(5 * time.Second)
+		processes[1].Disk.Heal()
+		processes[2].Disk.Heal()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := values[0].Propose(ctx, strings.Repeat("x", 300<<10))
+		must(t, err)
+	})
+}
