@@ -39,7 +39,11 @@ func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
 			const reason = `no user \u202eevil`
 			expect(exitOK, reason, "groups", "list")
 			expect(exitFailed, reason, "status", "--group", "bad")
-			expect(exitFailed, "RAFTACTOR_SKIP=bad:", "status", "--group", "bad")
+			setting, advice := "RAFTACTOR_SKIP=bad:", "correct the program, or skip the command"
+			if failing < 3 {
+				setting, advice = "Member 3 has applied this command", "do not skip it"
+			}
+			expect(exitFailed, setting, "status", "--group", "bad")
 			_, _, stderr := ctl("status", "--group", "bad", "--insecure", "--at",
 				all[0].Address+","+all[1].Address)
 			if strings.Contains(stderr, reason) {
@@ -48,7 +52,7 @@ func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
 			const verdict = `"verdict":{"works":false,"level":"bad"`
 			expect(exitFailed, verdict, "status", "--group", "bad", "--json")
 			expect(exitFailed, verdict, "status", "--group", "bad", "--json", "--wait")
-			expect(exitFailed, "correct the program, or skip the command", "status", "--all")
+			expect(exitFailed, advice, "status", "--all")
 			expect(exitFailed, reason, "backup", "--all", filepath.Join(t.TempDir(), "b"))
 			expect(exitOK, "Nothing has been changed", "groups", "delete", "--group", "bad")
 			expect(exitOK, "is deleted", "groups", "delete", "--group", "bad", "--yes")
@@ -85,6 +89,36 @@ func TestAGroupIsFoundBeyondTheProcessInWhichItHasFailed(t *testing.T) {
 		code, _, stderr := ctl("process", "drain", "--insecure", "--at", all[0].Address)
 		if code != exitOK || stderr != "" {
 			t.Errorf("got %d and %q, want no warning for the failed member's process", code, stderr)
+		}
+	})
+}
+
+// Skipping the command would lose it, although its caller has the result.
+func TestNoAdviceSkipsACommandThatAMemberHasApplied(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		all := simtest.Of(t).Processes(3)
+		var values []*raftactor.Value[int, int, int]
+		for _, p := range all {
+			v, err := raftactor.Open(p.System, "g", p.Options, func(*int, int) (int, error) {
+				if p == all[1] {
+					panic("only here")
+				}
+				return 0, nil
+			})
+			must(t, err)
+			t.Cleanup(func() { v.Close(context.Background()) })
+			values = append(values, v)
+		}
+		_, err := values[0].Propose(withDeadline(t), 1)
+		must(t, err)
+		time.Sleep(time.Second)
+		all[2].Kill()
+		time.Sleep(5 * time.Second)
+		code, stdout, _ := ctl("status", "--group", "g", "--insecure", "--at", all[0].Address)
+		if code != exitFailed || strings.Contains(stdout, "RAFTACTOR_SKIP") ||
+			!strings.Contains(stdout, "Member 1 has applied this command, so do not skip it") ||
+			!strings.Contains(stdout, "Bring back member 3") {
+			t.Errorf("got the exit code %d and\n%s", code, stdout)
 		}
 	})
 }

@@ -211,23 +211,35 @@ func TestABackupOfAllGroupsAvoidsALeaderWhoseDiskHangs(t *testing.T) {
 	})
 }
 
+// hangStoreOf has the write of another group hang in a process, until the end of the test.
+func hangStoreOf(t *testing.T, p *simtest.Process) {
+	o := p.Options
+	o.Founders, o.ID = "", 0
+	busy, err := raftactor.Open(p.System, "busy", o, func(*int, int) (int, error) { return 0, nil })
+	must(t, err)
+	t.Cleanup(func() { p.Disk.Heal(); busy.Close(context.Background()) })
+	p.Disk.SetSyncTime(simtest.Forever)
+	_, _ = busy.Propose(withDeadline(t), 1)
+}
+
+func TestAnIdleLeaderOnAHangingDiskNeedsASuccessor(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		all := simtest.Of(t).Processes(3)
+		all[1].Options.Priority, all[2].Options.Priority = raftactor.NeverLeads, raftactor.NeverLeads
+		g := startSickGroup(t, all)
+		hangStoreOf(t, all[0])
+		g.expect(exitFailed, "Member 1 leads, but serves no requests", "status", "--group", "g")
+	})
+}
+
 // The leader hands over at its next write, so the group works.
 func TestAnIdleLeaderOnAHangingDiskIsAWarning(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))
-		p := g.processes[0]
-		o := p.Options
-		o.Founders, o.ID = "", 0
-		busy, err := raftactor.Open(p.System, "busy", o,
-			func(*int, int) (int, error) { return 0, nil })
-		must(t, err)
-		defer busy.Close(t.Context())
-		defer p.Disk.Heal()
-		p.Disk.SetSyncTime(simtest.Forever)
-		_, _ = busy.Propose(withDeadline(t), 1)
+		hangStoreOf(t, g.processes[0])
 		g.expect(exitOK, "may lose no more members. Member 1 cannot vote", "status", "--group", "g")
 		g.expect(exitFailed, "STORAGE_STALLED", "status", "--group", "g", "--wait")
-		_, err = g.values[1].Propose(withDeadline(t), 1)
+		_, err := g.values[1].Propose(withDeadline(t), 1)
 		must(t, err)
 	})
 }

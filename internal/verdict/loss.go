@@ -37,8 +37,9 @@ func (g *Group) remedy(tally raftstatus.Tally) string {
 		if raftstatus.HasLostStorage(m, g.Answers[m.Id]) {
 			gone++
 		}
-		fault := g.FaultOf(m)
-		ids[fault] = append(ids[fault], fmt.Sprint(m.Id))
+		if fault := g.FaultOf(m); !g.hasFailed(m.Id) {
+			ids[fault] = append(ids[fault], fmt.Sprint(m.Id))
+		}
 	}
 	if g.Leader == nil && gone > tally.Voters-tally.Needed() {
 		return "Too many have lost their data. Give them their directories back, or see " +
@@ -46,8 +47,7 @@ func (g *Group) remedy(tally raftstatus.Tally) string {
 	}
 	var advice []string
 	if failures := g.failures(); len(failures) > 0 {
-		advice = append(advice, describeFailures(failures)+": "+withAdvice(failures[0].Detail))
-		delete(ids, raftstatus.Absent)
+		advice = append(advice, describeFailures(failures)+": "+g.withAdvice(failures[0].Detail))
 	}
 	for _, r := range remedies {
 		if len(ids[r.fault]) > 0 {

@@ -155,7 +155,7 @@ func (g *Group) Verdict() Verdict {
 		v.Reason = electing
 	case raftstatus.HasFullDisk(g.Leader):
 		v.Reason = "Its leader refuses commands. " + fmt.Sprintf(makeRoom, fmt.Sprint(g.Leader.Id))
-	case !isReady(g.Leader) && !isIdleOnStalledDisk(g.Leader):
+	case !isReady(g.Leader) && !(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
 		v.Works, v.spare = true, max(tally.Spare(), 0) // a ready leader may be at a slow command
@@ -171,6 +171,14 @@ func isIdleOnStalledDisk(leader *raft.Status) bool {
 	isStall := func(p *raft.Problem) bool { return p.Kind == raft.Problem_STORAGE_STALLED }
 	others := slices.DeleteFunc(slices.Clone(leader.Problems), isStall)
 	return leader.AppliedIndex == leader.LastIndex && isReady(&raft.Status{Problems: others})
+}
+
+// hasSuccessor reports whether a ready voter could take the leadership, and would keep it.
+func (g *Group) hasSuccessor() bool {
+	return slices.ContainsFunc(raftstatus.Voters(g.Leader), func(m *raft.MemberInfo) bool {
+		s := g.Answers[m.Id]
+		return m.Id != g.Leader.Id && s != nil && isReady(s) && s.GetPriority() != raft.NeverLeads
+	})
 }
 
 // CheckBackup returns an error if a backup from this member would wait, maybe forever.
