@@ -266,7 +266,8 @@ func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64,
 		return leader.Id, cause
 	}
 	for _, m := range leader.Members {
-		isCandidate := m.Voter && m.Id != leader.Id && m.Contact == raft.MemberInfo_REACHABLE
+		isCandidate := m.Voter && m.Id != leader.Id && m.Contact == raft.MemberInfo_REACHABLE &&
+			m.Priority != raft.NeverLeads
 		if isCandidate && d.request(ctx, m.Address, m.Incarnation, true) == nil {
 			return m.Id, nil
 		}

@@ -191,7 +191,11 @@ func replace(name string, text []byte) error {
 		return err
 	}
 	// A store's directory that is gone must not be made again.
-	if err := os.Mkdir(subdir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+	switch err := os.Mkdir(subdir, 0o700); {
+	case err == nil:
+		// This only succeeds after a failed write. An empty one would count as the program's.
+		defer os.Remove(subdir)
+	case !errors.Is(err, fs.ErrExist):
 		return err
 	}
 	file, err := os.CreateTemp(subdir, temporaryPrefix)
