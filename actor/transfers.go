@@ -14,7 +14,7 @@ import (
 // receiversMax limits the receivers of snapshots, including the stopped ones whose storage hangs.
 const receiversMax = 2
 
-var runningSenders = persystem.NewSlot[atomic.Int64](nil)
+var transferRoutes = persystem.NewSlot[transfer.Routes](nil)
 
 // snapshotTransfers are the transfers of a member: at most one to each peer, and one from a peer.
 // Owned by the raft actor.
@@ -49,7 +49,7 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	t.PID = s.children.spawnTransfer(&transfer.Sender{
 		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
 		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
-		Running: runningSenders.Of(s.system),
+		Address: address, Routes: transferRoutes.Of(s.system),
 	})
 	if s.senders == nil {
 		s.senders = map[ID]*transfer.Transfer{}

@@ -5,7 +5,6 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
-	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -20,8 +19,9 @@ type Sender struct {
 	Snapshot *node.InstallSnapshot
 	// Send sends an envelope to the peer. It is safe for concurrent use.
 	Send func(*node.PeerEnvelope)
-	// Running counts the senders of the actor system, which share its links.
-	Running *atomic.Int64
+	// Address is the peer's. Routes counts the senders that share the way there.
+	Address string
+	Routes  *Routes
 
 	reader node.SnapshotReader
 	// These are offsets: up to sent, chunks were sent; up to acked, they were acknowledged; up to
@@ -43,7 +43,7 @@ type Sender struct {
 func (s *Sender) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		s.Running.Add(1)
+		s.Routes.add(s.Address, 1)
 		reader, err := s.Storage.OpenSnapshot(s.Snapshot.Meta)
 		if err != nil {
 			s.end(ctx, fmt.Errorf("opening it: %w", err))
@@ -58,7 +58,7 @@ func (s *Sender) Receive(ctx actor.Context) {
 		s.Transfer.waiting.Add(-1)
 		s.onTick(ctx)
 	case *actor.Stopping:
-		s.Running.Add(-1)
+		s.Routes.add(s.Address, -1)
 		if s.reader != nil {
 			s.reader.Close()
 		}
@@ -101,7 +101,7 @@ func (s *Sender) sendChunks(ctx actor.Context) {
 			return
 		}
 		if k == len(s.ends) {
-			s.ends = append(s.ends, min(s.sent+s.chunkBytes(), size))
+			s.ends = append(s.ends, min(s.sent+s.Routes.chunkBytes(s.Address), size))
 		}
 		data := make([]byte, s.ends[k]-s.sent)
 		if _, err := s.reader.ReadAt(data, s.sent); err != nil && err != io.EOF {
@@ -121,12 +121,6 @@ func (s *Sender) sendChunks(ctx actor.Context) {
 		}
 		s.Send(&node.PeerEnvelope{Chunk: chunk})
 	}
-}
-
-// chunkBytes returns the size of a new chunk. Transfers take turns on a link. If each of many had
-// large chunks, all would wait for so long that they time out, again and again.
-func (s *Sender) chunkBytes() int64 {
-	return max(ChunkBytes/max(s.Running.Load(), 1), chunkBytesMin)
 }
 
 func (s *Sender) end(ctx actor.Context, err error) {

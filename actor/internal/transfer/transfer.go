@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// ChunkBytes is the size of a chunk. The transfers of an actor system divide it among them,
+	// ChunkBytes is the size of a chunk. The transfers to one address divide it among them,
 	// down to chunkBytesMin.
 	ChunkBytes, chunkBytesMin = 256 << 10, 4 << 10
 	// InflightMax limits the chunks that are not acknowledged.

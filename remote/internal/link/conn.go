@@ -23,8 +23,9 @@ type conn struct {
 	frames   *frameReader
 	queue    *queue
 	window   *window
-	// assemblies are owned by the reader.
+	// The reader owns these two.
 	assemblies [sizeClasses]assembly
+	large      largeTurn
 	// peer is the system at the other end, or nil if that only has clients.
 	peer *peer
 	// caller relays the replies to clients. Nil, unless this system has accepted a clientConn.
@@ -82,9 +83,11 @@ func (c *conn) run() error {
 }
 
 func (c *conn) read() error {
-	for k := range c.assemblies {
-		defer c.assemblies[k].reset()
-	}
+	defer func() {
+		for c.large.users > 0 {
+			c.endLarge()
+		}
+	}()
 	for {
 		f, err := c.frames.read()
 		if err != nil {
@@ -105,30 +108,43 @@ const (
 	largeFrameTimeout = time.Minute
 )
 
-// awaitLargeTurn waits until a client may send a large frame. So incomplete frames use little
-// memory, and delay only connections with other large ones. It returns nil if the connection ends.
-func (c *conn) awaitLargeTurn() (end func()) {
-	c.isPaused.Store(true)
-	select {
-	case c.t.largeFrames <- struct{}{}:
-	case <-c.done:
-		return nil
+// A largeTurn is a connection's turn for large frames. Its assemblies and a whole frame between
+// their fragments share it: if each waited for its own, all connections could wait for each other.
+type largeTurn struct {
+	users   int
+	timeout *time.Timer
+}
+
+// beginLarge waits until a client may send a large frame. So incomplete frames use little memory,
+// and delay only connections with other large ones. It returns false if the connection ends.
+func (c *conn) beginLarge() bool {
+	if c.large.users == 0 {
+		c.isPaused.Store(true)
+		select {
+		case c.t.largeFrames <- struct{}{}:
+		case <-c.done:
+			return false
+		}
+		c.isPaused.Store(false)
+		c.large.timeout = time.AfterFunc(largeFrameTimeout, func() { c.close(os.ErrDeadlineExceeded) })
 	}
-	c.isPaused.Store(false)
-	timeout := time.AfterFunc(largeFrameTimeout, func() { c.close(os.ErrDeadlineExceeded) })
-	return func() {
-		timeout.Stop()
+	c.large.users++
+	return true
+}
+
+func (c *conn) endLarge() {
+	if c.large.users--; c.large.users == 0 {
+		c.large.timeout.Stop()
 		<-c.t.largeFrames
 	}
 }
 
 // readLarge reads a client's large frame when it is its turn.
 func (c *conn) readLarge(length int) (*coder, error) {
-	endTurn := c.awaitLargeTurn()
-	if endTurn == nil {
+	if !c.beginLarge() {
 		return nil, c.err
 	}
-	defer endTurn()
+	defer c.endLarge()
 	f := &coder{decodes: true, data: make([]byte, length)}
 	_, err := io.ReadFull(c.frames.in, f.data)
 	return f, err

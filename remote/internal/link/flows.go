@@ -131,10 +131,14 @@ func (fs *flows) pushBack(f *flow) {
 }
 
 // take appends the items of a frame to taken: one, and further ones up to frameBytes. It returns
-// their sizes, as far as they count for the quota.
+// their sizes, as far as they count for the quota. A flow that has to wait keeps its place.
 func (fs *flows) take(taken []item, q *quota) (_ []item, used laneBytes) {
-	for bytes, skipped := 0, 0; skipped < len(fs.byKey) && bytes < frameBytes; {
-		f := fs.first
+	var skipped *flow // the last one that has to wait
+	for bytes := 0; bytes < frameBytes; {
+		f := fs.after(skipped)
+		if f == nil {
+			break
+		}
 		next, lane := &f.items[f.head], f.lane()
 		isLimited := !q.limitsOnlyAnswers || f.key.isAnswers
 		turn := min(turnBytes, frameBytes-bytes)
@@ -142,32 +146,50 @@ func (fs *flows) take(taken []item, q *quota) (_ []item, used laneBytes) {
 			turn = min(turn, int(q.room[lane]-used[lane]))
 		}
 		isCut := f.cutBytes > 0 || isLimited && next.bytes > q.wholeBytes
+		if turn <= 0 || isCut && f.cutBytes == 0 && fs.isCutting[classOf(next.bytes)] {
+			skipped = f
+			continue
+		}
 		if !isCut && bytes > 0 && bytes+next.bytes > frameBytes {
 			break
 		}
-		fs.first = f.next
-		if turn <= 0 || isCut && f.cutBytes == 0 && fs.isCutting[classOf(next.bytes)] {
-			fs.pushBack(f)
-			skipped++
-			continue
-		}
+		fs.unlink(f, skipped)
 		before := f.bytes
-		if isCut {
-			taken = append(taken, fs.cut(f, max(turn, fragmentBytesMin)))
-		} else {
+		if !isCut {
 			taken = f.take(taken, turn)
+		} else if taken = append(taken, fs.cut(f, max(turn, fragmentBytesMin))); f.cutBytes == 0 {
+			skipped = nil // one of them may have waited for the size class
 		}
 		size := before - f.bytes
 		if bytes, fs.bytes = bytes+size, fs.bytes-size; isLimited {
 			used[lane] += int64(size)
 		}
-		if skipped = 0; len(f.items) > 0 {
+		if len(f.items) > 0 {
 			fs.pushBack(f)
 		} else {
 			fs.remove(f)
 		}
 	}
 	return taken, used
+}
+
+// after returns the flow that follows another one, or the first one after nil.
+func (fs *flows) after(previous *flow) *flow {
+	if previous == nil {
+		return fs.first
+	}
+	return previous.next
+}
+
+func (fs *flows) unlink(f, previous *flow) {
+	if previous == nil {
+		fs.first = f.next
+	} else {
+		previous.next = f.next
+	}
+	if fs.last == f {
+		fs.last = previous
+	}
 }
 
 // cut returns the next part of a flow's first item. That stays in the flow until its last part.
@@ -185,9 +207,6 @@ func (fs *flows) cut(f *flow, bytesMax int) item {
 // remove keeps an empty flow for reuse.
 func (fs *flows) remove(f *flow) {
 	delete(fs.byKey, f.key)
-	if fs.first == nil {
-		fs.last = nil
-	}
 	if cap(f.items) > keptItemsMax {
 		f.items = nil
 	}

@@ -104,3 +104,26 @@ func TestAChunkWaitsOnlyOnceAndReplacesThoseOfAnEarlierTransfer(t *testing.T) {
 		t.Errorf("got %v with %d bytes, want %v", got, size, want)
 	}
 }
+
+func TestLightItemsDoNotCostAFloodItsPlace(t *testing.T) {
+	q := newQueue(math.MaxInt32)
+	q.put(itemOf("flood", 0, 64<<10), true)
+	q.put(itemOf("neighbor", 0, 3<<10), true)
+	for range 2 {
+		q.put(itemOf("light", 0, 200), true)
+		q.take(nil, &quota{room: laneBytes{8 << 10, 8 << 10}, wholeBytes: 16 << 10})
+	}
+	if q.flows.byKey[flowKey{name: "neighbor"}] != nil {
+		t.Error("the neighbor has had no turn in two frames")
+	}
+}
+
+func TestOnlyAnswersWaitOnAControlConnection(t *testing.T) {
+	q := newQueue(math.MaxInt32)
+	q.put(item{answer: new(answer), answeredGroup: "g", bytes: 128}, true)
+	q.put(itemOf("g", 0, 4<<10), true)
+	got, used := q.take(nil, &quota{limitsOnlyAnswers: true})
+	if len(got) != 1 || got[0].envelope == nil || used.sum() != 0 {
+		t.Errorf("got %d items that count as %d bytes, want only the envelope", len(got), used.sum())
+	}
+}

@@ -64,15 +64,8 @@ func (c *cutter) addFragment(f *coder, i *item, encode func(*coder, *item)) {
 // An assembly has the fragments that a connection's reader has received of an item.
 type assembly struct {
 	data bytes.Buffer
-	// endTurn is set while a client's item counts as a large frame.
-	endTurn func()
-}
-
-func (a *assembly) reset() {
-	if a.endTurn != nil {
-		a.endTurn()
-	}
-	*a = assembly{}
+	// isLarge: the item is a client's, and counts as a large frame.
+	isLarge bool
 }
 
 // receiveFragment handles an item after its last fragment. Items have the limits of frames.
@@ -88,8 +81,8 @@ func (c *conn) receiveFragment(f *coder) {
 		f.fail()
 		return
 	}
-	if size > smallBytesMax && c.caller != nil && a.endTurn == nil {
-		if a.endTurn = c.awaitLargeTurn(); a.endTurn == nil {
+	if size > smallBytesMax && c.caller != nil && !a.isLarge {
+		if a.isLarge = c.beginLarge(); !a.isLarge {
 			f.fail() // the connection has ended
 			return
 		}
@@ -98,7 +91,10 @@ func (c *conn) receiveFragment(f *coder) {
 		return
 	}
 	whole := &coder{decodes: true, data: a.data.Bytes(), parts: f.parts}
-	a.reset()
+	if a.isLarge {
+		c.endLarge()
+	}
+	*a = assembly{}
 	whole.decodeParts(func(kind uint8) {
 		if kind == partFragment {
 			whole.fail()

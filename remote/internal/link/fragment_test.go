@@ -3,6 +3,7 @@ package link
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"slices"
 	"testing"
 )
@@ -89,7 +90,26 @@ func TestItemsInFragmentsHaveTheLimitsOfFrames(t *testing.T) {
 			if got && len(s.largeFrames) > 0 {
 				t.Error("the turn outlasts the item")
 			}
-			c.assemblies[sizeClasses-1].reset()
+			for c.large.users > 0 {
+				c.endLarge()
+			}
 		})
+	}
+}
+
+func TestALargeFrameBetweenFragmentsNeedsNoSecondTurn(t *testing.T) {
+	s := startSystem(t, nil)
+	for range largeFramesMax - 1 {
+		s.largeFrames <- struct{}{}
+	}
+	sent := newFrame(nil)
+	sent.encodePart(partFragment, func() { sent.fragment(&fragment{class: 2, data: make([]byte, 1<<20)}) })
+	in := bytes.NewReader(slices.Concat(sent.frame(), sent.frame()))
+	c := s.newConn(nil, nil, Identity{})
+	c.caller, c.frames = new(caller), newFrameReader(in, s.frameBytesMax())
+	c.frames.readLarge = c.readLarge
+	if err := c.read(); err != io.EOF || len(s.largeFrames) != largeFramesMax-1 {
+		t.Errorf("got %v with %d turns in use, want the end and those of the others", err,
+			len(s.largeFrames))
 	}
 }
