@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"syscall"
 	"time"
 
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
@@ -175,13 +176,20 @@ func (s *scenario) checkLivenessProbe(p *program, r *run) {
 	}
 	needsRestart := func() bool {
 		return slices.ContainsFunc(s.groups, func(g *group) bool {
-			return p.hasFailed(g) && !isEverywhere(g)
+			return p.hasFailed(g) && !isEverywhere(g) && !s.hasLeftWithoutRoom(p, g)
 		})
 	}
 	before, reply := needsRestart(), r.get("/livez")
 	if isLive := reply.Code == http.StatusOK; isLive == before && isLive == needsRestart() {
 		s.report("truth: %v needs a restart: %v; /livez has %d %s", p, before, reply.Code, reply.Body)
 	}
+}
+
+// hasLeftWithoutRoom reports whether Leave could not delete the data of a failed replica. It has
+// returned that error and closed the member, so no probe stands for it.
+func (s *scenario) hasLeftWithoutRoom(p *program, g *group) bool {
+	shrink := s.episode.shrinks[g]
+	return shrink != nil && shrink.target == p && errors.Is(p.replicaOf(g).Err(), syscall.ENOSPC)
 }
 
 // checkListing requires that a program's list of groups and its metrics have each open member.
