@@ -62,8 +62,9 @@ type Config struct {
 	// ReadsMax limits the waiting linearizable reads. Default 65536.
 	ReadsMax int
 
-	// SnapshotEntries is the number of applied entries between two snapshots. Default 65536. With
-	// [Unlimited], the node takes snapshots only on request, and for [RequestCompaction].
+	// SnapshotEntries is the number of applied entries between two snapshots. The default is 65536,
+	// or one for each 256 bytes of the last snapshot if that is more. With [Unlimited], the node takes
+	// snapshots only on request, and for [RequestCompaction].
 	SnapshotEntries int
 	// RetainEntries is the number of entries that stay in the log although the snapshot covers
 	// them, for followers that are slightly behind. [RequestCompaction] overrides it. Default 4096.

@@ -378,3 +378,18 @@ func TestDefaultsInBytesYieldToExplicitNumbersOfEntries(t *testing.T) {
 	c = Config{SnapshotEntries: Unlimited, RetainEntries: 1 << 20}.withDefaults()
 	equal(t, "limits", [2]int{c.SnapshotBytes, c.RetainBytes}, [2]int{Unlimited, Unlimited})
 }
+
+func TestOnlyTheDefaultOfSnapshotEntriesGrowsWithTheState(t *testing.T) {
+	const entries = 1 << 16
+	for configured, want := range map[int]int{0: entries + 100, entries: entries} {
+		s := takingOnRequest(t, Config{SnapshotEntries: configured})
+		s.does(&SnapshotSaved{Meta: metaAt(3, 2), Bytes: (entries + 100) * stateBytesPerEntry})
+		prev, run := Entry{Index: s.last(), Term: s.lastTerm()}, make([]Entry, want-1)
+		for i := range run {
+			run[i] = command(prev.Index+1+Index(i), prev.Term, "x")
+		}
+		s.gets(s.append(1, prev.Term, prev, run[len(run)-1].Index, run...))
+		wantNo(t, s.syncs(), "take")
+		wantSome(t, s.feed(1), "take")
+	}
+}
