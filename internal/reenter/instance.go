@@ -78,13 +78,28 @@ func (c continuation) complete() { c.process.Stop(c.pid) }
 func (i *Instance) await(then func()) continuation {
 	system := i.ctx.ActorSystem()
 	future := actor.NewFuture(system, -1)
-	i.ctx.ReenterAfter(future, func(any, error) {
+	i.ctx.ReenterAfter(future, i.whileAlive(then))
+	process, _ := system.ProcessRegistry.GetLocal(future.PID().Id)
+	return continuation{future.PID(), process}
+}
+
+// repeater returns a function that has then called in a further turn, before the messages in the
+// mailbox. It costs less than await, because it uses one complete future again and again.
+func (i *Instance) repeater(then func()) func() {
+	system := i.ctx.ActorSystem()
+	future := actor.NewFuture(system, -1)
+	process, _ := system.ProcessRegistry.GetLocal(future.PID().Id)
+	process.Stop(future.PID())
+	turn := i.whileAlive(then)
+	return func() { i.ctx.ReenterAfter(future, turn) }
+}
+
+func (i *Instance) whileAlive(then func()) func(any, error) {
+	return func(any, error) {
 		if i.isAlive() {
 			then()
 		}
-	})
-	process, _ := system.ProcessRegistry.GetLocal(future.PID().Id)
-	return continuation{future.PID(), process}
+	}
 }
 
 // isAlive reports whether the instance lives. It ends one whose restart no event has announced: that

@@ -2,47 +2,117 @@ package reenter
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// A Stream delivers messages to an instance, one at a time. They do not wait in the actor's mailbox.
-// So they neither fill a bounded one, nor reach the next instance.
+// The turns of a stream come before the messages in the actor's mailbox. So a run of turns ends
+// after runTimeMax, and the mailbox goes on. It also ends before Proto.Actor's dispatcher would put
+// the actor behind all other goroutines, which it does after 300 messages.
+const (
+	runTimeMax  = 250 * time.Microsecond
+	runTurnsMax = 256
+)
+
+// A sender is ahead of its actor by what that handles in leadTime, and by waitingBytesMax at most.
+// So the two rarely wake each other, and a slow actor has only its next message waiting.
+const (
+	leadTime        = time.Millisecond
+	waitingBytesMax = 256 << 10
+)
+
+// A Stream delivers messages to an instance, each in a turn of its own. They do not wait in the
+// actor's mailbox. So they neither fill a bounded one, nor reach the next instance.
 type Stream struct {
 	instance *Instance
 	ctx      context.Context
-	// next has the continuation for the next message, when the actor has handled the last one.
-	next chan continuation
-	// message and hasPanicked pass between the sender and the actor, along with the continuation.
-	message     any
-	hasPanicked bool
+	// taken has a token when the actor has taken the waiting messages, or has found none.
+	taken chan struct{}
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	waiting             []any
+	waitingBytes, limit int
+	// idle is the continuation for the next message, while the actor has none to handle.
+	idle continuation
+
+	// The actor's turns own the rest.
+
+	// batch has the messages that the actor has taken at takenAt. It has handled those before next.
+	batch            []any
+	next, batchBytes int
+	takenAt          time.Time
+	// runStart and runTurns describe the turns since the mailbox last had its chance.
+	runStart time.Time
+	runTurns int
+	// continueRun asks for the next turn of a run.
+	continueRun func()
 }
 
 // Stream returns a stream that ends with ctx, which must end with the instance.
 func (i *Instance) Stream(ctx context.Context) *Stream {
-	s := &Stream{instance: i, ctx: ctx, next: make(chan continuation, 1)}
-	s.arm()
+	s := &Stream{instance: i, ctx: ctx, taken: make(chan struct{}, 1)}
+	s.idle, s.continueRun = i.await(s.beginRun), i.repeater(s.deliver)
 	context.AfterFunc(ctx, s.disarm)
 	return s
 }
 
-// Send delivers a message, and waits until the actor has handled it. It reports whether the stream
-// continues. One goroutine calls it, outside the actor's turns.
-func (s *Stream) Send(message any) bool {
-	c, ok := s.take()
-	if !ok {
-		return false
+// Send delivers a message of about so many bytes, and waits until there is room for another one. It
+// reports whether the stream continues. One goroutine calls it, outside the actor's turns.
+func (s *Stream) Send(message any, bytes int) bool {
+	s.mu.Lock()
+	s.waiting, s.waitingBytes = append(s.waiting, message), s.waitingBytes+bytes
+	idle, isFull := s.idle, s.waitingBytes >= s.limit
+	s.idle = continuation{}
+	s.mu.Unlock()
+	if idle.pid != nil {
+		s.resume(idle)
 	}
-	s.message = message
-	c.complete()
-	if c, ok = s.take(); ok {
-		s.put(c)
-	}
-	if ok && s.hasPanicked {
-		s.awaitSupervisor()
+	if isFull {
+		s.wait(func() bool { return len(s.waiting) == 0 })
 	}
 	return s.ctx.Err() == nil
+}
+
+// Flush waits until the actor has handled all messages, or the stream ends.
+func (s *Stream) Flush() { s.wait(func() bool { return s.idle.pid != nil }) }
+
+func (s *Stream) wait(isDone func() bool) {
+	for s.ctx.Err() == nil {
+		s.mu.Lock()
+		done := isDone()
+		s.mu.Unlock()
+		if done {
+			return
+		}
+		select {
+		case <-s.taken:
+		case <-s.ctx.Done():
+		}
+	}
+}
+
+// resume leads to the turn of a continuation, unless the stream has ended.
+func (s *Stream) resume(c continuation) {
+	if s.ctx.Err() == nil {
+		c.complete()
+	} else {
+		s.instance.ctx.ActorSystem().ProcessRegistry.Remove(c.pid)
+	}
+}
+
+// disarm removes a continuation that is not needed any more from the actor system.
+func (s *Stream) disarm() {
+	s.mu.Lock()
+	idle := s.idle
+	s.idle = continuation{}
+	s.mu.Unlock()
+	if idle.pid != nil {
+		s.resume(idle)
+	}
 }
 
 // awaitSupervisor waits until an actor that has panicked takes messages from its mailbox again.
@@ -58,45 +128,69 @@ func (s *Stream) awaitSupervisor() {
 	}
 }
 
-// deliver runs in a turn of the actor.
+// beginRun runs in a turn of the actor, as do all methods below.
+func (s *Stream) beginRun() {
+	s.runStart, s.runTurns = time.Now(), 0
+	s.deliver()
+}
+
 func (s *Stream) deliver() {
-	if s.ctx.Err() != nil {
+	if !s.hasNext() {
 		return
 	}
-	message := s.message
-	s.message, s.hasPanicked = nil, true
-	defer s.arm()
+	message, hasPanicked := s.batch[s.next], true
+	s.batch[s.next] = nil
+	s.next++
+	defer func() { s.proceed(hasPanicked) }()
 	// A decorated context does not lead to the middleware and the receive timeout.
 	if invoker, ok := s.instance.ctx.(actor.MessageInvoker); ok {
 		invoker.InvokeUserMessage(message)
 	} else {
 		s.instance.ctx.Receive(actor.WrapEnvelope(message))
 	}
-	s.hasPanicked = false
+	hasPanicked = false
 }
 
-func (s *Stream) arm() { s.put(s.instance.await(s.deliver)) }
+// proceed asks for the next turn. It is a new one, so that a Stop in this one comes first.
+func (s *Stream) proceed(hasPanicked bool) {
+	switch s.runTurns++; {
+	case hasPanicked:
+		c := s.instance.await(s.beginRun)
+		go func() { s.awaitSupervisor(); s.resume(c) }()
+	case !s.hasNext():
+	case s.runTurns == runTurnsMax || time.Since(s.runStart) >= runTimeMax:
+		go s.resume(s.instance.await(s.beginRun))
+	default:
+		s.continueRun()
+	}
+}
 
-func (s *Stream) put(c continuation) {
-	if s.next <- c; s.ctx.Err() != nil {
+// hasNext reports whether there is a message to deliver. If not, the stream is idle or has ended.
+func (s *Stream) hasNext() bool {
+	if s.ctx.Err() == nil && s.next == len(s.batch) {
+		s.takeBatch()
+	}
+	if s.ctx.Err() != nil {
 		s.disarm()
+		return false
 	}
+	return len(s.batch) > 0
 }
 
-func (s *Stream) take() (c continuation, ok bool) {
-	select {
-	case c = <-s.next:
-		return c, true
-	case <-s.ctx.Done():
-		return c, false
+func (s *Stream) takeBatch() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	if len(s.batch) > 0 {
+		speed := float64(leadTime) / float64(max(1, now.Sub(s.takenAt)))
+		s.limit = int(min(waitingBytesMax, speed*float64(s.batchBytes)))
 	}
-}
-
-// disarm removes a continuation that is not needed any more from the actor system.
-func (s *Stream) disarm() {
+	s.batch, s.next, s.batchBytes, s.takenAt = s.waiting, 0, s.waitingBytes, now
+	if s.waiting, s.waitingBytes = nil, 0; len(s.batch) == 0 {
+		s.idle = s.instance.await(s.beginRun)
+	}
 	select {
-	case c := <-s.next:
-		s.instance.ctx.ActorSystem().ProcessRegistry.Remove(c.pid)
+	case s.taken <- struct{}{}:
 	default:
 	}
 }

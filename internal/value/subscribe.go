@@ -19,6 +19,9 @@ type subscription func(ctx context.Context, send sender) error
 // A sender passes a command with its encoded result to a subscriber.
 type sender func(c raft.Command, o codec.Origin, result []byte) error
 
+// messageBytes is the size of a message to a subscriber without its command and result.
+const messageBytes = 128
+
 // Subscribe sends the actor a message for each command from now on, and maybe a last one with the
 // cause of the end. applied and ended make these messages.
 func (v *Value) Subscribe(
@@ -35,7 +38,8 @@ func (v *Value) Subscribe(
 	s := v.source.subscribe(v.reading.Get(instance), v.proposer.starts)
 	send := func(c raft.Command, o codec.Origin, result []byte) error {
 		command, err := v.decodeCommand(c, o)
-		if err == nil && !stream.Send(applied(c.Index, command, replyOf(result))) {
+		bytes := messageBytes + len(c.Data) + len(result)
+		if err == nil && !stream.Send(applied(c.Index, command, replyOf(result)), bytes) {
 			return context.Canceled
 		}
 		return err
@@ -45,7 +49,8 @@ func (v *Value) Subscribe(
 		defer cancel()
 		err := async.ErrGoexit
 		defer func() {
-			stream.Send(ended(fmt.Errorf("raftactor: following %q: %w", v.group.Name(), err)))
+			stream.Send(ended(fmt.Errorf("raftactor: following %q: %w", v.group.Name(), err)), 0)
+			stream.Flush()
 		}()
 		err = v.run(life, s, send)
 		if v.group.Running().Err() != nil {
