@@ -72,6 +72,9 @@ func (c *conn) run() error {
 		return err
 	}
 	defer c.t.removeConn(c)
+	if c.remote.kind == entriesConn {
+		c.frames.keptBytesMax = keptEntriesBytesMax
+	}
 	written := make(chan struct{})
 	go func() {
 		defer close(written)

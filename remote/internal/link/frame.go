@@ -77,8 +77,10 @@ func (c *coder) frame() []byte {
 type frameReader struct {
 	in       *bufio.Reader
 	bytesMax int
-	limited  io.LimitedReader
-	buffer   bytes.Buffer
+	// keptBytesMax is the largest buffer that is used again. The writer has the same limit.
+	keptBytesMax int
+	limited      io.LimitedReader
+	buffer       bytes.Buffer
 	// readLarge reads a frame of more than smallBytesMax, unless it is nil.
 	readLarge func(length int) (*coder, error)
 }
@@ -86,12 +88,15 @@ type frameReader struct {
 const (
 	readBufferBytes = 64 << 10
 	smallBytesMax   = 320 << 10 // more than any frame with several items
-	// keptBytesMax is the largest buffer that a connection keeps for the next frame.
-	keptBytesMax = 1 << 20
+	// A connection keeps its buffers for the next frame up to these sizes. One with entries needs
+	// room for a full message, which has a little more than 1 MiB.
+	keptBytesMax, keptEntriesBytesMax = 1 << 20, 2 << 20
 )
 
 func newFrameReader(conn io.Reader, bytesMax int) *frameReader {
-	return &frameReader{in: bufio.NewReaderSize(conn, readBufferBytes), bytesMax: bytesMax}
+	return &frameReader{
+		in: bufio.NewReaderSize(conn, readBufferBytes), bytesMax: bytesMax, keptBytesMax: keptBytesMax,
+	}
 }
 
 // read returns the next frame, which is valid until the next call. Its memory grows only as the
@@ -109,7 +114,7 @@ func (r *frameReader) read() (*coder, error) {
 	if length > smallBytesMax && r.readLarge != nil {
 		return r.readLarge(int(length))
 	}
-	if r.buffer.Reset(); r.buffer.Cap() > keptBytesMax {
+	if r.buffer.Reset(); r.buffer.Cap() > r.keptBytesMax {
 		r.buffer = bytes.Buffer{}
 	}
 	r.limited = io.LimitedReader{R: r.in, N: int64(length)}

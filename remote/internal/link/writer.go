@@ -2,6 +2,7 @@ package link
 
 import (
 	"runtime"
+	"slices"
 
 	"example.com/raftactor/raftpb"
 )
@@ -50,7 +51,7 @@ func (w *writer) write() error {
 			lastSender = w.items[0].sender
 			runtime.Gosched() // other groups have their turns, and fill the next frame
 		}
-		if cap(f.data) > keptBytesMax {
+		if cap(f.data) > w.frames.keptBytesMax {
 			f.data = nil
 		}
 	}
@@ -75,6 +76,7 @@ func (w *writer) nextFrame() *coder {
 	*f = *newFrame(f.data)
 	for i := range w.items {
 		if next := &w.items[i]; next.part == (span{}) {
+			f.data = slices.Grow(f.data, next.bytes)
 			w.encode(f, next)
 		} else {
 			w.cutter.addFragment(f, next, w.encode)
