@@ -115,8 +115,8 @@ type Limits struct {
 	// and the protocol repeats them. Default 64 MiB.
 	PeerBytesMax int
 	// SnapshotEntries is the number of applied entries between two snapshots. With [Unlimited], the
-	// member takes a snapshot only on request, or when the store needs space. The default is 65,536,
-	// or one for each 256 bytes of the last snapshot if that is more.
+	// member takes a snapshot only on request, or when the store needs space. The default is
+	// 65,536, or one for each 256 bytes of the last snapshot if that is more.
 	SnapshotEntries int
 	// RetainEntries is the number of entries that stay in the log although the snapshot covers
 	// them, unless the store needs their files. A negative number means none. Default 4,096.

@@ -84,8 +84,9 @@ const (
 
 const noSpaceRemedy = "enlarge the volume, or delete a group or files of other programs"
 
-// makingRoom rejects a command while snapshots may still make room. Clients try again.
-var makingRoom = reject.Overloaded("a disk has little room, and its store is making more")
+// makingRoom rejects a command while there may soon be room. Clients try again.
+var makingRoom = reject.Overloaded("a disk has little room: its store is making more, or the " +
+	"leader waits for a successor that has room")
 
 // take takes the room for a command at the leader, or returns its rejection.
 func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *Rejected {

@@ -63,8 +63,8 @@ type Config struct {
 	ReadsMax int
 
 	// SnapshotEntries is the number of applied entries between two snapshots. The default is 65536,
-	// or one for each 256 bytes of the last snapshot if that is more. With [Unlimited], the node takes
-	// snapshots only on request, and for [RequestCompaction].
+	// or one for each 256 bytes of the last snapshot if that is more. With [Unlimited], the node
+	// takes snapshots only on request, and for [RequestCompaction].
 	SnapshotEntries int
 	// RetainEntries is the number of entries that stay in the log although the snapshot covers
 	// them, for followers that are slightly behind. [RequestCompaction] overrides it. Default 4096.

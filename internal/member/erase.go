@@ -145,13 +145,22 @@ func (m *Member) erasureError(err error) error {
 // closeAfterLeaving closes a member whose removal is committed, and deletes its durable data. If
 // ctx ends first, that continues in the background.
 func (m *Member) closeAfterLeaving(ctx context.Context) error {
-	if !m.host.IsDurable() || m.Present().Err() != nil { // or again
+	e := m.ending.leaving.Load()
+	if e == nil && (!m.host.IsDurable() || m.Present().Err() != nil) {
 		return m.Close(ctx)
 	}
-	e, closed := m.erase(true), make(chan error, 1)
+	if e == nil { // a repeated call has the same result, because the member is closed then
+		e = m.erase(true)
+		m.ending.leaving.Store(e)
+	}
+	closed := make(chan error, 1)
 	go func() {
 		<-e.ended
-		closed <- errors.Join(e.err, m.Close(context.Background()))
+		err := e.err
+		if err != nil {
+			err = fmt.Errorf("%w; remove the cause, open the group again, and call Leave", err)
+		}
+		closed <- errors.Join(err, m.Close(context.Background()))
 	}()
 	select {
 	case err := <-closed:

@@ -26,6 +26,8 @@ type ending struct {
 	keeper keeper.Keeper
 	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
 	doubtsDeletion atomic.Bool
+	// leaving is the erasure of Leave, also after it has failed.
+	leaving atomic.Pointer[erasure]
 
 	// Guarded by the mutex of the process.
 
