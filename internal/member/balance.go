@@ -94,7 +94,7 @@ func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
 	members := b.process.running()
 	if b.process.isDrained.Load() {
 		leaders := leadersOf(members)
-		return len(leaders), len(handOverAll(context.Background(), leaders)), false
+		return len(leaders), len(handOverAll(context.Background(), leaders, whileDrained)), false
 	}
 	// Idle members share the disk, and would notice its stall only in their elections.
 	if slices.ContainsFunc(members, func(m *Member) bool { return m.doubtsDisk.Load() }) {

@@ -29,7 +29,7 @@ func (p *process) drain(ctx context.Context) error {
 		m.updateFitness()
 	}
 	for {
-		failures := handOverAll(ctx, p.running())
+		failures := handOverAll(ctx, p.running(), onDrain)
 		if len(failures) == 0 {
 			return nil
 		}

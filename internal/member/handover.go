@@ -16,12 +16,25 @@ import (
 
 var errNoOtherVoter = fmt.Errorf("%w: there is no other voter", raft.ErrFailedPrecondition)
 
+// An occasion is the reason for a handover. Each one asks more of the successor than the last.
+type occasion int
+
+const (
+	// onStepDown: any voter that may lead will do.
+	onStepDown occasion = iota
+	// onDrain: the voter must be in another process that is not drained.
+	onDrain
+	// whileDrained: the voter must also be fit. Nobody waits for this handover, and it is repeated
+	// without end. An unfit voter would lose the election, or hand the leadership back, each time.
+	whileDrained
+)
+
 // StepDown transfers the leadership to another voter, if this member leads. Neither the balancer
 // nor the member's priority takes it back.
 func (m *Member) StepDown(ctx context.Context) error {
 	m.hasSteppedDown.Store(true)
 	m.updateFitness()
-	err := m.handOver(ctx, &peers{}, false)
+	err := m.handOver(ctx, &peers{}, onStepDown)
 	if errors.Is(err, errNoOtherVoter) {
 		return fmt.Errorf("raftactor: stepping down: %w", err)
 	}
@@ -29,12 +42,12 @@ func (m *Member) StepDown(ctx context.Context) error {
 }
 
 // handOverAll hands over the leaderships of members, and returns an error for each that remains.
-func handOverAll(ctx context.Context, members []*Member) (failures []error) {
+func handOverAll(ctx context.Context, members []*Member, why occasion) (failures []error) {
 	var mu sync.Mutex // guards failures
 	var known peers
 	parallel.Each(len(members), transfersMax, func(k int) {
 		m := members[k]
-		err := m.handOver(ctx, &known, true)
+		err := m.handOver(ctx, &known, why)
 		if err != nil && m.Running().Err() == nil && m.ownStatus().GetRole() == raft.Status_LEADER {
 			mu.Lock()
 			defer mu.Unlock()
@@ -44,9 +57,8 @@ func handOverAll(ctx context.Context, members []*Member) (failures []error) {
 	return failures
 }
 
-// handOver transfers the leadership to another voter, if this member leads. For a drain, the voter
-// must be in another process that is not drained.
-func (m *Member) handOver(ctx context.Context, known *peers, isDrain bool) error {
+// handOver transfers the leadership to another voter, if this member leads.
+func (m *Member) handOver(ctx context.Context, known *peers, why occasion) error {
 	own := m.ownStatus() // which needs no time, so that an ended ctx fails for leaders only
 	if own == nil {
 		_, err := m.Status(ctx)
@@ -55,7 +67,7 @@ func (m *Member) handOver(ctx context.Context, known *peers, isDrain bool) error
 	if own.Role != raft.Status_LEADER {
 		return nil
 	}
-	successors, err := m.successors(ctx, known, own, isDrain)
+	successors, err := m.successors(ctx, known, own, why)
 	for _, id := range successors {
 		err = m.Client().TransferLeadershipFor(ctx, id, raft.TransferLeadership_YIELD)
 		if err == nil {
@@ -68,9 +80,10 @@ func (m *Member) handOver(ctx context.Context, known *peers, isDrain bool) error
 // successors returns the voters that may take the leadership, in the order in which to try them.
 // The error is the reason why there may be none.
 func (m *Member) successors(
-	ctx context.Context, known *peers, own *raft.Status, isDrain bool,
+	ctx context.Context, known *peers, own *raft.Status, why occasion,
 ) (ids []raft.ID, err error) {
 	err = errNoOtherVoter
+	isDrain := why != onStepDown
 	for _, info := range bestFirst(own.Members) {
 		voter := raft.Member{ID: raft.ID(info.Id), Address: info.Address}
 		if !info.Voter || voter.ID == m.id {
@@ -96,6 +109,8 @@ func (m *Member) successors(
 			err = failure
 		case isDrain && status != nil && raftstatus.Has(status, raft.Problem_DRAINED):
 			err = fmt.Errorf("%s is drained, too", voter.Address)
+		case why == whileDrained && info.Unfit:
+			err = fmt.Errorf("%s is unfit to lead", voter.Address)
 		default: // the transfer shows any other failure
 			ids = append(ids, voter.ID)
 		}

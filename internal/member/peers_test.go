@@ -124,7 +124,7 @@ func TestAHigherPriorityAsksAnOlderLeader(t *testing.T) {
 func TestALeaderHandsOverToTheOldRelease(t *testing.T) {
 	u := newUpgrade(t, "3", 1)
 	members := u.process.running()
-	if failures := handOverAll(t.Context(), members); len(failures) > 0 {
+	if failures := handOverAll(t.Context(), members, onDrain); len(failures) > 0 {
 		t.Fatal(failures)
 	}
 	for _, m := range members {

@@ -1,0 +1,43 @@
+package producttest
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+)
+
+// A voter with a slow disk loses the election of a transfer, or stalls and gives way again.
+func TestADrainedLeaderWaitsUntilItsOnlySuccessorIsFit(t *testing.T) {
+	withTrio(t, [3]int{1, raftactor.NeverLeads, 0}, func(w *trio) {
+		use := func(d time.Duration) { // seldom, so that the slow voter catches up
+			for start := time.Now(); time.Since(start) < d; time.Sleep(3 * time.Second) {
+				w.write(1, 150*time.Millisecond)
+			}
+		}
+		w.processes[2].Disk.SetSyncTime(900 * time.Millisecond)
+		ended, cancel := context.WithCancel(w.Context())
+		cancel()
+		expectError(w.T, raftactor.Drain(ended, w.processes[0].System), "still leads 1 ")
+		use(10 * time.Second)
+		term := w.status(1).Term
+		use(30 * time.Second)
+		if now := w.status(1).Term; now > term+2 {
+			w.Errorf("got %d elections, want those of one attempt at most", now-term)
+		}
+		w.heal()
+		w.awaitLeader(2, 2*time.Minute)
+	})
+}
+
+func TestADrainAlsoHandsOverToAnUnfitVoter(t *testing.T) {
+	withTrio(t, [3]int{1, raftactor.NeverLeads, 0}, func(w *trio) {
+		w.setApplyTime(2, 1500*time.Millisecond)
+		add(w.T, w.values[0], 1)
+		time.Sleep(2 * time.Second)
+		w.heal()
+		must(w.T, raftactor.Drain(timeout(w.T, time.Second), w.processes[0].System))
+		w.awaitLeader(2, 0)
+	})
+}
