@@ -102,6 +102,10 @@ type appliedStream struct {
 	// the lowest index that one of them has offered instead of next, or zero.
 	passed []*actor.PID
 	resume Index
+	// absent are the passed members that were down, and may be back. Before the stream ends with
+	// resume, it asks them once more, without pauses. isLastCall: it is doing that.
+	absent     []*actor.PID
+	isLastCall bool
 
 	// group is the id of the group to which next belongs, or zero. metOtherGroup: a passed member
 	// has another one.
@@ -122,6 +126,8 @@ type appliedSubscription struct {
 	member, subscriber *actor.PID
 	// isStarted: the member has confirmed the subscription. isReady: it has passed the last check.
 	isStarted, isReady bool
+	// hasTimedOut: the member was silent for the stream's timeout.
+	hasTimedOut bool
 	// silence is the time since the last message, as far as the stream has waited.
 	silence time.Duration
 	// number and bytes count the commands, up to granted and grantedBytes.
@@ -159,8 +165,15 @@ func (s *appliedStream) onFailure(ctx context.Context, member *actor.PID, resume
 	if s.next != 0 && resume > s.next && (s.resume == 0 || resume < s.resume) {
 		s.resume = resume
 	}
+	if resume == 0 && !s.present.hasTimedOut {
+		s.absent = append(s.absent, member)
+	}
+	pause := min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax)
+	if s.isLastCall {
+		pause = 0
+	}
 	s.messages, s.choices = nil, nil
-	_, _, err := s.receive(ctx, min(appliedPauseMin<<min(s.failures-1, 10), appliedPauseMax))
+	_, _, err := s.receive(ctx, pause)
 	if err == nil && s.client.deletion.isDeleted(s.group) {
 		return keeper.ErrDeleted
 	}
@@ -182,6 +195,10 @@ func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
 		}
 	}
 	switch {
+	case s.resume != 0 && !s.isLastCall:
+		isAbsent := func(m *actor.PID) bool { return slices.Contains(s.absent, m) }
+		s.passed, s.isLastCall = slices.DeleteFunc(s.passed, isAbsent), true
+		return s.nextMember(last)
 	case s.resume != 0:
 		return nil, &CompactedError{Requested: s.next, FirstAvailable: s.resume}
 	case s.metOtherGroup:
@@ -191,7 +208,10 @@ func (s *appliedStream) nextMember(last *actor.PID) (*actor.PID, error) {
 	return members[0], nil
 }
 
-func (s *appliedStream) endRound() { s.passed, s.resume, s.metOtherGroup = nil, 0, false }
+func (s *appliedStream) endRound() {
+	s.passed, s.resume, s.metOtherGroup = nil, 0, false
+	s.absent, s.isLastCall = nil, false
+}
 
 // staysAfter reports whether the stream keeps its member after a check.
 func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence time.Duration) bool {
@@ -286,6 +306,7 @@ func (s *appliedStream) onTimeout(sub *appliedSubscription) bool {
 	if sub.isStarted && sub.isReady { // its last message may be lost
 		s.chosen = sub.member
 	}
+	sub.hasTimedOut = true
 	return false
 }
 
