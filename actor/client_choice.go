@@ -37,14 +37,22 @@ func gradeOf(s *Status) grade {
 }
 
 // checkReadMember asks for the status of a member in another system for which a linearizable read
-// waits.
+// waits. A late read at a member that the client has left meanwhile is repeated at once.
 func (w *clientWorker) checkReadMember(now int64) {
 	c, route := w.client, w.client.route.Load()
 	if now < w.checkAt || route == nil || route.isLocal {
 		return
 	}
 	w.checkAt = now + lateTicks
-	if len(c.queries.matching(w.isLateRead)) > 0 {
+	isHere := false
+	for _, o := range c.queries.matching(w.isLateRead) {
+		if o.to.pid.Equal(route.pid) {
+			isHere = true
+		} else {
+			w.stopWaiting(o)
+		}
+	}
+	if isHere {
 		w.checked, w.checkAt = route, now+int64(memberCheckInterval/clientTick)
 		w.requestStatus(route.pid)
 	}

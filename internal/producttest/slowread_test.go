@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/simtest"
 )
 
 // readWithin requires that a member is ready, and that it serves a read within a time.
@@ -60,5 +62,25 @@ func TestALeaderIsNotReadyBeforeACommandWithoutAMajorityTimesOut(t *testing.T) {
 		if _, err := w.values[0].Propose(ctx, 1); err == nil || w.isReady(0) {
 			w.Errorf("got %v and the status %v, want a timeout and a problem", err, w.status(0))
 		}
+	})
+}
+
+// The result of the command makes the client look for the leader, while its read waits at the
+// member that it has used so far.
+func TestAClientsReadFollowsItsCommandsAwayFromASlowMember(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		client := connectSum(w.T, simtest.Of(w.T), w.processes[1])
+		must(w.T, client.Read(patient(w.T), func(*int) {}))
+		w.setApplyTime(1, 3*time.Second)
+		add(w.T, w.values[0], 1)
+		var reader sync.WaitGroup
+		reader.Go(func() {
+			if err := client.Read(timeout(w.T, time.Second), func(*int) {}); err != nil {
+				w.Error(err)
+			}
+		})
+		time.Sleep(time.Millisecond)
+		add(w.T, client, 1)
+		reader.Wait()
 	})
 }
