@@ -186,7 +186,8 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 			info.Priority = int32(peer.Fitness.Priority)
 			info.Unfit = peer.Fitness.Condition > node.ConditionFit
 			info.DiskStalled = peer.Fitness.DiskStalled
-			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled && !info.DiskStalled
+			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled &&
+				!info.DiskStalled
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))

@@ -35,7 +35,8 @@ func (g *Group) backupMember(ctx context.Context) *actor.PID {
 		return g.entries[0]
 	}
 	leader := raftstatus.Member(status, status.Leader).GetAddress()
-	isFull := raftstatus.HasFullDisk(status) || raftstatus.Has(status, raft.Problem_DISK_NEARLY_FULL)
+	isFull := raftstatus.HasFullDisk(status) ||
+		raftstatus.Has(status, raft.Problem_DISK_NEARLY_FULL)
 	switch {
 	case isFull && status.Leader != status.Id && leader != "":
 		return MembersAt(g.cfg.Name, leader)[0]

@@ -128,7 +128,8 @@ func (a *applier) applyFailed(first, last *machine.Command, err error) error {
 	}
 	return fmt.Errorf("raft: the machine failed to apply %s: %w; \"raftctl wal dump DIR "+
 		"--commands\" shows the command; remove the cause, or, if it fails on all members, "+
-		"restart all members with RAFTACTOR_SKIP=%s (Options.Skip), or with its index in Config.Skip%s",
+		"restart all members with RAFTACTOR_SKIP=%s (Options.Skip), or with its index in "+
+		"Config.Skip%s",
 		indices, err, a.skipSetting(index), stackOf(err))
 }
 
