@@ -170,7 +170,7 @@ func (p *segmentPool) fill(f vfs.File, size int64) error {
 			return errors.Join(f.Truncate(size), f.Sync())
 		}
 		_, err := f.WriteAt(zeros[:min(zeroBytes, size-at)], at)
-		if err == nil && p.throttled {
+		if isLast := at+zeroBytes >= size; err == nil && p.throttled && !isLast {
 			err = f.Sync()
 		}
 		if err != nil {

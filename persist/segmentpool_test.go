@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/replay/replaytest"
@@ -155,4 +157,35 @@ func TestFillingStopsWhenTheLogWaits(t *testing.T) {
 		t.Errorf("%d pieces were written of a spare with %d bytes, want 3 of %d", written, size, s.size)
 	}
 	must(t, f.Close())
+}
+
+// Large commands on a slow disk: each batch needs a new segment. Its file must be ready by then.
+func TestANewSegmentDelaysABatchByFourSyncs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const syncTime = 10 * time.Millisecond
+		disk := &plantedFS{FS: simfs.New()}
+		disk.sync = func(f vfs.File, _ string) error {
+			time.Sleep(syncTime)
+			return f.Sync()
+		}
+		disk.syncDir = func(dir string) error {
+			time.Sleep(syncTime)
+			return disk.FS.SyncDir(dir)
+		}
+		opts := withWriter(disk.FS, 1)
+		opts.fs = disk
+		s := mustOpen(t, useDir, opts)
+		defer s.Close()
+		m := mustMember(t, s, "g", 1)
+		for round := range 5 {
+			appendSome(t, m, 1, 1, int(opts.SegmentBytes/2), node.EntryCommand)
+			start, done := time.Now(), make(chan error, 1)
+			if !m.Sync(uint64(round+1), func(_ uint64, err error) { done <- err }) {
+				must(t, <-done)
+			}
+			if syncs := time.Since(start) / syncTime; round > 0 && syncs != 1+4 {
+				t.Errorf("batch %d takes the time of %d syncs, want 5", round+1, syncs)
+			}
+		}
+	})
 }

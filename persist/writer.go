@@ -109,9 +109,8 @@ func (s *Store) write(b *writeBatch) error {
 	}
 	s.logRoom.restBytes.Store(w.restBytes())
 	s.watermarkWritten = false
-	if !s.nextPrepared { // early, so that there is time to fill the file slowly
-		s.nextPrepared = true
-		s.prepareSpare(segmentBytesMin)
+	if !s.nextPrepared {
+		s.prepareNext()
 	}
 	return s.complete(b, at)
 }
@@ -159,13 +158,13 @@ func (s *Store) rotate(room int64) error {
 	if err := s.beginWhenRoom(end, opening.bytes()+room); err != nil {
 		return err
 	}
+	s.prepareNext()
 	if err := w.write(opening); err != nil {
 		return err
 	}
 	if err := w.endSegment(end); err != nil {
 		return err
 	}
-	s.nextPrepared = false
 	if s.monitor != nil {
 		s.monitor.measureRoom() // a fast log fills several segments between two checks
 	}
@@ -174,6 +173,13 @@ func (s *Store) rotate(room int64) error {
 	s.requestCompaction()
 	s.chooseLaggards()
 	return nil
+}
+
+// prepareNext prepares the file for the next segment. It begins early, so that there is time to
+// fill the file slowly, and so that even the next batch finds it ready.
+func (s *Store) prepareNext() {
+	s.nextPrepared = true
+	s.prepareSpare(segmentBytesMin)
 }
 
 // checkpoint returns the first records of a segment: the durable state of all members, without
