@@ -9,7 +9,7 @@ import (
 var errMalformed = errors.New("malformed frame")
 
 // A coder encodes values, or decodes them. So one function describes the fields of a type for both
-// directions, in the order of PROTOCOL.md.
+// directions, in the order of PROTOCOL.md. An encoder only reads the values: they may be shared.
 //
 // Fields may be added at the end of a section. A decoder skips those that it does not know, and
 // decodes missing ones as zero.
@@ -94,13 +94,14 @@ func fixed[T ~uint64](c *coder, v *T) {
 
 func (c *coder) int(v *int64) {
 	u := uint64(*v)
-	uvarint(c, &u)
-	*v = int64(u)
+	if uvarint(c, &u); c.decodes {
+		*v = int64(u)
+	}
 }
 
 // size codes an integer that is not negative.
 func (c *coder) size(v *int64) {
-	if c.int(v); *v < 0 {
+	if c.int(v); c.decodes && *v < 0 {
 		*v = 0
 		c.fail()
 	}
@@ -111,8 +112,9 @@ func (c *coder) bool(v *bool) {
 	if *v {
 		u = 1
 	}
-	uvarint(c, &u)
-	*v = u != 0
+	if uvarint(c, &u); c.decodes {
+		*v = u != 0
+	}
 }
 
 // bytes decodes a slice of the input.

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"sync"
 	"testing"
 
 	"example.com/raftactor/node"
@@ -226,4 +227,24 @@ func FuzzFramesAreHarmless(f *testing.F) {
 			t.Errorf("got %d allocated bytes for %d, want at most %d", got, len(data), want)
 		}
 	})
+}
+
+// The queue, and the writers of other connections, read a message while it is encoded. The race
+// detector finds an encoder that writes to it.
+func TestEncodingOnlyReadsAnEnvelope(t *testing.T) {
+	e := randomEnvelope(rand.New(rand.NewPCG(1, 2)))
+	e.Room = &node.DiskRoom{WantedBytes: 1, IsFull: true}
+	var frames [2][]byte
+	var writers sync.WaitGroup
+	for k := range frames {
+		writers.Go(func() {
+			f := newFrame(nil)
+			f.encodeEnvelope(e, nil)
+			frames[k] = f.frame()
+		})
+	}
+	writers.Wait()
+	if !bytes.Equal(frames[0], frames[1]) {
+		t.Errorf("two encodings differ:\n%x\n%x", frames[0], frames[1])
+	}
 }
