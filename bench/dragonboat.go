@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -40,7 +41,7 @@ func dragonboatContender(name string, kinds []kind, logDB dconfig.LogDBFactory, 
 		name:  "dragonboat-" + name,
 		kinds: kinds,
 		settings: "dragonboat v4.0.0-20250723143628-076c7f6497dc, " + settings + ". A regular state machine, sessions without " +
-			"deduplication, the default expert settings, a tick of 100 ms, heartbeats each tick and elections after ten as its " +
+			"deduplication, one shard of its log and engine for every four cores, a tick of 100 ms, heartbeats each tick and elections after ten as its " +
 			"documentation has them, CheckQuorum and PreVote, no automatic snapshots; idle groups quiesce (W5).",
 		start: func(p plan) ([]replica, error) { return startDragonboat(p, logDB) },
 	}
@@ -91,7 +92,7 @@ type dragonboatReplica struct {
 
 func startDragonboatReplica(p plan, number uint64, members map[uint64]dragonboat.Target, logDB dconfig.LogDBFactory,
 ) (*dragonboatReplica, error) {
-	expert := dconfig.GetDefaultExpertConfig()
+	expert := dragonboatExpertSettings()
 	expert.LogDBFactory = logDB
 	dir := p.members[number-1].dir
 	if p.kind == inMemory {
@@ -120,6 +121,15 @@ func startDragonboatReplica(p plan, number uint64, members map[uint64]dragonboat
 		}
 	}
 	return r, nil
+}
+
+// dragonboatExpertSettings has one shard of the log and of the engine for every four cores. The
+// default is 16, for large servers. On a small machine, each of those has its own small syncs.
+func dragonboatExpertSettings() dconfig.ExpertConfig {
+	expert, shards := dconfig.GetDefaultExpertConfig(), uint64(min(max(runtime.NumCPU()/4, 1), 16))
+	expert.LogDB.Shards, expert.Engine.ExecShards = shards, shards
+	expert.Engine.CommitShards, expert.Engine.ApplyShards = shards, shards
+	return expert
 }
 
 func dragonboatSettings(shard, number uint64, groups int) dconfig.Config {

@@ -32,7 +32,7 @@ func openDragonboatHost(p plan) (host, error) {
 	own := p.members[p.here[0]-1]
 	nodeHost, err := dragonboat.NewNodeHost(dconfig.NodeHostConfig{
 		NodeHostDir: own.dir, RaftAddress: own.address,
-		RTTMillisecond: uint64(dragonboatTick.Milliseconds()), Expert: dconfig.GetDefaultExpertConfig(),
+		RTTMillisecond: uint64(dragonboatTick.Milliseconds()), Expert: dragonboatExpertSettings(),
 	})
 	if err != nil {
 		return nil, err
