@@ -13,7 +13,8 @@ type cell struct {
 	PayloadBytes int
 	Outstanding  int
 	Groups       int
-	Keys         int      `json:",omitempty"` // of the workloads state and kv
+	Keys         int      `json:",omitempty"` // of the workloads state, kv and snapshots
+	PerSecond    int      `json:",omitempty"` // of a fixed load
 	Scenario     scenario `json:",omitempty"` // of the workload failover
 }
 
@@ -23,23 +24,29 @@ type workload struct {
 	kind  kind
 	reads bool
 	idle  bool
-	about string // for the headings of the tables
+	// perSecond is the default rate of a fixed load. Other loads go as fast as they can.
+	perSecond int
+	about     string // for the headings of the tables of loads
+	// columns are those of its table, if that is a list of its series.
+	columns []metric
 	// rows are those of its table, if its measurements have Figures.
 	rows []row
 }
 
 var workloads = []workload{
-	{name: "W1", kind: inMemory, about: "three replicas in one process, in memory"},
-	{name: "W2", kind: inProcess, about: "three replicas in one process, TCP, durable"},
+	{name: "W1", kind: inMemory, about: "one process, in memory"},
+	{name: "W2", kind: inProcess, about: "one process, TCP, durable"},
 	{name: "W3", kind: inProcesses, about: "three processes, TCP, durable"},
-	{name: "W5", kind: inMemory, idle: true, about: "idle groups of three replicas, in one process, in memory"},
-	{name: "R1", kind: inMemory, reads: true, about: "linearizable reads on the leader; replicas as in W1"},
-	{name: "R2", kind: inProcess, reads: true, about: "linearizable reads on the leader; replicas as in W2"},
-	{name: "R3", kind: inProcesses, reads: true, about: "linearizable reads on the leader; replicas as in W3"},
-	{name: "failover", kind: inFailover, about: "how long writes stop when the leader's process ends; replicas as in W3"},
-	{name: "state", kind: inState, rows: stateRows, about: "one durable member with a large state"},
-	{name: "kv", kind: inService, rows: kvRows, about: "a key-value store in three processes, by its usual client"},
-	{name: "groups", kind: inGroups, rows: groupsRows, about: "many durable groups in three processes"},
+	{name: "W5", kind: inMemory, idle: true, columns: idleColumns},
+	{name: "R1", kind: inMemory, reads: true, about: "one process, in memory"},
+	{name: "R2", kind: inProcess, reads: true, about: "one process, TCP"},
+	{name: "R3", kind: inProcesses, reads: true, about: "three processes, TCP"},
+	{name: "latency", kind: inProcesses, perSecond: 25_000, columns: latencyColumns},
+	{name: "snapshots", kind: inSnapshots, perSecond: 10_000, columns: snapshotsColumns},
+	{name: "failover", kind: inFailover, columns: failoverColumns},
+	{name: "state", kind: inState, rows: stateRows},
+	{name: "kv", kind: inService, rows: kvRows},
+	{name: "groups", kind: inGroups, rows: groupsRows},
 }
 
 // workloadNamed finds a workload; the flags have been checked.
@@ -66,16 +73,12 @@ func (c cell) String() string {
 		return fmt.Sprintf("%s, %s groups", c.Workload, grouped(c.Groups))
 	case c.Keys > 0:
 		return fmt.Sprintf("%s, %s keys", c.Workload, grouped(c.Keys))
+	case c.PerSecond > 0:
+		return fmt.Sprintf("%s, %s", c.Workload, c.heading())
 	case w.kind == inFailover:
 		return fmt.Sprintf("%s, %s", c.Workload, c.Scenario)
 	}
 	return fmt.Sprintf("%s, %d bytes, %d outstanding", c.Workload, c.PayloadBytes, c.Outstanding)
-}
-
-// sharesTurn reports whether two cells are loads that differ only in the number in flight.
-func (c cell) sharesTurn(other cell) bool {
-	other.Outstanding = c.Outstanding
-	return c == other
 }
 
 // settling is how many times as long a turn warms up where large commands go to disk: until logs
@@ -90,6 +93,15 @@ func (c cell) warmUp(usual time.Duration) time.Duration {
 	return usual
 }
 
+// duration is how long a load of this cell is measured, where others are for that long. The small
+// state of the workload snapshots is only a baseline, and gets a quarter.
+func (c cell) duration(usual time.Duration) time.Duration {
+	if c.PerSecond > 0 && c.Keys == smallKeys {
+		return usual / 4
+	}
+	return usual
+}
+
 // A job is one turn of one contender.
 type job struct {
 	Cell cell
@@ -100,6 +112,7 @@ type job struct {
 	Contender         string
 	WarmUp, Duration  time.Duration
 	Settle, TurnLimit time.Duration // of the workload groups
+	SkipsIdle         bool          // of the workload groups
 	Dir               string        // an empty directory for durable stores
 	Program           string        // the result of the contender's build
 	Profiles          profiles
@@ -114,9 +127,10 @@ type measurement struct {
 	Requests uint64  `json:"requests"`
 	Seconds  float64 `json:"seconds"`
 	// PerSecond is Requests in a second.
-	PerSecond float64 `json:"per_second"`
-	P50Micros float64 `json:"p50_us"`
-	P99Micros float64 `json:"p99_us"`
+	PerSecond     float64 `json:"per_second"`
+	P50Micros     float64 `json:"p50_us"`
+	P99Micros     float64 `json:"p99_us"`
+	LongestMicros float64 `json:"longest_us"`
 	// CPUMicros is CPU time for each request, which is as many seconds for a
 	// million; of all processes.
 	CPUMicros   float64 `json:"cpu_us_per_request"`
@@ -125,6 +139,10 @@ type measurement struct {
 	PeakBytes   float64 `json:"peak_bytes"`
 	// Then has the results of the job's further loads, until the driver has filed them.
 	Then []measurement `json:"then,omitempty"`
+	// The workload snapshots adds the number of the leader's snapshots, and describes the last one.
+	Snapshots       int     `json:"snapshots,omitempty"`
+	SnapshotBytes   float64 `json:"snapshot_bytes,omitempty"`
+	SnapshotSeconds float64 `json:"snapshot_seconds,omitempty"`
 	// Idle groups have these instead.
 	IdleCPUPercent     float64 `json:"idle_cpu_percent"` // of one core, all groups
 	BytesPerGroup      float64 `json:"bytes_per_group"`

@@ -37,7 +37,7 @@ type library struct {
 var chartLibraries = []library{
 	{"raftactor.Open, JSON", true, openJSON.name},
 	{"raftactor, raft.Client", true, ownName},
-	{"etcd-io/raft", false, "etcd-io/raft"},
+	{"etcd-io/raft", false, "etcd-io/raft*"},
 	{"hashicorp/raft", false, "hashicorp-*"},
 	{"dragonboat", false, "dragonboat-*"},
 }

@@ -21,11 +21,11 @@ type replicaRequest struct {
 
 // A replicaStart is a plan, as it travels.
 type replicaStart struct {
-	Contender                         string
-	Kind                              kind
-	Number                            uint64 // 0: a client without a replica
-	Addresses, Dirs                   []string
-	PayloadBytes, Outstanding, Groups int
+	Contender               string
+	Kind                    kind
+	Number                  uint64 // 0: a client without a replica
+	Addresses, Dirs         []string
+	Groups, SnapshotEntries int
 }
 
 // A replicaReply answers a replicaRequest.
@@ -47,7 +47,7 @@ type child struct {
 func newReplicaStart(contender string, p plan, number uint64) *replicaStart {
 	s := &replicaStart{
 		Contender: contender, Kind: p.kind, Number: number,
-		PayloadBytes: p.payloadBytes, Outstanding: p.outstanding, Groups: p.groups,
+		Groups: p.groups, SnapshotEntries: p.snapshotEntries,
 	}
 	for _, m := range p.members {
 		s.Addresses, s.Dirs = append(s.Addresses, m.address), append(s.Dirs, m.dir)
@@ -145,7 +145,7 @@ func beReplica() error {
 
 func (s *replicaStart) plan() plan {
 	p := plan{
-		kind: s.Kind, here: []uint64{s.Number}, payloadBytes: s.PayloadBytes, outstanding: s.Outstanding, groups: s.Groups,
+		kind: s.Kind, here: []uint64{s.Number}, groups: s.Groups, snapshotEntries: s.SnapshotEntries,
 		log: os.Stderr,
 	}
 	for i := range s.Addresses {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -15,8 +16,11 @@ type contender struct {
 	name string
 	// kinds are the deployments that it can do.
 	kinds []kind
-	// settings says how it was set up and why: the footnote of the table.
-	settings string
+	// isVariant marks a contender that differs from another one only in the form of its writes. It
+	// takes part only in W1 to W3.
+	isVariant bool
+	// hasGroups reports whether start takes a plan with several groups, for W5.
+	hasGroups bool
 	// start starts the replicas that run in this process and returns them in
 	// the order of plan.here. It need not wait for an election.
 	start func(plan) ([]replica, error)
@@ -44,6 +48,9 @@ const (
 	// replicas are writers.
 	inFailover kind = "failover"
 
+	// inSnapshots is as W3, but the replicas have a state of many keys.
+	inSnapshots kind = "snapshots"
+
 	inState   kind = "state"  // one durable member with a large state, in a program of its own
 	inService kind = "kv"     // three processes of a key-value store, and a client in a fourth
 	inGroups  kind = "groups" // three processes, each with a durable member of each of many groups
@@ -56,13 +63,26 @@ type plan struct {
 	members []endpoint
 	// here are the numbers of the replicas that this process starts.
 	here []uint64
-	// payloadBytes and outstanding are those of the load that is to come.
-	payloadBytes, outstanding int
+	// snapshotEntries is the number of entries between two snapshots. 0 is the default.
+	snapshotEntries int
 	// groups is how many groups of three replicas to start, of which the
 	// first takes the load; 1, but for the workload of idle groups.
 	groups int
 	// log takes what the library has to say; it is shown when a run fails.
 	log io.Writer
+}
+
+// startEach starts the replicas of this process, or none.
+func (p plan) startEach(start func(number uint64) (replica, error)) (all []replica, err error) {
+	for _, number := range p.here {
+		r, err := start(number)
+		if err != nil {
+			err = fmt.Errorf("start replica %d: %w", number, err)
+			return nil, errors.Join(err, (&deployment{here: all}).stop())
+		}
+		all = append(all, r)
+	}
+	return all, nil
 }
 
 // An endpoint is one replica's place.
@@ -108,8 +128,6 @@ type writer interface {
 var (
 	// errNoReads is what read returns if there are none that can be compared.
 	errNoReads = errors.New("no linearizable reads that can be compared")
-	// errNoGroups is what start returns if there can be only one group.
-	errNoGroups = errors.New("only one group of replicas")
 	// errFollows is what a replica returns that would have to lead.
 	errFollows = errors.New("this replica only follows")
 )
@@ -117,22 +135,30 @@ var (
 // contenders are all there are, in the order of the table. The floors come
 // first.
 func contenders() []contender {
-	all := []contender{floorMem, floorWAL, null, ours, openJSON, openProtobuf, etcd}
+	all := []contender{
+		floorMem, floorWAL, null, ours, ourMessages, ourRemoting,
+		openJSON, openProtobuf, openNested, ourAsk, openMap, etcd, etcdAsync, etcdJSON,
+	}
 	all = append(all, hashicorpContenders()...)
 	all = append(all, dragonboatContenders()...)
 	all = append(all, stateContenders()...)
 	return append(all, kvExample, etcdServer)
 }
 
-// can reports whether a contender does a deployment.
-func (c contender) can(k kind) bool { return slices.Contains(c.kinds, k) }
+// can reports whether a contender takes part in a workload.
+func (c contender) can(w workload) bool {
+	if c.isVariant && (w.reads || w.perSecond > 0) || w.idle && !c.hasGroups {
+		return false
+	}
+	return slices.Contains(c.kinds, w.kind)
+}
 
-// A role is how the table looks at a contender.
+// A role is how the table looks at a contender. Its rows are in this order.
 type role int
 
 const (
-	rolePeer  role = iota // another library, to be ahead of
-	roleOwn               // raftactor
+	roleOwn   role = iota // raftactor
+	rolePeer              // another library, to be ahead of
 	roleFloor             // what the hardware leaves to a replicated log
 	roleNull              // the harness
 )

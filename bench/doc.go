@@ -8,13 +8,14 @@
 // Read the files in this order:
 //
 //   - floor_mem.go, floor_wal.go, intake.go: the floors
-//   - contender.go: the interface, which null.go, ours.go and others implement
+//   - contender.go: the interface, which ours.go, etcd.go and others implement
 //   - tally.go, check.go: the state machine, and its comparison with the acknowledged commands
-//   - load.go: the proposers
+//   - load.go, actors.go: the proposers, as goroutines or as an actor
 //   - turn.go, pipe.go, child.go: one contender's turn, in a process of its own
 //   - failover.go: a turn in which the leader's process ends
+//   - snapshots.go: a turn with a large state
 //   - groups.go, groups_host.go: a turn with many groups
 //   - state.go, kv.go, program.go: turns of contenders that are programs of their own
 //   - driver.go: the order of the turns
-//   - stats.go, table.go, sheet.go, markdown.go, chart.go: the report
+//   - stats.go, metrics.go, table.go, sheet.go, markdown.go, chart.go: the report
 package main

@@ -5,16 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"runtime"
-	"slices"
-	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
 	dconfig "github.com/lni/dragonboat/v4/config"
+	dlogger "github.com/lni/dragonboat/v4/logger"
 	dchan "github.com/lni/dragonboat/v4/plugin/chan"
 	"github.com/lni/dragonboat/v4/plugin/tan"
 	"github.com/lni/dragonboat/v4/statemachine"
@@ -23,26 +22,19 @@ import (
 
 // dragonboatContenders are dragonboat with each of its log databases.
 func dragonboatContenders() []contender {
-	disk := []kind{inProcess, inProcesses}
-	pebble := dragonboatContender("pebble", append(slices.Clone(disk), inFailover, inGroups), nil,
-		"its default log database, on Pebble; its TCP transport")
+	pebble := dragonboatContender("pebble", nil, inProcess, inProcesses, inFailover, inGroups)
 	pebble.host = openDragonboatHost
 	return []contender{
 		// Not tan, which reserves 64 MiB for each file of each shard, here of memory.
-		dragonboatContender("mem", []kind{inMemory}, nil,
-			"its default log database, on Pebble, on the file system in memory, and the transport of channels, both of its own tests"),
+		dragonboatContender("mem", nil, inMemory),
 		pebble,
-		dragonboatContender("tan", disk, tan.Factory, "its log database tan; its TCP transport"),
+		dragonboatContender("tan", tan.Factory, inProcess, inProcesses),
 	}
 }
 
-func dragonboatContender(name string, kinds []kind, logDB dconfig.LogDBFactory, settings string) contender {
+func dragonboatContender(name string, logDB dconfig.LogDBFactory, kinds ...kind) contender {
 	return contender{
-		name:  "dragonboat-" + name,
-		kinds: kinds,
-		settings: "dragonboat v4.0.0-20250723143628-076c7f6497dc, " + settings + ". A regular state machine, sessions without " +
-			"deduplication, one shard of its log and engine for every four cores, a tick of 100 ms, heartbeats each tick and elections after ten as its " +
-			"documentation has them, CheckQuorum and PreVote, no automatic snapshots; idle groups quiesce (W5).",
+		name: "dragonboat-" + name, kinds: kinds, hasGroups: true,
 		start: func(p plan) ([]replica, error) { return startDragonboat(p, logDB) },
 	}
 }
@@ -54,28 +46,25 @@ const (
 )
 
 func startDragonboat(p plan, logDB dconfig.LogDBFactory) ([]replica, error) {
-	dragonboatLogTo(p.log)
-	members := make(map[uint64]dragonboat.Target)
-	start := dragonboatStarts.Add(1)
-	for _, m := range p.members {
-		members[m.number] = m.address
-		if p.kind == inMemory {
-			members[m.number] = fmt.Sprintf("memory-%d-%d", start, m.number)
+	if p.kind == inMemory {
+		start := dragonboatStarts.Add(1)
+		for i, m := range p.members {
+			p.members[i].address = fmt.Sprintf("memory-%d-%d", start, m.number)
 		}
 	}
-	var started []replica
-	for _, number := range p.here {
-		r, err := startDragonboatReplica(p, number, members, logDB)
-		if err != nil {
-			err = fmt.Errorf("start replica %d of dragonboat: %w", number, err)
-			for _, other := range started {
-				err = errors.Join(err, other.stop())
+	return p.startEach(func(number uint64) (_ replica, err error) {
+		r := &dragonboatReplica{number: number}
+		r.host, err = startNodeHost(p, number, logDB, func(shard, _ uint64) statemachine.IStateMachine {
+			if shard == dragonboatShard {
+				return (*dragonboatMachine)(&r.machine)
 			}
-			return nil, err
+			return &dragonboatMachine{}
+		})
+		if err == nil {
+			r.session = r.host.GetNoOPSession(dragonboatShard)
 		}
-		started = append(started, r)
-	}
-	return started, nil
+		return r, err
+	})
 }
 
 // dragonboatStarts makes the names unique that channels are found by.
@@ -90,37 +79,41 @@ type dragonboatReplica struct {
 	session *client.Session
 }
 
-func startDragonboatReplica(p plan, number uint64, members map[uint64]dragonboat.Target, logDB dconfig.LogDBFactory,
-) (*dragonboatReplica, error) {
-	expert := dragonboatExpertSettings()
+// startNodeHost starts one replica of each group.
+func startNodeHost(
+	p plan, number uint64, logDB dconfig.LogDBFactory, newMachine statemachine.CreateStateMachineFunc,
+) (*dragonboat.NodeHost, error) {
+	// Lower levels have many lines for each shard, which would slow the start.
+	for name := range strings.FieldsSeq("config dragonboat logdb pebblekv raft rsm tan transport") {
+		dlogger.GetLogger(name).SetLevel(dlogger.ERROR)
+	}
+	own, expert := p.members[number-1], dragonboatExpertSettings()
 	expert.LogDBFactory = logDB
-	dir := p.members[number-1].dir
 	if p.kind == inMemory {
-		dir = filepath.Join("/", "replica-"+strconv.FormatUint(number, 10))
-		expert.FS = vfs.NewMem()
-		expert.TransportFactory = &dragonboatChannels{}
+		own.dir = fmt.Sprint("/replica-", number)
+		expert.FS, expert.TransportFactory = vfs.NewMem(), &dragonboatChannels{}
 	}
 	host, err := dragonboat.NewNodeHost(dconfig.NodeHostConfig{
-		NodeHostDir:    dir,
-		RaftAddress:    members[number],
-		RTTMillisecond: uint64(dragonboatTick.Milliseconds()),
-		Expert:         expert,
+		NodeHostDir: own.dir, RaftAddress: own.address,
+		RTTMillisecond: uint64(dragonboatTick.Milliseconds()), Expert: expert,
 	})
 	if err != nil {
 		return nil, err
 	}
-	r := &dragonboatReplica{number: number, host: host, session: host.GetNoOPSession(dragonboatShard)}
-	for shard := uint64(dragonboatShard); shard < dragonboatShard+uint64(p.groups); shard++ {
-		newMachine := func(uint64, uint64) statemachine.IStateMachine { return (*dragonboatMachine)(&r.machine) }
-		if shard != dragonboatShard {
-			newMachine = func(uint64, uint64) statemachine.IStateMachine { return &dragonboatMachine{} }
-		}
-		if err := host.StartReplica(members, false, newMachine, dragonboatSettings(shard, number, p.groups)); err != nil {
+	members := map[uint64]dragonboat.Target{}
+	for _, m := range p.members {
+		members[m.number] = m.address
+	}
+	for group := range p.groups {
+		if err := host.StartReplica(members, false, newMachine, dconfig.Config{
+			ShardID: shardOf(group), ReplicaID: number, CheckQuorum: true, PreVote: true,
+			HeartbeatRTT: 1, ElectionRTT: 10, Quiesce: p.groups > 1 || p.kind == inGroups,
+		}); err != nil {
 			host.Close()
 			return nil, err
 		}
 	}
-	return r, nil
+	return host, nil
 }
 
 // dragonboatExpertSettings has one shard of the log and of the engine for every four cores. The
@@ -130,18 +123,6 @@ func dragonboatExpertSettings() dconfig.ExpertConfig {
 	expert.LogDB.Shards, expert.Engine.ExecShards = shards, shards
 	expert.Engine.CommitShards, expert.Engine.ApplyShards = shards, shards
 	return expert
-}
-
-func dragonboatSettings(shard, number uint64, groups int) dconfig.Config {
-	return dconfig.Config{
-		ShardID:      shard,
-		ReplicaID:    number,
-		CheckQuorum:  true,
-		PreVote:      true,
-		HeartbeatRTT: 1,
-		ElectionRTT:  10,
-		Quiesce:      groups > 1,
-	}
 }
 
 func (r *dragonboatReplica) lead(ctx context.Context) error {
@@ -234,8 +215,6 @@ func dragonboatWait(ctx context.Context, request *dragonboat.RequestState) error
 		return ctx.Err()
 	}
 }
-
-func (r *dragonboatReplica) tally() tally { return r.look() }
 
 func (r *dragonboatReplica) stop() error {
 	r.host.Close()

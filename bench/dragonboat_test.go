@@ -2,17 +2,22 @@ package main
 
 import (
 	"context"
+	"io"
 	"testing"
 	"time"
 )
 
-func TestDragonboatLosesNothingThatItAcknowledges(t *testing.T) {
-	tryAll(t, dragonboatContenders())
+func planInMemory(t *testing.T) plan {
+	p, err := newPlan(inMemory, shortJob(t, "", "W1"), io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
 }
 
 func TestAnyReplicaOfDragonboatIsMadeToLead(t *testing.T) {
 	t.Parallel()
-	replicas, err := dragonboatContenders()[0].start(planFor(t, inMemory))
+	replicas, err := dragonboatContenders()[0].start(planInMemory(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +37,7 @@ func TestAnyReplicaOfDragonboatIsMadeToLead(t *testing.T) {
 
 func TestEachIdleGroupOfDragonboatHasAPlace(t *testing.T) {
 	t.Parallel()
-	p := planFor(t, inMemory)
+	p := planInMemory(t)
 	p.groups = 5
 	replicas, err := dragonboatContenders()[0].start(p)
 	if err != nil {

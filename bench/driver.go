@@ -84,7 +84,7 @@ type driver struct {
 func (d *driver) run(ctx context.Context) error {
 	for _, c := range d.cells() {
 		for _, who := range contenders() {
-			if slices.Contains(d.contenders, who.name) && who.can(workloadNamed(c.Workload).kind) {
+			if slices.Contains(d.contenders, who.name) && who.can(workloadNamed(c.Workload)) {
 				d.series = append(d.series, &series{Cell: c, Contender: who.name})
 			}
 		}
@@ -139,18 +139,18 @@ func (d *driver) takeRounds(ctx context.Context) error {
 	return nil
 }
 
-// turns returns the series of each turn in a round.
-func (d *driver) turns() (all [][]*series) {
-	for _, s := range d.series {
-		i := slices.IndexFunc(all, func(shared []*series) bool {
-			return shared[0].Contender == s.Contender && shared[0].Cell.sharesTurn(s.Cell)
-		})
-		if i < 0 {
-			i, all = len(all), append(all, nil)
-		}
-		all[i] = append(all[i], s)
+// turns returns the series of each turn in a round. Loads that differ only in the number in flight
+// share a turn.
+func (d *driver) turns() [][]*series {
+	type turn struct {
+		cell
+		contender string
 	}
-	return all
+	return groupBy(d.series, func(s *series) turn {
+		t := turn{s.Cell, s.Contender}
+		t.Outstanding = 0
+		return t
+	})
 }
 
 func (s *series) takesTurns() bool { return !s.cannot && s.Error == "" && s.Absent == "" }
@@ -165,7 +165,8 @@ func (d *driver) turn(ctx context.Context, shared []*series) error {
 	first := shared[0]
 	j := job{
 		Cell: first.Cell, Contender: first.Contender, Program: d.programs[first.Contender],
-		FirstWarmUp: 2 * d.warmUp, WarmUp: first.Cell.warmUp(d.warmUp), Duration: d.duration,
+		FirstWarmUp: 2 * d.warmUp, WarmUp: first.Cell.warmUp(d.warmUp),
+		Duration: first.Cell.duration(d.duration), SkipsIdle: len(first.Rounds) > 0,
 		Settle: d.settle, TurnLimit: d.turnLimit, Dir: filepath.Join(d.base, "turn"), Profiles: d.profiles,
 	}
 	for _, s := range shared[1:] {

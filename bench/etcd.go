@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log"
@@ -28,12 +29,18 @@ import (
 var etcd = contender{
 	name:  "etcd-io/raft",
 	kinds: []kind{inMemory, inProcess, inProcesses, inFailover},
-	settings: "etcd-io/raft v3.7.0 with a batching driver of this benchmark, after its documentation and the etcd server's: " +
-		"RawNode, PreVote, CheckQuorum, ticks of 100 ms, 10 of them to an election, MaxSizePerMsg 1 MiB, MaxInflightMsgs 512; a snapshot " +
-		"every 100,000 entries, 5,000 kept behind it; ReadIndex, one for all that wait; W1 MemoryStorage; " +
-		"W2 and W3 the etcd server's WAL and snapshots (v3.7.3), and length-prefixed protobuf messages over TCP",
-	start: startEtcd,
+	start: etcdVariant{}.start, hasGroups: true,
 }
+
+// etcdJSON does the work of a value: the proposer encodes each command with encoding/json, and
+// each replica decodes it.
+var etcdJSON = contender{
+	name: etcd.name + "-json", kinds: []kind{inMemory, inProcess, inProcesses}, isVariant: true,
+	start: etcdVariant{isJSON: true}.start,
+}
+
+// An etcdVariant has the choices of the driver.
+type etcdVariant struct{ isAsync, isJSON bool }
 
 // As the etcd server has them.
 const (
@@ -46,14 +53,11 @@ const (
 	etcdWALFilesMax   = 5
 )
 
-func startEtcd(p plan) ([]replica, error) {
-	if p.groups > 1 && p.kind != inMemory {
-		return nil, errNoGroups
-	}
+func (v etcdVariant) start(p plan) ([]replica, error) {
 	var first []replica
 	var others []*etcdNode
 	for g := range p.groups {
-		nodes, err := startEtcdGroup(p)
+		nodes, err := v.startGroup(p)
 		if err != nil {
 			for _, n := range others {
 				err = errors.Join(err, n.stop())
@@ -74,11 +78,11 @@ func startEtcd(p plan) ([]replica, error) {
 	return first, nil
 }
 
-func startEtcdGroup(p plan) ([]*etcdNode, error) {
+func (v etcdVariant) startGroup(p plan) ([]*etcdNode, error) {
 	var nodes []*etcdNode
 	inMemory := etcdMemory{}
 	for _, number := range p.here {
-		n, err := newEtcdNode(p, number)
+		n, err := newEtcdNode(p, v, number)
 		if err == nil {
 			nodes = append(nodes, n)
 			if n.disk == nil {
@@ -97,6 +101,9 @@ func startEtcdGroup(p plan) ([]*etcdNode, error) {
 	for _, n := range nodes {
 		n.running.Go(n.run)
 		n.running.Go(n.applyAll)
+		if v.isAsync {
+			n.running.Go(n.saveAll)
+		}
 	}
 	return nodes, nil
 }
@@ -110,6 +117,7 @@ type etcdTransport interface {
 // An etcdNode is one replica: a RawNode, and the goroutine that owns it.
 type etcdNode struct {
 	machine
+	etcdVariant
 	number    uint64
 	transport etcdTransport
 	storage   *raft.MemoryStorage
@@ -126,6 +134,8 @@ type etcdNode struct {
 	stopping chan struct{}
 	running  sync.WaitGroup
 	toApply  chan etcdApply
+	toSave   chan raft.Ready // with asynchronous writes; Messages are sent after the sync
+	unsaved  []*raftpb.Entry // a buffer of saveLog
 
 	// All below belong to run.
 	raw          *raft.RawNode
@@ -154,10 +164,11 @@ type etcdApply struct {
 
 // newEtcdNode makes a node whose group begins with a snapshot that has nothing
 // in it but the members.
-func newEtcdNode(p plan, number uint64) (*etcdNode, error) {
+func newEtcdNode(p plan, v etcdVariant, number uint64) (*etcdNode, error) {
 	n := &etcdNode{
 		number: number, storage: raft.NewMemoryStorage(), wake: make(chan struct{}, 1), commands: newIntake(), reads: newIntake(),
 		stopping: make(chan struct{}), toApply: make(chan etcdApply, 1024), next: 1,
+		etcdVariant: v, toSave: make(chan raft.Ready, 1024),
 	}
 	n.commands.wake, n.reads.wake, n.inbox.wake = n.wake, n.wake, n.wake
 	voters := &raftpb.ConfState{}
@@ -178,6 +189,7 @@ func newEtcdNode(p plan, number uint64) (*etcdNode, error) {
 	n.raw, err = raft.NewRawNode(&raft.Config{
 		ID: number, ElectionTick: etcdElectionTicks, HeartbeatTick: 1, Storage: n.storage, Applied: 1,
 		MaxSizePerMsg: etcdSizePerMsg, MaxInflightMsgs: etcdInflightMsgs, CheckQuorum: true, PreVote: true,
+		AsyncStorageWrites:        v.isAsync,
 		DisableProposalForwarding: true, Logger: &raft.DefaultLogger{Logger: log.New(p.log, "etcd ", log.Lmicroseconds)},
 	})
 	return n, err
@@ -218,8 +230,23 @@ func (n *etcdNode) lead(ctx context.Context) error {
 	return nil
 }
 
-func (n *etcdNode) propose(ctx context.Context, command []byte) error {
+func (n *etcdNode) propose(ctx context.Context, command []byte) (err error) {
+	if n.isJSON {
+		if command, err = json.Marshal(newJSONCommand(command)); err != nil {
+			return err
+		}
+	}
 	return n.commands.put(ctx, command)
+}
+
+func (n *etcdNode) applyCommand(command []byte) {
+	if !n.isJSON {
+		n.apply(command)
+		return
+	}
+	var c jsonCommand
+	must(json.Unmarshal(command, &c))
+	n.count(c.Proposer, c.Place)
 }
 
 func (n *etcdNode) write(ctx context.Context, command []byte) (uint64, error) {
@@ -228,7 +255,6 @@ func (n *etcdNode) write(ctx context.Context, command []byte) (uint64, error) {
 }
 
 func (n *etcdNode) read(ctx context.Context) error { return n.reads.put(ctx, nil) }
-func (n *etcdNode) tally() tally                   { return n.look() }
 
 func (n *etcdNode) stop() error {
 	close(n.stopping)

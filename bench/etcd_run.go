@@ -18,6 +18,7 @@ var errLostLeadership = errors.New("the replica does not lead any more")
 // run is the loop: gather, step, and carry out what comes of it.
 func (n *etcdNode) run() {
 	defer close(n.toApply)
+	defer close(n.toSave)
 	ticker := time.NewTicker(etcdTick)
 	defer ticker.Stop()
 	for {
@@ -110,6 +111,9 @@ func (n *etcdNode) carryOut(rd raft.Ready) bool {
 	if !raft.IsEmptyHardState(rd.HardState) {
 		n.term.Store(rd.HardState.GetTerm())
 	}
+	if n.isAsync {
+		return n.carryOutAsync(rd)
+	}
 	leads := n.leading.Load()
 	early := appliesEarly(rd)
 	if early && !n.handOver(rd) {
@@ -118,19 +122,7 @@ func (n *etcdNode) carryOut(rd raft.Ready) bool {
 	if leads { // its own disk works at the same time as those of the others
 		n.send(rd.Messages)
 	}
-	if n.disk != nil {
-		if !raft.IsEmptySnap(rd.Snapshot) {
-			must(n.disk.SaveSnap(rd.Snapshot))
-		}
-		must(n.disk.Save(rd.HardState, rd.Entries))
-	}
-	if !raft.IsEmptySnap(rd.Snapshot) {
-		must(n.storage.ApplySnapshot(rd.Snapshot))
-	}
-	if !raft.IsEmptyHardState(rd.HardState) {
-		must(n.storage.SetHardState(rd.HardState))
-	}
-	must(n.storage.Append(rd.Entries))
+	n.saveLog(rd)
 	if !early && !n.handOver(rd) {
 		return false
 	}
@@ -139,6 +131,31 @@ func (n *etcdNode) carryOut(rd raft.Ready) bool {
 	}
 	n.raw.Advance(rd)
 	return true
+}
+
+// saveLog makes the snapshots, entries and states of some Readys durable, with one sync of the log.
+func (n *etcdNode) saveLog(all ...raft.Ready) {
+	var state *raftpb.HardState
+	for _, rd := range all {
+		if !raft.IsEmptySnap(rd.Snapshot) {
+			if n.disk != nil {
+				must(n.disk.SaveSnap(rd.Snapshot))
+			}
+			must(n.storage.ApplySnapshot(rd.Snapshot))
+		}
+		if !raft.IsEmptyHardState(rd.HardState) {
+			state = rd.HardState
+			must(n.storage.SetHardState(state))
+		}
+		must(n.storage.Append(rd.Entries)) // they count as stable only after this function
+		if n.disk != nil {
+			n.unsaved = append(n.unsaved, rd.Entries...)
+		}
+	}
+	if n.disk != nil {
+		must(n.disk.Save(state, n.unsaved))
+		n.unsaved = n.unsaved[:0]
+	}
 }
 
 // appliesEarly reports whether the committed entries are in the log already. A
@@ -209,7 +226,7 @@ func (n *etcdNode) applyAll() {
 			if e.GetType() != raftpb.EntryNormal || len(e.Data) == 0 {
 				continue
 			}
-			n.apply(e.Data[8:])
+			n.applyCommand(e.Data[8:])
 			if r := n.pending.take(binary.LittleEndian.Uint64(e.Data)); r != nil {
 				done = append(done, r)
 			}

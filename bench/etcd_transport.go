@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"io"
 	"net"
@@ -70,10 +71,8 @@ type etcdTCP struct {
 	listener net.Listener
 	peers    map[uint64]*etcdInbox
 	running  sync.WaitGroup
-
-	mu     sync.Mutex
-	conns  map[net.Conn]bool // guarded by mu
-	closed chan struct{}
+	open     context.Context // ends with close
+	cancel   context.CancelFunc
 }
 
 func newEtcdTCP(n *etcdNode, members []endpoint) (*etcdTCP, error) {
@@ -81,7 +80,8 @@ func newEtcdTCP(n *etcdNode, members []endpoint) (*etcdTCP, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &etcdTCP{node: n, listener: l, peers: map[uint64]*etcdInbox{}, conns: map[net.Conn]bool{}, closed: make(chan struct{})}
+	t := &etcdTCP{node: n, listener: l, peers: map[uint64]*etcdInbox{}}
+	t.open, t.cancel = context.WithCancel(context.Background())
 	for _, m := range members {
 		if m.number != n.number {
 			out := &etcdInbox{wake: make(chan struct{}, 1)}
@@ -102,56 +102,36 @@ func (t *etcdTCP) send(messages []*raftpb.Message) {
 }
 
 func (t *etcdTCP) close() {
-	t.mu.Lock()
-	close(t.closed)
-	for conn := range t.conns {
-		_ = conn.Close()
-	}
-	t.mu.Unlock()
+	t.cancel()
 	_ = t.listener.Close()
 	t.running.Wait()
 }
 
-// hold keeps a connection, to be closed with the others.
-func (t *etcdTCP) hold(conn net.Conn) (held bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	select {
-	case <-t.closed:
-		_ = conn.Close()
-		return false
-	default:
-		t.conns[conn] = true
-		return true
-	}
-}
-
-func (t *etcdTCP) drop(conn net.Conn) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	_ = conn.Close()
-	delete(t.conns, conn)
+// hold returns the function that closes a connection. The transport's close does that, too.
+func (t *etcdTCP) hold(conn net.Conn) (drop func()) {
+	held, drop := context.WithCancel(t.open)
+	context.AfterFunc(held, func() { _ = conn.Close() })
+	return drop
 }
 
 // write sends what waits, and connects anew when that fails.
 func (t *etcdTCP) write(to endpoint, out *etcdInbox) {
 	for {
-		conn, err := net.DialTimeout("tcp", to.address, time.Second)
-		if err == nil && t.hold(conn) {
+		if conn, err := net.DialTimeout("tcp", to.address, time.Second); err == nil {
 			t.writeTo(conn, out)
-			t.drop(conn)
 		}
 		out.poll() // stale
 		t.node.inbox.put(&raftpb.Message{Type: raftpb.MsgUnreachable.Enum(), From: proto.Uint64(to.number)})
 		select {
 		case <-time.After(10 * time.Millisecond):
-		case <-t.closed:
+		case <-t.open.Done():
 			return
 		}
 	}
 }
 
 func (t *etcdTCP) writeTo(conn net.Conn, out *etcdInbox) {
+	defer t.hold(conn)()
 	var buffer []byte
 	for {
 		messages := out.poll()
@@ -159,7 +139,7 @@ func (t *etcdTCP) writeTo(conn net.Conn, out *etcdInbox) {
 			select {
 			case <-out.wake:
 				continue
-			case <-t.closed:
+			case <-t.open.Done():
 				return
 			}
 		}
@@ -184,17 +164,13 @@ func (t *etcdTCP) accept() {
 		if err != nil {
 			return
 		}
-		if t.hold(conn) {
-			t.running.Go(func() {
-				t.read(conn)
-				t.drop(conn)
-			})
-		}
+		t.running.Go(func() { t.read(conn) })
 	}
 }
 
 // read hands over the messages that come, all at once that are there.
 func (t *etcdTCP) read(conn net.Conn) {
+	defer t.hold(conn)()
 	in := bufio.NewReaderSize(conn, 256<<10)
 	var body []byte
 	var come []*raftpb.Message

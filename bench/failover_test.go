@@ -66,22 +66,9 @@ func TestTheFailoverTableHasMediansMaximaAndSyncs(t *testing.T) {
 		away.Rounds = append(away.Rounds, measurement{FailoverMillis: ms, SyncMicros: syncs})
 		peer.Rounds = append(peer.Rounds, measurement{FailoverMillis: 2 * ms})
 	}
-	r := report{Series: []*series{peer, away}}
-	var text, markdown strings.Builder
-	render(&text, r)
-	renderMarkdown(&markdown, r)
-	for _, out := range []string{text.String(), markdown.String()} {
-		out = strings.Join(strings.Fields(out), " ")
-		for _, want := range []string{
-			"| **raftactor**: kill -9, client in another process | 700 | 1,204 | " +
-				"| etcd-io/raft: kill -9 | 1,400 | 2,408 |",
-			"3 rounds", "took 0.40 ms (p50)",
-		} {
-			if !strings.Contains(out, want) {
-				t.Errorf("no %q in\n%s", want, out)
-			}
-		}
-	}
+	wantTables(t, []*series{peer, away}, "Medians of 3 rounds.",
+		"| **raftactor**: kill -9, client in another process | 700 ms | 1.20 s | 400 µs | "+
+			"| etcd-io/raft: kill -9 | 1.40 s | 2.41 s |")
 }
 
 func TestFailoverHasMoreRoundsUnlessAskedOtherwise(t *testing.T) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -16,7 +17,8 @@ type options struct {
 	workloads, contenders []string
 	payloads, concurrency []int
 	readConcurrency       []int // concurrency, of reads
-	keys                  []int
+	keys, snapshotKeys    []int // of the workloads state and snapshots
+	perSecond             int
 	etcd                  string
 	limit                 time.Duration
 	section               string
@@ -46,9 +48,12 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	payloads := set.String("payload", "16,256,4096", "bytes of a command, at least "+strconv.Itoa(commandBytesMin))
 	concurrency := set.String("concurrency", "1,64,1024", "how many requests are outstanding")
 	groups := set.String("groups", "1,100,1000", "the numbers of groups in the workload groups, and in W5, where the default is 100")
-	set.DurationVar(&o.settle, "settle", 22*time.Second, "how long the workload groups rests before it measures idle groups")
+	set.DurationVar(&o.settle, "settle", 22*time.Second, "how long the workload groups rests before it measures idle groups, in the first round")
 	set.DurationVar(&o.turnLimit, "turn-limit", 2*time.Minute, "the time limit of a turn in the workload groups")
-	keys := set.String("keys", "100000,1000000", "the sizes of the workload state")
+	keys := set.String("keys", "100000,1000000", "the sizes of the workload state, "+
+		"and of snapshots, where the default is "+strconv.Itoa(largeKeys))
+	set.IntVar(&o.perSecond, "rate", 0, "writes per second in the workloads latency and snapshots "+
+		"(default: 25000 and 10000)")
 	set.StringVar(&o.etcd, "etcd", "etcd", "the `program` of the etcd server, for the workload kv")
 	set.DurationVar(&o.limit, "limit", 0, "ends the run after this time without compiling, with fewer rounds (default: no limit)")
 	set.DurationVar(&o.duration, "duration", 3*time.Second, "how long each load is measured")
@@ -92,9 +97,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		quick("workloads", func() { *loads = "W1,W2,W3,W5,R1" })
 		quick("payload", func() { *payloads = "16" })
 		quick("concurrency", func() { *concurrency = "1,64,1024" })
-		// boltdb is what raft-wal was made to replace, and takes the most time.
 		quick("contenders", func() {
-			*who = strings.Join(slices.DeleteFunc(slices.Clone(names), isBolt), ",")
+			*who = strings.Join(slices.DeleteFunc(slices.Clone(names), isNotQuick), ",")
 		})
 		quick("keys", func() { *keys = "100000" })
 		quick("duration", func() { o.duration = 500 * time.Millisecond })
@@ -124,6 +128,11 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	if given["groups"] {
 		o.idleGroups = o.groups
 	}
+	o.snapshotKeys = []int{smallKeys, largeKeys}
+	if given["keys"] || o.quick {
+		isSmall := func(keys int) bool { return keys == smallKeys }
+		o.snapshotKeys = append([]int{smallKeys}, slices.DeleteFunc(slices.Clone(o.keys), isSmall)...)
+	}
 	o.readConcurrency = o.concurrency
 	if o.quick && !given["concurrency"] {
 		o.readConcurrency = []int{64}
@@ -131,7 +140,12 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, o.validate()
 }
 
-func isBolt(contender string) bool { return strings.HasPrefix(contender, "hashicorp-bolt") }
+// isNotQuick reports whether -quick leaves a contender out. boltdb is what raft-wal was made to
+// replace, and takes the most time.
+func isNotQuick(name string) bool {
+	c, _ := contenderNamed(name)
+	return c.isVariant || strings.HasPrefix(name, "hashicorp-bolt")
+}
 
 // validate checks the flags that are not lists.
 func (o options) validate() error {
@@ -150,6 +164,8 @@ func (o options) validate() error {
 		return fmt.Errorf("-duration is %v: from 10ms to 1h is wanted", o.duration)
 	case o.warmUp < 0 || o.warmUp > time.Hour:
 		return fmt.Errorf("-warmup is %v: from 0s to 1h is wanted", o.warmUp)
+	case o.perSecond < 0 || o.perSecond > 1_000_000:
+		return fmt.Errorf("-rate is %d: a number from 1 to 1000000 is wanted", o.perSecond)
 	case o.limit < 0:
 		return fmt.Errorf("-limit is %v: a positive time is wanted", o.limit)
 	case o.profiles.any() && slices.ContainsFunc(o.cells(), cell.hasRows):
@@ -172,7 +188,16 @@ func (o options) cells() []cell {
 
 func (o options) cellsOf(w workload) (all []cell) {
 	one := cell{Workload: w.name, PayloadBytes: commandBytesMin, Outstanding: 1}
+	if w.perSecond > 0 {
+		one.PerSecond, one.Outstanding = cmp.Or(o.perSecond, w.perSecond), fixedLoadWorkers
+	}
 	switch {
+	case w.kind == inSnapshots:
+		for _, one.Keys = range o.snapshotKeys {
+			all = append(all, one)
+		}
+	case w.perSecond > 0:
+		all = append(all, one)
 	case w.idle:
 		one.Groups = o.idleGroups[0]
 		all = append(all, one)

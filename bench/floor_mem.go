@@ -4,32 +4,52 @@ import (
 	"context"
 	"encoding/binary"
 	"iter"
+	"slices"
 )
 
 // floorMem is what memory leaves to a replicated log, and no Raft: the leader
 // hands whatever waits, as one batch, to two followers, and answers when one
 // of them has it. Nothing else is done: no terms, no log, no bounds.
 var floorMem = contender{
-	name:     "floor-mem",
-	kinds:    []kind{inMemory},
-	settings: "not Raft: batches handed to two goroutines, answered when one of them has it",
-	start: func(p plan) ([]replica, error) {
-		if p.groups > 1 {
-			return nil, errNoGroups
-		}
-		leader := &memLeader{intake: newIntake(), followers: [2]chan memBatch{}, done: make(chan struct{})}
-		leader.acks = make(chan uint64, 2*(memFollowerLag+1))
-		replicas := []replica{leader}
-		for i := range leader.followers {
-			f := &memFollower{in: make(chan memBatch, memFollowerLag), acks: leader.acks, done: make(chan struct{})}
-			leader.followers[i] = f.in
-			replicas = append(replicas, f)
-			go f.run()
-		}
-		go leader.run()
-		return replicas, nil
-	},
+	name: "floor-mem", kinds: []kind{inMemory},
+	start: func(plan) ([]replica, error) { return startMemFloor(2), nil },
 }
+
+// null is an empty round trip through the harness: a command is handed to
+// another goroutine, counted, and answered. What it costs, every contender
+// pays for being measured.
+var null = contender{
+	name: "null", kinds: []kind{inMemory},
+	start: func(plan) ([]replica, error) { return slices.Repeat(startMemFloor(0), replicaCount), nil },
+}
+
+func startMemFloor(followers int) []replica {
+	leader := &memLeader{floorLeader: floorLeader{intake: newIntake()}, done: make(chan struct{})}
+	leader.acks = make(chan uint64, followers*(memFollowerLag+1))
+	replicas := []replica{leader}
+	for range followers {
+		f := &memFollower{in: make(chan memBatch, memFollowerLag), acks: leader.acks, done: make(chan struct{})}
+		leader.followers, replicas = append(leader.followers, f.in), append(replicas, f)
+		go f.run()
+	}
+	go leader.run()
+	return replicas
+}
+
+// floorLeader and floorFollower have what all floors share.
+type (
+	floorLeader struct {
+		*intake
+		machine
+	}
+	floorFollower struct{ machine }
+)
+
+func (l *floorLeader) propose(ctx context.Context, cmd []byte) error { return l.put(ctx, cmd) }
+func (l *floorLeader) read(context.Context) error                    { return errNoReads }
+func (f *floorFollower) lead(context.Context) error                  { return errFollows }
+func (f *floorFollower) propose(context.Context, []byte) error       { return errFollows }
+func (f *floorFollower) read(context.Context) error                  { return errFollows }
 
 // memFollowerLag is by how many batches the slower follower may be late.
 const memFollowerLag = 64
@@ -42,9 +62,8 @@ type memBatch struct {
 
 // memLeader is replica 1.
 type memLeader struct {
-	*intake
-	machine
-	followers [2]chan memBatch
+	floorLeader
+	followers []chan memBatch
 	acks      chan uint64 // both followers' batches; room for all that one of them can lag
 	done      chan struct{}
 }
@@ -58,12 +77,13 @@ func (l *memLeader) run() {
 		if batch, more = l.take(batch); !more {
 			break
 		}
-		place++
-		packed := pack(nil, batch)
-		for _, f := range l.followers {
-			f <- memBatch{place, packed}
-		}
-		for <-l.acks != place { // older ones are those of the slower follower
+		if place++; len(l.followers) > 0 {
+			packed := pack(nil, batch)
+			for _, f := range l.followers {
+				f <- memBatch{place, packed}
+			}
+			for <-l.acks != place { // older ones are those of the slower follower
+			}
 		}
 		for _, r := range batch {
 			l.apply(r.command)
@@ -75,10 +95,7 @@ func (l *memLeader) run() {
 	}
 }
 
-func (l *memLeader) lead(context.Context) error                    { return nil }
-func (l *memLeader) propose(ctx context.Context, cmd []byte) error { return l.put(ctx, cmd) }
-func (l *memLeader) read(context.Context) error                    { return errNoReads }
-func (l *memLeader) tally() tally                                  { return l.look() }
+func (l *memLeader) lead(context.Context) error { return nil }
 func (l *memLeader) stop() error {
 	l.close()
 	<-l.done
@@ -87,7 +104,7 @@ func (l *memLeader) stop() error {
 
 // memFollower is replica 2 or 3.
 type memFollower struct {
-	machine
+	floorFollower
 	in   chan memBatch
 	acks chan<- uint64
 	done chan struct{}
@@ -103,11 +120,7 @@ func (f *memFollower) run() {
 	}
 }
 
-func (f *memFollower) lead(context.Context) error            { return errFollows }
-func (f *memFollower) propose(context.Context, []byte) error { return errFollows }
-func (f *memFollower) read(context.Context) error            { return errFollows }
-func (f *memFollower) tally() tally                          { return f.look() }
-func (f *memFollower) stop() error                           { <-f.done; return nil }
+func (f *memFollower) stop() error { <-f.done; return nil }
 
 // pack appends commands to a buffer, each behind its length.
 func pack(to []byte, batch []*request) []byte {

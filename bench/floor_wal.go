@@ -6,26 +6,15 @@ package main
 // of one follower are durable. Nothing else is done: no terms, no checksums,
 // no recovery.
 var floorWAL = contender{
-	name:     "floor-wal",
-	kinds:    []kind{inProcess, inProcesses},
-	settings: "not Raft: batches over TCP to two followers; all write and fdatasync at once, to files filled with zeros before",
-	start: func(p plan) (replicas []replica, err error) {
-		if p.groups > 1 {
-			return nil, errNoGroups
-		}
-		for _, number := range p.here {
-			var r replica
+	name:  "floor-wal",
+	kinds: []kind{inProcess, inProcesses},
+	start: func(p plan) ([]replica, error) {
+		return p.startEach(func(number uint64) (replica, error) {
 			if number == 1 {
-				r, err = newWALLeader(p)
-			} else {
-				r, err = newWALFollower(p.members[number-1])
+				return newWALLeader(p)
 			}
-			if err != nil {
-				return nil, err
-			}
-			replicas = append(replicas, r)
-		}
-		return replicas, nil
+			return newWALFollower(p.members[number-1])
+		})
 	},
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -11,7 +10,7 @@ import (
 
 // walFollower is replica 2 or 3.
 type walFollower struct {
-	machine
+	floorFollower
 	file     *walFile
 	listener net.Listener
 	done     chan struct{}
@@ -64,11 +63,6 @@ func (f *walFollower) follow() error {
 		}
 	}
 }
-
-func (f *walFollower) lead(context.Context) error            { return errFollows }
-func (f *walFollower) propose(context.Context, []byte) error { return errFollows }
-func (f *walFollower) read(context.Context) error            { return errFollows }
-func (f *walFollower) tally() tally                          { return f.look() }
 
 func (f *walFollower) stop() error {
 	_ = f.listener.Close()

@@ -13,8 +13,7 @@ import (
 
 // walLeader is replica 1.
 type walLeader struct {
-	*intake
-	machine
+	floorLeader
 	file  *walFile
 	peers []string
 	done  chan struct{}
@@ -31,7 +30,7 @@ func newWALLeader(p plan) (*walLeader, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &walLeader{intake: newIntake(), file: file, done: make(chan struct{})}
+	l := &walLeader{floorLeader: floorLeader{intake: newIntake()}, file: file, done: make(chan struct{})}
 	l.acks, l.failed = make(chan uint64, 2*(walFollowerLag+2)), make(chan error, 4)
 	for _, m := range p.members[1:] {
 		l.peers = append(l.peers, m.address)
@@ -115,10 +114,6 @@ func (l *walLeader) await(place uint64) error {
 		}
 	}
 }
-
-func (l *walLeader) propose(ctx context.Context, cmd []byte) error { return l.put(ctx, cmd) }
-func (l *walLeader) read(context.Context) error                    { return errNoReads }
-func (l *walLeader) tally() tally                                  { return l.look() }
 
 func (l *walLeader) stop() error {
 	l.close()

@@ -17,8 +17,8 @@ var groupsRows = []row{
 	{"elections", "elections under load", asCount},
 	{"refused", "operations that have failed under load", asCount},
 	{"resume", "all write again after kill -9", asTime},
-	{"idle", "idle, % of a core for the three processes", significant},
-	{"memory", "live memory of an idle member", asBytes},
+	{"idle", "idle, % of a core for the three processes (first round)", significant},
+	{"memory", "live memory of an idle member (first round)", asBytes},
 }
 
 // groupsInFlight is the number of commands in flight, in all processes together.
@@ -44,14 +44,14 @@ func measureGroups(ctx context.Context, j job, p plan) (measurement, error) {
 			_ = process.close() // reports the kill
 		}
 	}()
+	var err error
 	for _, step := range []func(context.Context) error{t.start, t.idle, t.load, t.kill} {
-		err := step(ctx)
-		if err != nil && errors.Is(context.Cause(ctx), errLimit) {
+		if err = step(ctx); err != nil {
 			break
 		}
-		if err != nil {
-			return t.measurement, err
-		}
+	}
+	if err == nil || !errors.Is(context.Cause(ctx), errLimit) {
+		return t.measurement, err
 	}
 	for _, r := range groupsRows {
 		if _, ok := t.Figures[r.key]; !ok {
@@ -112,7 +112,11 @@ func (t *groupsTurn) start(ctx context.Context) (err error) {
 	return nil
 }
 
+// idle is most of the time of a turn, and its figures vary little. So later rounds skip it.
 func (t *groupsTurn) idle(ctx context.Context) error {
+	if t.SkipsIdle {
+		return nil
+	}
 	pause(ctx, t.Settle)
 	before, err := t.usage(ctx, hostSettledUsage)
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lni/dragonboat/v4"
-	dconfig "github.com/lni/dragonboat/v4/config"
 	"github.com/lni/dragonboat/v4/statemachine"
 )
 
@@ -24,28 +23,9 @@ type dragonboatHost struct {
 func shardOf(group int) uint64 { return dragonboatShard + uint64(group) }
 
 func openDragonboatHost(p plan) (host, error) {
-	dragonboatLogTo(io.Discard) // many lines for each shard, which would slow its start
-	members := map[uint64]dragonboat.Target{}
-	for _, m := range p.members {
-		members[m.number] = m.address
-	}
-	own := p.members[p.here[0]-1]
-	nodeHost, err := dragonboat.NewNodeHost(dconfig.NodeHostConfig{
-		NodeHostDir: own.dir, RaftAddress: own.address,
-		RTTMillisecond: uint64(dragonboatTick.Milliseconds()), Expert: dragonboatExpertSettings(),
-	})
-	if err != nil {
-		return nil, err
-	}
 	newCounter := func(uint64, uint64) statemachine.IStateMachine { return new(dragonboatCounter) }
-	for group := range p.groups {
-		settings := dragonboatSettings(shardOf(group), own.number, p.groups)
-		settings.Quiesce = true
-		if err := nodeHost.StartReplica(members, false, newCounter, settings); err != nil {
-			return nil, err
-		}
-	}
-	return &dragonboatHost{nodeHost, own.number}, nil
+	nodeHost, err := startNodeHost(p, p.here[0], nil, newCounter)
+	return &dragonboatHost{nodeHost, p.here[0]}, err
 }
 
 func (h *dragonboatHost) write(ctx context.Context, group int) error {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -16,10 +15,5 @@ func TestManyGroupsHaveAllRows(t *testing.T) {
 
 func TestATurnThatExceedsItsLimitIsShownAsSuch(t *testing.T) {
 	flags := "-workloads groups -groups 1 -settle 1h -turn-limit 200ms -contenders " + openJSON.name
-	var page strings.Builder
-	renderMarkdown(&page, report{Series: measured(t, flags)})
-	const want = "| operations per second | turn over 200ms |"
-	if got := strings.Join(strings.Fields(page.String()), " "); !strings.Contains(got, want) {
-		t.Errorf("no %q in\n%s", want, &page)
-	}
+	wantTables(t, measured(t, flags), "| operations per second | turn over 200ms |")
 }

@@ -31,18 +31,8 @@ func hashicorpContender(store hashicorpStore, entriesMax int) contender {
 	return contender{
 		name:  fmt.Sprintf("hashicorp-%s-%d", store.name, entriesMax),
 		kinds: kinds,
-		settings: fmt.Sprintf("hashicorp/raft v1.8.0, %s. BatchApplyCh and a batching FSM as Vault has them, NoLegacyTelemetry, "+
-			"timeouts as in DefaultConfig, which is what Consul and Vault advise for production, MaxAppendEntries %d%s. "+
-			"A read is VerifyLeader. No groups.", store.settings, entriesMax, entriesMaxReason(entriesMax)),
 		start: func(p plan) ([]replica, error) { return startHashicorp(p, store, entriesMax) },
 	}
-}
-
-func entriesMaxReason(entriesMax int) string {
-	if entriesMax == hraft.DefaultConfig().MaxAppendEntries {
-		return " (the default, and Vault's)"
-	}
-	return " (the most that it allows)"
 }
 
 // hashicorpLeader is the number of the replica that is to lead. The others
@@ -57,30 +47,20 @@ const hashicorpRoundTrip = 10 * time.Second
 const hashicorpPause = 10 * time.Millisecond
 
 func startHashicorp(p plan, store hashicorpStore, entriesMax int) ([]replica, error) {
-	if p.groups > 1 {
-		return nil, errNoGroups
-	}
 	logger := hclog.New(&hclog.LoggerOptions{Name: "hashicorp", Level: hclog.Info, Output: p.log})
 	network, err := newHashicorpNetwork(p, logger)
 	if err != nil {
 		return nil, err
 	}
-	var started []replica
-	for _, number := range p.here {
-		r, err := startHashicorpReplica(p, number, store, entriesMax, network[number], logger)
-		if err != nil {
-			err = fmt.Errorf("start replica %d of hashicorp/raft: %w", number, err)
-			for _, other := range started {
-				err = errors.Join(err, other.stop())
-			}
-			for _, rest := range p.here[len(started):] {
-				err = errors.Join(err, closeHashicorp(network[rest]))
-			}
-			return nil, err
+	replicas, err := p.startEach(func(number uint64) (replica, error) {
+		return startHashicorpReplica(p, number, store, entriesMax, network[number], logger)
+	})
+	if err != nil {
+		for _, transport := range network {
+			err = errors.Join(err, closeHashicorp(transport))
 		}
-		started = append(started, r)
 	}
-	return started, nil
+	return replicas, err
 }
 
 // hashicorpServers are all replicas of the group. Only the one that is to lead

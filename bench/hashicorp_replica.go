@@ -80,6 +80,13 @@ func (r *hashicorpReplica) lead(ctx context.Context) error {
 	if r.number != hashicorpLeader {
 		return fmt.Errorf("replica %d of hashicorp/raft was asked to lead: only replica %d can be", r.number, hashicorpLeader)
 	}
+	// A shorter timeout makes a follower look for its leader now. Without one, it campaigns at once.
+	usual := r.raft.ReloadableConfig()
+	shorter := usual
+	shorter.HeartbeatTimeout--
+	if err := errors.Join(r.raft.ReloadConfig(shorter), r.raft.ReloadConfig(usual)); err != nil {
+		return err
+	}
 	look := time.NewTicker(hashicorpPause)
 	defer look.Stop()
 	for {
@@ -143,8 +150,6 @@ func (r *hashicorpReplica) ready() error {
 	r.readyTerm.Store(term)
 	return nil
 }
-
-func (r *hashicorpReplica) tally() tally { return r.look() }
 
 // stop closes the transport, too.
 func (r *hashicorpReplica) stop() error {

@@ -15,10 +15,9 @@ import (
 
 // A hashicorpStore is one way to keep the log of hashicorp/raft.
 type hashicorpStore struct {
-	name     string
-	kinds    []kind
-	settings string // for the footnote
-	open     func(dir string, cacheEntries int, logger hclog.Logger) (hashicorpLog, error)
+	name  string
+	kinds []kind
+	open  func(dir string, cacheEntries int, logger hclog.Logger) (hashicorpLog, error)
 }
 
 // A hashicorpLog is what one server keeps.
@@ -34,14 +33,10 @@ type hashicorpLog struct {
 // have followers read the newest entries from disk.
 func hashicorpCacheEntries(entriesMax int) int { return 8 * entriesMax }
 
-const hashicorpTCP = "TCP transport (MaxPool 3, 10 s, MaxRPCsInFlight 2 by default) and a LogCache of 8 appends, " +
-	"both as in Consul and Vault"
-
 var (
 	hashicorpInmem = hashicorpStore{
-		name:     "inmem",
-		kinds:    []kind{inMemory},
-		settings: "its InmemStore and InmemTransport",
+		name:  "inmem",
+		kinds: []kind{inMemory},
 		open: func(string, int, hclog.Logger) (hashicorpLog, error) {
 			store := hraft.NewInmemStore()
 			return hashicorpLog{
@@ -53,9 +48,8 @@ var (
 		},
 	}
 	hashicorpWAL = hashicorpStore{
-		name:     "wal",
-		kinds:    []kind{inProcess, inProcesses},
-		settings: "raft-wal v0.4.0 with its defaults; " + hashicorpTCP,
+		name:  "wal",
+		kinds: []kind{inProcess, inProcesses},
 		open: func(dir string, cacheEntries int, logger hclog.Logger) (hashicorpLog, error) {
 			store, err := hwal.Open(dir, hwal.WithLogger(logger.Named("wal")))
 			if err != nil {
@@ -65,9 +59,8 @@ var (
 		},
 	}
 	hashicorpBolt = hashicorpStore{
-		name:     "bolt",
-		kinds:    []kind{inProcess, inProcesses},
-		settings: "raft-boltdb v2.3.1 with NoFreelistSync, the map freelist and a large first mmap as in Vault; " + hashicorpTCP,
+		name:  "bolt",
+		kinds: []kind{inProcess, inProcesses},
 		open: func(dir string, cacheEntries int, logger hclog.Logger) (hashicorpLog, error) {
 			store, err := hbolt.New(hbolt.Options{
 				Path: filepath.Join(dir, "raft.db"),

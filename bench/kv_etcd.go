@@ -16,8 +16,7 @@ import (
 
 var etcdServer = contender{
 	name: "etcd", kinds: []kind{inService},
-	settings: "the etcd server with all defaults, without TLS; go.etcd.io/etcd/client/v3",
-	build:    findEtcd, measure: measureEtcd,
+	build: findEtcd, measure: measureEtcd,
 }
 
 func findEtcd(_ context.Context, o options, _ string) (string, error) {

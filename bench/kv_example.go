@@ -14,7 +14,6 @@ import (
 
 var kvExample = contender{
 	name: "examples/kv", kinds: []kind{inService},
-	settings: "all defaults, without TLS; net/http with a connection for each request in flight",
 	build: func(ctx context.Context, _ options, dir string) (string, error) {
 		return goBuild(ctx, "../examples/kv", filepath.Join(dir, "kv"))
 	},

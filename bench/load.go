@@ -1,13 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+	"golang.org/x/sync/errgroup"
 )
 
 // The phases of a load: only what ends while it is measured counts.
@@ -17,6 +18,10 @@ const (
 	phaseOver
 )
 
+// fixedLoadWorkers bounds the requests in flight of a fixed load. Further ones wait for a worker,
+// and that time is part of their latency.
+const fixedLoadWorkers = 1024
+
 // A load is some workers that each have one request under way, again and
 // again.
 type load struct {
@@ -25,14 +30,22 @@ type load struct {
 	payloadBytes int
 	workers      []*worker
 	phase        atomic.Int32
+
+	// perSecond is the rate of a fixed load, whose requests are due at even intervals, however slow
+	// the replies are. With 0, a worker's request is due when its last one has been answered.
+	perSecond int
+	// A fixed load begins at start, and measures the requests that are due between from and until.
+	start, from, until time.Time
+	taken              atomic.Int64 // the number of its requests that have a worker
 }
 
 // A worker is one of those who propose. It belongs to its goroutine until the
 // load is over.
 type worker struct {
 	proposer     uint64
-	acknowledged uint64 // the place of the newest command that was acknowledged
-	err          error  // why it stopped before its time
+	acknowledged uint64    // the place of the newest command that was acknowledged
+	err          error     // why the outcome of its last command is unknown
+	due          time.Time // of its request
 	latency      hdrhistogram.Histogram
 	_            [64]byte // the next one's numbers are on another line of the cache
 }
@@ -50,35 +63,27 @@ func newLoad(leader target, reads bool, payloadBytes, outstanding int) *load {
 func (l *load) run(ctx context.Context, warmUp, duration time.Duration, begin, end func() error) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var all sync.WaitGroup
-	failed := make(chan struct{}, len(l.workers))
+	all, ctx := errgroup.WithContext(ctx)
+	l.start = time.Now()
+	l.from, l.until = l.start.Add(warmUp), l.start.Add(warmUp+duration)
 	for _, w := range l.workers {
-		all.Go(func() {
-			if w.run(ctx, l); w.err != nil {
-				failed <- struct{}{}
-			}
-		})
+		w.due = l.start
 	}
-	took, err := l.measure(ctx, warmUp, duration, failed, begin, end)
-	l.phase.Store(phaseOver)
-	over := make(chan struct{})
-	go func() {
-		all.Wait()
-		close(over)
-	}()
-	select {
-	case <-over:
-	case <-time.After(drainTime):
-		cancel()
-		<-over
-		return took, fmt.Errorf("requests were still unanswered %v after the load had ended", drainTime)
-	}
-	for _, w := range l.workers {
-		if err == nil && w.err != nil {
-			err = fmt.Errorf("worker %d, after %d acknowledged: %w", w.proposer, w.acknowledged, w.err)
+	if r, ok := l.leader.(*actorReplica); ok {
+		all.Go(func() error { return r.run(ctx, l) })
+	} else {
+		for _, w := range l.workers {
+			all.Go(func() error { return w.run(ctx, l) })
 		}
 	}
-	return took, err
+	took, err := l.measure(ctx, warmUp, duration, begin, end)
+	l.phase.Store(phaseOver)
+	late := time.AfterFunc(drainTime, cancel)
+	failure := all.Wait()
+	if !late.Stop() {
+		return took, fmt.Errorf("requests were still unanswered %v after the load had ended", drainTime)
+	}
+	return took, cmp.Or(failure, err)
 }
 
 // drainTime is how long the last requests may take.
@@ -86,62 +91,67 @@ const drainTime = 20 * time.Second
 
 // measure goes through the phases.
 func (l *load) measure(
-	ctx context.Context, warmUp, duration time.Duration, failed <-chan struct{}, begin, end func() error,
+	ctx context.Context, warmUp, duration time.Duration, begin, end func() error,
 ) (time.Duration, error) {
-	wait := func(d time.Duration) error {
-		t := time.NewTimer(d)
-		defer t.Stop()
-		select {
-		case <-t.C:
-			return nil
-		case <-failed:
-			return nil // the worker has said why
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	if err := wait(warmUp); err != nil {
-		return 0, err
-	}
+	pause(ctx, warmUp)
 	if err := begin(); err != nil {
 		return 0, err
 	}
 	l.phase.Store(phaseMeasure)
 	start := time.Now()
-	err := wait(duration)
+	pause(ctx, duration)
 	l.phase.Store(phaseOver)
-	took := time.Since(start)
-	if err != nil {
-		return took, err
-	}
-	return took, end()
+	return time.Since(start), cmp.Or(ctx.Err(), end())
 }
 
 // run proposes or reads until the load is over.
-func (w *worker) run(ctx context.Context, l *load) {
+func (w *worker) run(ctx context.Context, l *load) (err error) {
 	ctx, cancel := context.WithCancel(ctx) // a request's own, as in a server
 	defer cancel()
 	command := make([]byte, max(l.payloadBytes, commandBytesMin))
-	before := time.Now()
-	for l.phase.Load() != phaseOver {
+	for w.begin(l) {
 		if l.reads {
-			w.err = l.leader.read(ctx)
+			err = l.leader.read(ctx)
 		} else {
 			number(command, w.proposer, w.acknowledged+1)
-			w.err = l.leader.propose(ctx, command)
+			err = l.leader.propose(ctx, command)
 		}
-		if w.err != nil {
-			return
+		if err != nil {
+			return fmt.Errorf("worker %d, after %d acknowledged: %w", w.proposer, w.acknowledged, err)
 		}
-		now := time.Now()
-		if !l.reads {
-			w.acknowledged++
-		}
-		if l.phase.Load() == phaseMeasure {
-			recordLatency(&w.latency, now.Sub(before))
-		}
-		before = now
+		w.finish(l)
 	}
+	return nil
+}
+
+// begin waits until the worker's next request is due, and reports whether there is one.
+func (w *worker) begin(l *load) bool {
+	if l.perSecond == 0 {
+		return l.phase.Load() != phaseOver
+	}
+	interval := time.Second / time.Duration(l.perSecond)
+	w.due = l.start.Add(time.Duration(l.taken.Add(1)) * interval)
+	if w.due.After(l.until) {
+		return false
+	}
+	time.Sleep(time.Until(w.due))
+	return true
+}
+
+// finish counts a request that has been answered.
+func (w *worker) finish(l *load) {
+	if !l.reads {
+		w.acknowledged++
+	}
+	isMeasured := l.phase.Load() == phaseMeasure
+	if l.perSecond > 0 { // the slowest requests may end after that phase
+		isMeasured = w.due.After(l.from)
+	}
+	now := time.Now()
+	if isMeasured {
+		recordLatency(&w.latency, now.Sub(w.due))
+	}
+	w.due = now
 }
 
 // latencies are those of all workers.

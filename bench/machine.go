@@ -19,8 +19,15 @@ func (m *machine) apply(command []byte) {
 	m.mu.Unlock()
 }
 
-// look returns a copy of the tally.
-func (m *machine) look() tally {
+// count counts the command with this number.
+func (m *machine) count(proposer, place uint64) {
+	m.mu.Lock()
+	m.state.count(proposer, place)
+	m.mu.Unlock()
+}
+
+// tally returns a copy of the tally.
+func (m *machine) tally() tally {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state.clone()
@@ -28,7 +35,7 @@ func (m *machine) look() tally {
 
 // save encodes the tally for a snapshot.
 func (m *machine) save() ([]byte, error) {
-	return json.Marshal(m.look())
+	return json.Marshal(m.tally())
 }
 
 // restore replaces the tally by a saved one.

@@ -27,24 +27,13 @@ func TestTheTablesHaveOurRowFirstAndRatiosBelow(t *testing.T) {
 	if err := writeMarkdown("-", "results", markdownReport(), &out); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{
-		"Thousand commands of 16 bytes committed per second, by how many are outstanding:\n\n" +
-			"| | W1: 1 | 1,024 |\n" +
-			"|---|---:|---:|\n" +
-			"| **raftactor** | 450 | 1,100 |\n" +
-			"| etcd-io/raft | 300 | 1,000 |\n" +
-			"| floor-mem | 1,000 |  |\n" +
-			"| null | 2,000 |  |\n" +
-			"| raftactor / best library | 1.50 ~ | 1.10 ~ |\n" +
-			"| raftactor / floor | 0.45 ~ |  |\n\n",
-		"commands of 4,096 bytes", "| **raftactor** | 1.2 | 2.0 | 3.0 |", "- etcd-io/raft: etcd-io/raft v3.7.0",
-		"`go run . -rounds 3`\non Z80", "null has failed in W1, 16 bytes, 1024 outstanding: lost.",
-		"| **raftactor** | 2.22 / 0 | 0.91 / 0 |",
-	} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("there is no %q in\n%s", want, &out)
-		}
-	}
+	wantText(t, out.String(),
+		"W1 (one process, in memory), 16 bytes: | thousand per second | 1 in flight | 1,024 in flight |",
+		"| **raftactor** | 450 | 1,100 | | etcd-io/raft | 300 | 1,000 | "+
+			"| floor-mem | 1,000 | | | null | 2,000 | | | rate / the best other library's |",
+		"| **raftactor** | 1.50 ~ | 1.10 ~ |", "| **raftactor** | 2.22 / 0 | 0.91 / 0 |",
+		"4,096 bytes:", "| **raftactor** | 1.25 | 2.05 KB | 3.00 |", "`go run . -rounds 3` on Z80",
+		"null has failed in W1, 16 bytes, 1024 outstanding: lost.")
 }
 
 func TestAReportThatWasWrittenIsShownAgain(t *testing.T) {

@@ -22,6 +22,7 @@ func (d *deployment) busy(ctx context.Context, j job, reads bool) (m measurement
 	var proposers []*worker // a later load continues their numbers
 	for i, outstanding := range j.loads() {
 		l := newLoad(d.leader, reads, j.Cell.PayloadBytes, outstanding)
+		l.perSecond = j.Cell.PerSecond
 		for k, earlier := range proposers[:min(len(proposers), outstanding)] {
 			l.workers[k].acknowledged = earlier.acknowledged
 		}
@@ -74,13 +75,14 @@ func summarize(
 	each := 1 / float64(max(1, latencies.TotalCount()))
 	return measurement{
 		Requests: uint64(latencies.TotalCount()), Seconds: took.Seconds(),
-		PerSecond:   float64(latencies.TotalCount()) / took.Seconds(),
-		P50Micros:   percentileMicros(latencies, 50),
-		P99Micros:   percentileMicros(latencies, 99),
-		CPUMicros:   (after.CPUSeconds - before.CPUSeconds) * 1e6 * each,
-		Allocations: float64(after.Allocations-before.Allocations) * each,
-		AllocBytes:  float64(after.AllocBytes-before.AllocBytes) * each,
-		PeakBytes:   float64(after.PeakBytes),
+		PerSecond:     float64(latencies.TotalCount()) / took.Seconds(),
+		P50Micros:     percentileMicros(latencies, 50),
+		P99Micros:     percentileMicros(latencies, 99),
+		LongestMicros: percentileMicros(latencies, 100),
+		CPUMicros:     (after.CPUSeconds - before.CPUSeconds) * 1e6 * each,
+		Allocations:   float64(after.Allocations-before.Allocations) * each,
+		AllocBytes:    float64(after.AllocBytes-before.AllocBytes) * each,
+		PeakBytes:     float64(after.PeakBytes),
 	}
 }
 

@@ -2,35 +2,65 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 )
 
-var openJSON = contender{
-	name: ownName + "-json", kinds: []kind{inMemory, inProcess, inProcesses, inGroups},
-	settings: "raftactor.Open with all defaults; commands and results in JSON",
-	start:    encoding[jsonCommand, uint64]{newJSONCommand, applyJSON}.start, host: openOurHost,
-}
+// These contenders are values of raftactor.Open, with all defaults.
+var (
+	openJSON = contender{
+		name: ownName + "-json", kinds: []kind{inMemory, inProcess, inProcesses, inGroups},
+		start: ofTally(newJSONCommand, applyJSON).start, host: openOurHost,
+	}
+	openProtobuf = contender{
+		name: ownName + "-protobuf", kinds: []kind{inMemory, inProcess, inProcesses},
+		start: ofTally(wrapperspb.Bytes, applyProtobuf).start,
+	}
+	openNested = contender{
+		name: ownName + "-nested", kinds: []kind{inMemory, inProcess, inProcesses}, isVariant: true,
+		start: ofTally(newOrder, func(t *tally, o order) (uint64, error) {
+			return applyJSON(t, o.Number)
+		}).start,
+	}
+)
 
-var openProtobuf = contender{
-	name: ownName + "-protobuf", kinds: []kind{inMemory, inProcess, inProcesses},
-	settings: "raftactor.Open with all defaults; commands and results in protobuf",
-	start: encoding[*wrapperspb.BytesValue, *wrapperspb.UInt64Value]{
-		wrapperspb.Bytes, applyProtobuf,
-	}.start,
-}
-
-// An encoding has the types of a value's commands and results. The state is the tally.
-type encoding[C, R any] struct {
+// An encoding has the types of a value's state, commands and results.
+type encoding[S, C, R any] struct {
 	command func([]byte) C
-	apply   func(*tally, C) (R, error)
+	apply   func(*S, C) (R, error)
+	tallyOf func(*S) *tally
+}
+
+// ofTally returns an encoding whose state is only the tally.
+func ofTally[C, R any](
+	command func([]byte) C, apply func(*tally, C) (R, error),
+) encoding[tally, C, R] {
+	return encoding[tally, C, R]{command, apply, func(t *tally) *tally { return t }}
+}
+
+// An order is a nested command, of about 200 bytes in JSON.
+type order struct {
+	Number   jsonCommand
+	Customer string
+	Placed   time.Time
+	Items    []orderItem
+}
+
+type orderItem struct {
+	Article      string
+	Count, Cents int
+}
+
+func newOrder(command []byte) order {
+	items := []orderItem{{"tea", 2, 450}, {"teapot", 1, 2990}}
+	return order{newJSONCommand(command), "Ada Lovelace", time.Now().UTC(), items}
 }
 
 // A jsonCommand has the number of a command as fields, and its other bytes in Data.
@@ -54,26 +84,20 @@ func applyProtobuf(t *tally, c *wrapperspb.BytesValue) (*wrapperspb.UInt64Value,
 	return wrapperspb.UInt64(t.Applied), nil
 }
 
-func (e encoding[C, R]) start(p plan) (replicas []replica, err error) {
-	if p.groups > 1 {
-		return nil, errNoGroups
-	}
+func (e encoding[S, C, R]) start(p plan) (replicas []replica, err error) {
 	if p.kind == inMemory {
 		system, o := newSystem(), raftactor.Options{Logger: newOurLogger(p)}
 		values, err := raftactor.OpenLocal(system, ourGroup(0), replicaCount, o, e.apply)
 		for i, v := range values {
-			replicas = append(replicas, &openReplica[C, R]{e, v, uint64(i) + 1})
+			replicas = append(replicas, &openReplica[S, C, R]{e, system, v, uint64(i) + 1})
 		}
 		return replicas, err
 	}
-	for _, number := range p.here {
-		v, err := raftactor.Open(newSystem(), ourGroup(0), openOptions(p, number), e.apply)
-		if err != nil {
-			return nil, errors.Join(err, (&deployment{here: replicas}).stop())
-		}
-		replicas = append(replicas, &openReplica[C, R]{e, v, number})
-	}
-	return replicas, nil
+	return p.startEach(func(number uint64) (replica, error) {
+		system := newSystem()
+		v, err := raftactor.Open(system, ourGroup(0), openOptions(p, number), e.apply)
+		return &openReplica[S, C, R]{e, system, v, number}, err
+	})
 }
 
 // openOptions returns the options of a durable member.
@@ -84,7 +108,7 @@ func openOptions(p plan, number uint64) raftactor.Options {
 	}
 	return raftactor.Options{
 		ID: number, Dir: p.members[number-1].dir, Founders: founders(addresses), Insecure: true,
-		Logger: newOurLogger(p),
+		Logger: newOurLogger(p), Limits: raft.Limits{SnapshotEntries: p.snapshotEntries},
 	}
 }
 
@@ -98,47 +122,41 @@ func founders(addresses []string) string {
 }
 
 // An openReplica is a member of raftactor.Open.
-type openReplica[C, R any] struct {
-	encoding[C, R]
-	value  *raftactor.Value[tally, C, R]
+type openReplica[S, C, R any] struct {
+	encoding[S, C, R]
+	system *actor.ActorSystem
+	value  *raftactor.Value[S, C, R]
 	number uint64
 }
 
-func (r *openReplica[C, R]) lead(ctx context.Context) error {
-	for ctx.Err() == nil {
-		if status, err := r.value.Status(ctx); err == nil && status.Role == raft.Status_LEADER {
-			return nil
-		}
-		try, cancel := context.WithTimeout(ctx, 2*time.Second)
-		err := r.value.TransferLeadership(try, r.number)
-		cancel()
-		if err != nil {
-			pause(ctx, 10*time.Millisecond)
-		}
-	}
-	return fmt.Errorf("replica %d does not lead: %w", r.number, ctx.Err())
+type jsonReplica = openReplica[tally, jsonCommand, uint64]
+
+func (r *openReplica[S, C, R]) lead(ctx context.Context) error {
+	return transferHere(ctx, r.value.Status, func(ctx context.Context) error {
+		return r.value.TransferLeadership(ctx, r.number)
+	})
 }
 
-func (r *openReplica[C, R]) propose(ctx context.Context, command []byte) error {
+func (r *openReplica[S, C, R]) propose(ctx context.Context, command []byte) error {
 	_, err := r.value.Propose(ctx, r.command(command))
 	return err
 }
 
-func (r *openReplica[C, R]) read(ctx context.Context) error {
-	return r.value.Read(ctx, func(*tally) {})
+func (r *openReplica[S, C, R]) read(ctx context.Context) error {
+	return r.value.Read(ctx, func(*S) {})
 }
 
 // tally is a linearizable read, because a value has no other. Its error fails the check.
-func (r *openReplica[C, R]) tally() (now tally) {
+func (r *openReplica[S, C, R]) tally() (now tally) {
 	ctx, cancel := context.WithTimeout(context.Background(), askTime/2)
 	defer cancel()
-	if err := r.value.Read(ctx, func(t *tally) { now = t.clone() }); err != nil {
+	if err := r.value.Read(ctx, func(s *S) { now = r.tallyOf(s).clone() }); err != nil {
 		now.fault(fmt.Sprint("read the tally: ", err))
 	}
 	return now
 }
 
-func (r *openReplica[C, R]) stop() error {
+func (r *openReplica[S, C, R]) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), askTime/2)
 	defer cancel()
 	return r.value.Close(ctx)

@@ -21,9 +21,7 @@ const ownName = "raftactor"
 var ours = contender{
 	name:  ownName,
 	kinds: []kind{inMemory, inProcess, inProcesses, inFailover},
-	settings: "all defaults: a raft.Client with a session; W1 MemoryStore and MemoryTransport in one actor system; " +
-		"W2 and W3 a persist.Store and a peer link per replica",
-	start: startOurs, connect: connectOurs, handsOver: true,
+	start: startOurs, connect: connectOurs, handsOver: true, hasGroups: true,
 }
 
 // home is what replicas share that live in one actor system.
@@ -36,7 +34,12 @@ type home struct {
 	residents int                // how many have not been stopped; the last one shuts the house
 }
 
-func startOurs(p plan) ([]replica, error) {
+// A connector makes an actor system reachable over TCP.
+type connector func(*actor.ActorSystem, raftremote.Config) (*raftremote.Remote, error)
+
+func startOurs(p plan) ([]replica, error) { return startOursWith(p, raftremote.Start) }
+
+func startOursWith(p plan, connect connector) ([]replica, error) {
 	logger := newOurLogger(p)
 	var members []raft.Member
 	for _, m := range p.members {
@@ -46,24 +49,15 @@ func startOurs(p plan) ([]replica, error) {
 	if p.kind == inMemory {
 		shared = &home{system: newSystem(), store: raft.NewMemoryStore(), transport: raft.NewMemoryTransport()}
 	}
-	var replicas []replica
-	fail := func(err error) ([]replica, error) {
-		for _, r := range replicas {
-			err = errors.Join(err, r.stop())
-		}
-		return nil, err
-	}
-	for _, number := range p.here {
+	return p.startEach(func(number uint64) (_ replica, err error) {
 		h := shared
 		if h == nil {
-			var err error
-			if h, err = openHome(p.members[number-1], logger); err != nil {
-				return fail(err)
+			if h, err = openHome(p.members[number-1], connect, logger); err != nil {
+				return nil, err
 			}
 		}
 		r := &ourReplica{home: h, number: raft.ID(number), machine: &ourMachine{}}
 		h.residents++
-		replicas = append(replicas, r)
 		for g := range p.groups {
 			machine := r.machine
 			if g > 0 {
@@ -74,18 +68,18 @@ func startOurs(p plan) ([]replica, error) {
 				Store: h.store, Transport: h.transport, Logger: logger,
 			}, func() raft.Machine { return machine })
 			if err != nil {
-				return fail(err)
+				return nil, errors.Join(err, r.stop())
 			}
 			r.pids = append(r.pids, pid)
 		}
 		r.client = raft.NewClient(h.system, r.pids[0])
-	}
-	return replicas, nil
+		return r, nil
+	})
 }
 
 // connectOurs starts a client in an actor system without members.
 func connectOurs(p plan) (replica, error) {
-	h, err := openHome(endpoint{address: "127.0.0.1:0"}, newOurLogger(p))
+	h, err := openHome(endpoint{address: "127.0.0.1:0"}, raftremote.Start, newOurLogger(p))
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +107,7 @@ func newSystem() *actor.ActorSystem {
 
 // openHome makes an actor system that is reached over TCP, with a store if the endpoint has a
 // directory.
-func openHome(at endpoint, logger hclog.Logger) (*home, error) {
+func openHome(at endpoint, connect connector, logger hclog.Logger) (*home, error) {
 	h := &home{system: newSystem()}
 	config := raftremote.Config{Listen: at.address, Insecure: true, Logger: logger}
 	if at.dir != "" {
@@ -124,7 +118,7 @@ func openHome(at endpoint, logger hclog.Logger) (*home, error) {
 		h.store, h.disk = disk, disk
 	}
 	var err error
-	if h.remote, err = raftremote.Start(h.system, config); err != nil {
+	if h.remote, err = connect(h.system, config); err != nil {
 		return nil, errors.Join(err, h.leave())
 	}
 	h.transport = h.remote.Transport()

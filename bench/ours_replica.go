@@ -20,21 +20,30 @@ type ourReplica struct {
 	machine *ourMachine
 }
 
-// lead has leadership transferred until it is here.
 func (r *ourReplica) lead(ctx context.Context) error {
+	status := func(ctx context.Context) (*raft.Status, error) { return r.client.Status(ctx, r.pids[0]) }
+	return transferHere(ctx, status, func(ctx context.Context) error {
+		return r.client.TransferLeadership(ctx, r.number)
+	})
+}
+
+// transferHere repeats a transfer of the leadership until the status is that of a leader.
+func transferHere(
+	ctx context.Context, status func(context.Context) (*raft.Status, error),
+	transfer func(context.Context) error,
+) error {
 	for ctx.Err() == nil {
-		status, err := r.client.Status(ctx, r.pids[0])
-		if err == nil && status.Role == raft.Status_LEADER {
+		if s, err := status(ctx); err == nil && s.Role == raft.Status_LEADER {
 			return nil
 		}
 		try, cancel := context.WithTimeout(ctx, 2*time.Second)
-		err = r.client.TransferLeadership(try, r.number)
+		err := transfer(try)
 		cancel()
 		if err != nil {
 			pause(ctx, 10*time.Millisecond)
 		}
 	}
-	return fmt.Errorf("replica %d does not lead: %w", r.number, ctx.Err())
+	return fmt.Errorf("the replica does not lead: %w", ctx.Err())
 }
 
 func (r *ourReplica) propose(ctx context.Context, command []byte) error {
@@ -52,7 +61,7 @@ func (r *ourReplica) read(ctx context.Context) error {
 	return err
 }
 
-func (r *ourReplica) tally() tally { return r.machine.look() }
+func (r *ourReplica) tally() tally { return r.machine.tally() }
 
 func (r *ourReplica) stop() error {
 	var faults []error

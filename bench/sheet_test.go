@@ -1,7 +1,6 @@
 package main
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -20,20 +19,9 @@ func TestASheetHasMediansRatiosAndReasons(t *testing.T) {
 		}
 		own.Rounds, other.Rounds = append(own.Rounds, a), append(other.Rounds, b)
 	}
-	r := report{Series: []*series{own, other}}
-	var text, markdown strings.Builder
-	render(&text, r)
-	renderMarkdown(&markdown, r)
-	for _, out := range []string{text.String(), markdown.String()} {
-		out = strings.Join(strings.Fields(out), " ")
-		for _, want := range []string{
-			"| 5,000 keys | examples/kv | etcd | ratio |", "| 3,000 | 2,000 | 1.50 |",
-			"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 |",
-			"Medians of 3 rounds.",
-		} {
-			if !strings.Contains(out, want) {
-				t.Errorf("no %q in\n%s", want, out)
-			}
-		}
-	}
+	own.Rounds[0].Figures["loaded"] = 5e7 // only the first round measures it
+	wantTables(t, []*series{own, other},
+		"| 5,000 keys | examples/kv | etcd | ratio |", "| 3,000 | 2,000 | 1.50 |",
+		"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 |",
+		"| 50.0 MB | | |", "Medians of 3 rounds.")
 }

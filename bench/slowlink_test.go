@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"flag"
 	"io"
@@ -149,7 +148,7 @@ func startHashicorpSlow(t *testing.T, l slowLinks) func([]byte) error {
 		if err := hraft.BootstrapCluster(config, store, store, snapshots, transport, hraft.Configuration{Servers: servers}); err != nil {
 			t.Fatal(err)
 		}
-		node, err := hraft.NewRaft(config, counting{}, store, store, snapshots, transport)
+		node, err := hraft.NewRaft(config, &hashicorpMachine{}, store, store, snapshots, transport)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -168,10 +167,3 @@ func startHashicorpSlow(t *testing.T, l slowLinks) func([]byte) error {
 		return errors.New("no leader")
 	}
 }
-
-// counting is a machine of hashicorp/raft that does nothing.
-type counting struct{}
-
-func (counting) Apply(l *hraft.Log) any               { return binary.Size(l.Index) }
-func (counting) Snapshot() (hraft.FSMSnapshot, error) { return nil, errors.New("no snapshots") }
-func (counting) Restore(io.ReadCloser) error          { return nil }

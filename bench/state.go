@@ -15,9 +15,6 @@ var stateRows = []row{
 	{"snapshot wait", "longest write in a snapshot", asTime},
 	{"backup wait", "longest write in a backup", asTime},
 	{"quiet wait", "longest write with neither (noise)", asTime},
-	{"snapshot held", "longest hold of the applier in a snapshot", asTime},
-	{"backup held", "longest hold of the applier in a backup", asTime},
-	{"quiet held", "longest hold with neither (noise)", asTime},
 	{"snapshot time", "a snapshot takes", asTime},
 	{"backup time", "a backup takes", asTime},
 	{"start time", "a start takes", asTime},
@@ -37,16 +34,15 @@ const firstRelease = "22dacac"
 
 func stateContenders() []contender {
 	return []contender{
-		stateContender("go-map-"+firstRelease, "map", buildReleasedProbe,
-			"a Go map on commit "+firstRelease+", with Value.Read and Value.Watch"),
-		stateContender("go-map", "map", buildProbe, "a Go map, with queries"),
-		stateContender("raftactor.Map", "Map", buildProbe, "a raftactor.Map, with queries"),
+		stateContender("go-map-"+firstRelease, "map", buildReleasedProbe),
+		stateContender("go-map", "map", buildProbe),
+		stateContender("raftactor.Map", "Map", buildProbe),
 	}
 }
 
-func stateContender(name, state string, build builder, settings string) contender {
+func stateContender(name, state string, build builder) contender {
 	return contender{
-		name: name, kinds: []kind{inState}, settings: settings, build: build,
+		name: name, kinds: []kind{inState}, build: build,
 		measure: func(ctx context.Context, j job) (measurement, error) { return probe(ctx, j, state) },
 	}
 }

@@ -61,7 +61,7 @@ func TestAContenderThatIsNotInstalledIsLeftOutWithTheRemedy(t *testing.T) {
 	var page strings.Builder
 	renderMarkdown(&page, report{Series: all})
 	for _, want := range []string{"a clone with the whole history", "Install Debian's etcd-server"} {
-		if got := strings.Count(page.String(), want); got != 1 {
+		if got := strings.Count(strings.ReplaceAll(page.String(), "\n", " "), want); got != 1 {
 			t.Errorf("got %q %d times, want once, in\n%s", want, got, &page)
 		}
 	}

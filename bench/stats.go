@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-
 	"golang.org/x/perf/benchmath"
 )
 
@@ -25,41 +23,17 @@ func figureOf(rounds []measurement, of func(measurement) float64) figure {
 	}
 }
 
-// A verdict compares a contender with the best of some others.
-type verdict struct {
-	ratio float64 // of the medians
-	test  benchmath.Comparison
-}
+// chanceLegend explains the result of ratioTo.
+const chanceLegend = "~ marks a ratio that may be chance (Mann-Whitney U test, p > 0.05)."
 
-// verdictLegend explains the result of String.
-const verdictLegend = "~ marks a ratio that may be chance (Mann-Whitney U test, p > 0.05), " +
-	"as any may with fewer than 4 rounds."
-
-func (v verdict) String() string {
-	if v.test.P > v.test.Alpha {
-		return fmt.Sprintf("%.2f ~", v.ratio)
+// ratioTo returns the ratio of the medians, or "" if there is none.
+func (f figure) ratioTo(other figure) string {
+	if other.median == 0 {
+		return ""
 	}
-	return fmt.Sprintf("%.2f", v.ratio)
-}
-
-func perSecond(m measurement) float64 { return m.PerSecond }
-
-// against compares throughput with the best contender of a role in the same
-// cell, this one itself excepted. There may be none.
-func against(s *series, cellmates []*series, r role) (verdict, bool) {
-	own := figureOf(s.Rounds, perSecond)
-	var best *figure
-	for _, other := range cellmates {
-		if other == s || roleOf(other.Contender) != r {
-			continue
-		}
-		if f := figureOf(other.Rounds, perSecond); best == nil || f.median > best.median {
-			best = &f
-		}
+	text := asRatio(f.median / other.median)
+	if test := benchmath.AssumeNothing.Compare(f.sample, other.sample); test.P > test.Alpha {
+		text += " ~"
 	}
-	if best == nil || best.median == 0 {
-		return verdict{}, false
-	}
-	test := benchmath.AssumeNothing.Compare(own.sample, best.sample)
-	return verdict{ratio: own.median / best.median, test: test}, true
+	return text
 }

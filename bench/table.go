@@ -1,194 +1,196 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
-	"text/tabwriter"
 )
 
-// render shows a report: for each workload and payload some tables, with a
-// column for each number of outstanding requests.
+// render shows all of a report, for a terminal.
 func render(w io.Writer, r report) {
-	left := slices.DeleteFunc(good(r), func(s *series) bool { return s.Cell.hasRows() })
-	for len(left) > 0 {
-		first := left[0].Cell
-		same := func(s *series) bool {
-			return s.Cell.Workload == first.Workload && s.Cell.PayloadBytes == first.PayloadBytes
+	renderReport(w, r, slices.Concat(loadMetrics, loadDetails))
+	fmt.Fprintln(w, "README.md has the method, and the set-up of each contender.")
+}
+
+// renderMarkdown leaves out the details that only a developer needs.
+func renderMarkdown(w io.Writer, r report) { renderReport(w, r, loadMetrics) }
+
+func renderReport(w io.Writer, r report, ofLoads []metric) {
+	for _, all := range groupBy(good(r), func(s *series) string { return s.Cell.Workload }) {
+		load := workloadNamed(all[0].Cell.Workload)
+		if load.rows != nil {
+			renderSheets(w, all)
+			continue
 		}
-		end := slices.IndexFunc(left, func(s *series) bool { return !same(s) })
-		if end < 0 {
-			end = len(left)
-		}
-		renderBlock(w, left[:end], r.Series)
-		left = left[end:]
-	}
-	if slices.ContainsFunc(r.Series, func(s *series) bool { return s.Cell.hasRows() }) {
-		fmt.Fprintln(w)
-		renderSheets(w, r)
-	}
-	renderNotes(w, r)
-}
-
-// A part is one table of a block: what it shows of a series. cellmates are
-// those of the same cell.
-type part struct {
-	title string
-	show  func(s *series, cellmates, all []*series) string
-}
-
-var busyParts = []part{
-	{"thousand per second (least to most), ratio to the best peer, to the floor", showThroughput},
-	{"latency in us: p50, p99", func(s *series, _, _ []*series) string {
-		return fmt.Sprintf("%.0f, %.0f", median(s, func(m measurement) float64 { return m.P50Micros }),
-			median(s, func(m measurement) float64 { return m.P99Micros }))
-	}},
-	{"CPU us per request, which is CPU seconds per million (above null)", showCPU},
-	{"allocations and bytes allocated per request, peak MiB", func(s *series, _, _ []*series) string {
-		return fmt.Sprintf("%.1f, %.0f, %.0f", median(s, func(m measurement) float64 { return m.Allocations }),
-			median(s, func(m measurement) float64 { return m.AllocBytes }),
-			median(s, func(m measurement) float64 { return m.PeakBytes })/(1<<20))
-	}},
-}
-
-var idleParts = []part{
-	{"CPU in % of one core for all groups; KiB and goroutines per group", func(s *series, _, _ []*series) string {
-		return fmt.Sprintf("%.1f; %.1f, %.1f", median(s, func(m measurement) float64 { return m.IdleCPUPercent }),
-			median(s, func(m measurement) float64 { return m.BytesPerGroup })/1024,
-			median(s, func(m measurement) float64 { return m.GoroutinesPerGroup }))
-	}},
-}
-
-func median(s *series, of func(measurement) float64) float64 { return figureOf(s.Rounds, of).median }
-
-func showThroughput(s *series, cellmates, _ []*series) string {
-	f := figureOf(s.Rounds, perSecond)
-	text := thousands(f.median)
-	if len(s.Rounds) > 1 {
-		text += fmt.Sprintf(" (%s to %s)", thousands(f.least), thousands(f.most))
-	}
-	for _, other := range []role{rolePeer, roleFloor} {
-		v, found := against(s, cellmates, other)
-		if !found || other == roleFloor && roleOf(s.Contender) == roleFloor {
-			text += "  -"
+		slices.SortStableFunc(all, func(a, b *series) int {
+			return cmp.Compare(roleOf(a.Contender), roleOf(b.Contender))
+		})
+		if load.columns != nil {
+			renderList(w, all, load.columns)
 		} else {
-			text += "  " + v.String()
+			renderLoads(w, all, ofLoads)
 		}
 	}
-	return text
+	for _, note := range notes(r) {
+		fmt.Fprintf(w, "%s\n\n", wrap(note))
+	}
+	fmt.Fprintln(w, wrap(fmt.Sprintf("`%s` on %v.", r.Command, r.Machine)))
 }
 
-// showCPU also shows the time without the harness's own share, if
-// null was measured under the same load.
-func showCPU(s *series, _, all []*series) string {
-	cpu := func(m measurement) float64 { return m.CPUMicros }
-	own := median(s, cpu)
-	for _, other := range all {
-		c := other.Cell
-		if roleOf(other.Contender) == roleNull && len(other.Rounds) > 0 && !workloadNamed(c.Workload).reads &&
-			c.PayloadBytes == s.Cell.PayloadBytes && c.Outstanding == s.Cell.Outstanding {
-			return fmt.Sprintf("%.2f (%.2f)", own, own-median(other, cpu))
-		}
+// renderList writes one table, with a row for each series and a column for each metric.
+func renderList(w io.Writer, all []*series, columns []metric) {
+	lines := [][]string{{all[0].Cell.heading()}}
+	for _, m := range columns {
+		lines[0] = append(lines[0], m.title)
 	}
-	return fmt.Sprintf("%.2f", own)
+	for _, s := range all {
+		line := []string{s.title()}
+		for _, m := range columns {
+			line = append(line, m.show(s, all))
+		}
+		lines = append(lines, line)
+	}
+	writeAligned(w, lines)
 }
 
-// thousands has three digits that count.
-func thousands(perSecond float64) string {
-	k := perSecond / 1000
-	switch {
-	case k >= 100:
-		return fmt.Sprintf("%.0f", k)
-	case k >= 10:
-		return fmt.Sprintf("%.1f", k)
+// renderLoads writes a table for each metric and size of commands, with a column for each number
+// in flight. If there is only one such number, the sizes are the columns.
+func renderLoads(w io.Writer, all []*series, metrics []metric) {
+	size := func(s *series) string { return grouped(s.Cell.PayloadBytes) + " bytes" }
+	inFlight := func(s *series) string { return grouped(s.Cell.Outstanding) + " in flight" }
+	block, column := size, inFlight
+	load := workloadNamed(all[0].Cell.Workload)
+	if load.reads {
+		block = func(*series) string { return "linearizable reads on the leader" }
+	} else if len(groupBy(all, inFlight)) == 1 {
+		block, column = inFlight, size
 	}
-	return fmt.Sprintf("%.2f", k)
-}
-
-// renderBlock shows what belongs to one workload and payload.
-func renderBlock(w io.Writer, block, all []*series) {
-	load := workloadNamed(block[0].Cell.Workload)
-	heading, parts := fmt.Sprintf("%s: %s", load.name, load.about), busyParts
-	switch {
-	case load.idle:
-		parts = idleParts
-		heading += fmt.Sprintf("; %d groups", block[0].Cell.Groups)
-	case !load.reads && load.kind != inFailover:
-		heading += fmt.Sprintf("; %d bytes", block[0].Cell.PayloadBytes)
-	}
-	fmt.Fprintf(w, "\n%s\n", heading)
-	if load.kind == inFailover {
-		fmt.Fprintln(w)
-		failoverTable(w, block)
-		return
-	}
-	var columns []int
-	var rows []string
-	for _, s := range block {
-		if !slices.Contains(columns, s.Cell.Outstanding) {
-			columns = append(columns, s.Cell.Outstanding)
+	for _, all := range groupBy(all, block) {
+		fmt.Fprintf(w, "%s (%s), %s:\n\n", load.name, load.about, block(all[0]))
+		for _, m := range metrics {
+			renderMetric(w, all, m, column)
 		}
-		if !slices.Contains(rows, s.Contender) {
-			rows = append(rows, s.Contender)
-		}
-	}
-	for _, p := range parts {
-		fmt.Fprintf(w, "\n  %s\n", p.title)
-		t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-		if !load.idle {
-			fmt.Fprint(t, "  ")
-			for _, outstanding := range columns {
-				fmt.Fprintf(t, "\t%d outstanding", outstanding)
-			}
-			fmt.Fprintln(t)
-		}
-		for _, name := range rows {
-			fmt.Fprintf(t, "  %s", name)
-			for _, outstanding := range columns {
-				fmt.Fprintf(t, "\t%s", showOne(p, name, outstanding, block, all))
-			}
-			fmt.Fprintln(t)
-		}
-		t.Flush()
 	}
 }
 
-// showOne finds a series, and shows it.
-func showOne(p part, name string, outstanding int, block, all []*series) string {
-	var own *series
-	var cellmates []*series
-	for _, s := range block {
-		if s.Cell.Outstanding == outstanding {
-			cellmates = append(cellmates, s)
-			if s.Contender == name {
-				own = s
+// renderMetric writes a table with a row for each contender that has the metric, if any has.
+func renderMetric(w io.Writer, all []*series, m metric, column func(*series) string) {
+	cells, lines := groupBy(all, column), [][]string{{m.title}}
+	for _, cell := range cells {
+		lines[0] = append(lines[0], column(cell[0]))
+	}
+	for _, own := range groupBy(all, (*series).title) {
+		texts := make([]string, len(cells))
+		for i, cell := range cells {
+			if s := seriesNamed(cell, own[0].Contender); s != nil {
+				texts[i] = m.show(s, cell)
 			}
 		}
+		if slices.Max(texts) != "" {
+			lines = append(lines, append([]string{own[0].title()}, texts...))
+		}
 	}
-	if own == nil {
-		return "-"
+	if len(lines) > 1 {
+		writeAligned(w, lines)
 	}
-	return p.show(own, cellmates, all)
 }
 
-// renderNotes says how the contenders were set up, and where this was.
-func renderNotes(w io.Writer, r report) {
-	var names []string
+// notes returns the paragraphs below the tables, each one once.
+func notes(r report) (all []string) {
+	add := func(format string, args ...any) {
+		if note := fmt.Sprintf(format, args...); !slices.Contains(all, note) {
+			all = append(all, note)
+		}
+	}
+	if measured := good(r); len(measured) > 0 {
+		add("%s", roundsNote(measured))
+	}
 	for _, s := range r.Series {
-		if !slices.Contains(names, s.Contender) {
-			names = append(names, s.Contender)
+		switch reason, _, _ := strings.Cut(s.Error, "\n"); {
+		case reason != "":
+			reason = strings.TrimSuffix(reason, "; its log ends with:")
+			add("%s has failed in %v: %s.", s.Contender, s.Cell, reason)
+		case s.Absent != "":
+			add("%s was left out: %s.", s.Contender, s.Absent)
+		case len(s.Rounds) > 0 && s.Rounds[0].Version != "":
+			add("%s has the version %s.", s.Contender, s.Rounds[0].Version)
+		case isApart(s):
+			add(apartNote)
 		}
 	}
-	if rated := slices.DeleteFunc(good(r), hasOwnNotes); len(rated) > 0 {
-		fmt.Fprintf(w, "\n%s A peer is another library.\n", roundsNote(rated))
-		fmt.Fprintln(w, verdictLegend)
-		fmt.Fprint(w, "All were held to what they acknowledged: after each turn the replicas had the same commands, in order.\n")
-	}
-	for _, name := range names {
-		if c, err := contenderNamed(name); err == nil {
-			fmt.Fprintf(w, "%s: %s.\n", name, strings.TrimSuffix(c.settings, "."))
+	return all
+}
+
+// roundsNote names the number of rounds. A run that has reached its limit may have two.
+func roundsNote(all []*series) string {
+	least, most, legend := math.MaxInt, 0, ""
+	for _, s := range all {
+		least, most = min(least, len(s.Rounds)), max(most, len(s.Rounds))
+		if !s.Cell.hasRows() && s.Cell.Scenario == "" {
+			legend = chanceLegend
 		}
 	}
-	fmt.Fprintf(w, "\n%s\n%v\n", r.Command, r.Machine)
+	switch {
+	case most == 1:
+		return "One round. " + legend
+	case least < most:
+		return fmt.Sprintf("Medians of %d to %d rounds. %s", least, most, legend)
+	}
+	return fmt.Sprintf("Medians of %d rounds. %s", most, legend)
+}
+
+// good are the series of a report that have figures.
+func good(r report) []*series {
+	return slices.DeleteFunc(slices.Clone(r.Series), func(s *series) bool {
+		return len(s.Rounds) == 0 || s.Error != ""
+	})
+}
+
+// groupBy returns the series of each key, in the order of their first appearance.
+func groupBy[K comparable](all []*series, key func(*series) K) (groups [][]*series) {
+	indexes := map[K]int{}
+	for _, s := range all {
+		if _, ok := indexes[key(s)]; !ok {
+			indexes[key(s)], groups = len(groups), append(groups, nil)
+		}
+		groups[indexes[key(s)]] = append(groups[indexes[key(s)]], s)
+	}
+	return groups
+}
+
+func seriesNamed(all []*series, name string) *series {
+	i := slices.IndexFunc(all, func(s *series) bool { return s.Contender == name })
+	if i < 0 {
+		return nil
+	}
+	return all[i]
+}
+
+// title names the row of a series.
+func (s *series) title() string {
+	name := s.Contender
+	if roleOf(name) == roleOwn {
+		name = "**" + name + "**"
+	}
+	switch {
+	case s.Cell.Scenario != "":
+		return fmt.Sprintf("%s: %s", name, s.Cell.Scenario)
+	case s.Cell.Keys > 0:
+		return grouped(s.Cell.Keys) + " keys"
+	}
+	return name
+}
+
+// heading names the list that has the series of a cell.
+func (c cell) heading() string {
+	switch {
+	case c.Scenario != "":
+		return "time without writes"
+	case c.PerSecond > 0:
+		return grouped(c.PerSecond) + " writes a second"
+	}
+	return grouped(c.Groups) + " idle groups"
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"strings"
 	"testing"
 )
@@ -13,22 +14,62 @@ func seriesOf(contender string, outstanding int, perSecond ...float64) *series {
 	return s
 }
 
-func TestTheTableShowsMediansSpreadAndRatios(t *testing.T) {
-	var out strings.Builder
-	render(&out, report{Command: "go run .", Series: []*series{
-		seriesOf("floor-mem", 64, 1e6), seriesOf("null", 64, 2e6),
-		seriesOf(ownName, 64, 400_000, 500_000, 450_000), seriesOf("etcd-io/raft", 64, 300_000, 300_000, 310_000),
-		seriesOf(ownName, 1024, 100_000),
-		{Cell: cell{Workload: "W1", PayloadBytes: 16, Outstanding: 1024}, Contender: "null", Error: "lost"},
-	}})
-	for _, want := range []string{
-		"W1: three replicas in one process, in memory; 16 bytes", "64 outstanding", "1024 outstanding",
-		"450 (400 to 500)  1.50 ~  0.45 ~", "300 (300 to 310)  -  0.30", "2.22 (1.72)", "etcd-io/raft: etcd-io/raft v3.7.0", "go run .",
-	} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("there is no %q in\n%s", want, &out)
+// wantText ignores the spaces that align and wrap a text.
+func wantText(t *testing.T, text string, wants ...string) {
+	t.Helper()
+	for _, want := range wants {
+		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
+			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
+}
+
+// wantTables looks in the output for a terminal, and in that for a page.
+func wantTables(t *testing.T, all []*series, wants ...string) {
+	t.Helper()
+	for _, write := range []func(io.Writer, report){render, renderMarkdown} {
+		var out strings.Builder
+		write(&out, report{Series: all})
+		wantText(t, out.String(), wants...)
+	}
+}
+
+func TestATerminalAlsoGetsTheSpreadAndTheRatioToTheFloor(t *testing.T) {
+	var out strings.Builder
+	render(&out, markdownReport())
+	wantText(t, out.String(), "| **raftactor** | 400 / 500 | 1,000 / 1,200 |",
+		"| **raftactor** | 0.45 ~ | | | etcd-io/raft | 0.30 ~ | |", "| latency, p50 / p99 |")
+}
+
+func TestAValueIsComparedWithAPeerThatDecodesAndWithBytes(t *testing.T) {
+	wantTables(t, []*series{
+		seriesOf(ownName, 64, 6000), seriesOf(openJSON.name, 64, 4000),
+		seriesOf(etcd.name, 64, 5000), seriesOf(etcdJSON.name, 64, 2000),
+	}, "64 in flight: | thousand per second | 16 bytes |", "| **raftactor-json** | 0.80 ~ | | rate /",
+		"| **raftactor-json** | 2.00 ~ | | µs", "| **raftactor-json** | 1.50 ~ |")
+}
+
+func TestReadsOfHashicorpAreInNoRatio(t *testing.T) {
+	all := []*series{
+		seriesOf(ownName, 1, 6000), seriesOf("hashicorp-wal-64", 1, 9000), seriesOf(etcd.name, 1, 5000),
+	}
+	for _, s := range all {
+		s.Cell.Workload = "R3"
+	}
+	wantTables(t, all, "| etcd-io/raft | 5.00 | | thousand per second, not comparable |",
+		"| hashicorp-wal-64 | 9.00 |", "| **raftactor** | 1.20 ~ |", "less than a round trip")
+}
+
+func TestAFixedLoadIsComparedByItsP99(t *testing.T) {
+	of := func(contender, workload string, keys int, p99 float64) *series {
+		c := cell{Workload: workload, Keys: keys, PerSecond: 500}
+		return &series{Cell: c, Contender: contender, Rounds: []measurement{{P99Micros: p99}}}
+	}
+	wantTables(t, []*series{
+		of(ownName, "latency", 0, 300), of(etcd.name, "latency", 0, 600),
+		of(etcdAsync.name, "latency", 0, 400),
+		of(openMap.name, "snapshots", smallKeys, 100), of(openMap.name, "snapshots", largeKeys, 250),
+	}, "| 500 writes a second |", "| 0.75 ~ | | etcd-io/raft |", "| 1,700,000 keys |", "| 2.50 ~ |")
 }
 
 func TestARatioIsMarkedIfItMayBeChance(t *testing.T) {
@@ -39,7 +80,8 @@ func TestARatioIsMarkedIfItMayBeChance(t *testing.T) {
 		"0.50":   {40, 45, 50, 55, 60},
 		"2.00 ~": {200},
 	} {
-		if got := ratio(ownName, []*series{seriesOf(ownName, 1, rounds...), peer}, rolePeer); got != want {
+		own := figureOf(seriesOf(ownName, 1, rounds...).Rounds, perSecond)
+		if got := own.ratioTo(figureOf(peer.Rounds, perSecond)); got != want {
 			t.Errorf("%v: got %q, want %q", rounds, got, want)
 		}
 	}
@@ -56,6 +98,7 @@ func TestFlagsThatAreWrongSayWhatIsAllowed(t *testing.T) {
 		{"-duration 1ns", "from 10ms"},
 		{"-cpuprofile x", "one turn"},
 		{"-keys 5", "from 100"},
+		{"-rate -1", "from 1"},
 		{"-limit -1s", "positive"},
 		{"-workloads kv -contenders etcd -rounds 1 -cpuprofile x", "W1 to W3"},
 		{"extra", "no flag"},

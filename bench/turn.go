@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 )
 
@@ -31,7 +30,7 @@ func takeTurn(ctx context.Context, j job, log io.Writer) (m measurement, err err
 		return m, err
 	}
 	w := workloadNamed(j.Cell.Workload)
-	if !c.can(w.kind) {
+	if !c.can(w) {
 		return m, errCannot
 	}
 	if c.measure != nil {
@@ -53,9 +52,6 @@ func takeTurn(ctx context.Context, j job, log io.Writer) (m measurement, err err
 	}
 	d, err := deploy(ctx, c, p)
 	if err != nil {
-		if errors.Is(err, errNoGroups) || errors.Is(err, errNoReads) {
-			err = errCannot
-		}
 		return m, err
 	}
 	defer func() {
@@ -71,14 +67,18 @@ func takeTurn(ctx context.Context, j job, log io.Writer) (m measurement, err err
 	if w.idle {
 		return d.idle(ctx, j, before)
 	}
+	if w.kind == inSnapshots {
+		return d.busyWithSnapshots(ctx, j)
+	}
 	return d.busy(ctx, j, w.reads)
 }
 
 // newPlan finds places for the replicas.
 func newPlan(k kind, j job, log io.Writer) (plan, error) {
-	p := plan{
-		kind: k, payloadBytes: j.Cell.PayloadBytes, outstanding: slices.Max(j.loads()), groups: max(1, j.Cell.Groups), log: log,
+	if k == inSnapshots {
+		k = inProcesses
 	}
+	p := plan{kind: k, groups: max(1, j.Cell.Groups), snapshotEntries: j.snapshotEntries(), log: log}
 	for number := uint64(1); number <= replicaCount; number++ {
 		e := endpoint{number: number}
 		if k != inMemory {

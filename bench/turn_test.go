@@ -18,45 +18,47 @@ func shortJob(t *testing.T, contender, workload string) job {
 
 // The processes of replicas are those of this test program.
 func TestATurnMeasuresAndChecks(t *testing.T) {
-	for _, test := range []struct{ contender, workload string }{
-		{"null", "W1"},
-		{"floor-mem", "W1"},
-		{ownName, "W1"},
-		{"etcd-io/raft", "W1"},
-		{"floor-wal", "W2"},
-		{ownName, "W2"},
-		{"etcd-io/raft", "W2"},
-		{"floor-wal", "W3"},
-		{ownName, "W3"},
-		{"etcd-io/raft", "W3"},
-		{openJSON.name, "W1"},
-		{openProtobuf.name, "W3"},
-		{openJSON.name, "R3"},
-		{ownName, "R1"},
-		{"etcd-io/raft", "R1"},
+	for contender, workloads := range map[string]string{
+		"null": "W1", "floor-mem": "W1", "floor-wal": "W2 W3",
+		ownName: "W1 W2 W3 R1", ourRemoting.name: "W2",
+		openJSON.name: "W1 R3", openProtobuf.name: "W3", openNested.name: "W1",
+		etcd.name: "W1 W2 W3 R1", etcdAsync.name: "W2 R2", etcdJSON.name: "W1",
+		"hashicorp-inmem-64": "W1 R1", "hashicorp-wal-64": "W2 R2", "hashicorp-bolt-64": "W2",
+		"hashicorp-inmem-1024": "W1", "hashicorp-wal-1024": "W2", "hashicorp-bolt-1024": "W2",
+		"dragonboat-mem": "W1 R1", "dragonboat-pebble": "W2", "dragonboat-tan": "W2 R2",
 	} {
-		t.Run(test.contender+" "+test.workload, func(t *testing.T) {
-			var m measurement
-			// A busy disk may need longer than a short turn for one request.
-			for duration := 50 * time.Millisecond; m.Requests == 0 && duration < time.Minute; duration *= 4 {
-				j := shortJob(t, test.contender, test.workload)
-				j.Duration = duration
-				var err error
-				if m, err = takeTurn(t.Context(), j, t.Output()); err != nil {
-					t.Fatal(err)
+		for workload := range strings.FieldsSeq(workloads) {
+			t.Run(contender+" "+workload, func(t *testing.T) {
+				if strings.HasPrefix(contender, "dragonboat") {
+					t.Parallel() // waits for an election
 				}
-			}
-			if m.Requests == 0 || m.PerSecond <= 0 || m.P50Micros <= 0 || m.P99Micros < m.P50Micros || m.PeakBytes == 0 {
-				t.Errorf("measured %+v", m)
-			}
-		})
+				var m measurement
+				// A busy disk may need longer than a short turn for one request.
+				for duration := 50 * time.Millisecond; m.Requests == 0 && duration < time.Minute; duration *= 4 {
+					j := shortJob(t, contender, workload)
+					j.Duration = duration
+					var err error
+					if m, err = takeTurn(t.Context(), j, t.Output()); err != nil {
+						t.Fatal(err)
+					}
+				}
+				if m.Requests == 0 || m.PerSecond <= 0 || m.P50Micros <= 0 || m.P99Micros < m.P50Micros || m.PeakBytes == 0 {
+					t.Errorf("measured %+v", m)
+				}
+			})
+		}
 	}
 }
 
 func TestAContenderIsNotAskedForWhatItCannotDo(t *testing.T) {
-	for _, workload := range []string{"W1", "R2"} {
-		if _, err := takeTurn(t.Context(), shortJob(t, "floor-wal", workload), io.Discard); !errors.Is(err, errCannot) {
-			t.Errorf("%s: got %v, want %v", workload, err, errCannot)
+	for contender, workloads := range map[string]string{
+		"floor-wal": "W1 R2", "hashicorp-inmem-64": "W5", ourAsk.name: "R1 W5 latency",
+	} {
+		for workload := range strings.FieldsSeq(workloads) {
+			_, err := takeTurn(t.Context(), shortJob(t, contender, workload), io.Discard)
+			if !errors.Is(err, errCannot) {
+				t.Errorf("%s, %s: got %v, want %v", contender, workload, err, errCannot)
+			}
 		}
 	}
 }

@@ -18,9 +18,8 @@ type probe[S any] struct {
 	subject[S]
 	settings
 	results
-	system  *actor.ActorSystem
-	member  *value[S]
-	backlog backlog
+	system *actor.ActorSystem
+	member *value[S]
 }
 
 func (s subject[S]) measure(flags settings, r results) error {
@@ -62,9 +61,6 @@ func (p *probe[S]) apply(s *S, c command) (bool, error) {
 		key := keyOf(number)
 		p.set(s, key, valueOf(key))
 	}
-	if c.Paced {
-		p.backlog.pace()
-	}
 	return true, nil
 }
 
@@ -86,9 +82,9 @@ func fill[S any](ctx context.Context, v *value[S], keys int) error {
 }
 
 // write sets a random key in the upper half. Watchers have the lower half.
-func (p *probe[S]) write(ctx context.Context, paced bool) error {
+func (p *probe[S]) write(ctx context.Context) error {
 	number := p.keys - 1 - rand.N(p.keys/2)
-	_, err := p.member.Propose(ctx, command{First: number, Count: 1, Paced: paced})
+	_, err := p.member.Propose(ctx, command{First: number, Count: 1})
 	return err
 }
 

@@ -8,10 +8,6 @@ import (
 	"time"
 )
 
-// obviousWait is far more than the noise of a quiet machine. A wait of that length is not worth a
-// second run of the operation, which takes many times as long.
-const obviousWait = time.Second
-
 func (p *probe[S]) measureSnapshot(ctx context.Context) error {
 	p.Figures["rest"] = restingBytes()
 	nothing := func() error {
@@ -28,9 +24,9 @@ func (p *probe[S]) measureBackup(ctx context.Context) error {
 	return p.measureWaits(ctx, "backup", func() error { return p.member.Backup(ctx, io.Discard) })
 }
 
-// measureWaits runs an operation twice: beside a writer, and beside a backlog.
+// measureWaits runs an operation beside a writer.
 func (p *probe[S]) measureWaits(ctx context.Context, name string, operation func() error) error {
-	if err := p.write(ctx, false); err != nil { // a snapshot needs a new entry
+	if err := p.write(ctx); err != nil { // a snapshot needs a new entry
 		return err
 	}
 	rest := restingBytes()
@@ -41,15 +37,6 @@ func (p *probe[S]) measureWaits(ctx context.Context, name string, operation func
 	p.Figures[name+" wait"] = wait.Seconds()
 	if err != nil {
 		return fmt.Errorf("%s beside a writer: %w", name, err)
-	}
-	if wait > obviousWait {
-		p.Missing[name+" held"] = "not separated"
-		return nil
-	}
-	held, err := p.backlog.longestGap(func() error { return p.write(ctx, true) }, operation)
-	p.Figures[name+" held"] = held.Seconds()
-	if err != nil {
-		return fmt.Errorf("%s beside a backlog: %w", name, err)
 	}
 	return nil
 }
@@ -63,7 +50,7 @@ func (p *probe[S]) longestWrite(
 	go func() { done <- operation() }()
 	for len(done) == 0 && err == nil {
 		begin := time.Now()
-		err = p.write(ctx, false)
+		err = p.write(ctx)
 		longest = max(longest, time.Since(begin))
 		time.Sleep(time.Millisecond)
 	}

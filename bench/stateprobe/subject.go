@@ -24,11 +24,7 @@ type (
 )
 
 // A command sets Count keys, beginning with the number First.
-type command struct {
-	First, Count int
-	// Paced commands each take a moment: see [backlog].
-	Paced bool
-}
+type command struct{ First, Count int }
 
 type goMap struct{ Entries map[string]string }
 

@@ -101,7 +101,7 @@ func (p *probe[S]) writeRate(ctx context.Context, duration time.Duration) (float
 	for i := range failures {
 		all.Go(func() {
 			for more := true; more; more = failures[i] == nil && time.Since(begin) < duration {
-				failures[i] = p.write(ctx, false)
+				failures[i] = p.write(ctx)
 				count.Add(1)
 			}
 		})

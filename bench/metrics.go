@@ -1,0 +1,153 @@
+package main
+
+import (
+	"slices"
+	"strings"
+)
+
+// A metric is a table of the workloads W1 to W3 and R1 to R3, or a column of a list.
+type metric struct {
+	title string
+	show  showSeries
+}
+
+// A showSeries returns the text for a series, or "" if the metric does not apply to it. The series
+// may be compared with the others.
+type showSeries func(s *series, others []*series) string
+
+var loadMetrics = []metric{
+	{"thousand per second", only(isComparable, medianOf(perSecond, asThousands))},
+	{"thousand per second, not comparable", only(isApart, medianOf(perSecond, asThousands))},
+	{"rate / the best other library's", only(isOwn, ratioOf(perSecond, fastest(isLibrary)))},
+	{"rate / " + etcdJSON.name + "'s", only(is(openJSON), ratioOf(perSecond, fastest(is(etcdJSON))))},
+	{"µs of CPU / allocations for each", both(medianOf(cpuMicros, significant),
+		medianOf(func(m measurement) float64 { return m.Allocations }, significant))},
+	{"CPU / that of raft.Client", only(isOwnInMemory, ratioOf(cpuMicros, fastest(is(ours))))},
+}
+
+var loadDetails = []metric{
+	{"slowest / fastest round", func(s *series, _ []*series) string {
+		f := figureOf(s.Rounds, perSecond)
+		return asThousands(f.least) + " / " + asThousands(f.most)
+	}},
+	{"rate / the floor's", ratioOf(perSecond, fastest(isFloor))},
+	{"latency, p50 / p99", both(medianOf(p50Micros, asMicros), medianOf(p99Micros, asMicros))},
+	{"bytes allocated for each / peak memory", both(
+		medianOf(func(m measurement) float64 { return m.AllocBytes }, asCount),
+		medianOf(func(m measurement) float64 { return m.PeakBytes }, asBytes))},
+}
+
+var idleColumns = []metric{
+	{"% of a core", medianOf(func(m measurement) float64 { return m.IdleCPUPercent }, significant)},
+	{"memory of each", medianOf(func(m measurement) float64 { return m.BytesPerGroup }, asBytes)},
+	{"goroutines of each",
+		medianOf(func(m measurement) float64 { return m.GoroutinesPerGroup }, significant)},
+}
+
+var failoverColumns = []metric{
+	{"median", medianOf(failoverMicros, asMicros)},
+	{"maximum", func(s *series, _ []*series) string {
+		return asMicros(figureOf(s.Rounds, failoverMicros).most)
+	}},
+	{"a sync of the disk", medianOf(syncMicros, asMicros)},
+}
+
+var fixedLoadColumns = []metric{
+	{"p50", medianOf(p50Micros, asMicros)},
+	{"p99", medianOf(p99Micros, asMicros)},
+	{"longest", medianOf(func(m measurement) float64 { return m.LongestMicros }, asMicros)},
+}
+
+var latencyColumns = slices.Concat(fixedLoadColumns, []metric{
+	{"CPU for each", medianOf(cpuMicros, asMicros)},
+	{"p99 / the best other library's", only(isOwn, ratioOf(p99Micros, lowest(p99Micros, isLibrary)))},
+})
+
+var snapshotsColumns = slices.Concat([]metric{
+	{"run", medianOf(func(m measurement) float64 { return m.Seconds }, asTime)},
+	{"snapshots", medianOf(func(m measurement) float64 { return float64(m.Snapshots) }, asCount)},
+	{"size of one", medianOf(func(m measurement) float64 { return m.SnapshotBytes }, asBytes)},
+	{"time of one", medianOf(func(m measurement) float64 { return m.SnapshotSeconds }, asTime)},
+}, fixedLoadColumns, []metric{
+	{"p99 / small", ratioOf(p99Micros, lowest(p99Micros, hasSmallState))},
+})
+
+func perSecond(m measurement) float64      { return m.PerSecond }
+func cpuMicros(m measurement) float64      { return m.CPUMicros }
+func p50Micros(m measurement) float64      { return m.P50Micros }
+func p99Micros(m measurement) float64      { return m.P99Micros }
+func failoverMicros(m measurement) float64 { return m.FailoverMillis * 1e3 }
+
+// syncMicros returns the median of a round's syncs.
+func syncMicros(m measurement) float64 {
+	if len(m.SyncMicros) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(m.SyncMicros))[len(m.SyncMicros)/2]
+}
+
+func medianOf(of func(measurement) float64, format func(float64) string) showSeries {
+	return func(s *series, _ []*series) string { return format(figureOf(s.Rounds, of).median) }
+}
+
+// ratioOf compares a series with the one that choose returns, which may be nil.
+func ratioOf(of func(measurement) float64, choose func([]*series) *series) showSeries {
+	return func(s *series, others []*series) string {
+		if other := choose(others); other != nil && other != s {
+			return figureOf(s.Rounds, of).ratioTo(figureOf(other.Rounds, of))
+		}
+		return ""
+	}
+}
+
+func both(first, second showSeries) showSeries {
+	return func(s *series, others []*series) string {
+		return first(s, others) + " / " + second(s, others)
+	}
+}
+
+func only(applies func(*series) bool, show showSeries) showSeries {
+	return func(s *series, others []*series) string {
+		if !applies(s) {
+			return ""
+		}
+		return show(s, others)
+	}
+}
+
+// lowest chooses the candidate with the lowest median.
+func lowest(of func(measurement) float64, isCandidate func(*series) bool) func([]*series) *series {
+	return func(all []*series) (best *series) {
+		median := func(s *series) float64 { return figureOf(s.Rounds, of).median }
+		for _, s := range all {
+			if isCandidate(s) && (best == nil || median(s) < median(best)) {
+				best = s
+			}
+		}
+		return best
+	}
+}
+
+func fastest(isCandidate func(*series) bool) func([]*series) *series {
+	return lowest(func(m measurement) float64 { return -m.PerSecond }, isCandidate)
+}
+
+func is(c contender) func(*series) bool {
+	return func(s *series) bool { return s.Contender == c.name }
+}
+
+func isOwn(s *series) bool         { return roleOf(s.Contender) == roleOwn }
+func isOwnInMemory(s *series) bool { return isOwn(s) && s.Cell.Workload == "W1" }
+func isFloor(s *series) bool       { return roleOf(s.Contender) == roleFloor }
+func isLibrary(s *series) bool     { return roleOf(s.Contender) == rolePeer && isComparable(s) }
+func isComparable(s *series) bool  { return !isApart(s) }
+func hasSmallState(s *series) bool { return s.Cell.Keys == smallKeys }
+
+// isApart reports whether a series has reads of hashicorp/raft. apartNote has the reason.
+func isApart(s *series) bool {
+	return strings.HasPrefix(s.Contender, "hashicorp-") && strings.HasPrefix(s.Cell.Workload, "R")
+}
+
+const apartNote = "The reads of hashicorp/raft are in no ratio. Its `VerifyLeader` also counts " +
+	"the reply to a heartbeat that was sent before the read began, so it can return in less than " +
+	"a round trip. The other libraries wait for a heartbeat that they send after the read began."
