@@ -17,7 +17,7 @@ import (
 // These contenders take their load from one actor, which keeps all commands in flight.
 var (
 	ourMessages = contender{
-		name: ownName + "-messages", kinds: []kind{inMemory, inProcess, inProcesses}, isVariant: true,
+		name: ownName + "-messages", kinds: anyLayout, isVariant: true,
 		start: withActor(startOurs, func(r *ourReplica) *actorReplica {
 			return &actorReplica{replica: r, system: r.home.system, receive: proposeTo(r.pids[0])}
 		}),
@@ -29,7 +29,7 @@ var (
 		}, sendByRemoting),
 	}
 	ourAsk = contender{
-		name: ownName + "-ask", kinds: []kind{inMemory, inProcess, inProcesses}, isVariant: true,
+		name: ownName + "-ask", kinds: anyLayout, isVariant: true,
 		start: withActor(openJSON.start, func(r *jsonReplica) *actorReplica {
 			return &actorReplica{replica: r, system: r.system, receive: askAndSubscribe(r)}
 		}),
@@ -61,7 +61,8 @@ func withActor[R replica](
 func (r *actorReplica) run(ctx context.Context, l *load) error {
 	ctx, end := context.WithCancelCause(ctx)
 	state := &actorLoad{load: l, end: end}
-	pid := r.system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) { r.receive(ctx, state) }))
+	receive := func(ctx actor.Context) { r.receive(ctx, state) }
+	pid := r.system.Root.Spawn(actor.PropsFromFunc(receive))
 	<-ctx.Done()
 	stopped := r.system.Root.StopFuture(pid).Wait()
 	if err := context.Cause(ctx); !errors.Is(err, errLoadOver) {

@@ -145,8 +145,8 @@ func beReplica() error {
 
 func (s *replicaStart) plan() plan {
 	p := plan{
-		kind: s.Kind, here: []uint64{s.Number}, groups: s.Groups, snapshotEntries: s.SnapshotEntries,
-		log: os.Stderr,
+		kind: s.Kind, here: []uint64{s.Number}, groups: s.Groups,
+		snapshotEntries: s.SnapshotEntries, log: os.Stderr,
 	}
 	for i := range s.Addresses {
 		p.members = append(p.members, endpoint{number: uint64(i) + 1, address: s.Addresses[i], dir: s.Dirs[i]})

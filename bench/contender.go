@@ -145,6 +145,9 @@ func contenders() []contender {
 	return append(all, kvExample, etcdServer)
 }
 
+// anyLayout has the kinds of W1 to W3.
+var anyLayout = []kind{inMemory, inProcess, inProcesses}
+
 // can reports whether a contender takes part in a workload.
 func (c contender) can(w workload) bool {
 	if c.isVariant && (w.reads || w.perSecond > 0) || w.idle && !c.hasGroups {

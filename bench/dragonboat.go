@@ -54,13 +54,13 @@ func startDragonboat(p plan, logDB dconfig.LogDBFactory) ([]replica, error) {
 	}
 	return p.startEach(func(number uint64) (_ replica, err error) {
 		r := &dragonboatReplica{number: number}
-		r.host, err = startNodeHost(p, number, logDB, func(shard, _ uint64) statemachine.IStateMachine {
+		newMachine := func(shard, _ uint64) statemachine.IStateMachine {
 			if shard == dragonboatShard {
 				return (*dragonboatMachine)(&r.machine)
 			}
 			return &dragonboatMachine{}
-		})
-		if err == nil {
+		}
+		if r.host, err = startNodeHost(p, number, logDB, newMachine); err == nil {
 			r.session = r.host.GetNoOPSession(dragonboatShard)
 		}
 		return r, err
@@ -81,7 +81,8 @@ type dragonboatReplica struct {
 
 // startNodeHost starts one replica of each group.
 func startNodeHost(
-	p plan, number uint64, logDB dconfig.LogDBFactory, newMachine statemachine.CreateStateMachineFunc,
+	p plan, number uint64, logDB dconfig.LogDBFactory,
+	newMachine statemachine.CreateStateMachineFunc,
 ) (*dragonboat.NodeHost, error) {
 	// Lower levels have many lines for each shard, which would slow the start.
 	for name := range strings.FieldsSeq("config dragonboat logdb pebblekv raft rsm tan transport") {

@@ -35,7 +35,7 @@ var etcd = contender{
 // etcdJSON does the work of a value: the proposer encodes each command with encoding/json, and
 // each replica decodes it.
 var etcdJSON = contender{
-	name: etcd.name + "-json", kinds: []kind{inMemory, inProcess, inProcesses}, isVariant: true,
+	name: etcd.name + "-json", kinds: anyLayout, isVariant: true,
 	start: etcdVariant{isJSON: true}.start,
 }
 

@@ -48,7 +48,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	payloads := set.String("payload", "16,256,4096", "bytes of a command, at least "+strconv.Itoa(commandBytesMin))
 	concurrency := set.String("concurrency", "1,64,1024", "how many requests are outstanding")
 	groups := set.String("groups", "1,100,1000", "the numbers of groups in the workload groups, and in W5, where the default is 100")
-	set.DurationVar(&o.settle, "settle", 22*time.Second, "how long the workload groups rests before it measures idle groups, in the first round")
+	set.DurationVar(&o.settle, "settle", 22*time.Second,
+		"how long the workload groups rests before it measures idle groups, in the first round")
 	set.DurationVar(&o.turnLimit, "turn-limit", 2*time.Minute, "the time limit of a turn in the workload groups")
 	keys := set.String("keys", "100000,1000000", "the sizes of the workload state, "+
 		"and of snapshots, where the default is "+strconv.Itoa(largeKeys))
@@ -130,8 +131,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 	o.snapshotKeys = []int{smallKeys, largeKeys}
 	if given["keys"] || o.quick {
-		isSmall := func(keys int) bool { return keys == smallKeys }
-		o.snapshotKeys = append([]int{smallKeys}, slices.DeleteFunc(slices.Clone(o.keys), isSmall)...)
+		o.snapshotKeys = slices.Compact(slices.Sorted(slices.Values(append(o.keys, smallKeys))))
 	}
 	o.readConcurrency = o.concurrency
 	if o.quick && !given["concurrency"] {

@@ -20,15 +20,16 @@ var floorMem = contender{
 // pays for being measured.
 var null = contender{
 	name: "null", kinds: []kind{inMemory},
-	start: func(plan) ([]replica, error) { return slices.Repeat(startMemFloor(0), replicaCount), nil },
+	start: func(plan) ([]replica, error) { return slices.Repeat(startMemFloor(0), 3), nil },
 }
 
 func startMemFloor(followers int) []replica {
-	leader := &memLeader{floorLeader: floorLeader{intake: newIntake()}, done: make(chan struct{})}
-	leader.acks = make(chan uint64, followers*(memFollowerLag+1))
+	leader := &memLeader{done: make(chan struct{})}
+	leader.intake, leader.acks = newIntake(), make(chan uint64, followers*(memFollowerLag+1))
 	replicas := []replica{leader}
 	for range followers {
-		f := &memFollower{in: make(chan memBatch, memFollowerLag), acks: leader.acks, done: make(chan struct{})}
+		in := make(chan memBatch, memFollowerLag)
+		f := &memFollower{in: in, acks: leader.acks, done: make(chan struct{})}
 		leader.followers, replicas = append(leader.followers, f.in), append(replicas, f)
 		go f.run()
 	}

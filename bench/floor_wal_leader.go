@@ -30,7 +30,8 @@ func newWALLeader(p plan) (*walLeader, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &walLeader{floorLeader: floorLeader{intake: newIntake()}, file: file, done: make(chan struct{})}
+	l := &walLeader{file: file, done: make(chan struct{})}
+	l.intake = newIntake()
 	l.acks, l.failed = make(chan uint64, 2*(walFollowerLag+2)), make(chan error, 4)
 	for _, m := range p.members[1:] {
 		l.peers = append(l.peers, m.address)

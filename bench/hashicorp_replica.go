@@ -80,7 +80,7 @@ func (r *hashicorpReplica) lead(ctx context.Context) error {
 	if r.number != hashicorpLeader {
 		return fmt.Errorf("replica %d of hashicorp/raft was asked to lead: only replica %d can be", r.number, hashicorpLeader)
 	}
-	// A shorter timeout makes a follower look for its leader now. Without one, it campaigns at once.
+	// A shorter timeout makes a follower without a leader campaign at once.
 	usual := r.raft.ReloadableConfig()
 	shorter := usual
 	shorter.HeartbeatTimeout--

@@ -117,7 +117,7 @@ func (w *worker) run(ctx context.Context, l *load) (err error) {
 			err = l.leader.propose(ctx, command)
 		}
 		if err != nil {
-			return fmt.Errorf("worker %d, after %d acknowledged: %w", w.proposer, w.acknowledged, err)
+			return fmt.Errorf("worker %d, after %d commands: %w", w.proposer, w.acknowledged, err)
 		}
 		w.finish(l)
 	}

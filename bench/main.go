@@ -58,13 +58,11 @@ func run(args []string, stdout, stderr io.Writer) int {
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
 	defer stop()
 	if o.show != "" {
-		if err := showAgain(o, stdout); err != nil {
-			fmt.Fprintln(stderr, "bench:", err)
-			return exitFailed
-		}
-		return exitOK
+		err = showAgain(o, stdout)
+	} else {
+		err = bench(ctx, o, args, stdout, stderr)
 	}
-	if err := bench(ctx, o, args, stdout, stderr); err != nil {
+	if err != nil {
 		fmt.Fprintln(stderr, "bench:", err)
 		return exitFailed
 	}

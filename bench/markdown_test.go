@@ -28,7 +28,8 @@ func TestTheTablesHaveOurRowFirstAndRatiosBelow(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantText(t, out.String(),
-		"W1 (one process, in memory), 16 bytes: | thousand per second | 1 in flight | 1,024 in flight |",
+		"W1 (one process, in memory), 16 bytes:",
+		"| thousand per second | 1 in flight | 1,024 in flight |",
 		"| **raftactor** | 450 | 1,100 | | etcd-io/raft | 300 | 1,000 | "+
 			"| floor-mem | 1,000 | | | null | 2,000 | | | rate / the best other library's |",
 		"| **raftactor** | 1.50 ~ | 1.10 ~ |", "| **raftactor** | 2.22 / 0 | 0.91 / 0 |",

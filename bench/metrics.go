@@ -19,7 +19,7 @@ var loadMetrics = []metric{
 	{"thousand per second", only(isComparable, medianOf(perSecond, asThousands))},
 	{"thousand per second, not comparable", only(isApart, medianOf(perSecond, asThousands))},
 	{"rate / the best other library's", only(isOwn, ratioOf(perSecond, fastest(isLibrary)))},
-	{"rate / " + etcdJSON.name + "'s", only(is(openJSON), ratioOf(perSecond, fastest(is(etcdJSON))))},
+	{"rate / etcd-io/raft-json's", only(is(openJSON), ratioOf(perSecond, fastest(is(etcdJSON))))},
 	{"µs of CPU / allocations for each", both(medianOf(cpuMicros, significant),
 		medianOf(func(m measurement) float64 { return m.Allocations }, significant))},
 	{"CPU / that of raft.Client", only(isOwnInMemory, ratioOf(cpuMicros, fastest(is(ours))))},
@@ -40,8 +40,7 @@ var loadDetails = []metric{
 var idleColumns = []metric{
 	{"% of a core", medianOf(func(m measurement) float64 { return m.IdleCPUPercent }, significant)},
 	{"memory of each", medianOf(func(m measurement) float64 { return m.BytesPerGroup }, asBytes)},
-	{"goroutines of each",
-		medianOf(func(m measurement) float64 { return m.GoroutinesPerGroup }, significant)},
+	{"goroutines of each", medianOf(goroutines, significant)},
 }
 
 var failoverColumns = []metric{
@@ -60,7 +59,7 @@ var fixedLoadColumns = []metric{
 
 var latencyColumns = slices.Concat(fixedLoadColumns, []metric{
 	{"CPU for each", medianOf(cpuMicros, asMicros)},
-	{"p99 / the best other library's", only(isOwn, ratioOf(p99Micros, lowest(p99Micros, isLibrary)))},
+	{"p99 / the best other's", only(isOwn, ratioOf(p99Micros, lowest(p99Micros, isLibrary)))},
 })
 
 var snapshotsColumns = slices.Concat([]metric{
@@ -76,6 +75,7 @@ func perSecond(m measurement) float64      { return m.PerSecond }
 func cpuMicros(m measurement) float64      { return m.CPUMicros }
 func p50Micros(m measurement) float64      { return m.P50Micros }
 func p99Micros(m measurement) float64      { return m.P99Micros }
+func goroutines(m measurement) float64     { return m.GoroutinesPerGroup }
 func failoverMicros(m measurement) float64 { return m.FailoverMillis * 1e3 }
 
 // syncMicros returns the median of a round's syncs.

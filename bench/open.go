@@ -20,11 +20,11 @@ var (
 		start: ofTally(newJSONCommand, applyJSON).start, host: openOurHost,
 	}
 	openProtobuf = contender{
-		name: ownName + "-protobuf", kinds: []kind{inMemory, inProcess, inProcesses},
+		name: ownName + "-protobuf", kinds: anyLayout,
 		start: ofTally(wrapperspb.Bytes, applyProtobuf).start,
 	}
 	openNested = contender{
-		name: ownName + "-nested", kinds: []kind{inMemory, inProcess, inProcesses}, isVariant: true,
+		name: ownName + "-nested", kinds: anyLayout, isVariant: true,
 		start: ofTally(newOrder, func(t *tally, o order) (uint64, error) {
 			return applyJSON(t, o.Number)
 		}).start,

@@ -21,7 +21,9 @@ type ourReplica struct {
 }
 
 func (r *ourReplica) lead(ctx context.Context) error {
-	status := func(ctx context.Context) (*raft.Status, error) { return r.client.Status(ctx, r.pids[0]) }
+	status := func(ctx context.Context) (*raft.Status, error) {
+		return r.client.Status(ctx, r.pids[0])
+	}
 	return transferHere(ctx, status, func(ctx context.Context) error {
 		return r.client.TransferLeadership(ctx, r.number)
 	})

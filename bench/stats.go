@@ -1,8 +1,6 @@
 package main
 
-import (
-	"golang.org/x/perf/benchmath"
-)
+import "golang.org/x/perf/benchmath"
 
 // A figure is the median over the rounds, and what they spread.
 type figure struct {

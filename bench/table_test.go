@@ -45,13 +45,14 @@ func TestAValueIsComparedWithAPeerThatDecodesAndWithBytes(t *testing.T) {
 	wantTables(t, []*series{
 		seriesOf(ownName, 64, 6000), seriesOf(openJSON.name, 64, 4000),
 		seriesOf(etcd.name, 64, 5000), seriesOf(etcdJSON.name, 64, 2000),
-	}, "64 in flight: | thousand per second | 16 bytes |", "| **raftactor-json** | 0.80 ~ | | rate /",
+	}, "| thousand per second | 16 bytes |", "| **raftactor-json** | 0.80 ~ | | rate /",
 		"| **raftactor-json** | 2.00 ~ | | µs", "| **raftactor-json** | 1.50 ~ |")
 }
 
 func TestReadsOfHashicorpAreInNoRatio(t *testing.T) {
 	all := []*series{
-		seriesOf(ownName, 1, 6000), seriesOf("hashicorp-wal-64", 1, 9000), seriesOf(etcd.name, 1, 5000),
+		seriesOf(ownName, 1, 6000), seriesOf("hashicorp-wal-64", 1, 9000),
+		seriesOf(etcd.name, 1, 5000),
 	}
 	for _, s := range all {
 		s.Cell.Workload = "R3"
@@ -68,7 +69,8 @@ func TestAFixedLoadIsComparedByItsP99(t *testing.T) {
 	wantTables(t, []*series{
 		of(ownName, "latency", 0, 300), of(etcd.name, "latency", 0, 600),
 		of(etcdAsync.name, "latency", 0, 400),
-		of(openMap.name, "snapshots", smallKeys, 100), of(openMap.name, "snapshots", largeKeys, 250),
+		of(openMap.name, "snapshots", smallKeys, 100),
+		of(openMap.name, "snapshots", largeKeys, 250),
 	}, "| 500 writes a second |", "| 0.75 ~ | | etcd-io/raft |", "| 1,700,000 keys |", "| 2.50 ~ |")
 }
 

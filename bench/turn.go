@@ -78,7 +78,8 @@ func newPlan(k kind, j job, log io.Writer) (plan, error) {
 	if k == inSnapshots {
 		k = inProcesses
 	}
-	p := plan{kind: k, groups: max(1, j.Cell.Groups), snapshotEntries: j.snapshotEntries(), log: log}
+	p := plan{kind: k, groups: max(1, j.Cell.Groups), log: log}
+	p.snapshotEntries = j.snapshotEntries()
 	for number := uint64(1); number <= replicaCount; number++ {
 		e := endpoint{number: number}
 		if k != inMemory {

@@ -34,15 +34,16 @@ func TestATurnMeasuresAndChecks(t *testing.T) {
 				}
 				var m measurement
 				// A busy disk may need longer than a short turn for one request.
-				for duration := 50 * time.Millisecond; m.Requests == 0 && duration < time.Minute; duration *= 4 {
+				for d := 50 * time.Millisecond; m.Requests == 0 && d < time.Minute; d *= 4 {
 					j := shortJob(t, contender, workload)
-					j.Duration = duration
+					j.Duration = d
 					var err error
 					if m, err = takeTurn(t.Context(), j, t.Output()); err != nil {
 						t.Fatal(err)
 					}
 				}
-				if m.Requests == 0 || m.PerSecond <= 0 || m.P50Micros <= 0 || m.P99Micros < m.P50Micros || m.PeakBytes == 0 {
+				if m.Requests == 0 || m.PerSecond <= 0 || m.P50Micros <= 0 ||
+					m.P99Micros < m.P50Micros || m.PeakBytes == 0 {
 					t.Errorf("measured %+v", m)
 				}
 			})
