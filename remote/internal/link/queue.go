@@ -74,10 +74,19 @@ type queue struct {
 	// coalescing wakes the writer for items that may wait for others. Guarded by mu.
 	coalescing   *time.Timer
 	isCoalescing bool // guarded by mu
+	// patientAt is the time of the first item without urgency since the last urgent one, or zero.
+	// followed counts how many times in a row an urgent one came soon after. Guarded by mu.
+	patientAt time.Time
+	followed  int
 }
 
-// coalesceTime is how long an item that is not urgent waits for others.
-const coalesceTime = time.Millisecond
+const (
+	// coalesceTime is how long an item that is not urgent waits for others.
+	coalesceTime = time.Millisecond
+	// followedMin is the number of times that such a wait must have been worth it. Until then,
+	// nothing waits: the followers of a quiet group would only apply its commands later.
+	followedMin = 16
+)
 
 func newQueue(bytesMax int) *queue {
 	return &queue{bytesMax: bytesMax, wake: make(chan struct{}, 1), taken: make(chan struct{}, 1)}
@@ -91,7 +100,7 @@ func (q *queue) put(i item, isUrgent bool) bool {
 		return false
 	}
 	q.flows.add(&i)
-	if isUrgent {
+	if !q.mayWait(isUrgent) {
 		q.notify()
 	} else if !q.isCoalescing {
 		q.isCoalescing = true
@@ -102,6 +111,21 @@ func (q *queue) put(i item, isUrgent bool) bool {
 		}
 	}
 	return true
+}
+
+// mayWait records a new item, and reports whether it should wait for an urgent one. The caller
+// holds mu.
+func (q *queue) mayWait(isUrgent bool) bool {
+	switch {
+	case q.patientAt.IsZero() && !isUrgent:
+		q.patientAt = time.Now()
+	case q.patientAt.IsZero():
+	case time.Since(q.patientAt) >= coalesceTime:
+		q.patientAt, q.followed = time.Time{}, 0
+	case isUrgent:
+		q.patientAt, q.followed = time.Time{}, min(q.followed+1, followedMin)
+	}
+	return !isUrgent && q.followed == followedMin
 }
 
 // isShort reports whether a flow would have half a turn at most with further bytes, and the queue
