@@ -46,7 +46,7 @@ func (r *raftActor) handleControl(message any) {
 	case apply.Progressed:
 		r.stepApplied()
 	case *apply.Restored:
-		r.step(&node.Restored{Index: m.Index})
+		r.step(&node.Restored{Index: m.Index, Bytes: m.Bytes})
 		r.feed.work.Add(&subscribe.LogChunk{First: r.storage.Log().FirstIndex()})
 		r.feed.readLogForHub()
 		r.snapshots.restored(m)

@@ -1,8 +1,8 @@
 package node
 
-func (n *Node) restored(index Index) {
+func (n *Node) restored(index Index, bytes int64) {
 	if index == n.snapshots.restoring {
-		n.snapshots.restoring = 0
+		n.snapshots.restoring, n.snapshots.stateBytes = 0, bytes
 		n.machine.advance(index) // the machine has applied or replaced all earlier entries
 	}
 }

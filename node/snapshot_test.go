@@ -393,3 +393,18 @@ func TestOnlyTheDefaultOfSnapshotEntriesGrowsWithTheState(t *testing.T) {
 		wantSome(t, s.feed(1), "take")
 	}
 }
+
+func TestARestoredStateWaitsAsLongForItsNextSnapshot(t *testing.T) {
+	const entries = 1<<16 + 100
+	s := start(t, given{terms: []Term{1, 1}, snapshot: 2, released: 1, commit: 2}).follows(2, 1)
+	s.does(&Restored{Index: 2, Bytes: entries * stateBytesPerEntry})
+	prev, run := Entry{Index: s.last(), Term: 1}, make([]Entry, entries+1-s.last())
+	for i := range run {
+		run[i] = command(prev.Index+1+Index(i), 1, "x")
+	}
+	s.gets(s.append(2, 1, prev, entries+1, run...))
+	wantNo(t, s.syncs(), "take")
+	last := run[len(run)-1]
+	s.gets(s.append(2, 1, last, last.Index+1, command(last.Index+1, 1, "x")))
+	wantSome(t, s.syncs(), "take")
+}

@@ -25,6 +25,7 @@ func (Progressed) IgnoreDeadLetterLogging() {}
 // Restored: the machine has the state of a snapshot, or a later one.
 type Restored struct {
 	Index node.Index
+	Bytes int64 // of the snapshot
 	// IsKept reports that a durable machine has not needed the snapshot.
 	IsKept bool
 	// Err is the reason why the state was built from the log instead, or nil.

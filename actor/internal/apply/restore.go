@@ -36,7 +36,7 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 		return fmt.Errorf("raft: restoring the snapshot at %d: %w", meta.Index, err)
 	}
 	a.sessions, sessions.DropsData = sessions, a.sessions.DropsData
-	restored := &Restored{Index: meta.Index, IsKept: a.hasStateOf(m)}
+	restored := &Restored{Index: meta.Index, Bytes: state.Size(), IsKept: a.hasStateOf(m)}
 	if !restored.IsKept {
 		restored.Err = CallMachine("Restore", func() error { return a.machine.Restore(own) })
 	}
