@@ -9,8 +9,9 @@ import (
 )
 
 // Drain transfers the leaderships of all groups in an actor system to other processes, so that this
-// one can stop without an election. Its members keep voting and serving, and take no leadership
-// until [Resume] or a restart, also after an error.
+// one can stop without an election. Its members keep voting and serving, and ask for no
+// leadership until [Resume] or a restart, also after an error. They pass on one that they get all
+// the same, as soon as another member is fit.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return member.Drain(ctx, system)
 }

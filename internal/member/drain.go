@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ const drainPause = 100 * time.Millisecond
 
 // Drain hands all leaderships of an actor system to voters in other processes. Until [Resume], the
 // system asks for none, and passes on those that it wins, also after an error. The error names the
-// groups that it still leads when ctx ends, or that have no other voter.
+// groups that have no other leader when ctx ends, or that have no other voter.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return processes.Of(system).drain(ctx)
 }
@@ -28,15 +29,19 @@ func (p *process) drain(ctx context.Context) error {
 	for _, m := range p.running() {
 		m.updateFitness()
 	}
+	remaining := map[*Member]error{}
 	for {
-		failures := handOverAll(ctx, p.running(), onDrain)
+		maps.Copy(remaining, handOverAll(ctx, p.running(), onDrain))
+		maps.DeleteFunc(remaining, func(m *Member, _ error) bool { return !m.lacksSuccessor() })
+		failures := slices.Collect(maps.Values(remaining))
 		if len(failures) == 0 {
 			return nil
 		}
 		isTemporary := func(err error) bool { return !errors.Is(err, errNoOtherVoter) }
 		if !slices.ContainsFunc(failures, isTemporary) || async.Sleep(ctx, drainPause) != nil {
-			return fmt.Errorf("raftactor: draining: this process still leads %d of its groups: %w",
-				len(failures), errors.Join(append(failures[:min(len(failures), 3)], ctx.Err())...))
+			return fmt.Errorf("raftactor: draining: this process still leads %d of its groups, "+
+				"or may lead them again: %w", len(failures),
+				errors.Join(append(failures[:min(len(failures), 3)], ctx.Err())...))
 		}
 	}
 }

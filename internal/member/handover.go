@@ -41,20 +41,28 @@ func (m *Member) StepDown(ctx context.Context) error {
 	return err
 }
 
-// handOverAll hands over the leaderships of members, and returns an error for each that remains.
-func handOverAll(ctx context.Context, members []*Member, why occasion) (failures []error) {
+// handOverAll hands over the leaderships of members, and returns the errors of those that have not
+// gone to another member.
+func handOverAll(ctx context.Context, members []*Member, why occasion) map[*Member]error {
+	failures := map[*Member]error{}
 	var mu sync.Mutex // guards failures
 	var known peers
 	parallel.Each(len(members), transfersMax, func(k int) {
 		m := members[k]
-		err := m.handOver(ctx, &known, why)
-		if err != nil && m.Running().Err() == nil && m.ownStatus().GetRole() == raft.Status_LEADER {
+		if err := m.handOver(ctx, &known, why); err != nil && m.lacksSuccessor() {
 			mu.Lock()
 			defer mu.Unlock()
-			failures = append(failures, fmt.Errorf("group %q: %w", m.Name(), err))
+			failures[m] = fmt.Errorf("group %q: %w", m.Name(), err)
 		}
 	})
 	return failures
+}
+
+// lacksSuccessor reports whether the member runs, and knows of no other leader. A transfer that
+// fails may depose it all the same. Then it may well win the next election.
+func (m *Member) lacksSuccessor() bool {
+	own := m.ownStatus()
+	return m.Running().Err() == nil && own != nil && (own.Leader == 0 || own.Leader == own.Id)
 }
 
 // handOver transfers the leadership to another voter, if this member leads.

@@ -41,3 +41,18 @@ func TestADrainAlsoHandsOverToAnUnfitVoter(t *testing.T) {
 		w.awaitLeader(2, 0)
 	})
 }
+
+// The transfer deposes the leader, and its successor then loses the election.
+func TestADrainSucceedsOnlyWhenAnotherMemberLeads(t *testing.T) {
+	withTrio(t, [3]int{1, raftactor.NeverLeads, 0}, func(w *trio) {
+		w.processes[2].Disk.SetSyncTime(1500 * time.Millisecond)
+		add(w.T, w.values[0], 1)
+		time.Sleep(8 * time.Second)
+		err := raftactor.Drain(timeout(w.T, 10*time.Second), w.processes[0].System)
+		if leader := w.status(0).Leader; err == nil && leader != 3 {
+			w.Errorf("the drain has succeeded, and the leader is %d", leader)
+		} else if err != nil {
+			expectError(w.T, err, "still leads 1 ")
+		}
+	})
+}

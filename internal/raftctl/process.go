@@ -34,17 +34,17 @@ type drainCommand struct {
 
 // Help implements [kong.HelpProvider].
 func (*drainCommand) Help() string {
-	return "The process at --at takes no leadership until it is resumed or restarted, also after " +
-		"an error. Its members keep voting and serving. A warning names the groups that would " +
-		"lose their majority if the process stopped now."
+	return "The process at --at asks for no leadership until it is resumed or restarted, also " +
+		"after an error. Its members keep voting and serving. A warning names the groups that " +
+		"would lose their majority if the process stopped now."
 }
 
 func (c *drainCommand) Run(out *printer) error {
 	return c.use(func(ctx context.Context, p *processes, address string) error {
 		err := group.DrainAt(ctx, p.system, address, p.Timeout)
 		if err == nil {
-			out.line("%s leads no group, and takes no leadership until it is resumed or restarted.",
-				address)
+			out.line("%s leads no group, and asks for no leadership until it is resumed or "+
+				"restarted.", address)
 		}
 		p.warnOfLostMajorities(out, address)
 		return err
