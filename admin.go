@@ -24,6 +24,9 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 
 // Leave removes this member from the group, deletes its data, and closes it. If it is opened again
 // with Options.Join, it is a new member. Otherwise it stays removed, and founds no second group.
+//
+// A member that knows of its removal asks nobody. If it was added again and has not heard of that
+// yet, the group keeps it as an unreachable member, until the next Remove.
 func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
@@ -53,7 +56,8 @@ func (h *handle) Snapshot(ctx context.Context) error {
 }
 
 // Backup writes a copy of the group's state, with all commands that were acknowledged before. The
-// group continues meanwhile. "raftctl restore" founds a new group from the copy.
+// group continues meanwhile. "raftctl restore" founds a new group from the copy. If the member in
+// this process is not ready or has no room on its disk, the copy comes from the leader.
 func (h *handle) Backup(ctx context.Context, w io.Writer) error {
 	return h.group.Backup(ctx, w)
 }

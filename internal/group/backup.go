@@ -2,6 +2,7 @@ package group
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -27,8 +28,11 @@ func (g *Group) runningMember(ctx context.Context) *actor.PID {
 	return g.entries[0]
 }
 
-// backupMember is runningMember, but the leader replaces a follower that lacks room on its disk:
-// that one may drop entries and snapshots, and so never have all commands.
+// stalledMs is the time without progress after which a backup does not wait for a machine.
+const stalledMs = 1000
+
+// backupMember is runningMember, but the leader replaces a follower that may never have all
+// commands: one that is not ready, or that lacks room on its disk and so drops entries.
 func (g *Group) backupMember(ctx context.Context) *actor.PID {
 	status, err := g.Status(ctx)
 	if err != nil {
@@ -37,8 +41,10 @@ func (g *Group) backupMember(ctx context.Context) *actor.PID {
 	leader := raftstatus.Member(status, status.Leader).GetAddress()
 	isFull := raftstatus.HasFullDisk(status) ||
 		raftstatus.Has(status, raft.Problem_DISK_NEARLY_FULL)
+	isUnready := errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady) ||
+		status.MachineStalledMs >= stalledMs
 	switch {
-	case isFull && status.Leader != status.Id && leader != "":
+	case (isFull || isUnready) && status.Leader != status.Id && leader != "":
 		return MembersAt(g.cfg.Name, leader)[0]
 	case len(g.entries) > 1:
 		return MembersAt(g.cfg.Name, status.Address)[0]

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"sync"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
@@ -151,11 +152,31 @@ func (h *Host) Hold() (release func(), ok bool) {
 	return h.holds.Done, true
 }
 
-// Close releases the connections and the store. Further calls do nothing.
+// closeGrace is the time for the store after the connections have used up the context.
+const closeGrace = 250 * time.Millisecond
+
+// Close releases the connections and the store. Further calls do nothing. If the disk still holds
+// it up shortly after the end of ctx, it returns the error of ctx, and goes on in the background.
 func (h *Host) Close(ctx context.Context) error {
 	h.mu.Lock()
 	h.isClosed = true
 	h.mu.Unlock()
+	closed := make(chan error, 1)
+	go func() { closed <- h.release(ctx) }()
+	select {
+	case err := <-closed:
+		return err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-closed:
+		return err
+	case <-time.After(closeGrace):
+		return ctx.Err()
+	}
+}
+
+func (h *Host) release(ctx context.Context) error {
 	h.holds.Wait()
 	h.closing.Lock()
 	defer h.closing.Unlock()
@@ -170,12 +191,8 @@ func (h *Host) Close(ctx context.Context) error {
 // CloseAfterDeletion is Close for the host of a deleted group, whose deletion may still hold it. If
 // ctx ends first, it returns nil, and the host closes in the background.
 func (h *Host) CloseAfterDeletion(ctx context.Context) error {
-	closed := make(chan error, 1)
-	go func() { closed <- h.Close(ctx) }()
-	select {
-	case err := <-closed:
+	if err := h.Close(ctx); !errors.Is(err, ctx.Err()) {
 		return err
-	case <-ctx.Done():
-		return nil
 	}
+	return nil
 }

@@ -42,7 +42,12 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 // Leave removes this member from the group, deletes its data, and closes it.
 func (m *Member) Leave(ctx context.Context) error {
 	if !m.hasLeft.Load() {
-		if err := m.Remove(ctx, uint64(m.id)); err != nil {
+		err := m.Remove(ctx, uint64(m.id))
+		if err != nil && m.Failure() != nil {
+			return fmt.Errorf("raftactor: leaving: %w; call Remove at another member, close this "+
+				"one, and delete its data", m.Explain(err))
+		}
+		if err != nil {
 			return err
 		}
 		m.hasLeft.Store(true)

@@ -1,0 +1,67 @@
+package producttest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	"example.com/raftactor/internal/simtest"
+)
+
+// The ordinary operations at a member that is unwell end in time, and name the cause.
+
+func TestCloseKeepsItsDeadlineWhileTheDiskHangs(t *testing.T) {
+	for name, begin := range map[string]func(*sumValue, context.Context) error{
+		"a command": func(v *sumValue, ctx context.Context) error {
+			_, err := v.Propose(ctx, 1)
+			return err
+		},
+		"a deletion": (*sumValue).Delete,
+	} {
+		t.Run(name, func(t *testing.T) {
+			withTrio(t, [3]int{}, func(w *trio) {
+				w.processes[0].Disk.SetSyncTime(simtest.Forever)
+				defer time.AfterFunc(time.Minute, w.heal).Stop()
+				_ = begin(w.values[0], timeout(w.T, 3*time.Second))
+				start := time.Now()
+				err := w.values[0].Close(timeout(w.T, time.Second))
+				took := time.Since(start)
+				if took > 1500*time.Millisecond || !errors.Is(err, context.DeadlineExceeded) {
+					w.Errorf("got %v after %v, want the end of the context after 1 s", err, took)
+				}
+			})
+		})
+	}
+}
+
+func TestABackupAtAMemberWhoseMachineHangsComesFromTheLeader(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(1, simtest.Forever)
+		add(w.T, w.values[0], 400_000)
+		add(w.T, w.values[0], 56_789)
+		time.Sleep(3 * time.Second)
+		var backup bytes.Buffer
+		must(w.T, w.values[1].Backup(timeout(w.T, time.Second), &backup))
+		if !bytes.Contains(backup.Bytes(), []byte("456789")) {
+			w.Errorf("the backup lacks the sum 456789: %q", &backup)
+		}
+	})
+}
+
+func TestLeaveNamesTheFailureOfItsMember(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(1)[0]
+		fail := func(*int, int) (int, error) { panic("the apply function is wrong") }
+		v, err := raftactor.Open(p.System, "sum", p.Options, fail)
+		must(t, err)
+		defer v.Close(patient(t))
+		_, _ = v.Propose(patient(t), 1)
+		<-v.Done()
+		err = v.Leave(patient(t))
+		expectError(t, err, "the apply function is wrong")
+		expectError(t, err, "call Remove")
+	})
+}
