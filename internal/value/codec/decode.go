@@ -99,6 +99,13 @@ func (d *decoder) open(c byte, p *plan) error {
 
 // child decodes a value within the present one.
 func (d *decoder) child(s step, p *plan, v reflect.Value) error {
+	if d.isAtBareScalar(p) { // most values are, and only an error needs their step
+		err := d.scalar(p, v)
+		if err != nil {
+			_ = d.push(s)
+		}
+		return err
+	}
 	err := d.push(s)
 	switch {
 	case err != nil:
@@ -111,6 +118,15 @@ func (d *decoder) child(s step, p *plan, v reflect.Value) error {
 		d.pop()
 	}
 	return err
+}
+
+// isAtBareScalar reports whether the next value is a scalar without methods, signs and notes.
+func (d *decoder) isAtBareScalar(p *plan) bool {
+	if !p.isBare || d.rules.isState || len(d.steps) >= d.depthMax {
+		return false
+	}
+	next := d.peek()
+	return next == '"' || isDigit(next) || next == '-' || next == 't' || next == 'f'
 }
 
 // element decodes a value that may have a label.
@@ -327,11 +343,12 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 		if more, err := d.more('}', isFirst); !more {
 			return err
 		}
-		name, err := d.string()
-		if err != nil {
+		var name []byte
+		var err error
+		if i, name, err = d.name(fields, i+1); err != nil {
 			return err
 		}
-		if i = lookUp(fields, name, i+1); i >= 0 {
+		if i >= 0 {
 			seen.add(i)
 			err = d.field(&fields[i], v)
 		} else {
@@ -341,6 +358,27 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 			return err
 		}
 	}
+}
+
+// name consumes the name of a member, and returns the index of its field, or else -1 and the name.
+// An encoder writes the fields in their order, so the input is first compared with the likely one,
+// and with those that follow it if it may be left out.
+func (d *decoder) name(fields []field, likely int) (index int, name []byte, err error) {
+	rest := d.buf[d.next:]
+	for i := likely; i < len(fields); i++ {
+		f := &fields[i]
+		if n := len(f.quoted); n <= len(rest) && string(rest[:n]) == f.quoted {
+			d.next += n
+			return i, nil, nil
+		}
+		if !f.omitsEmpty && !f.omitsZero {
+			break
+		}
+	}
+	if name, err = d.string(); err != nil {
+		return -1, nil, err
+	}
+	return lookUp(fields, name, likely), name, nil
 }
 
 // lookUp returns the index of the field with a name, or -1. It starts at the likely index.

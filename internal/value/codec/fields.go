@@ -175,10 +175,13 @@ func create(v reflect.Value, index []int) reflect.Value {
 
 // allocated follows a pointer, which it allocates if it is nil. Other values stay as they are.
 func allocated(v reflect.Value) reflect.Value {
-	if v.Kind() == reflect.Pointer && v.IsNil() {
+	if v.Kind() != reflect.Pointer {
+		return v
+	}
+	if v.IsNil() {
 		v.Set(reflect.New(v.Type().Elem()))
 	}
-	return reflect.Indirect(v)
+	return v.Elem()
 }
 
 // isOmitted reports whether encoding/json leaves out a field.

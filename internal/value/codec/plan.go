@@ -29,6 +29,7 @@ const (
 // changes.
 type plan struct {
 	t    reflect.Type
+	name string // of t
 	kind reflect.Kind
 	form form
 	methods
@@ -40,6 +41,8 @@ type plan struct {
 	// isOwn is set if the JSON of a value may differ from its structure: the type has methods for
 	// that, or it flattens a struct that has them.
 	isOwn bool
+	// isBare is set for a boolean, a number or a string without methods.
+	isBare bool
 	// isOpen is set if the structure has the whole value, so that it can replace the own encoding.
 	isOpen        bool
 	isRecursive   bool // a value may be arbitrarily deep
@@ -91,11 +94,12 @@ func (made planner) plan(t reflect.Type) *plan {
 	if p := made[t]; p != nil {
 		return p
 	}
-	p := &plan{t: t, kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
+	p := &plan{t: t, name: t.String(), kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
 	p.ownZero, p.isStamped = sync.OnceValue(p.encodeOwnZero), sync.OnceValue(p.needsStamp)
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
 	p.isOwn = p.marshals() || p.unmarshals()
+	p.isBare = isScalar(p.kind) && p.form == formKind && !p.isOwn
 	p.isOpen = isOpen(t, map[reflect.Type]bool{})
 	p.isRecursive = isRecursive(t, map[reflect.Type]bool{})
 	p.hasTimes = reaches(t, func(t reflect.Type) bool {

@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -75,6 +76,13 @@ func (s *scanner) followsAll(text string) bool {
 
 // peek skips white space, and returns the next byte, or 0 at the end.
 func (s *scanner) peek() byte {
+	if s.next < len(s.buf) && s.buf[s.next] > ' ' {
+		return s.buf[s.next]
+	}
+	return s.skipSpace()
+}
+
+func (s *scanner) skipSpace() byte {
 	for ; s.has(0); s.next++ {
 		if c := s.buf[s.next]; c > ' ' || !isSpace(c) {
 			return c
@@ -165,14 +173,19 @@ func (s *scanner) word(word string) error {
 
 func (s *scanner) number() ([]byte, error) {
 	s.peek()
-	n := 0
+	rest, n := s.buf[s.next:], 0
+	for n < len(rest) && isDigit(rest[n]) {
+		n++
+	}
+	digits := n
 	for ; s.has(n); n++ {
 		if c := s.buf[s.next+n]; !isDigit(c) && c != '-' && c != '+' && c != '.' && c|0x20 != 'e' {
 			break
 		}
 	}
 	text := s.buf[s.next : s.next+n]
-	if !isNumber(text) {
+	isNatural := n == digits && n > 0 && text[0] != '0'
+	if !isNatural && !isNumber(text) {
 		return nil, s.unexpected("a number")
 	}
 	s.next += n
@@ -187,6 +200,15 @@ var isLiteral = func() (table [256]bool) {
 	return table
 }()
 
+// areLiteral is isLiteral for eight bytes at once. The high bit of a byte shows that it is no ASCII,
+// or that a subtraction has taken it below zero.
+func areLiteral(bytes uint64) bool {
+	const ones = 0x0101010101010101
+	controls := bytes - ' '*ones
+	quotes, backslashes := (bytes^'"'*ones)-ones, (bytes^'\\'*ones)-ones
+	return (bytes|controls|quotes|backslashes)&(0x80*ones) == 0
+}
+
 // string returns the contents of a string.
 func (s *scanner) string() ([]byte, error) {
 	if s.peek() != '"' {
@@ -195,6 +217,9 @@ func (s *scanner) string() ([]byte, error) {
 	hasEscapes, isASCII := false, true
 	for n := 1; s.has(n); {
 		rest := s.buf[s.next:]
+		for n+8 <= len(rest) && areLiteral(binary.LittleEndian.Uint64(rest[n:])) {
+			n += 8
+		}
 		for n < len(rest) && isLiteral[rest[n]] {
 			n++
 		}
