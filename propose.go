@@ -40,10 +40,10 @@ func (p *proposer[C, R]) propose(ctx context.Context, command C) (R, error) {
 }
 
 func (p *proposer[C, R]) ask(ctx actor.Context, command C, done func(R, error)) {
-	encode := func() ([]byte, error) { return p.encode(command) }
-	p.to.Ask(ctx, encode, func(reply raft.Result, err error) {
-		if done != nil {
-			done(p.decode(reply, err))
-		}
-	})
+	encoded, err := p.encode(command)
+	var finish func(raft.Result, error)
+	if done != nil {
+		finish = func(reply raft.Result, err error) { done(p.decode(reply, err)) }
+	}
+	p.to.Ask(ctx, encoded, err, finish)
 }

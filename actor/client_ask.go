@@ -1,7 +1,6 @@
 package raft
 
 import (
-	"context"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -17,9 +16,8 @@ const askTimeout = 5 * time.Second
 // stopped or restarted by then, done is not called; the command may be applied nevertheless.
 // done may be nil, and the caller may reuse command at once.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
-	timeout, cancel := context.WithTimeout(context.Background(), askTimeout)
-	finish := reenter.Callback(ctx, cancel, done)
-	if err := c.TryProposeAsync(timeout, command, finish); err != nil {
+	finish := reenter.Callback(ctx, done)
+	if err := c.TryProposeAsync(c.askTimeout.Context(), command, finish); err != nil && done != nil {
 		finish(Result{}, err)
 	}
 }

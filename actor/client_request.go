@@ -16,8 +16,8 @@ import (
 // number of attempts, and each attempt is a request to a member. The goroutine that starts the
 // request makes the first one, and the client's worker makes all others.
 //
-// If a goroutine waits for the request, the first of these ends it: a successful attempt, the
-// context, or the worker. Any other request is ended by the worker.
+// The worker ends a request with a callback. For any other, the first of these ends it: a
+// successful attempt, the worker, or the goroutine that waits, when its context is done.
 type clientRequest struct {
 	// first is the first attempt. All others ask for the same.
 	first    request.Request
@@ -154,10 +154,10 @@ func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
 		o.cancelAttempts(late)
 	}
 	o.reply, o.detailBytes = attemptReply{r.Index, r.Term, r.Result}, r.DetailBytes
-	if o.done == nil {
+	if o.callback != nil {
 		worker.post(resultArrived{o})
 	} else if o.hasEnded.CompareAndSwap(false, true) {
-		o.done <- struct{}{}
+		worker.complete(o)
 	}
 }
 

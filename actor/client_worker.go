@@ -184,7 +184,8 @@ func (w *clientWorker) end(o *clientRequest, cause error) {
 	}
 }
 
-// complete reports the result of a request that has just ended.
+// complete reports the result of a request that has just ended. For one without a callback, any
+// goroutine may call it.
 func (w *clientWorker) complete(o *clientRequest) {
 	if o.done != nil {
 		o.done <- struct{}{}

@@ -43,7 +43,11 @@ func (f *Fence) Propose(ctx context.Context, command []byte) (raft.Result, error
 }
 
 // ProposeAsync is Propose without waiting. It calls done exactly once, maybe before it returns.
+// done may be nil.
 func (f *Fence) ProposeAsync(ctx context.Context, command []byte, done func(raft.Result, error)) {
+	if done == nil {
+		done = func(raft.Result, error) {}
+	}
 	if !f.enter() {
 		done(raft.Result{}, f.ended())
 		return

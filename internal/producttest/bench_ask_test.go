@@ -47,3 +47,39 @@ func BenchmarkAskWithSubscribe(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkAsk has one actor propose to a member in memory. Each result makes it propose the next
+// command.
+func BenchmarkAsk(b *testing.B) {
+	for _, inflight := range []int{1, 1024} {
+		b.Run(fmt.Sprint("inflight=", inflight), func(b *testing.B) {
+			system := newSystem(b)
+			v, err := raftactor.Open(system, "sum", raftactor.Options{}, addUp)
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer v.Close(b.Context())
+			done := make(chan error, inflight)
+			b.ReportAllocs()
+			b.ResetTimer()
+			newProbe(system).do(func(ctx actor.Context) {
+				asked := 0
+				var askMore func(total int, err error)
+				askMore = func(total int, err error) {
+					if err != nil || total == b.N {
+						done <- err
+						return
+					}
+					for ; asked < min(total+inflight, b.N); asked++ {
+						v.Ask(ctx, 1, askMore)
+					}
+				}
+				askMore(0, nil)
+			})
+			if err := <-done; err != nil {
+				b.Error(err)
+			}
+			b.StopTimer()
+		})
+	}
+}

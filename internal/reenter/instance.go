@@ -5,14 +5,13 @@ import (
 	"unsafe"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/async"
 )
 
 // An Instance is an actor from one start to its next restart or its end. Only Life is safe for
 // concurrent use: call the other methods in the actor's turns.
 type Instance struct {
-	ctx actor.Context
+	ctx    actor.Context
+	system *actor.ActorSystem
 	// actor is the value that the producer has returned.
 	actor actor.Actor
 	// process is nil if the actor had stopped already.
@@ -30,7 +29,7 @@ func Of(ctx actor.Context) *Instance {
 	if i := all.get(process); i != nil && i.isAlive() {
 		return i
 	}
-	i := &Instance{ctx: ctx, actor: ctx.Actor(), process: process}
+	i := &Instance{ctx: ctx, system: system, actor: ctx.Actor(), process: process}
 	i.life, i.end = context.WithCancel(context.Background())
 	all.add(i)
 	return i
@@ -38,33 +37,6 @@ func Of(ctx actor.Context) *Instance {
 
 // Life returns a context that ends with the instance.
 func (i *Instance) Life() context.Context { return i.life }
-
-// Callback returns a function that calls release, and has done called in a later turn of the actor,
-// unless the instance has ended by then. Call finish exactly once, on any goroutine. It does not
-// block, and the turns follow in the order of the calls.
-func Callback[T any](
-	ctx actor.Context, release func(), done func(T, error),
-) (finish func(T, error)) {
-	var outcome struct { // one allocation
-		result T
-		err    error
-	}
-	i, system := Of(ctx), ctx.ActorSystem()
-	c := i.await(func() {
-		if done != nil {
-			done(outcome.result, outcome.err)
-		}
-	})
-	return func(r T, err error) {
-		release()
-		if i.life.Err() != nil { // the turn could become a dead letter in the application's log
-			system.ProcessRegistry.Remove(c.pid)
-			return
-		}
-		outcome.result, outcome.err = r, err
-		async.AfterSent(system, i.watcher, c.process, c.complete)
-	}
-}
 
 // A continuation is a future that leads to a turn.
 type continuation struct {
@@ -75,20 +47,21 @@ type continuation struct {
 // complete may run the turn on the caller's goroutine, depending on the actor's dispatcher.
 func (c continuation) complete() { c.process.Stop(c.pid) }
 
-func (i *Instance) await(then func()) continuation {
-	system := i.ctx.ActorSystem()
-	future := actor.NewFuture(system, -1)
-	i.ctx.ReenterAfter(future, i.whileAlive(then))
-	process, _ := system.ProcessRegistry.GetLocal(future.PID().Id)
+func (i *Instance) await(then func()) continuation { return i.awaitFuture(i.whileAlive(then)) }
+
+// awaitFuture is await for a function that checks itself whether the instance lives.
+func (i *Instance) awaitFuture(turn func(any, error)) continuation {
+	future := actor.NewFuture(i.system, -1)
+	i.ctx.ReenterAfter(future, turn)
+	process, _ := i.system.ProcessRegistry.GetLocal(future.PID().Id)
 	return continuation{future.PID(), process}
 }
 
 // repeater returns a function that has then called in a further turn, before the messages in the
 // mailbox. It costs less than await, because it uses one complete future again and again.
 func (i *Instance) repeater(then func()) func() {
-	system := i.ctx.ActorSystem()
-	future := actor.NewFuture(system, -1)
-	process, _ := system.ProcessRegistry.GetLocal(future.PID().Id)
+	future := actor.NewFuture(i.system, -1)
+	process, _ := i.system.ProcessRegistry.GetLocal(future.PID().Id)
 	process.Stop(future.PID())
 	turn := i.whileAlive(then)
 	return func() { i.ctx.ReenterAfter(future, turn) }

@@ -30,12 +30,11 @@ func (g *gate) hold() (earlier *chan struct{}, release func()) {
 // wait waits until the present holds are released, or ctx is done.
 func (g *gate) wait(ctx context.Context) { awaitRelease(ctx, g.last.Load()) }
 
-// after calls f when wait would return. It does not wait itself.
+func (g *gate) isOpen() bool { return g.last.Load() == nil }
+
+// after calls f on another goroutine when wait would return, and holds later callers back until
+// then.
 func (g *gate) after(ctx context.Context, f func()) {
-	if g.last.Load() == nil {
-		f()
-		return
-	}
 	earlier, release := g.hold()
 	go func() {
 		defer release()

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/reenter"
@@ -16,7 +17,7 @@ import (
 // A Proposer sends encoded commands, for goroutines and for actors. It is safe for concurrent use.
 type Proposer struct {
 	route      route
-	askTimeout time.Duration
+	askTimeout *async.SharedTimeout
 	// starts holds commands back while subscriptions look for their first index.
 	starts *gate
 }
@@ -24,13 +25,15 @@ type Proposer struct {
 // A route leads to the log. It is a [groupRoute] or a [member.Fence].
 type route interface {
 	Propose(ctx context.Context, command []byte) (raft.Result, error)
-	// ProposeAsync calls done exactly once, maybe before it returns.
+	// ProposeAsync calls done exactly once, maybe before it returns. done may be nil.
 	ProposeAsync(ctx context.Context, command []byte, done func(raft.Result, error))
 }
 
 // NewProposer returns a proposer whose commands go to any leader of a group.
 func NewProposer(g *group.Group, askTimeout time.Duration) *Proposer {
-	return &Proposer{route: groupRoute{g}, askTimeout: askTimeout, starts: new(gate)}
+	return &Proposer{
+		route: groupRoute{g}, askTimeout: async.NewSharedTimeout(askTimeout), starts: new(gate),
+	}
 }
 
 // Fenced returns a proposer whose commands are only applied within one leadership. They wait for
@@ -45,19 +48,22 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, er
 	return p.route.Propose(ctx, command)
 }
 
-// Ask returns at once, and has done called in a later turn of the actor. If encode fails, done gets
-// its error in the same way.
+// Ask returns at once, and has done called in a later turn of the actor, unless it is nil. If the
+// command could not be encoded, done gets that failure in the same way.
 func (p *Proposer) Ask(
-	ctx actor.Context, encode func() ([]byte, error), done func(raft.Result, error),
+	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
-	timeout, cancel := context.WithTimeout(context.Background(), p.askTimeout)
-	finish := reenter.Callback(ctx, cancel, done)
-	command, err := encode()
-	if err != nil {
-		finish(raft.Result{}, err)
-		return
+	finish, timeout := reenter.Callback(ctx, done), p.askTimeout.Context()
+	switch {
+	case failure != nil:
+		if finish != nil {
+			finish(raft.Result{}, failure)
+		}
+	case p.starts.isOpen():
+		p.route.ProposeAsync(timeout, command, finish)
+	default:
+		p.starts.after(timeout, func() { p.route.ProposeAsync(timeout, command, finish) })
 	}
-	p.starts.after(timeout, func() { p.route.ProposeAsync(timeout, command, finish) })
 }
 
 // A groupRoute leads to any leader. Its errors have the failure of the member in this process.
@@ -71,6 +77,10 @@ func (r groupRoute) Propose(ctx context.Context, command []byte) (raft.Result, e
 func (r groupRoute) ProposeAsync(
 	ctx context.Context, command []byte, done func(raft.Result, error),
 ) {
+	if done == nil { // a result then needs no turn of the client's worker
+		_ = r.group.Client().TryProposeAsync(ctx, command, nil)
+		return
+	}
 	finish := func(reply raft.Result, err error) { done(reply, r.explain(err)) }
 	if err := ctx.Err(); err != nil { // the command has spent its time at the gate
 		finish(raft.Result{}, fmt.Errorf("raftactor: proposing: %w: no leader has confirmed "+

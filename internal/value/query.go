@@ -50,14 +50,15 @@ func (q *Query) Get(ctx context.Context, v *Value, argument any) (raft.Result, e
 
 // Ask is Get for actors. It returns at once, and has done called in a later turn.
 func (q *Query) Ask(ctx actor.Context, v *Value, argument any, done func(raft.Result, error)) {
-	timeout, cancel := context.WithTimeout(reenter.Of(ctx).Life(), v.cfg.AskTimeout)
-	finish := reenter.Callback(ctx, cancel, done)
+	finish := reenter.Callback(ctx, done)
 	c, err := q.newCall(v.encoding, argument)
 	if err != nil {
 		finish(raft.Result{}, q.failure(err))
 		return
 	}
+	timeout, cancel := context.WithTimeout(reenter.Of(ctx).Life(), v.cfg.AskTimeout)
 	go func() {
+		defer cancel()
 		result, err := raft.Result{}, async.ErrGoexit
 		defer func() { finish(result, err) }()
 		result, err = q.get(timeout, v, c)

@@ -71,7 +71,7 @@ const firstStateWait = 10 * time.Millisecond
 func (v *Value) seeLater(
 	ctx actor.Context, wait time.Duration, see func(any, error),
 ) (finish func(view, error)) {
-	return reenter.Callback(ctx, func() {}, func(present view, err error) {
+	return reenter.Callback(ctx, func(present view, err error) {
 		if err != nil {
 			see(nil, err)
 			return
