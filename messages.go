@@ -2,6 +2,7 @@ package raftactor
 
 import (
 	"fmt"
+	"reflect"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -29,7 +30,8 @@ func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
 // Result returns the result in a reply. An error of the apply function is a [*CommandError].
 func (m Messages[C, R]) Result(reply *raft.Proposed) (R, error) {
 	result := raft.Result{Data: reply.GetResult(), Detail: reply.GetDetail()}
-	return decodeResult[R](value.EncodingOf(m.Codec), result, nil)
+	cells := value.ResultCells(reflect.TypeFor[R]())
+	return decodeResult[R](value.EncodingOf(m.Codec), cells, result, nil)
 }
 
 // Command returns the command in a message to a subscriber. The apply function may have refused it:

@@ -18,8 +18,8 @@ import (
 // only convert, and leave the work to package value.
 type program struct {
 	state, command, result reflect.Type
-	// apply takes and returns pointers. It is nil if the caller has passed no function.
-	apply func(state, command any) (result any, err error)
+	// apply takes pointers. It is nil if the caller has passed no function.
+	apply func(state, command, result any) error
 	// alarm is nil unless the state is an [Alarmer].
 	alarm value.AlarmFunc
 }
@@ -31,9 +31,9 @@ func programOf[S, C, R any](apply func(*S, C) (R, error)) *program {
 		state: reflect.TypeFor[S](), command: reflect.TypeFor[C](), result: reflect.TypeFor[R](),
 	}
 	if apply != nil {
-		p.apply = func(state, command any) (any, error) {
-			result, err := apply(state.(*S), *command.(*C))
-			return &result, err
+		p.apply = func(state, command, result any) (err error) {
+			*result.(*R), err = apply(state.(*S), *command.(*C))
+			return err
 		}
 	}
 	if _, ok := any((*S)(nil)).(Alarmer[C]); ok {
@@ -48,17 +48,11 @@ func programOf[S, C, R any](apply func(*S, C) (R, error)) *program {
 // NewState implements [value.Program].
 func (p *program) NewState() any { return reflect.New(p.state).Interface() }
 
-// NewCommand implements [value.Program].
-func (p *program) NewCommand() (command, encoded any) {
-	command = reflect.New(p.command).Interface()
-	return command, encodedPart(command)
-}
-
 // SetMeta implements [value.Program].
 func (*program) SetMeta(command any, from raft.Command) { setMeta(command, from) }
 
 // Apply implements [value.Program].
-func (p *program) Apply(state, command any) (any, error) { return p.apply(state, command) }
+func (p *program) Apply(state, command, result any) error { return p.apply(state, command, result) }
 
 // check returns errors if apply is nil, or if members cannot work with the types.
 func (p *program) check(o Options) error {
@@ -93,6 +87,5 @@ func (p *program) logRisks(logger hclog.Logger, own Codec) {
 
 // encodedCommand returns the type of the part of a command that is encoded.
 func (p *program) encodedCommand() reflect.Type {
-	_, encoded := p.NewCommand()
-	return reflect.TypeOf(encoded).Elem()
+	return reflect.TypeOf(encodedPart(reflect.New(p.command).Interface())).Elem()
 }

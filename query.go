@@ -50,14 +50,14 @@ func (q *Query[S, A, T]) Get(
 ) (answer T, err error) {
 	core := v.queried(nil)
 	reply, err := q.core.Get(ctx, core, &argument)
-	return decodeResult[T](core.Encoding(), reply, err)
+	return decodeResult[T](core.Encoding(), q.core.Answers(), reply, err)
 }
 
 // Ask is [Query.Get] for actors. It returns at once, and done is called as by [Value.Ask].
 func (q *Query[S, A, T]) Ask(ctx actor.Context, v Queryable[S], argument A, done func(T, error)) {
 	core := v.queried(nil)
 	q.core.Ask(ctx, core, &argument, func(reply raft.Result, err error) {
-		done(decodeResult[T](core.Encoding(), reply, err))
+		done(decodeResult[T](core.Encoding(), q.core.Answers(), reply, err))
 	})
 }
 
@@ -74,7 +74,7 @@ func (q *Query[S, A, T]) Watch(
 	return func(yield func(T, error) bool) {
 		argument := argument // loops may run concurrently, and a method may change it
 		err := q.core.Watch(ctx, core, &argument, func(reply raft.Result) bool {
-			answer, err := decodeResult[T](core.Encoding(), reply, nil)
+			answer, err := decodeResult[T](core.Encoding(), q.core.Answers(), reply, nil)
 			_, isAnswer := err.(*CommandError)
 			return yield(answer, err) && (err == nil || isAnswer)
 		})

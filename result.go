@@ -37,17 +37,33 @@ func isRaftError(err error) bool {
 	return reflect.TypeOf(err) == reflect.TypeOf(raft.ErrStopped) // the reasons of all codes
 }
 
-// decodeResult returns the result in a reply, unless the request has failed.
-func decodeResult[R any](e value.Encoding, reply raft.Result, failure error) (R, error) {
-	if failure != nil {
-		return *new(R), failure
-	}
-	if reason, isRefused := value.Refusal(reply); isRefused {
-		return *new(R), &CommandError{Reason: reason, detail: string(reply.Detail)}
-	}
-	var r R
-	if err := e.DecodeResult(reply, &r); err != nil {
+// decodeResult returns the result in a reply, unless the request has failed. The cells are for R.
+func decodeResult[R any](
+	e *value.Encoding, cells *value.Cells, reply raft.Result, failure error,
+) (R, error) {
+	cell, err := decodeIntoCell(e, cells, reply, failure)
+	if err != nil {
 		return *new(R), err
 	}
-	return r, nil
+	return take[R](cell), nil
+}
+
+func decodeIntoCell(
+	e *value.Encoding, cells *value.Cells, reply raft.Result, failure error,
+) (*value.Cell, error) {
+	if failure != nil {
+		return nil, failure
+	}
+	if reason, isRefused := value.Refusal(reply); isRefused {
+		return nil, &CommandError{Reason: reason, detail: string(reply.Detail)}
+	}
+	cell := cells.Get()
+	return cell, e.DecodeResult(reply, cell)
+}
+
+// take returns the value in a cell, and releases that.
+func take[T any](cell *value.Cell) T {
+	v := *cell.Pointer.(*T)
+	cell.Release()
+	return v
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value"
 )
 
 // Applied is a message of [Value.Subscribe]: a command that the group has applied.
@@ -43,10 +44,10 @@ type SubscriptionEnded struct {
 // No message follows after stop, after another Subscribe of the actor to this value, or after the
 // actor has stopped or restarted. So subscribe when the actor gets Started.
 func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
-	group, encoding := v.Name(), v.core.Encoding()
-	return v.core.Subscribe(ctx, func(index raft.Index, command any, reply raft.Result) any {
-		m := &Applied[C, R]{Group: group, Index: uint64(index), Command: *command.(*C)}
-		m.Result, m.Err = decodeResult[R](encoding, reply, nil)
+	group, decode := v.Name(), v.proposer.decode
+	return v.core.Subscribe(ctx, func(i raft.Index, command *value.Cell, reply raft.Result) any {
+		m := &Applied[C, R]{Group: group, Index: uint64(i), Command: take[C](command)}
+		m.Result, m.Err = decode(reply, nil)
 		return m
 	}, func(err error) any { return &SubscriptionEnded{Group: group, Err: err} })
 }

@@ -30,10 +30,15 @@ type untypedValue struct {
 func newValue[S, C, R any](u untypedValue) *Value[S, C, R] {
 	core := u.core
 	return &Value[S, C, R]{handle: u.handle, core: core, proposer: proposer[C, R]{
-		to:     core.Proposer(),
-		encode: func(command C) ([]byte, error) { return core.Encode(withoutMeta(&command)) },
+		to: core.Proposer(),
+		encode: func(command C) ([]byte, error) {
+			cell := core.Commands().Get()
+			*cell.Pointer.(*C) = command
+			withoutMeta(cell.Pointer)
+			return core.Encode(cell)
+		},
 		decode: func(reply raft.Result, err error) (R, error) {
-			return decodeResult[R](core.Encoding(), reply, err)
+			return decodeResult[R](core.Encoding(), core.Results(), reply, err)
 		},
 	}}
 }
@@ -50,7 +55,8 @@ func (p *program) memberValue(own *member.Member, m *value.Machine) untypedValue
 func (o Options) valueConfig(system *actor.ActorSystem, name string, p *program) value.Config {
 	zones, _ := o.TimeZones.parse()
 	return value.Config{
-		Program: p, Codec: o.Codec, Zones: zones, IsStrict: o.Strict, Version: o.Version,
+		Program: p, Command: p.command, Result: p.result, EncodedPart: encodedPart,
+		Codec: o.Codec, Zones: zones, IsStrict: o.Strict, Version: o.Version,
 		AskTimeout: o.askTimeout(),
 		Logger: func() hclog.Logger {
 			return logging.NewQueue(o.Logger, system).With("group", name)

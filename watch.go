@@ -31,7 +31,7 @@ func (v *Value[S, C, R]) Watch(ctx context.Context) iter.Seq2[Change[S, C, R], e
 		err := v.core.Watch(ctx, func(c value.Change) bool {
 			change := Change[S, C, R]{Index: uint64(c.Index), State: c.State.(*S), Err: c.Err}
 			if c.Command != nil {
-				change.Command, change.Result = c.Command.(*C), *c.Result.(*R)
+				change.Command, change.Result = c.Command.(*C), take[R](c.Result)
 			}
 			return yield(change, nil)
 		})

@@ -36,7 +36,7 @@ type alarm struct {
 // alarms proposes the alarms of a value during one leadership.
 type alarms struct {
 	earliest AlarmFunc
-	encoding Encoding
+	encoding *Encoding
 	group    *group.Group
 	watcher  *state.Watcher
 	logger   hclog.Logger

@@ -21,12 +21,12 @@ type Encoding struct {
 }
 
 // EncodingOf returns the encoding of a value with no other option than its Codec, which may be nil.
-func EncodingOf(own Codec) Encoding { return Encoding{own: own} }
+func EncodingOf(own Codec) *Encoding { return &Encoding{own: own} }
 
-func newEncoding(cfg Config) Encoding {
+func newEncoding(cfg Config) *Encoding {
 	warn := func(message string, args ...any) { cfg.Logger().Warn(message, args...) }
 	var edit sync.Once
-	return Encoding{cfg.Codec, codec.Settings{
+	return &Encoding{cfg.Codec, codec.Settings{
 		Zones: cfg.Zones, IsStrict: cfg.IsStrict,
 		OnLocalTime: sync.OnceFunc(func() {
 			warn("a time with the offset of this process goes into time.Local, as in the " +
@@ -42,7 +42,7 @@ func newEncoding(cfg Config) Encoding {
 	}}
 }
 
-func (e Encoding) marshal(v any) ([]byte, error) {
+func (e *Encoding) marshal(v any) ([]byte, error) {
 	if e.own != nil {
 		return e.own.Marshal(v)
 	}
@@ -51,7 +51,7 @@ func (e Encoding) marshal(v any) ([]byte, error) {
 
 // EncodeCommand encodes a command or an argument, which members of all releases must be able to
 // read.
-func (e Encoding) EncodeCommand(v any) ([]byte, error) {
+func (e *Encoding) EncodeCommand(v any) ([]byte, error) {
 	if e.own != nil {
 		return e.own.Marshal(v)
 	}
@@ -69,7 +69,7 @@ const (
 	lenient
 )
 
-func (e Encoding) unmarshal(data []byte, v any, s strictness) error {
+func (e *Encoding) unmarshal(data []byte, v any, s strictness) error {
 	switch {
 	case e.own != nil:
 		return e.own.Unmarshal(data, v)
@@ -83,7 +83,7 @@ func (e Encoding) unmarshal(data []byte, v any, s strictness) error {
 }
 
 // DecodeCommand decodes a command in the log of a group with an origin.
-func (e Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
+func (e *Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
 	if e.own != nil {
 		return e.own.Unmarshal(data, v)
 	}
@@ -91,7 +91,7 @@ func (e Encoding) DecodeCommand(data []byte, v any, o codec.Origin) error {
 }
 
 // decodeState reads what an image has written.
-func (e Encoding) decodeState(r io.Reader, state any, s strictness) (codec.Origin, error) {
+func (e *Encoding) decodeState(r io.Reader, state any, s strictness) (codec.Origin, error) {
 	if e.own == nil {
 		return e.settings.Decode(r, state, s == lenient)
 	}

@@ -81,7 +81,8 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 	m.lastCommand = c.Index
 	err = m.state.Write(func(s any) (err error) {
 		defer recoverAs(&err, "apply")
-		whole = m.encoding.encodeResult(m.cfg.Program.Apply(s, command))
+		whole = m.encoding.encodeResult(m.apply(s, command.Pointer))
+		command.Release()
 		m.feed.Append(feed.Item{Command: c, Result: whole})
 		return nil
 	})

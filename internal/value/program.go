@@ -17,17 +17,18 @@ import (
 type Program interface {
 	// NewState returns a zero state.
 	NewState() any
-	// NewCommand returns a zero command, and the part of it that is encoded.
-	NewCommand() (command, encoded any)
 	// SetMeta fills in what the group knows about a command, if that has a place for it.
 	SetMeta(command any, from raft.Command)
-	// Apply calls the apply function. There is a result also with an error.
-	Apply(state, command any) (result any, err error)
+	// Apply calls the apply function. It sets the result also with an error.
+	Apply(state, command, result any) error
 }
 
 // Config is a program with the options that concern its value.
 type Config struct {
-	Program Program
+	Program         Program
+	Command, Result reflect.Type
+	// EncodedPart returns a pointer to the part of a command that is encoded.
+	EncodedPart func(command any) any
 	// Codec is nil for the default encoding, to which Zones and IsStrict apply.
 	Codec    Codec
 	Zones    codec.Zones
@@ -42,9 +43,10 @@ type Config struct {
 
 // A definition is what all parts of a value know about it. It is safe for concurrent use.
 type definition struct {
-	cfg       Config
-	encoding  Encoding
-	stateType reflect.Type
+	cfg               Config
+	encoding          *Encoding
+	stateType         reflect.Type
+	commands, results *Cells
 	// ambiguous has the names of the queries about which a warning was logged.
 	ambiguous sync.Map
 }
@@ -53,17 +55,25 @@ func newDefinition(cfg Config) *definition {
 	return &definition{
 		cfg: cfg, encoding: newEncoding(cfg),
 		stateType: reflect.TypeOf(cfg.Program.NewState()).Elem(),
+		commands:  cellsIn(&commandCells, cfg.Command, cfg.EncodedPart),
+		results:   ResultCells(cfg.Result),
 	}
 }
 
 // decodeCommand decodes a command of the log, and fills its Meta in.
-func (d *definition) decodeCommand(c raft.Command, o codec.Origin) (any, error) {
-	command, encoded := d.cfg.Program.NewCommand()
-	if err := d.encoding.DecodeCommand(c.Data, encoded, o); err != nil {
+func (d *definition) decodeCommand(c raft.Command, o codec.Origin) (*Cell, error) {
+	command := d.commands.Get()
+	if err := d.encoding.DecodeCommand(c.Data, command.target(d.encoding), o); err != nil {
 		return nil, err
 	}
-	d.cfg.Program.SetMeta(command, c)
+	d.cfg.Program.SetMeta(command.Pointer, c)
 	return command, nil
+}
+
+// apply applies a command to a state, and returns the result, also with an error.
+func (d *definition) apply(state, command any) (*Cell, error) {
+	result := d.results.Get()
+	return result, d.cfg.Program.Apply(state, command, result.Pointer)
 }
 
 // A versionedCommand is a raftactor.VersionedCommand.
@@ -72,10 +82,18 @@ type versionedCommand interface{ MinVersion() uint32 }
 // CheckCommand implements [raft.CommandChecker]. It returns the version that a command needs, or
 // the reason why this program cannot apply it.
 func (d *definition) CheckCommand(data []byte, sender uint32) (version uint32, err error) {
-	_, command := d.cfg.Program.NewCommand()
-	if err := d.encoding.unmarshal(data, command, proposed); err != nil {
+	command := d.commands.Get()
+	if err = d.encoding.unmarshal(data, command.target(d.encoding), proposed); err != nil {
 		return 0, err
 	}
+	if version, err = d.versionOf(command.encoded, sender); err == nil {
+		command.Release()
+	}
+	return version, err
+}
+
+// versionOf is CheckCommand for the encoded part of a command.
+func (d *definition) versionOf(command any, sender uint32) (version uint32, err error) {
 	versioned, ok := command.(versionedCommand)
 	v := reflect.ValueOf(command).Elem()
 	if v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {

@@ -20,6 +20,7 @@ import (
 type Query struct {
 	name         string
 	argumentType reflect.Type
+	answers      *Cells
 	invoke       func(state, argument any) (answer any, err error)
 	// loss is the reason why the default encoding does not restore the argument or the answer.
 	loss error
@@ -32,12 +33,15 @@ func NewQuery(
 ) *Query {
 	t := reflect.TypeOf(function)
 	q := &Query{
-		name: name, argumentType: t.In(1), invoke: invoke,
+		name: name, argumentType: t.In(1), answers: ResultCells(t.Out(0)), invoke: invoke,
 		loss: errors.Join(codec.Check(t.In(1), "argument"), codec.Check(t.Out(0), "answer")),
 	}
 	register(q, reflect.ValueOf(function))
 	return q
 }
+
+// Answers returns the cells for the query's answers.
+func (q *Query) Answers() *Cells { return q.answers }
 
 // Get returns the answer for a state with all acknowledged commands.
 func (q *Query) Get(ctx context.Context, v *Value, argument any) (raft.Result, error) {
@@ -94,13 +98,13 @@ func (q *Query) failure(err error) error {
 // A call is a query with its argument.
 type call struct {
 	query    *Query
-	encoding Encoding
+	encoding *Encoding
 	argument any
 	// encoded is the name, a zero byte and the argument.
 	encoded []byte
 }
 
-func (q *Query) newCall(e Encoding, argument any) (*call, error) {
+func (q *Query) newCall(e *Encoding, argument any) (*call, error) {
 	if e.own == nil && q.loss != nil {
 		return nil, q.loss
 	}
@@ -113,7 +117,7 @@ func (q *Query) newCall(e Encoding, argument any) (*call, error) {
 
 // decodeCall decodes the argument. The caller's own call is decoded, too, so that a query means the
 // same in this process and in others.
-func (q *Query) decodeCall(e Encoding, encoded []byte) (*call, error) {
+func (q *Query) decodeCall(e *Encoding, encoded []byte) (*call, error) {
 	_, data, _ := bytes.Cut(encoded, []byte{0})
 	argument := reflect.New(q.argumentType).Interface()
 	if err := e.unmarshal(data, argument, stored); err != nil {

@@ -46,7 +46,7 @@ func (r *replica) follow(
 		if change.Command, err = r.next(ctx, c); err != nil {
 			return err
 		}
-		change.Result, change.Err = r.reader.cfg.Program.Apply(r.state, change.Command)
+		change.Result, change.Err = r.reader.apply(r.state, change.Command)
 		if !yield(c, change) {
 			return nil
 		}
@@ -67,7 +67,7 @@ func (r *replica) next(ctx context.Context, c raft.Command) (any, error) {
 	if c.Version > r.reader.cfg.Version && c.Index > r.confirmed {
 		err = r.confirm(ctx, c)
 	}
-	return command, err
+	return command.Keep(), err
 }
 
 // confirm checks commands of a newer version. A client may have the group's apply function, and
@@ -153,7 +153,7 @@ func (r *replica) try(trial *stateCopy, c raft.Command) (err error) {
 	defer recoverAs(&err, "apply")
 	command, err := r.reader.decodeCommand(c, r.origin)
 	if err == nil {
-		_, _ = r.reader.cfg.Program.Apply(trial.state, command)
+		_, _ = r.reader.apply(trial.state, command.Pointer)
 		trial.Index = c.Index
 	}
 	return err

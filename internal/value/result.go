@@ -10,22 +10,24 @@ import (
 	"example.com/raftactor/internal/value/result"
 )
 
-// encodeResult encodes what the apply function has returned.
-func (e Encoding) encodeResult(r any, refusal error) []byte {
+// encodeResult encodes what the apply function has returned, and releases the cell.
+func (e *Encoding) encodeResult(r *Cell, refusal error) []byte {
 	if refusal != nil {
+		r.Release()
 		return result.EncodeError(refusal)
 	}
-	whole, err := e.marshalResult(r)
+	whole, err := e.marshalResult(r.target(e))
 	if err != nil { // the command was applied, and the members must not fail
-		r = reflect.ValueOf(r).Elem().Interface()
-		return result.EncodeError(fmt.Errorf("the result cannot be encoded as %T", r))
+		v := reflect.ValueOf(r.Pointer).Elem().Interface()
+		return result.EncodeError(fmt.Errorf("the result cannot be encoded as %T", v))
 	}
+	r.Release()
 	return whole
 }
 
 // encodeAnswer differs from encodeResult in naming the value that cannot be encoded. The text of a
 // command's result must be the same in all releases, because members compare it.
-func (e Encoding) encodeAnswer(answer any, refusal error) []byte {
+func (e *Encoding) encodeAnswer(answer any, refusal error) []byte {
 	if refusal != nil {
 		return result.EncodeError(refusal)
 	}
@@ -36,7 +38,7 @@ func (e Encoding) encodeAnswer(answer any, refusal error) []byte {
 	return whole
 }
 
-func (e Encoding) marshalResult(v any) ([]byte, error) {
+func (e *Encoding) marshalResult(v any) ([]byte, error) {
 	if e.own != nil {
 		encoded, err := e.own.Marshal(v)
 		return result.EncodeValue(encoded), err
@@ -62,10 +64,10 @@ var errForeignResult = errors.New("it is not that of a value: the members run an
 
 // DecodeResult decodes a reply that is no [Refusal]. The command may have had its effect even if
 // that fails.
-func (e Encoding) DecodeResult(reply raft.Result, v any) error {
+func (e *Encoding) DecodeResult(reply raft.Result, into *Cell) error {
 	err := errForeignResult
 	if len(reply.Data) > 0 && reply.Data[0] == result.KindValue {
-		err = e.unmarshal(reply.Data[1:], v, lenient)
+		err = e.unmarshal(reply.Data[1:], into.target(e), lenient)
 	}
 	if err != nil {
 		return fmt.Errorf("raftactor: decoding a result: %w: %w", raft.ErrUnknown, err)

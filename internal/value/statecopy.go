@@ -18,7 +18,7 @@ type stateCopy struct {
 
 // copied returns a copy through the encoding, as a snapshot makes one, so that the two share
 // nothing.
-func (c stateCopy) copied(e Encoding) (stateCopy, error) {
+func (c stateCopy) copied(e *Encoding) (stateCopy, error) {
 	var data bytes.Buffer
 	if err := c.encode(e, &data); err != nil {
 		return c, err
@@ -28,7 +28,7 @@ func (c stateCopy) copied(e Encoding) (stateCopy, error) {
 	return c, err
 }
 
-func (c stateCopy) encode(e Encoding, to *bytes.Buffer) error {
+func (c stateCopy) encode(e *Encoding, to *bytes.Buffer) error {
 	if e.own != nil {
 		data, err := e.own.Marshal(c.state)
 		to.Write(data)
@@ -44,7 +44,7 @@ func (c stateCopy) encode(e Encoding, to *bytes.Buffer) error {
 }
 
 // isRestoredAs reports whether a state has the encoded content of one that was decoded.
-func (c stateCopy) isRestoredAs(e Encoding, decoded any) bool {
+func (c stateCopy) isRestoredAs(e *Encoding, decoded any) bool {
 	restored, err := c.copied(e)
 	switch {
 	case err != nil:

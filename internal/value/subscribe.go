@@ -23,10 +23,10 @@ type sender func(c raft.Command, o codec.Origin, result []byte) error
 const messageBytes = 128
 
 // Subscribe sends the actor a message for each command from now on, and maybe a last one with the
-// cause of the end. applied and ended make these messages.
+// cause of the end. applied and ended make these messages. applied releases the command.
 func (v *Value) Subscribe(
 	ctx actor.Context,
-	applied func(index raft.Index, command any, reply raft.Result) any, ended func(error) any,
+	applied func(index raft.Index, command *Cell, reply raft.Result) any, ended func(error) any,
 ) (stop func()) {
 	instance := reenter.Of(ctx)
 	if stopEarlier := v.subscribers.Get(instance); stopEarlier != nil {

@@ -58,15 +58,23 @@ func newValue(r *reader, s source) *Value {
 }
 
 // Encoding returns the encoding of the value's commands and results.
-func (v *Value) Encoding() Encoding { return v.encoding }
+func (v *Value) Encoding() *Encoding { return v.encoding }
 
 // Proposer returns the way of the value's commands.
 func (v *Value) Proposer() *Proposer { return v.proposer }
 
-// Encode returns a command for the proposer. An error matches [raft.ErrNotApplied].
-func (v *Value) Encode(command any) ([]byte, error) {
-	encoded, err := v.encoding.EncodeCommand(command)
+// Commands returns the cells for the value's commands.
+func (v *Value) Commands() *Cells { return v.commands }
+
+// Results returns the cells for the value's results.
+func (v *Value) Results() *Cells { return v.results }
+
+// Encode returns a command for the proposer, and releases the cell. An error matches
+// [raft.ErrNotApplied].
+func (v *Value) Encode(command *Cell) ([]byte, error) {
+	encoded, err := v.encoding.EncodeCommand(command.target(v.encoding))
 	if err == nil {
+		command.Release()
 		err = v.source.check(encoded)
 	}
 	if err != nil {

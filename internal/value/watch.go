@@ -7,12 +7,13 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// A Change is a raftactor.Change without its types. State, Command and Result are pointers, and the
-// last two are nil for a state without a command.
+// A Change is a raftactor.Change without its types. State and Command are pointers. Command and
+// Result are nil for a state without a command. The receiver releases Result.
 type Change struct {
-	Index                  raft.Index
-	State, Command, Result any
-	Err                    error
+	Index          raft.Index
+	State, Command any
+	Result         *Cell
+	Err            error
 }
 
 // Watch yields the present state, and then each command with its result. It returns nil when yield

@@ -1,13 +1,12 @@
 package codec
 
 import (
-	"fmt"
 	"io"
 	"reflect"
 )
 
 // Default is the default raftactor.Codec. Like all functions of this package, its methods take a
-// pointer to the value.
+// pointer to the value, or a [*Root].
 type Default struct{}
 
 // Marshal writes plain JSON or protobuf. Its bytes never change between releases, because members
@@ -66,7 +65,7 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	if err != nil {
 		return OriginOld, err
 	}
-	d := newDecoder(nil, p.t.String(), s.withZones(stateRules, OriginOld))
+	d := newDecoder(nil, p.name, s.withZones(stateRules, OriginOld))
 	defer d.release()
 	d.reader, d.linked, d.origin = r, linkedIn(p), OriginOld
 	switch {
@@ -81,15 +80,6 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	return d.origin, err
 }
 
-// rootOf returns the value that v points to.
-func rootOf(v any) (*plan, reflect.Value, error) {
-	pointer := reflect.ValueOf(v)
-	if pointer.Kind() != reflect.Pointer || pointer.IsNil() {
-		return nil, pointer, fmt.Errorf("the codec needs a pointer to a value, got %T", v)
-	}
-	return planOf(pointer.Type().Elem()), pointer.Elem(), nil
-}
-
 func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	p, v, err := rootOf(value)
 	if err != nil {
@@ -98,7 +88,7 @@ func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	if data, ok := marshalPlainMessage(prefix, p, v); ok {
 		return data, nil
 	}
-	e := newEncoder(m, p.t.String())
+	e := newEncoder(m, p.name)
 	defer e.release()
 	e.isStrict, e.unmeasured = s.IsStrict, typedValue{p, v}
 	if err := e.whole(p, v); err != nil {
@@ -115,7 +105,7 @@ func unmarshal(data []byte, value any, rules rules) error {
 	if err != nil || unmarshalPlainMessage(data, p, v, rules) {
 		return err
 	}
-	d := newDecoder(data, p.t.String(), rules)
+	d := newDecoder(data, p.name, rules)
 	defer d.release()
 	return d.rootValue(p, v)
 }

@@ -1,0 +1,53 @@
+package codec
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+)
+
+// A Root is a whole value with the plan of its type. The functions that encode and decode take a
+// *Root in place of a pointer to the value, and then need not search for the plan. The zero value
+// is empty. All values of one Root have the same type.
+type Root struct{ typedValue }
+
+// Fill sets the value to which a pointer points, unless r has a value.
+func (r *Root) Fill(pointer any) {
+	if r.value.IsValid() {
+		return
+	}
+	if r.value = reflect.ValueOf(pointer).Elem(); r.plan == nil {
+		r.plan = planOf(r.value.Type())
+	}
+}
+
+// Clear forgets the value, and keeps the plan.
+func (r *Root) Clear() { r.value = reflect.Value{} }
+
+// rootOf returns the value that v points to, or that it has as a *Root.
+func rootOf(v any) (*plan, reflect.Value, error) {
+	if r, ok := v.(*Root); ok {
+		return r.plan, r.value, nil
+	}
+	pointer := reflect.ValueOf(v)
+	if pointer.Kind() != reflect.Pointer || pointer.IsNil() {
+		return nil, pointer, fmt.Errorf("the codec needs a pointer to a value, got %T", v)
+	}
+	return planOf(pointer.Type().Elem()), pointer.Elem(), nil
+}
+
+// MayReferToItself reports whether a decoded value of a type may have a pointer to its own memory,
+// so that a copy depends on the original. Only methods make such pointers: those of a tree may give
+// each child its parent.
+func MayReferToItself(t reflect.Type) bool {
+	switch form := formOf(t); {
+	case form != formKind:
+		return form == formCollection
+	case methodsOf(t).unmarshals():
+		return reaches(t, func(t reflect.Type) bool { return !isScalar(t.Kind()) && !isInline(t) })
+	}
+	return isInline(t) && slices.ContainsFunc(within(t), MayReferToItself)
+}
+
+// isInline reports whether the parts of a value are in its own memory.
+func isInline(t reflect.Type) bool { return t.Kind() == reflect.Struct || t.Kind() == reflect.Array }
