@@ -56,6 +56,28 @@ func Example() {
 	// <nil>
 }
 
+func ExampleValue_Submit() {
+	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{}, apply)
+	if err != nil {
+		panic(err)
+	}
+	ctx := context.Background()
+	defer v.Close(ctx)
+	var proposals []*raftactor.Proposal[int]
+	for _, to := range []string{"bob", "eve", "joe"} {
+		proposals = append(proposals, v.Submit(ctx, transfer{"ann", to, 30}))
+	}
+	for _, p := range proposals {
+		if _, err := p.Result(); err != nil {
+			fmt.Println(err)
+		}
+	}
+	fmt.Println(v.Read(ctx, func(b *bank) { fmt.Println(b.Accounts) }))
+	// Output:
+	// map[ann:10 bob:30 eve:30 joe:30]
+	// <nil>
+}
+
 func ExampleMap() {
 	var ages raftactor.Map[string, int]
 	ages.Set("eve", 25)

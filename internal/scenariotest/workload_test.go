@@ -68,6 +68,11 @@ func volley(open []*replica) {
 
 func (r *replica) propose(ctx context.Context, paddingBytes int) error {
 	c := command{Value: int(r.group.clock.Add(1)), Padding: strings.Repeat("x", paddingBytes)}
+	if c.Value%3 == 0 {
+		return r.record(ctx, "Submit", c.Value, func() (digest, error) {
+			return r.Submit(ctx, c).Result()
+		})
+	}
 	return r.record(ctx, "Propose", c.Value, func() (digest, error) { return r.Propose(ctx, c) })
 }
 

@@ -1,0 +1,45 @@
+package value
+
+import (
+	"context"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A Proposal is a raftactor.Proposal without its type. Its methods are safe for concurrent use.
+type Proposal struct {
+	route groupRoute
+	done  chan struct{}
+	// reply and err are set before done is closed.
+	reply raft.Result
+	err   error
+}
+
+// Submit sends a command as soon as there is room, and has its outcome recorded in p. If the
+// command could not be encoded, failure is that outcome.
+func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure error) {
+	p.route, p.done = groupRoute{v.group}, make(chan struct{})
+	if failure != nil {
+		p.err = failure
+		close(p.done)
+		return
+	}
+	v.proposer.starts.wait(ctx)
+	if err := v.group.Client().ProposeAsync(ctx, command, p.finish); err != nil {
+		p.finish(raft.Result{}, err)
+	}
+}
+
+func (p *Proposal) finish(reply raft.Result, err error) {
+	p.reply, p.err = reply, p.route.explain(err)
+	close(p.done)
+}
+
+// Done returns a channel that is closed when the command has its outcome.
+func (p *Proposal) Done() <-chan struct{} { return p.done }
+
+// Wait waits for the outcome, and returns it.
+func (p *Proposal) Wait() (raft.Result, error) {
+	<-p.done
+	return p.reply, p.err
+}

@@ -1,0 +1,37 @@
+package raftactor
+
+import (
+	"context"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value"
+)
+
+// Submit is [Value.Propose] without the wait for the result, so that one goroutine can have many
+// commands in flight. It waits only while the value has 4,096 commands or 64 MiB in flight, or a
+// [Value.Subscribe] is beginning. The caller may change the command as soon as Submit has returned.
+//
+// ctx applies until the command has its outcome, which follows within about 10 ms when ctx is done.
+// Commands in flight are sent in the order of the calls, but one that has to be sent again is
+// applied after later ones. If a command depends on another, wait for the result of that first.
+func (v *Value[S, C, R]) Submit(ctx context.Context, command C) *Proposal[R] {
+	p := &Proposal[R]{decode: v.proposer.decode}
+	encoded, err := v.proposer.encode(command)
+	v.core.Submit(ctx, &p.core, encoded, err)
+	return p
+}
+
+// A Proposal is a command of [Value.Submit], with a result of type R. It gets exactly one outcome,
+// at the latest when its context is done or its value is closed. A caller that needs no outcome may
+// drop it. All methods are safe for concurrent use.
+type Proposal[R any] struct {
+	core   value.Proposal
+	decode func(raft.Result, error) (R, error)
+}
+
+// Result waits for the outcome, and returns what [Value.Propose] would have returned. Each call
+// returns its own copy of the result.
+func (p *Proposal[R]) Result() (result R, err error) { return p.decode(p.core.Wait()) }
+
+// Done returns a channel that is closed when Result no longer waits.
+func (p *Proposal[R]) Done() <-chan struct{} { return p.core.Done() }
