@@ -72,7 +72,9 @@ func (d *decoder) release() {
 		return
 	}
 	d.start("", 0)
-	*d = decoder{trail: d.trail, scanner: scanner{unescaped: d.unescaped}}
+	steps, unescaped := d.steps, d.unescaped
+	*d = decoder{} // much faster than a literal with fields
+	d.steps, d.unescaped = steps, unescaped
 	decoders.Put(d)
 }
 
@@ -274,12 +276,12 @@ func (d *decoder) newString(text []byte) string {
 func setNumber(v reflect.Value, text []byte) error {
 	switch {
 	case v.CanInt():
-		if n, err := strconv.ParseInt(string(text), 10, 64); err == nil && !v.OverflowInt(n) {
+		if n, err := parseInt(text); err == nil && !v.OverflowInt(n) {
 			v.SetInt(n)
 			return nil
 		}
 	case v.CanUint():
-		if n, err := strconv.ParseUint(string(text), 10, 64); err == nil && !v.OverflowUint(n) {
+		if n, err := parseUint(text); err == nil && !v.OverflowUint(n) {
 			v.SetUint(n)
 			return nil
 		}

@@ -90,7 +90,9 @@ func (e *encoder) release() {
 		return
 	}
 	e.start("", 0)
-	*e = encoder{trail: e.trail, buf: e.buf[:0]}
+	steps, buf := e.steps, e.buf[:0]
+	*e = encoder{} // much faster than a literal with fields
+	e.steps, e.buf = steps, buf
 	encoders.Put(e)
 }
 

@@ -106,6 +106,31 @@ func appendFloat(b []byte, f float64, bits int) []byte {
 func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\r' || c == '\t' }
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
+func parseInt(text []byte) (int64, error) {
+	if n, ok := parseDigits(text); ok {
+		return n, nil
+	}
+	return strconv.ParseInt(string(text), 10, 64)
+}
+
+func parseUint(text []byte) (uint64, error) {
+	if n, ok := parseDigits(text); ok {
+		return uint64(n), nil
+	}
+	return strconv.ParseUint(string(text), 10, 64)
+}
+
+// parseDigits parses the usual integer, which has no sign and is too short to overflow.
+func parseDigits(text []byte) (n int64, ok bool) {
+	for _, c := range text {
+		if !isDigit(c) {
+			return 0, false
+		}
+		n = 10*n + int64(c-'0')
+	}
+	return n, len(text) > 0 && len(text) <= 18
+}
+
 // isNumber reports whether a text is a number of JSON.
 func isNumber[S string | []byte](s S) bool {
 	i := 0

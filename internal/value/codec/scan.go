@@ -151,10 +151,14 @@ func (s *scanner) held(start int) []byte {
 
 // more reports whether an object or an array goes on, and consumes the comma or the end.
 func (s *scanner) more(end byte, isFirst bool) (bool, error) {
-	if s.accept(end) {
+	switch next := s.peek(); {
+	case next == end:
+		s.next++
 		return false, nil
-	}
-	if isFirst || s.accept(',') {
+	case isFirst:
+		return true, nil
+	case next == ',':
+		s.next++
 		return true, nil
 	}
 	return false, s.unexpected(fmt.Sprintf("',' or %q", end))

@@ -2,6 +2,7 @@ package codec
 
 import (
 	"encoding/binary"
+	"strconv"
 	"testing"
 )
 
@@ -15,6 +16,24 @@ func TestEightBytesAreLiteralIfEachIs(t *testing.T) {
 			if got := areLiteral(binary.LittleEndian.Uint64(text)); got != want {
 				t.Fatalf("%q: got %v, want %v", text, got, want)
 			}
+		}
+	}
+}
+
+func TestIntegersAreParsedAsByStrconv(t *testing.T) {
+	for _, text := range []string{
+		"", "0", "007", "-1", "+1", "1.0", "1e3", "1_0", "999999999999999999",
+		"9223372036854775807", "9223372036854775808", "18446744073709551616",
+	} {
+		signed, err := parseInt([]byte(text))
+		want, wantErr := strconv.ParseInt(text, 10, 64)
+		if signed != want || (err == nil) != (wantErr == nil) {
+			t.Errorf("%q: got %d, %v, want %d, %v", text, signed, err, want, wantErr)
+		}
+		unsigned, err := parseUint([]byte(text))
+		wantUnsigned, wantErr := strconv.ParseUint(text, 10, 64)
+		if unsigned != wantUnsigned || (err == nil) != (wantErr == nil) {
+			t.Errorf("%q: got %d, %v, want %d, %v", text, unsigned, err, wantUnsigned, wantErr)
 		}
 	}
 }
