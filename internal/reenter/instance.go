@@ -20,6 +20,8 @@ type Instance struct {
 	watcher *actor.PID
 	life    context.Context
 	end     context.CancelFunc
+
+	callbacks callbackQueue
 }
 
 // Of returns the instance whose turn it is.
@@ -47,12 +49,9 @@ type continuation struct {
 // complete may run the turn on the caller's goroutine, depending on the actor's dispatcher.
 func (c continuation) complete() { c.process.Stop(c.pid) }
 
-func (i *Instance) await(then func()) continuation { return i.awaitFuture(i.whileAlive(then)) }
-
-// awaitFuture is await for a function that checks itself whether the instance lives.
-func (i *Instance) awaitFuture(turn func(any, error)) continuation {
+func (i *Instance) await(then func()) continuation {
 	future := actor.NewFuture(i.system, -1)
-	i.ctx.ReenterAfter(future, turn)
+	i.ctx.ReenterAfter(future, i.whileAlive(then))
 	process, _ := i.system.ProcessRegistry.GetLocal(future.PID().Id)
 	return continuation{future.PID(), process}
 }
