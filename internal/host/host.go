@@ -41,6 +41,8 @@ type Host struct {
 	Store     raft.Store
 	Transport raft.Transport
 	own       *persist.Store // that of Config.Dir, or nil
+	// formerStores is set with own.
+	formerStores func() []formerStore
 
 	// lock is the lock file of a durable store, as Open has found it.
 	lock       fs.FileInfo
@@ -75,7 +77,7 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		if err != nil {
 			return nil, errors.Join(err, h.Close(context.Background()))
 		}
-		h.Store, h.own = store.store, store.store
+		h.Store, h.own, h.formerStores = store.store, store.store, store.formerStores
 		h.onClose(func(context.Context) error { return store.release() })
 		if t, ok := h.Transport.(interface{ Cluster() string }); ok && t.Cluster() != "" {
 			if err := h.own.BindCluster(t.Cluster()); err != nil {

@@ -25,6 +25,8 @@ type sharedStore struct {
 	users  int            // guarded by mu
 	store  *persist.Store // does not change while there are users
 	logger *logging.Queue // guarded by mu
+	// formerStores reads them once for all groups. It is set with store.
+	formerStores func() []formerStore
 }
 
 // stores are the shared ones of an actor system.
@@ -58,6 +60,7 @@ func acquireStore(system *actor.ActorSystem, dir string, to hclog.Logger) (*shar
 			s.unhold()
 			return nil, err
 		}
+		s.formerStores = sync.OnceValue(func() []formerStore { return readFormerStores(dir) })
 	}
 	s.users++
 	return s, nil

@@ -2,14 +2,11 @@ package member
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/node"
-	"example.com/raftactor/persist"
 )
 
 // identify sets the ID of a member that joins. It returns the founders, or nil if the member must
@@ -24,7 +21,10 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	}
 	hasNetwork := cfg.Address != "" // otherwise Spawn reports data of other founders
 	switch {
-	case isRepaired(cfg.Dir): // others may have its data
+	case host.IsRepaired(cfg.Dir): // others may have its data
+		if !stored.HasData() {
+			m.formerFiles = m.host.FormerFilesOf(m.Name())
+		}
 		return nil, nil
 	case m.hasLeftBefore() && !stored.HasData(): // the group runs without it
 		return nil, nil
@@ -59,9 +59,17 @@ func isSameFounding(stored []node.Member, given []raft.Member) bool {
 	})
 }
 
-func isRepaired(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, persist.RepairedFile))
-	return err == nil && dir != ""
+// withholdsVote reports whether a message asks for help to found a group whose data the member may
+// have lost in a repair. A founding needs the votes of all founders.
+func (m *Member) withholdsVote(message node.Message) bool {
+	var last node.Index
+	switch request := message.(type) {
+	case *node.PreVote:
+		last = request.LastIndex
+	case *node.RequestVote:
+		last = request.LastIndex
+	}
+	return m.formerFiles != "" && last == 1
 }
 
 func wrongDirError(dir string, owner, id raft.ID) error {

@@ -18,6 +18,7 @@ import (
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
 )
 
 // A life takes the steps of a member from its start to its end. It is the parent for raft.Spawn, so
@@ -37,6 +38,8 @@ type life struct {
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
+	// hasWithheldVote: see [Member.withholdsVote].
+	hasWithheldVote atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
 	// learner now, an operator has demoted it, which holds until the next start.
 	votedAs atomic.Uint64
@@ -120,6 +123,12 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		problems = append(problems,
 			&raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
 	}
+	if l.hasWithheldVote.Load() && own.LastIndex == 0 {
+		detail := fmt.Sprintf("others want to found the group without data, and %q may have it: "+
+			"see raftctl recover --into; to found it all the same, delete the file %q in Dir, "+
+			"and restart this member", l.member.formerFiles, persist.RepairedFile)
+		problems = append(problems, &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: detail})
+	}
 	if s.isFollowing() && l.cfg.hidesGroup(own) {
 		problems = append(problems, &raft.Problem{
 			Kind: raft.Problem_LONE_FOUNDER,
@@ -157,7 +166,13 @@ func (l *life) Reluctance() string {
 func (l *life) Present() context.Context { return l.member.Present() }
 
 // Screen implements [keeper.Keeper].
-func (l *life) Screen(a keeper.Arrival) keeper.Admission { return l.member.choice.screen(a) }
+func (l *life) Screen(a keeper.Arrival) keeper.Admission {
+	if a.IsEmpty && l.member.withholdsVote(a.Message) {
+		l.hasWithheldVote.Store(true)
+		return keeper.Drop
+	}
+	return l.member.choice.screen(a)
+}
 
 // Ignores implements [keeper.Keeper]. A member that has missed the deletion of an earlier group
 // would keep a new one from its founding, or would be reported as a conflict.

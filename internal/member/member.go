@@ -35,6 +35,9 @@ type Member struct {
 	isOpen  atomic.Bool
 	hasLeft atomic.Bool
 	idFile  string // empty if the member has no directory, or has not joined
+	// formerFiles is the directory in which a repair may have left the data of this member, which
+	// has started without any, or empty.
+	formerFiles string
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	ending     ending

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -32,7 +33,7 @@ func optionsOf(cfg Config) options {
 		founders: slices.DeleteFunc(slices.Clone(cfg.Founders), func(f raft.Member) bool {
 			return isOwn(f.Address)
 		}),
-		startsEmpty: len(cfg.Founders) > 0 || isRepaired(cfg.Dir),
+		startsEmpty: len(cfg.Founders) > 0 || host.IsRepaired(cfg.Dir),
 		patience:    patienceTimeouts * cmp.Or(cfg.Limits.ElectionTimeout, electionTimeout),
 	}
 }
