@@ -132,6 +132,17 @@ func (c *choice) recordStranger(address string, group uint64) keeper.Admission {
 	return keeper.Drop
 }
 
+// sourceID returns the id, as a status has it, of the group whose entries the member has received
+// since the start, or zero.
+func (c *choice) sourceID() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.source == 0 {
+		return 0
+	}
+	return keeper.PublicGroupID(c.source)
+}
+
 // delaysFounding reports whether the member may belong to the group of a stranger.
 func (c *choice) delaysFounding() bool {
 	c.mu.Lock()

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -104,7 +105,8 @@ func (p *deletionProbe) check() {
 
 // findsTombstone reports whether another process has deleted the group of a member with a status.
 func (m *Member) findsTombstone(ctx context.Context, own *raft.Status) bool {
-	groupID := own.GroupId
+	// Until the member has the id, its log may be that of a predecessor, which may be deleted.
+	groupID := cmp.Or(own.GroupId, m.choice.sourceID())
 	if left, ok := m.tombstones.Left(); ok && own.LastIndex == 0 {
 		groupID = keeper.PublicGroupID(left.Group)
 	}
