@@ -14,6 +14,8 @@ type peerFaults struct {
 	faults map[peerFault]int64
 	// conflicts has the last time when each peer contradicted this member's group, in ticks.
 	conflicts map[peerFault]int64
+	// isFromLeader: the message of the present step is one that only a leader sends.
+	isFromLeader bool
 }
 
 // A peerFault is a kind of fault of one peer.
@@ -52,10 +54,14 @@ func (f *peerFaults) reportNamesake(n namesakeHeard) {
 	f.report(key, "it runs at "+n.address+", in "+whose+", and this member ignores its messages")
 }
 
-// report reports a fault. It also publishes an event if the peer belongs to another group, or
-// contradicts committed entries.
+// report reports a fault. It also publishes an event if the peer belongs to another group,
+// contradicts committed entries, or leads with an old copy of its storage.
 func (f *peerFaults) report(key peerFault, detail string) {
-	isConflict := key.fault == node.OtherGroup || key.fault == node.ConflictingEntry
+	isConflict := key.fault == node.OtherGroup || key.fault == node.ConflictingEntry ||
+		key.fault == node.CopiedStorage && f.isFromLeader && f.node.Leader() == node.None
+	if _, isKnown := f.conflicts[key]; isConflict && !isKnown {
+		delete(f.faults, key) // it may have been a lesser fault so far
+	}
 	if isConflict {
 		if f.conflicts == nil || len(f.conflicts) == faultsMax {
 			f.conflicts = map[peerFault]int64{}
@@ -83,6 +89,9 @@ func (f *peerFaults) report(key peerFault, detail string) {
 	case key.isUndecided:
 		remedy = "if that is its group, add " + key.address + " to Join, and restart this " +
 			`member; if not, see "Two groups of one name" in docs/clustering.md`
+	case key.fault == node.CopiedStorage:
+		remedy = "it leads with an old copy of its directory, and may lack committed entries: " +
+			"keep the directory of this member"
 	case key.fault == node.ConflictingEntry:
 		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
 			"directories: keep the directory of the member that has them"
@@ -93,7 +102,11 @@ func (f *peerFaults) report(key peerFault, detail string) {
 }
 
 // onMessage ends the conflicts with a peer that is in this group now.
-func (f *peerFaults) onMessage(h *node.Header, address string) {
+func (f *peerFaults) onMessage(m node.Message, address string) {
+	_, isHeartbeat := m.(*node.Heartbeat)
+	_, hasEntries := m.(*node.AppendEntries)
+	f.isFromLeader = isHeartbeat || hasEntries
+	h := m.Head()
 	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
 		f.endConflict(peerFault{h.From, node.OtherGroup, address, false})
