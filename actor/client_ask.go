@@ -17,7 +17,8 @@ const askTimeout = 5 * time.Second
 // done may be nil, and the caller may reuse command at once.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
 	finish := reenter.Callback(ctx, done)
-	if err := c.TryProposeAsync(c.askTimeout.Context(), command, finish); err != nil && done != nil {
+	err := c.TryProposeAsync(c.askTimeout.Context(), command, finish)
+	if err != nil && finish != nil {
 		finish(Result{}, err)
 	}
 }

@@ -64,7 +64,8 @@ func (s *selfAware) UnmarshalText(text []byte) error {
 
 func TestAResultMayPointToItself(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		for _, got := range echoAll(t, raftactor.Options{}, selfAware{name: "a"}, selfAware{name: "b"}) {
+		a, b := selfAware{name: "a"}, selfAware{name: "b"}
+		for _, got := range echoAll(t, raftactor.Options{}, a, b) {
 			if got.self.name != got.name {
 				t.Errorf("%q points to %q", got.name, got.self.name)
 			}

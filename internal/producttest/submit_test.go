@@ -68,7 +68,8 @@ func TestSubmittedCommandsKeepTheirOrderWithoutFaults(t *testing.T) {
 func TestSubmitHasTheErrorsOfPropose(t *testing.T) {
 	forMemberAndClient(t, func(t *testing.T, _ *actor.ActorSystem, v *sumValue) {
 		_, err := v.Submit(t.Context(), -1).Result()
-		if _, ok := errors.AsType[*raftactor.CommandError](err); !ok || !errors.Is(err, errNegative) {
+		_, isRefused := errors.AsType[*raftactor.CommandError](err)
+		if !isRefused || !errors.Is(err, errNegative) {
 			t.Errorf("got %v, want a CommandError with %v", err, errNegative)
 		}
 		canceled, cancel := context.WithCancel(t.Context())
@@ -88,7 +89,8 @@ func TestACommandWithoutAnEncodingIsNotSubmitted(t *testing.T) {
 		v, err := raftactor.Open(newSystem(t), "echo", raftactor.Options{}, mirror[float64])
 		must(t, err)
 		defer v.Close(context.Background())
-		if _, err := v.Submit(t.Context(), math.NaN()).Result(); !errors.Is(err, raft.ErrNotApplied) {
+		_, err = v.Submit(t.Context(), math.NaN()).Result()
+		if !errors.Is(err, raft.ErrNotApplied) {
 			t.Errorf("got %v, want ErrNotApplied", err)
 		}
 	})
@@ -172,7 +174,8 @@ func TestSubmitWaitsForRoomAndCloseEndsAllProposals(t *testing.T) {
 		short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		_, err := v.Submit(short, 1).Result()
-		if took := time.Since(start); !errors.Is(err, raft.ErrNotApplied) || took != 50*time.Millisecond {
+		took := time.Since(start)
+		if !errors.Is(err, raft.ErrNotApplied) || took != 50*time.Millisecond {
 			t.Errorf("got %v after %v, want ErrNotApplied at the deadline", err, took)
 		}
 		waiting := make(chan *sumProposal)

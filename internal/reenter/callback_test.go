@@ -37,9 +37,8 @@ func TestCallbacksHaveTheirMessagesAndTheOrderOfTheirOutcomes(t *testing.T) {
 // turns of the callbacks. After each burst of outcomes, their callbacks must have been called.
 func finishInOrder(t *testing.T, order []int, burst int, d actor.Dispatcher) (got []int) {
 	synctest.Test(t, func(t *testing.T) {
-		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-			return slog.New(slog.DiscardHandler)
-		}))
+		silent := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
+		system := actor.NewActorSystem(actor.WithLoggerFactory(silent))
 		defer system.Shutdown()
 		var finishers []func(int, error)
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {

@@ -24,7 +24,7 @@ type Cell struct {
 	cells     *Cells
 }
 
-// Cells are the unused cells for a type. All values of the process share them, so an idle one holds
+// Cells are the unused cells of a type. All values of the process share them, so an idle one holds
 // none. They are safe for concurrent use.
 type Cells struct {
 	valueType reflect.Type

@@ -50,4 +50,6 @@ func MayReferToItself(t reflect.Type) bool {
 }
 
 // isInline reports whether the parts of a value are in its own memory.
-func isInline(t reflect.Type) bool { return t.Kind() == reflect.Struct || t.Kind() == reflect.Array }
+func isInline(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct || t.Kind() == reflect.Array
+}

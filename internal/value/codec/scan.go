@@ -204,8 +204,8 @@ var isLiteral = func() (table [256]bool) {
 	return table
 }()
 
-// areLiteral is isLiteral for eight bytes at once. The high bit of a byte shows that it is no ASCII,
-// or that a subtraction has taken it below zero.
+// areLiteral is isLiteral for eight bytes at once. The high bit of a byte shows that it is not
+// ASCII, or that a subtraction has taken it below zero.
 func areLiteral(bytes uint64) bool {
 	const ones = 0x0101010101010101
 	controls := bytes - ' '*ones
