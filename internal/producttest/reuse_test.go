@@ -37,8 +37,10 @@ func TestNoCommandOrResultHasAPartOfAnother(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		commands := func() []sparse {
 			return []sparse{
-				{[]int{1, 2}, map[string]int{"a": 1}, new(1)}, {},
-				{[]int{3}, map[string]int{"b": 2}, new(2)}, {},
+				{[]int{1, 2}, map[string]int{"a": 1}, new(1)},
+				{},
+				{[]int{3}, map[string]int{"b": 2}, new(2)},
+				{},
 			}
 		}
 		sent := commands()
