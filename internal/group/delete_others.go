@@ -25,10 +25,16 @@ func (d *Deletion) deleteOthers(ctx context.Context) (missed []*raft.MemberInfo,
 			reply := d.statuses(ctx, d.known[k:k+1])[0]
 			identify()
 			identified.Wait()
-			if failures[k] = reply.Err; reply.Err == nil {
-				limited, cancel := context.WithTimeout(ctx, leaderTimeout)
-				defer cancel()
+			limited, cancel := context.WithTimeout(ctx, leaderTimeout)
+			defer cancel()
+			switch failures[k] = reply.Err; {
+			case reply.Err == nil:
 				failures[k] = d.request(limited, member.Address, reply.Status.Incarnation, false)
+			case errors.Is(reply.Err, raft.ErrStopped) && member.Incarnation != 0:
+				// It may have found a tombstone itself, and still wait for its machine or its disk.
+				if d.request(limited, member.Address, member.Incarnation, false) == nil {
+					failures[k] = nil
+				}
 			}
 		})
 	}

@@ -127,12 +127,16 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 	})
 }
 
-// find returns the member with an incarnation and its status, or nil. It may have failed.
+// find returns the member with an incarnation and its status, or nil. It may have failed, or be in
+// the middle of its deletion.
 func (a *agent) find(name string, incarnation uint64) (*Member, *raftpb.Status) {
 	for _, m := range a.process.presentOf(name) {
 		if s := m.presentStatus(); s != nil && s.Incarnation == incarnation && m.isOpen.Load() {
 			return m, s
 		}
+	}
+	if m := a.process.findErasing(name, incarnation); m != nil {
+		return m, m.ending.last.Status
 	}
 	return nil, nil
 }

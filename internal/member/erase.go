@@ -69,6 +69,9 @@ func (m *Member) erase(hasLeft bool) *erasure {
 func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	m.process.Stop(m.pid)
 	<-m.ending.halted
+	if !e.hasLeft {
+		m.shared.setErasing(m, true)
+	}
 	canErase, hasEnded := m.host.CheckErase() == nil, false
 	var err error
 	if last := m.ending.last; canErase {
@@ -102,6 +105,28 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	}
 }
 
+func (p *process) setErasing(m *Member, isErasing bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if isErasing {
+		p.erasing = append(p.erasing, m)
+	} else if k := slices.Index(p.erasing, m); k >= 0 {
+		p.erasing = slices.Delete(p.erasing, k, k+1)
+	}
+}
+
+// findErasing returns the member with an incarnation that has halted for its deletion, or nil.
+func (p *process) findErasing(name string, incarnation uint64) *Member {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, m := range p.erasing {
+		if m.Name() == name && m.ending.last.Status.Incarnation == incarnation {
+			return m
+		}
+	}
+	return nil
+}
+
 // inquiryTime is that in which a client notices the end of a member, and asks for the tombstone.
 const inquiryTime = 250 * time.Millisecond
 
@@ -117,6 +142,7 @@ func (m *Member) awaitInquiries(e *erasure) {
 // endErasure ends the member. After an error, it is a failed one, whose deletion can be repeated.
 func (m *Member) endErasure(e *erasure, err error) {
 	defer close(e.ended)
+	defer m.shared.setErasing(m, false)
 	if err != nil {
 		e.err = m.erasureError(err)
 		m.recordFailure(e.err)

@@ -26,6 +26,9 @@ type process struct {
 	// It also guards a part of the ending of each member.
 	mu        sync.Mutex
 	observers map[*observer]struct{} // guarded by mu
+	// erasing are the members that have halted for their deletion, and have not ended yet. Guarded
+	// by mu.
+	erasing []*Member
 }
 
 type observer struct{ onOpen func(*Member) }
