@@ -51,6 +51,17 @@ func (c *storedGroupsCommand) Run(out *printer) error {
 	for _, name := range slices.Compact(names) {
 		out.line("%s", name)
 	}
+	former, err := rescue.FormerMembers(c.Dir)
+	if err != nil {
+		out.note("groups may be missing, because of a repair: %v", err)
+	}
+	for _, v := range former {
+		if !slices.Contains(names, v.Group) && !rescue.IsDeleted(v, c.Dir) {
+			names = append(names, v.Group)
+			out.note("only %s has the group %q, which the store has lost in a repair", v.Dir,
+				v.Group)
+		}
+	}
 	if !store.OK() {
 		return fmt.Errorf("%s is damaged, so groups may be missing: see raftctl wal verify", c.Dir)
 	}

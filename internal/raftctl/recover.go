@@ -78,15 +78,18 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 		}
 		stores = append(stores, store)
 	}
+	all, err := takeInventory(stores...)
 	switch {
+	case err != nil:
+		return err
 	case c.Into != "" && c.All:
-		return c.salvageAll(out)
+		return c.salvageAll(out, all)
 	case c.Into != "":
-		return c.salvage(out)
+		return c.salvage(out, all)
 	case c.All:
-		return c.recoverAll(out, stores, unlock)
+		return c.recoverAll(out, stores, all, unlock)
 	}
-	return c.recoverInPlace(out, stores, unlock)
+	return c.recoverInPlace(out, stores, all, unlock)
 }
 
 // isSame reports whether two paths name the same directory.
@@ -98,11 +101,11 @@ func isSame(a, b string) bool {
 
 // recoverInPlace continues with the newest log in the locked stores.
 func (c *recoverCommand) recoverInPlace(
-	out *printer, stores []*persist.Inspection, unlock func() error,
+	out *printer, stores []*persist.Inspection, all inventory, unlock func() error,
 ) error {
 	var survivors []rescue.Survivor
 	for _, store := range stores {
-		found, err := c.survivorsIn(store)
+		found, err := c.survivorsIn(store, all)
 		if err != nil {
 			return err
 		}
@@ -113,6 +116,13 @@ func (c *recoverCommand) recoverInPlace(
 		return err
 	}
 	c.describe(out, survivors)
+	if newer := all[c.Group].describeNewer(survivors[0]); newer != "" {
+		out.line("%s.", newer)
+	}
+	if others := all.namesBesides(c.Group); len(others) > 0 {
+		out.line("The directories have %s, which this command does not recover: %s. To recover "+
+			"all groups, use --all.", count(len(others), "other group"), firstNames(others))
+	}
 	if c.Yes && c.hasMajority && !c.Force {
 		return errors.New("a majority survived: use --force to found a new group all the same")
 	}
@@ -147,15 +157,16 @@ func (c *recoverCommand) keepCopies(out *printer, unlock func() error) error {
 
 // survivorsIn returns the members of the group in a directory.
 func (c *recoverCommand) survivorsIn(
-	store *persist.Inspection,
+	store *persist.Inspection, all inventory,
 ) (found []rescue.Survivor, err error) {
 	if err := checkIntact(store); err != nil {
 		return nil, err
 	}
-	isKnown := len(store.Members) == 0 // a repair may leave none
+	// A repair may leave no member of the group, or none at all.
+	isKnown := len(store.Members) == 0 || all[c.Group] != nil && len(all[c.Group].former) > 0
 	for _, m := range store.Members {
 		isKnown = isKnown || m.Group == c.Group
-		if m.Group == c.Group && hasEntries(m) {
+		if m.Group == c.Group && rescue.HasEntries(m) {
 			found = append(found, rescue.Survivor{MemberInfo: m, Dir: store.Dir})
 		}
 	}
@@ -169,9 +180,6 @@ func (c *recoverCommand) survivorsIn(
 	}
 	return found, nil
 }
-
-// hasEntries reports whether a log has more than its first entry, which only lists the founders.
-func hasEntries(m persist.MemberInfo) bool { return m.Last > 1 }
 
 func checkIntact(store *persist.Inspection) error {
 	if store.OK() {

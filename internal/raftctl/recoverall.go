@@ -3,8 +3,6 @@ package raftctl
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/persist"
@@ -19,38 +17,32 @@ type recoveryPlan struct {
 	failures int
 }
 
-// deletedGroup is the plan for a group that has a tombstone.
-const deletedGroup = "skipped: the group was deleted"
-
 // recoverAll recovers each group without a majority in the locked stores.
 func (c *recoverCommand) recoverAll(
-	out *printer, stores []*persist.Inspection, unlock func() error,
+	out *printer, stores []*persist.Inspection, all inventory, unlock func() error,
 ) error {
-	survivors := map[string][]rescue.Survivor{}
 	for _, store := range stores {
 		if err := checkIntact(store); err != nil {
 			return err
 		}
-		for _, m := range store.Members {
-			if hasEntries(m) {
-				v := rescue.Survivor{MemberInfo: m, Dir: store.Dir}
-				survivors[m.Group] = append(survivors[m.Group], v)
-			}
-		}
 	}
-	if len(survivors) == 0 {
+	if len(all) == 0 {
 		return errors.New("the directories have no entries of any group; after a repair, name " +
 			"their former files old-NUMBER instead, and add --into NEW-DIR")
 	}
 	plan := &recoveryPlan{table: [][]string{
-		{"GROUP", "SURVIVED", "LAST INDEX", "LAST COMMIT", "LAST WRITE", "PLAN"},
+		{"GROUP", "SURVIVED", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "PLAN"},
 	}}
-	for _, name := range slices.Sorted(maps.Keys(survivors)) {
-		c.addToPlan(plan, survivors[name])
+	for _, name := range all.names() {
+		if len(all[name].survivors) == 0 {
+			plan.leaveOut(name, all[name])
+		} else {
+			c.addToPlan(plan, all[name])
+		}
 	}
 	out.table(plan.table)
 	out.line("\nTo recover: %d of %s. Entries after the last index are missing, if the lost "+
-		"members have acknowledged any.", len(plan.newest), count(len(survivors), "group"))
+		"members have acknowledged any.", len(plan.newest), count(len(all), "group"))
 	switch {
 	case len(plan.newest) == 0:
 		out.line("Nothing has been changed.")
@@ -65,13 +57,19 @@ func (c *recoverCommand) recoverAll(
 	return checkFailures(plan.failures)
 }
 
-// addToPlan decides what happens to the survivors of one group.
-func (c *recoverCommand) addToPlan(plan *recoveryPlan, all []rescue.Survivor) {
-	survivors := slices.DeleteFunc(slices.Clone(all), c.isDeleted)
-	if len(survivors) == 0 {
-		plan.table = append(plan.table, []string{all[0].Group, "-", "-", "-", "-", deletedGroup})
-		return
+// leaveOut adds a group without survivors.
+func (plan *recoveryPlan) leaveOut(name string, group *traces) {
+	action := group.skipped()
+	if err := group.checkLost(); err != nil {
+		plan.failures++
+		action = "FAILED: " + err.Error()
 	}
+	plan.table = append(plan.table, []string{name, "-", "-", "-", "-", "-", action})
+}
+
+// addToPlan decides what happens to the survivors of one group.
+func (c *recoverCommand) addToPlan(plan *recoveryPlan, group *traces) {
+	survivors := group.survivors
 	rescue.SortNewestFirst(survivors)
 	newest := survivors[0]
 	voters, surviving := countVoters(survivors)
@@ -85,10 +83,13 @@ func (c *recoverCommand) addToPlan(plan *recoveryPlan, all []rescue.Survivor) {
 	default:
 		plan.newest = append(plan.newest, newest)
 		plan.others = append(plan.others, survivors[1:]...)
+		if newer := group.describeNewer(newest); newer != "" {
+			action += "; " + newer
+		}
 	}
 	plan.table = append(plan.table, []string{
 		newest.Group, fmt.Sprintf("%d of %d", surviving, voters), fmt.Sprint(newest.Last),
-		fmt.Sprint(newest.Commit), lastWrite(newest.Time), action,
+		fmt.Sprint(newest.LastTerm), fmt.Sprint(newest.Commit), lastWrite(newest.Time), action,
 	})
 }
 
@@ -116,7 +117,8 @@ func (c *recoverCommand) execute(out *printer, plan *recoveryPlan, unlock func()
 
 func checkFailures(failures int) error {
 	if failures > 0 {
-		return fmt.Errorf("%s cannot be recovered: see FAILED above", count(failures, "group"))
+		return fmt.Errorf("%s cannot be recovered: see FAILED above, and act on that before the "+
+			"start, because a program founds a missing group empty", count(failures, "group"))
 	}
 	return nil
 }

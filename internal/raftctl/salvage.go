@@ -6,7 +6,7 @@ import (
 )
 
 // salvage founds a group in a new directory. It only reads the others.
-func (c *recoverCommand) salvage(out *printer) error {
+func (c *recoverCommand) salvage(out *printer, all inventory) error {
 	if err := rescue.CheckRoomFor(c.Into, c.Group); err != nil {
 		return err
 	}
@@ -30,6 +30,11 @@ func (c *recoverCommand) salvage(out *printer) error {
 		return err
 	}
 	out.describeSalvage(log)
+	if others := all.namesBesides(append(storedGroups(c.Into), c.Group)...); len(others) > 0 {
+		out.line("%s lacks %s of these directories: %s. A program founds a missing group empty. "+
+			"Before the start, repeat the command for each one with the same --into, or use --all.",
+			c.Into, count(len(others), "other group"), firstNames(others))
+	}
 	if !c.Yes {
 		out.line("\nNothing has been changed. To found the group, repeat the command with --yes.")
 		return nil

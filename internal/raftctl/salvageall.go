@@ -9,7 +9,7 @@ import (
 )
 
 // salvageAll founds all groups in a new directory. It only reads the others.
-func (c *recoverCommand) salvageAll(out *printer) error {
+func (c *recoverCommand) salvageAll(out *printer, known inventory) error {
 	var all rescue.Salvages
 	defer all.Close()
 	for _, dir := range rescue.WithFormerFiles(c.Dirs) {
@@ -20,7 +20,7 @@ func (c *recoverCommand) salvageAll(out *printer) error {
 	if err := rescue.CheckRoomFor(c.Into, all.Groups()...); err != nil {
 		return err
 	}
-	logs, failures := c.describeSalvages(out, &all)
+	logs, failures := c.describeSalvages(out, &all, known)
 	switch {
 	case len(logs) == 0:
 		return errors.New("the directories have no group to salvage: name more directories, or " +
@@ -40,14 +40,18 @@ func (c *recoverCommand) salvageAll(out *printer) error {
 
 // describeSalvages prints a line for each group, and returns the logs of those that can be founded.
 func (c *recoverCommand) describeSalvages(
-	out *printer, all *rescue.Salvages,
+	out *printer, all *rescue.Salvages, known inventory,
 ) (logs []*rescue.SalvagedLog, failures int) {
 	table := [][]string{{"GROUP", "PLAN"}}
 	isAlive := func(v rescue.Survivor) bool { return !c.isDeleted(v) }
-	for _, name := range all.Groups() {
+	names := append(all.Groups(), known.names()...)
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
 		log, err := all.Log(name)
 		var action string
 		switch {
+		case err != nil && known[name].hasOnlyLeft():
+			action = leftGroup
 		case !slices.ContainsFunc(all.Survivors(name), isAlive):
 			action = deletedGroup
 		case err != nil:

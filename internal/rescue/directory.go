@@ -21,13 +21,18 @@ func HasStore(dir string) bool {
 // the newest entries.
 func WithFormerFiles(dirs []string) (all []string) {
 	for _, dir := range dirs {
-		all = append(all, dir)
-		if _, err := os.Stat(filepath.Join(dir, persist.RepairedFile)); err == nil {
-			former, _ := filepath.Glob(filepath.Join(Escape(dir), "old-*")) // the pattern is valid
-			all = append(all, former...)
-		}
+		all = append(append(all, dir), formerFiles(dir)...)
 	}
 	return all
+}
+
+// formerFiles returns the directories with the former files of a store, if it was repaired.
+func formerFiles(dir string) []string {
+	if _, err := os.Stat(filepath.Join(dir, persist.RepairedFile)); err != nil {
+		return nil
+	}
+	former, _ := filepath.Glob(filepath.Join(Escape(dir), "old-*")) // the pattern is valid
+	return former
 }
 
 // Escape returns a pattern that matches only the path.
@@ -36,10 +41,12 @@ func Escape(path string) string {
 }
 
 // CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
-// store of other groups.
+// store without entries of these groups.
 func CheckRoomFor(dir string, groups ...string) error {
 	if found, err := persist.Inspect(dir); err == nil && len(found.Members) > 0 {
-		isOfGroup := func(m persist.MemberInfo) bool { return slices.Contains(groups, m.Group) }
+		isOfGroup := func(m persist.MemberInfo) bool {
+			return slices.Contains(groups, m.Group) && HasEntries(m)
+		}
 		if !slices.ContainsFunc(found.Members, isOfGroup) {
 			return nil
 		}

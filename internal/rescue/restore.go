@@ -46,7 +46,7 @@ func checkNew(dir string, isRestored func(group string) bool) error {
 		return nil // the store is new or damaged
 	}
 	for _, m := range found.Members {
-		if isRestored(m.Group) && m.Last > 0 {
+		if isRestored(m.Group) && HasEntries(m) {
 			return fmt.Errorf("%s has data of member %d of the group %q: choose another "+
 				"directory", dir, m.ID, m.Group)
 		}

@@ -144,13 +144,18 @@ func (o owners) readLog(
 	return unnamed, err
 }
 
+// namesEntry reports whether the index and the term of a record are those of an entry.
+func namesEntry(r *persist.RecordInfo) bool {
+	return slices.Contains([]string{"entry", "install", "compact", "checkpoint"}, r.Kind)
+}
+
 // add adds a record of a member, whose log has these terms.
 func (s *Salvage) add(v *Survivor, terms map[node.Index]node.Term, r *persist.RecordInfo) error {
 	id, e := entryID{r.Index, r.Term}, r.Entry
-	switch r.Kind {
-	case "commit":
+	switch {
+	case r.Kind == "commit":
 		s.committed[entryID{r.Index, terms[r.Index]}] = true
-	case "entry", "install", "compact", "checkpoint":
+	case namesEntry(r):
 		terms[r.Index] = r.Term
 		s.newest = slices.MaxFunc([]entryID{s.newest, id}, compareIDs)
 	}

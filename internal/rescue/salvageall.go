@@ -2,6 +2,7 @@ package rescue
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -76,6 +77,9 @@ func (all *Salvages) Survivors(group string) []Survivor { return all.survivors[g
 
 // Log returns the newest log of a group, as [Salvage.Log] does.
 func (all *Salvages) Log(group string) (*SalvagedLog, error) {
+	if all.salvages[group] == nil {
+		return nil, fmt.Errorf("the directories have no data of the group %q", group)
+	}
 	if err := CheckGroupIDs(all.survivors[group]); err != nil {
 		return nil, err
 	}

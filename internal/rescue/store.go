@@ -45,12 +45,18 @@ func CreateMember(dir, group string, id node.ID, fill func(node.Storage) error) 
 }
 
 // createAll is [CreateMember] for several members: it makes all or none. Any goroutine calls
-// progress after each one.
+// progress after each one. The new members replace those of their groups that have no entries.
 func createAll(dir string, members []newMember, progress func()) error {
+	empty := emptyMembers(dir)
 	return KeepOwner(dir, func() error {
 		return withNewStore(dir, func(s *persist.Store) error {
 			err := each(members, func(m newMember) error {
 				defer progress()
+				for _, id := range empty[m.group] {
+					if err := s.Delete(m.group, id); err != nil {
+						return err
+					}
+				}
 				return changeMember(s, m.group, m.id, m.fill)
 			})
 			if err != nil { // a failed store repeats its error
@@ -59,6 +65,20 @@ func createAll(dir string, members []newMember, progress func()) error {
 			return err
 		})
 	})
+}
+
+// emptyMembers returns the members without entries in a directory, by group. A start leaves them
+// while it waits for the data of a group.
+func emptyMembers(dir string) map[string][]node.ID {
+	empty := map[string][]node.ID{}
+	if found, err := persist.Inspect(dir); err == nil && found.OK() {
+		for _, m := range found.Members {
+			if !HasEntries(m) {
+				empty[m.Group] = append(empty[m.Group], m.ID)
+			}
+		}
+	}
+	return empty
 }
 
 // changeMember opens a member, and makes its writes durable.

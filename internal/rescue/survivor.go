@@ -1,7 +1,6 @@
 package rescue
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -14,10 +13,20 @@ type Survivor struct {
 	Dir string
 }
 
+// HasEntries reports whether a log has more than its first entry, which only lists the founders.
+func HasEntries(m persist.MemberInfo) bool { return m.Last > 1 }
+
+// IsAheadOf reports whether a survivor has a newer log than another one of the same group.
+func (v Survivor) IsAheadOf(other Survivor) bool {
+	return CheckGroupIDs([]Survivor{v, other}) == nil && compareIDs(v.end(), other.end()) > 0
+}
+
+func (v Survivor) end() entryID { return entryID{v.Last, v.LastTerm} }
+
 // SortNewestFirst orders survivors by their logs, as an election does.
 func SortNewestFirst(survivors []Survivor) {
 	slices.SortStableFunc(survivors, func(a, b Survivor) int {
-		return cmp.Or(cmp.Compare(b.LastTerm, a.LastTerm), cmp.Compare(b.Last, a.Last))
+		return compareIDs(b.end(), a.end())
 	})
 }
 

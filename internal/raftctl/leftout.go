@@ -1,0 +1,136 @@
+package raftctl
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/persist"
+)
+
+// An inventory has all members of which some directories have a trace, by group. A program founds a
+// missing group again, empty. So a recovery names each group that it leaves out.
+type inventory map[string]*traces
+
+// traces are the members of one group, except those of a deleted group.
+type traces struct {
+	// survivors have entries, and empty members have none.
+	survivors, empty []rescue.Survivor
+	// former are the members with entries in the former files of repairs, the newest first.
+	former []rescue.Survivor
+	// hasLeft is true if a member has left the group, which may still run elsewhere.
+	hasLeft bool
+}
+
+// Plans for groups without data.
+const (
+	deletedGroup = "skipped: the group was deleted"
+	leftGroup    = "skipped: the member has left; if the group is lost, too, restore a backup"
+)
+
+// takeInventory reads the traces in some stores, and in their directories.
+func takeInventory(stores ...*persist.Inspection) (inventory, error) {
+	var dirs []string
+	var members []rescue.Survivor
+	for _, store := range stores {
+		dirs = append(dirs, store.Dir)
+		for _, m := range store.Members {
+			members = append(members, rescue.Survivor{MemberInfo: m, Dir: store.Dir})
+		}
+	}
+	former, err := rescue.FormerMembers(dirs...)
+	if err != nil {
+		return nil, fmt.Errorf("reading the former files of a repair: %w", err)
+	}
+	all := inventory{}
+	record := func(members []rescue.Survivor, add func(*traces, rescue.Survivor)) {
+		for _, v := range members {
+			if all[v.Group] == nil {
+				all[v.Group] = &traces{}
+			}
+			if !rescue.IsDeleted(v, dirs...) {
+				add(all[v.Group], v)
+			}
+		}
+	}
+	record(rescue.LeftMembers(dirs...), func(t *traces, _ rescue.Survivor) { t.hasLeft = true })
+	record(members, func(t *traces, v rescue.Survivor) {
+		if rescue.HasEntries(v.MemberInfo) {
+			t.survivors = append(t.survivors, v)
+		} else {
+			t.empty = append(t.empty, v)
+		}
+	})
+	rescue.SortNewestFirst(former)
+	record(former, func(t *traces, v rescue.Survivor) {
+		if rescue.HasEntries(v.MemberInfo) {
+			t.former = append(t.former, v)
+		} else {
+			t.empty = append(t.empty, v)
+		}
+	})
+	return all, nil
+}
+
+// names returns the groups in order.
+func (all inventory) names() []string { return slices.Sorted(maps.Keys(all)) }
+
+// namesBesides returns the groups that should have data in the directories, except some.
+func (all inventory) namesBesides(excluded ...string) []string {
+	return slices.DeleteFunc(all.names(), func(name string) bool {
+		t := all[name]
+		return slices.Contains(excluded, name) || len(t.survivors) == 0 && t.checkLost() == nil
+	})
+}
+
+// checkLost returns the remedy for a group without survivors, unless it was deleted or left.
+func (t *traces) checkLost() error {
+	switch {
+	case len(t.former) > 0:
+		v := t.former[0]
+		return fmt.Errorf("its entries are only in the former files of a repair; salvage them: "+
+			"raftctl recover %s --group %s --into %s", v.Dir, v.Group, filepath.Dir(v.Dir))
+	case len(t.empty) > 0 && !t.hasLeft:
+		return fmt.Errorf("%s has no entries of it: name the directory of another member, or "+
+			"restore a backup", t.empty[0].Dir)
+	}
+	return nil
+}
+
+// hasOnlyLeft reports whether a group has no entries because its member has left. t may be nil.
+func (t *traces) hasOnlyLeft() bool {
+	return t != nil && t.hasLeft && len(t.survivors)+len(t.former) == 0
+}
+
+// skipped returns the plan for a group that has no survivors, and is not lost.
+func (t *traces) skipped() string {
+	if t.hasLeft {
+		return leftGroup
+	}
+	return deletedGroup
+}
+
+// describeNewer returns a warning if a repair has set aside a newer log than a survivor's, or "".
+func (t *traces) describeNewer(survivor rescue.Survivor) string {
+	for _, v := range t.former {
+		if v.IsAheadOf(survivor) {
+			return fmt.Sprintf("%s has newer entries, up to %d, which only --into NEW-DIR salvages",
+				v.Dir, v.Last)
+		}
+	}
+	return ""
+}
+
+// storedGroups returns the groups with entries in a directory, if it has a store.
+func storedGroups(dir string) (names []string) {
+	if store, err := persist.Inspect(dir); err == nil {
+		for _, m := range store.Members {
+			if rescue.HasEntries(m) {
+				names = append(names, m.Group)
+			}
+		}
+	}
+	return names
+}

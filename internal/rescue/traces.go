@@ -1,0 +1,79 @@
+package rescue
+
+import (
+	"maps"
+	"slices"
+
+	"example.com/raftactor/internal/tombstone"
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// FormerMembers returns the members in the former files of repaired directories. These files may be
+// damaged, so a member has only its name, its configuration, and the newest entry of any record.
+func FormerMembers(dirs ...string) (all []Survivor, err error) {
+	for _, dir := range dirs {
+		for _, former := range formerFiles(dir) {
+			members, err := readMembers(former)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, members...)
+		}
+	}
+	return all, nil
+}
+
+// readMembers is [FormerMembers] for one directory. Unlike a salvage, it keeps no entries.
+func readMembers(dir string) (members []Survivor, err error) {
+	o, err := readOwners(dir)
+	if err != nil {
+		return nil, err
+	}
+	found := map[string]*Survivor{}
+	for _, group := range groupsIn(dir, o) {
+		v, s := &Survivor{Dir: dir}, NewSalvage(group)
+		err := s.readSnapshots(v)
+		s.Close()
+		if err != nil {
+			return nil, err
+		}
+		v.Group, v.Last, v.LastTerm = group, s.base.index, s.base.term
+		found[group] = v
+	}
+	err = persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
+		name := o.names[r.Incarnation]
+		v := found[name.Group]
+		if v == nil || o.deleted[r.Incarnation] {
+			return nil
+		}
+		v.MemberName, v.Incarnation = name, r.Incarnation
+		if namesEntry(r) && compareIDs(entryID{r.Index, r.Term}, v.end()) > 0 {
+			v.Last, v.LastTerm = r.Index, r.Term
+		}
+		if e := r.Entry; e.Kind == node.EntryConfiguration && e.Index > v.Snapshot {
+			v.Configuration, _ = node.DecodeConfiguration(e.Data) // a member has validated it
+		}
+		return nil
+	})
+	for _, group := range slices.Sorted(maps.Keys(found)) {
+		members = append(members, *found[group])
+	}
+	return members, err
+}
+
+// LeftMembers returns the members that have left their groups, and have deleted their data in these
+// directories. A member has only the name and the id of its group.
+func LeftMembers(dirs ...string) (all []Survivor) {
+	for _, dir := range dirs {
+		for _, name := range tombstone.Names(dir) {
+			list, _ := tombstone.Read(dir, name) // a damaged one proves nothing
+			if t, ok := list.Left(); ok {
+				v := Survivor{Dir: dir}
+				v.Group, v.Configuration.Group = name, t.Group
+				all = append(all, v)
+			}
+		}
+	}
+	return all
+}
