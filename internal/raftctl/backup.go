@@ -9,13 +9,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 	"example.com/raftactor/persist"
 )
@@ -31,41 +31,64 @@ func (c *backupCommand) Run(out *printer) error {
 	if c.All {
 		return c.connect(func(p *processes) error { return c.backUpAll(out, p) })
 	}
-	return c.useGroup(c.Group, func(client *groupClient) error {
-		member, status, err := client.backupSource()
-		if err != nil {
-			return err
-		}
-		if raftstatus.Has(status, raft.Problem_DIVERGED) {
-			warnOfDivergence(out, c.Group)
-		}
-		var index raft.Index
-		write := func(ctx context.Context, w io.Writer) (err error) {
-			index, err = client.backUp(ctx, member, w)
-			return err
-		}
-		if c.File == "-" {
-			return write(context.Background(), out.w)
-		}
-		ctx, stop := untilSignal()
-		defer stop()
-		switch err = createFile(ctx, c.File, write); {
-		case err != nil:
-		case c.JSON:
-			out.line(snapshotJSON, status.Id, index)
-		default:
-			out.line("%s has all commands up to index %d", c.File, index)
-		}
-		return err
-	})
+	return c.connect(func(p *processes) error { return c.backUpOne(out, p) })
 }
 
-// warnOfDivergence names the groups, if any, whose members have different states.
-func warnOfDivergence(out *printer, names ...string) {
-	if len(names) > 0 {
-		out.note("members report DIVERGED in %s, so a backup has the state of only one member: %s",
-			count(len(names), "group"), firstNames(names))
+// backUpOne asks the members in --at in turn, because a status does not show all that keeps a
+// member from making a backup.
+func (c *backupCommand) backUpOne(out *printer, p *processes) error {
+	for at := p.At; ; {
+		client, release := p.client(c.Group, at)
+		member, status, err := client.backupSource()
+		if err == nil {
+			err = c.backUpFrom(out, client, member, status.Id)
+		}
+		release()
+		if err == nil {
+			g, _ := p.groupOf(c.Group, member.Address) // the status of the source is enough
+			warnOfDoubts(out, copied{c.Group, status, g})
+		}
+		if !errors.As(err, new(unservedError)) {
+			return err
+		}
+		at = slices.DeleteFunc(slices.Clone(at), func(a string) bool { return a == member.Address })
+		if len(at) == 0 {
+			return err
+		}
+		out.note("%v; asking the other addresses", err)
 	}
+}
+
+// groupOf returns the statuses of the group with a member at an address, and of all others in --at.
+func (p *processes) groupOf(name, address string) (*verdict.Group, error) {
+	client, release := p.client(name, append([]string{address}, p.At...))
+	defer release()
+	return client.statuses(client.ctx)
+}
+
+// backUpFrom writes the backup of one member.
+func (c *backupCommand) backUpFrom(
+	out *printer, client *groupClient, member *actor.PID, id uint64,
+) error {
+	var index raft.Index
+	write := func(ctx context.Context, w io.Writer) (err error) {
+		index, err = client.backUp(ctx, member, w)
+		return err
+	}
+	if c.File == "-" {
+		return write(context.Background(), out.w)
+	}
+	ctx, stop := untilSignal()
+	defer stop()
+	if err := createFile(ctx, c.File, write); err != nil {
+		return err
+	}
+	if c.JSON {
+		out.line(snapshotJSON, id, index)
+	} else {
+		out.line("%s has all commands up to index %d", c.File, index)
+	}
+	return nil
 }
 
 // backupSource returns the first member in --at that can make a backup. It waits for an election.
@@ -89,12 +112,18 @@ func (c *groupClient) backupSource() (*actor.PID, *raft.Status, error) {
 
 var errSentNothing = errors.New("has sent nothing")
 
+// An unservedError is the reason why a member has not begun a backup. Nothing was written, and
+// another member may do better.
+type unservedError struct{ error }
+
+func (e unservedError) Unwrap() error { return e.error }
+
 // backUp writes a member's backup, and returns its index. A backup may take long, so the timeout
 // applies to each wait for the member.
 func (c *groupClient) backUp(
-	ctx context.Context, member *actor.PID, w io.Writer,
+	parent context.Context, member *actor.PID, w io.Writer,
 ) (raft.Index, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
 	silence := time.AfterFunc(c.Timeout, func() {
 		cancel(fmt.Errorf("backing up: %s %w for %v: raise --timeout, or ask another member",
@@ -102,6 +131,9 @@ func (c *groupClient) backUp(
 	})
 	meta, state, err := c.OpenSnapshot(ctx, member)
 	silence.Stop()
+	if err != nil && parent.Err() == nil && !errors.Is(err, raft.ErrDenied) {
+		return 0, unservedError{cmp.Or(context.Cause(ctx), err)}
+	}
 	if err == nil {
 		err = persist.WriteBackup(w, c.group, meta, timedReader{state, silence, c.Timeout})
 	}

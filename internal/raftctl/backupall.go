@@ -43,7 +43,6 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		return err
 	}
 	p.warnOfUnlisted(out)
-	warnOfDivergence(out, divergedNames(groups)...)
 	ctx, stop := untilSignal()
 	defer stop()
 	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
@@ -55,10 +54,11 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	if err := list.write(dir); err != nil { // names the missing groups if this process is killed
 		return errors.Join(err, os.RemoveAll(dir))
 	}
-	lines := make([]string, len(groups))
+	backups := make([]copied, len(groups))
 	failures := forEach(out, "backing up", groups, func(k int) (err error) {
 		if ctx.Err() == nil {
-			lines[k], err = p.backUp(ctx, groups[k], dir, &list.Groups[k])
+			backups[k] = copied{name: groups[k].name, group: groups[k].Group}
+			backups[k].source, err = p.backUp(ctx, groups[k], dir, &list.Groups[k])
 		}
 		return err
 	})
@@ -68,6 +68,7 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	case failures == len(groups):
 		return errors.Join(errors.New("the backup has failed for all groups"), os.RemoveAll(dir))
 	}
+	warnOfDoubts(out, backups...)
 	if err := list.write(dir); err != nil {
 		return fmt.Errorf("writing the list of the backups in %s: %w", dir, err)
 	}
@@ -83,50 +84,41 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		return err
 	}
 	if !c.JSON {
-		lines = []string{fmt.Sprintf("%s has backups of %s: those that are open in a process.",
-			name, count(len(groups), "group"))}
+		out.line("%s has backups of %s: those that are open in a process.", name,
+			count(len(groups), "group"))
+		return nil
 	}
-	for _, line := range lines {
-		out.line("%s", line)
+	for k, b := range backups {
+		out.line(`{"group":%q,"member":%d,"index":%d}`, b.name, b.source.Id, list.Groups[k].Index)
 	}
 	return nil
 }
 
-// divergedNames returns the groups in which a member reports a divergence.
-func divergedNames(groups []surveyed) (names []string) {
-	hasDiverged := func(s *raft.Status) bool { return raftstatus.Has(s, raft.Problem_DIVERGED) }
-	for _, g := range groups {
-		if g.err != nil {
-			continue
-		}
-		if slices.ContainsFunc(slices.Collect(maps.Values(g.Answers)), hasDiverged) {
-			names = append(names, g.name)
-		}
-	}
-	return names
-}
-
 // backUp writes the backup of a group into a directory, completes its item of the list, and returns
-// its line of JSON. An idle member does not know that its disk hangs, so a second one gets a
-// chance if the first one sends nothing.
+// the member that has made it. An idle member does not know that its disk hangs, so a second one
+// gets a chance if the first one does not serve.
 func (p *processes) backUp(
 	ctx context.Context, g surveyed, dir string, listed *listedBackup,
-) (string, error) {
+) (*raft.Status, error) {
 	from, err := g.backupSource()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	line, err := p.backUpFrom(ctx, g.name, from, dir, listed)
-	if other := g.workingVoterBesides(from); errors.Is(err, errSentNothing) && other != nil {
-		return p.backUpFrom(ctx, g.name, other, dir, listed)
+	err = p.backUpFrom(ctx, g.name, from, dir, listed)
+	isUnserved := errors.Is(err, errSentNothing) || errors.As(err, new(unservedError))
+	if other := g.workingVoterBesides(from); isUnserved && other != nil {
+		from, err = other, p.backUpFrom(ctx, g.name, other, dir, listed)
 	}
-	return line, err
+	if err != nil {
+		return nil, err
+	}
+	return from, nil
 }
 
 // backUpFrom is backUp with one member.
 func (p *processes) backUpFrom(
 	ctx context.Context, name string, from *raft.Status, dir string, listed *listedBackup,
-) (string, error) {
+) error {
 	client, release := p.client(name, []string{from.Address})
 	defer release()
 	var index raft.Index
@@ -136,10 +128,10 @@ func (p *processes) backUpFrom(
 		return err
 	}
 	if err := createFile(ctx, filepath.Join(dir, listed.File), write); err != nil {
-		return "", err
+		return err
 	}
 	listed.Index, listed.SHA256 = index, hex.EncodeToString(sum.Sum(nil))
-	return fmt.Sprintf(`{"group":%q,"member":%d,"index":%d}`, name, from.Id, index), nil
+	return nil
 }
 
 // backupSource returns the leader, so that the work is spread as the leaders are, or else another

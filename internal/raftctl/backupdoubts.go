@@ -1,0 +1,60 @@
+package raftctl
+
+import (
+	"fmt"
+	"slices"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/verdict"
+)
+
+// A copied group has the member whose state is in its backup, and the statuses of all members.
+type copied struct {
+	name string
+	// source is nil if the backup has failed, and group if the members have not answered.
+	source *raft.Status
+	group  *verdict.Group
+}
+
+// doubts are the problems with which one name stands for several states. A backup stays possible,
+// so that an operator can save each state.
+var doubts = []struct {
+	kind           raft.Problem_Kind
+	effect, remedy string
+}{
+	{
+		raft.Problem_DIVERGED, "has the state of only one member",
+		"raftctl status names the members that differ",
+	},
+	{
+		raft.Problem_GROUP_CONFLICT,
+		"may lack the newer commands of another group of the same name",
+		"raftctl status names the other members: back up their group, too, with only its " +
+			"addresses in --at, and keep all directories",
+	},
+}
+
+// warnOfDoubts names the backups, if any, that may have the wrong one of several states.
+func warnOfDoubts(out *printer, backups ...copied) {
+	for _, doubt := range doubts {
+		var names []string
+		for _, b := range backups {
+			if b.source != nil && b.reports(doubt.kind) {
+				names = append(names,
+					fmt.Sprintf("%s (member %d at %s)", b.name, b.source.Id, b.source.Address))
+			}
+		}
+		if len(names) > 0 {
+			out.note("members report %v in %s, so a backup %s: %s; %s", doubt.kind,
+				count(len(names), "group"), doubt.effect, firstNames(names), doubt.remedy)
+		}
+	}
+}
+
+// reports reports whether the source or any other member has a problem.
+func (b copied) reports(kind raft.Problem_Kind) bool {
+	isOfKind := func(p verdict.Problem) bool { return p.Kind == kind.String() }
+	return raftstatus.Has(b.source, kind) ||
+		b.group != nil && slices.ContainsFunc(b.group.Verdict().Problems, isOfKind)
+}
