@@ -70,6 +70,9 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 	if err != nil {
 		return c.describeFailure(out, err)
 	}
+	if c.Wait {
+		client.warnOfOutsiders(out, g)
+	}
 	return c.describe(out, g)
 }
 

@@ -35,13 +35,16 @@ func (c *statusCommand) printAll(out *printer, p *processes) error {
 		}
 		var unready error
 		if c.Wait {
-			unready = cmp.Or(err, checkAllReady(groups), p.checkReached(groups))
+			unready = cmp.Or(err, checkAllReady(groups), p.checkReached(groups), p.checkOpened())
 		}
 		if unready != nil && time.Now().Before(deadline) {
 			continue
 		}
 		if err == nil {
 			err = c.describeAll(out, p, groups)
+		}
+		if err == nil && c.Wait {
+			p.warnOfAbsences(out, groups)
 		}
 		if unready != nil {
 			return fmt.Errorf("not ready after --timeout %v: %w", p.Timeout, unready)

@@ -1,0 +1,57 @@
+package raftctl
+
+import (
+	"fmt"
+	"slices"
+
+	"example.com/raftactor/internal/verdict"
+)
+
+// checkOpened returns an error if a process in --at answers, and lists no group. A process answers
+// from the start of its first Open, but lists the group only when its member has joined.
+func (p *processes) checkOpened() error {
+	for _, address := range p.At {
+		if list, err := p.list(address); err == nil && len(list.Names) == 0 {
+			return fmt.Errorf("%s has no group yet: read its log, or take it out of --at", address)
+		}
+	}
+	return nil
+}
+
+// warnOfAbsences reports the groups that a process in --at does not list. Only its program knows
+// whether it will open them, so they are no reason to wait.
+func (p *processes) warnOfAbsences(out *printer, groups []surveyed) {
+	for _, address := range p.At {
+		list, err := p.list(address)
+		if err != nil {
+			continue
+		}
+		var absent []string
+		for _, g := range groups {
+			if _, isListed := slices.BinarySearch(list.Names, g.name); !isListed {
+				absent = append(absent, g.name)
+			}
+		}
+		if len(absent) > 0 {
+			out.note("%s has no member of %s: %s; if it is still joining, repeat the command",
+				address, count(len(absent), "group"), firstNames(absent))
+		}
+	}
+}
+
+// warnOfOutsiders reports the addresses in --at that no member of a group has.
+func (c *groupClient) warnOfOutsiders(out *printer, g *verdict.Group) {
+	known := map[string]bool{}
+	for _, s := range g.Answers {
+		known[s.Address] = true
+	}
+	for _, m := range g.Best.Members {
+		known[m.Address] = true
+	}
+	for _, address := range c.At {
+		if !known[address] {
+			out.note("no member has the address %s; if that process is still joining, repeat the "+
+				"command", address)
+		}
+	}
+}
