@@ -55,6 +55,16 @@ groups:
           summary: The members of the group {{ $labels.group }} have different states or results.
           description: The apply function is not deterministic. "raftctl status" names the members.
 
+      # The problem outlasts its cause by up to a minute, and a recovery may cause it for a moment.
+      - alert: RaftGroupConflict
+        expr: max by (namespace, job, group) (raftactor_problem{kind="GROUP_CONFLICT"})
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The group {{ $labels.group }} has met another of its name, or has lost commands.
+          description: Keep all directories. "raftctl status" names the members, and the remedy.
+
       # The groups of a process share its disk.
       - alert: RaftDiskFull
         expr: max by (namespace, job, instance) (raftactor_problem{kind="DISK_FULL", disk!="other"})
@@ -88,7 +98,7 @@ groups:
       - alert: RaftMemberProblem
         expr: >-
           count by (namespace, job, instance, kind)
-          (raftactor_problem{kind!~"STOPPED|DIVERGED|DISK_FULL|DISK_NEARLY_FULL"})
+          (raftactor_problem{kind!~"STOPPED|DIVERGED|GROUP_CONFLICT|DISK_FULL|DISK_NEARLY_FULL"})
         for: 10m
         labels:
           severity: warning

@@ -184,6 +184,21 @@ func TestAlertsFireAndEnd(t *testing.T) {
 	p[2].open()
 	server.awaitAlerts()
 
+	for _, each := range p {
+		each.close()
+	}
+	own := p[2].options
+	p[2].options.Dir, p[2].options.Founders = t.TempDir(), strings.Split(own.Founders, ",")[2]
+	p[2].open() // it founds a group of its own, at the address of a member
+	check(t, p[2].write(1))
+	p[0].open()
+	p[1].open()
+	server.awaitAlerts("RaftGroupConflict")
+	p[2].close()
+	p[2].options = own
+	p[2].open()
+	server.awaitAlerts()
+
 	err := p[0].write(1)
 	for k := 0; k < 1000 && err == nil; k++ {
 		err = p[0].write(30 << 10)
