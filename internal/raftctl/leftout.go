@@ -36,9 +36,11 @@ func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 	var members []rescue.Survivor
 	for _, store := range stores {
 		dirs = append(dirs, store.Dir)
-		for _, m := range store.Members {
-			members = append(members, rescue.Survivor{MemberInfo: m, Dir: store.Dir})
+		found, err := rescue.Members(store)
+		if err != nil {
+			return nil, err
 		}
+		members = append(members, found...)
 	}
 	former, err := rescue.FormerMembers(dirs...)
 	if err != nil {

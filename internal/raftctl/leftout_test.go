@@ -127,3 +127,13 @@ func TestThePlanForAllGroupsHasTheLastTerm(t *testing.T) {
 func onDisk(t *testing.T) func(int, *raftactor.Options) {
 	return func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true }
 }
+
+// An inspection of a damaged store may not get as far as the other groups.
+func TestSalvagingOneGroupNamesTheOthersAfterTheDamage(t *testing.T) {
+	dir, backup := writeLog(t, "2a 3a 4a+"), filepath.Join(t.TempDir(), "backup")
+	must(t, os.WriteFile(backup, smallBackup(t), 0o600))
+	expectOutput(t, exitOK, "", "restore", backup, dir)
+	damageEntry(t, dir, "3a")
+	expectOutput(t, exitOK, "lacks 1 other group of these directories: a",
+		"recover", dir, "--group", "g", "--into", t.TempDir())
+}

@@ -9,8 +9,19 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// FormerMembers returns the members in the former files of repaired directories. These files may be
-// damaged, so a member has only its name, its configuration, and the newest entry of any record.
+// Members returns the members of a store. An inspection may miss some if the store is damaged, so
+// these come from all its intact records.
+func Members(store *persist.Inspection) (members []Survivor, err error) {
+	if !store.OK() {
+		return readMembers(store.Dir)
+	}
+	for _, m := range store.Members {
+		members = append(members, Survivor{MemberInfo: m, Dir: store.Dir})
+	}
+	return members, nil
+}
+
+// FormerMembers returns the members in the former files of repaired directories.
 func FormerMembers(dirs ...string) (all []Survivor, err error) {
 	for _, dir := range dirs {
 		for _, former := range formerFiles(dir) {
@@ -24,7 +35,8 @@ func FormerMembers(dirs ...string) (all []Survivor, err error) {
 	return all, nil
 }
 
-// readMembers is [FormerMembers] for one directory. Unlike a salvage, it keeps no entries.
+// readMembers returns the members in a directory that may be damaged. A member has only its name,
+// its configuration, and the newest entry of any record. Unlike a salvage, it keeps no entries.
 func readMembers(dir string) (members []Survivor, err error) {
 	o, err := readOwners(dir)
 	if err != nil {
