@@ -128,12 +128,21 @@ func onDisk(t *testing.T) func(int, *raftactor.Options) {
 	return func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true }
 }
 
-// An inspection of a damaged store may not get as far as the other groups.
-func TestSalvagingOneGroupNamesTheOthersAfterTheDamage(t *testing.T) {
+// An inspection misses a member whose name is damaged in the log. Its snapshot still has the name.
+func TestSalvagingOneGroupNamesAnotherWithADamagedRecord(t *testing.T) {
 	dir, backup := writeLog(t, "2a 3a 4a+"), filepath.Join(t.TempDir(), "backup")
 	must(t, os.WriteFile(backup, smallBackup(t), 0o600))
 	expectOutput(t, exitOK, "", "restore", backup, dir)
-	damageEntry(t, dir, "3a")
+	must(t, persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
+		if r.Member.Group != "a" {
+			return nil
+		}
+		f, err := os.OpenFile(filepath.Join(dir, r.File), os.O_WRONLY, 0)
+		must(t, err)
+		defer f.Close()
+		_, err = f.WriteAt([]byte("sixteen bad byte"), r.Offset)
+		return err
+	}))
 	expectOutput(t, exitOK, "lacks 1 other group of these directories: a",
 		"recover", dir, "--group", "g", "--into", t.TempDir())
 }
