@@ -22,6 +22,7 @@ type Instance struct {
 	end     context.CancelFunc
 
 	callbacks callbackQueue
+	run       run
 }
 
 // Of returns the instance whose turn it is.

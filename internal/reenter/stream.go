@@ -8,14 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// The turns of a stream come before the messages in the actor's mailbox. So a run of turns ends
-// after runTimeMax, and the mailbox goes on. It also ends before Proto.Actor's dispatcher would put
-// the actor behind all other goroutines, which it does after 300 messages.
-const (
-	runTimeMax  = 250 * time.Microsecond
-	runTurnsMax = 256
-)
-
 // A sender is ahead of its actor by what that handles in leadTime, and by waitingBytesMax at most.
 // So the two rarely wake each other, and a slow actor has only its next message waiting.
 const (
@@ -45,9 +37,6 @@ type Stream struct {
 	batch            []any
 	next, batchBytes int
 	takenAt          time.Time
-	// runStart and runTurns describe the turns since the mailbox last had its chance.
-	runStart time.Time
-	runTurns int
 	// continueRun asks for the next turn of a run.
 	continueRun func()
 }
@@ -130,12 +119,16 @@ func (s *Stream) awaitSupervisor() {
 
 // beginRun runs in a turn of the actor, as do all methods below.
 func (s *Stream) beginRun() {
-	s.runStart, s.runTurns = time.Now(), 0
+	s.instance.run.begin()
 	s.deliver()
 }
 
 func (s *Stream) deliver() {
 	if !s.hasNext() {
+		return
+	}
+	if r := &s.instance.run; r.isPaused {
+		r.paused = append(r.paused, s)
 		return
 	}
 	message, hasPanicked := s.batch[s.next], true
@@ -153,13 +146,17 @@ func (s *Stream) deliver() {
 
 // proceed asks for the next turn. It is a new one, so that a Stop in this one comes first.
 func (s *Stream) proceed(hasPanicked bool) {
-	switch s.runTurns++; {
+	i := s.instance
+	if i.run.count() && !hasPanicked {
+		i.pauseRun()
+	}
+	switch {
 	case hasPanicked:
-		c := s.instance.await(s.beginRun)
+		c := i.await(s.beginRun)
 		go func() { s.awaitSupervisor(); s.resume(c) }()
 	case !s.hasNext():
-	case s.runTurns == runTurnsMax || time.Since(s.runStart) >= runTimeMax:
-		go s.resume(s.instance.await(s.beginRun))
+	case i.run.isPaused:
+		i.run.paused = append(i.run.paused, s)
 	default:
 		s.continueRun()
 	}

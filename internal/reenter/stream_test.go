@@ -98,3 +98,31 @@ func TestASenderIsHardlyAheadOfASlowActor(t *testing.T) {
 		}
 	})
 }
+
+// The turn of one stream must not take the pause of the other.
+func TestTheMailboxHasItsTurnsBesideTwoBacklogs(t *testing.T) {
+	const count = 200
+	turns, servedAt := 0, 2*count
+	streamTo(t, count, func(ctx actor.Context, _ int) {
+		switch ctx.Message().(type) {
+		case *actor.Started:
+			i := Of(ctx)
+			second := i.Stream(i.Life())
+			go func() {
+				for range count {
+					second.Send(true, 128)
+				}
+			}()
+		case int, bool:
+			if turns++; turns == 10 {
+				ctx.Send(ctx.Self(), "from the mailbox")
+			}
+			time.Sleep(10 * time.Millisecond)
+		case string:
+			servedAt = turns
+		}
+	})
+	if servedAt > 20 {
+		t.Errorf("a message from turn 10 has waited until %d", servedAt)
+	}
+}
