@@ -409,3 +409,28 @@ func TestTheBackupButtonWorksOnPlainHTTP(t *testing.T) {
 		}
 	})
 }
+
+// A diverged group has a member with another state than the others.
+type diverged struct{ admin.Group }
+
+func (g diverged) Status(ctx context.Context) (*raft.Status, error) {
+	status, err := g.Group.Status(ctx)
+	if err == nil {
+		status.Problems = append(status.Problems, &raft.Problem{Kind: raft.Problem_DIVERGED})
+	}
+	return status, err
+}
+
+func TestABackupOfOneOfSeveralStatesSaysSo(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		member := openGroup(t, "bank")[0]
+		for want, g := range map[string]admin.Group{"": member, "DIVERGED": diverged{member}} {
+			reply := httptest.NewRecorder()
+			admin.Handler(admin.Options{Authorize: anyone}, g).
+				ServeHTTP(reply, httptest.NewRequest("POST", "/backup", nil))
+			if got := reply.Header().Get("Raftactor-Problem"); reply.Code != 200 || got != want {
+				t.Errorf("got %d with the problem %q, want 200 with %q", reply.Code, got, want)
+			}
+		}
+	})
+}

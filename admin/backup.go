@@ -5,7 +5,9 @@ import (
 	"net/http"
 	"time"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/printable"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -24,6 +26,11 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 	if err != nil {
 		http.Error(w, printable.Text(err.Error()), http.StatusServiceUnavailable)
 		return
+	}
+	for _, doubt := range []raft.Problem_Kind{raft.Problem_DIVERGED, raft.Problem_GROUP_CONFLICT} {
+		if raftstatus.Has(status, doubt) {
+			w.Header().Add("Raftactor-Problem", doubt.String())
+		}
 	}
 	out := &download{ResponseWriter: w, name: g.Name() + ".backup"}
 	if err := g.Backup(r.Context(), out); err != nil {

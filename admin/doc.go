@@ -18,6 +18,9 @@
 //	POST   /snapshot have the member in this process save a snapshot
 //	POST   /backup   download all data, for raftctl restore
 //
+// A backup has the state of one member. If that reports DIVERGED or GROUP_CONFLICT, others may have
+// another state, and the reply names the problem in the header Raftactor-Problem.
+//
 // Parameters are in the URL; a request with a body is rejected. With several groups, the parameter
 // group is required, except that probes without it cover all. These fail only for what a
 // restart or another process can cure, and not for a problem that all members of a group have. The
