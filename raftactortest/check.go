@@ -16,6 +16,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
 	"runtime/debug"
 	"time"
@@ -273,7 +274,7 @@ func restore[S any](image *codec.Image) (*S, error) {
 	if _, err := image.WriteTo(&data); err != nil {
 		return nil, err
 	}
-	if err := image.Verify(); err != nil {
+	if err := image.Verify(io.Discard); err != nil {
 		return nil, err
 	}
 	restored := new(S)

@@ -12,8 +12,9 @@ import (
 // An image is a state at one moment. It is safe for concurrent use until its release.
 type image interface {
 	io.WriterTo
-	// Verify returns an error if the encoding does not restore the state.
-	Verify() error
+	// Verify returns an error if the encoding does not restore the state. It may make empty writes
+	// to progress.
+	Verify(progress io.Writer) error
 	Release()
 }
 
@@ -31,7 +32,7 @@ func (m *ownImage) WriteTo(w io.Writer) (int64, error) {
 }
 
 // Verify does not compare the states: a Codec may leave out what the program computes again.
-func (m *ownImage) Verify() error {
+func (m *ownImage) Verify(io.Writer) error {
 	restored := reflect.New(m.stateType).Interface()
 	if err := m.codec.Unmarshal(m.data, restored); err != nil {
 		return fmt.Errorf("the Codec cannot read the state that it has written: %w", err)

@@ -40,7 +40,7 @@ func (m *Machine) Snapshot() (raft.View, error) {
 type verifiedView struct{ image }
 
 func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
-	if err := v.Verify(); err != nil {
+	if err := v.Verify(w); err != nil {
 		return 0, err
 	}
 	return v.image.WriteTo(w)

@@ -24,6 +24,8 @@ type snapshotWriterActor struct {
 	view    machine.View
 	// isStopping: the member stops, so the snapshot is not needed.
 	isStopping *atomic.Bool
+	// applied is the index of the machine, which goes on meanwhile.
+	applied *atomic.Uint64
 }
 
 func (s *snapshotWriterActor) Receive(ctx actor.Context) {
@@ -45,7 +47,7 @@ func (s *snapshotWriterActor) write() (handle any, bytes int64, err error) {
 		return nil, 0, fmt.Errorf("raft: creating the snapshot at %d: %w", s.meta.Index, err)
 	}
 	defer writer.Abort()
-	written := &errorRecordingWriter{to: writer, isStopping: s.isStopping}
+	written := &errorRecordingWriter{to: writer, isStopping: s.isStopping, pacer: newPacer(s.applied)}
 	err = CallMachine("WriteTo", func() error {
 		if _, err := written.Write(s.header); err != nil {
 			return err
@@ -77,10 +79,12 @@ func (s *snapshotWriterActor) releaseView() error {
 }
 
 // An errorRecordingWriter records the errors of the storage, to distinguish them from those of the
-// machine. Its writes fail when the member stops.
+// machine. Its writes are paced, and fail when the member stops. A view with long work between its
+// writes makes empty ones.
 type errorRecordingWriter struct {
 	to         io.Writer
 	isStopping *atomic.Bool
+	pacer      pacer
 	bytes      int64
 	err        error
 }
@@ -88,6 +92,11 @@ type errorRecordingWriter struct {
 func (w *errorRecordingWriter) Write(p []byte) (int, error) {
 	if w.isStopping.Load() {
 		return 0, errStopping
+	}
+	w.pacer.pause()
+	defer w.pacer.resume()
+	if len(p) == 0 {
+		return 0, nil
 	}
 	n, err := w.to.Write(p)
 	w.bytes += int64(n)

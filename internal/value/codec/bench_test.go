@@ -55,7 +55,7 @@ func BenchmarkState(b *testing.B) {
 	size := len(data)
 	run(b, "capture", 0, func() error { return ignoring(capture(&ordered, nil)) })
 	run(b, "write", size, func() error { return ignoring(m.WriteTo(io.Discard)) })
-	run(b, "verify", size, m.Verify)
+	run(b, "verify", size, func() error { return m.Verify(io.Discard) })
 	run(b, "hash", size, func() error { return ignoring(Hash(&ordered, nil)()) })
 	run(b, "map/capture", size, func() error { return ignoring(capture(&plain, nil)) })
 	run(b, "map/json.Marshal", size, func() error { return ignoring(json.Marshal(&plain)) })

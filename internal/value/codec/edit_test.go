@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 	"strings"
@@ -91,7 +92,7 @@ func write(s Settings, state any, o Origin) (*bytes.Buffer, error) {
 	}
 	defer m.Release()
 	var data bytes.Buffer
-	if err = m.Verify(); err == nil {
+	if err = m.Verify(io.Discard); err == nil {
 		_, err = m.WriteTo(&data)
 	}
 	return &data, err

@@ -109,8 +109,8 @@ func (f *frozen) encode(w io.Writer) (err error) {
 }
 
 // verify encodes and decodes each entry, and compares the result with the original.
-func (f *frozen) verify() (err error) {
-	c := f.newEntryCodec(f.name)
+func (f *frozen) verify(progress io.Writer) (err error) {
+	c, checkedBytes := f.newEntryCodec(f.name), 0
 	defer c.release()
 	f.view.Entries(func(key, value reflect.Value) bool {
 		_, err = f.read(key, func() error {
@@ -118,8 +118,13 @@ func (f *frozen) verify() (err error) {
 			if err := c.encode(key, value); err != nil {
 				return err
 			}
+			checkedBytes += len(c.encoder.buf)
 			return c.check(key, value)
 		})
+		if err == nil && checkedBytes >= chunkBytes/4 { // a check takes longer than an encoding
+			checkedBytes = 0
+			_, err = progress.Write(nil)
+		}
 		return err == nil
 	})
 	return err

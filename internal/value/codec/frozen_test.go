@@ -203,7 +203,7 @@ func TestRandomValuesChangeWhileTheyAreFrozen(t *testing.T) {
 		var gotDigest digest
 		var errs [3]error
 		var readers sync.WaitGroup
-		readers.Go(func() { errs[0] = image.verify() })
+		readers.Go(func() { errs[0] = image.verify(io.Discard) })
 		readers.Go(func() { errs[1] = image.encode(&written) })
 		readers.Go(func() { errs[2] = hash.encode(&gotDigest) })
 		var visits [8]int
@@ -266,7 +266,7 @@ func TestASavedEntryKeepsItsError(t *testing.T) {
 	l := &lender{values: []reflect.Value{reflect.ValueOf(new(new(shelfThat("forgets a name")))).Elem()}}
 	image := l.freeze(modeState)
 	l.take(0).Interface().(*shelf).Edit = ""
-	wantError(t, image.verify(), "lender[0]", "shelf.Name")
+	wantError(t, image.verify(io.Discard), "lender[0]", "shelf.Name")
 	wantError(t, image.encode(io.Discard), "lender[0]")
 }
 

@@ -125,8 +125,9 @@ func (m *Image) Release() {
 }
 
 // Verify reads the encoding back, and returns an error with the path if it restores another state.
-// It holds the part outside of the collections, and one of their entries at a time.
-func (m *Image) Verify() error {
+// It holds the part outside of the collections, and one of their entries at a time. Between
+// them, it makes empty writes to progress, which may pause it, or end it with an error.
+func (m *Image) Verify(progress io.Writer) error {
 	if err := m.verifyOutside(); err != nil {
 		return err
 	}
@@ -134,7 +135,7 @@ func (m *Image) Verify() error {
 		if p.frozen == nil {
 			continue
 		}
-		if err := p.verify(); err != nil {
+		if err := p.verify(progress); err != nil {
 			return err
 		}
 	}

@@ -54,7 +54,7 @@ func snapshot(t failer, state any) []byte {
 	m, err := capture(state, nil)
 	must(t, err)
 	defer m.Release()
-	must(t, m.Verify())
+	must(t, m.Verify(io.Discard))
 	var b bytes.Buffer
 	n, err := m.WriteTo(&b)
 	if must(t, err); n != int64(b.Len()) {
@@ -407,7 +407,7 @@ func TestLossesFailWithThePath(t *testing.T) {
 	s.Users.set("bob", account{Password: "x"})
 	m, err := capture(&s, nil)
 	must(t, err)
-	wantError(t, m.Verify(), `.Users["bob"]`, "account.Password")
+	wantError(t, m.Verify(io.Discard), `.Users["bob"]`, "account.Password")
 	_, err = m.WriteTo(io.Discard)
 	wantError(t, err, `.Users["bob"]`)
 
@@ -415,7 +415,7 @@ func TestLossesFailWithThePath(t *testing.T) {
 	key := func() time.Time { return time.Unix(0, 0).In(time.FixedZone("", 90*60)) }
 	m, err = capture(&struct{ Due map[time.Time]int }{map[time.Time]int{key(): 1, key(): 2}}, nil)
 	must(t, err)
-	wantError(t, m.Verify(), "reading back", ".Due")
+	wantError(t, m.Verify(io.Discard), "reading back", ".Due")
 
 	_, err = capture(&map[string]*wrapperspb.StringValue{"job": wrapperspb.String("\xff")}, nil)
 	wantError(t, err, `["job"]`, "UTF-8")
@@ -494,7 +494,7 @@ func TestImageKeepsItsMoment(t *testing.T) {
 				}
 				return nil
 			}))
-			if err := errors.Join(err, m.Verify()); err != nil || !bytes.Equal(got, want) {
+			if err := errors.Join(err, m.Verify(io.Discard)); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("got %.50s, %v", got, err)
 			}
 		})
@@ -532,7 +532,27 @@ func TestVerifyLeavesNoGarbageForStringsAndBytes(t *testing.T) {
 	m, err := capture(&s, nil)
 	must(t, err)
 	defer m.Release()
-	if got := alloctest.PerRun(1, func() { must(t, m.Verify()) }); got > 1000 {
+	if got := alloctest.PerRun(1, func() { must(t, m.Verify(io.Discard)) }); got > 1000 {
 		t.Errorf("got %.0f allocations for 10,000 entries, want a few", got)
+	}
+}
+
+func TestVerifyCanBePausedAndEndedBetweenEntries(t *testing.T) {
+	var s table[int, string]
+	for i := range 1000 {
+		s.set(i, strings.Repeat("x", 1000))
+	}
+	m, err := capture(&s, nil)
+	must(t, err)
+	defer m.Release()
+	errStop, writes := errors.New("stop"), 0
+	err = m.Verify(writerFunc(func(data []byte) error {
+		if writes++; len(data) > 0 || writes == 10 {
+			return errStop
+		}
+		return nil
+	}))
+	if !errors.Is(err, errStop) || writes != 10 {
+		t.Errorf("got %v after %d writes, want the error of the tenth empty one", err, writes)
 	}
 }

@@ -162,7 +162,7 @@ func TestAViewDoesNotTouchTheWatchersOfATreeWithinIt(t *testing.T) {
 	access.Track(reader, func() { // a watcher is reading something else meanwhile
 		_, errWrite := image.WriteTo(io.Discard)
 		_, errHash := sum()
-		err = errors.Join(errWrite, errHash, image.Verify())
+		err = errors.Join(errWrite, errHash, image.Verify(io.Discard))
 	})
 	if err != nil || len(reader.spans) > 0 {
 		t.Errorf("got %v, and the watcher depends on %d spans, want none", err, len(reader.spans))

@@ -1,0 +1,46 @@
+package apply
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// workSlice is the time for which a snapshot works between two pauses.
+	workSlice = time.Millisecond
+	// pauseFactor is the ratio of a pause to the work before it. pauseMax limits it, because a
+	// machine that takes long for one piece probably waits for something else than the CPU.
+	pauseFactor = 2
+	pauseMax    = 20 * time.Millisecond
+)
+
+// A pacer makes a snapshot leave room for commands. All members take theirs at the same index, and
+// each would otherwise keep a CPU busy for seconds. Without commands, there are no pauses.
+type pacer struct {
+	// applied is the index of the machine, and seen its value at the start of the present slice.
+	applied *atomic.Uint64
+	seen    uint64
+	// worked is the time of the present slice, apart from that since resumed.
+	worked  time.Duration
+	resumed time.Time
+}
+
+func newPacer(applied *atomic.Uint64) pacer {
+	return pacer{applied: applied, seen: applied.Load(), resumed: time.Now()}
+}
+
+// pause follows a piece of the machine's work. It sleeps if that ends a slice in which, or in whose
+// pause, commands were applied.
+func (p *pacer) pause() {
+	if p.worked += time.Since(p.resumed); p.worked < workSlice {
+		return
+	}
+	if applied := p.applied.Load(); applied != p.seen {
+		p.seen = applied
+		time.Sleep(min(pauseFactor*p.worked, pauseMax))
+	}
+	p.worked = 0
+}
+
+// resume precedes the next piece. The time since pause does not count as work.
+func (p *pacer) resume() { p.resumed = time.Now() }
