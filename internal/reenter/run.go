@@ -49,7 +49,7 @@ func (i *Instance) pauseRun() {
 func (i *Instance) resumeRun() {
 	paused := i.run.paused
 	i.run = run{countedUntil: time.Now()}
-	for _, s := range paused {
-		s.continueRun()
+	for k := range paused { // the first has ended the last run, so now it comes last
+		paused[(k+1)%len(paused)].continueRun()
 	}
 }

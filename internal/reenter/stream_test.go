@@ -100,9 +100,9 @@ func TestASenderIsHardlyAheadOfASlowActor(t *testing.T) {
 }
 
 // The turn of one stream must not take the pause of the other.
-func TestTheMailboxHasItsTurnsBesideTwoBacklogs(t *testing.T) {
+func TestTwoBacklogsAndTheMailboxTakeTurns(t *testing.T) {
 	const count = 200
-	turns, servedAt := 0, 2*count
+	turns, secondTurns, servedAt := 0, 0, 2*count
 	streamTo(t, count, func(ctx actor.Context, _ int) {
 		switch ctx.Message().(type) {
 		case *actor.Started:
@@ -117,11 +117,17 @@ func TestTheMailboxHasItsTurnsBesideTwoBacklogs(t *testing.T) {
 			if turns++; turns == 10 {
 				ctx.Send(ctx.Self(), "from the mailbox")
 			}
+			if turns <= 100 && ctx.Message() == true {
+				secondTurns++
+			}
 			time.Sleep(10 * time.Millisecond)
 		case string:
 			servedAt = turns
 		}
 	})
+	if secondTurns < 40 || secondTurns > 60 {
+		t.Errorf("one of two streams has had %d of the first 100 turns", secondTurns)
+	}
 	if servedAt > 20 {
 		t.Errorf("a message from turn 10 has waited until %d", servedAt)
 	}
