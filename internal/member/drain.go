@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -29,11 +28,8 @@ func (p *process) drain(ctx context.Context) error {
 	for _, m := range p.running() {
 		m.updateFitness()
 	}
-	remaining := map[*Member]error{}
 	for {
-		maps.Copy(remaining, handOverAll(ctx, p.running(), onDrain))
-		maps.DeleteFunc(remaining, func(m *Member, _ error) bool { return !m.lacksSuccessor() })
-		failures := slices.Collect(maps.Values(remaining))
+		failures := handOverAll(ctx, p.running(), onDrain)
 		if len(failures) == 0 {
 			return nil
 		}
@@ -53,6 +49,7 @@ func (p *process) resume() {
 	p.isDrained.Store(false)
 	for _, m := range p.running() {
 		m.hasSteppedDown.Store(false)
+		m.failedHandover.Store(nil)
 		m.updateFitness()
 	}
 	p.balancer.wake()

@@ -42,17 +42,21 @@ func (m *Member) StepDown(ctx context.Context) error {
 }
 
 // handOverAll hands over the leaderships of members, and returns the errors of those that have not
-// gone to another member.
-func handOverAll(ctx context.Context, members []*Member, why occasion) map[*Member]error {
-	failures := map[*Member]error{}
+// gone to another member, also in an earlier call.
+func handOverAll(ctx context.Context, members []*Member, why occasion) (failures []error) {
 	var mu sync.Mutex // guards failures
 	var known peers
 	parallel.Each(len(members), transfersMax, func(k int) {
 		m := members[k]
-		if err := m.handOver(ctx, &known, why); err != nil && m.lacksSuccessor() {
+		if err := m.handOver(ctx, &known, why); err != nil {
+			m.failedHandover.Store(&err)
+		}
+		if failure := m.failedHandover.Load(); failure != nil && m.lacksSuccessor() {
 			mu.Lock()
 			defer mu.Unlock()
-			failures[m] = fmt.Errorf("group %q: %w", m.Name(), err)
+			failures = append(failures, fmt.Errorf("group %q: %w", m.Name(), *failure))
+		} else {
+			m.failedHandover.CompareAndSwap(failure, nil)
 		}
 	})
 	return failures

@@ -48,11 +48,13 @@ func TestADrainSucceedsOnlyWhenAnotherMemberLeads(t *testing.T) {
 		w.processes[2].Disk.SetSyncTime(1500 * time.Millisecond)
 		add(w.T, w.values[0], 1)
 		time.Sleep(8 * time.Second)
-		err := raftactor.Drain(timeout(w.T, 10*time.Second), w.processes[0].System)
-		if leader := w.status(0).Leader; err == nil && leader != 3 {
-			w.Errorf("the drain has succeeded, and the leader is %d", leader)
-		} else if err != nil {
-			expectError(w.T, err, "still leads 1 ")
+		for range 10 { // an operator repeats it at once
+			err := raftactor.Drain(timeout(w.T, time.Second), w.processes[0].System)
+			if leader := w.status(0).Leader; err == nil && leader != 3 {
+				w.Fatalf("the drain has succeeded, and the leader is %d", leader)
+			} else if err != nil {
+				expectError(w.T, err, "still leads 1 ")
+			}
 		}
 	})
 }
