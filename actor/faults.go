@@ -91,7 +91,7 @@ func (f *peerFaults) report(key peerFault, detail string) {
 			`member; if not, see "Two groups of one name" in docs/clustering.md`
 	case key.fault == node.CopiedStorage:
 		remedy = "it leads with an old copy of its directory, and may lack committed entries: " +
-			"keep the directory of this member"
+			"stop this member now, and keep the directory, before it follows that leader"
 	case key.fault == node.ConflictingEntry:
 		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
 			"directories: keep the directory of the member that has them"

@@ -8,6 +8,24 @@ type peerStart struct {
 	lastContact uint64
 	// system is the name of the peer's system, or empty without TLS.
 	system string
+	// oldLeads counts the election timeouts in which an earlier start has acted as the leader,
+	// since this member had a leader or a message of the newest start. oldLeadAt is the last one.
+	oldLeads  int
+	oldLeadAt uint64
+}
+
+// oldLeadsMax is more than late messages explain.
+const oldLeadsMax = 8
+
+// leadsOnOldCopy records a message of a leader with an earlier start than the known one. It reports
+// whether these go on for so long that a process must run on an old copy of the storage.
+func (n *Node) leadsOnOldCopy(known *peerStart) bool {
+	if n.hasLiveLeader() {
+		known.oldLeads = 0
+	} else if n.clock-known.oldLeadAt >= uint64(n.cfg.ElectionTicks) {
+		known.oldLeads, known.oldLeadAt = known.oldLeads+1, n.clock
+	}
+	return known.oldLeads >= oldLeadsMax
 }
 
 // systemOf returns the system of an incarnation, or "" if it is not known.
@@ -48,13 +66,14 @@ func (n *Node) acceptStart(m Message) bool {
 				n.starts = n.starts[membersMax:]
 			}
 			n.starts = append(n.starts, peerStart{
-				h.From, h.FromIncarnation, h.FromStart, n.clock, h.FromSystem,
+				id: h.From, incarnation: h.FromIncarnation, start: h.FromStart,
+				lastContact: n.clock, system: h.FromSystem,
 			})
 			n.rememberStart(h.FromStart)
 		}
 		return true
 	case isNew || h.FromStart == known.start:
-		known.start, known.lastContact = h.FromStart, n.clock
+		known.start, known.lastContact, known.oldLeads = h.FromStart, n.clock, 0
 		if h.From == known.id { // the transport vouches only for the sender's own system
 			known.system = h.FromSystem
 		}
@@ -64,6 +83,8 @@ func (n *Node) acceptStart(m Message) bool {
 		return true
 	case h.FromStart.Number() == known.start.Number():
 		n.reportViolation(m, CopiedStorage, "two processes use copies of the same storage")
+	case isFromLeader(m) && n.leadsOnOldCopy(known):
+		n.reportViolation(m, CopiedStorage, "its storage has had later starts than this one")
 	}
 	switch m := m.(type) {
 	case *PreVote:
