@@ -1,12 +1,14 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"example.com/raftactor/internal/tombstone"
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
@@ -17,13 +19,15 @@ func IsRepaired(dir string) bool {
 }
 
 // FormerFilesOf returns a directory in which a repair has left files that may have data of a group,
-// or "". The first call for a repaired store reads all of them.
-func (h *Host) FormerFilesOf(group string) string {
+// or "". The data of a deleted group does not count. The first call for a store reads all of them.
+func (h *Host) FormerFilesOf(group string, deleted tombstone.List) string {
 	if h.own == nil || !IsRepaired(h.own.Dir()) {
 		return ""
 	}
 	for _, former := range h.formerStores() {
-		if former.mayHave(group) {
+		id, isNamed := former.groups[group]
+		mayHave := isNamed && !deleted.IsDeleted(id, 0) || !isNamed && former.lacksNames
+		if _, err := os.Stat(former.dir); err == nil && mayHave {
 			return former.dir
 		}
 	}
@@ -32,14 +36,11 @@ func (h *Host) FormerFilesOf(group string) string {
 
 // A formerStore is what a store was before a repair.
 type formerStore struct {
-	dir    string
-	groups []string
-	// isComplete: the newest segment, which names all members, is intact.
-	isComplete bool
-}
-
-func (f formerStore) mayHave(group string) bool {
-	return !f.isComplete || slices.Contains(f.groups, group)
+	dir string
+	// groups has the ids by name. An id is zero if it is damaged.
+	groups map[string]node.GroupID
+	// lacksNames: the damage may hide further groups.
+	lacksNames bool
 }
 
 func readFormerStores(dir string) (all []formerStore) {
@@ -53,19 +54,26 @@ func readFormerStores(dir string) (all []formerStore) {
 }
 
 func readFormerStore(dir string) formerStore {
-	f := formerStore{dir: dir}
+	f := formerStore{dir: dir, groups: map[string]node.GroupID{}}
 	found, err := persist.Inspect(dir)
-	if err != nil || len(found.Segments) == 0 || len(found.Unreadable) > 0 {
-		f.isComplete = errors.Is(err, persist.ErrNoStore)
+	if err != nil {
+		f.lacksNames = !errors.Is(err, persist.ErrNoStore)
 		return f
 	}
-	for _, m := range found.Members {
-		f.groups = append(f.groups, m.Group)
-	}
-	newest := found.Segments[len(found.Segments)-1].File
-	f.isComplete = !slices.ContainsFunc(found.Damage, func(d *persist.DamageError) bool {
-		isOlder := filepath.Ext(d.File) == filepath.Ext(newest) && d.File < newest
-		return !isOlder && filepath.Ext(d.File) != ".snap"
+	// The inspection ends at the damage, and the salvage also reads what follows it.
+	names := map[node.Incarnation]string{}
+	err = persist.Salvage(dir, func() {}, func(r *persist.RecordInfo) error {
+		if r.Member.Group != "" || r.Kind == "entry" {
+			names[r.Incarnation] = cmp.Or(r.Member.Group, names[r.Incarnation])
+		}
+		return nil
 	})
+	f.lacksNames = err != nil || len(names) == 0
+	for _, name := range names {
+		f.groups[name], f.lacksNames = 0, f.lacksNames || name == ""
+	}
+	for _, m := range found.Members {
+		f.groups[m.Group] = m.Configuration.Group
+	}
 	return f
 }

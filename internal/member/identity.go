@@ -23,7 +23,7 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	switch {
 	case host.IsRepaired(cfg.Dir): // others may have its data
 		if !stored.HasData() {
-			m.formerFiles = m.host.FormerFilesOf(m.Name())
+			m.formerFiles = m.host.FormerFilesOf(m.Name(), m.tombstones)
 		}
 		return nil, nil
 	case m.hasLeftBefore() && !stored.HasData(): // the group runs without it

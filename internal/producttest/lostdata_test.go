@@ -1,6 +1,7 @@
 package producttest
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -74,6 +75,40 @@ func TestARepairedMemberHelpsToFoundOnlyOtherGroups(t *testing.T) {
 	})
 }
 
+func TestARepairKeepsNoNewGroupFromItsFounding(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(3)
+		values := openSum(t, processes...)
+		add(t, values[0], 987654321)
+		add(t, values[0], 1)
+		closeSums(t, values[0])
+		dir := processes[0].Options.Dir
+		segment := filepath.Join(dir, "0000000000000001.wal")
+		data, err := os.ReadFile(segment)
+		must(t, err)
+		must(t, os.WriteFile(segment, bytes.Replace(data, []byte("987"), []byte("789"), 1), 0o600))
+		aside, err := persist.Repair(dir, func(*persist.RepairPlan) bool { return true })
+		if must(t, err); aside == "" {
+			t.Fatal("the store is not damaged")
+		}
+		values[0] = reopenSum(t, processes[0])
+		add(t, values[0], 1)
+		found := func(name string) {
+			var all []*sumValue
+			for _, p := range processes {
+				all = append(all, closing(t)(raftactor.Open(p.System, name, p.Options, addUp)))
+			}
+			if total := add(t, all[0], 1); total != 1 {
+				t.Errorf("got the total %d in the new group %q, want 1", total, name)
+			}
+		}
+		found("new")
+		must(t, values[1].Delete(patient(t)))
+		time.Sleep(time.Second)
+		found("sum")
+	})
+}
+
 // The log of a recovered group begins with the members of its predecessor, which was deleted.
 func TestAMemberThatCatchesUpIgnoresTheTombstonesOfAPredecessor(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
@@ -103,30 +138,34 @@ func TestAMemberThatCatchesUpIgnoresTheTombstonesOfAPredecessor(t *testing.T) {
 	})
 }
 
-// The old copies start as often as their originals have, so they cannot notice their age.
+// The old copies do not notice their age, since the only member that knows it has no leader.
 func TestTheLastGoodMemberReportsAMajorityOfOldCopies(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		processes := w.Processes(3)
-		values := openSum(t, processes...)
-		closeSums(t, values...)
-		copies := []string{t.TempDir(), t.TempDir()}
-		for k, p := range processes {
-			if k < len(copies) {
-				must(t, os.CopyFS(copies[k], os.DirFS(p.Options.Dir)))
+	for _, laterStarts := range []int{1, 2} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			processes := w.Processes(3)
+			values := openSum(t, processes...)
+			closeSums(t, values...)
+			copies := []string{t.TempDir(), t.TempDir()}
+			for k, dir := range copies {
+				must(t, os.CopyFS(dir, os.DirFS(processes[k].Options.Dir)))
 			}
-			values[k] = reopenSum(t, p)
-		}
-		add(t, values[2], 20)
-		time.Sleep(3 * time.Second)
-		closeSums(t, values...)
-		for k, p := range processes[:2] {
-			must(t, os.RemoveAll(p.Options.Dir))
-			must(t, os.CopyFS(p.Options.Dir, os.DirFS(copies[k])))
-			values[k] = reopenSum(t, p)
-		}
-		add(t, values[0], 1)
-		last := reopenSum(t, processes[2])
-		time.Sleep(10 * time.Second)
-		expectProblemWith(t, last, raft.Problem_GROUP_CONFLICT, "keep the directory")
-	})
+			for range laterStarts {
+				for k, p := range processes {
+					values[k] = reopenSum(t, p)
+				}
+				add(t, values[2], 20)
+				time.Sleep(3 * time.Second)
+				closeSums(t, values...)
+			}
+			for k, p := range processes[:2] {
+				must(t, os.RemoveAll(p.Options.Dir))
+				must(t, os.CopyFS(p.Options.Dir, os.DirFS(copies[k])))
+				values[k] = reopenSum(t, p)
+			}
+			add(t, values[0], 1)
+			last := reopenSum(t, processes[2])
+			time.Sleep(10 * time.Second)
+			expectProblemWith(t, last, raft.Problem_GROUP_CONFLICT, "keep the directory")
+		})
+	}
 }
