@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -52,9 +53,23 @@ func (g *Group) backupMember(ctx context.Context) *actor.PID {
 	return g.entries[0]
 }
 
+// readyMember is backupMember, which it repeats while the chosen one is not ready: a fault may
+// show only later. Its patience grows, since all members may be slow.
+func (g *Group) readyMember(ctx context.Context) *actor.PID {
+	for patience := stalledMs * time.Millisecond; ; patience *= 2 {
+		member := g.backupMember(ctx)
+		limited, cancel := context.WithTimeout(ctx, patience)
+		_, err := g.client.Ready(limited, member)
+		cancel()
+		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
+			return member
+		}
+	}
+}
+
 // Backup writes a copy of the group's state, with all commands that were acknowledged before.
 func (g *Group) Backup(ctx context.Context, w io.Writer) error {
-	meta, state, err := g.client.OpenSnapshot(ctx, g.backupMember(ctx))
+	meta, state, err := g.client.OpenSnapshot(ctx, g.readyMember(ctx))
 	if err != nil {
 		return g.Explain(err)
 	}

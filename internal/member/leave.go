@@ -44,8 +44,8 @@ func (m *Member) Leave(ctx context.Context) error {
 	if !m.hasLeft.Load() {
 		err := m.Remove(ctx, uint64(m.id))
 		if err != nil && m.Failure() != nil {
-			return fmt.Errorf("raftactor: leaving: %w; call Remove at another member, close this "+
-				"one, and delete its data", m.Explain(err))
+			return fmt.Errorf("raftactor: leaving: %w; remove the cause, open the group again, "+
+				"and call Leave; meanwhile, another member can call Remove", m.Explain(err))
 		}
 		if err != nil {
 			return err

@@ -42,9 +42,8 @@ func TestABackupAtAMemberWhoseMachineHangsComesFromTheLeader(t *testing.T) {
 		w.setApplyTime(1, simtest.Forever)
 		add(w.T, w.values[0], 400_000)
 		add(w.T, w.values[0], 56_789)
-		time.Sleep(3 * time.Second)
 		var backup bytes.Buffer
-		must(w.T, w.values[1].Backup(timeout(w.T, time.Second), &backup))
+		must(w.T, w.values[1].Backup(timeout(w.T, 4*time.Second), &backup))
 		if !bytes.Contains(backup.Bytes(), []byte("456789")) {
 			w.Errorf("the backup lacks the sum 456789: %q", &backup)
 		}
