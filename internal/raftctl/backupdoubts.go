@@ -30,8 +30,8 @@ var doubts = []struct {
 	{
 		raft.Problem_GROUP_CONFLICT,
 		"may lack the newer commands of another group of the same name",
-		"raftctl status names the other members: back up their group, too, with only its " +
-			"addresses in --at, and keep all directories",
+		"raftctl status names the other members: keep all directories, and if their group has a " +
+			"leader, back it up, too, with only its addresses in --at",
 	},
 }
 

@@ -68,6 +68,29 @@ func (g *Group) unconfirmed() (ids []string) {
 	return ids
 }
 
+// describeSilence tells the members that do not answer this process from those that only the leader
+// misses.
+func (g *Group) describeSilence(silent []uint64) string {
+	var absent, cutOff, sentences []string
+	for _, id := range silent {
+		if g.Answers[id] == nil {
+			absent = append(absent, fmt.Sprint(id))
+		} else {
+			cutOff = append(cutOff, fmt.Sprint(id))
+		}
+	}
+	say := func(ids []string, ofOne, ofMany string) {
+		if len(ids) == 1 {
+			sentences = append(sentences, "Member "+ids[0]+ofOne)
+		} else if len(ids) > 1 {
+			sentences = append(sentences, "Members "+strings.Join(ids, " and ")+ofMany)
+		}
+	}
+	say(absent, " does not answer.", " do not answer.")
+	say(cutOff, " is up, but cut off from the leader.", " are up, but cut off from the leader.")
+	return strings.Join(sentences, " ")
+}
+
 // MayBeOutdated reports whether the verdict rests on contacts of the leader that this process could
 // not confirm. A later status of the leader decides.
 func (g *Group) MayBeOutdated() bool { return len(g.unconfirmed()) > 0 && g.Verdict().Works }

@@ -20,7 +20,7 @@ func (g *Group) CheckReady() error {
 	case len(g.failures()) > 0:
 		return errors.New(strings.ToLower(describeFailures(g.failures())))
 	case len(silent) > 0:
-		return fmt.Errorf("member %s does not answer", silent[0])
+		return errors.New(strings.ToLower(strings.TrimSuffix(g.describeSilence(silent[:1]), ".")))
 	case s != nil:
 		var kinds []string
 		for _, p := range s.Problems {

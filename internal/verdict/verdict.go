@@ -197,12 +197,12 @@ func (g *Group) isOutside() bool {
 
 // count returns the tally of the voters, those that do not count towards a majority now, and the
 // members that do not answer the leader or this process.
-func (g *Group) count() (tally raftstatus.Tally, lost []*raft.MemberInfo, silent []string) {
+func (g *Group) count() (tally raftstatus.Tally, lost []*raft.MemberInfo, silent []uint64) {
 	for _, m := range g.Best.Members {
 		s, fault := g.Answers[m.Id], g.FaultOf(m)
 		isCutOff := g.Leader != nil && m.Contact != raft.MemberInfo_REACHABLE
 		if s == nil || isCutOff && fault != raftstatus.DiskStalled {
-			silent = append(silent, fmt.Sprint(m.Id))
+			silent = append(silent, m.Id)
 		}
 		if !m.Voter {
 			continue
@@ -232,7 +232,7 @@ func tolerance(spare int, hasLost bool) string {
 
 // working returns the level of a group that works, and the reason.
 func (g *Group) working(
-	lost []*raft.MemberInfo, silent []string, problems []Problem,
+	lost []*raft.MemberInfo, silent []uint64, problems []Problem,
 ) (Level, string) {
 	switch members, failures, unconfirmed := len(g.Best.Members), g.failures(), g.unconfirmed(); {
 	case g.isOutside():
@@ -242,10 +242,8 @@ func (g *Group) working(
 	case len(unconfirmed) > 1 && len(unconfirmed) == len(silent):
 		return warning, fmt.Sprintf("Members %s do not answer this process, but the leader has "+
 			"noticed no loss.", strings.Join(unconfirmed, " and "))
-	case len(silent) == 1:
-		return warning, fmt.Sprintf("Member %s does not answer.", silent[0])
-	case len(silent) > 1:
-		return warning, fmt.Sprintf("Members %s do not answer.", strings.Join(silent, " and "))
+	case len(silent) > 0:
+		return warning, g.describeSilence(silent)
 	case len(lost) > 0 && g.FaultOf(lost[0]) == raftstatus.DiskFull:
 		return warning, fmt.Sprintf(makeRoom, fmt.Sprint(lost[0].Id))
 	case len(lost) > 0:
