@@ -51,7 +51,7 @@ func (c *storedGroupsCommand) Run(out *printer) error {
 	for _, name := range slices.Compact(names) {
 		out.line("%s", name)
 	}
-	former, err := rescue.FormerMembers(c.Dir)
+	former, _, err := rescue.FormerMembers(c.Dir, nil)
 	if err != nil {
 		out.note("groups may be missing, because of a repair: %v", err)
 	}

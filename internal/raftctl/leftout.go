@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/persist"
@@ -20,6 +21,8 @@ type traces struct {
 	survivors, empty []rescue.Survivor
 	// former are the members with entries in the former files of repairs, the newest first.
 	former []rescue.Survivor
+	// replaced are the former files with an earlier group of this name.
+	replaced []string
 	// hasLeft is true if a member has left the group, which may still run elsewhere.
 	hasLeft bool
 }
@@ -27,13 +30,17 @@ type traces struct {
 // Plans for groups without data.
 const (
 	deletedGroup = "skipped: the group was deleted"
-	leftGroup    = "skipped: the member has left; if the group is lost, too, restore a backup"
+	leftGroup    = "skipped: the member has left; if the group is lost, too, restore a backup " +
+		"with the --id of the process"
 )
+
+// replacedNote has a place for former files that a salvage does not read.
+const replacedNote = "%s is left out: it has an earlier group of this name"
 
 // takeInventory reads the traces in some stores, and in their directories.
 func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 	var dirs []string
-	var members []rescue.Survivor
+	var members, former, replaced []rescue.Survivor
 	for _, store := range stores {
 		dirs = append(dirs, store.Dir)
 		found, err := rescue.Members(store)
@@ -41,10 +48,11 @@ func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 			return nil, err
 		}
 		members = append(members, found...)
-	}
-	former, err := rescue.FormerMembers(dirs...)
-	if err != nil {
-		return nil, fmt.Errorf("reading the former files of a repair: %w", err)
+		kept, earlier, err := rescue.FormerMembers(store.Dir, found)
+		if err != nil {
+			return nil, fmt.Errorf("reading the former files of a repair: %w", err)
+		}
+		former, replaced = append(former, kept...), append(replaced, earlier...)
 	}
 	all := inventory{}
 	record := func(members []rescue.Survivor, add func(*traces, rescue.Survivor)) {
@@ -73,6 +81,11 @@ func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 			t.empty = append(t.empty, v)
 		}
 	})
+	for _, v := range replaced {
+		if !slices.Contains(dirs, v.Dir) { // the operator has not named it
+			all[v.Group].replaced = append(all[v.Group].replaced, v.Dir)
+		}
+	}
 	return all, nil
 }
 
@@ -91,12 +104,16 @@ func (all inventory) namesBesides(excluded ...string) []string {
 func (t *traces) checkLost() error {
 	switch {
 	case len(t.former) > 0:
-		v := t.former[0]
+		var dirs []string
+		for _, v := range t.former {
+			dirs = append(dirs, v.Dir)
+		}
 		return fmt.Errorf("its entries are only in the former files of a repair; salvage them: "+
-			"raftctl recover %s --group %s --into %s", v.Dir, v.Group, filepath.Dir(v.Dir))
+			"raftctl recover %s --group %s --into %s",
+			strings.Join(dirs, " "), t.former[0].Group, filepath.Dir(dirs[0]))
 	case len(t.empty) > 0 && !t.hasLeft:
 		return fmt.Errorf("%s has no entries of it: name the directory of another member, or "+
-			"restore a backup", t.empty[0].Dir)
+			"restore a backup with --id %d", t.empty[0].Dir, t.empty[0].ID)
 	}
 	return nil
 }
@@ -104,6 +121,11 @@ func (t *traces) checkLost() error {
 // hasOnlyLeft reports whether a group has no entries because its member has left. t may be nil.
 func (t *traces) hasOnlyLeft() bool {
 	return t != nil && t.hasLeft && len(t.survivors)+len(t.former) == 0
+}
+
+// isReplacedIn reports whether former files have an earlier group of this name. t may be nil.
+func (t *traces) isReplacedIn(dir string) bool {
+	return t != nil && slices.Contains(t.replaced, dir)
 }
 
 // skipped returns the plan for a group that has no survivors, and is not lost.

@@ -12,14 +12,17 @@ func (c *recoverCommand) salvage(out *printer, all inventory) error {
 	}
 	s := rescue.NewSalvage(c.Group)
 	defer s.Close()
-	dirs := rescue.WithFormerFiles(c.Dirs)
-	survivors := make([]rescue.Survivor, len(dirs))
-	for i, dir := range dirs {
+	var survivors []rescue.Survivor
+	for _, dir := range rescue.WithFormerFiles(c.Dirs) {
+		if all[c.Group].isReplacedIn(dir) {
+			out.line(replacedNote, dir)
+			continue
+		}
 		v, err := s.Read(dir)
 		if err != nil {
 			return err
 		}
-		survivors[i] = v
+		survivors = append(survivors, v)
 		out.line("%s: snapshot at %d, last intact entry %d", dir, v.Snapshot, v.Last)
 	}
 	if err := rescue.CheckGroupIDs(survivors); err != nil {

@@ -13,7 +13,8 @@ func (c *recoverCommand) salvageAll(out *printer, known inventory) error {
 	var all rescue.Salvages
 	defer all.Close()
 	for _, dir := range rescue.WithFormerFiles(c.Dirs) {
-		if err := all.Read(dir); err != nil {
+		isReplaced := func(group string) bool { return known[group].isReplacedIn(dir) }
+		if err := all.Read(dir, isReplaced); err != nil {
 			return err
 		}
 	}
@@ -63,6 +64,11 @@ func (c *recoverCommand) describeSalvages(
 				rescue.FirstID(all.Survivors(name)), log.Last)
 			if log.Newest > log.Last {
 				action += fmt.Sprintf("; %d to %d are LOST", log.Last+1, log.Newest)
+			}
+			if t := known[name]; t != nil {
+				for _, dir := range t.replaced {
+					action += "; " + fmt.Sprintf(replacedNote, dir)
+				}
 			}
 		}
 		table = append(table, []string{name, action})

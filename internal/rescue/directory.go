@@ -1,6 +1,7 @@
 package rescue
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -27,11 +28,15 @@ func WithFormerFiles(dirs []string) (all []string) {
 }
 
 // formerFiles returns the directories with the former files of a store, if it was repaired.
+// The latest one is the first.
 func formerFiles(dir string) []string {
 	if _, err := os.Stat(filepath.Join(dir, persist.RepairedFile)); err != nil {
 		return nil
 	}
 	former, _ := filepath.Glob(filepath.Join(Escape(dir), "old-*")) // the pattern is valid
+	slices.SortFunc(former, func(a, b string) int {
+		return cmp.Or(len(b)-len(a), strings.Compare(b, a))
+	})
 	return former
 }
 
@@ -43,7 +48,7 @@ func Escape(path string) string {
 // CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
 // store without entries of these groups.
 func CheckRoomFor(dir string, groups ...string) error {
-	if found, err := persist.Inspect(dir); err == nil && len(found.Members) > 0 {
+	if found, err := persist.Inspect(dir); err == nil && (found.OK() || len(found.Members) > 0) {
 		isOfGroup := func(m persist.MemberInfo) bool {
 			return slices.Contains(groups, m.Group) && HasEntries(m)
 		}

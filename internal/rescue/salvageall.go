@@ -21,8 +21,9 @@ type Salvages struct {
 	survivors map[string][]Survivor
 }
 
-// Read adds the intact data of all groups in a directory. It reads the log as often as for one.
-func (all *Salvages) Read(dir string) error {
+// Read adds the intact data of all groups in a directory, except the skipped ones. It reads the log
+// as often as for one.
+func (all *Salvages) Read(dir string, isSkipped func(group string) bool) error {
 	if all.salvages == nil {
 		all.salvages, all.survivors = map[string]*Salvage{}, map[string][]Survivor{}
 	}
@@ -31,7 +32,7 @@ func (all *Salvages) Read(dir string) error {
 		return err
 	}
 	found := map[string]*Survivor{}
-	for _, group := range groupsIn(dir, owners) {
+	for _, group := range slices.DeleteFunc(groupsIn(dir, owners), isSkipped) {
 		if all.salvages[group] == nil {
 			all.salvages[group] = NewSalvage(group)
 		}
@@ -42,6 +43,9 @@ func (all *Salvages) Read(dir string) error {
 		}
 	}
 	unnamed, err := owners.readLog(dir, func(group string) (*Salvage, *Survivor) {
+		if found[group] == nil {
+			return nil, nil
+		}
 		return all.salvages[group], found[group]
 	})
 	all.Unnamed += unnamed

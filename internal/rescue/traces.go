@@ -21,18 +21,31 @@ func Members(store *persist.Inspection) (members []Survivor, err error) {
 	return members, nil
 }
 
-// FormerMembers returns the members in the former files of repaired directories.
-func FormerMembers(dirs ...string) (all []Survivor, err error) {
-	for _, dir := range dirs {
-		for _, former := range formerFiles(dir) {
-			members, err := readMembers(former)
-			if err != nil {
-				return nil, err
+// FormerMembers returns the members in the former files of a repaired directory, which has the
+// current members now. The replaced ones are of an earlier group than the latest of that name in
+// the directory, for example because it was recovered since.
+func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, err error) {
+	latest := map[string]node.Configuration{}
+	for _, v := range current {
+		latest[v.Group] = v.Configuration
+	}
+	for _, former := range formerFiles(dir) {
+		members, err := readMembers(former)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, v := range members {
+			if latest[v.Group].Group == 0 {
+				latest[v.Group] = v.Configuration
 			}
-			all = append(all, members...)
+			if id := v.Configuration.Group; id == 0 || id == latest[v.Group].Group {
+				kept = append(kept, v)
+			} else {
+				replaced = append(replaced, v)
+			}
 		}
 	}
-	return all, nil
+	return kept, replaced, nil
 }
 
 // readMembers returns the members in a directory that may be damaged. A member has only its name,
