@@ -27,6 +27,7 @@ func TestStatusAndBackupReportAMajorityOfOldCopies(t *testing.T) {
 			must(t, os.CopyFS(dir, os.DirFS(all[k].Options.Dir)))
 		}
 		run()
+		run()
 		for k, dir := range copies {
 			all[k].Options.Dir = dir
 		}
