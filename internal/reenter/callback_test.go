@@ -3,6 +3,7 @@ package reenter
 import (
 	"log/slog"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -13,7 +14,7 @@ import (
 )
 
 func TestCallbacksHaveTheirMessagesAndTheOrderOfTheirOutcomes(t *testing.T) {
-	const count = 20 * sharersMax
+	const count = 100
 	ascending := slices.Sorted(slices.Values(rand.Perm(count)))
 	descending := slices.Clone(ascending)
 	slices.Reverse(descending)
@@ -37,9 +38,7 @@ func TestCallbacksHaveTheirMessagesAndTheOrderOfTheirOutcomes(t *testing.T) {
 // turns of the callbacks. After each burst of outcomes, their callbacks must have been called.
 func finishInOrder(t *testing.T, order []int, burst int, d actor.Dispatcher) (got []int) {
 	synctest.Test(t, func(t *testing.T) {
-		silent := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
-		system := actor.NewActorSystem(actor.WithLoggerFactory(silent))
-		defer system.Shutdown()
+		system := newSilentSystem(t)
 		var finishers []func(int, error)
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			if _, ok := ctx.Message().(int); !ok {
@@ -65,15 +64,104 @@ func finishInOrder(t *testing.T, order []int, burst int, d actor.Dispatcher) (go
 			}
 		}
 		synctest.Wait()
-		for _, bucket := range system.ProcessRegistry.LocalPIDs.LocalPIDs {
-			if i := slices.IndexFunc(bucket.Keys(), isFuture); i >= 0 {
-				t.Errorf("%s is left over", bucket.Keys()[i])
-			}
-		}
+		expectNoFuture(t, system)
 		_ = system.Root.StopFuture(pid).Wait()
-		time.Sleep(time.Minute) // for the throttle of dead letters
 	})
 	return got
+}
+
+func TestCallbacksInRandomOrderCostAConstantNumberOfAllocations(t *testing.T) {
+	const count, allocationsMax = 500, 20
+	synctest.Test(t, func(t *testing.T) {
+		system, called := newSilentSystem(t), 0
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(*actor.Started); !ok {
+				return
+			}
+			finishers := make([]func(int, error), count)
+			for i := range finishers {
+				finishers[i] = Callback(ctx, func(int, error) { called++ })
+			}
+			for _, i := range rand.Perm(count) {
+				finishers[i](i, nil)
+			}
+		}))
+		synctest.Wait()
+		runtime.ReadMemStats(&after)
+		each := (after.Mallocs - before.Mallocs) / count
+		if called != count || each > allocationsMax {
+			t.Errorf("got %d calls with %d allocations each, want %d with at most %d",
+				called, each, count, allocationsMax)
+		}
+		_ = system.Root.StopFuture(pid).Wait()
+	})
+}
+
+// An obedient actor calls the functions that it gets. It has a size, so each one has its address.
+type obedient struct{ _ byte }
+
+func (*obedient) Receive(ctx actor.Context) {
+	if f, ok := ctx.Message().(func(actor.Context)); ok {
+		f(ctx)
+	}
+}
+
+func TestAnOutcomeForAnEndedInstanceCallsNothingAndLeavesNoFuture(t *testing.T) {
+	props := actor.PropsFromProducer(func() actor.Actor { return new(obedient) },
+		actor.WithSupervisor(actor.NewAllForOneStrategy(1, time.Second, actor.DefaultDecider)))
+	fail := func(actor.Context) { panic("restart") }
+	for name, end := range map[string]func(root *actor.RootContext, own, sibling *actor.PID){
+		"stopped":   func(root *actor.RootContext, own, _ *actor.PID) { root.Stop(own) },
+		"restarted": func(root *actor.RootContext, own, _ *actor.PID) { root.Send(own, fail) },
+		"restarted with a sibling": func(root *actor.RootContext, _, sibling *actor.PID) {
+			root.Send(sibling, fail)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			system := newSilentSystem(t)
+			var own, sibling *actor.PID
+			var finish func(int, error)
+			parent := system.Root.Spawn(props)
+			system.Root.Send(parent, func(ctx actor.Context) {
+				own, sibling = ctx.Spawn(props), ctx.Spawn(props)
+				ctx.Send(own, func(ctx actor.Context) {
+					finish = Callback(ctx, func(int, error) { t.Errorf("%s: got a call", name) })
+				})
+			})
+			synctest.Wait()
+			end(system.Root, own, sibling)
+			synctest.Wait()
+			finish(0, nil)
+			synctest.Wait()
+			expectNoFuture(t, system)
+			_ = system.Root.StopFuture(parent).Wait()
+		})
+	}
+}
+
+// newSilentSystem returns an actor system for a test in fake time.
+func newSilentSystem(t *testing.T) *actor.ActorSystem {
+	silent := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
+	system := actor.NewActorSystem(actor.WithLoggerFactory(silent))
+	t.Cleanup(func() {
+		time.Sleep(time.Minute) // for the throttle of dead letters
+		system.Shutdown()
+	})
+	return system
+}
+
+func expectNoFuture(t *testing.T, system *actor.ActorSystem) {
+	t.Helper()
+	for _, bucket := range system.ProcessRegistry.LocalPIDs.LocalPIDs {
+		if bucket.IsEmpty() { // Keys starts a goroutine for each shard
+			continue
+		}
+		if i := slices.IndexFunc(bucket.Keys(), isFuture); i >= 0 {
+			t.Errorf("%s is left over", bucket.Keys()[i])
+		}
+	}
 }
 
 func isFuture(id string) bool { return strings.HasPrefix(id, "future") }

@@ -21,8 +21,7 @@ type Instance struct {
 	life    context.Context
 	end     context.CancelFunc
 
-	callbacks callbackQueue
-	run       run
+	run run
 }
 
 // Of returns the instance whose turn it is.
@@ -50,9 +49,12 @@ type continuation struct {
 // complete may run the turn on the caller's goroutine, depending on the actor's dispatcher.
 func (c continuation) complete() { c.process.Stop(c.pid) }
 
-func (i *Instance) await(then func()) continuation {
+func (i *Instance) await(then func()) continuation { return i.awaitFuture(i.whileAlive(then)) }
+
+// awaitFuture is await for a function that checks itself whether the instance lives.
+func (i *Instance) awaitFuture(turn func(any, error)) continuation {
 	future := actor.NewFuture(i.system, -1)
-	i.ctx.ReenterAfter(future, i.whileAlive(then))
+	i.ctx.ReenterAfter(future, turn)
 	process, _ := i.system.ProcessRegistry.GetLocal(future.PID().Id)
 	return continuation{future.PID(), process}
 }
