@@ -90,5 +90,6 @@ func (c Config) memberNames(ids []ID) string {
 // campaign at least twice in four election timeouts, so they contact it.
 func (f *founding) isDelayed() bool {
 	isEarly := f.clock < int64(4*f.cfg.ticks(f.cfg.ElectionTimeout))
-	return f.keeper != nil && f.keeper.DelaysFounding(isEarly) && f.node.Status().LastIndex == 1
+	return !f.hasData && f.keeper != nil && f.keeper.DelaysFounding(isEarly) &&
+		f.node.Status().LastIndex == 1
 }

@@ -14,6 +14,8 @@ const LevelTrace = slog.LevelDebug - 4
 // A Logger is a slog.Logger whose handler runs in a Queue. It is safe for concurrent use.
 type Logger struct {
 	*slog.Logger
+	// to is the handler behind the queue.
+	to    slog.Handler
 	queue Queue[slog.Record]
 }
 
@@ -22,7 +24,7 @@ type Logger struct {
 func NewLogger(
 	to slog.Handler, system *actor.ActorSystem, onDrop func(), goFunc func(func()),
 ) *Logger {
-	l := &Logger{queue: Queue[slog.Record]{
+	l := &Logger{to: to, queue: Queue[slog.Record]{
 		Deliver: func(r slog.Record) { _ = to.Handle(context.Background(), r) },
 		OnPanic: func(_ slog.Record, reason any) {
 			defer func() { _ = recover() }() // the actor system may have the same logger
@@ -59,7 +61,7 @@ func (l *Logger) ErrorForced(message string, err error) {
 }
 
 // IsTrace reports whether messages between members are logged.
-func (l *Logger) IsTrace() bool { return l.Enabled(context.Background(), LevelTrace) }
+func (l *Logger) IsTrace() bool { return l.to.Enabled(context.Background(), LevelTrace) }
 
 // Trace logs a message between members. Call IsTrace before.
 func (l *Logger) Trace(message string, args ...any) {
