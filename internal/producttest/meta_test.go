@@ -1,6 +1,7 @@
 package producttest
 
 import (
+	"encoding/json"
 	"errors"
 	"testing"
 	"time"
@@ -112,5 +113,31 @@ func TestMetaThatMembersWouldNotFillInIsRefused(t *testing.T) {
 		_, err = raftactor.Open(newSystem(t), "value", raftactor.Options{},
 			func(*int, union) (int, error) { return 0, nil })
 		expectError(t, err, "embed it in the command itself")
+	})
+}
+
+// A recordingCodec passes on what it has encoded.
+type recordingCodec chan string
+
+func (c recordingCodec) Marshal(v any) ([]byte, error) {
+	data, err := json.Marshal(v)
+	c <- string(data)
+	return data, err
+}
+
+func (recordingCodec) Unmarshal(data []byte, v any) error { return json.Unmarshal(data, v) }
+
+func TestTheMetaOfACallerIsNotEncoded(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		encoded := make(recordingCodec, 100)
+		v := openValue(t, raftactor.Options{Codec: encoded},
+			func(*int, *stamp) (int, error) { return 0, nil })
+		propose(t, v, &stamp{Meta: raftactor.Meta{Index: 1000}, Time: "noon"})
+		for len(encoded) > 0 {
+			if <-encoded == `{"Time":"noon"}` {
+				return
+			}
+		}
+		t.Error("the command was not encoded without its Meta")
 	})
 }

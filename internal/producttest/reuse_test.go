@@ -3,6 +3,7 @@ package producttest
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"testing"
 
@@ -99,5 +100,25 @@ func TestACodecMayKeepItsPointers(t *testing.T) {
 				t.Errorf("a decoded 7 has become %v", *number)
 			}
 		}
+	})
+}
+
+// A member that applies its log decodes commands back to back, and encodes none between them.
+func TestNoCommandFromTheLogHasAPartOfTheOneBefore(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		keep := func(all *[]sparse, s sparse) (int, error) { *all = append(*all, s); return 0, nil }
+		o := raftactor.Options{Dir: t.TempDir()}
+		var want []sparse
+		for n := range 10 { // a pool may drop a cell
+			want = append(want, sparse{[]int{n}, map[string]int{fmt.Sprint(n): n}, &n}, sparse{})
+		}
+		v := openValue(t, o, keep)
+		propose(t, v, want...)
+		must(t, v.Close(t.Context()))
+		must(t, openValue(t, o, keep).Read(t.Context(), func(got *[]sparse) {
+			if !reflect.DeepEqual(*got, want) {
+				t.Errorf("got %v, want %v", *got, want)
+			}
+		}))
 	})
 }

@@ -198,3 +198,17 @@ func TestSubmitWaitsForRoomAndCloseEndsAllProposals(t *testing.T) {
 		}
 	})
 }
+
+func TestAProposalHasTheFailureOfItsMember(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		v := closing(t)(raftactor.Open(system, "sum", raftactor.Options{},
+			func(*int, int) (int, error) { panic("poison") }))
+		v.Submit(patient(t), 1)
+		<-v.Done()
+		synctest.Wait() // while the member is stopping, an outcome may be unknown
+		_, err := v.Submit(patient(t), 1).Result()
+		if !errors.Is(err, raft.ErrNotApplied) || !errors.Is(err, v.Err()) {
+			t.Errorf("got %v, want ErrNotApplied and %v", err, v.Err())
+		}
+	})
+}
