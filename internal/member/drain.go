@@ -49,7 +49,6 @@ func (p *process) resume() {
 	p.isDrained.Store(false)
 	for _, m := range p.running() {
 		m.hasSteppedDown.Store(false)
-		m.failedHandover.Store(nil)
 		m.updateFitness()
 	}
 	p.balancer.wake()

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"time"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/parallel"
@@ -34,43 +35,6 @@ const (
 func (m *Member) StepDown(ctx context.Context) error {
 	m.hasSteppedDown.Store(true)
 	m.updateFitness()
-	err := m.handOver(ctx, &peers{}, onStepDown)
-	if errors.Is(err, errNoOtherVoter) {
-		return fmt.Errorf("raftactor: stepping down: %w", err)
-	}
-	return err
-}
-
-// handOverAll hands over the leaderships of members, and returns the errors of those that have not
-// gone to another member, also in an earlier call.
-func handOverAll(ctx context.Context, members []*Member, why occasion) (failures []error) {
-	var mu sync.Mutex // guards failures
-	var known peers
-	parallel.Each(len(members), transfersMax, func(k int) {
-		m := members[k]
-		if err := m.handOver(ctx, &known, why); err != nil {
-			m.failedHandover.Store(&err)
-		}
-		if failure := m.failedHandover.Load(); failure != nil && m.lacksSuccessor() {
-			mu.Lock()
-			defer mu.Unlock()
-			failures = append(failures, fmt.Errorf("group %q: %w", m.Name(), *failure))
-		} else {
-			m.failedHandover.CompareAndSwap(failure, nil)
-		}
-	})
-	return failures
-}
-
-// lacksSuccessor reports whether the member runs, and knows of no other leader. A transfer that
-// fails may depose it all the same. Then it may well win the next election.
-func (m *Member) lacksSuccessor() bool {
-	own := m.ownStatus()
-	return m.Running().Err() == nil && own != nil && (own.Leader == 0 || own.Leader == own.Id)
-}
-
-// handOver transfers the leadership to another voter, if this member leads.
-func (m *Member) handOver(ctx context.Context, known *peers, why occasion) error {
 	own := m.ownStatus() // which needs no time, so that an ended ctx fails for leaders only
 	if own == nil {
 		_, err := m.Status(ctx)
@@ -79,6 +43,64 @@ func (m *Member) handOver(ctx context.Context, known *peers, why occasion) error
 	if own.Role != raft.Status_LEADER {
 		return nil
 	}
+	err := m.handOver(ctx, &peers{}, own, onStepDown)
+	if errors.Is(err, errNoOtherVoter) {
+		return fmt.Errorf("raftactor: stepping down: %w", err)
+	}
+	return err
+}
+
+// handOverAll hands over the leaderships of members, and returns an error for each that has not
+// gone to another member.
+func handOverAll(ctx context.Context, members []*Member, why occasion) (failures []error) {
+	var mu sync.Mutex // guards failures
+	var known peers
+	parallel.Each(len(members), transfersMax, func(k int) {
+		m := members[k]
+		err := errUndecided
+		if own := m.ownStatus(); own.GetRole() == raft.Status_LEADER {
+			err = m.handOver(ctx, &known, own, why)
+		}
+		switch own := m.ownStatus(); {
+		case err == nil || m.Running().Err() != nil || own == nil:
+		case own.Role == raft.Status_LEADER || m.awaitsSuccessor(ctx, &known, own):
+			mu.Lock()
+			defer mu.Unlock()
+			failures = append(failures, fmt.Errorf("group %q: %w", m.Name(), err))
+		}
+	})
+	return failures
+}
+
+var errUndecided = errors.New("the election of its next leader is not decided")
+
+// electionTimeMax is the time that an election may take on slow disks.
+const electionTimeMax = 30 * time.Second
+
+// awaitsSuccessor reports whether the member has just lost its leadership, and may well win the
+// election that follows. A transfer that fails may depose a leader all the same.
+func (m *Member) awaitsSuccessor(ctx context.Context, known *peers, own *raft.Status) bool {
+	if own.Leader != 0 || !raftstatus.Member(own, own.Id).GetVoter() ||
+		!m.leadership.isRecent(electionTimeMax) {
+		return false
+	}
+	voters, missing := raftstatus.Voters(own), 0
+	for _, info := range voters {
+		if info.Id == own.Id || info.Address == "" {
+			continue
+		}
+		voter := raft.Member{ID: raft.ID(info.Id), Address: info.Address}
+		_, err := known.status(ctx, m, voter)
+		isSilent := errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
+		if isSilent || errors.Is(err, raft.ErrUnreachable) {
+			missing++
+		}
+	}
+	return 2*missing < len(voters) // otherwise there is no election
+}
+
+// handOver transfers the leadership of a member with a status to another voter.
+func (m *Member) handOver(ctx context.Context, known *peers, own *raft.Status, why occasion) error {
 	successors, err := m.successors(ctx, known, own, why)
 	for _, id := range successors {
 		err = m.Client().TransferLeadershipFor(ctx, id, raft.TransferLeadership_YIELD)

@@ -3,8 +3,10 @@ package member
 import (
 	"context"
 	"sync"
+	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/node"
 )
 
 // A leadership follows the terms in which the member leads. It is safe for concurrent use.
@@ -19,13 +21,29 @@ type leadership struct {
 	term    raft.Term
 	// begun is closed when the member begins to lead. It is nil while no caller waits.
 	begun chan struct{}
+	// deposedAt is the end of the member's last leadership, or zero once another member leads.
+	deposedAt time.Time
 }
+
+// isRecent reports whether the member is the last known leader, and has led within some time.
+func (l *leadership) isRecent(within time.Duration) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.isLeading() || time.Since(l.deposedAt) < within
+}
+
+// isLeading is called with mu held.
+func (l *leadership) isLeading() bool { return l.leading != nil && l.leading.Err() == nil }
 
 func (l *leadership) update(running context.Context, e *raft.LeaderChanged) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.leading != nil {
+	if l.isLeading() {
+		l.deposedAt = time.Now()
 		l.end()
+	}
+	if e.Leader != node.None {
+		l.deposedAt = time.Time{}
 	}
 	if e.Leader != e.Member {
 		return
@@ -42,7 +60,7 @@ func (l *leadership) update(running context.Context, e *raft.LeaderChanged) {
 func (l *leadership) current() (context.Context, raft.Term, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.leading != nil && l.leading.Err() == nil {
+	if l.isLeading() {
 		return l.leading, l.term, nil
 	}
 	if l.begun == nil {

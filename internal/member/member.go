@@ -55,8 +55,6 @@ type Member struct {
 	// placed it, or because of its priority.
 	refusedTerm    atomic.Uint64
 	hasSteppedDown atomic.Bool
-	// failedHandover is the last error of a drain, until that finds another leader, or ends.
-	failedHandover atomic.Pointer[error]
 	// doubtsDisk is that of the last [keeper.FitnessChanged].
 	doubtsDisk atomic.Bool
 }

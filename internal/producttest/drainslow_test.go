@@ -58,3 +58,26 @@ func TestADrainSucceedsOnlyWhenAnotherMemberLeads(t *testing.T) {
 		}
 	})
 }
+
+func TestADrainWaitsForTheElectionOfAnotherHandover(t *testing.T) {
+	withTrio(t, [3]int{1, raftactor.NeverLeads, 0}, func(w *trio) {
+		w.processes[2].Disk.SetSyncTime(1500 * time.Millisecond)
+		add(w.T, w.values[0], 1)
+		time.Sleep(8 * time.Second)
+		if w.values[0].StepDown(timeout(w.T, time.Second)) == nil || w.status(0).Leader != 0 {
+			w.Fatal("the handover has left no election in progress")
+		}
+		err := raftactor.Drain(timeout(w.T, 100*time.Millisecond), w.processes[0].System)
+		expectError(w.T, err, "is not decided")
+	})
+}
+
+func TestADrainSucceedsWithoutAMajority(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.kill(1)
+		w.kill(2)
+		_ = raftactor.Drain(timeout(w.T, 100*time.Millisecond), w.processes[0].System)
+		time.Sleep(2 * time.Second)
+		must(w.T, raftactor.Drain(timeout(w.T, 100*time.Millisecond), w.processes[0].System))
+	})
+}
