@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"example.com/raftactor/internal/tombstone"
@@ -26,7 +27,8 @@ func (h *Host) FormerFilesOf(group string, deleted tombstone.List) string {
 	}
 	for _, former := range h.formerStores() {
 		id, isNamed := former.groups[group]
-		mayHave := isNamed && !deleted.IsDeleted(id, 0) || !isNamed && former.lacksNames
+		isDeleted := deleted.IsDeleted(id, 0) || deleted.HasSuccessorOf(id)
+		mayHave := former.lacksNames || isNamed && !isDeleted
 		if _, err := os.Stat(former.dir); err == nil && mayHave {
 			return former.dir
 		}
@@ -37,7 +39,7 @@ func (h *Host) FormerFilesOf(group string, deleted tombstone.List) string {
 // A formerStore is what a store was before a repair.
 type formerStore struct {
 	dir string
-	// groups has the ids by name. An id is zero if it is damaged.
+	// groups has the ids by name. An id is zero if it is damaged, or if the name has had several.
 	groups map[string]node.GroupID
 	// lacksNames: the damage may hide further groups.
 	lacksNames bool
@@ -68,12 +70,21 @@ func readFormerStore(dir string) formerStore {
 		}
 		return nil
 	})
-	f.lacksNames = err != nil || len(names) == 0
+	isOrphan := func(s persist.SnapshotInfo) bool { return s.Member == nil }
+	isHeader := func(d *persist.DamageError) bool {
+		return d.Offset == 0 && filepath.Ext(d.File) != ".snap"
+	}
+	f.lacksNames = err != nil || len(names) == 0 || len(found.Unreadable) > 0 ||
+		slices.ContainsFunc(found.Snapshots, isOrphan) || slices.ContainsFunc(found.Damage, isHeader)
+	members := map[string]int{}
 	for _, name := range names {
+		members[name]++
 		f.groups[name], f.lacksNames = 0, f.lacksNames || name == ""
 	}
 	for _, m := range found.Members {
-		f.groups[m.Group] = m.Configuration.Group
+		if f.groups[m.Group] = 0; members[m.Group] == 1 {
+			f.groups[m.Group] = m.Configuration.Group
+		}
 	}
 	return f
 }

@@ -75,6 +75,62 @@ func TestARepairedMemberHelpsToFoundOnlyOtherGroups(t *testing.T) {
 	})
 }
 
+// damage changes the first occurrence of a text in the newest segment, and repairs the store.
+func damage(t *testing.T, dir, text string) {
+	t.Helper()
+	segments, err := filepath.Glob(filepath.Join(dir, "*.wal"))
+	must(t, err)
+	newest := segments[len(segments)-1]
+	data, err := os.ReadFile(newest)
+	must(t, err)
+	data[bytes.Index(data, []byte(text))]++
+	must(t, os.WriteFile(newest, data, 0o600))
+	aside, err := persist.Repair(dir, func(*persist.RepairPlan) bool { return true })
+	if must(t, err); aside == "" {
+		t.Fatal("the store is not damaged")
+	}
+}
+
+func TestARepairHoldsUpTheGroupsThatItsDamageHides(t *testing.T) {
+	for name, text := range map[string]string{"the header": "", "before a deletion": "987"} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				processes := w.Processes(3)
+				others := make([]*sumValue, len(processes))
+				openOthers := func() {
+					for k, p := range processes {
+						others[k] = closing(t)(raftactor.Open(p.System, "other", p.Options, addUp))
+					}
+					add(t, others[0], 0)
+				}
+				openOthers()
+				if text == "" { // only the next segment will name the group
+					closeSums(t, others...)
+					openOthers()
+				} else { // the same segment has a deleted group of this name
+					deleted := openSum(t, processes...)[0]
+					add(t, deleted, 987654321)
+					must(t, deleted.Delete(patient(t)))
+					time.Sleep(time.Second)
+				}
+				values := openSum(t, processes...)
+				add(t, values[0], 7)
+				closeSums(t, append(values, others...)...)
+				damage(t, processes[0].Options.Dir, text)
+				for k, p := range processes {
+					if k > 0 {
+						must(t, os.RemoveAll(p.Options.Dir))
+					}
+					values[k] = reopenSum(t, p)
+				}
+				if total, err := values[1].Propose(timeout(t, 20*time.Second), 1); err == nil {
+					t.Errorf("a new group has the total %d, and the former files have 7", total)
+				}
+			})
+		})
+	}
+}
+
 func TestARepairKeepsNoNewGroupFromItsFounding(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		processes := w.Processes(3)
@@ -82,15 +138,7 @@ func TestARepairKeepsNoNewGroupFromItsFounding(t *testing.T) {
 		add(t, values[0], 987654321)
 		add(t, values[0], 1)
 		closeSums(t, values[0])
-		dir := processes[0].Options.Dir
-		segment := filepath.Join(dir, "0000000000000001.wal")
-		data, err := os.ReadFile(segment)
-		must(t, err)
-		must(t, os.WriteFile(segment, bytes.Replace(data, []byte("987"), []byte("789"), 1), 0o600))
-		aside, err := persist.Repair(dir, func(*persist.RepairPlan) bool { return true })
-		if must(t, err); aside == "" {
-			t.Fatal("the store is not damaged")
-		}
+		damage(t, processes[0].Options.Dir, "987")
 		values[0] = reopenSum(t, processes[0])
 		add(t, values[0], 1)
 		found := func(name string) {

@@ -82,6 +82,9 @@ func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 		}
 	})
 	for _, v := range replaced {
+		if all[v.Group] == nil { // the later group is deleted
+			all[v.Group] = &traces{}
+		}
 		if !slices.Contains(dirs, v.Dir) { // the operator has not named it
 			all[v.Group].replaced = append(all[v.Group].replaced, v.Dir)
 		}
