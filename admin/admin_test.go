@@ -410,12 +410,12 @@ func TestTheBackupButtonWorksOnPlainHTTP(t *testing.T) {
 	})
 }
 
-// A diverged group has a member with another state than the others.
+// In a diverged group, only the other members know of the difference.
 type diverged struct{ admin.Group }
 
-func (g diverged) Status(ctx context.Context) (*raft.Status, error) {
-	status, err := g.Group.Status(ctx)
-	if err == nil {
+func (g diverged) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	status, err := g.Group.MemberStatus(ctx, id)
+	if err == nil && id != 1 {
 		status.Problems = append(status.Problems, &raft.Problem{Kind: raft.Problem_DIVERGED})
 	}
 	return status, err

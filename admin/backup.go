@@ -3,11 +3,12 @@ package admin
 import (
 	"mime"
 	"net/http"
+	"slices"
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/printable"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -27,8 +28,11 @@ func backup(w http.ResponseWriter, r *http.Request, g Group) {
 		http.Error(w, printable.Text(err.Error()), http.StatusServiceUnavailable)
 		return
 	}
+	// The copy may come from another member, and only one of them may know of a conflict.
+	problems := surveyFrom(r.Context(), g, status, new(group.Silence)).Verdict().Problems
 	for _, doubt := range []raft.Problem_Kind{raft.Problem_DIVERGED, raft.Problem_GROUP_CONFLICT} {
-		if raftstatus.Has(status, doubt) {
+		isDoubt := func(p verdict.Problem) bool { return p.Kind == doubt.String() }
+		if slices.ContainsFunc(problems, isDoubt) {
 			w.Header().Add("Raftactor-Problem", doubt.String())
 		}
 	}

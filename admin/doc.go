@@ -18,7 +18,7 @@
 //	POST   /snapshot have the member in this process save a snapshot
 //	POST   /backup   download all data, for raftctl restore
 //
-// A backup has the state of one member. If that reports DIVERGED or GROUP_CONFLICT, others may have
+// A backup has the state of one member. If any reports DIVERGED or GROUP_CONFLICT, others may have
 // another state, and the reply names the problem in the header Raftactor-Problem.
 //
 // Parameters are in the URL; a request with a body is rejected. With several groups, the parameter

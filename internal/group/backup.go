@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -53,25 +54,39 @@ func (g *Group) backupMember(ctx context.Context) *actor.PID {
 	return g.entries[0]
 }
 
-// readyMember is backupMember, which it repeats while the chosen one is not ready: a fault may
-// show only later. Its patience grows, since all members may be slow.
-func (g *Group) readyMember(ctx context.Context) *actor.PID {
-	for patience := stalledMs * time.Millisecond; ; patience *= 2 {
-		member := g.backupMember(ctx)
-		limited, cancel := context.WithTimeout(ctx, patience)
-		_, err := g.client.Ready(limited, member)
-		cancel()
-		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
-			return member
-		}
-	}
-}
-
 // Backup writes a copy of the group's state, with all commands that were acknowledged before.
 func (g *Group) Backup(ctx context.Context, w io.Writer) error {
-	meta, state, err := g.client.OpenSnapshot(ctx, g.readyMember(ctx))
+	member := g.backupMember(ctx)
+	first, abandon := context.WithCancel(ctx)
+	defer abandon()
+	// chosen is set once: by the reply of the first member, or by its replacement.
+	var chosen atomic.Pointer[actor.PID]
+	go func() {
+		other := g.replacement(first, member)
+		if other != nil && chosen.CompareAndSwap(nil, other) {
+			abandon()
+		}
+	}()
+	meta, state, err := g.client.OpenSnapshot(first, member)
+	if !chosen.CompareAndSwap(nil, member) {
+		meta, state, err = g.client.OpenSnapshot(ctx, chosen.Load())
+	}
 	if err != nil {
 		return g.Explain(err)
 	}
 	return persist.WriteBackup(w, g.cfg.Name, meta, state)
+}
+
+// replacement returns a better member for a backup if this one is not ready soon, or nil. A fault
+// shows in its status only after a second.
+func (g *Group) replacement(ctx context.Context, member *actor.PID) *actor.PID {
+	limited, cancel := context.WithTimeout(ctx, 3*stalledMs*time.Millisecond/2)
+	defer cancel()
+	if _, err := g.client.Ready(limited, member); err == nil || ctx.Err() != nil {
+		return nil
+	}
+	if other := g.backupMember(ctx); ctx.Err() == nil && !other.Equal(member) {
+		return other
+	}
+	return nil
 }
