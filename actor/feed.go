@@ -33,8 +33,8 @@ type applierFeed struct {
 	// restoreIndex is the index of the newest snapshot that the machine must restore. The applier
 	// reads it.
 	restoreIndex atomic.Uint64
-	// isLeader is for the applier, too.
-	isLeader atomic.Bool
+	// isLeader and isSnapshotAwaited are for the applier, too.
+	isLeader, isSnapshotAwaited atomic.Bool
 	// hasRestore reports that the work restores a snapshot. Such work waits for the sync heldSeq:
 	// after a crash, a durable machine must not be ahead of the log.
 	hasRestore bool
@@ -60,6 +60,7 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
 			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
 			LastIndex: lastIndex, History: f.history, ChildProps: f.cfg.criticalChildProps,
+			IsSnapshotAwaited: &f.isSnapshotAwaited,
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)

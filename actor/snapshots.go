@@ -23,6 +23,8 @@ type ownSnapshots struct {
 
 	// requests wait for a snapshot that covers their index.
 	requests []*request.Request
+	// isAwaited tells the writer of a snapshot whether there are requests.
+	isAwaited *atomic.Bool
 	// toCover is an index that needs a snapshot although no request waits for one, or zero.
 	toCover Index
 	// owedAt is the index from which on a snapshot is to be taken out of turn, or zero.
@@ -66,6 +68,7 @@ func (s *ownSnapshots) serveSnapshotRequests() {
 		}
 		return c.Answered.Load()
 	})
+	s.isAwaited.Store(len(s.requests) > 0)
 	if len(s.requests) > 0 || saved < s.toCover {
 		s.step(&node.RequestSnapshot{})
 	}
@@ -122,6 +125,7 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 		c.Reject(s.system, rejected)
 	}
 	s.requests = nil
+	s.isAwaited.Store(false)
 }
 
 func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {

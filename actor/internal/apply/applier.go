@@ -44,6 +44,8 @@ type Config struct {
 	Skips *Skips
 	// IsLeader reports whether the member leads. Written by the raft actor.
 	IsLeader *atomic.Bool
+	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
+	IsSnapshotAwaited *atomic.Bool
 	// LastIndex is the last index of the log at the member's start.
 	LastIndex node.Index
 	// History is for a machine that reads it.

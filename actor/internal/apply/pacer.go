@@ -17,6 +17,8 @@ const (
 // A pacer makes a snapshot leave room for commands. All members take theirs at the same index, and
 // each would otherwise keep a CPU busy for seconds. Without commands, there are no pauses.
 type pacer struct {
+	// isAwaited: a request waits for the snapshot, and may have a timeout. Then there are none.
+	isAwaited *atomic.Bool
 	// applied is the index of the machine, and seen its value at the start of the present slice.
 	applied *atomic.Uint64
 	seen    uint64
@@ -25,8 +27,8 @@ type pacer struct {
 	resumed time.Time
 }
 
-func newPacer(applied *atomic.Uint64) pacer {
-	return pacer{applied: applied, seen: applied.Load(), resumed: time.Now()}
+func newPacer(applied *atomic.Uint64, isAwaited *atomic.Bool) pacer {
+	return pacer{isAwaited: isAwaited, applied: applied, seen: applied.Load(), resumed: time.Now()}
 }
 
 // pause follows a piece of the machine's work. It sleeps if that ends a slice in which, or in whose
@@ -35,7 +37,7 @@ func (p *pacer) pause() {
 	if p.worked += time.Since(p.resumed); p.worked < workSlice {
 		return
 	}
-	if applied := p.applied.Load(); applied != p.seen {
+	if applied := p.applied.Load(); applied != p.seen && !p.isAwaited.Load() {
 		p.seen = applied
 		time.Sleep(min(pauseFactor*p.worked, pauseMax))
 	}

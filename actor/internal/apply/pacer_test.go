@@ -21,18 +21,23 @@ func TestASnapshotPausesOnlyBesideCommands(t *testing.T) {
 	for name, c := range map[string]struct {
 		work, disk time.Duration
 		commands   uint64 // for each piece
+		isAwaited  bool
 		wantPauses time.Duration
 	}{
 		"no commands":  {work: ms},
 		"commands":     {work: ms, commands: 1, wantPauses: pieces * pauseFactor * ms},
 		"short pieces": {work: ms / 10, commands: 1, wantPauses: pieces * pauseFactor * ms / 10},
 		"long pieces":  {work: time.Second, commands: 1, wantPauses: pieces * pauseMax},
+		"a request":    {work: ms, commands: 1, isAwaited: true},
 		"a slow disk":  {disk: time.Second, commands: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var applied atomic.Uint64
+			var isAwaited atomic.Bool
+			isAwaited.Store(c.isAwaited)
 			w := &errorRecordingWriter{
-				to: slowDisk{c.disk}, isStopping: new(atomic.Bool), pacer: newPacer(&applied),
+				to: slowDisk{c.disk}, isStopping: new(atomic.Bool),
+				pacer: newPacer(&applied, &isAwaited),
 			}
 			start := time.Now()
 			for range pieces {

@@ -46,7 +46,8 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	header := session.EncodeHeader(a.sessions)
 	writer := &snapshotWriterActor{
 		storage: a.Storage, member: a.Member, meta: meta,
-		header: header, view: view, isStopping: &a.isStopping, applied: &a.Hub.Applied,
+		header: header, view: view, isStopping: &a.isStopping,
+		pacer: newPacer(&a.Hub.Applied, a.IsSnapshotAwaited),
 	}
 	ctx.Spawn(a.ChildProps(a.Member, func() actor.Actor { return writer }))
 	return nil

@@ -24,8 +24,7 @@ type snapshotWriterActor struct {
 	view    machine.View
 	// isStopping: the member stops, so the snapshot is not needed.
 	isStopping *atomic.Bool
-	// applied is the index of the machine, which goes on meanwhile.
-	applied *atomic.Uint64
+	pacer      pacer
 }
 
 func (s *snapshotWriterActor) Receive(ctx actor.Context) {
@@ -47,7 +46,7 @@ func (s *snapshotWriterActor) write() (handle any, bytes int64, err error) {
 		return nil, 0, fmt.Errorf("raft: creating the snapshot at %d: %w", s.meta.Index, err)
 	}
 	defer writer.Abort()
-	written := &errorRecordingWriter{to: writer, isStopping: s.isStopping, pacer: newPacer(s.applied)}
+	written := &errorRecordingWriter{to: writer, isStopping: s.isStopping, pacer: s.pacer}
 	err = CallMachine("WriteTo", func() error {
 		if _, err := written.Write(s.header); err != nil {
 			return err
