@@ -12,6 +12,9 @@ import (
 // one can stop without an election. Its members keep voting and serving, and ask for no
 // leadership until [Resume] or a restart, also after an error. They pass on one that they get all
 // the same, as soon as another member is fit.
+//
+// If a member has lost its leadership in the last 30 s, Drain waits for the next leader, unless no
+// majority of the voters replies within 3 s.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return member.Drain(ctx, system)
 }

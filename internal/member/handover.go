@@ -8,7 +8,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/parallel"
@@ -61,9 +64,7 @@ func handOverAll(ctx context.Context, members []*Member, why occasion) (failures
 		if own := m.ownStatus(); own.GetRole() == raft.Status_LEADER {
 			err = m.handOver(ctx, &known, own, why)
 		}
-		switch own := m.ownStatus(); {
-		case err == nil || m.Running().Err() != nil || own == nil:
-		case own.Role == raft.Status_LEADER || m.awaitsSuccessor(ctx, &known, own):
+		if err != nil && m.mayStayLeader(ctx) {
 			mu.Lock()
 			defer mu.Unlock()
 			failures = append(failures, fmt.Errorf("group %q: %w", m.Name(), err))
@@ -74,29 +75,41 @@ func handOverAll(ctx context.Context, members []*Member, why occasion) (failures
 
 var errUndecided = errors.New("the election of its next leader is not decided")
 
-// electionTimeMax is the time that an election may take on slow disks.
-const electionTimeMax = 30 * time.Second
+const (
+	// electionTimeMax is the time that an election may take on slow disks.
+	electionTimeMax = 30 * time.Second
+	// voterPatience is the silence after which a voter cannot take part in an election.
+	voterPatience = 3 * time.Second
+)
 
-// awaitsSuccessor reports whether the member has just lost its leadership, and may well win the
-// election that follows. A transfer that fails may depose a leader all the same.
-func (m *Member) awaitsSuccessor(ctx context.Context, known *peers, own *raft.Status) bool {
-	if own.Leader != 0 || !raftstatus.Member(own, own.Id).GetVoter() ||
-		!m.leadership.isRecent(electionTimeMax) {
-		return false
-	}
-	voters, missing := raftstatus.Voters(own), 0
-	for _, info := range voters {
-		if info.Id == own.Id || info.Address == "" {
-			continue
-		}
-		voter := raft.Member{ID: raft.ID(info.Id), Address: info.Address}
-		_, err := known.status(ctx, m, voter)
-		isSilent := errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
-		if isSilent || errors.Is(err, raft.ErrUnreachable) {
-			missing++
+// mayStayLeader reports whether the member leads, or has just lost its leadership and may well win
+// the election that follows. A transfer that fails may depose a leader all the same.
+func (m *Member) mayStayLeader(ctx context.Context) bool {
+	own := m.ownStatus()
+	if own.GetLeader() == 0 && raftstatus.Member(own, uint64(m.id)).GetVoter() &&
+		m.leadership.isRecent(electionTimeMax) {
+		hasMajority := m.mayHaveMajority(ctx, raftstatus.Voters(own))
+		if own = m.ownStatus(); own != nil && own.Leader == 0 && hasMajority {
+			return true
 		}
 	}
-	return 2*missing < len(voters) // otherwise there is no election
+	return own.GetRole() == raft.Status_LEADER && m.Running().Err() == nil
+}
+
+// mayHaveMajority reports whether most voters run. If ctx ends before they reply, they may.
+func (m *Member) mayHaveMajority(ctx context.Context, voters []*raft.MemberInfo) bool {
+	limited, cancel := context.WithTimeout(raftstatus.Brief(ctx), voterPatience)
+	defer cancel()
+	var missing atomic.Int64
+	parallel.Each(len(voters), len(voters), func(k int) {
+		if v := voters[k]; raft.ID(v.Id) != m.id && v.Address != "" {
+			pid := actor.NewPID(v.Address, raft.Name(m.Name(), raft.ID(v.Id)))
+			if _, err := m.Client().Status(limited, pid); err != nil && ctx.Err() == nil {
+				missing.Add(1)
+			}
+		}
+	})
+	return 2*int(missing.Load()) < len(voters)
 }
 
 // handOver transfers the leadership of a member with a status to another voter.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/node"
 )
 
 // A leadership follows the terms in which the member leads. It is safe for concurrent use.
@@ -21,11 +20,11 @@ type leadership struct {
 	term    raft.Term
 	// begun is closed when the member begins to lead. It is nil while no caller waits.
 	begun chan struct{}
-	// deposedAt is the end of the member's last leadership, or zero once another member leads.
+	// deposedAt is the end of the member's last leadership, or zero.
 	deposedAt time.Time
 }
 
-// isRecent reports whether the member is the last known leader, and has led within some time.
+// isRecent reports whether the member leads, or has led within some time.
 func (l *leadership) isRecent(within time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -41,9 +40,6 @@ func (l *leadership) update(running context.Context, e *raft.LeaderChanged) {
 	if l.isLeading() {
 		l.deposedAt = time.Now()
 		l.end()
-	}
-	if e.Leader != node.None {
-		l.deposedAt = time.Time{}
 	}
 	if e.Leader != e.Member {
 		return

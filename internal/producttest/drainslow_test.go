@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/simtest"
 )
 
 // A voter with a slow disk loses the election of a transfer, or stalls and gives way again.
@@ -73,11 +74,37 @@ func TestADrainWaitsForTheElectionOfAnotherHandover(t *testing.T) {
 }
 
 func TestADrainSucceedsWithoutAMajority(t *testing.T) {
-	withTrio(t, [3]int{}, func(w *trio) {
-		w.kill(1)
-		w.kill(2)
-		_ = raftactor.Drain(timeout(w.T, 100*time.Millisecond), w.processes[0].System)
-		time.Sleep(2 * time.Second)
-		must(w.T, raftactor.Drain(timeout(w.T, 100*time.Millisecond), w.processes[0].System))
+	for _, lose := range []func(*trio, int){
+		(*trio).kill,
+		func(w *trio, k int) { w.processes[k].Silence() },
+		func(w *trio, k int) { // its process goes on
+			p := w.processes[k]
+			closing(w.T)(raftactor.Open(p.System, "other", p.Options, addUp))
+			must(w.T, w.values[k].Close(patient(w.T)))
+		},
+	} {
+		withTrio(t, [3]int{}, func(w *trio) {
+			lose(w, 1)
+			lose(w, 2)
+			_ = raftactor.Drain(timeout(w.T, 100*time.Millisecond), w.processes[0].System)
+			time.Sleep(8 * time.Second)
+			must(w.T, raftactor.Drain(timeout(w.T, 4*time.Second), w.processes[0].System))
+		})
+	}
+}
+
+func TestADrainWaitsForAnElectionOnSlowLinks(t *testing.T) {
+	withTrio(t, [3]int{1, raftactor.NeverLeads, 0}, func(w *trio) {
+		w.processes[2].Disk.SetSyncTime(1500 * time.Millisecond)
+		add(w.T, w.values[0], 1)
+		time.Sleep(8 * time.Second)
+		_ = w.values[0].StepDown(timeout(w.T, time.Second))
+		for _, p := range w.processes[1:] {
+			p.SetLink(simtest.Link{Delay: 600 * time.Millisecond})
+		}
+		err := raftactor.Drain(timeout(w.T, 5*time.Second), w.processes[0].System)
+		if leader := w.status(0).Leader; err == nil && leader != 3 {
+			w.Errorf("the drain has succeeded, and the leader is %d", leader)
+		}
 	})
 }
