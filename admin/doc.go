@@ -19,7 +19,8 @@
 //	POST   /backup   download all data, for raftctl restore
 //
 // A backup has the state of one member. If any reports DIVERGED or GROUP_CONFLICT, others may have
-// another state, and the reply names the problem in the header Raftactor-Problem.
+// another state, and the reply names the problem in the header Raftactor-Problem. The question
+// delays a backup by up to two seconds while a member is silent.
 //
 // Parameters are in the URL; a request with a body is rejected. With several groups, the parameter
 // group is required, except that probes without it cover all. These fail only for what a

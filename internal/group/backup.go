@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
@@ -61,14 +62,15 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 	defer abandon()
 	// chosen is set once: by the reply of the first member, or by its replacement.
 	var chosen atomic.Pointer[actor.PID]
+	searching, endSearch := context.WithCancel(first)
 	go func() {
-		other := g.replacement(first, member)
+		other := g.replacement(searching, member)
 		if other != nil && chosen.CompareAndSwap(nil, other) {
 			abandon()
 		}
 	}()
 	meta, state, err := g.client.OpenSnapshot(first, member)
-	if !chosen.CompareAndSwap(nil, member) {
+	if endSearch(); !chosen.CompareAndSwap(nil, member) {
 		meta, state, err = g.client.OpenSnapshot(ctx, chosen.Load())
 	}
 	if err != nil {
@@ -77,16 +79,18 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 	return persist.WriteBackup(w, g.cfg.Name, meta, state)
 }
 
-// replacement returns a better member for a backup if this one is not ready soon, or nil. A fault
-// shows in its status only after a second.
+// replacement returns a better member for a backup, or nil if this one is ready first. A fault
+// shows in its status only after a second, and a new leader may be known still later.
 func (g *Group) replacement(ctx context.Context, member *actor.PID) *actor.PID {
-	limited, cancel := context.WithTimeout(ctx, 3*stalledMs*time.Millisecond/2)
-	defer cancel()
-	if _, err := g.client.Ready(limited, member); err == nil || ctx.Err() != nil {
-		return nil
-	}
-	if other := g.backupMember(ctx); ctx.Err() == nil && !other.Equal(member) {
-		return other
+	for range async.Attempts(ctx, PauseMin, PauseMax) {
+		limited, cancel := context.WithTimeout(ctx, 3*stalledMs*time.Millisecond/2)
+		_, err := g.client.Ready(limited, member)
+		if cancel(); err == nil {
+			break
+		}
+		if other := g.backupMember(ctx); ctx.Err() == nil && !other.Equal(member) {
+			return other
+		}
 	}
 	return nil
 }

@@ -50,6 +50,21 @@ func TestABackupAtAMemberWhoseMachineHangsComesFromTheLeader(t *testing.T) {
 	})
 }
 
+func TestABackupLeavesAMemberWhoseMachineHangsLater(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(1, 900*time.Millisecond)
+		for range 3 {
+			add(w.T, w.values[0], 100_001)
+		}
+		time.AfterFunc(1200*time.Millisecond, func() { w.setApplyTime(1, simtest.Forever) })
+		var backup bytes.Buffer
+		must(w.T, w.values[1].Backup(timeout(w.T, 10*time.Second), &backup))
+		if !bytes.Contains(backup.Bytes(), []byte("300003")) {
+			w.Errorf("the backup lacks the sum 300003: %q", &backup)
+		}
+	})
+}
+
 func TestLeaveNamesTheFailureOfItsMember(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(1)[0]
