@@ -27,8 +27,7 @@ func (h *Host) FormerFilesOf(group string, deleted tombstone.List) string {
 	}
 	for _, former := range h.formerStores() {
 		id, isNamed := former.groups[group]
-		isDeleted := deleted.IsDeleted(id, 0) || deleted.HasSuccessorOf(id)
-		mayHave := former.lacksNames || isNamed && !isDeleted
+		mayHave := former.lacksNames || isNamed && !deleted.IsDeleted(id, 0)
 		if _, err := os.Stat(former.dir); err == nil && mayHave {
 			return former.dir
 		}
@@ -70,12 +69,18 @@ func readFormerStore(dir string) formerStore {
 		}
 		return nil
 	})
-	isOrphan := func(s persist.SnapshotInfo) bool { return s.Member == nil }
 	isHeader := func(d *persist.DamageError) bool {
 		return d.Offset == 0 && filepath.Ext(d.File) != ".snap"
 	}
 	f.lacksNames = err != nil || len(names) == 0 || len(found.Unreadable) > 0 ||
-		slices.ContainsFunc(found.Snapshots, isOrphan) || slices.ContainsFunc(found.Damage, isHeader)
+		slices.ContainsFunc(found.Damage, isHeader)
+	for _, s := range found.Snapshots { // the log may not name the group of one
+		file := filepath.Join(dir, "snapshots", filepath.Base(s.File))
+		if b, err := persist.OpenBackup(file); err == nil {
+			f.groups[b.Group] = 0
+			b.Close()
+		}
+	}
 	members := map[string]int{}
 	for _, name := range names {
 		members[name]++

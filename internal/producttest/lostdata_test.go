@@ -137,6 +137,7 @@ func TestARepairKeepsNoNewGroupFromItsFounding(t *testing.T) {
 		values := openSum(t, processes...)
 		add(t, values[0], 987654321)
 		add(t, values[0], 1)
+		must(t, values[0].Snapshot(patient(t)))
 		closeSums(t, values[0])
 		damage(t, processes[0].Options.Dir, "987")
 		values[0] = reopenSum(t, processes[0])

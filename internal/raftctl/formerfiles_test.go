@@ -64,17 +64,17 @@ func TestTheAdviceToRestoreHasTheIDOfTheProcess(t *testing.T) {
 	expectOutput(t, exitFailed, "restore a backup with --id 2", "recover", "--all", dir)
 }
 
-func TestASalvageSkipsTheFormerFilesOfAGroupThatWasRecoveredAndDeleted(t *testing.T) {
+func TestASalvageOfFormerFilesNamesADeletion(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		hosts, dir := repairedStore(t)
 		expectOutput(t, exitFailed, "Recovered: 2 groups", "recover", "--all", dir, "--yes")
 		hosts[0].start("g0000")
 		must(t, hosts[0].values["g0000"].Delete(t.Context()))
 		hosts[0].stop()
-		into := t.TempDir()
-		expectOutput(t, exitOK, "deleted", "recover", "--all", dir, "--into", into, "--yes")
-		if out := timed(t, exitOK, "g0001", "groups", "stored", into); strings.Contains(out, "g0000") {
-			t.Errorf("the deleted group is back:\n%s", out)
+		const note = "a group of this name was deleted in "
+		expectOutput(t, exitFailed, note+dir, "recover", "--all", dir)
+		for _, which := range []string{"--all", "--group=g0000"} {
+			expectOutput(t, exitOK, note+dir, "recover", which, dir, "--into", t.TempDir())
 		}
 	})
 }

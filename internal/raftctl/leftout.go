@@ -23,6 +23,8 @@ type traces struct {
 	former []rescue.Survivor
 	// replaced are the former files with an earlier group of this name.
 	replaced []string
+	// deletedIn is a directory with former members in which a group of this name was deleted.
+	deletedIn string
 	// hasLeft is true if a member has left the group, which may still run elsewhere.
 	hasLeft bool
 }
@@ -77,14 +79,14 @@ func takeInventory(stores ...*persist.Inspection) (inventory, error) {
 	record(former, func(t *traces, v rescue.Survivor) {
 		if rescue.HasEntries(v.MemberInfo) {
 			t.former = append(t.former, v)
+			if dir := filepath.Dir(v.Dir); rescue.HasDeleted(dir, v.Group) {
+				t.deletedIn = dir
+			}
 		} else {
 			t.empty = append(t.empty, v)
 		}
 	})
 	for _, v := range replaced {
-		if all[v.Group] == nil { // the later group is deleted
-			all[v.Group] = &traces{}
-		}
 		if !slices.Contains(dirs, v.Dir) { // the operator has not named it
 			all[v.Group].replaced = append(all[v.Group].replaced, v.Dir)
 		}
@@ -112,13 +114,23 @@ func (t *traces) checkLost() error {
 			dirs = append(dirs, v.Dir)
 		}
 		return fmt.Errorf("its entries are only in the former files of a repair; salvage them: "+
-			"raftctl recover %s --group %s --into %s",
-			strings.Join(dirs, " "), t.former[0].Group, filepath.Dir(dirs[0]))
+			"raftctl recover %s --group %s --into %s%s",
+			strings.Join(dirs, " "), t.former[0].Group, filepath.Dir(dirs[0]), t.deletionNote())
 	case len(t.empty) > 0 && !t.hasLeft:
 		return fmt.Errorf("%s has no entries of it: name the directory of another member, or "+
 			"restore a backup with --id %d", t.empty[0].Dir, t.empty[0].ID)
 	}
 	return nil
+}
+
+// deletionNote returns the end of a plan for a group that only former files have, and that may have
+// been recovered and deleted since, or "". Nothing shows which came first. t may be nil.
+func (t *traces) deletionNote() string {
+	if t == nil || t.deletedIn == "" || len(t.survivors) > 0 {
+		return ""
+	}
+	return fmt.Sprintf("; BUT a group of this name was deleted in %s: if that was after the "+
+		"repair, the former files are outdated", t.deletedIn)
 }
 
 // hasOnlyLeft reports whether a group has no entries because its member has left. t may be nil.

@@ -221,7 +221,7 @@ func (c *recoverCommand) describe(out *printer, survivors []rescue.Survivor) {
 	out.line("\nThe group has %s, of which %d survived.", count(voters, "voter"), surviving)
 	if c.hasMajority = surviving > voters/2; c.hasMajority {
 		out.line("That is a majority: just start these members, and the group continues.")
-		out.line("Only if they report SUPERSEDED or STORAGE_OUTDATED, recover them with --force.")
+		out.line("Only if they report SUPERSEDED or elect no leader, recover them with --force.")
 	}
 	out.line("Member %d has the newest log, and becomes the only member of a new group.", newest.ID)
 	out.line("Entries after %d are missing, if the lost members have acknowledged any.",

@@ -33,6 +33,9 @@ func (c *recoverCommand) salvage(out *printer, all inventory) error {
 		return err
 	}
 	out.describeSalvage(log)
+	if note := all[c.Group].deletionNote(); note != "" {
+		out.line("Only the former files of a repair have this group%s.", note)
+	}
 	if others := all.namesBesides(append(storedGroups(c.Into), c.Group)...); len(others) > 0 {
 		out.line("%s lacks %s of these directories: %s. A program founds a missing group empty. "+
 			"Before the start, repeat the command for each one with the same --into, or use --all.",

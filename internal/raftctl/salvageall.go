@@ -65,6 +65,7 @@ func (c *recoverCommand) describeSalvages(
 			if log.Newest > log.Last {
 				action += fmt.Sprintf("; %d to %d are LOST", log.Last+1, log.Newest)
 			}
+			action += known[name].deletionNote()
 			if t := known[name]; t != nil {
 				for _, dir := range t.replaced {
 					action += "; " + fmt.Sprintf(replacedNote, dir)

@@ -25,3 +25,9 @@ func IsDeleted(v Survivor, dirs ...string) bool {
 		return list.IsDeleted(v.Configuration.Group, v.Incarnation)
 	})
 }
+
+// HasDeleted reports whether a directory has the tombstone of any deleted group of a name.
+func HasDeleted(dir, group string) bool {
+	list, _ := tombstone.Read(dir, group) // a damaged one proves nothing
+	return slices.ContainsFunc(list, func(t tombstone.Tombstone) bool { return !t.HasLeft })
+}

@@ -35,11 +35,6 @@ func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, e
 			return nil, nil, err
 		}
 		for _, v := range members {
-			deleted, _ := tombstone.Read(dir, v.Group) // a damaged one proves nothing
-			if deleted.HasSuccessorOf(v.Configuration.Group) {
-				replaced = append(replaced, v)
-				continue
-			}
 			if latest[v.Group].Group == 0 {
 				latest[v.Group] = v.Configuration
 			}

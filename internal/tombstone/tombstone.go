@@ -39,13 +39,6 @@ func (l List) IsDeleted(group node.GroupID, storage node.Incarnation) bool {
 	})
 }
 
-// HasSuccessorOf reports whether a group that was recovered or restored from this one was deleted.
-func (l List) HasSuccessorOf(group node.GroupID) bool {
-	return slices.ContainsFunc(l, func(t Tombstone) bool {
-		return !t.HasLeft && t.Group == group.Successor(uint32(t.Group>>32))
-	})
-}
-
 // Left returns the newest tombstone, if that is of a member that has left its group.
 func (l List) Left() (t Tombstone, ok bool) {
 	if len(l) == 0 || !l[len(l)-1].HasLeft {
