@@ -53,7 +53,9 @@ var mistakes = map[string]*mistake{
 		"they held, which the salt distinguishes from new batches"},
 	"a snapshot renamed before its sync": {wrap: withEarlyRename, drive: snapshotsFollow, harmless: "the name of a " +
 		"snapshot means nothing, but the record that is written when the snapshot is durable: until then it is swept up"},
-	"a release recorded before the snapshot is durable":     {wrap: withLateSnapshot, caught: refusal, drive: snapshotsFollow},
+	"a release recorded before the snapshot is durable": {
+		wrap: withLateSnapshot, caught: refusal, drive: snapshotsFollow,
+	},
 	"a segment removed before the release of it is durable": {early: releaseEarly, caught: refusal, drive: snapshotsFollow},
 	"a commit index taken for written":                      {early: commitEarly, caught: loss, drive: commitsComeLate},
 	"a segment removed before all of it is copied":          {early: releaseHalfCopied, caught: refusal, drive: keepsOldSegments},

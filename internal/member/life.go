@@ -38,7 +38,7 @@ type life struct {
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
-	// hasWithheldVote: see [Member.withholdsVote].
+	// hasWithheldVote: others have asked for help with a founding, which a repair forbids.
 	hasWithheldVote atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
 	// learner now, an operator has demoted it, which holds until the next start.

@@ -494,7 +494,8 @@ func TestImageKeepsItsMoment(t *testing.T) {
 				}
 				return nil
 			}))
-			if err := errors.Join(err, m.Verify(io.Discard)); err != nil || !bytes.Equal(got, want) {
+			err = errors.Join(err, m.Verify(io.Discard))
+			if err != nil || !bytes.Equal(got, want) {
 				t.Errorf("got %.50s, %v", got, err)
 			}
 		})
