@@ -159,12 +159,18 @@ type measurement struct {
 
 // contenderNamed finds a contender by name.
 func contenderNamed(name string) (contender, error) {
-	var names []string
 	for _, c := range contenders() {
 		if c.name == name {
 			return c, nil
 		}
+	}
+	return contender{}, fmt.Errorf("there is no contender %q; there are %s",
+		name, strings.Join(contenderNames(), ", "))
+}
+
+func contenderNames() (names []string) {
+	for _, c := range contenders() {
 		names = append(names, c.name)
 	}
-	return contender{}, fmt.Errorf("there is no contender %q; there are %s", name, strings.Join(names, ", "))
+	return names
 }

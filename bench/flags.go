@@ -37,22 +37,42 @@ type options struct {
 // parse reads the flags. An error names the allowed values.
 func parse(args []string, stderr io.Writer) (options, error) {
 	var o options
-	var names []string
-	for _, c := range contenders() {
-		names = append(names, c.name)
-	}
 	set := flag.NewFlagSet("bench", flag.ContinueOnError)
 	set.SetOutput(stderr)
-	loads := set.String("workloads", "W1,W2,W3", "which of "+strings.Join(workloadNames(), ", "))
-	who := set.String("contenders", "all", "which of "+strings.Join(names, ", "))
-	payloads := set.String("payload", "16,256,4096", "bytes of a command, at least "+strconv.Itoa(commandBytesMin))
-	concurrency := set.String("concurrency", "1,64,1024", "how many requests are outstanding")
-	groups := set.String("groups", "1,100,1000", "the numbers of groups in the workload groups, and in W5, where the default is 100")
+	o.defineRunFlags(set)
+	o.defineOutputFlags(set)
+	if err := set.Parse(args); err != nil {
+		return o, err
+	}
+	if set.NArg() > 0 {
+		return o, fmt.Errorf("%q is no flag; -help names them", set.Arg(0))
+	}
+	given := map[string]bool{}
+	set.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	for name, value := range quickDefaults() {
+		if o.quick && !given[name] {
+			_ = set.Set(name, value) // the values are valid
+		}
+	}
+	if err := o.readLists(set); err != nil {
+		return o, err
+	}
+	o.setWorkloadDefaults(given)
+	return o, o.validate()
+}
+
+// defineRunFlags defines the flags that choose the measurements. readLists reads those with lists.
+func (o *options) defineRunFlags(set *flag.FlagSet) {
+	set.String("workloads", "W1,W2,W3", "which of "+strings.Join(workloadNames(), ", "))
+	set.String("contenders", "all", "which of "+strings.Join(contenderNames(), ", "))
+	set.String("payload", "16,256,4096", "bytes of a command, at least "+strconv.Itoa(commandBytesMin))
+	set.String("concurrency", "1,64,1024", "how many requests are outstanding")
+	set.String("groups", "1,100,1000", "the numbers of groups in the workload groups, and in W5, where the default is 100")
+	set.String("keys", "100000,1000000", "the sizes of the workload state, "+
+		"and of snapshots, where the default is "+strconv.Itoa(largeKeys))
 	set.DurationVar(&o.settle, "settle", 22*time.Second,
 		"how long the workload groups rests before it measures idle groups, in the first round")
 	set.DurationVar(&o.turnLimit, "turn-limit", 2*time.Minute, "the time limit of a turn in the workload groups")
-	keys := set.String("keys", "100000,1000000", "the sizes of the workload state, "+
-		"and of snapshots, where the default is "+strconv.Itoa(largeKeys))
 	set.IntVar(&o.perSecond, "rate", 0, "writes per second in the workloads latency and snapshots "+
 		"(default: 25000 and 10000)")
 	set.StringVar(&o.etcd, "etcd", "etcd", "the `program` of the etcd server, for the workload kv")
@@ -62,68 +82,42 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	set.IntVar(&o.rounds, "rounds", 3, "how many turns each contender has in each cell; without this flag "+
 		"the workload failover has 30, or 5 with -quick")
 	set.BoolVar(&o.quick, "quick", false, "few cells and short turns, in less than three minutes")
+	set.StringVar(&o.dir, "dir", "", "a `directory` on a real disk for durable stores (default: a temporary one)")
+}
+
+// defineOutputFlags defines the flags for reports and profiles.
+func (o *options) defineOutputFlags(set *flag.FlagSet) {
 	set.StringVar(&o.json, "json", "", "a `file` for the report as JSON; - is standard output, without a table")
 	set.StringVar(&o.markdown, "markdown", "", "a `file` for the report's tables in Markdown; - is standard output, without a table")
 	set.StringVar(&o.section, "section", "results", "the `name` of the marks between which -markdown writes in a page")
 	set.StringVar(&o.chart, "chart", "", "a `file` for a chart of "+chartWorkload+" as SVG")
 	set.StringVar(&o.show, "show", "", "shows a report again, from a `file` of -json, and measures nothing")
-	set.StringVar(&o.dir, "dir", "", "a `directory` on a real disk for durable stores (default: a temporary one)")
 	set.StringVar(&o.profiles.CPU, "cpuprofile", "", "a `file` for a CPU profile; like the next four it takes one contender and cell")
 	set.StringVar(&o.profiles.Memory, "memprofile", "", "a `file` for a profile of allocations")
 	set.StringVar(&o.profiles.Mutex, "mutexprofile", "", "a `file` for a profile of contended mutexes")
 	set.StringVar(&o.profiles.Block, "blockprofile", "", "a `file` for a profile of blocking")
 	set.StringVar(&o.profiles.Trace, "trace", "", "a `file` for an execution trace")
-	if err := set.Parse(args); err != nil {
-		return o, err
-	}
-	given := map[string]bool{}
-	set.Visit(func(f *flag.Flag) { given[f.Name] = true })
-	switch {
-	case given["rounds"]:
+}
+
+// readLists reads the flags with lists of names or numbers.
+func (o *options) readLists(set *flag.FlagSet) error {
+	var errs [6]error
+	o.workloads, errs[0] = choose(set.Lookup("workloads"), workloadNames())
+	o.contenders, errs[1] = choose(set.Lookup("contenders"), contenderNames())
+	o.payloads, errs[2] = numbers(set.Lookup("payload"), commandBytesMin, 1<<20)
+	o.concurrency, errs[3] = numbers(set.Lookup("concurrency"), 1, 1<<16)
+	o.keys, errs[4] = numbers(set.Lookup("keys"), 100, 100_000_000)
+	o.groups, errs[5] = numbers(set.Lookup("groups"), 1, 10_000)
+	return errors.Join(errs[:]...)
+}
+
+// setWorkloadDefaults sets the options of workloads that have their own default for a flag.
+func (o *options) setWorkloadDefaults(given map[string]bool) {
+	o.failovers = 30
+	if given["rounds"] {
 		o.failovers = o.rounds
-	case o.quick:
+	} else if o.quick {
 		o.failovers = 5
-	default:
-		o.failovers = 30
-	}
-	if set.NArg() > 0 {
-		return o, fmt.Errorf("%q is no flag; -help names them", set.Arg(0))
-	}
-	if o.quick {
-		quick := func(name string, apply func()) {
-			if !given[name] {
-				apply()
-			}
-		}
-		quick("workloads", func() { *loads = "W1,W2,W3,W5,R1" })
-		quick("payload", func() { *payloads = "16" })
-		quick("concurrency", func() { *concurrency = "1,64,1024" })
-		quick("contenders", func() {
-			*who = strings.Join(slices.DeleteFunc(slices.Clone(names), isNotQuick), ",")
-		})
-		quick("keys", func() { *keys = "100000" })
-		quick("duration", func() { o.duration = 500 * time.Millisecond })
-		quick("warmup", func() { o.warmUp = 300 * time.Millisecond })
-		quick("rounds", func() { o.rounds = 1 })
-	}
-	var err error
-	if o.workloads, err = choose("-workloads", *loads, workloadNames()); err != nil {
-		return o, err
-	}
-	if o.contenders, err = choose("-contenders", *who, names); err != nil {
-		return o, err
-	}
-	if o.payloads, err = numbers("-payload", *payloads, commandBytesMin, 1<<20); err != nil {
-		return o, err
-	}
-	if o.concurrency, err = numbers("-concurrency", *concurrency, 1, 1<<16); err != nil {
-		return o, err
-	}
-	if o.keys, err = numbers("-keys", *keys, 100, 100_000_000); err != nil {
-		return o, err
-	}
-	if o.groups, err = numbers("-groups", *groups, 1, 10_000); err != nil {
-		return o, err
 	}
 	o.idleGroups = []int{100}
 	if given["groups"] {
@@ -137,7 +131,15 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	if o.quick && !given["concurrency"] {
 		o.readConcurrency = []int{64}
 	}
-	return o, o.validate()
+}
+
+// quickDefaults returns the defaults of the flags with -quick.
+func quickDefaults() map[string]string {
+	return map[string]string{
+		"workloads": "W1,W2,W3,W5,R1", "payload": "16", "keys": "100000",
+		"duration": "500ms", "warmup": "300ms", "rounds": "1",
+		"contenders": strings.Join(slices.DeleteFunc(contenderNames(), isNotQuick), ","),
+	}
 }
 
 // isNotQuick reports whether -quick leaves a contender out. boltdb is what raft-wal was made to
@@ -238,32 +240,30 @@ func (o options) roundsOf(c cell) int {
 }
 
 // choose reads a list of names, in the order of the allowed ones.
-func choose(name, list string, allowed []string) ([]string, error) {
+func choose(f *flag.Flag, allowed []string) ([]string, error) {
+	list := f.Value.String()
 	if list == "all" {
 		return allowed, nil
 	}
 	asked := strings.Split(list, ",")
 	for _, a := range asked {
 		if !slices.Contains(allowed, a) {
-			return nil, fmt.Errorf("%s has %q in it; allowed are all, or a list of %s", name, a, strings.Join(allowed, ", "))
+			return nil, fmt.Errorf("-%s has %q in it; allowed are all, or a list of %s",
+				f.Name, a, strings.Join(allowed, ", "))
 		}
 	}
-	var chosen []string
-	for _, a := range allowed {
-		if slices.Contains(asked, a) {
-			chosen = append(chosen, a)
-		}
-	}
-	return chosen, nil
+	isLeftOut := func(name string) bool { return !slices.Contains(asked, name) }
+	return slices.DeleteFunc(slices.Clone(allowed), isLeftOut), nil
 }
 
 // numbers reads a list of numbers.
-func numbers(name, list string, least, most int) ([]int, error) {
+func numbers(f *flag.Flag, least, most int) ([]int, error) {
 	var all []int
-	for word := range strings.SplitSeq(list, ",") {
+	for word := range strings.SplitSeq(f.Value.String(), ",") {
 		n, err := strconv.Atoi(word)
 		if err != nil || n < least || n > most {
-			return nil, fmt.Errorf("%s has %q in it; a list of numbers from %d to %d is wanted", name, word, least, most)
+			return nil, fmt.Errorf("-%s has %q in it; a list of numbers from %d to %d is wanted",
+				f.Name, word, least, most)
 		}
 		if !slices.Contains(all, n) {
 			all = append(all, n)
