@@ -25,9 +25,9 @@ const (
 	fillKeys  = 10_000 // that one command adds
 )
 
-// snapshotShare is the part of a run's commands after which a snapshot is due. So two have time to
-// end in the run. With the default, a large state would have one or none.
-const snapshotShare = 0.3
+// snapshotShare is the part of a run's commands after which a snapshot is due. Two then have time
+// to end in the run, and no third begins. With the default, a large state would have one or none.
+const snapshotShare = 0.34
 
 type mapState struct {
 	Tally   tally
