@@ -103,8 +103,9 @@ func (d *driver) run(ctx context.Context) error {
 	return nil
 }
 
-// takeRounds gives each series one turn in each round, so that a cell has A B C A B C. It begins no
-// round that would exceed the limit if it took as long as the fastest one.
+// takeRounds gives each series one turn in each round. A cell has A B C C B A, so that no contender
+// always follows the same one. It begins no round that would exceed the limit if it took as long as
+// the fastest one.
 func (d *driver) takeRounds(ctx context.Context) error {
 	start := time.Now()
 	if d.limit > 0 {
@@ -113,12 +114,13 @@ func (d *driver) takeRounds(ctx context.Context) error {
 		defer cancel()
 	}
 	var fastest time.Duration
+	turns := d.turns()
 	for round := range max(d.rounds, d.failovers) {
 		if d.limit > 0 && time.Since(start)+fastest > d.limit {
 			return errLimit
 		}
 		begin := time.Now()
-		for _, shared := range d.turns() {
+		for _, shared := range turns {
 			s := shared[0]
 			if !s.takesTurns() || round >= d.roundsOf(s.Cell) {
 				continue
@@ -135,6 +137,7 @@ func (d *driver) takeRounds(ctx context.Context) error {
 		if took := time.Since(begin); round == 0 || took < fastest {
 			fastest = took
 		}
+		slices.Reverse(turns)
 	}
 	return nil
 }
