@@ -52,9 +52,9 @@ func renderSheet(w io.Writer, c cell, columns []*series) {
 	writeAligned(w, lines)
 }
 
-// medianOf returns the median of the rounds with the figure, and reports whether they are more than
+// figureOf returns the figure of the rounds that have it, and reports whether they are more than
 // those that have failed to measure it.
-func (r row) medianOf(s *series) (float64, bool) {
+func (r row) figureOf(s *series) (figure, bool) {
 	var rounds []measurement
 	failed := 0
 	for _, m := range s.Rounds {
@@ -65,9 +65,9 @@ func (r row) medianOf(s *series) (float64, bool) {
 		}
 	}
 	if len(rounds) <= failed {
-		return 0, false
+		return figure{}, false
 	}
-	return figureOf(rounds, func(m measurement) float64 { return m.Figures[r.key] }).median, true
+	return figureOf(rounds, func(m measurement) float64 { return m.Figures[r.key] }), true
 }
 
 // show returns the median, and the reason why rounds lack the figure.
@@ -79,21 +79,21 @@ func (r row) show(s *series) string {
 			missing++
 		}
 	}
-	value, ok := r.medianOf(s)
+	f, ok := r.figureOf(s)
 	switch {
 	case !ok:
 		return reason
 	case missing > 0:
-		return fmt.Sprintf("%s (%s in %d of %d)", r.format(value), reason, missing, len(s.Rounds))
+		return fmt.Sprintf("%s (%s in %d of %d)", r.format(f.median), reason, missing, len(s.Rounds))
 	}
-	return r.format(value)
+	return r.format(f.median)
 }
 
 func (r row) ratio(own, other *series) string {
-	a, hasOwn := r.medianOf(own)
-	b, hasOther := r.medianOf(other)
-	if !hasOwn || !hasOther || b == 0 {
+	a, hasOwn := r.figureOf(own)
+	b, hasOther := r.figureOf(other)
+	if !hasOwn || !hasOther {
 		return ""
 	}
-	return asRatio(a / b)
+	return a.ratioTo(b)
 }

@@ -21,7 +21,7 @@ func TestASheetHasMediansRatiosAndReasons(t *testing.T) {
 	}
 	own.Rounds[0].Figures["loaded"] = 5e7 // only the first round measures it
 	wantTables(t, []*series{own, other},
-		"| 5,000 keys | examples/kv | etcd | ratio |", "| 3,000 | 2,000 | 1.50 |",
-		"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 |",
-		"| 50.0 MB | | |", "Medians of 3 rounds.")
+		"| 5,000 keys | examples/kv | etcd | ratio |", "| 3,000 | 2,000 | 1.50 ~ |",
+		"| 200 µs | fails | |", "| 40.0 MB | 30.0 MB (fails in 1 of 3) | 1.33 ~ |",
+		"| 50.0 MB | | |", "Medians of 3 rounds. "+chanceLegend)
 }

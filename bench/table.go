@@ -129,7 +129,7 @@ func roundsNote(all []*series) string {
 	least, most, legend := math.MaxInt, 0, ""
 	for _, s := range all {
 		least, most = min(least, len(s.Rounds)), max(most, len(s.Rounds))
-		if !s.Cell.hasRows() && s.Cell.Scenario == "" {
+		if k := workloadNamed(s.Cell.Workload).kind; k != inState && k != inFailover {
 			legend = chanceLegend
 		}
 	}
