@@ -18,19 +18,19 @@ import (
 var (
 	ourMessages = contender{
 		name: ownName + "-messages", kinds: anyLayout, isVariant: true,
-		start: withActor(startOurs, func(r *ourReplica) *actorReplica {
+		start: withLeader(startOurs, func(r *ourReplica) replica {
 			return &actorReplica{replica: r, system: r.home.system, receive: proposeTo(r.pids[0])}
 		}),
 	}
 	ourRemoting = contender{
 		name: ownName + "-remoting", kinds: []kind{inProcess, inProcesses}, isVariant: true,
-		start: withActor(func(p plan) ([]replica, error) {
+		start: withLeader(func(p plan) ([]replica, error) {
 			return startOursWith(p, startBesideRemoting)
 		}, sendByRemoting),
 	}
 	ourAsk = contender{
 		name: ownName + "-ask", kinds: anyLayout, isVariant: true,
-		start: withActor(openJSON.start, func(r *jsonReplica) *actorReplica {
+		start: withLeader(openJSON.start, func(r *jsonReplica) replica {
 			return &actorReplica{replica: r, system: r.system, receive: askAndSubscribe(r)}
 		}),
 	}
@@ -44,9 +44,9 @@ type actorReplica struct {
 	remoting []*remote.Remote // ends with the replica
 }
 
-// withActor returns a function that starts replicas, and gives an actor to the one that will lead.
-func withActor[R replica](
-	start func(plan) ([]replica, error), wrap func(R) *actorReplica,
+// withLeader returns a function that starts replicas, and wraps the one that will lead.
+func withLeader[R replica](
+	start func(plan) ([]replica, error), wrap func(R) replica,
 ) func(plan) ([]replica, error) {
 	return func(p plan) ([]replica, error) {
 		replicas, err := start(p)
@@ -177,7 +177,7 @@ func startBesideRemoting(
 }
 
 // sendByRemoting puts the actor into a second actor system, which has only Proto.Actor's remoting.
-func sendByRemoting(r *ourReplica) *actorReplica {
+func sendByRemoting(r *ourReplica) replica {
 	system := newSystem()
 	sender := remote.NewRemote(system, remote.Configure("127.0.0.1", 0))
 	sender.Start()

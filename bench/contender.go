@@ -137,7 +137,7 @@ var (
 func contenders() []contender {
 	all := []contender{
 		floorMem, floorWAL, null, ours, ourMessages, ourRemoting,
-		openJSON, openProtobuf, openNested, ourAsk, openMap, etcd, etcdAsync, etcdJSON,
+		openJSON, openProtobuf, openNested, openSubmit, ourAsk, openMap, etcd, etcdAsync, etcdJSON,
 	}
 	all = append(all, hashicorpContenders()...)
 	all = append(all, dragonboatContenders()...)

@@ -18,9 +18,9 @@ func TestTheLimitEndsATurnAndNamesWhatIsMissing(t *testing.T) {
 
 func TestTheLoadsOfATurnEachHaveTheirSeries(t *testing.T) {
 	all := measured(t, "-workloads W1 -payload 16 -concurrency 8,1,64 "+
-		"-contenders raftactor,raftactor-messages,raftactor-ask,null")
-	if len(all) != 12 {
-		t.Fatalf("got %d series, want 12", len(all))
+		"-contenders raftactor,raftactor-messages,raftactor-submit,raftactor-ask,null")
+	if len(all) != 15 {
+		t.Fatalf("got %d series, want 15", len(all))
 	}
 	for _, s := range all { // measured has checked the commands of all loads
 		if len(s.Rounds) != 1 || s.Rounds[0].Seconds == 0 || s.Rounds[0].Then != nil {

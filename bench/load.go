@@ -39,6 +39,11 @@ type load struct {
 	taken              atomic.Int64 // the number of its requests that have a worker
 }
 
+// A loadRunner is a target that does the work of all workers itself, until the load is over.
+type loadRunner interface {
+	run(context.Context, *load) error
+}
+
 // A worker is one of those who propose. It belongs to its goroutine until the
 // load is over.
 type worker struct {
@@ -69,7 +74,7 @@ func (l *load) run(ctx context.Context, warmUp, duration time.Duration, begin, e
 	for _, w := range l.workers {
 		w.due = l.start
 	}
-	if r, ok := l.leader.(*actorReplica); ok {
+	if r, ok := l.leader.(loadRunner); ok {
 		all.Go(func() error { return r.run(ctx, l) })
 	} else {
 		for _, w := range l.workers {

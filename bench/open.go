@@ -23,6 +23,10 @@ var (
 		name: ownName + "-protobuf", kinds: anyLayout,
 		start: ofTally(wrapperspb.Bytes, applyProtobuf).start,
 	}
+	openSubmit = contender{
+		name: ownName + "-submit", kinds: anyLayout, isVariant: true,
+		start: withLeader(openJSON.start, func(r *jsonReplica) replica { return submitter{r} }),
+	}
 	openNested = contender{
 		name: ownName + "-nested", kinds: anyLayout, isVariant: true,
 		start: ofTally(newOrder, func(t *tally, o order) (uint64, error) {
@@ -160,4 +164,29 @@ func (r *openReplica[S, C, R]) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), askTime/2)
 	defer cancel()
 	return r.value.Close(ctx)
+}
+
+// A submitter is a leader that takes its load from one goroutine, through Value.Submit.
+type submitter struct{ *jsonReplica }
+
+// run waits for the oldest command, and submits the next one of its worker, until the load is over.
+func (r submitter) run(ctx context.Context, l *load) error {
+	command := make([]byte, l.payloadBytes)
+	inFlight := make([]*raftactor.Proposal[uint64], len(l.workers))
+	for isOver := false; !isOver; {
+		isOver = l.phase.Load() == phaseOver // the last pass only waits
+		for i, w := range l.workers {
+			if inFlight[i] != nil {
+				if _, err := inFlight[i].Result(); err != nil {
+					return fmt.Errorf("worker %d, after %d commands: %w", i, w.acknowledged, err)
+				}
+				w.finish(l)
+			}
+			if !isOver {
+				number(command, w.proposer, w.acknowledged+1)
+				inFlight[i] = r.value.Submit(ctx, r.command(command))
+			}
+		}
+	}
+	return nil
 }
