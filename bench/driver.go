@@ -168,7 +168,7 @@ func (d *driver) turn(ctx context.Context, shared []*series) error {
 	first := shared[0]
 	j := job{
 		Cell: first.Cell, Contender: first.Contender, Program: d.programs[first.Contender],
-		FirstWarmUp: 2 * d.warmUp, WarmUp: first.Cell.warmUp(d.warmUp),
+		FirstWarmUp: d.firstWarmUp, WarmUp: first.Cell.warmUp(d.warmUp),
 		Duration: first.Cell.duration(d.duration), SkipsIdle: len(first.Rounds) > 0,
 		Settle: d.settle, TurnLimit: d.turnLimit, Dir: filepath.Join(d.base, "turn"), Profiles: d.profiles,
 	}

@@ -26,7 +26,8 @@ type options struct {
 	settle, turnLimit     time.Duration
 	rounds                int
 	failovers             int // rounds, in the workload failover
-	warmUp, duration      time.Duration
+	warmUp, firstWarmUp   time.Duration
+	duration              time.Duration
 	json, markdown, dir   string
 	chart                 string
 	show                  string
@@ -78,7 +79,10 @@ func (o *options) defineRunFlags(set *flag.FlagSet) {
 	set.StringVar(&o.etcd, "etcd", "etcd", "the `program` of the etcd server, for the workload kv")
 	set.DurationVar(&o.limit, "limit", 0, "ends the run after this time without compiling, with fewer rounds (default: no limit)")
 	set.DurationVar(&o.duration, "duration", 3*time.Second, "how long each load is measured")
-	set.DurationVar(&o.warmUp, "warmup", time.Second, "how long each load goes on before that, the first of a turn three times; five times as long where 1 KiB or more goes to disk")
+	set.DurationVar(&o.warmUp, "warmup", time.Second, "how long each load goes on before that; "+
+		"five times as long where 1 KiB or more goes to disk")
+	set.DurationVar(&o.firstWarmUp, "first-warmup", 0,
+		"more warm-up for the first load of a turn (default: twice -warmup)")
 	set.IntVar(&o.rounds, "rounds", 3, "how many turns each contender has in each cell; without this flag "+
 		"the workload failover has 30, or 5 with -quick")
 	set.BoolVar(&o.quick, "quick", false, "few cells and short turns, in less than three minutes")
@@ -118,6 +122,9 @@ func (o *options) setWorkloadDefaults(given map[string]bool) {
 		o.failovers = o.rounds
 	} else if o.quick {
 		o.failovers = 5
+	}
+	if !given["first-warmup"] {
+		o.firstWarmUp = 2 * o.warmUp
 	}
 	o.idleGroups = []int{100}
 	if given["groups"] {
@@ -168,8 +175,9 @@ func (o options) validate() error {
 		return fmt.Errorf("-warmup is %v: from 0s to 1h is wanted", o.warmUp)
 	case o.perSecond < 0 || o.perSecond > 1_000_000:
 		return fmt.Errorf("-rate is %d: a number from 1 to 1000000 is wanted", o.perSecond)
-	case o.limit < 0:
-		return fmt.Errorf("-limit is %v: a positive time is wanted", o.limit)
+	case o.limit < 0 || o.firstWarmUp < 0:
+		return fmt.Errorf("-limit is %v and -first-warmup %v: positive times are wanted",
+			o.limit, o.firstWarmUp)
 	case o.profiles.any() && slices.ContainsFunc(o.cells(), cell.hasRows):
 		return errors.New("a profile is of this program: name one of the workloads W1 to W3 or R1 to R3")
 	case o.profiles.any() && (len(o.contenders) != 1 || len(o.cells()) != 1 || o.rounds != 1):

@@ -102,6 +102,7 @@ func TestFlagsThatAreWrongSayWhatIsAllowed(t *testing.T) {
 		{"-keys 5", "from 100"},
 		{"-rate -1", "from 1"},
 		{"-limit -1s", "positive"},
+		{"-first-warmup -1s", "positive"},
 		{"-workloads kv -contenders etcd -rounds 1 -cpuprofile x", "W1 to W3"},
 		{"extra", "no flag"},
 	} {
