@@ -26,7 +26,8 @@ func Resume(system *actor.ActorSystem) { member.Resume(system) }
 // process there may be lost for good, or be this one. Its members keep their data.
 //
 // A group that fails does not keep the others from the change: repeat the call for the rest. If no
-// group has a member at the address, the error matches [raft.ErrFailedPrecondition].
+// group has a member at the address, the error matches [raft.ErrFailedPrecondition]. So it does if
+// a group knows one member at the address, but that one runs elsewhere, or another one runs there.
 func RemoveProcess(ctx context.Context, system *actor.ActorSystem, address string) error {
 	return member.RemoveProcess(ctx, system, address)
 }

@@ -10,7 +10,8 @@ import (
 	"example.com/raftactor/internal/keeper"
 )
 
-// RemoveAt removes the member at an address, and reports whether the group had one.
+// RemoveAt removes the member at an address, and reports whether the group had one. It fails
+// if the members that answer contradict the configuration about that address.
 func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, err error) {
 	isThere := func(other *raft.MemberInfo) bool { return other.Address == address }
 	for range async.Attempts(ctx, PauseMin, PauseMax) {
@@ -25,6 +26,9 @@ func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, er
 		k := slices.IndexFunc(s.Members, isThere)
 		if k < 0 {
 			return isMember, nil
+		}
+		if err := g.checkAddress(ctx, s, s.Members[k]); err != nil {
+			return true, err
 		}
 		isMember, err = true, g.removeBy(ctx, s, s.Members[k].Id)
 		if err == nil || errors.Is(err, raft.ErrDenied) ||

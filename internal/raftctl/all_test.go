@@ -16,6 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"example.com/raftactor"
 	"example.com/raftactor/internal/parallel"
 )
@@ -26,6 +28,7 @@ var groupCount = flag.Int("groups", 3, "number of groups in the tests of --all")
 type tenantHost struct {
 	t       *testing.T
 	options raftactor.Options
+	system  *actor.ActorSystem
 	values  map[string]*raftactor.Value[int, int, int]
 }
 
@@ -59,10 +62,10 @@ func startTenantHosts(
 }
 
 func (h *tenantHost) start(names ...string) {
-	system := newSystem()
+	h.system = newSystem()
 	h.values = map[string]*raftactor.Value[int, int, int]{}
 	for _, name := range names {
-		v, err := raftactor.Open(system, name, h.options,
+		v, err := raftactor.Open(h.system, name, h.options,
 			func(sum *int, n int) (int, error) { *sum += n; return *sum, nil })
 		must(h.t, err)
 		h.values[name] = v

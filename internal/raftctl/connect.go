@@ -1,10 +1,12 @@
 package raftctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -150,8 +152,11 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	g, err := c.survey().All(ctx, nil, group.MembersAt(c.group, c.At...))
+	if err == nil {
+		return c.withMoved(ctx, g), nil
+	}
 	if _, hasFailed := verdict.FailureOf(err); !hasFailed {
-		return g, err
+		return nil, err
 	}
 	// The group may work without the failed members. Their last status names the others.
 	failed := group.Connect(c.system, group.Config{Name: c.group, Contacts: c.At})
@@ -167,6 +172,31 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 		return g, nil
 	}
 	return nil, err
+}
+
+// withMoved looks for the members without a status at the addresses that others have left: members
+// may have exchanged theirs.
+func (c *groupClient) withMoved(ctx context.Context, g *verdict.Group) *verdict.Group {
+	if len(g.Errors) == 0 {
+		return g
+	}
+	at := slices.Clone(c.At)
+	for _, m := range g.Best.Members {
+		_, hasFailed := verdict.FailureOf(g.Errors[m.Id])
+		isAbsent := errors.Is(g.Errors[m.Id], raft.ErrStopped) && !hasFailed
+		hasMoved := cmp.Or(g.Answers[m.Id].GetAddress(), m.Address) != m.Address
+		if (isAbsent || hasMoved) && m.Address != "" && !slices.Contains(at, m.Address) {
+			at = append(at, m.Address)
+		}
+	}
+	if len(at) == len(c.At) {
+		return g
+	}
+	again, err := c.survey().All(ctx, g.Own, group.MembersAt(c.group, at...))
+	if err != nil || len(again.Answers) <= len(g.Answers) {
+		return g
+	}
+	return again
 }
 
 // quiet is the logger of the client's actor system: errors are printed once, by the command.

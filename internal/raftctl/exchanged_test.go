@@ -1,0 +1,62 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+// move restarts some hosts at other addresses, by index.
+func move(hosts []*tenantHost, addresses map[int]string) {
+	for k, address := range addresses {
+		hosts[k].stop()
+		hosts[k].options.Address = address
+	}
+	founders := fmt.Sprintf("1=%s,2=%s,3=%s", hosts[0].options.Address, hosts[1].options.Address,
+		hosts[2].options.Address)
+	for k := range addresses {
+		hosts[k].options.Founders = founders
+		hosts[k].start(tenantNames()...)
+	}
+	time.Sleep(20 * time.Second)
+}
+
+func TestAnExchangedAddressRemovesNoMember(t *testing.T) {
+	for _, leader := range []int{0, 1, 2} {
+		simulateAs(t, fmt.Sprint("leader ", leader+1), func(t *testing.T) {
+			hosts := startTenantHosts(t, func(k int, o *raftactor.Options) {
+				o.Dir, o.Insecure = t.TempDir(), true
+				if k == leader {
+					o.Priority = 1
+				}
+			})
+			x, y := hosts[1].options.Address, hosts[2].options.Address
+			move(hosts, map[int]string{1: y, 2: x})
+			at := hosts[0].options.Address
+			remove := []string{"process", "remove", x, "--insecure", "--at", at}
+			timed(t, exitFailed, "by its ID", remove...)
+			err := raftactor.RemoveProcess(withDeadline(t), hosts[0].system, y)
+			if !errors.Is(err, raft.ErrFailedPrecondition) {
+				t.Fatalf("got %v, want %v", err, raft.ErrFailedPrecondition)
+			}
+			_, _, stderr := ctl("process", "drain", "--insecure", "--at", x)
+			if strings.Contains(stderr, "do not stop") {
+				t.Errorf("got %q while all members run, want no warning", stderr)
+			}
+			hosts[1].stop()
+			time.Sleep(10 * time.Second)
+			timed(t, exitFailed, "member 3 runs at "+x+", but the group knows it at "+y, remove...)
+
+			move(hosts, map[int]string{1: freeAddress(t)})
+			move(hosts, map[int]string{1: y})
+			timed(t, exitOK, "is removed from", remove...)
+			hosts[2].stop()
+			hosts[0].expectTotals(0, 7)
+		})
+	}
+}
