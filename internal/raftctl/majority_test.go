@@ -72,6 +72,12 @@ func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
 		_, _ = values[0].Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
 		time.Sleep(time.Second)
 		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
+		_, table, _ := ctl("status", "--group=g", "--insecure", "--at", g.processes[0].Address)
+		for row := range strings.Lines(table) {
+			if strings.Count(row, "DISK_FULL") > 1 {
+				t.Errorf("got %q, want each problem once", row)
+			}
+		}
 		operator.Cut(g.processes[1:]...)
 		newSystem = func() *actor.ActorSystem { return operator.System }
 		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")

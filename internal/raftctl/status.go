@@ -155,7 +155,9 @@ func memberTable(g *verdict.Group) [][]string {
 			}
 			var problems []string
 			for _, p := range s.Problems {
-				problems = append(problems, p.Kind.String())
+				if !slices.Contains(problems, p.Kind.String()) {
+					problems = append(problems, p.Kind.String())
+				}
 			}
 			sync := time.Duration(s.SyncLatency.GetP99Us()) * time.Microsecond
 			line = append(line[:2], role, fmt.Sprint(s.Version), fmt.Sprint(s.Term),

@@ -10,7 +10,7 @@ import (
 )
 
 // CheckReady returns an error unless the group works, and all its members are ready. So must be
-// any other member that has answered and is not removed: it may be about to join.
+// any other member that has answered and has not left: it may be about to join.
 func (g *Group) CheckReady() error {
 	if v := g.Verdict(); !v.Works {
 		return errors.New(v.Title + " " + v.Reason)
@@ -33,16 +33,23 @@ func (g *Group) CheckReady() error {
 	return nil
 }
 
-// firstUnready returns the member with the lowest id that is neither ready nor removed, or nil.
+// firstUnready returns the member with the lowest id that is unready and has not left, or nil.
 func (g *Group) firstUnready() (first *raft.Status) {
 	for _, s := range g.Answers {
-		isRemoved := raftstatus.Has(s, raft.Problem_REMOVED) &&
-			raftstatus.Member(g.Best, s.Id) == nil
-		if !isReady(s) && !isRemoved && (first == nil || s.Id < first.Id) {
+		if !isReady(s) && !g.hasLeft(s) && (first == nil || s.Id < first.Id) {
 			first = s
 		}
 	}
 	return first
+}
+
+// hasLeft reports whether a member is outside the group for good. A founder that finds its group
+// running without it, as after a recovery, reports REMOVED, too, and then joins. It has only its
+// own founding entry, and so no group id.
+func (g *Group) hasLeft(s *raft.Status) bool {
+	isNewFounder := s.GroupId == 0 && s.LastIndex == 1
+	return raftstatus.Has(s, raft.Problem_REMOVED) && raftstatus.Member(g.Best, s.Id) == nil &&
+		!isNewFounder
 }
 
 func isReady(s *raft.Status) bool {
