@@ -14,6 +14,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
@@ -89,6 +90,9 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		h.Store = raft.NewMemoryStore()
 	}
 	if h.IsDurable() {
+		if err := rescue.CheckFinished(h.dir()); err != nil {
+			return nil, errors.Join(err, h.Close(context.Background()))
+		}
 		h.lock = statLock(h.dir())
 		h.tombstones.addDir(h.dir())
 	}

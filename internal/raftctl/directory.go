@@ -24,12 +24,27 @@ func inspect(
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s is no directory; for a backup, use raftctl verify", dir)
 	}
+	if err := rescue.CheckFinished(dir); err != nil {
+		return nil, err
+	}
 	found, err := read(dir)
 	if errors.Is(err, persist.ErrNoStore) {
 		return nil, fmt.Errorf("%s has no store: it has no segments (*.wal)%s", dir,
 			storesBelow(dir))
 	}
 	return found, err
+}
+
+// createIn runs a command that creates groups in a directory, and reports if it has completed an
+// interrupted one.
+func createIn(out *printer, dir string, command func() error) error {
+	wasUnfinished := rescue.CheckFinished(dir) != nil
+	err := command()
+	if wasUnfinished && rescue.CheckFinished(dir) == nil {
+		out.note("the groups of an interrupted command in %s are replaced; the last %s has a copy "+
+			"of them, which you may delete", dir, filepath.Join(dir, "old-NUMBER"))
+	}
+	return err
 }
 
 // storesMax limits the stores in an error.

@@ -83,9 +83,9 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 	case err != nil:
 		return err
 	case c.Into != "" && c.All:
-		return c.salvageAll(out, all)
+		return createIn(out, c.Into, func() error { return c.salvageAll(out, all) })
 	case c.Into != "":
-		return c.salvage(out, all)
+		return createIn(out, c.Into, func() error { return c.salvage(out, all) })
 	case c.All:
 		return c.recoverAll(out, stores, all, unlock)
 	}

@@ -26,6 +26,9 @@ func (c *recoverCommand) recoverAll(
 			return err
 		}
 	}
+	if err := c.warnOfUnnamed(out); err != nil {
+		return err
+	}
 	if len(all) == 0 {
 		return errors.New("the directories have no entries of any group; after a repair, name " +
 			"their former files old-NUMBER instead, and add --into NEW-DIR")
@@ -55,6 +58,23 @@ func (c *recoverCommand) recoverAll(
 		}
 	}
 	return checkFailures(plan.failures)
+}
+
+// warnOfUnnamed reports the former files of repairs that have a group which no plan can name.
+func (c *recoverCommand) warnOfUnnamed(out *printer) error {
+	for _, dir := range c.Dirs {
+		for _, former := range rescue.FormerFiles(dir) {
+			unnamed, err := rescue.UnnamedEntries(former)
+			if err != nil {
+				return fmt.Errorf("reading the former files of a repair: %w", err)
+			}
+			if unnamed > 0 {
+				out.note("%s has entries of a group whose name is damaged, so the plan may lack "+
+					"it: compare the plan with the groups of your program", former)
+			}
+		}
+	}
+	return nil
 }
 
 // leaveOut adds a group without survivors.

@@ -14,11 +14,16 @@ type repairCommand struct {
 	Yes bool   `help:"Make the changes. Without it, the command only describes them."`
 }
 
+const unrepaired = "\nNothing has been changed. To repair the store, repeat the command with --yes."
+
 func (c *repairCommand) Run(out *printer) error {
 	return rescue.KeepOwner(c.Dir, func() error { return c.repair(out) })
 }
 
 func (c *repairCommand) repair(out *printer) error {
+	if former := rescue.FormerFiles(c.Dir); len(former) > 0 && !rescue.HasStore(c.Dir) {
+		return c.finish(out, former[0])
+	}
 	found, err := inspect(c.Dir, persist.Inspect)
 	if err != nil {
 		return err
@@ -38,9 +43,28 @@ func (c *repairCommand) repair(out *printer) error {
 		return err
 	}
 	if aside == "" {
-		out.line("\nNothing has been changed. To repair the store, repeat the command with --yes.")
+		out.line(unrepaired)
 		return errReported
 	}
+	c.describeNextSteps(out, aside)
+	return nil
+}
+
+// finish creates the empty store of a repair that was interrupted after it had moved all files.
+func (c *repairCommand) finish(out *printer, aside string) error {
+	out.line("An earlier repair has moved all files, and %s has no new store yet.", c.Dir)
+	if !c.Yes {
+		out.line(unrepaired)
+		return errReported
+	}
+	if err := rescue.WithStore(c.Dir, func(*persist.Store) error { return nil }); err != nil {
+		return err
+	}
+	c.describeNextSteps(out, aside)
+	return nil
+}
+
+func (c *repairCommand) describeNextSteps(out *printer, aside string) {
 	marker := filepath.Join(c.Dir, persist.RepairedFile)
 	out.line("\nThe store is repaired. All former files are in %[1]s.\n"+
 		"Next, start the process as before. Members without data get it from their groups again, "+
@@ -48,5 +72,4 @@ func (c *repairCommand) repair(out *printer) error {
 		"Otherwise, stop all members, and salvage the group from the files of all of them: "+
 		"raftctl recover %[1]s OTHER-DIR... --group G --into NEW-DIR\n"+
 		"To found the group without its data, delete %[2]s.", aside, marker)
-	return nil
 }

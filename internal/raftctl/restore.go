@@ -33,8 +33,12 @@ func (*restoreCommand) Help() string {
 
 func (c *restoreCommand) Run(out *printer) error {
 	if c.All {
-		return c.restoreAll(out)
+		return createIn(out, c.Dir, func() error { return c.restoreAll(out) })
 	}
+	return createIn(out, c.Dir, func() error { return c.restore(out) })
+}
+
+func (c *restoreCommand) restore(out *printer) error {
 	backup, err := rescue.OpenBackup(c.File, c.Dir)
 	if err != nil {
 		return err

@@ -22,14 +22,14 @@ func HasStore(dir string) bool {
 // the newest entries.
 func WithFormerFiles(dirs []string) (all []string) {
 	for _, dir := range dirs {
-		all = append(append(all, dir), formerFiles(dir)...)
+		all = append(append(all, dir), FormerFiles(dir)...)
 	}
 	return all
 }
 
-// formerFiles returns the directories with the former files of a store, if it was repaired.
+// FormerFiles returns the directories with the former files of a store, if it was repaired.
 // The latest one is the first.
-func formerFiles(dir string) []string {
+func FormerFiles(dir string) []string {
 	if _, err := os.Stat(filepath.Join(dir, persist.RepairedFile)); err != nil {
 		return nil
 	}
@@ -46,11 +46,13 @@ func Escape(path string) string {
 }
 
 // CheckRoomFor returns an error unless a directory is as empty as a new volume, or is an intact
-// store without entries of these groups.
+// store without entries of these groups, except unfinished ones.
 func CheckRoomFor(dir string, groups ...string) error {
 	if found, err := persist.Inspect(dir); err == nil && (found.OK() || len(found.Members) > 0) {
+		unfinished := unfinishedGroups(dir)
 		isOfGroup := func(m persist.MemberInfo) bool {
-			return slices.Contains(groups, m.Group) && HasEntries(m)
+			return slices.Contains(groups, m.Group) && HasEntries(m) &&
+				!slices.Contains(unfinished, m.Group)
 		}
 		if !slices.ContainsFunc(found.Members, isOfGroup) {
 			return nil

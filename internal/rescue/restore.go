@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -45,8 +46,9 @@ func checkNew(dir string, isRestored func(group string) bool) error {
 	if err != nil {
 		return nil // the store is new or damaged
 	}
+	unfinished := unfinishedGroups(dir)
 	for _, m := range found.Members {
-		if isRestored(m.Group) && HasEntries(m) {
+		if isRestored(m.Group) && HasEntries(m) && !slices.Contains(unfinished, m.Group) {
 			return fmt.Errorf("%s has data of member %d of the group %q: choose another "+
 				"directory", dir, m.ID, m.Group)
 		}

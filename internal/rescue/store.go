@@ -44,41 +44,65 @@ func CreateMember(dir, group string, id node.ID, fill func(node.Storage) error) 
 	return createAll(dir, []newMember{{group, id, fill}}, func() {})
 }
 
-// createAll is [CreateMember] for several members: it makes all or none. Any goroutine calls
-// progress after each one. The new members replace those of their groups that have no entries.
+// createAll is [CreateMember] for several members: it makes all or none, or leaves the directory
+// marked as unfinished. Any goroutine calls progress after each one. The new members replace those
+// of their groups that have no entries, or that are from an interrupted call.
 func createAll(dir string, members []newMember, progress func()) error {
-	empty := emptyMembers(dir)
+	var groups []string
+	for _, m := range members {
+		groups = append(groups, m.group)
+	}
+	slices.Sort(groups)
 	return KeepOwner(dir, func() error {
-		return withNewStore(dir, func(s *persist.Store) error {
-			err := each(members, func(m newMember) error {
-				defer progress()
-				for _, id := range empty[m.group] {
-					if err := s.Delete(m.group, id); err != nil {
-						return err
-					}
-				}
-				return changeMember(s, m.group, m.id, m.fill)
-			})
-			if err != nil { // a failed store repeats its error
-				_ = each(members, func(m newMember) error { return s.Delete(m.group, m.id) })
-			}
+		if err := prepareRepetition(dir, groups); err != nil {
 			return err
+		}
+		return withNewStore(dir, func() error {
+			return createMarked(dir, groups, members, progress)
 		})
 	})
 }
 
-// emptyMembers returns the members without entries in a directory, by group. A start leaves them
-// while it waits for the data of a group.
-func emptyMembers(dir string) map[string][]node.ID {
-	empty := map[string][]node.ID{}
+// createMarked marks a directory as unfinished until it has all the members, or is as before.
+func createMarked(dir string, groups []string, members []newMember, progress func()) error {
+	wasFinished, replaced := CheckFinished(dir) == nil, replaceableMembers(dir)
+	var failure error // of the creation
+	err := WithStore(dir, func(s *persist.Store) error {
+		if err := markUnfinished(dir, groups); err != nil {
+			return err
+		}
+		failure = each(members, func(m newMember) error {
+			defer progress()
+			for _, id := range replaced[m.group] {
+				if err := s.Delete(m.group, id); err != nil {
+					return err
+				}
+			}
+			return changeMember(s, m.group, m.id, m.fill)
+		})
+		if failure == nil {
+			return nil
+		}
+		return each(members, func(m newMember) error { return s.Delete(m.group, m.id) })
+	})
+	if err == nil && (failure == nil || wasFinished) {
+		err = markFinished(dir)
+	}
+	return cmp.Or(failure, err) // a failed store repeats its error
+}
+
+// replaceableMembers returns the members in a directory that are unfinished or have no entries, by
+// group. A start leaves the latter while it waits for the data of a group.
+func replaceableMembers(dir string) map[string][]node.ID {
+	replaceable, unfinished := map[string][]node.ID{}, unfinishedGroups(dir)
 	if found, err := persist.Inspect(dir); err == nil && found.OK() {
 		for _, m := range found.Members {
-			if !HasEntries(m) {
-				empty[m.Group] = append(empty[m.Group], m.ID)
+			if !HasEntries(m) || slices.Contains(unfinished, m.Group) {
+				replaceable[m.Group] = append(replaceable[m.Group], m.ID)
 			}
 		}
 	}
-	return empty
+	return replaceable
 }
 
 // changeMember opens a member, and makes its writes durable.
@@ -102,13 +126,13 @@ func each[T any](items []T, f func(T) error) error {
 	return cmp.Or(errs...)
 }
 
-// withNewStore is [WithStore]. After an error, it removes a store that it has created.
-func withNewStore(dir string, change func(*persist.Store) error) error {
+// withNewStore makes a change. After an error, it removes a store that the change has created.
+func withNewStore(dir string, change func() error) error {
 	all := filepath.Join(Escape(dir), "*")
 	before, _ := filepath.Glob(all) // the pattern is valid
 	_, missing := os.Stat(dir)
 	hadStore := HasStore(dir)
-	err := WithStore(dir, change)
+	err := change()
 	if err == nil || hadStore || errors.Is(err, persist.ErrLocked) {
 		return err
 	}
@@ -119,6 +143,9 @@ func withNewStore(dir string, change func(*persist.Store) error) error {
 		if isOurs && !slices.Contains(before, name) {
 			_ = os.RemoveAll(name)
 		}
+	}
+	if marker := filepath.Join(dir, unfinishedFile); !slices.Contains(before, marker) {
+		_ = os.Remove(marker) // after the members
 	}
 	if errors.Is(missing, os.ErrNotExist) {
 		_ = os.Remove(dir)

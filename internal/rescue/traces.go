@@ -29,7 +29,7 @@ func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, e
 	for _, v := range current {
 		latest[v.Group] = v.Configuration
 	}
-	for _, former := range formerFiles(dir) {
+	for _, former := range FormerFiles(dir) {
 		members, err := readMembers(former)
 		if err != nil {
 			return nil, nil, err
@@ -85,6 +85,15 @@ func readMembers(dir string) (members []Survivor, err error) {
 		members = append(members, *found[group])
 	}
 	return members, err
+}
+
+// UnnamedEntries returns the number of entries in a directory whose group has no intact name.
+func UnnamedEntries(dir string) (int, error) {
+	o, err := readOwners(dir)
+	if err != nil {
+		return 0, err
+	}
+	return o.readLog(dir, func(string) (*Salvage, *Survivor) { return nil, nil })
 }
 
 // LeftMembers returns the members that have left their groups, and have deleted their data in these

@@ -1,0 +1,88 @@
+package rescue
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"example.com/raftactor/persist"
+)
+
+// unfinishedFile marks a directory while members are created in it, and lists their groups. A
+// command that is killed leaves only some of them, and a program would found the others empty.
+const unfinishedFile = "raftctl-unfinished"
+
+// CheckFinished returns an error if a directory may lack groups that a command was to create.
+func CheckFinished(dir string) error {
+	marker := filepath.Join(dir, unfinishedFile)
+	if _, err := os.Stat(marker); err != nil {
+		return nil // the store reports a directory that it cannot read
+	}
+	return fmt.Errorf("raftctl restore or recover --into has not finished in %s, so the groups in "+
+		"%s may be missing or incomplete: repeat that command with the same groups, or use "+
+		"another directory", dir, marker)
+}
+
+// unfinishedGroups returns the groups that an interrupted command was to create in a directory.
+func unfinishedGroups(dir string) []string {
+	text, _ := os.ReadFile(filepath.Join(dir, unfinishedFile)) // there is usually none
+	return strings.Fields(string(text))
+}
+
+// prepareRepetition returns an error unless some groups include all those of an interrupted command
+// in a directory, if there was one. It then keeps a copy of the store, whose members will be
+// replaced: an older program ignores the marker, and may have added data to them.
+func prepareRepetition(dir string, groups []string) error {
+	unfinished := CheckFinished(dir)
+	if unfinished == nil {
+		return nil
+	}
+	earlier := unfinishedGroups(dir)
+	isLeftOut := func(group string) bool { return !slices.Contains(groups, group) }
+	if len(earlier) == 0 || slices.ContainsFunc(earlier, isLeftOut) {
+		return unfinished
+	}
+	lock, err := persist.Lock(dir)
+	if err != nil {
+		return err
+	}
+	_, err = persist.KeepCopy(dir)
+	return errors.Join(err, lock.Close())
+}
+
+// markUnfinished writes the marker, durably and all at once.
+func markUnfinished(dir string, groups []string) error {
+	marker := filepath.Join(dir, unfinishedFile)
+	file, err := os.OpenFile(marker+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	_, err = fmt.Fprintln(file, strings.Join(groups, "\n"))
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(file.Name(), marker); err != nil {
+		return err
+	}
+	return syncDir(dir)
+}
+
+// markFinished removes the marker durably.
+func markFinished(dir string) error {
+	if err := os.Remove(filepath.Join(dir, unfinishedFile)); err != nil {
+		return err
+	}
+	return syncDir(dir)
+}
+
+func syncDir(dir string) error {
+	file, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
+}
