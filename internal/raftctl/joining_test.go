@@ -48,3 +48,23 @@ func TestStatusWaitsForAProcessThatIsJoining(t *testing.T) {
 		timed(t, exitOK, "All 3 groups work, but 1 may lose no members", status...)
 	})
 }
+
+func TestStatusDoesNotWaitForMembersThatHaveLeftAndStillRun(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, onDisk(t))
+		status := []string{"status", "--all", "--wait", "--insecure"}
+		for _, h := range hosts {
+			status = append(status, "--at", h.options.Address)
+		}
+		must(t, raftactor.RemoveProcess(withDeadline(t), hosts[0].system, hosts[1].options.Address))
+		for _, v := range hosts[2].values {
+			must(t, v.Leave(withDeadline(t)))
+		}
+		for _, h := range hosts[1:] {
+			h.stop()
+			h.start(tenantNames()...)
+		}
+		time.Sleep(20 * time.Second)
+		timed(t, exitOK, "may lose no members", status...)
+	})
+}
