@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"example.com/raftactor/actor/internal/stats"
@@ -45,6 +47,24 @@ func skipProblems(s *Status, skips []Index) (found []*Problem) {
 	return found
 }
 
+// awaitedVoters names the voters that a member without a leader waits for, if it knows any.
+func awaitedVoters(s *Status) string {
+	var voters []string
+	for _, m := range s.Members {
+		switch {
+		case m.Voter && m.Address != "":
+			voters = append(voters, fmt.Sprintf("%d (%s)", m.Id, m.Address))
+		case m.Voter:
+			voters = append(voters, fmt.Sprint(m.Id))
+		}
+	}
+	if len(voters) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(": an election needs %d of the voters %s", len(voters)/2+1,
+		strings.Join(voters, ", "))
+}
+
 // applyLagMax is the number of committed entries from which on a machine counts as behind.
 const applyLagMax = 1 << 16
 
@@ -58,7 +78,7 @@ func (c Config) problems(s *Status) (found []*Problem) {
 			milliseconds(s.StalledMs))
 	}
 	if s.Leader == 0 {
-		add(Problem_NO_LEADER, 0, "no leader")
+		add(Problem_NO_LEADER, 0, "no leader%s", awaitedVoters(s))
 	} else if s.Version > s.GroupVersion {
 		add(Problem_UPGRADING, 0, "this member has version %d, and the group has version %d until "+
 			"all members are upgraded", s.Version, s.GroupVersion)
