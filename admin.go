@@ -34,6 +34,19 @@ func (h *handle) Leave(ctx context.Context) error {
 	return h.member.Leave(ctx)
 }
 
+// Discard closes this member and deletes its data, as if its directory were lost. Other groups in
+// the directory keep theirs. It needs no leader, and the group still counts the member.
+//
+// Use it only for data that is obsolete, such as that of a group that was founded again elsewhere.
+// If a majority discards its data, the group is lost. To take a member out of a working group, use
+// Leave.
+func (h *handle) Discard(ctx context.Context) error {
+	if h.member == nil {
+		return errors.New("raftactor: discarding: this process has no member: use Close")
+	}
+	return h.member.Discard(ctx)
+}
+
 // TransferLeadership makes another voter the leader, and returns when it leads. The processes do
 // not move that leader when they spread the leaders of their groups.
 func (h *handle) TransferLeadership(ctx context.Context, id uint64) error {

@@ -30,7 +30,7 @@ func (m *Member) Delete(ctx context.Context) error {
 	if isByAnother && (isPartial || !m.isBeingDeleted()) {
 		return m.DeletionError(advise(err))
 	}
-	e := m.erase(false)
+	e := m.erase(groupDeleted)
 	select {
 	case <-e.ended:
 	case <-ctx.Done():
@@ -75,7 +75,7 @@ func (m *Member) endAsDeleted(report func(error)) {
 		return
 	}
 	defer release()
-	e := m.erase(false)
+	e := m.erase(groupDeleted)
 	<-e.ended
 	report(e.err)
 }
@@ -83,5 +83,5 @@ func (m *Member) endAsDeleted(report func(error)) {
 // isBeingDeleted reports whether the member has ended with [group.ErrDeleted], or is about to.
 func (m *Member) isBeingDeleted() bool {
 	e := m.erasure()
-	return e != nil && !e.hasLeft
+	return e != nil && e.cause == groupDeleted
 }

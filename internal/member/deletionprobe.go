@@ -95,7 +95,7 @@ func (p *deletionProbe) check() {
 	}
 	if m.findsTombstone(m.Present(), own) && m.host.CheckErase() == nil {
 		m.ending.doubtsDeletion.Store(true)
-		e := m.erase(false)
+		e := m.erase(groupDeleted)
 		if <-e.ended; e.err == nil {
 			return
 		}

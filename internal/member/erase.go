@@ -14,10 +14,19 @@ import (
 	"example.com/raftactor/node"
 )
 
+// An erasureCause is why the data of a member is deleted.
+type erasureCause int
+
+const (
+	groupDeleted erasureCause = iota
+	memberLeft
+	// dataDiscarded leaves no tombstone, as the loss of a directory does not.
+	dataDiscarded
+)
+
 // An erasure deletes the data of a member, on a goroutine of its own.
 type erasure struct {
-	// hasLeft: the member has left its group. Otherwise the group is deleted.
-	hasLeft bool
+	cause erasureCause
 	// ended is closed after err is set, and the member has ended. If its machine hangs, that is
 	// before its data is deleted.
 	ended chan struct{}
@@ -36,13 +45,13 @@ func (m *Member) erasure() *erasure {
 
 // erase begins to stop a member that runs or has failed, to delete its data, and to close it. It
 // returns the erasure, which may have begun earlier.
-func (m *Member) erase(hasLeft bool) *erasure {
+func (m *Member) erase(cause erasureCause) *erasure {
 	m.shared.mu.Lock()
 	defer m.shared.mu.Unlock()
 	if m.ending.erasure != nil {
 		return m.ending.erasure
 	}
-	e := &erasure{hasLeft: hasLeft, ended: make(chan struct{})}
+	e := &erasure{cause: cause, ended: make(chan struct{})}
 	var release func()
 	if m.Present().Err() == nil {
 		release, _ = m.host.Hold()
@@ -69,15 +78,15 @@ func (m *Member) erase(hasLeft bool) *erasure {
 func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	m.process.Stop(m.pid)
 	<-m.ending.halted
-	if !e.hasLeft {
+	if e.cause == groupDeleted {
 		m.shared.setErasing(m, true)
 	}
 	canErase, hasEnded := m.host.CheckErase() == nil, false
 	var err error
-	if last := m.ending.last; canErase {
+	if last := m.ending.last; canErase && e.cause != dataDiscarded {
 		err = m.host.Bury(m.Name(), tombstone.Tombstone{
 			Group: last.Group, Incarnation: node.Incarnation(last.Status.Incarnation),
-			HasLeft: e.hasLeft,
+			HasLeft: e.cause == memberLeft,
 		})
 	}
 	select {
@@ -134,7 +143,7 @@ const inquiryTime = 250 * time.Millisecond
 func (m *Member) awaitInquiries(e *erasure) {
 	isOther := func(other *Member) bool { return other != m && other.erasure() == nil }
 	_, hasPort := m.host.Transport.(node.AddressedTransport)
-	if !e.hasLeft && hasPort && !slices.ContainsFunc(m.shared.running(), isOther) {
+	if e.cause == groupDeleted && hasPort && !slices.ContainsFunc(m.shared.running(), isOther) {
 		time.Sleep(inquiryTime)
 	}
 }
@@ -153,7 +162,7 @@ func (m *Member) endErasure(e *erasure, err error) {
 		return
 	}
 	m.shared.forget(m)
-	if e.hasLeft {
+	if e.cause != groupDeleted {
 		m.End(nil)
 		return
 	}
@@ -176,15 +185,28 @@ func (m *Member) closeAfterLeaving(ctx context.Context) error {
 		return m.Close(ctx)
 	}
 	if e == nil { // a repeated call has the same result, because the member is closed then
-		e = m.erase(true)
+		e = m.erase(memberLeft)
 		m.ending.leaving.Store(e)
 	}
+	return m.closeAfter(ctx, e, "Leave")
+}
+
+// Discard closes this member and deletes its data, without a word to the group.
+func (m *Member) Discard(ctx context.Context) error {
+	if err := m.host.CheckErase(); err != nil {
+		return m.erasureError(err)
+	}
+	return m.closeAfter(ctx, m.erase(dataDiscarded), "Discard")
+}
+
+// closeAfter closes the member at the end of an erasure, which a method has begun.
+func (m *Member) closeAfter(ctx context.Context, e *erasure, method string) error {
 	closed := make(chan error, 1)
 	go func() {
 		<-e.ended
 		err := e.err
 		if err != nil {
-			err = fmt.Errorf("%w; remove the cause, open the group again, and call Leave", err)
+			err = fmt.Errorf("%w; remove the cause, open the group again, and call %s", err, method)
 		}
 		closed <- errors.Join(err, m.Close(context.Background()))
 	}()

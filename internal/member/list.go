@@ -62,7 +62,7 @@ func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 		own := m.presentStatus()
 		if mayBeDeleted(own) && ctx.Err() == nil && m.findsTombstone(ctx, own) {
 			if m.isOpen.Load() && m.host.CheckErase() == nil {
-				m.erase(false)
+				m.erase(groupDeleted)
 			}
 			return nil
 		}
