@@ -13,7 +13,7 @@ import (
 	"time"
 
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/cluster/internal/child"
+	"example.com/raftactor/cluster/bench/internal/child"
 	"example.com/raftactor/cluster/internal/loopback"
 )
 

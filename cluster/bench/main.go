@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/raftactor/cluster/internal/child"
+	"example.com/raftactor/cluster/bench/internal/child"
 )
 
 func main() {

@@ -11,10 +11,12 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/asynkron/protoactor-go/cluster"
@@ -22,69 +24,73 @@ import (
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/cluster/internal/child"
-	"example.com/raftactor/cluster/internal/loopback"
 )
 
 // Each account gets deposits of 1, 2, 3 and so on.
 const accounts, deposits = 30, 100
 
-type settings struct {
-	ID            uint64
-	Dir, Founders string
-}
+// memberVariable is set in the processes that the example starts.
+const memberVariable = "EXAMPLE_MEMBER"
 
 func main() {
-	var err error
-	if s, isChild := child.Settings[settings](); isChild {
-		err = serve(raftactor.Options{ID: s.ID, Dir: s.Dir, Founders: s.Founders, Insecure: true})
-	} else {
-		err = demonstrate()
+	run := demonstrate
+	if os.Getenv(memberVariable) != "" {
+		run = serve
 	}
-	if err != nil {
+	if err := run(); err != nil {
 		log.Fatal(err)
 	}
 }
 
 func demonstrate() error {
-	dir, cleanUp, err := child.TempDir()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, 100*time.Second)
+	defer cancel()
+	dir, err := os.MkdirTemp("", "raftcluster")
 	if err != nil {
 		return err
 	}
-	defer cleanUp()
-	addresses := []string{loopback.Address(), loopback.Address(), loopback.Address()}
+	defer os.RemoveAll(dir)
+	addresses, err := freeAddresses(3)
+	if err != nil {
+		return err
+	}
 	founders := fmt.Sprintf("1=%s,2=%s,3=%s", addresses[0], addresses[1], addresses[2])
-	var members []*child.Process
-	for id := uint64(1); id <= 3; id++ {
-		s := settings{id, filepath.Join(dir, fmt.Sprint(id)), founders}
-		member, err := child.Start(s, os.Stderr)
+	var kills []func()
+	for id := 1; id <= 3; id++ {
+		kill, err := startMember(ctx, id, filepath.Join(dir, fmt.Sprint(id)), founders)
 		if err != nil {
 			return err
 		}
-		members = append(members, member)
+		defer kill()
+		kills = append(kills, kill)
 	}
+	return useCluster(ctx, founders, strings.Join(addresses[1:], ","), kills[0])
+}
 
+// useCluster makes the deposits as a client, and calls kill half-way.
+func useCluster(ctx context.Context, founders, survivors string, kill func()) error {
 	options := raftactor.Options{Founders: founders, Insecure: true}
 	c, provider, err := newCluster(newSystem(), options)
 	if err != nil {
 		return err
 	}
 	c.StartClient()
-	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Second)
-	defer cancel()
 	defer provider.Close(ctx)
+	context.AfterFunc(ctx, func() { _ = provider.Close(ctx) }) // that ends the waiting requests
 	fmt.Printf("three processes get %d deposits for each of %d accounts\n", deposits, accounts)
 	err = depositAll(ctx, c, func() {
 		printProcesses(provider.Status(ctx))
 		fmt.Println("half-way: kill -9 of member 1")
-		members[0].Kill()
+		kill()
 	})
 	if err != nil {
 		return err
 	}
 	printProcesses(provider.Status(ctx))
 
-	ledger, err := raftactor.Connect(c.ActorSystem, "ledger", strings.Join(addresses[1:], ","),
+	ledger, err := raftactor.Connect(c.ActorSystem, "ledger", survivors,
 		raftactor.Options{Insecure: true}, apply)
 	if err != nil {
 		return err

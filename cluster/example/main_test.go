@@ -4,9 +4,11 @@ package main
 
 import (
 	"errors"
+	"go/build"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -21,6 +23,19 @@ func TestMain(m *testing.M) {
 		return
 	}
 	m.Run()
+}
+
+// Outside this module, its internal packages are out of reach.
+func TestACopyOfTheExampleNeedsNoInternalPackage(t *testing.T) {
+	example, err := build.ImportDir(".", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range append(example.Imports, example.TestImports...) {
+		if strings.Contains(path, "/internal/") {
+			t.Errorf("the example imports %s", path)
+		}
+	}
 }
 
 func TestASignalLeavesNoFileAndNoProcess(t *testing.T) {

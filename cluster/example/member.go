@@ -16,7 +16,11 @@ import (
 
 // serve runs a member of the ledger and of the cluster, until the standard input ends. The two
 // raft groups share their directory and their port.
-func serve(options raftactor.Options) error {
+func serve() error {
+	options, err := raftactor.OptionsFromEnv()
+	if err != nil {
+		return err
+	}
 	system := newSystem()
 	var ledger *Ledger
 	opened := make(chan struct{})

@@ -1,4 +1,4 @@
-// Package loopback finds free addresses for the processes of the example, the benchmark and tests.
+// Package loopback finds free addresses for the processes of the benchmark and of tests.
 package loopback
 
 import (
