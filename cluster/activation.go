@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
@@ -16,7 +18,9 @@ import (
 // An activation is one copy of a grain. All methods are safe for concurrent use.
 type activation struct {
 	cluster *cluster.Cluster
-	grain   *cluster.ClusterIdentity
+	// plain has no middleware.
+	plain *actor.RootContext
+	grain *cluster.ClusterIdentity
 	// name is the ID of the grain's PID, and the beginning of those of its children.
 	name  string
 	token Token
@@ -25,10 +29,16 @@ type activation struct {
 	onStopped func()
 
 	isRevoked atomic.Bool
-	// unanswered counts the requests that the grain has begun, and that neither it nor a child has
-	// answered or forwarded to another actor.
-	unanswered atomic.Int64
+	// isDraining: the host has asked for the stop. hasServed: a message of the mailbox has begun.
+	isDraining, hasServed atomic.Bool
+	// failure is the reason why the last start or restart has failed, or nil.
+	failure atomic.Pointer[string]
+	// turnBegan is the instant at which the present message began, or zero.
+	turnBegan atomic.Int64
+	debts     debts
 
+	// started is closed when the first start has ended, in any way.
+	started chan struct{}
 	// spawned is closed when mailbox and pid are final. pid is nil after a failure.
 	spawned chan struct{}
 	mailbox actor.Mailbox
@@ -40,27 +50,39 @@ type activation struct {
 	isOpen bool
 }
 
-// A drainSignal is a system message that has the gate stop a grain as soon as it may.
-type drainSignal struct{}
+// A drainSignal is a system message that has the gate stop a grain as soon as it may. With the zero
+// value, that is at once.
+type drainSignal struct{ move }
 
 func newActivation(
-	c *cluster.Cluster, to destination, token Token, l *lease, onStopped func(),
+	h *host, to destination, token Token, l *lease, onStopped func(),
 ) *activation {
 	grain := cluster.NewClusterIdentity(to.identity, to.kind)
 	return &activation{
-		cluster: c, grain: grain, token: token, lease: l,
+		cluster: h.cluster, plain: h.router.plain, grain: grain, token: token, lease: l,
 		name:      "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
 		onStopped: sync.OnceFunc(onStopped), spawned: make(chan struct{}),
+		started: make(chan struct{}),
 	}
 }
 
-// start spawns the grain, and delivers the early messages.
+// start spawns the grain. The program's producer may take any time.
 func (a *activation) start() {
+	defer close(a.spawned)
 	if err := a.spawn(); err != nil {
 		a.cluster.Logger().Error("activation failed", "grain", a.grain.AsKey(), "error", err)
+		a.fail(err)
 		a.onStopped()
 	}
-	close(a.spawned)
+}
+
+// open delivers the early messages after start. They wait for the grain's ClusterInit: in its
+// mailbox, requests would outlast any number of failed restarts, and end without the cause.
+func (a *activation) open() {
+	if a.pid != nil {
+		<-a.started
+	}
+	cause := a.cause()
 	for {
 		a.mu.Lock()
 		early := a.early
@@ -70,9 +92,39 @@ func (a *activation) start() {
 			return
 		}
 		for _, message := range early {
-			a.deliver(message)
+			if _, isSignal := message.(drainSignal); isSignal || cause == "" {
+				a.deliver(message)
+			} else {
+				reject(a.cluster.ActorSystem, a.pid, message, cause)
+			}
 		}
 	}
+}
+
+// causeBytesMax limits the text of a failure, which each rejection repeats.
+const causeBytesMax = 512
+
+// fail records why a start has failed. The reason is an error, or the value of a panic.
+func (a *activation) fail(reason any) {
+	text := fmt.Sprint(reason)
+	text = strings.ToValidUTF8(text[:min(len(text), causeBytesMax)], "\uFFFD") // for remoting
+	a.failure.Store(new(cmp.Or(text, "a panic without text")))
+}
+
+// cause returns the text of the failure, or "".
+func (a *activation) cause() string {
+	if text := a.failure.Load(); text != nil {
+		return *text
+	}
+	return ""
+}
+
+// turnAge returns the time for which the present message has run, or zero.
+func (a *activation) turnAge(at instant) time.Duration {
+	if began := instant(a.turnBegan.Load()); began != 0 {
+		return max(at-began, 1)
+	}
+	return 0
 }
 
 func (a *activation) spawn() (err error) {
@@ -121,13 +173,20 @@ func newMailbox(props *actor.Props) actor.Mailbox {
 	return actor.Unbounded()()
 }
 
+// countAnswers is the last sender middleware of the grain and its descendants.
 func (a *activation) countAnswers(next actor.SenderFunc) actor.SenderFunc {
 	return func(ctx actor.SenderContext, target *actor.PID, envelope *actor.MessageEnvelope) {
-		isAnswer := isRouter(target) || isRouter(envelope.Sender) && target.GetId() != hostName &&
-			!strings.HasPrefix(target.GetId(), a.name)
-		next(ctx, target, envelope)
-		if isAnswer && a.unanswered.Add(-1) < 0 { // another grain has forwarded the request
-			a.unanswered.Add(1)
+		caller := envelope.Sender
+		if caller == nil && len(envelope.Header) == 0 {
+			// The envelope exists only for middleware, and would hide NotInfluenceReceiveTimeout.
+			a.plain.Send(target, envelope.Message)
+		} else {
+			next(ctx, target, envelope)
+		}
+		if isRouter(target) {
+			a.debts.remove(target)
+		} else if isRouter(caller) && !strings.HasPrefix(target.GetId(), a.name) {
+			a.debts.remove(caller) // another actor answers
 		}
 	}
 }
@@ -168,18 +227,21 @@ func (a *activation) deliver(message any) {
 	case a.pid != nil:
 		a.mailbox.PostUserMessage(message)
 	case !isSignal:
-		reject(a.cluster.ActorSystem, nil, message)
+		reject(a.cluster.ActorSystem, nil, message, a.cause())
 	}
 }
 
 // drain stops the grain when it has answered its requests. It does not block: with a synchronized
 // dispatcher, the grain would run on the caller's goroutine.
-func (a *activation) drain() { go a.post(drainSignal{}) }
+func (a *activation) drain(m move) {
+	a.isDraining.Store(true)
+	go a.post(drainSignal{m})
+}
 
 // revoke stops the grain. No further message starts in it.
 func (a *activation) revoke() {
 	if !a.isRevoked.Swap(true) {
-		a.drain()
+		a.drain(move{})
 	}
 }
 

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"context"
+	"math"
 	"time"
 )
 
@@ -10,6 +11,8 @@ const (
 	tick = 50 * time.Millisecond
 	// pollPause is the time after which an awaited condition is checked again.
 	pollPause = 5 * time.Millisecond
+	// forever is the longest time that can be added to an instant.
+	forever = math.MaxInt64 / 2
 )
 
 // An instant is a reading of the monotonic clock. It is above zero.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 )
 
 // Close hands the grains of this process to the others, and closes its member of the raft group. If
@@ -36,7 +37,8 @@ func (p *Provider) closeWithSystem() {
 }
 
 func (p *Provider) close() (err error) {
-	if p.isOpen() && p.isMember() {
+	isOrderly := p.isOpen() && p.isMember() && p.running.Err() == nil
+	if isOrderly {
 		p.leave()
 	}
 	p.stop()
@@ -44,11 +46,15 @@ func (p *Provider) close() (err error) {
 	if !p.isOpen() {
 		return nil
 	}
+	defer p.end()
+	if isOrderly {
+		p.stopMark().set(p.logger)
+	}
 	p.host.setLease(nil)
 	if !poll(p.options.DrainTimeout, func() bool { return p.host.countGrains() == 0 }) {
 		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.host.countGrains())
 	}
-	err = errors.Join(err, p.group.Close(context.Background()))
+	err = errors.Join(err, p.group().Close(context.Background()))
 	// The end of remoting would lose the requests of callers that have not seen the new state.
 	poll(p.options.Lease, func() bool {
 		return now()-instant(p.host.lastRejection.Load()) > 4*backoffMax
@@ -63,20 +69,28 @@ func (p *Provider) leave() {
 	if !held.isValid() {
 		return
 	}
-	ctx, timeout := p.running, p.options.Lease
-	if _, err := propose(ctx, p.group, timeout, command{Op: opDrain, Lease: held.id}); err != nil {
+	ctx, g, timeout := p.running, p.group(), p.options.Lease
+	if _, err := propose(ctx, g, timeout, command{Op: opDrain, Lease: held.id}); err != nil {
 		return
 	}
-	poll(p.options.DrainTimeout+timeout, func() bool {
+	isDrained := func() bool {
 		own := p.router.current().process(held.id)
-		return !held.isValid() || own != nil && own.IsLeaving && p.host.countShards() == 0
-	})
+		shards, _ := p.host.countShards()
+		return !held.isValid() || own != nil && own.IsLeaving && shards == 0
+	}
+	for before := math.MaxInt; !poll(p.options.DrainTimeout+timeout, isDrained); {
+		_, queued := p.host.countShards()
+		if queued >= before { // the last batch has had its time, or the group is of no help
+			break
+		}
+		before = queued
+	}
 	held.end()
-	if _, err := propose(ctx, p.group, timeout, command{Op: opLeave, Lease: held.id}); err != nil {
+	if _, err := propose(ctx, g, timeout, command{Op: opLeave, Lease: held.id}); err != nil {
 		return
 	}
 	poll(timeout, func() bool { // the leader removes members, one at a time
-		status, err := p.group.Status(ctx)
+		status, err := g.Status(ctx)
 		if err != nil || isRemoved(status) {
 			return true
 		}

@@ -51,6 +51,7 @@ func apply(s *state, c command) (epoch, error) {
 		p.HasEnded = true
 	case c.Op == opRelease:
 		s.release(p.Lease, c.Released)
+		return s.Epoch, nil
 	case c.Op == opDrain:
 		p.IsLeaving = true
 	case c.Op == opLeave:

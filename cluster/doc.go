@@ -31,6 +31,9 @@
 // leader's, whichever member leads, and however late messages are. This needs clocks of the same
 // rate, within 1 %, but not of the same time. A wrong suspicion costs two commands, and no grain.
 //
+// Leases hold within one founding of the group. The processes keep to one founding by asking at
+// their contacts, as lookout.go describes, which needs a network between them.
+//
 // Tokens need no clock at all. Each command that gives a shard an owner has a higher epoch, and a
 // token is that epoch and the number of the activation in the shard. An epoch is also at least the
 // leader's time in milliseconds, so that tokens still grow after the group has lost commands.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,6 +42,10 @@ type node struct {
 	*cluster.Cluster
 	provider *Provider
 	stop     func()
+	// isUnreachable drops the messages to a simulated node.
+	isUnreachable atomic.Bool
+	// isKilled: its store fails.
+	isKilled bool
 }
 
 // segmentBytes keeps the stores small. Filling a file of the default size takes long.
@@ -60,21 +65,34 @@ func quietSystem(t *testing.T, address string) *actor.ActorSystem {
 	return system
 }
 
+func withoutLogs() actor.ConfigOption {
+	return actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler)
+	})
+}
+
 // configure returns a node that has not started.
 func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
+	t.Helper()
+	return configureIn(t, quietSystem(t, o.Raft.Address), o, options...)
+}
+
+func configureIn(
+	t *testing.T, system *actor.ActorSystem, o Options, options ...cluster.ConfigOption,
+) *node {
 	t.Helper()
 	provider, err := New(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	system := quietSystem(t, o.Raft.Address)
 	options = append([]cluster.ConfigOption{cluster.WithRequestTimeout(patience)}, options...)
 	config := cluster.Configure("test", nil, nil, remote.Configure("127.0.0.1", 0),
 		append(options, provider.Configure)...)
 	n := &node{Cluster: cluster.New(system, config), provider: provider}
 	n.stop = sync.OnceFunc(func() {
+		n.isUnreachable.Store(true)
 		provider.stop() // no hand-over
-		if err := provider.Close(context.Background()); err != nil {
+		if err := provider.Close(context.Background()); err != nil && !n.isKilled {
 			t.Error(err)
 		}
 		if simtest.Of(t) == nil && n.Remote != nil && !system.IsStopped() {
@@ -90,25 +108,11 @@ func start(t *testing.T, o Options, kinds ...*cluster.Kind) *node {
 	t.Helper()
 	n := configure(t, o, cluster.WithKinds(kinds...))
 	if simtest.Of(t) != nil {
-		n.startWithoutRemoting(t)
+		n.startSimulated(t, true)
 	} else {
 		n.StartMember()
 	}
 	return n
-}
-
-// startWithoutRemoting starts a member in fake time, where remoting has no port. The member has a
-// vote, a lease and shards, but it reaches no grain of another member.
-func (n *node) startWithoutRemoting(t *testing.T) {
-	t.Helper()
-	func() { // only StartMember registers the kinds; its next step panics at this port
-		defer func() { _ = recover() }()
-		n.Config.RemoteConfig.Port = -1
-		n.StartMember()
-	}()
-	if err := n.provider.start(n.Cluster, true); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func freeAddress(t *testing.T) string {
@@ -154,20 +158,21 @@ func startAll(t *testing.T, all []Options, kinds ...*cluster.Kind) (nodes []*nod
 func settle(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
-		eventually(t, func() error {
-			s := n.provider.Status(t.Context())
-			holders := slices.DeleteFunc(slices.Clone(s.Processes), func(p ProcessStatus) bool {
-				return p.Shards == 0
-			})
-			isMoving := slices.ContainsFunc(s.Kinds, func(k KindStatus) bool {
-				return k.Moving+k.Unowned > 0
-			})
-			if !n.provider.isReady() || len(holders) != len(nodes) || isMoving {
-				return fmt.Errorf("not settled: %+v", s)
-			}
-			return nil
-		})
+		eventually(t, func() error { return n.checkSettled(t.Context(), len(nodes)) })
 	}
+}
+
+func (n *node) checkSettled(ctx context.Context, owners int) error {
+	s := n.provider.Status(ctx)
+	holders := slices.DeleteFunc(slices.Clone(s.Processes), func(p ProcessStatus) bool {
+		return p.Shards == 0
+	})
+	isMoving := slices.ContainsFunc(s.Kinds, func(k KindStatus) bool { return k.Moving+k.Unowned > 0 })
+	isStale := slices.ContainsFunc(holders, func(p ProcessStatus) bool { return p.Lease != LeaseHeld })
+	if !n.provider.isReady() || len(holders) != owners || isMoving || isStale {
+		return fmt.Errorf("not settled: %+v", s)
+	}
+	return nil
 }
 
 func eventually(t *testing.T, check func() error) {
@@ -194,11 +199,25 @@ func (n *node) awaitProblem(t *testing.T, want string) {
 	})
 }
 
+func (n *node) hasProblem(text string) bool {
+	return strings.Contains(strings.Join(n.provider.Status(context.Background()).Problems, "\n"), text)
+}
+
+func (n *node) awaitHealth(t *testing.T) {
+	t.Helper()
+	eventually(t, func() error {
+		if problems := n.provider.Status(t.Context()).Problems; len(problems) > 0 {
+			return fmt.Errorf("got the problems %q, want none", problems)
+		}
+		return nil
+	})
+}
+
 // awaitMembers waits until the raft group has this number of members, which all vote.
 func (n *node) awaitMembers(t *testing.T, want int) {
 	t.Helper()
 	eventually(t, func() error {
-		status, err := n.provider.group.Status(t.Context())
+		status, err := n.provider.group().Status(t.Context())
 		voters := 0
 		for _, m := range status.GetMembers() {
 			if m.Voter {

@@ -19,7 +19,14 @@ type gate struct {
 	invoker                            actor.MessageInvoker
 	ctx                                actor.Context
 	hasStarted, isStopping, hasStopped bool
-	lastRequest, drainingSince         instant
+	// move is the zero value while the grain stays. backlog counts the messages that were in the
+	// mailbox at its beginning, and have not run.
+	move    move
+	backlog int
+	// isStarting: no message of the mailbox has begun since the last start or restart.
+	isStarting bool
+	// isOpen: the activation knows that the first start has ended.
+	isOpen bool
 	// isSystemTurn: the present message is a system message.
 	isSystemTurn bool
 	// hasMissedStart: the lease ended before the actor had got Started and ClusterInit.
@@ -41,21 +48,32 @@ func (g *gate) isFor(pid *actor.PID) bool { return g.ctx != nil && g.ctx.Self().
 
 // InvokeUserMessage implements [actor.MessageInvoker].
 func (g *gate) InvokeUserMessage(message any) {
-	envelope, _ := message.(*actor.MessageEnvelope)
-	isRequest := envelope != nil && envelope.GetHeader(destinationHeader) != ""
-	isLate := isRequest && g.drainingSince != 0 && now()-g.drainingSince > drainPatience
-	if g.isStopping || isLate || !g.activation.mayRun() {
-		reject(g.ctx.ActorSystem(), g.ctx.Self(), message)
+	a := g.activation
+	g.backlog--
+	request, _ := message.(*actor.MessageEnvelope)
+	timeout, isNew := time.Duration(0), isRequest(request)
+	if isNew {
+		timeout = timeoutOf(request, a.cluster)
+	}
+	if g.isStopping || isNew && g.move.leavesToSuccessor(timeout) || !a.mayRun() {
+		reject(a.cluster.ActorSystem, g.ctx.Self(), message, a.cause())
 		return
 	}
-	if isRequest {
+	began := now()
+	if isNew {
 		// If the grain forwards the request, it has run, and no other gate may reject it.
-		delete(envelope.Header, destinationHeader)
-		g.activation.unanswered.Add(1)
-		g.lastRequest = now()
+		removeOwnHeaders(request)
+		a.debts.add(request.Sender, began+timeout)
+	}
+	if g.isStarting {
+		g.isStarting = false
+		a.hasServed.Store(true)
+		a.failure.Store(nil)
 	}
 	g.isSystemTurn = false
+	a.turnBegan.Store(int64(began))
 	g.invoker.InvokeUserMessage(message)
+	a.turnBegan.Store(0)
 }
 
 // checkUnqueued is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers
@@ -80,9 +98,10 @@ func (g *gate) checkUnqueued(next actor.ReceiverFunc) actor.ReceiverFunc {
 func (g *gate) InvokeSystemMessage(message any) {
 	g.isSystemTurn = true
 	mayRun := g.activation.mayRun()
+	g.activation.turnBegan.Store(int64(now()))
 	switch m := message.(type) {
 	case drainSignal:
-		g.drain(mayRun)
+		g.drain(m.move, mayRun)
 	case *actor.Stop:
 		g.stop()
 	case *actor.Watch:
@@ -101,18 +120,42 @@ func (g *gate) InvokeSystemMessage(message any) {
 		if !mayRun {
 			g.stop()
 		} else if !g.isStopping {
-			g.hasStarted = true
-			g.invoker.InvokeSystemMessage(message)
+			g.invoke(message)
 		}
 	}
 	if g.isStopping {
 		g.finishIfRemoved()
 	}
+	g.endTurn()
+}
+
+// invoke passes a start, a restart, a child's failure or a continuation to the actor.
+func (g *gate) invoke(message any) {
+	_, isRestart := message.(*actor.Restart)
+	g.isStarting, g.hasStarted = g.isStarting || isRestart || !g.hasStarted, true
+	g.invoker.InvokeSystemMessage(message)
+	if isRestart {
+		g.activation.failure.Store(nil)
+	}
+}
+
+func (g *gate) endTurn() {
+	g.activation.turnBegan.Store(0)
+	if !g.isOpen {
+		g.isOpen = true
+		close(g.activation.started)
+	}
 }
 
 // EscalateFailure implements [actor.MessageInvoker].
 func (g *gate) EscalateFailure(reason, message any) {
+	defer g.endTurn()
 	if !g.isStopping {
+		if g.isStarting {
+			g.activation.fail(reason)
+		} else if caller := actor.UnwrapEnvelopeSender(message); isRouter(caller) {
+			g.activation.debts.remove(caller)
+		}
 		g.invoker.EscalateFailure(reason, message)
 		return
 	}
@@ -125,16 +168,17 @@ func (g *gate) EscalateFailure(reason, message any) {
 	g.discard()
 }
 
-func (g *gate) drain(mayRun bool) {
-	if g.drainingSince == 0 {
-		g.drainingSince = now()
+// drain stops the grain, or looks again later if it has work, and time for it.
+func (g *gate) drain(m move, mayRun bool) {
+	waiting := g.UserMessageCount()
+	if !g.move.hasBegun() {
+		g.move, g.backlog = m, waiting
 	}
-	// Some requests are never answered. Meanwhile, the next ones must not time out.
-	grace := g.activation.cluster.Config.RequestTimeoutTime / 2
-	owesAnswer := g.activation.unanswered.Load() > 0 && now()-g.lastRequest < grace
-	hasMessages := g.UserMessageCount() > 0 && now()-g.drainingSince < grace
-	if mayRun && !g.isStopping && (owesAnswer || hasMessages) {
-		time.AfterFunc(pollPause, g.activation.drain)
+	// A grain that sends messages to itself may never have an empty mailbox.
+	hasMessages := waiting > 0 && (g.backlog > 0 || m.age() < m.timeout/4)
+	hasWork := hasMessages || g.activation.debts.isAnyDue()
+	if mayRun && !g.isStopping && hasWork && m.age() < m.workTime() {
+		time.AfterFunc(min(max(m.age()/8, pollPause), tick), func() { g.activation.drain(m) })
 	} else {
 		g.stop()
 	}

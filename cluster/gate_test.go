@@ -269,8 +269,10 @@ func TestNoMessageStartsInACopyThatHasLostItsShard(t *testing.T) {
 func activate(t *testing.T, held *lease, props *actor.Props) (*activation, <-chan struct{}) {
 	n := start(t, founders(t, 1, patience)[0], cluster.NewKind("k", props))
 	stopped := make(chan struct{})
-	grain := newActivation(n.Cluster, destination{1, "k", "g"}, 1, held, func() { close(stopped) })
+	grain := newActivation(n.provider.host, destination{1, "k", "g"}, 1, held,
+		func() { close(stopped) })
 	grain.start()
+	grain.open()
 	return grain, stopped
 }
 

@@ -15,8 +15,11 @@ type holder struct {
 	router *router
 	host   *host
 	logger *slog.Logger
-	// readmit returns the member to its group, if that has removed it.
-	readmit func(context.Context)
+	meter  *meter
+	// mayJoin reports whether the process may ask for a lease. isCutOff reports whether remoting
+	// has stopped reaching it.
+	mayJoin  func(context.Context) bool
+	isCutOff func() bool
 
 	applicant applicant // owned by run
 	// isLeaving: the present lease is the last one.
@@ -25,6 +28,10 @@ type holder struct {
 
 func (h *holder) run(ctx context.Context) {
 	for ctx.Err() == nil && !h.isLeaving.Load() {
+		if !h.mayJoin(ctx) {
+			wait(ctx, tick, nil)
+			continue
+		}
 		h.applicant.Attempt++
 		id, err := propose(ctx, h.group, h.applicant.Duration,
 			command{Op: opJoin, Applicant: new(h.applicant)})
@@ -36,6 +43,7 @@ func (h *holder) run(ctx context.Context) {
 		h.hold(ctx, id)
 		if ctx.Err() == nil && !h.isLeaving.Load() {
 			h.logger.Warn("the lease has ended: the grains of this process stop", "lease", id)
+			h.meter.onLeaseLost()
 		}
 	}
 }
@@ -68,8 +76,24 @@ func (h *holder) hold(ctx context.Context, id epoch) {
 		default:
 			held.extend(until)
 		}
+		if !h.followReach(ctx, own) {
+			return
+		}
 		wait(ctx, duration/renewalsPerLease, replaced) // the new state may have a suspicion
 	}
+}
+
+// followReach hands the shards over while remoting does not reach the process. It returns false
+// when that is over, because only a new lease gets shards again.
+func (h *holder) followReach(ctx context.Context, own *process) (keepsLease bool) {
+	isCutOff := h.isCutOff()
+	if isCutOff && !own.IsLeaving {
+		_, err := propose(ctx, h.group, h.applicant.Duration/2, command{Op: opDrain, Lease: own.Lease})
+		h.logger.Warn("remoting does not reach this process, so it hands its shards over",
+			"address", h.applicant.Address, "error", err)
+	}
+	shards, _ := h.host.countShards()
+	return isCutOff || !own.IsLeaving || shards > 0 || h.isLeaving.Load()
 }
 
 // read returns a copy of the process with a lease, or nil. It is linearizable.
@@ -86,6 +110,5 @@ func (h *holder) read(ctx context.Context, id epoch) (own *process, err error) {
 
 func (h *holder) onFailure(ctx context.Context, err error) {
 	h.logger.Debug("the group does not answer", "error", err)
-	h.readmit(ctx)
 	wait(ctx, tick, nil)
 }

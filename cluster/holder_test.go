@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"go.opentelemetry.io/otel/metric/noop"
+
 	"example.com/raftactor"
 	"example.com/raftactor/internal/simtest"
 )
@@ -69,7 +71,8 @@ func startHolder(
 	}
 	h := &holder{
 		group: g, router: newRouter(system, nil), host: &host{state: &state{}},
-		logger: slog.New(slog.DiscardHandler), readmit: func(context.Context) {},
+		logger: slog.New(slog.DiscardHandler), meter: &meter{leasesLost: noop.Int64Counter{}},
+		mayJoin: func(context.Context) bool { return true }, isCutOff: func() bool { return false },
 		applicant: applicant{Duration: duration},
 	}
 	var running sync.WaitGroup

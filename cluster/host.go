@@ -11,52 +11,43 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 )
 
-const (
-	// drainPatience is the time for which a moving shard finishes its requests without new grains.
-	// After it, one grain may be waiting for another one of the shard.
-	drainPatience = 250 * time.Millisecond
-	// releasesMax keeps a command below the limit of its size.
-	releasesMax = 2048
-)
-
 // A host has the grains of this process. It is no actor, because a mailbox would unpack batches and
 // obey a PoisonPill that are meant for a grain. All methods are safe for concurrent use.
 type host struct {
 	userMessagesOnly
-	cluster *cluster.Cluster
-	options Options
-	logger  *slog.Logger
+	cluster    *cluster.Cluster
+	router     *router
+	options    Options
+	logger     *slog.Logger
+	meter      *meter
+	protoMeter *protoMeter
 	// changed wakes run.
 	changed chan struct{}
 	// lastRejection is the instant at which a caller last had a wrong view, or a probe.
 	lastRejection atomic.Int64
+	// isContacted is set by each message from another process.
+	isContacted atomic.Bool
 
 	mu sync.Mutex // guards the fields below, and the shards
 	// lease is the newest one, or nil. state may be older or newer than it.
 	lease  *lease
 	state  *state
 	shards map[shardID]*ownedShard
+	// queued are the shards that wait for their move, and draining those whose move has begun.
+	// lost are those that have gone with grains that had not stopped.
+	queued, draining, lost []*ownedShard
 	// active counts the activations, also those that have lost their shard.
-	active int
+	active   int
+	failures failures
 }
 
-// An ownedShard is a shard during one ownership.
-type ownedShard struct {
-	since       epoch
-	activations int
-	grains      map[string]*activation
-	// drainingSince is zero while the shard stays.
-	drainingSince instant
-	// isSealed: no message starts any more. isReleased: the group knows that.
-	isSealed, isReleased bool
-}
-
-func newHost(c *cluster.Cluster, o Options, logger *slog.Logger) *host {
+func newHost(p *Provider) *host {
 	h := &host{
-		cluster: c, options: o, logger: logger, changed: make(chan struct{}, 1),
+		cluster: p.cluster, router: p.router, options: p.options, logger: p.logger,
+		meter: p.meter, protoMeter: p.protoMeter, changed: make(chan struct{}, 1),
 		state: &state{}, shards: map[shardID]*ownedShard{},
 	}
-	c.ActorSystem.ProcessRegistry.Add(h, hostName)
+	p.cluster.ActorSystem.ProcessRegistry.Add(h, hostName)
 	return h
 }
 
@@ -66,184 +57,125 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	if !ok || request.Sender == nil {
 		return
 	}
-	root := h.cluster.ActorSystem.Root
-	grain, isBrief := h.find(parseDestination(request.GetHeader(destinationHeader)))
-	if grain == nil {
+	system := h.cluster.ActorSystem
+	if !h.isContacted.Load() && request.Sender.Address != system.Address() {
+		h.isContacted.Store(true)
+	}
+	grain, cause := h.find(request)
+	switch {
+	case grain == nil:
 		h.lastRejection.Store(int64(now()))
-		root.Send(request.Sender, rejection)
-		return
-	}
-	if _, wantsPID := request.Message.(*cluster.ActivationRequest); wantsPID {
+		sendRejection(system, request, cause)
+	case wantsPID(request):
 		go func() {
-			pid := grain.awaitPID()
-			root.Send(request.Sender, &cluster.ActivationResponse{Pid: pid, Failed: pid == nil})
+			if pid := grain.awaitPID(); pid != nil {
+				system.Root.Send(request.Sender, &cluster.ActivationResponse{Pid: pid})
+			} else {
+				sendRejection(system, request, grain.cause())
+			}
 		}()
-	} else {
+	default:
 		grain.post(request)
-	}
-	if isBrief {
-		grain.drain()
 	}
 }
 
-// find returns the activation for a request, or nil. A shard that is slow to drain may have a grain
-// that waits for another one. So it makes brief activations, which stop after their request.
-func (h *host) find(to destination) (grain *activation, isBrief bool) {
+func wantsPID(request *actor.MessageEnvelope) bool {
+	_, ok := request.Message.(*cluster.ActivationRequest)
+	return ok
+}
+
+// find returns the activation for a request. Otherwise it may return why the grain fails to start.
+func (h *host) find(request *actor.MessageEnvelope) (grain *activation, cause string) {
+	to := parseDestination(request.GetHeader(destinationHeader))
 	id := shardID{to.kind, shardOf(to.identity)}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := h.shards[id]
 	if s == nil || s.isSealed || to.lease != h.lease.id {
-		return nil, false
+		return nil, ""
 	}
-	grain, isBrief = s.grains[to.identity], s.drainingSince != 0
-	if isBrief {
-		age := now() - s.drainingSince
-		if grain != nil || age < drainPatience || age > h.options.DrainTimeout/2 {
-			return nil, false
-		}
+	grain = s.grains[to.identity]
+	switch {
+	case s.move.hasBegun() && !s.move.admits(timeoutOf(request, h.cluster), grain != nil):
+		return nil, ""
+	case grain == nil:
+		return h.activate(s, to, !wantsPID(request))
+	case grain.cause() != "" && grain.turnBegan.Load() != 0: // it tries again
+		return nil, grain.cause()
 	}
-	if grain == nil {
-		grain = h.activate(s, to)
-	}
-	return grain, isBrief
+	return grain, ""
 }
 
-// activate returns nil without a lease or a token. The caller holds mu.
-func (h *host) activate(s *ownedShard, to destination) *activation {
+// activate returns nil without a lease or a token, and with the cause after a failure. hasWork:
+// a request waits for the grain, or it is a singleton. The caller holds mu.
+func (h *host) activate(
+	s *ownedShard, to destination, hasWork bool,
+) (grain *activation, cause string) {
 	if s.activations == activationsMax {
 		h.drain(s)
-		return nil
+		return nil, ""
 	}
-	if !h.lease.isValid() {
-		return nil
+	if cause := h.failures.pausing(to); cause != "" || !h.lease.isValid() {
+		return nil, cause
 	}
 	s.activations++
 	h.active++
-	grain := newActivation(h.cluster, to, s.since.token(s.activations), h.lease, func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.active--
-		delete(s.grains, to.identity)
-		h.sealIfDrained(s)
+	h.protoMeter.setGrains(h.active)
+	var a *activation
+	a = newActivation(h, to, s.since.token(s.activations), h.lease, func() {
+		h.onStopped(s, a, hasWork)
 	})
-	s.grains[to.identity] = grain
-	go grain.start() // the program's producer may take any time
-	return grain
-}
-
-func (h *host) setLease(l *lease) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.lease = l
-	h.reconcile()
-}
-
-func (h *host) setState(s *state) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if s.Epoch > h.state.Epoch { // an older one could bring back a shard that was released
-		h.state = s
-		h.reconcile()
+	if s.grains == nil {
+		s.grains = map[string]*activation{}
 	}
-}
-
-// reconcile makes the shards those that the lease has in the state. The caller holds mu.
-func (h *host) reconcile() {
-	isValid := h.lease.isValid()
-	for id, s := range h.shards {
-		all := h.state.Shards[id.Kind]
-		if !isValid || all == nil || all[id.Index].Owner != h.lease.id ||
-			all[id.Index].Since != s.since {
-			s.revoke()
-			delete(h.shards, id)
+	s.grains[to.identity] = a
+	m := s.move
+	go func() {
+		began := now()
+		a.start()
+		h.protoMeter.onSpawn(to.kind, began)
+		a.open()
+		if m.hasBegun() { // the activation is brief: it stops after its request
+			time.AfterFunc(pollPause, func() { a.drain(m) })
 		}
-	}
-	if !isValid {
+	}()
+	return a, ""
+}
+
+func (h *host) onStopped(s *ownedShard, a *activation, hadWork bool) {
+	h.mu.Lock()
+	h.active--
+	h.protoMeter.setGrains(h.active)
+	delete(s.grains, a.grain.Identity)
+	h.failures.record(a, hadWork)
+	h.sealIfDrained(s)
+	h.mu.Unlock()
+	go h.announceEnd(a) // the program's event handlers may take any time
+}
+
+// announceEnd publishes ActivationTerminated in all members, as disthash does.
+func (h *host) announceEnd(a *activation) {
+	pid, system := a.awaitPID(), h.cluster.ActorSystem
+	if pid == nil {
 		return
 	}
-	for kind, all := range h.state.Shards {
-		for i, placed := range all {
-			if placed.Owner != h.lease.id {
-				continue
-			}
-			id := shardID{kind, i}
-			if h.shards[id] == nil {
-				h.shards[id] = &ownedShard{since: placed.Since, grains: map[string]*activation{}}
-			}
-			if placed.IsMoving {
-				h.drain(h.shards[id])
-			}
+	event := &cluster.ActivationTerminated{Pid: pid, ClusterIdentity: a.grain}
+	for _, p := range h.router.current().Processes {
+		if !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != system.Address() {
+			system.Root.Send(actor.NewPID(p.Applicant.Address, "eventstream"), event)
 		}
 	}
+	system.EventStream.Publish(event)
 }
 
-// drain stops the grains of a shard after their requests. The caller holds mu.
-func (h *host) drain(s *ownedShard) {
-	if s.drainingSince == 0 {
-		s.drainingSince = now()
-		for _, grain := range s.grains {
-			grain.drain()
-		}
-		h.sealIfDrained(s)
-	}
-}
-
-func (h *host) sealIfDrained(s *ownedShard) {
-	if s.drainingSince != 0 && len(s.grains) == 0 {
-		s.isSealed = true
-		select {
-		case h.changed <- struct{}{}:
-		default:
-		}
-	}
-}
-
-// revoke seals a shard without waiting for its grains.
-func (s *ownedShard) revoke() {
-	s.isSealed = true
-	for _, grain := range s.grains {
-		grain.revoke()
-	}
-}
-
-// run releases drained shards, and keeps singletons active.
+// run moves shards, and keeps singletons active.
 func (h *host) run(ctx context.Context, g *group) {
 	for wait(ctx, tick, h.changed) {
-		release, sealed := h.sweep()
-		if len(sealed) > 0 {
-			_, err := propose(ctx, g, h.options.Lease/2, release)
-			h.mu.Lock()
-			for _, s := range sealed {
-				s.isReleased = err == nil
-			}
-			h.mu.Unlock()
+		if h.release(ctx, g) == nil { // otherwise more shards would only wait for the group
+			h.beginBatch()
 		}
 		h.activateSingletons()
 	}
-}
-
-// sweep stops the grains whose time is over, and returns the shards to release.
-func (h *host) sweep() (release command, sealed []*ownedShard) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if !h.lease.isValid() {
-		h.reconcile()
-		return command{}, nil
-	}
-	release = command{Op: opRelease, Lease: h.lease.id}
-	for id, s := range h.shards {
-		if !s.isSealed && s.drainingSince != 0 && now()-s.drainingSince > h.options.DrainTimeout {
-			h.logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
-				"kind", id.Kind, "grains", len(s.grains))
-			s.revoke()
-		}
-		if s.isSealed && !s.isReleased && len(sealed) < releasesMax {
-			release.Released = append(release.Released, ownership{id, s.since})
-			sealed = append(sealed, s)
-		}
-	}
-	return release, sealed
 }
 
 func (h *host) activateSingletons() {
@@ -251,8 +183,8 @@ func (h *host) activateSingletons() {
 	defer h.mu.Unlock()
 	for _, grain := range h.options.Singletons {
 		s := h.shards[shardID{grain.Kind, shardOf(grain.Identity)}]
-		if s != nil && s.drainingSince == 0 && s.grains[grain.Identity] == nil {
-			h.activate(s, destination{h.lease.id, grain.Kind, grain.Identity})
+		if s != nil && !s.move.hasBegun() && s.grains[grain.Identity] == nil {
+			h.activate(s, destination{h.lease.id, grain.Kind, grain.Identity}, true)
 		}
 	}
 }
@@ -264,10 +196,11 @@ func (h *host) newestLease() *lease {
 	return h.lease
 }
 
-func (h *host) countShards() int {
+// countShards returns the number of shards, and of those that wait for their move.
+func (h *host) countShards() (all, queued int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.shards)
+	return len(h.shards), len(h.queued)
 }
 
 func (h *host) countGrains() int {

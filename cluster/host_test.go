@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"testing"
 	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 )
 
 func TestAReleasedShardDoesNotReturn(t *testing.T) {
@@ -16,8 +18,10 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 	h.setState(owning)
 
 	h.drain(h.shards[id])
-	h.shards[id].drainingSince -= 2 * drainPatience // the time of brief activations
-	if grain, _ := h.find(destination{held.id, "k", "g"}); grain != nil {
+	h.shards[id].move.began -= 2 * drainPatience // the time of brief activations
+	request := &actor.MessageEnvelope{}
+	request.SetHeader(destinationHeader, destination{held.id, "k", "g"}.String())
+	if grain, _ := h.find(request); grain != nil {
 		t.Error("a sealed shard has activated a grain")
 	}
 

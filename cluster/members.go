@@ -2,7 +2,6 @@ package raftcluster
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	raft "example.com/raftactor/actor"
@@ -33,27 +32,6 @@ func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status
 	}
 }
 
-// readmit adds this process's member again if the leader has removed it for its silence.
-func (p *Provider) readmit(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, p.options.Lease)
-	defer cancel()
-	own, err := p.group.Status(ctx)
-	if err != nil || !isRemoved(own) {
-		return
-	}
-	addresses := p.options.contacts()
-	for _, m := range own.Members {
-		addresses = append(addresses, m.Address)
-	}
-	others, err := p.connect(slices.DeleteFunc(addresses, func(a string) bool {
-		return a == own.Address
-	}))
-	if err == nil {
-		err = errors.Join(others.AddLearner(ctx, own.Id, own.Address), others.Close(ctx))
-	}
-	p.logger.Info("asked the raft group to add this member again", "error", err)
-}
-
 // isDispensable reports whether the group survives as many further failures without a member that
 // is gone. The third voter stays until there is a fourth, because it may return.
 func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
@@ -76,8 +54,8 @@ func memberIn(status *raft.Status, id uint64) *raft.MemberInfo {
 	return nil
 }
 
-func isRemoved(own *raft.Status) bool {
-	return slices.ContainsFunc(own.Problems, func(problem *raft.Problem) bool {
-		return problem.Kind == raft.Problem_REMOVED
-	})
+func isRemoved(own *raft.Status) bool { return hasProblem(own, raft.Problem_REMOVED) }
+
+func hasProblem(s *raft.Status, kind raft.Problem_Kind) bool {
+	return slices.ContainsFunc(s.Problems, func(p *raft.Problem) bool { return p.Kind == kind })
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,8 +29,9 @@ type Options struct {
 	// connection. Behind a firewall that rejects connections, a grain may then run twice until the
 	// lease ends, and only a [Fence] protects its data. Set it in all members or in none.
 	TakeOverWhenRefused bool
-	// DrainTimeout limits the time for which a shard waits for its grains before it moves. Default
-	// 10 s.
+	// DrainTimeout limits the time for which a shard waits for its grains before it moves. They
+	// finish their messages and requests in nine tenths of it, and have the rest for their stop. A
+	// grain that needs longer for one message is reported as stuck. Default 10 s.
 	DrainTimeout time.Duration
 	// Singletons are grains that are kept active without requests. List each in all members that
 	// have its kind.
@@ -58,7 +61,7 @@ func (o Options) validate() error {
 		faults = append(faults, errors.New("missing Raft.Founders: list the first processes, "+
 			`as in "1=db1:7001,2=db2:7001,3=db3:7001", or set Raft.Join`))
 	}
-	election := cmp.Or(o.Raft.Limits.ElectionTimeout, defaultElectionTimeout)
+	election := o.electionTimeout()
 	if o.Lease < 2*election {
 		faults = append(faults, fmt.Errorf("the Lease is %v, want at least %v, which is twice the "+
 			"election timeout: otherwise an election stops all grains", o.Lease, 2*election))
@@ -81,13 +84,58 @@ func (o Options) validate() error {
 
 // contacts returns the addresses in Join and Founders.
 func (o Options) contacts() (addresses []string) {
-	isSeparator := func(r rune) bool { return r == ',' || r == '\n' }
-	for _, item := range strings.FieldsFunc(o.Raft.Join+","+o.Raft.Founders, isSeparator) {
-		if address := strings.TrimSpace(item[strings.Index(item, "=")+1:]); address != "" {
+	for _, item := range splitList(o.Raft.Join + "," + o.Raft.Founders) {
+		address := strings.TrimSpace(item[strings.Index(item, "=")+1:])
+		if address != "" && !slices.Contains(addresses, address) {
 			addresses = append(addresses, address)
 		}
 	}
 	return addresses
+}
+
+func splitList(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == '\n' })
+}
+
+// founders returns the addresses in Founders, by ID. raftactor.Open reports invalid ones.
+func (o Options) founders() map[uint64]string {
+	founders := map[uint64]string{}
+	for _, item := range splitList(o.Raft.Founders) {
+		number, address, _ := strings.Cut(item, "=")
+		if id, err := strconv.ParseUint(strings.TrimSpace(number), 10, 64); err == nil {
+			founders[id] = strings.TrimSpace(address)
+		}
+	}
+	return founders
+}
+
+// founderID returns the ID of this process in Founders, or zero.
+func (o Options) founderID() uint64 {
+	own, founders := o.Raft.Address, o.founders()
+	if o.Raft.Remote != nil {
+		own = o.Raft.Remote.Address()
+	}
+	for id, address := range founders {
+		isOnly := id == 1 && len(founders) == 1 && o.Raft.Join == ""
+		if id == o.Raft.ID || o.Raft.ID == 0 && (address == own || isOnly) {
+			return id
+		}
+	}
+	return 0
+}
+
+// member returns the options for raftactor.Open. A founder gets a Join, because it then listens for
+// a running cluster before it founds one.
+func (o Options) member() raftactor.Options {
+	m := o.Raft
+	if id := o.founderID(); id != 0 && m.Join == "" {
+		m.ID, m.Join = id, o.founders()[id]
+	}
+	return m
+}
+
+func (o Options) electionTimeout() time.Duration {
+	return cmp.Or(o.Raft.Limits.ElectionTimeout, defaultElectionTimeout)
 }
 
 // client returns the options for raftactor.Connect.

@@ -40,12 +40,17 @@ func shardOf(identity string) int {
 	return int(hash >> 32 % shardCount)
 }
 
+// release frees shards, and places their kinds. For other kinds, place would change nothing.
 func (s *state) release(lease epoch, released []ownership) {
+	changed := map[string][]shard{}
 	for _, o := range released {
 		shards, i := s.Shards[o.Shard.Kind], o.Shard.Index
 		if i >= 0 && i < len(shards) && shards[i].Owner == lease && shards[i].Since == o.Since {
-			shards[i] = shard{}
+			shards[i], changed[o.Shard.Kind] = shard{}, shards
 		}
+	}
+	for kind, shards := range changed {
+		s.placeKind(kind, shards)
 	}
 }
 

@@ -14,17 +14,21 @@ var errUnconfigured = errors.New("the provider has no cluster: pass Provider.Con
 // ownProblems returns the problems of this process, and those of the raft group.
 func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	switch {
-	case !p.isOpen():
+	case !p.isOpen(), p.openFailure.Load() != nil:
 		return []string{p.whyNotOpen().Error()}
 	case p.running.Err() != nil:
 		return []string{errClosed.Error()}
 	case !p.isReady() && !p.isMember():
 		return []string{fmt.Sprintf("no member of cluster %q has answered at %s",
 			p.cluster.Config.Name, strings.Join(p.options.contacts(), ", "))}
-	case !p.isReady():
+	case !p.isReady() && !p.reach.isCutOff():
 		problems = append(problems, "this process has no lease, so it runs no grains")
 	}
-	status, err := p.group.Status(ctx)
+	if o := p.outlook.Load(); o != nil && o.problem != "" {
+		problems = append(problems, o.problem)
+	}
+	problems = append(problems, p.reach.problems()...)
+	status, err := p.group().Status(ctx)
 	if err != nil {
 		return append(problems, err.Error())
 	}

@@ -16,7 +16,10 @@ func (p clusterProvider) StartMember(c *cluster.Cluster) error { return p.start(
 
 func (p clusterProvider) StartClient(c *cluster.Cluster) error { return p.start(c, false) }
 
-func (p clusterProvider) Shutdown(bool) error { return p.Close(context.Background()) }
+func (p clusterProvider) Shutdown(bool) error {
+	silenceGossip(p.cluster)
+	return p.Close(context.Background())
+}
 
 // An identityLookup implements [cluster.IdentityLookup]. It has no cache to maintain.
 type identityLookup struct{ *Provider }
@@ -27,7 +30,8 @@ func (identityLookup) Shutdown()                                      {}
 
 func (l identityLookup) Get(grain *cluster.ClusterIdentity) *actor.PID {
 	config := cluster.NewGrainCallOptions(l.cluster)
-	r := l.router.newRequest(grain.Kind, grain.Identity, &cluster.ActivationRequest{}, config)
+	r := l.newRequest(grain.Kind, grain.Identity, &cluster.ActivationRequest{}, config)
+	defer l.protoMeter.onLookup(r)
 	reply, err := r.do()
 	for errors.Is(err, errGone) { // an activation may be repeated
 		r.timeout.Reset(config.Timeout)
@@ -59,21 +63,25 @@ func newClusterContext[F future](
 func (c clusterContext[F]) Request(
 	identity, kind string, message any, options ...cluster.GrainCallOption,
 ) (any, error) {
-	return c.router.newRequest(kind, identity, message, c.config(options)).do()
+	r := c.newRequest(kind, identity, message, c.config(options))
+	defer c.protoMeter.onRequest(r)
+	return r.do()
 }
 
 func (c clusterContext[F]) RequestFuture(
 	identity, kind string, message any, options ...cluster.GrainCallOption,
 ) (result F, err error) {
-	config, system := c.config(options), c.cluster.ActorSystem
-	deadline := now() + config.Timeout
-	r := c.router.newRequest(kind, identity, message, config)
+	r, system := c.newRequest(kind, identity, message, c.config(options)), c.cluster.ActorSystem
 	if err := r.send(); err != nil {
+		c.protoMeter.onRequest(r)
 		return result, err
 	}
-	r.from = system.Root // the context of an actor belongs to its turn
-	result = c.newFuture(system, max(deadline-now(), 0))
+	if _, isRoot := r.from.(*actor.RootContext); !isRoot { // an actor's context belongs to its turn
+		r.from, r.keepsHeaders = c.router.plain, true
+	}
+	result = c.newFuture(system, max(r.deadline-now(), 0))
 	go func() {
+		defer c.protoMeter.onRequest(r)
 		switch reply, err := r.await(); {
 		case err == nil:
 			system.Root.Send(result.PID(), reply)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,18 +31,27 @@ type Provider struct {
 	loops   sync.WaitGroup
 
 	// cluster.New sets these fields. misuse is the error for StartMember.
-	cluster *cluster.Cluster
-	logger  *slog.Logger
-	router  *router
-	host    *host
-	misuse  error
+	cluster    *cluster.Cluster
+	logger     *slog.Logger
+	router     *router
+	host       *host
+	reach      *reach
+	meter      *meter
+	protoMeter *protoMeter
+	misuse     error
 
-	// opened is closed when group and holder are final. A client has no holder.
+	// opened is closed when there is a group, and holder is final. A client has no holder.
 	opened chan struct{}
-	group  *group
 	holder *holder
+	// current is the group. A member that begins again without its data replaces it.
+	current atomic.Pointer[group]
 	// openFailure is the error of the last attempt to open the group, or nil.
 	openFailure atomic.Pointer[error]
+	// outlook is the last result of the lookout, or nil.
+	outlook atomic.Pointer[outlook]
+	// ended is done when the group has ended for good.
+	ended context.Context
+	end   context.CancelFunc
 
 	closing sync.Once
 	// closed is closed when closeFailure is final.
@@ -60,6 +68,7 @@ func New(o Options) (*Provider, error) {
 		return nil, fmt.Errorf("raftcluster: %w", err)
 	}
 	p.running, p.stop = context.WithCancel(context.Background())
+	p.ended, p.end = context.WithCancel(context.Background())
 	return p, nil
 }
 
@@ -87,7 +96,10 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	} else if shared := p.options.Raft.Remote; shared != nil {
 		p.misuse = shared.Attach(c.ActorSystem)
 	}
-	p.router, p.host = newRouter(c.ActorSystem, p.running.Done()), newHost(c, p.options, p.logger)
+	p.router, p.meter, p.protoMeter = newRouter(c.ActorSystem, p.running.Done()), newMeter(p),
+		newProtoMeter(c)
+	p.host = newHost(p)
+	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections}
 	return newClusterContext(p, actor.NewFuture)
 }
 
@@ -116,72 +128,71 @@ func (p *Provider) start(c *cluster.Cluster, isMember bool) error {
 	return nil
 }
 
-// run opens the group, and starts the loops.
+// run opens the group, and runs the loops until the provider stops.
 func (p *Provider) run(isMember bool, failed chan<- error) {
+	open := p.connect
+	if isMember {
+		open = func() error { return p.openMember("") }
+	}
+	if err := p.persist(open); err != nil {
+		failed <- err
+		return
+	}
+	close(p.opened)
+	go publishTopology(p.running, p.cluster, p.router) // an event handler may call Close
+	p.loops.Go(func() { p.reach.run(p.running) })
+	defer p.meter.observe()()
+	if isMember {
+		p.runMember()
+		return
+	}
+	go func() {
+		<-p.group().Done()
+		p.end()
+	}()
+	p.follow(p.running, p.group())
+}
+
+// persist repeats an attempt to open the group while others may come. After an error, the provider
+// has stopped.
+func (p *Provider) persist(open func() error) error {
 	for {
-		err := p.open(isMember)
+		err := open()
 		if err == nil {
-			break
+			p.openFailure.Store(nil)
+			return nil
 		}
 		p.openFailure.Store(&err)
 		if !errors.Is(err, raft.ErrNotApplied) && !errors.Is(err, raft.ErrUnknown) {
 			p.logger.Error("opening the raft group failed", "error", err)
-			failed <- err
 			p.stop()
-			return
+			return err
 		}
 		p.logger.Warn("waiting for the raft group", "error", err)
 		if !wait(p.running, time.Second, nil) {
-			return
+			return errClosed
 		}
 	}
-	close(p.opened)
-	p.loops.Go(p.follow)
-	go publishTopology(p.running, p.cluster, p.router) // an event handler may call Close
-	if isMember {
-		s := &steward{group: p.group, router: p.router, options: p.options, logger: p.logger}
-		p.loops.Go(func() { s.run(p.running) })
-		p.loops.Go(func() { p.holder.run(p.running) })
-		p.loops.Go(func() { p.host.run(p.running, p.group) })
-	}
 }
 
-func (p *Provider) open(isMember bool) (err error) {
-	system := p.cluster.ActorSystem
-	if !isMember {
-		p.group, err = p.connect(p.options.contacts())
-		return err
+func (p *Provider) connect() error {
+	g, err := raftactor.Connect(p.cluster.ActorSystem, p.cluster.Config.Name,
+		strings.Join(p.options.contacts(), ","), p.options.client(), apply)
+	if err == nil {
+		p.current.Store(g)
 	}
-	p.group, err = raftactor.Open(system, p.cluster.Config.Name, p.options.Raft, apply)
-	if err != nil {
-		return err
-	}
-	status, err := p.group.Status(context.Background())
-	if err != nil {
-		return errors.Join(err, p.group.Close(context.Background()))
-	}
-	p.holder = &holder{
-		group: p.group, router: p.router, host: p.host, logger: p.logger, readmit: p.readmit,
-		applicant: applicant{
-			System: system.ID, Address: system.Address(), Member: status.Id,
-			Kinds:    slices.Sorted(slices.Values(p.cluster.GetClusterKinds())),
-			Duration: p.options.Lease, MinToken: p.options.MinToken,
-		},
-	}
-	return nil
+	return err
 }
 
-func (p *Provider) connect(addresses []string) (*group, error) {
-	return raftactor.Connect(p.cluster.ActorSystem, p.cluster.Config.Name,
-		strings.Join(addresses, ","), p.options.client(), apply)
-}
+// group is valid after opened.
+func (p *Provider) group() *group { return p.current.Load() }
 
 // follow passes each state on to the host and the router.
-func (p *Provider) follow() {
-	for isRunning := true; isRunning; isRunning = wait(p.running, tick, nil) {
-		for change, err := range p.group.Watch(p.running) {
+func (p *Provider) follow(ctx context.Context, g *group) {
+	for isRunning := true; isRunning; isRunning = wait(ctx, tick, nil) {
+		for change, err := range g.Watch(ctx) {
 			if err == nil {
-				s := change.State.clone()
+				s := change.State.copyAfter(p.router.current().state)
 				p.host.setState(s)
 				p.router.update(s)
 			}

@@ -74,12 +74,12 @@ func TestGeneratedGrainsClientsAndPubSubWork(t *testing.T) {
 func TestGrainsAndIdlenessWriteNothing(t *testing.T) {
 	t.Parallel()
 	n := startAll(t, founders(t, 1, 8*time.Second), newKind(nil))[0]
-	before, _ := n.provider.group.Status(t.Context())
+	before, _ := n.provider.group().Status(t.Context())
 	for i := range 2000 {
 		n.token(t, strconv.Itoa(i))
 	}
 	time.Sleep(2 * time.Second) // two renewals
-	after, _ := n.provider.group.Status(t.Context())
+	after, _ := n.provider.group().Status(t.Context())
 	if after.LastIndex != before.LastIndex {
 		t.Errorf("the log has grown from %d to %d entries", before.LastIndex, after.LastIndex)
 	}
@@ -159,11 +159,8 @@ func TestTheClusterReturnsAfterATimeWithoutAMajority(t *testing.T) {
 // The removal needs short leases, which a busy machine would end again and again in real time.
 func TestARemovedMemberReturns(t *testing.T) {
 	for name, end := range map[string]func(*node, *Options){
-		"after a crash": func(n *node, _ *Options) { n.stop() },
-		"after a shutdown": func(n *node, _ *Options) { // as Cluster.Shutdown, without remoting
-			n.ActorSystem.Shutdown()
-			_ = n.Config.ClusterProvider.Shutdown(true) // the node's cleanup reports the error
-		},
+		"after a crash":    func(n *node, _ *Options) { n.stop() },
+		"after a shutdown": func(n *node, _ *Options) { n.shutdown() },
 		"without its data": func(n *node, o *Options) { n.stop(); o.Raft.Dir += "/empty" },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -214,7 +211,7 @@ func TestAMemberThatBeginsToLeaveKeepsItsConnections(t *testing.T) {
 	})
 	time.Sleep(4 * tick) // the list gets both members
 	n.Remote.BlockList().Block(leaver.ID)
-	if _, err := n.provider.group.Propose(t.Context(), command{Op: opResume}); err != nil {
+	if _, err := n.provider.group().Propose(t.Context(), command{Op: opResume}); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(4 * tick)
@@ -357,11 +354,29 @@ func TestAKindThatNoMemberHasIsNamed(t *testing.T) {
 		options[0].Singletons = []*cluster.ClusterIdentity{cluster.NewClusterIdentity("one",
 			"clock")}
 		n := startAll(t, options)[0]
-		_, err := n.ask("g", "", cluster.WithTimeout(10*time.Millisecond))
-		if !errors.Is(err, ErrUnknownKind) || !errors.Is(err, ErrNotDelivered) {
-			t.Errorf("got %v, want ErrUnknownKind and ErrNotDelivered", err)
+		for _, timeout := range []time.Duration{10 * time.Millisecond, patience} {
+			began := now()
+			_, err := n.ask("g", "", cluster.WithTimeout(timeout))
+			if !errors.Is(err, ErrUnknownKind) || !errors.Is(err, ErrNotDelivered) ||
+				now()-began > time.Second {
+				t.Errorf("got %v after %v, want ErrUnknownKind and ErrNotDelivered", err, now()-began)
+			}
 		}
 		n.awaitProblem(t, `no member has the kind "clock"`)
+	})
+}
+
+func TestARequestWaitsForAKindThatMayCome(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		options := founders(t, 1, patience)
+		n := start(t, options[0])
+		owner := start(t, joiner(t, options[0]), newKind(nil))
+		n.token(t, "g") // the members are still joining
+		owner.shutdown()
+		successor := make(chan *node)
+		time.AfterFunc(10*time.Second, func() { successor <- start(t, joiner(t, options[0]), newKind(nil)) })
+		n.token(t, "g") // the cluster has had the kind
+		<-successor
 	})
 }
 

@@ -10,8 +10,9 @@ import (
 	"example.com/raftactor/admin"
 )
 
-// Ready waits until this process knows the cluster and, if it is a member, has a lease. Requests
-// wait for that by themselves. If ctx ends first, the error names the problems.
+// Ready waits until this process knows the cluster and, if it is a member, has a lease and is
+// reached by remoting. Requests wait for that by themselves. If ctx ends first, the error names the
+// problems.
 func (p *Provider) Ready(ctx context.Context) error {
 	for !p.isReady() {
 		if p.running.Err() != nil || !wait(ctx, pollPause, nil) {
@@ -29,7 +30,7 @@ func (p *Provider) Ready(ctx context.Context) error {
 func (p *Provider) Group(ctx context.Context) (admin.Group, error) {
 	select {
 	case <-p.opened:
-		return p.group, nil
+		return adminGroup{p}, nil
 	case <-p.running.Done():
 	case <-ctx.Done():
 	}
@@ -42,7 +43,10 @@ func (p *Provider) isReady() bool {
 	}
 	v := p.router.current()
 	held := p.host.newestLease()
-	return !p.isMember() && v.Epoch != 0 || held.isValid() && v.peers[held.id] != nil
+	if !p.isMember() {
+		return v.Epoch != 0
+	}
+	return held.isValid() && v.peers[held.id] != nil && !p.reach.isCutOff()
 }
 
 func (p *Provider) whyNotOpen() error {

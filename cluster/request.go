@@ -3,6 +3,7 @@ package raftcluster
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 	"unicode/utf8"
 
@@ -27,33 +28,50 @@ var (
 	errRejected = errors.New("the grain is moving, stops or fails to start, or its lease has ended")
 	errGone     = errors.New("the lease of the grain's process has ended")
 	errClosed   = errors.New("the provider is closed")
+
+	errUnaddressed = errors.New("the caller's middleware has removed the header " +
+		destinationHeader + ": have it keep the headers that it finds")
 )
 
 // backoffMin and backoffMax are the pauses after a rejection. A newer view ends them.
 const backoffMin, backoffMax = time.Millisecond, 50 * time.Millisecond
 
+// kindPatience is the time for which a request waits for a process with a new kind, after its own
+// start and after the last join.
+const kindPatience = 500 * time.Millisecond
+
 // A request is sent until a grain may have seen it. It belongs to one goroutine at a time.
 type request struct {
-	router         *router
-	kind, identity string
-	message        any
-	from           actor.SenderContext
-	timeout        *time.Timer
-	backoff        time.Duration
+	provider        *Provider
+	router          *router
+	kind, identity  string
+	message         any
+	from            actor.SenderContext
+	began, deadline instant
+	timeout         *time.Timer
+	backoff         time.Duration
+
+	// keepsHeaders: from no longer adds the caller's headers, so those of a rejection are used.
+	keepsHeaders bool
+	headers      map[string]string
+	// cause explains the rejections.
+	cause   error
+	retries int
 
 	// The present attempt.
-	view    *view
-	peer    *peer
-	sender  *actor.PID
-	replies <-chan any
+	view   *view
+	peer   *peer
+	sender *sender
 }
 
-func (r *router) newRequest(
+func (p *Provider) newRequest(
 	kind, identity string, message any, config *cluster.GrainCallConfig,
 ) *request {
+	began := now()
 	return &request{
-		router: r, kind: kind, identity: identity, message: message, from: config.Context,
-		timeout: time.NewTimer(config.Timeout), backoff: backoffMin,
+		provider: p, router: p.router, kind: kind, identity: identity, message: message,
+		from: config.Context, began: began, deadline: began + min(config.Timeout, forever),
+		timeout: time.NewTimer(config.Timeout), backoff: backoffMin, cause: errRejected,
 	}
 }
 
@@ -79,17 +97,15 @@ func (r *request) send() error {
 		var err error
 		r.view = r.router.current()
 		switch r.peer, err = r.view.owner(r.kind, r.identity); {
+		case errors.Is(err, ErrUnknownKind) && !r.view.hasHad[r.kind]:
+			err = r.awaitKind(err)
 		case err != nil:
 			err = r.pause(nil, err)
 		case !r.peer.hasAnswered.Load():
 			err = r.probe()
 		default:
-			r.sender, r.replies = r.router.expect()
-			to := destination{r.peer.lease, r.kind, r.identity}
-			r.from.Send(r.peer.host, &actor.MessageEnvelope{
-				Header:  map[string]string{destinationHeader: to.String()},
-				Message: r.message, Sender: r.sender,
-			})
+			r.sender = r.router.newSender()
+			r.from.Send(r.peer.host, r.envelope())
 			return nil
 		}
 		if err != nil {
@@ -98,10 +114,29 @@ func (r *request) send() error {
 	}
 }
 
+func (r *request) envelope() *actor.MessageEnvelope {
+	header := map[string]string{}
+	maps.Copy(header, r.headers)
+	header[destinationHeader] = destination{r.peer.lease, r.kind, r.identity}.String()
+	header[timeoutHeader] = formatTimeout(r.deadline - now())
+	return &actor.MessageEnvelope{Header: header, Message: r.message, Sender: r.sender.pid}
+}
+
+// awaitKind waits briefly for a kind that no process has had. It is probably a mistake, unless the
+// members are still joining.
+func (r *request) awaitKind(cause error) error {
+	left := max(r.began, r.view.grownAt) + kindPatience - now()
+	if left <= 0 && r.provider.isReady() {
+		return r.fail(ErrNotDelivered, cause)
+	}
+	return r.pause(time.After(max(left, tick)), cause)
+}
+
 // await returns the reply after send. It sends the message again after each rejection.
 func (r *request) await() (any, error) {
 	for {
-		reply, err := r.receive()
+		received, err := r.receive()
+		header, reply, _ := actor.UnwrapEnvelope(received)
 		if _, isDead := reply.(*actor.DeadLetterResponse); isDead {
 			err = actor.ErrDeadLetter // the grain may have forwarded the request
 		}
@@ -112,7 +147,11 @@ func (r *request) await() (any, error) {
 			r.timeout.Stop()
 			return reply, nil
 		}
-		if err := r.pause(time.After(r.backoff), errRejected); err != nil {
+		if header != nil && header.Get(unaddressedHeader) != "" {
+			return nil, r.fail(ErrNotDelivered, errUnaddressed)
+		}
+		r.onRejection(header)
+		if err := r.pause(time.After(r.backoff), r.cause); err != nil {
 			return nil, err
 		}
 		r.backoff = min(2*r.backoff, backoffMax)
@@ -122,37 +161,51 @@ func (r *request) await() (any, error) {
 	}
 }
 
+func (r *request) onRejection(header actor.ReadonlyMessageHeader) {
+	r.retries++
+	if header == nil {
+		return
+	}
+	if cause := header.Get(causeHeader); cause != "" {
+		r.cause = fmt.Errorf("it fails to start: %s", cause)
+	}
+	if r.keepsHeaders && r.headers == nil {
+		r.headers = header.ToMap()
+		delete(r.headers, causeHeader)
+	}
+}
+
 func (r *request) receive() (reply any, err error) {
+	defer r.router.forget(r.sender)
 	select {
-	case reply = <-r.replies:
+	case reply = <-r.sender.replies:
 		return reply, nil
 	case <-r.peer.gone:
 		err = errGone
 	case <-r.timeout.C:
 		err = actor.ErrTimeout
+		r.timeout.Reset(0) // the reply may be there, and be a rejection
 	}
-	if r.router.forget(r.sender) != nil {
+	select {
+	case reply = <-r.sender.replies:
+		return reply, nil
+	default:
 		return nil, err
 	}
-	if err == actor.ErrTimeout {
-		r.timeout.Reset(0) // the reply may be a rejection
-	}
-	return <-r.replies, nil
 }
 
-// probe waits until the peer rejects a message without a destination, or for a moment.
+// probe waits until the peer answers, or for a moment.
 func (r *request) probe() error {
-	sender, replies := r.router.expect()
+	sender := r.router.probe(r.peer.host)
 	defer r.router.forget(sender)
-	r.router.system.Root.RequestWithCustomSender(r.peer.host, &cluster.ActivationRequest{}, sender)
 	select {
-	case reply := <-replies:
+	case reply := <-sender.replies:
 		if isRejection(reply) {
 			r.peer.hasAnswered.Store(true)
 			return nil
 		}
 		return r.pause(time.After(backoffMax), r.unreachable())
-	case <-time.After(time.Second): // remoting may have lost the message
+	case <-time.After(probeTimeout): // remoting may have lost the message
 		return nil
 	case <-r.view.replaced:
 		return nil

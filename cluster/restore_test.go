@@ -19,7 +19,7 @@ func TestTokensGrowAfterTheRestoreOfAnOldBackup(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(n.provider.group.Backup(t.Context(), file),
+		if err := errors.Join(n.provider.group().Backup(t.Context(), file),
 			file.Close()); err != nil {
 			t.Fatal(err)
 		}

@@ -1,36 +1,34 @@
 package raftcluster
 
 import (
-	"sync"
+	"strconv"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/remote"
 )
 
-// A router has the newest view, and gets the replies to this process's requests. All methods are
+// A router has the newest view, and makes the senders of this process's requests. All methods are
 // safe for concurrent use.
 type router struct {
-	userMessagesOnly
 	system *actor.ActorSystem
-	// name has the system's ID, so that no reply reaches a later process at the same address.
-	name   string
+	// plain has none of the program's middleware.
+	plain *actor.RootContext
+	// prefix has the system's ID, so that no reply reaches a later process at the same address.
+	prefix string
+	lastID atomic.Uint64
 	latest atomic.Pointer[view]
 	// closed is closed when no newer view will come.
 	closed <-chan struct{}
-
-	mu      sync.Mutex
-	lastID  uint32                // guarded by mu
-	waiting map[uint32]chan<- any // guarded by mu
 }
 
 func newRouter(system *actor.ActorSystem, closed <-chan struct{}) *router {
 	r := &router{
-		system: system, name: routerPrefix + system.ID, closed: closed,
-		waiting: map[uint32]chan<- any{},
+		system: system, plain: actor.NewRootContext(system, nil),
+		prefix: routerPrefix + system.ID + "/", closed: closed,
 	}
 	r.latest.Store((&view{}).next(&state{}))
-	system.ProcessRegistry.Add(r, r.name)
 	system.EventStream.Subscribe(r.onEvent)
 	return r
 }
@@ -55,28 +53,37 @@ func (r *router) onEvent(event any) {
 	}
 }
 
-// expect returns the sender for a request, and the channel for its first reply.
-func (r *router) expect() (sender *actor.PID, reply <-chan any) {
-	replies := make(chan any, 1)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.lastID = max(r.lastID+1, 1)
-	r.waiting[r.lastID] = replies
-	return &actor.PID{Address: r.system.Address(), Id: r.name, RequestId: r.lastID}, replies
+// A sender takes the first reply to one message. Each has a PID of its own, as a future has, so
+// that a grain can tell its callers apart.
+type sender struct {
+	userMessagesOnly
+	pid *actor.PID
+	// replies gets the reply in its envelope, if it has one.
+	replies chan any
 }
 
-// forget ends the wait for a reply, and returns its channel, or nil.
-func (r *router) forget(sender *actor.PID) chan<- any {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	replies := r.waiting[sender.RequestId]
-	delete(r.waiting, sender.RequestId)
-	return replies
+// newSender returns a sender that gets replies until forget.
+func (r *router) newSender() *sender {
+	id, s := r.lastID.Add(1), &sender{replies: make(chan any, 1)}
+	s.pid, _ = r.system.ProcessRegistry.Add(s, r.prefix+strconv.FormatUint(id, 36))
+	s.pid.RequestId = uint32(id)
+	return s
 }
+
+func (r *router) forget(s *sender) { r.system.ProcessRegistry.Remove(s.pid) }
 
 // SendUserMessage implements [actor.Process].
-func (r *router) SendUserMessage(pid *actor.PID, message any) {
-	if replies := r.forget(pid); replies != nil {
-		replies <- actor.UnwrapEnvelopeMessage(message)
+func (s *sender) SendUserMessage(_ *actor.PID, message any) {
+	select {
+	case s.replies <- message:
+	default:
 	}
+}
+
+// probe sends a host a message without a destination, which it rejects. The caller forgets the
+// sender.
+func (r *router) probe(host *actor.PID) *sender {
+	s := r.newSender()
+	r.system.Root.RequestWithCustomSender(host, &cluster.ActivationRequest{}, s.pid)
+	return s
 }

@@ -79,19 +79,28 @@ func (s *state) process(lease epoch) *process {
 	return nil
 }
 
-// clone returns a copy that no command changes.
-func (s *state) clone() *state {
+// copyAfter returns a copy that no command changes. It shares the shards of each kind that is the
+// same in an earlier copy.
+func (s *state) copyAfter(earlier *state) *state {
 	c := &state{Epoch: s.Epoch, Processes: slices.Clone(s.Processes), Shards: map[string][]shard{}}
 	for kind, shards := range s.Shards {
-		c.Shards[kind] = slices.Clone(shards)
+		if c.Shards[kind] = earlier.Shards[kind]; !slices.Equal(shards, earlier.Shards[kind]) {
+			c.Shards[kind] = slices.Clone(shards)
+		}
 	}
 	return c
+}
+
+// minEpoch returns the epoch that all new tokens are to exceed.
+func (s *state) minEpoch() (least epoch) {
+	for _, p := range s.Processes {
+		least = max(least, p.Applicant.MinToken.epoch())
+	}
+	return least
 }
 
 func (p process) isMember(id uint64) bool { return p.Applicant.Member == id }
 
 func (p process) hasKind(kind string) bool { return slices.Contains(p.Applicant.Kinds, kind) }
-
-func (p process) isDraining() bool { return p.IsLeaving && !p.HasEnded }
 
 func (p process) hasLeft() bool { return p.IsLeaving && p.HasEnded }

@@ -17,6 +17,8 @@ func (s *state) do(c command) epoch {
 	return result
 }
 
+func (s *state) clone() *state { return s.copyAfter(&state{}) }
+
 func joining(member uint64, kinds ...string) command {
 	return command{Op: opJoin, Applicant: &applicant{
 		System: fmt.Sprint("system", member), Attempt: 1, Member: member, Kinds: kinds,
@@ -164,6 +166,11 @@ func TestAShardLeavesALeaseOnlyByItsEndOrARelease(t *testing.T) {
 		}
 		before := s.clone()
 		s.do(c)
+		// 065d517 places all kinds after each command, and its members must get the same state.
+		again := s.clone()
+		if again.place(); !maps.EqualFunc(again.Shards, s.Shards, slices.Equal) {
+			t.Fatalf("step %d: %+v has left shards to place", step, c)
+		}
 		for kind, shards := range s.Shards {
 			for i, former := range before.Shards[kind] {
 				placed, owner := shards[i], s.process(former.Owner)

@@ -57,6 +57,10 @@ func (p *Provider) Status(ctx context.Context) Status {
 	if p.cluster == nil {
 		return Status{Problems: []string{errUnconfigured.Error()}}
 	}
+	return p.status(ctx, p.host.check())
+}
+
+func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	v := p.router.current()
 	held := p.host.newestLease()
 	s := Status{Grains: p.host.countGrains()}
@@ -86,7 +90,7 @@ func (p *Provider) Status(ctx context.Context) Status {
 		}
 		s.Processes = append(s.Processes, status)
 	}
-	s.Problems = append(p.ownProblems(ctx), s.placementProblems(p.options)...)
+	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems())
 	return s
 }
 

@@ -21,8 +21,10 @@ type view struct {
 	peers map[epoch]*peer
 	// suspicions has the time since this process has first seen each, which is after its commit.
 	suspicions stopwatch[epoch]
-	// lingersUntil is the end of the last wait for the replies of a peer that has ended.
-	lingersUntil instant
+	// hasHad has the kinds of this view and of all earlier ones.
+	hasHad map[string]bool
+	// grownAt is the instant of the last new peer.
+	grownAt instant
 	// replaced is closed when there is a newer view.
 	replaced chan struct{}
 }
@@ -33,6 +35,8 @@ type peer struct {
 	host  *actor.PID
 	// hasAnswered: the connection has worked since it last broke.
 	hasAnswered atomic.Bool
+	// missedProbes counts the last rounds of [reach] in which the peer has not answered.
+	missedProbes atomic.Int64
 	// gone is closed when no reply is expected any more.
 	gone chan struct{}
 }
@@ -40,8 +44,12 @@ type peer struct {
 // next returns the view of a newer state, and ends the peers that it lacks.
 func (v *view) next(s *state) *view {
 	next := &view{
-		state: s, peers: map[epoch]*peer{}, lingersUntil: v.lingersUntil,
+		state: s, peers: map[epoch]*peer{}, hasHad: map[string]bool{}, grownAt: v.grownAt,
 		replaced: make(chan struct{}),
+	}
+	maps.Copy(next.hasHad, v.hasHad)
+	for kind := range s.Shards {
+		next.hasHad[kind] = true
 	}
 	var suspicions []epoch
 	for _, p := range s.Processes {
@@ -54,6 +62,7 @@ func (v *view) next(s *state) *view {
 				lease: p.Lease, host: actor.NewPID(p.Applicant.Address, hostName),
 				gone: make(chan struct{}),
 			}
+			next.grownAt = now()
 		}
 	}
 	next.suspicions = v.suspicions.next(suspicions)
@@ -63,7 +72,6 @@ func (v *view) next(s *state) *view {
 		case p != nil && !p.hasLeft(): // the lease has expired
 			close(former.gone)
 		default: // the process has given it up, so it still answers
-			next.lingersUntil = now() + linger
 			time.AfterFunc(linger, func() { close(former.gone) })
 		}
 	}

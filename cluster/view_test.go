@@ -17,11 +17,12 @@ func TestRepliesAreAwaitedUnlessTheLeaseHasExpired(t *testing.T) {
 			"forgotten": {nil, true},
 		} {
 			before := (&view{}).next(&state{Processes: []process{{Lease: 1}}})
-			after := before.next(&state{Processes: c.after}).next(&state{})
-			if got := after.lingersUntil != 0; got != c.isAwaited {
+			before.next(&state{Processes: c.after}).next(&state{})
+			began := now()
+			<-before.peers[1].gone
+			if got := now() > began; got != c.isAwaited {
 				t.Errorf("%s: got a wait: %t, want %t", name, got, c.isAwaited)
 			}
-			<-before.peers[1].gone
 		}
 	})
 }

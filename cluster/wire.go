@@ -1,8 +1,11 @@
 package raftcluster
 
 import (
+	"maps"
+	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
@@ -15,10 +18,29 @@ const (
 	hostName          = "raftcluster-host"
 	routerPrefix      = "raftcluster-router-"
 	destinationHeader = "raftcluster-to"
+	// timeoutHeader has the milliseconds for which the caller still waits. 065d517 sends none.
+	timeoutHeader = "raftcluster-timeout"
+	// causeHeader is in the rejection by a grain that fails to start.
+	causeHeader = "raftcluster-cause"
+	// unaddressedHeader is in the rejection of a message without a destination.
+	unaddressedHeader = "raftcluster-unaddressed"
 )
 
 // rejection means that the grain has not seen the request, so that the caller may repeat it.
 var rejection = &cluster.ActivationResponse{Failed: true}
+
+// timeoutOf returns the time for which the caller of a request waits.
+func timeoutOf(request *actor.MessageEnvelope, c *cluster.Cluster) time.Duration {
+	milliseconds, err := strconv.ParseInt(request.GetHeader(timeoutHeader), 10, 32)
+	if err != nil {
+		return c.Config.RequestTimeoutTime
+	}
+	return time.Duration(milliseconds) * time.Millisecond
+}
+
+func formatTimeout(timeout time.Duration) string {
+	return strconv.FormatInt(min(timeout.Milliseconds(), math.MaxInt32), 10)
+}
 
 // A destination is a grain, and the lease under which the caller expects it.
 type destination struct {
@@ -44,24 +66,49 @@ func parseDestination(text string) destination {
 }
 
 func isRejection(message any) bool {
-	response, ok := message.(*cluster.ActivationResponse)
+	response, ok := actor.UnwrapEnvelopeMessage(message).(*cluster.ActivationResponse)
 	return ok && response.Failed
 }
 
 func isRouter(pid *actor.PID) bool { return strings.HasPrefix(pid.GetId(), routerPrefix) }
 
 // reject returns a message that no grain has seen to its router, or makes it a dead letter.
-func reject(system *actor.ActorSystem, target *actor.PID, message any) {
-	header, content, sender := actor.UnwrapEnvelope(message)
-	_, isBatch := content.(actor.MessageBatch) // its parts may have run
-	if sender != nil && header != nil && header.Get(destinationHeader) != "" && !isBatch {
-		system.Root.Send(sender, rejection)
-	} else {
+func reject(system *actor.ActorSystem, target *actor.PID, message any, cause string) {
+	request, _ := message.(*actor.MessageEnvelope)
+	if !isRequest(request) {
 		system.DeadLetter.SendUserMessage(target, message)
+	} else if _, isBatch := request.Message.(actor.MessageBatch); isBatch { // its parts may have run
+		system.DeadLetter.SendUserMessage(target, message)
+	} else {
+		sendRejection(system, request, cause)
 	}
 }
 
-// userMessagesOnly is the part of [actor.Process] that a router and a host do not need. So no other
+// isRequest reports whether an envelope, which may be nil, has a request that no grain has seen.
+func isRequest(e *actor.MessageEnvelope) bool {
+	return e != nil && e.Sender != nil && e.GetHeader(destinationHeader) != ""
+}
+
+// sendRejection returns the headers, too. The caller's middleware has made them, in a turn of an
+// actor that may be over.
+func sendRejection(system *actor.ActorSystem, request *actor.MessageEnvelope, cause string) {
+	reply := &actor.MessageEnvelope{Header: maps.Clone(request.Header), Message: rejection}
+	removeOwnHeaders(reply)
+	if cause != "" {
+		reply.SetHeader(causeHeader, cause)
+	}
+	if !isRequest(request) {
+		reply.SetHeader(unaddressedHeader, "true")
+	}
+	system.Root.Send(request.Sender, reply)
+}
+
+func removeOwnHeaders(e *actor.MessageEnvelope) {
+	delete(e.Header, destinationHeader)
+	delete(e.Header, timeoutHeader)
+}
+
+// userMessagesOnly is the part of [actor.Process] that a sender and a host do not need. So no other
 // system can stop them.
 type userMessagesOnly struct{}
 

@@ -135,7 +135,7 @@ func (f *fleet) stop() {
 }
 
 func await(what string, isDone func() bool) {
-	for deadline := time.Now().Add(time.Minute); !isDone(); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !isDone(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			panic("timed out waiting for " + what)
 		}

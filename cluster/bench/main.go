@@ -1,5 +1,5 @@
 // Bench measures raftcluster beside Proto.Cluster's disthash, each in three processes on loopback.
-// It needs one or two minutes, and prints a table in Markdown.
+// It needs about three minutes, and prints a table in Markdown.
 //
 //	go -C cluster run ./bench
 package main
@@ -39,6 +39,9 @@ func main() {
 	ours.stop()
 	theirs.stop()
 
+	changeLarge("50 kinds", settings{Dir: dir, Lease: *lease, Kinds: 50}, 20_000)
+	changeLarge("500,000 grains", ours.template, 500_000)
+
 	ours, theirs = &fleet{template: ours.template}, &fleet{}
 	var kills []impact
 	for _, f := range []*fleet{ours, theirs, eager} {
@@ -55,11 +58,26 @@ func main() {
 	row("with `TakeOverWhenRefused`: longest request", "%.2f s", kills[2].longest.Seconds())
 }
 
+var changes = []struct {
+	name string
+	make func(*fleet)
+}{{"join", (*fleet).join}, {"orderly leave", (*fleet).leave}}
+
+// changeLarge has no figures for disthash, which visits all grains for each one that stops.
+func changeLarge(size string, s settings, grains int) {
+	f := &fleet{template: s}
+	defer f.stop()
+	f.start()
+	for _, change := range changes {
+		f.populate(grains) // a move stops grains
+		result, name := f.underLoad(func() { change.make(f) }), size+", "+change.name
+		row(name+": failed requests", "%s", fmt.Sprint(result.failed, " of ", result.requests))
+		row(name+": longest request", "%.2f s", result.longest.Seconds())
+	}
+}
+
 func compareChanges(ours, theirs *fleet) {
-	for _, change := range []struct {
-		name string
-		make func(*fleet)
-	}{{"join", (*fleet).join}, {"orderly leave", (*fleet).leave}} {
+	for _, change := range changes {
 		a := ours.underLoad(func() { change.make(ours) })
 		b := theirs.underLoad(func() { change.make(theirs) })
 		row(change.name+": failed requests", "%s", fmt.Sprint(a.failed, " of ", a.requests),

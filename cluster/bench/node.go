@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"os"
 	"time"
@@ -24,12 +26,15 @@ type settings struct {
 	Dir, Address, Founders, Join string
 	Lease                        time.Duration
 	TakeOverWhenRefused          bool
+	// Kinds is the number of kinds. Zero means one.
+	Kinds int
 }
 
 // A node is a member of a cluster. Its provider is nil with disthash.
 type node struct {
 	*cluster.Cluster
 	provider *raftcluster.Provider
+	kinds    []string
 }
 
 // noProvider leaves the list of members to the benchmark.
@@ -44,14 +49,19 @@ func startNode(s settings) (n node) {
 		return slog.New(slog.DiscardHandler)
 	}))
 	system.ID = memberID(s.Port)
-	kind := cluster.NewKind("k", actor.PropsFromFunc(func(ctx actor.Context) {
+	props := actor.PropsFromFunc(func(ctx actor.Context) {
 		if work, ok := ctx.Message().(*durationpb.Duration); ok {
 			time.Sleep(work.AsDuration())
 			ctx.Respond(wrapperspb.Int32(int32(s.Port)))
 		}
-	}))
+	})
+	var kinds []*cluster.Kind
+	for i := range max(s.Kinds, 1) {
+		n.kinds = append(n.kinds, fmt.Sprint("k", i))
+		kinds = append(kinds, cluster.NewKind(n.kinds[i], props))
+	}
 	config := cluster.Configure("bench", noProvider{}, disthash.New(),
-		remote.Configure("127.0.0.1", s.Port), cluster.WithKinds(kind))
+		remote.Configure("127.0.0.1", s.Port), cluster.WithKinds(kinds...))
 	if s.Founders != "" || s.Join != "" {
 		n.provider = must(raftcluster.New(raftcluster.Options{
 			Lease: s.Lease, TakeOverWhenRefused: s.TakeOverWhenRefused,
@@ -79,7 +89,7 @@ func (n node) setMembers(ports []int) {
 	var members cluster.Members
 	for _, port := range ports {
 		members = append(members, &cluster.Member{
-			Id: memberID(port), Host: "127.0.0.1", Port: int32(port), Kinds: []string{"k"},
+			Id: memberID(port), Host: "127.0.0.1", Port: int32(port), Kinds: n.kinds,
 		})
 	}
 	n.MemberList.UpdateClusterTopology(members)
@@ -87,7 +97,8 @@ func (n node) setMembers(ports []int) {
 
 // call returns the port of the grain's process.
 func (n node) call(grain string, work time.Duration) (int, error) {
-	reply, err := n.Request(grain, "k", durationpb.New(work))
+	kind := n.kinds[int(crc32.ChecksumIEEE([]byte(grain)))%len(n.kinds)]
+	reply, err := n.Request(grain, kind, durationpb.New(work))
 	port, _ := reply.(*wrapperspb.Int32Value)
 	return int(port.GetValue()), err
 }

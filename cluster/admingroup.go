@@ -1,0 +1,59 @@
+package raftcluster
+
+import (
+	"context"
+	"io"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+)
+
+// An adminGroup implements [admin.Group] with the present member of a provider.
+type adminGroup struct{ provider *Provider }
+
+func (a adminGroup) Name() string    { return a.provider.group().Name() }
+func (a adminGroup) PID() *actor.PID { return a.provider.group().PID() }
+
+// Done stays open while one member replaces another.
+func (a adminGroup) Done() <-chan struct{} { return a.provider.ended.Done() }
+
+// Err returns the reason after Done, as that of a value does.
+func (a adminGroup) Err() error {
+	if failure := a.provider.openFailure.Load(); failure != nil && a.provider.ended.Err() != nil {
+		return *failure
+	}
+	return a.provider.group().Err()
+}
+
+func (a adminGroup) Status(ctx context.Context) (*raft.Status, error) {
+	return a.provider.group().Status(ctx)
+}
+
+func (a adminGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, error) {
+	return a.provider.group().MemberStatus(ctx, id)
+}
+
+func (a adminGroup) Health(ctx context.Context) error { return a.provider.group().Health(ctx) }
+
+func (a adminGroup) AddLearner(ctx context.Context, id uint64, address string) error {
+	return a.provider.group().AddLearner(ctx, id, address)
+}
+
+func (a adminGroup) AddVoter(ctx context.Context, id uint64, address string) error {
+	return a.provider.group().AddVoter(ctx, id, address)
+}
+
+func (a adminGroup) Remove(ctx context.Context, id uint64) error {
+	return a.provider.group().Remove(ctx, id)
+}
+
+func (a adminGroup) TransferLeadership(ctx context.Context, id uint64) error {
+	return a.provider.group().TransferLeadership(ctx, id)
+}
+
+func (a adminGroup) Snapshot(ctx context.Context) error { return a.provider.group().Snapshot(ctx) }
+
+func (a adminGroup) Backup(ctx context.Context, w io.Writer) error {
+	return a.provider.group().Backup(ctx, w)
+}

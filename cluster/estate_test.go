@@ -1,0 +1,194 @@
+package raftcluster
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+// An estate has the machines of a simulated cluster. It fails the test if two processes serve one
+// shard. Its methods belong to the test's goroutine.
+type estate struct {
+	*testing.T
+	world    *simtest.World
+	machines []*machine
+
+	mu sync.Mutex // guards the nodes of the machines, and isSplit
+	// isSplit: two foundings may be unable to reach each other.
+	isSplit bool
+}
+
+type machine struct {
+	*simtest.Process
+	options Options
+	// node is nil while the machine is down.
+	node *node
+}
+
+// simulate runs a test with founders that have started.
+func simulate(t *testing.T, founders int, test func(*estate)) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		e := &estate{T: t, world: w}
+		for _, p := range w.Processes(founders) {
+			e.machines = append(e.machines, &machine{Process: p, options: Options{Raft: p.Options}})
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		var watching sync.WaitGroup
+		watching.Go(func() { e.watch(ctx) })
+		defer watching.Wait()
+		defer stop()
+		e.start(e.machines...)
+		e.settle()
+		test(e)
+	})
+}
+
+// watch looks at the shard of one grain, in all processes.
+func (e *estate) watch(ctx context.Context) {
+	for id := (shardID{"k", shardOf("g")}); wait(ctx, 20*time.Millisecond, nil); {
+		e.mu.Lock()
+		var owners []string
+		for _, m := range e.machines {
+			if m.node != nil && !e.isSplit && m.node.serves(id) {
+				owners = append(owners, m.Address)
+			}
+		}
+		e.mu.Unlock()
+		if len(owners) > 1 {
+			e.Errorf("a grain has leases at %v", owners)
+			return
+		}
+	}
+}
+
+func (n *node) serves(id shardID) bool {
+	h := n.provider.host
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.lease.isValid() && h.shards[id] != nil && !h.shards[id].isSealed
+}
+
+func (e *estate) setSplit(isSplit bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.isSplit = isSplit
+}
+
+func (e *estate) setNode(m *machine, n *node) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	m.node = n
+}
+
+// grow starts a new machine, and waits for its shards.
+func (e *estate) grow(contacts ...*machine) *machine {
+	p := e.world.Process()
+	m := &machine{Process: p, options: Options{Raft: p.Options}}
+	var addresses []string
+	for _, contact := range contacts {
+		addresses = append(addresses, contact.Address)
+	}
+	m.options.Raft.Join = strings.Join(addresses, ",")
+	e.mu.Lock()
+	e.machines = append(e.machines, m)
+	e.mu.Unlock()
+	e.start(m)
+	e.settle()
+	return m
+}
+
+// growTo adds machines that join through the present ones.
+func (e *estate) growTo(count int) {
+	for founders := e.machines; len(e.machines) < count; {
+		e.grow(founders...)
+	}
+}
+
+func (e *estate) start(machines ...*machine) {
+	for _, m := range machines {
+		m.Restart()
+		n := configureIn(e.T, m.System, m.options, cluster.WithKinds(newKind(nil)))
+		n.startSimulated(e.T, true)
+		e.setNode(m, n)
+	}
+}
+
+// stop shuts machines down at the same time.
+func (e *estate) stop(machines ...*machine) {
+	var stopping sync.WaitGroup
+	for _, m := range machines {
+		stopping.Go(func() {
+			m.node.shutdown()
+			e.setNode(m, nil)
+		})
+	}
+	stopping.Wait()
+}
+
+func (e *estate) stopInTurn(machines ...*machine) {
+	for _, m := range machines {
+		e.stop(m)
+	}
+}
+
+func (e *estate) crash(machines ...*machine) {
+	for _, m := range machines {
+		m.Kill()
+	}
+	for _, m := range machines {
+		n := m.node
+		e.setNode(m, nil)
+		n.isKilled = true
+		n.stop()
+	}
+}
+
+func (e *estate) wipe(machines ...*machine) {
+	for _, m := range machines {
+		m.options.Raft.Dir = e.TempDir()
+	}
+}
+
+func (e *estate) running() (nodes []*node) {
+	for _, m := range e.machines {
+		if m.node != nil {
+			nodes = append(nodes, m.node)
+		}
+	}
+	return nodes
+}
+
+// settle waits until the running machines share the shards in one group, and returns its id.
+func (e *estate) settle() (groupID uint64) {
+	e.Helper()
+	eventually(e.T, func() error {
+		groupID = 0
+		for _, n := range e.running() {
+			if err := n.checkSettled(e.Context(), len(e.running())); err != nil {
+				return err
+			}
+			status, err := n.provider.group().Status(e.Context())
+			if err != nil || groupID != 0 && status.GroupId != groupID {
+				return fmt.Errorf("got %v and %v, want the group %x", status, err, groupID)
+			}
+			groupID = status.GroupId
+		}
+		return nil
+	})
+	return groupID
+}
+
+// awaitHealth waits until no running machine has a problem.
+func (e *estate) awaitHealth() {
+	e.Helper()
+	for _, n := range e.running() {
+		n.awaitHealth(e.T)
+	}
+}

@@ -1,0 +1,69 @@
+package raftcluster
+
+import (
+	"maps"
+	"time"
+)
+
+const (
+	// The pause of a grain after a failed activation doubles from startPauseMin to startPauseMax.
+	startPauseMin, startPauseMax = 100 * time.Millisecond, 5 * time.Second
+	// failureAge is the time after its pause for which a failure is remembered.
+	failureAge = 5 * time.Second
+)
+
+// stoppedInStart is the cause for a grain that gives up without a panic.
+const stoppedInStart = "it stops before its first message"
+
+// failures are the grains whose last activations have ended in their start. Their database may be
+// down, and should not get a storm of attempts. The host's lock guards them.
+type failures struct {
+	byGrain  map[grainID]failure
+	prunedAt instant
+}
+
+type grainID struct{ kind, identity string }
+
+type failure struct {
+	cause string
+	pause time.Duration
+	until instant
+}
+
+// pausing returns the cause if a grain may not start yet, and otherwise "".
+func (f *failures) pausing(to destination) string {
+	if last, ok := f.byGrain[grainID{to.kind, to.identity}]; ok && now() < last.until {
+		return last.cause
+	}
+	return ""
+}
+
+// record notes how an activation has ended. hadWork: it was started for more than its PID.
+func (f *failures) record(a *activation, hadWork bool) {
+	id, cause := grainID{a.grain.Kind, a.grain.Identity}, a.cause()
+	if cause == "" && hadWork && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() {
+		cause = stoppedInStart
+	}
+	if cause == "" {
+		delete(f.byGrain, id)
+		return
+	}
+	if f.byGrain == nil {
+		f.byGrain = map[grainID]failure{}
+	}
+	pause := min(max(2*f.byGrain[id].pause, startPauseMin), startPauseMax)
+	f.byGrain[id] = failure{cause: cause, pause: pause, until: now() + pause}
+}
+
+// prune forgets old failures, once in a second.
+func (f *failures) prune() {
+	if at := now(); len(f.byGrain) > 0 && at-f.prunedAt > time.Second {
+		f.prunedAt = at
+		maps.DeleteFunc(f.byGrain, func(_ grainID, last failure) bool {
+			return at > last.until+failureAge
+		})
+	}
+}
+
+// isProblem is false for a single stop, which another actor may have asked for.
+func (f failure) isProblem() bool { return f.cause != stoppedInStart || f.pause > startPauseMin }

@@ -1,0 +1,103 @@
+package raftcluster
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+// A database fails the starts of grains while it is down.
+type database struct {
+	isUp   atomic.Bool
+	starts atomic.Int64
+}
+
+// kind calls fail in ClusterInit, or in the producer with a nil context.
+func (d *database) kind(inProducer bool, fail func(actor.Context)) *cluster.Kind {
+	load := func(ctx actor.Context) {
+		if d.starts.Add(1); !d.isUp.Load() {
+			fail(ctx)
+		}
+	}
+	return cluster.NewKind("k", actor.PropsFromProducer(func() actor.Actor {
+		if inProducer {
+			load(nil)
+		}
+		return actor.ReceiveFunc(func(ctx actor.Context) {
+			switch ctx.Message().(type) {
+			case *cluster.ClusterInit:
+				if !inProducer {
+					load(ctx)
+				}
+			case *wrapperspb.StringValue:
+				ctx.Respond(wrapperspb.UInt64(uint64(TokenOf(ctx))))
+			}
+		})
+	}))
+}
+
+func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
+	const down = "the database is down"
+	for name, c := range map[string]struct {
+		inProducer bool
+		fail       func(actor.Context)
+		cause      string
+	}{
+		"a panic":       {false, func(actor.Context) { panic(down + "\xff") }, down},
+		"in a producer": {true, func(actor.Context) { panic(down) }, "the producer panicked: " + down},
+		"a slow panic":  {false, func(actor.Context) { time.Sleep(2 * time.Second); panic(down) }, down},
+		"a stop":        {false, func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, stoppedInStart},
+	} {
+		for _, isSingleton := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ",singleton=", isSingleton), func(t *testing.T) {
+				simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+					options, db := founders(t, 1, 0), &database{}
+					if isSingleton {
+						options[0].Singletons = append(options[0].Singletons,
+							cluster.NewClusterIdentity("ann", "k"))
+					}
+					n := startAll(t, options, db.kind(c.inProducer, c.fail))[0]
+					_, err := n.ask("ann", "", cluster.WithTimeout(5*time.Second))
+					if !errors.Is(err, ErrNotDelivered) || !strings.Contains(err.Error(), c.cause) {
+						t.Errorf("got %v, want ErrNotDelivered and %q", err, c.cause)
+					}
+					// The supervisor starts each activation 11 times.
+					if starts := db.starts.Load(); starts > 6*11 || name == "a stop" && starts > 6 {
+						t.Errorf("the grain has started %d times", starts)
+					}
+					n.awaitProblem(t, `the grain "ann" of kind "k" fails to start: "`+c.cause)
+					db.isUp.Store(true)
+					n.token(t, "ann")
+					if n.hasProblem("ann") {
+						t.Error("the problem outlasts its cause")
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestAGrainThatOthersStopDoesNotPause(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		n := startAll(t, founders(t, 1, 0), newKind(nil))[0]
+		began := now()
+		for range 10 {
+			if err := n.ActorSystem.Root.StopFuture(n.Get("g", "k")).Wait(); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Millisecond)
+		}
+		if took := now() - began; took >= startPauseMin || n.hasProblem("fails") {
+			t.Errorf("ten activations have taken %v, with %+v", took, n.provider.Status(t.Context()))
+		}
+	})
+}

@@ -1,0 +1,87 @@
+package raftcluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// A checkup has the grains of this process that do not work, by kind.
+type checkup struct{ stuck, failing map[string]ailment }
+
+// An ailment counts grains, and describes the one with the lowest identity.
+type ailment struct {
+	grains           int
+	identity, detail string
+}
+
+func addAilment(byKind map[string]ailment, id grainID, detail string) {
+	a := byKind[id.kind]
+	if a.grains++; a.grains == 1 || id.identity < a.identity {
+		a.identity, a.detail = id.identity, detail
+	}
+	byKind[id.kind] = a
+}
+
+// check visits all grains. Requests wait for one shard at most.
+func (h *host) check() checkup {
+	c := checkup{stuck: map[string]ailment{}, failing: map[string]ailment{}}
+	h.mu.Lock()
+	shards := slices.Clone(h.lost)
+	for _, s := range h.shards {
+		if len(s.grains) > 0 {
+			shards = append(shards, s)
+		}
+	}
+	for id, last := range h.failures.byGrain {
+		s := h.shards[shardID{id.kind, shardOf(id.identity)}]
+		if s == nil || !last.isProblem() {
+			continue
+		}
+		if a := s.grains[id.identity]; a == nil || a.cause() == "" && !a.hasServed.Load() {
+			addAilment(c.failing, id, last.cause)
+		}
+	}
+	h.mu.Unlock()
+	for _, s := range shards {
+		h.checkShard(s, c)
+	}
+	return c
+}
+
+func (h *host) checkShard(s *ownedShard, c checkup) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	at := now()
+	for identity, a := range s.grains {
+		id := grainID{s.id.Kind, identity}
+		if age := a.turnAge(at); age > h.options.DrainTimeout {
+			addAilment(c.stuck, id, age.Truncate(time.Second/10).String())
+		}
+		if cause := a.cause(); cause != "" {
+			addAilment(c.failing, id, cause)
+		}
+	}
+}
+
+func (c checkup) problems() (problems []string) {
+	for _, kind := range slices.Sorted(maps.Keys(c.stuck)) {
+		a := c.stuck[kind]
+		problems = append(problems, fmt.Sprintf("%s has been in one message for %s",
+			a.subject(kind), a.detail))
+	}
+	for _, kind := range slices.Sorted(maps.Keys(c.failing)) {
+		a := c.failing[kind]
+		problems = append(problems, fmt.Sprintf("%s fails to start: %q", a.subject(kind), a.detail))
+	}
+	return problems
+}
+
+func (a ailment) subject(kind string) string {
+	subject := fmt.Sprintf("the grain %q of kind %q", a.identity, kind)
+	if a.grains > 1 {
+		subject += fmt.Sprintf(", like %d others,", a.grains-1)
+	}
+	return subject
+}

@@ -1,0 +1,106 @@
+package raftcluster
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// Shards move in batches, and serve their grains until it is their turn. If all grains stopped at
+// once, they would take the processors, and their requests would wait for the last of them.
+const (
+	// batchMin is the number of shards and grains in a batch. It is also the number of shards that
+	// keeps a release below the limit of a command's size.
+	batchMin = 2048
+	// batchShare makes a batch at least this part of all grains, so that a leave does not take long.
+	batchShare = 50
+	// batchTime is the longest wait for a batch. Grains that need longer wait for something else
+	// than the processors.
+	batchTime = 100 * time.Millisecond
+)
+
+// beginBatch begins the moves of the next shards, unless the last batch is still at work.
+func (h *host) beginBatch() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if slices.ContainsFunc(h.draining, func(s *ownedShard) bool {
+		return !s.isGone && s.move.age() < batchTime
+	}) {
+		return
+	}
+	for room := max(batchMin, h.active/batchShare); room > 0 && len(h.queued) > 0; {
+		s := h.queued[0]
+		h.queued[0], h.queued = nil, h.queued[1:]
+		if !s.isGone {
+			room -= 1 + len(s.grains)
+			h.drain(s)
+		}
+	}
+}
+
+// drain stops the grains of a shard after their work. The caller holds mu.
+func (h *host) drain(s *ownedShard) {
+	if s.move.hasBegun() {
+		return
+	}
+	s.move = move{began: now(), timeout: h.options.DrainTimeout}
+	h.draining = append(h.draining, s)
+	for _, grain := range s.grains {
+		grain.drain(s.move)
+	}
+	h.sealIfDrained(s)
+}
+
+func (h *host) sealIfDrained(s *ownedShard) {
+	if s.move.hasBegun() && len(s.grains) == 0 {
+		s.isSealed = true
+		h.wake()
+	}
+}
+
+// release tells the group of the shards whose grains have stopped.
+func (h *host) release(ctx context.Context, g *group) error {
+	release, sealed := h.sweep()
+	if len(sealed) == 0 {
+		return nil
+	}
+	if _, err := propose(ctx, g, h.options.Lease/2, release); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	for _, s := range sealed {
+		s.isGone = true
+	}
+	h.mu.Unlock()
+	for _, s := range sealed {
+		h.meter.onMove(s.id.Kind, s.move.age())
+	}
+	h.wake() // there may be more
+	return nil
+}
+
+// sweep stops the grains whose time is over, and returns the shards to release.
+func (h *host) sweep() (release command, sealed []*ownedShard) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.failures.prune()
+	h.lost = slices.DeleteFunc(h.lost, func(s *ownedShard) bool { return len(s.grains) == 0 })
+	h.draining = slices.DeleteFunc(h.draining, func(s *ownedShard) bool { return s.isGone })
+	if !h.lease.isValid() {
+		h.dropShards()
+		return command{}, nil
+	}
+	release = command{Op: opRelease, Lease: h.lease.id}
+	for _, s := range h.draining {
+		if !s.isSealed && s.move.age() > s.move.timeout {
+			h.logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
+				"kind", s.id.Kind, "grains", len(s.grains))
+			s.revoke()
+		}
+		if s.isSealed && len(sealed) < batchMin {
+			release.Released = append(release.Released, ownership{s.id, s.since})
+			sealed = append(sealed, s)
+		}
+	}
+	return release, sealed
+}

@@ -1,0 +1,111 @@
+package raftcluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"example.com/raftactor"
+)
+
+// openMember opens this process's member of the group. A join takes the place of Raft.Join.
+func (p *Provider) openMember(join string) error {
+	system, o := p.cluster.ActorSystem, p.options.member()
+	o.Join = cmp.Or(join, o.Join)
+	g, err := raftactor.Open(system, p.cluster.Config.Name, o, apply)
+	if err != nil {
+		return err
+	}
+	status, err := g.Status(context.Background())
+	if err != nil {
+		return errors.Join(err, g.Close(context.Background()))
+	}
+	if p.holder == nil {
+		p.holder = &holder{
+			router: p.router, host: p.host, logger: p.logger, meter: p.meter,
+			mayJoin: p.mayJoin, isCutOff: p.reach.isCutOff,
+			applicant: applicant{
+				System: system.ID, Address: system.Address(),
+				Kinds:    slices.Sorted(slices.Values(p.cluster.GetClusterKinds())),
+				Duration: p.options.Lease, MinToken: p.options.MinToken,
+			},
+		}
+	}
+	p.holder.group, p.holder.applicant.Member = g, status.Id
+	p.current.Store(g)
+	return nil
+}
+
+// runMember serves one member after the other, until the provider stops. The group has only leases,
+// so a member loses nothing if it begins again without its data.
+func (p *Provider) runMember() {
+	hasStoppedInOrder := p.stopMark().take()
+	for {
+		join, isObsolete := p.serve(p.group(), hasStoppedInOrder)
+		if !isObsolete {
+			return
+		}
+		if err := p.beginAgain(join); err != nil {
+			p.end()
+			return
+		}
+	}
+}
+
+// serve runs the loops of a member until the provider stops, or the member's data is obsolete. Then
+// it returns the address of the cluster to join, if there is one.
+func (p *Provider) serve(g *group, hasStoppedInOrder bool) (join string, isObsolete bool) {
+	ctx, stop := context.WithCancel(p.running)
+	var loops sync.WaitGroup
+	defer loops.Wait()
+	defer stop()
+	s := &steward{group: g, router: p.router, options: p.options, logger: p.logger}
+	loops.Go(func() { p.follow(ctx, g) })
+	loops.Go(func() { s.run(ctx) })
+	loops.Go(func() { p.holder.run(ctx) })
+	loops.Go(func() { p.host.run(ctx, g) })
+	loops.Go(func() {
+		if wait(ctx, forever, g.Done()) {
+			p.end()
+		}
+	})
+	return newLookout(p, g, hasStoppedInOrder).run(ctx)
+}
+
+// beginAgain replaces the member by an empty one. After an error, the provider has stopped.
+func (p *Provider) beginAgain(join string) error {
+	if p.host.newestLease() != nil { // grains may have stored the tokens of the former group
+		a := &p.holder.applicant
+		a.MinToken = max(a.MinToken, p.router.current().Epoch.token(0))
+	}
+	p.host.reset()
+	p.router.update(&state{})
+	p.outlook.Store(nil)
+	if err := p.persist(func() error { return p.group().Discard(p.running) }); err != nil {
+		return err
+	}
+	return p.persist(func() error {
+		defer func() { join = "" }() // that member may have gone
+		return p.openMember(join)
+	})
+}
+
+// mayJoin reports whether this process may ask for a lease: no other cluster has precedence, and
+// remoting reaches the process.
+func (p *Provider) mayJoin(ctx context.Context) bool {
+	o := p.outlook.Load()
+	if o == nil || !o.allowsLease {
+		return false
+	}
+	// After a stop of all processes, strangers may listen at the addresses of the old leases.
+	if o.isLeader && p.host.newestLease() == nil {
+		return true
+	}
+	reading, cancel := context.WithTimeout(ctx, p.options.Lease)
+	defer cancel()
+	var witnesses []string
+	err := p.group().Read(reading, func(s *state) { witnesses = p.reach.witnesses(s) })
+	return err == nil && p.reach.confirm(ctx, witnesses)
+}

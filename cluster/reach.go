@@ -1,0 +1,150 @@
+package raftcluster
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+const (
+	// probeTimeout is the wait for the answer to a probe, and the pause between two rounds.
+	probeTimeout = time.Second
+	// missesMax is the number of rounds in a row after which remoting counts as broken.
+	missesMax = 3
+)
+
+// A reach finds out whether remoting works. It has other ports and addresses than the group, so a
+// process may have a lease and get no requests. All methods are safe for concurrent use.
+//
+// A probe needs both directions, so its loss does not show whose fault it is. This process is cut
+// off if it hears from nobody, although the port of a peer accepts connections.
+type reach struct {
+	router *router
+	host   *host
+	// accepts reports whether a port accepts connections.
+	accepts func(address string) bool
+	// misses counts the last rounds that have found this process cut off.
+	misses atomic.Int64
+}
+
+func acceptsConnections(address string) bool {
+	conn, err := net.DialTimeout("tcp", address, probeTimeout)
+	return err == nil && conn.Close() == nil
+}
+
+func (r *reach) isCutOff() bool { return r.misses.Load() >= missesMax }
+
+func (r *reach) run(ctx context.Context) {
+	for wait(ctx, probeTimeout, nil) {
+		r.round(ctx, r.router.current())
+	}
+}
+
+// round probes the peers that have not answered, and one of the others.
+func (r *reach) round(ctx context.Context, v *view) {
+	var peers []*peer
+	for _, p := range v.Processes {
+		if r.isWitness(p) {
+			peers = append(peers, v.peers[p.Lease])
+		}
+	}
+	chosen := rand.N(max(len(peers), 1))
+	var probes sync.WaitGroup
+	var isHeard atomic.Bool
+	for i, p := range peers {
+		if i == chosen || !p.hasAnswered.Load() || p.missedProbes.Load() > 0 {
+			probes.Go(func() {
+				if !r.answers(ctx, p.host) {
+					p.missedProbes.Add(1)
+					return
+				}
+				p.missedProbes.Store(0)
+				p.hasAnswered.Store(true)
+				isHeard.Store(true)
+			})
+		}
+	}
+	probes.Wait()
+	if r.host.isContacted.Swap(false) || isHeard.Load() || !r.isUnheard(ctx, r.witnesses(v.state)) {
+		r.misses.Store(0)
+	} else {
+		r.misses.Add(1)
+	}
+}
+
+// confirm reports whether a process without a lease may count as reachable.
+func (r *reach) confirm(ctx context.Context, witnesses []string) bool {
+	return !r.isCutOff() && !r.isUnheard(ctx, witnesses)
+}
+
+func (r *reach) isWitness(p process) bool {
+	return !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != r.router.system.Address()
+}
+
+// witnesses returns the addresses of the other processes that should answer.
+func (r *reach) witnesses(s *state) (addresses []string) {
+	for _, p := range s.Processes {
+		if r.isWitness(p) {
+			addresses = append(addresses, p.Applicant.Address)
+		}
+	}
+	return addresses
+}
+
+// isUnheard reports whether no witness answers, although the port of one accepts connections.
+func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answers := func(address string) bool { return r.answers(ctx, actor.NewPID(address, hostName)) }
+	return !holdsForAny(witnesses, answers) && ctx.Err() == nil && holdsForAny(witnesses, r.accepts)
+}
+
+// holdsForAny tests all addresses at once, and returns at the first success.
+func holdsForAny(addresses []string, test func(string) bool) bool {
+	results := make(chan bool, len(addresses))
+	for _, address := range addresses {
+		go func() { results <- test(address) }()
+	}
+	for range addresses {
+		if <-results {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *reach) answers(ctx context.Context, host *actor.PID) bool {
+	sender := r.router.probe(host)
+	defer r.router.forget(sender)
+	select {
+	case reply := <-sender.replies:
+		return isRejection(reply)
+	case <-time.After(probeTimeout):
+	case <-ctx.Done():
+	}
+	return false
+}
+
+func (r *reach) problems() (problems []string) {
+	const remedy = "check the host in its remote.Configure, and the firewall"
+	if r.isCutOff() {
+		return []string{fmt.Sprintf("remoting does not reach this process at %s, so it gets no "+
+			"shards and no replies: %s", r.router.system.Address(), remedy)}
+	}
+	v := r.router.current()
+	for _, lease := range slices.Sorted(maps.Keys(v.peers)) {
+		if p := v.peers[lease]; p.missedProbes.Load() >= missesMax && r.isWitness(*v.process(lease)) {
+			problems = append(problems, fmt.Sprintf("remoting does not reach the process at %s: %s",
+				p.host.Address, remedy))
+		}
+	}
+	return problems
+}

@@ -1,0 +1,93 @@
+package raftcluster
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+func TestAProcessThatRemotingDoesNotReachGetsNoShards(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		options, kind := founders(t, 3, 0), newKind(nil)
+		nodes := startAll(t, options, kind)
+		hidden := configure(t, joiner(t, options[0]), cluster.WithKinds(kind))
+		hidden.isUnreachable.Store(true)
+		hidden.startSimulated(t, true)
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		err, want := hidden.provider.Ready(ctx), "this process at "+hidden.ActorSystem.Address()
+		if !strings.Contains(fmt.Sprint(err), want) || hidden.provider.host.newestLease() != nil {
+			t.Errorf("got %v, want no lease and %q", err, want)
+		}
+		hidden.isUnreachable.Store(false)
+		settle(t, append(nodes, hidden)...)
+	})
+}
+
+func TestAProcessThatRemotingStopsReachingHandsItsShardsOver(t *testing.T) {
+	for _, count := range []int{2, 3} {
+		simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+			nodes := startAll(t, founders(t, count, 0), newKind(nil))
+			hidden, grain := nodes[0], nodes[0].grain()
+			hidden.isUnreachable.Store(true)
+			hidden.awaitProblem(t, "this process at "+hidden.ActorSystem.Address())
+			nodes[1].awaitProblem(t, "the process at "+hidden.ActorSystem.Address())
+			settle(t, nodes[1:]...)
+			nodes[1].token(t, grain)
+
+			hidden.isUnreachable.Store(false)
+			settle(t, nodes...)
+			for _, n := range nodes {
+				n.awaitHealth(t)
+			}
+		})
+	}
+}
+
+// Gossip needs real remoting.
+func TestAJoinerIsListedWhileAnotherProcessLeaves(t *testing.T) {
+	t.Parallel()
+	stopping, saved := make(chan struct{}), make(chan struct{})
+	first := founders(t, 1, patience)[0]
+	n, second := start(t, first), joiner(t, first)
+	second.DrainTimeout = 2 * patience
+	leaver := start(t, second, cluster.NewKind("k", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Stopping); ok {
+			close(stopping)
+			<-saved
+		}
+	})))
+	topologies := make(chan *cluster.ClusterTopology, 10)
+	n.ActorSystem.EventStream.Subscribe(func(event any) {
+		if topology, ok := event.(*cluster.ClusterTopology); ok {
+			topologies <- topology
+		}
+	})
+	settle(t, n, leaver)
+	leaver.Get("g", "k")
+	left := make(chan struct{})
+	go func() {
+		defer close(left)
+		leaver.Shutdown(true)
+	}()
+	<-stopping
+	defer func() { close(saved); <-left }()
+	start(t, joiner(t, first))
+	for timeout := time.After(patience); ; {
+		select {
+		case topology := <-topologies:
+			if len(topology.Members) == 3 {
+				return
+			}
+		case <-timeout:
+			t.Fatal("the list does not have the joiner beside the process that leaves")
+		}
+	}
+}

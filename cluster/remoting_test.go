@@ -1,0 +1,79 @@
+package raftcluster
+
+import (
+	"fmt"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// simulated has the nodes in fake time, by their address of remoting. Remoting needs real ports, so
+// they pass their messages in memory instead.
+var (
+	simulated     sync.Map
+	lastSimulated atomic.Int64
+)
+
+// startSimulated starts a member or a client in fake time.
+func (n *node) startSimulated(t *testing.T, isMember bool) {
+	t.Helper()
+	func() { // only StartMember registers the kinds; its next step panics at this port
+		defer func() { _ = recover() }()
+		n.Config.RemoteConfig.Port = -1
+		n.StartMember()
+	}()
+	n.IdentityLookup = n.Config.IdentityLookup
+	registry := n.ActorSystem.ProcessRegistry
+	registry.Address = fmt.Sprintf("node%d:8080", lastSimulated.Add(1))
+	registry.RegisterAddressResolver(func(*actor.PID) (actor.Process, bool) {
+		return simulatedRemoting{}, true
+	})
+	n.provider.reach.accepts = func(address string) bool { return nodeAt(address) != nil }
+	simulated.Store(registry.Address, n)
+	t.Cleanup(func() { simulated.Delete(registry.Address) })
+	if err := n.provider.start(n.Cluster, isMember); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// nodeAt returns nil if no message arrives at an address.
+func nodeAt(address string) *node {
+	found, _ := simulated.Load(address)
+	if n, _ := found.(*node); n != nil && !n.isUnreachable.Load() {
+		return n
+	}
+	return nil
+}
+
+type simulatedRemoting struct{ userMessagesOnly }
+
+func (simulatedRemoting) SendUserMessage(pid *actor.PID, message any) {
+	n := nodeAt(pid.Address)
+	if n == nil {
+		return
+	}
+	if e, ok := message.(*actor.MessageEnvelope); ok {
+		message = &actor.MessageEnvelope{
+			Header: maps.Clone(e.Header), Message: e.Message, Sender: copyPID(e.Sender),
+		}
+	}
+	n.provider.router.plain.Send(copyPID(pid), message)
+}
+
+// copyPID leaves out the process that a PID has found in another system.
+func copyPID(pid *actor.PID) *actor.PID {
+	if pid == nil {
+		return nil
+	}
+	return &actor.PID{Address: pid.Address, Id: pid.Id, RequestId: pid.RequestId}
+}
+
+// shutdown is Cluster.Shutdown in fake time.
+func (n *node) shutdown() {
+	n.ActorSystem.Shutdown()
+	_ = n.Config.ClusterProvider.Shutdown(true) // the node's cleanup reports the error
+	n.isUnreachable.Store(true)
+}

@@ -1,0 +1,145 @@
+package raftcluster
+
+import (
+	"cmp"
+	"slices"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A survey has the statuses of the members of this name that have answered at some addresses. They
+// may belong to different foundings, or to none yet. All decisions of the lookout follow from it.
+type survey struct {
+	own *raft.Status
+	// contacts are the answers at the addresses in Founders and Join, with own if it is at one.
+	// all has those at other addresses, too, and always own.
+	contacts, all []*raft.Status
+}
+
+// precedent returns a member of the founding that the contacts stand for, or nil. The lowest IDs
+// decide, because they are those of founders, and a newer founding has taken all founders from an
+// older one. Two of them outweigh the lowest, which may run on an old copy of its directory.
+func (s survey) precedent() *raft.Status {
+	founded := slices.DeleteFunc(slices.Clone(s.contacts), func(c *raft.Status) bool {
+		return c.GroupId == 0
+	})
+	slices.SortStableFunc(founded, func(a, b *raft.Status) int {
+		return cmp.Or(cmp.Compare(a.Id, b.Id), cmp.Compare(a.GroupId, b.GroupId))
+	})
+	founded = slices.CompactFunc(founded, func(a, b *raft.Status) bool { // at two of its names
+		return a.Id == b.Id && a.GroupId == b.GroupId
+	})
+	switch {
+	case len(founded) == 0:
+		return nil
+	case len(founded) > 2 && founded[0].GroupId != founded[1].GroupId &&
+		founded[1].GroupId == founded[2].GroupId:
+		return founded[1]
+	}
+	return founded[0]
+}
+
+// isRival reports whether a member, which may be nil, belongs to another founding than this one.
+func (s survey) isRival(other *raft.Status) bool {
+	return s.own.GroupId != 0 && other.GetGroupId() != 0 && other.GroupId != s.own.GroupId
+}
+
+// withLeader returns another member of a founding that knows a leader, or nil.
+func (s survey) withLeader(groupID uint64) *raft.Status {
+	for _, other := range s.all {
+		if other != s.own && other.GroupId == groupID && hasLeader(other) {
+			return other
+		}
+	}
+	return nil
+}
+
+// withoutThisMember returns a member of the contacts' group if that has a leader and lacks this
+// member, which is empty. It was removed before its first entry, or has its ID from a founding that
+// has ended.
+func (s survey) withoutThisMember() *raft.Status {
+	contact := s.withLeader(s.precedent().GetGroupId())
+	if s.own.GroupId != 0 || contact == nil ||
+		memberIn(contact, s.own.Id).GetAddress() == s.own.Address {
+		return nil
+	}
+	return contact
+}
+
+func hasLeader(s *raft.Status) bool { return s.GroupId != 0 && s.Leader != 0 && !isRemoved(s) }
+
+// guests returns the members to add to this group, so that its leader contacts them. Founders that
+// wait then join it. A member of another founding reports GROUP_CONFLICT: it may know no address of
+// this one.
+func (s survey) guests() (guests []*raft.MemberInfo) {
+	for _, other := range s.all {
+		switch {
+		case s.isRival(other):
+			guests = append(guests, &raft.MemberInfo{Id: other.Id, Address: other.Address})
+		case other.GroupId == 0 && memberIn(s.own, other.Id) == nil:
+			// It accepts a group at once that has all of its founders.
+			guests = append(guests, other.Members...)
+		}
+	}
+	return slices.DeleteFunc(guests, func(guest *raft.MemberInfo) bool {
+		return slices.ContainsFunc(s.own.Members, func(m *raft.MemberInfo) bool {
+			return m.Id == guest.Id || m.Address == guest.Address
+		})
+	})
+}
+
+// founders reports whether all founders have answered, and whether any of them has no group.
+func (s survey) founders(founders map[uint64]string) (areAllUp, isAnyEmpty bool) {
+	for id := range founders {
+		k := slices.IndexFunc(s.contacts, func(c *raft.Status) bool { return c.Id == id })
+		if k < 0 {
+			return false, false
+		}
+		isAnyEmpty = isAnyEmpty || s.contacts[k].GroupId == 0
+	}
+	return true, isAnyEmpty
+}
+
+// A prospect is what the answers show about the next election of a group.
+type prospect int
+
+const (
+	// electing: the members that have answered are a majority of the voters.
+	electing prospect = iota
+	// waiting: the group needs voters that have not answered.
+	waiting
+	// lost: too many voters have answered without their data.
+	lost
+)
+
+// prospect judges this member's group by the voters in its longest log.
+func (s survey) prospect() prospect {
+	longest := s.own
+	for _, other := range s.all {
+		if other.GroupId == s.own.GroupId && other.LastIndex > longest.LastIndex {
+			longest = other
+		}
+	}
+	var voters, up, emptied int
+	for _, m := range longest.Members {
+		if !m.Voter {
+			continue
+		}
+		voters++
+		k := slices.IndexFunc(s.all, func(other *raft.Status) bool { return other.Address == m.Address })
+		switch {
+		case k < 0 || isRemoved(s.all[k]):
+		case m.Incarnation == 0 || m.Incarnation == s.all[k].Incarnation:
+			up++
+		case s.all[k].Id == m.Id: // another ID may only have taken the address
+			emptied++
+		}
+	}
+	switch {
+	case 2*up > voters:
+		return electing
+	case 2*emptied >= voters:
+		return lost
+	}
+	return waiting
+}
