@@ -58,6 +58,11 @@ func (i peerReceiver) Unreachable(id ID) {
 	}
 }
 
+// Unsent records a message for which the transport has no room. The transport calls it during Send,
+// and the raft actor looks for the record afterwards. In the mailbox, the report could wait behind
+// a message that makes the node send further entries, after the gap.
+func (i peerReceiver) Unsent(m *node.AppendEntries) { i.unreachable.addUnsent(m) }
+
 // Silent implements [node.SilenceReceiver]. The report is in the bounded lane of the peer's
 // messages, so it overtakes no heartbeat.
 func (i peerReceiver) Silent(id ID, nanoseconds int64) {

@@ -3,6 +3,7 @@ package raft
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"example.com/raftactor/node"
 )
@@ -14,12 +15,35 @@ type transportReports struct {
 	ids map[ID]bool // guarded by mu
 	// tooLarge has the last entry to a member that was too large for the transport. Guarded by mu.
 	tooLarge map[ID]largeEntry
+	// unsent has the messages for which the transport had no room. hasUnsent spares most turns the
+	// lock.
+	unsent    []node.Unsent // guarded by mu
+	hasUnsent atomic.Bool
 }
 
 type largeEntry struct {
 	term  Term // of the leader that has sent it
 	index Index
 	bytes int
+}
+
+func (l *transportReports) addUnsent(m *node.AppendEntries) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.unsent = append(l.unsent, node.Unsent{Message: m})
+	l.hasUnsent.Store(true)
+}
+
+func (l *transportReports) takeUnsent() []node.Unsent {
+	if !l.hasUnsent.Load() {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	unsent := l.unsent
+	l.unsent = nil
+	l.hasUnsent.Store(false)
+	return unsent
 }
 
 func (l *transportReports) addTooLarge(m *node.AppendEntries) {

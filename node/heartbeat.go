@@ -75,7 +75,7 @@ func (n *Node) handleHeartbeatReply(p *progress, m *HeartbeatReply) {
 	n.updateReachedVersion()
 	n.recordFitness(p, m)
 	n.confirmReads()
-	p.paused = false
+	p.resume()
 	n.replicateTo(p)
 	// Reads cause many rounds, but one check per tick is enough.
 	if p.state == replicating && p.match+1 < p.next && p.nextCheck <= n.clock {

@@ -110,7 +110,9 @@ func (n *Node) onAcknowledged(p *progress, match Index) {
 		p.match, p.losses = match, losses{}
 	}
 	p.next = max(p.next, p.match+1)
-	if p.state != replicating && p.match+1 >= n.log.FirstIndex() {
+	if p.state == replicating {
+		p.resume()
+	} else if p.match+1 >= n.log.FirstIndex() {
 		p.enter(replicating, 0)
 	}
 	n.advanceCommit()
@@ -172,6 +174,15 @@ func (n *Node) matchesLog(e *EntriesRead) bool {
 		}
 	}
 	return len(e.Entries) > 0
+}
+
+// onUnsent takes back the entries for which the transport had no room. That is no loss: if the
+// leader sent all entries in flight again, the copies would keep the transport full for ever.
+func (n *Node) onUnsent(m *AppendEntries) {
+	p := n.leaderState.progress(m.To)
+	if p != nil && p.state == replicating && m.Term == n.hardState.Term && m.PrevIndex+1 < p.next {
+		p.takeBack(m.PrevIndex + 1)
+	}
 }
 
 // unreachable stops sending entries to a peer that does not receive them. After its next sign of

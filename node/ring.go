@@ -30,3 +30,11 @@ func (r *ring[T]) pop() T {
 	r.count--
 	return item
 }
+
+func (r *ring[T]) popLast() T {
+	r.count--
+	item := *r.at(r.count)
+	var zero T
+	*r.at(r.count) = zero
+	return item
+}

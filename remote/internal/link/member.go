@@ -1,6 +1,7 @@
 package link
 
 import (
+	"slices"
 	"sync"
 
 	"example.com/raftactor/node"
@@ -46,16 +47,40 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 	m.split(e, int(p.outbound[entriesConn].queue.pieceBytes.Load()), func(
 		kind connKind, part *node.PeerEnvelope,
 	) bool {
-		if p.outbound[kind].send(newEnvelopeItem(m, part), isUrgent(part)) {
+		isQueued, isFull := p.outbound[kind].offer(newEnvelopeItem(m, part), isUrgent(part))
+		if isQueued {
 			return true
 		}
 		m.t.metrics.drop(dropUnreachable, 1)
 		dropForwards(part)
-		if part.Messages != nil && kind == entriesConn {
+		switch {
+		case len(part.Messages) == 0 || kind != entriesConn:
+		case isFull:
+			m.reportUnsent(to, e.Messages[slices.Index(e.Messages, part.Messages[0]):])
+		default:
 			m.call(func(inbox node.Receiver) { inbox.Unreachable(to) })
 		}
 		return false
 	})
+}
+
+// An unsentReceiver is a [node.Receiver] that distinguishes a full queue from a loss. It passes the
+// message to its node as [node.Unsent].
+type unsentReceiver interface{ Unsent(*node.AppendEntries) }
+
+// reportUnsent reports the first AppendEntries among the messages that a full queue has dropped.
+func (m *member) reportUnsent(to node.ID, dropped []node.Message) {
+	receiver, ok := m.inbox.(unsentReceiver)
+	if !ok {
+		m.call(func(inbox node.Receiver) { inbox.Unreachable(to) })
+		return
+	}
+	for _, message := range dropped {
+		if first, ok := message.(*node.AppendEntries); ok {
+			m.call(func(node.Receiver) { receiver.Unsent(first) })
+			return
+		}
+	}
 }
 
 // sendLocally delivers to a member in this system.

@@ -30,9 +30,19 @@ type outbound struct {
 
 // send queues an item. It returns false if the peer cannot be reached, or the queue is full.
 func (o *outbound) send(i item, isUrgent bool) bool {
+	isQueued, _ := o.offer(i, isUrgent)
+	return isQueued
+}
+
+// offer is like send, and also reports whether the item has only failed for lack of room.
+func (o *outbound) offer(i item, isUrgent bool) (isQueued, isFull bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.dialLocked() && o.queue.put(i, isUrgent)
+	if !o.dialLocked() {
+		return false, false
+	}
+	isQueued = o.queue.put(i, isUrgent)
+	return isQueued, !isQueued && !o.queue.isClosed()
 }
 
 func (o *outbound) setConn(c *conn) {
