@@ -14,11 +14,16 @@ groups:
           summary: The group {{ $labels.group }} has no leader, and takes no commands.
           description: Start the members that are down. "raftctl status" names them, and the cause.
 
-      # A stalled leader hands over if it can, so the other members are no better.
+      # A stalled leader hands over if it can, so the other members are no better. A machine that
+      # is behind after a start is not too slow: it is catching up.
       - alert: RaftGroupStalled
         expr: >-
           max by (namespace, job, group) (
-            raftactor_problem{kind=~"STALLED|MACHINE_STALLED|STORAGE_STALLED|REPLICATION_STALLED"}
+            (
+              raftactor_problem{kind=~"STALLED|MACHINE_STALLED|STORAGE_STALLED|REPLICATION_STALLED"}
+              or raftactor_problem{kind="MACHINE_BEHIND"}
+              unless ignoring (kind) raftactor_problem{kind="CATCHING_UP"}
+            )
             and ignoring (kind) raftactor_role == 3
           )
         for: 1m
@@ -26,7 +31,23 @@ groups:
           severity: critical
         annotations:
           summary: The group {{ $labels.group }} has a leader, but its commands do not finish.
-          description: An apply function, a read or the disks hang. "raftctl status" has the cause.
+          description: >-
+            An apply function, a read or the disks hang, or are too slow. "raftctl status" has the cause.
+
+      # If leaders come, stall and go, neither of the two rules above holds long enough to fire.
+      - alert: RaftGroupUnstable
+        expr: >-
+          avg_over_time((
+            max by (namespace, job, group)
+            (ALERTS{alertname=~"RaftNoLeader|RaftGroupStalled", alertstate="pending"})
+            or 0 * max by (namespace, job, group) (raftactor_role)
+          )[2m:5s]) > 0.6
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Most of the time, the group {{ $labels.group }} has no leader or a stalled one.
+          description: Check the network and the disks. "raftctl status" has the cause.
 
       - alert: RaftMemberFailed
         expr: raftactor_problem{kind="STOPPED"}

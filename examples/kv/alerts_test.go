@@ -139,6 +139,7 @@ func TestAlertsFireAndEnd(t *testing.T) {
 	if *prometheusProgram == "" {
 		t.Skip("needs -prometheus")
 	}
+	checkAlertTimes(t)
 	p := newPatients(t)
 	server := startPrometheus(t, p)
 	check(t, p[0].write(1))

@@ -53,6 +53,18 @@ scrape_configs: [{job_name: kv, static_configs: [{targets: ["%s"]}]}]
 	return s
 }
 
+// checkAlertTimes runs the rules with their real times on the series of testdata/alerts.yaml.
+// promtool comes with Prometheus.
+func checkAlertTimes(t *testing.T) {
+	program, err := exec.LookPath(*prometheusProgram)
+	check(t, err)
+	promtool := filepath.Join(filepath.Dir(program), "promtool")
+	output, err := exec.Command(promtool, "test", "rules", "testdata/alerts.yaml").CombinedOutput()
+	if err != nil {
+		t.Fatalf("promtool: %v\n%s", err, output)
+	}
+}
+
 // query returns the labels of each series that an endpoint of the API finds.
 func (s *prometheusServer) query(endpoint string, form url.Values) ([]map[string]string, error) {
 	response, err := http.PostForm("http://"+s.address+"/api/v1/"+endpoint, form)

@@ -1,0 +1,88 @@
+# Series for "promtool test rules", and the critical alerts that they cause. The role 3 is the leader's.
+rule_files: [../alerts.yaml]
+evaluation_interval: 10s
+tests:
+  - name: leaders come, stall and go
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x60}
+      - series: raftactor_role{group="g", member="1"}
+        values: 3x11 1x1 3x4 1x1 3x4 1x1 3x4 1x1 3x4
+      - series: raftactor_problem{group="g", member="1", kind="REPLICATION_STALLED"}
+        values: _x12 stale _x2 1x3 stale _x2 1x3 stale _x2 1x3 stale _x2 1x3
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{severity="critical", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="RaftGroupUnstable"}', value: 1}]
+
+  - name: all machines are too slow
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x60}
+      - series: raftactor_role{group="g", member="1"}
+        values: 3x30
+      - series: raftactor_problem{group="g", member="1", kind="MACHINE_BEHIND"}
+        values: 1 stale 1 stale 1 stale 1 stale 1 stale 1 stale
+      - series: raftactor_problem{group="g", member="1", kind="MACHINE_STALLED"}
+        values: stale 1 stale 1 stale 1 stale 1 stale 1 stale 1
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{severity="critical", alertstate="firing"})
+        eval_time: 70s
+        exp_samples: [{labels: '{alertname="RaftGroupStalled"}', value: 1}]
+
+  - name: a long loss of the leader fires one alert
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x60}
+      - series: raftactor_role{group="g", member="1"}
+        values: 3x11 1x48
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{severity="critical", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="RaftNoLeader"}', value: 1}]
+      - expr: count by (alertname) (ALERTS{severity="critical", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="RaftNoLeader"}', value: 1}]
+
+  - name: a follower is behind
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x60}
+      - series: raftactor_role{group="g", member="1"}
+        values: 3x60
+      - series: raftactor_role{group="g", member="2"}
+        values: 1x60
+      - series: raftactor_problem{group="g", member="2", kind="MACHINE_BEHIND"}
+        values: 1x60
+    promql_expr_test:
+      - expr: last_over_time(ALERTS{severity="critical", alertstate="firing"}[9m])
+        eval_time: 9m
+        exp_samples: []
+
+  - name: the leader catches up after a start
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x60}
+      - series: raftactor_role{group="g", member="1"}
+        values: 1x1 3x58
+      - series: raftactor_problem{group="g", member="1", kind="MACHINE_BEHIND"}
+        values: 1x50 stale
+      - series: raftactor_problem{group="g", member="1", kind="CATCHING_UP"}
+        values: 1x50 stale
+    promql_expr_test:
+      - expr: last_over_time(ALERTS{severity="critical", alertstate="firing"}[9m])
+        eval_time: 9m
+        exp_samples: []
+
+  - name: a stall and an election pass
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x60}
+      - series: raftactor_role{group="g", member="1"}
+        values: 3x4 1x1 3x53
+      - series: raftactor_problem{group="g", member="1", kind="STORAGE_STALLED"}
+        values: 1x4 stale
+    promql_expr_test:
+      - expr: last_over_time(ALERTS{severity="critical", alertstate="firing"}[9m])
+        eval_time: 9m
+        exp_samples: []
