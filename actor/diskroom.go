@@ -82,7 +82,8 @@ const (
 	reportLife = time.Second
 )
 
-const noSpaceRemedy = "enlarge the volume, or delete a group or files of other programs"
+const noSpaceRemedy = "enlarge the volume, or delete a group or files of other programs; " +
+	"after deleting a group that hangs, restart the process"
 
 // makingRoom rejects a command while there may soon be room. Clients try again.
 var makingRoom = reject.Overloaded("a disk has little room: its store is making more, or the " +
