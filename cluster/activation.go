@@ -25,8 +25,9 @@ type activation struct {
 	name  string
 	token Token
 	lease *lease
-	// onStopped is called once, after the last message.
-	onStopped func()
+	// onStopped is called once, after the last message. It gets nil if no actor was spawned.
+	onStopped func(*actor.PID)
+	stopping  sync.Once
 
 	isRevoked atomic.Bool
 	// isDraining: the host has asked for the stop. hasServed: a message of the mailbox has begun.
@@ -55,13 +56,13 @@ type activation struct {
 type drainSignal struct{ move }
 
 func newActivation(
-	h *host, to destination, token Token, l *lease, onStopped func(),
+	h *host, to destination, token Token, l *lease, onStopped func(*actor.PID),
 ) *activation {
 	grain := cluster.NewClusterIdentity(to.identity, to.kind)
 	return &activation{
 		cluster: h.cluster, plain: h.router.plain, grain: grain, token: token, lease: l,
 		name:      "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
-		onStopped: sync.OnceFunc(onStopped), spawned: make(chan struct{}),
+		onStopped: onStopped, spawned: make(chan struct{}),
 		started: make(chan struct{}),
 	}
 }
@@ -72,9 +73,11 @@ func (a *activation) start() {
 	if err := a.spawn(); err != nil {
 		a.cluster.Logger().Error("activation failed", "grain", a.grain.AsKey(), "error", err)
 		a.fail(err)
-		a.onStopped()
+		a.end(nil)
 	}
 }
+
+func (a *activation) end(pid *actor.PID) { a.stopping.Do(func() { a.onStopped(pid) }) }
 
 // open delivers the early messages after start. They wait for the grain's ClusterInit: in its
 // mailbox, requests would outlast any number of failed restarts, and end without the cause.

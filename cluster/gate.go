@@ -229,6 +229,6 @@ func (g *gate) finishIfRemoved() {
 	}
 	g.hasStopped = true
 	g.kind.Dec()
-	g.activation.onStopped()
 	g.PostSystemMessage(&actor.ResumeMailbox{}) // after a failure, so that the rest is rejected
+	g.activation.end(g.ctx.Self())
 }

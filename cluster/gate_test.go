@@ -270,7 +270,7 @@ func activate(t *testing.T, held *lease, props *actor.Props) (*activation, <-cha
 	n := start(t, founders(t, 1, patience)[0], cluster.NewKind("k", props))
 	stopped := make(chan struct{})
 	grain := newActivation(n.provider.host, destination{1, "k", "g"}, 1, held,
-		func() { close(stopped) })
+		func(*actor.PID) { close(stopped) })
 	grain.start()
 	grain.open()
 	return grain, stopped

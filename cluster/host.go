@@ -36,6 +36,8 @@ type host struct {
 	// queued are the shards that wait for their move, and draining those whose move has begun.
 	// lost are those that have gone with grains that had not stopped.
 	queued, draining, lost []*ownedShard
+	// lastProgress is the instant at which a move has last begun, or stopped a grain.
+	lastProgress instant
 	// active counts the activations, also those that have lost their shard.
 	active   int
 	failures failures
@@ -122,8 +124,11 @@ func (h *host) activate(
 	h.active++
 	h.protoMeter.setGrains(h.active)
 	var a *activation
-	a = newActivation(h, to, s.since.token(s.activations), h.lease, func() {
+	a = newActivation(h, to, s.since.token(s.activations), h.lease, func(pid *actor.PID) {
 		h.onStopped(s, a, hasWork)
+		if pid != nil {
+			h.announce(&cluster.ActivationTerminated{Pid: pid, ClusterIdentity: a.grain})
+		}
 	})
 	if s.grains == nil {
 		s.grains = map[string]*activation{}
@@ -144,22 +149,17 @@ func (h *host) activate(
 
 func (h *host) onStopped(s *ownedShard, a *activation, hadWork bool) {
 	h.mu.Lock()
+	defer h.mu.Unlock()
 	h.active--
 	h.protoMeter.setGrains(h.active)
 	delete(s.grains, a.grain.Identity)
 	h.failures.record(a, hadWork)
-	h.sealIfDrained(s)
-	h.mu.Unlock()
-	go h.announceEnd(a) // the program's event handlers may take any time
+	h.onProgress(s)
 }
 
-// announceEnd publishes ActivationTerminated in all members, as disthash does.
-func (h *host) announceEnd(a *activation) {
-	pid, system := a.awaitPID(), h.cluster.ActorSystem
-	if pid == nil {
-		return
-	}
-	event := &cluster.ActivationTerminated{Pid: pid, ClusterIdentity: a.grain}
+// announce publishes the end of a grain in all members, as disthash does.
+func (h *host) announce(event *cluster.ActivationTerminated) {
+	system := h.cluster.ActorSystem
 	for _, p := range h.router.current().Processes {
 		if !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != system.Address() {
 			system.Root.Send(actor.NewPID(p.Applicant.Address, "eventstream"), event)
@@ -171,7 +171,9 @@ func (h *host) announceEnd(a *activation) {
 // run moves shards, and keeps singletons active.
 func (h *host) run(ctx context.Context, g *group) {
 	for wait(ctx, tick, h.changed) {
-		if h.release(ctx, g) == nil { // otherwise more shards would only wait for the group
+		// After a failed release, more shards would only wait for the group.
+		if h.release(ctx, g) == nil && h.isBatchDue() {
+			h.router.flush(ctx) // requests would wait behind the announcements of stopped grains
 			h.beginBatch()
 		}
 		h.activateSingletons()

@@ -9,26 +9,31 @@ import (
 // Shards move in batches, and serve their grains until it is their turn. If all grains stopped at
 // once, they would take the processors, and their requests would wait for the last of them.
 const (
-	// batchMin is the number of shards and grains in a batch. It is also the number of shards that
-	// keeps a release below the limit of a command's size.
-	batchMin = 2048
-	// batchShare makes a batch at least this part of all grains, so that a leave does not take long.
-	batchShare = 50
-	// batchTime is the longest wait for a batch. Grains that need longer wait for something else
-	// than the processors.
-	batchTime = 100 * time.Millisecond
+	// batchSize is the number of shards and grains in a batch. As a number of shards, it keeps a
+	// release below the limit of a command's size.
+	batchSize = 1024
+	// batchPatience is the time in which a grain of a batch has to stop. Otherwise they wait for
+	// something else than the processors, and the next batch begins.
+	batchPatience = 100 * time.Millisecond
 )
 
-// beginBatch begins the moves of the next shards, unless the last batch is still at work.
+// isBatchDue reports whether shards wait for their move, and the last ones are no longer at work.
+func (h *host) isBatchDue() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	left := 0
+	for _, s := range h.draining {
+		if !s.isGone {
+			left += 1 + len(s.grains)
+		}
+	}
+	return len(h.queued) > 0 && (left <= batchSize/4 || now()-h.lastProgress >= batchPatience)
+}
+
 func (h *host) beginBatch() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if slices.ContainsFunc(h.draining, func(s *ownedShard) bool {
-		return !s.isGone && s.move.age() < batchTime
-	}) {
-		return
-	}
-	for room := max(batchMin, h.active/batchShare); room > 0 && len(h.queued) > 0; {
+	for room := batchSize; room > 0 && len(h.queued) > 0; {
 		s := h.queued[0]
 		h.queued[0], h.queued = nil, h.queued[1:]
 		if !s.isGone {
@@ -48,11 +53,15 @@ func (h *host) drain(s *ownedShard) {
 	for _, grain := range s.grains {
 		grain.drain(s.move)
 	}
-	h.sealIfDrained(s)
+	h.onProgress(s)
 }
 
-func (h *host) sealIfDrained(s *ownedShard) {
-	if s.move.hasBegun() && len(s.grains) == 0 {
+// onProgress follows the beginning of a shard's move, and the stop of each of its grains.
+func (h *host) onProgress(s *ownedShard) {
+	if !s.move.hasBegun() {
+		return
+	}
+	if h.lastProgress = now(); len(s.grains) == 0 {
 		s.isSealed = true
 		h.wake()
 	}
@@ -97,7 +106,7 @@ func (h *host) sweep() (release command, sealed []*ownedShard) {
 				"kind", s.id.Kind, "grains", len(s.grains))
 			s.revoke()
 		}
-		if s.isSealed && len(sealed) < batchMin {
+		if s.isSealed && len(sealed) < batchSize {
 			release.Released = append(release.Released, ownership{s.id, s.since})
 			sealed = append(sealed, s)
 		}

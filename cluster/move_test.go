@@ -139,7 +139,7 @@ func (n *node) isMoving(identity string) bool {
 
 func TestShardsMoveInBatches(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
-		const grains = 8 * batchMin
+		const grains = 8 * batchSize
 		var stopping, most, stopped atomic.Int64
 		kind := newKind(nil, actor.WithReceiverMiddleware(
 			func(next actor.ReceiverFunc) actor.ReceiverFunc {
@@ -148,7 +148,7 @@ func TestShardsMoveInBatches(t *testing.T) {
 						if count := stopping.Add(1); count > most.Load() {
 							most.Store(count)
 						}
-						time.Sleep(batchTime / 2)
+						time.Sleep(batchPatience / 2)
 						stopping.Add(-1)
 						stopped.Add(1)
 					}
@@ -161,9 +161,9 @@ func TestShardsMoveInBatches(t *testing.T) {
 			n.token(t, fmt.Sprint(i))
 		}
 		settle(t, n, start(t, joiner(t, options[0]), kind))
-		if most.Load() > batchMin*11/10 || stopped.Load() < grains*4/10 {
+		if most.Load() > batchSize*11/10 || stopped.Load() < grains*4/10 {
 			t.Errorf("%d of %d grains have stopped at once, want about %d", most.Load(),
-				stopped.Load(), batchMin)
+				stopped.Load(), batchSize)
 		}
 	})
 }

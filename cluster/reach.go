@@ -62,7 +62,7 @@ func (r *reach) round(ctx context.Context, v *view) {
 	for i, p := range peers {
 		if i == chosen || !p.hasAnswered.Load() || p.missedProbes.Load() > 0 {
 			probes.Go(func() {
-				if !r.answers(ctx, p.host) {
+				if !r.router.answers(ctx, p.host) {
 					p.missedProbes.Add(1)
 					return
 				}
@@ -103,7 +103,7 @@ func (r *reach) witnesses(s *state) (addresses []string) {
 func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := func(address string) bool { return r.answers(ctx, actor.NewPID(address, hostName)) }
+	answers := func(address string) bool { return r.router.answers(ctx, actor.NewPID(address, hostName)) }
 	return !holdsForAny(witnesses, answers) && ctx.Err() == nil && holdsForAny(witnesses, r.accepts)
 }
 
@@ -117,18 +117,6 @@ func holdsForAny(addresses []string, test func(string) bool) bool {
 		if <-results {
 			return true
 		}
-	}
-	return false
-}
-
-func (r *reach) answers(ctx context.Context, host *actor.PID) bool {
-	sender := r.router.probe(host)
-	defer r.router.forget(sender)
-	select {
-	case reply := <-sender.replies:
-		return isRejection(reply)
-	case <-time.After(probeTimeout):
-	case <-ctx.Done():
 	}
 	return false
 }

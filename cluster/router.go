@@ -1,8 +1,11 @@
 package raftcluster
 
 import (
+	"context"
 	"strconv"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
@@ -86,4 +89,30 @@ func (r *router) probe(host *actor.PID) *sender {
 	s := r.newSender()
 	r.system.Root.RequestWithCustomSender(host, &cluster.ActivationRequest{}, s.pid)
 	return s
+}
+
+// answers reports whether a host answers a probe in time.
+func (r *router) answers(ctx context.Context, host *actor.PID) bool {
+	sender := r.probe(host)
+	defer r.forget(sender)
+	select {
+	case reply := <-sender.replies:
+		return isRejection(reply)
+	case <-time.After(probeTimeout):
+	case <-ctx.Done():
+	}
+	return false
+}
+
+// flush waits until the peers that work have got what this process has sent, or for a moment.
+// Remoting has no limit for its queues.
+func (r *router) flush(ctx context.Context) {
+	var probes sync.WaitGroup
+	v := r.current()
+	for lease, p := range v.peers {
+		if v.process(lease).Suspicion == 0 && p.missedProbes.Load() < missesMax {
+			probes.Go(func() { r.answers(ctx, p.host) })
+		}
+	}
+	probes.Wait()
 }
