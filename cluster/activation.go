@@ -25,20 +25,23 @@ type activation struct {
 	name  string
 	token Token
 	lease *lease
+	began instant
+	// move is that of the shard, for a brief activation, which stops after its request.
+	move move
 	// onStopped is called once, after the last message. It gets nil if no actor was spawned.
 	onStopped func(*actor.PID)
 	stopping  sync.Once
 
 	isRevoked atomic.Bool
-	// isDraining: the host has asked for the stop. hasServed: a message of the mailbox has begun.
+	// isDraining: the host has asked for the stop. hasServed: a request has begun.
 	isDraining, hasServed atomic.Bool
-	// failure is the reason why the last start or restart has failed, or nil.
-	failure atomic.Pointer[string]
-	// turnBegan is the instant at which the present message began, or zero.
+	// failure is the reason why the last start or restart has failed. Both may be nil.
+	failure, lastPanic atomic.Pointer[string]
+	// turnBegan is the instant at which the present message, start or stop began, or zero.
 	turnBegan atomic.Int64
 	debts     debts
 
-	// started is closed when the first start has ended, in any way.
+	// started is closed when a start has succeeded, or the grain stops.
 	started chan struct{}
 	// spawned is closed when mailbox and pid are final. pid is nil after a failure.
 	spawned chan struct{}
@@ -59,12 +62,14 @@ func newActivation(
 	h *host, to destination, token Token, l *lease, onStopped func(*actor.PID),
 ) *activation {
 	grain := cluster.NewClusterIdentity(to.identity, to.kind)
-	return &activation{
+	a := &activation{
 		cluster: h.cluster, plain: h.router.plain, grain: grain, token: token, lease: l,
 		name:      "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
 		onStopped: onStopped, spawned: make(chan struct{}),
-		started: make(chan struct{}),
+		started: make(chan struct{}), began: now(),
 	}
+	a.turnBegan.Store(int64(a.began))
+	return a
 }
 
 // start spawns the grain. The program's producer may take any time.
@@ -72,18 +77,29 @@ func (a *activation) start() {
 	defer close(a.spawned)
 	if err := a.spawn(); err != nil {
 		a.cluster.Logger().Error("activation failed", "grain", a.grain.AsKey(), "error", err)
-		a.fail(err)
+		a.failure.Store(new(textOf(err)))
 		a.end(nil)
 	}
 }
 
 func (a *activation) end(pid *actor.PID) { a.stopping.Do(func() { a.onStopped(pid) }) }
 
+// startPatience is the time for which requests wait, in their order, while a grain's start fails.
+const startPatience = 250 * time.Millisecond
+
+// isFailing reports whether requests should go back to their callers, with the cause.
+func (a *activation) isFailing() bool { return a.cause() != "" && now()-a.began >= startPatience }
+
 // open delivers the early messages after start. They wait for the grain's ClusterInit: in its
 // mailbox, requests would outlast any number of failed restarts, and end without the cause.
 func (a *activation) open() {
-	if a.pid != nil {
-		<-a.started
+	for isWaiting := a.pid != nil; isWaiting; {
+		select {
+		case <-a.started:
+			isWaiting = false
+		case <-time.After(startPatience):
+			isWaiting = !a.isFailing()
+		}
 	}
 	cause := a.cause()
 	for {
@@ -107,11 +123,10 @@ func (a *activation) open() {
 // causeBytesMax limits the text of a failure, which each rejection repeats.
 const causeBytesMax = 512
 
-// fail records why a start has failed. The reason is an error, or the value of a panic.
-func (a *activation) fail(reason any) {
-	text := fmt.Sprint(reason)
-	text = strings.ToValidUTF8(text[:min(len(text), causeBytesMax)], "\uFFFD") // for remoting
-	a.failure.Store(new(cmp.Or(text, "a panic without text")))
+// textOf describes an error, or the value of a panic. Remoting needs valid UTF-8.
+func textOf(reason any) string {
+	text := cmp.Or(fmt.Sprint(reason), "a panic without text")
+	return strings.ToValidUTF8(text[:min(len(text), causeBytesMax)], "\uFFFD")
 }
 
 // cause returns the text of the failure, or "".

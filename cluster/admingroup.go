@@ -2,7 +2,10 @@ package raftcluster
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -34,7 +37,15 @@ func (a adminGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, 
 	return a.provider.group().MemberStatus(ctx, id)
 }
 
-func (a adminGroup) Health(ctx context.Context) error { return a.provider.group().Health(ctx) }
+// Health also fails for a process that gets no grains, so that a deployment waits for it.
+func (a adminGroup) Health(ctx context.Context) error {
+	err := a.provider.group().Health(ctx)
+	if a.provider.isReady() || errors.Is(err, raft.ErrNotReady) {
+		return err
+	}
+	problems := strings.Join(a.provider.ownProblems(ctx), "; ")
+	return errors.Join(fmt.Errorf("raftcluster: %w: %s", raft.ErrNotReady, problems), err)
+}
 
 func (a adminGroup) AddLearner(ctx context.Context, id uint64, address string) error {
 	return a.provider.group().AddLearner(ctx, id, address)

@@ -35,10 +35,10 @@ type subject struct {
 }
 
 func (c subject) ask(text string, options ...cluster.GrainCallOption) string {
-	return textOf(c.Request("g", c.kind, wrapperspb.String(text), options...))
+	return answerOf(c.Request("g", c.kind, wrapperspb.String(text), options...))
 }
 
-func textOf(reply any, err error) string {
+func answerOf(reply any, err error) string {
 	if err != nil {
 		return "an error"
 	}
@@ -47,9 +47,17 @@ func textOf(reply any, err error) string {
 
 func askOnce(c subject) string { return c.ask("") }
 
+func askThrough(middleware actor.SenderMiddleware) func(subject) string {
+	return func(c subject) string {
+		return c.ask("", cluster.WithContext(actor.NewRootContext(c.ActorSystem, nil, middleware)))
+	}
+}
+
 func respond(ctx actor.Context, values ...any) {
 	ctx.Respond(wrapperspb.String(strings.TrimSpace(fmt.Sprintln(values...))))
 }
+
+func respondHeaders(ctx actor.Context, _ string) { respond(ctx, ctx.MessageHeader().ToMap()) }
 
 // onText returns a grain without a state.
 func onText(handle func(ctx actor.Context, text string)) func() actor.ReceiveFunc {
@@ -73,7 +81,8 @@ func withTenant(next actor.SenderFunc) actor.SenderFunc {
 // withTenantToo keeps the headers of an envelope.
 func withTenantToo(next actor.SenderFunc) actor.SenderFunc {
 	return func(ctx actor.SenderContext, target *actor.PID, e *actor.MessageEnvelope) {
-		copied := &actor.MessageEnvelope{Header: e.Header.ToMap(), Message: e.Message, Sender: e.Sender}
+		copied := &actor.MessageEnvelope{Message: e.Message, Sender: e.Sender}
+		copied.Header = e.Header.ToMap()
 		copied.SetHeader("tenant", "acme")
 		next(ctx, target, copied)
 	}
@@ -125,7 +134,9 @@ var behaviours = map[string]behaviour{
 		observe: askOnce, want: "true", ours: "false", difference: "A grain has no parent",
 	},
 	"the address of its caller": {
-		grain:   onText(func(ctx actor.Context, text string) { respond(ctx, ctx.Sender().Address == text) }),
+		grain: onText(func(ctx actor.Context, text string) {
+			respond(ctx, ctx.Sender().Address == text)
+		}),
 		observe: func(c subject) string { return c.ask(c.ActorSystem.Address()) }, want: "true",
 	},
 	"callers in a PIDSet": {
@@ -133,7 +144,9 @@ var behaviours = map[string]behaviour{
 			var waiting actor.PIDSet
 			return onText(func(ctx actor.Context, _ string) {
 				if waiting.Add(ctx.Sender()); waiting.Len() == 3 {
-					waiting.ForEach(func(_ int, pid *actor.PID) { ctx.Send(pid, wrapperspb.String("x")) })
+					for _, pid := range waiting.Values() {
+						ctx.Send(pid, wrapperspb.String("x"))
+					}
 				}
 			})()
 		},
@@ -149,18 +162,14 @@ var behaviours = map[string]behaviour{
 		want: "xxx",
 	},
 	"headers": {
-		grain: onText(func(ctx actor.Context, _ string) { respond(ctx, ctx.MessageHeader().ToMap()) }),
-		observe: func(c subject) string {
-			return c.ask("", cluster.WithContext(actor.NewRootContext(c.ActorSystem, nil, withTenantToo)))
-		},
-		want: "map[tenant:acme]",
+		grain:   onText(respondHeaders),
+		observe: askThrough(withTenantToo),
+		want:    "map[tenant:acme]",
 	},
 	"middleware that replaces the headers": {
-		grain: onText(func(ctx actor.Context, _ string) { respond(ctx, ctx.MessageHeader().ToMap()) }),
-		observe: func(c subject) string {
-			return c.ask("", cluster.WithContext(actor.NewRootContext(c.ActorSystem, nil, withTenant)))
-		},
-		want: "map[tenant:acme]", ours: "an error",
+		grain:   onText(respondHeaders),
+		observe: askThrough(withTenant),
+		want:    "map[tenant:acme]", ours: "an error",
 		difference: "A caller's middleware may add headers, but must keep those that it finds",
 	},
 	"a timer that is no activity": {
@@ -293,9 +302,10 @@ func startDisthash(t *testing.T, kinds []*cluster.Kind) *cluster.Cluster {
 	var clusters []*cluster.Cluster
 	var members cluster.Members
 	for _, kinds := range [][]*cluster.Kind{nil, kinds} {
-		c := cluster.New(actor.NewActorSystem(withoutLogs()), cluster.Configure("test", staticProvider{},
-			disthash.New(), remote.Configure("127.0.0.1", 0), cluster.WithKinds(kinds...),
-			cluster.WithRequestTimeout(patience)))
+		config := cluster.Configure("test", staticProvider{}, disthash.New(),
+			remote.Configure("127.0.0.1", 0), cluster.WithKinds(kinds...),
+			cluster.WithRequestTimeout(patience))
+		c := cluster.New(actor.NewActorSystem(withoutLogs()), config)
 		c.StartMember()
 		t.Cleanup(func() { c.Shutdown(false) })
 		clusters, members = append(clusters, c), append(members, &cluster.Member{
@@ -341,7 +351,7 @@ func TestARepeatedFutureKeepsItsHeaders(t *testing.T) {
 	}, actor.WithSenderMiddleware(withTenantToo)))
 	first, second := <-results, <-results
 	close(proceed)
-	if a, b := textOf(first()), textOf(second()); a != "map[tenant:acme]" || b != a {
+	if a, b := answerOf(first()), answerOf(second()); a != "map[tenant:acme]" || b != a {
 		t.Errorf("the grain has seen the headers %s and %s, want the tenant", a, b)
 	}
 }

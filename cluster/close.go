@@ -47,8 +47,8 @@ func (p *Provider) close() (err error) {
 		return nil
 	}
 	defer p.end()
-	if isOrderly {
-		p.stopMark().set(p.logger)
+	if isOrderly && p.options.founderID() != 0 {
+		p.notes().write(stopNote, "")
 	}
 	p.host.setLease(nil)
 	if !poll(p.options.DrainTimeout, func() bool { return p.host.countGrains() == 0 }) {

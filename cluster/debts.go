@@ -16,8 +16,9 @@ type debts struct {
 
 // A debt ends at the caller's deadline, because some requests are never answered.
 type debt struct {
-	caller   *actor.PID
-	deadline instant
+	caller    *actor.PID
+	deadline  instant
+	isWatched bool
 }
 
 func (d *debts) add(caller *actor.PID, deadline instant) {
@@ -27,7 +28,7 @@ func (d *debts) add(caller *actor.PID, deadline instant) {
 		d.prune()
 		d.open = slices.Grow(d.open, len(d.open)) // so that pruning stays rare
 	}
-	d.open = append(d.open, debt{caller, deadline})
+	d.open = append(d.open, debt{caller: caller, deadline: deadline})
 }
 
 // remove has no effect for the caller of another grain.
@@ -40,6 +41,29 @@ func (d *debts) remove(caller *actor.PID) {
 			d.open[i], d.open[last] = d.open[last], debt{}
 			d.open = d.open[:last]
 			return
+		}
+	}
+}
+
+// unwatched returns the callers that it has not returned before.
+func (d *debts) unwatched() (callers []*actor.PID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range d.open {
+		if open := &d.open[i]; !open.isWatched {
+			open.isWatched, callers = true, append(callers, open.caller)
+		}
+	}
+	return callers
+}
+
+// cancel ends the debts of a caller that no longer waits. Its PID may lack the request's number.
+func (d *debts) cancel(caller *actor.PID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range d.open {
+		if d.open[i].caller.Id == caller.Id {
+			d.open[i].deadline = 0
 		}
 	}
 }

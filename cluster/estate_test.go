@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"context"
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,7 +22,12 @@ type estate struct {
 	world    *simtest.World
 	machines []*machine
 
-	mu sync.Mutex // guards the nodes of the machines, and isSplit
+	// template has the Lease and the Limits of all machines.
+	template Options
+
+	mu sync.Mutex // guards the nodes of the machines, and the fields below
+	// watched is the shard that must not have two owners.
+	watched shardID
 	// isSplit: two foundings may be unable to reach each other.
 	isSplit bool
 }
@@ -34,11 +41,16 @@ type machine struct {
 
 // simulate runs a test with founders that have started.
 func simulate(t *testing.T, founders int, test func(*estate)) {
+	simulateWith(t, founders, Options{}, test)
+}
+
+func simulateWith(t *testing.T, founders int, template Options, test func(*estate)) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		e := &estate{T: t, world: w}
+		e := &estate{T: t, world: w, template: template}
 		for _, p := range w.Processes(founders) {
-			e.machines = append(e.machines, &machine{Process: p, options: Options{Raft: p.Options}})
+			e.machines = append(e.machines, e.newMachine(p))
 		}
+		e.watchGrain("g")
 		ctx, stop := context.WithCancel(t.Context())
 		var watching sync.WaitGroup
 		watching.Go(func() { e.watch(ctx) })
@@ -50,13 +62,25 @@ func simulate(t *testing.T, founders int, test func(*estate)) {
 	})
 }
 
+func (e *estate) newMachine(p *simtest.Process) *machine {
+	m := &machine{Process: p, options: Options{Raft: p.Options, Lease: e.template.Lease}}
+	m.options.Raft.Limits = e.template.Raft.Limits
+	return m
+}
+
+func (e *estate) watchGrain(identity string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.watched = shardID{"k", shardOf(identity)}
+}
+
 // watch looks at the shard of one grain, in all processes.
 func (e *estate) watch(ctx context.Context) {
-	for id := (shardID{"k", shardOf("g")}); wait(ctx, 20*time.Millisecond, nil); {
+	for wait(ctx, 20*time.Millisecond, nil) {
 		e.mu.Lock()
 		var owners []string
 		for _, m := range e.machines {
-			if m.node != nil && !e.isSplit && m.node.serves(id) {
+			if m.node != nil && !e.isSplit && m.node.serves(e.watched) {
 				owners = append(owners, m.Address)
 			}
 		}
@@ -89,8 +113,7 @@ func (e *estate) setNode(m *machine, n *node) {
 
 // grow starts a new machine, and waits for its shards.
 func (e *estate) grow(contacts ...*machine) *machine {
-	p := e.world.Process()
-	m := &machine{Process: p, options: Options{Raft: p.Options}}
+	m := e.newMachine(e.world.Process())
 	var addresses []string
 	for _, contact := range contacts {
 		addresses = append(addresses, contact.Address)
@@ -191,4 +214,40 @@ func (e *estate) awaitHealth() {
 	for _, n := range e.running() {
 		n.awaitHealth(e.T)
 	}
+}
+
+func (e *estate) leases() (leases []*lease) {
+	for _, n := range e.running() {
+		leases = append(leases, n.provider.host.newestLease())
+	}
+	return leases
+}
+
+// keepsLeases expects the cluster to settle after a change, with the leases that it has now.
+func (e *estate) keepsLeases(change func()) {
+	e.Helper()
+	leases := e.leases()
+	change()
+	e.settle()
+	e.expectValid(leases)
+}
+
+func (e *estate) expectValid(leases []*lease) {
+	e.Helper()
+	if slices.ContainsFunc(leases, func(l *lease) bool { return !l.isValid() }) {
+		e.Error("a process has lost its lease")
+	}
+}
+
+// foundAgainAfterCopying returns a directory of a machine from before a new founding.
+func (e *estate) foundAgainAfterCopying(m *machine) (old string) {
+	old = e.TempDir()
+	e.stopInTurn(e.machines...)
+	if err := os.CopyFS(old, os.DirFS(m.options.Raft.Dir)); err != nil {
+		e.Fatal(err)
+	}
+	e.wipe(e.machines...)
+	e.start(e.machines...)
+	e.settle()
+	return old
 }

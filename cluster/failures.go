@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"cmp"
 	"maps"
 	"time"
 )
@@ -13,7 +14,7 @@ const (
 )
 
 // stoppedInStart is the cause for a grain that gives up without a panic.
-const stoppedInStart = "it stops before its first message"
+const stoppedInStart = "it stops right after its start"
 
 // failures are the grains whose last activations have ended in their start. Their database may be
 // down, and should not get a storm of attempts. The host's lock guards them.
@@ -41,8 +42,10 @@ func (f *failures) pausing(to destination) string {
 // record notes how an activation has ended. hadWork: it was started for more than its PID.
 func (f *failures) record(a *activation, hadWork bool) {
 	id, cause := grainID{a.grain.Kind, a.grain.Identity}, a.cause()
-	if cause == "" && hadWork && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() {
-		cause = stoppedInStart
+	// The start may go on in a message that the grain sends to itself.
+	if cause == "" && hadWork && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() &&
+		now()-a.began < startPauseMax {
+		cause = *cmp.Or(a.lastPanic.Load(), new(stoppedInStart))
 	}
 	if cause == "" {
 		delete(f.byGrain, id)

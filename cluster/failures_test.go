@@ -38,6 +38,8 @@ func (d *database) kind(inProducer bool, fail func(actor.Context)) *cluster.Kind
 				if !inProducer {
 					load(ctx)
 				}
+			case func():
+				ctx.Message().(func())()
 			case *wrapperspb.StringValue:
 				ctx.Respond(wrapperspb.UInt64(uint64(TokenOf(ctx))))
 			}
@@ -52,10 +54,19 @@ func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
 		fail       func(actor.Context)
 		cause      string
 	}{
-		"a panic":       {false, func(actor.Context) { panic(down + "\xff") }, down},
-		"in a producer": {true, func(actor.Context) { panic(down) }, "the producer panicked: " + down},
-		"a slow panic":  {false, func(actor.Context) { time.Sleep(2 * time.Second); panic(down) }, down},
+		"a panic": {false, func(actor.Context) { panic(down + "\xff") }, down},
+		"in a producer": {
+			true, func(actor.Context) { panic(down) }, "the producer panicked: " + down,
+		},
+		"a slow panic": {false, func(actor.Context) {
+			time.Sleep(2 * time.Second)
+			panic(down)
+		}, down},
+		"in a message to itself": {false, func(ctx actor.Context) {
+			ctx.Send(ctx.Self(), func() { ctx.Stop(ctx.Self()) })
+		}, stoppedInStart},
 		"a stop":        {false, func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, stoppedInStart},
+		"a poison pill": {false, func(ctx actor.Context) { ctx.Poison(ctx.Self()) }, stoppedInStart},
 	} {
 		for _, isSingleton := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ",singleton=", isSingleton), func(t *testing.T) {
@@ -71,7 +82,8 @@ func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
 						t.Errorf("got %v, want ErrNotDelivered and %q", err, c.cause)
 					}
 					// The supervisor starts each activation 11 times.
-					if starts := db.starts.Load(); starts > 6*11 || name == "a stop" && starts > 6 {
+					starts := db.starts.Load()
+					if starts > 6*11 || c.cause == stoppedInStart && starts > 6 {
 						t.Errorf("the grain has started %d times", starts)
 					}
 					n.awaitProblem(t, `the grain "ann" of kind "k" fails to start: "`+c.cause)
@@ -84,6 +96,31 @@ func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestRequestsKeepTheirOrderThroughAFailedStart(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		starts, got := 0, ""
+		n := startAll(t, founders(t, 1, 0), cluster.NewKind("k",
+			actor.PropsFromFunc(func(ctx actor.Context) {
+				switch m := ctx.Message().(type) {
+				case *cluster.ClusterInit:
+					time.Sleep(time.Millisecond)
+					if starts++; starts == 1 {
+						panic("once")
+					}
+				case *wrapperspb.StringValue:
+					got += m.Value
+					respond(ctx, got)
+				}
+			})))[0]
+		for _, text := range "abcdefg" {
+			_, _ = n.RequestFuture("g", "k", wrapperspb.String(string(text)))
+		}
+		if got := answerOf(n.Request("g", "k", wrapperspb.String("h"))); got != "abcdefgh" {
+			t.Errorf("got the order %s", got)
+		}
+	})
 }
 
 func TestAGrainThatOthersStopDoesNotPause(t *testing.T) {

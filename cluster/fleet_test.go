@@ -42,8 +42,8 @@ type node struct {
 	*cluster.Cluster
 	provider *Provider
 	stop     func()
-	// isUnreachable drops the messages to a simulated node.
-	isUnreachable atomic.Bool
+	// isUnreachable drops the messages to a simulated node, and isWalledIn those from it.
+	isUnreachable, isWalledIn atomic.Bool
 	// isKilled: its store fails.
 	isKilled bool
 }
@@ -167,8 +167,12 @@ func (n *node) checkSettled(ctx context.Context, owners int) error {
 	holders := slices.DeleteFunc(slices.Clone(s.Processes), func(p ProcessStatus) bool {
 		return p.Shards == 0
 	})
-	isMoving := slices.ContainsFunc(s.Kinds, func(k KindStatus) bool { return k.Moving+k.Unowned > 0 })
-	isStale := slices.ContainsFunc(holders, func(p ProcessStatus) bool { return p.Lease != LeaseHeld })
+	isMoving := slices.ContainsFunc(s.Kinds, func(k KindStatus) bool {
+		return k.Moving+k.Unowned > 0
+	})
+	isStale := slices.ContainsFunc(holders, func(p ProcessStatus) bool {
+		return p.Lease != LeaseHeld
+	})
 	if !n.provider.isReady() || len(holders) != owners || isMoving || isStale {
 		return fmt.Errorf("not settled: %+v", s)
 	}
@@ -200,7 +204,8 @@ func (n *node) awaitProblem(t *testing.T, want string) {
 }
 
 func (n *node) hasProblem(text string) bool {
-	return strings.Contains(strings.Join(n.provider.Status(context.Background()).Problems, "\n"), text)
+	problems := n.provider.Status(context.Background()).Problems
+	return strings.Contains(strings.Join(problems, "\n"), text)
 }
 
 func (n *node) awaitHealth(t *testing.T) {

@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -25,8 +26,10 @@ type gate struct {
 	backlog int
 	// isStarting: no message of the mailbox has begun since the last start or restart.
 	isStarting bool
-	// isOpen: the activation knows that the first start has ended.
+	// isOpen: the activation knows that the grain has started, or stops.
 	isOpen bool
+	// haltedSince is the beginning of a stop or a restart, which waits for the children, or zero.
+	haltedSince instant
 	// isSystemTurn: the present message is a system message.
 	isSystemTurn bool
 	// hasMissedStart: the lease ended before the actor had got Started and ClusterInit.
@@ -51,11 +54,11 @@ func (g *gate) InvokeUserMessage(message any) {
 	a := g.activation
 	g.backlog--
 	request, _ := message.(*actor.MessageEnvelope)
-	timeout, isNew := time.Duration(0), isRequest(request)
+	caller, isNew := timing{}, isRequest(request)
 	if isNew {
-		timeout = timeoutOf(request, a.cluster)
+		caller = timingOf(request, a.cluster)
 	}
-	if g.isStopping || isNew && g.move.leavesToSuccessor(timeout) || !a.mayRun() {
+	if g.isStopping || isNew && g.move.leavesToSuccessor(caller) || !a.mayRun() {
 		reject(a.cluster.ActorSystem, g.ctx.Self(), message, a.cause())
 		return
 	}
@@ -63,11 +66,11 @@ func (g *gate) InvokeUserMessage(message any) {
 	if isNew {
 		// If the grain forwards the request, it has run, and no other gate may reject it.
 		removeOwnHeaders(request)
-		a.debts.add(request.Sender, began+timeout)
+		a.debts.add(request.Sender, began+caller.left)
+		a.hasServed.Store(true)
 	}
 	if g.isStarting {
 		g.isStarting = false
-		a.hasServed.Store(true)
 		a.failure.Store(nil)
 	}
 	g.isSystemTurn = false
@@ -80,6 +83,9 @@ func (g *gate) InvokeUserMessage(message any) {
 // ClusterInit, the Started of a restart and the stash in the turn of one system message.
 func (g *gate) checkUnqueued(next actor.ReceiverFunc) actor.ReceiverFunc {
 	return func(ctx actor.ReceiverContext, envelope *actor.MessageEnvelope) {
+		if _, ok := envelope.Message.(*actor.Started); ok && g.isFor(ctx.Self()) {
+			g.haltedSince = 0
+		}
 		switch {
 		case !g.isFor(ctx.Self()): // the activation fails
 		case g.hasMissedStart: // in its stop, it might save a state that it has never loaded
@@ -98,7 +104,7 @@ func (g *gate) checkUnqueued(next actor.ReceiverFunc) actor.ReceiverFunc {
 func (g *gate) InvokeSystemMessage(message any) {
 	g.isSystemTurn = true
 	mayRun := g.activation.mayRun()
-	g.activation.turnBegan.Store(int64(now()))
+	g.activation.turnBegan.Store(int64(cmp.Or(g.haltedSince, now())))
 	switch m := message.(type) {
 	case drainSignal:
 		g.drain(m.move, mayRun)
@@ -113,7 +119,9 @@ func (g *gate) InvokeSystemMessage(message any) {
 		if !mayRun {
 			g.stop()
 		}
-		if !g.hasStopped {
+		if isRouter(m.Who) {
+			g.activation.debts.cancel(m.Who)
+		} else if !g.hasStopped {
 			g.invoker.InvokeSystemMessage(message)
 		}
 	default:
@@ -133,6 +141,9 @@ func (g *gate) InvokeSystemMessage(message any) {
 func (g *gate) invoke(message any) {
 	_, isRestart := message.(*actor.Restart)
 	g.isStarting, g.hasStarted = g.isStarting || isRestart || !g.hasStarted, true
+	if isRestart {
+		g.haltedSince = now()
+	}
 	g.invoker.InvokeSystemMessage(message)
 	if isRestart {
 		g.activation.failure.Store(nil)
@@ -140,8 +151,11 @@ func (g *gate) invoke(message any) {
 }
 
 func (g *gate) endTurn() {
-	g.activation.turnBegan.Store(0)
-	if !g.isOpen {
+	if g.isStopping && g.haltedSince == 0 {
+		g.haltedSince = instant(g.activation.turnBegan.Load())
+	}
+	g.activation.turnBegan.Store(int64(g.haltedSince))
+	if !g.isOpen && (g.isStopping || g.activation.cause() == "") {
 		g.isOpen = true
 		close(g.activation.started)
 	}
@@ -151,8 +165,8 @@ func (g *gate) endTurn() {
 func (g *gate) EscalateFailure(reason, message any) {
 	defer g.endTurn()
 	if !g.isStopping {
-		if g.isStarting {
-			g.activation.fail(reason)
+		if g.activation.lastPanic.Store(new(textOf(reason))); g.isStarting {
+			g.activation.failure.Store(g.activation.lastPanic.Load())
 		} else if caller := actor.UnwrapEnvelopeSender(message); isRouter(caller) {
 			g.activation.debts.remove(caller)
 		}
@@ -178,9 +192,21 @@ func (g *gate) drain(m move, mayRun bool) {
 	hasMessages := waiting > 0 && (g.backlog > 0 || m.age() < m.timeout/4)
 	hasWork := hasMessages || g.activation.debts.isAnyDue()
 	if mayRun && !g.isStopping && hasWork && m.age() < m.workTime() {
+		g.watchCallers()
 		time.AfterFunc(min(max(m.age()/8, pollPause), tick), func() { g.activation.drain(m) })
 	} else {
 		g.stop()
+	}
+}
+
+// watchCallers finds the answers that have taken another way, such as those from a goroutine. Most
+// answers come without that.
+func (g *gate) watchCallers() {
+	if g.move.age() < tick {
+		return
+	}
+	for _, caller := range g.activation.debts.unwatched() {
+		sendSystemMessage(g.ctx.ActorSystem(), caller, &actor.Watch{Watcher: g.ctx.Self()})
 	}
 }
 
@@ -218,8 +244,7 @@ func (g *gate) watch(m *actor.Watch) {
 }
 
 func (g *gate) sendTerminated(watcher *actor.PID) {
-	process, _ := g.ctx.ActorSystem().ProcessRegistry.Get(watcher)
-	process.SendSystemMessage(watcher, &actor.Terminated{Who: g.ctx.Self()})
+	sendSystemMessage(g.ctx.ActorSystem(), watcher, &actor.Terminated{Who: g.ctx.Self()})
 }
 
 func (g *gate) finishIfRemoved() {

@@ -88,7 +88,8 @@ func (h *holder) hold(ctx context.Context, id epoch) {
 func (h *holder) followReach(ctx context.Context, own *process) (keepsLease bool) {
 	isCutOff := h.isCutOff()
 	if isCutOff && !own.IsLeaving {
-		_, err := propose(ctx, h.group, h.applicant.Duration/2, command{Op: opDrain, Lease: own.Lease})
+		drain := command{Op: opDrain, Lease: own.Lease}
+		_, err := propose(ctx, h.group, h.applicant.Duration/2, drain)
 		h.logger.Warn("remoting does not reach this process, so it hands its shards over",
 			"address", h.applicant.Address, "error", err)
 	}

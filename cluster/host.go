@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
@@ -79,6 +78,9 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	default:
 		grain.post(request)
 	}
+	if grain != nil && grain.move.hasBegun() && !grain.isDraining.Swap(true) {
+		grain.drain(grain.move)
+	}
 }
 
 func wantsPID(request *actor.MessageEnvelope) bool {
@@ -98,11 +100,11 @@ func (h *host) find(request *actor.MessageEnvelope) (grain *activation, cause st
 	}
 	grain = s.grains[to.identity]
 	switch {
-	case s.move.hasBegun() && !s.move.admits(timeoutOf(request, h.cluster), grain != nil):
+	case s.move.hasBegun() && !s.move.admits(timingOf(request, h.cluster), grain != nil):
 		return nil, ""
 	case grain == nil:
 		return h.activate(s, to, !wantsPID(request))
-	case grain.cause() != "" && grain.turnBegan.Load() != 0: // it tries again
+	case grain.isFailing() && grain.turnBegan.Load() != 0: // it tries again
 		return nil, grain.cause()
 	}
 	return grain, ""
@@ -134,15 +136,11 @@ func (h *host) activate(
 		s.grains = map[string]*activation{}
 	}
 	s.grains[to.identity] = a
-	m := s.move
+	a.move = s.move
 	go func() {
-		began := now()
 		a.start()
-		h.protoMeter.onSpawn(to.kind, began)
+		h.protoMeter.onSpawn(to.kind, a.began)
 		a.open()
-		if m.hasBegun() { // the activation is brief: it stops after its request
-			time.AfterFunc(pollPause, func() { a.drain(m) })
-		}
 	}()
 	return a, ""
 }

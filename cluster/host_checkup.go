@@ -39,7 +39,8 @@ func (h *host) check() checkup {
 		if s == nil || !last.isProblem() {
 			continue
 		}
-		if a := s.grains[id.identity]; a == nil || a.cause() == "" && !a.hasServed.Load() {
+		if a := s.grains[id.identity]; a == nil ||
+			a.cause() == "" && !a.hasServed.Load() && now()-a.began < time.Second {
 			addAilment(c.failing, id, last.cause)
 		}
 	}
@@ -68,7 +69,8 @@ func (h *host) checkShard(s *ownedShard, c checkup) {
 func (c checkup) problems() (problems []string) {
 	for _, kind := range slices.Sorted(maps.Keys(c.stuck)) {
 		a := c.stuck[kind]
-		problems = append(problems, fmt.Sprintf("%s has been in one message for %s",
+		problems = append(problems, fmt.Sprintf("%s has been stuck in one message, or in its "+
+			"start or stop, for %s",
 			a.subject(kind), a.detail))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(c.failing)) {

@@ -15,6 +15,9 @@ const (
 	// batchPatience is the time in which a grain of a batch has to stop. Otherwise they wait for
 	// something else than the processors, and the next batch begins.
 	batchPatience = 100 * time.Millisecond
+	// busyShardsMax limits the shards of a kind whose grains finish their work at the same time.
+	// Grains that call each other would otherwise keep each other's shards from moving.
+	busyShardsMax = shardCount / 16
 )
 
 // isBatchDue reports whether shards wait for their move, and the last ones are no longer at work.
@@ -33,14 +36,25 @@ func (h *host) isBatchDue() bool {
 func (h *host) beginBatch() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for room := batchSize; room > 0 && len(h.queued) > 0; {
-		s := h.queued[0]
-		h.queued[0], h.queued = nil, h.queued[1:]
-		if !s.isGone {
-			room -= 1 + len(s.grains)
-			h.drain(s)
+	busy := map[string]int{}
+	for _, s := range h.draining {
+		if !s.isSealed && s.move.age() < s.move.usualTime() {
+			busy[s.id.Kind]++
 		}
 	}
+	room := batchSize
+	h.queued = slices.DeleteFunc(h.queued, func(s *ownedShard) bool {
+		switch {
+		case s.isGone:
+			return true
+		case room <= 0 || len(s.grains) > 0 && busy[s.id.Kind] >= busyShardsMax:
+			return false
+		}
+		room -= 1 + len(s.grains)
+		busy[s.id.Kind] += min(len(s.grains), 1)
+		h.drain(s)
+		return true
+	})
 }
 
 // drain stops the grains of a shard after their work. The caller holds mu.

@@ -18,9 +18,10 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 	h.setState(owning)
 
 	h.drain(h.shards[id])
-	h.shards[id].move.began -= 2 * drainPatience // the time of brief activations
+	h.shards[id].move.began -= defaultDrainTimeout / 4 // the time of brief activations
 	request := &actor.MessageEnvelope{}
 	request.SetHeader(destinationHeader, destination{held.id, "k", "g"}.String())
+	request.SetHeader(timingHeader, timing{time.Minute, time.Second}.String())
 	if grain, _ := h.find(request); grain != nil {
 		t.Error("a sealed shard has activated a grain")
 	}

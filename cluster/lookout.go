@@ -1,9 +1,7 @@
 package raftcluster
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -16,15 +14,8 @@ import (
 const (
 	// surveyPause is the time between two surveys. Empty founders listen for ten times as long.
 	surveyPause = 200 * time.Millisecond
-	// surveyTimeout is the wait for an answer.
-	surveyTimeout = 500 * time.Millisecond
-	// listenTime passes between an election and a new lease, so that the processes of an older
-	// founding can end theirs.
-	listenTime = 500 * time.Millisecond
-	// conflictTime is that for which two clusters that have both run grains report it.
-	conflictTime = 10 * time.Second
-	// strandedTimeouts is the number of election timeouts for which a member waits for its group.
-	strandedTimeouts = 6
+	// founderIDMax is the highest ID that surely is a founder's: a group gives higher ones.
+	founderIDMax = 3
 )
 
 // A lookout keeps the processes of one name in one cluster. The group contacts only its members,
@@ -46,21 +37,16 @@ type lookout struct {
 	// hasStoppedInOrder is about the last run of this process.
 	isFounder, hasStoppedInOrder bool
 
-	// oldest is the member with the lowest ID that this process has seen. It may be a founder, of
-	// which the options need not know.
-	oldest *raft.MemberInfo
-	// Each instant is zero while its condition does not hold: the member knows a leader; it has
-	// ended its lease for another founding; it has no prospect of a leader.
-	ledSince, yieldedSince, strandedSince instant
-}
+	// timeout is the wait for an answer. It also passes between an election and a new lease, so
+	// that the processes of an older founding can end theirs.
+	timeout time.Duration
 
-// An outlook is what a survey means for this process.
-type outlook struct {
-	allowsLease, isLeader bool
-	problem               string
-	// isObsolete: the member is to begin again without its data, and with join if that is set.
-	isObsolete bool
-	join       string
+	// founder is the address of a founder that this process has seen, or "". The options need not
+	// name one.
+	founder string
+	// Each instant is zero while its condition does not hold: the member knows a leader; another
+	// founding answers; the process has ended its lease for that; the member waits in vain.
+	ledSince, rivalSince, yieldedSince, strandedSince instant
 }
 
 func newLookout(p *Provider, g *group, hasStoppedInOrder bool) *lookout {
@@ -68,6 +54,8 @@ func newLookout(p *Provider, g *group, hasStoppedInOrder bool) *lookout {
 		provider: p, group: g, client: raft.NewClient(p.cluster.ActorSystem),
 		contacts: p.options.contacts(), founders: p.options.founders(),
 		isFounder: p.options.founderID() != 0, hasStoppedInOrder: hasStoppedInOrder,
+		timeout: max(p.options.electionTimeout(), defaultElectionTimeout),
+		founder: p.notes().read(founderNote),
 	}
 }
 
@@ -107,7 +95,7 @@ func (l *lookout) run(ctx context.Context) (join string, isObsolete bool) {
 
 // pause is short while a process waits for its lease.
 func (l *lookout) pause() time.Duration {
-	if left := l.ledSince + listenTime - now(); l.ledSince != 0 && left > 0 {
+	if left := l.ledSince + l.timeout - now(); l.ledSince != 0 && left > 0 {
 		return min(left, surveyPause)
 	}
 	return surveyPause
@@ -119,31 +107,33 @@ func (l *lookout) look(ctx context.Context) (survey, error) {
 	if err != nil {
 		return survey{}, err
 	}
-	others := []string{l.oldestAddress(own)}
+	l.noteFounder(own)
+	contacts := append(slices.Clone(l.contacts), l.founder)
 	if hasLeader(own) && l.provider.host.newestLease().isValid() {
 		v := l.provider.router.current()
 		isKnown := func(address string) bool { return v.hasLeaseAt(own, address) }
-		s := l.ask(ctx, own, slices.DeleteFunc(slices.Clone(l.contacts), isKnown),
-			slices.DeleteFunc(slices.Clone(others), isKnown))
+		s := l.ask(ctx, own, slices.DeleteFunc(slices.Clone(contacts), isKnown), nil)
 		if !slices.ContainsFunc(s.all, s.isRival) {
 			return s, nil
 		}
 	}
+	var voters []string
 	for _, m := range own.Members {
 		if m.Voter && !hasLeader(own) {
-			others = append(others, m.Address)
+			voters = append(voters, m.Address)
 		}
 	}
-	return l.ask(ctx, own, l.contacts, others), nil
+	return l.ask(ctx, own, contacts, voters), nil
 }
 
-func (l *lookout) oldestAddress(own *raft.Status) string {
-	for _, m := range own.Members {
-		if l.oldest == nil || m.Id <= l.oldest.Id {
-			l.oldest = m
-		}
+// noteFounder keeps the address of a founder, for a process whose options lack them.
+func (l *lookout) noteFounder(own *raft.Status) {
+	isFounder := func(m *raft.MemberInfo) bool { return m.Id <= founderIDMax }
+	k := slices.IndexFunc(own.Members, isFounder)
+	if len(l.founders) == 0 && k >= 0 && own.Members[k].Address != l.founder {
+		l.founder = own.Members[k].Address
+		l.provider.notes().write(founderNote, l.founder)
 	}
-	return l.oldest.GetAddress()
 }
 
 // hasLeaseAt reports whether the member at an address has a lease that is not suspected.
@@ -155,7 +145,7 @@ func (s *state) hasLeaseAt(own *raft.Status, address string) bool {
 }
 
 func (l *lookout) ask(ctx context.Context, own *raft.Status, contacts, others []string) survey {
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	addresses := slices.Concat(contacts, others)
 	answers := make([]*raft.Status, len(addresses))
@@ -167,7 +157,7 @@ func (l *lookout) ask(ctx context.Context, own *raft.Status, contacts, others []
 	}
 	asking.Wait()
 	s := survey{own: own, all: []*raft.Status{own}}
-	if slices.Contains(l.contacts, own.Address) {
+	if slices.Contains(l.contacts, own.Address) || own.Address == l.founder {
 		s.contacts = append(s.contacts, own)
 	}
 	for i, answer := range answers {
@@ -185,82 +175,14 @@ func (l *lookout) memberAt(address string) *actor.PID {
 	return actor.NewPID(address, raft.Name(l.group.Name(), 0))
 }
 
-func (l *lookout) judge(s survey) outlook {
-	if l.ledSince = cmp.Or(l.ledSince, now()); !hasLeader(s.own) {
-		l.ledSince = 0
-	}
-	if precedent := s.precedent(); s.isRival(precedent) {
-		return l.yield(s, precedent)
-	}
-	l.yieldedSince = 0
-	if o, isStranded := l.strand(s); isStranded {
-		l.strandedSince = cmp.Or(l.strandedSince, now())
-		if now()-l.strandedSince < strandedTimeouts*l.provider.options.electionTimeout() {
-			return outlook{}
-		}
-		return o
-	}
-	l.strandedSince = 0
-	o := outlook{
-		allowsLease: l.ledSince != 0 && now()-l.ledSince >= listenTime,
-		isLeader:    s.own.Role == raft.Status_LEADER,
-	}
-	if k := slices.IndexFunc(s.all, s.isRival); k >= 0 {
-		o.problem = fmt.Sprintf("another cluster of this name runs at %s: its processes join this "+
-			"one if their Join or Founders lead here; otherwise stop them", s.all[k].Address)
-	}
-	return o
-}
-
-// yield stops the grains of this process at once, and joins the other cluster when that works.
-func (l *lookout) yield(s survey, precedent *raft.Status) outlook {
-	if held := l.provider.host.newestLease(); held.isValid() {
-		held.end()
-		l.yieldedSince = now()
-	}
-	o := outlook{problem: fmt.Sprintf("another cluster of this name runs at %s, which Founders or "+
-		"Join name: this process runs no grains, and joins that cluster when it has a leader",
-		precedent.Address)}
-	isReporting := l.yieldedSince != 0 && now()-l.yieldedSince < conflictTime && hasLeader(s.own)
-	if contact := s.withLeader(precedent.GroupId); contact != nil && !isReporting {
-		o.isObsolete, o.join = true, contact.Address
-	}
-	return o
-}
-
-// strand reports whether the member waits for a leader in vain, and what follows if that lasts.
-func (l *lookout) strand(s survey) (o outlook, isStranded bool) {
-	areAllUp, isAnyEmpty := s.founders(l.founders)
-	switch prospect, contact := s.prospect(), s.withoutThisMember(); {
-	case contact != nil:
-		return outlook{isObsolete: true, join: contact.Address}, true
-	case slices.ContainsFunc(s.all, hasLeader):
-		return outlook{}, false
-	case s.own.GroupId == 0: // it founds nothing after a contact with a group, which may have gone
-		return outlook{isObsolete: true}, hasProblem(s.own, raft.Problem_INCARNATION_REJECTED)
-	case prospect == lost:
-		return outlook{isObsolete: true}, true
-	case prospect == electing || !l.isFounder:
-		return outlook{}, false
-	case !areAllUp: // one may just be beginning again
-		return outlook{}, l.strandedSince != 0
-	// The other voters may be cut off and at work. So founders give up only if somebody has
-	// restarted them all, and not after a crash.
-	case l.provider.host.newestLease() == nil && (l.hasStoppedInOrder || isAnyEmpty):
-		return outlook{isObsolete: true}, true
-	}
-	return outlook{problem: "all founders run, but they are no majority of the voters: start the " +
-		"others; if those are gone for good, shut the founders down and start them again, so that " +
-		"they found the cluster anew"}, true
-}
-
 // addMembers adds the guests of a survey to the group, or this member if it was removed.
 func (l *lookout) addMembers(ctx context.Context, s survey) {
 	via, guests := s.own, s.guests()
 	if !hasLeader(s.own) {
 		// A voter that had missed its removal would take its return for a demotion by an operator.
 		mayReturn := isRemoved(s.own) || l.provider.host.newestLease() == nil
-		if via = s.withLeader(s.own.GroupId); !mayReturn || via == nil || memberIn(via, s.own.Id) != nil {
+		via = s.withLeader(s.own.GroupId)
+		if !mayReturn || via == nil || memberIn(via, s.own.Id) != nil {
 			return
 		}
 		guests = []*raft.MemberInfo{{Id: s.own.Id, Address: s.own.Address}}

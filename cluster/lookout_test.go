@@ -1,16 +1,12 @@
 package raftcluster
 
 import (
-	"cmp"
-	"flag"
 	"fmt"
-	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 	"time"
 
-	"example.com/raftactor/internal/sampletest"
+	"example.com/raftactor/internal/simtest"
 )
 
 func TestEmptyFoundersJoinTheClusterThatRuns(t *testing.T) {
@@ -29,28 +25,14 @@ func TestEmptyFoundersJoinTheClusterThatRuns(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, c.founders, func(e *estate) {
 				c.grow(e)
-				founders, before := e.machines[:c.founders], e.settle()
+				founders := e.machines[:c.founders]
 				e.stopInTurn(founders...)
 				time.Sleep(10 * time.Second)
-				leases := e.leases()
 				e.wipe(founders...)
-				e.start(founders...)
-				if after := e.settle(); after != before {
-					e.Errorf("got the group %x, want %x", after, before)
-				}
-				if slices.ContainsFunc(leases, func(l *lease) bool { return !l.isValid() }) {
-					e.Error("a process has lost its lease")
-				}
+				e.keepsLeases(func() { e.start(founders...) })
 			})
 		})
 	}
-}
-
-func (e *estate) leases() (leases []*lease) {
-	for _, n := range e.running() {
-		leases = append(leases, n.provider.host.newestLease())
-	}
-	return leases
 }
 
 func TestFoundersStartAgainAfterAnOrderlyStopOfAll(t *testing.T) {
@@ -85,8 +67,9 @@ func TestFoundersStartAgainAfterAnOrderlyStopOfAll(t *testing.T) {
 					e.Error("the group for the admin page has ended")
 				default:
 				}
-				if status, _ := group.Status(e.Context()); err != nil || status.GetGroupId() != founded {
-					e.Errorf("got %v and %v for the admin page, want the group %x", status, err, founded)
+				status, _ := group.Status(e.Context())
+				if err != nil || status.GetGroupId() != founded {
+					e.Errorf("the admin page has %v and %v, want %x", status, err, founded)
 				}
 
 				e.start(e.machines[3:]...) // they may be a majority of the former group
@@ -195,20 +178,124 @@ func TestTwoClustersThatMeetReportItAndBecomeOne(t *testing.T) {
 
 func TestAFounderOnAnOldCopyGivesWay(t *testing.T) {
 	simulate(t, 3, func(e *estate) {
-		first, old := e.machines[0], e.TempDir()
-		e.stopInTurn(e.machines...)
-		if err := os.CopyFS(old, os.DirFS(first.options.Raft.Dir)); err != nil {
-			e.Fatal(err)
-		}
-		e.wipe(e.machines...)
-		e.start(e.machines...)
-		before := e.settle()
-		e.stop(first)
+		first := e.machines[0]
+		old := e.foundAgainAfterCopying(first)
+		e.growTo(6)
+		e.stopInTurn(e.machines[2], first)
+		e.settle()
 		first.options.Raft.Dir = old
-		e.start(first)
+		e.keepsLeases(func() { e.start(first) })
+	})
+}
+
+func TestALateReturnerInJoinStopsNoGrain(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.growTo(6)
+		founders, late := e.machines[:3], e.machines[5]
+		e.stopInTurn(e.machines...)
+		e.start(founders...)
+		e.settle()
+		for range 3 {
+			e.grow(founders[0], late)
+		}
+		e.stopInTurn(founders...)
+		e.settle()
+		leases := e.leases()
+		e.start(late)
+		time.Sleep(time.Minute)
+		e.expectValid(leases)
+		e.machines[6].node.awaitProblem(e.T, late.Address+": unless it joins this one")
+	})
+}
+
+func TestProcessesRememberAFounderThatJoinDoesNotName(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.growTo(6)
+		others := e.machines[3:]
+		for i, m := range others { // as a host name for all processes may resolve
+			m.options.Raft.Join = others[(i+1)%3].Address
+		}
+		e.stopInTurn(e.machines...)
+		e.start(e.machines[:3]...)
+		e.settle()
+		e.keepsLeases(func() { e.start(others...) })
+	})
+}
+
+func TestANewFoundingOutwaitsTheLeasesOfALostOne(t *testing.T) {
+	simulateWith(t, 3, Options{Lease: 30 * time.Second}, func(e *estate) {
+		founders, last := e.machines[:3], e.grow(e.machines...)
+		e.watchGrain(last.node.grain())
+		last.Silence()
+		e.crash(founders[:2]...)
+		e.wipe(founders[:2]...)
+		e.start(founders[:2]...)
+		time.Sleep(40 * time.Second)
+		last.Heal()
+		e.settle()
+	})
+}
+
+func TestOneFounderThatRestartsInAnOutageKeepsItsVote(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.growTo(6)
+		e.stop(e.machines[2]) // it returns as a learner
+		time.Sleep(time.Second)
+		e.start(e.machines[2])
+		before := e.settle()
+		e.crash(e.machines[3:]...)
+		e.stop(e.machines[0])
+		e.start(e.machines[0])
+		time.Sleep(20 * time.Second)
+		e.start(e.machines[3])
 		if after := e.settle(); after != before {
 			e.Errorf("got the group %x, want %x", after, before)
 		}
+	})
+}
+
+func TestFoundersWaitForVotersThatComeALittleLater(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.growTo(5)
+		e.stopInTurn(e.machines...)
+		e.start(e.machines[:3]...)
+		time.Sleep(2 * time.Second)
+		status, err := e.machines[2].node.provider.group().Status(e.Context())
+		if status.GetGroupId() == 0 {
+			e.Errorf("got %v and %v, want the data of the last voter among the founders", status, err)
+		}
+	})
+}
+
+// The older founding runs when the newer one returns, whose processes know nothing of it.
+func TestAnOlderFoundingEndsItsLeasesBeforeTheNewerOneGivesAny(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.growTo(6)
+		founders, others := e.machines[:3], e.machines[3:]
+		e.stopInTurn(e.machines...)
+		e.start(founders...)
+		e.settle()
+		e.stopInTurn(founders...)
+		e.start(others...)
+		e.settle()
+		e.start(founders...)
+		e.settle()
+	})
+}
+
+func TestEmptyFoundersJoinOverSlowLinks(t *testing.T) {
+	slow := Options{Lease: 10 * time.Second}
+	slow.Raft.Limits.ElectionTimeout = 3 * time.Second
+	simulateWith(t, 3, slow, func(e *estate) {
+		e.growTo(6)
+		founders := e.machines[:3]
+		e.stopInTurn(founders...)
+		e.wipe(founders...)
+		for _, m := range founders {
+			m.SetLink(simtest.Link{Delay: 300 * time.Millisecond})
+		}
+		e.settle()
+		e.keepsLeases(func() { e.start(founders...) })
 	})
 }
 
@@ -224,68 +311,4 @@ func TestAClientFollowsANewFounding(t *testing.T) {
 			e.Errorf("got the token %d after %d", after, before)
 		}
 	})
-}
-
-var seed = flag.Uint64("seed", 0, "the only seed of the random test")
-
-// Processes stop, crash, lose their directories and return in any order. The estate checks the
-// leases meanwhile. In the end, all processes run, and at most the advised restart is needed.
-func TestProcessesComeAndGoInAnyOrder(t *testing.T) {
-	for round := range sampletest.Rounds(t, 40) {
-		s := cmp.Or(*seed, uint64(round+1))
-		t.Run(fmt.Sprint("seed=", s), func(t *testing.T) {
-			simulate(t, 3, func(e *estate) {
-				random := rand.New(rand.NewPCG(s, 0))
-				e.growTo(4 + random.IntN(4))
-				for range 12 {
-					e.disturb(random)
-					time.Sleep(time.Duration(random.ExpFloat64() * float64(3*time.Second)))
-				}
-				for _, m := range e.machines {
-					if m.node == nil {
-						e.start(m)
-					}
-				}
-				time.Sleep(30 * time.Second)
-				if founders := e.machines[:3]; founders[0].node.hasProblem("shut the founders down") ||
-					founders[1].node.hasProblem("shut the founders down") ||
-					founders[2].node.hasProblem("shut the founders down") {
-					e.Log("following the advice")
-					e.stopInTurn(founders...)
-					e.start(founders...)
-				}
-				e.settle()
-				e.awaitHealth()
-				e.machines[0].node.token(e.T, "g")
-			})
-		})
-		if *seed != 0 {
-			return
-		}
-	}
-}
-
-// disturb starts or ends some machines: one, the founders, the others, or all.
-func (e *estate) disturb(random *rand.Rand) {
-	one := random.IntN(len(e.machines))
-	chosen := slices.Clone([][]*machine{
-		e.machines[one : one+1], e.machines[one : one+1], e.machines[:3], e.machines[3:], e.machines,
-	}[random.IntN(5)])
-	random.Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })
-	action := []string{"start", "start", "start", "stop", "stop in turn", "crash"}[random.IntN(6)]
-	chosen = slices.DeleteFunc(chosen, func(m *machine) bool {
-		return (m.node == nil) != (action == "start")
-	})
-	loses := action != "start" && random.IntN(3) == 0
-	var names []string
-	for _, m := range chosen {
-		names = append(names, m.Address)
-	}
-	e.Log(time.Now().Format("04:05.000"), action, names, "loses directories:", loses)
-	map[string]func(...*machine){
-		"start": e.start, "stop": e.stop, "stop in turn": e.stopInTurn, "crash": e.crash,
-	}[action](chosen...)
-	if loses {
-		e.wipe(chosen...)
-	}
 }

@@ -41,7 +41,7 @@ func (p *Provider) openMember(join string) error {
 // runMember serves one member after the other, until the provider stops. The group has only leases,
 // so a member loses nothing if it begins again without its data.
 func (p *Provider) runMember() {
-	hasStoppedInOrder := p.stopMark().take()
+	hasStoppedInOrder := p.notes().take(stopNote)
 	for {
 		join, isObsolete := p.serve(p.group(), hasStoppedInOrder)
 		if !isObsolete {
@@ -90,6 +90,12 @@ func (p *Provider) beginAgain(join string) error {
 		defer func() { join = "" }() // that member may have gone
 		return p.openMember(join)
 	})
+}
+
+// isLed reports whether the group works, as far as this process knows.
+func (p *Provider) isLed() bool {
+	o := p.outlook.Load()
+	return !p.isMember() || o != nil && o.allowsLease
 }
 
 // mayJoin reports whether this process may ask for a lease: no other cluster has precedence, and

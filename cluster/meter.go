@@ -51,7 +51,7 @@ func newMeter(p *Provider) *meter {
 	m.shardsMoving = gauge("shards.moving", "{shard}", "Shards of all processes that are to move.")
 	m.shardsUnowned = gauge("shards.unowned", "{shard}", "Shards without an owner.")
 	m.grains = gauge("grains", "{grain}", "The grains of this process.")
-	m.grainsStuck = gauge("grains.stuck", "{grain}", "Its grains that are stuck in one message.")
+	m.grainsStuck = gauge("grains.stuck", "{grain}", "Its grains that are stuck.")
 	m.grainsFailing = gauge("grains.failing", "{grain}", "Its grains that fail to start.")
 	m.problems = gauge("problems", "{problem}", "The problems in its status.")
 	if failure != nil {

@@ -2,10 +2,6 @@ package raftcluster
 
 import "time"
 
-// drainPatience is the time for which a moving shard finishes its requests without new grains.
-// After it, one grain may be waiting for another one of the shard.
-const drainPatience = 250 * time.Millisecond
-
 // A move is the time in which the grains of a shard finish their work and stop. It decides which
 // requests still run in the old place. With the zero value, the shard stays.
 type move struct {
@@ -18,22 +14,26 @@ func (m move) hasBegun() bool { return m.began != 0 }
 
 func (m move) age() time.Duration { return now() - m.began }
 
+// usualTime is the age up to which nothing seems to hold the move up.
+func (m move) usualTime() time.Duration { return m.timeout / 8 }
+
 // workTime is the age up to which grains work. The rest of the timeout is for their stop.
 func (m move) workTime() time.Duration { return m.timeout - m.timeout/10 }
 
-// admits reports whether the shard takes a new request, whose caller waits for a time.
-func (m move) admits(timeout time.Duration, isActive bool) bool {
-	switch age := m.age(); {
-	case age < drainPatience:
-		return false
-	case !isActive && age <= m.timeout/2:
-		return true
-	default: // its timeout might end before the move, so the move cannot cut it short
-		return age >= timeout/2 && age+timeout <= m.workTime()
+// admits reports whether the shard takes a new request. Each one prolongs the move, so it has to
+// have waited for the new owner first.
+func (m move) admits(p timing, isActive bool) bool {
+	age := m.age()
+	p.waited = min(p.waited, age)
+	if !isActive && age <= m.timeout/2 { // a moving grain may be waiting for this one
+		return p.waited >= min((p.waited+p.left)/4, m.usualTime())
 	}
+	return p.waited >= p.left && age < m.workTime() && !m.endsWithin(p.left)
 }
 
 // leavesToSuccessor reports whether a request in a mailbox had better run in the new place.
-func (m move) leavesToSuccessor(timeout time.Duration) bool {
-	return m.hasBegun() && m.age() > m.timeout/2 && m.age()+timeout > m.workTime()
+func (m move) leavesToSuccessor(p timing) bool {
+	return m.hasBegun() && m.age() > m.timeout/2 && m.endsWithin(p.left)
 }
+
+func (m move) endsWithin(d time.Duration) bool { return m.age()+d > m.timeout }

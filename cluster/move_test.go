@@ -1,7 +1,9 @@
 package raftcluster
 
 import (
+	"context"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,8 +16,13 @@ import (
 	"example.com/raftactor/internal/simtest"
 )
 
-// answerLater has a grain answer after the time in a request. It never answers "never".
+// answerLater has a grain answer after the time in a request. It never answers "never", and
+// answers "goroutine" from one.
 func answerLater(ctx actor.Context, text string) bool {
+	if text == "goroutine" {
+		go ctx.ActorSystem().Root.Send(ctx.Sender(), wrapperspb.UInt64(1))
+		return false
+	}
 	delay, err := time.ParseDuration(text)
 	if err != nil {
 		return text != "never"
@@ -38,6 +45,77 @@ func duringALeave(t *testing.T, kind *cluster.Kind, load func(caller *node, grai
 	<-left
 }
 
+func onStopping(f func()) actor.PropsOption {
+	return actor.WithReceiverMiddleware(func(next actor.ReceiverFunc) actor.ReceiverFunc {
+		return func(ctx actor.ReceiverContext, e *actor.MessageEnvelope) {
+			if _, ok := e.Message.(*actor.Stopping); ok {
+				f()
+			}
+			next(ctx, e)
+		}
+	})
+}
+
+func saves() { time.Sleep(300 * time.Millisecond) }
+
+func TestGrainsThatCallEachOtherMove(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		var failed, all atomic.Int64
+		kind := newKind(func(ctx actor.Context, text string) bool {
+			if text != "" {
+				time.Sleep(500*time.Millisecond + rand.N(500*time.Millisecond))
+				_, err := cluster.GetCluster(ctx.ActorSystem()).Request(text, "k",
+					wrapperspb.String(""), cluster.WithTimeout(5*time.Second))
+				return err == nil
+			}
+			return true
+		})
+		nodes := startAll(t, founders(t, 2, 0), kind)
+		load, stop := context.WithCancel(t.Context())
+		var callers sync.WaitGroup
+		for i := range 3000 {
+			callers.Go(func() {
+				for ; load.Err() == nil; all.Add(1) {
+					_, err := nodes[0].ask(fmt.Sprint("busy", i), fmt.Sprint("idle", rand.N(3000)),
+						cluster.WithTimeout(5*time.Second))
+					if err != nil {
+						failed.Add(1)
+					}
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		began := now()
+		if err := nodes[1].provider.Close(t.Context()); err != nil {
+			t.Error(err)
+		}
+		t.Log("the leave has taken", now()-began)
+		stop()
+		if callers.Wait(); failed.Load() > 0 {
+			t.Errorf("%d of %d requests have failed", failed.Load(), all.Load())
+		}
+	})
+}
+
+func TestAMoveDoesNotWaitForAnAnswerThatHasArrived(t *testing.T) {
+	t.Parallel()
+	nodes := startAll(t, founders(t, 2, patience), newKind(answerLater))
+	grain := nodes[1].grain()
+	for _, caller := range nodes {
+		if _, err := caller.ask(grain, "goroutine"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h := nodes[1].provider.host
+	h.mu.Lock()
+	debts := &h.shards[shardID{"k", shardOf(grain)}].grains[grain].debts
+	h.mu.Unlock()
+	nodes[1].drainShardOf(grain)
+	if !poll(patience/2, func() bool { return !debts.isAnyDue() }) {
+		t.Error("the grain waits for the timeouts of its callers")
+	}
+}
+
 func TestAMoveFailsNoRequest(t *testing.T) {
 	const usual = 5 * time.Second
 	type stream struct {
@@ -49,13 +127,15 @@ func TestAMoveFailsNoRequest(t *testing.T) {
 		"slow for their timeout":   {{"2s", usual}},
 		"beside missing answers":   {{"", usual}, {"never", usual}},
 		"beside long polls":        {{"", usual}, {"never", 15 * time.Second}},
+		"answers from a goroutine": {{"goroutine", time.Second}},
 		"short timeouts, and slow": {{"", time.Second}, {"4s", 30 * time.Second}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, _ *simtest.World) {
-				duringALeave(t, newKind(answerLater), func(caller *node, grain string) {
+				kind := newKind(answerLater, onStopping(saves))
+				duringALeave(t, kind, func(caller *node, grain string) {
 					var callers sync.WaitGroup
-					for range 60 {
+					for range 400 {
 						for _, s := range streams {
 							callers.Go(func() {
 								_, err := caller.ask(grain, s.text, cluster.WithTimeout(s.timeout))
@@ -64,7 +144,7 @@ func TestAMoveFailsNoRequest(t *testing.T) {
 								}
 							})
 						}
-						time.Sleep(200 * time.Millisecond)
+						time.Sleep(30 * time.Millisecond)
 					}
 					callers.Wait()
 				})
@@ -107,16 +187,10 @@ func TestAGrainWithEndlessWorkHasTimeForItsStop(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, _ *simtest.World) {
 				var n *node
 				saved := make(chan bool, 1)
-				n = startAll(t, founders(t, 1, 0), newKind(handle, actor.WithReceiverMiddleware(
-					func(next actor.ReceiverFunc) actor.ReceiverFunc {
-						return func(ctx actor.ReceiverContext, e *actor.MessageEnvelope) {
-							if _, ok := e.Message.(*actor.Stopping); ok {
-								time.Sleep(800 * time.Millisecond)
-								saved <- n.serves(shardID{"k", shardOf("g")}) && n.isMoving("g")
-							}
-							next(ctx, e)
-						}
-					})))[0]
+				n = startAll(t, founders(t, 1, 0), newKind(handle, onStopping(func() {
+					time.Sleep(800 * time.Millisecond)
+					saved <- n.serves(shardID{"k", shardOf("g")}) && n.isMoving("g")
+				})))[0]
 				if _, err := n.RequestFuture("g", "k", wrapperspb.String("never")); err != nil {
 					t.Fatal(err)
 				}
@@ -139,22 +213,16 @@ func (n *node) isMoving(identity string) bool {
 
 func TestShardsMoveInBatches(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
-		const grains = 8 * batchSize
+		const grains = 24 * batchSize // so that busyShardsMax is not the limit
 		var stopping, most, stopped atomic.Int64
-		kind := newKind(nil, actor.WithReceiverMiddleware(
-			func(next actor.ReceiverFunc) actor.ReceiverFunc {
-				return func(ctx actor.ReceiverContext, e *actor.MessageEnvelope) {
-					if _, ok := e.Message.(*actor.Stopping); ok {
-						if count := stopping.Add(1); count > most.Load() {
-							most.Store(count)
-						}
-						time.Sleep(batchPatience / 2)
-						stopping.Add(-1)
-						stopped.Add(1)
-					}
-					next(ctx, e)
-				}
-			}))
+		kind := newKind(nil, onStopping(func() {
+			if count := stopping.Add(1); count > most.Load() {
+				most.Store(count)
+			}
+			time.Sleep(batchPatience / 2)
+			stopping.Add(-1)
+			stopped.Add(1)
+		}))
 		options := founders(t, 1, 0)
 		n := startAll(t, options, kind)[0]
 		for i := range grains {
@@ -177,7 +245,7 @@ func TestAGrainThatIsStuckIsAProblem(t *testing.T) {
 		}))[0]
 		_, _ = n.ask("ann", "", cluster.WithTimeout(time.Second))
 		n.awaitHealth(t)
-		const want = `the grain "ann" of kind "k" has been in one message for`
+		const want = `the grain "ann" of kind "k" has been stuck in one message`
 		n.awaitProblem(t, want)
 		n.drainShardOf("ann")
 		time.Sleep(2 * defaultDrainTimeout)
@@ -185,4 +253,34 @@ func TestAGrainThatIsStuckIsAProblem(t *testing.T) {
 		close(proceed)
 		n.awaitHealth(t)
 	})
+}
+
+func TestAGrainThatIsStuckInItsStartOrStopIsAProblem(t *testing.T) {
+	for name, after := range map[string]func(actor.Context){
+		"in the producer":      nil,
+		"a child in its stop":  func(ctx actor.Context) { ctx.Poison(ctx.Self()) },
+		"a child in a restart": func(actor.Context) { panic("restart") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+				proceed := make(chan struct{})
+				kind := newKind(func(ctx actor.Context, _ string) bool {
+					ctx.Spawn(actor.PropsFromFunc(func(actor.Context) { <-proceed }))
+					after(ctx)
+					return false
+				})
+				if after == nil {
+					kind = cluster.NewKind("k", actor.PropsFromProducer(func() actor.Actor {
+						<-proceed
+						return actor.ReceiveFunc(ignore)
+					}))
+				}
+				n := startAll(t, founders(t, 1, 0), kind)[0]
+				_, _ = n.ask("ann", "", cluster.WithTimeout(time.Second))
+				n.awaitProblem(t, `the grain "ann" of kind "k" has been stuck`)
+				close(proceed)
+				n.awaitHealth(t)
+			})
+		})
+	}
 }

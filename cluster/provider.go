@@ -99,7 +99,7 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.router, p.meter, p.protoMeter = newRouter(c.ActorSystem, p.running.Done()), newMeter(p),
 		newProtoMeter(c)
 	p.host = newHost(p)
-	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections}
+	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections, isLed: p.isLed}
 	return newClusterContext(p, actor.NewFuture)
 }
 

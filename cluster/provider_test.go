@@ -374,7 +374,9 @@ func TestARequestWaitsForAKindThatMayCome(t *testing.T) {
 		n.token(t, "g") // the members are still joining
 		owner.shutdown()
 		successor := make(chan *node)
-		time.AfterFunc(10*time.Second, func() { successor <- start(t, joiner(t, options[0]), newKind(nil)) })
+		time.AfterFunc(10*time.Second, func() {
+			successor <- start(t, joiner(t, options[0]), newKind(nil))
+		})
 		n.token(t, "g") // the cluster has had the kind
 		<-successor
 	})

@@ -25,12 +25,15 @@ const (
 // process may have a lease and get no requests. All methods are safe for concurrent use.
 //
 // A probe needs both directions, so its loss does not show whose fault it is. This process is cut
-// off if it hears from nobody, although the port of a peer accepts connections.
+// off if it hears from none of several peers, or from its only one although that accepts
+// connections.
 type reach struct {
 	router *router
 	host   *host
 	// accepts reports whether a port accepts connections.
 	accepts func(address string) bool
+	// isLed reports whether the group works. Otherwise it may list peers that have ended.
+	isLed func() bool
 	// misses counts the last rounds that have found this process cut off.
 	misses atomic.Int64
 }
@@ -44,7 +47,11 @@ func (r *reach) isCutOff() bool { return r.misses.Load() >= missesMax }
 
 func (r *reach) run(ctx context.Context) {
 	for wait(ctx, probeTimeout, nil) {
-		r.round(ctx, r.router.current())
+		if r.isLed() {
+			r.round(ctx, r.router.current())
+		} else {
+			r.misses.Store(0)
+		}
 	}
 }
 
@@ -73,7 +80,8 @@ func (r *reach) round(ctx context.Context, v *view) {
 		}
 	}
 	probes.Wait()
-	if r.host.isContacted.Swap(false) || isHeard.Load() || !r.isUnheard(ctx, r.witnesses(v.state)) {
+	isContacted := r.host.isContacted.Swap(false)
+	if isContacted || isHeard.Load() || !r.isUnheard(ctx, r.witnesses(v.state)) {
 		r.misses.Store(0)
 	} else {
 		r.misses.Add(1)
@@ -99,12 +107,13 @@ func (r *reach) witnesses(s *state) (addresses []string) {
 	return addresses
 }
 
-// isUnheard reports whether no witness answers, although the port of one accepts connections.
+// isUnheard reports whether the witnesses show that this process is cut off.
 func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := func(address string) bool { return r.router.answers(ctx, actor.NewPID(address, hostName)) }
-	return !holdsForAny(witnesses, answers) && ctx.Err() == nil && holdsForAny(witnesses, r.accepts)
+	return !holdsForAny(witnesses, answers) && ctx.Err() == nil &&
+		(len(witnesses) > 1 || holdsForAny(witnesses, r.accepts))
 }
 
 // holdsForAny tests all addresses at once, and returns at the first success.
@@ -129,7 +138,8 @@ func (r *reach) problems() (problems []string) {
 	}
 	v := r.router.current()
 	for _, lease := range slices.Sorted(maps.Keys(v.peers)) {
-		if p := v.peers[lease]; p.missedProbes.Load() >= missesMax && r.isWitness(*v.process(lease)) {
+		p := v.peers[lease]
+		if p.missedProbes.Load() >= missesMax && r.isWitness(*v.process(lease)) {
 			problems = append(problems, fmt.Sprintf("remoting does not reach the process at %s: %s",
 				p.host.Address, remedy))
 		}

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,25 +11,39 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
 
 func TestAProcessThatRemotingDoesNotReachGetsNoShards(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
-		options, kind := founders(t, 3, 0), newKind(nil)
-		nodes := startAll(t, options, kind)
-		hidden := configure(t, joiner(t, options[0]), cluster.WithKinds(kind))
-		hidden.isUnreachable.Store(true)
-		hidden.startSimulated(t, true)
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-		defer cancel()
-		err, want := hidden.provider.Ready(ctx), "this process at "+hidden.ActorSystem.Address()
-		if !strings.Contains(fmt.Sprint(err), want) || hidden.provider.host.newestLease() != nil {
-			t.Errorf("got %v, want no lease and %q", err, want)
-		}
-		hidden.isUnreachable.Store(false)
-		settle(t, append(nodes, hidden)...)
-	})
+	for _, reachesOthers := range []bool{true, false} {
+		simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+			options, kind := founders(t, 3, 0), newKind(nil)
+			nodes := startAll(t, options, kind)
+			hidden := configure(t, joiner(t, options[0]), cluster.WithKinds(kind))
+			hidden.isUnreachable.Store(true)
+			hidden.isWalledIn.Store(!reachesOthers)
+			hidden.startSimulated(t, true)
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			defer cancel()
+			err, want := hidden.provider.Ready(ctx), "this process at "+hidden.ActorSystem.Address()
+			if !strings.Contains(fmt.Sprint(err), want) || hidden.provider.host.newestLease() != nil {
+				t.Errorf("got %v, want no lease and %q", err, want)
+			}
+			group, _ := hidden.provider.Group(t.Context())
+			err = group.Health(t.Context())
+			if !errors.Is(err, raft.ErrNotReady) || errors.Is(err, raft.ErrNotLive) {
+				t.Errorf("got the health %v, want a process that lives and is not ready", err)
+			}
+
+			hidden.isUnreachable.Store(false)
+			hidden.isWalledIn.Store(false)
+			settle(t, append(nodes, hidden)...)
+			if err := group.Health(t.Context()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
 }
 
 func TestAProcessThatRemotingStopsReachingHandsItsShardsOver(t *testing.T) {

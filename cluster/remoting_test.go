@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
 )
 
 // simulated has the nodes in fake time, by their address of remoting. Remoting needs real ports, so
@@ -29,9 +30,9 @@ func (n *node) startSimulated(t *testing.T, isMember bool) {
 	registry := n.ActorSystem.ProcessRegistry
 	registry.Address = fmt.Sprintf("node%d:8080", lastSimulated.Add(1))
 	registry.RegisterAddressResolver(func(*actor.PID) (actor.Process, bool) {
-		return simulatedRemoting{}, true
+		return simulatedRemoting{from: n}, true
 	})
-	n.provider.reach.accepts = func(address string) bool { return nodeAt(address) != nil }
+	n.provider.reach.accepts = func(address string) bool { return n.reaches(address) != nil }
 	simulated.Store(registry.Address, n)
 	t.Cleanup(func() { simulated.Delete(registry.Address) })
 	if err := n.provider.start(n.Cluster, isMember); err != nil {
@@ -39,19 +40,22 @@ func (n *node) startSimulated(t *testing.T, isMember bool) {
 	}
 }
 
-// nodeAt returns nil if no message arrives at an address.
-func nodeAt(address string) *node {
+// reaches returns nil if no message arrives at an address.
+func (n *node) reaches(address string) *node {
 	found, _ := simulated.Load(address)
-	if n, _ := found.(*node); n != nil && !n.isUnreachable.Load() {
-		return n
+	if to, _ := found.(*node); to != nil && !to.isUnreachable.Load() && !n.isWalledIn.Load() {
+		return to
 	}
 	return nil
 }
 
-type simulatedRemoting struct{ userMessagesOnly }
+type simulatedRemoting struct {
+	userMessagesOnly
+	from *node
+}
 
-func (simulatedRemoting) SendUserMessage(pid *actor.PID, message any) {
-	n := nodeAt(pid.Address)
+func (r simulatedRemoting) SendUserMessage(pid *actor.PID, message any) {
+	n := r.from.reaches(pid.Address)
 	if n == nil {
 		return
 	}
@@ -60,7 +64,19 @@ func (simulatedRemoting) SendUserMessage(pid *actor.PID, message any) {
 			Header: maps.Clone(e.Header), Message: e.Message, Sender: copyPID(e.Sender),
 		}
 	}
+	if response, ok := message.(*cluster.ActivationResponse); ok {
+		message = &cluster.ActivationResponse{Pid: copyPID(response.Pid), Failed: response.Failed}
+	}
 	n.provider.router.plain.Send(copyPID(pid), message)
+}
+
+func (r simulatedRemoting) SendSystemMessage(pid *actor.PID, message any) {
+	if n := r.from.reaches(pid.Address); n != nil {
+		if watch, ok := message.(*actor.Watch); ok {
+			message = &actor.Watch{Watcher: copyPID(watch.Watcher)}
+		}
+		sendSystemMessage(n.ActorSystem, copyPID(pid), message)
+	}
 }
 
 // copyPID leaves out the process that a PID has found in another system.

@@ -118,7 +118,8 @@ func (r *request) envelope() *actor.MessageEnvelope {
 	header := map[string]string{}
 	maps.Copy(header, r.headers)
 	header[destinationHeader] = destination{r.peer.lease, r.kind, r.identity}.String()
-	header[timeoutHeader] = formatTimeout(r.deadline - now())
+	at := now()
+	header[timingHeader] = timing{waited: at - r.began, left: r.deadline - at}.String()
 	return &actor.MessageEnvelope{Header: header, Message: r.message, Sender: r.sender.pid}
 }
 
@@ -176,7 +177,7 @@ func (r *request) onRejection(header actor.ReadonlyMessageHeader) {
 }
 
 func (r *request) receive() (reply any, err error) {
-	defer r.router.forget(r.sender)
+	defer r.sender.close()
 	select {
 	case reply = <-r.sender.replies:
 		return reply, nil
@@ -197,7 +198,7 @@ func (r *request) receive() (reply any, err error) {
 // probe waits until the peer answers, or for a moment.
 func (r *request) probe() error {
 	sender := r.router.probe(r.peer.host)
-	defer r.router.forget(sender)
+	defer sender.close()
 	select {
 	case reply := <-sender.replies:
 		if isRejection(reply) {

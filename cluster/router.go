@@ -2,7 +2,6 @@ package raftcluster
 
 import (
 	"context"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -56,34 +55,7 @@ func (r *router) onEvent(event any) {
 	}
 }
 
-// A sender takes the first reply to one message. Each has a PID of its own, as a future has, so
-// that a grain can tell its callers apart.
-type sender struct {
-	userMessagesOnly
-	pid *actor.PID
-	// replies gets the reply in its envelope, if it has one.
-	replies chan any
-}
-
-// newSender returns a sender that gets replies until forget.
-func (r *router) newSender() *sender {
-	id, s := r.lastID.Add(1), &sender{replies: make(chan any, 1)}
-	s.pid, _ = r.system.ProcessRegistry.Add(s, r.prefix+strconv.FormatUint(id, 36))
-	s.pid.RequestId = uint32(id)
-	return s
-}
-
-func (r *router) forget(s *sender) { r.system.ProcessRegistry.Remove(s.pid) }
-
-// SendUserMessage implements [actor.Process].
-func (s *sender) SendUserMessage(_ *actor.PID, message any) {
-	select {
-	case s.replies <- message:
-	default:
-	}
-}
-
-// probe sends a host a message without a destination, which it rejects. The caller forgets the
+// probe sends a host a message without a destination, which it rejects. The caller closes the
 // sender.
 func (r *router) probe(host *actor.PID) *sender {
 	s := r.newSender()
@@ -94,7 +66,7 @@ func (r *router) probe(host *actor.PID) *sender {
 // answers reports whether a host answers a probe in time.
 func (r *router) answers(ctx context.Context, host *actor.PID) bool {
 	sender := r.probe(host)
-	defer r.forget(sender)
+	defer sender.close()
 	select {
 	case reply := <-sender.replies:
 		return isRejection(reply)

@@ -11,32 +11,22 @@ import (
 // may belong to different foundings, or to none yet. All decisions of the lookout follow from it.
 type survey struct {
 	own *raft.Status
-	// contacts are the answers at the addresses in Founders and Join, with own if it is at one.
-	// all has those at other addresses, too, and always own.
+	// contacts are the answers of founders and at the addresses in Join, with own if it is one of
+	// them. all has those at other addresses, too, and always own.
 	contacts, all []*raft.Status
 }
 
-// precedent returns a member of the founding that the contacts stand for, or nil. The lowest IDs
-// decide, because they are those of founders, and a newer founding has taken all founders from an
-// older one. Two of them outweigh the lowest, which may run on an old copy of its directory.
-func (s survey) precedent() *raft.Status {
-	founded := slices.DeleteFunc(slices.Clone(s.contacts), func(c *raft.Status) bool {
-		return c.GroupId == 0
-	})
-	slices.SortStableFunc(founded, func(a, b *raft.Status) int {
-		return cmp.Or(cmp.Compare(a.Id, b.Id), cmp.Compare(a.GroupId, b.GroupId))
-	})
-	founded = slices.CompactFunc(founded, func(a, b *raft.Status) bool { // at two of its names
-		return a.Id == b.Id && a.GroupId == b.GroupId
-	})
-	switch {
-	case len(founded) == 0:
-		return nil
-	case len(founded) > 2 && founded[0].GroupId != founded[1].GroupId &&
-		founded[1].GroupId == founded[2].GroupId:
-		return founded[1]
+// precedent returns a member of the working founding that the contacts stand for, or nil. The
+// lowest ID decides, because that is a founder's, and a newer founding has taken all founders from
+// an older one. A member without a leader may be the last of its founding, and decides nothing.
+func (s survey) precedent() (lowest *raft.Status) {
+	for _, c := range s.contacts {
+		if hasLeader(c) && (lowest == nil ||
+			cmp.Or(cmp.Compare(c.Id, lowest.Id), cmp.Compare(c.GroupId, lowest.GroupId)) < 0) {
+			lowest = c
+		}
 	}
-	return founded[0]
+	return lowest
 }
 
 // isRival reports whether a member, which may be nil, belongs to another founding than this one.
@@ -58,7 +48,7 @@ func (s survey) withLeader(groupID uint64) *raft.Status {
 // member, which is empty. It was removed before its first entry, or has its ID from a founding that
 // has ended.
 func (s survey) withoutThisMember() *raft.Status {
-	contact := s.withLeader(s.precedent().GetGroupId())
+	contact := s.precedent()
 	if s.own.GroupId != 0 || contact == nil ||
 		memberIn(contact, s.own.Id).GetAddress() == s.own.Address {
 		return nil
@@ -88,16 +78,43 @@ func (s survey) guests() (guests []*raft.MemberInfo) {
 	})
 }
 
-// founders reports whether all founders have answered, and whether any of them has no group.
-func (s survey) founders(founders map[uint64]string) (areAllUp, isAnyEmpty bool) {
+// A rollCall describes the founders.
+type rollCall struct {
+	areAllUp, isAnyEmpty bool
+	// isOwnTurn: this member has no vote, or the founders without one are empty. These give up
+	// their data first, because the group does not need it.
+	isOwnTurn bool
+}
+
+func (s survey) rollCall(founders map[uint64]string) rollCall {
+	call, longest, areOthersDone := rollCall{areAllUp: true}, s.longest(), true
 	for id := range founders {
 		k := slices.IndexFunc(s.contacts, func(c *raft.Status) bool { return c.Id == id })
 		if k < 0 {
-			return false, false
+			return rollCall{}
 		}
-		isAnyEmpty = isAnyEmpty || s.contacts[k].GroupId == 0
+		isEmpty := s.contacts[k].GroupId == 0
+		call.isAnyEmpty = call.isAnyEmpty || isEmpty
+		areOthersDone = areOthersDone && (isEmpty || s.votesIn(longest, s.contacts[k]))
 	}
-	return true, isAnyEmpty
+	call.isOwnTurn = areOthersDone || !s.votesIn(longest, s.own)
+	return call
+}
+
+func (s survey) votesIn(group, member *raft.Status) bool {
+	return member.GroupId == s.own.GroupId && !isRemoved(member) &&
+		memberIn(group, member.Id).GetVoter()
+}
+
+// longest returns the member of this group with the longest log.
+func (s survey) longest() *raft.Status {
+	longest := s.own
+	for _, other := range s.all {
+		if other.GroupId == s.own.GroupId && other.LastIndex > longest.LastIndex {
+			longest = other
+		}
+	}
+	return longest
 }
 
 // A prospect is what the answers show about the next election of a group.
@@ -114,19 +131,13 @@ const (
 
 // prospect judges this member's group by the voters in its longest log.
 func (s survey) prospect() prospect {
-	longest := s.own
-	for _, other := range s.all {
-		if other.GroupId == s.own.GroupId && other.LastIndex > longest.LastIndex {
-			longest = other
-		}
-	}
 	var voters, up, emptied int
-	for _, m := range longest.Members {
+	for _, m := range s.longest().Members {
 		if !m.Voter {
 			continue
 		}
 		voters++
-		k := slices.IndexFunc(s.all, func(other *raft.Status) bool { return other.Address == m.Address })
+		k := slices.IndexFunc(s.all, func(o *raft.Status) bool { return o.Address == m.Address })
 		switch {
 		case k < 0 || isRemoved(s.all[k]):
 		case m.Incarnation == 0 || m.Incarnation == s.all[k].Incarnation:

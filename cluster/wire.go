@@ -18,8 +18,8 @@ const (
 	hostName          = "raftcluster-host"
 	routerPrefix      = "raftcluster-router-"
 	destinationHeader = "raftcluster-to"
-	// timeoutHeader has the milliseconds for which the caller still waits. 065d517 sends none.
-	timeoutHeader = "raftcluster-timeout"
+	// timingHeader has a [timing]. 065d517 sends none.
+	timingHeader = "raftcluster-timing"
 	// causeHeader is in the rejection by a grain that fails to start.
 	causeHeader = "raftcluster-cause"
 	// unaddressedHeader is in the rejection of a message without a destination.
@@ -29,17 +29,26 @@ const (
 // rejection means that the grain has not seen the request, so that the caller may repeat it.
 var rejection = &cluster.ActivationResponse{Failed: true}
 
-// timeoutOf returns the time for which the caller of a request waits.
-func timeoutOf(request *actor.MessageEnvelope, c *cluster.Cluster) time.Duration {
-	milliseconds, err := strconv.ParseInt(request.GetHeader(timeoutHeader), 10, 32)
-	if err != nil {
-		return c.Config.RequestTimeoutTime
+// A timing is the time for which a caller has waited, and the rest of its timeout.
+type timing struct{ waited, left time.Duration }
+
+// String returns "WAITED LEFT", in milliseconds.
+func (p timing) String() string {
+	format := func(d time.Duration) string {
+		return strconv.FormatInt(min(d.Milliseconds(), math.MaxInt32), 10)
 	}
-	return time.Duration(milliseconds) * time.Millisecond
+	return format(p.waited) + " " + format(p.left)
 }
 
-func formatTimeout(timeout time.Duration) string {
-	return strconv.FormatInt(min(timeout.Milliseconds(), math.MaxInt32), 10)
+// timingOf takes a caller that sends none to have waited for long, and to have the usual timeout.
+func timingOf(request *actor.MessageEnvelope, c *cluster.Cluster) timing {
+	waitedText, leftText, _ := strings.Cut(request.GetHeader(timingHeader), " ")
+	waited, waitedErr := strconv.ParseInt(waitedText, 10, 32)
+	left, leftErr := strconv.ParseInt(leftText, 10, 32)
+	if waitedErr != nil || leftErr != nil {
+		return timing{forever, c.Config.RequestTimeoutTime}
+	}
+	return timing{time.Duration(waited) * time.Millisecond, time.Duration(left) * time.Millisecond}
 }
 
 // A destination is a grain, and the lease under which the caller expects it.
@@ -105,11 +114,11 @@ func sendRejection(system *actor.ActorSystem, request *actor.MessageEnvelope, ca
 
 func removeOwnHeaders(e *actor.MessageEnvelope) {
 	delete(e.Header, destinationHeader)
-	delete(e.Header, timeoutHeader)
+	delete(e.Header, timingHeader)
 }
 
-// userMessagesOnly is the part of [actor.Process] that a sender and a host do not need. So no other
-// system can stop them.
+// userMessagesOnly is the part of [actor.Process] that a host does not need. So no other system can
+// stop it.
 type userMessagesOnly struct{}
 
 // SendSystemMessage implements [actor.Process].

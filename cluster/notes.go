@@ -1,0 +1,63 @@
+package raftcluster
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+)
+
+// The notes of a process are small files beside its store, for what its log cannot tell it after a
+// restart. They need no sync, because the loss of one only makes the process more cautious or less
+// informed. Without a directory, nothing is kept.
+type notes struct {
+	// prefix begins the paths, or is "".
+	prefix string
+	logger *slog.Logger
+}
+
+type note string
+
+const (
+	// stopNote says that the process has stopped in order. The last processes to stop have no
+	// majority, so they cannot commit that.
+	stopNote note = "stopped"
+	// founderNote has the address of a founder, which the group may have removed.
+	founderNote note = "founder"
+)
+
+func (p *Provider) notes() notes {
+	dir := p.options.Raft.Dir
+	if store, ok := p.options.Raft.Store.(interface{ Dir() string }); ok {
+		dir = store.Dir()
+	}
+	if dir == "" {
+		return notes{}
+	}
+	name := fmt.Sprintf("cluster-%.8x.", sha256.Sum256([]byte(p.cluster.Config.Name)))
+	return notes{filepath.Join(dir, name), p.logger}
+}
+
+func (n notes) write(which note, text string) {
+	if n.prefix == "" {
+		return
+	}
+	if err := os.WriteFile(n.prefix+string(which), []byte(text), 0o600); err != nil {
+		n.logger.Warn("the next start will lack a note", "error", err)
+	}
+}
+
+// read returns "" for a note that is missing.
+func (n notes) read(which note) string {
+	if n.prefix == "" {
+		return ""
+	}
+	text, _ := os.ReadFile(n.prefix + string(which))
+	return string(text)
+}
+
+// take removes a note, and reports whether it was there.
+func (n notes) take(which note) bool {
+	return n.prefix != "" && os.Remove(n.prefix+string(which)) == nil
+}

@@ -1,0 +1,72 @@
+package raftcluster
+
+import (
+	"strconv"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// A sender takes the first reply to one message. Each has a PID of its own, as a future has, so
+// that a grain can tell its callers apart. A grain that moves watches it, to learn when it no
+// longer waits. All methods are safe for concurrent use.
+type sender struct {
+	system *actor.ActorSystem
+	pid    *actor.PID
+	// replies gets the reply in its envelope, if it has one.
+	replies chan any
+
+	mu       sync.Mutex
+	watchers []*actor.PID // guarded by mu
+	isClosed bool         // guarded by mu
+}
+
+// newSender returns a sender that gets replies until it is closed.
+func (r *router) newSender() *sender {
+	id, s := r.lastID.Add(1), &sender{system: r.system, replies: make(chan any, 1)}
+	s.pid, _ = r.system.ProcessRegistry.Add(s, r.prefix+strconv.FormatUint(id, 36))
+	s.pid.RequestId = uint32(id)
+	return s
+}
+
+func (s *sender) close() {
+	s.system.ProcessRegistry.Remove(s.pid)
+	s.mu.Lock()
+	watchers := s.watchers
+	s.watchers, s.isClosed = nil, true
+	s.mu.Unlock()
+	for _, watcher := range watchers {
+		sendSystemMessage(s.system, watcher, &actor.Terminated{Who: s.pid})
+	}
+}
+
+// SendUserMessage implements [actor.Process].
+func (s *sender) SendUserMessage(_ *actor.PID, message any) {
+	select {
+	case s.replies <- message:
+	default:
+	}
+}
+
+// SendSystemMessage implements [actor.Process].
+func (s *sender) SendSystemMessage(_ *actor.PID, message any) {
+	watch, ok := message.(*actor.Watch)
+	if !ok {
+		return
+	}
+	s.mu.Lock()
+	s.watchers = append(s.watchers, watch.Watcher)
+	isClosed := s.isClosed
+	s.mu.Unlock()
+	if isClosed {
+		s.close()
+	}
+}
+
+// Stop implements [actor.Process].
+func (*sender) Stop(*actor.PID) {}
+
+func sendSystemMessage(system *actor.ActorSystem, to *actor.PID, message any) {
+	process, _ := system.ProcessRegistry.Get(to)
+	process.SendSystemMessage(to, message)
+}
