@@ -139,6 +139,10 @@ func TestALeaderWithAStalledDiskGivesWayToAVoterThatNeverLeads(t *testing.T) {
 	for range 2 * (s.cfg.DiskStallTicks + s.cfg.ElectionTicks) {
 		s.reports(3, Fitness{Condition: ConditionFit, Priority: NeverLeads})
 		if s.ticks(1); s.transfer.target == 3 {
+			third := start(t, given{id: 3}).follows(1, 2)
+			third.does(&Fitness{Condition: ConditionFit, Priority: NeverLeads})
+			request := &TimeoutNow{Header: third.from(1, 2), Transfer: s.transfer.id, LastIndex: third.last()}
+			wantSome(t, third.gets(request), "->1 PreVote")
 			return
 		}
 	}

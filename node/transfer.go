@@ -19,9 +19,13 @@ type transfer struct {
 	automatic bool
 }
 
-// transferPlaces is set in the number of a transfer that places the leader. Members of older
-// releases repeat the number, and ignore its meaning.
-const transferPlaces = 1 << 62
+// Flags in the number of a transfer. Members of older releases repeat the number, and ignore them.
+const (
+	// transferPlaces: the transfer places the leader.
+	transferPlaces = 1 << 62
+	// transferInsists: the leader knows that the target is set never to lead, and needs it anyway.
+	transferInsists = 1 << 61
+)
 
 func (n *Node) transferLeadership(target ID, purpose TransferPurpose) {
 	reject := func(reason string) { n.reject(0, 1, &TransferError{Target: target, Reason: reason}) }
@@ -75,13 +79,18 @@ func (n *Node) transferAfterRemoval() {
 }
 
 func (n *Node) beginTransfer(t transfer, purpose TransferPurpose) {
-	t.id, t.deadline = n.transfer.id&^transferPlaces+1, n.clock+uint64(n.cfg.ElectionTicks)
+	target := n.leaderState.progress(t.target)
+	t.id = n.transfer.id&^(transferPlaces|transferInsists) + 1
+	t.deadline = n.clock + uint64(n.cfg.ElectionTicks)
 	if purpose == TransferPlaces {
 		t.id |= transferPlaces
 	}
+	if target.fitness.neverLeads() {
+		t.id |= transferInsists
+	}
 	n.transfer = t
 	n.endPause()
-	n.replicateTo(n.leaderState.progress(t.target))
+	n.replicateTo(target)
 	n.sendTimeoutNow()
 }
 
@@ -97,10 +106,11 @@ func (n *Node) sendTimeoutNow() {
 
 // handleTimeoutNow asks the leader to confirm the transfer, because the message may be old: it must
 // not depose a healthy leader. After the confirmation, the member campaigns. A member that does not
-// vote, never leads, or whose log differs from the leader's, ignores the message.
+// vote, or whose log differs from the leader's, ignores the message. So does one that never leads,
+// unless the leader insists.
 func (n *Node) handleTimeoutNow(m *TimeoutNow) {
 	if m.LastIndex == n.last() && n.members.voters.contains(n.id) && n.mayCampaign() &&
-		!n.reportedFitness.neverLeads() {
+		(!n.reportedFitness.neverLeads() || m.Transfer&transferInsists != 0) {
 		n.election.round, n.election.confirmationSent = m.Transfer, n.clock
 		n.sendPreVote(m.From)
 	}
