@@ -2,6 +2,7 @@ package raft
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -163,13 +164,19 @@ func (c Config) lateMachineProblems(s *Status, delay time.Duration) []*Problem {
 // commitStallTimeouts is the wait for a commit, in election timeouts, that is a problem.
 const commitStallTimeouts = 8
 
-// lateLeaderProblems returns the problem of a follower whose commands would get no reply in time,
-// because the leader does not commit them, or does not apply them.
+// lateLeaderProblems returns the problem of a member whose commands would get no reply in time,
+// because they do not reach the leader, or the leader does not commit or apply them.
 func (c Config) lateLeaderProblems(s *Status, commitDelay, leaderDelay time.Duration) []*Problem {
-	switch {
+	isReported := func(p *Problem) bool { return p.Kind == Problem_REPLICATION_STALLED }
+	switch sendDelay := c.delayToLeader(s); {
+	case slices.ContainsFunc(s.Problems, isReported):
+	case sendDelay/commitStallTimeouts >= c.ElectionTimeout:
+		return []*Problem{newProblem(Problem_REPLICATION_STALLED, s.Leader, "the group's messages "+
+			"from this process wait %v for the link to the leader: send fewer commands, or give "+
+			"the link more bandwidth", sendDelay.Round(time.Millisecond))}
 	case commitDelay/commitStallTimeouts >= c.ElectionTimeout:
 		return []*Problem{newProblem(Problem_REPLICATION_STALLED, 0, "this member's entries have "+
-			"waited for a majority for %v: check the disks and the network of the others",
+			"waited for a majority for %v: check the load, and the disks and the network of the others",
 			commitDelay)}
 	case c.isTooLate(leaderDelay):
 		return []*Problem{newProblem(Problem_MACHINE_BEHIND, s.Leader, "the leader, member %d, is "+
@@ -177,6 +184,24 @@ func (c Config) lateLeaderProblems(s *Status, commitDelay, leaderDelay time.Dura
 			leaderDelay)}
 	}
 	return nil
+}
+
+// A delayReporter is the transport of package raftremote.
+type delayReporter interface {
+	// Delay returns the time for which the messages of a group wait before they leave for an address.
+	Delay(group, address string) time.Duration
+}
+
+// delayToLeader returns the time for which a command from this process waits for the connection.
+func (c Config) delayToLeader(s *Status) time.Duration {
+	if transport, ok := c.Transport.(delayReporter); ok && s.Leader != s.Id {
+		for _, m := range s.Members {
+			if m.Id == s.Leader {
+				return transport.Delay(s.Group, m.Address)
+			}
+		}
+	}
+	return 0
 }
 
 // nearlyFull reports whether more than 3/4 of a limit are used.

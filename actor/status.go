@@ -104,7 +104,7 @@ func (p *publishedStatus) update() {
 		p.applied, p.appliedAt = applied, p.clock
 	}
 	p.unapplied.update(applied, min(now.Commit, now.Durable), p.clock)
-	if now.Role == node.Follower && now.Leader != node.None {
+	if now.Leader != node.None {
 		p.uncommitted.update(now.Commit, now.Durable, p.clock)
 	} else {
 		p.uncommitted = backlog{}

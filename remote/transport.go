@@ -2,6 +2,7 @@ package raftremote
 
 import (
 	"fmt"
+	"time"
 
 	"example.com/raftactor/node"
 )
@@ -54,6 +55,14 @@ func (t transport) Problems() []string {
 		}
 	}
 	return problems
+}
+
+// Delay returns the time for which the messages of a group wait before they leave for an address.
+func (t transport) Delay(group, address string) time.Duration {
+	if s := t.remote.running.Load(); s != nil {
+		return s.transport.Delay(group, address)
+	}
+	return 0
 }
 
 // Register implements [node.Transport].

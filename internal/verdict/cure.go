@@ -52,6 +52,9 @@ func (g *Group) IsUnreadyEverywhere() bool {
 	if isOutside || g.Own.GroupId == 0 && !raftstatus.Has(g.Own, raft.Problem_STOPPED) {
 		return false
 	}
+	if raftstatus.Has(g.Leader, raft.Problem_REPLICATION_STALLED) { // the followers may not see it
+		return true
+	}
 	electing := 0
 	for id, s := range g.Answers {
 		if isReady(s) {

@@ -40,6 +40,7 @@ type flow struct {
 	bytes int
 	// cutBytes is the part of the first item that has left in fragments.
 	cutBytes int
+	wait     waitTimer
 	// next is the flow with the next turn, or the next unused one.
 	next *flow
 }
@@ -89,6 +90,7 @@ func (fs *flows) add(i *item) {
 	f.items = append(f.items, *i)
 	f.bytes += i.bytes
 	fs.bytes += i.bytes
+	f.wait.onAdded(f.bytes)
 }
 
 // replaceChunks removes the waiting chunks of an earlier transfer to a member, and reports whether
@@ -161,6 +163,7 @@ func (fs *flows) take(taken []item, q *quota) (_ []item, used laneBytes) {
 			skipped = nil // one of them may have waited for the size class
 		}
 		size := before - f.bytes
+		f.wait.onTaken(size)
 		if bytes, fs.bytes = bytes+size, fs.bytes-size; isLimited {
 			used[lane] += int64(size)
 		}
@@ -210,7 +213,7 @@ func (fs *flows) remove(f *flow) {
 	if cap(f.items) > keptItemsMax {
 		f.items = nil
 	}
-	f.key, f.next, fs.unused = flowKey{}, fs.unused, f
+	f.key, f.wait, f.next, fs.unused = flowKey{}, waitTimer{}, fs.unused, f
 }
 
 // all returns the items that have not begun to leave, each flow's in order.
