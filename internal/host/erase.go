@@ -7,9 +7,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
+
 	"example.com/raftactor/internal/groupfile"
+	"example.com/raftactor/internal/locks"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -91,6 +97,33 @@ func (h *Host) FinishErasing(group string) (tombstone.List, error) {
 		}
 	}
 	return list, err
+}
+
+// cleanedDirs are the directories in which an actor system has finished the deletions.
+type cleanedDirs struct {
+	mu   locks.Mutex
+	dirs []string // guarded by mu
+}
+
+var sharedCleanedDirs = persystem.NewSlot(func(*actor.ActorSystem) *cleanedDirs {
+	return &cleanedDirs{}
+})
+
+// finishDeletions deletes what an earlier process has left of deleted groups, because the program
+// may never open their names again. Other hosts of the directory wait for the first one.
+func (h *Host) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) {
+	cleaned := sharedCleanedDirs.Of(system)
+	cleaned.mu.Lock()
+	defer cleaned.mu.Unlock()
+	if _, isOurs := h.Store.(*persist.Store); !isOurs || slices.Contains(cleaned.dirs, h.dir()) {
+		return
+	}
+	if cleaned.dirs = append(cleaned.dirs, h.dir()); !tombstone.MayExist(h.dir()) {
+		return
+	}
+	if _, err := h.Groups(); err != nil && logger != nil {
+		logger.Error("deleting the data of a deleted group failed", "error", err)
+	}
 }
 
 // Erase deletes the data of a stopped member, after [Host.CheckErase] and [Host.Bury].

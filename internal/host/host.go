@@ -95,6 +95,7 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		}
 		h.lock = statLock(h.dir())
 		h.tombstones.addDir(h.dir())
+		h.finishDeletions(system, cfg.Logger)
 	}
 	return h, nil
 }

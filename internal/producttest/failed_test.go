@@ -13,6 +13,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/simtest"
+	"example.com/raftactor/persist"
 )
 
 // sickening is the command at which the members of a ward fall ill.
@@ -167,6 +168,29 @@ func TestAGroupWhoseMachinesHangIsDeleted(t *testing.T) {
 		time.AfterFunc(time.Second, cure) // Open waits for the name
 		if got := add(t, openSum(t, all.p...)[0], 1); got != 1 {
 			t.Errorf("got the total %d, want 1 in a new group", got)
+		}
+	})
+}
+
+func TestTheNextStartDeletesTheDataOfAHangingGroupThatIsNotOpened(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, hanging := w.Process(), make(chan struct{})
+		sick, err := raftactor.Open(p.System, "sick", p.Options, func(*int, int) (int, error) {
+			<-hanging
+			return 0, nil
+		})
+		must(t, err)
+		_, _ = sick.Propose(timeout(t, 3*time.Second), 1)
+		must(t, sick.Delete(patient(t)))
+		p.Kill()
+		close(hanging)
+		time.Sleep(time.Minute)
+		p.Restart()
+		must(t, openSum(t, p)[0].Close(patient(t)))
+		store, err := persist.Inspect(p.Options.Dir)
+		must(t, err)
+		if len(store.Members) != 1 {
+			t.Errorf("got the members %v, want only that of the open group", store.Members)
 		}
 	})
 }
