@@ -39,9 +39,12 @@ func setAside(fs vfs.FS, dir string, moved []string, isRepair bool) (aside strin
 	if err != nil {
 		return "", err
 	}
-	number := 1
-	for slices.Contains(names, fmt.Sprint(asidePrefix, number)) {
-		number++
+	number := 1 // above all others, so that the numbers are in the order of time
+	for _, name := range names {
+		var taken int
+		if _, err := fmt.Sscanf(name, asidePrefix+"%d", &taken); err == nil {
+			number = max(number, taken+1)
+		}
 	}
 	aside = filepath.Join(dir, fmt.Sprint(asidePrefix, number))
 	copied := slices.DeleteFunc(files, func(name string) bool {

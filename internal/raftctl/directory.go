@@ -38,11 +38,13 @@ func inspect(
 // createIn runs a command that creates groups in a directory, and reports if it has completed an
 // interrupted one.
 func createIn(out *printer, dir string, command func() error) error {
-	wasUnfinished := rescue.CheckFinished(dir) != nil
+	wasUnfinished, before := rescue.CheckFinished(dir) != nil, rescue.Copies(dir)
 	err := command()
-	if wasUnfinished && rescue.CheckFinished(dir) == nil {
-		out.note("the groups of an interrupted command in %s are replaced; the last %s has a copy "+
-			"of them, which you may delete", dir, filepath.Join(dir, "old-NUMBER"))
+	for _, copied := range rescue.Copies(dir) {
+		if wasUnfinished && rescue.CheckFinished(dir) == nil && !slices.Contains(before, copied) {
+			out.note("the groups of an interrupted command in %s are replaced; %s has a copy of "+
+				"them, which you may delete", dir, copied)
+		}
 	}
 	return err
 }

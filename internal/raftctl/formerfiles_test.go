@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,6 +57,42 @@ func TestTheAdvisedSalvageSkipsTheFormerFilesOfAnEarlierGroup(t *testing.T) {
 	damageEntry(t, dir, "4a")
 	mustCtl(t, "wal", "repair", dir, "--yes")
 	followAdvice(t, "the only member", dir)
+}
+
+func TestTheNamesOfFormerFilesDoNotDecideWhichGroupIsEarlier(t *testing.T) {
+	for name, c := range map[string]struct {
+		tidyUp func(dir string) error
+		code   int
+		want   string
+	}{
+		"a gap": {
+			func(dir string) error { return os.RemoveAll(filepath.Join(dir, "old-1")) },
+			exitOK, "old-2 is left out",
+		},
+		"another name": {
+			func(dir string) error {
+				return os.Rename(filepath.Join(dir, "old-2"), filepath.Join(dir, "old-2.keep"))
+			},
+			exitFailed, "different groups",
+		},
+		"an archive": {
+			func(dir string) error { return os.WriteFile(filepath.Join(dir, "old-1.tgz"), nil, 0o600) },
+			exitOK, "old-2 is left out",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := writeLog(t, "2a 3a 4a+")
+			for range 2 {
+				mustCtl(t, "recover", dir, "--group", "g", "--yes", "--force")
+			}
+			must(t, c.tidyUp(dir))
+			damageEntry(t, dir, "4a")
+			mustCtl(t, "wal", "repair", dir, "--yes")
+			into := t.TempDir() // as an interrupted salvage leaves it
+			must(t, os.WriteFile(filepath.Join(into, "LOCK"), nil, 0o600))
+			expectOutput(t, c.code, c.want, "recover", "--group", "g", dir, "--into", into, "--yes")
+		})
+	}
 }
 
 func TestTheAdviceToRestoreHasTheIDOfTheProcess(t *testing.T) {

@@ -48,7 +48,7 @@ func TestAnInterruptedRestoreIsRejectedUntilItIsRepeated(t *testing.T) {
 				expectOutput(t, exitFailed, want, append(args, dir)...)
 			}
 
-			timed(t, exitOK, "are replaced", append(command, dir)...)
+			timed(t, exitOK, "are replaced; "+filepath.Join(dir, "old-1")+" has", append(command, dir)...)
 			expectStored(t, dir, "a b other")
 			expectStored(t, filepath.Join(dir, "old-1"), "a other")
 			for _, name := range []string{"a", "b"} {

@@ -27,13 +27,22 @@ func WithFormerFiles(dirs []string) (all []string) {
 	return all
 }
 
-// FormerFiles returns the directories with the former files of a store, if it was repaired.
-// The latest one is the first.
+// FormerFiles returns the [Copies] of a store, if it was repaired.
 func FormerFiles(dir string) []string {
 	if _, err := os.Stat(filepath.Join(dir, persist.RepairedFile)); err != nil {
 		return nil
 	}
+	return Copies(dir)
+}
+
+// Copies returns the directories in which recoveries and repairs have kept the files of a store.
+// The latest one is the first, unless the operator has renamed some.
+func Copies(dir string) []string {
 	former, _ := filepath.Glob(filepath.Join(Escape(dir), "old-*")) // the pattern is valid
+	former = slices.DeleteFunc(former, func(path string) bool {
+		info, err := os.Stat(path)
+		return err == nil && !info.IsDir()
+	})
 	slices.SortFunc(former, func(a, b string) int {
 		return cmp.Or(len(b)-len(a), strings.Compare(b, a))
 	})
@@ -61,7 +70,7 @@ func CheckRoomFor(dir string, groups ...string) error {
 	entries, _ := os.ReadDir(dir) // opening the store reports an error
 	for _, e := range entries {
 		isOfVolume := e.IsDir() && (e.Name() == "lost+found" || strings.HasPrefix(e.Name(), "."))
-		if !isOfVolume {
+		if !isOfVolume && e.Name() != "LOCK" { // an interrupted command may leave only that
 			return fmt.Errorf("%s is not empty: it has %s; choose a new directory", dir, e.Name())
 		}
 	}

@@ -23,11 +23,12 @@ func Members(store *persist.Inspection) (members []Survivor, err error) {
 
 // FormerMembers returns the members in the former files of a repaired directory, which has the
 // current members now. The replaced ones are of an earlier group than the latest of that name in
-// the directory, for example because it was recovered since.
+// the directory, for example because it was recovered since. The order of two former groups must
+// be proved by their ids, because an operator may have renamed their directories.
 func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, err error) {
-	latest := map[string]node.Configuration{}
+	latest, later := map[string]node.GroupID{}, map[string][]node.GroupID{}
 	for _, v := range current {
-		latest[v.Group] = v.Configuration
+		latest[v.Group] = v.Configuration.Group
 	}
 	for _, former := range FormerFiles(dir) {
 		members, err := readMembers(former)
@@ -35,14 +36,14 @@ func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, e
 			return nil, nil, err
 		}
 		for _, v := range members {
-			if latest[v.Group].Group == 0 {
-				latest[v.Group] = v.Configuration
-			}
-			if id := v.Configuration.Group; id == 0 || id == latest[v.Group].Group {
-				kept = append(kept, v)
-			} else {
+			id, now := v.Configuration.Group, latest[v.Group]
+			succeeds := func(other node.GroupID) bool { return other == id.Successor(uint32(other>>32)) }
+			if id != 0 && id != now && (now != 0 || slices.ContainsFunc(later[v.Group], succeeds)) {
 				replaced = append(replaced, v)
+			} else {
+				kept = append(kept, v)
 			}
+			later[v.Group] = append(later[v.Group], id)
 		}
 	}
 	return kept, replaced, nil
