@@ -24,8 +24,11 @@ func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, er
 			continue
 		}
 		k := slices.IndexFunc(s.Members, isThere)
-		if k < 0 {
-			return isMember, nil
+		switch {
+		case k < 0 && isMember:
+			return true, nil
+		case k < 0:
+			return false, g.checkArrival(ctx, s, address)
 		}
 		if err := g.checkAddress(ctx, s, s.Members[k]); err != nil {
 			return true, err

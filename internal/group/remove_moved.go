@@ -56,6 +56,20 @@ func (g *Group) checkAddress(ctx context.Context, leader *raft.Status, m *raft.M
 	return moved
 }
 
+// checkArrival returns an error if a member of the leader's configuration answers from an address
+// that the configuration does not have yet.
+func (g *Group) checkArrival(ctx context.Context, leader *raft.Status, address string) error {
+	timeout := min(StatusTimeout, patienceWithin(ctx))
+	ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), timeout)
+	defer cancel()
+	s, _ := g.ask(ctx, MembersAt(g.cfg.Name, address)[0])
+	known := raftstatus.Member(leader, s.GetId())
+	if known == nil || !raftstatus.IsIncarnation(known, s) || s.Address != address {
+		return nil
+	}
+	return movedError(known, address)
+}
+
 func movedError(m *raft.MemberInfo, runsAt string) error {
 	return fmt.Errorf("%w: member %d runs at %s, but the group knows it at %s, so the address may "+
 		"name the wrong member: remove the member by its ID, or end ADDRESS_CHANGED first: if it "+

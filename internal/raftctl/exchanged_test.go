@@ -60,3 +60,21 @@ func TestAnExchangedAddressRemovesNoMember(t *testing.T) {
 		})
 	}
 }
+
+func TestARemovalNamesTheGroupsThatHaveNotRecordedAMove(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) {
+			o.Dir, o.Insecure = t.TempDir(), true
+		})
+		for _, h := range hosts[:2] { // no leader of this group records the move
+			must(t, h.values["g0000"].Close(t.Context()))
+		}
+		moved := freeAddress(t)
+		move(hosts, map[int]string{2: moved})
+		timed(t, exitFailed, "g0000", "process", "remove", moved, "--insecure", "--at",
+			hosts[0].options.Address+","+moved)
+		if err := raftactor.RemoveProcess(withDeadline(t), hosts[2].system, moved); err == nil {
+			t.Error("RemoveProcess has succeeded without the group g0000")
+		}
+	})
+}

@@ -74,7 +74,8 @@ func (c *removeProcessCommand) Run(out *printer) error {
 		}
 		isThere := func(m *raft.MemberInfo) bool { return m.Address == c.Address }
 		groups = slices.DeleteFunc(groups, func(g surveyed) bool {
-			return g.err == nil && !slices.ContainsFunc(g.Best.Members, isThere)
+			return g.err == nil && !slices.ContainsFunc(g.Best.Members, isThere) &&
+				!slices.Contains(g.answering(), c.Address) // the group may not know of a move yet
 		})
 		if len(groups) == 0 {
 			return fmt.Errorf("no group has a member at %s; the known processes are %s", c.Address,
