@@ -231,9 +231,7 @@ var behaviours = map[string]behaviour{
 					ended <- e.ClusterIdentity.Identity
 				}
 			})
-			if err := c.ActorSystem.Root.PoisonFuture(pid).Wait(); err != nil {
-				return err.Error()
-			}
+			c.ActorSystem.Root.Poison(pid) // in remoting, it can overtake the Watch of a future
 			select {
 			case identity := <-ended:
 				return identity

@@ -103,7 +103,8 @@ func TestProtoClusterHasItsOwnMetrics(t *testing.T) {
 	}
 	reader := sdk.NewManualReader()
 	system := actor.NewActorSystem(withoutLogs(),
-		actor.WithMetricProviders(sdk.NewMeterProvider(sdk.WithReader(reader))))
+		actor.WithMetricProviders(sdk.NewMeterProvider(sdk.WithReader(reader))),
+		func(c *actor.Config) { reflect.ValueOf(c).Elem().FieldByName("MetricsEnabled").SetBool(true) })
 	n := configureIn(t, system, founders(t, 1, patience)[0], cluster.WithKinds(newKind(nil)))
 	n.StartMember()
 	settle(t, n)
