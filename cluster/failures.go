@@ -39,12 +39,32 @@ func (f *failures) pausing(to destination) string {
 	return ""
 }
 
-// record notes how an activation has ended. hadWork: it was started for more than its PID.
-func (f *failures) record(a *activation, hadWork bool) {
+// A purpose is the reason for which a grain is activated.
+type purpose int
+
+const (
+	forPID purpose = iota
+	forRequest
+	forSingleton
+)
+
+// startTime returns the time within which a stop without any request is a failed start. The start
+// may go on in a message that the grain sends to itself. But that may be all a singleton's work.
+func (why purpose) startTime(hasPanicked bool) time.Duration {
+	switch {
+	case why == forPID:
+		return 0
+	case why == forSingleton && !hasPanicked:
+		return startPatience
+	}
+	return startPauseMax
+}
+
+// record notes how an activation has ended.
+func (f *failures) record(a *activation, why purpose) {
 	id, cause := grainID{a.grain.Kind, a.grain.Identity}, a.cause()
-	// The start may go on in a message that the grain sends to itself.
-	if cause == "" && hadWork && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() &&
-		now()-a.began < startPauseMax {
+	if cause == "" && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() &&
+		now()-a.began < why.startTime(a.lastPanic.Load() != nil) {
 		cause = *cmp.Or(a.lastPanic.Load(), new(stoppedInStart))
 	}
 	if cause == "" {

@@ -138,3 +138,48 @@ func TestAGrainThatOthersStopDoesNotPause(t *testing.T) {
 		}
 	})
 }
+
+func TestASingletonThatStopsWhenItIsIdleDoesNotFail(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		o := founders(t, 1, 3*time.Second)
+		o[0].Singletons = append(o[0].Singletons, cluster.NewClusterIdentity("ann", "k"))
+		n := startAll(t, o, cluster.NewKind("k", actor.PropsFromFunc(func(ctx actor.Context) {
+			switch ctx.Message().(type) {
+			case *cluster.ClusterInit:
+				ctx.SetReceiveTimeout(2 * time.Second)
+			case *actor.ReceiveTimeout:
+				ctx.Poison(ctx.Self())
+			}
+		})))[0]
+		for range 20 {
+			time.Sleep(time.Second)
+			if n.hasProblem(stoppedInStart) {
+				t.Fatal(n.provider.Status(t.Context()).Problems)
+			}
+		}
+	})
+}
+
+func TestASlowHandlerOfEventsHoldsUpNoRequest(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
+		n := startAll(t, founders(t, 1, 3*time.Second), newKind(func(ctx actor.Context, text string) bool {
+			if text == "stop" {
+				time.Sleep(100 * time.Millisecond)
+				ctx.Stop(ctx.Self())
+			}
+			return true
+		}))[0]
+		n.ActorSystem.EventStream.Subscribe(func(event any) {
+			if _, ok := event.(*cluster.ActivationTerminated); ok {
+				time.Sleep(2 * time.Second)
+			}
+		})
+		go n.ask("g", "stop")
+		time.Sleep(50 * time.Millisecond)
+		if _, err := n.ask("g", "", cluster.WithTimeout(time.Second)); err != nil {
+			t.Error(err)
+		}
+		n.stop()
+		time.Sleep(5 * time.Second) // for the handlers
+	})
+}

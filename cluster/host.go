@@ -102,18 +102,20 @@ func (h *host) find(request *actor.MessageEnvelope) (grain *activation, cause st
 	switch {
 	case s.move.hasBegun() && !s.move.admits(timingOf(request, h.cluster), grain != nil):
 		return nil, ""
+	case grain == nil && wantsPID(request):
+		return h.activate(s, to, forPID)
 	case grain == nil:
-		return h.activate(s, to, !wantsPID(request))
+		return h.activate(s, to, forRequest)
 	case grain.isFailing() && grain.turnBegan.Load() != 0: // it tries again
 		return nil, grain.cause()
 	}
 	return grain, ""
 }
 
-// activate returns nil without a lease or a token, and with the cause after a failure. hasWork:
-// a request waits for the grain, or it is a singleton. The caller holds mu.
+// activate returns nil without a lease or a token, and with the cause after a failure. The caller
+// holds mu.
 func (h *host) activate(
-	s *ownedShard, to destination, hasWork bool,
+	s *ownedShard, to destination, why purpose,
 ) (grain *activation, cause string) {
 	if s.activations == activationsMax {
 		h.drain(s)
@@ -127,7 +129,7 @@ func (h *host) activate(
 	h.protoMeter.setGrains(h.active)
 	var a *activation
 	a = newActivation(h, to, s.since.token(s.activations), h.lease, func(pid *actor.PID) {
-		h.onStopped(s, a, hasWork)
+		h.onStopped(s, a, why)
 		if pid != nil {
 			h.announce(&cluster.ActivationTerminated{Pid: pid, ClusterIdentity: a.grain})
 		}
@@ -145,13 +147,13 @@ func (h *host) activate(
 	return a, ""
 }
 
-func (h *host) onStopped(s *ownedShard, a *activation, hadWork bool) {
+func (h *host) onStopped(s *ownedShard, a *activation, why purpose) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.active--
 	h.protoMeter.setGrains(h.active)
 	delete(s.grains, a.grain.Identity)
-	h.failures.record(a, hadWork)
+	h.failures.record(a, why)
 	h.onProgress(s)
 }
 
@@ -163,15 +165,18 @@ func (h *host) announce(event *cluster.ActivationTerminated) {
 			system.Root.Send(actor.NewPID(p.Applicant.Address, "eventstream"), event)
 		}
 	}
-	system.EventStream.Publish(event)
+	go system.EventStream.Publish(event) // the program's handlers may take any time
 }
 
-// run moves shards, and keeps singletons active.
-func (h *host) run(ctx context.Context, g *group) {
+// run moves shards, and keeps singletons active. isCutOff reports whether remoting has stopped
+// reaching this process.
+func (h *host) run(ctx context.Context, g *group, isCutOff func() bool) {
 	for wait(ctx, tick, h.changed) {
 		// After a failed release, more shards would only wait for the group.
 		if h.release(ctx, g) == nil && h.isBatchDue() {
-			h.router.flush(ctx) // requests would wait behind the announcements of stopped grains
+			if !isCutOff() {
+				h.router.flush(ctx) // requests would wait behind the announcements of stopped grains
+			}
 			h.beginBatch()
 		}
 		h.activateSingletons()
@@ -184,7 +189,7 @@ func (h *host) activateSingletons() {
 	for _, grain := range h.options.Singletons {
 		s := h.shards[shardID{grain.Kind, shardOf(grain.Identity)}]
 		if s != nil && !s.move.hasBegun() && s.grains[grain.Identity] == nil {
-			h.activate(s, destination{h.lease.id, grain.Kind, grain.Identity}, true)
+			h.activate(s, destination{h.lease.id, grain.Kind, grain.Identity}, forSingleton)
 		}
 	}
 }

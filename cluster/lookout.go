@@ -47,6 +47,10 @@ type lookout struct {
 	// Each instant is zero while its condition does not hold: the member knows a leader; another
 	// founding answers; the process has ended its lease for that; the member waits in vain.
 	ledSince, rivalSince, yieldedSince, strandedSince instant
+	// superior is the id of a founding that has had precedence, or zero. Its leases may last until
+	// yieldsUntil.
+	superior    uint64
+	yieldsUntil instant
 }
 
 func newLookout(p *Provider, g *group, hasStoppedInOrder bool) *lookout {

@@ -224,6 +224,11 @@ func TestProcessesRememberAFounderThatJoinDoesNotName(t *testing.T) {
 
 func TestANewFoundingOutwaitsTheLeasesOfALostOne(t *testing.T) {
 	simulateWith(t, 3, Options{Lease: 30 * time.Second}, func(e *estate) {
+		for _, m := range e.machines { // an orderly stop in the past proves nothing
+			e.stop(m)
+			e.start(m)
+			e.settle()
+		}
 		founders, last := e.machines[:3], e.grow(e.machines...)
 		e.watchGrain(last.node.grain())
 		last.Silence()
@@ -232,6 +237,46 @@ func TestANewFoundingOutwaitsTheLeasesOfALostOne(t *testing.T) {
 		e.start(founders[:2]...)
 		time.Sleep(40 * time.Second)
 		last.Heal()
+		e.settle()
+	})
+}
+
+func TestFoundersThatVoteInDifferentFoundingsStartAgain(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.growTo(5)
+		m := e.machines
+		old := e.foundAgainAfterCopying(m[2]) // its voters are 3, 4 and 5
+		time.Sleep(5 * time.Second)
+		e.stopInTurn(m[0], m[2], m[1], m[3], m[4]) // its voters are 2, 4 and 5
+		m[2].options.Raft.Dir = old
+		e.start(m[:3]...)
+		e.settle()
+	})
+}
+
+func TestAClusterThatHasYieldedTakesNoLeaseWhileTheOtherLacksALeader(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		for len(e.machines) < 6 {
+			e.grow(e.machines[0])
+		}
+		founders, others := e.machines[:3], e.machines[3:]
+		e.stopInTurn(founders...)
+		for _, founder := range founders {
+			founder.Cut(others[0].Process, others[1].Process, others[2].Process)
+		}
+		e.setSplit(true)
+		e.wipe(founders...)
+		e.start(founders...)
+		settle(e.T, founders[0].node, founders[1].node, founders[2].node)
+		for _, founder := range founders {
+			founder.Heal()
+		}
+		time.Sleep(5 * time.Second)
+		e.watchGrain(founders[1].node.grain())
+		e.setSplit(false)
+		founders[0].Cut(founders[1].Process, founders[2].Process) // the others know only this one
+		time.Sleep(30 * time.Second)
+		founders[0].Heal()
 		e.settle()
 	})
 }

@@ -65,7 +65,7 @@ func (p *Provider) serve(g *group, hasStoppedInOrder bool) (join string, isObsol
 	loops.Go(func() { p.follow(ctx, g) })
 	loops.Go(func() { s.run(ctx) })
 	loops.Go(func() { p.holder.run(ctx) })
-	loops.Go(func() { p.host.run(ctx, g) })
+	loops.Go(func() { p.host.run(ctx, g, p.reach.isCutOff) })
 	loops.Go(func() {
 		if wait(ctx, forever, g.Done()) {
 			p.end()

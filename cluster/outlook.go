@@ -36,7 +36,7 @@ func since(former instant, holds bool) instant {
 func (l *lookout) judge(s survey) outlook {
 	rival := slices.IndexFunc(s.all, s.isRival)
 	l.ledSince, l.rivalSince = since(l.ledSince, hasLeader(s.own)), since(l.rivalSince, rival >= 0)
-	if precedent := s.precedent(); s.isRival(precedent) {
+	if precedent := l.precedentIn(s); precedent != nil {
 		return l.yield(s, precedent)
 	}
 	l.yieldedSince = 0
@@ -48,7 +48,7 @@ func (l *lookout) judge(s survey) outlook {
 		return due
 	}
 	o := outlook{
-		allowsLease: l.ledSince != 0 && now()-l.ledSince >= l.timeout,
+		allowsLease: l.ledSince != 0 && now()-l.ledSince >= l.timeout && now() >= l.yieldsUntil,
 		isLeader:    s.own.Role == raft.Status_LEADER,
 	}
 	if rival >= 0 {
@@ -60,12 +60,31 @@ func (l *lookout) judge(s survey) outlook {
 	return o
 }
 
+// precedentIn returns a member of another founding to which this process has to yield, or nil.
+// Once a founding has had precedence over this working one, it keeps that as long as it answers. A
+// member of it that knows no leader may only be cut off from the others, which run grains.
+func (l *lookout) precedentIn(s survey) *raft.Status {
+	if precedent := s.precedent(); s.isRival(precedent) {
+		if hasLeader(s.own) {
+			l.superior = precedent.GroupId
+		}
+		return precedent
+	}
+	for _, other := range s.all {
+		if s.isRival(other) && other.GroupId == l.superior {
+			return other
+		}
+	}
+	return nil
+}
+
 // yield stops the grains of this process at once, and then joins the other cluster.
 func (l *lookout) yield(s survey, precedent *raft.Status) outlook {
 	if held := l.provider.host.newestLease(); held.isValid() {
 		held.end()
 		l.yieldedSince = now()
 	}
+	l.yieldsUntil = now() + l.provider.options.Lease
 	isReporting := l.yieldedSince != 0 && now()-l.yieldedSince < conflictTime && hasLeader(s.own)
 	// With a leader, this founding might have precedence.
 	isElecting := !hasLeader(s.own) && now()-l.rivalSince < l.patience()
@@ -97,10 +116,7 @@ func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
 		}
 		return outlook{}, 0
 	}
-	patience = l.patience()
-	if !l.hasStoppedInOrder { // a process that is cut off may still have a lease
-		patience = max(patience, l.provider.options.Lease)
-	}
+	patience = max(l.patience(), l.provider.options.Lease) // a process that is cut off may have one
 	switch prospect := s.prospect(); {
 	case prospect == lost:
 		return outlook{isObsolete: true}, patience

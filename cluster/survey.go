@@ -95,7 +95,9 @@ func (s survey) rollCall(founders map[uint64]string) rollCall {
 		}
 		isEmpty := s.contacts[k].GroupId == 0
 		call.isAnyEmpty = call.isAnyEmpty || isEmpty
-		areOthersDone = areOthersDone && (isEmpty || s.votesIn(longest, s.contacts[k]))
+		// Of two foundings, one must go first.
+		goesLater := s.isRival(s.contacts[k]) && s.contacts[k].GroupId < s.own.GroupId
+		areOthersDone = areOthersDone && (isEmpty || goesLater || s.votesIn(longest, s.contacts[k]))
 	}
 	call.isOwnTurn = areOthersDone || !s.votesIn(longest, s.own)
 	return call
