@@ -183,7 +183,7 @@ func (c *conn) handle(f *coder, kind uint8) {
 	case kind == partMark || kind == partEcho:
 		var m mark
 		if f.mark(&m); kind == partMark {
-			c.window.onMark(m)
+			c.window.onMark(m, c.t.laggingTicks.Load() > 0)
 		} else if c.window.onEcho(m) {
 			c.t.probeRoute(c.remote.process)
 		}

@@ -49,6 +49,11 @@ func (t *Transport) tick() {
 		peers := slices.Collect(maps.Values(t.peers))
 		counts := gauge.Counts(len(t.members))
 		t.mu.RUnlock()
+		if counts {
+			t.laggingTicks.Store(max(t.laggingTicks.Load()-1, 0))
+		} else {
+			t.laggingTicks.Store(ticksPerTimeout)
+		}
 		for _, c := range conns {
 			if counts {
 				c.checkSilence()

@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -72,6 +73,8 @@ type Transport struct {
 	ctx     context.Context // done after Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	// laggingTicks is the number of ticks for which this process still counts as short of CPU.
+	laggingTicks atomic.Int64
 	// spawning is held for reading while a goroutine is started, so that there are none after
 	// Close. It is taken after all other locks.
 	spawning sync.RWMutex

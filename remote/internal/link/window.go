@@ -13,6 +13,10 @@ import (
 //
 // Only the way there counts. Otherwise two systems that flood each other would each take the
 // other's queue for a long route, and add its own on top.
+//
+// A system that is short of CPU reads every mark late, however little is sent. The smallest window
+// would then let thousands of groups commit nothing, and their heartbeats would keep the CPU short.
+// So such a system echoes the marks as if they had been prompt.
 const (
 	// queueingMax is the delay that floods may cause, besides a quarter of a round trip.
 	queueingMax = 50 * time.Millisecond
@@ -103,6 +107,8 @@ type window struct {
 	// received is the other side's last mark. owesEcho: it has not been echoed.
 	received mark
 	owesEcho bool
+	// shortestTransit is that of the other side's marks, after the first one.
+	shortestTransit int64
 }
 
 func newWindow() *window {
@@ -163,10 +169,16 @@ func (w *window) finishFrame(f *coder, used laneBytes) {
 	f.encodePart(partMark, func() { f.mark(&m) })
 }
 
-func (w *window) onMark(m mark) {
+func (w *window) onMark(m mark, isShortOfCPU bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	m.arrivedAt = int64(time.Since(w.start))
+	if transit := m.arrivedAt - m.sentAt; w.received == (mark{}) || transit < w.shortestTransit {
+		w.shortestTransit = transit
+	}
+	if isShortOfCPU {
+		m.arrivedAt = m.sentAt + w.shortestTransit
+	}
 	w.received, w.owesEcho = m, true
 }
 

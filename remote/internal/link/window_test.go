@@ -1,6 +1,30 @@
 package link
 
-import "testing"
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestMarksThatWaitForTheCPUShrinkNoWindow(t *testing.T) {
+	for _, isShortOfCPU := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			sender, receiver := newWindow(), newWindow()
+			for round := range probeMarks + 5 {
+				sender.finishFrame(new(coder), laneBytes{lightLane: sender.bytes})
+				sent := mark{offsets: sender.sent, sentAt: int64(time.Since(sender.start))}
+				if round >= probeMarks {
+					time.Sleep(500 * time.Millisecond)
+				}
+				receiver.onMark(sent, isShortOfCPU)
+				sender.onEcho(receiver.received)
+			}
+			if hasGrown := sender.bytes > windowBytesFirst; hasGrown != isShortOfCPU {
+				t.Errorf("short of CPU: %t; got a window of %d bytes", isShortOfCPU, sender.bytes)
+			}
+		})
+	}
+}
 
 func TestEachLaneFillsTheWindowOnItsOwn(t *testing.T) {
 	for _, full := range []lane{lightLane, floodLane} {
