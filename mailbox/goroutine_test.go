@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"go.uber.org/goleak"
@@ -190,6 +191,10 @@ func TestStatsMayBeReadWhilePosting(t *testing.T) {
 	all.Wait()
 	if err := system.Root.PoisonFuture(pid).Wait(); err != nil {
 		t.Fatal(err)
+	}
+	// The mailbox is emptied after the watchers have learned of the stop.
+	for end := time.Now().Add(time.Minute); m.Stats().Peer.Waiting > 0 && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
 	}
 	if s := m.Stats().Peer; s.Waiting != 0 || s.Bytes != 0 {
 		t.Errorf("stats %+v, want none waiting", s)
