@@ -15,6 +15,7 @@ import (
 
 	"example.com/raftactor/internal/groupfile"
 	"example.com/raftactor/internal/locks"
+	"example.com/raftactor/internal/logging"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
@@ -115,14 +116,18 @@ func (h *Host) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) {
 	cleaned := sharedCleanedDirs.Of(system)
 	cleaned.mu.Lock()
 	defer cleaned.mu.Unlock()
-	if _, isOurs := h.Store.(*persist.Store); !isOurs || slices.Contains(cleaned.dirs, h.dir()) {
+	store, isOurs := h.Store.(*persist.Store)
+	if !isOurs || slices.Contains(cleaned.dirs, h.dir()) {
 		return
 	}
 	if cleaned.dirs = append(cleaned.dirs, h.dir()); !tombstone.MayExist(h.dir()) {
 		return
 	}
-	if _, err := h.Groups(); err != nil && logger != nil {
-		logger.Error("deleting the data of a deleted group failed", "error", err)
+	for _, m := range store.Members() {
+		if _, err := h.FinishErasing(m.Group); err != nil {
+			logging.New(logger, system).Error("the data of a deleted group may remain",
+				"name", m.Group, "error", err)
+		}
 	}
 }
 

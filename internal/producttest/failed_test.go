@@ -3,6 +3,8 @@ package producttest
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -175,6 +177,7 @@ func TestAGroupWhoseMachinesHangIsDeleted(t *testing.T) {
 func TestTheNextStartDeletesTheDataOfAHangingGroupThatIsNotOpened(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p, hanging := w.Process(), make(chan struct{})
+		must(t, reopenText(t, "damaged", p)[0].Close(patient(t)))
 		sick, err := raftactor.Open(p.System, "sick", p.Options, func(*int, int) (int, error) {
 			<-hanging
 			return 0, nil
@@ -185,12 +188,14 @@ func TestTheNextStartDeletesTheDataOfAHangingGroupThatIsNotOpened(t *testing.T) 
 		p.Kill()
 		close(hanging)
 		time.Sleep(time.Minute)
+		must(t, os.WriteFile(filepath.Join(p.Options.Dir, "deleted", "damaged"),
+			[]byte("group=12 incarnation=zz\n"), 0o600))
 		p.Restart()
 		must(t, openSum(t, p)[0].Close(patient(t)))
 		store, err := persist.Inspect(p.Options.Dir)
 		must(t, err)
-		if len(store.Members) != 1 {
-			t.Errorf("got the members %v, want only that of the open group", store.Members)
+		if len(store.Members) != 2 {
+			t.Errorf("got the members %v, want none of the deleted group", store.Members)
 		}
 	})
 }

@@ -52,7 +52,8 @@ func (g *Group) IsUnreadyEverywhere() bool {
 	if isOutside || g.Own.GroupId == 0 && !raftstatus.Has(g.Own, raft.Problem_STOPPED) {
 		return false
 	}
-	if raftstatus.Has(g.Leader, raft.Problem_REPLICATION_STALLED) { // the followers may not see it
+	// Followers see a backlog at the leader only now and then, but their commands wait as long.
+	if raftstatus.Has(g.Leader, raft.Problem_REPLICATION_STALLED) && lacksOnlyCommits(g.Own) {
 		return true
 	}
 	electing := 0
@@ -65,6 +66,14 @@ func (g *Group) IsUnreadyEverywhere() bool {
 		}
 	}
 	return electing <= len(raftstatus.Voters(g.Best))/2
+}
+
+// lacksOnlyCommits reports whether the end of a backlog would make a member ready.
+func lacksOnlyCommits(s *raft.Status) bool {
+	others := slices.DeleteFunc(slices.Clone(s.Problems), func(p *raft.Problem) bool {
+		return p.Kind == raft.Problem_REPLICATION_STALLED
+	})
+	return isReady(&raft.Status{Problems: others})
 }
 
 // lacksOnlyALeader reports whether an election would make a member ready.
