@@ -65,7 +65,7 @@ func (g *gate) InvokeUserMessage(message any) {
 	began := now()
 	if isNew {
 		// If the grain forwards the request, it has run, and no other gate may reject it.
-		removeOwnHeaders(request)
+		delete(request.Header, destinationHeader)
 		a.debts.add(request.Sender, began+caller.left)
 		a.hasServed.Store(true)
 	}

@@ -19,9 +19,9 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 
 	h.drain(h.shards[id])
 	h.shards[id].move.began -= defaultDrainTimeout / 4 // the time of brief activations
-	request := &actor.MessageEnvelope{}
+	sender := actor.NewPID("", string(timing{time.Minute, time.Second}.appendTo(nil)))
+	request := &actor.MessageEnvelope{Sender: sender}
 	request.SetHeader(destinationHeader, destination{held.id, "k", "g"}.String())
-	request.SetHeader(timingHeader, timing{time.Minute, time.Second}.String())
 	if grain, _ := h.find(request); grain != nil {
 		t.Error("a sealed shard has activated a grain")
 	}

@@ -104,7 +104,8 @@ func (r *request) send() error {
 		case !r.peer.hasAnswered.Load():
 			err = r.probe()
 		default:
-			r.sender = r.router.newSender()
+			at := now()
+			r.sender = r.router.newSender(timing{waited: at - r.began, left: r.deadline - at})
 			r.from.Send(r.peer.host, r.envelope())
 			return nil
 		}
@@ -118,8 +119,6 @@ func (r *request) envelope() *actor.MessageEnvelope {
 	header := map[string]string{}
 	maps.Copy(header, r.headers)
 	header[destinationHeader] = destination{r.peer.lease, r.kind, r.identity}.String()
-	at := now()
-	header[timingHeader] = timing{waited: at - r.began, left: r.deadline - at}.String()
 	return &actor.MessageEnvelope{Header: header, Message: r.message, Sender: r.sender.pid}
 }
 

@@ -58,7 +58,7 @@ func (r *router) onEvent(event any) {
 // probe sends a host a message without a destination, which it rejects. The caller closes the
 // sender.
 func (r *router) probe(host *actor.PID) *sender {
-	s := r.newSender()
+	s := r.newSender(timing{left: probeTimeout})
 	r.system.Root.RequestWithCustomSender(host, &cluster.ActivationRequest{}, s.pid)
 	return s
 }

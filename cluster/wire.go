@@ -18,8 +18,9 @@ const (
 	hostName          = "raftcluster-host"
 	routerPrefix      = "raftcluster-router-"
 	destinationHeader = "raftcluster-to"
-	// timingHeader has a [timing]. 065d517 sends none.
-	timingHeader = "raftcluster-timing"
+	// timingMark precedes a [timing] at the end of the sender's ID, which costs far less than another
+	// header. 065d517 sends none.
+	timingMark = "~"
 	// causeHeader is in the rejection by a grain that fails to start.
 	causeHeader = "raftcluster-cause"
 	// unaddressedHeader is in the rejection of a message without a destination.
@@ -32,17 +33,19 @@ var rejection = &cluster.ActivationResponse{Failed: true}
 // A timing is the time for which a caller has waited, and the rest of its timeout.
 type timing struct{ waited, left time.Duration }
 
-// String returns "WAITED LEFT", in milliseconds.
-func (p timing) String() string {
-	format := func(d time.Duration) string {
-		return strconv.FormatInt(min(d.Milliseconds(), math.MaxInt32), 10)
+// appendTo appends "~WAITED~LEFT", in milliseconds.
+func (p timing) appendTo(id []byte) []byte {
+	for _, d := range [...]time.Duration{p.waited, p.left} {
+		id = strconv.AppendInt(append(id, timingMark...), min(d.Milliseconds(), math.MaxInt32), 10)
 	}
-	return format(p.waited) + " " + format(p.left)
+	return id
 }
 
 // timingOf takes a caller that sends none to have waited for long, and to have the usual timeout.
 func timingOf(request *actor.MessageEnvelope, c *cluster.Cluster) timing {
-	waitedText, leftText, _ := strings.Cut(request.GetHeader(timingHeader), " ")
+	id := request.Sender.GetId()
+	_, text, _ := strings.Cut(id[strings.LastIndexByte(id, '/')+1:], timingMark)
+	waitedText, leftText, _ := strings.Cut(text, timingMark)
 	waited, waitedErr := strconv.ParseInt(waitedText, 10, 32)
 	left, leftErr := strconv.ParseInt(leftText, 10, 32)
 	if waitedErr != nil || leftErr != nil {
@@ -102,7 +105,7 @@ func isRequest(e *actor.MessageEnvelope) bool {
 // actor that may be over.
 func sendRejection(system *actor.ActorSystem, request *actor.MessageEnvelope, cause string) {
 	reply := &actor.MessageEnvelope{Header: maps.Clone(request.Header), Message: rejection}
-	removeOwnHeaders(reply)
+	delete(reply.Header, destinationHeader)
 	if cause != "" {
 		reply.SetHeader(causeHeader, cause)
 	}
@@ -110,11 +113,6 @@ func sendRejection(system *actor.ActorSystem, request *actor.MessageEnvelope, ca
 		reply.SetHeader(unaddressedHeader, "true")
 	}
 	system.Root.Send(request.Sender, reply)
-}
-
-func removeOwnHeaders(e *actor.MessageEnvelope) {
-	delete(e.Header, destinationHeader)
-	delete(e.Header, timingHeader)
 }
 
 // userMessagesOnly is the part of [actor.Process] that a host does not need. So no other system can
