@@ -1,0 +1,52 @@
+package raftactor
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"sync"
+
+	"example.com/raftactor/internal/value/codec"
+)
+
+// stateSettings refuse all losses, because no released program depends on a mere warning here.
+var stateSettings = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true}
+
+// checkedStates has the error of each type, or nil, by its reflect.Type.
+var checkedStates sync.Map
+
+// MarshalState encodes a state as the snapshot of a [Value] does: a protobuf message as protobuf,
+// and other types as JSON, extended by what plain JSON would lose. Equal states have equal bytes.
+// It fails for a type that [UnmarshalState] could not restore. Use the two for the snapshots of your
+// own machine.
+func MarshalState[S any](state *S) ([]byte, error) { return marshalState(state, reflect.TypeFor[S]()) }
+
+// UnmarshalState replaces a state by one that [MarshalState] has encoded. A field that the type
+// lacks is an error unless it is zero, so that an older program drops no data.
+func UnmarshalState[S any](data []byte, state *S) error {
+	*state = *new(S)
+	if _, err := stateSettings.Decode(bytes.NewReader(data), state, false); err != nil {
+		return fmt.Errorf("raftactor: %w", err)
+	}
+	return nil
+}
+
+func marshalState(state any, t reflect.Type) ([]byte, error) {
+	checked, ok := checkedStates.Load(t)
+	if !ok {
+		checked, _ = checkedStates.LoadOrStore(t, codec.Check(t, "state"))
+	}
+	if err, ok := checked.(error); ok {
+		return nil, fmt.Errorf("raftactor: %w", err)
+	}
+	image, err := stateSettings.Capture(state, codec.OriginOld, nil)
+	if err != nil {
+		return nil, fmt.Errorf("raftactor: %w", err)
+	}
+	defer image.Release()
+	var data bytes.Buffer
+	if _, err := image.WriteTo(&data); err != nil {
+		return nil, fmt.Errorf("raftactor: %w", err)
+	}
+	return data.Bytes(), nil
+}
