@@ -55,6 +55,7 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	backups := make([]copied, len(groups))
+	releaseMail := p.holdMail(groups)
 	failures := forEach(out, "backing up", groups, func(k int) (err error) {
 		if ctx.Err() == nil {
 			backups[k] = copied{name: groups[k].name, group: groups[k].Group}
@@ -62,6 +63,7 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 		}
 		return err
 	})
+	misfit := releaseMail()
 	switch {
 	case ctx.Err() != nil:
 		return errors.Join(context.Cause(ctx), os.RemoveAll(dir))
@@ -79,6 +81,9 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	if len(list.Unreached) > 0 {
 		return fmt.Errorf("the backup lacks the groups at %s: start the process, or take it out "+
 			"of --at; %s has the others", strings.Join(list.Unreached, ", "), dir)
+	}
+	if misfit != nil {
+		return fmt.Errorf("%w; %s has the backups", misfit, dir)
 	}
 	if err := rename(dir, name); err != nil {
 		return err
