@@ -39,6 +39,7 @@ func (p *Provider) closeWithSystem() {
 func (p *Provider) close() (err error) {
 	isOrderly := p.isOpen() && p.isMember() && p.running.Err() == nil
 	if isOrderly {
+		p.handOverCopies()
 		p.leave()
 	}
 	p.stop()
@@ -51,10 +52,10 @@ func (p *Provider) close() (err error) {
 		p.notes().write(stopNote, "")
 	}
 	p.host.setLease(nil)
-	if !poll(p.options.DrainTimeout, func() bool { return p.host.countGrains() == 0 }) {
-		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.host.countGrains())
+	if !poll(p.options.DrainTimeout, func() bool { return p.countGrains() == 0 }) {
+		err = fmt.Errorf("%d grains have not stopped within DrainTimeout", p.countGrains())
 	}
-	err = errors.Join(err, p.group().Close(context.Background()))
+	err = errors.Join(err, p.copiesFailure, p.group().Close(context.Background()))
 	// The end of remoting would lose the requests of callers that have not seen the new state.
 	poll(p.options.Lease, func() bool {
 		return now()-instant(p.host.lastRejection.Load()) > 4*backoffMax

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/copies"
 )
 
 // A group is the cluster's raft group.
@@ -14,10 +15,23 @@ type group = raftactor.Value[state, command, epoch]
 type command struct {
 	raftactor.Meta
 	Op        operation
-	Lease     epoch       `json:",omitzero"`
-	Applicant *applicant  `json:",omitzero"`
-	Suspicion epoch       `json:",omitzero"`
-	Released  []ownership `json:",omitzero"`
+	Lease     epoch          `json:",omitzero"`
+	Applicant *applicant     `json:",omitzero"`
+	Suspicion epoch          `json:",omitzero"`
+	Released  []ownership    `json:",omitzero"`
+	Change    *copies.Change `json:",omitzero"`
+}
+
+// catalogVersion is the raftactor.Options.Version of the programs that know opCatalog.
+const catalogVersion = 1
+
+// MinVersion implements [raftactor.VersionedCommand]. So older programs can be members until the
+// cluster has durable kinds.
+func (c command) MinVersion() uint32 {
+	if c.Op == opCatalog {
+		return catalogVersion
+	}
+	return 0
 }
 
 type operation string
@@ -33,6 +47,8 @@ const (
 	opSuspect operation = "suspect"
 	opExpire  operation = "expire"
 	opForget  operation = "forget"
+	// opCatalog is about durable grains, and names no lease.
+	opCatalog operation = "catalog"
 )
 
 // apply returns the epoch of the command, which names the lease after opJoin. Each operation can be
@@ -42,6 +58,9 @@ func apply(s *state, c command) (epoch, error) {
 	switch p := s.process(c.Lease); {
 	case c.Op == opJoin && c.Applicant != nil:
 		s.join(*c.Applicant)
+	case c.Op == opCatalog && c.Change != nil:
+		s.Catalog = s.Catalog.Apply(*c.Change)
+		return s.Epoch, nil
 	case p == nil:
 	case c.Op == opSuspect && p.Suspicion == 0:
 		p.Suspicion = s.Epoch

@@ -22,8 +22,10 @@ type estate struct {
 	world    *simtest.World
 	machines []*machine
 
-	// template has the Lease and the Limits of all machines.
+	// template has the options of all machines, except for those of Raft besides the Limits.
 	template Options
+	// account is the code of the durable kind, if the template has that.
+	account accountCode
 
 	mu sync.Mutex // guards the nodes of the machines, and the fields below
 	// watched is the shard that must not have two owners.
@@ -63,7 +65,8 @@ func simulateWith(t *testing.T, founders int, template Options, test func(*estat
 }
 
 func (e *estate) newMachine(p *simtest.Process) *machine {
-	m := &machine{Process: p, options: Options{Raft: p.Options, Lease: e.template.Lease}}
+	m := &machine{Process: p, options: e.template}
+	m.options.Raft = p.Options
 	m.options.Raft.Limits = e.template.Raft.Limits
 	return m
 }
@@ -137,7 +140,11 @@ func (e *estate) growTo(count int) {
 func (e *estate) start(machines ...*machine) {
 	for _, m := range machines {
 		m.Restart()
-		n := configureIn(e.T, m.System, m.options, cluster.WithKinds(newKind(nil)))
+		kinds := []*cluster.Kind{newKind(nil)}
+		if len(m.options.Durable) > 0 {
+			kinds = append(kinds, e.account.kind())
+		}
+		n := configureIn(e.T, m.System, m.options, cluster.WithKinds(kinds...))
 		n.startSimulated(e.T, true)
 		e.setNode(m, n)
 	}

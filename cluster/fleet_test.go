@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
 	"slices"
 	"strings"
 	"sync"
@@ -34,6 +35,9 @@ var showsLogs = flag.Bool("logs", false, "print the log records of all systems")
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "8")
 	origin = origin.Add(-100 * 365 * 24 * time.Hour) // fake time begins in 2000, and must be later
+	// The first use of signals, as by raftctl, must not be in fake time.
+	_, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	stop()
 	os.Exit(m.Run())
 }
 
@@ -44,6 +48,8 @@ type node struct {
 	stop     func()
 	// isUnreachable drops the messages to a simulated node, and isWalledIn those from it.
 	isUnreachable, isWalledIn atomic.Bool
+	// meddle, if it is set, gets the messages from a simulated node, and delivers them as it likes.
+	meddle atomic.Pointer[func(message any, deliver func(any))]
 	// isKilled: its store fails.
 	isKilled bool
 }

@@ -67,7 +67,7 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	case grain == nil:
 		h.lastRejection.Store(int64(now()))
 		sendRejection(system, request, cause)
-	case wantsPID(request):
+	case wantsPID(request.Message):
 		go func() {
 			if pid := grain.awaitPID(); pid != nil {
 				system.Root.Send(request.Sender, &cluster.ActivationResponse{Pid: pid})
@@ -83,8 +83,8 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	}
 }
 
-func wantsPID(request *actor.MessageEnvelope) bool {
-	_, ok := request.Message.(*cluster.ActivationRequest)
+func wantsPID(message any) bool {
+	_, ok := message.(*cluster.ActivationRequest)
 	return ok
 }
 
@@ -102,7 +102,7 @@ func (h *host) find(request *actor.MessageEnvelope) (grain *activation, cause st
 	switch {
 	case s.move.hasBegun() && !s.move.admits(timingOf(request, h.cluster), grain != nil):
 		return nil, ""
-	case grain == nil && wantsPID(request):
+	case grain == nil && wantsPID(request.Message):
 		return h.activate(s, to, forPID)
 	case grain == nil:
 		return h.activate(s, to, forRequest)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
 	"example.com/raftactor"
@@ -19,6 +18,9 @@ func (p *Provider) openMember(join string) error {
 		return err
 	}
 	status, err := g.Status(context.Background())
+	if err == nil && p.holder == nil {
+		p.copies, err = p.newCopies(status.Address)
+	}
 	if err != nil {
 		return errors.Join(err, g.Close(context.Background()))
 	}
@@ -28,7 +30,7 @@ func (p *Provider) openMember(join string) error {
 			mayJoin: p.mayJoin, isCutOff: p.reach.isCutOff,
 			applicant: applicant{
 				System: system.ID, Address: system.Address(),
-				Kinds:    slices.Sorted(slices.Values(p.cluster.GetClusterKinds())),
+				Kinds:    p.leasedKinds(),
 				Duration: p.options.Lease, MinToken: p.options.MinToken,
 			},
 		}

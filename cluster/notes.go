@@ -25,6 +25,8 @@ const (
 	stopNote note = "stopped"
 	// founderNote has the address of a founder, which the group may have removed.
 	founderNote note = "founder"
+	// dataNote says that the partitions of the durable grains have been founded.
+	dataNote note = "durable"
 )
 
 func (p *Provider) notes() notes {

@@ -39,18 +39,37 @@ type Options struct {
 	// MinToken is below all tokens that this process gives. Set it to the highest stored token if
 	// the group was recovered, restored or founded again, and its clock is behind the old group's.
 	MinToken Token
+
+	// Durable are the kinds whose grains keep their state in the cluster: see [Keep]. List them in
+	// all founders, and in each other member that is to store and run them. Such a member needs
+	// Raft.Dir, with a disk that outlasts the process. Clients need not list them.
+	Durable []string
+	// Partitions is the number of raft groups among which the durable grains are divided. It is the
+	// same in all members, and never changes. Default 16, which serves up to 16 processes well.
+	Partitions int
+	// Zone names what can fail together, such as a rack. The three copies of a partition are in as
+	// many zones as possible.
+	Zone string
+	// ReplaceAfter is the time for which a process may be away before its copies are rebuilt in
+	// other processes. Default 5 minutes.
+	ReplaceAfter time.Duration
 }
 
 const (
-	defaultLease           = 3 * time.Second
-	defaultDrainTimeout    = 10 * time.Second
-	defaultElectionTimeout = 500 * time.Millisecond // of raft.Limits
+	defaultLease                     = 3 * time.Second
+	defaultDrainTimeout              = 10 * time.Second
+	defaultElectionTimeout           = 500 * time.Millisecond // of raft.Limits
+	defaultReplaceAfter              = 5 * time.Minute
+	defaultPartitions, partitionsMax = 16, 1024
 )
 
 func (o Options) withDefaults() Options {
 	o.Lease = cmp.Or(o.Lease, defaultLease)
 	o.DrainTimeout = cmp.Or(o.DrainTimeout, defaultDrainTimeout)
-	o.Raft.Version, o.Raft.Skip, o.Raft.Codec = 0, "", nil
+	o.Partitions = cmp.Or(o.Partitions, defaultPartitions)
+	o.ReplaceAfter = cmp.Or(o.ReplaceAfter, defaultReplaceAfter)
+	o.Durable = slices.Compact(slices.Sorted(slices.Values(o.Durable)))
+	o.Raft.Version, o.Raft.Skip, o.Raft.Codec = catalogVersion, "", nil
 	return o
 }
 
@@ -77,7 +96,17 @@ func (o Options) validate() error {
 	for i, grain := range o.Singletons {
 		if grain.GetKind() == "" {
 			faults = append(faults, fmt.Errorf("singleton %d has no kind", i))
+		} else if slices.Contains(o.Durable, grain.Kind) {
+			faults = append(faults, fmt.Errorf("singleton %d has the durable kind %q: wake such a "+
+				"grain with Remind instead", i, grain.Kind))
 		}
+	}
+	if o.Partitions < 1 || o.Partitions > partitionsMax {
+		faults = append(faults, fmt.Errorf("the number of Partitions is %d, want 1 to %d",
+			o.Partitions, partitionsMax))
+	}
+	if o.ReplaceAfter < 0 {
+		faults = append(faults, fmt.Errorf("ReplaceAfter is %v, want a positive time", o.ReplaceAfter))
 	}
 	return errors.Join(faults...)
 }

@@ -28,6 +28,9 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 		problems = append(problems, o.problem)
 	}
 	problems = append(problems, p.reach.problems()...)
+	if p.copies != nil {
+		problems = append(problems, p.copies.Problems(ctx)...)
+	}
 	status, err := p.group().Status(ctx)
 	if err != nil {
 		return append(problems, err.Error())

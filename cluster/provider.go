@@ -16,6 +16,8 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/copies"
+	"example.com/raftactor/cluster/internal/durable"
 )
 
 // openWait is the time for which StartMember waits for an error of the options.
@@ -35,14 +37,19 @@ type Provider struct {
 	logger     *slog.Logger
 	router     *router
 	host       *host
+	durable    *durable.Service
 	reach      *reach
 	meter      *meter
 	protoMeter *protoMeter
 	misuse     error
 
-	// opened is closed when there is a group, and holder is final. A client has no holder.
+	// opened is closed when there is a group, and holder and copies are final. A client has
+	// neither, and a member has copies only with durable kinds.
 	opened chan struct{}
 	holder *holder
+	copies *copies.Process
+	// copiesFailure is the error from closing the copies. It is final when the loops have ended.
+	copiesFailure error
 	// current is the group. A member that begins again without its data replaces it.
 	current atomic.Pointer[group]
 	// openFailure is the error of the last attempt to open the group, or nil.
@@ -99,6 +106,7 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.router, p.meter, p.protoMeter = newRouter(c.ActorSystem, p.running.Done()), newMeter(p),
 		newProtoMeter(c)
 	p.host = newHost(p)
+	p.durable = durable.NewService(c, p.options.Durable, p.options.Partitions, p.logger)
 	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections, isLed: p.isLed}
 	return newClusterContext(p, actor.NewFuture)
 }
@@ -111,6 +119,9 @@ func (p *Provider) start(c *cluster.Cluster, isMember bool) error {
 	err := p.misuse
 	if p.running.Err() != nil {
 		err = errClosed
+	}
+	if err == nil && isMember {
+		err = p.checkDurable()
 	}
 	if err == nil {
 		failed := make(chan error, 1)
@@ -142,6 +153,9 @@ func (p *Provider) run(isMember bool, failed chan<- error) {
 	go publishTopology(p.running, p.cluster, p.router) // an event handler may call Close
 	p.loops.Go(func() { p.reach.run(p.running) })
 	defer p.meter.observe()()
+	if p.copies != nil {
+		p.loops.Go(func() { p.copiesFailure = p.copies.Run(p.running) })
+	}
 	if isMember {
 		p.runMember()
 		return
@@ -194,6 +208,8 @@ func (p *Provider) follow(ctx context.Context, g *group) {
 			if err == nil {
 				s := change.State.copyAfter(p.router.current().state)
 				p.host.setState(s)
+				partitions := s.copiesView()
+				p.durable.SetRoutes(partitions.Kinds(), partitions.Routes()) // before a request wakes
 				p.router.update(s)
 			}
 		}

@@ -11,10 +11,10 @@ import (
 )
 
 // Ready waits until this process knows the cluster and, if it is a member, has a lease and is
-// reached by remoting. Requests wait for that by themselves. If ctx ends first, the error names the
-// problems.
+// reached by remoting. With durable kinds, it also waits until each partition has a leader. Requests
+// wait for that by themselves. If ctx ends first, the error names the problems.
 func (p *Provider) Ready(ctx context.Context) error {
-	for !p.isReady() {
+	for !p.isReady() || !p.router.current().copies.IsServing(len(p.options.Durable) > 0) {
 		if p.running.Err() != nil || !wait(ctx, pollPause, nil) {
 			ask, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			defer cancel()

@@ -21,6 +21,14 @@ var (
 // startSimulated starts a member or a client in fake time.
 func (n *node) startSimulated(t *testing.T, isMember bool) {
 	t.Helper()
+	n.attachSimulated(t)
+	if err := n.provider.start(n.Cluster, isMember); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// attachSimulated does what StartMember does before it starts the provider.
+func (n *node) attachSimulated(t *testing.T) {
 	func() { // only StartMember registers the kinds; its next step panics at this port
 		defer func() { _ = recover() }()
 		n.Config.RemoteConfig.Port = -1
@@ -35,9 +43,6 @@ func (n *node) startSimulated(t *testing.T, isMember bool) {
 	n.provider.reach.accepts = func(address string) bool { return n.reaches(address) != nil }
 	simulated.Store(registry.Address, n)
 	t.Cleanup(func() { simulated.Delete(registry.Address) })
-	if err := n.provider.start(n.Cluster, isMember); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // reaches returns nil if no message arrives at an address.
@@ -55,6 +60,14 @@ type simulatedRemoting struct {
 }
 
 func (r simulatedRemoting) SendUserMessage(pid *actor.PID, message any) {
+	if meddle := r.from.meddle.Load(); meddle != nil {
+		(*meddle)(message, func(message any) { r.deliver(pid, message) })
+	} else {
+		r.deliver(pid, message)
+	}
+}
+
+func (r simulatedRemoting) deliver(pid *actor.PID, message any) {
 	n := r.from.reaches(pid.Address)
 	if n == nil {
 		return

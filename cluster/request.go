@@ -9,15 +9,20 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/durable"
 )
 
-// Each error of a request matches ErrNotDelivered or ErrUnknown. After its timeout, it also matches
-// [actor.ErrTimeout].
+// Each error of a request matches ErrNotDelivered or ErrUnknown, or for a durable grain ErrDiscarded.
+// After its timeout, it also matches [actor.ErrTimeout].
 var (
 	// ErrNotDelivered means that no grain has seen the request.
 	ErrNotDelivered = errors.New("not delivered")
-	// ErrUnknown means that the request may have run, or may still run. It was not repeated.
+	// ErrUnknown means that the request may have run, or may still run, at most once.
 	ErrUnknown = errors.New("the request may have run")
+	// ErrDiscarded means that a durable grain has failed at the request, for example by a panic. Its
+	// state, messages and reminders are as before.
+	ErrDiscarded = durable.ErrDiscarded
 	// ErrUnknownKind is a cause of ErrNotDelivered.
 	ErrUnknownKind = errors.New("no member has this kind")
 )
@@ -62,6 +67,8 @@ type request struct {
 	view   *view
 	peer   *peer
 	sender *sender
+	// call replaces the attempts for a durable grain.
+	call *durable.Call
 }
 
 func (p *Provider) newRequest(
@@ -96,6 +103,9 @@ func (r *request) send() error {
 		}
 		var err error
 		r.view = r.router.current()
+		if r.provider.durable.HasKind(r.kind) {
+			return r.beginDurable()
+		}
 		switch r.peer, err = r.view.owner(r.kind, r.identity); {
 		case errors.Is(err, ErrUnknownKind) && !r.view.hasHad[r.kind]:
 			err = r.awaitKind(err)
@@ -134,7 +144,7 @@ func (r *request) awaitKind(cause error) error {
 
 // await returns the reply after send. It sends the message again after each rejection.
 func (r *request) await() (any, error) {
-	for {
+	for r.call == nil {
 		received, err := r.receive()
 		header, reply, _ := actor.UnwrapEnvelope(received)
 		if _, isDead := reply.(*actor.DeadLetterResponse); isDead {
@@ -159,6 +169,7 @@ func (r *request) await() (any, error) {
 			return nil, err
 		}
 	}
+	return r.awaitDurable()
 }
 
 func (r *request) onRejection(header actor.ReadonlyMessageHeader) {

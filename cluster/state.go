@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"slices"
 	"time"
+
+	"example.com/raftactor/cluster/internal/copies"
 )
 
 // A state is what the group knows: processes and shards, but no grains.
@@ -13,6 +15,8 @@ type state struct {
 	Processes []process
 	// Shards has shardCount elements for each kind of the processes.
 	Shards map[string][]shard
+	// Catalog is nil without durable kinds.
+	Catalog *copies.Catalog `json:",omitzero"`
 }
 
 // A process is an actor system that has joined the cluster.
@@ -82,7 +86,10 @@ func (s *state) process(lease epoch) *process {
 // copyAfter returns a copy that no command changes. It shares the shards of each kind that is the
 // same in an earlier copy.
 func (s *state) copyAfter(earlier *state) *state {
-	c := &state{Epoch: s.Epoch, Processes: slices.Clone(s.Processes), Shards: map[string][]shard{}}
+	c := &state{
+		Epoch: s.Epoch, Processes: slices.Clone(s.Processes), Shards: map[string][]shard{},
+		Catalog: s.Catalog,
+	}
 	for kind, shards := range s.Shards {
 		if c.Shards[kind] = earlier.Shards[kind]; !slices.Equal(shards, earlier.Shards[kind]) {
 			c.Shards[kind] = slices.Clone(shards)

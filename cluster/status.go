@@ -11,6 +11,8 @@ import (
 type Status struct {
 	Processes []ProcessStatus
 	Kinds     []KindStatus
+	// Partitions are those of the durable grains, by their numbers.
+	Partitions []PartitionStatus
 	// Grains is the number of activations in this process.
 	Grains int
 	// Problems name what keeps grains from working, with those of the raft group.
@@ -63,7 +65,7 @@ func (p *Provider) Status(ctx context.Context) Status {
 func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	v := p.router.current()
 	held := p.host.newestLease()
-	s := Status{Grains: p.host.countGrains()}
+	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.copies)}
 	owned := map[epoch]int{}
 	for _, name := range slices.Sorted(maps.Keys(v.Shards)) {
 		kind := KindStatus{Name: name, Shards: shardCount}
@@ -90,9 +92,12 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		}
 		s.Processes = append(s.Processes, status)
 	}
-	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems())
+	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems(),
+		v.copies.Problems())
 	return s
 }
+
+func (p *Provider) countGrains() int { return p.host.countGrains() + p.durable.CountGrains() }
 
 func (p process) leaseState() LeaseState {
 	switch {

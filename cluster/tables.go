@@ -38,12 +38,13 @@ func (p *Provider) Tables(ctx context.Context) []admin.Table {
 			IsProblem: k.Unowned > 0,
 		})
 	}
+	tables := append([]admin.Table{processes, shards}, partitionTables(status.Partitions)...)
 	if len(status.Problems) == 0 {
-		return []admin.Table{processes, shards}
+		return tables
 	}
 	problems := admin.Table{Title: "Problems of the cluster", Columns: []string{"Problem"}}
 	for _, problem := range status.Problems {
 		problems.Rows = append(problems.Rows, admin.Row{Cells: []string{problem}, IsProblem: true})
 	}
-	return []admin.Table{problems, processes, shards}
+	return append([]admin.Table{problems}, tables...)
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/copies"
 )
 
 // linger is the time for which a process that has left still gets and sends messages.
@@ -27,6 +29,7 @@ type view struct {
 	grownAt instant
 	// replaced is closed when there is a newer view.
 	replaced chan struct{}
+	copies   copies.View
 }
 
 // A peer is the receiver of the requests for the shards of a lease.
@@ -47,6 +50,8 @@ func (v *view) next(s *state) *view {
 		state: s, peers: map[epoch]*peer{}, hasHad: map[string]bool{}, grownAt: v.grownAt,
 		replaced: make(chan struct{}),
 	}
+	next.copies = s.copiesView()
+	next.copies.Replaced = next.replaced
 	maps.Copy(next.hasHad, v.hasHad)
 	for kind := range s.Shards {
 		next.hasHad[kind] = true
@@ -86,7 +91,7 @@ func (v *view) owner(kind, identity string) (*peer, error) {
 		return nil, errNoState
 	case shards == nil:
 		return nil, fmt.Errorf("%w: add it to cluster.WithKinds, or use one of %q", ErrUnknownKind,
-			slices.Sorted(maps.Keys(v.Shards)))
+			append(slices.Sorted(maps.Keys(v.Shards)), v.copies.Kinds()...))
 	}
 	switch owner := v.process(shards[shardOf(identity)].Owner); {
 	case owner == nil:

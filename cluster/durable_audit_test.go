@@ -1,0 +1,296 @@
+package raftcluster
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/raftctl"
+	"example.com/raftactor/internal/sampletest"
+)
+
+const auditedAccounts = 8
+
+// An audit makes transfers, and then looks for each of them in the notes of the accounts. A
+// transfer notes "paid ID" and later "reminded ID" at its sender, and "got ID" at its receiver.
+type audit struct {
+	*estate
+	random *rand.Rand
+	// tamper, unless it is nil, changes the requests between processes.
+	tamper func(*wire.Request)
+
+	mu sync.Mutex
+	// outcomes has the error of each transfer, by its ID. Guarded by mu, as is violations.
+	outcomes   map[string]error
+	violations []string
+}
+
+func TestTransfersAndRemindersHaveTheirEffectOnceUnderFaults(t *testing.T) {
+	for round := range sampletest.Rounds(t, 10) {
+		s := cmp.Or(*seed, uint64(round+1))
+		t.Run(fmt.Sprint("seed=", s), func(t *testing.T) {
+			if violations := runAudit(t, s, 10, nil); len(violations) > 0 {
+				t.Errorf("%s\nrepeat: go -C cluster test -run EffectOnceUnderFaults -seed %d",
+					strings.Join(violations, "\n"), s)
+			}
+		})
+	}
+}
+
+// Requests that look new in each attempt switch the detection of repetitions off.
+func TestTheAuditFindsRepetitions(t *testing.T) {
+	var last atomic.Uint64
+	last.Store(1 << 62)
+	for want, tamper := range map[string]func(*wire.Request){
+		"paid": func(r *wire.Request) {
+			if call := r.GetCall(); call != nil {
+				call.Id += fmt.Sprint("/", r.Attempt)
+			}
+		},
+		"got": func(r *wire.Request) {
+			for k := range r.GetMail().GetNumbers() {
+				r.GetMail().Numbers[k] = last.Add(1)
+			}
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			got := strings.Join(runAudit(t, 1, 1, tamper), "\n")
+			if !strings.Contains(got, want+" 2 times") {
+				t.Errorf("got the violations %q, want a repetition of %q", got, want)
+			}
+		})
+	}
+}
+
+func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request)) (violations []string) {
+	o := durableOptions
+	o.ReplaceAfter = 20 * time.Second
+	simulateWith(t, 3, o, func(e *estate) {
+		a := &audit{
+			estate: e, random: rand.New(rand.NewPCG(seed, 0)), tamper: tamper,
+			outcomes: map[string]error{},
+		}
+		backup := filepath.Join(e.TempDir(), "backup")
+		stop := a.startCallers()
+		for range faults {
+			a.disturb()
+		}
+		a.awaitCalm()
+		a.ctl("backup", "--all", backup, "--insecure", "--at", a.addresses())
+		stop()
+		a.check(true)
+		if tamper == nil {
+			a.restore(backup)
+			a.check(false)
+		}
+		violations = a.violations
+	})
+	return violations
+}
+
+// unreliable loses and delays some requests and replies, as remoting does when connections break.
+func (a *audit) unreliable(message any, deliver func(any)) {
+	switch m := actor.UnwrapEnvelopeMessage(message).(type) {
+	case *wire.Request:
+		if a.tamper != nil {
+			m = proto.CloneOf(m)
+			a.tamper(m)
+			message = &actor.MessageEnvelope{Message: m, Sender: actor.UnwrapEnvelopeSender(message)}
+		}
+	case *wire.Reply:
+	default:
+		deliver(message)
+		return
+	}
+	switch fate := rand.N(20); fate {
+	case 0:
+	case 1:
+		time.AfterFunc(rand.N(4*time.Second), func() { deliver(message) })
+	default:
+		deliver(message)
+	}
+}
+
+func (a *audit) startCallers() (stop func()) {
+	client := a.client()
+	client.meddle.Store(new(a.unreliable))
+	a.meddle(a.unreliable)
+	ctx, cancel := context.WithCancel(a.Context())
+	var callers sync.WaitGroup
+	for k := range auditedAccounts {
+		callers.Go(func() {
+			last := ""
+			for n := 0; wait(ctx, rand.N(600*time.Millisecond), nil); n++ {
+				to := rand.N(auditedAccounts)
+				id := fmt.Sprintf("%d>%d#%d", k, to, n)
+				script := fmt.Sprintf("add -1; note paid %s; tell %d add 1, note got %[1]s; "+
+					"after %[3]v %[1]s note reminded %[1]s", id, to, rand.N(5*time.Second))
+				timeout := cluster.WithTimeout(100*time.Millisecond + rand.N(10*time.Second))
+				if read, err := client.call(fmt.Sprint(k), "", timeout); err == nil && last != "" &&
+					!slices.Contains(read.Notes, "paid "+last) {
+					a.report("a read lacks the earlier transfer %s", last)
+				}
+				_, err := client.call(fmt.Sprint(k), script, timeout)
+				if err == nil {
+					last = id
+				}
+				a.mu.Lock()
+				a.outcomes[id] = err
+				a.mu.Unlock()
+			}
+		})
+	}
+	stop = func() {
+		cancel()
+		callers.Wait()
+		client.stop()
+	}
+	a.Cleanup(stop)
+	return stop
+}
+
+func (a *audit) report(format string, args ...any) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.violations = append(a.violations, fmt.Sprintf(format, args...))
+}
+
+// disturb causes one fault, and ends it after a while. The next may come before all is well again,
+// unless that would lose the majority of a partition for good.
+func (a *audit) disturb() {
+	var running []*machine
+	for _, m := range a.machines {
+		if m.node != nil {
+			running = append(running, m)
+		}
+	}
+	m, other := running[a.random.IntN(len(running))], running[a.random.IntN(len(running))]
+	pause := func() { time.Sleep(time.Duration(a.random.ExpFloat64() * float64(4*time.Second))) }
+	faults := []struct {
+		name  string
+		cause func()
+	}{
+		{"kill", func() { a.crash(m); pause(); a.start(m) }},
+		{"kill all", func() { a.crash(running...); pause(); a.start(running...) }},
+		{"restart", func() { a.stop(m); pause(); a.start(m) }},
+		{"long absence", func() { a.crash(m); time.Sleep(30 * time.Second); a.start(m) }},
+		{"pause", func() { a.freeze(m, true); pause(); a.freeze(m, false) }},
+		{"partition", func() { m.Cut(other.Process); pause(); m.Heal() }},
+		{"wrong clock", func() { m.SetClockError(time.Hour); pause(); m.SetClockError(0) }},
+		{"lost directory", func() { a.awaitCalm(); a.crash(m); a.wipe(m); a.start(m); a.awaitCalm() }},
+		{"join", func() { a.grow(a.machines[:3]...) }},
+		{"leave", func() {
+			if slices.Index(a.machines, m) >= 3 {
+				a.awaitCalm()
+				a.stop(m)
+			}
+		}},
+	}
+	fault := faults[a.random.IntN(len(faults))]
+	a.Log(time.Now().Format(time.TimeOnly), fault.name, m.Address, other.Address)
+	fault.cause()
+	a.meddle(a.unreliable)
+	pause()
+}
+
+func (a *audit) freeze(m *machine, isFrozen bool) {
+	m.node.isUnreachable.Store(isFrozen)
+	m.node.isWalledIn.Store(isFrozen)
+	if isFrozen {
+		m.Silence()
+	} else {
+		m.Heal()
+	}
+}
+
+// awaitCalm waits until all partitions have their copies.
+func (a *audit) awaitCalm() {
+	time.Sleep(10 * time.Second)
+	a.awaitHealth()
+	eventually(a.T, func() error {
+		for k, p := range a.partitions() {
+			if !slices.Equal(p.Copies, p.Wanted) {
+				return fmt.Errorf("partition %d: %+v", k, p)
+			}
+		}
+		return nil
+	})
+}
+
+func (a *audit) addresses() string {
+	var addresses []string
+	for _, m := range a.machines {
+		if m.node != nil {
+			addresses = append(addresses, m.Address)
+		}
+	}
+	return strings.Join(addresses, ",")
+}
+
+func (a *audit) ctl(args ...string) {
+	var out bytes.Buffer
+	if code := raftctl.Run(a.world.System, args, &out, &out); code != 0 {
+		a.Fatalf("%v: got the exit code %d: %s", args, code, &out)
+	}
+}
+
+// restore replaces the cluster by its founders, the first of which has a backup.
+func (a *audit) restore(backup string) {
+	for _, m := range a.machines {
+		if m.node != nil {
+			a.crash(m)
+		}
+	}
+	a.wipe(a.machines...)
+	a.ctl("restore", "--all", backup, a.machines[0].options.Raft.Dir)
+	a.start(a.machines[:3]...)
+	a.awaitCalm()
+}
+
+// check compares the accounts with each other. With isComplete, it also compares them with the
+// outcomes of the calls.
+func (a *audit) check(isComplete bool) {
+	for _, n := range a.running() {
+		n.meddle.Store(nil)
+	}
+	time.Sleep(time.Minute) // for late calls, messages and reminders
+	notes, total := map[string]int{}, 0
+	for k := range auditedAccounts {
+		account := a.call(fmt.Sprint(k), "")
+		total += account.Balance
+		for _, note := range account.Notes {
+			notes[note]++
+		}
+	}
+	paid := 0
+	for id, err := range a.outcomes {
+		count := notes["paid "+id]
+		switch paid += count; {
+		case count > 1, count == 0 && err == nil && isComplete,
+			count == 1 && err != nil && !errors.Is(err, ErrUnknown):
+			a.report("%s: paid %d times, with the error %v", id, count, err)
+		case notes["got "+id] != count:
+			a.report("%s: got %d times, want %d", id, notes["got "+id], count)
+		case notes["reminded "+id] != count:
+			a.report("%s: reminded %d times, want %d", id, notes["reminded "+id], count)
+		}
+	}
+	if a.Log(paid, "of", len(a.outcomes), "transfers have had their effect"); total != 0 || paid == 0 {
+		a.report("the total is %d after %d transfers", total, paid)
+	}
+}

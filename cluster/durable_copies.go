@@ -1,0 +1,91 @@
+package raftcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"example.com/raftactor/cluster/internal/copies"
+)
+
+// checkDurable returns an error if the options of a member do not fit its durable kinds.
+func (p *Provider) checkDurable() error {
+	o, kinds := p.options, p.cluster.GetClusterKinds()
+	if len(o.Durable) > 0 && o.Raft.Dir == "" && o.Raft.Store == nil {
+		return errors.New("durable kinds need Raft.Dir in each member")
+	}
+	for _, kind := range o.Durable {
+		if !slices.Contains(kinds, kind) {
+			return fmt.Errorf("the durable kind %q is missing: add it to cluster.WithKinds", kind)
+		}
+	}
+	return nil
+}
+
+// leasedKinds returns the kinds of this process that have shards, in order.
+func (p *Provider) leasedKinds() []string {
+	kinds := slices.Sorted(slices.Values(p.cluster.GetClusterKinds()))
+	return slices.DeleteFunc(kinds, func(k string) bool { return slices.Contains(p.options.Durable, k) })
+}
+
+// newCopies returns the holder of the partitions in this process, whose members have an address. It
+// returns nil for a process without any.
+func (p *Provider) newCopies(address string) (*copies.Process, error) {
+	o := p.options
+	if len(o.Durable) == 0 || o.Raft.Learner {
+		return nil, nil
+	}
+	members := o.member()
+	members.Version, members.Limits.CommandBytesMax = 0, 0
+	if id := o.founderID(); id != 0 {
+		members.ID = id
+	}
+	return copies.New(copies.Config{
+		Cluster: catalogOf{p}, Name: p.cluster.Config.Name, System: p.cluster.ActorSystem,
+		Service: p.durable, Logger: p.logger, Options: members,
+		Founders:     slices.Sorted(maps.Values(o.founders())),
+		ReplaceAfter: o.ReplaceAfter, Patience: o.DrainTimeout,
+		Site: copies.Site{
+			Address: address, System: p.cluster.ActorSystem.ID, Zone: o.Zone, Kinds: o.Durable,
+			Partitions: o.Partitions, HasSeenData: p.notes().read(dataNote) != "",
+		},
+	})
+}
+
+// handOverCopies moves the copies of a process that need not return. Founders keep theirs, so that
+// a cluster can always start again from them after it has shrunk.
+func (p *Provider) handOverCopies() {
+	if p.copies == nil || p.options.founderID() != 0 {
+		return
+	}
+	if remaining := p.copies.Leave(p.running); remaining > 0 {
+		p.logger.Warn("this process stops with copies of durable grains: keep its directory",
+			"partitions", remaining)
+	}
+}
+
+// copiesView returns the catalog with the processes that run.
+func (s *state) copiesView() copies.View {
+	v := copies.View{Running: map[string]bool{}}
+	if s.Catalog != nil {
+		v.Catalog = *s.Catalog
+	}
+	for _, p := range s.Processes {
+		v.Running[p.Applicant.System] = !p.HasEnded && p.Suspicion == 0
+	}
+	return v
+}
+
+// catalogOf implements [copies.Cluster].
+type catalogOf struct{ *Provider }
+
+func (c catalogOf) View() copies.View { return c.router.current().copies }
+
+func (c catalogOf) Propose(ctx context.Context, change copies.Change) error {
+	_, err := c.group().Propose(ctx, command{Op: opCatalog, Change: &change})
+	return err
+}
+
+func (c catalogOf) RecordData() { c.notes().write(dataNote, "true") }

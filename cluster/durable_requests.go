@@ -1,0 +1,55 @@
+package raftcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/raftactor/cluster/internal/durable"
+)
+
+// errNoPID is the result of Cluster.Get for a durable grain.
+var errNoPID = errors.New("a durable grain has no PID to offer: use Cluster.Request")
+
+// beginDurable sends the request to a durable grain, in place of an owner.
+func (r *request) beginDurable() (err error) {
+	if wantsPID(r.message) {
+		return r.fail(ErrNotDelivered, errNoPID)
+	}
+	r.timeout.Stop()
+	r.call, err = r.provider.durable.Begin(r.from, r.kind, r.identity, r.message, r.deadline-now())
+	if err != nil {
+		return r.fail(ErrNotDelivered, err)
+	}
+	return nil
+}
+
+func (r *request) awaitDurable() (any, error) {
+	response, err := r.call.Await(r.provider.running)
+	switch {
+	case err == nil:
+		return response, nil
+	case errors.Is(err, ErrDiscarded):
+		return nil, fmt.Errorf("raftcluster: grain %q of kind %q: %w", r.identity, r.kind, err)
+	case errors.Is(err, context.Canceled):
+		err = fmt.Errorf("%w: %w", errClosed, err)
+	}
+	if errors.Is(err, durable.ErrInDoubt) {
+		return nil, r.fail(ErrUnknown, err)
+	}
+	return nil, r.fail(ErrNotDelivered, err)
+}
+
+// DropMessage removes a message or a reminder that fails in its durable grain. id is that of a
+// [FailedMessage]. The error matches [ErrDiscarded] if the message is gone already, or its grain
+// works on it at this moment.
+func (p *Provider) DropMessage(ctx context.Context, id string) error {
+	err := errUnconfigured
+	if p.cluster != nil {
+		err = p.durable.Drop(ctx, id)
+	}
+	if err != nil {
+		return fmt.Errorf("raftcluster: dropping the message %q: %w", id, err)
+	}
+	return nil
+}

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"io"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/remote"
+
+	"example.com/raftactor"
+	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/example/durable/bank"
+)
+
+// serve runs a member until the standard input ends.
+func serve() error {
+	options, err := raftactor.OptionsFromEnv()
+	if err != nil {
+		return err
+	}
+	c, _, err := newCluster(options)
+	if err != nil {
+		return err
+	}
+	c.StartMember()
+	defer c.Shutdown(true)
+	_, err = io.Copy(io.Discard, os.Stdin)
+	return err
+}
+
+func newCluster(options raftactor.Options) (*cluster.Cluster, *raftcluster.Provider, error) {
+	provider, err := raftcluster.New(raftcluster.Options{
+		Raft: options, Durable: []string{"Account"},
+		ReplaceAfter: 2 * time.Second, // the default gives a process five minutes to return
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	accounts := bank.NewAccountKind(func() bank.Account { return &account{} }, time.Minute)
+	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0),
+		cluster.WithKinds(accounts), cluster.WithRequestTimeout(30*time.Second), provider.Configure)
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler) // logs would hide the output
+	}))
+	return cluster.New(system, config), provider, nil
+}

@@ -1,0 +1,15 @@
+// Package copies decides which processes have the partitions of durable grains, and moves them.
+//
+// The cluster's raft group has a [Catalog]. Each process that can hold copies enters itself there
+// as a [Site], and the leader of each partition enters its voters. One site compares these with
+// the wanted holders, and changes the holders of a few partitions (plan.go). The rest follows
+// without a coordinator (keeper.go):
+//
+//  1. A holder without a member joins the partition, and becomes a voter when it has caught up.
+//  2. The partition's leader removes a member that is no holder, if three good voters remain.
+//  3. The removed member deletes its data.
+//
+// No data depends on the catalog. The cluster's group may be founded again, empty: the sites and
+// the leaders then enter themselves again, and the voters become the holders. Only the founding of
+// the partitions must not be repeated, so it needs all founders, and no site that has seen data.
+package copies

@@ -1,0 +1,245 @@
+package copies
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+// leaderlessTime is the time after which a member that knows no leader looks for the cause.
+const leaderlessTime = 5 * time.Second
+
+// A keeper has the member of one partition in this process, for as long as that is needed.
+type keeper struct {
+	*Process
+	partition int
+	group     string
+	// member is nil without a copy. failure is the error of the last step, or nil.
+	member     atomic.Pointer[raftactor.Member]
+	failure    atomic.Pointer[error]
+	isCaughtUp atomic.Bool
+
+	// run owns the other fields. mayHaveData: the directory has to be searched for the partition.
+	mayHaveData bool
+	// ledAt is the last time at which the partition was known to have a leader, or could have one.
+	ledAt time.Time
+}
+
+func (k *keeper) run(ctx context.Context) error {
+	k.mayHaveData, k.ledAt = true, time.Now()
+	for ctx.Err() == nil {
+		v := k.Cluster.View()
+		var p Partition
+		if len(v.Partitions) == len(k.keepers) {
+			p = v.Partitions[k.partition]
+		}
+		err := k.step(ctx, v, p)
+		k.record(err)
+		switch {
+		case err != nil:
+			wait(ctx, idlePause/4, nil, k.Service.Changed(k.partition))
+		case p.IsMoving() && v.IsLed(p), !k.isCaughtUp.Load():
+			wait(ctx, busyPause, v.Replaced, k.Service.Changed(k.partition))
+		default:
+			wait(ctx, idlePause, v.Replaced, k.Service.Changed(k.partition))
+		}
+	}
+	if m := k.member.Swap(nil); m != nil {
+		return m.Close(context.Background())
+	}
+	return nil
+}
+
+// record keeps an error for the status. Those of requests that may succeed later are no problems:
+// the catalog shows if a move does not end.
+func (k *keeper) record(err error) {
+	if err == nil || errors.Is(err, raft.ErrNotApplied) || errors.Is(err, raft.ErrUnknown) ||
+		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		k.failure.Store(nil)
+	} else if former := k.failure.Swap(&err); former == nil || (*former).Error() != err.Error() {
+		k.Logger.Warn("a copy of durable grains has a problem", "partition", k.partition, "error", err)
+	}
+}
+
+func (k *keeper) step(ctx context.Context, v View, p Partition) error {
+	m := k.member.Load()
+	if m == nil {
+		err := k.open(p)
+		if k.member.Load() == nil && k.needsNoCatchUp(v, p) {
+			k.isCaughtUp.Store(true)
+		}
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	select {
+	case <-m.Done(): // as after a restart, it begins with its data
+		k.member.Store(nil)
+		k.mayHaveData = true
+		err := errors.Join(m.Err(), m.Close(ctx))
+		wait(ctx, idlePause, nil, nil)
+		return fmt.Errorf("the member has ended: %v", err)
+	default:
+	}
+	status, err := m.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if status.Leader != 0 {
+		k.ledAt = time.Now()
+	}
+	isLeaderless := time.Since(k.ledAt) > leaderlessTime
+	if isLeaderless || !errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady) {
+		k.isCaughtUp.Store(true)
+	}
+	if err := k.report(ctx, v, p, status); err != nil {
+		return err
+	}
+	switch spare := spareIn(status, p.Holders); {
+	case slices.ContainsFunc(status.Problems, isRemoval):
+		return k.end(m.Leave(ctx))
+	case isLeaderless && v.IsLed(p) && k.isLeftBehind(ctx, p, status):
+		return k.end(m.Discard(ctx))
+	case spare != 0 && v.IsLed(p) && p.GroupID == status.GroupId:
+		return m.Remove(ctx, spare)
+	}
+	return nil
+}
+
+// needsNoCatchUp reports whether a process without a member is known to be no holder, or has waited
+// in vain for a leader to join.
+func (k *keeper) needsNoCatchUp(v View, p Partition) bool {
+	if !v.Running[k.Site.System] || v.IsLed(p) {
+		k.ledAt = time.Now()
+	}
+	isHolder := p.Holders == nil || slices.Contains(p.Holders, k.Site.Address)
+	return v.Running[k.Site.System] && !isHolder || time.Since(k.ledAt) > leaderlessTime
+}
+
+func isRemoval(p *raft.Problem) bool { return p.Kind == raft.Problem_REMOVED }
+
+// end follows the deletion of the member's data.
+func (k *keeper) end(err error) error {
+	if err == nil {
+		k.member.Store(nil)
+		k.Logger.Info("a copy of durable grains has moved away", "partition", k.partition)
+	}
+	return err
+}
+
+// open opens a stored copy, or a new one if this process is a holder.
+func (k *keeper) open(p Partition) error {
+	o, hasData := k.Options, false
+	if k.mayHaveData {
+		stored, err := raftactor.StoredGroups(k.System, o)
+		if err != nil {
+			return err
+		}
+		hasData = slices.Contains(stored, k.group)
+		k.mayHaveData = hasData
+	}
+	switch join := strings.Join(without(p.Voters, k.Site.Address), ","); {
+	case hasData:
+	case !slices.Contains(p.Holders, k.Site.Address) || k.isLeaving.Load():
+		return nil
+	case p.IsNew:
+		o.Join = ""
+	case join == "": // the process would found an empty partition alone
+		return errors.New("its only copy was in this process, whose directory lacks it now")
+	default: // never with Founders, so that it is not founded again
+		o.Founders, o.Join = "", join
+	}
+	m, err := k.Service.Open(k.partition, k.group, o)
+	if err != nil {
+		return err
+	}
+	k.member.Store(m)
+	k.ledAt = time.Now()
+	return nil
+}
+
+// report keeps the catalog current about a partition that this process leads, or has led.
+func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.Status) error {
+	host, isHosted := k.Service.Report(k.partition, k.Patience)
+	change := &ReportChange{
+		Partition: k.partition, Partitions: len(k.keepers),
+		Report:  Report{k.Site.System, status.GroupId, votersIn(status), host},
+		IsRival: p.GroupID != status.GroupId && v.Running[p.System] && p.System != k.Site.System,
+	}
+	known := p.Report
+	if change.IsRival {
+		known = p.Rival
+	}
+	switch isOwn := known.System == k.Site.System; {
+	case !isHosted && isOwn:
+		change.Report, change.HasEnded = known, true
+	case !isHosted, isOwn && slices.Equal(known.Voters, change.Voters) && known.Host.Equal(host):
+		return nil
+	}
+	return k.propose(ctx, Change{Report: change})
+}
+
+func votersIn(status *raft.Status) (addresses []string) {
+	for _, m := range status.Members {
+		if m.Voter {
+			addresses = append(addresses, addressOf(m, status))
+		}
+	}
+	slices.Sort(addresses)
+	return addresses
+}
+
+// addressOf knows that the configuration has no address for the only member of a restored group.
+func addressOf(m *raft.MemberInfo, status *raft.Status) string {
+	if m.Id == status.Id {
+		return status.Address
+	}
+	return m.Address
+}
+
+// spareIn returns a member that a leader should remove, or zero. A voter goes only if enough others
+// are good: they answer, store the log, and have caught up.
+func spareIn(status *raft.Status, holders []string) uint64 {
+	if status.Role != raft.Status_LEADER || len(holders) == 0 {
+		return 0
+	}
+	for _, spare := range status.Members {
+		good := 0
+		for _, m := range status.Members {
+			if m != spare && m.Voter && m.Contact != raft.MemberInfo_UNREACHABLE && !m.DiskStalled &&
+				(m.Id == status.Id || m.State == raft.MemberInfo_REPLICATE) {
+				good++
+			}
+		}
+		if !slices.Contains(holders, addressOf(spare, status)) && (!spare.Voter || good >= wanted) {
+			return spare.Id
+		}
+	}
+	return 0
+}
+
+// isLeftBehind reports whether the partition has removed a member that cannot learn of it, because
+// all others that it knows have moved, too.
+func (k *keeper) isLeftBehind(ctx context.Context, p Partition, own *raft.Status) bool {
+	client := raft.NewClient(k.System)
+	defer client.Close()
+	for _, address := range without(p.Voters, k.Site.Address) {
+		other, _ := client.Status(ctx, actor.NewPID(address, raft.Name(k.group, 0)))
+		if other.GetRole() != raft.Status_LEADER {
+			continue
+		}
+		isOwn := func(m *raft.MemberInfo) bool { return m.Id == own.Id }
+		isSameGroup := own.GroupId == 0 || other.GroupId == own.GroupId
+		return isSameGroup && other.Term >= own.Term && !slices.ContainsFunc(other.Members, isOwn)
+	}
+	return false
+}

@@ -1,0 +1,111 @@
+package copies
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	raft "example.com/raftactor/actor"
+)
+
+// Problems returns those that every process sees.
+func (v View) Problems() (problems []string) {
+	if len(v.Sites) == 0 {
+		return nil
+	}
+	problems = v.settingProblems()
+	if len(v.Partitions) == 0 {
+		if slices.ContainsFunc(v.Sites, func(s Site) bool { return s.HasSeenData }) {
+			return append(problems, "no partition of the durable grains has a leader: start the "+
+				"processes that have their copies, or restore a backup")
+		}
+		return append(problems, "the durable grains wait for their first start: it needs all "+
+			"founders, with the same Durable and Partitions")
+	}
+	var unreported []int
+	missing := map[string][]int{}
+	for k, p := range v.Partitions {
+		switch {
+		case p.Voters == nil:
+			unreported = append(unreported, k)
+		case v.Running[p.System] && v.Running[p.Rival.System]:
+			problems = append(problems, fmt.Sprintf("partition %d was founded twice, at %s and at %s, "+
+				"so its grains get no calls: stop the processes with the data that you do not want, "+
+				"and set their directories aside", k, strings.Join(p.Voters, ", "),
+				strings.Join(p.Rival.Voters, ", ")))
+		case !v.IsLed(p):
+			problems = append(problems, fmt.Sprintf("partition %d has no leader: it needs a majority "+
+				"of its copies at %s", k, strings.Join(p.Voters, ", ")))
+		}
+		for _, voter := range p.Voters {
+			if !v.isRunning(voter) {
+				missing[voter] = append(missing[voter], k)
+			}
+		}
+		problems = append(problems, p.Host.Problems...)
+		for _, f := range p.Host.Failures {
+			problems = append(problems, fmt.Sprintf("the message %s for the durable grain %q of kind "+
+				"%q fails, and is tried again: correct the program, or call DropMessage: %s", f.ID,
+				f.Identity, f.Kind, f.Cause))
+		}
+	}
+	if unreported != nil {
+		problems = append(problems, fmt.Sprintf("no leader of the partitions %v has reported yet: "+
+			"start the processes that have their copies", unreported))
+	}
+	for _, address := range slices.Sorted(maps.Keys(missing)) {
+		problems = append(problems, fmt.Sprintf("the process at %s is away with copies of the "+
+			"partitions %v: start it, or have three others run until ReplaceAfter is over", address,
+			missing[address]))
+	}
+	return problems
+}
+
+// settingProblems compares the options of the sites that run.
+func (v View) settingProblems() (problems []string) {
+	running := Catalog{Sites: slices.DeleteFunc(slices.Clone(v.Sites), func(s Site) bool {
+		return !v.Running[s.System]
+	})}
+	kinds := running.Kinds()
+	for _, s := range running.Sites {
+		if count := len(v.Partitions); count > 0 && s.Partitions != count {
+			problems = append(problems, fmt.Sprintf("the process at %s has %d Partitions, and the "+
+				"cluster has %d, so it gets no copies: correct its options", s.Address, s.Partitions,
+				count))
+		}
+		if !slices.Equal(s.Kinds, kinds) {
+			problems = append(problems, fmt.Sprintf("the process at %s has the durable kinds %q, and "+
+				"the cluster has %q: the others fail in the partitions that it leads", s.Address,
+				s.Kinds, kinds))
+		}
+	}
+	return problems
+}
+
+// Problems returns those of this process's copies. It leaves out the ones that the catalog shows,
+// and those that are a part of each move.
+func (p *Process) Problems(ctx context.Context) (problems []string) {
+	expected := []raft.Problem_Kind{
+		raft.Problem_NO_LEADER, raft.Problem_VOTER_SILENT, raft.Problem_FOUNDING,
+		raft.Problem_CATCHING_UP, raft.Problem_AWAITING_VOTE, raft.Problem_REMOVED,
+	}
+	for _, k := range p.keepers {
+		if failure := k.failure.Load(); failure != nil {
+			problems = append(problems, fmt.Sprintf("partition %d: %v", k.partition, *failure))
+		}
+		m := k.member.Load()
+		if m == nil {
+			continue
+		}
+		status, _ := m.Status(ctx)
+		for _, problem := range status.GetProblems() {
+			if !slices.Contains(expected, problem.Kind) {
+				problems = append(problems, fmt.Sprintf("partition %d: %v: %s", k.partition,
+					problem.Kind, problem.Detail))
+			}
+		}
+	}
+	return problems
+}

@@ -1,0 +1,224 @@
+package copies
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/durable"
+)
+
+const (
+	// The loops look for work after busyPause while something moves, and otherwise after idlePause.
+	// A new view wakes them.
+	busyPause, idlePause = 50 * time.Millisecond, time.Second
+	// stepTimeout limits each request, so that a loop sees newer views.
+	stepTimeout = 5 * time.Second
+)
+
+// A Cluster has the catalog.
+type Cluster interface {
+	View() View
+	Propose(context.Context, Change) error
+	// RecordData is called when the partitions are known to exist. It makes Site.HasSeenData last.
+	RecordData()
+}
+
+// Config describes a process that holds copies.
+type Config struct {
+	Cluster Cluster
+	// Name is that of the cluster.
+	Name    string
+	System  *actor.ActorSystem
+	Service *durable.Service
+	Logger  *slog.Logger
+	Site    Site
+	// Options are those of the process's member in the cluster's group, with the ID of a founder.
+	Options raftactor.Options
+	// Founders are the addresses in the options, in order.
+	Founders []string
+	// ReplaceAfter is the silence after which a site is lost. Patience is the time for a turn of a
+	// grain, and for a move that a leaving process waits for.
+	ReplaceAfter, Patience time.Duration
+}
+
+// A Process has the copies of one site. Its methods are safe for concurrent use.
+type Process struct {
+	Config
+	keepers   []*keeper
+	isLeaving atomic.Bool
+	// silent has the time since which each known address has not been running. run owns it.
+	silent map[string]time.Time
+}
+
+// groupInfix separates the name of the cluster from the number of a partition, in that of its
+// group. "raftctl backup --all" recognizes partitions by it.
+const groupInfix = ".durable."
+
+// groupName has the count, because that decides the partition of each grain.
+func groupName(cluster string, partition, count int) string {
+	return fmt.Sprintf("%s%s%d-of-%d", cluster, groupInfix, partition, count)
+}
+
+// New returns a process that has not started. It fails if the stored partitions do not fit.
+func New(c Config) (*Process, error) {
+	stored, err := raftactor.StoredGroups(c.System, c.Options)
+	if err != nil {
+		return nil, err
+	}
+	p := &Process{Config: c, silent: map[string]time.Time{}}
+	for _, name := range stored {
+		var partition, count int
+		numbers, isOurs := strings.CutPrefix(name, c.Name+groupInfix)
+		if _, err := fmt.Sscanf(numbers, "%d-of-%d", &partition, &count); !isOurs || err != nil {
+			continue
+		}
+		if p.Site.HasSeenData = true; count != c.Site.Partitions {
+			return nil, fmt.Errorf("the durable grains are stored in %d partitions, and Partitions is "+
+				"%d: that number never changes", count, c.Site.Partitions)
+		}
+	}
+	for k := range c.Site.Partitions {
+		p.keepers = append(p.keepers, &keeper{
+			Process: p, partition: k, group: groupName(c.Name, k, c.Site.Partitions),
+		})
+	}
+	return p, nil
+}
+
+// Run keeps the copies until ctx ends, and then closes their members.
+func (p *Process) Run(ctx context.Context) error {
+	var keepers sync.WaitGroup
+	failures := make([]error, len(p.keepers))
+	for k, keeper := range p.keepers {
+		keepers.Go(func() { failures[k] = keeper.run(ctx) })
+	}
+	for ctx.Err() == nil {
+		v := p.Cluster.View()
+		if change, ok := p.nextChange(v); ok {
+			_ = p.propose(ctx, change) // the next view shows the outcome
+		} else {
+			wait(ctx, idlePause, v.Replaced, nil)
+		}
+	}
+	keepers.Wait()
+	return errors.Join(failures...)
+}
+
+// nextChange returns what this process has to enter: its site, or a plan.
+func (p *Process) nextChange(v View) (change Change, ok bool) {
+	p.observe(v)
+	site := p.Site
+	if site.IsLeaving = p.isLeaving.Load(); !reflect.DeepEqual(v.site(site.Address), site) {
+		return Change{Site: &site}, true
+	}
+	if slices.Contains(p.Founders, site.Address) {
+		change.Plan = planFounding(v, p.Founders, site.Partitions)
+	}
+	first := slices.IndexFunc(v.Sites, func(s Site) bool { return v.Running[s.System] })
+	if change.Plan == nil && first >= 0 && v.Sites[first].Address == site.Address {
+		change.Plan = plan(v, p.isLost)
+	}
+	return change, change.Plan != nil
+}
+
+// observe times the silence of others. A process that is not running itself cannot judge that.
+func (p *Process) observe(v View) {
+	silent := map[string]time.Time{}
+	check := func(address string) {
+		if v.Running[p.Site.System] && !v.isRunning(address) {
+			if silent[address] = p.silent[address]; silent[address].IsZero() {
+				silent[address] = time.Now()
+			}
+		}
+	}
+	for _, s := range v.Sites {
+		check(s.Address)
+	}
+	for _, partition := range v.Partitions {
+		for _, holder := range partition.Holders {
+			check(holder)
+		}
+		if partition.Voters != nil && !p.Site.HasSeenData {
+			p.Cluster.RecordData()
+			p.Site.HasSeenData = true
+		}
+	}
+	p.silent = silent
+}
+
+func (p *Process) isLost(address string) bool {
+	since, isSilent := p.silent[address]
+	return isSilent && time.Since(since) > p.ReplaceAfter
+}
+
+// propose pauses afterwards, so that two processes that disagree cannot flood the cluster's group.
+func (p *Process) propose(ctx context.Context, c Change) error {
+	defer wait(ctx, busyPause, nil, nil)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	return p.Cluster.Propose(ctx, c)
+}
+
+// Leave has the copies of this process move, while three other sites can take them. It returns the
+// number of those that remain, when none has moved for the time of Patience.
+func (p *Process) Leave(ctx context.Context) (remaining int) {
+	if remaining = p.countMembers(); !p.canLeave() {
+		return remaining
+	}
+	p.isLeaving.Store(true)
+	for lastMove := time.Now(); remaining > 0 && p.canLeave(); wait(ctx, busyPause, nil, nil) {
+		if count := p.countMembers(); count < remaining {
+			remaining, lastMove = count, time.Now()
+		}
+		if ctx.Err() != nil || time.Since(lastMove) > p.Patience+idlePause {
+			break
+		}
+	}
+	return p.countMembers()
+}
+
+func (p *Process) canLeave() bool {
+	v, others := p.Cluster.View(), 0
+	for _, s := range v.Sites {
+		if v.takesCopies(s) && s.Address != p.Site.Address {
+			others++
+		}
+	}
+	return others >= wanted
+}
+
+func (p *Process) countMembers() (count int) {
+	for _, k := range p.keepers {
+		if k.member.Load() != nil {
+			count++
+		}
+	}
+	return count
+}
+
+// IsCaughtUp reports whether each copy has been current once since the start, or has no leader from
+// which to catch up. Until then, the stop of another process could cost a majority.
+func (p *Process) IsCaughtUp() bool {
+	return !slices.ContainsFunc(p.keepers, func(k *keeper) bool { return !k.isCaughtUp.Load() })
+}
+
+// wait returns after a time, or when a channel is ready.
+func wait(ctx context.Context, pause time.Duration, first, second <-chan struct{}) {
+	select {
+	case <-time.After(pause):
+	case <-first:
+	case <-second:
+	case <-ctx.Done():
+	}
+}

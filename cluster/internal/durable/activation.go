@@ -1,0 +1,275 @@
+package durable
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/ctxext"
+)
+
+// An activation is the actor of a grain, from its start to its first discarded turn. It stands
+// between the mailbox and the actor, where it also sees the continuations of ReenterAfter. So no
+// code of the grain runs outside of a turn, except for its stop.
+type activation struct {
+	host    *host
+	grain   *grain
+	mailbox actor.Mailbox
+	// The host's lock guards these two. isSignaled: the mailbox has a workSignal.
+	hasStarted, isSignaled bool
+
+	// The mailbox's goroutine owns the other fields.
+	invoker actor.MessageInvoker
+	ctx     actor.Context
+	kind    *cluster.ActivatedKind
+	// turn is the one that runs. The first one begins before the actor exists.
+	turn *turn
+	// hasWorked: the activation has looked for a call or a letter. An end before that is a failed
+	// start.
+	hasWorked, isStopping bool
+	// state is nil until Keep. saved is its row.
+	state State
+	saved string
+}
+
+// A workSignal has an activation take the next call or letter of its grain.
+type workSignal struct{}
+
+// mailboxThroughput is Proto.Actor's default.
+const mailboxThroughput = 300
+
+var activationID = ctxext.NextContextExtensionID()
+
+// ExtensionID implements [ctxext.ContextExtension].
+func (*activation) ExtensionID() ctxext.ContextExtensionID { return activationID }
+
+func newActivation(h *host, g *grain, start *turn) *activation {
+	return &activation{host: h, grain: g, mailbox: actor.Unbounded()(), turn: start}
+}
+
+// spawn starts the actor. The program's producer may take any time.
+func (a *activation) spawn() {
+	s := a.host.service
+	err := guard(func() error {
+		var ok bool
+		if a.kind, ok = s.cluster.TryGetClusterKind(a.grain.kind); !ok {
+			return fmt.Errorf("the process at %s lacks this kind: give all members the same kinds",
+				s.system.Address())
+		}
+		isTaken := false
+		props := a.kind.Props.Clone(
+			actor.WithMailbox(func() actor.Mailbox {
+				if isTaken {
+					return actor.Unbounded()()
+				}
+				isTaken = true
+				return gate{a.mailbox, a}
+			}),
+			actor.WithOnInit(func(ctx actor.Context) {
+				cluster.SetClusterIdentity(ctx, cluster.NewClusterIdentity(a.grain.identity, a.grain.kind))
+				ctx.Set(a)
+			}))
+		s.system.Root.SpawnPrefix(props, "durable/"+a.grain.kind+"/"+a.grain.identity)
+		return nil
+	})
+	if err == nil && a.invoker == nil {
+		err = errors.New("the kind's Props spawn no actor of their own")
+	}
+	if err != nil {
+		a.endTurn(err)
+	}
+}
+
+// A gate is the mailbox that the actor's Props get.
+type gate struct {
+	actor.Mailbox
+	activation *activation
+}
+
+// RegisterHandlers implements [actor.Mailbox]. It ignores the kind's dispatcher, which might run
+// the grain on a goroutine that holds the host's lock.
+func (g gate) RegisterHandlers(invoker actor.MessageInvoker, _ actor.Dispatcher) {
+	a := g.activation
+	a.invoker, a.ctx = invoker, invoker.(actor.Context)
+	a.kind.Inc()
+	a.host.service.activations.Add(1)
+	g.Mailbox.RegisterHandlers(a, actor.NewDefaultDispatcher(mailboxThroughput))
+}
+
+// InvokeUserMessage implements [actor.MessageInvoker].
+func (a *activation) InvokeUserMessage(message any) {
+	_, isSignal := message.(workSignal)
+	switch {
+	case isSignal:
+		a.work()
+	case a.isStopping:
+		a.ctx.ActorSystem().DeadLetter.SendUserMessage(a.ctx.Self(), message)
+	default:
+		a.runOwnTurn(func() { a.invoker.InvokeUserMessage(message) })
+	}
+}
+
+// InvokeSystemMessage implements [actor.MessageInvoker].
+func (a *activation) InvokeSystemMessage(message any) {
+	invoke := func() { a.invoker.InvokeSystemMessage(message) }
+	switch message.(type) {
+	case *actor.Started:
+		a.run(func() error { invoke(); return nil })
+	case *actor.Stop, *actor.Restart: // the next work starts a new activation
+		a.stop()
+	case *actor.Watch, *actor.Unwatch:
+		invoke()
+	case *actor.Terminated: // a stopping actor waits for those of its children
+		if a.isStopping {
+			a.runInStop(invoke)
+		} else {
+			a.runOwnTurn(invoke)
+		}
+	default:
+		if !a.isStopping {
+			a.runOwnTurn(invoke)
+		}
+	}
+}
+
+// EscalateFailure implements [actor.MessageInvoker]. Turns catch the panics of the program, so this
+// one is a fault of the host.
+func (a *activation) EscalateFailure(reason, _ any) { panic(reason) }
+
+// work runs the next call or letter.
+func (a *activation) work() {
+	h := a.host
+	h.mu.Lock()
+	a.isSignaled, a.hasWorked = false, true
+	if !a.isStopping && h.running.Err() == nil {
+		a.turn = h.beginWork(a.grain)
+	}
+	h.mu.Unlock()
+	if t := a.turn; t != nil {
+		a.run(func() error {
+			envelope, err := t.envelope(h.caller)
+			if err == nil {
+				a.invoker.InvokeUserMessage(envelope)
+			}
+			return err
+		})
+	}
+}
+
+// runOwnTurn is for a message that was sent to the actor's PID, and for a continuation.
+func (a *activation) runOwnTurn(invoke func()) {
+	if a.host.running.Err() != nil {
+		a.stop()
+		return
+	}
+	a.host.mu.Lock()
+	a.turn = a.host.beginTurn(a.grain)
+	a.host.mu.Unlock()
+	a.run(func() error { invoke(); return nil })
+}
+
+// run runs the turn that has begun. If it is discarded, the actor's memory has effects that the
+// table lacks, so the actor stops.
+func (a *activation) run(invoke func() error) {
+	err := guard(func() error { return cmp.Or(invoke(), a.save()) })
+	if !a.endTurn(err) {
+		a.stop()
+	}
+}
+
+// endTurn commits or discards the turn, and reports whether the activation goes on.
+func (a *activation) endTurn(err error) bool {
+	h, t := a.host, a.turn
+	a.turn = nil
+	h.mu.Lock()
+	delete(h.turns, t.number)
+	err = cmp.Or(err, t.check())
+	isRunning := h.running.Err() == nil
+	switch {
+	case !isRunning:
+	case err == nil:
+		h.commitTurn(t)
+		a.hasStarted = true
+	default:
+		h.discardTurn(t, textOf(err), !a.hasWorked)
+		a.grain.activation = nil
+	}
+	h.schedule(a.grain)
+	h.mu.Unlock()
+	if err != nil && isRunning {
+		a.logFailure("a turn of a durable grain is discarded", err)
+	}
+	return err == nil && isRunning && !t.isLast
+}
+
+func (a *activation) stop() {
+	if a.isStopping {
+		return
+	}
+	a.isStopping = true
+	a.kind.Dec()
+	defer a.host.service.activations.Add(-1)
+	a.host.mu.Lock()
+	if a.grain.activation == a {
+		if !a.hasWorked && a.host.running.Err() == nil {
+			a.host.discardTurn(&turn{grain: a.grain}, "it stops before its first message", true)
+		}
+		a.grain.activation = nil
+		a.host.schedule(a.grain)
+	}
+	a.host.mu.Unlock()
+	a.runInStop(func() { a.invoker.InvokeSystemMessage(&actor.Stop{}) })
+}
+
+// runInStop runs a step of the actor's stop, whose effects are not saved.
+func (a *activation) runInStop(invoke func()) {
+	err := guard(func() error { invoke(); return nil })
+	if err == nil {
+		return
+	}
+	a.logFailure("a durable grain panicked while it stopped", err)
+	for _, child := range a.ctx.Children() {
+		a.ctx.Stop(child)
+	}
+	a.ctx.ActorSystem().ProcessRegistry.Remove(a.ctx.Self())
+}
+
+func (a *activation) logFailure(message string, err error) {
+	args := []any{"kind", a.grain.kind, "identity", a.grain.identity, "error", err}
+	if p := (*panicError)(nil); errors.As(err, &p) {
+		args = append(args, "stack", p.stack)
+	}
+	a.host.service.logger.Error(message, args...)
+}
+
+type panicError struct{ reason, stack string }
+
+func (p *panicError) Error() string { return "panic: " + p.reason }
+
+// guard turns a panic into an error.
+func guard(f func() error) (err error) {
+	defer func() {
+		switch reason := recover().(type) {
+		case nil:
+		case misuse:
+			err = reason.error
+		default:
+			err = &panicError{fmt.Sprint(reason), string(debug.Stack())}
+		}
+	}()
+	return f()
+}
+
+// textBytesMax limits a cause or a name in a reply or a report.
+const textBytesMax = 400
+
+func textOf(err error) string { return shorten(err.Error()) }
+
+// shorten also makes a text valid UTF-8, without which remoting would lose other messages.
+func shorten(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), textBytesMax)], "\uFFFD")
+}

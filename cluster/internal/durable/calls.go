@@ -1,0 +1,112 @@
+package durable
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+// A call has its effect once, because its outcome is stored with that effect, and answers each
+// repetition. The row is kept until the call's deadline, after which no attempt runs.
+//
+// A call that changes nothing needs no row, so a read writes nothing. But another attempt of it
+// might find another state, and have an effect. So the outcome of a repeated attempt is always
+// stored, and the caller accepts an outcome that was not stored only for its latest attempt.
+
+// forgottenMax limits the rows of calls that one step removes.
+const forgottenMax = 4096
+
+// storedOutcome precedes an outcome in its row, which must not be empty.
+const storedOutcome = "="
+
+// A call waits for its turn, or has it.
+type call struct {
+	*wire.Call
+	key    string
+	header map[string]string
+	// by is the latest attempt that has arrived. mustStore: one of them was a repetition.
+	by        requester
+	mustStore bool
+}
+
+// onCall gives a call to its grain. The caller holds mu, as for all methods of this file.
+func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
+	key := callRow + number(c.Deadline) + c.Id
+	if known := h.calls[key]; known != nil {
+		if known.mustStore = true; by.attempt > known.by.attempt {
+			known.by = by
+		}
+		return
+	}
+	if stored := h.draft.get(key); stored != "" {
+		outcome := &wire.Outcome{}
+		mustDecode(stored[len(storedOutcome):], outcome)
+		h.reply(by, outcome, true)
+		return
+	}
+	waiting := &call{Call: c, key: key, header: header, by: by, mustStore: c.IsRepeated}
+	if h.refusesLate(waiting) {
+		return
+	}
+	h.calls[key] = waiting
+	g := h.grain(name{c.Letter.GetKind(), c.Letter.GetIdentity()})
+	g.calls = append(g.calls, waiting)
+	h.schedule(g)
+}
+
+// refusesLate reports whether the deadline of a call is over, and then refuses it.
+func (h *host) refusesLate(c *call) bool {
+	if c.Deadline >= h.clock.now() {
+		return false
+	}
+	delete(h.calls, c.key)
+	h.refuse(c.by, wire.Reply_EXPIRED)
+	return true
+}
+
+func (h *host) finishCall(c *call, outcome *wire.Outcome, hasEffect bool) {
+	delete(h.calls, c.key)
+	isStored := hasEffect || c.mustStore
+	if isStored {
+		h.draft.put(c.key, storedOutcome+mustEncode(outcome))
+	}
+	h.reply(c.by, outcome, isStored)
+}
+
+// forgetCalls removes the outcomes of calls that every later host would refuse. It only adds to
+// other writes, so an idle partition writes nothing.
+func (h *host) forgetCalls() {
+	if len(h.draft.last().rows) == 0 {
+		return
+	}
+	var expired []string
+	end := callRow + number(h.clock.lastReading())
+	h.draft.scan(callRow, "", func(key, _ string) bool {
+		if key < end {
+			expired = append(expired, key)
+		}
+		return key < end && len(expired) < forgottenMax
+	})
+	if len(expired) > 0 {
+		h.draft.beginWrites()
+	}
+	for _, key := range expired {
+		h.draft.put(key, "")
+	}
+}
+
+// mustEncode is for messages whose texts are valid UTF-8.
+func mustEncode(m proto.Message) string {
+	data, err := proto.Marshal(m)
+	if err != nil {
+		panic(err)
+	}
+	return string(data)
+}
+
+// mustDecode is for rows that a host has encoded.
+func mustDecode(row string, m proto.Message) {
+	if err := proto.Unmarshal([]byte(row), m); err != nil {
+		panic(err)
+	}
+}

@@ -1,0 +1,27 @@
+// Package durable runs grains whose state, replies, reminders and messages are committed together.
+//
+// Each grain belongs to a partition, which is a raft group. The group's machine is a [table] of
+// rows that knows nothing of grains, so a change of their code changes no command in the log. The
+// grains run in the group's leader, in its [host]:
+//
+//	caller ──call──▶ host ──turn──▶ grain
+//	   ▲              │ ◀──────────────┘ state, response, Tell, Remind
+//	   │              ▼
+//	   └───reply─── batch of rows, committed ──mail──▶ host of another partition
+//
+// Each message of a grain is a turn. At its end, the host writes all its effects into one batch.
+// The next turn sees these rows at once, so a busy grain does not wait for the disk. But no reply
+// and no mail leaves before its batch is committed. After any error, the host ends with all its
+// grains, and the next one begins from the table. That is the only path of recovery.
+//
+// A host begins with an entry in the log, whose index is its epoch. The table ignores the batches
+// of earlier epochs. A batch without rows, whose turns have only read, is confirmed by a
+// linearizable read of the epoch.
+//
+// Callers repeat a request until it is answered, so the host has to recognize repetitions. calls.go
+// does that for calls, and mail.go for the messages between partitions. All times are those of the
+// group's commands, which one wrong clock cannot move.
+//
+// A [Service] has the hosts of a process, and makes its calls. It does not decide which processes
+// have a partition: see package copies.
+package durable

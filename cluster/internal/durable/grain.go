@@ -1,0 +1,132 @@
+package durable
+
+import (
+	"fmt"
+	"time"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+// A grain has the work for one name. The work is here instead of in the actor's mailbox, so that it
+// outlasts an activation that stops. The host's lock guards it, and is held in all methods of this
+// file.
+type grain struct {
+	name
+	calls []*call
+	// letters are keys of the queue. The first may have its turn.
+	letters []string
+	// activation is nil if the next work has to start one.
+	activation *activation
+	// isPaused: the grain is in queue.paused. prefersLetter makes calls and letters take turns.
+	isPaused, prefersLetter bool
+}
+
+// grain returns the grain with a name. The caller gives it work, and schedules it.
+func (h *host) grain(n name) *grain {
+	g := h.grains[n]
+	if g == nil {
+		g = &grain{name: n}
+		h.grains[n] = g
+	}
+	return g
+}
+
+// schedule has a grain go on with its work, if it has any.
+func (h *host) schedule(g *grain) {
+	a := g.activation
+	switch hasWork := len(g.calls) > 0 || len(g.letters) > 0 && !g.isPaused; {
+	case h.running.Err() != nil:
+	case a == nil && hasWork:
+		g.activation = newActivation(h, g, h.beginTurn(g))
+		go g.activation.spawn()
+	case a == nil && len(g.letters) == 0 && h.grains[g.name] == g:
+		delete(h.grains, g.name)
+	case hasWork && a.hasStarted && !a.isSignaled:
+		a.isSignaled = true
+		a.mailbox.PostUserMessage(workSignal{})
+	}
+}
+
+// beginTurn returns a turn without a call or a letter.
+func (h *host) beginTurn(g *grain) *turn {
+	h.lastTurn++
+	t := &turn{number: h.lastTurn, grain: g, began: time.Now()}
+	h.turns[t.number] = t
+	return t
+}
+
+// beginWork returns the turn for the next call or letter of a grain, or nil.
+func (h *host) beginWork(g *grain) *turn {
+	if g.prefersLetter = !g.prefersLetter; g.prefersLetter {
+		if t := h.beginLetter(g); t != nil {
+			return t
+		}
+	}
+	for len(g.calls) > 0 {
+		c := g.calls[0]
+		g.calls[0], g.calls = nil, g.calls[1:]
+		if !h.refusesLate(c) {
+			t := h.beginTurn(g)
+			t.call, t.letter = c, c.Letter
+			return t
+		}
+	}
+	return h.beginLetter(g)
+}
+
+func (h *host) beginLetter(g *grain) *turn {
+	for len(g.letters) > 0 && !g.isPaused {
+		if h.draft.isBacklogged() {
+			g.isPaused, h.queue.paused = true, append(h.queue.paused, g)
+			break
+		}
+		if letter := h.letterAt(g.letters[0]); letter != nil {
+			t := h.beginTurn(g)
+			t.key, t.letter = g.letters[0], letter
+			return t
+		}
+		h.finishLetter(g) // it was replaced, canceled or dropped
+	}
+	return nil
+}
+
+// commitTurn writes all effects of a turn into one batch.
+func (h *host) commitTurn(t *turn) {
+	h.draft.beginWrites()
+	switch {
+	case t.call != nil:
+		h.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
+	case t.key != "": // first, because the turn may set this reminder again
+		h.dequeue(t.key)
+		h.finishLetter(t.grain)
+	}
+	for _, write := range t.writes {
+		write()
+	}
+}
+
+// discardTurn ends a turn without its effects. After a failed start, all work of the grain fails:
+// otherwise that work would start it again at once.
+func (h *host) discardTurn(t *turn, cause string, isStart bool) {
+	g := t.grain
+	var calls []*call
+	letters := 0
+	switch {
+	case isStart:
+		cause = fmt.Sprint("the grain fails to start: ", cause)
+		calls, g.calls, letters = g.calls, nil, len(g.letters)
+	case t.call != nil:
+		calls = []*call{t.call}
+	case t.key != "":
+		letters = 1
+	}
+	for _, c := range calls {
+		h.draft.beginWrites()
+		h.finishCall(c, &wire.Outcome{Failure: cause}, false)
+	}
+	for range letters {
+		h.draft.beginWrites()
+		h.retryLater(g.letters[0], cause)
+		h.finishLetter(g)
+	}
+}

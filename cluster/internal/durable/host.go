@@ -1,0 +1,118 @@
+package durable
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+type leadership = raftactor.Leadership[[]byte, raft.Result]
+
+// A host runs the grains of a partition, for one epoch.
+type host struct {
+	service    *Service
+	partition  int
+	epoch      uint64
+	table      *table
+	leadership *leadership
+	client     *raft.Client
+	clock      clock
+	// running ends with the host.
+	running context.Context
+	// caller is the sender that grains see in a call. Its RequestId is that of the turn.
+	caller *actor.PID
+
+	mu    sync.Mutex // guards the fields below, and the grains
+	draft draft
+	// grains have an activation, or work.
+	grains map[name]*grain
+	// turns are those that run, by their numbers.
+	turns    map[uint32]*turn
+	lastTurn uint32
+	// calls wait for their turn, or have it, by their keys.
+	calls    map[string]*call
+	queue    queue
+	outboxes []outbox
+}
+
+// lead runs a host of a partition, and returns the reason for its end.
+func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadership) error {
+	begun, err := l.Propose(l.Context(), []byte(beginCommand))
+	if err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancel(l.Context())
+	h := &host{
+		service: s, partition: partition, epoch: numberIn(string(begun.Data)), table: t,
+		leadership: l, client: client, running: ctx, draft: newDraft(t),
+		grains: map[name]*grain{}, turns: map[uint32]*turn{}, calls: map[string]*call{},
+	}
+	h.clock.set(numberIn(string(begun.Data[numberBytes:])))
+	registry := s.system.ProcessRegistry
+	h.caller, _ = registry.Add(receiver(h.onResponse), s.newID())
+	defer registry.Remove(h.caller)
+	defer h.stopGrains()
+	defer stop()
+	h.openOutboxes()
+
+	slot := &s.slots[partition]
+	slot.host.Store(h)
+	defer slot.notify()
+	defer slot.host.CompareAndSwap(h, nil)
+	slot.notify()
+	return h.commitBatches(ctx)
+}
+
+// stopGrains leaves the waiting calls unanswered. Their callers repeat them at the next host.
+func (h *host) stopGrains() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, g := range h.grains {
+		if g.activation != nil && g.activation.hasStarted {
+			g.activation.mailbox.PostSystemMessage(&actor.Stop{})
+		}
+	}
+}
+
+// A requester is an attempt that waits for a reply.
+type requester struct {
+	pid     *actor.PID
+	attempt uint64
+}
+
+func (h *host) handle(request *wire.Request, from *actor.MessageEnvelope) {
+	by := requester{from.Sender, request.Attempt}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch body := request.Body.(type) {
+	case *wire.Request_Call:
+		h.onCall(body.Call, from.Header, by)
+	case *wire.Request_Mail:
+		h.onMail(body.Mail, by)
+	case *wire.Request_Drop:
+		h.onDrop(body.Drop, by)
+	default:
+		h.reply(by, &wire.Outcome{Failure: fmt.Sprintf("the leader of partition %d does not know "+
+			"this request: upgrade its program", h.partition)}, false)
+	}
+}
+
+// reply answers after the commit of all writes so far. The caller holds mu.
+func (h *host) reply(to requester, outcome *wire.Outcome, isFinal bool) {
+	h.draft.afterCommit(func() {
+		h.service.root.Send(to.pid, &wire.Reply{
+			Attempt: to.attempt, Time: h.clock.now(), Outcome: outcome, IsFinal: isFinal,
+		})
+	})
+}
+
+// refuse needs no commit, because it promises nothing about other attempts.
+func (h *host) refuse(to requester, why wire.Reply_Refusal) {
+	h.service.root.Send(to.pid, &wire.Reply{Attempt: to.attempt, Time: h.clock.now(), Refusal: why})
+}

@@ -1,0 +1,136 @@
+package durable
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+// A message for a grain of another partition is committed to an outbox, with a number that grows.
+// The host sends each outbox in order, and again until the receiver has committed it. The receiver
+// stores the highest number from each partition, by which it recognizes repetitions for ever.
+//
+// The numbers are times. So a partition that has lost its last commands, in a recovery, gives no
+// new letter a number that the receiver has seen.
+
+const (
+	// mailBytes is the size at which a Mail takes no further letter.
+	mailBytes = 64 << 10
+	// outboxBytesMax limits the letters that wait for one partition.
+	outboxBytesMax = 16 << 20
+)
+
+// An outbox is what a host knows of the letters for a partition. The host's lock guards it.
+type outbox struct {
+	// bytes includes the letters that are not committed yet.
+	bytes int
+	// confirmed is the highest number that the receiver has confirmed to this host.
+	confirmed uint64
+	// isPosting: a goroutine sends the letters.
+	isPosting bool
+}
+
+func (h *host) openOutboxes() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.outboxes = make([]outbox, len(h.service.slots))
+	h.draft.scan(outboxRow, "", func(key, letter string) bool {
+		to := int(numberIn(key[len(outboxRow):]))
+		h.outboxes[to].bytes += len(letter)
+		h.startPosting(to)
+		return true
+	})
+}
+
+func (h *host) partitionOf(letter *wire.Letter) int {
+	return partitionOf(letter.Identity, len(h.outboxes))
+}
+
+// checkOutbox returns an error if a letter cannot be sent now. The caller holds mu.
+func (h *host) checkOutbox(letter *wire.Letter) error {
+	if to := h.partitionOf(letter); h.outboxes[to].bytes >= outboxBytesMax {
+		return fmt.Errorf("%d MiB of messages wait for partition %d, which is the limit: see the "+
+			"problems in the status", outboxBytesMax>>20, to)
+	}
+	return nil
+}
+
+// post has a letter sent when it is committed. The caller holds mu.
+func (h *host) post(letter *wire.Letter) {
+	to := h.partitionOf(letter)
+	if to == h.partition {
+		h.enqueue(letter, 0)
+		return
+	}
+	row := mustEncode(letter)
+	h.outboxes[to].bytes += len(row)
+	h.draft.put(outboxRow+number(to)+number(h.stamp()), row)
+	h.draft.afterCommit(func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.startPosting(to)
+	})
+}
+
+// startPosting is called with mu held.
+func (h *host) startPosting(to int) {
+	if h.outboxes[to].isPosting {
+		return
+	}
+	h.outboxes[to].isPosting = true
+	go func() {
+		for mail := h.nextMail(to, nil); mail != nil; mail = h.nextMail(to, mail) {
+			if !h.service.sendMail(h.running, to, mail) {
+				return
+			}
+		}
+	}()
+}
+
+// nextMail removes the letters of a confirmed Mail, which may be nil. It returns the next committed
+// ones, or nil at the end of the posting.
+func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	box, prefix := &h.outboxes[to], outboxRow+number(to)
+	for k, n := range confirmed.GetNumbers() {
+		h.draft.beginWrites()
+		h.draft.put(prefix+number(n), "")
+		box.confirmed, box.bytes = n, box.bytes-len(confirmed.Letters[k])
+	}
+	mail, bytes := &wire.Mail{From: uint32(h.partition)}, 0
+	h.table.scan(prefix, prefix+number(box.confirmed+1), func(key, letter string) bool {
+		mail.Numbers = append(mail.Numbers, numberIn(key[len(prefix):]))
+		mail.Letters = append(mail.Letters, []byte(letter))
+		bytes += len(letter)
+		return bytes < mailBytes
+	})
+	if box.isPosting = len(mail.Letters) > 0; !box.isPosting {
+		return nil
+	}
+	return mail
+}
+
+// onMail puts the new letters into the queue. The caller holds mu.
+func (h *host) onMail(mail *wire.Mail, by requester) {
+	if numberIn(h.table.get(holdRow)) > h.clock.now() {
+		h.refuse(by, wire.Reply_HELD)
+		return
+	}
+	received := receivedRow + number(mail.From)
+	for k, n := range mail.Numbers {
+		letter := &wire.Letter{}
+		if k >= len(mail.Letters) || proto.Unmarshal(mail.Letters[k], letter) != nil {
+			h.reply(by, &wire.Outcome{Failure: "invalid letter"}, false)
+			return
+		}
+		if n > numberIn(h.draft.get(received)) {
+			h.draft.beginWrites()
+			h.draft.put(received, number(n))
+			h.enqueue(letter, 0)
+		}
+	}
+	h.reply(by, &wire.Outcome{}, true)
+}

@@ -1,0 +1,78 @@
+package durable
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Limits of a report, which every process of the cluster gets.
+const failuresMax, stuckMax = 10, 3
+
+// A Report has what an operator must know of a partition. It stays the same while nothing new
+// happens.
+type Report struct {
+	Route Route
+	// Failures are the oldest of the messages and reminders whose last turn was discarded.
+	Failures        []Failure `json:",omitzero"`
+	HasMoreFailures bool      `json:",omitzero"`
+	Problems        []string  `json:",omitzero"`
+}
+
+// A Failure is a message or a reminder that is tried again. Its texts may be shortened.
+type Failure struct{ ID, Kind, Identity, Type, Reminder, Cause string }
+
+// Equal reports whether two reports are the same.
+func (r Report) Equal(other Report) bool {
+	return r.Route == other.Route && slices.Equal(r.Failures, other.Failures) &&
+		r.HasMoreFailures == other.HasMoreFailures && slices.Equal(r.Problems, other.Problems)
+}
+
+// Report returns the report of a partition that this process leads. A turn that lasts longer than
+// patience is a problem.
+func (s *Service) Report(partition int, patience time.Duration) (r Report, isHosted bool) {
+	h := s.hostOf(partition)
+	if h == nil {
+		return Report{}, false
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	r.Route = Route{s.system.Address(), h.epoch}
+	h.draft.scan(failureRow, "", func(_, key string) bool {
+		if r.HasMoreFailures = len(r.Failures) == failuresMax; !r.HasMoreFailures {
+			r.Failures = append(r.Failures, h.failureAt(key))
+		}
+		return !r.HasMoreFailures
+	})
+	r.Problems = append(h.stuckGrains(patience), h.fullOutboxes()...)
+	return r, true
+}
+
+func (h *host) failureAt(key string) Failure {
+	l := h.letterAt(key)
+	return Failure{
+		ID: failureID(h.partition, l.Failure.Number), Kind: l.Kind, Identity: shorten(l.Identity),
+		Type: string(l.Message.MessageName()), Reminder: shorten(l.Reminder), Cause: l.Failure.Cause,
+	}
+}
+
+func (h *host) stuckGrains(patience time.Duration) (problems []string) {
+	for _, t := range h.turns {
+		if time.Since(t.began) > patience {
+			problems = append(problems, fmt.Sprintf("the durable grain %q of kind %q has been in one "+
+				"message for more than %v", shorten(t.grain.identity), t.grain.kind, patience))
+		}
+	}
+	slices.Sort(problems)
+	return problems[:min(len(problems), stuckMax)]
+}
+
+func (h *host) fullOutboxes() (problems []string) {
+	for to, box := range h.outboxes {
+		if box.bytes >= outboxBytesMax {
+			problems = append(problems, fmt.Sprintf("partition %d has %d MiB of messages for "+
+				"partition %d, so Tell fails", h.partition, outboxBytesMax>>20, to))
+		}
+	}
+	return problems
+}

@@ -1,0 +1,165 @@
+package durable
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+const (
+	// deadlineMargin covers the age of a caller's knowledge of a partition's time.
+	deadlineMargin = time.Second
+	// retentionMax limits the time for which an outcome is stored, whatever the timeout is.
+	retentionMax = 10 * time.Minute
+)
+
+// A Call is a request to a durable grain that has begun. Its owner calls Await exactly once.
+type Call struct {
+	exchange *exchange
+	to       name
+	// One of letter and answer is set when the message has passed the caller's middleware.
+	letter *wire.Letter
+	answer *middlewareReply
+	// end is the caller's deadline, and deadline that of the attempts, in the partition's time.
+	end      time.Time
+	deadline uint64
+}
+
+// All attempts need the headers that the caller's middleware adds. So the message first passes the
+// middleware to the exchange itself. Its sender there is the exchange, too, with middlewareRequestID,
+// because the middleware may answer in place of the grain.
+const middlewareRequestID = 1
+
+type middlewareReply struct{ message any }
+
+// Begin sends a message to a grain. from is not used after its return.
+func (s *Service) Begin(
+	from actor.SenderContext, kind, identity string, message any, timeout time.Duration,
+) (*Call, error) {
+	e := s.newExchange(func(count int) int { return partitionOf(identity, count) })
+	c := &Call{exchange: e, to: name{kind, identity}, end: time.Now().Add(timeout)}
+	e.fill = c.fill
+	sender := &actor.PID{Address: e.pid.Address, Id: e.pid.Id, RequestId: middlewareRequestID}
+	from.Send(e.pid, &actor.MessageEnvelope{Message: message, Sender: sender})
+	if len(e.inbox) == 0 {
+		return c, nil
+	}
+	if err := c.onMiddleware(<-e.inbox); err != nil {
+		e.close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// onMiddleware sends the first attempt, unless the middleware has answered.
+func (c *Call) onMiddleware(output any) (err error) {
+	if reply, ok := output.(middlewareReply); ok {
+		c.answer = &reply
+		return nil
+	}
+	envelope := actor.WrapEnvelope(output)
+	if c.letter, err = newLetter(c.to, envelope.Message); err == nil {
+		c.exchange.header = envelope.Header
+		c.exchange.send()
+	}
+	return err
+}
+
+// fill gives the call a new deadline while no attempt can run. Before the first reply of a
+// partition, its time is unknown. The host then refuses the attempt, with the time.
+func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
+	isRepeated := len(c.exchange.doubts) > 0
+	if !isRepeated {
+		c.deadline = 0
+		if now := partition.now(); now != 0 {
+			left := min(max(time.Until(c.end), 0), retentionMax)
+			c.deadline = now + uint64(left+deadlineMargin)
+		}
+	}
+	request.Body = &wire.Request_Call{Call: &wire.Call{
+		Letter: c.letter, Id: c.exchange.pid.Id, Deadline: c.deadline, IsRepeated: isRepeated,
+	}}
+	return c.deadline != 0
+}
+
+// Await returns the grain's response. It also returns when ctx ends.
+func (c *Call) Await(ctx context.Context) (any, error) {
+	defer c.exchange.close()
+	ctx, cancel := context.WithDeadlineCause(ctx, c.end, actor.ErrTimeout)
+	defer cancel()
+	if c.letter == nil && c.answer == nil {
+		select {
+		case output := <-c.exchange.inbox:
+			if err := c.onMiddleware(output); err != nil {
+				return nil, err
+			}
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%w: the caller's middleware has not passed the message on",
+				context.Cause(ctx))
+		}
+	}
+	if c.answer != nil {
+		return c.answer.message, nil
+	}
+	outcome, err := c.exchange.await(ctx)
+	if err != nil {
+		return nil, err
+	}
+	response, err := outcome.Response.UnmarshalNew()
+	if err != nil {
+		return nil, fmt.Errorf("%w that this program can decode, although the grain has responded "+
+			"with a %s: %w", ErrInDoubt, outcome.Response.MessageName(), err)
+	}
+	return response, nil
+}
+
+// request has a partition answer a request that can be repeated.
+func (s *Service) request(ctx context.Context, partition int, body *wire.Request) error {
+	e := s.newExchange(func(int) int { return partition })
+	defer e.close()
+	e.fill = func(request *wire.Request, _ *clock) bool {
+		request.Body = body.Body
+		return true
+	}
+	e.send()
+	_, err := e.await(ctx)
+	return err
+}
+
+// sendMail reports whether a partition has committed a Mail before the end of ctx.
+func (s *Service) sendMail(ctx context.Context, to int, mail *wire.Mail) bool {
+	for {
+		err := s.request(ctx, to, &wire.Request{Body: &wire.Request_Mail{Mail: mail}})
+		if err == nil || ctx.Err() != nil {
+			return err == nil
+		}
+		s.logger.Error("a partition does not accept mail", "partition", to, "error", err)
+		select {
+		case <-time.After(retryPauseMax):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func failureID(partition int, number uint64) string {
+	return fmt.Sprintf("%d-%s", partition, strconv.FormatUint(number, 36))
+}
+
+// Drop removes the message with the ID of a [Failure].
+func (s *Service) Drop(ctx context.Context, id string) error {
+	partitionText, numberText, _ := strings.Cut(id, "-")
+	partition, partitionErr := strconv.ParseUint(partitionText, 10, 16)
+	n, numberErr := strconv.ParseUint(numberText, 36, 64)
+	count := len(s.routes.Load().hosts)
+	if partitionErr != nil || numberErr != nil || count > 0 && int(partition) >= count {
+		return fmt.Errorf("invalid ID: use one from the status, such as %q", failureID(3, 1<<60))
+	}
+	return s.request(ctx, int(partition),
+		&wire.Request{Body: &wire.Request_Drop{Drop: &wire.Drop{Number: n}}})
+}

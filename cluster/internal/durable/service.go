@@ -1,0 +1,179 @@
+package durable
+
+import (
+	"errors"
+	"log/slog"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+// serviceName is the ID of the PID that gets the requests for the partitions of a process.
+const serviceName = "raftcluster-durable"
+
+// A Service has the hosts of a process, and makes its requests. It is safe for concurrent use.
+type Service struct {
+	cluster *cluster.Cluster
+	system  *actor.ActorSystem
+	// root has none of the program's middleware.
+	root   *actor.RootContext
+	logger *slog.Logger
+	kinds  []string
+	slots  []slot
+	routes atomic.Pointer[routes]
+	lastID atomic.Uint64
+	// activations counts those that have not stopped.
+	activations atomic.Int64
+	// stateless has the kinds of which a grain has had a turn without a state.
+	stateless sync.Map
+}
+
+// A slot is the place of a partition's host in this process.
+type slot struct {
+	// host is nil unless the process leads.
+	host    atomic.Pointer[host]
+	changed chan struct{}
+}
+
+func (s *slot) notify() {
+	select {
+	case s.changed <- struct{}{}:
+	default:
+	}
+}
+
+// A Route leads to the host of a partition. It is only a hint: no promise rests on it.
+type Route struct {
+	// Address is that of remoting, or empty.
+	Address string
+	Epoch   uint64
+}
+
+// routes never change, except for the clocks.
+type routes struct {
+	kinds  []string
+	hosts  []Route
+	clocks []clock
+	// replaced is closed when there are newer routes.
+	replaced chan struct{}
+}
+
+// NewService returns a service that can host the given kinds, in so many partitions.
+func NewService(c *cluster.Cluster, kinds []string, partitions int, logger *slog.Logger) *Service {
+	s := &Service{
+		cluster: c, system: c.ActorSystem, root: actor.NewRootContext(c.ActorSystem, nil),
+		logger: logger, kinds: kinds, slots: make([]slot, partitions),
+	}
+	for k := range s.slots {
+		s.slots[k].changed = make(chan struct{}, 1)
+	}
+	s.routes.Store(&routes{replaced: make(chan struct{})})
+	s.system.ProcessRegistry.Add(receiver(s.receive), serviceName)
+	return s
+}
+
+// SetRoutes sets the durable kinds of the cluster, and the host of each partition. One goroutine
+// at a time calls it.
+func (s *Service) SetRoutes(kinds []string, hosts []Route) {
+	former := s.routes.Load()
+	if slices.Equal(kinds, former.kinds) && slices.Equal(hosts, former.hosts) {
+		return
+	}
+	next := &routes{kinds: kinds, hosts: hosts, clocks: former.clocks, replaced: make(chan struct{})}
+	if len(next.clocks) != len(hosts) {
+		next.clocks = make([]clock, len(hosts))
+	}
+	s.routes.Store(next)
+	close(former.replaced)
+}
+
+// HasKind reports whether a kind is durable in this process, or in another one.
+func (s *Service) HasKind(kind string) bool {
+	return slices.Contains(s.kinds, kind) || slices.Contains(s.routes.Load().kinds, kind)
+}
+
+// Open opens this process's member of a partition, which hosts the grains whenever it leads.
+func (s *Service) Open(partition int, group string, o raftactor.Options) (*raftactor.Member, error) {
+	var current atomic.Pointer[table]
+	m, err := raftactor.OpenMachine(s.system, group, o, func() raft.Machine {
+		t := &table{rows: newRows()}
+		current.Store(t)
+		return t
+	})
+	if err != nil {
+		return nil, err
+	}
+	_, err = m.WhileLeading(func(l *leadership) *actor.Props {
+		return actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(*actor.Started); !ok {
+				return
+			}
+			err := s.lead(partition, current.Load(), m.Client(), l)
+			if l.Context().Err() == nil && !errors.Is(err, raft.ErrFenced) {
+				s.logger.Warn("the durable grains of a partition start again", "partition", partition,
+					"error", err)
+			}
+			ctx.Stop(ctx.Self())
+		})
+	})
+	if errors.Is(err, raft.ErrStopped) { // the member has failed already, as its Done shows
+		err = nil
+	}
+	return m, err
+}
+
+// CountGrains returns the number of activations that have not stopped.
+func (s *Service) CountGrains() int { return int(s.activations.Load()) }
+
+func (s *Service) warnOfNoState(kind string) {
+	if _, isKnown := s.stateless.LoadOrStore(kind, true); !isKnown {
+		s.logger.Warn("a durable grain has not called Keep, so its state is not saved", "kind", kind)
+	}
+}
+
+// Changed is ready after a host of the partition has begun or ended. It has one receiver.
+func (s *Service) Changed(partition int) <-chan struct{} { return s.slots[partition].changed }
+
+func (s *Service) receive(_ *actor.PID, message any) {
+	envelope, _ := message.(*actor.MessageEnvelope)
+	if envelope == nil || envelope.Sender == nil {
+		return
+	}
+	request, ok := envelope.Message.(*wire.Request)
+	if !ok {
+		return
+	}
+	if h := s.hostOf(int(request.Partition)); h != nil {
+		h.handle(request, envelope)
+		return
+	}
+	s.root.Send(envelope.Sender, &wire.Reply{Attempt: request.Attempt, Refusal: wire.Reply_NOT_HOSTED})
+}
+
+// hostOf returns nil if this process does not lead the partition.
+func (s *Service) hostOf(partition int) *host {
+	if partition >= len(s.slots) {
+		return nil
+	}
+	return s.slots[partition].host.Load()
+}
+
+// newID returns a name that no process uses again.
+func (s *Service) newID() string {
+	return s.system.ID + "/" + strconv.FormatUint(s.lastID.Add(1), 36)
+}
+
+// A receiver is an [actor.Process] without a mailbox. No other system can stop it.
+type receiver func(to *actor.PID, message any)
+
+func (r receiver) SendUserMessage(to *actor.PID, message any) { r(to, message) }
+func (receiver) SendSystemMessage(*actor.PID, any)            {}
+func (receiver) Stop(*actor.PID)                              {}

@@ -1,0 +1,127 @@
+package durable
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+	"unicode/utf8"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+// A turn is the run of a grain for one message. It collects the effects until its end.
+type turn struct {
+	number uint32
+	grain  *grain
+	began  time.Time
+	// letter is that of the call, or that at the key in the queue. All three may be missing.
+	letter *wire.Letter
+	call   *call
+	key    string
+
+	// The grain's goroutine owns the next fields. writes are called with the host's lock held. bytes is
+	// above the size of their rows. reminded has the names of the reminders that they set.
+	writes   []func()
+	bytes    int
+	reminded []string
+	// failure discards the turn. isLast: the activation stops after it.
+	failure error
+	isLast  bool
+
+	// The host's lock guards the response, and the reason why it is none.
+	response        *anypb.Any
+	responseFailure error
+}
+
+// letterRowsBytes is above the size of the rows that add or remove a letter, without their names
+// and the letter itself.
+const letterRowsBytes = 80
+
+var errNoResponse = errors.New("the grain has not responded in its turn: a durable grain cannot " +
+	"respond later, as from ReenterAfter, or through another actor")
+
+// envelope returns the message of a call or a letter.
+func (t *turn) envelope(caller *actor.PID) (*actor.MessageEnvelope, error) {
+	message, err := t.letter.GetMessage().UnmarshalNew()
+	if err != nil {
+		return nil, fmt.Errorf("decoding a message of the type %s, which this program may lack: %w",
+			t.letter.GetMessage().MessageName(), err)
+	}
+	envelope := &actor.MessageEnvelope{Message: message}
+	if t.call != nil {
+		envelope.Header = maps.Clone(t.call.header)
+		envelope.Sender = &actor.PID{Address: caller.Address, Id: caller.Id, RequestId: t.number}
+	}
+	return envelope, nil
+}
+
+// onResponse takes the first response to a call, during its turn.
+func (h *host) onResponse(to *actor.PID, message any) {
+	message = actor.UnwrapEnvelopeMessage(message)
+	if _, isDead := message.(*actor.DeadLetterResponse); isDead { // the grain has forwarded the call
+		return
+	}
+	response, err := pack(message)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.turns[to.RequestId]; t != nil && t.response == nil && t.responseFailure == nil {
+		t.response, t.responseFailure = response, err
+	}
+}
+
+// check returns the reason why a turn that has ended cannot be committed, or nil.
+func (t *turn) check() error {
+	switch bytes := t.bytes + len(t.response.GetValue()); {
+	case t.failure != nil:
+		return t.failure
+	case t.responseFailure != nil:
+		return fmt.Errorf("responding: %w", t.responseFailure)
+	case t.call != nil && t.response == nil:
+		return errNoResponse
+	case bytes > turnBytesMax:
+		return fmt.Errorf("the state, response, messages and reminders of this turn need %d bytes, "+
+			"and the limit is %d: divide the data among several grains", bytes, turnBytesMax)
+	}
+	return nil
+}
+
+func (t *turn) add(bytes int, write func()) {
+	t.writes, t.bytes = append(t.writes, write), t.bytes+bytes
+}
+
+func pack(message any) (*anypb.Any, error) {
+	m, ok := message.(proto.Message)
+	if !ok {
+		return nil, fmt.Errorf("the message has the type %T, want a protobuf message", message)
+	}
+	return anypb.New(m)
+}
+
+// nameBytesMax limits the identity of a grain, and the name of a reminder.
+const nameBytesMax = 1024
+
+func checkName(what, text string) error {
+	switch {
+	case len(text) > nameBytesMax:
+		return fmt.Errorf("the %s has %d bytes, and the limit is %d", what, len(text), nameBytesMax)
+	case !utf8.ValidString(text):
+		return fmt.Errorf("the %s is invalid UTF-8", what)
+	}
+	return nil
+}
+
+func newLetter(to name, message any) (*wire.Letter, error) {
+	if err := errors.Join(checkName("kind", to.kind), checkName("identity", to.identity)); err != nil {
+		return nil, err
+	}
+	packed, err := pack(message)
+	if size := len(packed.GetValue()); size > turnBytesMax {
+		err = fmt.Errorf("the message has %d bytes, and the limit is %d", size, turnBytesMax)
+	}
+	return &wire.Letter{Kind: to.kind, Identity: to.identity, Message: packed}, err
+}
