@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	raftcluster "example.com/raftactor/cluster"
+)
+
+// The grains of both kinds add an Int64Value to their balance, and answer that. Zero is a read.
+const durableKind, leasedKind = "durable", "leased"
+
+// remindersPerGrain are set by a Timestamp, for that time. Each adds one to the balance.
+const remindersPerGrain = 100
+
+type durableAccount struct{ balance wrapperspb.Int64Value }
+
+func (a *durableAccount) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		raftcluster.Keep(ctx, &a.balance)
+	case *wrapperspb.Int64Value:
+		if a.balance.Value += m.Value; ctx.Sender() != nil {
+			ctx.Respond(&a.balance)
+		}
+	case *timestamppb.Timestamp:
+		for k := range remindersPerGrain {
+			raftcluster.Remind(ctx, fmt.Sprint(k), time.Until(m.AsTime()), wrapperspb.Int64(1))
+		}
+		ctx.Respond(&a.balance)
+	}
+}
+
+// A leasedAccount has a fenced row in PostgreSQL, as docs/cluster.md describes it. It reads from
+// its memory, and does not notice a repeated call.
+type leasedAccount struct {
+	pool    *pgxpool.Pool
+	balance int64
+}
+
+const (
+	createTable = `CREATE TABLE accounts (id text PRIMARY KEY, fence bigint, balance bigint)`
+	loadRow     = `INSERT INTO accounts VALUES ($1, $2, 0) ON CONFLICT (id) DO UPDATE SET fence = $2
+		WHERE accounts.fence <= $2 RETURNING balance`
+	saveRow = `UPDATE accounts SET balance = $3 WHERE id = $1 AND fence = $2 RETURNING balance`
+)
+
+func (a *leasedAccount) Receive(ctx actor.Context) {
+	row := func(statement string, more ...any) {
+		if a.pool != nil {
+			key := []any{cluster.GetClusterIdentity(ctx).Identity, int64(raftcluster.TokenOf(ctx))}
+			check(a.pool.QueryRow(context.Background(), statement, append(key, more...)...).Scan(&a.balance))
+		}
+	}
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		row(loadRow)
+	case *wrapperspb.Int64Value:
+		if m.Value != 0 {
+			row(saveRow, a.balance+m.Value)
+		}
+		ctx.Respond(wrapperspb.Int64(a.balance))
+	}
+}

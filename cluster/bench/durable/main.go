@@ -1,0 +1,143 @@
+// Durable measures durable grains in three processes on loopback, from a client. It compares them
+// with grains that have a lease and a row in PostgreSQL, which it starts with a synchronous standby.
+// It needs about two minutes, and prints tables in Markdown.
+//
+//	go -C cluster/bench/durable run .
+package main
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"example.com/raftactor/cluster/bench/internal/child"
+)
+
+var (
+	partitions = flag.Int("partitions", 0, "the number of partitions, if it is not the default")
+	rounds     = flag.Int("rounds", 5, "the turns of each contender, and the kills")
+	reminders  = flag.Int("reminders", 1_000_000, "the reminders that are due at once")
+)
+
+func main() {
+	if s, isChild := child.Settings[settings](); isChild {
+		serve(s)
+		return
+	}
+	flag.Parse()
+	dir, cleanUp, err := child.TempDir()
+	check(err)
+	defer cleanUp()
+	database, err := startPostgres(dir)
+	if err != nil {
+		fmt.Printf("%v. Only reads are compared.\n\n", err)
+		database = &postgres{}
+	}
+	defer database.stop()
+	f := startFleet(settings{Dir: dir, Partitions: *partitions, Postgres: database.source})
+
+	fmt.Println("| calls per second | durable | with a lease | ratio |\n|---|---:|---:|---:|")
+	for _, l := range []load{
+		{"writes, 1 caller", 1, 1000, 1},
+		{"writes, 64 callers", 64, 1000, 1},
+		{"writes, 64 callers of one grain", 64, 1, 1},
+		{"reads, 64 callers", 64, 1000, 0},
+	} {
+		if l.amount == 0 || database.source != "" {
+			compare(f, l)
+		}
+	}
+	fmt.Println("\n| | durable |\n|---|---:|")
+	measureKills(f)
+	measureReminders(f)
+	measureMoves(f)
+}
+
+// compare takes turns, so that a change of the machine's load hits both. The first one warms up.
+func compare(f *fleet, l load) {
+	var durable, leased []float64
+	for range 1 + *rounds {
+		durable = append(durable, f.rate(durableKind, l, time.Second))
+		leased = append(leased, f.rate(leasedKind, l, time.Second))
+	}
+	ours, theirs := median(durable[1:]), median(leased[1:])
+	fmt.Printf("| %s | %.0f | %.0f | %.2f |\n", l.name, ours, theirs, ours/theirs)
+}
+
+func measureKills(f *fleet) {
+	var outages []time.Duration
+	var calls, failed int
+	for round := range *rounds {
+		k := round % len(f.processes)
+		result := f.underLoad(f.processes[k].Kill)
+		outages, calls, failed = append(outages, result.outage), calls+result.calls, failed+result.failed
+		f.restart(k)
+	}
+	fmt.Printf("| `kill -9`: all grains answer after, median and longest | %.2f s, %.2f s |\n",
+		median(outages).Seconds(), slices.Max(outages).Seconds())
+	fmt.Printf("| `kill -9`: failed calls | %d of %d |\n", failed, calls)
+}
+
+func measureReminders(f *fleet) {
+	const setters = 16
+	grains := *reminders / remindersPerGrain
+	due := time.Now().Add(time.Second + time.Duration(grains)*2*time.Millisecond)
+	name := func(k int) string { return fmt.Sprint("reminded-", k) }
+	inParallel(setters, func(first int) {
+		for k := first; k < grains; k += setters {
+			must(f.client.Request(name(k), durableKind, timestamppb.New(due)))
+		}
+	})
+	if time.Now().After(due) {
+		panic("the reminders were due before all were set")
+	}
+	time.Sleep(time.Until(due) - time.Second)
+	var took time.Duration
+	result := f.underLoad(func() {
+		for k := grains - 1; k >= 0; k-- {
+			await("the reminders", func() bool {
+				balance, _ := f.call(durableKind, name(k), 0)
+				if balance > remindersPerGrain {
+					panic("a reminder has had its effect twice")
+				}
+				return balance == remindersPerGrain
+			})
+			if k == max(grains-200, 0) { // these were set last
+				took = time.Since(due)
+			}
+		}
+	})
+	fmt.Printf("| %d reminders that are due at once: each has had its effect once after | %.1f s |\n",
+		grains*remindersPerGrain, took.Seconds())
+	result.print("meanwhile")
+}
+
+func measureMoves(f *fleet) {
+	fmt.Printf("| copies in each of 3 processes | %v |\n", f.copies())
+	f.underLoad(func() { f.grow(3) }).print("while 3 more join")
+	fmt.Printf("| copies in each of 6 processes | %v |\n", f.copies())
+}
+
+func (i impact) print(when string) {
+	fmt.Printf("| %s: longest call; failed calls | %.2f s; %d of %d |\n", when, i.longest.Seconds(),
+		i.failed, i.calls)
+}
+
+func median[T cmp.Ordered](values []T) T {
+	return slices.Sorted(slices.Values(values))[len(values)/2]
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
