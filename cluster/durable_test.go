@@ -523,7 +523,10 @@ func TestAGrainStopsAfterDeleteAndBeforeItsProcess(t *testing.T) {
 	simulateDurable(t, func(e *estate) {
 		var stops atomic.Int64
 		e.account.set(func(ctx actor.Context) bool {
-			if _, ok := ctx.Message().(*actor.Stopped); ok {
+			switch ctx.Message().(type) {
+			case *actor.Started:
+				ctx.Spawn(actor.PropsFromFunc(func(actor.Context) {})) // Stopped waits for it
+			case *actor.Stopped:
 				time.Sleep(5 * time.Second)
 				stops.Add(1)
 			}
@@ -544,5 +547,18 @@ func TestAGrainStopsAfterDeleteAndBeforeItsProcess(t *testing.T) {
 		if e.stop(e.leaderOf("ann")); stops.Load() != before+2 {
 			e.Errorf("%d activations have stopped, want 2", stops.Load()-before)
 		}
+	})
+}
+
+func TestAGrainThatDeletesItselfInItsStartServes(t *testing.T) {
+	simulateDurable(t, func(e *estate) {
+		e.call("ann", "add 5; stop")
+		e.account.set(func(ctx actor.Context) bool {
+			if _, ok := ctx.Message().(*actor.Started); ok {
+				Delete(ctx)
+			}
+			return true
+		})
+		e.expectAccount("ann", 0)
 	})
 }

@@ -98,7 +98,8 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 		k.ledAt = time.Now()
 	}
 	isLeaderless := time.Since(k.ledAt) > leaderlessTime
-	if isLeaderless || !errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady) {
+	isReady := !errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady)
+	if isReady || isLeaderless && !v.IsLed(p) {
 		k.isCaughtUp.Store(true)
 	}
 	if err := k.report(ctx, v, p, status); err != nil {

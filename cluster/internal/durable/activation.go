@@ -30,7 +30,7 @@ type activation struct {
 	turn *turn
 	// hasWorked: the activation has looked for a call or a letter. An end before that is a failed
 	// start.
-	hasWorked, isStopping bool
+	hasWorked, isStopping, hasStopped bool
 	// state is nil until Keep. saved is its row.
 	state State
 	saved string
@@ -203,7 +203,8 @@ func (a *activation) endTurn(err error) bool {
 	if err != nil && isRunning {
 		a.logFailure("a turn of a durable grain is discarded", err)
 	}
-	return err == nil && isRunning && !t.isLast
+	// After Delete, the next message is to find what a start makes of a new grain.
+	return err == nil && isRunning && !(t.hasDeleted && a.hasWorked)
 }
 
 func (a *activation) stop() {
@@ -212,7 +213,6 @@ func (a *activation) stop() {
 	}
 	a.isStopping = true
 	a.kind.Dec()
-	defer a.host.service.activations.Add(-1)
 	a.host.mu.Lock()
 	if a.grain.activation == a {
 		if !a.hasWorked && a.host.running.Err() == nil {
@@ -228,6 +228,10 @@ func (a *activation) stop() {
 // runInStop runs a step of the actor's stop, whose effects are not saved.
 func (a *activation) runInStop(invoke func()) {
 	err := guard(func() error { invoke(); return nil })
+	if !a.hasStopped && (err != nil || len(a.ctx.Children()) == 0) {
+		a.hasStopped = true
+		a.host.service.activations.Add(-1)
+	}
 	if err == nil {
 		return
 	}

@@ -58,6 +58,9 @@ func Keep(ctx actor.Context, state State) {
 	a.host.mu.Lock()
 	saved := a.host.draft.get(stateRow + a.grain.key())
 	a.host.mu.Unlock()
+	if a.turn.hasDeleted {
+		saved = ""
+	}
 	a.must("Keep", state.Decode([]byte(saved)))
 	a.state, a.saved = state, saved
 }
@@ -148,5 +151,5 @@ func Delete(ctx actor.Context) {
 		a.must("Delete", a.state.Decode(nil))
 	}
 	a.write("")
-	a.turn.isLast = true // so that the next message finds what Init makes of a new grain
+	a.turn.hasDeleted = true
 }

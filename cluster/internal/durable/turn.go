@@ -29,9 +29,9 @@ type turn struct {
 	writes   []func()
 	bytes    int
 	reminded []string
-	// failure discards the turn. isLast: the activation stops after it.
-	failure error
-	isLast  bool
+	// failure discards the turn. hasDeleted: the grain has called Delete.
+	failure    error
+	hasDeleted bool
 
 	// The host's lock guards the response, and the reason why it is none.
 	response        *anypb.Any
