@@ -62,6 +62,17 @@ func (m Map[K, V]) From(first K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) { m.tree().Ascend(&first, yield) }
 }
 
+// Backward yields the entries from the greatest key to the smallest. The loop may change the map,
+// and then continues with the next smaller key.
+func (m Map[K, V]) Backward() iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) { m.tree().Descend(nil, yield) }
+}
+
+// BackwardFrom is like [Map.Backward], but begins with the greatest key that is not above first.
+func (m Map[K, V]) BackwardFrom(first K) iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) { m.tree().Descend(&first, yield) }
+}
+
 // String formats the map as package fmt formats a Go map.
 func (m Map[K, V]) String() string { return fmt.Sprint(maps.Collect(m.All())) }
 

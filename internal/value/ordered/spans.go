@@ -28,6 +28,14 @@ func everything[K cmp.Ordered]() span[K] {
 	return span[K]{bound[K]{infinity: -1}, bound[K]{infinity: +1}}
 }
 
+// between returns the span of two bounds, in any order.
+func between[K cmp.Ordered](a, b bound[K]) span[K] {
+	if a.compare(b) > 0 {
+		return span[K]{b, a}
+	}
+	return span[K]{a, b}
+}
+
 // spans finds the readers of a key in logarithmic time, so that a write costs nothing for the
 // others. It is an interval tree, balanced as a treap.
 type spans[K cmp.Ordered] struct{ root *spanNode[K] }

@@ -44,6 +44,14 @@ func TestAWriteNotifiesExactlyTheReadersOfItsKey(t *testing.T) {
 				})
 				read[i] = [2]int{from, to}
 			},
+			"descend": func(t *rapid.T) {
+				i, from := reader.Draw(t, "reader"), keys.Draw(t, "from")
+				to := from - keys.Draw(t, "length")
+				access.Track(readers[i], func() {
+					tree.Descend(&from, func(key, _ int) bool { return key > to })
+				})
+				read[i] = [2]int{to, from}
+			},
 			"count": func(t *rapid.T) {
 				i := reader.Draw(t, "reader")
 				access.Track(readers[i], func() { tree.Len() })

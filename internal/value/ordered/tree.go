@@ -89,35 +89,51 @@ func (t *Tree[K, V]) Delete(key K) {
 
 // Ascend yields the entries in the order of their keys, from the first key that is not below from,
 // if that is not nil. yield may change the tree: the loop continues with the next greater key.
-func (t *Tree[K, V]) Ascend(from *K, yield func(K, V) bool) {
+func (t *Tree[K, V]) Ascend(from *K, yield func(K, V) bool) { t.walk(from, up, yield) }
+
+// Descend is [Tree.Ascend] in the opposite direction.
+func (t *Tree[K, V]) Descend(from *K, yield func(K, V) bool) { t.walk(from, down, yield) }
+
+// The directions of a walk are the infinities of the bounds at which it ends.
+const up, down int8 = +1, -1
+
+func (t *Tree[K, V]) walk(from *K, direction int8, yield func(K, V) bool) {
 	if t == nil {
 		return
 	}
-	read := everything[K]()
+	start, end := bound[K]{infinity: -direction}, bound[K]{infinity: direction}
 	if from != nil {
-		read.from = at(*from)
+		start = at(*from)
 	}
-	defer func() { t.recordRead(read) }()
-	last, isResumed := read.from, false
+	defer func() { t.recordRead(between(start, end)) }()
+	last, isResumed := start, false
 	for isChanged := true; isChanged; isResumed = true {
 		changes := t.changes
 		isChanged = false
-		visit := func(key K, found item[V]) bool {
+		t.visitFrom(last, direction, func(key K, found item[V]) bool {
 			if isResumed && key == last.key {
 				return true
 			}
 			if last = at(key); !yield(key, t.lend(key, found.value)) {
-				read.to = last
+				end = last
 				return false
 			}
 			isChanged = t.changes != changes
 			return !isChanged
-		}
-		if last.infinity == 0 {
-			t.items.Ascend(last.key, visit)
-		} else {
-			t.items.Scan(visit)
-		}
+		})
+	}
+}
+
+func (t *Tree[K, V]) visitFrom(start bound[K], direction int8, visit func(K, item[V]) bool) {
+	switch {
+	case start.infinity == 0 && direction == up:
+		t.items.Ascend(start.key, visit)
+	case start.infinity == 0:
+		t.items.Descend(start.key, visit)
+	case direction == up:
+		t.items.Scan(visit)
+	default:
+		t.items.Reverse(visit)
 	}
 }
 

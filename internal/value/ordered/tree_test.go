@@ -65,6 +65,24 @@ func TestViewsNeverChange(t *testing.T) {
 					t.Fatalf("got the keys %v, want %v", visited, want)
 				}
 			},
+			"change in a backward loop": func(t *rapid.T) {
+				from, visited := rapid.Ptr(keys, true).Draw(t, "from"), []int{}
+				isAbove := func(k int) bool { return from != nil && k > *from }
+				want := slices.DeleteFunc(slices.Sorted(maps.Keys(model)), isAbove)
+				slices.Reverse(want)
+				tree.Descend(from, func(key int, value *int) bool {
+					visited = append(visited, key)
+					*value++
+					if model[key]++; key%3 == 0 {
+						tree.Delete(key)
+						delete(model, key)
+					}
+					return true
+				})
+				if !slices.Equal(visited, want) {
+					t.Fatalf("got the keys %v, want %v", visited, want)
+				}
+			},
 			"freeze": func(*rapid.T) {
 				frozen, release := tree.Freeze(nil)
 				views = append(views, view{frozen, release, maps.Clone(model)})
