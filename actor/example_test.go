@@ -29,21 +29,13 @@ func (c *counter) Query([]byte) ([]byte, error) {
 	return strconv.AppendUint(nil, c.value, 10), nil
 }
 
-func (c *counter) Snapshot() (raft.View, error) { return view(c.value), nil }
+func (c *counter) Snapshot() (raft.View, error) {
+	return raft.BytesView(binary.BigEndian.AppendUint64(nil, c.value)), nil
+}
 
 func (c *counter) Restore(state io.Reader) error {
 	return binary.Read(state, binary.BigEndian, &c.value)
 }
-
-// view is the state of a counter at one moment.
-type view uint64
-
-func (v view) WriteTo(w io.Writer) (int64, error) {
-	n, err := w.Write(binary.BigEndian.AppendUint64(nil, uint64(v)))
-	return int64(n), err
-}
-
-func (view) Release() {}
 
 // newSystem makes an actor system that logs nothing.
 func newSystem() *actor.ActorSystem {

@@ -14,6 +14,13 @@ type Command = machine.Command
 // A View is the state of a machine at one time. [machine.View] has its methods.
 type View = machine.View
 
+// BytesView is the [View] of a small state that Snapshot has encoded already:
+//
+//	func (c *counter) Snapshot() (raft.View, error) {
+//		return raft.BytesView(strconv.Itoa(c.n)), nil
+//	}
+type BytesView = machine.BytesView
+
 // A CommandChecker is a [Machine] that checks commands before they enter the log.
 // [machine.CommandChecker] has its method.
 type CommandChecker = machine.CommandChecker

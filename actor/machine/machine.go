@@ -55,6 +55,19 @@ type View interface {
 	Release()
 }
 
+// BytesView is the [View] of a state that Snapshot has encoded already. It suits a small state,
+// because no command is applied while Snapshot runs. The machine must not change the bytes later.
+type BytesView []byte
+
+// WriteTo writes the bytes.
+func (v BytesView) WriteTo(w io.Writer) (int64, error) {
+	n, err := w.Write(v)
+	return int64(n), err
+}
+
+// Release does nothing.
+func (BytesView) Release() {}
+
 // A CommandChecker is a [Machine] that checks commands before they enter the log. Members reject a
 // command as INVALID after an error or a panic. So a command that the program cannot decode does
 // not stop the members.
