@@ -28,7 +28,7 @@ func OpenMachine(
 	if o.Codec != nil {
 		faults = errors.Join(faults, errors.New("a machine has its own encoding: set no Codec"))
 	}
-	m, err := o.open(system, name, faults, newMachine)
+	m, err := o.open(system, name, faults, machineSource(newMachine, o.Import))
 	if err != nil {
 		return nil, err
 	}

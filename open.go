@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -18,8 +19,8 @@ import (
 	"example.com/raftactor/internal/value"
 )
 
-// Open starts a member of the group called name, with the zero value of S at first. All members
-// call apply with the same commands in the same order.
+// Open starts a member of the group called name. The state begins as the zero value of S, or as the
+// data of Options.Import. All members call apply with the same commands in the same order.
 //
 // apply must be deterministic: the same state and command always have the same effect and result,
 // in every process. It must not use the time, random numbers or the order of a map. An error is a
@@ -40,7 +41,7 @@ func Open[S, C, R any](
 
 func (p *program) open(system *actor.ActorSystem, name string, o Options) (untypedValue, error) {
 	m := value.NewMachine(o.valueConfig(system, name, p))
-	own, err := o.open(system, name, p.check(o), m.NewMachine)
+	own, err := o.open(system, name, p.check(o), valueSource(m, o.Import))
 	if err != nil {
 		return untypedValue{}, err
 	}
@@ -50,7 +51,7 @@ func (p *program) open(system *actor.ActorSystem, name string, o Options) (untyp
 
 // open starts a member, unless the options have faults, or the machine has.
 func (o Options) open(
-	system *actor.ActorSystem, name string, faults error, newMachine func() raft.Machine,
+	system *actor.ActorSystem, name string, faults error, machines source,
 ) (*member.Member, error) {
 	members, err := o.members()
 	if err := errors.Join(err, faults, checkName(system, name)); err != nil {
@@ -60,7 +61,7 @@ func (o Options) open(
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
-	return o.spawn(system, name, members, h, newMachine)
+	return o.spawn(system, name, members, h, machines)
 }
 
 func checkName(system *actor.ActorSystem, name string) error {
@@ -73,8 +74,7 @@ func checkName(system *actor.ActorSystem, name string) error {
 
 // spawn starts a member, or closes its host.
 func (o Options) spawn(
-	system *actor.ActorSystem, name string, members []raft.Member, h *host.Host,
-	newMachine func() raft.Machine,
+	system *actor.ActorSystem, name string, members []raft.Member, h *host.Host, machines source,
 ) (*member.Member, error) {
 	if founder := o.founder(members); founder != nil {
 		o.ID = uint64(founder.ID)
@@ -83,8 +83,8 @@ func (o Options) spawn(
 	own, err := member.Start(system, h, member.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
-		Skip: skip.named, Priority: o.Priority,
-	}, skip.onTrial(newMachine, failureNotes(o.Dir, name)))
+		Skip: skip.named, Priority: o.Priority, Import: machines.load,
+	}, skip.onTrial(machines.newMachine, failureNotes(o.Dir, name)))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
@@ -127,7 +127,12 @@ func (p *program) openLocal(
 		members = append(members, raft.Member{ID: raft.ID(i + 1)})
 	}
 	transport, dir := raft.NewMemoryTransport(), o.Dir
-	for _, m := range members {
+	order := slices.Clone(members)
+	if o.Import != nil { // the first founder asks the others whether they have data
+		slices.Reverse(order)
+		defer func() { slices.Reverse(all) }()
+	}
+	for _, m := range order {
 		if o.ID = uint64(m.ID); dir != "" {
 			o.Dir = filepath.Join(dir, strconv.FormatUint(o.ID, 10))
 		}
@@ -136,7 +141,8 @@ func (p *program) openLocal(
 			h.Transport = transport
 			var own *member.Member
 			machine := value.NewMachine(o.valueConfig(system, name, p))
-			if own, err = o.spawn(system, name, members, h, machine.NewMachine); err == nil {
+			own, err = o.spawn(system, name, members, h, valueSource(machine, o.Import))
+			if err == nil {
 				all = append(all, p.memberValue(own, machine))
 				continue
 			}

@@ -30,6 +30,9 @@ type Options struct {
 	// new member becomes a voter when it has caught up, and the group has fewer than five. With
 	// Founders, only the other processes join. Use the same options at every start.
 	Join string
+	// Import gives a new group existing data to begin with. Set it on all founders: the one with the
+	// lowest ID imports the data, once. See [NewImport].
+	Import *Import
 	// Learner keeps the member from voting. It receives all commands.
 	Learner bool
 	// Priority says which processes lead: the fit ones with the highest priority, from 0 to 1,000.

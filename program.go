@@ -60,6 +60,9 @@ func (p *program) check(o Options) error {
 	if p.apply == nil {
 		err = errors.Join(err, errors.New("apply is nil"))
 	}
+	if o.Import != nil && o.Import.load != nil {
+		err = errors.Join(err, o.Import.checkTarget(p.NewState()))
+	}
 	if o.Strict {
 		err = errors.Join(err, p.checkAlarmer())
 	}

@@ -19,7 +19,7 @@ const priorityMax = 1000
 func (o Options) members() (members []raft.Member, err error) {
 	_, err = o.tls().Load()
 	_, invalidSkip := parseSkip(o.Skip, "")
-	faults := []error{o.checkNetwork(), err, invalidSkip}
+	faults := []error{o.checkNetwork(), err, invalidSkip, o.checkImport()}
 	if info, err := os.Stat(o.Dir); err == nil && !info.IsDir() {
 		faults = append(faults, fmt.Errorf("the Dir %q is not a directory", o.Dir))
 	}

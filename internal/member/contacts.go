@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
@@ -35,13 +37,18 @@ func (m *Member) foundedGroups(statuses []*raft.Status) []*raft.Status {
 }
 
 // statusesAt returns the status of the member at each address, or nil for one that does not answer.
-func (m *Member) statusesAt(addresses []string) (found []*raft.Status) {
+func (m *Member) statusesAt(addresses []string) []*raft.Status {
+	return m.statusesOf(group.MembersAt(m.Name(), addresses...))
+}
+
+// statusesOf is statusesAt for PIDs.
+func (m *Member) statusesOf(members []*actor.PID) (found []*raft.Status) {
 	ctx, cancel := context.WithTimeout(raftstatus.Brief(m.Running()), group.StatusTimeout)
 	defer cancel()
 	client := raft.NewClient(m.system)
 	defer client.Close()
 	survey := group.Survey{Ask: client.Status}
-	for _, reply := range survey.Each(ctx, group.MembersAt(m.Name(), addresses...)) {
+	for _, reply := range survey.Each(ctx, members) {
 		found = append(found, reply.Status)
 	}
 	return found

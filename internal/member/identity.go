@@ -60,7 +60,7 @@ func isSameFounding(stored []node.Member, given []raft.Member) bool {
 }
 
 // withholdsVote reports whether a message asks for help to found a group whose data the member may
-// have lost in a repair. A founding needs the votes of all founders.
+// have lost in a repair, or that is to be imported. A founding needs the votes of all founders.
 func (m *Member) withholdsVote(message node.Message) bool {
 	var last node.Index
 	switch request := message.(type) {
@@ -69,7 +69,7 @@ func (m *Member) withholdsVote(message node.Message) bool {
 	case *node.RequestVote:
 		last = request.LastIndex
 	}
-	return m.formerFiles != "" && last == 1
+	return (m.formerFiles != "" || m.importer != nil) && last == 1
 }
 
 func wrongDirError(dir string, owner, id raft.ID) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -123,7 +124,10 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		problems = append(problems,
 			&raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
 	}
-	if l.hasWithheldVote.Load() && own.LastIndex == 0 {
+	if problem := l.member.importProblem(own); problem != nil {
+		problems = append(problems, problem)
+	}
+	if l.hasWithheldVote.Load() && own.LastIndex == 0 && l.member.formerFiles != "" {
 		detail := fmt.Sprintf("others want to found the group without data, and %q may have it: "+
 			"see raftctl recover --into; to found it all the same, delete the file %q in Dir, "+
 			"and restart this member", l.member.formerFiles, persist.RepairedFile)
@@ -207,8 +211,14 @@ func (l *life) start(ctx context.Context) {
 	if own == nil { // the actor has not started yet, or has ended
 		own, _ = l.member.Status(ctx)
 	}
-	if own != nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
+	switch {
+	case own == nil:
+	case !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id:
 		l.uninvited = l.cfg.Founders
+	case l.cfg.Import != nil && l.cfg.Address == "": // without addresses, they cannot ask to join
+		l.uninvited = slices.DeleteFunc(slices.Clone(l.cfg.Founders), func(f raft.Member) bool {
+			return len(own.Members) == 0 || raftstatus.Member(own, uint64(f.ID)) != nil
+		})
 	}
 	l.run(ctx)
 }

@@ -26,6 +26,9 @@ type Config struct {
 	Skip          []raft.Index
 	Limits        raft.Limits
 	Logger        hclog.Logger
+	// Import returns the state with which a new group begins, and the index that its commands
+	// follow. If it is nil, a new group is empty.
+	Import func() (raft.View, raft.Index, error)
 }
 
 // Start starts a member, which closes the host in the end, or after an error.
@@ -67,6 +70,13 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	founders, err := m.identify(cfg, stored)
 	if err != nil {
 		return err
+	}
+	if cfg.Import != nil {
+		// An imported group begins with one voter. The other founders join it.
+		if stored, err = m.importOnce(cfg, stored, len(founders) > 0); err != nil {
+			return err
+		}
+		founders = nil
 	}
 	if cfg.ID == 0 && m.id != 1 { // the group or the directory had the ID
 		stored = m.host.Stored(m.Name(), m.id)

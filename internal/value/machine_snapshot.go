@@ -9,6 +9,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/state"
 )
 
 // capture returns an image of the present state. It is quick if the bulk of that is in Maps.
@@ -34,6 +35,15 @@ func (m *Machine) capture() (captured image, err error) {
 func (m *Machine) Snapshot() (raft.View, error) {
 	captured, err := m.capture()
 	return verifiedView{captured}, err
+}
+
+// ViewOfNew returns the snapshot of a new state that fill has filled. The state of m stays as it is.
+func (m *Machine) ViewOfNew(fill func(state any) error) (raft.View, error) {
+	filled := m.cfg.Program.NewState()
+	if err := fill(filled); err != nil {
+		return nil, err
+	}
+	return (&Machine{definition: m.definition, state: state.New(filled)}).Snapshot()
 }
 
 // A verifiedView fails unless it restores the state, so that the log stays.

@@ -1,0 +1,78 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"time"
+
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/node"
+)
+
+// A FirstState is the state with which an imported group begins.
+type FirstState struct {
+	// Index is that of the snapshot, and Version that of the program.
+	Index   node.Index
+	Version uint32
+	// Data is the machine's part of the snapshot.
+	Data io.WriterTo
+}
+
+// Import makes a member without data the only voter of a new group, and returns what the store then
+// has. After an error or a crash, the member has the whole state or none of it.
+func (h *Host) Import(group string, id node.ID, first FirstState) (Stored, error) {
+	var storage node.Storage
+	err := whileInUse(time.Second, func() (err error) {
+		storage, err = h.Store.Open(group, id)
+		return err
+	})
+	if err != nil {
+		return Stored{}, err
+	}
+	if err := cmp.Or(first.install(storage, id), storage.Close()); err != nil {
+		return Stored{}, err
+	}
+	return h.read(group, id, time.Second)
+}
+
+func (f FirstState) install(storage node.Storage, id node.ID) error {
+	log := storage.Log()
+	if log.LastIndex() > 1 {
+		return errors.New("the store has data of this member already")
+	}
+	meta := node.SnapshotMeta{Index: f.Index, Term: 1, ConfigurationIndex: f.Index}
+	meta.Configuration = node.NewConfiguration(node.Member{
+		ID: id, Suffrage: node.Voter, Incarnation: log.Incarnation(),
+	})
+	meta.Configuration.Group, meta.Configuration.Version = node.GroupID(rand.Uint64()|1), f.Version
+	var err error
+	if meta.Handle, err = f.write(storage, meta); err != nil {
+		return err
+	}
+	state := log.HardState()
+	state.Term = max(state.Term, meta.Term)
+	// The snapshot comes last, because a crash may lose the last writes.
+	err = cmp.Or(log.SetHardState(state), log.SetFounders(node.Voters(id)), log.Install(meta))
+	if err != nil {
+		return err
+	}
+	return rescue.Commit(storage)
+}
+
+func (f FirstState) write(storage node.Storage, meta node.SnapshotMeta) (handle any, err error) {
+	w, err := storage.CreateSnapshot(meta)
+	if err != nil {
+		return nil, err
+	}
+	defer w.Abort()
+	if _, err := io.WriteString(w, keeper.EmptySessions); err != nil {
+		return nil, err
+	}
+	if _, err := f.Data.WriteTo(w); err != nil {
+		return nil, err
+	}
+	return w.Commit()
+}

@@ -1,0 +1,249 @@
+package producttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+// oldIndex is the last revision of the system that the data comes from.
+const oldIndex = 1 << 40
+
+// importSum gives all processes an import of the sum 1000, and returns the number of its calls.
+func importSum(processes ...*simtest.Process) *atomic.Int32 {
+	calls := new(atomic.Int32)
+	for _, p := range processes {
+		p.Options.Import = raftactor.NewImport(func(sum *int) (raft.Index, error) {
+			calls.Add(1)
+			*sum = 1000
+			return oldIndex, nil
+		})
+	}
+	return calls
+}
+
+// reopenSums opens the processes at the same time, because the first one may wait for the others.
+func reopenSums(t *testing.T, processes ...*simtest.Process) []*sumValue {
+	t.Helper()
+	values := make([]*sumValue, len(processes))
+	opened := make(chan error)
+	for k, p := range processes {
+		p.Restart()
+		go func() {
+			var err error
+			time.Sleep(time.Duration(k) * 3 * time.Second)
+			values[k], err = raftactor.Open(p.System, "sum", p.Options, addUp)
+			opened <- err
+		}()
+	}
+	var err error
+	for range processes {
+		err = errors.Join(err, <-opened)
+	}
+	for _, v := range values {
+		if v != nil {
+			t.Cleanup(func() { v.Close(context.Background()) })
+		}
+	}
+	must(t, err)
+	return values
+}
+
+// expectSums waits until all members are healthy voters, and compares their states.
+func expectSums(t *testing.T, want int, values ...*sumValue) {
+	t.Helper()
+	for k, v := range values {
+		eventually(t, fmt.Sprint("value ", k, " is healthy"), func() bool {
+			return v.Health(t.Context()) == nil && len(statusOf(t, v).Problems) == 0
+		})
+		got := 0
+		if err := v.Read(patient(t), func(sum *int) { got = *sum }); err != nil || got != want {
+			t.Errorf("value %d has %d, %v, want %d", k, got, err, want)
+		}
+	}
+}
+
+func expectCalls(t *testing.T, calls *atomic.Int32, want int32) {
+	t.Helper()
+	if got := calls.Load(); got != want {
+		t.Errorf("the data was loaded %d times, want %d", got, want)
+	}
+}
+
+func TestAllMembersGetAnImportThatRunsOnce(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		calls := importSum(p...)
+		values := reopenSums(t, p...)
+		add(t, values[2], 2)
+		expectSums(t, 1002, values...)
+		if s := statusOf(t, values[1]); s.LastIndex <= oldIndex || len(s.Members) != 3 {
+			t.Errorf("got the index %d and the members %v", s.LastIndex, s.Members)
+		}
+
+		joiner := w.Process()
+		joiner.Options.Join, joiner.Options.Import = p[0].Address, p[0].Options.Import
+		values = append(values, reopenSum(t, joiner))
+		expectSums(t, 1002, values...)
+
+		closeSums(t, values...)
+		values = reopenSums(t, p[2], p[1], joiner, p[0])
+		add(t, values[0], 1)
+		expectSums(t, 1003, values...)
+		expectCalls(t, calls, 1)
+
+		closeSums(t, values...)
+		for _, process := range p {
+			process.Options.Import = nil
+		}
+		expectSums(t, 1003, reopenSums(t, p...)...)
+	})
+}
+
+func TestAFounderThatHasLostItsDiskDoesNotImportAgain(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		calls := importSum(p...)
+		values := reopenSums(t, p...)
+		add(t, values[0], 2)
+		expectSums(t, 1002, values...)
+		closeSums(t, values...)
+		must(t, os.RemoveAll(p[0].Options.Dir))
+
+		p[0].Restart()
+		_, err := raftactor.Open(p[0].System, "sum", p[0].Options, addUp)
+		expectText(t, err, "2="+p[1].Address)
+		expectSums(t, 1002, reopenSums(t, p...)...)
+		expectCalls(t, calls, 1)
+	})
+}
+
+func TestAnImportThatFailsIsRepeated(t *testing.T) {
+	faults := map[string]func(*simtest.Process) error{
+		"error":     func(*simtest.Process) error { return errors.New("the old system is down") },
+		"crash":     func(p *simtest.Process) error { p.Kill(); return nil },
+		"full disk": func(p *simtest.Process) error { p.Disk.Fill(0); return nil },
+	}
+	for syncs := range 6 { // a crash at each sync of the import
+		faults[fmt.Sprint("crash in sync ", syncs)] = func(p *simtest.Process) error {
+			p.Disk.SetSyncTime(time.Second)
+			time.AfterFunc(time.Duration(syncs)*time.Second+time.Second/2, p.Kill)
+			return nil
+		}
+	}
+	for name, fault := range faults {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				importSum(p...)
+				others := reopenSums(t, p[1], p[2])
+				o := p[0].Options
+				o.Import = raftactor.NewImport(func(sum *int) (raft.Index, error) {
+					*sum = 1000
+					return oldIndex, fault(p[0])
+				})
+				if v, err := raftactor.Open(p[0].System, "sum", o, addUp); err == nil {
+					time.Sleep(10 * time.Second)
+					_ = v.Close(patient(t)) // its process was killed
+				}
+				time.Sleep(10 * time.Second)
+				p[0].Disk.Heal()
+				first := reopenSum(t, p[0])
+				add(t, first, 2)
+				expectSums(t, 1002, append(others, first)...)
+			})
+		})
+	}
+}
+
+func TestAnImportIsNeverLeftOutSilently(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		importSum(p[1]) // the first founder lacks the option
+		values := reopenSums(t, p...)
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		if _, err := values[0].Propose(ctx, 2); err == nil {
+			t.Fatal("the group was founded without the data")
+		}
+		expectProblemWith(t, values[1], raft.Problem_FOUNDING, "founder 1 ("+p[0].Address+") imports")
+
+		closeSums(t, values[0])
+		importSum(p[0])
+		values[0] = reopenSum(t, p[0])
+		add(t, values[2], 2)
+		expectSums(t, 1002, values...)
+
+		alone := w.Process()
+		v := reopenSum(t, alone)
+		add(t, v, 2)
+		closeSums(t, v)
+		importSum(alone)
+		_, err := raftactor.Open(alone.System, "sum", alone.Options, addUp)
+		expectText(t, err, "founded without the Import")
+	})
+}
+
+func TestALocalGroupImports(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Process()
+		calls := importSum(p)
+		o := raftactor.Options{Dir: p.Options.Dir, Import: p.Options.Import}
+		for _, want := range []int{1002, 1004} {
+			values, err := raftactor.OpenLocal(p.System, "sum", 3, o, addUp)
+			must(t, err)
+			add(t, values[2], 2)
+			expectSums(t, want, values...)
+			if id := statusOf(t, values[0]).Id; id != 1 {
+				t.Errorf("the first member has the ID %d", id)
+			}
+			closeSums(t, values...)
+		}
+		expectCalls(t, calls, 1)
+
+		v, err := raftactor.Open(p.System, "sum", raftactor.Options{Import: o.Import}, addUp)
+		must(t, err)
+		expectSums(t, 1000, v)
+		closeSums(t, v)
+	})
+}
+
+func TestMistakesWithImports(t *testing.T) {
+	load := func(index raft.Index) *raftactor.Import {
+		return raftactor.NewImport(func(*int) (raft.Index, error) { return index, nil })
+	}
+	for want, o := range map[string]raftactor.Options{
+		"has no function":      {Import: new(raftactor.Import)},
+		"want at most":         {Import: load(1 << 63)},
+		"a Store of the type":  {Import: load(0), Store: raft.NewMemoryStore()},
+		"*string, want a *int": {Import: raftactor.NewImport(func(*string) (raft.Index, error) { return 0, nil })},
+	} {
+		t.Run(want, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				_, err := raftactor.Open(newSystem(t), "sum", o, addUp)
+				expectText(t, err, want)
+			})
+		})
+	}
+}
+
+func expectText(t *testing.T, err error, want string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got the error %v, want one with %q", err, want)
+	}
+}
