@@ -37,4 +37,19 @@
 // Tokens need no clock at all. Each command that gives a shard an owner has a higher epoch, and a
 // token is that epoch and the number of the activation in the shard. An epoch is also at least the
 // leader's time in milliseconds, so that tokens still grow after the group has lost commands.
+//
+// # Design
+//
+// A table of leases in the leader's memory would be lost at each election. No leader keeps such a
+// table: a process renews its lease by a read, and a lease ends only after a committed suspicion.
+// An election therefore costs no lease.
+//
+// A request goes to the owner of the grain's shard, and not to a cached PID. The first call to a
+// grain thus needs no lookup, and the owner knows which requests have not run (request.go,
+// gate.go).
+//
+// A raft group contacts only its own members, so it does not notice a second founding of the
+// cluster. Each process therefore watches for another founding at its contacts (lookout.go). This
+// watch leaves the group's commands unchanged, because members of older releases must get the same
+// state from them.
 package raftcluster

@@ -43,4 +43,131 @@
 //
 // Section numbers (§) refer to Diego Ongaro's dissertation, "Consensus: Bridging Theory and
 // Practice" (2014).
+//
+// # Design
+//
+// The remaining sections are for maintainers. They give the reasons for what this package adds to
+// Raft. In them, "older members" run an earlier release during a rolling upgrade.
+//
+// # Founding
+//
+// Most ways to lose data without a disk failure begin with a second founding of a group that exists
+// already: after a disk was emptied, a flag was copied, or the list of founders was edited. Four
+// rules prevent a second founding (founding.go):
+//
+//  1. A member whose log contains only the founding entry needs the votes of all founders to lead.
+//  2. The first leader's entry repeats the configuration, with the incarnations that have voted. An
+//     incarnation is one generation of a member's storage: an emptied directory begins a new one.
+//     From this entry on, only the listed incarnations count.
+//  3. The leader accepts no commands until all founders have that entry. Then it appends a random
+//     group id. A membership change also ends the founding, in case a founder is lost.
+//  4. Messages contain the group id. Members of different groups reject and report each other.
+//
+// A member that joins later also receives the first configurations, which may name its ID without
+// an incarnation. It must not take itself for that founder. A member therefore campaigns under
+// these configurations only if its storage has written the founding entry itself, and has not
+// joined the group since.
+//
+// The group id is also a secret, because a sender that knows it could become the group's leader. A
+// stranger that does not know the id gets no reply, since the reply would contain it (groupid.go).
+// The status that package actor reports has only a hash of the id.
+//
+// # Copies of a storage
+//
+// A member that runs on a copy of its storage, or on an old backup, has forgotten votes and
+// acknowledgements on which the others rely. To detect such a copy, each opening of a store gets a
+// higher start number (starts.go). A restarted voter announces its start to all members, which keep
+// it in their durable memo (memo.go). A member that learns of a newer start than its own knows that
+// it runs on a copy. It keeps its data, but it neither votes nor acknowledges until the group has
+// removed it and added it again.
+//
+// While no leader knows what the member has acknowledged, three kinds of copy go undetected:
+//
+//   - an image of a running member,
+//   - a copy that forms a majority with members that have seen none of its later starts,
+//   - a copy that is started more often than the original was, before it meets a peer.
+//
+// # Recovered and restored groups
+//
+// [Recover] appends a configuration with one voter and a new group id to a log. That log still
+// begins with configurations of the old group. A member therefore takes its group id only from a
+// configuration that contains the member itself.
+//
+// Members of the old group may return after a recovery or a restore, and must not serve beside
+// their successor. Half of the new id is a hash of the old id, by which the successor recognizes
+// requests of the old group. It replies with a proof that stops the sender from serving
+// (descent.go, and docs/recovery.md under "The old group"). The successor only replies, and never
+// calls the old group. A restore drill at other addresses gets no requests, and therefore stops
+// nothing. A superseded member keeps running, so that it can pass the proof on to old members that
+// return later.
+//
+// # Elections
+//
+// An election timeout makes writes wait, even if the leader is known to be gone. When a leader's
+// process ends, and when members start, the members therefore agree on one candidate at once
+// (succession.go), and writes resume within milliseconds. A leader that is merely silent still gets
+// its timeout, because silence does not prove that a process has ended.
+//
+// Among candidates with equal logs and ranks, the lowest random number succeeds the leader. During
+// an upgrade, older members should win, because they may be unable to read the snapshots of newer
+// ones. Older releases draw their numbers from the whole range, and this release draws from the top
+// of it. The preference thus needs no new message.
+//
+// On slow disks, writing the votes takes longer than the election timeout, and each election would
+// be replaced by the next one before it could end. A vote therefore counts until its term has a
+// leader, even after the attempt has timed out. A voter also rejects pre-votes while its own disk
+// suggests that votes are still being written (slowvote.go).
+//
+// # Replacing a leader
+//
+// A leader whose machine or disk hangs still sends heartbeats, which prevent an election. Such a
+// leader transfers the leadership by itself (handover.go). If all members are slow, however,
+// another leader gains nothing. The target must therefore be three times as fast, and must have
+// done the work at which the leader is stuck.
+//
+// The member with the newest log may be the only one that can be elected, whatever its priority is.
+// A low priority therefore delays no campaign beyond the usual range of election timeouts.
+// Priorities act after the election, when the leader transfers the leadership to a fit voter with a
+// higher priority.
+//
+// A network may deliver heartbeats and lose entries, so that the leader stays and commits nothing.
+// A timeout cannot detect this fault, because one large entry on a slow link may take any time. The
+// leader steps down only after repeated losses of entries without progress (blocked.go).
+//
+// The balancer must not move a leader that an operator has chosen, so the new leader has to know
+// why it was elected. [TimeoutNow] has no room for another field. One bit of its transfer number
+// carries this flag, and older members pass the number on unchanged.
+//
+// # Pauses of heartbeats
+//
+// With many groups, heartbeats prove again and again that the same few processes are alive. The
+// transport can show this once for each pair of systems. Leaders therefore pause their heartbeats,
+// busy or not, until the transport reports a problem (pause.go), and no member has to wake up
+// between requests. A leader also pauses while a voter is down: that voter asks for votes when it
+// returns, which ends the pause.
+//
+// # Membership changes
+//
+// A new voter that is dead or still empty can leave a group without a majority, and the group could
+// then neither commit nor undo the change. A new member is therefore a learner until it has caught
+// up and is promoted.
+//
+// A leader notices the loss of a voter late, and could meanwhile remove another voter that the
+// majority needs. A [RollCall] collects fresh replies first, which takes several steps. Existing
+// drivers expect the reply to a change in the same step. The roll call is therefore an event of its
+// own, which the driver repeats until the replies are in.
+//
+// # Full disks
+//
+// Followers report the room on their disks, but these reports are always late. A leader may thus
+// append an entry that no majority can store, and no later entry could be committed either. After
+// [FollowersFull], the leader removes its uncommitted entries and starts a new term
+// (fullfollowers.go). The removal is safe, because to the other members it looks like a crash
+// before the write.
+//
+// # Versions
+//
+// A member cannot run a program that is older than the version in the group's configuration, and
+// that version never falls. It therefore rises only when a command needs it, and not as soon as all
+// members are upgraded (version.go). Until that command, a release can be rolled back.
 package node

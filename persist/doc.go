@@ -33,4 +33,36 @@
 //
 // FORMAT.md describes every byte. [Inspect] and [Dump] read a store without changing it; the
 // command raftctl prints the result.
+//
+// # Design
+//
+// The remaining sections are for maintainers, and give the reasons for the store's design.
+//
+// # One log
+//
+// A sync costs the same for the writes of one group as for those of a thousand. All groups
+// therefore share one log and one stream of syncs (writer.go).
+//
+// After a failed sync, the content of the disk is unknown, and a second sync that succeeds proves
+// nothing about the earlier data. A failed write or sync of the log is therefore final. Only the
+// next [Open] finds out what the disk has.
+//
+// After the end of a process, the last batch of the log may be readable although it exists only in
+// the page cache. Recovery therefore never continues in the old segment. It starts a new segment,
+// and writes the unproven records again (recovery.go).
+//
+// A crash may interrupt the migration of a store from an older layout. The migration writes the
+// whole log into one new segment, verifies that segment, and then renames it (migration.go). A
+// crash thus leaves either the old log or the new one.
+//
+// # Snapshots and room
+//
+// The store keeps only one snapshot for each member, and no older one to fall back on, because a
+// snapshot was read back before it replaced the log. If a machine still cannot decode its snapshot,
+// only a log that is complete from index 1 can replace it.
+//
+// A write that finds no room holds up all members, so the store keeps a last reserve for elections,
+// membership changes, deletions and restarts (logroom.go). This reserve has no room for a snapshot.
+// A larger reserve would reject commands on volumes that are nearly full and still work. If a
+// backup finds no room for a snapshot, the member streams it from the machine instead.
 package persist

@@ -36,4 +36,24 @@
 //
 // Members do not need Proto.Actor's remoting. An application can have both, each with its own port,
 // or on one port: see [New]. Systems that only have remoting then reach the members on either port.
+//
+// # Design
+//
+// The rest is for maintainers. Package internal/link explains the design of the connections.
+//
+// Raft needs to know when messages are lost, and a member must neither queue without a limit nor
+// serve every sender. Members and clients therefore use connections of their own instead of
+// Proto.Actor's remoting. These connections report losses, have bounded queues, and check
+// permissions in one place.
+//
+// All members and clients of an actor system share its connections, but each raftactor.Open or
+// raftactor.Connect brings settings of its own. The first call decides. Release 0.2 ignored the
+// settings of later calls, and programs that rely on this must still start. A conflict is therefore
+// only a warning, unless the later call has patterns for the names in certificates, which 0.2 did
+// not have (conflicts.go).
+//
+// A CA's name constraints limit the names that it may certify. Go checks each name only against the
+// constraints of its own type, and never checks the subject. But a pattern matches the text of any
+// name, so a common name could pass for a host that the CA may not certify. A name must therefore
+// also satisfy the constraints of its pattern's type (constraints.go).
 package raftremote

@@ -2,4 +2,21 @@
 // mailboxes and middleware ([Send]), its event handlers ([Queue]) and its logger ([Logger]). Any of
 // them may block or panic, and must not hold a member up. [Find] and [IsLocal] know all addresses
 // under which the actors of a system receive messages.
+//
+// # Messages through Proto.Actor's remoting
+//
+// Remoting puts all messages that wait for an address into one frame, and a frame above the
+// receiver's limit breaks the stream. Messages to plain remoting therefore have to be paced, but
+// remoting has no acknowledgements. The sender adds a marker now and then, and waits until remoting
+// encodes that marker: the earlier messages have left the queue by then (pace.go).
+//
+// An actor system can have several addresses. Proto.Actor's process registry knows only one, and
+// remoting replaces that address when it starts. This package therefore decides whether a PID is
+// local, and the registry does not (local.go).
+//
+// # Spawning
+//
+// With a meter provider, older versions of Proto.Actor register a callback for each actor and never
+// remove it, which keeps the actor in memory for ever. The actors of this module are therefore
+// spawned without the meter provider ([Spawn]).
 package async

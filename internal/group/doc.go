@@ -1,4 +1,37 @@
 // Package group is a group as a process sees it from outside, through the raft actors of its
 // members: status, leader, changes, backup and deletion, and requests to the members' processes. It
 // has no store and no raft actor. Package raftactor documents the methods for users.
+//
+// # Deleting a group
+//
+// No member may delete its log while the others could still continue the group. A new kind of entry
+// could announce the deletion, but a majority would have to store it first, and members of release
+// 0.2 could not read it. A deletion therefore removes all members but one, by ordinary changes
+// (delete.go). From then on, Raft itself keeps any set of the removed members from electing a
+// leader. The last member then writes its tombstone, which has the group id and the member's
+// incarnation. This one durable step deletes the group.
+//
+// Each process writes its tombstone before it deletes data. If it crashes in between, the next
+// raftactor.Open or raftactor.StoredGroups finishes the work. A process drops the messages of a
+// group whose tombstone it has, and does not count that group when a founder looks for a group to
+// join.
+//
+// Failed members cannot be removed if the other members are no majority. Such a group is deleted
+// when so many members have a tombstone that the rest are no majority, even after a restart
+// (delete_failed.go). A failed member may have missed changes of the voters, so a majority of the
+// voters must answer first.
+//
+// # Removing a voter
+//
+// A leader of release 0.2 or 0.3 removes a voter without a roll call, and may not have noticed that
+// another voter is lost. With such a leader, the caller asks the remaining voters itself
+// (remove_older.go). But the caller may not reach all members that the leader reaches. It therefore
+// never rejects the removal, and only delays it, which gives the leader time to notice a loss.
+//
+// # Surveys
+//
+// Repeated calls should choose the same member, but asking one member after another would be slow
+// while the first is silent. A survey gives its preferred member a head start, and asks the others
+// only if that member fails or uses up the head start (survey.go). A silent member thus costs
+// little time.
 package group

@@ -6,6 +6,9 @@
 //
 // The names of groups are ASCII, so no file system normalizes them. They have at most 128 bytes,
 // which leaves room for every ending.
+//
+// A unique name contains a hash, and older releases do not look for it. Only a file whose plain
+// name is taken gets such a name, so that a rollback still finds all other files.
 package groupfile
 
 import (

@@ -2,4 +2,41 @@
 // brings it into its group, and ends it. It also has what the members of an actor system do
 // together: they answer requests to the process, and spread their leaderships. Package raftactor
 // documents the methods for users.
+//
+// # Finding the right group
+//
+// A namesake is another group of the same name, such as the one that a restore has replaced. It may
+// still have a member with this ID at this address, and an empty node follows any leader. A member
+// without a group id therefore chooses the group that answers at its contacts, and treats any other
+// sender as a stranger (choice.go).
+//
+// The link trusts the addresses in the envelopes that it sees, and would route the member's
+// requests to a stranger's address. A member without a group id therefore screens each envelope
+// before the link uses it.
+//
+// If no contact answers, the contacts may be down, or they may have left the group for good. In the
+// second case, only a stranger can bring back the last founder after it has lost its data. The list
+// of members in the stranger's status then decides whether the member joins that group
+// (namesake.go).
+//
+// A recovered or restored member must not serve beside another group of its name, or supersede that
+// group with older data. It looks for such a rival both before and after its start (rivals.go). Of
+// two rivals that start at the same time, at least one thus sees the other.
+//
+// # The end of a member
+//
+// A lone founder whose data is gone would found a second group at its next start. A member that has
+// left its group therefore keeps a tombstone.
+//
+// A deleted member normally ends only when its name is free, so that the program can open a new
+// group at once. But a machine may hang for ever. The member then writes its tombstone, waits a
+// second for the machine, and ends (erase.go). Its storage stays open, and its data is deleted when
+// the machine returns, or at the next start. The name stays taken, because a new actor of that name
+// would get the old applier's messages.
+//
+// # Spreading the leaders
+//
+// A process that pushed leaderships to others would have to know whether they are running and fit.
+// Instead, a process that leads too few groups asks for leaderships (balance.go). A process that is
+// down or unfit simply does not ask.
 package member

@@ -3,6 +3,10 @@
 // Panics, addresses and log records may contain the input of any user. In a terminal or on a page,
 // a character that reverses the direction of writing, or an escape sequence, would change what an
 // operator reads, and perhaps the command that the operator copies.
+//
+// JSON needs two treatments. The status page shows decoded strings, so its JSON has escapes that
+// are still visible after decoding ([JSON]). Scripts need the data itself, so the JSON of raftctl
+// decodes to the original text ([Text]).
 package printable
 
 import (

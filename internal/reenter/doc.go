@@ -3,4 +3,10 @@
 //
 // Proto.Actor's ReenterAfter alone also calls an instance that a restart has discarded, or that has
 // stopped.
+//
+// Each callback therefore belongs to one instance of an actor, and ends with that instance.
+//
+// A callback should see the message, and the sender, of the turn that has asked for it. Only
+// ReenterAfter can restore these, and it needs a future. A future that several callbacks share
+// would wake callbacks whose outcomes are not due, so each callback has a future of its own.
 package reenter

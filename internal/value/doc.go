@@ -9,4 +9,44 @@
 //	       │   ├─ local     from the Machine of the member in this process
 //	       │   └─ remote    from the Machine of another process, through a reader
 //	       └─ reader        copies of the state, which a replica keeps up to date for Watch
+//
+// For the same reason, the generic code of the root package does nothing but convert types. The
+// following sections also give the reasons for the root package's API.
+//
+// # Proposals
+//
+// A callback that blocks would hold up all results of a value. Submit therefore takes no callback,
+// and returns a proposal for whose result the caller can wait (proposal.go).
+//
+// In a group of three, a write calls the codec nine times, and each call needs a pointer that would
+// cost an allocation. Commands and results are therefore decoded in cells that are used again
+// (cell.go). A cell is not reused if methods of the type, or the program's codec, may have kept its
+// address.
+//
+// # Reads and queries
+//
+// No command is applied while a reader holds the state, and a busy actor may take long to reach its
+// next turn. AskRead therefore locks the state only during the turn in which the actor reads
+// (read.go), and a busy actor holds up no member.
+//
+// A member must know a query in order to answer it for a client. A list of queries in Options would
+// have to be repeated for each Open, and would make Options incomparable. Queries are therefore
+// registered for the whole process, by their name and the type of the state (query_registry.go).
+//
+// Programs register the same function again, perhaps with other captured variables, and Go cannot
+// compare closures. Such a name is ambiguous: only the caller knows which closure it means. The
+// client then fetches the state, and answers the query itself.
+//
+// # Watchers and subscribers
+//
+// A watcher in another process repeats a request that waits at the member (remote.go). The member
+// thus keeps nothing for the watcher between requests, and the watcher notices a member that is cut
+// off.
+//
+// Subscribers of a value get the results of commands, and the log has no results. In a process with
+// a member, they therefore read a bounded feed from the machine (package feed).
+//
+// A client whose version is lower than the group's may have an older apply function, or it may only
+// lack Options.Version. Before it yields commands of the newer version, the client applies them to
+// another copy of the state, and compares that copy with the group's state (replica.go).
 package value

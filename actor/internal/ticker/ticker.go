@@ -1,5 +1,15 @@
 // Package ticker counts ticks for many members, and wakes only those that have something to do. So
 // a tick costs nothing for an idle member.
+//
+// # A shortage of CPU
+//
+// While goroutines wait long for a CPU, replies are late in all groups at once. The groups would
+// start elections, which take even more CPU. The ticks therefore slow down during such a shortage,
+// which package lag detects.
+//
+// Package lag sees goroutines that wait for a CPU, but not those that wait at a lock. Members that
+// queue at a shared lock would hide the shortage, and all elections would time out. A member's turn
+// therefore sets its alarm without a shared lock.
 package ticker
 
 import (

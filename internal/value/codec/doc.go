@@ -8,4 +8,54 @@
 // A plan describes a type, once. The encoder, the decoder and the differ follow a plan through a
 // value, and each keeps a trail, which has the path and guards the stack. Every reflect.Value in
 // this package is addressable.
+//
+// # Old and new members
+//
+// During an upgrade, older members read what newer ones have written. An older member must either
+// get the state that it would have built itself, or fail.
+//
+// The extended forms of a state are invalid JSON on purpose. An older member thus fails at such a
+// snapshot, instead of restoring another state.
+//
+// Labels of shared pointers, and the zones of times, are common in states, and should not stop an
+// older member. They are notes in white space (note.go), which members of release 0.2 skip.
+//
+// A program accepts an unknown field only if it is zero. But JSON shows a pointer to 0 as it shows
+// 0, and only the sender can tell them apart. The sender therefore marks a zero that has a meaning
+// (zero.go). The mark is white space, which older members ignore.
+//
+// Releases 0.2 and 0.3 decode some times into different zones. Older members also apply new
+// commands, so a mark that chose the zone for each command would make them diverge. Instead, the
+// first command of a group decides the zones of its times for good (origin.go).
+//
+// # Shared values
+//
+// Older members cannot read a reference to an earlier value, nor can a program that lacks the field
+// with that value. A snapshot therefore repeats a shared value in each place, and uses references
+// only if the repetitions would exceed a budget (shared.go). References are the last new form that
+// the format gets.
+//
+// Hashing a shared value again for each path to it could take far too long. A hash therefore
+// replaces each large value by its digest (summary.go). It does so whether the value is shared or
+// not, so that members whose states differ only in what is shared still agree.
+//
+// # Types with their own methods
+//
+// The methods that encode a type may change a value on purpose: they set a default, round or sort.
+// They may also lose a part of it. Release 0.2 accepted both, but a loss changes acknowledged data.
+// A snapshot therefore accepts an edit, and rejects a loss (edit.go).
+//
+// # A Map during a snapshot
+//
+// The apply function continues while a snapshot encodes a frozen Map, and it may change a value in
+// place, as it would in a Go map. The Map therefore copies a value when the apply function takes it
+// during a snapshot (frozen.go).
+//
+// Some values cannot be copied safely. Reflection misreads a value with hidden memory, and a copy
+// through a type's own methods would put their losses into the running state. The snapshot encodes
+// such a value at once instead, and the apply function keeps the original (escrow.go).
+//
+// A state may have the pointers of a Map in a second place, such as jobs by their ID and in a heap.
+// A copy on write would separate the two places. Such a Map is not frozen, and is encoded as a Go
+// map is (linked.go).
 package codec

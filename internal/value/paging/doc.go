@@ -1,6 +1,6 @@
 // Package paging carries an answer of any size through queries, whose replies are limited.
 //
-// A page begins with a tag that no encoded state has, because a member of 22dacac answers each
+// A page begins with a tag that no encoded state has, because a member of release 0.2 answers each
 // query with its whole state. Numbers are big-endian.
 //
 //	page               tag, kind (1 byte), transfer (8 bytes), data

@@ -8,6 +8,11 @@
 //	1 byte        0
 //
 // An error without a detail wraps nothing, and its text has neither ": " nor a zero byte.
+//
+// Older releases do not know the detail, and their clients would show it as a part of the error's
+// text. The detail therefore travels in a field of its own. Older members also compare checksums of
+// results, and count their bytes for the eviction of sessions. To agree with these members, the
+// detail is in no checksum, in no count of bytes and in no snapshot.
 package result
 
 import (
