@@ -14,9 +14,9 @@ type Change[S, C, R any] struct {
 	// State is the state after the command. It is a copy for this loop, and changes with the next
 	// element.
 	State *S
-	// Command is the command, and Result and Err are its result. Command is nil in the first
-	// element, and after the loop was too slow, so that the log no longer has the next command. It
-	// is also nil in a client whose program is too old for the command, which gets states instead.
+	// Command is the command, and Result and Err are its result. Command is nil if the element has
+	// only a state. That is so in the first element, when the loop has fallen behind the start of
+	// the log, and in a client whose program is too old to apply the command.
 	Command *C
 	Result  R
 	Err     error

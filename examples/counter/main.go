@@ -1,5 +1,11 @@
-// Command counter counts with a group of three members. Half-way, the leader stops, and the others
-// continue. With -dir, the next run continues where this one ends.
+// Command counter counts with a group of three raft actors. An actor sends Propose messages, and
+// subscribes to Applied. Half-way, the leader stops, and the others continue.
+//
+// With -processes, each member is a process behind Proto.Actor's remoting, and the leader is
+// killed. With -dir, the next run continues where this one ends.
+//
+// Read machine.go for the replicated state, member.go for the start of a raft actor, and
+// incrementer.go for the actor that uses it.
 package main
 
 import (
@@ -10,122 +16,139 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"sync"
-	"sync/atomic"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 )
 
-type counter = raftactor.Value[int, int, int]
-
-// add is the whole state machine: all members call it with the same increments, in the same order.
-func add(total *int, increment int) (int, error) {
-	*total += increment
-	return *total, nil
+type settings struct {
+	dir        string
+	increments int
+	processes  bool
 }
 
 func main() {
-	dir := flag.String("dir", "", "the `directory` of the members' data (default: in memory)")
-	increments := flag.Int("increments", 10_000, "the `number` of increments")
+	runIfChild()
+	var s settings
+	flag.StringVar(&s.dir, "dir", "", "the `directory` of the members' data (default: in memory)")
+	flag.IntVar(&s.increments, "increments", 10_000, "the `number` of increments")
+	flag.BoolVar(&s.processes, "processes", false, "run each member in a process of its own")
 	flag.Parse()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if err := count(ctx, *dir, *increments, os.Stdout); err != nil {
+	if err := run(ctx, s, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "counter:", err)
 		os.Exit(1)
 	}
 }
 
-// count proposes the increments, and checks the value of the members that are left.
-func count(ctx context.Context, dir string, increments int, out io.Writer) error {
-	quiet := actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		errorsOnly := &slog.HandlerOptions{Level: slog.LevelError}
-		return slog.New(slog.NewTextHandler(os.Stderr, errorsOnly))
-	})
-	members, err := raftactor.OpenLocal(actor.NewActorSystem(quiet), "counter", 3,
-		raftactor.Options{Dir: dir}, add)
+// run starts the members, counts, and stops them.
+func run(ctx context.Context, s settings, out io.Writer) (err error) {
+	if s.increments < 0 {
+		return fmt.Errorf("-increments is %d, want at least 0", s.increments)
+	}
+	start, log := startActors, io.Writer(os.Stderr)
+	if s.processes {
+		start, log = startProcesses, io.Discard // remoting logs the end of each child as an error
+	}
+	system := newSystem(log)
+	members, err := start(system, s.dir)
+	defer func() {
+		for _, m := range members {
+			err = errors.Join(err, m.close())
+		}
+	}()
 	if err != nil {
 		return err
 	}
-	leader, others, err := splitLeader(ctx, members)
-	if err != nil {
-		return err
-	}
-	before, err := others[0].Propose(ctx, 0) // succeeds when the group is founded
-	if err != nil {
-		return err
-	}
-	fmt.Fprintf(out, "%d members start at %d\n", len(members), before)
+	return count(ctx, system, members, s.increments, out)
+}
 
-	var proposed atomic.Int64
-	var workers sync.WaitGroup
-	failed := make(chan error, 64)
-	for i := range cap(failed) {
-		workers.Go(func() {
-			for n := proposed.Add(1); n <= int64(increments); n = proposed.Add(1) {
-				if n == int64(increments+1)/2 {
-					fmt.Fprintln(out, "the leader stops")
-					if err := leader.Close(ctx); err != nil {
-						failed <- err
-						return
-					}
-				}
-				if _, err := others[i%len(others)].Propose(ctx, 1); err != nil {
-					failed <- err
-					return
-				}
-			}
-		})
+// count has the increments proposed, and checks the value of the members that are left.
+func count(
+	ctx context.Context, system *actor.ActorSystem, members []member, increments int, out io.Writer,
+) error {
+	leader, others, err := splitLeader(ctx, system, members)
+	if err != nil {
+		return err
 	}
-	workers.Wait()
-	if len(failed) > 0 {
-		return <-failed
+	before, index, err := read(ctx, system, others[0])
+	if err != nil {
+		return err
 	}
+	fmt.Fprintf(out, "%d members start at %d; %s leads\n", len(members), before, leader.pid.Id)
+
+	done := make(chan error, 1)
+	system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
+		return &incrementer{
+			member: others[0].pid, fromIndex: index + 1, total: uint64(increments), out: out,
+			halfWay: func() { fmt.Fprintln(out, "the leader", leader.fail()) }, done: done,
+		}
+	}))
+	select {
+	case err = <-done:
+	case <-ctx.Done():
+		err = fmt.Errorf("counting: %w", ctx.Err())
+	}
+	if err != nil {
+		return err
+	}
+
+	want := before + increments
 	for _, m := range others {
-		value, err := read(ctx, m)
+		value, _, err := read(ctx, system, m)
 		if err != nil {
 			return err
 		}
-		if value != before+increments {
-			return fmt.Errorf("the value is %d, want %d", value, before+increments)
+		if value != want {
+			return fmt.Errorf("%s has the value %d, want %d", m.pid.Id, value, want)
 		}
 	}
-	for _, m := range others {
-		if err := m.Close(ctx); err != nil {
-			return err
-		}
-	}
-	fmt.Fprintf(out, "ok: %d increments, value %d on %d of %d members\n", increments,
-		before+increments, len(others), len(others))
+	fmt.Fprintf(out, "ok: %d increments, value %d on %d of %d members\n", increments, want,
+		len(others), len(others))
 	return nil
 }
 
 // splitLeader waits for a leader, and returns it and the other members.
 func splitLeader(
-	ctx context.Context, members []*counter,
-) (leader *counter, others []*counter, err error) {
-	for ctx.Err() == nil {
-		others = nil
-		for _, m := range members {
-			if status, err := m.Status(ctx); err == nil && status.Role == raft.Status_LEADER {
-				leader = m
-			} else {
-				others = append(others, m)
+	ctx context.Context, system *actor.ActorSystem, members []member,
+) (leader member, others []member, err error) {
+	client := raft.NewClient(system)
+	defer client.Close()
+	for {
+		for k, m := range members {
+			if _, err := client.Ready(ctx, m.pid); err != nil {
+				return member{}, nil, err
+			}
+			status, err := client.Status(ctx, m.pid)
+			if err == nil && status.Role == raft.Status_LEADER {
+				return m, slices.Delete(slices.Clone(members), k, k+1), nil
 			}
 		}
-		if len(others) == len(members)-1 {
-			return leader, others, nil
-		}
-		time.Sleep(time.Millisecond)
 	}
-	return nil, nil, errors.New("there is no leader")
 }
 
-func read(ctx context.Context, m *counter) (value int, err error) {
-	err = m.Read(ctx, func(total *int) { value = *total })
-	return value, err
+// read returns the value of a member, and the index up to which it has applied the log.
+func read(
+	ctx context.Context, system *actor.ActorSystem, m member,
+) (value int, index uint64, err error) {
+	client := raft.NewClient(system, m.pid)
+	defer client.Close()
+	answer, err := client.Query(ctx, nil)
+	if err != nil {
+		return 0, 0, err
+	}
+	value, err = strconv.Atoi(string(answer.Data))
+	return value, uint64(answer.Index), err
+}
+
+// newSystem returns an actor system that logs only errors.
+func newSystem(log io.Writer) *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelError}))
+	}))
 }

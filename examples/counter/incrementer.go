@@ -1,0 +1,104 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+)
+
+const (
+	// inflightMax limits the commands without a reply.
+	inflightMax = 64
+	// credit is the number of Applied messages that the member may send ahead.
+	credit = 1024
+)
+
+// An incrementer is an ordinary actor. It proposes increments to a member, and counts them as the
+// member applies them.
+//
+// When the leader fails, the outcome of some commands is unknown. The incrementer sends them again.
+// They have numbers in a session, so the group applies each one once.
+type incrementer struct {
+	member *actor.PID
+	// fromIndex is the first index of the subscription, and total the number of increments.
+	fromIndex, total uint64
+	out              io.Writer
+	halfWay          func()
+	done             chan<- error
+
+	session uint64
+	// The commands from lowest to last are in flight, except those in isAnswered.
+	lowest, last uint64
+	isAnswered   map[uint64]bool
+}
+
+func (i *incrementer) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		i.lowest, i.isAnswered = 1, map[uint64]bool{}
+		ctx.Request(i.member, &raft.Subscribe{FromIndex: i.fromIndex, Credit: credit})
+		ctx.Request(i.member, &raft.OpenSession{})
+	case *raft.SessionOpened:
+		i.session = m.Session
+		i.proposeMore(ctx)
+		i.endAfter(ctx, 0)
+	case *raft.Proposed:
+		i.isAnswered[m.Tag] = true
+		for ; i.isAnswered[i.lowest]; i.lowest++ {
+			delete(i.isAnswered, i.lowest)
+		}
+		i.proposeMore(ctx)
+	case *raft.Rejected:
+		if i.session == 0 {
+			ctx.Request(i.member, &raft.OpenSession{})
+		} else {
+			i.propose(ctx, m.Tag)
+		}
+	case *raft.Applied:
+		i.onApplied(ctx, m)
+	case *raft.SubscriptionEnded:
+		i.done <- fmt.Errorf("the subscription has ended: %v", m.Reason)
+		ctx.Stop(ctx.Self())
+	}
+}
+
+func (i *incrementer) proposeMore(ctx actor.Context) {
+	for i.last < i.total && i.last+1-i.lowest < inflightMax {
+		i.last++
+		i.propose(ctx, i.last)
+	}
+}
+
+func (i *incrementer) propose(ctx actor.Context, sequence uint64) {
+	ctx.Request(i.member, &raft.Propose{
+		Command: []byte("1"),
+		Session: i.session, Sequence: sequence, LowestUnanswered: i.lowest,
+		Tag: sequence, // comes back in the reply
+	})
+}
+
+// onApplied handles a command of the subscription. Their numbers count from 1.
+func (i *incrementer) onApplied(ctx actor.Context, m *raft.Applied) {
+	if m.Number%(credit/2) == 0 {
+		ctx.Request(i.member, &raft.GrantCredit{UpTo: m.Number + credit})
+	}
+	if m.Number%max(i.total/4, 1) == 0 {
+		fmt.Fprintf(i.out, "applied %d increments, the last at index %d in term %d\n", m.Number,
+			m.Index, m.Term)
+	}
+	if m.Number == (i.total+1)/2 {
+		i.halfWay()
+	}
+	i.endAfter(ctx, m.Number)
+}
+
+// endAfter stops the actor if all increments are applied.
+func (i *incrementer) endAfter(ctx actor.Context, applied uint64) {
+	if applied == i.total {
+		i.done <- nil
+		ctx.Stop(ctx.Self())
+	}
+}
