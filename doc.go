@@ -1,6 +1,14 @@
 // Package raftactor keeps a Go value identical in several processes, also if some of them fail.
 //
-// Write a state, a command, and a function that applies it:
+// Most programs need five names:
+//
+//   - [Open] starts a member of a group in an actor system, and returns its [Value].
+//   - [Options] say where the member keeps its data, and who the other members are.
+//   - [Value.Propose] changes the value on all members. Actors call [Value.Ask].
+//   - [Value.Read] shows the value with all acknowledged changes. Actors call [Value.AskRead].
+//   - [Value.Watch] follows the changes. Actors call [Value.Subscribe].
+//
+// Write a state, a command, and a function that applies the command to the state:
 //
 //	type Bank struct{ Accounts map[string]int }
 //	type Transfer struct{ From, To string; Amount int }
@@ -14,9 +22,17 @@
 // With Options.Founders, the same program runs as a group of several processes. Each change is
 // acknowledged when a majority of them has it on disk.
 //
-// A [Map] keeps a large state, and a [Query] reads or watches a part of it. A command that embeds
-// [Meta] has its index and the leader's time, and an [Alarmer] asks for a command at a time.
+// # When you need more
 //
-// This package uses package raft ("example.com/raftactor/actor"), which runs the members of a group
-// as actors of Proto.Actor, with your own machine, store and transport.
+//   - [Connect] uses a group from a process that has no member.
+//   - A [Map] keeps a large state, and [NewQuery] reads or watches a part of it.
+//   - A command that embeds [Meta] has its index and the leader's time. An [Alarmer] asks for a
+//     command at a certain time.
+//   - [Value.WhileLeading] keeps one actor alive on the leader.
+//   - [NewImport] founds a group from existing data.
+//   - [Drain] moves all leaderships away before a process stops.
+//   - [OpenMachine] runs your own state machine, for example one on disk.
+//
+// This package builds on package raft ("example.com/raftactor/actor"), which has the raft actor and
+// its messages. docs/concepts.md in the repository explains the terms.
 package raftactor

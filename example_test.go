@@ -94,3 +94,23 @@ func ExampleMap() {
 	// eve 25
 	// map[ann:30 eve:25] {"ann":30,"eve":25}
 }
+
+// The best bids of an order book are those with the highest prices.
+func ExampleMap_Backward() {
+	var bids raftactor.Map[int, string]
+	bids.Set(101, "ann")
+	bids.Set(99, "bob")
+	bids.Set(104, "eve")
+	for price, name := range bids.Backward() {
+		fmt.Println(price, name)
+	}
+	for price := range bids.BackwardFrom(100) {
+		fmt.Println("the best bid up to 100 is", price)
+		break
+	}
+	// Output:
+	// 104 eve
+	// 101 ann
+	// 99 bob
+	// the best bid up to 100 is 99
+}

@@ -1,0 +1,83 @@
+package raftactor_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+// freeAddress stands for an address such as "db1:7001".
+func freeAddress() string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		panic(err)
+	}
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
+// Each actor system stands for a process. Outside a test, set TLS instead of Insecure.
+func ExampleConnect() {
+	ctx, address := context.Background(), freeAddress()
+	options := raftactor.Options{Address: address, Insecure: true}
+	member, err := raftactor.Open(newSystem(), "bank", options, apply)
+	if err != nil {
+		panic(err)
+	}
+	defer member.Close(ctx)
+
+	client, err := raftactor.Connect(newSystem(), "bank", address,
+		raftactor.Options{Insecure: true}, apply)
+	if err != nil {
+		panic(err)
+	}
+	defer client.Close(ctx)
+	fmt.Println(client.Propose(ctx, transfer{"ann", "bob", 30}))
+	// Output: 70 <nil>
+}
+
+// A process passes its leaderships on before it stops, so that the others need no election.
+func ExampleDrain() {
+	ctx := context.Background()
+	founders := fmt.Sprintf("1=%s,2=%s,3=%s", freeAddress(), freeAddress(), freeAddress())
+	systems := []*actor.ActorSystem{newSystem(), newSystem(), newSystem()}
+	var members []*raftactor.Value[bank, transfer, int]
+	for k, system := range systems {
+		options := raftactor.Options{ID: uint64(k + 1), Founders: founders, Insecure: true}
+		v, err := raftactor.Open(system, "bank", options, apply)
+		if err != nil {
+			panic(err)
+		}
+		defer v.Close(ctx)
+		members = append(members, v)
+	}
+	fmt.Println(members[0].Propose(ctx, transfer{"ann", "bob", 30}))
+
+	fmt.Println(raftactor.Drain(ctx, systems[0]), members[0].Close(ctx))
+	fmt.Println(members[1].Propose(ctx, transfer{"ann", "bob", 30}))
+	// Output:
+	// 70 <nil>
+	// <nil> <nil>
+	// 40 <nil>
+}
+
+// The function would read the accounts from the system that the group replaces.
+func ExampleNewImport() {
+	ctx := context.Background()
+	accounts := raftactor.NewImport(func(b *bank) (raft.Index, error) {
+		b.Accounts = map[string]int{"ann": 1000, "bob": 5}
+		return 0, nil
+	})
+	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{Import: accounts}, apply)
+	if err != nil {
+		panic(err)
+	}
+	defer v.Close(ctx)
+	fmt.Println(v.Propose(ctx, transfer{"ann", "bob", 30}))
+	// Output: 970 <nil>
+}
