@@ -18,8 +18,8 @@ import (
 type Options struct {
 	// Raft configures this process's member of the raft group, which has the name of the cluster.
 	// Founders or Join is required. A client of the cluster uses their addresses, and has no
-	// member. Version, Skip and Codec do not apply, so the program's own values can have the same
-	// options. With Remote, the group shares the port of remoting.
+	// member. Version, Skip, Codec and Import do not apply, so the program's own values can have
+	// the same options. With Remote, the group shares the port of remoting.
 	Raft raftactor.Options
 	// Lease is the time after which other processes take over the grains of a silent one. Grains
 	// also stop when the group has had no majority for this time. It is at least twice the election
@@ -69,7 +69,7 @@ func (o Options) withDefaults() Options {
 	o.Partitions = cmp.Or(o.Partitions, defaultPartitions)
 	o.ReplaceAfter = cmp.Or(o.ReplaceAfter, defaultReplaceAfter)
 	o.Durable = slices.Compact(slices.Sorted(slices.Values(o.Durable)))
-	o.Raft.Version, o.Raft.Skip, o.Raft.Codec = catalogVersion, "", nil
+	o.Raft.Version, o.Raft.Skip, o.Raft.Codec, o.Raft.Import = catalogVersion, "", nil, nil
 	return o
 }
 
