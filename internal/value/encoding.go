@@ -30,7 +30,7 @@ func newEncoding(cfg Config) *Encoding {
 		Zones: cfg.Zones, IsStrict: cfg.IsStrict,
 		OnLocalTime: sync.OnceFunc(func() {
 			warn("a time with the offset of this process goes into time.Local, as in the " +
-				"release 22dacac: set Options.TimeZones or RAFTACTOR_TIME_ZONES on all members, " +
+				"release 0.2: set Options.TimeZones or RAFTACTOR_TIME_ZONES on all members, " +
 				`to "local" if that release has begun the group, and otherwise to "fixed"`)
 		}),
 		OnEdit: func(err error) {

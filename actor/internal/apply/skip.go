@@ -111,7 +111,7 @@ func (a *applier) try(s *step) (failure error) {
 	undo := a.prepareUndo(index)
 	if s.reply.Result, failure = a.applyAlone(&s.command); failure == nil {
 		a.Logger.Warn("applied a command that an index without a group in Skip names, because it "+
-			"has not failed; if the release 065d517 has skipped it in this group, restart with "+
+			"has not failed; if the release 0.3 has skipped it in this group, restart with "+
 			"this setting before the next snapshot", "index", uint64(index), "setting", setting)
 		a.markDetail(&s.reply)
 		a.setResult(&s.id, &s.reply)
