@@ -67,6 +67,8 @@ const (
 // [*CompactedError] when no available member has the next command in its log. Leaving the loop ends
 // the subscription. A slow loop delays no other subscriber: the stream buffers up to 1,024
 // commands, or 4 MiB of them and one more, and the others stay in the log until that is compacted.
+// For members in other processes, it buffers twice as much, and the loops of one client share a
+// subscription while they keep pace with each other.
 //
 // A stream does not continue in a restored or recovered group. Its error matches [ErrCompacted].
 //
@@ -78,21 +80,37 @@ func (c *Client) Applied(ctx context.Context, from Index) iter.Seq2[Command, err
 		group = c.groupID.Load()
 	}
 	return func(yield func(Command, error) bool) {
-		s := appliedStream{client: c, next: from, yield: yield, timeout: appliedTimeout}
-		s.group = group
-		if err := s.run(ctx); err != nil {
-			err = fmt.Errorf("raft: receiving applied commands from index %d: %w", s.next, err)
+		follow := c.followShared
+		if c.unusable != nil || async.IsLocal(c.system, c.members[0]) {
+			follow = c.followAlone
+		}
+		if next, err := follow(ctx, position{group, from}, yield); err != nil {
+			err = fmt.Errorf("raft: receiving applied commands from index %d: %w", next, err)
 			yield(Command{}, err)
 		}
 	}
 }
 
-// appliedStream is one loop over applied commands. Its fields belong to the loop's goroutine.
+// followAlone is [Client.followShared] with a subscription of its own, which needs no further
+// goroutine. For a member in this process, sharing would save nothing.
+func (c *Client) followAlone(
+	ctx context.Context, from position, yield func(Command, error) bool,
+) (next Index, err error) {
+	s := appliedStream{
+		client: c, next: from.next, group: from.group, yield: yield, timeout: appliedTimeout,
+	}
+	err = s.run(ctx)
+	return s.next, err
+}
+
+// appliedStream receives applied commands for a loop or a tap. Its fields belong to one goroutine.
 type appliedStream struct {
 	client  *Client
 	yield   func(Command, error) bool
 	timeout time.Duration
 	isEnded bool // the loop was left
+	// started reports whether the stream goes on after a subscription has started. It may be nil.
+	started func() bool
 
 	// next is the first index that was not received. Zero: the stream has not started yet.
 	next Index
@@ -275,7 +293,8 @@ func (s *appliedStream) onStarted(sub *appliedSubscription, m *SubscriptionStart
 		return false
 	}
 	sub.isStarted, s.next, s.failures = true, Index(m.PreviousIndex+1), 0
-	return true
+	s.isEnded = s.started != nil && !s.started()
+	return !s.isEnded
 }
 
 // onApplied yields a command. It returns false if a message was lost, or the loop was left.
