@@ -67,7 +67,8 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	}
 	d := newDecoder(nil, p.name, s.withZones(stateRules, OriginOld))
 	defer d.release()
-	d.reader, d.linked, d.origin = r, linkedIn(p), OriginOld
+	d.setReader(r)
+	d.linked, d.origin = linkedIn(p), OriginOld
 	switch {
 	case lenient:
 		d.rules.rejects = 0

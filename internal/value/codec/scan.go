@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -24,6 +25,18 @@ type scanner struct {
 	holds     int // while there are any, the input from heldFrom on stays in buf
 	heldFrom  int
 	unescaped []byte
+}
+
+// setReader sets the input. A small one in memory is taken whole: a durable grain decodes its state
+// in each turn, and spent a fifth of its time on buffers of chunkBytes.
+func (s *scanner) setReader(r io.Reader) {
+	small, ok := r.(*bytes.Reader)
+	if !ok || small.Len() >= chunkBytes {
+		s.reader = r
+		return
+	}
+	s.buf = make([]byte, small.Len())
+	_, _ = small.Read(s.buf) // it fails only without any bytes
 }
 
 // fill reads more input, and reports whether there was any. It may move the contents of buf.
