@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime"
 	"runtime/debug"
 	"strings"
 
@@ -157,6 +158,11 @@ func (a *activation) work() {
 			}
 			return err
 		})
+		// Go preempts a goroutine only after 10 ms. With hundreds of grains that have letters, each
+		// step of a call would wait seconds for a processor.
+		if t.key != "" {
+			runtime.Gosched()
+		}
 	}
 }
 
