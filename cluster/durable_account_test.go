@@ -169,6 +169,9 @@ func (e *estate) besides(other *machine) *machine {
 // client starts a client of the cluster, whose options name no durable kind.
 func (e *estate) client() *node {
 	o := Options{Raft: e.machines[0].options.Raft}
+	if e.authority != nil {
+		o.Raft.TLS = e.authority.Client()
+	}
 	n := configureIn(e.T, e.world.System(), o)
 	n.startSimulated(e.T, false)
 	return n

@@ -22,6 +22,7 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/raftctl"
 	"example.com/raftactor/internal/sampletest"
+	"example.com/raftactor/internal/simtest"
 )
 
 const auditedAccounts = 8
@@ -79,7 +80,7 @@ func TestTheAuditFindsRepetitions(t *testing.T) {
 
 func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request)) (violations []string) {
 	o := durableOptions
-	o.ReplaceAfter = 20 * time.Second
+	o.ReplaceAfter, o.Raft.TLS = 20*time.Second, "issued by the estate"
 	simulateWith(t, 3, o, func(e *estate) {
 		a := &audit{
 			estate: e, random: rand.New(rand.NewPCG(seed, 0)), tamper: tamper,
@@ -91,7 +92,7 @@ func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request))
 			a.disturb()
 		}
 		a.awaitCalm()
-		a.ctl("backup", "--all", backup, "--insecure", "--at", a.addresses())
+		a.ctl("backup", "--all", backup, "--at", a.addresses(), "--tls", a.machines[0].Options.TLS)
 		stop()
 		a.check(true)
 		if tamper == nil {
@@ -192,6 +193,9 @@ func (a *audit) disturb() {
 		{"pause", func() { a.freeze(m, true); pause(); a.freeze(m, false) }},
 		{"partition", func() { m.Cut(other.Process); pause(); m.Heal() }},
 		{"wrong clock", func() { m.SetClockError(time.Hour); pause(); m.SetClockError(0) }},
+		{"slow disk", func() { m.Disk.SetSyncTime(300 * time.Millisecond); pause(); m.Disk.Heal() }},
+		{"hanging disk", func() { m.Disk.SetSyncTime(simtest.Forever); pause(); m.Disk.Heal() }},
+		{"full disk", func() { m.Disk.Fill(0); pause(); m.Disk.Heal() }},
 		{"lost directory", func() { a.awaitCalm(); a.crash(m); a.wipe(m); a.start(m); a.awaitCalm() }},
 		{"join", func() { a.grow(a.machines[:3]...) }},
 		{"leave", func() {

@@ -24,6 +24,8 @@ type estate struct {
 
 	// template has the options of all machines, except for those of Raft besides the Limits.
 	template Options
+	// authority is nil without TLS.
+	authority *simtest.Authority
 	// account is the code of the durable kind, if the template has that.
 	account accountCode
 
@@ -46,9 +48,13 @@ func simulate(t *testing.T, founders int, test func(*estate)) {
 	simulateWith(t, founders, Options{}, test)
 }
 
+// simulateWith gives all machines certificates if the template has any text in Raft.TLS.
 func simulateWith(t *testing.T, founders int, template Options, test func(*estate)) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		e := &estate{T: t, world: w, template: template}
+		if template.Raft.TLS != "" {
+			e.authority = w.Secure()
+		}
 		for _, p := range w.Processes(founders) {
 			e.machines = append(e.machines, e.newMachine(p))
 		}
@@ -65,6 +71,9 @@ func simulateWith(t *testing.T, founders int, template Options, test func(*estat
 }
 
 func (e *estate) newMachine(p *simtest.Process) *machine {
+	if e.authority != nil {
+		e.authority.Secure(p)
+	}
 	m := &machine{Process: p, options: e.template}
 	m.options.Raft = p.Options
 	m.options.Raft.Limits = e.template.Raft.Limits
