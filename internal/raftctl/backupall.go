@@ -23,80 +23,134 @@ import (
 // incompleteInfix and a number follow the name of a directory until it has all backups.
 const incompleteInfix = ".incomplete-"
 
+// A pendingBackup is the directory of a backup of all groups, under its temporary name.
+type pendingBackup struct {
+	dir    string
+	groups []surveyed
+	// list.Groups and backups have one item for each of groups, in the same order.
+	list    *contents
+	backups []copied
+}
+
 // backUpAll makes a directory with a backup of each group, and a list of its contents. It gets its
 // name only if it has all.
 func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	name := filepath.Clean(c.File)
-	if name == "-" {
-		return errors.New("--all needs the name of a new directory, not -")
+	if err := checkNewDirectory(name); err != nil {
+		return err
 	}
-	if _, err := os.Lstat(name); err == nil {
-		return fmt.Errorf("%s exists: choose a new directory", name)
-	}
-	deadline := time.Now().Add(p.Timeout)
-	groups, err := p.survey(out)
-	for slices.ContainsFunc(groups, surveyed.isElecting) && time.Now().Before(deadline) {
-		time.Sleep(waitPause)
-		groups, err = p.survey(out)
-	}
+	groups, err := p.surveyAfterElections(out)
 	if err != nil {
 		return err
 	}
 	p.warnOfUnlisted(out)
 	ctx, stop := untilSignal()
 	defer stop()
-	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
+	pending, err := p.beginBackup(name, groups)
 	if err != nil {
 		return err
 	}
+	if err := pending.fill(ctx, out, p); err != nil {
+		return err
+	}
+	if err := rename(pending.dir, name); err != nil {
+		return err
+	}
+	c.printBackups(out, name, pending)
+	return nil
+}
+
+// checkNewDirectory returns an error if name is standard output, or exists.
+func checkNewDirectory(name string) error {
+	if name == "-" {
+		return errors.New("--all needs the name of a new directory, not -")
+	}
+	if _, err := os.Lstat(name); err == nil {
+		return fmt.Errorf("%s exists: choose a new directory", name)
+	}
+	return nil
+}
+
+// surveyAfterElections repeats the survey until no group is electing a leader, or until the timeout
+// has passed.
+func (p *processes) surveyAfterElections(out *printer) ([]surveyed, error) {
+	deadline := time.Now().Add(p.Timeout)
+	groups, err := p.survey(out)
+	for slices.ContainsFunc(groups, surveyed.isElecting) && time.Now().Before(deadline) {
+		time.Sleep(waitPause)
+		groups, err = p.survey(out)
+	}
+	return groups, err
+}
+
+// beginBackup creates a temporary directory beside name. It writes the list at once, so that
+// the list names the missing groups if this process is killed.
+func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup, error) {
+	dir, err := os.MkdirTemp(filepath.Dir(name), filepath.Base(name)+incompleteInfix)
+	if err != nil {
+		return nil, err
+	}
 	list := newContents(groups)
 	list.Unreached = p.unreached(groups)
-	if err := list.write(dir); err != nil { // names the missing groups if this process is killed
-		return errors.Join(err, os.RemoveAll(dir))
+	if err := list.write(dir); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	backups := make([]copied, len(groups))
-	releaseMail := p.holdMail(groups)
-	failures := forEach(out, "backing up", groups, func(k int) (err error) {
+	return &pendingBackup{dir: dir, groups: groups, list: list, backups: backups}, nil
+}
+
+// fill backs up the groups, and completes the list. It removes the directory if ctx ends or all
+// groups fail. After any other error the directory stays, and the error names it.
+func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) error {
+	releaseMail := p.holdMail(b.groups)
+	failures := forEach(out, "backing up", b.groups, func(k int) (err error) {
 		if ctx.Err() == nil {
-			backups[k] = copied{name: groups[k].name, group: groups[k].Group}
-			backups[k].source, err = p.backUp(ctx, groups[k], dir, &list.Groups[k])
+			b.backups[k] = copied{name: b.groups[k].name, group: b.groups[k].Group}
+			b.backups[k].source, err = p.backUp(ctx, b.groups[k], b.dir, &b.list.Groups[k])
 		}
 		return err
 	})
 	misfit := releaseMail()
 	switch {
 	case ctx.Err() != nil:
-		return errors.Join(context.Cause(ctx), os.RemoveAll(dir))
-	case failures == len(groups):
-		return errors.Join(errors.New("the backup has failed for all groups"), os.RemoveAll(dir))
+		return errors.Join(context.Cause(ctx), os.RemoveAll(b.dir))
+	case failures == len(b.groups):
+		return errors.Join(errors.New("the backup has failed for all groups"), os.RemoveAll(b.dir))
 	}
-	warnOfDoubts(out, backups...)
-	if err := list.write(dir); err != nil {
-		return fmt.Errorf("writing the list of the backups in %s: %w", dir, err)
+	warnOfDoubts(out, b.backups...)
+	if err := b.list.write(b.dir); err != nil {
+		return fmt.Errorf("writing the list of the backups in %s: %w", b.dir, err)
 	}
-	if failures > 0 {
+	return b.checkComplete(failures, misfit)
+}
+
+// checkComplete returns an error if a group is missing, or if the backups do not fit together.
+// failures counts the groups whose backup has failed, and misfit is the error of the hold on mail.
+func (b *pendingBackup) checkComplete(failures int, misfit error) error {
+	switch {
+	case failures > 0:
 		return fmt.Errorf("the backup has failed for %d of %s; %s has the others", failures,
-			count(len(groups), "group"), dir)
-	}
-	if len(list.Unreached) > 0 {
+			count(len(b.groups), "group"), b.dir)
+	case len(b.list.Unreached) > 0:
 		return fmt.Errorf("the backup lacks the groups at %s: start the process, or take it out "+
-			"of --at; %s has the others", strings.Join(list.Unreached, ", "), dir)
-	}
-	if misfit != nil {
-		return fmt.Errorf("%w; %s has the backups", misfit, dir)
-	}
-	if err := rename(dir, name); err != nil {
-		return err
-	}
-	if !c.JSON {
-		out.line("%s has backups of %s: those that are open in a process.", name,
-			count(len(groups), "group"))
-		return nil
-	}
-	for k, b := range backups {
-		out.line(`{"group":%q,"member":%d,"index":%d}`, b.name, b.source.Id, list.Groups[k].Index)
+			"of --at; %s has the others", strings.Join(b.list.Unreached, ", "), b.dir)
+	case misfit != nil:
+		return fmt.Errorf("%w; %s has the backups", misfit, b.dir)
 	}
 	return nil
+}
+
+// printBackups prints a summary of the finished directory, or one line of JSON for each group.
+func (c *backupCommand) printBackups(out *printer, name string, b *pendingBackup) {
+	if !c.JSON {
+		out.line("%s has backups of %s: those that are open in a process.", name,
+			count(len(b.groups), "group"))
+		return
+	}
+	for k, backup := range b.backups {
+		out.line(`{"group":%q,"member":%d,"index":%d}`,
+			backup.name, backup.source.Id, b.list.Groups[k].Index)
+	}
 }
 
 // backUp writes the backup of a group into a directory, completes its item of the list, and returns
