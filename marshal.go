@@ -17,9 +17,11 @@ var checkedStates sync.Map
 
 // MarshalState encodes a state as the snapshot of a [Value] does: a protobuf message as protobuf,
 // and other types as JSON, extended by what plain JSON would lose. Equal states have equal bytes.
-// It fails for a type that [UnmarshalState] could not restore. Use the two for the snapshots of your
-// own machine.
-func MarshalState[S any](state *S) ([]byte, error) { return marshalState(state, reflect.TypeFor[S]()) }
+// It fails for a type that [UnmarshalState] could not restore. Use the two for the snapshots of
+// your own machine.
+func MarshalState[S any](state *S) ([]byte, error) {
+	return marshalState(state, reflect.TypeFor[S]())
+}
 
 // UnmarshalState replaces a state by one that [MarshalState] has encoded. A field that the type
 // lacks is an error unless it is zero, so that an older program drops no data.

@@ -41,8 +41,8 @@ func (a adminGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, 
 func (a adminGroup) Health(ctx context.Context) error {
 	err := a.provider.group().Health(ctx)
 	if c := a.provider.copies; c != nil && !c.IsCaughtUp() {
-		return errors.Join(fmt.Errorf("raftcluster: %w: the copies of durable grains are catching up",
-			raft.ErrNotReady), err)
+		return errors.Join(fmt.Errorf(
+			"raftcluster: %w: the copies of durable grains are catching up", raft.ErrNotReady), err)
 	}
 	if a.provider.isReady() || errors.Is(err, raft.ErrNotReady) {
 		return err

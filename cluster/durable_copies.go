@@ -27,7 +27,8 @@ func (p *Provider) checkDurable() error {
 // leasedKinds returns the kinds of this process that have shards, in order.
 func (p *Provider) leasedKinds() []string {
 	kinds := slices.Sorted(slices.Values(p.cluster.GetClusterKinds()))
-	return slices.DeleteFunc(kinds, func(k string) bool { return slices.Contains(p.options.Durable, k) })
+	isDurable := func(kind string) bool { return slices.Contains(p.options.Durable, kind) }
+	return slices.DeleteFunc(kinds, isDurable)
 }
 
 // newCopies returns the holder of the partitions in this process, whose members have an address. It

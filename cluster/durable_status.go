@@ -73,7 +73,8 @@ func partitionTables(all []PartitionStatus) (tables []admin.Table) {
 		})
 		for _, m := range p.Failed {
 			failed.Rows = append(failed.Rows, admin.Row{
-				Cells: []string{m.ID, m.Kind, m.Identity, m.Type, m.Reminder, m.Cause}, IsProblem: true,
+				Cells:     []string{m.ID, m.Kind, m.Identity, m.Type, m.Reminder, m.Cause},
+				IsProblem: true,
 			})
 		}
 	}

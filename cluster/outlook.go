@@ -128,7 +128,9 @@ func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
 
 // strandFounder is strand for a group whose other voters may be cut off and at work. Founders give
 // it up only if somebody has restarted them all, and not after a crash of all.
-func (l *lookout) strandFounder(founders rollCall, patience time.Duration) (outlook, time.Duration) {
+func (l *lookout) strandFounder(
+	founders rollCall, patience time.Duration,
+) (outlook, time.Duration) {
 	switch {
 	case !founders.areAllUp && l.strandedSince == 0:
 		return outlook{}, 0
@@ -139,6 +141,6 @@ func (l *lookout) strandFounder(founders rollCall, patience time.Duration) (outl
 		return outlook{isObsolete: true}, patience
 	}
 	return outlook{problem: "all founders run, but they are no majority of the voters: start the " +
-		"others; if those are gone for good, shut the founders down and start them again, so that " +
-		"they found the cluster anew"}, l.patience()
+		"others; if those are gone for good, shut the founders down and start them again, " +
+		"so that they found the cluster anew"}, l.patience()
 }

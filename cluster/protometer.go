@@ -11,8 +11,8 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// A protoMeter feeds the instruments of Proto.Cluster, in place of disthash and the default context.
-// A nil protoMeter does nothing.
+// A protoMeter feeds the instruments of Proto.Cluster, in place of disthash and the default
+// context. A nil protoMeter does nothing.
 type protoMeter struct {
 	cluster                   *cluster.Cluster
 	spawns, requests, lookups metric.Float64Histogram

@@ -111,7 +111,9 @@ func (r *reach) witnesses(s *state) (addresses []string) {
 func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := func(address string) bool { return r.router.answers(ctx, actor.NewPID(address, hostName)) }
+	answers := func(address string) bool {
+		return r.router.answers(ctx, actor.NewPID(address, hostName))
+	}
 	return !holdsForAny(witnesses, answers) && ctx.Err() == nil &&
 		(len(witnesses) > 1 || holdsForAny(witnesses, r.accepts))
 }

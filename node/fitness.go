@@ -54,7 +54,8 @@ const rankBits = 19
 func (f Fitness) rank() uint64 {
 	class := 2 * uint64(max(f.Condition, ConditionFit)-ConditionFit)
 	if f.neverLeads() {
-		class = max(class, 2*uint64(ConditionStalled-ConditionFit)-1) // only a stalled member is worse
+		// Only a stalled member is worse.
+		class = max(class, 2*uint64(ConditionStalled-ConditionFit)-1)
 	}
 	return min(class, 7)<<16 | uint64(1<<15-1-int(f.Priority))
 }

@@ -48,7 +48,8 @@ func (n *Node) shouldReplace(p *progress) bool {
 	case own.Condition >= ConditionStalled:
 		return n.isAhead(p) && speedupMin*uint64(other.DelayTicks) <= uint64(own.DelayTicks)
 	default:
-		return other.Condition <= ConditionFit && other.Priority > own.Priority && !n.leaderState.isPlaced
+		return other.Condition <= ConditionFit && other.Priority > own.Priority &&
+			!n.leaderState.isPlaced
 	}
 }
 

@@ -25,7 +25,8 @@ var partitionName = regexp.MustCompile(`^(.+)\.durable\.\d+-of-(\d+)$`)
 const (
 	// holdTime ends the hold of a backup that was killed. A running one renews it.
 	holdTime = 30 * time.Second
-	// holdRoundsMax limits the wait for mail that was accepted before the hold, and is not committed.
+	// holdRoundsMax limits the wait for mail that was accepted before the hold, and is not
+	// committed.
 	holdRoundsMax = 50
 )
 
@@ -80,8 +81,9 @@ func partitionsIn(groups []surveyed) (partitions []surveyed, missing error) {
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(found)) {
 		if found[cluster] != wanted[cluster] {
-			missing = errors.Join(missing, fmt.Errorf("the processes have %d of the %d partitions of "+
-				"%q: name more of them in --at", found[cluster], wanted[cluster], cluster))
+			missing = errors.Join(missing, fmt.Errorf(
+				"the processes have %d of the %d partitions of %q: name more of them in --at",
+				found[cluster], wanted[cluster], cluster))
 		}
 	}
 	return partitions, missing

@@ -37,7 +37,9 @@ func FormerMembers(dir string, current []Survivor) (kept, replaced []Survivor, e
 		}
 		for _, v := range members {
 			id, now := v.Configuration.Group, latest[v.Group]
-			succeeds := func(other node.GroupID) bool { return other == id.Successor(uint32(other>>32)) }
+			succeeds := func(other node.GroupID) bool {
+				return other == id.Successor(uint32(other>>32))
+			}
 			if id != 0 && id != now && (now != 0 || slices.ContainsFunc(later[v.Group], succeeds)) {
 				replaced = append(replaced, v)
 			} else {

@@ -55,7 +55,8 @@ func (l *local) watch(ctx context.Context, c *call, yield func([]byte) bool) err
 
 // explainEnd has both causes after a deletion, whichever of them the stream has noticed first.
 func (l *local) explainEnd(err error) error {
-	switch isClosed, isDeleted := errors.Is(err, raft.ErrClosed), errors.Is(err, group.ErrDeleted); {
+	isClosed, isDeleted := errors.Is(err, raft.ErrClosed), errors.Is(err, group.ErrDeleted)
+	switch {
 	case isDeleted && !isClosed:
 		return fmt.Errorf("%w (%w)", err, raft.ErrClosed)
 	case isClosed && !isDeleted && errors.Is(l.member.Err(), group.ErrDeleted):

@@ -85,7 +85,8 @@ func (g *Group) withAdvice(reason string) string {
 		if s.GetAppliedIndex() >= index && !raftstatus.Has(s, raft.Problem_SKIPPING) {
 			cause, _, _ := strings.Cut(reason, ownAdviceMark)
 			return fmt.Sprintf("%s. Member %d has applied this command, so do not skip it: its "+
-				"caller may have the result. Remove the cause, and restart the process.", cause, m.Id)
+				"caller may have the result. Remove the cause, and restart the process.",
+				cause, m.Id)
 		}
 	}
 	return withAdvice(reason)

@@ -43,13 +43,16 @@ func newCluster(s settings) (*cluster.Cluster, *raftcluster.Provider) {
 			Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join, Insecure: true,
 		},
 	}))
+	newDurable := func() actor.Actor { return &durableAccount{} }
+	newLeased := func() actor.Actor { return &leasedAccount{pool: pool} }
 	kinds := cluster.WithKinds(
-		cluster.NewKind(durableKind, actor.PropsFromProducer(func() actor.Actor { return &durableAccount{} })),
-		cluster.NewKind(leasedKind, actor.PropsFromProducer(func() actor.Actor { return &leasedAccount{pool: pool} })))
+		cluster.NewKind(durableKind, actor.PropsFromProducer(newDurable)),
+		cluster.NewKind(leasedKind, actor.PropsFromProducer(newLeased)))
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.DiscardHandler)
 	}))
-	config := cluster.Configure("bench", nil, nil, remote.Configure("127.0.0.1", 0), kinds, provider.Configure)
+	config := cluster.Configure("bench", nil, nil, remote.Configure("127.0.0.1", 0), kinds,
+		provider.Configure)
 	return cluster.New(system, config), provider
 }
 

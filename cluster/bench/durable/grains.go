@@ -56,7 +56,8 @@ func (a *leasedAccount) Receive(ctx actor.Context) {
 	row := func(statement string, more ...any) {
 		if a.pool != nil {
 			key := []any{cluster.GetClusterIdentity(ctx).Identity, int64(raftcluster.TokenOf(ctx))}
-			check(a.pool.QueryRow(context.Background(), statement, append(key, more...)...).Scan(&a.balance))
+			row := a.pool.QueryRow(context.Background(), statement, append(key, more...)...)
+			check(row.Scan(&a.balance))
 		}
 	}
 	switch m := ctx.Message().(type) {

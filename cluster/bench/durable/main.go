@@ -1,6 +1,6 @@
 // Durable measures durable grains in three processes on loopback, from a client. It compares them
-// with grains that have a lease and a row in PostgreSQL, which it starts with a synchronous standby.
-// It needs about two minutes, and prints tables in Markdown.
+// with grains that have a lease and a row in PostgreSQL, which it starts with a synchronous
+// standby. It needs about two minutes, and prints tables in Markdown.
 //
 //	go -C cluster/bench/durable run .
 package main
@@ -74,7 +74,8 @@ func measureKills(f *fleet) {
 	for round := range *rounds {
 		k := round % len(f.processes)
 		result := f.underLoad(f.processes[k].Kill)
-		outages, calls, failed = append(outages, result.outage), calls+result.calls, failed+result.failed
+		outages = append(outages, result.outage)
+		calls, failed = calls+result.calls, failed+result.failed
 		f.restart(k)
 	}
 	fmt.Printf("| `kill -9`: all grains answer after, median and longest | %.2f s, %.2f s |\n",
@@ -111,7 +112,8 @@ func measureReminders(f *fleet) {
 			}
 		}
 	})
-	fmt.Printf("| %d reminders that are due at once: each has had its effect once after | %.1f s |\n",
+	fmt.Printf(
+		"| %d reminders that are due at once: each has had its effect once after | %.1f s |\n",
 		grains*remindersPerGrain, took.Seconds())
 	result.print("meanwhile")
 }

@@ -55,8 +55,8 @@ func startPostgres(dir string) (*postgres, error) {
 	must(conn.Exec(ctx, "ALTER SYSTEM SET synchronous_standby_names = '*'"))
 	must(conn.Exec(ctx, "SELECT pg_reload_conf()"))
 	await("the standby", func() (isSynchronous bool) {
-		check(conn.QueryRow(ctx, "SELECT count(*) > 0 FROM pg_stat_replication WHERE sync_state = 'sync'").
-			Scan(&isSynchronous))
+		const query = "SELECT count(*) > 0 FROM pg_stat_replication WHERE sync_state = 'sync'"
+		check(conn.QueryRow(ctx, query).Scan(&isSynchronous))
 		return isSynchronous
 	})
 	return p, nil
@@ -73,7 +73,9 @@ func (p *postgres) serve(data string) (port string) {
 	server := p.command("postgres", fmt.Sprintf("-D %s -h 127.0.0.1 -k . -p %s", data, port))
 	check(server.Start())
 	p.servers = append(p.servers, server)
-	await("PostgreSQL", func() bool { return p.command("pg_isready", "-h 127.0.0.1 -p "+port).Run() == nil })
+	await("PostgreSQL", func() bool {
+		return p.command("pg_isready", "-h 127.0.0.1 -p "+port).Run() == nil
+	})
 	return port
 }
 

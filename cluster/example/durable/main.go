@@ -113,7 +113,8 @@ func changeCluster(ctx context.Context, members *processes, provider *raftcluste
 		return err
 	}
 	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
-		if counts := countCopies(provider.Status(ctx), members); slices.Equal(counts, []int{0, 12, 12, 12, 12}) {
+		counts := countCopies(provider.Status(ctx), members)
+		if slices.Equal(counts, []int{0, 12, 12, 12, 12}) {
 			fmt.Println("  copies in each process:", counts)
 			return nil
 		}
@@ -148,8 +149,8 @@ func checkTotals(ctx context.Context, c *cluster.Cluster, want int64) error {
 			fmt.Printf("ok: %d accounts have %d in all\n", accounts, total)
 			return nil
 		case ctx.Err() != nil:
-			return fmt.Errorf("the total is %d after %d payments, want %d after %d", total, payments,
-				accounts*deposit, want)
+			return fmt.Errorf("the total is %d after %d payments, want %d after %d",
+				total, payments, accounts*deposit, want)
 		}
 	}
 }

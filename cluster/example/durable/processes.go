@@ -52,7 +52,8 @@ func (p *processes) start(ctx context.Context, count int) error {
 		}
 		cmd := exec.CommandContext(ctx, program)
 		cmd.Env = append(os.Environ(), memberVariable+"=true", group, "RAFTACTOR_INSECURE=true",
-			"RAFTACTOR_ADDRESS="+p.addresses[k], "RAFTACTOR_DIR="+filepath.Join(p.dir, fmt.Sprint(k)))
+			"RAFTACTOR_ADDRESS="+p.addresses[k],
+			"RAFTACTOR_DIR="+filepath.Join(p.dir, fmt.Sprint(k)))
 		cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 		if _, err := cmd.StdinPipe(); err != nil {
 			return err

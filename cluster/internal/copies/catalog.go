@@ -46,7 +46,8 @@ type Partition struct {
 
 // A Report is the last one of a partition's leader.
 type Report struct {
-	// System is the leader's actor system. It is empty, as the route is, after the leader has ended.
+	// System is the leader's actor system. It is empty, as the route is, after the leader has
+	// ended.
 	System  string
 	GroupID uint64
 	Voters  []string
@@ -138,7 +139,8 @@ func (c *Catalog) setReport(r ReportChange) {
 
 func (c *Catalog) follow(plan Plan) {
 	for range plan.Founded {
-		c.Partitions = append(c.Partitions, Partition{Holders: slices.Clone(plan.Founders), IsNew: true})
+		partition := Partition{Holders: slices.Clone(plan.Founders), IsNew: true}
+		c.Partitions = append(c.Partitions, partition)
 	}
 	for k, holders := range plan.Holders {
 		c.Partitions[k].Holders = holders

@@ -66,7 +66,8 @@ func (k *keeper) record(err error) {
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		k.failure.Store(nil)
 	} else if former := k.failure.Swap(&err); former == nil || (*former).Error() != err.Error() {
-		k.Logger.Warn("a copy of durable grains has a problem", "partition", k.partition, "error", err)
+		k.Logger.Warn("a copy of durable grains has a problem",
+			"partition", k.partition, "error", err)
 	}
 }
 
@@ -216,7 +217,8 @@ func spareIn(status *raft.Status, holders []string) uint64 {
 	for _, spare := range status.Members {
 		good := 0
 		for _, m := range status.Members {
-			if m != spare && m.Voter && m.Contact != raft.MemberInfo_UNREACHABLE && !m.DiskStalled &&
+			if m != spare && m.Voter &&
+				m.Contact != raft.MemberInfo_UNREACHABLE && !m.DiskStalled &&
 				(m.Id == status.Id || m.State == raft.MemberInfo_REPLICATE) {
 				good++
 			}

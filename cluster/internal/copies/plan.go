@@ -63,7 +63,9 @@ func plan(v View, isLost func(address string) bool) *Plan {
 func (p planner) isUnderWay(partition Partition) bool {
 	return partition.IsMoving() && p.IsLed(partition) &&
 		!slices.ContainsFunc(partition.Holders, func(h string) bool { return !p.isRunning(h) }) &&
-		!slices.ContainsFunc(partition.Holders, func(h string) bool { return p.isGone(partition, h) })
+		!slices.ContainsFunc(partition.Holders, func(h string) bool {
+			return p.isGone(partition, h)
+		})
 }
 
 // isGone reports whether a holder is to be replaced. One that has no copy yet is not waited for.
@@ -164,7 +166,9 @@ func (p planner) move(from, to []string) {
 
 func (p planner) forgotten() (addresses []string) {
 	for _, s := range p.Sites {
-		isVoter := func(partition Partition) bool { return slices.Contains(partition.Voters, s.Address) }
+		isVoter := func(partition Partition) bool {
+			return slices.Contains(partition.Voters, s.Address)
+		}
 		if !p.Running[s.System] && (s.IsLeaving || p.isLost(s.Address)) && p.load[s.Address] == 0 &&
 			!slices.ContainsFunc(p.Partitions, isVoter) {
 			addresses = append(addresses, s.Address)

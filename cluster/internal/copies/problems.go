@@ -31,13 +31,15 @@ func (v View) Problems() (problems []string) {
 		case p.Voters == nil:
 			unreported = append(unreported, k)
 		case v.Running[p.System] && v.Running[p.Rival.System]:
-			problems = append(problems, fmt.Sprintf("partition %d was founded twice, at %s and at %s, "+
-				"so its grains get no calls: stop the processes with the data that you do not want, "+
-				"and set their directories aside", k, strings.Join(p.Voters, ", "),
-				strings.Join(p.Rival.Voters, ", ")))
+			problems = append(problems, fmt.Sprintf(
+				"partition %d was founded twice, at %s and at %s, so its grains get no calls: "+
+					"stop the processes with the data that you do not want, "+
+					"and set their directories aside",
+				k, strings.Join(p.Voters, ", "), strings.Join(p.Rival.Voters, ", ")))
 		case !v.IsLed(p):
-			problems = append(problems, fmt.Sprintf("partition %d has no leader: it needs a majority "+
-				"of its copies at %s", k, strings.Join(p.Voters, ", ")))
+			problems = append(problems, fmt.Sprintf(
+				"partition %d has no leader: it needs a majority of its copies at %s",
+				k, strings.Join(p.Voters, ", ")))
 		}
 		for _, voter := range p.Voters {
 			if !v.isRunning(voter) {
@@ -46,9 +48,10 @@ func (v View) Problems() (problems []string) {
 		}
 		problems = append(problems, p.Host.Problems...)
 		for _, f := range p.Host.Failures {
-			problems = append(problems, fmt.Sprintf("the message %s for the durable grain %q of kind "+
-				"%q fails, and is tried again: correct the program, or call DropMessage: %s", f.ID,
-				f.Identity, f.Kind, f.Cause))
+			problems = append(problems, fmt.Sprintf(
+				"the message %s for the durable grain %q of kind %q fails, and is tried again: "+
+					"correct the program, or call DropMessage: %s",
+				f.ID, f.Identity, f.Kind, f.Cause))
 		}
 	}
 	if unreported != nil {
@@ -71,14 +74,16 @@ func (v View) settingProblems() (problems []string) {
 	kinds := running.Kinds()
 	for _, s := range running.Sites {
 		if count := len(v.Partitions); count > 0 && s.Partitions != count {
-			problems = append(problems, fmt.Sprintf("the process at %s has %d Partitions, and the "+
-				"cluster has %d, so it gets no copies: correct its options", s.Address, s.Partitions,
-				count))
+			problems = append(problems, fmt.Sprintf(
+				"the process at %s has %d Partitions, and the cluster has %d, "+
+					"so it gets no copies: correct its options",
+				s.Address, s.Partitions, count))
 		}
 		if !slices.Equal(s.Kinds, kinds) {
-			problems = append(problems, fmt.Sprintf("the process at %s has the durable kinds %q, and "+
-				"the cluster has %q: the others fail in the partitions that it leads", s.Address,
-				s.Kinds, kinds))
+			problems = append(problems, fmt.Sprintf(
+				"the process at %s has the durable kinds %q, and the cluster has %q: "+
+					"the others fail in the partitions that it leads",
+				s.Address, s.Kinds, kinds))
 		}
 	}
 	return problems

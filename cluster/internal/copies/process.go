@@ -84,8 +84,8 @@ func New(c Config) (*Process, error) {
 			continue
 		}
 		if p.Site.HasSeenData = true; count != c.Site.Partitions {
-			return nil, fmt.Errorf("the durable grains are stored in %d partitions, and Partitions is "+
-				"%d: that number never changes", count, c.Site.Partitions)
+			return nil, fmt.Errorf("the durable grains are stored in %d partitions, "+
+				"and Partitions is %d: that number never changes", count, c.Site.Partitions)
 		}
 	}
 	for k := range c.Site.Partitions {

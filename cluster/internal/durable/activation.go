@@ -71,7 +71,8 @@ func (a *activation) spawn() {
 				return gate{a.mailbox, a}
 			}),
 			actor.WithOnInit(func(ctx actor.Context) {
-				cluster.SetClusterIdentity(ctx, cluster.NewClusterIdentity(a.grain.identity, a.grain.kind))
+				identity := cluster.NewClusterIdentity(a.grain.identity, a.grain.kind)
+				cluster.SetClusterIdentity(ctx, identity)
 				ctx.Set(a)
 			}))
 		s.system.Root.SpawnPrefix(props, "durable/"+a.grain.kind+"/"+a.grain.identity)

@@ -12,7 +12,8 @@ const (
 	batchBytes, turnBytesMax = 256 << 10, 512 << 10
 	// rowOverheadBytes is above the bytes that a command needs for the two lengths of a row.
 	rowOverheadBytes = 8
-	// unsharedBytesMax is the amount of writes after which the draft shares the table's memory again.
+	// unsharedBytesMax is the amount of writes after which the draft shares the table's memory
+	// again.
 	unsharedBytesMax = 4 << 20
 )
 

@@ -98,7 +98,8 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	a := activationOf("Tell", ctx)
 	h := a.host
 	if !h.service.HasKind(kind) {
-		a.must("Tell", fmt.Errorf("no member has the durable kind %q: add it to Options.Durable", kind))
+		a.must("Tell",
+			fmt.Errorf("no member has the durable kind %q: add it to Options.Durable", kind))
 	}
 	letter, err := newLetter(name{kind, identity}, message)
 	a.must("Tell", err)
@@ -106,7 +107,8 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	err = h.checkOutbox(letter)
 	h.mu.Unlock()
 	a.must("Tell", err)
-	a.turn.add(proto.Size(letter)+len(kind)+len(identity)+letterRowsBytes, func() { h.post(letter) })
+	rowsBytes := proto.Size(letter) + len(kind) + len(identity) + letterRowsBytes
+	a.turn.add(rowsBytes, func() { h.post(letter) })
 }
 
 // Remind adds a reminder to the turn. A nil message only cancels the one of this name.

@@ -51,16 +51,21 @@ func (s *Service) Report(partition int, patience time.Duration) (r Report, isHos
 func (h *host) failureAt(key string) Failure {
 	l := h.letterAt(key)
 	return Failure{
-		ID: failureID(h.partition, l.Failure.Number), Kind: l.Kind, Identity: shorten(l.Identity),
-		Type: string(l.Message.MessageName()), Reminder: shorten(l.Reminder), Cause: l.Failure.Cause,
+		ID:       failureID(h.partition, l.Failure.Number),
+		Kind:     l.Kind,
+		Identity: shorten(l.Identity),
+		Type:     string(l.Message.MessageName()),
+		Reminder: shorten(l.Reminder),
+		Cause:    l.Failure.Cause,
 	}
 }
 
 func (h *host) stuckGrains(patience time.Duration) (problems []string) {
 	for _, t := range h.turns {
 		if time.Since(t.began) > patience {
-			problems = append(problems, fmt.Sprintf("the durable grain %q of kind %q has been in one "+
-				"message for more than %v", shorten(t.grain.identity), t.grain.kind, patience))
+			problems = append(problems, fmt.Sprintf(
+				"the durable grain %q of kind %q has been in one message for more than %v",
+				shorten(t.grain.identity), t.grain.kind, patience))
 		}
 	}
 	slices.Sort(problems)

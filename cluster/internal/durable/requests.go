@@ -32,8 +32,8 @@ type Call struct {
 }
 
 // All attempts need the headers that the caller's middleware adds. So the message first passes the
-// middleware to the exchange itself. Its sender there is the exchange, too, with middlewareRequestID,
-// because the middleware may answer in place of the grain.
+// middleware to the exchange itself. Its sender there is the exchange, too, with
+// middlewareRequestID, because the middleware may answer in place of the grain.
 const middlewareRequestID = 1
 
 type middlewareReply struct{ message any }

@@ -18,7 +18,7 @@ const (
 	holdRow     = "h" // nothing: the time until which the partition accepts no mail
 	receivedRow = "i" // partition: the highest number of the letters from it
 	outboxRow   = "o" // partition, number: a wire.Letter that the partition has not confirmed
-	queueRow    = "q" // time, grain, name of a reminder: a wire.Letter for a grain of this partition
+	queueRow    = "q" // time, grain, reminder's name: a wire.Letter for a grain of this partition
 	reminderRow = "r" // grain, name: the key of its queueRow
 	stateRow    = "s" // grain: its state
 	stampRow    = "t" // nothing: the last number of a letter

@@ -87,7 +87,9 @@ func (s *Service) SetRoutes(kinds []string, hosts []Route) {
 	if slices.Equal(kinds, former.kinds) && slices.Equal(hosts, former.hosts) {
 		return
 	}
-	next := &routes{kinds: kinds, hosts: hosts, clocks: former.clocks, replaced: make(chan struct{})}
+	next := &routes{
+		kinds: kinds, hosts: hosts, clocks: former.clocks, replaced: make(chan struct{}),
+	}
 	if len(next.clocks) != len(hosts) {
 		next.clocks = make([]clock, len(hosts))
 	}
@@ -101,7 +103,9 @@ func (s *Service) HasKind(kind string) bool {
 }
 
 // Open opens this process's member of a partition, which hosts the grains whenever it leads.
-func (s *Service) Open(partition int, group string, o raftactor.Options) (*raftactor.Member, error) {
+func (s *Service) Open(
+	partition int, group string, o raftactor.Options,
+) (*raftactor.Member, error) {
 	var current atomic.Pointer[table]
 	m, err := raftactor.OpenMachine(s.system, group, o, func() raft.Machine {
 		t := &table{rows: newRows()}
@@ -118,8 +122,8 @@ func (s *Service) Open(partition int, group string, o raftactor.Options) (*rafta
 			}
 			err := s.lead(partition, current.Load(), m.Client(), l)
 			if l.Context().Err() == nil && !errors.Is(err, raft.ErrFenced) {
-				s.logger.Warn("the durable grains of a partition start again", "partition", partition,
-					"error", err)
+				s.logger.Warn("the durable grains of a partition start again",
+					"partition", partition, "error", err)
 			}
 			ctx.Stop(ctx.Self())
 		})
@@ -135,7 +139,8 @@ func (s *Service) CountGrains() int { return int(s.activations.Load()) }
 
 func (s *Service) warnOfNoState(kind string) {
 	if _, isKnown := s.stateless.LoadOrStore(kind, true); !isKnown {
-		s.logger.Warn("a durable grain has not called Keep, so its state is not saved", "kind", kind)
+		s.logger.Warn("a durable grain has not called Keep, so its state is not saved",
+			"kind", kind)
 	}
 }
 
@@ -155,7 +160,8 @@ func (s *Service) receive(_ *actor.PID, message any) {
 		h.handle(request, envelope)
 		return
 	}
-	s.root.Send(envelope.Sender, &wire.Reply{Attempt: request.Attempt, Refusal: wire.Reply_NOT_HOSTED})
+	reply := &wire.Reply{Attempt: request.Attempt, Refusal: wire.Reply_NOT_HOSTED}
+	s.root.Send(envelope.Sender, reply)
 }
 
 // hostOf returns nil if this process does not lead the partition.

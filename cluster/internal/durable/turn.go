@@ -24,8 +24,8 @@ type turn struct {
 	call   *call
 	key    string
 
-	// The grain's goroutine owns the next fields. writes are called with the host's lock held. bytes is
-	// above the size of their rows. reminded has the names of the reminders that they set.
+	// The grain's goroutine owns the next fields. writes are called with the host's lock held.
+	// bytes is above the size of their rows. reminded has the names of the reminders that they set.
 	writes   []func()
 	bytes    int
 	reminded []string
@@ -63,8 +63,8 @@ func (t *turn) envelope(caller *actor.PID) (*actor.MessageEnvelope, error) {
 // onResponse takes the first response to a call, during its turn.
 func (h *host) onResponse(to *actor.PID, message any) {
 	message = actor.UnwrapEnvelopeMessage(message)
-	if _, isDead := message.(*actor.DeadLetterResponse); isDead { // the grain has forwarded the call
-		return
+	if _, isDead := message.(*actor.DeadLetterResponse); isDead {
+		return // the grain has forwarded the call
 	}
 	response, err := pack(message)
 	h.mu.Lock()
@@ -84,8 +84,9 @@ func (t *turn) check() error {
 	case t.call != nil && t.response == nil:
 		return errNoResponse
 	case bytes > turnBytesMax:
-		return fmt.Errorf("the state, response, messages and reminders of this turn need %d bytes, "+
-			"and the limit is %d: divide the data among several grains", bytes, turnBytesMax)
+		return fmt.Errorf("the state, response, messages and reminders of this turn "+
+			"need %d bytes, and the limit is %d: divide the data among several grains",
+			bytes, turnBytesMax)
 	}
 	return nil
 }
@@ -116,7 +117,8 @@ func checkName(what, text string) error {
 }
 
 func newLetter(to name, message any) (*wire.Letter, error) {
-	if err := errors.Join(checkName("kind", to.kind), checkName("identity", to.identity)); err != nil {
+	err := errors.Join(checkName("kind", to.kind), checkName("identity", to.identity))
+	if err != nil {
 		return nil, err
 	}
 	packed, err := pack(message)
