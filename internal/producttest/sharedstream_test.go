@@ -101,5 +101,11 @@ func TestTheWatchersOfAClientShareItsLink(t *testing.T) {
 		far.SetLink(simtest.Link{BytesPerSecond: 256 << 10})
 		propose(40, 48<<10, 250*time.Millisecond)
 		expectAt(2581, append(quick, stuck)...)
+		shared := statusOf(t, own).Subscribers
+		cancel()
+		time.Sleep(time.Second)
+		if left := statusOf(t, own).Subscribers; shared != 1 || left != 0 {
+			t.Errorf("got %d subscribers, and %d after the loops, want 1 and 0", shared, left)
+		}
 	})
 }
