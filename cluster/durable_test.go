@@ -562,3 +562,22 @@ func TestAGrainThatDeletesItselfInItsStartServes(t *testing.T) {
 		e.expectAccount("ann", 0)
 	})
 }
+
+func TestAGrainThatSpawnsAChildInStoppedDelaysNoShutdown(t *testing.T) {
+	simulateDurable(t, func(e *estate) {
+		e.account.set(func(ctx actor.Context) bool {
+			if _, ok := ctx.Message().(*actor.Stopped); ok {
+				ctx.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
+			}
+			return true
+		})
+		e.call("ann", "add 1")
+		e.call("ann", "delete")
+		time.Sleep(time.Minute)
+		start := time.Now()
+		e.stop(e.leaderOf("ann"))
+		if took := time.Since(start); took >= defaultDrainTimeout {
+			e.Errorf("the stop took %v", took)
+		}
+	})
+}

@@ -235,7 +235,8 @@ func (a *activation) stop() {
 // runInStop runs a step of the actor's stop, whose effects are not saved.
 func (a *activation) runInStop(invoke func()) {
 	err := guard(func() error { invoke(); return nil })
-	if !a.hasStopped && (err != nil || len(a.ctx.Children()) == 0) {
+	_, isRegistered := a.ctx.ActorSystem().ProcessRegistry.GetLocal(a.ctx.Self().Id)
+	if !a.hasStopped && (err != nil || !isRegistered) {
 		a.hasStopped = true
 		a.host.service.activations.Add(-1)
 	}
