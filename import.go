@@ -21,8 +21,9 @@ type Import struct {
 // NewImport returns the import of the data that load reads, for example from another system.
 //
 // For [Open], T is *S, and load fills an empty state. For [OpenMachine], T is the type of the
-// machine, and load fills a new one. load returns an index up to 2^52, or 0. The commands of the
-// group get higher indices, so revisions that the data has taken from another log keep growing.
+// machine, and load fills a new one. A durable machine may have the data of an interrupted import,
+// which load must replace. load returns an index up to 2^52, or 0. The commands of the group get
+// higher indices, so revisions that the data has taken from another log keep growing.
 //
 // Only the founder with the lowest ID calls load, within Open, and only if no founder has the group
 // yet. To learn that, it waits up to a minute for the other founders. It stores the state as the

@@ -69,6 +69,10 @@ func (o Options) checkFounder(founders []raft.Member) (err error) {
 		err = fmt.Errorf("the Address is %q, but %q in Founders: use one address", o.Address,
 			own.Address)
 	}
+	if o.Import != nil && o.Join != "" && len(founders) == 1 {
+		err = errors.Join(err, errors.New("a single founder with Join cannot tell whether its "+
+			"group has the Import already: list three Founders, or set only one of the two"))
+	}
 	if o.Learner {
 		err = errors.Join(err, errors.New("founders vote: a Learner needs Join, and is no founder"))
 	}

@@ -150,6 +150,13 @@ func (c *choice) delaysFounding() bool {
 	return c.hasOpenStranger()
 }
 
+// mayHaveGroup reports whether the member has chosen a group, or may belong to that of a stranger.
+func (c *choice) mayHaveGroup() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.chosen != 0 || c.hasOpenStranger()
+}
+
 // hasOpenStranger is delaysFounding for a caller that holds mu.
 func (c *choice) hasOpenStranger() bool {
 	for _, s := range c.strangers {

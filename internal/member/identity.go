@@ -69,7 +69,7 @@ func (m *Member) withholdsVote(message node.Message) bool {
 	case *node.RequestVote:
 		last = request.LastIndex
 	}
-	return (m.formerFiles != "" || m.importer != nil) && last == 1
+	return (m.formerFiles != "" || m.awaited != nil) && last == 1
 }
 
 func wrongDirError(dir string, owner, id raft.ID) error {

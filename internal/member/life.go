@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -215,10 +214,9 @@ func (l *life) start(ctx context.Context) {
 	case own == nil:
 	case !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id:
 		l.uninvited = l.cfg.Founders
-	case l.cfg.Import != nil && l.cfg.Address == "": // without addresses, they cannot ask to join
-		l.uninvited = slices.DeleteFunc(slices.Clone(l.cfg.Founders), func(f raft.Member) bool {
-			return len(own.Members) == 0 || raftstatus.Member(own, uint64(f.ID)) != nil
-		})
+	case l.cfg.Import != nil && l.cfg.Address == "" && own.GroupId != 0:
+		// Without addresses, the founders cannot ask to join.
+		l.uninvited = l.member.foundersAwaitingImport(l.cfg.Founders)
 	}
 	l.run(ctx)
 }

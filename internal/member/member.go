@@ -38,9 +38,8 @@ type Member struct {
 	// formerFiles is the directory in which a repair may have left the data of this member, which
 	// has started without any, or empty.
 	formerFiles string
-	// importer is the founder that imports the group's data, if this member has started as an
-	// empty founder with Config.Import, or nil.
-	importer *raft.Member
+	// awaited is nil unless this member has started as an empty founder with Config.Import.
+	awaited *awaitedImport
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	ending     ending

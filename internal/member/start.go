@@ -72,11 +72,12 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		return err
 	}
 	if cfg.Import != nil {
-		// An imported group begins with one voter. The other founders join it.
 		if stored, err = m.importOnce(cfg, stored, len(founders) > 0); err != nil {
 			return err
 		}
-		founders = nil
+		if len(founders) > 1 { // an imported group begins with one voter, and the others join it
+			founders = nil
+		}
 	}
 	if cfg.ID == 0 && m.id != 1 { // the group or the directory had the ID
 		stored = m.host.Stored(m.Name(), m.id)

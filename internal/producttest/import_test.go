@@ -129,6 +129,70 @@ func TestAFounderThatHasLostItsDiskDoesNotImportAgain(t *testing.T) {
 	})
 }
 
+func TestFoundersWithoutDisksDoNotImportBesideOtherMembers(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := append(w.Processes(2), w.Process(), w.Process(), w.Process())
+		for k, process := range p { // one template for all
+			o := &process.Options
+			o.ID, o.Founders, o.Join = uint64(k+1), p[0].Options.Founders, p[0].Address
+		}
+		calls := importSum(p...)
+		values := reopenSums(t, p...)
+		add(t, values[0], 2)
+		expectSums(t, 1002, values...)
+		closeSums(t, values[:2]...)
+		must(t, errors.Join(os.RemoveAll(p[0].Options.Dir), os.RemoveAll(p[1].Options.Dir)))
+		add(t, values[2], 5)
+		values[1] = reopenSum(t, p[1])
+		values[0] = reopenSum(t, p[0])
+		expectSums(t, 1007, values...)
+		expectCalls(t, calls, 1)
+	})
+}
+
+func TestARepairedFounderPreventsAnImport(t *testing.T) {
+	for repaired := range 2 {
+		t.Run(fmt.Sprint("founder ", repaired+1), func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				calls := importSum(p[:1+2*repaired]...) // the others would found an empty group
+				markRepaired(t, p[repaired].Options.Dir)
+				values := append([]*sumValue{nil}, reopenSums(t, p[1:]...)...)
+				first, err := raftactor.Open(p[0].System, "sum", p[0].Options, addUp)
+				if repaired == 0 {
+					values[0] = closing(t)(first, err)
+				} else {
+					expectText(t, err, "2="+p[1].Address+" runs, but is not ready")
+				}
+				if _, err := values[2].Propose(patient(t), 2); err == nil {
+					t.Error("a group was founded")
+				}
+				expectProblemWith(t, values[repaired], raft.Problem_FOUNDING, "recover --into")
+				expectCalls(t, calls, 0)
+			})
+		})
+	}
+}
+
+func TestAnImportWithoutAnIndexRunsOnce(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, calls := w.Process(), new(atomic.Int32)
+		p.Options.Import = raftactor.NewImport(func(sum *int) (raft.Index, error) {
+			*sum = 1000 * int(calls.Add(1))
+			p.Disk.SetSyncTime(time.Second) // so that the member stops before its first entry
+			return 0, nil
+		})
+		v := reopenSum(t, p)
+		p.Kill()
+		_ = v.Close(patient(t)) // its process was killed
+		p.Disk.Heal()
+		expectSums(t, 1000, reopenSum(t, p))
+	})
+}
+
 func TestAnImportThatFailsIsRepeated(t *testing.T) {
 	faults := map[string]func(*simtest.Process) error{
 		"error":     func(*simtest.Process) error { return errors.New("the old system is down") },
@@ -179,10 +243,17 @@ func TestAnImportIsNeverLeftOutSilently(t *testing.T) {
 		if _, err := values[0].Propose(ctx, 2); err == nil {
 			t.Fatal("the group was founded without the data")
 		}
-		expectProblemWith(t, values[1], raft.Problem_FOUNDING, "founder 1 ("+p[0].Address+") imports")
+		advice := "founder 1 (" + p[0].Address + ") imports"
+		expectProblemWith(t, values[1], raft.Problem_FOUNDING, advice)
 
 		closeSums(t, values[0])
-		importSum(p[0])
+		importSum(p[0], p[2])
+		p[0].Restart()
+		_, err := raftactor.Open(p[0].System, "sum", p[0].Options, addUp)
+		expectText(t, err, "3="+p[2].Address+" runs, but is not ready")
+
+		closeSums(t, values[2])
+		values[2] = reopenSum(t, p[2])
 		values[0] = reopenSum(t, p[0])
 		add(t, values[2], 2)
 		expectSums(t, 1002, values...)
@@ -192,7 +263,7 @@ func TestAnImportIsNeverLeftOutSilently(t *testing.T) {
 		add(t, v, 2)
 		closeSums(t, v)
 		importSum(alone)
-		_, err := raftactor.Open(alone.System, "sum", alone.Options, addUp)
+		_, err = raftactor.Open(alone.System, "sum", alone.Options, addUp)
 		expectText(t, err, "founded without the Import")
 	})
 }
@@ -215,6 +286,18 @@ func TestALocalGroupImports(t *testing.T) {
 		}
 		expectCalls(t, calls, 1)
 
+		values, err := raftactor.OpenLocal(p.System, "sum", 3, o, addUp)
+		must(t, err)
+		must(t, values[0].Remove(patient(t), 3))
+		closeSums(t, values...)
+		values, err = raftactor.OpenLocal(p.System, "sum", 3, o, addUp)
+		must(t, err)
+		time.Sleep(30 * time.Second)
+		if members := statusOf(t, values[0]).Members; len(members) != 2 {
+			t.Errorf("got the members %v after a removal and a restart, want 2", members)
+		}
+		closeSums(t, values...)
+
 		v, err := raftactor.Open(p.System, "sum", raftactor.Options{Import: o.Import}, addUp)
 		must(t, err)
 		expectSums(t, 1000, v)
@@ -227,7 +310,10 @@ func TestMistakesWithImports(t *testing.T) {
 		return raftactor.NewImport(func(*int) (raft.Index, error) { return index, nil })
 	}
 	for want, o := range map[string]raftactor.Options{
-		"has no function":      {Import: new(raftactor.Import)},
+		"has no function": {Import: new(raftactor.Import)},
+		"a single founder with Join": {
+			Import: load(0), Founders: "1=db1:7001", ID: 1, Join: "db1:7001", Insecure: true,
+		},
 		"want at most":         {Import: load(1 << 63)},
 		"a Store of the type":  {Import: load(0), Store: raft.NewMemoryStore()},
 		"*string, want a *int": {Import: raftactor.NewImport(func(*string) (raft.Index, error) { return 0, nil })},
