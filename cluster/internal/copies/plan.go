@@ -61,11 +61,15 @@ func plan(v View, isLost func(address string) bool) *Plan {
 
 // isUnderWay reports whether a partition moves, and can finish that. Others hold up no move.
 func (p planner) isUnderWay(partition Partition) bool {
+	cannotJoin := func(holder string) bool {
+		return !p.isRunning(holder) || p.isGone(partition, holder)
+	}
+	cannotLeave := func(voter string) bool { // a voter leaves only if three others remain
+		return len(partition.Holders) < wanted && !slices.Contains(partition.Holders, voter)
+	}
 	return partition.IsMoving() && p.IsLed(partition) &&
-		!slices.ContainsFunc(partition.Holders, func(h string) bool { return !p.isRunning(h) }) &&
-		!slices.ContainsFunc(partition.Holders, func(h string) bool {
-			return p.isGone(partition, h)
-		})
+		!slices.ContainsFunc(partition.Holders, cannotJoin) &&
+		!slices.ContainsFunc(partition.Voters, cannotLeave)
 }
 
 // isGone reports whether a holder is to be replaced. One that has no copy yet is not waited for.

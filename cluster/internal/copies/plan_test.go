@@ -31,7 +31,9 @@ func settle(t *testing.T, v *View, isLost func(string) bool) (load map[string]in
 		moving := 0
 		for k := range v.Partitions {
 			if p := &v.Partitions[k]; p.IsMoving() {
-				p.Voters, moving = p.Holders, moving+1
+				if finished := votersAfterMove(*p); !slices.Equal(finished, p.Voters) {
+					p.Voters, moving = finished, moving+1
+				}
 			}
 		}
 		if moves += moving; moving > movesMax || moves > 1000 {
@@ -45,6 +47,17 @@ func settle(t *testing.T, v *View, isLost func(string) bool) (load map[string]in
 		}
 	}
 	return load, moves
+}
+
+// votersAfterMove does what the keepers do: holders join, and others leave while three remain.
+func votersAfterMove(p Partition) []string {
+	voters := slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Voters, p.Holders))))
+	for _, voter := range p.Voters {
+		if len(voters) > wanted && !slices.Contains(p.Holders, voter) {
+			voters = without(voters, voter)
+		}
+	}
+	return voters
 }
 
 func never(string) bool { return false }
@@ -84,6 +97,22 @@ func TestCopiesAreApartAndAvoidLostSites(t *testing.T) {
 			if len(p.Holders) != wanted || slices.Contains(p.Holders, lost) ||
 				len(used) != min(wanted, len(available)) {
 				t.Fatalf("seed %d: got %v among %v", seed, p.Holders, v.Sites)
+			}
+		}
+	}
+}
+
+// After a restore, a move may be called off when its copies have joined already.
+func TestMovesThatCannotFinishHoldUpNoOthers(t *testing.T) {
+	for _, holders := range [][]string{{"p00"}, {"p00", "p02"}} {
+		v := newView(4, "", "", "")
+		for k := range v.Partitions {
+			v.Partitions[k].Holders = holders
+		}
+		settle(t, &v, never)
+		for k, p := range v.Partitions {
+			if len(p.Holders) != wanted || p.IsMoving() {
+				t.Errorf("partition %d has the holders %v and the voters %v", k, p.Holders, p.Voters)
 			}
 		}
 	}
