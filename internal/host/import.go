@@ -12,6 +12,9 @@ import (
 	"example.com/raftactor/node"
 )
 
+// importTerm is that of an import's snapshot. Any leader has a higher term.
+const importTerm = 1
+
 // A FirstState is the state with which an imported group begins.
 type FirstState struct {
 	// Index is that of the snapshot, and Version that of the program.
@@ -43,7 +46,7 @@ func (f FirstState) install(storage node.Storage, id node.ID) error {
 	if log.LastIndex() > 1 {
 		return errors.New("the store has data of this member already")
 	}
-	meta := node.SnapshotMeta{Index: f.Index, Term: 1, ConfigurationIndex: f.Index}
+	meta := node.SnapshotMeta{Index: f.Index, Term: importTerm, ConfigurationIndex: f.Index}
 	meta.Configuration = node.NewConfiguration(node.Member{
 		ID: id, Suffrage: node.Voter, Incarnation: log.Incarnation(),
 	})
@@ -75,4 +78,17 @@ func (f FirstState) write(storage node.Storage, meta node.SnapshotMeta) (handle 
 		return nil, err
 	}
 	return w.Commit()
+}
+
+func mostVoters(configurations []node.Configuration) (most int) {
+	for _, c := range configurations {
+		voters := 0
+		for _, m := range c.Members {
+			if m.Suffrage == node.Voter {
+				voters++
+			}
+		}
+		most = max(most, voters)
+	}
+	return most
 }

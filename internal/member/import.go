@@ -52,6 +52,9 @@ func (m *Member) importOnce(cfg Config, stored host.Stored, mayFound bool) (host
 		return stored, errors.New("the group was founded without the Import, and lacks its data: " +
 			"delete the group to import the data, or set no Import")
 	}
+	if stored.HasData() {
+		m.Logger().Info("the Import is not used, because this member has the data of a group")
+	}
 	if stored.HasData() || !cfg.isFounder() {
 		return stored, nil
 	}
@@ -167,8 +170,13 @@ func (m *Member) runImport(cfg Config) (host.Stored, error) {
 	return stored, err
 }
 
-// importProblem returns the problem of an empty founder that knows no group, or nil.
+// importProblem returns the problem of a member whose import has not ended, or nil.
 func (m *Member) importProblem(own *raft.Status) *raft.Problem {
+	if needed := m.votersNeeded.Load(); needed > 0 {
+		return &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: fmt.Sprintf("the data is "+
+			"imported, and the group takes commands when %d founders have it, and vote: start "+
+			"the other founders", needed)}
+	}
 	a := m.awaited
 	if a == nil || own.LastIndex > 1 || own.Leader != 0 {
 		return nil
@@ -186,4 +194,20 @@ func (m *Member) importProblem(own *raft.Status) *raft.Problem {
 	return &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: fmt.Sprintf("%s: founder %d (%s) "+
 		"imports the data when all founders run with Options.Import", importConsent,
 		a.importer.ID, a.importer.Address)}
+}
+
+// observeVoters ends the import when a majority of the founders votes.
+func (m *Member) observeVoters(own *raft.Status) {
+	missing := m.votersNeeded.Load()
+	if missing == 0 {
+		return
+	}
+	for _, peer := range own.Members {
+		if peer.Voter {
+			missing--
+		}
+	}
+	if missing <= 0 {
+		m.votersNeeded.Store(0)
+	}
 }

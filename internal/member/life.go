@@ -154,6 +154,9 @@ func (l *life) DelaysFounding(isEarly bool) bool {
 	return isEarly && l.cfg.Join != "" || l.member.choice.delaysFounding()
 }
 
+// VotersNeeded implements [keeper.Keeper].
+func (l *life) VotersNeeded() int { return int(l.member.votersNeeded.Load()) }
+
 // Reluctance implements [keeper.Keeper].
 func (l *life) Reluctance() string {
 	switch {
@@ -194,6 +197,7 @@ func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeft
 // observe records what the member has reached, and returns its situation.
 func (l *life) observe(own *raft.Status) situation {
 	s := situation{own: own}
+	l.member.observeVoters(own)
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}

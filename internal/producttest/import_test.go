@@ -176,6 +176,45 @@ func TestARepairedFounderPreventsAnImport(t *testing.T) {
 	}
 }
 
+// A command on the importing founder's disk alone would be lost with that disk, without a trace.
+func TestAnImportedGroupTakesNoCommandBeforeAMajorityVotes(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		importSum(p...)
+		others := reopenSums(t, p[1], p[2])
+		p[0].Options.Import = raftactor.NewImport(func(sum *int) (raft.Index, error) {
+			p[1].Silence()
+			p[2].Silence()
+			*sum = 1000
+			return oldIndex, nil
+		})
+		for range 2 { // also after a restart
+			first := reopenSum(t, p[0])
+			if _, err := first.Propose(patient(t), 2); !errors.Is(err, raft.ErrNotApplied) {
+				t.Errorf("got %v, want ErrNotApplied", err)
+			}
+			if err := first.Health(t.Context()); !errors.Is(err, raft.ErrNotReady) {
+				t.Errorf("got %v, want ErrNotReady", err)
+			}
+			closeSums(t, first)
+		}
+		first := reopenSum(t, p[0])
+		p[1].Heal()
+		p[2].Heal()
+		add(t, first, 2)
+		expectSums(t, 1002, first, others[0], others[1])
+
+		// An operator may shrink the group later.
+		must(t, errors.Join(first.Remove(patient(t), 3), first.Remove(patient(t), 2)))
+		add(t, first, 1)
+		closeSums(t, first)
+		if got := add(t, reopenSum(t, p[0]), 1); got != 1004 {
+			t.Errorf("got %d, want 1004", got)
+		}
+	})
+}
+
 func TestAnImportWithoutAnIndexRunsOnce(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
