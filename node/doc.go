@@ -143,7 +143,7 @@
 // With many groups, heartbeats prove again and again that the same few processes are alive. The
 // transport can show this once for each pair of systems. Leaders therefore pause their heartbeats,
 // busy or not, until the transport reports a problem (pause.go), and no member has to wake up
-// between requests. A leader also pauses while a voter is down: that voter asks for votes when it
+// between requests. A leader also pauses while one voter is down: that voter asks for votes when it
 // returns, which ends the pause.
 //
 // # Membership changes

@@ -7,9 +7,11 @@ package node
 
 // nextPause returns the pause after the next heartbeat. The leader only pauses if all members have
 // replied since the last pause has ended, and follow its log. It does not wait for a voter that is
-// down: that asks for votes when it returns, which ends the pause.
+// down: that asks for votes when it returns, which ends the pause. But two such voters may be
+// founders that return without their disks. They ask only each other, and would found a second
+// group unless they hear a heartbeat first.
 func (n *Node) nextPause() int {
-	l := n.leaderState
+	l, votersDown := n.leaderState, 0
 	mayPause := n.cfg.IdleHeartbeatTicks > n.cfg.HeartbeatTicks && n.canServeReads() &&
 		!n.isBeingFounded() && n.transfer.target == None && n.members.newest.index <= n.commit &&
 		!n.needsCurrentFitness()
@@ -17,9 +19,12 @@ func (n *Node) nextPause() int {
 		p.isDown = !n.isActive(p)
 		follows := !p.isDown && p.state == replicating && p.round > l.doubtedRound
 		willAsk := p.isDown && n.members.voters.contains(p.id)
+		if willAsk {
+			votersDown++
+		}
 		mayPause = mayPause && p.removedAt == 0 && (follows || willAsk)
 	}
-	if !mayPause {
+	if !mayPause || votersDown > 1 {
 		return 0
 	}
 	return n.cfg.IdleHeartbeatTicks
