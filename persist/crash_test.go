@@ -80,6 +80,7 @@ func exploreSeed(t *testing.T, seed uint64) *explorer {
 }
 
 func TestNoCrashLosesWhatWasAcknowledgedInWrittenWorkloads(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for name, drive := range writtenWorkloads {
 		t.Run(name, func(t *testing.T) {

@@ -310,6 +310,7 @@ func faultsOf(kind simfs.Kind, n int) []simfs.Fault {
 }
 
 func TestAFailedWriteOrSyncIsFinalAndNothingIsLost(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	collectRarely(t)
 	clean := newShift(func(simfs.Op) *simfs.Fault { return nil })
 	must(t, clean.run(shiftRounds))

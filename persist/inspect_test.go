@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/replay/replaytest"
@@ -112,6 +113,7 @@ func TestInspectionOfAStoreThatIsInUse(t *testing.T) {
 }
 
 func TestInspectionWhileSegmentsComeAndGo(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	dir := t.TempDir()
 	opts := quiet()
 	opts.SegmentBytes, opts.synchronous = segmentBytesMin, false

@@ -21,6 +21,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/persist"
 )
 
@@ -199,6 +200,7 @@ func (g *earlyGroup) expectToContinue() {
 }
 
 func TestMigratedGroupsContinue(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for _, name := range []string{
 		"single", "plain", "sessions", "snapshots", "members", "sessions-snapshots-members",
 		"sessions-snapshots-unclosed",

@@ -62,6 +62,7 @@ var mistakes = map[string]*mistake{
 }
 
 func TestPlantedMistakesAreCaught(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for name, m := range mistakes {
 		t.Run(name, func(t *testing.T) {

@@ -12,11 +12,13 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
 // Commands still commit, but each too late for its caller.
 func TestABacklogOnANarrowLinkIsAProblemOfItsGroup(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, caller := range map[string]int{"at the leader": 0, "at a follower": 1} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {

@@ -8,11 +8,13 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
 // Members 3, 4 and 5 are cut off. They are a majority, and a restart would bring them back.
 func TestARepeatedDeletionOfAFailedGroupNeedsAMajority(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, c := range map[string]struct {
 		caller int // 5 is a client
 		pause  time.Duration

@@ -15,6 +15,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -135,6 +136,7 @@ func expectRoom(t *testing.T, values []*textValue) {
 }
 
 func TestAGroupThatOutgrowsItsVolumesOnlyRefusesCommands(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, sizes := range map[string][]int64{
 		"equal volumes":     {volumeBytes, volumeBytes, volumeBytes},
 		"smaller followers": {0, volumeBytes, volumeBytes},

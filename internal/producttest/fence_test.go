@@ -15,6 +15,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -137,6 +138,7 @@ func (o *takeover) run(t *testing.T, isFenced bool) (end journal) {
 }
 
 func TestAPredecessorWritesLateOnlyWithoutTheFence(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	for name, isFenced := range map[string]bool{"fenced": true, "plain": false} {
 		t.Run(name, func(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 var narrowLink = simtest.Link{BytesPerSecond: 256 << 10}
 
 func TestOtherKindsOfFloodsHarmNoNeighbor(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	const commandTimeMax = 700 * time.Millisecond
 	for name, test := range map[string]struct {
 		groups, callers, floodBytes, ownBytes int

@@ -16,6 +16,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // runGroups starts durable groups in three actor systems, writes once to each, and stops them. It
@@ -89,6 +90,7 @@ func expectNoLeak(tb testing.TB) (check func()) {
 }
 
 func TestClosedGroupsLeaveNoGoroutineAndNoFile(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	defer expectNoLeak(t)()
 	runGroups(t, 30, func() {})
 }

@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -57,6 +58,7 @@ func allowing(t *testing.T, d time.Duration) context.Context {
 }
 
 func TestSlowCommitsHaveTheirResults(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	const slow = 5 * time.Second
 	for name, slowDown := range map[string]func(*slowGroup, time.Duration){
 		"disks":    (*slowGroup).setSyncTime,

@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -87,6 +88,7 @@ func TestASubscriberOfARestartedMemberGetsExactlyTheNewCommands(t *testing.T) {
 
 // A member keeps 64 MiB of commands and results for its subscribers.
 func TestASubscriptionEndsIfTheNewCommandsOverflowBeforeItsStart(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p, large := w.Processes(3), errors.New(strings.Repeat("x", 1<<20))
 		open := func(p *simtest.Process) *sumValue {

@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -92,6 +93,7 @@ func (s deployment) expectWaiting(id int) (address string) {
 }
 
 func TestFoundersOnTwoMachinesOfAnOldGroupDoNotServeItsData(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, c := range map[string]struct{ early, late []int }{
 		"an old machine is late":  {[]int{6, 4}, []int{5}},
 		"the new machine is late": {[]int{4, 5}, []int{6}},

@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // move restarts some hosts at other addresses, by index.
@@ -27,6 +28,7 @@ func move(hosts []*tenantHost, addresses map[int]string) {
 }
 
 func TestAnExchangedAddressRemovesNoMember(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for _, leader := range []int{0, 1, 2} {
 		simulateAs(t, fmt.Sprint("leader ", leader+1), func(t *testing.T) {
 			hosts := startTenantHosts(t, func(k int, o *raftactor.Options) {

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // A workshop is the state with which 065d517 has written workshop.zip. Jobs and Queue share their
@@ -136,6 +137,7 @@ func loneFounder(t *testing.T, dir string) raftactor.Options {
 }
 
 func TestTheGoldenWorkshopIsReadWhole(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	o := loneFounder(t, unpackGolden(t, "065d517/workshop.zip", "store"))
 	expectOutput(t, exitOK, "sound", "wal", "verify", o.Dir)

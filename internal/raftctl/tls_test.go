@@ -10,6 +10,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/admin"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/certs"
@@ -77,6 +78,7 @@ func awaitReady(t *testing.T, address, flags string) {
 }
 
 func TestMembersMoveToHostsWithOtherCertificates(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	simulate(t, func(t *testing.T) {
 		t.Chdir(t.TempDir())
 		_, closeAll := openSums(t, certifiedFounders(t, "old")...)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // backUpTwice returns two directories from backup --all. Each group's list has its name in the
@@ -82,6 +83,7 @@ func expectStored(t *testing.T, dir, want string) {
 }
 
 func TestBackupsAreComparedWithTheirList(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	dirs := backUpTwice(t, "ann", "bob", "eve")
 	older := backupCopy{t, dirs[0]}
@@ -190,6 +192,7 @@ func TestBackupsAreComparedWithTheirList(t *testing.T) {
 }
 
 func TestBackupsOfGroupsThatDifferInCaseShareNoFile(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	t.Parallel()
 	long := strings.Repeat("x", 128)
 	names := []string{"ANN", "Ann", "Bob", strings.ToUpper(long), "ann", long}

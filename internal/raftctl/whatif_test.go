@@ -15,6 +15,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/proctest"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -23,6 +24,7 @@ import (
 // Each event in the table "What if" happens, and shows its signs. After its remedy, the group is
 // healthy and has its data.
 func TestWhatIf(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	guide, err := os.ReadFile("../../docs/problems.md")
 	must(t, err)
 	_, table, _ := strings.Cut(string(guide), "|---|---|---|\n")

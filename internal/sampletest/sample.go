@@ -50,6 +50,15 @@ func SkipUnlessAll(t *testing.T) {
 	}
 }
 
+// SkipIfQuick skips a test in a run without flags. .ci/run runs it twice: with -all, and with -short
+// for the race detector. It is for the tests that need the most processor time.
+func SkipIfQuick(t *testing.T) {
+	t.Helper()
+	if !*all && !testing.Short() && flag.Lookup("test.run").Value.String() == "" {
+		t.Skip("runs only with -all, -short or -run")
+	}
+}
+
 // Stride returns n for a test that tries every nth case: usual, or 1 with -all or -for.
 func Stride(usual int) int {
 	if *all || isTimed() {
