@@ -62,10 +62,6 @@ func (d *dispatcher) dispatch(c *request.Request) {
 	switch {
 	case c.Version > 0 && d.node.Leader() != 0 && !d.allowVersion(c.Version):
 		d.waiting.holdOrReject(c, d.versionRejection(c))
-	case c.Kind == request.Propose && d.awaitsVoters():
-		d.waiting.holdOrReject(c, reject.ForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
-			"the imported group takes commands when a majority of its founders has the data: "+
-				"start them, and try again"))
 	case c.IsForLeader() && d.node.Role() != node.Leader:
 		d.forward(c)
 	default:

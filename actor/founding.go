@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"example.com/raftactor/node"
 )
 
 // founding reports the founders that a new group waits for.
@@ -72,24 +70,6 @@ func (f *founding) waitReason() string {
 	return fmt.Sprintf("%s: waiting for the founders %s: start them, and open the group there; if "+
 		"one is gone for good, see the problem FOUNDING in the status",
 		notFounded, f.cfg.memberNames(missing))
-}
-
-// awaitsVoters reports whether this member leads an imported group that too few founders have
-// joined. A command would be on fewer disks than the program expects.
-func (c *core) awaitsVoters() bool {
-	if c.keeper == nil || c.node.Role() != node.Leader {
-		return false
-	}
-	missing := c.keeper.VotersNeeded()
-	if missing == 0 {
-		return false
-	}
-	for _, m := range c.node.Configuration().Members {
-		if m.Suffrage == node.Voter {
-			missing--
-		}
-	}
-	return missing > 0
 }
 
 // memberNames lists founders with their addresses.

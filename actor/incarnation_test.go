@@ -19,7 +19,6 @@ type idleKeeper struct{ actor.SpawnerContext }
 func (idleKeeper) OnEvent(any)                 {}
 func (idleKeeper) Problems(*Status) []*Problem { return nil }
 func (idleKeeper) Reluctance() string          { return "" }
-func (idleKeeper) VotersNeeded() int           { return 0 }
 func (idleKeeper) DelaysFounding(bool) bool    { return false }
 func (idleKeeper) Present() context.Context    { return context.Background() }
 func (idleKeeper) Ignores(*node.Header) bool   { return false }

@@ -117,7 +117,7 @@ func (w *waitingRequests) tick(reachesLeader bool) {
 	if reachesLeader {
 		w.until = w.clock + int64(w.cfg.ticks(w.cfg.ElectionTimeout))
 	}
-	if w.node.Configuration().Group == 0 || w.awaitsVoters() { // the founding lasts
+	if w.node.Configuration().Group == 0 { // the founding lasts
 		w.unsettle()
 	}
 }

@@ -12,19 +12,18 @@ import (
 	"example.com/raftactor/node"
 )
 
-// importTerm is that of an import's snapshot. Any leader has a higher term.
-const importTerm = 1
-
 // A FirstState is the state with which an imported group begins.
 type FirstState struct {
 	// Index is that of the snapshot, and Version that of the program.
 	Index   node.Index
 	Version uint32
+	// Voters are the founders. The importing one gets its incarnation from the store.
+	Voters []node.Member
 	// Data is the machine's part of the snapshot.
 	Data io.WriterTo
 }
 
-// Import makes a member without data the only voter of a new group, and returns what the store then
+// Import gives a member without data the snapshot of a new group, and returns what the store then
 // has. After an error or a crash, the member has the whole state or none of it.
 func (h *Host) Import(group string, id node.ID, first FirstState) (Stored, error) {
 	var storage node.Storage
@@ -46,10 +45,15 @@ func (f FirstState) install(storage node.Storage, id node.ID) error {
 	if log.LastIndex() > 1 {
 		return errors.New("the store has data of this member already")
 	}
-	meta := node.SnapshotMeta{Index: f.Index, Term: importTerm, ConfigurationIndex: f.Index}
-	meta.Configuration = node.NewConfiguration(node.Member{
-		ID: id, Suffrage: node.Voter, Incarnation: log.Incarnation(),
-	})
+	meta := node.SnapshotMeta{Index: f.Index, Term: 1, ConfigurationIndex: f.Index}
+	meta.Configuration = node.NewConfiguration(f.Voters...)
+	var founders []node.ID
+	for k, voter := range meta.Configuration.Members {
+		founders = append(founders, voter.ID)
+		if voter.ID == id {
+			meta.Configuration.Members[k].Incarnation = log.Incarnation()
+		}
+	}
 	meta.Configuration.Group, meta.Configuration.Version = node.GroupID(rand.Uint64()|1), f.Version
 	var err error
 	if meta.Handle, err = f.write(storage, meta); err != nil {
@@ -58,7 +62,8 @@ func (f FirstState) install(storage node.Storage, id node.ID) error {
 	state := log.HardState()
 	state.Term = max(state.Term, meta.Term)
 	// The snapshot comes last, because a crash may lose the last writes.
-	err = cmp.Or(log.SetHardState(state), log.SetFounders(node.Voters(id)), log.Install(meta))
+	err = cmp.Or(log.SetHardState(state), log.SetFounders(node.Voters(founders...)),
+		log.Install(meta))
 	if err != nil {
 		return err
 	}
@@ -78,17 +83,4 @@ func (f FirstState) write(storage node.Storage, meta node.SnapshotMeta) (handle 
 		return nil, err
 	}
 	return w.Commit()
-}
-
-func mostVoters(configurations []node.Configuration) (most int) {
-	for _, c := range configurations {
-		voters := 0
-		for _, m := range c.Members {
-			if m.Suffrage == node.Voter {
-				voters++
-			}
-		}
-		most = max(most, voters)
-	}
-	return most
 }

@@ -23,9 +23,6 @@ type Stored struct {
 	IsJustRestored bool
 	// IsJustRecovered: the member has been alone in its group since a recovery.
 	IsJustRecovered bool
-	// ImportVoters is the highest number of voters since an import whose snapshot is still the
-	// member's latest one, and otherwise zero.
-	ImportVoters int
 }
 
 // HasData reports whether the log has more than the founding entry.
@@ -91,9 +88,6 @@ func describe(log node.Log) Stored {
 			s.Groups, isAlone = append(s.Groups, c.Group), true
 		}
 		isAlone = isAlone && len(c.Members) == 1
-	}
-	if snapshot.Term == importTerm && len(s.Groups) == 1 && s.SnapshotGroup != 0 {
-		s.ImportVoters = mostVoters(configurations)
 	}
 	s.IsJustRecovered = isAlone && len(s.Groups) > 1
 	if isAlone && len(s.Groups) == 1 && s.SnapshotGroup != 0 {

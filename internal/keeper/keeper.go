@@ -21,9 +21,6 @@ type Keeper interface {
 	// DelaysFounding reports whether an empty founder still listens for an existing group. isEarly
 	// is true until the members of such a group have had the time to contact it.
 	DelaysFounding(isEarly bool) bool
-	// VotersNeeded returns the number of voters without which the leader accepts no commands. The
-	// leader calls it for each command.
-	VotersNeeded() int
 	// Reluctance returns the cause for which the member should not lead although it works, or "".
 	// The member calls it in each turn.
 	Reluctance() string

@@ -15,10 +15,13 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
-// An imported group begins as a restored one does: one member has a snapshot, and the others join.
+// An imported group begins with a snapshot at its first founder. The configuration in that snapshot
+// has all founders as voters, so they elect that founder, and receive the snapshot from it.
+//
 // A program keeps its import at every start, so a founder that has lost its disk must not import
 // the old data beside the running group. The rule of an ordinary founding prevents that here, too:
 // the first founder imports only with the consent of all others. They run as empty members, and
@@ -32,7 +35,7 @@ const (
 	// listeningTimeouts is the number of election timeouts in which a running group contacts an
 	// empty founder.
 	listeningTimeouts = 4
-	// importConsent begins the problem by which a founder consents. Other processes compare it.
+	// importConsent begins the problem by which a founder consents. Other releases compare it.
 	importConsent = "this founder has no data, and is ready for the import"
 )
 
@@ -50,7 +53,8 @@ type awaitedImport struct {
 func (m *Member) importOnce(cfg Config, stored host.Stored, mayFound bool) (host.Stored, error) {
 	if stored.HasData() && stored.SnapshotGroup == 0 { // an import would have left a snapshot
 		return stored, errors.New("the group was founded without the Import, and lacks its data: " +
-			"delete the group to import the data, or set no Import")
+			"to keep the group, set no Import; to import, empty the directories of all its " +
+			"members, which loses their commands")
 	}
 	if stored.HasData() {
 		m.Logger().Info("the Import is not used, because this member has the data of a group")
@@ -62,9 +66,9 @@ func (m *Member) importOnce(cfg Config, stored host.Stored, mayFound bool) (host
 	if m.awaited.importer.ID != m.id || !mayFound {
 		return stored, nil
 	}
-	exists, err := m.findsGroupAtFounders(cfg)
-	if err == nil && !exists {
-		stored, err = m.runImport(cfg)
+	voters, err := m.awaitConsent(cfg)
+	if voters != nil {
+		stored, err = m.runImport(cfg, voters)
 	}
 	if err != nil {
 		return stored, fmt.Errorf("importing: %w", err)
@@ -85,8 +89,9 @@ func newAwaitedImport(cfg Config, mayFound bool) *awaitedImport {
 	return a
 }
 
-// findsGroupAtFounders waits until a founder has the group, or all consent to the import.
-func (m *Member) findsGroupAtFounders(cfg Config) (bool, error) {
+// awaitConsent waits until all other founders consent to the import, and returns all founders with
+// the incarnations that have consented. It returns none if a founder has the group.
+func (m *Member) awaitConsent(cfg Config) (voters []node.Member, err error) {
 	others := slices.DeleteFunc(slices.Clone(cfg.Founders), func(f raft.Member) bool {
 		return f.ID == m.id
 	})
@@ -96,22 +101,28 @@ func (m *Member) findsGroupAtFounders(cfg Config) (bool, error) {
 	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		statuses, isFirstAttempt := m.statusesOf(m.pidsOf(others)), missing == nil
 		if len(m.foundedGroups(statuses)) > 0 {
-			return true, nil
+			return nil, nil
 		}
 		missing = nil
+		voters = []node.Member{{ID: m.id, Suffrage: node.Voter, Address: cfg.Address}}
 		for k, status := range statuses {
 			if !consentsToImport(status) {
 				missing = append(missing, describeDissent(others[k], status))
 			}
+			voters = append(voters, node.Member{
+				ID: others[k].ID, Suffrage: node.Voter, Address: others[k].Address,
+				Incarnation: node.Incarnation(status.GetIncarnation()),
+			})
 		}
 		if missing == nil {
-			return false, nil
+			return voters, nil
 		}
 		if isFirstAttempt {
-			m.Logger().Info("waiting for the other founders before the import", "missing", missing)
+			m.Logger().Info("waiting for the other founders, to import the data or to join them",
+				"missing", strings.Join(missing, "; "))
 		}
 	}
-	return false, fmt.Errorf("all founders must run without data, and with Options.Import; after "+
+	return nil, fmt.Errorf("all founders must run without data, and with Options.Import; after "+
 		"%v, %s", importTimeout, strings.Join(missing, "; "))
 }
 
@@ -123,21 +134,14 @@ func consentsToImport(s *raft.Status) bool {
 }
 
 func describeDissent(founder raft.Member, s *raft.Status) string {
-	cause := "does not answer: start it, and check its address and certificate"
-	if s != nil {
-		cause = "runs, but is not ready for an import: check its options, and see its status"
+	cause := "runs, but is not ready for an import: see its status"
+	switch {
+	case s == nil:
+		cause = "does not answer: start it, and check its address and certificate"
+	case s.LastIndex == 1: // the entry of an ordinary founding
+		cause = "runs, but probably without Options.Import: set it there, and restart that founder"
 	}
 	return fmt.Sprintf("founder %d=%s %s", founder.ID, founder.Address, cause)
-}
-
-// foundersAwaitingImport returns the founders that have never had the group's data.
-func (m *Member) foundersAwaitingImport(founders []raft.Member) (waiting []raft.Member) {
-	for k, status := range m.statusesOf(m.pidsOf(founders)) {
-		if consentsToImport(status) {
-			waiting = append(waiting, founders[k])
-		}
-	}
-	return waiting
 }
 
 // pidsOf returns the raft actors of founders. One without an address is in this actor system.
@@ -149,7 +153,8 @@ func (m *Member) pidsOf(founders []raft.Member) (pids []*actor.PID) {
 	return pids
 }
 
-func (m *Member) runImport(cfg Config) (host.Stored, error) {
+func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, error) {
+	m.Logger().Info("importing the data of the group")
 	view, index, err := cfg.Import()
 	if err != nil {
 		return host.Stored{}, err
@@ -162,7 +167,7 @@ func (m *Member) runImport(cfg Config) (host.Stored, error) {
 	// The indices up to 2 would look like those of a founding that has not ended.
 	index = max(index, 2)
 	stored, err := m.host.Import(m.Name(), m.id, host.FirstState{
-		Index: index, Version: cfg.Version, Data: view,
+		Index: index, Version: cfg.Version, Voters: voters, Data: view,
 	})
 	if err == nil {
 		m.Logger().Info("imported the data of the group", "index", uint64(index))
@@ -170,13 +175,8 @@ func (m *Member) runImport(cfg Config) (host.Stored, error) {
 	return stored, err
 }
 
-// importProblem returns the problem of a member whose import has not ended, or nil.
+// importProblem returns the problem of an empty founder that knows no group, or nil.
 func (m *Member) importProblem(own *raft.Status) *raft.Problem {
-	if needed := m.votersNeeded.Load(); needed > 0 {
-		return &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: fmt.Sprintf("the data is "+
-			"imported, and the group takes commands when %d founders have it, and vote: start "+
-			"the other founders", needed)}
-	}
 	a := m.awaited
 	if a == nil || own.LastIndex > 1 || own.Leader != 0 {
 		return nil
@@ -194,20 +194,4 @@ func (m *Member) importProblem(own *raft.Status) *raft.Problem {
 	return &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: fmt.Sprintf("%s: founder %d (%s) "+
 		"imports the data when all founders run with Options.Import", importConsent,
 		a.importer.ID, a.importer.Address)}
-}
-
-// observeVoters ends the import when a majority of the founders votes.
-func (m *Member) observeVoters(own *raft.Status) {
-	missing := m.votersNeeded.Load()
-	if missing == 0 {
-		return
-	}
-	for _, peer := range own.Members {
-		if peer.Voter {
-			missing--
-		}
-	}
-	if missing <= 0 {
-		m.votersNeeded.Store(0)
-	}
 }

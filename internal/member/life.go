@@ -154,9 +154,6 @@ func (l *life) DelaysFounding(isEarly bool) bool {
 	return isEarly && l.cfg.Join != "" || l.member.choice.delaysFounding()
 }
 
-// VotersNeeded implements [keeper.Keeper].
-func (l *life) VotersNeeded() int { return int(l.member.votersNeeded.Load()) }
-
 // Reluctance implements [keeper.Keeper].
 func (l *life) Reluctance() string {
 	switch {
@@ -197,7 +194,6 @@ func (l *life) staysOutside() bool { return l.cfg.Join == "" && l.member.hasLeft
 // observe records what the member has reached, and returns its situation.
 func (l *life) observe(own *raft.Status) situation {
 	s := situation{own: own}
-	l.member.observeVoters(own)
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}
@@ -214,13 +210,8 @@ func (l *life) start(ctx context.Context) {
 	if own == nil { // the actor has not started yet, or has ended
 		own, _ = l.member.Status(ctx)
 	}
-	switch {
-	case own == nil:
-	case !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id:
+	if own != nil && !l.cfg.isFounder() && len(own.Members) == 1 && own.Members[0].Id == own.Id {
 		l.uninvited = l.cfg.Founders
-	case l.cfg.Import != nil && l.cfg.Address == "" && own.GroupId != 0:
-		// Without addresses, the founders cannot ask to join.
-		l.uninvited = l.member.foundersAwaitingImport(l.cfg.Founders)
 	}
 	l.run(ctx)
 }

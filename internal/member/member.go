@@ -40,8 +40,6 @@ type Member struct {
 	formerFiles string
 	// awaited is nil unless this member has started as an empty founder with Config.Import.
 	awaited *awaitedImport
-	// votersNeeded is a majority of the founders from an import until as many vote, and otherwise 0.
-	votersNeeded atomic.Int32
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
 	ending     ending

@@ -75,11 +75,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		if stored, err = m.importOnce(cfg, stored, len(founders) > 0); err != nil {
 			return err
 		}
-		if majority := len(cfg.Founders)/2 + 1; stored.ImportVoters > 0 &&
-			stored.ImportVoters < majority {
-			m.votersNeeded.Store(int32(majority))
-		}
-		if len(founders) > 1 { // an imported group begins with one voter, and the others join it
+		if !stored.HasData() || !isSameFounding(stored.Founders, founders) { // another one imports
 			founders = nil
 		}
 	}

@@ -144,6 +144,7 @@ func TestFoundersWithoutDisksDoNotImportBesideOtherMembers(t *testing.T) {
 		closeSums(t, values[:2]...)
 		must(t, errors.Join(os.RemoveAll(p[0].Options.Dir), os.RemoveAll(p[1].Options.Dir)))
 		add(t, values[2], 5)
+		time.Sleep(10 * time.Second) // an idle leader may pause its heartbeats
 		values[1] = reopenSum(t, p[1])
 		values[0] = reopenSum(t, p[0])
 		expectSums(t, 1007, values...)
@@ -184,8 +185,8 @@ func TestAnImportedGroupTakesNoCommandBeforeAMajorityVotes(t *testing.T) {
 		importSum(p...)
 		others := reopenSums(t, p[1], p[2])
 		p[0].Options.Import = raftactor.NewImport(func(sum *int) (raft.Index, error) {
-			p[1].Silence()
-			p[2].Silence()
+			p[1].Kill()
+			p[2].Kill()
 			*sum = 1000
 			return oldIndex, nil
 		})
@@ -197,15 +198,28 @@ func TestAnImportedGroupTakesNoCommandBeforeAMajorityVotes(t *testing.T) {
 			if err := first.Health(t.Context()); !errors.Is(err, raft.ErrNotReady) {
 				t.Errorf("got %v, want ErrNotReady", err)
 			}
+			must(t, first.Snapshot(patient(t)))
 			closeSums(t, first)
 		}
-		first := reopenSum(t, p[0])
-		p[1].Heal()
-		p[2].Heal()
+		for _, v := range others {
+			_ = v.Close(patient(t)) // its process was killed
+		}
+		first, second := reopenSum(t, p[0]), reopenSum(t, p[1])
 		add(t, first, 2)
-		expectSums(t, 1002, first, others[0], others[1])
+		time.Sleep(time.Minute)
+		if status, err := first.LeaderStatus(patient(t)); err != nil || len(status.Problems) == 0 {
+			t.Errorf("got %v, %v, want a problem for the missing founder", status, err)
+		}
+
+		// Any two founders are a majority.
+		closeSums(t, first)
+		third := reopenSum(t, p[2])
+		add(t, third, 0)
+		first = reopenSum(t, p[0])
+		expectSums(t, 1002, first, second, third)
 
 		// An operator may shrink the group later.
+		must(t, first.TransferLeadership(patient(t), 1))
 		must(t, errors.Join(first.Remove(patient(t), 3), first.Remove(patient(t), 2)))
 		add(t, first, 1)
 		closeSums(t, first)
@@ -289,7 +303,7 @@ func TestAnImportIsNeverLeftOutSilently(t *testing.T) {
 		importSum(p[0], p[2])
 		p[0].Restart()
 		_, err := raftactor.Open(p[0].System, "sum", p[0].Options, addUp)
-		expectText(t, err, "3="+p[2].Address+" runs, but is not ready")
+		expectText(t, err, "3="+p[2].Address+" runs, but probably without Options.Import")
 
 		closeSums(t, values[2])
 		values[2] = reopenSum(t, p[2])
