@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // shards are groups that each have a member in each of three processes.
@@ -73,6 +74,7 @@ func (s *shards) awaitLeaders(want ...int) {
 }
 
 func TestLeadersSpreadAgainAfterARestart(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	simulate(t, func(t *testing.T) {
 		s := newShards(t, 18)
 		s.awaitLeaders(6, 6, 6)

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
 func TestStalledVotersAreNotSpare(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, test := range map[string]struct {
 		disks, machines []int // that hang, by process; the first one leads
 		want            int64

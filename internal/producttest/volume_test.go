@@ -123,6 +123,7 @@ func TestFoundersOnTwoMachinesOfAnOldGroupDoNotServeItsData(t *testing.T) {
 }
 
 func TestVolumesAreReplacedWithUnchangedOptions(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, c := range map[string]struct{ left, wiped []int }{
 		"two founders":                 {nil, []int{2, 3}},
 		"a founder and a later member": {nil, []int{3, 4}},

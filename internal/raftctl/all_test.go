@@ -20,6 +20,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/parallel"
+	"example.com/raftactor/internal/sampletest"
 )
 
 var groupCount = flag.Int("groups", 3, "number of groups in the tests of --all")
@@ -170,6 +171,7 @@ func TestAllGroupsAreBackedUpRestoredAndRecovered(t *testing.T) {
 }
 
 func TestAProcessIsDrainedAndRemovedWithAMembersCertificateOnly(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	simulate(t, func(t *testing.T) {
 		certs := t.TempDir()
 		timed(t, exitOK, "", "certs", certs, "db0", "db1", "db2")

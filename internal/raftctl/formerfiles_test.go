@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/internal/sampletest"
 )
 
 // repairedLog returns a directory without members, whose former files lack one entry.
@@ -60,6 +62,7 @@ func TestTheAdvisedSalvageSkipsTheFormerFilesOfAnEarlierGroup(t *testing.T) {
 }
 
 func TestTheNamesOfFormerFilesDoNotDecideWhichGroupIsEarlier(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, c := range map[string]struct {
 		tidyUp func(dir string) error
 		code   int

@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -131,6 +132,7 @@ func writeLog(t *testing.T, words string) string {
 }
 
 func TestSalvageRespectsTerms(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for _, test := range []struct{ name, logs, want, text string }{
 		{"hole in all", "2a 3a! 4a, 2a 3a! 4a 5a", "2a", "3 to 5 are LOST"},
 		{"damaged truncation", "2a 3a 4a 3b! 4b, 2a 3b", "2a3b4b", "after 4 are missing"},

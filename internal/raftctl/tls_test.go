@@ -133,6 +133,7 @@ func TestMembersGetNewNamesOneAfterTheOther(t *testing.T) {
 // A group changes to one certificate of another issuer, and keeps its data. The test needs the
 // name localhost, so it runs on the real network.
 func TestOneCertificateForAllMembers(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for pattern, names := range map[string][]string{
 		"local*": {"", "localhost"}, "spiffe://x/db/*": {"spiffe://x/db/sum"},
 	} {
