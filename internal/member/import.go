@@ -23,9 +23,9 @@ import (
 // has all founders as voters, so they elect that founder, and receive the snapshot from it.
 //
 // A program keeps its import at every start, so a founder that has lost its disk must not import
-// the old data beside the running group. The rule of an ordinary founding prevents that here, too:
-// the first founder imports only with the consent of all others. They run as empty members, and
-// give their consent in their status, in the cases in which they would vote for a founding.
+// the old data beside the running group. So the first founder imports only with the consent of all
+// others. They run as empty members, and give their consent in their status, in the cases in which
+// they would vote for a founding. Any founder that has received the data prevents a second import.
 
 const (
 	// importTimeout limits the wait of the importing founder for the others.

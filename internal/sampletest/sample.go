@@ -50,8 +50,8 @@ func SkipUnlessAll(t *testing.T) {
 	}
 }
 
-// SkipIfQuick skips a test in a run without flags. .ci/run runs it twice: with -all, and with -short
-// for the race detector. It is for the tests that need the most processor time.
+// SkipIfQuick skips a test in a run without flags. .ci/run runs it with -all, and with the race
+// detector unless it also calls [SkipIfShort]. It is for the tests that need the most CPU.
 func SkipIfQuick(t *testing.T) {
 	t.Helper()
 	if !*all && !testing.Short() && flag.Lookup("test.run").Value.String() == "" {
