@@ -83,15 +83,26 @@ func TestFoundersStartAgainAfterAnOrderlyStopOfAll(t *testing.T) {
 }
 
 // withoutVotes grows a cluster to eight, and restarts the founders, so that they are learners.
+// None returns before all have left, because a free vote goes to any learner that asks first.
 func withoutVotes(e *estate) (founders, others []*machine) {
 	e.growTo(8)
-	for _, m := range e.machines[:3] {
+	founders, others = e.machines[:3], e.machines[3:]
+	for _, m := range founders {
 		e.stop(m)
 		time.Sleep(time.Second)
-		e.start(m)
-		e.settle()
 	}
-	return e.machines[:3], e.machines[3:]
+	e.start(founders...)
+	e.settle()
+	status, err := founders[0].node.provider.group().Status(e.Context())
+	if err != nil {
+		e.Fatal(err)
+	}
+	for _, m := range status.Members {
+		if m.Voter == (m.Id <= founderIDMax) {
+			e.Fatalf("got the members %v, want all but the founders to vote", status.Members)
+		}
+	}
+	return founders, others
 }
 
 func TestFoundersThatCrashOrAreCutOffFoundNothing(t *testing.T) {
