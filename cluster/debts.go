@@ -31,7 +31,8 @@ func (d *debts) add(caller *actor.PID, deadline instant) {
 	d.open = append(d.open, debt{caller: caller, deadline: deadline})
 }
 
-// remove has no effect for the caller of another grain.
+// remove has no effect for the caller of another grain. The callers in a process of 065d517 differ
+// only in their RequestId.
 func (d *debts) remove(caller *actor.PID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

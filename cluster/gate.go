@@ -43,7 +43,7 @@ type gate struct {
 func (g *gate) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.Dispatcher) {
 	g.invoker, g.ctx = invoker, invoker.(actor.Context)
 	g.kind.Inc()
-	g.Mailbox.RegisterHandlers(g, dispatcher)
+	g.Mailbox.RegisterHandlers(g, g.activation.pool.Replace(dispatcher))
 }
 
 // isFor reports whether the gate is the mailbox of an actor. With a router's Props it is not.

@@ -23,10 +23,9 @@ type sender struct {
 
 // newSender returns a sender that gets replies until it is closed.
 func (r *router) newSender(t timing) *sender {
-	id, s := r.lastID.Add(1), &sender{system: r.system, replies: make(chan any, 1)}
-	name := strconv.AppendUint(append(make([]byte, 0, 96), r.prefix...), id, 36)
+	s := &sender{system: r.system, replies: make(chan any, 1)}
+	name := strconv.AppendUint(append(make([]byte, 0, 96), r.prefix...), r.lastID.Add(1), 36)
 	s.pid, _ = r.system.ProcessRegistry.Add(s, string(t.appendTo(name)))
-	s.pid.RequestId = uint32(id)
 	return s
 }
 
