@@ -13,8 +13,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
-
-	"example.com/raftactor/cluster/internal/pool"
 )
 
 // An activation is one copy of a grain. All methods are safe for concurrent use.
@@ -22,7 +20,6 @@ type activation struct {
 	cluster *cluster.Cluster
 	// plain has no middleware.
 	plain *actor.RootContext
-	pool  *pool.Pool
 	grain *cluster.ClusterIdentity
 	// name is the ID of the grain's PID, and the beginning of those of its children.
 	name  string
@@ -66,9 +63,9 @@ func newActivation(
 ) *activation {
 	grain := cluster.NewClusterIdentity(to.identity, to.kind)
 	a := &activation{
-		cluster: h.cluster, plain: h.router.plain, pool: h.pool, grain: grain, token: token,
-		name:  "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
-		lease: l, onStopped: onStopped, spawned: make(chan struct{}),
+		cluster: h.cluster, plain: h.router.plain, grain: grain, token: token, lease: l,
+		name:      "grain/" + grain.AsKey() + "$" + strconv.FormatUint(uint64(token), 10),
+		onStopped: onStopped, spawned: make(chan struct{}),
 		started: make(chan struct{}), began: now(),
 	}
 	a.turnBegan.Store(int64(a.began))

@@ -43,7 +43,7 @@ type gate struct {
 func (g *gate) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.Dispatcher) {
 	g.invoker, g.ctx = invoker, invoker.(actor.Context)
 	g.kind.Inc()
-	g.Mailbox.RegisterHandlers(g, g.activation.pool.Replace(dispatcher))
+	g.Mailbox.RegisterHandlers(g, dispatcher)
 }
 
 // isFor reports whether the gate is the mailbox of an actor. With a router's Props it is not.
@@ -51,6 +51,7 @@ func (g *gate) isFor(pid *actor.PID) bool { return g.ctx != nil && g.ctx.Self().
 
 // InvokeUserMessage implements [actor.MessageInvoker].
 func (g *gate) InvokeUserMessage(message any) {
+	growStack(0)
 	a := g.activation
 	g.backlog--
 	request, _ := message.(*actor.MessageEnvelope)
@@ -77,6 +78,16 @@ func (g *gate) InvokeUserMessage(message any) {
 	a.turnBegan.Store(int64(began))
 	g.invoker.InvokeUserMessage(message)
 	a.turnBegan.Store(0)
+}
+
+// growStack makes room for a turn while the stack has few frames. A mailbox runs on a new goroutine
+// whenever it has been empty, and the cost of a larger stack grows with the frames to be moved.
+// The index keeps the compiler from removing the array.
+//
+//go:noinline
+func growStack(index int) byte {
+	var room [2 << 10]byte
+	return room[index]
 }
 
 // checkUnqueued is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers

@@ -8,8 +8,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
-
-	"example.com/raftactor/cluster/internal/pool"
 )
 
 // A host has the grains of this process. It is no actor, because a mailbox would unpack batches and
@@ -18,7 +16,6 @@ type host struct {
 	userMessagesOnly
 	cluster    *cluster.Cluster
 	router     *router
-	pool       *pool.Pool
 	options    Options
 	logger     *slog.Logger
 	meter      *meter
@@ -49,7 +46,7 @@ func newHost(p *Provider) *host {
 	h := &host{
 		cluster: p.cluster, router: p.router, options: p.options, logger: p.logger,
 		meter: p.meter, protoMeter: p.protoMeter, changed: make(chan struct{}, 1),
-		state: &state{}, shards: map[shardID]*ownedShard{}, pool: pool.New(p.running.Done()),
+		state: &state{}, shards: map[shardID]*ownedShard{},
 	}
 	p.cluster.ActorSystem.ProcessRegistry.Add(h, hostName)
 	return h

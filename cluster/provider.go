@@ -106,7 +106,7 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.router, p.meter, p.protoMeter = newRouter(c.ActorSystem, p.running.Done()), newMeter(p),
 		newProtoMeter(c)
 	p.host = newHost(p)
-	p.durable = durable.NewService(c, p.host.pool, p.options.Durable, p.options.Partitions, p.logger)
+	p.durable = durable.NewService(c, p.options.Durable, p.options.Partitions, p.logger)
 	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections, isLed: p.isLed}
 	return newClusterContext(p, actor.NewFuture)
 }

@@ -99,7 +99,7 @@ func (g gate) RegisterHandlers(invoker actor.MessageInvoker, _ actor.Dispatcher)
 	a.invoker, a.ctx = invoker, invoker.(actor.Context)
 	a.kind.Inc()
 	a.host.service.activations.Add(1)
-	g.Mailbox.RegisterHandlers(a, a.host.service.dispatcher)
+	g.Mailbox.RegisterHandlers(a, actor.NewDefaultDispatcher(mailboxThroughput))
 }
 
 // InvokeUserMessage implements [actor.MessageInvoker].

@@ -14,7 +14,6 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
-	"example.com/raftactor/cluster/internal/pool"
 )
 
 // serviceName is the ID of the PID that gets the requests for the partitions of a process.
@@ -31,8 +30,6 @@ type Service struct {
 	slots  []slot
 	routes atomic.Pointer[routes]
 	lastID atomic.Uint64
-	// dispatcher runs the mailboxes of all grains.
-	dispatcher actor.Dispatcher
 	// activations counts those that have not stopped.
 	activations atomic.Int64
 	// stateless has the kinds of which a grain has had a turn without a state.
@@ -70,13 +67,10 @@ type routes struct {
 }
 
 // NewService returns a service that can host the given kinds, in so many partitions.
-func NewService(
-	c *cluster.Cluster, goroutines *pool.Pool, kinds []string, partitions int, logger *slog.Logger,
-) *Service {
+func NewService(c *cluster.Cluster, kinds []string, partitions int, logger *slog.Logger) *Service {
 	s := &Service{
 		cluster: c, system: c.ActorSystem, root: actor.NewRootContext(c.ActorSystem, nil),
 		logger: logger, kinds: kinds, slots: make([]slot, partitions),
-		dispatcher: goroutines.Replace(actor.NewDefaultDispatcher(mailboxThroughput)),
 	}
 	for k := range s.slots {
 		s.slots[k].changed = make(chan struct{}, 1)
