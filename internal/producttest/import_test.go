@@ -152,6 +152,32 @@ func TestFoundersWithoutDisksDoNotImportBesideOtherMembers(t *testing.T) {
 	})
 }
 
+func TestAFounderThatHasMissedADeletionOnlyDelaysAnImport(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		values := reopenSums(t, p...)
+		add(t, values[0], 2)
+		expectSums(t, 2, values...)
+		closeSums(t, values[2])
+		must(t, values[0].Delete(patient(t)))
+		closeSums(t, values[:2]...)
+
+		// The first founder finds the deleted group at the third one, and waits for its consent.
+		calls := importSum(p[:2]...)
+		stale, second := reopenSum(t, p[2]), reopenSum(t, p[1])
+		p[0].Restart()
+		_, err := raftactor.Open(p[0].System, "sum", p[0].Options, addUp)
+		expectText(t, err, "3="+p[2].Address)
+		expectCalls(t, calls, 0)
+
+		closeSums(t, stale)
+		p[2].Options.Import = p[0].Options.Import
+		expectSums(t, 1000, append(reopenSums(t, p[2], p[0]), second)...)
+		expectCalls(t, calls, 1)
+	})
+}
+
 func TestARepairedFounderPreventsAnImport(t *testing.T) {
 	for repaired := range 2 {
 		t.Run(fmt.Sprint("founder ", repaired+1), func(t *testing.T) {
@@ -362,6 +388,7 @@ func TestMistakesWithImports(t *testing.T) {
 	load := func(index raft.Index) *raftactor.Import {
 		return raftactor.NewImport(func(*int) (raft.Index, error) { return index, nil })
 	}
+	loadText := func(*string) (raft.Index, error) { return 0, nil }
 	for want, o := range map[string]raftactor.Options{
 		"has no function": {Import: new(raftactor.Import)},
 		"a single founder with Join": {
@@ -369,7 +396,7 @@ func TestMistakesWithImports(t *testing.T) {
 		},
 		"want at most":         {Import: load(1 << 63)},
 		"a Store of the type":  {Import: load(0), Store: raft.NewMemoryStore()},
-		"*string, want a *int": {Import: raftactor.NewImport(func(*string) (raft.Index, error) { return 0, nil })},
+		"*string, want a *int": {Import: raftactor.NewImport(loadText)},
 	} {
 		t.Run(want, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
