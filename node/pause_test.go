@@ -65,6 +65,20 @@ func TestALeaderPausesWhileAVoterIsDown(t *testing.T) {
 	equal(t, "pause after its return", s.leaderState.pause, 0)
 }
 
+// Two founders that return without their disks must hear a heartbeat before they found a group.
+func TestALeaderDoesNotPauseWhileTwoVotersAreDown(t *testing.T) {
+	s := pausedLeaderOf(t, founders(1, 2, 3, 4, 5))
+	s.does(&Unreachable{Peer: 4})
+	s.does(&Unreachable{Peer: 5})
+	for range 150 {
+		s.ticks(1)
+		s.gets(s.pulseOfAll(2))
+		s.gets(s.pulseOfAll(3))
+	}
+	equal(t, "role", s.role, Leader)
+	equal(t, "pause", s.leaderState.pause, 0)
+}
+
 func TestAVoterThatIsDownIsNoPartOfAPausedLeadersQuorum(t *testing.T) {
 	s := leaderWithoutThree(t)
 	s.does(&PeerSilent{Peer: 2, Ticks: 6})
