@@ -86,12 +86,12 @@ func compareChanges(ours, theirs *fleet) {
 	}
 }
 
-// compareCalls takes turns, so that a change of the machine's load hits both.
+// compareCalls takes short turns, so that a change of the machine's load hits both.
 func compareCalls(ours, theirs *fleet) {
 	var first [2][]time.Duration
 	var rates [2][]float64
 	grains := [2][]string{ours.evenGrains(), theirs.evenGrains()}
-	for round := range 7 {
+	for round := range 75 {
 		for i, f := range []*fleet{ours, theirs} {
 			first[i] = append(first[i], f.firstCall(round))
 			rates[i] = append(rates[i], f.rate(grains[i]))

@@ -11,7 +11,7 @@ import (
 
 const (
 	callers = 64
-	turn    = time.Second
+	turn    = 100 * time.Millisecond
 	// busyGrains each have a caller, and need busyTime for a request.
 	busyGrains, busyTime = 200, 20 * time.Millisecond
 )
