@@ -1,5 +1,7 @@
 package node
 
+import "slices"
+
 // A leader whose machine or disk hangs still sends heartbeats, so no follower would replace it.
 // And an election knows nothing of priorities. So the leader looks for a better one in each tick,
 // and begins a transfer by itself. The comparison is relative: if a command or all disks are slow
@@ -32,10 +34,21 @@ func (n *Node) handOver() {
 func (n *Node) successor() *progress {
 	return n.bestVoter(uint64(n.group)>>32+uint64(n.hardState.Term), func(p *progress) bool {
 		isCurrent := p.hasFitness && p.state == replicating && p.match >= n.leaderState.ends[0]
-		// A voter that never leads can still send the entries that this disk withholds.
-		mayLead := !p.fitness.neverLeads() || n.isDiskStalled() && !n.reportedFitness.neverLeads()
+		mayLead := !p.fitness.neverLeads() || n.needsGoBetween()
 		return isCurrent && mayLead && n.shouldReplace(p) &&
 			n.clock >= n.handOverBackoffs[p.id].until
+	})
+}
+
+// needsGoBetween reports whether this leader is stalled, and may be kept from its successor: its
+// disk withholds entries, or a voter does not reply. A voter that never leads may then reach that
+// successor, and passes the leadership on.
+func (n *Node) needsGoBetween() bool {
+	if own := n.fitness(); own.Condition < ConditionStalled || own.neverLeads() {
+		return false
+	}
+	return n.isDiskStalled() || slices.ContainsFunc(n.leaderState.peers, func(p *progress) bool {
+		return n.members.voters.contains(p.id) && !p.fitness.neverLeads() && !n.isResponsive(p.id)
 	})
 }
 

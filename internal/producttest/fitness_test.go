@@ -243,6 +243,34 @@ func TestAMemberThatNeverLeadsHandsOverIfOnlyItCanBeElected(t *testing.T) {
 	})
 }
 
+func TestAHangingLeaderIsReplacedThroughAMemberThatNeverLeads(t *testing.T) {
+	for name, c := range map[string]struct {
+		lose      func(*trio)
+		successor int
+	}{
+		"the second voter is cut off": {func(w *trio) { w.processes[0].Cut(w.processes[1]) }, 1},
+		"the second voter is down":    {func(w *trio) { w.kill(1) }, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+				c.lose(w)
+				w.setApplyTime(0, simtest.Forever)
+				term := w.status(2).Term
+				if got := w.write(2, 10*time.Second); got > 3*time.Second {
+					w.Errorf("got %v without writes, want 3 s at most", got)
+				}
+				w.awaitLeader(c.successor, 0)
+				if got := w.status(2).Term - term; got > 2 {
+					w.Errorf("got %d elections, want two at most", got)
+				}
+				w.heal()
+				w.processes[0].Heal()
+				w.awaitLeader(0, time.Minute)
+			})
+		})
+	}
+}
+
 func TestATransferToAStalledMemberIsRejected(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
 		w.setApplyTime(1, simtest.Forever)
