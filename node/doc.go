@@ -123,7 +123,8 @@
 // A leader whose machine or disk hangs still sends heartbeats, which prevent an election. Such a
 // leader transfers the leadership by itself (handover.go). If all members are slow, however,
 // another leader gains nothing. The target must therefore be three times as fast, and must have
-// done the work at which the leader is stuck.
+// done the work at which the leader is stuck. A voter that never leads is a target only as a
+// go-between, if the leader cannot bring another voter up to date.
 //
 // The member with the newest log may be the only one that can be elected, whatever its priority is.
 // A low priority therefore delays no campaign beyond the usual range of election timeouts.

@@ -13,6 +13,8 @@ const (
 	speedupMin = 3
 	// handOverWaitMax limits the wait after failed transfers to a voter, in election timeouts.
 	handOverWaitMax = 128
+	// goBetweenWaitMin is the first wait after a transfer to a voter that never leads.
+	goBetweenWaitMin = 10
 )
 
 // A handOverBackoff delays the next transfer to a voter after one has failed: each attempt holds up
@@ -33,22 +35,27 @@ func (n *Node) handOver() {
 // and term decide between equals, so that the groups of a process do not all move to the same one.
 func (n *Node) successor() *progress {
 	return n.bestVoter(uint64(n.group)>>32+uint64(n.hardState.Term), func(p *progress) bool {
-		isCurrent := p.hasFitness && p.state == replicating && p.match >= n.leaderState.ends[0]
 		mayLead := !p.fitness.neverLeads() || n.needsGoBetween()
-		return isCurrent && mayLead && n.shouldReplace(p) &&
+		return n.isCurrent(p) && mayLead && n.shouldReplace(p) &&
 			n.clock >= n.handOverBackoffs[p.id].until
 	})
 }
 
+// isCurrent reports whether a peer has told its fitness, and follows the log closely.
+func (n *Node) isCurrent(p *progress) bool {
+	return p.hasFitness && p.state == replicating && p.match >= n.leaderState.ends[0]
+}
+
 // needsGoBetween reports whether this leader is stalled, and may be kept from its successor: its
-// disk withholds entries, or a voter does not reply. A voter that never leads may then reach that
-// successor, and passes the leadership on.
+// disk withholds entries, or a voter does not get them. A voter that never leads may then reach
+// that successor, and passes the leadership on.
 func (n *Node) needsGoBetween() bool {
 	if own := n.fitness(); own.Condition < ConditionStalled || own.neverLeads() {
 		return false
 	}
 	return n.isDiskStalled() || slices.ContainsFunc(n.leaderState.peers, func(p *progress) bool {
-		return n.members.voters.contains(p.id) && !p.fitness.neverLeads() && !n.isResponsive(p.id)
+		isOutOfReach := !n.isUnproven(p.id) && (!n.isResponsive(p.id) || !n.isCurrent(p))
+		return n.members.voters.contains(p.id) && !p.fitness.neverLeads() && isOutOfReach
 	})
 }
 
@@ -111,16 +118,24 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 	return ""
 }
 
-// recordHandOver records the outcome of a transfer that this member has begun by itself.
-func (n *Node) recordHandOver(target ID, hasSucceeded bool) {
+// recordHandOver records the outcome of a transfer that this member has begun by itself. A
+// go-between that finds no successor returns the leadership as soon as this member's machine has
+// caught up. So a success is followed by a wait, too, which grows while the stalls keep coming.
+func (n *Node) recordHandOver(t transfer, hasSucceeded bool) {
+	timeout := uint64(n.cfg.ElectionTicks)
+	last, least := n.handOverBackoffs[t.target], timeout
 	if hasSucceeded {
-		delete(n.handOverBackoffs, target)
-		return
+		if t.id&transferInsists == 0 || n.isDiskStalled() {
+			delete(n.handOverBackoffs, t.target)
+			return
+		}
+		if least = goBetweenWaitMin * timeout; n.clock > last.until+last.ticks {
+			last.ticks = 0
+		}
 	}
 	if n.handOverBackoffs == nil {
 		n.handOverBackoffs = map[ID]handOverBackoff{}
 	}
-	timeout := uint64(n.cfg.ElectionTicks)
-	ticks := min(max(2*n.handOverBackoffs[target].ticks, timeout), handOverWaitMax*timeout)
-	n.handOverBackoffs[target] = handOverBackoff{until: n.clock + ticks, ticks: ticks}
+	ticks := min(max(2*last.ticks, least), handOverWaitMax*timeout)
+	n.handOverBackoffs[t.target] = handOverBackoff{until: n.clock + ticks, ticks: ticks}
 }

@@ -43,6 +43,7 @@ func TestALeaderHandsOverToABetterOne(t *testing.T) {
 		"all were slow":                {stalled(60), late(50), late(21), None},
 		"far slower than the others":   {stalled(90), stalled(31), stalled(30), 3},
 		"stalled beside an old member": {stalled(20), never, Fitness{}, 3},
+		"the second one is as slow":    {stalled(60), stalled(60), never, None},
 		"never leads":                  {never, never, preferred(ConditionReluctant, 0), 3},
 		"no other one can lead":        {never, never, stalled(20), None},
 	} {
@@ -126,6 +127,35 @@ func TestALateVoteCounts(t *testing.T) {
 	s.ticks(2 * s.cfg.ElectionTicks) // no reply
 	s.gets(s.voteGrant(3))
 	equal(t, "leads its term again", s.role == Leader, false)
+}
+
+func TestAStalledLeaderGoesThroughAVoterThatNeverLeads(t *testing.T) {
+	fit, never := Fitness{Condition: ConditionFit}, Fitness{Condition: ConditionFit, Priority: NeverLeads}
+	for name, c := range map[string]struct {
+		second  Fitness
+		replies bool
+		want    ID
+	}{
+		"the second voter is silent":       {fit, false, 3},
+		"the second voter gets no entries": {fit, true, 3},
+		"the second voter never leads":     {never, false, None},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := leaderWithFitness(t, fit, c.second, never)
+			s.proposes("b") // member 2 never has it
+			s.syncs()
+			for range 3 * s.cfg.ElectionTicks {
+				if s.reports(3, never); c.replies {
+					s.gets(s.pulse(2))
+				}
+				s.ticks(1)
+			}
+			equal(t, "successor of a fit leader", s.transfer.target, None)
+			s.does(&Fitness{Condition: ConditionStalled, DelayTicks: 20})
+			s.ticks(1)
+			equal(t, "successor", s.transfer.target, c.want)
+		})
+	}
 }
 
 // Member 2 needs entries from the leader's disk, so only member 3 can bring it up to date.

@@ -176,10 +176,10 @@ func (n *Node) resolveTransfer() {
 // endTransfer reports the outcome, unless the transfer was automatic.
 func (n *Node) endTransfer(err error) {
 	ended := TransferEnded{Target: n.transfer.target, Err: err}
-	automatic := n.transfer.automatic
-	n.transfer = transfer{id: n.transfer.id}
-	if automatic {
-		n.recordHandOver(ended.Target, err == nil)
+	t := n.transfer
+	n.transfer = transfer{id: t.id}
+	if t.automatic {
+		n.recordHandOver(t, err == nil)
 	} else {
 		emit(n, ended)
 	}

@@ -271,6 +271,21 @@ func TestAHangingLeaderIsReplacedThroughAMemberThatNeverLeads(t *testing.T) {
 	}
 }
 
+func TestASlowLeaderRarelyTriesAMemberThatNeverLeads(t *testing.T) {
+	withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+		w.kill(1)
+		w.setApplyTime(0, 1500*time.Millisecond)
+		term := w.status(2).Term
+		for range 20 {
+			add(w.T, w.values[2], 1)
+			time.Sleep(2 * time.Second)
+		}
+		if got := w.status(2).Term - term; got > 8 {
+			w.Errorf("got %d elections for 20 commands, want 8 at most", got)
+		}
+	})
+}
+
 func TestATransferToAStalledMemberIsRejected(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
 		w.setApplyTime(1, simtest.Forever)
