@@ -1,6 +1,6 @@
 // Durable measures durable grains in three processes on loopback, from a client. It compares them
 // with grains that have a lease and a row in PostgreSQL, which it starts with a synchronous
-// standby. It needs about two minutes, and prints tables in Markdown.
+// standby. It needs about five minutes, and prints tables in Markdown.
 //
 //	go -C cluster/bench/durable run .
 package main
@@ -86,7 +86,7 @@ func measureKills(f *fleet) {
 func measureReminders(f *fleet) {
 	const setters = 16
 	grains := *reminders / remindersPerGrain
-	due := time.Now().Add(time.Second + time.Duration(grains)*2*time.Millisecond)
+	due := time.Now().Add(time.Second + time.Duration(grains)*4*time.Millisecond)
 	name := func(k int) string { return fmt.Sprint("reminded-", k) }
 	inParallel(setters, func(first int) {
 		for k := first; k < grains; k += setters {
