@@ -11,14 +11,14 @@ const (
 	// speedupMin is the factor by which a successor must be faster than a stalled leader. On equal
 	// disks, a write takes one or two syncs, depending on when it arrives.
 	speedupMin = 3
-	// handOverWaitMax limits the wait after failed transfers to a voter, in election timeouts.
+	// handOverWaitMax limits the wait between transfers to a voter, in election timeouts.
 	handOverWaitMax = 128
 	// goBetweenWaitMin is the first wait after a transfer to a voter that never leads.
 	goBetweenWaitMin = 10
 )
 
-// A handOverBackoff delays the next transfer to a voter after one has failed: each attempt holds up
-// commands, and may cost an election. It outlasts the leadership.
+// A handOverBackoff delays the next transfer after one that may have been in vain: each attempt
+// holds up commands, and may cost an election. It outlasts the leadership.
 type handOverBackoff struct{ until, ticks uint64 }
 
 // handOver begins a transfer if another voter should lead.
@@ -53,10 +53,12 @@ func (n *Node) needsGoBetween() bool {
 	if own := n.fitness(); own.Condition < ConditionStalled || own.neverLeads() {
 		return false
 	}
-	return n.isDiskStalled() || slices.ContainsFunc(n.leaderState.peers, func(p *progress) bool {
-		isOutOfReach := !n.isUnproven(p.id) && (!n.isResponsive(p.id) || !n.isCurrent(p))
-		return n.members.voters.contains(p.id) && !p.fitness.neverLeads() && isOutOfReach
-	})
+	isOutOfReach := func(p *progress) bool {
+		return n.members.voters.contains(p.id) && !p.fitness.neverLeads() && !n.isUnproven(p.id) &&
+			(!n.isResponsive(p.id) || !n.isCurrent(p))
+	}
+	return n.isDiskStalled() ||
+		n.clock >= n.goBetweenBackoff.until && slices.ContainsFunc(n.leaderState.peers, isOutOfReach)
 }
 
 // shouldReplace is the rule by which a voter should lead instead of this member.
@@ -118,24 +120,34 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 	return ""
 }
 
-// recordHandOver records the outcome of a transfer that this member has begun by itself. A
-// go-between that finds no successor returns the leadership as soon as this member's machine has
-// caught up. So a success is followed by a wait, too, which grows while the stalls keep coming.
+// recordHandOver records the outcome of a transfer that this member has begun by itself.
 func (n *Node) recordHandOver(t transfer, hasSucceeded bool) {
-	timeout := uint64(n.cfg.ElectionTicks)
-	last, least := n.handOverBackoffs[t.target], timeout
 	if hasSucceeded {
-		if t.id&transferInsists == 0 || n.isDiskStalled() {
-			delete(n.handOverBackoffs, t.target)
-			return
+		delete(n.handOverBackoffs, t.target)
+		if t.id&transferInsists != 0 {
+			n.recordGoBetween()
 		}
-		if least = goBetweenWaitMin * timeout; n.clock > last.until+last.ticks {
-			last.ticks = 0
-		}
+		return
 	}
 	if n.handOverBackoffs == nil {
 		n.handOverBackoffs = map[ID]handOverBackoff{}
 	}
-	ticks := min(max(2*last.ticks, least), handOverWaitMax*timeout)
-	n.handOverBackoffs[t.target] = handOverBackoff{until: n.clock + ticks, ticks: ticks}
+	n.handOverBackoffs[t.target] = n.doubled(n.handOverBackoffs[t.target], 1)
+}
+
+// recordGoBetween delays the next transfer to a go-between, for longer while the stalls keep
+// coming. One that finds no successor returns the leadership as soon as this member has caught up.
+func (n *Node) recordGoBetween() {
+	last := n.goBetweenBackoff
+	if n.clock > last.until+last.ticks {
+		last = handOverBackoff{}
+	}
+	n.goBetweenBackoff = n.doubled(last, goBetweenWaitMin)
+}
+
+// doubled returns the wait that follows another one. It has at least so many election timeouts.
+func (n *Node) doubled(last handOverBackoff, timeoutsMin uint64) handOverBackoff {
+	timeout := uint64(n.cfg.ElectionTicks)
+	ticks := min(max(2*last.ticks, timeoutsMin*timeout), handOverWaitMax*timeout)
+	return handOverBackoff{until: n.clock + ticks, ticks: ticks}
 }

@@ -161,6 +161,9 @@ func TestAStalledLeaderGoesThroughAVoterThatNeverLeads(t *testing.T) {
 // Member 2 needs entries from the leader's disk, so only member 3 can bring it up to date.
 func TestALeaderWithAStalledDiskGivesWayToAVoterThatNeverLeads(t *testing.T) {
 	s := start(t, given{}).leads()
+	for range 4 { // the wait after stalls of the machine does not count
+		s.recordHandOver(transfer{target: 3, id: transferInsists}, true)
+	}
 	s.proposes("a")
 	s.syncs()
 	s.gets(s.ack(3, s.last()))
