@@ -49,6 +49,18 @@ groups:
           summary: Most of the time, the group {{ $labels.group }} has no leader or a stalled one.
           description: Check the network and the disks. "raftctl status" has the cause.
 
+      # A start may take minutes, but the group serves no commands until its leader has caught up.
+      - alert: RaftSlowStart
+        expr: >-
+          max by (namespace, job, group)
+          (raftactor_problem{kind="CATCHING_UP"} and ignoring (kind) raftactor_role == 3)
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: The leader of the group {{ $labels.group }} has been catching up for ten minutes.
+          description: Its apply function is too slow for its log. "raftctl status" shows the progress.
+
       - alert: RaftMemberFailed
         expr: raftactor_problem{kind="STOPPED"}
         labels:

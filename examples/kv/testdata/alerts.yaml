@@ -74,6 +74,21 @@ tests:
         eval_time: 9m
         exp_samples: []
 
+  - name: the leader never catches up
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x70}
+      - series: raftactor_role{group="g", member="1"}
+        values: 1x1 3x68
+      - series: raftactor_problem{group="g", member="1", kind="MACHINE_BEHIND"}
+        values: 1x70
+      - series: raftactor_problem{group="g", member="1", kind="CATCHING_UP"}
+        values: 1x70
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{severity="critical", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="RaftSlowStart"}', value: 1}]
+
   - name: a stall and an election pass
     interval: 10s
     input_series:
