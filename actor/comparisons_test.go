@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 // A hashingJournal is a journal with a hash. Its salt stands for a wrong state.
@@ -77,7 +78,7 @@ type hashingJournals map[ID]*hashingJournal
 
 // withHashingGroup runs a test in a bubble, because members hash less often if it takes time.
 func withHashingGroup(t *testing.T, onHash func(), test func(*fixture, ID, hashingJournals)) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		f, machines := newFixture(t, 1, 2, 3), hashingJournals{}
 		defer func() {
 			for _, id := range f.others(0) {

@@ -2,15 +2,16 @@ package raft
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 func TestGroupsRunInSeveralBubbles(t *testing.T) {
 	for range 3 {
-		synctest.Test(t, func(t *testing.T) {
+		bubbletest.Run(t, func(t *testing.T) {
 			system, store, transport := quietSystem(), NewMemoryStore(), NewMemoryTransport()
 			defer system.Shutdown()
 			var members []*actor.PID

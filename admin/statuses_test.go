@@ -3,9 +3,9 @@ package admin
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/bubbletest"
 	"example.com/raftactor/internal/group"
 )
 
@@ -35,7 +35,7 @@ func (g movedGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, 
 }
 
 func TestAMemberThatHasMissedAMoveDoesNotSilenceTheNewAddress(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		var silent group.Silence
 		for _, known := range []string{"old", "old", "new"} {
 			ctx, cancel := context.WithTimeout(t.Context(), surveyTimeout)

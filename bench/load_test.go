@@ -3,8 +3,9 @@ package main
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 // A stalling target answers nothing between two times.
@@ -22,7 +23,7 @@ func (s *stalling) propose(context.Context, []byte) error {
 
 // The stall begins in the middle of the measured second, and ends after it.
 func TestAFixedLoadCountsTheWaitOfEachRequestThatWasDue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		after := time.Now().Add
 		target := &stalling{from: after(1500 * time.Millisecond), until: after(3 * time.Second)}
 		l, nothing := newLoad(target, false, commandBytesMin, 2), func() error { return nil }

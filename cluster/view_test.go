@@ -2,12 +2,13 @@ package raftcluster
 
 import (
 	"testing"
-	"testing/synctest"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 // A caller may skip the states in which a process has drained and left.
 func TestRepliesAreAwaitedUnlessTheLeaseHasExpired(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
 			after     []process
 			isAwaited bool

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/raftactor/internal/bubbletest"
 	"example.com/raftactor/persist/internal/format"
 )
 
@@ -55,7 +56,7 @@ func TestAStoreFailsWhenItLosesAFile(t *testing.T) {
 }
 
 func TestAnIdleMemberIsNotifiedOfADeletedDirectory(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		dir, opts := t.TempDir(), quiet()
 		opts.synchronous = false
 		s := mustOpen(t, dir, opts)

@@ -3,11 +3,12 @@ package async
 import (
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 // A dialingProcess drops messages, as remoting does without a connection, and then encodes them.
@@ -25,7 +26,7 @@ func (p *dialingProcess) SendUserMessage(_ *actor.PID, message any) {
 func TestAMessageIsRepeatedUntilItLeaves(t *testing.T) {
 	system := actor.NewActorSystem()
 	for neededFor, want := range map[time.Duration]int64{time.Second: 1, time.Hour: 3} {
-		synctest.Test(t, func(t *testing.T) {
+		bubbletest.Run(t, func(t *testing.T) {
 			p, start := &dialingProcess{}, time.Now()
 			SendUntilConnected(system, actor.NewPID("far:1", "x"), p, &actor.Touch{},
 				func() bool { return time.Since(start) < neededFor })

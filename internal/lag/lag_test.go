@@ -3,10 +3,12 @@ package lag
 import (
 	"testing"
 	"testing/synctest"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 func TestAllTicksCountInAProcessThatKeepsUp(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		var g Gauge
 		for tick := range 20 {
 			if !g.Counts(1) {

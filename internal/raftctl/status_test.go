@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/bubbletest"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -38,7 +38,7 @@ func fakeGroup(at ...string) (*groupClient, map[string]*raft.Status) {
 }
 
 func TestStatusWithAFrozenLeaderAndAMovedMember(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		client, s := fakeGroup("db2", "moved")
 		s["moved"], s["db1"], s["db2"] = s["db1"], nil, nil
 		s["db3"].Version = 7
@@ -63,7 +63,7 @@ member 3: UPGRADING: details
 }
 
 func TestEventsOutlastTimeoutsAndRestarts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		client, s := fakeGroup("db1")
 		third, out, step := s["db3"], &printer{}, 0
 		third.Events = []*raft.Event{{Number: 5, TimeUnixMs: 1, Text: "before"}}
@@ -89,7 +89,7 @@ func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 		5 * time.Second: "5s <nil>",
 		time.Minute:     "10s not ready after --timeout 10s: member 3 reports CATCHING_UP",
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubbletest.Run(t, func(t *testing.T) {
 			client, s := fakeGroup("db1")
 			s["db3"].Problems = []*raft.Problem{{Kind: raft.Problem_CATCHING_UP}}
 			start, status := time.Now(), client.status
@@ -108,7 +108,7 @@ func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 }
 
 func TestEveryAddressCounts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		client, s := fakeGroup("frozen", "empty", "db1")
 		client.ctx, s["empty"] = t.Context(), &raft.Status{Id: 4}
 		if member, _, err := client.first(verdict.CheckBackup); member.GetAddress() != "db1" {

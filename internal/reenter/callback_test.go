@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 func TestCallbacksHaveTheirMessagesAndTheOrderOfTheirOutcomes(t *testing.T) {
@@ -37,7 +39,7 @@ func TestCallbacksHaveTheirMessagesAndTheOrderOfTheirOutcomes(t *testing.T) {
 // finishInOrder has an actor ask for a callback for each number, and returns the messages in the
 // turns of the callbacks. After each burst of outcomes, their callbacks must have been called.
 func finishInOrder(t *testing.T, order []int, burst int, d actor.Dispatcher) (got []int) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		system := newSilentSystem(t)
 		var finishers []func(int, error)
 		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -72,7 +74,7 @@ func finishInOrder(t *testing.T, order []int, burst int, d actor.Dispatcher) (go
 
 func TestCallbacksInRandomOrderCostAConstantNumberOfAllocations(t *testing.T) {
 	const count, allocationsMax = 500, 20
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		system, called := newSilentSystem(t), 0
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -119,7 +121,7 @@ func TestAnOutcomeForAnEndedInstanceCallsNothingAndLeavesNoFuture(t *testing.T) 
 			root.Send(sibling, fail)
 		},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubbletest.Run(t, func(t *testing.T) {
 			system := newSilentSystem(t)
 			var own, sibling *actor.PID
 			var finish func(int, error)

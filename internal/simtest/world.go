@@ -23,11 +23,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/bubbletest"
 	"example.com/raftactor/internal/disk"
 )
 
@@ -52,7 +52,7 @@ const durationMax = 3 * time.Hour
 // failure, Run shows the latest log records of all processes.
 func Run(t *testing.T, test func(*testing.T, *World)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		w := &World{t: t, network: newNetwork(), logs: logs{t: t}}
 		w.newDisk(filepath.Dir(t.TempDir())) // for all directories that the test makes
 		watchdog := time.AfterFunc(durationMax, func() {

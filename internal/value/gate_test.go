@@ -4,11 +4,13 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 // An actor that keeps commands in flight would otherwise keep the gate closed for ever.
 func TestCallersAtAClosedGateKeepTheirOrderAndNeedNoGoroutineEach(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		var g gate
 		var got []int
 		_, first := g.hold()

@@ -4,8 +4,9 @@ import (
 	"io"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 // A slowDisk takes time that is no work of the machine.
@@ -31,7 +32,7 @@ func TestASnapshotPausesOnlyBesideCommands(t *testing.T) {
 		"a request":    {work: ms, commands: 1, isAwaited: true},
 		"a slow disk":  {disk: time.Second, commands: 1},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubbletest.Run(t, func(t *testing.T) {
 			var applied atomic.Uint64
 			var isAwaited atomic.Bool
 			isAwaited.Store(c.isAwaited)

@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"example.com/raftactor/internal/bubbletest"
 	"example.com/raftactor/internal/sampletest"
 )
 
@@ -235,7 +236,7 @@ func TestRandomValuesChangeWhileTheyAreFrozen(t *testing.T) {
 }
 
 func TestAWriterWaitsOnlyForTheEncodingOfItsKey(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		slow, disk := make(chan struct{}), make(chan struct{})
 		l := new(lender)
 		for _, s := range []*lockedSet{{encoding: func() { <-slow }}, {}, {}} {

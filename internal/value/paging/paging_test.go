@@ -5,8 +5,9 @@ import (
 	"errors"
 	"io"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 func answer(size int) []byte {
@@ -60,7 +61,7 @@ func TestAFailedWriteIsNoShortAnswer(t *testing.T) {
 }
 
 func TestAbandonedTransfersAreLimitedAndEnd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
 		var s Sender
 		data, open := answer(pageBytes+1), make(chan bool, transfersMax+1)
 		start := func() error {

@@ -2,13 +2,14 @@ package link
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"example.com/raftactor/internal/bubbletest"
 )
 
 func TestMarksThatWaitForTheCPUShrinkNoWindow(t *testing.T) {
 	for _, isShortOfCPU := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
+		bubbletest.Run(t, func(t *testing.T) {
 			sender, receiver := newWindow(), newWindow()
 			for round := range probeMarks + 5 {
 				sender.finishFrame(new(coder), laneBytes{lightLane: sender.bytes})
