@@ -171,6 +171,11 @@ func (s *Store) remeasure() {
 	}
 }
 
+// MakeRoom frees a little of the room that the store holds in advance for its log, and reports
+// whether it had any. A store that has filled its volume leaves no free block, not even for the
+// small file that records the deletion of a group.
+func (s *Store) MakeRoom() bool { return !s.isEnding() && s.pool.release() }
+
 // Room returns the bytes of the commands that the member may accept now, from clients and from its
 // leader. Package raft calls it, and the next two methods.
 func (m *member) Room() (proposedBytes, replicatedBytes int64) {

@@ -187,7 +187,7 @@ func (p *segmentPool) shrink() bool {
 	return p.removeSpares(1)
 }
 
-// removeSpares is called with mu held, as is leaveReserve.
+// removeSpares is called with mu held, as are leaveReserve and shorten.
 func (p *segmentPool) removeSpares(kept int) bool {
 	before := len(p.ready)
 	for len(p.ready) > kept && p.fs.Remove(p.path(p.ready[0].name)) == nil {
@@ -211,12 +211,34 @@ func (p *segmentPool) leaveReserve(taken *spare, least int64) error {
 	if r.TotalBytes == 0 || size >= taken.size {
 		return nil
 	}
-	f, err := p.fs.OpenWritable(p.path(taken.name))
+	return p.shorten(taken, size)
+}
+
+func (p *segmentPool) shorten(s *spare, size int64) error {
+	f, err := p.fs.OpenWritable(p.path(s.name))
 	if err != nil {
 		return err
 	}
-	taken.size = size
+	s.size = size
 	return errors.Join(f.Truncate(size), f.Sync(), f.Close())
+}
+
+// releasedBytesMax limits what a spare gives up at once, because another program may take it.
+const releasedBytesMax = 1 << 20
+
+// release frees a spare, or up to half of the last one. It reports whether it has.
+func (p *segmentPool) release() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.removeSpares(1) {
+		return true
+	}
+	if len(p.ready) == 0 {
+		return false
+	}
+	last := &p.ready[0]
+	size := format.RoundUp(max(last.size/2, last.size-releasedBytesMax, segmentBytesMin))
+	return size < last.size && p.shorten(last, size) == nil
 }
 
 // take opens a spare with room for least bytes under a new name, which is not durable yet. It makes

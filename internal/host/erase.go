@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -66,12 +67,22 @@ func (h *Host) TryBury(group string) error {
 	}
 	_, err := h.Tombstones(group)
 	if err = cmp.Or(h.checkDir(), err); err == nil {
-		err = tombstone.TryWrite(h.dir())
+		err = h.withRoom(func() error { return tombstone.TryWrite(h.dir()) })
 	}
 	if err != nil {
 		return fmt.Errorf("the deletion could not be recorded: %w", err)
 	}
 	return nil
+}
+
+// withRoom repeats a small write into the directory of a durable store if the store can make room.
+func (h *Host) withRoom(write func() error) error {
+	err := write()
+	isFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+	if isFull && h.Store.(*persist.Store).MakeRoom() {
+		return write()
+	}
+	return err
 }
 
 // Bury records durably that a member has left its group, or that its group is deleted. From then

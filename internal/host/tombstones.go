@@ -81,7 +81,7 @@ func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
 			return err
 		}
 		defer all.addDir(dir)
-		return tombstone.Write(dir, name, list)
+		return h.withRoom(func() error { return tombstone.Write(dir, name, list) })
 	}
 	all.mu.Lock()
 	defer all.mu.Unlock()

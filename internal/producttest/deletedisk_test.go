@@ -43,11 +43,25 @@ func TestADeletionFailsWhileTheDirectoriesOfAMajorityAreAway(t *testing.T) {
 	}
 }
 
+// A store that has filled its volume holds its last reserve in a spare log file.
+func TestADeletionTakesTheRoomForItsTombstonesFromSpareFiles(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		all := newWard(t, w, nil)
+		time.Sleep(time.Second)
+		for _, p := range all.p {
+			p.Disk.Fill(0)
+		}
+		must(t, all.members[0].Delete(patient(t)))
+		time.Sleep(time.Second)
+		all.expectDeleted(0, 1, 2)
+	})
+}
+
 func TestADeletionWithoutRoomForATombstoneRemovesNoMember(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		all := newWard(t, w, nil)
 		for _, p := range all.p {
-			p.Disk.Fill(0)
+			p.Disk.SetSize(1) // other programs take all room that the store releases
 		}
 		err := all.members[0].Delete(patient(t))
 		if !errors.Is(err, raft.ErrNotApplied) || !strings.Contains(err.Error(), "no space") {
@@ -70,7 +84,7 @@ func TestAMemberThatFailsDuringItsDeletionHasMetrics(t *testing.T) {
 		p := w.Processes(3)
 		metrics := withMetrics(t, p[2])
 		all := newWardOf(t, p, nil)
-		p[2].Disk.Fill(0)
+		p[2].Disk.SetSize(1)
 		must(t, all.members[0].Delete(patient(t)))
 		time.Sleep(time.Second)
 		const stopped = "group=sum,kind=STOPPED,member=3"

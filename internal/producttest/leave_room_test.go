@@ -15,7 +15,7 @@ func TestLeaveSucceedsOnlyWhenTheDataIsDeleted(t *testing.T) {
 		all := w.Processes(3)
 		p, leaving := all[2], openText(t, "a", all...)[2]
 		openText(t, "b", all...)
-		p.Disk.Fill(0)
+		p.Disk.SetSize(1) // other programs take all room that the store releases
 		for range 2 {
 			if err := leaving.Leave(patient(t)); !errors.Is(err, syscall.ENOSPC) {
 				t.Errorf("got %v, want ENOSPC", err)
