@@ -94,9 +94,7 @@ func (c Config) problems(s *Status) (found []*Problem) {
 			milliseconds(s.UnsyncedMs))
 	}
 	if s.MachineStalledMs >= c.RequestTimeout.Milliseconds() {
-		add(Problem_MACHINE_STALLED, 0, "the machine has applied nothing for %v, and %d "+
-			"committed entries wait",
-			milliseconds(s.MachineStalledMs), stats.Unapplied(s))
+		add(Problem_MACHINE_STALLED, 0, "%s", describeStall(s))
 	}
 	if s.AppliedIndex < s.SnapshotIndex {
 		add(Problem_MACHINE_BEHIND, 0, "the machine has not restored the snapshot at %d yet",
@@ -139,6 +137,15 @@ func (c Config) problems(s *Status) (found []*Problem) {
 	return found
 }
 
+func describeStall(s *Status) string {
+	stall := milliseconds(s.MachineStalledMs)
+	if stats.Unapplied(s) == 0 {
+		return fmt.Sprintf("a query, a read or a snapshot has held up the machine for %v", stall)
+	}
+	return fmt.Sprintf("the machine has applied nothing for %v, and %d committed entries wait",
+		stall, stats.Unapplied(s))
+}
+
 func (c Config) hasTooMuchToApply(s *Status) bool {
 	return stats.Unapplied(s) > applyLagMax ||
 		nearlyFull(s.Queues.UnappliedBytes, c.UnappliedBytesMax)
@@ -155,6 +162,10 @@ func (c Config) lateMachineProblems(s *Status, delay time.Duration) []*Problem {
 	if !c.isTooLate(delay) || s.MachineStalledMs >= c.RequestTimeout.Milliseconds() ||
 		s.AppliedIndex < s.SnapshotIndex || c.hasTooMuchToApply(s) {
 		return nil
+	}
+	if stats.Unapplied(s) == 0 {
+		return []*Problem{newProblem(Problem_MACHINE_BEHIND, 0,
+			"the machine is %v behind with queries: send fewer, or make them faster", delay)}
 	}
 	return []*Problem{newProblem(Problem_MACHINE_BEHIND, 0,
 		"the machine is %v behind, and has %d committed entries to apply", delay,

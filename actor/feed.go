@@ -27,6 +27,9 @@ type applierFeed struct {
 	skips apply.Skips
 	// work is that of the current turn.
 	work *apply.Work
+	// sentCount counts the work of earlier turns, and finishedCount that which the applier has done.
+	sentCount     uint64
+	finishedCount atomic.Uint64
 	// applier is the process, so that messages need no search in the registry.
 	applier   actor.Process
 	logReader *actor.PID
@@ -47,7 +50,6 @@ type applierFeed struct {
 func (f *applierFeed) start(children *children, newMachine func() Machine) {
 	lastIndex := f.storage.Log().LastIndex()
 	f.startIndex = lastIndex
-	f.work = apply.NewWork()
 	for _, index := range f.cfg.Skip {
 		f.skips.Add(index)
 		f.work.Add(&apply.Compare{Subject: node.SubjectSkipped, Index: index})
@@ -60,7 +62,7 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
 			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
 			LastIndex: lastIndex, History: f.history, ChildProps: f.cfg.criticalChildProps,
-			IsSnapshotAwaited: &f.isSnapshotAwaited,
+			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)
@@ -80,7 +82,20 @@ func (f *applierFeed) flush(syncs *heldMessages) {
 	}
 	f.isLeader.Store(f.node.Role() == node.Leader)
 	f.work = apply.NewWork()
+	f.sentCount++
 	f.applier.SendUserMessage(nil, w)
+}
+
+// finished returns the number of turns whose work the applier has done. It is safe for concurrent
+// use.
+func (f *applierFeed) finished() Index { return Index(f.finishedCount.Load()) }
+
+// due returns the number of turns with work, including the current one.
+func (f *applierFeed) due() Index {
+	if f.work.IsDue() {
+		return Index(f.sentCount + 1)
+	}
+	return Index(f.sentCount)
 }
 
 // readEntries reads entries that are not in memory. The applier does so for the machine, and the

@@ -40,11 +40,13 @@ type fitness struct {
 	step    func(node.Event) []node.Action
 	catchUp *catchUp
 	held    *heldMessages
+	feed    *applierFeed
 
 	// now counts the ticks without those in which the process was suspended or short of CPU. All
 	// times below are on this clock, so a busy host makes no member unfit.
-	now     int64
-	machine backlog
+	now int64
+	// machine times the committed entries, and work all that waits for the applier, such as queries.
+	machine, work backlog
 	// delay is the present one of the machine or the disk, or -1 if neither has work.
 	delay int64
 	// peaks are the recent delays that no later one has reached, the highest first.
@@ -64,9 +66,15 @@ type peak struct{ delay, until int64 }
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	f.machine.update(applied, min(s.Commit, s.Durable), f.now)
-	machine, disk := f.machine.delay(f.now), int64(s.UnsyncedTicks)
-	if f.delay = max(machine, disk); f.machine.isEmpty() && s.UnsyncedSeq == 0 {
+	f.work.update(f.feed.finished(), f.feed.due(), f.now)
+	machine, work, disk := f.machine.delay(f.now), f.work.delay(f.now), int64(s.UnsyncedTicks)
+	f.delay = max(machine, work, disk)
+	if f.machine.isEmpty() && f.work.isEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
+	}
+	// A long query that holds up no command is no reason for an election, but one that hangs is.
+	if work >= int64(f.cfg.ticks(f.cfg.RequestTimeout/2)) {
+		machine = max(machine, work)
 	}
 	condition, cause := f.judge(machine, disk)
 	isLeader := s.Role == node.Leader

@@ -36,6 +36,7 @@ type publishedStatus struct {
 	appliedAt, updatedAt int64
 	// unapplied and uncommitted time the entries that wait for the machine, and for a majority.
 	unapplied, uncommitted backlog
+	work                   workProgress
 	hasEnded               bool
 	// groupHash is a hash of the group's id. The id itself would let a stranger speak as a leader.
 	groupHash uint64
@@ -100,6 +101,7 @@ func (p *publishedStatus) update() {
 	now.Peers = nil
 	p.now, p.updatedAt = now, p.clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.unreachable...)
+	p.work.update(p.feed.finished(), p.feed.due(), applied != p.applied, p.clock)
 	if applied != p.applied || applied >= min(now.Commit, now.Durable) {
 		p.applied, p.appliedAt = applied, p.clock
 	}
@@ -138,7 +140,8 @@ func (p *publishedStatus) ownStatus() *Status {
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
 	}
 	if applied == p.applied {
-		s.MachineStalledMs = (p.updatedAt - p.appliedAt) * tickMs
+		workStall := p.work.stall(p.feed.finished(), p.updatedAt)
+		s.MachineStalledMs = max(p.updatedAt-p.appliedAt, workStall) * tickMs
 	}
 	// the raft actor may hang, and not know of the last sync
 	if now.UnsyncedSeq > p.stats.Synced.Load() {
@@ -149,10 +152,13 @@ func (p *publishedStatus) ownStatus() *Status {
 	}
 	clock := p.updatedAt + ticks
 	// A machine that has not advanced since its work began has the problem MACHINE_STALLED later.
-	if applied < min(now.Commit, now.Durable) && p.unapplied.delay(p.appliedAt) > 0 {
-		delay := milliseconds(p.unapplied.delay(clock) * tickMs)
-		s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, delay)...)
+	var delay int64
+	if applied >= min(now.Commit, now.Durable) {
+		delay = p.work.delay(p.updatedAt)
+	} else if p.unapplied.delay(p.appliedAt) > 0 {
+		delay = p.unapplied.delay(clock)
 	}
+	s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, milliseconds(delay*tickMs))...)
 	commitDelay := milliseconds(p.uncommitted.delay(clock) * tickMs)
 	leaderDelay := milliseconds(int64(now.LeaderDelayTicks) * tickMs)
 	s.Problems = append(s.Problems, p.cfg.lateLeaderProblems(s, commitDelay, leaderDelay)...)

@@ -501,8 +501,8 @@ const (
 	Problem_STALLED Problem_Kind = 2
 	// The member has no leader.
 	Problem_NO_LEADER Problem_Kind = 3
-	// The machine has applied nothing for Config.RequestTimeout, although there are committed
-	// entries.
+	// The machine has finished nothing for Config.RequestTimeout, although committed entries or
+	// queries wait.
 	Problem_MACHINE_STALLED Problem_Kind = 4
 	// The machine has a snapshot to restore, or more than 65,536 entries to apply, or more than 3/4
 	// of Config.UnappliedBytesMax, or it is behind by 3/4 of Config.RequestTimeout. A follower also
@@ -2453,7 +2453,7 @@ type Status struct {
 	// busy, or hangs.
 	StalledMs int64  `protobuf:"varint,17,opt,name=stalled_ms,json=stalledMs,proto3" json:"stalled_ms,omitempty"`
 	Tag       uint64 `protobuf:"varint,18,opt,name=tag,proto3" json:"tag,omitempty"`
-	// The time for which the machine has applied nothing, although there are committed entries.
+	// The time for which the machine has finished nothing, although committed entries or queries wait.
 	MachineStalledMs int64 `protobuf:"varint,19,opt,name=machine_stalled_ms,json=machineStalledMs,proto3" json:"machine_stalled_ms,omitempty"`
 	// The member's problems, judged by its own configuration.
 	Problems []*Problem `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`

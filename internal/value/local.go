@@ -17,6 +17,16 @@ type local struct {
 	machine *Machine
 	// hasCaughtUp: the member has applied the commands from before its start.
 	hasCaughtUp atomic.Bool
+	isProbing   atomic.Bool
+}
+
+// probe has the applier wait for the state. Reads, watchers and alarms do not pass the applier, so
+// the member would not notice that they hang until the next command.
+func (l *local) probe() {
+	if l.isProbing.CompareAndSwap(false, true) {
+		defer l.isProbing.Store(false)
+		_, _ = l.member.Client().QueryLocal(l.member.Running(), []byte(requestProbe), 0)
+	}
 }
 
 // check accepts all commands, because the member checks them.

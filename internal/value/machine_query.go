@@ -27,6 +27,9 @@ const (
 	// requestChange is followed by the answerSum of the last answer, and then as requestAnswer. It
 	// waits for another answer, and has an empty one when its time is up.
 	requestChange = paging.Tag + "w"
+	// requestProbe has an empty answer as soon as the state can be read. Only the member's own
+	// process sends it.
+	requestProbe = paging.Tag + "h"
 )
 
 // A stateHeader precedes a state, which has all commands up to Index. If Pending is above that, it
@@ -82,6 +85,8 @@ func (m *Machine) query(payload []byte) (answer []byte, err error) {
 			return nil, err
 		}
 		return m.pages.Send(answer)
+	case string(payload) == requestProbe:
+		return nil, m.state.Read(func(any) {})
 	case hasPrefix(payload, paging.Tag):
 		return nil, errors.New("unknown request: upgrade the members before their clients")
 	}

@@ -44,7 +44,9 @@ type source interface {
 func Open(own *member.Member, m *Machine) *Value {
 	context.AfterFunc(own.Running(), m.close)
 	r := &reader{definition: m.definition, group: own.Group, logger: own.Logger}
-	return newValue(r, &local{member: own, machine: m})
+	l := &local{member: own, machine: m}
+	m.state.OnHoldUp(l.probe)
+	return newValue(r, l)
 }
 
 // Connect returns the value of a group without a member in this process. It ends with g.

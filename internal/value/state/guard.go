@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"sync/atomic"
 
 	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/value/codec"
@@ -14,6 +15,8 @@ import (
 // concurrent use.
 type Guard struct {
 	shape shape
+	// onHoldUp is nil until [Guard.OnHoldUp].
+	onHoldUp atomic.Pointer[func()]
 
 	mu locks.RWMutex // held while the application's functions run
 	// Guarded by mu.
@@ -86,6 +89,7 @@ func (g *Guard) Replace(state any, then func()) {
 // Freeze calls capture, which may freeze the Maps of the state. It first passes each to attach, so
 // that the Map can tell the writer from readers.
 func (g *Guard) Freeze(capture func(state any, attach func(codec.Collection))) error {
+	defer g.timeHoldUp().Stop()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.failure == nil {

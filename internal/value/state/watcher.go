@@ -53,6 +53,7 @@ func (w *Watcher) Read(see func(state any)) error { return w.ReadWithin(context.
 // ReadWithin is like [Watcher.Read], but waits for the state only until ctx is done.
 func (w *Watcher) ReadWithin(ctx context.Context, see func(state any)) error {
 	g := w.guard
+	defer g.timeHoldUp().Stop()
 	if err := g.mu.LockWithin(ctx); err != nil {
 		return err
 	}
@@ -102,6 +103,7 @@ func (w *Watcher) Close() {
 		return
 	}
 	go func() {
+		defer w.guard.timeHoldUp().Stop()
 		w.guard.mu.Lock()
 		w.closeAndUnlock()
 	}()
@@ -125,6 +127,7 @@ func (g *Guard) scheduleSweep() {
 }
 
 func (g *Guard) sweep() {
+	defer g.timeHoldUp().Stop()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s, cost := &g.sweeps, time.Duration(0)
