@@ -74,6 +74,7 @@ type running struct {
 	stopped       chan struct{}          // closed by Stop
 	problem       atomic.Pointer[string] // with the certificate
 	reloadProblem atomic.Pointer[string] // with the TLS files
+	peerProblem   atomic.Pointer[string] // with the certificates of connected peers
 	// expiring is the first certificate of the chain to expire. Nil without TLS.
 	expiring atomic.Pointer[x509.Certificate]
 }
@@ -207,11 +208,13 @@ func (r *Remote) start(
 	}
 	if r.cfg.TLS != nil {
 		cfg.Security, cfg.IsNameShared = security{r.cfg.TLS}, r.cfg.TLS.Shared
+	}
+	s.transport = link.New(cfg)
+	if r.cfg.TLS != nil {
 		current := r.cfg.TLS.current()
 		s.expiring.Store(current.firstToExpire())
 		go s.watchCertificate(current)
 	}
-	s.transport = link.New(cfg)
 	s.exportMetrics()
 	*own = s
 	r.latest.Store(s)

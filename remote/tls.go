@@ -139,11 +139,16 @@ func (t *TLS) intermediates() (all []*x509.Certificate) {
 func (t *TLS) chains(leaf *x509.Certificate, others []*x509.Certificate, use x509.ExtKeyUsage) (
 	[][]*x509.Certificate, error,
 ) {
+	return leaf.Verify(t.verifyOptions(others, use))
+}
+
+// verifyOptions returns the options for a certificate that was sent with others.
+func (t *TLS) verifyOptions(others []*x509.Certificate, use x509.ExtKeyUsage) x509.VerifyOptions {
 	intermediates := x509.NewCertPool()
 	for _, c := range others {
 		intermediates.AddCert(c)
 	}
-	return leaf.Verify(x509.VerifyOptions{
+	return x509.VerifyOptions{
 		Roots: t.Authorities, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{use},
-	})
+	}
 }

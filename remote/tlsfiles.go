@@ -94,11 +94,12 @@ func (t *TLS) validateReloads(c Config) {
 }
 
 // watchCertificate reads the TLS files again when they change, and warns before the certificate
-// expires.
+// expires. It also reports connected peers that new authorities would reject.
 func (s *running) watchCertificate(current *TLS) {
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
 	failures := 0
+	var peers *peerCheck // nil until the files change: the handshakes have verified all peers
 	for {
 		if err := current.files.reload(); err == nil {
 			failures = 0
@@ -111,11 +112,14 @@ func (s *running) watchCertificate(current *TLS) {
 			}
 		}
 		if latest := current.current(); latest != current {
-			current = latest
+			current, peers = latest, &peerCheck{loaded: latest}
 			s.expiring.Store(current.firstToExpire())
 			s.logger.Info("TLS files loaded", "valid-until", s.expiring.Load().NotAfter)
 		}
 		s.checkExpiry()
+		if peers != nil {
+			s.checkPeers(peers)
+		}
 		select {
 		case <-ticker.C:
 		case <-s.stopped:

@@ -49,7 +49,7 @@ func (t transport) Problems() []string {
 		return nil
 	}
 	problems := s.transport.Refusals()
-	for _, p := range []*string{s.problem.Load(), s.reloadProblem.Load()} {
+	for _, p := range []*string{s.problem.Load(), s.reloadProblem.Load(), s.peerProblem.Load()} {
 		if p != nil {
 			problems = append(problems, *p)
 		}
