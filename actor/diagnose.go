@@ -66,6 +66,10 @@ func awaitedVoters(s *Status) string {
 		strings.Join(voters, ", "))
 }
 
+// absentMemberAdvice completes the texts about a group's old version. After a restart, a leader
+// does not know the version of a voter that is down, even if that version has never changed.
+const absentMemberAdvice = "a member that is down may count as not upgraded: start or remove it"
+
 // applyLagMax is the number of committed entries from which on a machine counts as behind.
 const applyLagMax = 1 << 16
 
@@ -82,7 +86,7 @@ func (c Config) problems(s *Status) (found []*Problem) {
 		add(Problem_NO_LEADER, 0, "no leader%s", awaitedVoters(s))
 	} else if s.Version > s.GroupVersion {
 		add(Problem_UPGRADING, 0, "this member has version %d, and the group has version %d until "+
-			"all members are upgraded", s.Version, s.GroupVersion)
+			"all members are upgraded; %s", s.Version, s.GroupVersion, absentMemberAdvice)
 	}
 	if transport, ok := c.Transport.(node.ProblemReporter); ok {
 		for _, problem := range transport.Problems() {

@@ -89,8 +89,8 @@ func (d *dispatcher) versionRejection(c *request.Request) *Rejected {
 			c.Version)
 	}
 	return reject.ForNow(Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED,
-		"the command needs version %d, and the group has version %d: upgrade all members",
-		c.Version, d.node.ReachedVersion())
+		"the command needs version %d, and the group has version %d: upgrade all members; %s",
+		c.Version, d.node.ReachedVersion(), absentMemberAdvice)
 }
 
 // mustWait reports whether a request has to wait for the machine, for a leader, or for earlier

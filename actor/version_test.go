@@ -2,6 +2,7 @@ package raft
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"example.com/raftactor/node"
@@ -222,4 +223,28 @@ func TestANewLeaderAwaitsTheVersionOfAMemberThatWasRolledBack(t *testing.T) {
 	f.spawn(old, &journal{})
 	f.pass(40)
 	f.rejected(in, Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED)
+}
+
+// No leader records the version until a command needs it. After a restart of the others, a voter
+// that is down holds the version back, although it has never run another one.
+func TestAVoterThatIsDownIsNamedAsACauseOfAnOldVersion(t *testing.T) {
+	f := newFixture(t, 1, 2, 3)
+	f.configure = func(c *Config) { c.Version = 1 }
+	f.spawnFounders()
+	f.elect()
+	for id := range ID(3) {
+		f.stop(id + 1)
+	}
+	f.spawn(1, &journal{})
+	f.spawn(3, &journal{})
+	leader := f.elect()
+	in := f.ask(leader, &Propose{Version: new(uint32(1))})
+	f.until("the command has a reply", func() bool { return len(in.all()) > 0 })
+	const want = "a member that is down may count as not upgraded: start or remove it"
+	got := f.rejected(in, Code_CHANGE_IN_PROGRESS, Outcome_NOT_APPLIED).Detail
+	if !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	f.expectProblem(1, Problem_UPGRADING, want)
+	f.expectProblem(3, Problem_UPGRADING, want)
 }
