@@ -217,3 +217,19 @@ func TestMembersAndRaftctlReadTheSameVariables(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEmptyVariableCountsAsUnset(t *testing.T) {
+	for _, name := range strings.Fields("INSECURE TLS TLS_CERT TLS_KEY TLS_CA TLS_MEMBERS " +
+		"TLS_CLIENTS TLS_CLUSTER") {
+		t.Setenv("RAFTACTOR_"+name, "")
+	}
+	// The timeout is checked after the flags, and ends the command before it connects.
+	args := strings.Fields("status --at db1:1 --group g --timeout 0s")
+	timed(t, exitUsage, "use either --tls", args...)
+	timed(t, exitFailed, "--timeout is 0s", append(args, "--insecure")...)
+	timed(t, exitFailed, "--timeout is 0s", append(args, "--tls", "certs/client")...)
+	t.Setenv("RAFTACTOR_INSECURE", "1")
+	timed(t, exitFailed, "--timeout is 0s", args...)
+	t.Setenv("RAFTACTOR_INSECURE", "maybe")
+	timed(t, exitUsage, "RAFTACTOR_INSECURE", args...)
+}
