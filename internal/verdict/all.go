@@ -23,7 +23,7 @@ func (v Verdict) margin() int {
 }
 
 // OfAll returns one verdict for the groups of a process. Its reason is the most common one among
-// the worst groups, because a process that is down gives all groups the same.
+// the groups that its title counts, because a process that is down gives all groups the same.
 func OfAll(groups []Verdict) Verdict {
 	if len(groups) == 0 {
 		return Verdict{
@@ -54,6 +54,9 @@ func OfAll(groups []Verdict) Verdict {
 		v.Title = fmt.Sprintf("%s, %s", all, tolerance(0, worst.Level == warning))
 	case worst.spare == 0 && worst.Level == warning:
 		v.Title = fmt.Sprintf("%s, but %s may lose no more members.", all, atRisk)
+		v.Reason = commonReason(slices.DeleteFunc(peers, func(v Verdict) bool {
+			return v.spare > 0 // the title does not count this group
+		}))
 	case worst.Level == warning:
 		v.Title = fmt.Sprintf("%s, %s of them with a warning.", all, number(len(peers)))
 	case worst.spare == 0:
@@ -93,9 +96,10 @@ func commonReason(groups []Verdict) string {
 	case len(groups) == 1:
 		return common
 	case counts[common] == len(groups):
-		return "In each of them: " + common
+		return fmt.Sprintf("In each of these %s: %s", number(len(groups)), common)
 	}
-	return fmt.Sprintf("In %s of them: %s", number(counts[common]), common)
+	return fmt.Sprintf("In %s of these %s: %s", number(counts[common]), number(len(groups)),
+		common)
 }
 
 // number returns a count with commas: 1,000.

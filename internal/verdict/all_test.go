@@ -26,17 +26,23 @@ func TestOneVerdictForAllGroups(t *testing.T) {
 
 		"warning: All 2 groups work, 1 of them with a warning. A problem.": {alone, warned},
 
-		"warning: All 3 groups work, but 2 may lose no more members. In 2 of them: 3 is " +
+		"warning: All 3 groups work, but 2 may lose no more members. In each of these 2: 3 is " +
 			"silent.": {warned, atRisk, atRisk},
 
-		"warning: All 2 groups work, but may lose no more members. In each of them: 3 is " +
+		"warning: All 3 groups work, but 1 may lose no more members. 3 is " +
+			"silent.": {warned, warned, atRisk},
+
+		"warning: All 4 groups work, but 2 may lose no more members. In 1 of these 2: 3 is " +
+			"silent.": {warned, warned, atRisk, {Works: true, Level: warning, Reason: "2 hangs."}},
+
+		"warning: All 2 groups work, but may lose no more members. In each of these 2: 3 is " +
 			"silent.": {atRisk, atRisk},
 
 		"warning: 1 of 2 groups may not work. No answer. 2 leads.": {atRisk, unclear},
 
 		"bad: 1 of 2 groups does not work. No leader.": {unclear, down},
 
-		"bad: 2 of 3 groups do not work. In each of them: No leader.": {down, fine, down},
+		"bad: 2 of 3 groups do not work. In each of these 2: No leader.": {down, fine, down},
 	} {
 		v := OfAll(groups)
 		if got := fmt.Sprintf("%s: %s %s", v.Level, v.Title, v.Reason); got != want {
