@@ -1,6 +1,7 @@
 package persist
 
 import (
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"sync"
@@ -99,18 +100,34 @@ func (m *monitor) check() {
 	s.retrySnapshots()
 }
 
-// checkOpenFiles returns an error if the lock or a segment has lost its name.
+// checkOpenFiles returns an error if the lock or a segment has lost its name, or if a segment
+// has lost its end.
 func (m *monitor) checkOpenFiles() error {
 	for _, g := range *m.store.wal.published.Load() {
-		g.mu.RLock() // the store releases a segment before it renames the file
-		isLost := g.file != nil && m.volume.HasLostName(g.file, filepath.Join(m.dir, g.name))
-		g.mu.RUnlock()
-		if isLost {
-			return lostFileError(g.name)
+		if err := m.checkSegment(g); err != nil {
+			return err
 		}
 	}
 	if m.volume.HasLostName(m.store.lock, filepath.Join(m.dir, lockName)) {
 		return lostFileError(lockName)
+	}
+	return nil
+}
+
+// checkSegment returns an error if a segment has lost its name or its end. The store itself changes
+// the size of a segment only during recovery, before there is a monitor.
+func (m *monitor) checkSegment(g *logSegment) error {
+	g.mu.RLock() // the store releases a segment before it renames or reuses the file
+	defer g.mu.RUnlock()
+	if g.file == nil {
+		return nil
+	}
+	if m.volume.HasLostName(g.file, filepath.Join(m.dir, g.name)) {
+		return lostFileError(g.name)
+	}
+	if size, err := g.file.Size(); err == nil && size < g.size {
+		return fmt.Errorf("persist: %s was truncated while in use: it has %d bytes, want %d",
+			g.name, size, g.size)
 	}
 	return nil
 }

@@ -55,6 +55,35 @@ func TestAStoreFailsWhenItLosesAFile(t *testing.T) {
 	}
 }
 
+func TestAStoreFailsWhenASegmentIsTruncated(t *testing.T) {
+	for name, number := range map[string]uint64{"an old segment": 1, "the newest segment": 2} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			s := mustOpen(t, dir, quiet())
+			m := mustMember(t, s, "g", 1)
+			growSegments(t, s, m, 2)
+			must(t, os.Truncate(filepath.Join(dir, format.SegmentName(number)), 0))
+			s.monitor.check()
+			want := format.SegmentName(number) + " was truncated"
+			if err := s.Close(); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want an error with %q", err, want)
+			}
+		})
+	}
+}
+
+func TestASegmentThatRecoveryHasShortenedIsNoLoss(t *testing.T) {
+	dir := t.TempDir()
+	s := mustOpen(t, dir, quiet())
+	growSegments(t, s, mustMember(t, s, "g", 1), 2)
+	for range 2 {
+		must(t, s.Close())
+		s = mustOpen(t, dir, quiet())
+		s.monitor.check()
+	}
+	must(t, s.Close())
+}
+
 func TestAnIdleMemberIsNotifiedOfADeletedDirectory(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		dir, opts := t.TempDir(), quiet()

@@ -26,7 +26,7 @@ const (
 // nothing in the directory has been changed.
 //
 // Other files in the directory stay as they are. If a file of the open store is deleted, moved or
-// replaced, the store fails after about a second.
+// replaced, or a file of its log is truncated, the store fails after about a second.
 //
 // Open migrates a store of commit 4b782e1. That needs room for a copy of the log, and is safe
 // against a crash at any point. Afterwards, that commit cannot read the store.
