@@ -134,3 +134,18 @@ func TestValuesKeepApart(t *testing.T) {
 		}
 	})
 }
+
+func TestAWatchEndsWithThePanicOfItsMember(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		v := openValue(t, raftactor.Options{}, applyRepeat)
+		var last error
+		for _, last = range v.Watch(patient(t)) {
+			_, _ = v.Propose(t.Context(), -1)
+			<-v.Done()
+		}
+		expectError(t, last, "applyRepeat")
+		if !errors.Is(last, raft.ErrClosed) {
+			t.Errorf("got %v, want %v", last, raft.ErrClosed)
+		}
+	})
+}

@@ -64,13 +64,17 @@ func (l *local) watch(ctx context.Context, c *call, yield func([]byte) bool) err
 }
 
 // explainEnd has both causes after a deletion, whichever of them the stream has noticed first.
+// After a failure of the member, it adds the failure, for which the member's client was closed.
 func (l *local) explainEnd(err error) error {
 	isClosed, isDeleted := errors.Is(err, raft.ErrClosed), errors.Is(err, group.ErrDeleted)
+	failure := l.member.Err()
 	switch {
 	case isDeleted && !isClosed:
 		return fmt.Errorf("%w (%w)", err, raft.ErrClosed)
-	case isClosed && !isDeleted && errors.Is(l.member.Err(), group.ErrDeleted):
+	case isClosed && !isDeleted && errors.Is(failure, group.ErrDeleted):
 		return fmt.Errorf("%w (%w)", err, group.ErrDeleted)
+	case isClosed && failure != nil && !errors.Is(err, failure):
+		return fmt.Errorf("%w, because the member has failed: %w", err, failure)
 	}
 	return err
 }
