@@ -25,6 +25,15 @@ func (c *Client) resolve(member *actor.PID) *destination {
 	return d
 }
 
+// name describes the member in an error. A client that knows only an address sends to the ID 0,
+// which no member has.
+func (d *destination) name() string {
+	if d.isLocal {
+		return d.pid.Id
+	}
+	return "the member at " + d.pid.Address
+}
+
 func (d *destination) send(attempt *request.Request) {
 	switch {
 	case d.process == nil:

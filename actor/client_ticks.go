@@ -56,7 +56,7 @@ func (w *clientWorker) isOverdue(o *clientRequest, now int64) bool {
 // another attempt follows, this one stays open.
 func (w *clientWorker) stopWaiting(o *clientRequest) {
 	attempt := o.attempt.Load()
-	rejected := reject.New(Code_DEADLINE, attempt.LostOutcome(), "%s has not answered", o.to.pid.Id)
+	rejected := reject.New(Code_DEADLINE, attempt.LostOutcome(), "%s has not answered", o.to.name())
 	switch {
 	case !o.isRepeatable(o.to.isLocal):
 		if attempt.Answered.CompareAndSwap(false, true) {
