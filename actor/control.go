@@ -52,6 +52,8 @@ func (r *raftActor) handleControl(message any) {
 		r.snapshots.restored(m)
 	case *apply.SnapshotEnded:
 		r.snapshots.snapshotEnded(m)
+	case snapshotDamaged:
+		r.snapshots.snapshotDamaged(m)
 	case *logread.Result:
 		if m.Err != nil {
 			r.fail(m.Err)

@@ -1,7 +1,9 @@
 package raft
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -32,6 +34,11 @@ type ownSnapshots struct {
 	// compactIndex is the index up to which the storage needs compaction, or zero if that is
 	// handled. The storage writes it.
 	compactIndex atomic.Uint64
+
+	// damaged is the finding about the latest snapshot, or zero.
+	damaged snapshotDamaged
+	// lastFailure describes why the last snapshot was not taken or not restored, or is empty.
+	lastFailure string
 }
 
 // onCompactionNeeded records up to which index the storage needs compaction. The storage calls it
@@ -96,13 +103,14 @@ func (s *ownSnapshots) snapshotEnded(m *apply.SnapshotEnded) {
 		s.snapshotFailed(m)
 		return
 	}
-	s.problems.resolve(Problem_SNAPSHOT_FAILED)
 	s.stats.Count(stats.SnapshotsTaken)
 	s.stats.SavedSnapshot.Store(&SavedSnapshot{
 		Index: uint64(m.Meta.Index), Bytes: m.Bytes, DurationMs: m.Took.Milliseconds(),
 		TimeUnixMs: time.Now().UnixMilli(),
 	})
 	s.step(&node.SnapshotSaved{Meta: m.Meta, Bytes: int64(m.Bytes)})
+	s.lastFailure = ""
+	s.updateProblem()
 	s.serveSnapshotRequests()
 	if s.keepSnapshot(m.Meta.Handle) {
 		s.publish(&SnapshotSaved{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index})
@@ -135,8 +143,8 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 		args = append(args, "stack", panicked.Stack)
 	}
 	s.logger.Error("snapshot failed", args...)
-	s.problems.report(Problem_SNAPSHOT_FAILED, 0,
-		"no snapshot was taken, and the log keeps growing: %v", m.Err)
+	s.lastFailure = fmt.Sprintf("no snapshot was taken, and the log keeps growing: %v", m.Err)
+	s.updateProblem()
 	s.publish(&SnapshotFailed{
 		Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index,
 		Err: m.Err,
@@ -155,14 +163,43 @@ func (s *ownSnapshots) restored(m *apply.Restored) {
 	case m.Err != nil:
 		s.logger.Error("the snapshot does not restore; built its state from the log",
 			"index", uint64(m.Index), "error", m.Err)
-		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d does not restore, so "+
+		s.lastFailure = fmt.Sprintf("the snapshot at %d does not restore, so "+
 			"the member has built its state from the log: %v", m.Index, m.Err)
 		s.owedAt = m.Index + 1
 	case !m.IsKept:
-		s.problems.resolve(Problem_SNAPSHOT_FAILED) // a received one has shortened the log
+		s.lastFailure = "" // a received one has shortened the log
 		s.publish(&SnapshotRestored{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Index})
 	}
+	s.updateProblem()
 	s.serveSnapshotRequests()
+}
+
+// snapshotDamaged reports damage in the latest snapshot, and replaces that snapshot after the next
+// entry. The member keeps running: its machine has the state, and a restart would lose it.
+func (s *ownSnapshots) snapshotDamaged(m snapshotDamaged) {
+	if m.index != s.node.Status().Snapshot || m.index == s.damaged.index {
+		return
+	}
+	s.logger.Error("the snapshot is damaged", "index", uint64(m.index), "error", m.err)
+	s.damaged, s.owedAt = m, cmp.Or(s.owedAt, m.index+1)
+	s.updateProblem()
+}
+
+// updateProblem reports the most urgent cause of SNAPSHOT_FAILED, or resolves the problem.
+func (s *ownSnapshots) updateProblem() {
+	if s.damaged.index < s.node.Status().Snapshot {
+		s.damaged = snapshotDamaged{}
+	}
+	switch {
+	case s.damaged.err != nil:
+		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d is damaged; do not "+
+			"restart the member, but propose any command, after which it takes a new snapshot: %v",
+			s.damaged.index, s.damaged.err)
+	case s.lastFailure != "":
+		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)
+	default:
+		s.problems.resolve(Problem_SNAPSHOT_FAILED)
+	}
 }
 
 // takeIfOwed takes the snapshot that has waited for the machine.

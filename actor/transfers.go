@@ -47,7 +47,8 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	t := &transfer.Transfer{Peer: a.To, ID: s.lastID}
 	snapshot := node.Clone(a.Message).(*node.InstallSnapshot)
 	t.PID = s.children.spawnTransfer(&transfer.Sender{
-		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
+		Transfer: t, Owner: s.self, Snapshot: snapshot,
+		Storage: damageReportingStorage{s.storage, s.mailbox},
 		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
 		Address: address, Routes: transferRoutes.Of(s.system),
 	})

@@ -28,7 +28,8 @@ type Storage interface {
 	// disk is full.
 	CreateSnapshot(meta SnapshotMeta) (SnapshotWriter, error)
 	// OpenSnapshot opens a durable snapshot. Any goroutine may call it and use the result. The
-	// snapshot is readable until it is closed, even if a newer one has replaced it.
+	// snapshot is readable until it is closed, even if a newer one has replaced it. If an error,
+	// also of the [SnapshotReader], matches syscall.EBADMSG, the snapshot counts as damaged.
 	OpenSnapshot(meta SnapshotMeta) (SnapshotReader, error)
 	// DropSnapshot deletes a durable snapshot that the log does not use. It does not wait for the
 	// disk. The store deletes all other unused snapshots when it opens again.

@@ -46,7 +46,7 @@ func (c *backupCommand) backUpOne(out *printer, p *processes) error {
 		release()
 		if err == nil {
 			g, _ := p.groupOf(c.Group, member.Address) // the status of the source is enough
-			warnOfDoubts(out, copied{c.Group, status, g})
+			warnOfDoubts(out, copied{name: c.Group, source: status, group: g})
 		}
 		if !errors.As(err, new(unservedError)) {
 			return err

@@ -106,11 +106,16 @@ func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) er
 	failures := forEach(out, "backing up", b.groups, func(k int) (err error) {
 		if ctx.Err() == nil {
 			b.backups[k] = copied{name: b.groups[k].name, group: b.groups[k].Group}
-			b.backups[k].source, err = p.backUp(ctx, b.groups[k], b.dir, &b.list.Groups[k])
+			err = p.backUp(ctx, b.groups[k], b.dir, &b.list.Groups[k], &b.backups[k])
 		}
 		return err
 	})
 	misfit := releaseMail()
+	for _, backup := range b.backups {
+		if backup.passedOver != nil {
+			out.note("%s: passed over %v", backup.name, backup.passedOver)
+		}
+	}
 	switch {
 	case ctx.Err() != nil:
 		return errors.Join(context.Cause(ctx), os.RemoveAll(b.dir))
@@ -153,25 +158,26 @@ func (c *backupCommand) printBackups(out *printer, name string, b *pendingBackup
 	}
 }
 
-// backUp writes the backup of a group into a directory, completes its item of the list, and returns
-// the member that has made it. An idle member does not know that its disk hangs, so a second one
-// gets a chance if the first one does not serve.
+// backUp writes the backup of a group into a directory, completes its item of the list, and records
+// in result which members it has asked. An idle member does not know that its disk hangs, so a
+// second one gets a chance if the first one does not serve.
 func (p *processes) backUp(
-	ctx context.Context, g surveyed, dir string, listed *listedBackup,
-) (*raft.Status, error) {
+	ctx context.Context, g surveyed, dir string, listed *listedBackup, result *copied,
+) error {
 	from, err := g.backupSource()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	err = p.backUpFrom(ctx, g.name, from, dir, listed)
 	isUnserved := errors.Is(err, errSentNothing) || errors.As(err, new(unservedError))
 	if other := g.workingVoterBesides(from); isUnserved && other != nil {
+		result.passedOver = fmt.Errorf("member %d at %s: %w", from.Id, from.Address, err)
 		from, err = other, p.backUpFrom(ctx, g.name, other, dir, listed)
 	}
-	if err != nil {
-		return nil, err
+	if err == nil {
+		result.source = from
 	}
-	return from, nil
+	return err
 }
 
 // backUpFrom is backUp with one member.

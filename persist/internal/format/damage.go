@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 )
 
 // ErrDamaged matches every [*DamageError].
@@ -32,5 +33,8 @@ func (e *DamageError) Error() string {
 		e.Dir, e.File, e.Offset, e.Detail, affected, e.Dir, e.Dir)
 }
 
-// Is reports whether target is [ErrDamaged].
-func (e *DamageError) Is(target error) bool { return target == ErrDamaged }
+// Is reports whether target is [ErrDamaged] or EBADMSG, the error of file systems for a wrong
+// checksum. A member recognizes damage by the latter, because it does not import the store.
+func (e *DamageError) Is(target error) bool {
+	return target == ErrDamaged || target == syscall.EBADMSG
+}

@@ -1,0 +1,46 @@
+package raftctl
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+func TestABackupReportsADamagedSnapshot(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		must(t, g.values[0].Snapshot(withDeadline(t)))
+		damageSnapshot(t, g.processes[0])
+		g.expect(exitOK, "g: passed over member 1", "backup", "--all",
+			filepath.Join(t.TempDir(), "b"))
+		time.Sleep(time.Minute)
+		g.expectProblems(1)
+		g.propose()
+		g.expectProblems(0)
+		g.expect(exitOK, `"member":1`, "backup", "--all", "--json", filepath.Join(t.TempDir(), "b"))
+	})
+}
+
+// damageSnapshot changes a byte in the middle of the only snapshot of a process.
+func damageSnapshot(t *testing.T, p *simtest.Process) {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(p.Options.Dir, "snapshots", "*.snap"))
+	must(t, err)
+	data, err := os.ReadFile(names[0])
+	must(t, err)
+	data[len(data)/2]++
+	must(t, os.WriteFile(names[0], data, 0o600))
+}
+
+// expectProblems checks the number of problems that member 1 reports.
+func (g *sickGroup) expectProblems(want int) {
+	g.t.Helper()
+	status, err := g.values[0].Status(withDeadline(g.t))
+	must(g.t, err)
+	if len(status.Problems) != want {
+		g.t.Errorf("got the problems %v, want %d", status.Problems, want)
+	}
+}
