@@ -54,6 +54,8 @@ func (r *raftActor) handleControl(message any) {
 		r.snapshots.snapshotEnded(m)
 	case snapshotDamaged:
 		r.snapshots.snapshotDamaged(m)
+	case snapshotStalled:
+		r.snapshots.snapshotStalled(m)
 	case *logread.Result:
 		if m.Err != nil {
 			r.fail(m.Err)

@@ -56,7 +56,7 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 	}
 	applier := children.spawnChild("applier", func() actor.Actor {
 		return apply.New(apply.Config{
-			Storage:    streamingStorage{f.storage, f.streams},
+			Storage:    stallReportingStorage{streamingStorage{f.storage, f.streams}, f.mailbox},
 			NewMachine: newMachine, System: f.system, Member: f.self,
 			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,

@@ -37,6 +37,8 @@ type ownSnapshots struct {
 
 	// damaged is the finding about the latest snapshot, or zero.
 	damaged snapshotDamaged
+	// stalledAt is the index of the running snapshot if that has stalled, or zero.
+	stalledAt Index
 	// lastFailure describes why the last snapshot was not taken or not restored, or is empty.
 	lastFailure string
 }
@@ -185,6 +187,15 @@ func (s *ownSnapshots) snapshotDamaged(m snapshotDamaged) {
 	s.updateProblem()
 }
 
+// snapshotStalled reports the start or the end of a stall.
+func (s *ownSnapshots) snapshotStalled(m snapshotStalled) {
+	s.stalledAt = m.index
+	if m.index != 0 {
+		s.logger.Warn("snapshot stalled", "index", uint64(m.index), "waiting", snapshotStallTime)
+	}
+	s.updateProblem()
+}
+
 // updateProblem reports the most urgent cause of SNAPSHOT_FAILED, or resolves the problem.
 func (s *ownSnapshots) updateProblem() {
 	if s.damaged.index < s.node.Status().Snapshot {
@@ -195,6 +206,10 @@ func (s *ownSnapshots) updateProblem() {
 		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d is damaged; do not "+
 			"restart the member, but propose any command, after which it takes a new snapshot: %v",
 			s.damaged.index, s.damaged.err)
+	case s.stalledAt != 0:
+		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d has written nothing "+
+			"for more than %v, and the log keeps growing: the encoding of the state or the disk "+
+			"hangs", s.stalledAt, snapshotStallTime)
 	case s.lastFailure != "":
 		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)
 	default:

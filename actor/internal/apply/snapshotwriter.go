@@ -79,7 +79,7 @@ func (s *snapshotWriterActor) releaseView() error {
 
 // An errorRecordingWriter records the errors of the storage, to distinguish them from those of the
 // machine. Its writes are paced, and fail when the member stops. A view with long work between its
-// writes makes empty ones.
+// writes makes empty ones, which show the member that the snapshot does not hang.
 type errorRecordingWriter struct {
 	to         io.Writer
 	isStopping *atomic.Bool
@@ -94,9 +94,6 @@ func (w *errorRecordingWriter) Write(p []byte) (int, error) {
 	}
 	w.pacer.pause()
 	defer w.pacer.resume()
-	if len(p) == 0 {
-		return 0, nil
-	}
 	n, err := w.to.Write(p)
 	w.bytes += int64(n)
 	if err != nil && w.err == nil {
