@@ -25,6 +25,8 @@ func TestPeersOfARemovedAuthorityAreReported(t *testing.T) {
 		other, err := certs.NewAuthority()
 		check(t, err)
 		p := w.Processes(3)
+		// A new leader would dial, and its refused handshake would close the old connections.
+		p[0].Options.Priority = 1
 		issue := func(a *certs.Authority, i int) {
 			dir, name := filepath.Split(p[i].Options.TLS)
 			host, _, _ := strings.Cut(p[i].Address, ":")
