@@ -525,7 +525,8 @@ const (
 	Problem_LONE_FOUNDER Problem_Kind = 12
 	// The group has another address for this member.
 	Problem_ADDRESS_CHANGED Problem_Kind = 13
-	// The machine's last snapshot has failed, and the log keeps growing. The member tries again.
+	// The machine's last snapshot has failed or hangs, so the log keeps growing, or the stored
+	// snapshot is damaged. The member tries again, unless the snapshot hangs.
 	Problem_SNAPSHOT_FAILED Problem_Kind = 14
 	// The group has removed the member. Stop it, or add it again.
 	Problem_REMOVED Problem_Kind = 15
@@ -2453,7 +2454,7 @@ type Status struct {
 	// busy, or hangs.
 	StalledMs int64  `protobuf:"varint,17,opt,name=stalled_ms,json=stalledMs,proto3" json:"stalled_ms,omitempty"`
 	Tag       uint64 `protobuf:"varint,18,opt,name=tag,proto3" json:"tag,omitempty"`
-	// The time for which the machine has finished nothing, although committed entries or queries wait.
+	// The time for which the machine has finished nothing, although entries or queries wait.
 	MachineStalledMs int64 `protobuf:"varint,19,opt,name=machine_stalled_ms,json=machineStalledMs,proto3" json:"machine_stalled_ms,omitempty"`
 	// The member's problems, judged by its own configuration.
 	Problems []*Problem `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`
