@@ -27,7 +27,7 @@ type applierFeed struct {
 	skips apply.Skips
 	// work is that of the current turn.
 	work *apply.Work
-	// sentCount counts the work of earlier turns, and finishedCount that which the applier has done.
+	// sentCount counts the items of earlier turns, and finishedCount those that the applier has done.
 	sentCount     uint64
 	finishedCount atomic.Uint64
 	// applier is the process, so that messages need no search in the registry.
@@ -82,18 +82,17 @@ func (f *applierFeed) flush(syncs *heldMessages) {
 	}
 	f.isLeader.Store(f.node.Role() == node.Leader)
 	f.work = apply.NewWork()
-	f.sentCount++
+	f.sentCount += uint64(len(w.Items))
 	f.applier.SendUserMessage(nil, w)
 }
 
-// finished returns the number of turns whose work the applier has done. It is safe for concurrent
-// use.
+// finished returns the number of items that the applier has done. It is safe for concurrent use.
 func (f *applierFeed) finished() Index { return Index(f.finishedCount.Load()) }
 
-// due returns the number of turns with work, including the current one.
+// due returns the number of items that the applier has got, or gets at the end of this turn.
 func (f *applierFeed) due() Index {
 	if f.work.IsDue() {
-		return Index(f.sentCount + 1)
+		return Index(f.sentCount + uint64(len(f.work.Items)))
 	}
 	return Index(f.sentCount)
 }

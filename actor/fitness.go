@@ -46,7 +46,8 @@ type fitness struct {
 	// times below are on this clock, so a busy host makes no member unfit.
 	now int64
 	// machine times the committed entries, and work all that waits for the applier, such as queries.
-	machine, work backlog
+	machine backlog
+	work    workProgress
 	// delay is the present one of the machine or the disk, or -1 if neither has work.
 	delay int64
 	// peaks are the recent delays that no later one has reached, the highest first.
@@ -66,13 +67,16 @@ type peak struct{ delay, until int64 }
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	f.machine.update(applied, min(s.Commit, s.Durable), f.now)
-	f.work.update(f.feed.finished(), f.feed.due(), f.now)
-	machine, work, disk := f.machine.delay(f.now), f.work.delay(f.now), int64(s.UnsyncedTicks)
+	finished := f.feed.finished()
+	f.work.update(finished, f.feed.due(), f.now)
+	machine, work := f.machine.delay(f.now), f.work.stall(finished, f.now)
+	disk := int64(s.UnsyncedTicks)
 	f.delay = max(machine, work, disk)
-	if f.machine.isEmpty() && f.work.isEmpty() && s.UnsyncedSeq == 0 {
+	if f.machine.isEmpty() && f.work.waiting.isEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
 	}
-	// A long query that holds up no command is no reason for an election, but one that hangs is.
+	// Queries that hold up no command are no reason for an election, because the next leader would
+	// get the same ones. Only one that seems to hang is.
 	if work >= int64(f.cfg.ticks(f.cfg.RequestTimeout/2)) {
 		machine = max(machine, work)
 	}

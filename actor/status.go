@@ -101,7 +101,10 @@ func (p *publishedStatus) update() {
 	now.Peers = nil
 	p.now, p.updatedAt = now, p.clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.unreachable...)
-	p.work.update(p.feed.finished(), p.feed.due(), applied != p.applied, p.clock)
+	p.work.update(p.feed.finished(), p.feed.due(), p.clock)
+	if applied != p.applied { // one item may have many entries
+		p.work.movedAt = p.clock
+	}
 	if applied != p.applied || applied >= min(now.Commit, now.Durable) {
 		p.applied, p.appliedAt = applied, p.clock
 	}

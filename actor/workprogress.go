@@ -4,14 +4,14 @@ package raft
 // hold up while no command waits. Times are in ticks.
 type workProgress struct {
 	waiting backlog
-	// finished counts the applier's work that was done at the last update.
+	// finished counts the applier's items that were done at the last update.
 	finished Index
 	// movedAt is the time at which the applier has last finished something, or had nothing to do.
 	movedAt int64
 }
 
-func (w *workProgress) update(finished, due Index, hasApplied bool, now int64) {
-	if hasApplied || finished != w.finished || w.waiting.isEmpty() {
+func (w *workProgress) update(finished, due Index, now int64) {
+	if finished != w.finished || w.waiting.isEmpty() {
 		w.finished, w.movedAt = finished, now
 	}
 	w.waiting.update(finished, due, now)

@@ -71,6 +71,25 @@ func TestAQueryOfTwoSecondsCausesNoElection(t *testing.T) {
 	})
 }
 
+func TestABurstOfShortQueriesCausesNoElection(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		all := newWard(t, w, nil)
+		client, term := connectSum(t, w, all.p...), statusOf(t, all.members[0]).Term
+		var callers sync.WaitGroup
+		for range 70 {
+			callers.Go(func() {
+				if _, err := sleepingSum.Get(patient(t), client, 50*time.Millisecond); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		callers.Wait()
+		if s := statusOf(t, all.members[0]); s.Term != term {
+			t.Errorf("got the term %d, want %d", s.Term, term)
+		}
+	})
+}
+
 // A drowsyKitchen can hang in Alarm, once.
 type drowsyKitchen kitchen
 

@@ -46,7 +46,7 @@ type Config struct {
 	IsLeader *atomic.Bool
 	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
 	IsSnapshotAwaited *atomic.Bool
-	// FinishedCount counts each [Work] that the applier has done.
+	// FinishedCount counts the items of [Work] that the applier has done.
 	FinishedCount *atomic.Uint64
 	// LastIndex is the last index of the log at the member's start.
 	LastIndex node.Index
@@ -125,12 +125,12 @@ func (a *applier) Receive(ctx actor.Context) {
 				return
 			}
 			a.check(a.process(ctx, item))
+			a.FinishedCount.Add(1)
 		}
 		clear(m.Items)
 		clear(m.applyRuns)
 		m.Items, m.applyRuns, m.early = m.Items[:0], m.applyRuns[:0], 0
 		applierWorks.Put(m)
-		a.FinishedCount.Add(1)
 	case applyCollected:
 		if a.batch.isScheduled = false; !a.hasFailed {
 			a.check(a.applyCollected())
