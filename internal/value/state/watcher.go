@@ -28,6 +28,8 @@ type Watcher struct {
 	cost time.Duration
 	// hasRead: the guard knows the watcher.
 	hasRead bool
+	// holdUp runs during each read. It is nil before the first one.
+	holdUp *time.Timer
 }
 
 // sweeps wake all watchers when the state has changed outside the trees that they track.
@@ -53,7 +55,12 @@ func (w *Watcher) Read(see func(state any)) error { return w.ReadWithin(context.
 // ReadWithin is like [Watcher.Read], but waits for the state only until ctx is done.
 func (w *Watcher) ReadWithin(ctx context.Context, see func(state any)) error {
 	g := w.guard
-	defer g.timeHoldUp().Stop()
+	if w.holdUp == nil {
+		w.holdUp = g.timeHoldUp()
+	} else {
+		w.holdUp.Reset(holdUpTime)
+	}
+	defer w.holdUp.Stop()
 	if err := g.mu.LockWithin(ctx); err != nil {
 		return err
 	}
