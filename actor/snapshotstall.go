@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"io"
 	"sync"
 	"time"
 
@@ -64,7 +65,10 @@ func (w *watchedWriter) Write(p []byte) (written int, err error) {
 	w.recordProgress()
 	for written < len(p) && err == nil {
 		var n int
-		n, err = w.SnapshotWriter.Write(p[written:min(len(p), written+watchedWriteBytes)])
+		part := p[written:min(len(p), written+watchedWriteBytes)]
+		if n, err = w.SnapshotWriter.Write(part); n < len(part) && err == nil {
+			err = io.ErrShortWrite
+		}
 		written += n
 		w.recordProgress()
 	}
