@@ -1,7 +1,11 @@
 package raft
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
 	"syscall"
 
 	"example.com/raftactor/mailbox"
@@ -15,6 +19,27 @@ type snapshotDamaged struct {
 }
 
 func (snapshotDamaged) IgnoreDeadLetterLogging() {}
+
+// snapshotDamaged reports damage in the latest snapshot, and replaces that snapshot after the next
+// entry. The member keeps running: its machine has the state, and a restart would lose it.
+func (s *ownSnapshots) snapshotDamaged(m snapshotDamaged) {
+	if m.index != s.node.Status().Snapshot || m.index == s.damaged.index {
+		return
+	}
+	s.logger.Error("the snapshot is damaged", "index", uint64(m.index), "error", m.err)
+	s.damaged, s.owedAt = m, cmp.Or(s.owedAt, m.index+1)
+	s.updateProblem()
+}
+
+func (s *ownSnapshots) describeDamage() string {
+	text := fmt.Sprintf("the snapshot at %d is damaged; do not restart the member, but propose "+
+		"any command, after which it takes a new snapshot", s.damaged.index)
+	if s.lastFailure != "" {
+		return fmt.Sprintf("%s; an attempt has failed, so correct its cause, and run raftctl "+
+			"snapshot: %s", text, s.lastFailure)
+	}
+	return fmt.Sprintf("%s: %v", text, s.damaged.err)
+}
 
 // damageReportingStorage is the storage as backups and transfers see it. They fail only for their
 // receiver, so it reports a damaged snapshot to the member, which needs it for its next start.
@@ -33,10 +58,14 @@ func (s damageReportingStorage) OpenSnapshot(meta node.SnapshotMeta) (node.Snaps
 	return damageReportingReader{reader, s, meta.Index}, nil
 }
 
-// reportIfDamage ignores errors that may pass, such as too many open files. Package persist marks
-// damage as file systems do, with EBADMSG.
+// damageErrors would also stop the member's next start, unlike errors that pass, such as too many
+// open files. Package persist marks a wrong checksum as file systems do, with EBADMSG.
+var damageErrors = []error{
+	syscall.EBADMSG, syscall.EIO, syscall.EISDIR, fs.ErrNotExist, fs.ErrPermission,
+}
+
 func (s damageReportingStorage) reportIfDamage(index Index, err error) {
-	if errors.Is(err, syscall.EBADMSG) {
+	if slices.ContainsFunc(damageErrors, func(kind error) bool { return errors.Is(err, kind) }) {
 		s.member.PostUserMessage(snapshotDamaged{index, err})
 	}
 }

@@ -1,7 +1,6 @@
 package raft
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -127,6 +126,9 @@ func (s *ownSnapshots) snapshotFailed(m *apply.SnapshotEnded) {
 		s.reportFailure(m)
 	}
 	s.step(&node.SnapshotFailed{Index: m.Meta.Index})
+	if s.damaged.err != nil { // each attempt doubles the distance to the next one
+		s.owedAt = 2*m.Meta.Index - s.damaged.index
+	}
 	rejected := reject.New(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", m.Err)
 	if isStreamed || isNoSpace(m.Err) {
 		rejected = reject.New(Code_NO_SPACE, Outcome_NOT_APPLIED, "%v: %s", m.Err, noSpaceRemedy)
@@ -176,17 +178,6 @@ func (s *ownSnapshots) restored(m *apply.Restored) {
 	s.serveSnapshotRequests()
 }
 
-// snapshotDamaged reports damage in the latest snapshot, and replaces that snapshot after the next
-// entry. The member keeps running: its machine has the state, and a restart would lose it.
-func (s *ownSnapshots) snapshotDamaged(m snapshotDamaged) {
-	if m.index != s.node.Status().Snapshot || m.index == s.damaged.index {
-		return
-	}
-	s.logger.Error("the snapshot is damaged", "index", uint64(m.index), "error", m.err)
-	s.damaged, s.owedAt = m, cmp.Or(s.owedAt, m.index+1)
-	s.updateProblem()
-}
-
 // snapshotStalled reports the start or the end of a stall.
 func (s *ownSnapshots) snapshotStalled(m snapshotStalled) {
 	s.stalledAt = m.index
@@ -203,13 +194,11 @@ func (s *ownSnapshots) updateProblem() {
 	}
 	switch {
 	case s.damaged.err != nil:
-		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d is damaged; do not "+
-			"restart the member, but propose any command, after which it takes a new snapshot: %v",
-			s.damaged.index, s.damaged.err)
+		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "%s", s.describeDamage())
 	case s.stalledAt != 0:
 		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d has written nothing "+
 			"for more than %v, and the log keeps growing: the encoding of the state or the disk "+
-			"hangs", s.stalledAt, snapshotStallTime)
+			"hangs, or is very slow", s.stalledAt, snapshotStallTime)
 	case s.lastFailure != "":
 		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)
 	default:
@@ -241,6 +230,11 @@ func (s *ownSnapshots) keepSnapshot(handle any) bool {
 // take has a request wait for a snapshot of all applied entries.
 func (s *ownSnapshots) take(c *request.Request) {
 	c.Index, c.Submitted = s.node.Status().Applied, true
+	if s.damaged.err != nil && c.Index <= s.damaged.index { // a new one needs a higher index
+		c.Reject(s.system, reject.New(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%s",
+			s.describeDamage()))
+		return
+	}
 	s.requests = append(s.requests, c)
 	s.serveSnapshotRequests()
 }

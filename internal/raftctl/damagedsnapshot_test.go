@@ -3,6 +3,7 @@ package raftctl
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,6 +22,24 @@ func TestABackupReportsADamagedSnapshot(t *testing.T) {
 		g.propose()
 		g.expectProblems(0)
 		g.expect(exitOK, `"member":1`, "backup", "--all", "--json", filepath.Join(t.TempDir(), "b"))
+	})
+}
+
+// The running member has the only good copy, so no advice may lead to its stop.
+func TestTheAdviceForADamagedSnapshotKeepsTheState(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(1))
+		must(t, g.values[0].Snapshot(withDeadline(t)))
+		damageSnapshot(t, g.processes[0])
+		_, out, _ := ctl("wal", "verify", g.processes[0].Options.Dir)
+		if !strings.Contains(out, "before you stop it") {
+			t.Errorf("got %q, want a warning about the stop", out)
+		}
+		backup := []string{"backup", "--group", "g", filepath.Join(t.TempDir(), "b")}
+		g.expect(exitFailed, "do not stop it", backup...)
+		g.expect(exitFailed, "propose any command", "snapshot", "--group", "g")
+		g.propose()
+		g.expect(exitOK, "", backup...)
 	})
 }
 

@@ -112,7 +112,8 @@ func (p *printer) verdict(i *persist.Inspection) {
 		p.line("sound: %s", counts)
 		return
 	}
-	p.line("not sound: %s, %s; the rest has %s. To repair the store, run: raftctl wal repair %s",
+	p.line("not sound: %s, %s; the rest has %s. If its process is running, back up its groups "+
+		"before you stop it. To repair the store, run: raftctl wal repair %s",
 		count(len(i.Damage), "damaged place"), count(len(i.Unreadable), "unreadable place"), counts,
 		i.Dir)
 }

@@ -3,6 +3,7 @@ package format
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"syscall"
 )
@@ -27,10 +28,15 @@ func (e *DamageError) Error() string {
 	if len(e.Members) > 0 {
 		affected = strings.Trim(fmt.Sprint(e.Members), "[]")
 	}
+	remedy := "To repair the store"
+	if filepath.Ext(e.File) == ".snap" { // the member's machine may have the only good copy
+		remedy = "If the member is running, do not stop it, but propose any command: it then " +
+			"replaces the snapshot. Otherwise, to repair the store"
+	}
 	return fmt.Sprintf("persist: %s/%s is damaged at offset %d: %s; affected members: %s. "+
-		"Nothing has been changed. For more, run: raftctl wal verify %s. To repair the store, "+
+		"Nothing has been changed. For more, run: raftctl wal verify %s. %s, "+
 		"run: raftctl wal repair %s",
-		e.Dir, e.File, e.Offset, e.Detail, affected, e.Dir, e.Dir)
+		e.Dir, e.File, e.Offset, e.Detail, affected, e.Dir, remedy, e.Dir)
 }
 
 // Is reports whether target is [ErrDamaged] or EBADMSG, the error of file systems for a wrong
