@@ -25,6 +25,16 @@ func TestABackupReportsADamagedSnapshot(t *testing.T) {
 	})
 }
 
+func TestADrainWarnsOfADamagedSnapshot(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		must(t, g.values[0].Snapshot(withDeadline(t)))
+		damageSnapshot(t, g.processes[0])
+		g.expect(exitOK, "passed over", "backup", "--all", filepath.Join(t.TempDir(), "b"))
+		g.expect(exitOK, "damaged snapshot would not start again: g", "process", "drain")
+	})
+}
+
 // The running member has the only good copy, so no advice may lead to its stop.
 func TestTheAdviceForADamagedSnapshotKeepsTheState(t *testing.T) {
 	simulate(t, func(t *testing.T) {

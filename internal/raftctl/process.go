@@ -36,7 +36,8 @@ type drainCommand struct {
 func (*drainCommand) Help() string {
 	return "The process at --at asks for no leadership until it is resumed or restarted, also " +
 		"after an error. Its members keep voting and serving. A warning names the groups that " +
-		"would lose their majority if the process stopped now."
+		"would lose their majority if the process stopped now, and those whose member " +
+		"reports SNAPSHOT_FAILED."
 }
 
 func (c *drainCommand) Run(out *printer) error {
@@ -46,7 +47,7 @@ func (c *drainCommand) Run(out *printer) error {
 			out.line("%s leads no group, and asks for no leadership until it is resumed or "+
 				"restarted.", address)
 		}
-		p.warnOfLostMajorities(out, address)
+		p.warnBeforeStop(out, address)
 		return err
 	})
 }
