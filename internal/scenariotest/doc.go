@@ -22,4 +22,8 @@
 //   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
 //   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
 //     unless it is. A problem ends with its cause.
+//
+// Liveness has three limits. If all disks are slow, its times grow by some syncs. A group that
+// floods the links waits behind its own commands. And members do not relay requests, so a member
+// that may be cut off from the leader need not answer; it must not be ready then.
 package scenariotest

@@ -147,16 +147,25 @@ func (e *episode) mayBeRemoved(p *program, g *group) bool {
 	return s != nil && p.id != 0 && (s.target == nil || s.target == p)
 }
 
-// reachesLeader reports whether a program is connected to each member that could lead.
-func (e *episode) reachesLeader(p *program) bool {
-	return !e.lost[p] && !slices.ContainsFunc(e.members, func(candidate *program) bool {
+// reachesLeader reports whether a program is connected to each member that could lead a group. A
+// removal can make the majority smaller, and so lets further members lead.
+func (e *episode) reachesLeader(p *program, g *group) bool {
+	if s := e.shrinks[g]; s != nil && !e.reachesCandidates(p, without(e.members, s.target)) {
+		return false
+	}
+	return e.reachesCandidates(p, e.members)
+}
+
+// reachesCandidates reports whether a program is connected to each voter that could be elected.
+func (e *episode) reachesCandidates(p *program, voters []*program) bool {
+	return !e.lost[p] && !slices.ContainsFunc(voters, func(candidate *program) bool {
 		votes := 0
-		for _, voter := range e.members {
+		for _, voter := range voters {
 			if e.areConnected(candidate, voter) {
 				votes++
 			}
 		}
-		return votes > len(e.members)/2 && !e.areConnected(p, candidate)
+		return votes > len(voters)/2 && !e.areConnected(p, candidate)
 	})
 }
 

@@ -35,7 +35,7 @@ func (s *scenario) checkLiveness(g *group) {
 	var fit, removed []*replica
 	for _, r := range replicasOf(g, s.all) {
 		switch p := r.program; {
-		case !e.isFit(p, g) || !e.reachesLeader(p):
+		case !e.isFit(p, g) || !e.reachesLeader(p, g):
 		case e.mayBeRemoved(p, g):
 			removed = append(removed, r)
 		default:

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor"
 	"example.com/raftactor/internal/historytest"
 )
 
@@ -124,6 +125,11 @@ func (r *replica) record(
 	o.End, o.Outcome = g.clock.Add(1), historytest.OutcomeOf(err)
 	if err != nil {
 		o.Detail = err.Error()
+	}
+	// A client may see a tombstone while slow disks still erase. The repair checks this claim: it
+	// does not repeat the deletion, and requires that all members end.
+	if errors.Is(err, raftactor.ErrDeleted) && g.isDoomed.Load() {
+		g.isDeleted.Store(true)
 	}
 	r.program.scenario.checkReturn(ctx, o.Call)
 	g.mu.Lock()
