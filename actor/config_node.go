@@ -10,6 +10,9 @@ import (
 const (
 	// idleHeartbeatInterval is the heartbeat interval on a network that reports no problem.
 	idleHeartbeatInterval = 5 * time.Second
+	// idleHeartbeatSlack limits the delay of such a heartbeat while it waits for those of other
+	// groups. It divides the interval, so that only the first heartbeat of a pause is late.
+	idleHeartbeatSlack = idleHeartbeatInterval / 10
 	// sleepMax is the longest time without a turn. A follower's heartbeat comes earlier.
 	sleepMax = idleHeartbeatInterval + time.Second
 )

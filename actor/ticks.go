@@ -98,6 +98,12 @@ func (t *tickCounter) wakeAfter(due int64) {
 	}
 }
 
+// align lengthens a wait, so that it ends when the ticker's count is a multiple of period.
+func (t *tickCounter) align(due, period int64) int64 {
+	end := t.handled.Load() + due
+	return due + (period-end%period)%period
+}
+
 // stop ends the counting, if it has begun.
 func (t *tickCounter) stop() {
 	if t.alarm != nil {
