@@ -11,7 +11,7 @@ import (
 
 // catchUp finds out when the machine has reached the leader's commit index, after the start, after
 // each longer time without a leader, and after the member has lacked committed entries for seconds.
-// A heartbeat does not show that: it has no index beyond the follower's log. A read index does.
+// Only a read index shows that: a heartbeat may come from a leader that has been replaced.
 type catchUp struct {
 	*core
 	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
@@ -71,10 +71,17 @@ func (c *catchUp) onReadFailed() { c.isAsking = false }
 
 // onMessage records the leader's commit index, also from entries that the member cannot store.
 func (c *catchUp) onMessage(message node.Message) {
-	m, ok := message.(*node.AppendEntries)
-	if ok && m.Commit > c.leaderCommit && m.From == c.node.Leader() && m.Term == c.node.Term() &&
-		m.Group == c.group {
-		c.leaderCommit = m.Commit
+	var commit Index
+	switch m := message.(type) {
+	case *node.AppendEntries:
+		commit = m.Commit
+	case *node.Heartbeat: // it overtakes the entries that wait on the link
+		commit = m.Commit + m.Lag
+	}
+	h := message.Head()
+	if commit > c.leaderCommit && h.From == c.node.Leader() && h.Term == c.node.Term() &&
+		h.Group == c.group {
+		c.leaderCommit = commit
 	}
 }
 
@@ -86,6 +93,8 @@ func (c *catchUp) update(s *node.Status, applied Index) {
 	if c.cfg.isTooLate(time.Duration(c.missing.delay(c.clock)) * c.cfg.TickInterval) {
 		if c.isDone {
 			c.restart()
+		} else if c.target.Load() != 0 { // an earlier target would end the problem too soon
+			c.target.Store(uint64(c.leaderCommit))
 		}
 		return
 	}

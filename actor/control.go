@@ -67,6 +67,8 @@ func (r *raftActor) handleControl(message any) {
 			return
 		}
 		r.step(&m.Event)
+	case connectivityChanged:
+		r.addresses.countDisconnectedVoters()
 	case peerUnreachable:
 		r.transportReports.remove(m.id)
 		r.addresses.setUnreachable(m.id)

@@ -56,6 +56,10 @@ func (e *executor) execute(c *request.Request) {
 	case request.Snapshot:
 		e.snapshots.take(c)
 	default:
+		if rejected := e.diskRoom.checkChange(c); rejected != nil {
+			c.Reject(e.system, rejected)
+			return
+		}
 		if c.Kind == request.Transfer && e.transfer == nil {
 			e.transfer = c
 		}

@@ -37,10 +37,11 @@ const (
 // others, in elections and transfers. The balancer of the process reads it from the status.
 type fitness struct {
 	*core
-	step    func(node.Event) []node.Action
-	catchUp *catchUp
-	held    *heldMessages
-	feed    *applierFeed
+	step      func(node.Event) []node.Action
+	catchUp   *catchUp
+	held      *heldMessages
+	feed      *applierFeed
+	addresses *addressBook
 
 	// now counts the ticks without those in which the process was suspended or short of CPU. All
 	// times below are on this clock, so a busy host makes no member unfit.
@@ -91,7 +92,8 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	}
 	now := node.Fitness{
 		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.cfg.Priority),
-		DelayTicks: uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
+		DelayTicks:         uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
+		DisconnectedVoters: f.addresses.disconnectedVoters,
 	}
 	if now != f.reported {
 		f.reported = now

@@ -22,6 +22,11 @@ type peerSilent struct {
 
 func (peerSilent) IgnoreDeadLetterLogging() {}
 
+// connectivityChanged: the transport may have another number of disconnected voters.
+type connectivityChanged struct{}
+
+func (connectivityChanged) IgnoreDeadLetterLogging() {}
+
 // A peerReceiver puts the messages from the transport into the mailbox.
 type peerReceiver struct {
 	mailbox     *mailbox.Mailbox
@@ -68,6 +73,9 @@ func (i peerReceiver) Unsent(m *node.AppendEntries) { i.unreachable.addUnsent(m)
 func (i peerReceiver) Silent(id ID, nanoseconds int64) {
 	i.mailbox.PostUserMessage(peerSilent{id, time.Duration(nanoseconds)})
 }
+
+// ConnectivityChanged has the member count its disconnected voters again.
+func (i peerReceiver) ConnectivityChanged() { i.mailbox.PostUserMessage(connectivityChanged{}) }
 
 // TooLarge records an entry for the status.
 func (i peerReceiver) TooLarge(m node.Message) {

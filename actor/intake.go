@@ -44,6 +44,9 @@ func (in *intake) handleRequest(message any, sender *actor.PID) {
 		c.Reject(in.system, reject.Stopped(c.Outcome()))
 		return
 	}
+	if m, ok := message.(*ChangeMembers); ok {
+		c.HasGroupID = m.GroupId != 0
+	}
 	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
 		m.GetGroupId() != 0 && m.GetGroupId() != in.publishedStatus.groupHash {
 		c.Reject(in.system, reject.New(Code_NOT_LEADER, Outcome_NOT_APPLIED,

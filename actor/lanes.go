@@ -23,7 +23,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 	case ticksPassed, compactionNeeded, peerUnreachable, *syncDone, *process.Failed,
 		*apply.Started, apply.Progressed, *apply.Restored, *apply.SnapshotEnded,
 		*apply.SnapshotDeferred, *apply.Found, *apply.TrialFailed, snapshotDamaged, snapshotStalled,
-		*logread.Result, *subscribe.LogRequest, *request.Returned,
+		*logread.Result, *subscribe.LogRequest, *request.Returned, connectivityChanged,
 		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum:
 		return mailbox.Control, 0
 	case *request.Request:

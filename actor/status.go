@@ -28,6 +28,7 @@ type publishedStatus struct {
 	now node.Status
 	// peers are the other members, if this member leads.
 	peers []node.PeerStatus
+	lags  peerLags
 	// unreachable are the members to which the transport has no connection.
 	unreachable []ID
 	// applied is the index of the machine. It has not changed since tick appliedAt, although more
@@ -98,6 +99,7 @@ func (p *publishedStatus) update() {
 		}
 	}
 	p.peers = append(p.peers[:0], now.Peers...)
+	p.lags.update(&now, p.fitness.now)
 	now.Peers = nil
 	p.now, p.updatedAt = now, p.clock
 	p.unreachable = append(p.unreachable[:0], p.addresses.unreachable...)
@@ -197,6 +199,8 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 			info.DiskStalled = peer.Fitness.DiskStalled
 			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled &&
 				!info.DiskStalled
+			info.LogBehind = p.cfg.isTooLate(time.Duration(p.lags[k].ticks) * p.cfg.TickInterval)
+			info.DisconnectedVoters = peer.Fitness.DisconnectedVoters
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))

@@ -100,7 +100,7 @@ warning: The group works, and may lose 1 more member. Member 5 does not answer.
 warning: The group works, but may lose no more members. Members 4 and 5 do not answer.
 bad: The group does not work. It needs 2 of its 3 voters, and has 1. Bring back member 2 or 3, ` +
 		`or repair the network.
-bad: The group does not work. It has no leader. An election is in progress.
+bad: The group does not work. It has no leader. An election is in progress, or the voters do not reach each other.
 warning: The leader does not answer this process. Member 2 leads. Others may reach it.
 warning: The group works, and may lose 1 member. Member 3 reports a problem.
 warning: The group works, and may lose 1 member. Member 3 is not ready: stop no other one.

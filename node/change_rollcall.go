@@ -1,5 +1,7 @@
 package node
 
+import "slices"
+
 // A RollCall is a membership change that needs fresh evidence.
 //
 // A leader notices the loss of a voter late, above all in a pause, and a hanging disk only when
@@ -7,8 +9,8 @@ package node
 // left, and cannot undo the change. So the first Step with a RollCall appends an empty entry, and
 // only voters that store it count for the majority of the new configuration. While replies are
 // missing, the node rejects the event with [ErrNoContact]: pass the same event again after later
-// steps. A leader also keeps its own vote if the machines of all other voters hang. Any other reply
-// is as for Change alone.
+// steps. A leader also keeps its own vote if the other voters do not reach each other, or if all
+// their machines hang while its own does not. Any other reply is as for Change alone.
 type RollCall struct {
 	// Change is an [*AddMember], a [*Demote] or a [*RemoveMember].
 	Change Event
@@ -58,27 +60,42 @@ func (n *Node) mayAnswer(id ID, call *RollCall) bool {
 // With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
 const progressTimeouts = 8
 
-// checkSuccessors checks a configuration without the vote of this leader. A voter whose machine
-// hangs still stores entries, so it answers a roll call. If all remaining voters are like that, the
-// group would lose the only member that serves. A machine that is only behind shows progress during
-// the roll call, and a leader that is stalled itself is no loss.
+// checkSuccessors checks a configuration without the vote of this leader. The roll call shows only
+// that the remaining voters store the entries of this one, not that any can take its place.
 func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
-	if n.fitness().Condition == ConditionStalled {
+	var objection string
+	switch {
+	case !n.hasElectableVoter(c, call):
+		objection = "the remaining voters do not reach each other: repair the network"
+	case n.fitness().Condition != ConditionStalled && !n.hasApplyingVoter(c, call):
+		objection = "the machines of the remaining voters are stalled: restart their processes"
+	default:
 		return nil
 	}
-	for _, m := range c.Members {
-		if m.Suffrage != Voter || !n.hasAnswered(m.ID, call) {
-			continue
-		}
-		p := n.leaderState.progress(m.ID)
-		if p.fitness.Condition != ConditionStalled || p.appliedAt > call.since {
-			return nil
-		}
-	}
 	if n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks) {
-		n.endPause() // the replies to heartbeats have the progress of the machines
+		n.endPause() // the replies to heartbeats have the fitness and the progress of the machines
 		return ErrNoContact
 	}
-	return membershipError(n.id, "the machines of the remaining voters are stalled: restart their "+
-		"processes first, or force the change")
+	return membershipError(n.id, "%s first, or force the change", objection)
+}
+
+// hasElectableVoter reports whether a voter of c has answered, and reaches a majority of c.
+func (n *Node) hasElectableVoter(c Configuration, call *RollCall) bool {
+	return n.hasSuccessor(c, call, func(p *progress) bool {
+		return c.VoterCount()-int(p.fitness.DisconnectedVoters) > c.VoterCount()/2
+	})
+}
+
+// hasApplyingVoter reports whether a voter of c has answered whose machine does not hang. A machine
+// that is only behind shows progress during the roll call.
+func (n *Node) hasApplyingVoter(c Configuration, call *RollCall) bool {
+	return n.hasSuccessor(c, call, func(p *progress) bool {
+		return p.fitness.Condition != ConditionStalled || p.appliedAt > call.since
+	})
+}
+
+func (n *Node) hasSuccessor(c Configuration, call *RollCall, passes func(*progress) bool) bool {
+	return slices.ContainsFunc(n.leaderState.peers, func(p *progress) bool {
+		return c.IsVoter(p.id) && n.hasAnswered(p.id, call) && passes(p)
+	})
 }

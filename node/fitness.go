@@ -18,6 +18,9 @@ type Fitness struct {
 	// DiskStalled reports that the cause of [ConditionStalled] is a disk that hangs or is full, so
 	// that the member stores no commands. Otherwise the cause is its machine.
 	DiskStalled bool
+	// DisconnectedVoters is the number of voters with which the member has no connection. Followers
+	// exchange no messages, so only the transport knows whether they could elect one of themselves.
+	DisconnectedVoters uint32
 }
 
 // A Condition is the state of a member's machine and disk. Higher values are worse.
@@ -77,7 +80,8 @@ func (n *Node) fitness() Fitness {
 func (n *Node) setFitness(f Fitness) {
 	f.Condition = max(f.Condition, ConditionFit) // zero would mean that there is no report
 	isNews := f.Condition != n.reportedFitness.Condition ||
-		f.DiskStalled != n.reportedFitness.DiskStalled
+		f.DiskStalled != n.reportedFitness.DiskStalled ||
+		f.DisconnectedVoters != n.reportedFitness.DisconnectedVoters
 	n.reportedFitness = f
 	switch {
 	case !isNews:

@@ -22,7 +22,7 @@ func (n *Node) startRound(only *progress) {
 		p.commitSent, p.roundSent = max(p.commitSent, commit), l.round
 		send(n, Heartbeat{
 			Header: n.header(p.id, p.incarnation), Round: l.round,
-			Commit: commit, Match: p.match, Pause: n.announcedPause(),
+			Commit: commit, Lag: n.commit - commit, Match: p.match, Pause: n.announcedPause(),
 			Version: n.reachedVersion, DelayTicks: n.announcedDelay(),
 		})
 	}

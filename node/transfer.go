@@ -70,7 +70,8 @@ func (n *Node) transferAfterRemoval() {
 	if n.transfer.target != None {
 		return
 	}
-	best := n.bestVoter(0, func(p *progress) bool { return !p.fitness.neverLeads() })
+	// A voter that never leads is the best one only if all others are stalled or silent.
+	best := n.bestVoter(0, func(*progress) bool { return true })
 	if best == nil {
 		n.resign()
 		return

@@ -1799,7 +1799,8 @@ type ChangeMembers struct {
 	Tag       uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
-	// As in Propose.
+	// As in Propose. The deletion of a group sets it, so a leader that gets such a change directly
+	// also counts the voters whose disks are full.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3063,6 +3064,10 @@ type MemberInfo struct {
 	// full, or it stores them, and its machine hangs or is far behind.
 	DiskStalled    bool `protobuf:"varint,14,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
 	MachineStalled bool `protobuf:"varint,15,opt,name=machine_stalled,json=machineStalled,proto3" json:"machine_stalled,omitempty"`
+	// The member has lacked committed entries for most of the timeout of a request.
+	LogBehind bool `protobuf:"varint,16,opt,name=log_behind,json=logBehind,proto3" json:"log_behind,omitempty"`
+	// The number of voters with whose processes a follower has no connection, as it has last reported.
+	DisconnectedVoters uint32 `protobuf:"varint,17,opt,name=disconnected_voters,json=disconnectedVoters,proto3" json:"disconnected_voters,omitempty"`
 	// The incarnation of the member's storage. 0: the leader does not know it yet.
 	Incarnation uint64 `protobuf:"fixed64,10,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Whether the reporting member has contact with this one.
@@ -3190,6 +3195,20 @@ func (x *MemberInfo) GetMachineStalled() bool {
 		return x.MachineStalled
 	}
 	return false
+}
+
+func (x *MemberInfo) GetLogBehind() bool {
+	if x != nil {
+		return x.LogBehind
+	}
+	return false
+}
+
+func (x *MemberInfo) GetDisconnectedVoters() uint32 {
+	if x != nil {
+		return x.DisconnectedVoters
+	}
+	return 0
 }
 
 func (x *MemberInfo) GetIncarnation() uint64 {
@@ -3719,7 +3738,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +
-	"\aDRAINED\x102\"\x99\x05\n" +
+	"\aDRAINED\x102\"\xe9\x05\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -3735,7 +3754,10 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bpriority\x18\f \x01(\x11R\bpriority\x12\x14\n" +
 	"\x05unfit\x18\r \x01(\bR\x05unfit\x12!\n" +
 	"\fdisk_stalled\x18\x0e \x01(\bR\vdiskStalled\x12'\n" +
-	"\x0fmachine_stalled\x18\x0f \x01(\bR\x0emachineStalled\x12 \n" +
+	"\x0fmachine_stalled\x18\x0f \x01(\bR\x0emachineStalled\x12\x1d\n" +
+	"\n" +
+	"log_behind\x18\x10 \x01(\bR\tlogBehind\x12/\n" +
+	"\x13disconnected_voters\x18\x11 \x01(\rR\x12disconnectedVoters\x12 \n" +
 	"\vincarnation\x18\n" +
 	" \x01(\x06R\vincarnation\x12:\n" +
 	"\acontact\x18\v \x01(\x0e2 .raftactor.v1.MemberInfo.ContactR\acontact\"F\n" +

@@ -126,7 +126,9 @@ groups:
           severity: warning
         annotations:
           summary: The group {{ $labels.group }} stops if it loses one more voter.
-          description: Start or replace the missing voters, and stop no other process until then.
+          description: >-
+            A voter is missing, stalled, far behind or cut off from another. raftctl status names it.
+            Stop no other process until it works.
 
       - alert: RaftMemberProblem
         expr: >-

@@ -3,6 +3,7 @@ package producttest
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -105,5 +106,39 @@ func TestALostVoterIsRemovedBesideASlowOne(t *testing.T) {
 		defer p[1].Disk.Heal()
 		add(t, members[0], 1)
 		must(t, members[0].Remove(patient(t), 3))
+	})
+}
+
+// The empty entry of the roll call still fits on the full disk.
+func TestAReductionKeepsAMajorityWithRoom(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		idle, doomed, busy := openSum(t, p...), openSink(t, "doomed", p), openSink(t, "busy", p)
+		p[2].Disk.Fill(0)
+		for range 50 {
+			_, err := busy[0].Propose(patient(t), strings.Repeat("x", 8000))
+			must(t, err)
+			time.Sleep(200 * time.Millisecond)
+		}
+		for _, id := range []uint64{1, 2} {
+			if err := idle[0].Remove(patient(t), id); !errors.Is(err, raft.ErrFailedPrecondition) {
+				t.Fatalf("removing member %d: got %v, want ErrFailedPrecondition", id, err)
+			}
+		}
+		must(t, idle[0].Remove(patient(t), 3))
+		add(t, idle[0], 1)
+		must(t, doomed[0].Delete(patient(t)))
+	})
+}
+
+func TestARemovedLeaderPrefersAVoterThatNeverLeadsToOneThatHangs(t *testing.T) {
+	withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+		w.awaitLeader(0, time.Second)
+		w.setApplyTime(1, simtest.Forever)
+		w.write(2, 3*time.Second)
+		must(w.T, w.values[2].Remove(patient(w.T), 1))
+		if longest := w.write(2, 3*time.Second); longest > time.Second {
+			w.Errorf("got %v without writes", longest)
+		}
 	})
 }

@@ -223,7 +223,7 @@ func (g surveyed) backupSource() (from *raft.Status, err error) {
 // workingVoterBesides returns the status of another voter that has answered and works, or nil.
 func (g surveyed) workingVoterBesides(first *raft.Status) *raft.Status {
 	for _, m := range raftstatus.Voters(g.Best) {
-		if s := g.Answers[m.Id]; s != nil && s != first && g.FaultOf(m) == raftstatus.NoFault {
+		if s := g.Answers[m.Id]; s != nil && s != first && g.FaultOf(m).Applies() {
 			return s
 		}
 	}

@@ -9,6 +9,9 @@ type Fault int
 // The faults. Those below MachineStalled in this list keep a voter from storing new commands.
 const (
 	NoFault Fault = iota
+	// Disconnected: the voter counts for a majority, but lacks the connection to a voter that the
+	// leader reaches. So it may be unable to replace the leader.
+	Disconnected
 	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader.
 	MachineStalled
 	// Absent: the voter does not answer, or does so from another storage than the group counts on.
@@ -19,10 +22,15 @@ const (
 	DiskFull
 	// NeedsSnapshot: it takes no entries until it has the leader's snapshot.
 	NeedsSnapshot
+	// LogBehind: it needs too long for the entries before a new one, as on a narrow link.
+	LogBehind
 )
 
 // Stores reports whether a voter with this fault counts for a majority.
 func (f Fault) Stores() bool { return f <= MachineStalled }
+
+// Applies reports whether a voter with this fault also applies new commands in time.
+func (f Fault) Applies() bool { return f <= Disconnected }
 
 // FaultOf returns the fault of a member in the status view. own is the member's own status, which
 // is more recent than a leader's knowledge, or nil.
@@ -45,10 +53,30 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 		return DiskStalled
 	case m.State == raftpb.MemberInfo_SNAPSHOT:
 		return NeedsSnapshot
+	case m.LogBehind, isCatchingUp(view, m, own):
+		return LogBehind
 	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED):
 		return MachineStalled
+	case m.DisconnectedVoters > 0 && int(m.DisconnectedVoters) > unreachableVoters(view):
+		return Disconnected
 	}
 	return NoFault
+}
+
+// isCatchingUp reports whether a member lacks committed entries, and knows that it is behind. A new
+// leader has not timed its lag yet.
+func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) bool {
+	return view.Role == raftpb.Status_LEADER && Has(own, raftpb.Problem_CATCHING_UP) &&
+		max(m.MatchIndex, own.LastIndex) < view.CommitIndex
+}
+
+func unreachableVoters(view *raftpb.Status) (count int) {
+	for _, m := range Voters(view) {
+		if m.Contact == raftpb.MemberInfo_UNREACHABLE {
+			count++
+		}
+	}
+	return count
 }
 
 // HasLostStorage reports whether a member answers from another storage than the group counts on.
@@ -61,8 +89,8 @@ func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 }
 
 // A Tally counts the voters of a group. A group works while a majority of them stores commands, and
-// one of these also applies them.
-type Tally struct{ Voters, Storing, Applying int }
+// one of these also applies them. Eligible are those that apply, and could also be elected.
+type Tally struct{ Voters, Storing, Applying, Eligible int }
 
 // Add counts a voter.
 func (t *Tally) Add(f Fault) {
@@ -70,8 +98,11 @@ func (t *Tally) Add(f Fault) {
 	if f.Stores() {
 		t.Storing++
 	}
-	if f == NoFault {
+	if f.Applies() {
 		t.Applying++
+	}
+	if f == NoFault {
+		t.Eligible++
 	}
 }
 
@@ -80,4 +111,4 @@ func (t Tally) Needed() int { return t.Voters/2 + 1 }
 
 // Spare returns the number of voters that the group may lose, whichever they are. It is negative if
 // the group does not work.
-func (t Tally) Spare() int { return min(t.Storing-t.Needed(), t.Applying-1) }
+func (t Tally) Spare() int { return min(t.Storing-t.Needed(), t.Applying-1, max(t.Eligible-1, 0)) }

@@ -99,7 +99,7 @@ func (r *run) verdicts() (map[string]verdict, error) {
 }
 
 // checkVerdicts requires that the overview has each group, and calls none good that has lost a
-// member, or in which one hangs.
+// member or a route, or in which one hangs.
 func (s *scenario) checkVerdicts(p *program, r *run) {
 	e := s.episode
 	hasStall := map[*group]bool{}
@@ -121,6 +121,8 @@ func (s *scenario) checkVerdicts(p *program, r *run) {
 			s.report("truth: the overview of %v lacks %v; error: %v", p, g, err)
 		case v.Level == "good" && !isWhole:
 			s.report("truth: %v lacks a member, and the verdict of %v is %+v", g, p, v)
+		case v.Level == "good" && len(e.cuts) > 0:
+			s.report("truth: a route of %v is cut, and the verdict of %v is %+v", g, p, v)
 		case v.Level == "good" && hasStall[g]:
 			s.report("truth: a member of %v hangs, and the verdict of %v is %+v", g, p, v)
 		case v.Works && !s.hasRunningMajority(g):

@@ -22,6 +22,7 @@ var remedies = []struct {
 	{raftstatus.DiskFull, makeRoom},
 	{raftstatus.ActorStalled, "Give the stalled process of member %s more CPU, or restart it."},
 	{raftstatus.NeedsSnapshot, "Wait until member %s has received the leader's snapshot."},
+	{raftstatus.LogBehind, "Wait until member %s has caught up, and check its link and its disk."},
 	{raftstatus.Absent, "Bring back member %s, or repair the network."},
 }
 
@@ -66,6 +67,16 @@ func (g *Group) unconfirmed() (ids []string) {
 		}
 	}
 	return ids
+}
+
+// firstDisconnected returns a voter that does not reach another follower, or 0.
+func (g *Group) firstDisconnected() uint64 {
+	for _, m := range raftstatus.Voters(g.Leader) {
+		if g.FaultOf(m) == raftstatus.Disconnected {
+			return m.Id
+		}
+	}
+	return 0
 }
 
 // describeSilence tells the members that do not answer this process from those that only the leader

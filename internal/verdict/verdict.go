@@ -36,7 +36,8 @@ type Verdict struct {
 
 const (
 	doesNotWork = "The group does not work."
-	electing    = "It has no leader. An election is in progress."
+	electing    = "It has no leader. An election is in progress, or the voters do not reach each " +
+		"other."
 )
 
 // A Problem is a problem of a member.
@@ -246,11 +247,17 @@ func (g *Group) working(
 		return warning, g.describeSilence(silent)
 	case len(lost) > 0 && g.FaultOf(lost[0]) == raftstatus.DiskFull:
 		return warning, fmt.Sprintf(makeRoom, fmt.Sprint(lost[0].Id))
+	case len(lost) > 0 && g.FaultOf(lost[0]) == raftstatus.LogBehind:
+		return warning, fmt.Sprintf("The log of member %d is behind: stop no other one. If this "+
+			"lasts, its link or its disk is too slow for the load.", lost[0].Id)
 	case len(lost) > 0:
 		return warning, fmt.Sprintf("Member %d cannot vote now.", lost[0].Id)
 	case g.firstUnready() != nil:
 		return warning, fmt.Sprintf("Member %d is not ready: stop no other one.",
 			g.firstUnready().Id)
+	case g.firstDisconnected() != 0:
+		return warning, fmt.Sprintf("Member %d has no connection to another voter: repair the "+
+			"network between the followers.", g.firstDisconnected())
 	case len(problems) == 1 && problems[0].Kind == raft.Problem_DRAINED.String():
 		return warning, fmt.Sprintf("The process of member %d is drained.", problems[0].Member)
 	case len(problems) > 0:

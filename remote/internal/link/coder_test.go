@@ -131,9 +131,9 @@ func TestNewerPeersAreUnderstood(t *testing.T) {
 			f.message(&node.HeartbeatReply{Round: 3, Commit: 4})
 			f.data = append(f.data, "a new field"...)
 		})
-		f.encodePart(8, func() { // without its last eight fields
+		f.encodePart(8, func() { // without its last nine fields
 			f.message(&node.HeartbeatReply{Round: 5, Version: 1})
-			f.data = f.data[:len(f.data)-8]
+			f.data = f.data[:len(f.data)-9]
 		})
 	})
 	in := &coder{decodes: true, data: f.frame()[prefixBytes:]}

@@ -72,6 +72,9 @@ func (c *conn) run() error {
 		return err
 	}
 	defer c.t.removeConn(c)
+	if c.remote.kind == controlConn {
+		c.t.updateConnectivity(0)
+	}
 	if c.remote.kind == entriesConn {
 		c.frames.keptBytesMax = keptEntriesBytesMax
 	}

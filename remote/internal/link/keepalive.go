@@ -51,6 +51,7 @@ func (t *Transport) tick() {
 		t.mu.RUnlock()
 		if counts {
 			t.laggingTicks.Store(max(t.laggingTicks.Load()-1, 0))
+			t.updateConnectivity(1)
 		} else {
 			t.laggingTicks.Store(ticksPerTimeout)
 		}

@@ -74,6 +74,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		uvarint(c, &m.Version)
 		c.int(&m.Time)
 		uvarint(c, &m.DelayTicks)
+		uvarint(c, &m.Lag)
 		return 7
 	case *node.HeartbeatReply:
 		uvarint(c, &m.Round)
@@ -83,6 +84,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		c.int(&m.Time)
 		c.fitness(&m.Fitness)
 		uvarint(c, &m.Applied)
+		uvarint(c, &m.Fitness.DisconnectedVoters)
 		return 8
 	case *node.InstallSnapshot:
 		c.snapshotMeta(&m.Meta)

@@ -18,6 +18,8 @@ type peer struct {
 	// uses is the number of configurations with this address. Guarded by the mutex of the
 	// transport.
 	uses int
+	// missedTicks is the time for which a control connection is missing. Guarded like uses.
+	missedTicks int
 
 	mu sync.Mutex
 	// forwards are the requests that were sent and have no reply. After a while they are older, and

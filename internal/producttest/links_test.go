@@ -1,0 +1,124 @@
+package producttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+type sinkValue = raftactor.Value[int, string, int]
+
+// openSink opens a group that ignores its commands, which may be large. The first member leads.
+func openSink(t *testing.T, name string, processes []*simtest.Process) (members []*sinkValue) {
+	for _, p := range processes {
+		v, err := raftactor.Open(p.System, name, p.Options,
+			func(*int, string) (int, error) { return 0, nil })
+		must(t, err)
+		t.Cleanup(func() { v.Close(context.Background()) })
+		members = append(members, v)
+	}
+	_, err := members[0].Propose(patient(t), "")
+	must(t, err)
+	must(t, members[0].TransferLeadership(patient(t), 1))
+	return members
+}
+
+// The entries that arrive have a commit index that is as old as they are.
+func TestAFollowerBehindANarrowLinkIsNeitherReadyNorSpare(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		metrics := withMetrics(t, p[0])
+		members := openSink(t, "sink", p)
+		expect := func(wantHealth error, wantSpare int64) {
+			t.Helper()
+			health := members[1].Health(t.Context())
+			spare := metrics("raftactor.voters.spare")["group=sink,member=1"]
+			if !errors.Is(health, wantHealth) || spare != wantSpare {
+				t.Fatalf("got the health %v and %d spare voters, want %v and %d", health, spare,
+					wantHealth, wantSpare)
+			}
+		}
+		p[1].SetLink(simtest.Link{BytesPerSecond: 50_000})
+		for start := time.Now(); time.Since(start) < 45*time.Second; {
+			_, err := members[0].Propose(patient(t), strings.Repeat("x", 20_000))
+			must(t, err)
+			time.Sleep(200 * time.Millisecond)
+			if time.Since(start) > 15*time.Second {
+				expect(raft.ErrNotReady, 0)
+			}
+		}
+		p[1].SetLink(simtest.Link{})
+		time.Sleep(5 * time.Second)
+		expect(nil, 1)
+	})
+}
+
+// Members relay no requests, so any other leader would leave one process without service.
+func TestLeadersStayWithTheOnlyProcessThatReachesAll(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		var members []*sumValue
+		for i := range 4 {
+			for _, one := range p {
+				name := fmt.Sprint("sum", i)
+				members = append(members, closing(t)(raftactor.Open(one.System, name, one.Options, addUp)))
+			}
+			add(t, members[3*i], 1)
+		}
+		for _, other := range p[1:] {
+			must(t, raftactor.Drain(patient(t), other.System))
+		}
+		p[1].Cut(p[2])
+		time.Sleep(3 * time.Second)
+		for _, other := range p[1:] {
+			raftactor.Resume(other.System)
+		}
+		leadsElsewhere := func(v *sumValue) bool {
+			s, err := v.Status(t.Context())
+			must(t, err)
+			return s.Leader != 1
+		}
+		time.Sleep(30 * time.Second)
+		if slices.ContainsFunc(members, leadsElsewhere) {
+			t.Fatal("a leader has moved to a process that is cut off from another")
+		}
+		p[1].Heal()
+		time.Sleep(40 * time.Second)
+		if !slices.ContainsFunc(members, leadsElsewhere) {
+			t.Error("the leaders have not spread after the repair")
+		}
+	})
+}
+
+// A leader makes one change at a time, so all members but one have to ask again.
+func TestAnIdleGroupRecordsTheMovesOfAllMembersSoon(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		before, after := w.Processes(3), w.Processes(3)
+		for k, v := range openSum(t, before...) {
+			must(t, v.Close(t.Context()))
+			after[k].Options.Dir = before[k].Options.Dir
+		}
+		var members []*sumValue
+		for _, p := range after {
+			p.Disk.SetSyncTime(20 * time.Millisecond)
+			members = append(members, closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp)))
+		}
+		must(t, members[0].Read(patient(t), func(*int) {}))
+		time.Sleep(4 * time.Second)
+		s, err := members[0].Status(t.Context())
+		must(t, err)
+		for k, m := range s.Members {
+			if m.Address != after[k].Address {
+				t.Errorf("got %s for member %d, want %s", m.Address, m.Id, after[k].Address)
+			}
+		}
+	})
+}
