@@ -152,7 +152,8 @@ func (m *Member) successors(
 			ids = slices.Insert(ids, 0, voter.ID)
 		case isDrain && voter.Address == "":
 			err = fmt.Errorf("%w in another process", errNoOtherVoter)
-		case isDrain && errors.Is(failure, raft.ErrUnreachable):
+		case isDrain && errors.Is(failure, raft.ErrUnreachable) &&
+			info.Contact != raft.MemberInfo_REACHABLE: // otherwise it runs at another address
 			err = failure
 		case isDrain && status != nil && raftstatus.Has(status, raft.Problem_DRAINED):
 			err = fmt.Errorf("%s is drained, too", voter.Address)

@@ -80,3 +80,36 @@ func TestARemovalNamesTheGroupsThatHaveNotRecordedAMove(t *testing.T) {
 		}
 	})
 }
+
+func TestADrainFindsItsSuccessorAfterAnExchangeOfAddresses(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(k int, o *raftactor.Options) {
+			o.Dir, o.Insecure, o.Priority = t.TempDir(), true, []int{1, 0, 0}[k]
+		})
+		move(hosts, map[int]string{1: hosts[2].options.Address, 2: hosts[1].options.Address})
+		hosts[2].stop()
+		time.Sleep(3 * time.Second)
+		must(t, raftactor.Drain(withDeadline(t), hosts[0].system))
+	})
+}
+
+func TestARemovalNamesTheOtherGroupsThatMissAMember(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) {
+			o.Dir, o.Insecure = t.TempDir(), true
+		})
+		moved := &hosts[2].options
+		hosts[2].stop()
+		address := freeAddress(t)
+		moved.Founders = strings.Replace(moved.Founders, moved.Address, address, 1)
+		moved.Address = address
+		hosts[2].start(tenantNames()[1:]...)
+		time.Sleep(10 * time.Second)
+		hosts[2].stop()
+		code, _, stderr := ctl("process", "remove", address, "--insecure", "--at",
+			hosts[0].options.Address)
+		if want := "former address: g0000\n"; code != exitOK || !strings.HasSuffix(stderr, want) {
+			t.Errorf("got %d and %q, want %q", code, stderr, want)
+		}
+	})
+}

@@ -74,10 +74,20 @@ func (c *removeProcessCommand) Run(out *printer) error {
 			return err
 		}
 		isThere := func(m *raft.MemberInfo) bool { return m.Address == c.Address }
+		var doubtful []string
 		groups = slices.DeleteFunc(groups, func(g surveyed) bool {
-			return g.err == nil && !slices.ContainsFunc(g.Best.Members, isThere) &&
+			isUnaffected := g.err == nil && !slices.ContainsFunc(g.Best.Members, isThere) &&
 				!slices.Contains(g.answering(), c.Address) // the group may not know of a move yet
+			isSilent := func(m *raft.MemberInfo) bool { return g.Answers[m.Id] == nil }
+			if isUnaffected && slices.ContainsFunc(g.Best.Members, isSilent) {
+				doubtful = append(doubtful, g.name)
+			}
+			return isUnaffected
 		})
+		if len(doubtful) > 0 {
+			out.note("%s is not in %s with a silent member, which may be that process at a former "+
+				"address: %s", c.Address, count(len(doubtful), "group"), firstNames(doubtful))
+		}
 		if len(groups) == 0 {
 			return fmt.Errorf("no group has a member at %s; the known processes are %s", c.Address,
 				strings.Join(p.asked(), ", "))

@@ -23,18 +23,20 @@ func (p *processes) warnBeforeStop(out *printer, address string) {
 		return // the drain has failed for the same reason
 	}
 	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
-	lacks, failures := make([]string, len(list.Names)), make([]error, len(list.Names))
+	lacks, isUnknown := make([]string, len(list.Names)), make([]bool, len(list.Names))
 	lacksSnapshot := make([]bool, len(list.Names))
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
-		var g *verdict.Group
-		if g, failures[k] = p.statuses(list.Names[k], []string{address}); failures[k] == nil {
-			own := address
-			if !hasFailed(k) { // otherwise another process has answered
-				own = g.Own.Address // the operator may have spelled it differently
-				lacksSnapshot[k] = raftstatus.Has(g.Own, raftpb.Problem_SNAPSHOT_FAILED)
-			}
-			lacks[k] = lackWithout(g, own)
+		g, err := p.statuses(list.Names[k], []string{address})
+		if err != nil {
+			isUnknown[k] = !hasFailed(k)
+			return
 		}
+		own := address
+		if !hasFailed(k) { // otherwise another process has answered
+			own = g.Own.Address // the operator may have spelled it differently
+			lacksSnapshot[k] = raftstatus.Has(g.Own, raftpb.Problem_SNAPSHOT_FAILED)
+		}
+		lacks[k], isUnknown[k] = lackWithout(g, own), !hasFailed(k) && worksOutOfSight(g)
 	})
 	var unknown, withoutSnapshot []string
 	needing := map[string][]string{} // by lack
@@ -44,7 +46,7 @@ func (p *processes) warnBeforeStop(out *printer, address string) {
 		}
 		if lacks[k] != "" {
 			needing[lacks[k]] = append(needing[lacks[k]], name)
-		} else if failures[k] != nil && !hasFailed(k) {
+		} else if isUnknown[k] {
 			unknown = append(unknown, name)
 		}
 	}
@@ -58,8 +60,8 @@ func (p *processes) warnBeforeStop(out *printer, address string) {
 			count(len(withoutSnapshot), "group"), address, firstNames(withoutSnapshot))
 	}
 	if len(unknown) > 0 {
-		out.note("it is unknown whether %s can do without %s, because no status has arrived: %s",
-			count(len(unknown), "group"), address, firstNames(unknown))
+		out.note("it is unknown whether %s can do without %s, because too few members answer "+
+			"raftctl: %s", count(len(unknown), "group"), address, firstNames(unknown))
 	}
 }
 
@@ -70,10 +72,7 @@ func lackWithout(g *verdict.Group, address string) string {
 	var now, rest raftstatus.Tally
 	answering, answeringElsewhere := 0, 0
 	for _, m := range raftstatus.Voters(g.Best) {
-		s, fault := g.Answers[m.Id], raftstatus.Absent
-		if s != nil {
-			fault = g.FaultOf(m)
-		}
+		s, fault := g.Answers[m.Id], confirmedFault(g, m)
 		if now.Add(fault); fault != raftstatus.Absent {
 			answering++
 		}
@@ -91,8 +90,29 @@ func lackWithout(g *verdict.Group, address string) string {
 		return "no majority"
 	case now.Spare() >= 0 && rest.Applying == 0:
 		return "no member that applies commands"
+	case now.Eligible > 0 && now.Spare() >= 0 && rest.Eligible == 0:
+		return "no voter that reaches all others"
 	}
 	return ""
+}
+
+// worksOutOfSight reports whether a group may work only thanks to voters that have not answered.
+// For lackWithout, such a group has nothing to lose.
+func worksOutOfSight(g *verdict.Group) bool {
+	var seen raftstatus.Tally
+	for _, m := range raftstatus.Voters(g.Best) {
+		seen.Add(confirmedFault(g, m))
+	}
+	followsUnseenLeader := g.Leader == nil && g.Own.Leader != 0
+	return seen.Spare() < 0 && (followsUnseenLeader || g.MayBeOutdated())
+}
+
+// confirmedFault counts a voter as absent unless it has just answered.
+func confirmedFault(g *verdict.Group, m *raftpb.MemberInfo) raftstatus.Fault {
+	if g.Answers[m.Id] == nil {
+		return raftstatus.Absent
+	}
+	return g.FaultOf(m)
 }
 
 func firstNames(names []string) string {

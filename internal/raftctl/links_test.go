@@ -1,0 +1,57 @@
+package raftctl
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+func TestALeaderIsNotSpareIfItsFollowersDoNotReachEachOther(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[1].Cut(g.processes[2])
+		time.Sleep(2500 * time.Millisecond)
+		g.expect(exitOK, "may lose no more members", "status", "--group", "g")
+		g.expect(exitOK, "Member 2 has no connection to another voter", "status", "--group", "g")
+		g.expect(exitFailed, "no connection", "status", "--group", "g", "--wait", "--timeout", "1s")
+		g.expect(exitFailed, "do not reach each other", "members", "remove", "1", "--group", "g")
+
+		g.processes[1].Heal()
+		time.Sleep(3 * time.Second)
+		g.expect(exitOK, "may lose 1 member", "status", "--group", "g")
+		g.expect(exitOK, "", "members", "remove", "1", "--group", "g")
+	})
+}
+
+func TestALostVoterIsNoBrokenLinkBetweenTheOthers(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(5))
+		g.processes[4].Kill()
+		time.Sleep(3 * time.Second)
+		g.expect(exitOK, "may lose 1 more member", "status", "--group", "g")
+		g.expect(exitOK, "", "members", "remove", "5", "--group", "g")
+		g.expect(exitOK, "all 4 answer", "status", "--group", "g")
+		g.processes[1].Cut(g.processes[2])
+		time.Sleep(3 * time.Second)
+		g.expect(exitOK, "", "members", "remove", "1", "--group", "g")
+	})
+}
+
+func TestADrainWarnsIfTheMajorityIsOutOfItsSight(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		w := simtest.Of(t)
+		g, operator := startSickGroup(t, w.Processes(3)), w.Process()
+		operator.Cut(g.processes[1])
+		newSystem = func() *actor.ActorSystem { return operator.System }
+		g.processes[2].Kill()
+		g.propose()
+		code, _, stderr := ctl("process", "drain", "--insecure", "--at", g.processes[0].Address)
+		if want := "it is unknown whether 1 group"; code != exitOK || !strings.Contains(stderr, want) {
+			t.Errorf("got %d and %q, want %q", code, stderr, want)
+		}
+	})
+}
