@@ -68,7 +68,7 @@ func failOver(ctx context.Context, c contender, j job, p plan) (m measurement, e
 		}
 		client = newFailoverClient(processes[replicaCount:], leader)
 	}
-	term, err := warmUp(ctx, leader, client, j.WarmUp+rand.N(phaseTime))
+	term, err := warmUp(ctx, leader, client, j.FirstWarmUp+j.WarmUp+rand.N(phaseTime))
 	if err != nil {
 		return m, fmt.Errorf("before the leader ends: %w", err)
 	}
