@@ -63,6 +63,8 @@ type shrink struct {
 	faultCount int64
 	// isUndone: the target has left and was opened again.
 	isUndone atomic.Bool
+	// isRejected: the removal has certainly had no effect.
+	isRejected atomic.Bool
 }
 
 func newEpisode(s *scenario) *episode {
@@ -150,7 +152,8 @@ func (e *episode) mayBeRemoved(p *program, g *group) bool {
 // reachesLeader reports whether a program is connected to each member that could lead a group. A
 // removal can make the majority smaller, and so lets further members lead.
 func (e *episode) reachesLeader(p *program, g *group) bool {
-	if s := e.shrinks[g]; s != nil && !e.reachesCandidates(p, without(e.members, s.target)) {
+	s := e.shrinks[g]
+	if s != nil && !s.isRejected.Load() && !e.reachesCandidates(p, without(e.members, s.target)) {
 		return false
 	}
 	return e.reachesCandidates(p, e.members)

@@ -88,6 +88,7 @@ func (o operation) remove(ctx context.Context) error {
 		return o.at.Remove(ctx, o.other.id)
 	})
 	if err != nil {
+		o.shrink.isRejected.Store(errors.Is(err, raft.ErrNotApplied))
 		return err
 	}
 	if leader, _ := o.leaderOf(o.at.group); o.isCalm() && leader != nil && leader != o.other {

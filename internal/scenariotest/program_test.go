@@ -22,7 +22,7 @@ import (
 type group struct {
 	name   string
 	ledger ledger
-	// isDoomed: a deletion may have begun. isDeleted: it is known to be complete.
+	// isDoomed: a deletion may have begun. isDeleted: a call has said that it is final.
 	isDoomed, isDeleted atomic.Bool
 	// clock orders the beginnings and ends of calls, which fake time does not. Its readings are
 	// also the values of commands.

@@ -54,6 +54,9 @@ func (s *scenario) repair() {
 		p.start(s.groups)
 	})
 	for k, g := range s.groups {
+		if g.isDeleted.Load() && !g.isDoomed.Load() {
+			s.report("truth: a call has found %v deleted, and Delete has had no effect", g)
+		}
 		if shrink := s.episode.shrinks[g]; g.isDoomed.Load() {
 			s.finishDeletion(g)
 			s.checkHistory(g)
