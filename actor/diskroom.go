@@ -195,6 +195,21 @@ func (d *diskRoom) isFull(r roomReport) bool {
 	return r.IsFull && d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
 }
 
+// fullMembers returns the members whose disks this leader knows to be full. Each message to such a
+// follower renews its report.
+func (d *diskRoom) fullMembers() (full []ID) {
+	if isDiskFull(d.storage) {
+		full = append(full, d.cfg.ID)
+	}
+	for id, report := range d.reports {
+		if d.isFull(report) {
+			full = append(full, id)
+		}
+	}
+	slices.Sort(full)
+	return full
+}
+
 func (d *diskRoom) hasMajorityWithout(isExcluded func(roomReport) bool) bool {
 	return d.roomOfMajority(func(p *node.PeerStatus) int64 {
 		if isExcluded(d.reports[p.ID]) {

@@ -56,15 +56,11 @@ func (e *executor) execute(c *request.Request) {
 	case request.Snapshot:
 		e.snapshots.take(c)
 	default:
-		if rejected := e.diskRoom.checkChange(c); rejected != nil {
-			c.Reject(e.system, rejected)
-			return
-		}
 		if c.Kind == request.Transfer && e.transfer == nil {
 			e.transfer = c
 		}
 		e.stepRequests, c.Submitted = []*request.Request{c}, true
-		e.step(e.rollCalls.eventOf(c))
+		e.step(e.rollCalls.eventOf(c, e.diskRoom))
 		e.stepRequests = nil
 	}
 }

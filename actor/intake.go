@@ -44,8 +44,8 @@ func (in *intake) handleRequest(message any, sender *actor.PID) {
 		c.Reject(in.system, reject.Stopped(c.Outcome()))
 		return
 	}
-	if m, ok := message.(*ChangeMembers); ok {
-		c.HasGroupID = m.GroupId != 0
+	if m, ok := message.(*ChangeMembers); ok { // no client sets both, in any release
+		c.IsOfDeletion = m.Direct && m.GroupId != 0
 	}
 	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
 		m.GetGroupId() != 0 && m.GetGroupId() != in.publishedStatus.groupHash {

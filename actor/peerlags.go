@@ -1,6 +1,10 @@
 package raft
 
-import "example.com/raftactor/node"
+import (
+	"slices"
+
+	"example.com/raftactor/node"
+)
 
 // peerLags times the committed entries that each peer of a leader lacks. A peer that is seconds
 // behind still answers heartbeats, but commands would time out if the group had to wait for it.
@@ -15,15 +19,16 @@ type peerLag struct {
 }
 
 func (l *peerLags) update(s *node.Status, now int64) {
-	if len(*l) != len(s.Peers) {
-		*l = make(peerLags, len(s.Peers))
-	}
+	lags := *l
 	for k := range s.Peers {
-		peer, lag := &s.Peers[k], &(*l)[k]
-		if lag.id != peer.ID {
-			*lag = peerLag{id: peer.ID}
+		peer := &s.Peers[k]
+		at := slices.IndexFunc(lags, func(lag peerLag) bool { return lag.id == peer.ID })
+		if at < 0 {
+			at, lags = len(lags), append(lags, peerLag{id: peer.ID})
 		}
-		lag.missing.update(peer.Match, s.Commit, now)
-		lag.ticks = lag.missing.delay(now)
+		lags[k], lags[at] = lags[at], lags[k]
+		lags[k].missing.update(peer.Match, s.Commit, now)
+		lags[k].ticks = lags[k].missing.delay(now)
 	}
+	*l = lags[:len(s.Peers)]
 }

@@ -12,7 +12,7 @@ import (
 type rollCalls map[*request.Request]*node.RollCall
 
 // eventOf returns the event for a request other than a proposal.
-func (r *rollCalls) eventOf(c *request.Request) node.Event {
+func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
 	if !needsRollCall(c.Change) {
 		return c.Change
 	}
@@ -24,6 +24,9 @@ func (r *rollCalls) eventOf(c *request.Request) node.Event {
 	})
 	if (*r)[c] == nil {
 		(*r)[c] = &node.RollCall{Change: c.Change}
+	}
+	if !c.IsOfDeletion { // that needs no further commands, and is a way to make room
+		(*r)[c].FullDisks = room.fullMembers()
 	}
 	return (*r)[c]
 }

@@ -185,7 +185,10 @@ func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall
 		return membershipError(id, "the last voter")
 	case force:
 		return nil
-	case live > c.VoterCount()/2 && id == n.id && call != nil:
+	case live > c.VoterCount()/2 && call != nil:
+		if err := n.checkRoom(c, id, call); err != nil || id != n.id {
+			return err
+		}
 		return n.checkSuccessors(c, call)
 	case live > c.VoterCount()/2:
 		return nil

@@ -14,6 +14,9 @@ import "slices"
 type RollCall struct {
 	// Change is an [*AddMember], a [*Demote] or a [*RemoveMember].
 	Change Event
+	// FullDisks are the members without room for commands, which may still store the empty entry.
+	// The change must not take the majority from the others. Set it before each Step.
+	FullDisks []ID
 
 	// The node sets the rest. term and index are those of the entry.
 	term  Term
@@ -60,42 +63,52 @@ func (n *Node) mayAnswer(id ID, call *RollCall) bool {
 // With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
 const progressTimeouts = 8
 
-// checkSuccessors checks a configuration without the vote of this leader. The roll call shows only
-// that the remaining voters store the entries of this one, not that any can take its place.
-func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
-	var objection string
+// checkRoom checks a configuration without the vote of member id for a majority with room.
+func (n *Node) checkRoom(c Configuration, id ID, call *RollCall) error {
+	hasRoom := func(id ID) bool { return n.isRunning(id) && !slices.Contains(call.FullDisks, id) }
+	if !hasRoom(id) || !n.members.voters.contains(id) || !n.members.voters.hasMajority(hasRoom) {
+		return nil // the change makes nothing worse
+	}
+	answered, awaited := 0, 0
+	for _, m := range c.Members {
+		switch {
+		case m.Suffrage != Voter || !hasRoom(m.ID):
+		case n.hasAnswered(m.ID, call):
+			answered++
+		case n.mayAnswer(m.ID, call):
+			awaited++
+		}
+	}
 	switch {
-	case !n.hasElectableVoter(c, call):
-		objection = "the remaining voters do not reach each other: repair the network"
-	case n.fitness().Condition != ConditionStalled && !n.hasApplyingVoter(c, call):
-		objection = "the machines of the remaining voters are stalled: restart their processes"
-	default:
+	case answered > c.VoterCount()/2:
 		return nil
+	case answered+awaited > c.VoterCount()/2:
+		return ErrNoContact
+	}
+	return membershipError(id, "no majority of the remaining voters has room for commands: make "+
+		"room on the disks of %v, remove those members first, or force the change", call.FullDisks)
+}
+
+// checkSuccessors checks a configuration without the vote of this leader. The roll call shows only
+// that the remaining voters store the entries of this one. One of them must also reach a majority,
+// and have a machine that does not hang. A machine that is only behind shows progress during the
+// roll call, and a leader that is stalled itself is no loss.
+func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
+	objection := "the machines of the remaining voters are stalled: restart their processes"
+	for _, p := range n.leaderState.peers {
+		isAsGood := p.fitness.Condition != ConditionStalled || p.appliedAt > call.since ||
+			n.fitness().Condition == ConditionStalled
+		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !isAsGood {
+			continue
+		}
+		if c.VoterCount()-int(p.fitness.DisconnectedVoters) > c.VoterCount()/2 {
+			return nil
+		}
+		objection = "the remaining voters do not reach each other: repair the network"
 	}
 	if n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks) {
 		n.endPause() // the replies to heartbeats have the fitness and the progress of the machines
 		return ErrNoContact
 	}
 	return membershipError(n.id, "%s first, or force the change", objection)
-}
-
-// hasElectableVoter reports whether a voter of c has answered, and reaches a majority of c.
-func (n *Node) hasElectableVoter(c Configuration, call *RollCall) bool {
-	return n.hasSuccessor(c, call, func(p *progress) bool {
-		return c.VoterCount()-int(p.fitness.DisconnectedVoters) > c.VoterCount()/2
-	})
-}
-
-// hasApplyingVoter reports whether a voter of c has answered whose machine does not hang. A machine
-// that is only behind shows progress during the roll call.
-func (n *Node) hasApplyingVoter(c Configuration, call *RollCall) bool {
-	return n.hasSuccessor(c, call, func(p *progress) bool {
-		return p.fitness.Condition != ConditionStalled || p.appliedAt > call.since
-	})
-}
-
-func (n *Node) hasSuccessor(c Configuration, call *RollCall, passes func(*progress) bool) bool {
-	return slices.ContainsFunc(n.leaderState.peers, func(p *progress) bool {
-		return c.IsVoter(p.id) && n.hasAnswered(p.id, call) && passes(p)
-	})
 }

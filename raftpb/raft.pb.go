@@ -1799,8 +1799,8 @@ type ChangeMembers struct {
 	Tag       uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
-	// As in Propose. The deletion of a group sets it, so a leader that gets such a change directly
-	// also counts the voters whose disks are full.
+	// As in Propose. Together with direct, it marks a step in the deletion of a group, for which
+	// voters with full disks count, too.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

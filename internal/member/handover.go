@@ -147,13 +147,14 @@ func (m *Member) successors(
 		if voter.Address != "" {
 			status, failure = known.status(ctx, m, voter)
 		}
+		// A voter that has moved may answer only the leader's messages.
+		isFitForLeader := info.Contact == raft.MemberInfo_REACHABLE && !info.Unfit
 		switch {
 		case isFirstRelease(status):
 			ids = slices.Insert(ids, 0, voter.ID)
 		case isDrain && voter.Address == "":
 			err = fmt.Errorf("%w in another process", errNoOtherVoter)
-		case isDrain && errors.Is(failure, raft.ErrUnreachable) &&
-			info.Contact != raft.MemberInfo_REACHABLE: // otherwise it runs at another address
+		case isDrain && errors.Is(failure, raft.ErrUnreachable) && !isFitForLeader:
 			err = failure
 		case isDrain && status != nil && raftstatus.Has(status, raft.Problem_DRAINED):
 			err = fmt.Errorf("%s is drained, too", voter.Address)

@@ -109,20 +109,44 @@ func TestALostVoterIsRemovedBesideASlowOne(t *testing.T) {
 	})
 }
 
+// exhaustDisk fills the disk of a process, and has a group use up the rest of its log.
+func exhaustDisk(t *testing.T, p *simtest.Process, busy *sinkValue) {
+	p.Disk.Fill(0)
+	for range 50 {
+		_, err := busy.Propose(patient(t), strings.Repeat("x", 8000))
+		must(t, err)
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+func TestAReductionRightAfterALossCountsNoFullDisk(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(5)
+		idle := openSum(t, p...)
+		exhaustDisk(t, p[3], openSink(t, "busy", p)[0])
+		p[4].Silence()
+		if err := idle[0].Remove(patient(t), 3); !errors.Is(err, raft.ErrFailedPrecondition) {
+			t.Fatalf("got %v, want ErrFailedPrecondition", err)
+		}
+		add(t, idle[0], 1)
+	})
+}
+
 // The empty entry of the roll call still fits on the full disk.
 func TestAReductionKeepsAMajorityWithRoom(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
 		idle, doomed, busy := openSum(t, p...), openSink(t, "doomed", p), openSink(t, "busy", p)
-		p[2].Disk.Fill(0)
-		for range 50 {
-			_, err := busy[0].Propose(patient(t), strings.Repeat("x", 8000))
-			must(t, err)
-			time.Sleep(200 * time.Millisecond)
-		}
-		for _, id := range []uint64{1, 2} {
-			if err := idle[0].Remove(patient(t), id); !errors.Is(err, raft.ErrFailedPrecondition) {
-				t.Fatalf("removing member %d: got %v, want ErrFailedPrecondition", id, err)
+		client := closing(t)(raftactor.Connect(w.System(), "sum", p[0].Address,
+			raftactor.Options{Insecure: true}, addUp))
+		add(t, client, 1)
+		exhaustDisk(t, p[2], busy[0])
+		for _, caller := range []*sumValue{idle[0], idle[1], client} {
+			for _, id := range []uint64{1, 2} {
+				err := caller.Remove(patient(t), id)
+				if !errors.Is(err, raft.ErrFailedPrecondition) {
+					t.Fatalf("removing member %d: got %v, want ErrFailedPrecondition", id, err)
+				}
 			}
 		}
 		must(t, idle[0].Remove(patient(t), 3))

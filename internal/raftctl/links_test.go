@@ -27,6 +27,19 @@ func TestALeaderIsNotSpareIfItsFollowersDoNotReachEachOther(t *testing.T) {
 	})
 }
 
+func TestALeaderStaysIfItsOnlyWorkingSuccessorIsCutOff(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(4))
+		g.processes[3].Cut(g.processes[1:3]...)
+		g.propose()
+		g.expect(exitOK, "Member 4 has no connection", "status", "--group", "g")
+		g.delays[1].Store(int64(time.Hour))
+		g.delays[2].Store(int64(time.Hour))
+		g.propose()
+		g.expect(exitFailed, "do not reach each other", "members", "remove", "1", "--group", "g")
+	})
+}
+
 func TestALostVoterIsNoBrokenLinkBetweenTheOthers(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(5))

@@ -69,14 +69,17 @@ func (g *Group) unconfirmed() (ids []string) {
 	return ids
 }
 
-// firstDisconnected returns a voter that does not reach another follower, or 0.
-func (g *Group) firstDisconnected() uint64 {
+// leastConnected returns the voter that reaches the fewest other followers, or 0 if all reach
+// each other.
+func (g *Group) leastConnected() uint64 {
+	var worst *raft.MemberInfo
 	for _, m := range raftstatus.Voters(g.Leader) {
-		if g.FaultOf(m) == raftstatus.Disconnected {
-			return m.Id
+		isWorse := m.DisconnectedVoters > worst.GetDisconnectedVoters()
+		if isWorse && g.FaultOf(m) == raftstatus.Disconnected {
+			worst = m
 		}
 	}
-	return 0
+	return worst.GetId()
 }
 
 // describeSilence tells the members that do not answer this process from those that only the leader

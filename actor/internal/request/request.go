@@ -71,7 +71,8 @@ type Request struct {
 	IsPatient  bool
 	IsChecked  bool // by the machine's CheckCommand
 	AllowStale bool // the query need not be linearizable
-	HasGroupID bool // a change names the id of the group
+	// IsOfDeletion: the change is a step in the deletion of the group.
+	IsOfDeletion bool
 	// IsFenced: only the leader of Term may append the command, and no member forwards it.
 	IsFenced bool
 	// Submitted: the node, or the leader, has received the command. Unless the node rejects it, it
