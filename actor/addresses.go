@@ -19,9 +19,9 @@ type addressBook struct {
 	link node.Link
 	// unreachable are the members to which the transport has no connection.
 	unreachable []ID
-	// disconnectedVoters is node.Fitness.DisconnectedVoters. Unlike unreachable, it also follows
+	// disconnected is node.Fitness.Disconnected. Unlike unreachable, it also follows
 	// the members from which no message comes.
-	disconnectedVoters uint32
+	disconnected uint64
 	// hasMoved: the configuration has another address for this member.
 	hasMoved bool
 	// moved has the new addresses of members, by their addresses in the configuration.
@@ -125,14 +125,14 @@ func (b *addressBook) configureLink() {
 	}
 	b.linked = c.Members
 	b.link.Configure(c)
-	b.countDisconnectedVoters()
+	b.updateDisconnected()
 	transport, hasAddress := b.cfg.Transport.(node.AddressedTransport)
 	own, isMember := c.Member(b.cfg.ID)
 	b.hasMoved = hasAddress && isMember && own.Address != transport.Address()
 }
 
-func (b *addressBook) countDisconnectedVoters() {
-	if link, ok := b.link.(interface{ DisconnectedVoters() uint32 }); ok {
-		b.disconnectedVoters = link.DisconnectedVoters()
+func (b *addressBook) updateDisconnected() {
+	if link, ok := b.link.(interface{ Disconnected() uint64 }); ok {
+		b.disconnected = link.Disconnected()
 	}
 }

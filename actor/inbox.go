@@ -22,7 +22,7 @@ type peerSilent struct {
 
 func (peerSilent) IgnoreDeadLetterLogging() {}
 
-// connectivityChanged: the transport may have another number of disconnected voters.
+// connectivityChanged: the transport has lost or regained its connection to a process.
 type connectivityChanged struct{}
 
 func (connectivityChanged) IgnoreDeadLetterLogging() {}
@@ -74,7 +74,7 @@ func (i peerReceiver) Silent(id ID, nanoseconds int64) {
 	i.mailbox.PostUserMessage(peerSilent{id, time.Duration(nanoseconds)})
 }
 
-// ConnectivityChanged has the member count its disconnected voters again.
+// ConnectivityChanged has the member ask its link which members are disconnected.
 func (i peerReceiver) ConnectivityChanged() { i.mailbox.PostUserMessage(connectivityChanged{}) }
 
 // TooLarge records an entry for the status.

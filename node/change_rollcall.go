@@ -63,16 +63,22 @@ func (n *Node) mayAnswer(id ID, call *RollCall) bool {
 // With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
 const progressTimeouts = 8
 
+// lacksRoom reports whether a member's disk is full while a majority has room. Without such a
+// majority, the group refuses commands anyway, and an operator may need changes to end that.
+func (n *Node) lacksRoom(id ID, call *RollCall) bool {
+	hasRoom := func(id ID) bool { return n.isRunning(id) && !slices.Contains(call.FullDisks, id) }
+	return slices.Contains(call.FullDisks, id) && n.members.voters.hasMajority(hasRoom)
+}
+
 // checkRoom checks a configuration without the vote of member id for a majority with room.
 func (n *Node) checkRoom(c Configuration, id ID, call *RollCall) error {
-	hasRoom := func(id ID) bool { return n.isRunning(id) && !slices.Contains(call.FullDisks, id) }
-	if !hasRoom(id) || !n.members.voters.contains(id) || !n.members.voters.hasMajority(hasRoom) {
+	if !n.members.voters.contains(id) || !n.isRunning(id) || n.lacksRoom(id, call) {
 		return nil // the change makes nothing worse
 	}
 	answered, awaited := 0, 0
 	for _, m := range c.Members {
 		switch {
-		case m.Suffrage != Voter || !hasRoom(m.ID):
+		case m.Suffrage != Voter || n.lacksRoom(m.ID, call):
 		case n.hasAnswered(m.ID, call):
 			answered++
 		case n.mayAnswer(m.ID, call):
@@ -95,20 +101,33 @@ func (n *Node) checkRoom(c Configuration, id ID, call *RollCall) error {
 // roll call, and a leader that is stalled itself is no loss.
 func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
 	objection := "the machines of the remaining voters are stalled: restart their processes"
+	patience := uint64(progressTimeouts)
 	for _, p := range n.leaderState.peers {
 		isAsGood := p.fitness.Condition != ConditionStalled || p.appliedAt > call.since ||
 			n.fitness().Condition == ConditionStalled
 		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !isAsGood {
 			continue
 		}
-		if c.VoterCount()-int(p.fitness.DisconnectedVoters) > c.VoterCount()/2 {
+		if n.reachesMajority(p, c, call) {
 			return nil
 		}
 		objection = "the remaining voters do not reach each other: repair the network"
+		patience = redialTimeouts
 	}
-	if n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks) {
+	if n.clock < call.since+patience*uint64(n.cfg.ElectionTicks) {
 		n.endPause() // the replies to heartbeats have the fitness and the progress of the machines
 		return ErrNoContact
 	}
 	return membershipError(n.id, "%s first, or force the change", objection)
+}
+
+// redialTimeouts is the wait for a connection between two followers, in election timeouts.
+const redialTimeouts = 2
+
+// reachesMajority reports whether a peer is connected to a majority of c that stores commands.
+func (n *Node) reachesMajority(p *progress, c Configuration, call *RollCall) bool {
+	return newVoters(c).hasMajority(func(id ID) bool {
+		return n.hasAnswered(id, call) && !n.lacksRoom(id, call) &&
+			n.areConnected(p, n.leaderState.progress(id))
+	})
 }

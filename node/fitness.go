@@ -18,9 +18,10 @@ type Fitness struct {
 	// DiskStalled reports that the cause of [ConditionStalled] is a disk that hangs or is full, so
 	// that the member stores no commands. Otherwise the cause is its machine.
 	DiskStalled bool
-	// DisconnectedVoters is the number of voters with which the member has no connection. Followers
-	// exchange no messages, so only the transport knows whether they could elect one of themselves.
-	DisconnectedVoters uint32
+	// Disconnected has bit k set if there is no connection to Members[k] of this member's newest
+	// configuration. Followers exchange no messages, so only the transport knows whether they could
+	// elect one of themselves.
+	Disconnected uint64
 }
 
 // A Condition is the state of a member's machine and disk. Higher values are worse.
@@ -81,7 +82,7 @@ func (n *Node) setFitness(f Fitness) {
 	f.Condition = max(f.Condition, ConditionFit) // zero would mean that there is no report
 	isNews := f.Condition != n.reportedFitness.Condition ||
 		f.DiskStalled != n.reportedFitness.DiskStalled ||
-		f.DisconnectedVoters != n.reportedFitness.DisconnectedVoters
+		f.Disconnected != n.reportedFitness.Disconnected
 	n.reportedFitness = f
 	switch {
 	case !isNews:

@@ -116,8 +116,8 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 		return "it is unfit to lead: its status has the cause"
 	case other.Priority < own.Priority && purpose == TransferBalances:
 		return "the leader has a higher priority"
-	case other.DisconnectedVoters > own.DisconnectedVoters && purpose == TransferBalances:
-		return "it reaches fewer voters than the leader"
+	case purpose == TransferBalances && !n.reachesAllPeers(p):
+		return "it reaches fewer members than the leader"
 	}
 	return ""
 }

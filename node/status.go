@@ -64,6 +64,9 @@ type PeerStatus struct {
 	Removed bool
 	// Fitness is the last one that the member has reported, or zero.
 	Fitness Fitness
+	// DisconnectedVoters is the number of voters that answer the leader, and have no connection to
+	// this voter.
+	DisconnectedVoters int
 }
 
 // Status returns the node's status. It allocates nothing in steady state.
@@ -92,6 +95,7 @@ func (n *Node) Status() Status {
 			ID: p.id, State: string(p.state), Match: p.match, Next: p.next, Paused: p.paused,
 			InflightMessages: p.inflights.runs.count, InflightBytes: p.inflights.bytes,
 			TicksSinceContact: n.silentTicks(p), Removed: p.removedAt != 0, Fitness: p.fitness,
+			DisconnectedVoters: n.disconnectedVoters(p),
 		})
 	}
 	s.Peers = n.peerStatus

@@ -57,7 +57,7 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 		return LogBehind
 	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED):
 		return MachineStalled
-	case m.DisconnectedVoters > 0 && int(m.DisconnectedVoters) > unreachableVoters(view):
+	case m.DisconnectedVoters > 0:
 		return Disconnected
 	}
 	return NoFault
@@ -68,15 +68,6 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	return view.Role == raftpb.Status_LEADER && Has(own, raftpb.Problem_CATCHING_UP) &&
 		max(m.MatchIndex, own.LastIndex) < view.CommitIndex
-}
-
-func unreachableVoters(view *raftpb.Status) (count int) {
-	for _, m := range Voters(view) {
-		if m.Contact == raftpb.MemberInfo_UNREACHABLE {
-			count++
-		}
-	}
-	return count
 }
 
 // HasLostStorage reports whether a member answers from another storage than the group counts on.

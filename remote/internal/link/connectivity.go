@@ -10,23 +10,23 @@ import "example.com/raftactor/node"
 // and a failover are over by then.
 const disconnectedTicks = 2
 
-// A connectivityReceiver is a [node.Receiver] that learns when to call DisconnectedVoters again.
+// A connectivityReceiver is a [node.Receiver] that learns when to call Disconnected again.
 type connectivityReceiver interface{ ConnectivityChanged() }
 
-// DisconnectedVoters returns the number of voters whose systems are disconnected from this one.
-func (m *member) DisconnectedVoters() (count uint32) {
+// Disconnected returns [node.Fitness].Disconnected for the last configuration.
+func (m *member) Disconnected() (bits uint64) {
 	m.mu.RLock()
 	members := m.configured.Members
 	m.mu.RUnlock()
 	m.t.mu.RLock()
 	defer m.t.mu.RUnlock()
-	for _, other := range members {
+	for k, other := range members {
 		p := m.t.peers[other.Address]
-		if other.ID != m.id && other.Suffrage == node.Voter && p != nil && p.isDisconnected() {
-			count++
+		if other.ID != m.id && p != nil && p.isDisconnected() {
+			bits |= 1 << k
 		}
 	}
-	return count
+	return bits
 }
 
 // isDisconnected is called with the mutex of the transport.

@@ -8,22 +8,22 @@ import (
 )
 
 // Each member sends on the connections that its own system dials, so an election needs both.
-func TestBothSidesCountARouteThatFailsInOneDirection(t *testing.T) {
+func TestBothSidesReportARouteThatFailsInOneDirection(t *testing.T) {
 	t.Parallel()
 	_, b, one, two := startPair(t, nil)
-	await := func(want uint32) {
+	await := func(want ...uint64) {
 		t.Helper()
-		for _, m := range []*member{one.Link.(*member), two.Link.(*member)} {
-			for end := time.Now().Add(time.Minute); m.DisconnectedVoters() != want; {
+		for k, m := range []*member{one.Link.(*member), two.Link.(*member)} {
+			for end := time.Now().Add(time.Minute); m.Disconnected() != want[k]; {
 				if time.Sleep(10 * time.Millisecond); time.Now().After(end) {
-					t.Fatalf("member %d has %d disconnected voters, want %d", m.id,
-						m.DisconnectedVoters(), want)
+					t.Fatalf("member %d has the bits %b, want %b", m.id,
+						m.Disconnected(), want[k])
 				}
 			}
 		}
 	}
 	b.proxy.Silence(proxytest.ToServer, true)
-	await(1)
+	await(0b10, 0b01)
 	b.proxy.Silence(proxytest.ToServer, false)
-	await(0)
+	await(0, 0)
 }

@@ -84,7 +84,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		c.int(&m.Time)
 		c.fitness(&m.Fitness)
 		uvarint(c, &m.Applied)
-		uvarint(c, &m.Fitness.DisconnectedVoters)
+		uvarint(c, &m.Fitness.Disconnected)
 		return 8
 	case *node.InstallSnapshot:
 		c.snapshotMeta(&m.Meta)

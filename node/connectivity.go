@@ -1,0 +1,42 @@
+package node
+
+import "slices"
+
+// misses reports whether a peer has reported that it has no connection to another. The bits of a
+// report mean nothing until the peer has the same configuration as this leader.
+func (n *Node) misses(p, other *progress) bool {
+	newest := &n.members.newest
+	if p.fitness.Disconnected == 0 || p.match < newest.index {
+		return false
+	}
+	k := slices.IndexFunc(newest.configuration.Members, func(m Member) bool {
+		return m.ID == other.id
+	})
+	return k >= 0 && p.fitness.Disconnected&(1<<k) != 0
+}
+
+// areConnected reports whether neither of two peers misses the other. The report of one is enough,
+// because members of older releases send none.
+func (n *Node) areConnected(a, b *progress) bool { return !n.misses(a, b) && !n.misses(b, a) }
+
+// reachesAllPeers reports whether a peer is connected to each member that answers this leader.
+func (n *Node) reachesAllPeers(p *progress) bool {
+	return !slices.ContainsFunc(n.leaderState.peers, func(other *progress) bool {
+		return n.isResponsive(other.id) && !n.areConnected(p, other)
+	})
+}
+
+// disconnectedVoters returns the number of voters that answer this leader, and are not connected
+// to another voter.
+func (n *Node) disconnectedVoters(p *progress) (count int) {
+	if !n.members.voters.contains(p.id) { // there may be many learners
+		return 0
+	}
+	for _, other := range n.leaderState.peers {
+		if !n.areConnected(p, other) && n.members.voters.contains(other.id) &&
+			n.isResponsive(other.id) {
+			count++
+		}
+	}
+	return count
+}
