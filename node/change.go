@@ -142,7 +142,31 @@ func (n *Node) promote(c Configuration, id ID, votersMax int) (Configuration, er
 		return c, membershipError(id, "its log has not caught up; try again later")
 	}
 	m.Suffrage, m.Incarnation, m.System = Voter, p.incarnation, n.systemOf(p.incarnation)
-	return c.with(m), nil
+	return c.with(m), n.checkNewVoter(p)
+}
+
+// checkNewVoter keeps a working group from depending on a sick learner. In an idle group, a learner
+// catches up even with a full disk or a very slow link.
+func (n *Node) checkNewVoter(p *progress) error {
+	isSound := func(id ID) bool {
+		if id == n.id {
+			return !n.fitness().DiskStalled
+		}
+		peer := n.leaderState.progress(id)
+		return n.isResponsive(id) && !peer.fitness.DiskStalled && peer.roundTrips.late == 0
+	}
+	voters := n.members.voters
+	isNeeded := voters.hasMajority(isSound) && voters.count(isSound) <= (len(voters)+1)/2
+	switch {
+	case !isNeeded:
+	case !p.hasFitness && n.reportedFitness.Condition != 0: // the reply to a heartbeat has it
+		n.broadcastHeartbeat()
+		return ErrNoContact
+	case !isSound(p.id):
+		return membershipError(p.id, "the majority would need it, but its disk is full or "+
+			"stalled, or its replies take longer than an election timeout: repair that first")
+	}
+	return nil
 }
 
 func (n *Node) demote(c Configuration, e *Demote, call *RollCall) (Configuration, error) {

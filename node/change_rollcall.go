@@ -111,7 +111,7 @@ func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
 		if n.reachesMajority(p, c, call) {
 			return nil
 		}
-		objection = "the remaining voters do not reach each other: repair the network"
+		objection = "the remaining voters do not reach each other in time: repair the network"
 		patience = redialTimeouts
 	}
 	if n.clock < call.since+patience*uint64(n.cfg.ElectionTicks) {
@@ -128,6 +128,6 @@ const redialTimeouts = 2
 func (n *Node) reachesMajority(p *progress, c Configuration, call *RollCall) bool {
 	return newVoters(c).hasMajority(func(id ID) bool {
 		return n.hasAnswered(id, call) && !n.lacksRoom(id, call) &&
-			n.areConnected(p, n.leaderState.progress(id))
+			n.canElect(p, n.leaderState.progress(id))
 	})
 }

@@ -20,6 +20,7 @@ func (n *Node) startRound(only *progress) {
 		n.forgetSilentLearner(p)
 		commit := min(n.commit, p.match)
 		p.commitSent, p.roundSent = max(p.commitSent, commit), l.round
+		p.roundTrips.onSent(l.round, n.clock)
 		send(n, Heartbeat{
 			Header: n.header(p.id, p.incarnation), Round: l.round,
 			Commit: commit, Lag: n.commit - commit, Match: p.match, Pause: n.announcedPause(),
@@ -72,6 +73,7 @@ func (n *Node) TicksUntilDue() int {
 // continues a probe, and checks whether entries in flight have arrived.
 func (n *Node) handleHeartbeatReply(p *progress, m *HeartbeatReply) {
 	p.round, p.version, p.awaitsVersion = max(p.round, m.Round), m.Version, !m.RequiresVersion
+	p.roundTrips.onReply(m.Round, n.clock, uint64(n.cfg.ElectionTicks))
 	n.updateReachedVersion()
 	n.recordFitness(p, m)
 	n.confirmReads()

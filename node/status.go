@@ -65,7 +65,7 @@ type PeerStatus struct {
 	// Fitness is the last one that the member has reported, or zero.
 	Fitness Fitness
 	// DisconnectedVoters is the number of voters that answer the leader, and have no connection to
-	// this voter.
+	// this voter, or one that is too slow for an election.
 	DisconnectedVoters int
 }
 

@@ -3066,7 +3066,8 @@ type MemberInfo struct {
 	MachineStalled bool `protobuf:"varint,15,opt,name=machine_stalled,json=machineStalled,proto3" json:"machine_stalled,omitempty"`
 	// The member has lacked committed entries for most of the timeout of a request.
 	LogBehind bool `protobuf:"varint,16,opt,name=log_behind,json=logBehind,proto3" json:"log_behind,omitempty"`
-	// The number of voters that answer the leader, and have no connection to this voter.
+	// The number of voters that answer the leader, and have no connection to this voter, or one that
+	// is too slow for an election.
 	DisconnectedVoters uint32 `protobuf:"varint,17,opt,name=disconnected_voters,json=disconnectedVoters,proto3" json:"disconnected_voters,omitempty"`
 	// The incarnation of the member's storage. 0: the leader does not know it yet.
 	Incarnation uint64 `protobuf:"fixed64,10,opt,name=incarnation,proto3" json:"incarnation,omitempty"`

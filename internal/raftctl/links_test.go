@@ -2,11 +2,13 @@ package raftctl
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -27,6 +29,27 @@ func TestALeaderIsNotSpareIfItsFollowersDoNotReachEachOther(t *testing.T) {
 	})
 }
 
+// Late replies keep a leader in office, but elect no new one.
+func TestAVoterWithALongRoundTripIsNoSuccessor(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[1].SetLink(simtest.Link{Delay: 300 * time.Millisecond})
+		var writer sync.WaitGroup
+		t.Cleanup(writer.Wait)
+		writer.Go(func() {
+			for ; t.Context().Err() == nil; time.Sleep(200 * time.Millisecond) {
+				_, _ = g.values[0].Propose(t.Context(), 1)
+			}
+		})
+		g.propose()
+		g.expect(exitOK, "may lose no more members", "status", "--group", "g")
+		g.expect(exitFailed, "do not reach each other", "members", "remove", "1", "--group", "g")
+		g.processes[1].SetLink(simtest.Link{Delay: 150 * time.Millisecond})
+		g.propose()
+		g.expect(exitOK, "may lose 1 member", "status", "--group", "g")
+	})
+}
+
 func TestALeaderStaysIfItsOnlyWorkingSuccessorIsCutOff(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(4))
@@ -36,6 +59,30 @@ func TestALeaderStaysIfItsOnlyWorkingSuccessorIsCutOff(t *testing.T) {
 		g.delays[1].Store(int64(time.Hour))
 		g.delays[2].Store(int64(time.Hour))
 		g.propose()
+		g.expect(exitFailed, "do not reach each other", "members", "remove", "1", "--group", "g")
+	})
+}
+
+// The followers keep their connections to the process of the missing voter.
+func TestAMissingVoterInARunningProcessHidesNoBrokenLink(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(5))
+		last := g.processes[4]
+		for _, p := range g.processes {
+			v, err := raftactor.Open(p.System, "other", p.Options,
+				func(*int, int) (int, error) { return 0, nil })
+			must(t, err)
+			defer v.Close(t.Context())
+		}
+		must(t, g.values[4].Close(t.Context()))
+		g.processes[1].Cut(last)
+		g.propose()
+		g.expect(exitOK, "may lose 1 more member", "status", "--group", "g")
+
+		last.Heal()
+		g.processes[1].Cut(g.processes[2:4]...)
+		g.propose()
+		g.expect(exitOK, "may lose no more members", "status", "--group", "g")
 		g.expect(exitFailed, "do not reach each other", "members", "remove", "1", "--group", "g")
 	})
 }

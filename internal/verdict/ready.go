@@ -30,7 +30,8 @@ func (g *Group) CheckReady() error {
 	case len(lost) > 0:
 		return fmt.Errorf("member %d cannot vote now", lost[0].Id)
 	case g.leastConnected() != 0:
-		return fmt.Errorf("member %d has no connection to another voter", g.leastConnected())
+		return fmt.Errorf("member %d has no connection to another voter, or one that is too slow",
+			g.leastConnected())
 	}
 	return nil
 }

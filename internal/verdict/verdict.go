@@ -256,8 +256,8 @@ func (g *Group) working(
 		return warning, fmt.Sprintf("Member %d is not ready: stop no other one.",
 			g.firstUnready().Id)
 	case g.leastConnected() != 0:
-		return warning, fmt.Sprintf("Member %d has no connection to another voter: repair the "+
-			"network between the followers.", g.leastConnected())
+		return warning, fmt.Sprintf("Member %d has no connection to another voter, or one that is "+
+			"too slow for an election: repair the network, or raise ElectionTimeout.", g.leastConnected())
 	case len(problems) == 1 && problems[0].Kind == raft.Problem_DRAINED.String():
 		return warning, fmt.Sprintf("The process of member %d is drained.", problems[0].Member)
 	case len(problems) > 0:

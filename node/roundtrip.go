@@ -1,0 +1,33 @@
+package node
+
+// roundTrips times the heartbeats to a peer, one round at a time. A steady stream of replies keeps
+// a leader in office, however late each one is. But a candidate and a new leader need their first
+// reply within an election timeout, so a peer with a longer round trip is of no use in a failover.
+type roundTrips struct {
+	// round is being timed, or zero. It began at sentAt, on the leader's clock.
+	round, sentAt uint64
+	// late counts the latest timed rounds in a row that took an election timeout or more.
+	late int
+}
+
+func (r *roundTrips) onSent(round, now uint64) {
+	if r.round == 0 {
+		r.round, r.sentAt = round, now
+	}
+}
+
+// onReply ends the timing. If the reply is to a later round, the timed one was lost.
+func (r *roundTrips) onReply(round, now, electionTicks uint64) {
+	switch {
+	case r.round == 0 || round < r.round:
+		return
+	case now-r.sentAt < electionTicks:
+		r.late = 0
+	case round == r.round:
+		r.late++
+	}
+	r.round = 0
+}
+
+// areLong reports whether the delay lasts. One late reply may come from a process that was paused.
+func (r *roundTrips) areLong() bool { return r.late > 1 }
