@@ -164,7 +164,7 @@ func (n *Node) checkNewVoter(p *progress) error {
 		return ErrNoContact
 	case !isSound(p.id):
 		return membershipError(p.id, "the majority would need it, but its disk is full or "+
-			"stalled, or its replies take longer than an election timeout: repair that first")
+			"stalled, or its replies are too late for an election: repair that first")
 	}
 	return nil
 }

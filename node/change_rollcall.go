@@ -126,8 +126,12 @@ const redialTimeouts = 2
 
 // reachesMajority reports whether a peer is connected to a majority of c that stores commands.
 func (n *Node) reachesMajority(p *progress, c Configuration, call *RollCall) bool {
+	isNear := func(p *progress) bool {
+		return !p.roundTrips.mayBeLong(n.clock, n.roundTripTicksMax())
+	}
 	return newVoters(c).hasMajority(func(id ID) bool {
+		other := n.leaderState.progress(id)
 		return n.hasAnswered(id, call) && !n.lacksRoom(id, call) &&
-			n.canElect(p, n.leaderState.progress(id))
+			(other == p || n.areConnected(p, other) && isNear(p) && isNear(other))
 	})
 }

@@ -73,7 +73,7 @@ func (n *Node) TicksUntilDue() int {
 // continues a probe, and checks whether entries in flight have arrived.
 func (n *Node) handleHeartbeatReply(p *progress, m *HeartbeatReply) {
 	p.round, p.version, p.awaitsVersion = max(p.round, m.Round), m.Version, !m.RequiresVersion
-	p.roundTrips.onReply(m.Round, n.clock, uint64(n.cfg.ElectionTicks))
+	p.roundTrips.onReply(m.Round, n.clock, n.roundTripTicksMax())
 	n.updateReachedVersion()
 	n.recordFitness(p, m)
 	n.confirmReads()

@@ -6,7 +6,7 @@ package node
 type roundTrips struct {
 	// round is being timed, or zero. It began at sentAt, on the leader's clock.
 	round, sentAt uint64
-	// late counts the latest timed rounds in a row that took an election timeout or more.
+	// late counts the latest timed rounds in a row that took too long.
 	late int
 }
 
@@ -17,11 +17,11 @@ func (r *roundTrips) onSent(round, now uint64) {
 }
 
 // onReply ends the timing. If the reply is to a later round, the timed one was lost.
-func (r *roundTrips) onReply(round, now, electionTicks uint64) {
+func (r *roundTrips) onReply(round, now, limitTicks uint64) {
 	switch {
 	case r.round == 0 || round < r.round:
 		return
-	case now-r.sentAt < electionTicks:
+	case now-r.sentAt < limitTicks:
 		r.late = 0
 	case round == r.round:
 		r.late++
@@ -31,3 +31,14 @@ func (r *roundTrips) onReply(round, now, electionTicks uint64) {
 
 // areLong reports whether the delay lasts. One late reply may come from a process that was paused.
 func (r *roundTrips) areLong() bool { return r.late > 1 }
+
+// mayBeLong reports whether the last reply was late, or the next one is. That is reason enough to
+// delay a step that cannot be undone.
+func (r *roundTrips) mayBeLong(now, limitTicks uint64) bool {
+	return r.late > 0 || r.round != 0 && now-r.sentAt >= limitTicks
+}
+
+// roundTripTicksMax leaves a quarter of an election timeout for syncs and the error of the ticks.
+func (n *Node) roundTripTicksMax() uint64 {
+	return uint64(n.cfg.ElectionTicks - n.cfg.ElectionTicks/4)
+}

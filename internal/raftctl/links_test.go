@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -29,21 +31,45 @@ func TestALeaderIsNotSpareIfItsFollowersDoNotReachEachOther(t *testing.T) {
 	})
 }
 
+// keepBusy proposes commands until the test ends.
+func (g *sickGroup) keepBusy() {
+	var writer sync.WaitGroup
+	g.t.Cleanup(writer.Wait)
+	writer.Go(func() {
+		for ; g.t.Context().Err() == nil; time.Sleep(100 * time.Millisecond) {
+			_, _ = g.values[0].Propose(g.t.Context(), 1)
+		}
+	})
+}
+
+func TestALeaderStaysRightAfterALinkHasBecomeSlow(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.keepBusy()
+		g.processes[1].SetLink(simtest.Link{Delay: 300 * time.Millisecond})
+		time.Sleep(time.Second)
+		client := raft.NewClient(g.processes[0].System, g.values[0].PID())
+		defer client.Close()
+		err := client.RemoveMember(withDeadline(t), 1)
+		if !errors.Is(err, raft.ErrFailedPrecondition) {
+			t.Errorf("got %v, want ErrFailedPrecondition", err)
+		}
+	})
+}
+
 // Late replies keep a leader in office, but elect no new one.
 func TestAVoterWithALongRoundTripIsNoSuccessor(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))
-		g.processes[1].SetLink(simtest.Link{Delay: 300 * time.Millisecond})
-		var writer sync.WaitGroup
-		t.Cleanup(writer.Wait)
-		writer.Go(func() {
-			for ; t.Context().Err() == nil; time.Sleep(200 * time.Millisecond) {
-				_, _ = g.values[0].Propose(t.Context(), 1)
-			}
-		})
+		g.processes[1].SetLink(simtest.Link{Delay: 240 * time.Millisecond})
+		g.keepBusy()
 		g.propose()
 		g.expect(exitOK, "may lose no more members", "status", "--group", "g")
 		g.expect(exitFailed, "do not reach each other", "members", "remove", "1", "--group", "g")
+		_, _, stderr := ctl("process", "drain", "--insecure", "--at", g.processes[2].Address)
+		if want := "slow or broken link: g\n"; !strings.HasSuffix(stderr, want) {
+			t.Errorf("got %q, want %q", stderr, want)
+		}
 		g.processes[1].SetLink(simtest.Link{Delay: 150 * time.Millisecond})
 		g.propose()
 		g.expect(exitOK, "may lose 1 member", "status", "--group", "g")

@@ -83,15 +83,15 @@ func lackWithout(g *verdict.Group, address string) string {
 			answeringElsewhere++
 		}
 	}
-	needed := now.Needed()
+	needed, disconnected := now.Needed(), rest.Applying-rest.Eligible
 	switch {
 	case now.Storing >= needed && rest.Storing < needed,
 		answering >= needed && answeringElsewhere < needed:
 		return "no majority"
 	case now.Spare() >= 0 && rest.Applying == 0:
 		return "no member that applies commands"
-	case now.Eligible > 0 && now.Spare() >= 0 && rest.Eligible == 0:
-		return "no voter that reaches all others"
+	case now.Spare() >= 0 && (rest.Eligible == 0 || rest.Storing-disconnected < needed):
+		return "to rely on a voter with a slow or broken link"
 	}
 	return ""
 }
