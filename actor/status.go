@@ -200,7 +200,7 @@ func (p *publishedStatus) memberInfo(m node.Member) *MemberInfo {
 			info.MachineStalled = peer.Fitness.Condition == node.ConditionStalled &&
 				!info.DiskStalled
 			info.LogBehind = p.cfg.isTooLate(time.Duration(p.lags[k].ticks) * p.cfg.TickInterval)
-			info.DisconnectedVoters = uint32(peer.DisconnectedVoters)
+			info.DisconnectedVoters, info.Distant = uint32(peer.DisconnectedVoters), peer.Distant
 		}
 		info.MatchIndex, info.Lag = uint64(match),
 			uint64(p.now.LastIndex-min(p.now.LastIndex, match))

@@ -210,7 +210,7 @@ func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall
 	case force:
 		return nil
 	case live > c.VoterCount()/2 && call != nil:
-		if err := n.checkRoom(c, id, call); err != nil || id != n.id {
+		if err := n.checkImpaired(c, id, call); err != nil || id != n.id {
 			return err
 		}
 		return n.checkSuccessors(c, call)

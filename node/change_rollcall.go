@@ -63,22 +63,29 @@ func (n *Node) mayAnswer(id ID, call *RollCall) bool {
 // With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
 const progressTimeouts = 8
 
-// lacksRoom reports whether a member's disk is full while a majority has room. Without such a
-// majority, the group refuses commands anyway, and an operator may need changes to end that.
-func (n *Node) lacksRoom(id ID, call *RollCall) bool {
-	hasRoom := func(id ID) bool { return n.isRunning(id) && !slices.Contains(call.FullDisks, id) }
-	return slices.Contains(call.FullDisks, id) && n.members.voters.hasMajority(hasRoom)
+// isImpaired reports whether a member has a full disk or a long round trip, while a majority has
+// neither. Without such a majority, an operator may need any change to repair the group.
+func (n *Node) isImpaired(id ID, call *RollCall) bool {
+	hasFault := func(id ID) bool {
+		p := n.leaderState.progress(id)
+		return slices.Contains(call.FullDisks, id) || p != nil && p.roundTrips.areLong()
+	}
+	isSound := func(id ID) bool { return n.isRunning(id) && !hasFault(id) }
+	return hasFault(id) && n.members.voters.hasMajority(isSound)
 }
 
-// checkRoom checks a configuration without the vote of member id for a majority with room.
-func (n *Node) checkRoom(c Configuration, id ID, call *RollCall) error {
-	if !n.members.voters.contains(id) || !n.isRunning(id) || n.lacksRoom(id, call) {
+// checkImpaired checks that a configuration without the vote of member id needs no impaired voter.
+func (n *Node) checkImpaired(c Configuration, id ID, call *RollCall) error {
+	if !n.members.voters.contains(id) || !n.isRunning(id) || n.isImpaired(id, call) {
 		return nil // the change makes nothing worse
 	}
+	var impaired []ID
 	answered, awaited := 0, 0
 	for _, m := range c.Members {
 		switch {
-		case m.Suffrage != Voter || n.lacksRoom(m.ID, call):
+		case m.Suffrage != Voter:
+		case n.isImpaired(m.ID, call):
+			impaired = append(impaired, m.ID)
 		case n.hasAnswered(m.ID, call):
 			answered++
 		case n.mayAnswer(m.ID, call):
@@ -91,8 +98,9 @@ func (n *Node) checkRoom(c Configuration, id ID, call *RollCall) error {
 	case answered+awaited > c.VoterCount()/2:
 		return ErrNoContact
 	}
-	return membershipError(id, "no majority of the remaining voters has room for commands: make "+
-		"room on the disks of %v, remove those members first, or force the change", call.FullDisks)
+	return membershipError(id, "the majority would need a voter with a full disk or late replies: "+
+		"make room on the disks or speed up the links of %v, remove those members first, or force "+
+		"the change", impaired)
 }
 
 // checkSuccessors checks a configuration without the vote of this leader. The roll call shows only
@@ -131,7 +139,7 @@ func (n *Node) reachesMajority(p *progress, c Configuration, call *RollCall) boo
 	}
 	return newVoters(c).hasMajority(func(id ID) bool {
 		other := n.leaderState.progress(id)
-		return n.hasAnswered(id, call) && !n.lacksRoom(id, call) &&
+		return n.hasAnswered(id, call) && !n.isImpaired(id, call) &&
 			(other == p || n.areConnected(p, other) && isNear(p) && isNear(other))
 	})
 }

@@ -19,12 +19,6 @@ func (n *Node) misses(p, other *progress) bool {
 // because members of older releases send none.
 func (n *Node) areConnected(a, b *progress) bool { return !n.misses(a, b) && !n.misses(b, a) }
 
-// canElect reports whether two peers would get each other's votes in time. This leader knows only
-// its own round trips, and assumes that a peer is as far from the others.
-func (n *Node) canElect(a, b *progress) bool {
-	return a == b || n.areConnected(a, b) && !a.roundTrips.areLong() && !b.roundTrips.areLong()
-}
-
 // reachesAllPeers reports whether a peer is connected to each member that answers this leader.
 func (n *Node) reachesAllPeers(p *progress) bool {
 	return !slices.ContainsFunc(n.leaderState.peers, func(other *progress) bool {
@@ -32,14 +26,15 @@ func (n *Node) reachesAllPeers(p *progress) bool {
 	})
 }
 
-// disconnectedVoters returns the number of voters that answer this leader, and could not elect
-// another voter.
+// disconnectedVoters returns the number of voters that answer this leader, and are not connected
+// to another voter.
 func (n *Node) disconnectedVoters(p *progress) (count int) {
 	if !n.members.voters.contains(p.id) { // there may be many learners
 		return 0
 	}
 	for _, other := range n.leaderState.peers {
-		if !n.canElect(p, other) && n.members.voters.contains(other.id) && n.isResponsive(other.id) {
+		if !n.areConnected(p, other) && n.members.voters.contains(other.id) &&
+			n.isResponsive(other.id) {
 			count++
 		}
 	}

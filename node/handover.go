@@ -118,6 +118,8 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 		return "the leader has a higher priority"
 	case purpose == TransferBalances && !n.reachesAllPeers(p):
 		return "it reaches fewer members than the leader"
+	case purpose != TransferPlaces && p.roundTrips.areLong():
+		return "its replies are too late for an election"
 	}
 	return ""
 }

@@ -65,8 +65,10 @@ type PeerStatus struct {
 	// Fitness is the last one that the member has reported, or zero.
 	Fitness Fitness
 	// DisconnectedVoters is the number of voters that answer the leader, and have no connection to
-	// this voter, or one that is too slow for an election.
+	// this voter.
 	DisconnectedVoters int
+	// Distant reports that the round trip to the member is too long for an election.
+	Distant bool
 }
 
 // Status returns the node's status. It allocates nothing in steady state.
@@ -95,7 +97,7 @@ func (n *Node) Status() Status {
 			ID: p.id, State: string(p.state), Match: p.match, Next: p.next, Paused: p.paused,
 			InflightMessages: p.inflights.runs.count, InflightBytes: p.inflights.bytes,
 			TicksSinceContact: n.silentTicks(p), Removed: p.removedAt != 0, Fitness: p.fitness,
-			DisconnectedVoters: n.disconnectedVoters(p),
+			DisconnectedVoters: n.disconnectedVoters(p), Distant: p.roundTrips.areLong(),
 		})
 	}
 	s.Peers = n.peerStatus

@@ -3066,9 +3066,10 @@ type MemberInfo struct {
 	MachineStalled bool `protobuf:"varint,15,opt,name=machine_stalled,json=machineStalled,proto3" json:"machine_stalled,omitempty"`
 	// The member has lacked committed entries for most of the timeout of a request.
 	LogBehind bool `protobuf:"varint,16,opt,name=log_behind,json=logBehind,proto3" json:"log_behind,omitempty"`
-	// The number of voters that answer the leader, and have no connection to this voter, or one that
-	// is too slow for an election.
+	// The number of voters that answer the leader, and have no connection to this voter.
 	DisconnectedVoters uint32 `protobuf:"varint,17,opt,name=disconnected_voters,json=disconnectedVoters,proto3" json:"disconnected_voters,omitempty"`
+	// The round trip to the member is too long for an election.
+	Distant bool `protobuf:"varint,18,opt,name=distant,proto3" json:"distant,omitempty"`
 	// The incarnation of the member's storage. 0: the leader does not know it yet.
 	Incarnation uint64 `protobuf:"fixed64,10,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Whether the reporting member has contact with this one.
@@ -3210,6 +3211,13 @@ func (x *MemberInfo) GetDisconnectedVoters() uint32 {
 		return x.DisconnectedVoters
 	}
 	return 0
+}
+
+func (x *MemberInfo) GetDistant() bool {
+	if x != nil {
+		return x.Distant
+	}
+	return false
 }
 
 func (x *MemberInfo) GetIncarnation() uint64 {
@@ -3739,7 +3747,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +
-	"\aDRAINED\x102\"\xe9\x05\n" +
+	"\aDRAINED\x102\"\x83\x06\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -3758,7 +3766,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0fmachine_stalled\x18\x0f \x01(\bR\x0emachineStalled\x12\x1d\n" +
 	"\n" +
 	"log_behind\x18\x10 \x01(\bR\tlogBehind\x12/\n" +
-	"\x13disconnected_voters\x18\x11 \x01(\rR\x12disconnectedVoters\x12 \n" +
+	"\x13disconnected_voters\x18\x11 \x01(\rR\x12disconnectedVoters\x12\x18\n" +
+	"\adistant\x18\x12 \x01(\bR\adistant\x12 \n" +
 	"\vincarnation\x18\n" +
 	" \x01(\x06R\vincarnation\x12:\n" +
 	"\acontact\x18\v \x01(\x0e2 .raftactor.v1.MemberInfo.ContactR\acontact\"F\n" +

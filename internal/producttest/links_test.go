@@ -68,8 +68,8 @@ func TestLeadersStayWithTheOnlyProcessThatReachesAll(t *testing.T) {
 		var members []*sumValue
 		for i := range 4 {
 			for _, one := range p {
-				name := fmt.Sprint("sum", i)
-				members = append(members, closing(t)(raftactor.Open(one.System, name, one.Options, addUp)))
+				v, err := raftactor.Open(one.System, fmt.Sprint("sum", i), one.Options, addUp)
+				members = append(members, closing(t)(v, err))
 			}
 			add(t, members[3*i], 1)
 		}

@@ -65,7 +65,8 @@ func TestAVoterWithALongRoundTripIsNoSuccessor(t *testing.T) {
 		g.keepBusy()
 		g.propose()
 		g.expect(exitOK, "may lose no more members", "status", "--group", "g")
-		g.expect(exitFailed, "do not reach each other", "members", "remove", "1", "--group", "g")
+		g.expect(exitFailed, "speed up the links", "members", "remove", "1", "--group", "g")
+		g.expect(exitFailed, "speed up the links", "members", "remove", "3", "--group", "g")
 		_, _, stderr := ctl("process", "drain", "--insecure", "--at", g.processes[2].Address)
 		if want := "slow or broken link: g\n"; !strings.HasSuffix(stderr, want) {
 			t.Errorf("got %q, want %q", stderr, want)
@@ -73,6 +74,24 @@ func TestAVoterWithALongRoundTripIsNoSuccessor(t *testing.T) {
 		g.processes[1].SetLink(simtest.Link{Delay: 150 * time.Millisecond})
 		g.propose()
 		g.expect(exitOK, "may lose 1 member", "status", "--group", "g")
+	})
+}
+
+func TestADistantVoterIsNamedAndCostsOneSpare(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(5))
+		g.processes[4].SetLink(simtest.Link{Delay: 240 * time.Millisecond})
+		g.keepBusy()
+		g.propose()
+		g.expect(exitOK, "may lose 1 more member. The round trip from the leader to member 5",
+			"status", "--group", "g")
+		client := raft.NewClient(g.processes[0].System, g.values[0].PID())
+		defer client.Close()
+		err := client.TransferLeadershipFor(withDeadline(t), 5, raft.TransferLeadership_YIELD)
+		if !errors.Is(err, raft.ErrFailedPrecondition) ||
+			!strings.Contains(err.Error(), "too late") {
+			t.Errorf("got %v, want the rejection of a voter whose replies are too late", err)
+		}
 	})
 }
 
@@ -136,7 +155,8 @@ func TestADrainWarnsIfTheMajorityIsOutOfItsSight(t *testing.T) {
 		g.processes[2].Kill()
 		g.propose()
 		code, _, stderr := ctl("process", "drain", "--insecure", "--at", g.processes[0].Address)
-		if want := "it is unknown whether 1 group"; code != exitOK || !strings.Contains(stderr, want) {
+		const want = "it is unknown whether 1 group"
+		if code != exitOK || !strings.Contains(stderr, want) {
 			t.Errorf("got %d and %q, want %q", code, stderr, want)
 		}
 	})

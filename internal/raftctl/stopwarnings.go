@@ -73,24 +73,24 @@ func lackWithout(g *verdict.Group, address string) string {
 	answering, answeringElsewhere := 0, 0
 	for _, m := range raftstatus.Voters(g.Best) {
 		s, fault := g.Answers[m.Id], confirmedFault(g, m)
-		if now.Add(fault); fault != raftstatus.Absent {
+		if now.Add(m, fault); fault != raftstatus.Absent {
 			answering++
 		}
 		if s != nil && s.Address == address {
 			fault = raftstatus.Absent
 		}
-		if rest.Add(fault); fault != raftstatus.Absent {
+		if rest.Add(m, fault); fault != raftstatus.Absent {
 			answeringElsewhere++
 		}
 	}
-	needed, disconnected := now.Needed(), rest.Applying-rest.Eligible
+	needed := now.Needed()
 	switch {
 	case now.Storing >= needed && rest.Storing < needed,
 		answering >= needed && answeringElsewhere < needed:
 		return "no majority"
 	case now.Spare() >= 0 && rest.Applying == 0:
 		return "no member that applies commands"
-	case now.Spare() >= 0 && (rest.Eligible == 0 || rest.Storing-disconnected < needed):
+	case now.Spare() >= 0 && (rest.Eligible == 0 || rest.Electing < needed):
 		return "to rely on a voter with a slow or broken link"
 	}
 	return ""
@@ -101,7 +101,7 @@ func lackWithout(g *verdict.Group, address string) string {
 func worksOutOfSight(g *verdict.Group) bool {
 	var seen raftstatus.Tally
 	for _, m := range raftstatus.Voters(g.Best) {
-		seen.Add(confirmedFault(g, m))
+		seen.Add(m, confirmedFault(g, m))
 	}
 	followsUnseenLeader := g.Leader == nil && g.Own.Leader != 0
 	return seen.Spare() < 0 && (followsUnseenLeader || g.MayBeOutdated())

@@ -12,6 +12,9 @@ const (
 	// Disconnected: the voter counts for a majority, but lacks the connection to a voter that the
 	// leader reaches. So it may be unable to replace the leader.
 	Disconnected
+	// Distant: the voter counts for the majority of this leader, but its round trip is too long to
+	// elect another.
+	Distant
 	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader.
 	MachineStalled
 	// Absent: the voter does not answer, or does so from another storage than the group counts on.
@@ -30,7 +33,7 @@ const (
 func (f Fault) Stores() bool { return f <= MachineStalled }
 
 // Applies reports whether a voter with this fault also applies new commands in time.
-func (f Fault) Applies() bool { return f <= Disconnected }
+func (f Fault) Applies() bool { return f <= Distant }
 
 // FaultOf returns the fault of a member in the status view. own is the member's own status, which
 // is more recent than a leader's knowledge, or nil.
@@ -57,6 +60,8 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 		return LogBehind
 	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED):
 		return MachineStalled
+	case m.Distant:
+		return Distant
 	case m.DisconnectedVoters > 0:
 		return Disconnected
 	}
@@ -81,13 +86,17 @@ func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 
 // A Tally counts the voters of a group. A group works while a majority of them stores commands, and
 // one of these also applies them. Eligible are those that apply, and could also be elected.
-type Tally struct{ Voters, Storing, Applying, Eligible int }
+// Electing are those that store, and whose votes arrive in time.
+type Tally struct{ Voters, Storing, Applying, Eligible, Electing int }
 
-// Add counts a voter.
-func (t *Tally) Add(f Fault) {
+// Add counts a voter with its fault.
+func (t *Tally) Add(m *raftpb.MemberInfo, f Fault) {
 	t.Voters++
 	if f.Stores() {
 		t.Storing++
+	}
+	if f.Stores() && !m.Distant {
+		t.Electing++
 	}
 	if f.Applies() {
 		t.Applying++
@@ -102,4 +111,7 @@ func (t Tally) Needed() int { return t.Voters/2 + 1 }
 
 // Spare returns the number of voters that the group may lose, whichever they are. It is negative if
 // the group does not work.
-func (t Tally) Spare() int { return min(t.Storing-t.Needed(), t.Applying-1, max(t.Eligible-1, 0)) }
+func (t Tally) Spare() int {
+	forElections := min(t.Electing-t.Needed(), t.Eligible-1)
+	return min(t.Storing-t.Needed(), t.Applying-1, max(forElections, 0))
+}

@@ -69,17 +69,23 @@ func (g *Group) unconfirmed() (ids []string) {
 	return ids
 }
 
-// leastConnected returns the voter that reaches the fewest other followers, or 0 if all reach
-// each other.
-func (g *Group) leastConnected() uint64 {
-	var worst *raft.MemberInfo
+// describeLinks names a voter whose links would hinder an election, or returns "".
+func (g *Group) describeLinks() string {
+	var leastConnected *raft.MemberInfo
 	for _, m := range raftstatus.Voters(g.Leader) {
-		isWorse := m.DisconnectedVoters > worst.GetDisconnectedVoters()
-		if isWorse && g.FaultOf(m) == raftstatus.Disconnected {
-			worst = m
+		if m.Distant {
+			return fmt.Sprintf("The round trip from the leader to member %d is too long for an "+
+				"election: repair the network, or raise ElectionTimeout.", m.Id)
+		}
+		if m.DisconnectedVoters > leastConnected.GetDisconnectedVoters() {
+			leastConnected = m
 		}
 	}
-	return worst.GetId()
+	if leastConnected == nil {
+		return ""
+	}
+	return fmt.Sprintf("Member %d has no connection to another voter: repair the network between "+
+		"the followers.", leastConnected.Id)
 }
 
 // describeSilence tells the members that do not answer this process from those that only the leader

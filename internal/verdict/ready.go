@@ -29,9 +29,8 @@ func (g *Group) CheckReady() error {
 		return fmt.Errorf("member %d reports %s", s.Id, strings.Join(kinds, ", "))
 	case len(lost) > 0:
 		return fmt.Errorf("member %d cannot vote now", lost[0].Id)
-	case g.leastConnected() != 0:
-		return fmt.Errorf("member %d has no connection to another voter, or one that is too slow",
-			g.leastConnected())
+	case g.describeLinks() != "":
+		return errors.New(g.describeLinks())
 	}
 	return nil
 }

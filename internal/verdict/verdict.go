@@ -208,7 +208,7 @@ func (g *Group) count() (tally raftstatus.Tally, lost []*raft.MemberInfo, silent
 		if !m.Voter {
 			continue
 		}
-		tally.Add(fault)
+		tally.Add(m, fault)
 		if !fault.Stores() {
 			lost = append(lost, m)
 		}
@@ -255,9 +255,8 @@ func (g *Group) working(
 	case g.firstUnready() != nil:
 		return warning, fmt.Sprintf("Member %d is not ready: stop no other one.",
 			g.firstUnready().Id)
-	case g.leastConnected() != 0:
-		return warning, fmt.Sprintf("Member %d has no connection to another voter, or one that is "+
-			"too slow for an election: repair the network, or raise ElectionTimeout.", g.leastConnected())
+	case g.describeLinks() != "":
+		return warning, g.describeLinks()
 	case len(problems) == 1 && problems[0].Kind == raft.Problem_DRAINED.String():
 		return warning, fmt.Sprintf("The process of member %d is drained.", problems[0].Member)
 	case len(problems) > 0:

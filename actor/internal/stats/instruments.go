@@ -180,7 +180,7 @@ func readSpareVoters(s *raftpb.Status, o observer) {
 		if m.Id == s.Id {
 			own = s
 		}
-		tally.Add(raftstatus.FaultOf(s, m, own))
+		tally.Add(m, raftstatus.FaultOf(s, m, own))
 	}
 	o(int64(tally.Spare()))
 }
