@@ -278,7 +278,8 @@ func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64,
 // nextToRemove returns a member other than the leader, or nil. Learners come first, because they
 // would take the free votes. Silent voters follow, because the others need a running majority. A
 // leader notices a silence late, above all while it pauses, so each voter has to reply now. Of
-// those that do, one that cannot store entries goes first, or else the one that lags most.
+// those that do, one that cannot store entries goes first, then a distant one, and then the one
+// that lags most.
 func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.MemberInfo {
 	others := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
 		return m.Id == leader.Id
@@ -300,6 +301,9 @@ func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.
 			raftstatus.Has(r.Status, raft.Problem_STOPPED, raft.Problem_STORAGE_STALLED)
 	}
 	if k := slices.IndexFunc(replies, isLost); k >= 0 {
+		return others[k]
+	}
+	if k := slices.IndexFunc(others, (*raft.MemberInfo).GetDistant); k >= 0 {
 		return others[k]
 	}
 	return slices.MaxFunc(others, func(a, b *raft.MemberInfo) int {

@@ -122,3 +122,14 @@ func TestAnIdleGroupRecordsTheMovesOfAllMembersSoon(t *testing.T) {
 		}
 	})
 }
+
+// The leader removes no voter while the majority would then need the distant one.
+func TestAGroupWithADistantVoterIsDeleted(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSum(t, p...)
+		p[2].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
+		time.Sleep(20 * time.Second)
+		must(t, members[0].Delete(timeout(t, 3*time.Second)))
+	})
+}
