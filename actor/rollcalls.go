@@ -26,9 +26,18 @@ func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
 		(*r)[c] = &node.RollCall{Change: c.Change}
 	}
 	if !c.IsOfDeletion { // that needs no further commands, and is a way to make room
-		(*r)[c].FullDisks = room.fullMembers()
+		(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(), distantMembers(room.node)
 	}
 	return (*r)[c]
+}
+
+func distantMembers(leader *node.Node) (distant []ID) {
+	for _, p := range leader.Status().Peers {
+		if p.Distant {
+			distant = append(distant, p.ID)
+		}
+	}
+	return distant
 }
 
 func needsRollCall(change node.Event) bool {

@@ -1,6 +1,9 @@
 package node
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // A RollCall is a membership change that needs fresh evidence.
 //
@@ -14,9 +17,10 @@ import "slices"
 type RollCall struct {
 	// Change is an [*AddMember], a [*Demote] or a [*RemoveMember].
 	Change Event
-	// FullDisks are the members without room for commands, which may still store the empty entry.
-	// The change must not take the majority from the others. Set it before each Step.
-	FullDisks []ID
+	// FullDisks are the members without room for commands, and Distant those whose round trip is
+	// too long for an election. Both may still store the empty entry, but the change must not make
+	// the group depend on them. Set them before each Step.
+	FullDisks, Distant []ID
 
 	// The node sets the rest. term and index are those of the entry.
 	term  Term
@@ -63,29 +67,37 @@ func (n *Node) mayAnswer(id ID, call *RollCall) bool {
 // With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
 const progressTimeouts = 8
 
-// isImpaired reports whether a member has a full disk or a long round trip, while a majority has
-// neither. Without such a majority, an operator may need any change to repair the group.
-func (n *Node) isImpaired(id ID, call *RollCall) bool {
-	hasFault := func(id ID) bool {
-		p := n.leaderState.progress(id)
-		return slices.Contains(call.FullDisks, id) || p != nil && p.roundTrips.areLong()
+// checkImpaired checks that a configuration without the vote of member id needs no impaired voter.
+// If it must need one, a distant voter is the lesser evil: the group still takes commands.
+func (n *Node) checkImpaired(c Configuration, id ID, call *RollCall) error {
+	switch {
+	case !n.members.voters.contains(id) || !n.isRunning(id) || slices.Contains(call.FullDisks, id):
+		return nil // the change makes nothing worse
+	case slices.Contains(call.Distant, id):
+		return n.checkMajorityWithout(call.FullDisks, c, id, call)
 	}
-	isSound := func(id ID) bool { return n.isRunning(id) && !hasFault(id) }
-	return hasFault(id) && n.members.voters.hasMajority(isSound)
+	return cmp.Or(n.checkMajorityWithout(call.FullDisks, c, id, call),
+		n.checkMajorityWithout(call.Distant, c, id, call),
+		n.checkMajorityWithout(slices.Concat(call.FullDisks, call.Distant), c, id, call))
 }
 
-// checkImpaired checks that a configuration without the vote of member id needs no impaired voter.
-func (n *Node) checkImpaired(c Configuration, id ID, call *RollCall) error {
-	if !n.members.voters.contains(id) || !n.isRunning(id) || n.isImpaired(id, call) {
-		return nil // the change makes nothing worse
+// hasMajorityWithout reports whether the present voters have a running majority without some.
+func (n *Node) hasMajorityWithout(impaired []ID) bool {
+	return n.members.voters.hasMajority(func(id ID) bool {
+		return n.isRunning(id) && !slices.Contains(impaired, id)
+	})
+}
+
+// checkMajorityWithout checks that c can do without the impaired voters, if the group can now.
+// Otherwise an operator may need any change to repair it.
+func (n *Node) checkMajorityWithout(impaired []ID, c Configuration, id ID, call *RollCall) error {
+	if !n.hasMajorityWithout(impaired) {
+		return nil
 	}
-	var impaired []ID
 	answered, awaited := 0, 0
 	for _, m := range c.Members {
 		switch {
-		case m.Suffrage != Voter:
-		case n.isImpaired(m.ID, call):
-			impaired = append(impaired, m.ID)
+		case m.Suffrage != Voter || slices.Contains(impaired, m.ID):
 		case n.hasAnswered(m.ID, call):
 			answered++
 		case n.mayAnswer(m.ID, call):
@@ -134,12 +146,13 @@ const redialTimeouts = 2
 
 // reachesMajority reports whether a peer is connected to a majority of c that stores commands.
 func (n *Node) reachesMajority(p *progress, c Configuration, call *RollCall) bool {
-	isNear := func(p *progress) bool {
+	isPrompt := func(p *progress) bool {
 		return !p.roundTrips.mayBeLong(n.clock, n.roundTripTicksMax())
 	}
 	return newVoters(c).hasMajority(func(id ID) bool {
 		other := n.leaderState.progress(id)
-		return n.hasAnswered(id, call) && !n.isImpaired(id, call) &&
-			(other == p || n.areConnected(p, other) && isNear(p) && isNear(other))
+		lacksRoom := slices.Contains(call.FullDisks, id) && n.hasMajorityWithout(call.FullDisks)
+		return n.hasAnswered(id, call) && !lacksRoom &&
+			(other == p || n.areConnected(p, other) && isPrompt(p) && isPrompt(other))
 	})
 }

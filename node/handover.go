@@ -118,7 +118,8 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 		return "the leader has a higher priority"
 	case purpose == TransferBalances && !n.reachesAllPeers(p):
 		return "it reaches fewer members than the leader"
-	case purpose != TransferPlaces && p.roundTrips.areLong():
+	case purpose != TransferPlaces && !n.isNear(p.id) && n.members.voters.hasMajority(n.isNear):
+		// If most voters are distant, the slow link is this leader's own.
 		return "its replies are too late for an election"
 	}
 	return ""

@@ -1800,7 +1800,7 @@ type ChangeMembers struct {
 	// As in Propose.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
 	// As in Propose. Together with direct, it marks a step in the deletion of a group, for which
-	// voters with full disks count, too.
+	// voters with full disks or long round trips count, too.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

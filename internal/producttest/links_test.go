@@ -123,7 +123,6 @@ func TestAnIdleGroupRecordsTheMovesOfAllMembersSoon(t *testing.T) {
 	})
 }
 
-// The leader removes no voter while the majority would then need the distant one.
 func TestAGroupWithADistantVoterIsDeleted(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
@@ -131,5 +130,33 @@ func TestAGroupWithADistantVoterIsDeleted(t *testing.T) {
 		p[2].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
 		time.Sleep(20 * time.Second)
 		must(t, members[0].Delete(timeout(t, 3*time.Second)))
+	})
+}
+
+func TestADistantVoterStaysIfTheOtherHasAFullDisk(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSum(t, p...)
+		exhaustDisk(t, p[1], openSink(t, "busy", p)[0])
+		p[2].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
+		time.Sleep(20 * time.Second)
+		if err := members[0].Remove(patient(t), 3); !errors.Is(err, raft.ErrFailedPrecondition) {
+			t.Fatalf("got %v, want ErrFailedPrecondition", err)
+		}
+		must(t, members[0].Remove(patient(t), 2))
+	})
+}
+
+// To such a leader, all followers are distant.
+func TestALeaderWithASlowLinkIsDrained(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		leader := openSum(t, p...)[0]
+		p[0].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
+		time.Sleep(20 * time.Second)
+		if s, err := leader.Status(t.Context()); err != nil || !s.Members[1].Distant {
+			t.Fatalf("got %v and %v, want distant followers", s, err)
+		}
+		must(t, raftactor.Drain(patient(t), p[0].System))
 	})
 }
