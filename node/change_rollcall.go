@@ -72,7 +72,7 @@ const progressTimeouts = 8
 func (n *Node) checkImpaired(c Configuration, id ID, call *RollCall) error {
 	switch {
 	case !n.members.voters.contains(id) || !n.isRunning(id) || slices.Contains(call.FullDisks, id):
-		return nil // the change makes nothing worse
+		return nil // no command depends on that member
 	case slices.Contains(call.Distant, id):
 		return n.checkMajorityWithout(call.FullDisks, c, id, call)
 	}

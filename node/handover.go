@@ -118,8 +118,10 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 		return "the leader has a higher priority"
 	case purpose == TransferBalances && !n.reachesAllPeers(p):
 		return "it reaches fewer members than the leader"
-	case purpose != TransferPlaces && !n.isNear(p.id) && n.members.voters.hasMajority(n.isNear):
-		// If most voters are distant, the slow link is this leader's own.
+	case purpose == TransferBalances && n.isDistant(p.id),
+		// A distant majority may be near each other: the slow link is then this leader's own.
+		purpose == TransferYields && n.isDistant(p.id) &&
+			!n.members.voters.hasMajority(n.isDistant):
 		return "its replies are too late for an election"
 	}
 	return ""

@@ -43,7 +43,7 @@ func (n *Node) roundTripTicksMax() uint64 {
 	return uint64(n.cfg.ElectionTicks - n.cfg.ElectionTicks/4)
 }
 
-// isNear reports whether a member is this leader, or is not known to have a long round trip.
-func (n *Node) isNear(id ID) bool {
-	return id == n.id || !n.leaderState.progress(id).roundTrips.areLong()
+// isDistant reports whether this leader knows of a long round trip to a member.
+func (n *Node) isDistant(id ID) bool {
+	return id != n.id && n.leaderState.progress(id).roundTrips.areLong()
 }

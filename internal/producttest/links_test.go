@@ -160,3 +160,17 @@ func TestALeaderWithASlowLinkIsDrained(t *testing.T) {
 		must(t, raftactor.Drain(patient(t), p[0].System))
 	})
 }
+
+// Its election would need the slow route, and the present leader would be gone.
+func TestADistantVoterOfTwoGetsNoLeadership(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(2)
+		leader := openSum(t, p...)[0]
+		p[1].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
+		time.Sleep(20 * time.Second)
+		err := raftactor.Drain(timeout(t, 5*time.Second), p[0].System)
+		if s, _ := leader.Status(t.Context()); err == nil || s.GetRole() != raft.Status_LEADER {
+			t.Errorf("got %v and the role %v, want an error and the same leader", err, s.GetRole())
+		}
+	})
+}
