@@ -196,13 +196,18 @@ func (d *diskRoom) isFull(r roomReport) bool {
 }
 
 // fullMembers returns the members whose disks this leader knows to be full. Each message to such a
-// follower renews its report.
-func (d *diskRoom) fullMembers() (full []ID) {
-	if isDiskFull(d.storage) {
+// follower renews its report. The member that is leaving counts as soon as it lacks the room for
+// the largest command: equal disks fill together, but their stores give up at different times.
+func (d *diskRoom) fullMembers(leaving ID) (full []ID) {
+	isNoLoss := func(id ID, freeBytes int64) bool {
+		return id == leaving && freeBytes < min(int64(d.cfg.CommandBytesMax), ampleBytes)
+	}
+	storage, isLimited := d.storage.(limitedStorage)
+	if isLimited && (storage.IsFull() || isNoLoss(d.cfg.ID, d.freeBytes(storage))) {
 		full = append(full, d.cfg.ID)
 	}
 	for id, report := range d.reports {
-		if d.isFull(report) {
+		if d.isFull(report) || isNoLoss(id, report.FreeBytes) {
 			full = append(full, id)
 		}
 	}

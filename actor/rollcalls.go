@@ -13,7 +13,8 @@ type rollCalls map[*request.Request]*node.RollCall
 
 // eventOf returns the event for a request other than a proposal.
 func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
-	if !needsRollCall(c.Change) {
+	leaving, needsRollCall := leavingVoter(c.Change)
+	if !needsRollCall {
 		return c.Change
 	}
 	if *r == nil {
@@ -26,7 +27,7 @@ func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
 		(*r)[c] = &node.RollCall{Change: c.Change}
 	}
 	if !c.IsOfDeletion { // that needs no further commands, and is a way to make room
-		(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(), distantMembers(room.node)
+		(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(leaving), distantMembers(room.node)
 	}
 	return (*r)[c]
 }
@@ -40,16 +41,17 @@ func distantMembers(leader *node.Node) (distant []ID) {
 	return distant
 }
 
-func needsRollCall(change node.Event) bool {
+// leavingVoter returns the member whose vote a change may take away.
+func leavingVoter(change node.Event) (id ID, needsRollCall bool) {
 	switch e := change.(type) {
 	case *node.AddMember:
-		return e.Replace
+		return e.ID, e.Replace
 	case *node.Demote:
-		return !e.Force
+		return e.ID, !e.Force
 	case *node.RemoveMember:
-		return !e.Force
+		return e.ID, !e.Force
 	}
-	return false
+	return node.None, false
 }
 
 // hold has a request wait that the node has rejected with err, if its roll call is still open.

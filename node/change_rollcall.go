@@ -19,7 +19,7 @@ type RollCall struct {
 	Change Event
 	// FullDisks are the members without room for commands, and Distant those whose round trip is
 	// too long for an election. Both may still store the empty entry, but the change must not make
-	// the group depend on them. Set them before each Step.
+	// the group depend on them in place of a sound voter. Set them before each Step.
 	FullDisks, Distant []ID
 
 	// The node sets the rest. term and index are those of the entry.
@@ -109,6 +109,10 @@ func (n *Node) checkMajorityWithout(impaired []ID, c Configuration, id ID, call 
 		return nil
 	case answered+awaited > c.VoterCount()/2:
 		return ErrNoContact
+	case !n.hasAnswered(id, call) && n.mayAnswer(id, call):
+		return ErrNoContact
+	case !n.hasAnswered(id, call):
+		return nil // the member that leaves stores no entries, so it is no loss
 	}
 	return membershipError(id, "the majority would need a voter with a full disk or late replies: "+
 		"make room on the disks or speed up the links of %v, remove those members first, or force "+

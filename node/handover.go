@@ -105,7 +105,7 @@ func (n *Node) bestVoter(offset uint64, passes func(*progress) bool) (best *prog
 	return best
 }
 
-// objectionTo returns the reason why a requested transfer would be undone at once, or "".
+// objectionTo returns the reason why a requested transfer would do harm or be undone, or "".
 func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 	own, other := n.fitness(), p.fitness
 	switch {

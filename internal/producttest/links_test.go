@@ -123,12 +123,19 @@ func TestAnIdleGroupRecordsTheMovesOfAllMembersSoon(t *testing.T) {
 	})
 }
 
+// moveFarAway delays the link of a process, and waits until the leaders know. They pause first, so
+// that the sudden gap between the replies deposes none.
+func moveFarAway(p *simtest.Process) {
+	time.Sleep(time.Second)
+	p.SetLink(simtest.Link{Delay: 210 * time.Millisecond})
+	time.Sleep(20 * time.Second)
+}
+
 func TestAGroupWithADistantVoterIsDeleted(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
 		members := openSum(t, p...)
-		p[2].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
-		time.Sleep(20 * time.Second)
+		moveFarAway(p[2])
 		must(t, members[0].Delete(timeout(t, 3*time.Second)))
 	})
 }
@@ -138,8 +145,7 @@ func TestADistantVoterStaysIfTheOtherHasAFullDisk(t *testing.T) {
 		p := w.Processes(3)
 		members := openSum(t, p...)
 		exhaustDisk(t, p[1], openSink(t, "busy", p)[0])
-		p[2].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
-		time.Sleep(20 * time.Second)
+		moveFarAway(p[2])
 		if err := members[0].Remove(patient(t), 3); !errors.Is(err, raft.ErrFailedPrecondition) {
 			t.Fatalf("got %v, want ErrFailedPrecondition", err)
 		}
@@ -152,8 +158,7 @@ func TestALeaderWithASlowLinkIsDrained(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
 		leader := openSum(t, p...)[0]
-		p[0].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
-		time.Sleep(20 * time.Second)
+		moveFarAway(p[0])
 		if s, err := leader.Status(t.Context()); err != nil || !s.Members[1].Distant {
 			t.Fatalf("got %v and %v, want distant followers", s, err)
 		}
@@ -166,8 +171,7 @@ func TestADistantVoterOfTwoGetsNoLeadership(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(2)
 		leader := openSum(t, p...)[0]
-		p[1].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
-		time.Sleep(20 * time.Second)
+		moveFarAway(p[1])
 		err := raftactor.Drain(timeout(t, 5*time.Second), p[0].System)
 		if s, _ := leader.Status(t.Context()); err == nil || s.GetRole() != raft.Status_LEADER {
 			t.Errorf("got %v and the role %v, want an error and the same leader", err, s.GetRole())
