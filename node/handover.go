@@ -119,9 +119,7 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 	case purpose == TransferBalances && !n.reachesAllPeers(p):
 		return "it reaches fewer members than the leader"
 	case purpose == TransferBalances && n.isDistant(p.id),
-		// A distant majority may be near each other: the slow link is then this leader's own.
-		purpose == TransferYields && n.isDistant(p.id) &&
-			!n.members.voters.hasMajority(n.isDistant):
+		purpose == TransferYields && n.isDistant(p.id) && !n.hasDistantMajority():
 		return "its replies are too late for an election"
 	}
 	return ""

@@ -47,3 +47,11 @@ func (n *Node) roundTripTicksMax() uint64 {
 func (n *Node) isDistant(id ID) bool {
 	return id != n.id && n.leaderState.progress(id).roundTrips.areLong()
 }
+
+// hasDistantMajority reports whether the distant voters that still reply are a majority. They may
+// be near each other: the slow link is then this leader's own.
+func (n *Node) hasDistantMajority() bool {
+	return n.members.voters.hasMajority(func(id ID) bool {
+		return n.isDistant(id) && n.isResponsive(id)
+	})
+}

@@ -390,10 +390,12 @@ const (
 	// The target is meant to lead. That holds until its term ends.
 	TransferLeadership_PLACE TransferLeadership_Purpose = 0
 	// The leader gives way, and any other may lead. A fit voter with a higher priority than the
-	// target takes the leadership from it.
+	// target takes the leadership from it. A distant target is rejected with FAILED_PRECONDITION,
+	// unless the distant voters are a majority.
 	TransferLeadership_YIELD TransferLeadership_Purpose = 1
 	// The target leads fewer groups. A leader that was placed rejects it as FAILED_PRECONDITION,
-	// and so does any leader if the target is unfit, or has a lower priority.
+	// and so does any leader if the target is unfit or distant, has a lower priority, or reaches
+	// fewer members.
 	TransferLeadership_BALANCE TransferLeadership_Purpose = 2
 )
 

@@ -61,40 +61,54 @@ func TestAFollowerBehindANarrowLinkIsNeitherReadyNorSpare(t *testing.T) {
 	})
 }
 
+// expectSpreadingWaits checks that the first process keeps the leaders of several groups from a
+// fault until its repair, and no longer.
+func expectSpreadingWaits(t *testing.T, p []*simtest.Process, fault, repair func()) {
+	var members []*sumValue
+	for i := range 4 {
+		for _, one := range p {
+			v, err := raftactor.Open(one.System, fmt.Sprint("sum", i), one.Options, addUp)
+			members = append(members, closing(t)(v, err))
+		}
+		add(t, members[len(p)*i], 1)
+	}
+	for _, other := range p[1:] {
+		must(t, raftactor.Drain(patient(t), other.System))
+	}
+	fault()
+	time.Sleep(3 * time.Second)
+	for _, other := range p[1:] {
+		raftactor.Resume(other.System)
+	}
+	leadsElsewhere := func(v *sumValue) bool {
+		s, err := v.Status(t.Context())
+		must(t, err)
+		return s.Leader != 1
+	}
+	time.Sleep(30 * time.Second)
+	if slices.ContainsFunc(members, leadsElsewhere) {
+		t.Fatal("a leader has moved during the fault")
+	}
+	repair()
+	time.Sleep(40 * time.Second)
+	if !slices.ContainsFunc(members, leadsElsewhere) {
+		t.Error("the leaders have not spread after the repair")
+	}
+}
+
 // Members relay no requests, so any other leader would leave one process without service.
 func TestLeadersStayWithTheOnlyProcessThatReachesAll(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
-		var members []*sumValue
-		for i := range 4 {
-			for _, one := range p {
-				v, err := raftactor.Open(one.System, fmt.Sprint("sum", i), one.Options, addUp)
-				members = append(members, closing(t)(v, err))
-			}
-			add(t, members[3*i], 1)
-		}
-		for _, other := range p[1:] {
-			must(t, raftactor.Drain(patient(t), other.System))
-		}
-		p[1].Cut(p[2])
-		time.Sleep(3 * time.Second)
-		for _, other := range p[1:] {
-			raftactor.Resume(other.System)
-		}
-		leadsElsewhere := func(v *sumValue) bool {
-			s, err := v.Status(t.Context())
-			must(t, err)
-			return s.Leader != 1
-		}
-		time.Sleep(30 * time.Second)
-		if slices.ContainsFunc(members, leadsElsewhere) {
-			t.Fatal("a leader has moved to a process that is cut off from another")
-		}
-		p[1].Heal()
-		time.Sleep(40 * time.Second)
-		if !slices.ContainsFunc(members, leadsElsewhere) {
-			t.Error("the leaders have not spread after the repair")
-		}
+		expectSpreadingWaits(t, p, func() { p[1].Cut(p[2]) }, p[1].Heal)
+	})
+}
+
+func TestLeadersDoNotSpreadToADistantProcess(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(2)
+		expectSpreadingWaits(t, p, func() { moveFarAway(p[1]) },
+			func() { p[1].SetLink(simtest.Link{}) })
 	})
 }
 
@@ -175,6 +189,58 @@ func TestADistantVoterOfTwoGetsNoLeadership(t *testing.T) {
 		err := raftactor.Drain(timeout(t, 5*time.Second), p[0].System)
 		if s, _ := leader.Status(t.Context()); err == nil || s.GetRole() != raft.Status_LEADER {
 			t.Errorf("got %v and the role %v, want an error and the same leader", err, s.GetRole())
+		}
+	})
+}
+
+// The lost voter was near the other one, but it no longer helps to elect it.
+func TestALostVoterIsNoPartOfADistantMajority(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		leader := openSum(t, p...)[0]
+		moveFarAway(p[0])
+		p[2].Kill()
+		time.Sleep(20 * time.Second)
+		before, err := leader.Status(t.Context())
+		must(t, err)
+		if before.Role != raft.Status_LEADER {
+			t.Fatalf("got the role %v before the drain, want the leader", before.Role)
+		}
+		err = raftactor.Drain(timeout(t, 5*time.Second), p[0].System)
+		if s, _ := leader.Status(t.Context()); err == nil || s.GetTerm() != before.Term {
+			t.Errorf("got %v and term %d, want an error and term %d", err, s.GetTerm(), before.Term)
+		}
+	})
+}
+
+// Each moment with traffic costs the processes a system call and a wake-up.
+func TestIdleGroupsSendTheirHeartbeatsTogether(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const groups = 30
+		p := w.Processes(2)
+		busyMoments := func() (count int) {
+			time.Sleep(12 * time.Second)
+			for start := time.Now(); time.Since(start) < 5*time.Second; {
+				before := w.SentBytes()
+				if time.Sleep(10 * time.Millisecond); w.SentBytes() > before {
+					count++
+				}
+			}
+			return count
+		}
+		leaders := []*sinkValue{openSink(t, "first", p)[0]}
+		alone := busyMoments()
+		for i := range groups {
+			leaders = append(leaders, openSink(t, fmt.Sprint("sink", i), p)[0])
+		}
+		for _, v := range leaders { // each group begins its pause at another moment
+			_, err := v.Propose(patient(t), "")
+			must(t, err)
+			time.Sleep(30 * time.Millisecond)
+		}
+		if got := busyMoments(); got > alone+groups/5 {
+			t.Errorf("got traffic at %d moments with %d more groups, and at %d without them", got,
+				groups, alone)
 		}
 	})
 }
