@@ -112,6 +112,8 @@ type volume struct {
 	size atomic.Int64
 }
 
+func (*volume) Rename(oldPath, newPath string) error { return os.Rename(oldPath, newPath) }
+
 func (*volume) Change(int64) error { return nil }
 
 func (*volume) Sync() error { return nil }

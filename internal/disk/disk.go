@@ -13,6 +13,8 @@ type Disk interface {
 	// Change is called before a file is created, written, renamed or removed, with the number of
 	// bytes by which the file grows. After an error, the change is not made.
 	Change(growthBytes int64) error
+	// Rename renames a file, so that Space counts it exactly once meanwhile.
+	Rename(oldPath, newPath string) error
 	// Sync replaces the sync of a file or a directory.
 	Sync() error
 	// Space returns the size of the disk and its free part.

@@ -3,6 +3,7 @@ package simtest
 import (
 	"io/fs"
 	"math"
+	"os"
 	"path/filepath"
 	"sync"
 	"syscall"
@@ -94,6 +95,12 @@ func (m mount) Change(growthBytes int64) error {
 		return syscall.ENOSPC
 	}
 	return nil
+}
+
+func (m mount) Rename(oldPath, newPath string) error {
+	m.disk.mu.Lock()
+	defer m.disk.mu.Unlock()
+	return os.Rename(oldPath, newPath)
 }
 
 func (m mount) Sync() error {

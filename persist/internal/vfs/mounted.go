@@ -42,7 +42,7 @@ func (m mounted) Rename(old, new string) error {
 	if err := m.disk.Change(0); err != nil {
 		return err
 	}
-	return m.OS.Rename(old, new)
+	return m.disk.Rename(old, new)
 }
 
 func (m mounted) Remove(name string) error {
