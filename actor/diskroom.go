@@ -23,6 +23,9 @@ type limitedStorage interface {
 	NeedRoom(bytes int64) (isFull bool)
 	// IsFull reports whether the store refuses commands until an operator makes room.
 	IsFull() bool
+	// HasOpenedFull reports whether the store has had no room since it was opened. Commands wait
+	// while it tries to make some, but a restart must not look like a repair.
+	HasOpenedFull() bool
 }
 
 // isDiskFull reports whether a member refuses commands for lack of room. It is safe for concurrent
@@ -196,18 +199,13 @@ func (d *diskRoom) isFull(r roomReport) bool {
 }
 
 // fullMembers returns the members whose disks this leader knows to be full. Each message to such a
-// follower renews its report. The member that is leaving counts as soon as it lacks the room for
-// the largest command: equal disks fill together, but their stores give up at different times.
-func (d *diskRoom) fullMembers(leaving ID) (full []ID) {
-	isNoLoss := func(id ID, freeBytes int64) bool {
-		return id == leaving && freeBytes < min(int64(d.cfg.CommandBytesMax), ampleBytes)
-	}
-	storage, isLimited := d.storage.(limitedStorage)
-	if isLimited && (storage.IsFull() || isNoLoss(d.cfg.ID, d.freeBytes(storage))) {
+// follower renews its report.
+func (d *diskRoom) fullMembers() (full []ID) {
+	if isDiskFull(d.storage) {
 		full = append(full, d.cfg.ID)
 	}
 	for id, report := range d.reports {
-		if d.isFull(report) || isNoLoss(id, report.FreeBytes) {
+		if d.isFull(report) {
 			full = append(full, id)
 		}
 	}

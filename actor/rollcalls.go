@@ -13,8 +13,7 @@ type rollCalls map[*request.Request]*node.RollCall
 
 // eventOf returns the event for a request other than a proposal.
 func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
-	leaving, needsRollCall := leavingVoter(c.Change)
-	if !needsRollCall {
+	if !needsRollCall(c.Change) {
 		return c.Change
 	}
 	if *r == nil {
@@ -24,11 +23,9 @@ func (r *rollCalls) eventOf(c *request.Request, room *diskRoom) node.Event {
 		return other.Answered.Load()
 	})
 	if (*r)[c] == nil {
-		(*r)[c] = &node.RollCall{Change: c.Change}
+		(*r)[c] = &node.RollCall{Change: c.Change, EndsGroup: c.IsOfDeletion}
 	}
-	if !c.IsOfDeletion { // that needs no further commands, and is a way to make room
-		(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(leaving), distantMembers(room.node)
-	}
+	(*r)[c].FullDisks, (*r)[c].Distant = room.fullMembers(), distantMembers(room.node)
 	return (*r)[c]
 }
 
@@ -41,17 +38,16 @@ func distantMembers(leader *node.Node) (distant []ID) {
 	return distant
 }
 
-// leavingVoter returns the member whose vote a change may take away.
-func leavingVoter(change node.Event) (id ID, needsRollCall bool) {
+func needsRollCall(change node.Event) bool {
 	switch e := change.(type) {
 	case *node.AddMember:
-		return e.ID, e.Replace
+		return e.Replace
 	case *node.Demote:
-		return e.ID, !e.Force
+		return !e.Force
 	case *node.RemoveMember:
-		return e.ID, !e.Force
+		return !e.Force
 	}
-	return node.None, false
+	return false
 }
 
 // hold has a request wait that the node has rejected with err, if its roll call is still open.

@@ -47,7 +47,7 @@ func (n *Node) changeMembership(event Event) {
 		}
 	}
 	if call != nil && err != ErrNoContact {
-		*call = RollCall{Change: call.Change} // another change needs new replies
+		*call = RollCall{Change: call.Change, EndsGroup: call.EndsGroup} // new replies are needed
 	}
 	if err != nil {
 		n.reject(0, 1, err)
@@ -209,9 +209,12 @@ func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall
 		return membershipError(id, "the last voter")
 	case force:
 		return nil
-	case live > c.VoterCount()/2 && call != nil:
-		if err := n.checkImpaired(c, id, call); err != nil || id != n.id {
+	case live > c.VoterCount()/2 && call != nil && !call.EndsGroup:
+		if err := n.checkImpaired(c, id, call); err != nil {
 			return err
+		}
+		if id != n.id {
+			return n.checkMachines(c, id, call)
 		}
 		return n.checkSuccessors(c, call)
 	case live > c.VoterCount()/2:

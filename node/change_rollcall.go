@@ -12,8 +12,8 @@ import (
 // left, and cannot undo the change. So the first Step with a RollCall appends an empty entry, and
 // only voters that store it count for the majority of the new configuration. While replies are
 // missing, the node rejects the event with [ErrNoContact]: pass the same event again after later
-// steps. A leader also keeps its own vote if the other voters do not reach each other, or if all
-// their machines hang while its own does not. Any other reply is as for Change alone.
+// steps. A leader also keeps its own vote if the other voters do not reach each other, and the
+// last voter whose machine does not hang keeps its vote. Any other reply is as for Change alone.
 type RollCall struct {
 	// Change is an [*AddMember], a [*Demote] or a [*RemoveMember].
 	Change Event
@@ -21,6 +21,9 @@ type RollCall struct {
 	// too long for an election. Both may still store the empty entry, but the change must not make
 	// the group depend on them in place of a sound voter. Set them before each Step.
 	FullDisks, Distant []ID
+	// EndsGroup marks a step in the deletion of the group, which needs no further commands. A
+	// majority that stores the entry is then enough.
+	EndsGroup bool
 
 	// The node sets the rest. term and index are those of the entry.
 	term  Term
@@ -70,11 +73,8 @@ const progressTimeouts = 8
 // checkImpaired checks that a configuration without the vote of member id needs no impaired voter.
 // If it must need one, a distant voter is the lesser evil: the group still takes commands.
 func (n *Node) checkImpaired(c Configuration, id ID, call *RollCall) error {
-	switch {
-	case !n.members.voters.contains(id) || !n.isRunning(id) || slices.Contains(call.FullDisks, id):
+	if !n.members.voters.contains(id) || slices.Contains(call.FullDisks, id) {
 		return nil // no command depends on that member
-	case slices.Contains(call.Distant, id):
-		return n.checkMajorityWithout(call.FullDisks, c, id, call)
 	}
 	return cmp.Or(n.checkMajorityWithout(call.FullDisks, c, id, call),
 		n.checkMajorityWithout(call.Distant, c, id, call),
@@ -89,46 +89,55 @@ func (n *Node) hasMajorityWithout(impaired []ID) bool {
 }
 
 // checkMajorityWithout checks that c can do without the impaired voters, if the group can now.
-// Otherwise an operator may need any change to repair it.
+// Otherwise an operator may need any change to repair it. A short silence does not prove that.
 func (n *Node) checkMajorityWithout(impaired []ID, c Configuration, id ID, call *RollCall) error {
-	if !n.hasMajorityWithout(impaired) {
-		return nil
-	}
-	answered, awaited := 0, 0
-	for _, m := range c.Members {
-		switch {
-		case m.Suffrage != Voter || slices.Contains(impaired, m.ID):
-		case n.hasAnswered(m.ID, call):
-			answered++
-		case n.mayAnswer(m.ID, call):
-			awaited++
-		}
-	}
+	isUnimpaired := func(id ID) bool { return !slices.Contains(impaired, id) }
+	isSound := func(id ID) bool { return isUnimpaired(id) && n.hasAnswered(id, call) }
+	mayBeSound := func(id ID) bool { return isSound(id) || isUnimpaired(id) && n.clock < call.until }
+	before, after := n.members.voters, newVoters(c)
 	switch {
-	case answered > c.VoterCount()/2:
+	case !isUnimpaired(id), after.hasMajority(isSound), !before.hasMajority(mayBeSound):
 		return nil
-	case answered+awaited > c.VoterCount()/2:
+	case after.hasMajority(mayBeSound), !before.hasMajority(isSound):
+		n.endPause() // the replies to heartbeats keep the list of the impaired current
 		return ErrNoContact
-	case !n.hasAnswered(id, call) && n.mayAnswer(id, call):
-		return ErrNoContact
-	case !n.hasAnswered(id, call):
-		return nil // the member that leaves stores no entries, so it is no loss
 	}
 	return membershipError(id, "the majority would need a voter with a full disk or late replies: "+
 		"make room on the disks or speed up the links of %v, remove those members first, or force "+
 		"the change", impaired)
 }
 
+const machinesStalled = "the machines of the remaining voters are stalled: restart their processes"
+
+// checkMachines checks that a follower that loses its vote is not the last voter that applies
+// commands. A leader whose machine has just begun to hang has not handed over yet.
+func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
+	remains := func(p *progress) bool {
+		return c.IsVoter(p.id) && n.hasAnswered(p.id, call) && n.isApplying(p, call)
+	}
+	leaving := n.leaderState.progress(id)
+	switch {
+	case n.machine.applied+1 >= call.index, slices.ContainsFunc(n.leaderState.peers, remains),
+		!n.members.voters.contains(id), !n.isRunning(id),
+		leaving.fitness.Condition == ConditionStalled, n.hasNoReports(leaving):
+		return nil
+	case n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks):
+		n.endPause() // the replies to heartbeats have the progress of the machines
+		return ErrNoContact
+	case leaving.applied < call.index:
+		return nil
+	}
+	return membershipError(id, "%s first, or force the change", machinesStalled)
+}
+
 // checkSuccessors checks a configuration without the vote of this leader. The roll call shows only
 // that the remaining voters store the entries of this one. One of them must also reach a majority,
-// and have a machine that does not hang. A machine that is only behind shows progress during the
-// roll call, and a leader that is stalled itself is no loss.
+// and have a machine that does not hang, unless this leader is stalled itself.
 func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
-	objection := "the machines of the remaining voters are stalled: restart their processes"
+	objection := machinesStalled
 	patience := uint64(progressTimeouts)
 	for _, p := range n.leaderState.peers {
-		isAsGood := p.fitness.Condition != ConditionStalled || p.appliedAt > call.since ||
-			n.fitness().Condition == ConditionStalled
+		isAsGood := n.isApplying(p, call) || n.fitness().Condition == ConditionStalled
 		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !isAsGood {
 			continue
 		}
@@ -143,6 +152,18 @@ func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
 		return ErrNoContact
 	}
 	return membershipError(n.id, "%s first, or force the change", objection)
+}
+
+// isApplying reports whether a peer's machine has reached the entry of a roll call, or is on its
+// way. The first reports may show progress from before the roll call, so they do not count.
+func (n *Node) isApplying(p *progress, call *RollCall) bool {
+	return n.hasNoReports(p) || p.applied >= call.index ||
+		p.appliedAt > call.since+uint64(n.cfg.ElectionTicks)
+}
+
+// hasNoReports reports whether a peer will never tell its progress, as in older releases.
+func (n *Node) hasNoReports(p *progress) bool {
+	return n.reportedFitness.Condition == 0 || p.hasFitness && p.fitness.Condition == 0
 }
 
 // redialTimeouts is the wait for a connection between two followers, in election timeouts.

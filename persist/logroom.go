@@ -57,6 +57,8 @@ type logRoom struct {
 	hasFailedSnapshot atomic.Bool
 	// shortChecks counts the checks in a row that found too little room, and no remedy in progress.
 	shortChecks atomic.Int64
+	// hasHadRoom: a check has found room since the store was opened.
+	hasHadRoom atomic.Bool
 }
 
 // usableBytes returns the room for new segments and snapshots, or a large number if it is unknown.
@@ -122,6 +124,7 @@ func (s *Store) checkLogRoom() {
 	case !s.lacksRoom():
 		l.shortChecks.Store(0)
 		l.wantedBytes.Store(0)
+		l.hasHadRoom.Store(true)
 		if wasFull {
 			s.logger.Info("the disk has room for commands again", "dir", s.dir)
 		}
@@ -177,7 +180,7 @@ func (s *Store) remeasure() {
 func (s *Store) MakeRoom() bool { return !s.isEnding() && s.pool.release() }
 
 // Room returns the bytes of the commands that the member may accept now, from clients and from its
-// leader. Package raft calls it, and the next two methods.
+// leader. Package raft calls it, and the next three methods.
 func (m *member) Room() (proposedBytes, replicatedBytes int64) {
 	s := m.store
 	reserve := lastReserve(s.opts.SegmentBytes)
@@ -202,6 +205,11 @@ func (m *member) NeedRoom(bytes int64) (isFull bool) {
 
 // IsFull reports whether the store refuses commands until an operator makes room.
 func (m *member) IsFull() bool { return m.store.isFull() }
+
+// HasOpenedFull reports whether the store has had no room for commands since it was opened.
+func (m *member) HasOpenedFull() bool {
+	return !m.store.logRoom.hasHadRoom.Load() && m.store.lacksRoom()
+}
 
 // segmentBytesWithin returns the size of a new segment that leaves the last reserve, or else half
 // of the rest. Some room must be outside the newest segment, because a restart needs a new one.

@@ -303,6 +303,11 @@ func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.
 	if k := slices.IndexFunc(replies, isLost); k >= 0 {
 		return others[k]
 	}
+	for k, r := range replies {
+		if raftstatus.HasFullDisk(r.Status) && r.Status.LastIndex < leader.CommitIndex {
+			return others[k]
+		}
+	}
 	if k := slices.IndexFunc(others, (*raft.MemberInfo).GetDistant); k >= 0 {
 		return others[k]
 	}

@@ -17,13 +17,14 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	if raft.ID(id) != m.id {
 		return m.Client().RemoveMember(ctx, raft.ID(id))
 	}
-	// A member that is removed may get no reply, and has no leader to ask again.
-	for {
+	// A member that is removed may get no reply, and has no leader to ask again. The attempts get
+	// longer, because a leader needs seconds to reject a removal beside a sick voter.
+	for limit := group.StepTimeout; ; limit = min(2*limit, 4*group.StepTimeout) {
 		own, err := m.Status(ctx)
 		if err == nil && raftstatus.Has(own, raft.Problem_REMOVED) {
 			return nil
 		}
-		limited, cancel := context.WithTimeout(ctx, group.StepTimeout)
+		limited, cancel := context.WithTimeout(ctx, limit)
 		err = m.Client().RemoveMember(limited, m.id)
 		cancel()
 		if keeper.IsNotAMember(err) {

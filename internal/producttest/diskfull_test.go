@@ -15,6 +15,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
@@ -50,7 +51,7 @@ func reopenText(t *testing.T, name string, processes ...*simtest.Process) (value
 }
 
 // byProgress returns the members by their applied index, the highest first. A minority without room
-// may be behind.
+// may be behind. Among equals, those with full disks come last, so the last member is never needed.
 func byProgress(t *testing.T, values []*textValue) (sorted []*textValue, lastID uint64) {
 	time.Sleep(5 * time.Second)
 	statuses := map[*textValue]*raft.Status{}
@@ -59,7 +60,14 @@ func byProgress(t *testing.T, values []*textValue) (sorted []*textValue, lastID 
 		must(t, err)
 		statuses[v] = status
 	}
-	sorted = slices.SortedFunc(slices.Values(values), func(a, b *textValue) int {
+	for _, v := range values {
+		if raftstatus.HasFullDisk(statuses[v]) {
+			sorted = append(sorted, v)
+		} else {
+			sorted = slices.Insert(sorted, 0, v)
+		}
+	}
+	slices.SortStableFunc(sorted, func(a, b *textValue) int {
 		return cmp.Compare(statuses[b].AppliedIndex, statuses[a].AppliedIndex)
 	})
 	return sorted, statuses[sorted[len(sorted)-1]].Id

@@ -166,3 +166,80 @@ func TestARemovedLeaderPrefersAVoterThatNeverLeadsToOneThatHangs(t *testing.T) {
 		}
 	})
 }
+
+func TestAVoterThatStillWorksStaysBesideAFullDisk(t *testing.T) {
+	leaveLittleRoom := func(p *simtest.Process) {
+		p.Disk.Fill(300 << 10)
+		time.Sleep(12 * time.Second)
+	}
+	for name, c := range map[string]struct {
+		id    uint64
+		fault func(*simtest.Process)
+	}{
+		"a leader with little room":   {1, leaveLittleRoom},
+		"a follower with little room": {3, leaveLittleRoom},
+
+		"a slow disk": {3, func(p *simtest.Process) { p.Disk.SetSyncTime(2 * time.Second) }},
+		"a short silence": {3, func(p *simtest.Process) {
+			p.Silence()
+			time.AfterFunc(time.Second, p.Heal)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				leader := openSum(t, p...)[0]
+				exhaustDisk(t, p[1], openSink(t, "busy", p)[0])
+				c.fault(p[c.id-1])
+				if err := leader.Remove(patient(t), c.id); !errors.Is(err, raft.ErrFailedPrecondition) {
+					t.Errorf("got %v, want ErrFailedPrecondition", err)
+				}
+			})
+		})
+	}
+}
+
+// The group takes no commands anyway, and a new member needs the vote of the lost one.
+func TestALostVoterIsRemovedBesideAFullDisk(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		leader := openSum(t, p...)[0]
+		exhaustDisk(t, p[1], openSink(t, "busy", p)[0])
+		p[2].Kill()
+		must(t, leader.Remove(timeout(t, 5*time.Second), 3))
+	})
+}
+
+// The followers do not report a stall yet.
+func TestALeaderStaysRightAfterTheOtherMachinesBeginToHang(t *testing.T) {
+	for name, leave := range map[string]func(*trio) error{
+		"after a transfer": func(w *trio) error { return w.values[0].Leave(patient(w.T)) },
+		"as the leader": func(w *trio) error {
+			client := raft.NewClient(w.processes[0].System, w.values[0].PID())
+			defer client.Close()
+			return client.RemoveMember(patient(w.T), 1)
+		},
+	} {
+		withTrio(t, [3]int{}, func(w *trio) {
+			add(w.T, w.values[0], 1) // progress of which the leader has not heard yet
+			time.Sleep(20 * time.Millisecond)
+			w.setApplyTime(1, simtest.Forever)
+			w.setApplyTime(2, simtest.Forever)
+			add(w.T, w.values[0], 1)
+			if err := leave(w); !errors.Is(err, raft.ErrFailedPrecondition) {
+				w.Fatalf("%s: got %v, want ErrFailedPrecondition", name, err)
+			}
+			add(w.T, w.values[0], 1)
+		})
+	}
+}
+
+func TestAGroupWithAFullAndADistantVoterIsDeleted(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		leader := openSink(t, "busy", p)[0]
+		exhaustDisk(t, p[1], leader)
+		moveFarAway(p[2])
+		must(t, leader.Delete(patient(t)))
+	})
+}
