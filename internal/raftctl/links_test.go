@@ -161,3 +161,13 @@ func TestADrainWarnsIfTheMajorityIsOutOfItsSight(t *testing.T) {
 		}
 	})
 }
+
+// Only the leader before the drain has timed the round trips.
+func TestTheDrainOfALeaderWarnsOfADistantVoter(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[1].SetLink(simtest.Link{Delay: 210 * time.Millisecond})
+		time.Sleep(20 * time.Second)
+		g.expect(exitOK, "to rely on a voter with a slow or broken link", "process", "drain")
+	})
+}

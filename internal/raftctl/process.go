@@ -42,12 +42,13 @@ func (*drainCommand) Help() string {
 
 func (c *drainCommand) Run(out *printer) error {
 	return c.use(func(ctx context.Context, p *processes, address string) error {
+		distant := p.distantVoters(address)
 		err := group.DrainAt(ctx, p.system, address, p.Timeout)
 		if err == nil {
 			out.line("%s leads no group, and asks for no leadership until it is resumed or "+
 				"restarted.", address)
 		}
-		p.warnBeforeStop(out, address)
+		p.warnBeforeStop(out, address, distant)
 		return err
 	})
 }

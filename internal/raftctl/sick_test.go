@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -78,6 +79,17 @@ func TestTheOnlyMemberThatAppliesCommandsIsNotSpare(t *testing.T) {
 	})
 }
 
+func TestADrainWarnsRightAfterTheOtherMachinesBeginToHang(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.delays[1].Store(int64(time.Hour))
+		g.delays[2].Store(int64(time.Hour))
+		_, err := g.values[0].Propose(withDeadline(t), 1)
+		must(t, err)
+		g.expect(exitOK, "1 group would have no member that applies commands", "process", "drain")
+	})
+}
+
 func TestALeaderIsRemovedIfTheOthersAreOnlyBehind(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))
@@ -132,6 +144,31 @@ func TestAGroupWithFullDisksDoesNotWork(t *testing.T) {
 		for _, p := range processes {
 			p.Disk.SetSize(64 << 20)
 		}
+		g.expect(exitOK, "The group works", "status", "--all", "--wait")
+	})
+}
+
+// A store needs seconds to give up making room, and --wait ends at the first good verdict.
+func TestARestartHidesNoFullDisk(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := &sickGroup{t: t, processes: simtest.Of(t).Processes(1)}
+		p := g.processes[0]
+		p.Disk.SetSize(2 << 20)
+		grow := func(all *string, more string) (int, error) { *all += more; return 0, nil }
+		v, err := raftactor.Open(p.System, "g", p.Options, grow)
+		must(t, err)
+		for bytes := 100 << 10; bytes > 0; {
+			if _, err := v.Propose(withDeadline(t), strings.Repeat("x", bytes)); err != nil {
+				bytes /= 10
+			}
+		}
+		must(t, v.Close(t.Context()))
+		p.Restart()
+		v, err = raftactor.Open(p.System, "g", p.Options, grow)
+		must(t, err)
+		defer v.Close(t.Context())
+		g.expect(exitFailed, "Make room on the full disk of member", "status", "--all", "--wait")
+		p.Disk.Heal()
 		g.expect(exitOK, "The group works", "status", "--all", "--wait")
 	})
 }
@@ -241,5 +278,17 @@ func TestAnIdleLeaderOnAHangingDiskIsAWarning(t *testing.T) {
 		g.expect(exitFailed, "STORAGE_STALLED", "status", "--group", "g", "--wait")
 		_, err := g.values[1].Propose(withDeadline(t), 1)
 		must(t, err)
+	})
+}
+
+// It hears no more from its group, so it keeps its role for a moment.
+func TestARemovedLeaderIsNoSecondLeader(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		client := raft.NewClient(g.processes[0].System, g.values[0].PID())
+		defer client.Close()
+		must(t, client.RemoveMember(withDeadline(t), 1))
+		time.Sleep(50 * time.Millisecond)
+		g.expect(exitOK, "The group works", "status", "--group", "g")
 	})
 }

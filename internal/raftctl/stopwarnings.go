@@ -1,11 +1,16 @@
 package raftctl
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
@@ -15,9 +20,12 @@ import (
 // namedGroupsMax limits the names in a warning.
 const namedGroupsMax = 20
 
+// settlePause is the time between two questions to voters that are behind.
+const settlePause = 100 * time.Millisecond
+
 // warnBeforeStop names the groups that would not work without the process at an address, and those
-// whose member there may not start again.
-func (p *processes) warnBeforeStop(out *printer, address string) {
+// whose member there may not start again. distant is the result of distantVoters before the drain.
+func (p *processes) warnBeforeStop(out *printer, address string, distant map[string][]uint64) {
 	list, err := p.list(address)
 	if err != nil {
 		return // the drain has failed for the same reason
@@ -25,11 +33,15 @@ func (p *processes) warnBeforeStop(out *printer, address string) {
 	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
 	lacks, isUnknown := make([]string, len(list.Names)), make([]bool, len(list.Names))
 	lacksSnapshot := make([]bool, len(list.Names))
+	deadline := time.Now().Add(p.patience())
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
-		g, err := p.statuses(list.Names[k], []string{address})
+		g, err := p.settledStatuses(list.Names[k], address, deadline)
 		if err != nil {
 			isUnknown[k] = !hasFailed(k)
 			return
+		}
+		for _, m := range g.Best.Members {
+			m.Distant = m.Distant || slices.Contains(distant[list.Names[k]], m.Id)
 		}
 		own := address
 		if !hasFailed(k) { // otherwise another process has answered
@@ -62,6 +74,61 @@ func (p *processes) warnBeforeStop(out *printer, address string) {
 	if len(unknown) > 0 {
 		out.note("it is unknown whether %s can do without %s, because too few members answer "+
 			"raftctl: %s", count(len(unknown), "group"), address, firstNames(unknown))
+	}
+}
+
+// distantVoters returns the IDs of the voters that are far from the leaders at an address, by group.
+// Their successors need seconds to notice the same. It omits a distant majority, for which the slow
+// link is probably that of the leader. It must not hold up the drain, so it may be incomplete.
+func (p *processes) distantVoters(address string) map[string][]uint64 {
+	ctx, cancel := context.WithTimeout(context.Background(), p.patience()/2)
+	defer cancel()
+	list, _ := group.ListAt(ctx, p.system, address) // the drain reports an error
+	names := list.GetNames()
+	var mu sync.Mutex
+	distant := map[string][]uint64{}
+	parallel.Each(len(names), statusesAtOnce, func(k int) {
+		c, release := p.client(names[k], []string{address})
+		defer release()
+		s, err := c.Status(ctx, group.MembersAt(names[k], address)[0])
+		if err != nil {
+			return
+		}
+		var ids []uint64
+		voters := raftstatus.Voters(s)
+		for _, m := range voters {
+			if m.Distant {
+				ids = append(ids, m.Id)
+			}
+		}
+		if len(ids) <= len(voters)/2 {
+			mu.Lock()
+			defer mu.Unlock()
+			distant[names[k]] = ids
+		}
+	})
+	return distant
+}
+
+// settledStatuses asks the members of a group until another voter has applied as much as the one at
+// an address had at first, or until a warning is certain. A machine that has just begun to hang
+// reports no stall yet.
+func (p *processes) settledStatuses(name, address string, end time.Time) (*verdict.Group, error) {
+	applied := uint64(0)
+	for {
+		g, err := p.statuses(name, []string{address})
+		if err != nil {
+			return nil, err
+		}
+		applied = cmp.Or(applied, g.Own.AppliedIndex)
+		others := slices.DeleteFunc(raftstatus.Voters(g.Best), func(m *raftpb.MemberInfo) bool {
+			return m.Id == g.Own.Id || !confirmedFault(g, m).Applies()
+		})
+		keepsUp := func(m *raftpb.MemberInfo) bool { return g.Answers[m.Id].AppliedIndex >= applied }
+		if len(others) == 0 || slices.ContainsFunc(others, keepsUp) || time.Now().After(end) {
+			return g, nil
+		}
+		time.Sleep(settlePause)
 	}
 }
 

@@ -75,7 +75,9 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 			g.Best = s
 		}
 		if s.Role == raft.Status_LEADER {
-			g.leaders = append(g.leaders, fmt.Sprint(id))
+			if !raftstatus.Has(s, raft.Problem_REMOVED) { // that one may not hear of its successor
+				g.leaders = append(g.leaders, fmt.Sprint(id))
+			}
 			if s.Term >= g.Leader.GetTerm() {
 				g.Leader = s
 			}
