@@ -40,12 +40,20 @@ func (n *Node) stepDownIfBlocked(ticks int) bool {
 		return false
 	}
 	l.uncommittedTicks += uint64(ticks)
-	if n.members.voters.hasMajority(n.receivesEntries) {
+	if n.members.voters.hasMajority(n.receivesEntries) && !n.isStuckInRemoval() {
 		return false
 	}
 	n.abstain()
 	n.wasBlocked = true
 	return true
+}
+
+// isStuckInRemoval reports whether this leader has given up its vote, and cannot commit that while
+// a voter is out of its reach. The others may reach that voter, and need a new leader anyway.
+func (n *Node) isStuckInRemoval() bool {
+	voters := n.members.voters
+	return !voters.contains(n.id) && !voters.isUnanimous(n.receivesEntries) &&
+		n.leaderState.uncommittedTicks >= commitStallTimeouts*uint64(n.cfg.ElectionTicks)
 }
 
 // abstain steps down, and leaves the next election to the other voters.
