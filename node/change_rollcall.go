@@ -113,18 +113,18 @@ const machinesStalled = "the machines of the remaining voters are stalled: resta
 // commands. A leader whose machine has just begun to hang has not handed over yet.
 func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
 	remains := func(p *progress) bool {
-		return c.IsVoter(p.id) && n.hasAnswered(p.id, call) && n.isApplying(p, call)
+		return c.IsVoter(p.id) && !p.fitness.neverLeads() && n.hasAnswered(p.id, call) &&
+			n.isApplying(p, call)
 	}
 	leaving := n.leaderState.progress(id)
 	switch {
 	case n.machine.applied+1 >= call.index, slices.ContainsFunc(n.leaderState.peers, remains),
-		!n.members.voters.contains(id), !n.isRunning(id),
-		leaving.fitness.Condition == ConditionStalled, n.hasNoReports(leaving):
+		!n.members.voters.contains(id), n.hasNoReports(leaving):
 		return nil
 	case n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks):
 		n.endPause() // the replies to heartbeats have the progress of the machines
 		return ErrNoContact
-	case leaving.applied < call.index:
+	case leaving.applied < call.index: // its machine is no better
 		return nil
 	}
 	return membershipError(id, "%s first, or force the change", machinesStalled)
@@ -132,14 +132,19 @@ func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
 
 // checkSuccessors checks a configuration without the vote of this leader. The roll call shows only
 // that the remaining voters store the entries of this one. One of them must also reach a majority,
-// and have a machine that does not hang, unless this leader is stalled itself.
+// and have a machine that does not hang, unless that of this leader hangs, too.
 func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
 	objection := machinesStalled
 	patience := uint64(progressTimeouts)
+	hangs := n.machine.applied < call.index &&
+		n.clock >= call.since+patience*uint64(n.cfg.ElectionTicks)
+	next := n.bestVoter(0, func(*progress) bool { return true })
 	for _, p := range n.leaderState.peers {
-		isAsGood := n.isApplying(p, call) || n.fitness().Condition == ConditionStalled
-		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !isAsGood {
+		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !n.isApplying(p, call) && !hangs {
 			continue
+		}
+		if p.fitness.neverLeads() && !next.fitness.neverLeads() {
+			continue // the next leader would not hand over to it
 		}
 		if n.reachesMajority(p, c, call) {
 			return nil

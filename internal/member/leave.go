@@ -17,9 +17,9 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	if raft.ID(id) != m.id {
 		return m.Client().RemoveMember(ctx, raft.ID(id))
 	}
-	// A member that is removed may get no reply, and has no leader to ask again. The attempts get
+	// A member that is removed may get no reply, and has no leader to ask again. Later attempts are
 	// longer, because a leader needs seconds to reject a removal beside a sick voter.
-	for limit := group.StepTimeout; ; limit = min(2*limit, 4*group.StepTimeout) {
+	for limit := group.StepTimeout; ; limit = 4 * group.StepTimeout {
 		own, err := m.Status(ctx)
 		if err == nil && raftstatus.Has(own, raft.Problem_REMOVED) {
 			return nil

@@ -243,3 +243,44 @@ func TestAGroupWithAFullAndADistantVoterIsDeleted(t *testing.T) {
 		must(t, leader.Delete(patient(t)))
 	})
 }
+
+func TestTheLastMachineThatWorksStaysDuringASlowCommand(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(1, simtest.Forever)
+		w.setApplyTime(2, simtest.Forever)
+		w.write(0, 10*time.Second)
+		w.setApplyTime(0, 1500*time.Millisecond)
+		_, _ = w.values[0].Propose(timeout(w.T, 100*time.Millisecond), 1) // it is applied later
+		if err := w.values[0].Leave(patient(w.T)); !errors.Is(err, raft.ErrFailedPrecondition) {
+			w.Fatalf("got %v, want ErrFailedPrecondition", err)
+		}
+	})
+}
+
+// A hanging successor would not pass the leadership on to the voter that never leads.
+func TestARemovedLeaderWaitsUntilItKnowsThatItsSuccessorHangs(t *testing.T) {
+	withTrio(t, [3]int{1, 0, raftactor.NeverLeads}, func(w *trio) {
+		w.awaitLeader(0, time.Second)
+		w.setApplyTime(1, simtest.Forever)
+		add(w.T, w.values[0], 1)
+		must(w.T, w.values[2].Remove(patient(w.T), 1))
+		add(w.T, w.values[2], 1)
+	})
+}
+
+// The member with the hanging disk keeps the leader in office with its replies to heartbeats.
+func TestALeaderThatCannotCommitItsRemovalGivesWay(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(5)
+		members := openSum(t, p...)
+		time.Sleep(time.Second)
+		p[1].Disk.SetSyncTime(simtest.Forever)
+		defer p[1].Disk.Heal()
+		p[0].Cut(p[4])
+		// force stands for a cut just after the roll call.
+		p[0].System.Root.Send(members[0].PID(),
+			&raft.ChangeMembers{Change: raft.ChangeMembers_REMOVE, Id: 1, Force: true})
+		time.Sleep(time.Second)
+		add(t, members[2], 1)
+	})
+}

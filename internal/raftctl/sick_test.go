@@ -90,6 +90,18 @@ func TestADrainWarnsRightAfterTheOtherMachinesBeginToHang(t *testing.T) {
 	})
 }
 
+func TestAHastyDrainWarnsWhileNoMachineHasAppliedACommand(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		for k, delay := range []time.Duration{300 * time.Millisecond, time.Hour, time.Hour} {
+			g.delays[k].Store(int64(delay))
+		}
+		go g.values[0].Propose(withDeadline(t), 1)
+		time.Sleep(50 * time.Millisecond)
+		g.expect(exitOK, "it is unknown whether 1 group", "process", "drain", "--timeout", "2s")
+	})
+}
+
 func TestALeaderIsRemovedIfTheOthersAreOnlyBehind(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))

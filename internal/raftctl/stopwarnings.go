@@ -1,7 +1,6 @@
 package raftctl
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -33,9 +32,8 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
 	lacks, isUnknown := make([]string, len(list.Names)), make([]bool, len(list.Names))
 	lacksSnapshot := make([]bool, len(list.Names))
-	deadline := time.Now().Add(p.patience())
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
-		g, err := p.settledStatuses(list.Names[k], address, deadline)
+		g, isSettled, err := p.settledStatuses(list.Names[k], address)
 		if err != nil {
 			isUnknown[k] = !hasFailed(k)
 			return
@@ -48,7 +46,8 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 			own = g.Own.Address // the operator may have spelled it differently
 			lacksSnapshot[k] = raftstatus.Has(g.Own, raftpb.Problem_SNAPSHOT_FAILED)
 		}
-		lacks[k], isUnknown[k] = lackWithout(g, own), !hasFailed(k) && worksOutOfSight(g)
+		lacks[k] = lackWithout(g, own)
+		isUnknown[k] = !hasFailed(k) && (!isSettled || worksOutOfSight(g))
 	})
 	var unknown, withoutSnapshot []string
 	needing := map[string][]string{} // by lack
@@ -73,7 +72,8 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 	if len(unknown) > 0 {
 		out.note("it is unknown whether %s can do without %s, because too few members answer "+
-			"raftctl: %s", count(len(unknown), "group"), address, firstNames(unknown))
+			"raftctl, or apply commands in time: %s", count(len(unknown), "group"), address,
+			firstNames(unknown))
 	}
 }
 
@@ -110,23 +110,27 @@ func (p *processes) distantVoters(address string) map[string][]uint64 {
 	return distant
 }
 
-// settledStatuses asks the members of a group until another voter has applied as much as the one at
-// an address had at first, or until a warning is certain. A machine that has just begun to hang
-// reports no stall yet.
-func (p *processes) settledStatuses(name, address string, end time.Time) (*verdict.Group, error) {
-	applied := uint64(0)
+// settledStatuses asks the members of a group until another voter has applied what was committed at
+// first, or until none is expected to. A machine that has just begun to hang reports no stall yet.
+func (p *processes) settledStatuses(
+	name, address string,
+) (_ *verdict.Group, isSettled bool, _ error) {
+	commit, end := uint64(0), time.Time{}
 	for {
 		g, err := p.statuses(name, []string{address})
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
-		applied = cmp.Or(applied, g.Own.AppliedIndex)
+		if end.IsZero() {
+			commit, end = g.Own.CommitIndex, time.Now().Add(p.patience())
+		}
 		others := slices.DeleteFunc(raftstatus.Voters(g.Best), func(m *raftpb.MemberInfo) bool {
 			return m.Id == g.Own.Id || !confirmedFault(g, m).Applies()
 		})
-		keepsUp := func(m *raftpb.MemberInfo) bool { return g.Answers[m.Id].AppliedIndex >= applied }
-		if len(others) == 0 || slices.ContainsFunc(others, keepsUp) || time.Now().After(end) {
-			return g, nil
+		keepsUp := func(m *raftpb.MemberInfo) bool { return g.Answers[m.Id].AppliedIndex >= commit }
+		isSettled = len(others) == 0 || slices.ContainsFunc(others, keepsUp)
+		if isSettled || time.Now().After(end) {
+			return g, isSettled, nil
 		}
 		time.Sleep(settlePause)
 	}
