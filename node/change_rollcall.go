@@ -70,6 +70,17 @@ func (n *Node) mayAnswer(id ID, call *RollCall) bool {
 // With the defaults, it ends before the timeout of a request, which a slower one would miss, too.
 const progressTimeouts = 8
 
+// isLost reports whether a voter has been silent for as long as a roll call would wait.
+func (n *Node) isLost(id ID) bool {
+	return !n.isRunning(id) &&
+		n.silentTicks(n.leaderState.progress(id)) >= progressTimeouts*uint64(n.cfg.ElectionTicks)
+}
+
+// hangs reports whether a member is as late as a roll call would wait.
+func (n *Node) hangs(f Fitness) bool {
+	return f.Condition == ConditionStalled && int(f.DelayTicks) >= progressTimeouts*n.cfg.ElectionTicks
+}
+
 // checkImpaired checks that a configuration without the vote of member id needs no impaired voter.
 // If it must need one, a distant voter is the lesser evil: the group still takes commands.
 func (n *Node) checkImpaired(c Configuration, id ID, call *RollCall) error {
@@ -93,7 +104,9 @@ func (n *Node) hasMajorityWithout(impaired []ID) bool {
 func (n *Node) checkMajorityWithout(impaired []ID, c Configuration, id ID, call *RollCall) error {
 	isUnimpaired := func(id ID) bool { return !slices.Contains(impaired, id) }
 	isSound := func(id ID) bool { return isUnimpaired(id) && n.hasAnswered(id, call) }
-	mayBeSound := func(id ID) bool { return isSound(id) || isUnimpaired(id) && n.clock < call.until }
+	mayBeSound := func(id ID) bool {
+		return isSound(id) || isUnimpaired(id) && n.clock < call.until && !n.isLost(id)
+	}
 	before, after := n.members.voters, newVoters(c)
 	switch {
 	case !isUnimpaired(id), after.hasMajority(isSound), !before.hasMajority(mayBeSound):
@@ -119,7 +132,8 @@ func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
 	leaving := n.leaderState.progress(id)
 	switch {
 	case n.machine.applied+1 >= call.index, slices.ContainsFunc(n.leaderState.peers, remains),
-		!n.members.voters.contains(id), n.hasNoReports(leaving):
+		!n.members.voters.contains(id), n.hasNoReports(leaving), n.isLost(id),
+		n.hangs(leaving.fitness):
 		return nil
 	case n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks):
 		n.endPause() // the replies to heartbeats have the progress of the machines
@@ -136,8 +150,8 @@ func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
 func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
 	objection := machinesStalled
 	patience := uint64(progressTimeouts)
-	hangs := n.machine.applied < call.index &&
-		n.clock >= call.since+patience*uint64(n.cfg.ElectionTicks)
+	hangs := n.hangs(n.fitness()) ||
+		n.machine.applied < call.index && n.clock >= call.since+patience*uint64(n.cfg.ElectionTicks)
 	next := n.bestVoter(0, func(*progress) bool { return true })
 	for _, p := range n.leaderState.peers {
 		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !n.isApplying(p, call) && !hangs {

@@ -51,7 +51,7 @@ func reopenText(t *testing.T, name string, processes ...*simtest.Process) (value
 }
 
 // byProgress returns the members by their applied index, the highest first. A minority without room
-// may be behind. Among equals, those with full disks come last, so the last member is never needed.
+// may be behind. Among equals, those with full disks come last.
 func byProgress(t *testing.T, values []*textValue) (sorted []*textValue, lastID uint64) {
 	time.Sleep(5 * time.Second)
 	statuses := map[*textValue]*raft.Status{}

@@ -254,6 +254,7 @@ func TestTheLastMachineThatWorksStaysDuringASlowCommand(t *testing.T) {
 		if err := w.values[0].Leave(patient(w.T)); !errors.Is(err, raft.ErrFailedPrecondition) {
 			w.Fatalf("got %v, want ErrFailedPrecondition", err)
 		}
+		add(w.T, w.values[0], 1)
 	})
 }
 
@@ -282,5 +283,33 @@ func TestALeaderThatCannotCommitItsRemovalGivesWay(t *testing.T) {
 			&raft.ChangeMembers{Change: raft.ChangeMembers_REMOVE, Id: 1, Force: true})
 		time.Sleep(time.Second)
 		add(t, members[2], 1)
+		if s, err := members[2].Status(t.Context()); len(s.GetMembers()) != 4 || s.Leader == 1 {
+			t.Errorf("got %v and %v, want four members and a new leader", s, err)
+		}
 	})
+}
+
+// With a long ElectionTimeout, the whole wait of a roll call would outlast each request.
+func TestARemovalDoesNotWaitForAnOldFault(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		leader := openSum(t, p...)[0]
+		exhaustDisk(t, p[1], openSink(t, "busy", p)[0])
+		p[2].Kill()
+		time.Sleep(15 * time.Second)
+		must(t, leader.Remove(timeout(t, time.Second), 3))
+	})
+	for _, id := range []uint64{1, 3} {
+		withTrio(t, [3]int{}, func(w *trio) {
+			for k := range w.values {
+				w.setApplyTime(k, simtest.Forever)
+			}
+			// No reply comes while the machines hang.
+			_, _ = w.values[0].Propose(timeout(w.T, 15*time.Second), 1)
+			_ = w.values[1].Remove(timeout(w.T, time.Second), id)
+			if s, err := w.values[1].Status(w.Context()); len(s.GetMembers()) != 2 {
+				w.Errorf("removing member %d: got %v and %v, want two members", id, s, err)
+			}
+		})
+	}
 }

@@ -72,7 +72,7 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 	if len(unknown) > 0 {
 		out.note("it is unknown whether %s can do without %s, because too few members answer "+
-			"raftctl, or apply commands in time: %s", count(len(unknown), "group"), address,
+			"raftctl or apply commands in time: %s", count(len(unknown), "group"), address,
 			firstNames(unknown))
 	}
 }
