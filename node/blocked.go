@@ -1,5 +1,7 @@
 package node
 
+import "slices"
+
 // A network may deliver heartbeats and lose entries, for example with a wrong MTU. Then the leader
 // commits nothing, and its heartbeats prevent the election of another one. Time alone does not
 // distinguish this from a large entry on a slow link. Repeated losses without progress do.
@@ -40,7 +42,7 @@ func (n *Node) stepDownIfBlocked(ticks int) bool {
 		return false
 	}
 	l.uncommittedTicks += uint64(ticks)
-	if n.members.voters.hasMajority(n.receivesEntries) && !n.isStuckInRemoval() {
+	if n.members.voters.hasMajority(n.receivesEntries) && !n.isInTheWay() {
 		return false
 	}
 	n.abstain()
@@ -48,12 +50,24 @@ func (n *Node) stepDownIfBlocked(ticks int) bool {
 	return true
 }
 
-// isStuckInRemoval reports whether this leader has given up its vote, and cannot commit that while
-// a voter is out of its reach. The others may reach that voter, and need a new leader anyway.
-func (n *Node) isStuckInRemoval() bool {
-	voters := n.members.voters
-	return !voters.contains(n.id) && !voters.isUnanimous(n.receivesEntries) &&
-		n.leaderState.uncommittedTicks >= commitStallTimeouts*uint64(n.cfg.ElectionTicks)
+// isInTheWay reports whether this leader cannot commit, and another may. Voters with stalled disks
+// answer its heartbeats, so they keep it in office although it is cut off from the sound ones.
+func (n *Node) isInTheWay() bool {
+	l, voters := n.leaderState, n.members.voters
+	if l.uncommittedTicks < commitStallTimeouts*uint64(n.cfg.ElectionTicks) {
+		return false
+	}
+	if !voters.contains(n.id) { // the others need a new leader anyway
+		return !voters.isUnanimous(n.receivesEntries)
+	}
+	stores := func(id ID) bool { return id == n.id || !l.progress(id).fitness.DiskStalled }
+	helps := func(id ID) bool { return stores(id) && n.receivesEntries(id) }
+	couldCommit := func(p *progress) bool {
+		reaches := func(id ID) bool { return id == n.id || !n.misses(p, l.progress(id)) }
+		return voters.contains(p.id) && helps(p.id) && n.isCurrent(p) && !n.hasNoReports(p) &&
+			voters.hasMajority(func(id ID) bool { return stores(id) && reaches(id) })
+	}
+	return !voters.hasMajority(helps) && slices.ContainsFunc(l.peers, couldCommit)
 }
 
 // abstain steps down, and leaves the next election to the other voters.

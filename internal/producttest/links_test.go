@@ -244,3 +244,45 @@ func TestIdleGroupsSendTheirHeartbeatsTogether(t *testing.T) {
 		}
 	})
 }
+
+// The member with the hanging disk answers heartbeats, so the leader hears from a majority.
+func TestALeaderGivesWayToAFollowerThatReachesMoreDisks(t *testing.T) {
+	for name, c := range map[string]struct{ hanging, cut []int }{
+		"a majority without the leader": {[]int{2}, []int{3, 4}},
+		"a majority with the leader":    {[]int{2, 3}, []int{4}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(5)
+				members := openSum(t, p...)
+				time.Sleep(time.Second)
+				for _, k := range c.hanging {
+					p[k].Disk.SetSyncTime(simtest.Forever)
+					defer p[k].Disk.Heal()
+				}
+				for _, k := range c.cut {
+					p[0].Cut(p[k])
+				}
+				_, err := members[1].Propose(timeout(t, 10*time.Second), 1)
+				must(t, err)
+			})
+		})
+	}
+}
+
+// No successor could be elected, and this leader still serves reads.
+func TestALeaderStaysIfNoFollowerReachesMoreDisks(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(5)
+		leader := openSum(t, p...)[0]
+		time.Sleep(time.Second)
+		p[2].Disk.SetSyncTime(simtest.Forever)
+		defer p[2].Disk.Heal()
+		p[3].Kill()
+		p[4].Silence()
+		if _, err := leader.Propose(timeout(t, 20*time.Second), 1); err == nil {
+			t.Fatal("two of five disks have committed a command")
+		}
+		must(t, leader.Read(timeout(t, time.Second), func(*int) {}))
+	})
+}
