@@ -38,8 +38,8 @@ func (m *Member) Delete(ctx context.Context) error {
 	switch {
 	case errors.Is(m.Err(), group.ErrDeleted):
 	case ctx.Err() != nil:
-		return m.DeletionError(advise(fmt.Errorf("this member is still being deleted, and waits "+
-			"for its disk: %w: %w", raft.ErrUnknown, ctx.Err())))
+		return m.DeletionError(advise(fmt.Errorf("this member is still being deleted; if that "+
+			"lasts, check its disk: %w: %w", raft.ErrUnknown, ctx.Err())))
 	default:
 		return m.DeletionError(cmp.Or(e.err, raft.ErrClosed))
 	}
