@@ -76,7 +76,8 @@ func addStorageStats(s *Status, storage node.Storage) {
 	sizes := storage.Stats()
 	s.PinnedBytes = sizes.RetainedBytes
 	s.DiskBytes, s.DiskFreeBytes = sizes.DiskBytes, sizes.DiskFreeBytes
-	if limited, ok := storage.(limitedStorage); ok && (limited.IsFull() || limited.HasOpenedFull()) {
+	limited, ok := storage.(limitedStorage)
+	if ok && (limited.IsFull() || limited.HasOpenedFull()) {
 		s.Problems = append(s.Problems, newProblem(Problem_DISK_FULL, 0,
 			"the disk of %d MiB is full, so the member refuses commands: %s", s.DiskBytes>>20,
 			noSpaceRemedy))

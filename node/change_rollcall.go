@@ -78,7 +78,8 @@ func (n *Node) isLost(id ID) bool {
 
 // hangs reports whether a member is as late as a roll call would wait.
 func (n *Node) hangs(f Fitness) bool {
-	return f.Condition == ConditionStalled && int(f.DelayTicks) >= progressTimeouts*n.cfg.ElectionTicks
+	return f.Condition == ConditionStalled &&
+		int(f.DelayTicks) >= progressTimeouts*n.cfg.ElectionTicks
 }
 
 // checkImpaired checks that a configuration without the vote of member id needs no impaired voter.

@@ -278,8 +278,8 @@ func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64,
 // nextToRemove returns a member other than the leader, or nil. Learners come first, because they
 // would take the free votes. Silent voters follow, because the others need a running majority. A
 // leader notices a silence late, above all while it pauses, so each voter has to reply now. Of
-// those that do, one that cannot store entries goes first, then a distant one, and then the one
-// that lags most.
+// those that do, one with a hanging disk goes first, then one that has no room for the committed
+// entries, then a distant one, and then the one that lags most.
 func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.MemberInfo {
 	others := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
 		return m.Id == leader.Id

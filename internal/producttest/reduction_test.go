@@ -191,7 +191,8 @@ func TestAVoterThatStillWorksStaysBesideAFullDisk(t *testing.T) {
 				leader := openSum(t, p...)[0]
 				exhaustDisk(t, p[1], openSink(t, "busy", p)[0])
 				c.fault(p[c.id-1])
-				if err := leader.Remove(patient(t), c.id); !errors.Is(err, raft.ErrFailedPrecondition) {
+				err := leader.Remove(patient(t), c.id)
+				if !errors.Is(err, raft.ErrFailedPrecondition) {
 					t.Errorf("got %v, want ErrFailedPrecondition", err)
 				}
 			})

@@ -77,7 +77,7 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 }
 
-// distantVoters returns the IDs of the voters that are far from the leaders at an address, by group.
+// distantVoters returns the voters that are far from the leaders at an address, by group.
 // Their successors need seconds to notice the same. It omits a distant majority, for which the slow
 // link is probably that of the leader. It must not hold up the drain, so it may be incomplete.
 func (p *processes) distantVoters(address string) map[string][]uint64 {
