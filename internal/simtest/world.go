@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -52,6 +53,7 @@ const durationMax = 3 * time.Hour
 // failure, Run shows the latest log records of all processes.
 func Run(t *testing.T, test func(*testing.T, *World)) {
 	t.Helper()
+	collectLessOften()
 	bubbletest.Run(t, func(t *testing.T) {
 		w := &World{t: t, network: newNetwork(), logs: logs{t: t}}
 		w.newDisk(filepath.Dir(t.TempDir())) // for all directories that the test makes
@@ -68,6 +70,9 @@ func Run(t *testing.T, test func(*testing.T, *World)) {
 		test(t, w)
 	})
 }
+
+// collectLessOften lets garbage wait, because each actor system allocates megabytes of small maps.
+var collectLessOften = sync.OnceFunc(func() { debug.SetGCPercent(400) })
 
 var worlds sync.Map // testing.TB to *World
 
