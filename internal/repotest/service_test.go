@@ -45,6 +45,8 @@ func testService(t *testing.T, program, start string) {
 	}
 	run("go mod init service\n" + install + "go build -o program .")
 	start = strings.ReplaceAll(start, "go run .", "exec ./program")
+	// "go tool" ignores the build flags in GOFLAGS, so it would compile every package again.
+	start = strings.ReplaceAll(start, "go tool raftctl", "go run $(go list tool)")
 	for _, address := range regexp.MustCompile(`localhost:\d+`).FindAllString(start, -1) {
 		start = strings.ReplaceAll(start, address, proxytest.FreeAddress(t))
 	}
