@@ -31,7 +31,7 @@ func Rounds(t *testing.T, count int) iter.Seq[int] {
 	}
 }
 
-// SkipIfShort skips a test with -short, which .ci/run sets for the race detector. It is for tests
+// SkipIfShort skips a test with -short, which .ci/races sets for the detector. It is for tests
 // that take ten times as long there, and in which the detector has little to find, because their
 // work is in one goroutine.
 func SkipIfShort(t *testing.T) {
@@ -50,8 +50,8 @@ func SkipUnlessAll(t *testing.T) {
 	}
 }
 
-// SkipIfQuick skips a test in a run without flags. .ci/run runs it with -all, and with the race
-// detector unless it also calls [SkipIfShort]. It is for the tests that need the most CPU.
+// SkipIfQuick skips a test in a run without flags. .ci/run runs it with -all, and the long form
+// of .ci/races runs it unless it also calls [SkipIfShort]. It is for the most costly tests.
 func SkipIfQuick(t *testing.T) {
 	t.Helper()
 	if !*all && !testing.Short() && flag.Lookup("test.run").Value.String() == "" {
