@@ -76,12 +76,6 @@ func (n *Node) isLost(id ID) bool {
 		n.silentTicks(n.leaderState.progress(id)) >= progressTimeouts*uint64(n.cfg.ElectionTicks)
 }
 
-// hangs reports whether a member is as late as a roll call would wait.
-func (n *Node) hangs(f Fitness) bool {
-	return f.Condition == ConditionStalled &&
-		int(f.DelayTicks) >= progressTimeouts*n.cfg.ElectionTicks
-}
-
 // checkImpaired checks that a configuration without the vote of member id needs no impaired voter.
 // If it must need one, a distant voter is the lesser evil: the group still takes commands.
 func (n *Node) checkImpaired(c Configuration, id ID, call *RollCall) error {
@@ -133,8 +127,7 @@ func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
 	leaving := n.leaderState.progress(id)
 	switch {
 	case n.machine.applied+1 >= call.index, slices.ContainsFunc(n.leaderState.peers, remains),
-		!n.members.voters.contains(id), n.hasNoReports(leaving), n.isLost(id),
-		n.hangs(leaving.fitness):
+		!n.members.voters.contains(id), n.hasNoReports(leaving), n.isLost(id):
 		return nil
 	case n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks):
 		n.endPause() // the replies to heartbeats have the progress of the machines
@@ -151,8 +144,8 @@ func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
 func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
 	objection := machinesStalled
 	patience := uint64(progressTimeouts)
-	hangs := n.hangs(n.fitness()) ||
-		n.machine.applied < call.index && n.clock >= call.since+patience*uint64(n.cfg.ElectionTicks)
+	hangs := n.machine.applied < call.index &&
+		n.clock >= call.since+patience*uint64(n.cfg.ElectionTicks)
 	next := n.bestVoter(0, func(*progress) bool { return true })
 	for _, p := range n.leaderState.peers {
 		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !n.isApplying(p, call) && !hangs {

@@ -300,6 +300,9 @@ func TestARemovalDoesNotWaitForAnOldFault(t *testing.T) {
 		time.Sleep(15 * time.Second)
 		must(t, leader.Remove(timeout(t, time.Second), 3))
 	})
+}
+
+func TestAVoterIsRemovedIfAllMachinesHang(t *testing.T) {
 	for _, id := range []uint64{1, 3} {
 		withTrio(t, [3]int{}, func(w *trio) {
 			for k := range w.values {
@@ -307,9 +310,27 @@ func TestARemovalDoesNotWaitForAnOldFault(t *testing.T) {
 			}
 			// No reply comes while the machines hang.
 			_, _ = w.values[0].Propose(timeout(w.T, 15*time.Second), 1)
-			_ = w.values[1].Remove(timeout(w.T, time.Second), id)
+			_ = w.values[1].Remove(timeout(w.T, 5*time.Second), id)
 			if s, err := w.values[1].Status(w.Context()); len(s.GetMembers()) != 2 {
 				w.Errorf("removing member %d: got %v and %v, want two members", id, s, err)
+			}
+		})
+	}
+}
+
+// A member reports one delay for its disk and its machine, and reports it beyond its end.
+func TestAnEarlierDelayIsNoHangOfTheLastMachineThatWorks(t *testing.T) {
+	for _, last := range []int{0, 2} {
+		withTrio(t, [3]int{}, func(w *trio) {
+			w.setApplyTime((last+1)%3, simtest.Forever)
+			w.setApplyTime((last+2)%3, simtest.Forever)
+			w.processes[last].Disk.SetSyncTime(simtest.Forever)
+			time.AfterFunc(5500*time.Millisecond, w.processes[last].Disk.Heal)
+			go w.values[last].Propose(timeout(w.T, time.Second), 1)
+			time.Sleep(5 * time.Second)
+			err := w.values[1].Remove(timeout(w.T, 20*time.Second), uint64(last+1))
+			if !errors.Is(err, raft.ErrFailedPrecondition) {
+				w.Errorf("removing member %d: got %v, want ErrFailedPrecondition", last+1, err)
 			}
 		})
 	}
