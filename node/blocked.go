@@ -62,10 +62,14 @@ func (n *Node) isInTheWay() bool {
 	}
 	stores := func(id ID) bool { return id == n.id || !l.progress(id).fitness.DiskStalled }
 	helps := func(id ID) bool { return stores(id) && n.receivesEntries(id) }
+	// A voter that is silent in spite of a connection has stopped, and would help no other leader.
+	isCutOff := func(id ID) bool { return stores(id) && n.isDisconnected(n.reportedFitness, id) }
 	couldCommit := func(p *progress) bool {
-		reaches := func(id ID) bool { return id == n.id || !n.misses(p, l.progress(id)) }
+		wouldHelp := func(id ID) bool {
+			return id == n.id || (helps(id) || isCutOff(id)) && !n.misses(p, l.progress(id))
+		}
 		return voters.contains(p.id) && helps(p.id) && n.isCurrent(p) && !n.hasNoReports(p) &&
-			voters.hasMajority(func(id ID) bool { return stores(id) && reaches(id) })
+			voters.hasMajority(wouldHelp)
 	}
 	return !voters.hasMajority(helps) && slices.ContainsFunc(l.peers, couldCommit)
 }

@@ -272,17 +272,25 @@ func TestALeaderGivesWayToAFollowerThatReachesMoreDisks(t *testing.T) {
 
 // No successor could be elected, and this leader still serves reads.
 func TestALeaderStaysIfNoFollowerReachesMoreDisks(t *testing.T) {
-	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Processes(5)
-		leader := openSum(t, p...)[0]
-		time.Sleep(time.Second)
-		p[2].Disk.SetSyncTime(simtest.Forever)
-		defer p[2].Disk.Heal()
-		p[3].Kill()
-		p[4].Silence()
-		if _, err := leader.Propose(timeout(t, 20*time.Second), 1); err == nil {
-			t.Fatal("two of five disks have committed a command")
-		}
-		must(t, leader.Read(timeout(t, time.Second), func(*int) {}))
-	})
+	for name, lose := range map[string]func(*simtest.Process, *sumValue){
+		"killed": func(p *simtest.Process, _ *sumValue) { p.Kill() },
+		"silent": func(p *simtest.Process, _ *sumValue) { p.Silence() },
+		"closed": func(_ *simtest.Process, v *sumValue) { v.Close(context.Background()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(4)
+				members := openSum(t, p...)
+				openSink(t, "other", p) // keeps the connections
+				time.Sleep(time.Second)
+				p[2].Disk.SetSyncTime(simtest.Forever)
+				defer p[2].Disk.Heal()
+				lose(p[3], members[3])
+				if _, err := members[0].Propose(timeout(t, 20*time.Second), 1); err == nil {
+					t.Fatal("two of four disks have committed a command")
+				}
+				must(t, members[0].Read(timeout(t, time.Second), func(*int) {}))
+			})
+		})
+	}
 }
