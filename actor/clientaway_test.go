@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // doing has something done by a goroutine, and lets time pass until it is.
@@ -143,6 +144,7 @@ func (f *fixture) spawnHome(id ID) {
 
 // Messages are lost and repeated, and leaders crash.
 func TestProposalsFromAnotherSystemAreAppliedOnce(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			f, leader := newScatteredGroup(t)

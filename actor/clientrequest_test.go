@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // The next request gets the channel, and a late token would end it at once.
@@ -90,6 +91,7 @@ func TestASlowRequestDelaysNoOther(t *testing.T) {
 }
 
 func TestNoRequestWaitsWhileThereIsRoom(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	f := newInflightRequests(nil, 1, 1<<20, true)
 	ctx := within(t, hangTimeout)
 	var all sync.WaitGroup

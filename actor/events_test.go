@@ -146,6 +146,7 @@ func (f *fixture) queueOf(id ID, name string) string { return Name("g", id) + "/
 // A handler of events that never returns costs bounded memory. The last events are delivered also
 // then.
 func TestEventsThatNobodyTakesAreDropped(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	f := newFixture(t, 1)
 	f.spawnFounders()

@@ -58,6 +58,7 @@ func stores(wrap func(Store) Store) func(*trial) {
 
 // A checker that cannot fail proves nothing: each mistake is found within a few schedules.
 func TestPlantedMistakesAreFound(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for name, mistake := range planted {
 		t.Run(name, func(t *testing.T) {

@@ -270,6 +270,7 @@ func (l *load) isAsBefore(single int) {
 // A group that is asked for ten times what it can do does as much as at its best, turns the rest down with a hint, and
 // keeps its leader. Nothing that waits grows beyond its limit, and who is taken is answered in time.
 func TestTenTimesTheLoadIsTurnedDownAndTheRestIsDone(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for name, neck := range bottlenecks {
 		t.Run(name, func(t *testing.T) {

@@ -38,6 +38,7 @@ func TestRandomSchedules(t *testing.T) {
 }
 
 func TestEqualSeedsGiveEqualRuns(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for seed := uint64(1); seed <= 10; seed++ {
 		first, second := runSchedule(t, seed), runSchedule(t, seed)

@@ -69,6 +69,7 @@ func (l *lag) caughtUp() {
 }
 
 func TestASnapshotOfAnySizeArrives(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for name, bytes := range map[string]int{
 		"no byte": 0, "one byte more than nothing": 1, "a chunk but for a byte": transfer.ChunkBytes - 1, "a chunk": transfer.ChunkBytes,
@@ -82,6 +83,7 @@ func TestASnapshotOfAnySizeArrives(t *testing.T) {
 }
 
 func TestASnapshotArrivesThroughABadNetwork(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for name, fault := range map[string]func(*rand.Rand, *node.PeerEnvelope) []*node.PeerEnvelope{
 		"loss": func(rng *rand.Rand, e *node.PeerEnvelope) []*node.PeerEnvelope {

@@ -214,6 +214,7 @@ func TestASegmentThatAnotherStoreWroteIsDamage(t *testing.T) {
 
 // Damage while the store is open is found by reading, not by Open.
 func TestLaterDamageIsReportedByReading(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	sp := newSpecimen(t, true)
 	for _, file := range append(sp.segmentsOf(), sp.snapshotOf(MemberName{Group: "b", ID: 3}), sp.snapshotOf(MemberName{Group: "b", ID: 2})) {

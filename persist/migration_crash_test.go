@@ -34,6 +34,7 @@ func crashesOfOpen(t *testing.T, disk *simfs.FS, powerLosses int) (images []*sim
 }
 
 func TestMigrationSurvivesACrashAtEveryOperation(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	sampletest.SkipIfShort(t)
 	for _, name := range earlyStores {
 		if name == "large-entry" { // it takes long, and has no other operations

@@ -12,10 +12,12 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/remote/certs"
 )
 
 func TestAReadyMemberHasItsDataAndItsVote(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	simulate(t, func(t *testing.T) {
 		f := newFleet(t, 3)
 		f.start(0, 1, 2)

@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/persist"
 )
@@ -92,6 +93,7 @@ func damage(t *testing.T, dir, text string) {
 }
 
 func TestARepairHoldsUpTheGroupsThatItsDamageHides(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, text := range map[string]string{"the header": "", "before a deletion": "987"} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {

@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 )
 
 // A reassignment has two groups of one name. The third machine of prod is wiped, and goes to
@@ -98,6 +99,7 @@ func TestAnEmptyMemberJoinsOnlyTheGroupInItsOptions(t *testing.T) {
 }
 
 func TestAnEmptyMemberWaitsForItsGroupBesideANamesake(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, c := range map[string]struct {
 		limits      raft.Limits // of prod
 		hasFounders bool

@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -103,6 +104,7 @@ func (k *drowsyKitchen) Alarm() (time.Time, kitchenCommand, bool) {
 }
 
 func TestAnotherMemberRaisesTheAlarmsOfALeaderWhoseStateIsHeld(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	type value = raftactor.Value[drowsyKitchen, kitchenCommand, bool]
 	apply := func(k *drowsyKitchen, c kitchenCommand) (bool, error) { return cook((*kitchen)(k), c) }
 	for name, hold := range map[string]func(*testing.T, *value){

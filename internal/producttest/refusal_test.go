@@ -9,10 +9,12 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
 func TestEachMemberAndClientReportsThatFullDisksStopItsGroup(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, full := range map[string][]int{
 		"a majority of the followers":     {2, 3, 4},
 		"the only member that is to lead": {0},

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
 func TestCommandsNameAFailedGroupUntilItIsDeleted(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, failing := range map[string]uint64{"everywhere": 3, "in a majority": 2} {
 		simulateAs(t, name, func(t *testing.T) {
 			all := simtest.Of(t).Processes(3)

@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/sampletest"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -133,6 +134,7 @@ func TestHangingDisksAreNotBlamedOnTheNetwork(t *testing.T) {
 }
 
 func TestAGroupWithFullDisksDoesNotWork(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	simulate(t, func(t *testing.T) {
 		processes := simtest.Of(t).Processes(3)
 		var leader *raftactor.Value[string, string, int]
@@ -186,6 +188,7 @@ func TestARestartHidesNoFullDisk(t *testing.T) {
 }
 
 func TestTheStatusDoesNotTrustAContactFromBeforeALoss(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for name, test := range map[string]struct {
 		lose  func(*simtest.Process)
 		which string

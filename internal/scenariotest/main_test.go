@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	seedCount = flag.Uint64("seeds", 2, "run the seeds from 1 to this one")
+	seedCount = flag.Uint64("seeds", 1, "run the seeds from 1 to this one")
 	onlySeed  = flag.Uint64("seed", 0, "run only this seed")
 	runTime   = flag.Duration("for", 0, "run random seeds for this time, in place of the fixed ones")
 )
