@@ -1,7 +1,5 @@
 package node
 
-import "slices"
-
 // A network may deliver heartbeats and lose entries, for example with a wrong MTU. Then the leader
 // commits nothing, and its heartbeats prevent the election of another one. Time alone does not
 // distinguish this from a large entry on a slow link. Repeated losses without progress do.
@@ -42,7 +40,7 @@ func (n *Node) stepDownIfBlocked(ticks int) bool {
 		return false
 	}
 	l.uncommittedTicks += uint64(ticks)
-	if n.members.voters.hasMajority(n.receivesEntries) && !n.isInTheWay() {
+	if n.members.voters.hasMajority(n.receivesEntries) && !n.isStuckInRemoval() {
 		return false
 	}
 	n.abstain()
@@ -50,28 +48,12 @@ func (n *Node) stepDownIfBlocked(ticks int) bool {
 	return true
 }
 
-// isInTheWay reports whether this leader cannot commit, and another may. Voters with stalled disks
-// answer its heartbeats, so they keep it in office although it is cut off from the sound ones.
-func (n *Node) isInTheWay() bool {
-	l, voters := n.leaderState, n.members.voters
-	if l.uncommittedTicks < commitStallTimeouts*uint64(n.cfg.ElectionTicks) {
-		return false
-	}
-	if !voters.contains(n.id) { // the others need a new leader anyway
-		return !voters.isUnanimous(n.receivesEntries)
-	}
-	stores := func(id ID) bool { return id == n.id || !l.progress(id).fitness.DiskStalled }
-	helps := func(id ID) bool { return stores(id) && n.receivesEntries(id) }
-	// A voter that is silent in spite of a connection has stopped, and would help no other leader.
-	isCutOff := func(id ID) bool { return stores(id) && n.isDisconnected(n.reportedFitness, id) }
-	couldCommit := func(p *progress) bool {
-		wouldHelp := func(id ID) bool {
-			return id == n.id || (helps(id) || isCutOff(id)) && !n.misses(p, l.progress(id))
-		}
-		return voters.contains(p.id) && helps(p.id) && n.isCurrent(p) && !n.hasNoReports(p) &&
-			voters.hasMajority(wouldHelp)
-	}
-	return !voters.hasMajority(helps) && slices.ContainsFunc(l.peers, couldCommit)
+// isStuckInRemoval reports whether this leader has given up its vote, and cannot commit that while
+// a voter is out of its reach. The others may reach that voter, and need a new leader anyway.
+func (n *Node) isStuckInRemoval() bool {
+	voters := n.members.voters
+	return !voters.contains(n.id) && !voters.isUnanimous(n.receivesEntries) &&
+		n.leaderState.uncommittedTicks >= commitStallTimeouts*uint64(n.cfg.ElectionTicks)
 }
 
 // abstain steps down, and leaves the next election to the other voters.

@@ -5,18 +5,14 @@ import "slices"
 // misses reports whether a peer has reported that it has no connection to another. The bits of a
 // report mean nothing until the peer has the same configuration as this leader.
 func (n *Node) misses(p, other *progress) bool {
-	return p.match >= n.members.newest.index && n.isDisconnected(p.fitness, other.id)
-}
-
-// isDisconnected reports whether a report names a member of the newest configuration.
-func (n *Node) isDisconnected(report Fitness, id ID) bool {
-	if report.Disconnected == 0 {
+	newest := &n.members.newest
+	if p.fitness.Disconnected == 0 || p.match < newest.index {
 		return false
 	}
-	k := slices.IndexFunc(n.members.newest.configuration.Members, func(m Member) bool {
-		return m.ID == id
+	k := slices.IndexFunc(newest.configuration.Members, func(m Member) bool {
+		return m.ID == other.id
 	})
-	return k >= 0 && report.Disconnected&(1<<k) != 0
+	return k >= 0 && p.fitness.Disconnected&(1<<k) != 0
 }
 
 // areConnected reports whether neither of two peers misses the other. The report of one is enough,

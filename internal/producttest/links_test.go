@@ -245,8 +245,8 @@ func TestIdleGroupsSendTheirHeartbeatsTogether(t *testing.T) {
 	})
 }
 
-// The member with the hanging disk answers heartbeats, so the leader hears from a majority.
-func TestALeaderGivesWayToAFollowerThatReachesMoreDisks(t *testing.T) {
+// The member with the hanging disk answers heartbeats, so the leader stays in office.
+func TestATransferToAFollowerThatReachesMoreDisksRestoresWrites(t *testing.T) {
 	for name, c := range map[string]struct{ hanging, cut []int }{
 		"a majority without the leader": {[]int{2}, []int{3, 4}},
 		"a majority with the leader":    {[]int{2, 3}, []int{4}},
@@ -263,8 +263,11 @@ func TestALeaderGivesWayToAFollowerThatReachesMoreDisks(t *testing.T) {
 				for _, k := range c.cut {
 					p[0].Cut(p[k])
 				}
-				_, err := members[1].Propose(timeout(t, 10*time.Second), 1)
-				must(t, err)
+				_, _ = members[1].Propose(timeout(t, 10*time.Second), 1) // it cannot be committed
+				client := raft.NewClient(p[0].System, members[0].PID())
+				defer client.Close()
+				must(t, client.TransferLeadership(patient(t), 2))
+				add(t, members[1], 1)
 			})
 		})
 	}
