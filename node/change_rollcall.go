@@ -28,7 +28,7 @@ type RollCall struct {
 	// The node sets the rest. term and index are those of the entry.
 	term  Term
 	index Index
-	// since is the time of the entry, and until the time at which the replies are overdue.
+	// since is the start of the wait, and until the time at which the replies are overdue.
 	since, until uint64
 	// stored is the sum of the peers' matches, as far as they are below the entry.
 	stored Index
@@ -115,8 +115,6 @@ func (n *Node) checkMajorityWithout(impaired []ID, c Configuration, id ID, call 
 		"the change", impaired)
 }
 
-const machinesStalled = "the machines of the remaining voters are stalled: restart their processes"
-
 // checkMachines checks that a follower that loses its vote is not the last voter that applies
 // commands. A leader whose machine has just begun to hang has not handed over yet.
 func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
@@ -125,30 +123,44 @@ func (n *Node) checkMachines(c Configuration, id ID, call *RollCall) error {
 			n.isApplying(p, call)
 	}
 	leaving := n.leaderState.progress(id)
-	switch {
-	case n.machine.applied+1 >= call.index, slices.ContainsFunc(n.leaderState.peers, remains),
-		!n.members.voters.contains(id), n.hasNoReports(leaving), n.isLost(id):
-		return nil
-	case n.clock < call.since+progressTimeouts*uint64(n.cfg.ElectionTicks):
-		n.endPause() // the replies to heartbeats have the progress of the machines
-		return ErrNoContact
-	case leaving.applied < call.index: // its machine is no better
+	if n.machine.applied+1 >= call.index || slices.ContainsFunc(n.leaderState.peers, remains) ||
+		!n.members.voters.contains(id) || n.hasNoReports(leaving) || n.isLost(id) {
 		return nil
 	}
-	return membershipError(id, "%s first, or force the change", machinesStalled)
+	return n.awaitMachines(id, leaving.applied, call)
+}
+
+// awaitMachines rejects the removal of a member whose machine has got further than those of the
+// remaining voters. While all are stalled, any may be the one that recovers, so the wait goes on.
+func (n *Node) awaitMachines(id ID, applied Index, call *RollCall) error {
+	if applied < call.index && n.hasWaited(call, progressTimeouts) {
+		call.since = n.clock
+	}
+	return n.rejectAfter(call, progressTimeouts, id,
+		"the machines of the remaining voters are stalled: restart their processes")
+}
+
+func (n *Node) hasWaited(call *RollCall, timeouts uint64) bool {
+	return n.clock >= call.since+timeouts*uint64(n.cfg.ElectionTicks)
+}
+
+// rejectAfter has a roll call wait for so many election timeouts, and then rejects its change.
+func (n *Node) rejectAfter(call *RollCall, timeouts uint64, id ID, objection string) error {
+	if n.hasWaited(call, timeouts) {
+		return membershipError(id, "%s first, or force the change", objection)
+	}
+	n.endPause() // the replies to heartbeats have the fitness and the progress of the machines
+	return ErrNoContact
 }
 
 // checkSuccessors checks a configuration without the vote of this leader. The roll call shows only
 // that the remaining voters store the entries of this one. One of them must also reach a majority,
-// and have a machine that does not hang, unless that of this leader hangs, too.
+// and have a machine that does not hang.
 func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
-	objection := machinesStalled
-	patience := uint64(progressTimeouts)
-	hangs := n.machine.applied < call.index &&
-		n.clock >= call.since+patience*uint64(n.cfg.ElectionTicks)
+	hasMachine := false
 	next := n.bestVoter(0, func(*progress) bool { return true })
 	for _, p := range n.leaderState.peers {
-		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !n.isApplying(p, call) && !hangs {
+		if !c.IsVoter(p.id) || !n.hasAnswered(p.id, call) || !n.isApplying(p, call) {
 			continue
 		}
 		if p.fitness.neverLeads() && !next.fitness.neverLeads() {
@@ -157,14 +169,13 @@ func (n *Node) checkSuccessors(c Configuration, call *RollCall) error {
 		if n.reachesMajority(p, c, call) {
 			return nil
 		}
-		objection = "the remaining voters do not reach each other in time: repair the network"
-		patience = redialTimeouts
+		hasMachine = true
 	}
-	if n.clock < call.since+patience*uint64(n.cfg.ElectionTicks) {
-		n.endPause() // the replies to heartbeats have the fitness and the progress of the machines
-		return ErrNoContact
+	if !hasMachine {
+		return n.awaitMachines(n.id, n.machine.applied, call)
 	}
-	return membershipError(n.id, "%s first, or force the change", objection)
+	return n.rejectAfter(call, redialTimeouts, n.id,
+		"the remaining voters do not reach each other in time: repair the network")
 }
 
 // isApplying reports whether a peer's machine has reached the entry of a roll call, or is on its

@@ -302,19 +302,27 @@ func TestARemovalDoesNotWaitForAnOldFault(t *testing.T) {
 	})
 }
 
-func TestAVoterIsRemovedIfAllMachinesHang(t *testing.T) {
-	for _, id := range []uint64{1, 3} {
-		withTrio(t, [3]int{}, func(w *trio) {
-			for k := range w.values {
-				w.setApplyTime(k, simtest.Forever)
-			}
-			// No reply comes while the machines hang.
-			_, _ = w.values[0].Propose(timeout(w.T, 15*time.Second), 1)
-			_ = w.values[1].Remove(timeout(w.T, 5*time.Second), id)
-			if s, err := w.values[1].Status(w.Context()); len(s.GetMembers()) != 2 {
-				w.Errorf("removing member %d: got %v and %v, want two members", id, s, err)
-			}
-		})
+// Until one of the machines goes on, nothing shows which of them the group needs.
+func TestARemovalWaitsWhileAllMachinesAreStalled(t *testing.T) {
+	for _, leaving := range []int{0, 2} {
+		for others, want := range map[time.Duration]error{
+			12 * time.Second: nil,
+			simtest.Forever:  raft.ErrFailedPrecondition,
+		} {
+			withTrio(t, [3]int{}, func(w *trio) {
+				add(w.T, w.values[1], 1)
+				time.Sleep(time.Second)
+				for k := range w.values {
+					w.setApplyTime(k, others)
+				}
+				w.setApplyTime(leaving, 12*time.Second)
+				_, _ = w.values[1].Propose(timeout(w.T, time.Second), 1) // it is applied later
+				err := w.values[1].Remove(timeout(w.T, 40*time.Second), uint64(leaving+1))
+				if !errors.Is(err, want) {
+					w.Errorf("removing member %d: got %v, want %v", leaving+1, err, want)
+				}
+			})
+		}
 	}
 }
 
