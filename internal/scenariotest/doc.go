@@ -1,7 +1,7 @@
 // Package scenariotest runs the whole product through its public API, in fake time and under random
 // faults. It has only tests.
 //
-//	go test ./internal/scenariotest -seeds 12             # the seeds of .ci/run
+//	go test ./internal/scenariotest -seeds 8              # the seeds of .ci/run
 //	go test ./internal/scenariotest -for 10m -timeout 0   # random ones
 //	go test ./internal/scenariotest -seed 7 -v -count 10  # one, with its schedule
 //
