@@ -102,23 +102,25 @@ func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *Rejected {
 		}
 	}
 	bytes := int64(entryBytes + len(command))
+	if bytes <= min(d.ownBytes, d.majorityBytes) {
+		d.ownBytes -= bytes
+		d.majorityBytes -= bytes
+		return nil
+	}
+	// Volumes often fill up together, and an operator has to learn of all at once.
+	lacking := d.askFollowers(bytes)
+	isFull := func(r roomReport) bool { return d.isFull(r) && r.FreeBytes < bytes }
 	switch {
 	case bytes > d.ownBytes && storage.NeedRoom(bytes) && !d.expectsSuccessor(bytes):
-		return d.noSpace([]ID{d.cfg.ID}, command)
-	case bytes > d.ownBytes:
-		return makingRoom
-	case bytes > d.majorityBytes:
-		if full := d.askFollowers(bytes); len(full) > 0 {
-			return d.noSpace(full, command)
-		}
-		return makingRoom
+		return d.noSpace(append(lacking, d.cfg.ID), command)
+	case bytes <= d.ownBytes && !d.hasMajorityWithout(isFull):
+		return d.noSpace(lacking, command)
 	}
-	d.ownBytes -= bytes
-	d.majorityBytes -= bytes
-	return nil
+	return makingRoom
 }
 
 func (d *diskRoom) noSpace(members []ID, command []byte) *Rejected {
+	slices.Sort(members)
 	names := make([]string, len(members))
 	for i, id := range members {
 		names[i] = fmt.Sprint("member ", id)
@@ -170,10 +172,9 @@ func (d *diskRoom) isLiveVoter(p *node.PeerStatus) bool {
 		p.TicksSinceContact <= uint64(d.cfg.ticks(d.cfg.ElectionTimeout))
 }
 
-// askFollowers asks the followers that lack room for a command to make some. It returns those whose
-// disks are full, if they leave no majority.
-func (d *diskRoom) askFollowers(bytes int64) (full []ID) {
-	isFull := func(r roomReport) bool { return d.isFull(r) && r.FreeBytes < bytes }
+// askFollowers asks the followers with little room to make enough for a command. It returns those
+// that have lately reported too little.
+func (d *diskRoom) askFollowers(bytes int64) (lacking []ID) {
 	for id, report := range d.reports {
 		if _, isMember := d.node.Configuration().Member(id); !isMember {
 			delete(d.reports, id)
@@ -182,20 +183,18 @@ func (d *diskRoom) askFollowers(bytes int64) (full []ID) {
 		if d.askedAt != d.clock {
 			d.outbox.peerMessages.envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
 		}
-		if isFull(report) {
-			full = append(full, id)
+		if d.isRecent(report) && report.FreeBytes < bytes {
+			lacking = append(lacking, id)
 		}
 	}
 	d.askedAt = d.clock
-	if d.hasMajorityWithout(isFull) {
-		return nil
-	}
-	slices.Sort(full)
-	return full
+	return lacking
 }
 
-func (d *diskRoom) isFull(r roomReport) bool {
-	return r.IsFull && d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
+func (d *diskRoom) isFull(r roomReport) bool { return r.IsFull && d.isRecent(r) }
+
+func (d *diskRoom) isRecent(r roomReport) bool {
+	return d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
 }
 
 // fullMembers returns the members whose disks this leader knows to be full. Each message to such a

@@ -1,6 +1,9 @@
 package raftctl
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -52,24 +56,31 @@ func TestADrainDoesNotWarnOfAGroupThatHasNoMajorityAnyway(t *testing.T) {
 	})
 }
 
+// startAndFill starts three members, and fills the disks of the processes in [from, to). It
+// also returns member 1, which leads.
+func startAndFill(t *testing.T, from, to int) (*sickGroup, *raftactor.Value[int, string, int]) {
+	g := &sickGroup{t: t, processes: simtest.Of(t).Processes(3)}
+	var values []*raftactor.Value[int, string, int]
+	for _, p := range g.processes {
+		v, err := raftactor.Open(p.System, "g", p.Options,
+			func(*int, string) (int, error) { return 0, nil })
+		must(t, err)
+		t.Cleanup(func() { v.Close(context.Background()) })
+		values = append(values, v)
+	}
+	must(t, values[0].TransferLeadership(withDeadline(t), 1))
+	for _, p := range g.processes[from:to] {
+		p.Disk.Fill(0)
+	}
+	time.Sleep(30 * time.Second)
+	return g, values[0]
+}
+
 func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		w := simtest.Of(t)
-		g, operator := &sickGroup{t: t, processes: w.Processes(3)}, w.Process()
-		var values []*raftactor.Value[int, string, int]
-		for _, p := range g.processes {
-			v, err := raftactor.Open(p.System, "g", p.Options,
-				func(*int, string) (int, error) { return 0, nil })
-			must(t, err)
-			defer v.Close(t.Context())
-			values = append(values, v)
-		}
-		must(t, values[0].TransferLeadership(withDeadline(t), 1))
-		for _, p := range g.processes[1:] {
-			p.Disk.Fill(0)
-		}
-		time.Sleep(30 * time.Second)
-		_, _ = values[0].Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
+		g, leader := startAndFill(t, 1, 3)
+		operator := simtest.Of(t).Process()
+		_, _ = leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
 		time.Sleep(time.Second)
 		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
 		_, table, _ := ctl("status", "--group=g", "--insecure", "--at", g.processes[0].Address)
@@ -82,4 +93,24 @@ func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
 		newSystem = func() *actor.ActorSystem { return operator.System }
 		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
 	})
+}
+
+// An operator who makes room only where the error says would otherwise have to return twice.
+func TestOneRefusedCommandRevealsAllFullDisks(t *testing.T) {
+	for want, count := range map[string]int{"1 or 2:": 2, "1 or 2 or 3:": 3} {
+		simulateAs(t, fmt.Sprint(count), func(t *testing.T) {
+			g, leader := startAndFill(t, 0, count)
+			_, err := leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10))
+			names := "member " + strings.ReplaceAll(want, "or", "and member")
+			if !errors.Is(err, raft.ErrNoSpace) || !strings.Contains(err.Error(), names) {
+				t.Errorf("got %v, want no room on the disk of %s", err, names)
+			}
+			time.Sleep(5 * time.Second)
+			g.expect(exitFailed, "Make room on the full disk of member "+want, "status", "--all")
+			for _, p := range g.processes {
+				p.Disk.Heal()
+			}
+			g.expect(exitOK, "may lose 1 member", "status", "--all", "--wait")
+		})
+	}
 }
