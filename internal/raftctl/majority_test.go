@@ -56,16 +56,19 @@ func TestADrainDoesNotWarnOfAGroupThatHasNoMajorityAnyway(t *testing.T) {
 	})
 }
 
-// startAndFill starts three members, and fills the disks of the processes in [from, to). It
-// also returns member 1, which leads.
-func startAndFill(t *testing.T, from, to int) (*sickGroup, *raftactor.Value[int, string, int]) {
-	g := &sickGroup{t: t, processes: simtest.Of(t).Processes(3)}
+// fillDisks starts a group for large commands, and fills the disks of the processes in [from, to).
+// It returns member 1, which leads.
+func (g *sickGroup) fillDisks(from, to int) *raftactor.Value[int, string, int] {
+	t := g.t
 	var values []*raftactor.Value[int, string, int]
 	for _, p := range g.processes {
-		v, err := raftactor.Open(p.System, "g", p.Options,
+		v, err := raftactor.Open(p.System, "large", p.Options,
 			func(*int, string) (int, error) { return 0, nil })
 		must(t, err)
-		t.Cleanup(func() { v.Close(context.Background()) })
+		t.Cleanup(func() {
+			p.Disk.Heal()
+			v.Close(context.Background())
+		})
 		values = append(values, v)
 	}
 	must(t, values[0].TransferLeadership(withDeadline(t), 1))
@@ -73,17 +76,18 @@ func startAndFill(t *testing.T, from, to int) (*sickGroup, *raftactor.Value[int,
 		p.Disk.Fill(0)
 	}
 	time.Sleep(30 * time.Second)
-	return g, values[0]
+	return values[0]
 }
 
 func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		g, leader := startAndFill(t, 1, 3)
+		g := &sickGroup{t: t, processes: simtest.Of(t).Processes(3)}
+		leader := g.fillDisks(1, 3)
 		operator := simtest.Of(t).Process()
 		_, _ = leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
 		time.Sleep(time.Second)
 		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
-		_, table, _ := ctl("status", "--group=g", "--insecure", "--at", g.processes[0].Address)
+		_, table, _ := ctl("status", "--group=large", "--insecure", "--at", g.processes[0].Address)
 		for row := range strings.Lines(table) {
 			if strings.Count(row, "DISK_FULL") > 1 {
 				t.Errorf("got %q, want each problem once", row)
@@ -97,12 +101,13 @@ func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
 
 // An operator who makes room only where the error says would otherwise have to return twice.
 func TestOneRefusedCommandRevealsAllFullDisks(t *testing.T) {
-	for want, count := range map[string]int{"1 or 2:": 2, "1 or 2 or 3:": 3} {
+	for want, count := range map[string]int{"1 or 2:": 2, "1 and 2 and 3:": 3} {
 		simulateAs(t, fmt.Sprint(count), func(t *testing.T) {
-			g, leader := startAndFill(t, 0, count)
+			g := &sickGroup{t: t, processes: simtest.Of(t).Processes(3)}
+			leader := g.fillDisks(0, count)
 			_, err := leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10))
-			names := "member " + strings.ReplaceAll(want, "or", "and member")
-			if !errors.Is(err, raft.ErrNoSpace) || !strings.Contains(err.Error(), names) {
+			names := strings.Join([]string{"member 1", "member 2", "member 3"}[:count], " and ")
+			if !errors.Is(err, raft.ErrNoSpace) || !strings.Contains(err.Error(), names+":") {
 				t.Errorf("got %v, want no room on the disk of %s", err, names)
 			}
 			time.Sleep(5 * time.Second)
@@ -111,6 +116,30 @@ func TestOneRefusedCommandRevealsAllFullDisks(t *testing.T) {
 				p.Disk.Heal()
 			}
 			g.expect(exitOK, "may lose 1 member", "status", "--all", "--wait")
+		})
+	}
+}
+
+// Small commands, reads and backups go on with a full disk, so the stop would lose something.
+func TestTheDrainOfAFullDiskWarnsOfMembersThatHang(t *testing.T) {
+	for want, hang := range map[string]func(*sickGroup){
+		"no majority": func(g *sickGroup) { g.processes[2].Disk.SetSyncTime(simtest.Forever) },
+		"no member that applies commands": func(g *sickGroup) {
+			g.delays[1].Store(int64(time.Hour))
+			g.delays[2].Store(int64(time.Hour))
+		},
+	} {
+		simulateAs(t, want, func(t *testing.T) {
+			g := startSickGroup(t, simtest.Of(t).Processes(3))
+			neighbor := g.fillDisks(0, 3)
+			_, _ = neighbor.Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
+			time.Sleep(10 * time.Second)
+			hang(g)
+			g.propose()
+			_, _, got := ctl("process", "drain", "--insecure", "--at", g.processes[0].Address)
+			if !strings.Contains(got, "would have "+want+": g") {
+				t.Errorf("got %q, want a warning of %s", got, want)
+			}
 		})
 	}
 }

@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -137,27 +138,29 @@ func (p *processes) settledStatuses(
 }
 
 // lackWithout returns what a group has now, and would lack without the process at an address, or
-// "". Only voters that have just answered count, because the leader notices a loss late. Those with
-// full disks store no commands, but their majority still serves reads.
+// "". Only voters that have just answered count, because the leader notices a loss late. A group
+// that refuses commands still has something to lose, so two milder views of its faults count, too.
 func lackWithout(g *verdict.Group, address string) string {
+	return cmp.Or(lackBy(confirmedFault, g, address), lackBy(faultBesidesRoom, g, address),
+		lackBy(absence, g, address))
+}
+
+// A faultView returns the fault of a voter.
+type faultView func(*verdict.Group, *raftpb.MemberInfo) raftstatus.Fault
+
+func lackBy(faultOf faultView, g *verdict.Group, address string) string {
 	var now, rest raftstatus.Tally
-	answering, answeringElsewhere := 0, 0
 	for _, m := range raftstatus.Voters(g.Best) {
-		s, fault := g.Answers[m.Id], confirmedFault(g, m)
-		if now.Add(m, fault); fault != raftstatus.Absent {
-			answering++
-		}
-		if s != nil && s.Address == address {
+		fault := faultOf(g, m)
+		now.Add(m, fault)
+		if s := g.Answers[m.Id]; s != nil && s.Address == address {
 			fault = raftstatus.Absent
 		}
-		if rest.Add(m, fault); fault != raftstatus.Absent {
-			answeringElsewhere++
-		}
+		rest.Add(m, fault)
 	}
 	needed := now.Needed()
 	switch {
-	case now.Storing >= needed && rest.Storing < needed,
-		answering >= needed && answeringElsewhere < needed:
+	case now.Storing >= needed && rest.Storing < needed:
 		return "no majority"
 	case now.Spare() >= 0 && rest.Applying == 0:
 		return "no member that applies commands"
@@ -184,6 +187,25 @@ func confirmedFault(g *verdict.Group, m *raftpb.MemberInfo) raftstatus.Fault {
 		return raftstatus.Absent
 	}
 	return g.FaultOf(m)
+}
+
+// faultBesidesRoom ignores a full disk, which still allows reads, backups and small commands.
+func faultBesidesRoom(g *verdict.Group, m *raftpb.MemberInfo) raftstatus.Fault {
+	switch fault := confirmedFault(g, m); {
+	case fault != raftstatus.DiskFull:
+		return fault
+	case m.MachineStalled, raftstatus.Has(g.Answers[m.Id], raftpb.Problem_MACHINE_STALLED):
+		return raftstatus.MachineStalled
+	}
+	return raftstatus.NoFault
+}
+
+// absence ignores all other faults, because a majority that answers may still serve reads.
+func absence(g *verdict.Group, m *raftpb.MemberInfo) raftstatus.Fault {
+	if confirmedFault(g, m) == raftstatus.Absent {
+		return raftstatus.Absent
+	}
+	return raftstatus.NoFault
 }
 
 func firstNames(names []string) string {

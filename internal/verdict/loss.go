@@ -50,9 +50,13 @@ func (g *Group) remedy(tally raftstatus.Tally) string {
 	if failures := g.failures(); len(failures) > 0 {
 		advice = append(advice, describeFailures(failures)+": "+g.withAdvice(failures[0].Detail))
 	}
+	conjunction := " or "
+	if tally.Needed()-tally.Storing > 1 { // one repair would not be enough
+		conjunction = " and "
+	}
 	for _, r := range remedies {
 		if len(ids[r.fault]) > 0 {
-			advice = append(advice, fmt.Sprintf(r.advice, strings.Join(ids[r.fault], " or ")))
+			advice = append(advice, fmt.Sprintf(r.advice, strings.Join(ids[r.fault], conjunction)))
 		}
 	}
 	return strings.Join(advice, " ")
