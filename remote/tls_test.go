@@ -173,6 +173,7 @@ func TestBothSidesLogWhyTheyDoNotConnect(t *testing.T) {
 			system := newSystem()
 			remote, err := raftremote.Start(system, raftremote.Config{
 				Insecure: test.client == "", TLS: loadTLS(test.client), Logger: newTestLogger(&log),
+				PeerTimeout: peerTimeout(test.client),
 			})
 			check(t, err)
 			defer remote.Stop(t.Context())
