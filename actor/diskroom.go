@@ -85,8 +85,8 @@ const (
 	reportLife = time.Second
 )
 
-const noSpaceRemedy = "enlarge the volume, or delete a group or files of other programs; " +
-	"after deleting a group that hangs, restart the process"
+// noSpaceRemedy omits the deletion of a group, which cannot be undone and may free nothing.
+const noSpaceRemedy = "enlarge the volume, or delete files of other programs"
 
 // makingRoom rejects a command while there may soon be room. Clients try again.
 var makingRoom = reject.Overloaded("a disk has little room: its store is making more, or the " +
@@ -173,7 +173,7 @@ func (d *diskRoom) isLiveVoter(p *node.PeerStatus) bool {
 }
 
 // askFollowers asks the followers with little room to make enough for a command. It returns those
-// that have lately reported too little.
+// whose last report has too little.
 func (d *diskRoom) askFollowers(bytes int64) (lacking []ID) {
 	for id, report := range d.reports {
 		if _, isMember := d.node.Configuration().Member(id); !isMember {
@@ -183,7 +183,7 @@ func (d *diskRoom) askFollowers(bytes int64) (lacking []ID) {
 		if d.askedAt != d.clock {
 			d.outbox.peerMessages.envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
 		}
-		if d.isRecent(report) && report.FreeBytes < bytes {
+		if report.FreeBytes < bytes {
 			lacking = append(lacking, id)
 		}
 	}
@@ -191,10 +191,8 @@ func (d *diskRoom) askFollowers(bytes int64) (lacking []ID) {
 	return lacking
 }
 
-func (d *diskRoom) isFull(r roomReport) bool { return r.IsFull && d.isRecent(r) }
-
-func (d *diskRoom) isRecent(r roomReport) bool {
-	return d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
+func (d *diskRoom) isFull(r roomReport) bool {
+	return r.IsFull && d.clock-r.receivedAt <= int64(d.cfg.ticks(reportLife))
 }
 
 // fullMembers returns the members whose disks this leader knows to be full. Each message to such a

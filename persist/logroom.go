@@ -132,8 +132,7 @@ func (s *Store) checkLogRoom() {
 	case isCompacting:
 		l.shortChecks.Store(0)
 	case l.shortChecks.Add(1) == fullChecks:
-		s.logger.Error("the disk is full, so commands are refused: enlarge it, or delete a group",
-			"dir", s.dir)
+		s.logger.Error("the disk is full, so commands are refused: enlarge it", "dir", s.dir)
 	}
 }
 

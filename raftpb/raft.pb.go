@@ -126,7 +126,7 @@ const (
 	Code_SKIPPED Code = 20
 	// The member does not lead in the command's term: see ClientConfig.Term.
 	Code_FENCED Code = 21
-	// The store lacks the room for further commands. Enlarge the volume, or delete a group.
+	// The store lacks the room for further commands. Enlarge the volume.
 	Code_NO_SPACE Code = 22
 )
 

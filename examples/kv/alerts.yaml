@@ -105,7 +105,7 @@ groups:
           severity: critical
         annotations:
           summary: The disk of {{ $labels.instance }} is full, and its members refuse commands.
-          description: Enlarge the volume, or delete a group. Never delete files of the store.
+          description: Enlarge the volume, or delete files of other programs. Never delete files of the store.
 
       - alert: RaftDiskNearlyFull
         expr: max by (namespace, job, instance) (raftactor_problem{kind="DISK_NEARLY_FULL"})

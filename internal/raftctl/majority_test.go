@@ -105,13 +105,16 @@ func TestOneRefusedCommandRevealsAllFullDisks(t *testing.T) {
 		simulateAs(t, fmt.Sprint(count), func(t *testing.T) {
 			g := &sickGroup{t: t, processes: simtest.Of(t).Processes(3)}
 			leader := g.fillDisks(0, count)
-			_, err := leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10))
-			names := strings.Join([]string{"member 1", "member 2", "member 3"}[:count], " and ")
-			if !errors.Is(err, raft.ErrNoSpace) || !strings.Contains(err.Error(), names+":") {
-				t.Errorf("got %v, want no room on the disk of %s", err, names)
+			for range 2 { // the second command finds only old reports
+				_, err := leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10))
+				names := strings.Join([]string{"member 1", "member 2", "member 3"}[:count], " and ")
+				if !errors.Is(err, raft.ErrNoSpace) || !strings.Contains(err.Error(), names+":") {
+					t.Errorf("got %v, want no room on the disk of %s", err, names)
+				}
+				time.Sleep(5 * time.Second)
+				g.expect(exitFailed, "the full disk of member "+want, "status", "--all")
+				time.Sleep(time.Minute)
 			}
-			time.Sleep(5 * time.Second)
-			g.expect(exitFailed, "Make room on the full disk of member "+want, "status", "--all")
 			for _, p := range g.processes {
 				p.Disk.Heal()
 			}

@@ -26,8 +26,8 @@ var remedies = []struct {
 	{raftstatus.Absent, "Bring back member %s, or repair the network."},
 }
 
-const makeRoom = "Make room on the full disk of member %s: enlarge the volume, or delete a group " +
-	"or files of other programs."
+const makeRoom = "Make room on the full disk of member %s: enlarge the volume, or delete files " +
+	"of other programs."
 
 // remedy returns the advice for a group that lacks a majority. It follows from what the members
 // report. Recovery discards data, so it needs proof: silent members may be a working majority
