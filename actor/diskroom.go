@@ -108,13 +108,13 @@ func (d *diskRoom) take(command []byte, isFirstOfTurn bool) *Rejected {
 		return nil
 	}
 	// Volumes often fill up together, and an operator has to learn of all at once.
-	lacking := d.askFollowers(bytes)
+	d.askFollowers(bytes)
 	isFull := func(r roomReport) bool { return d.isFull(r) && r.FreeBytes < bytes }
 	switch {
 	case bytes > d.ownBytes && storage.NeedRoom(bytes) && !d.expectsSuccessor(bytes):
-		return d.noSpace(append(lacking, d.cfg.ID), command)
+		return d.noSpace(append(d.followersWithout(bytes), d.cfg.ID), command)
 	case bytes <= d.ownBytes && !d.hasMajorityWithout(isFull):
-		return d.noSpace(lacking, command)
+		return d.noSpace(d.followersWithout(bytes), command)
 	}
 	return makingRoom
 }
@@ -172,10 +172,9 @@ func (d *diskRoom) isLiveVoter(p *node.PeerStatus) bool {
 		p.TicksSinceContact <= uint64(d.cfg.ticks(d.cfg.ElectionTimeout))
 }
 
-// askFollowers asks the followers with little room to make enough for a command. It returns those
-// whose last report has too little.
-func (d *diskRoom) askFollowers(bytes int64) (lacking []ID) {
-	for id, report := range d.reports {
+// askFollowers asks the followers with little room to make enough for a command.
+func (d *diskRoom) askFollowers(bytes int64) {
+	for id := range d.reports {
 		if _, isMember := d.node.Configuration().Member(id); !isMember {
 			delete(d.reports, id)
 			continue
@@ -183,11 +182,18 @@ func (d *diskRoom) askFollowers(bytes int64) (lacking []ID) {
 		if d.askedAt != d.clock {
 			d.outbox.peerMessages.envelope(id).Room = &node.DiskRoom{WantedBytes: bytes}
 		}
-		if report.FreeBytes < bytes {
-			lacking = append(lacking, id)
-		}
 	}
 	d.askedAt = d.clock
+}
+
+// followersWithout returns the live voters whose last report has less room than so many bytes.
+func (d *diskRoom) followersWithout(bytes int64) (lacking []ID) {
+	for _, p := range d.node.Status().Peers {
+		report, hasLittleRoom := d.reports[p.ID]
+		if hasLittleRoom && report.FreeBytes < bytes && d.isLiveVoter(&p) {
+			lacking = append(lacking, p.ID)
+		}
+	}
 	return lacking
 }
 

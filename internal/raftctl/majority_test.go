@@ -104,6 +104,7 @@ func TestOneRefusedCommandRevealsAllFullDisks(t *testing.T) {
 	for want, count := range map[string]int{"1 or 2:": 2, "1 and 2 and 3:": 3} {
 		simulateAs(t, fmt.Sprint(count), func(t *testing.T) {
 			g := &sickGroup{t: t, processes: simtest.Of(t).Processes(3)}
+			g.processes[2].Disk.SetSize(32 << 20) // little room, but enough
 			leader := g.fillDisks(0, count)
 			for range 2 { // the second command finds only old reports
 				_, err := leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10))
@@ -123,26 +124,49 @@ func TestOneRefusedCommandRevealsAllFullDisks(t *testing.T) {
 	}
 }
 
-// Small commands, reads and backups go on with a full disk, so the stop would lose something.
-func TestTheDrainOfAFullDiskWarnsOfMembersThatHang(t *testing.T) {
-	for want, hang := range map[string]func(*sickGroup){
-		"no majority": func(g *sickGroup) { g.processes[2].Disk.SetSyncTime(simtest.Forever) },
-		"no member that applies commands": func(g *sickGroup) {
+func TestARefusalDoesNotNameAMemberThatIsDown(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := &sickGroup{t: t, processes: simtest.Of(t).Processes(3)}
+		leader := g.fillDisks(0, 3)
+		g.processes[2].Kill()
+		_, err := leader.Propose(withDeadline(t), strings.Repeat("x", 600<<10))
+		if want := "of member 1 and member 2:"; !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want no room on the disk %s", err, want)
+		}
+	})
+}
+
+// Small commands, reads and backups go on with full disks, and the stop would end them.
+func TestADrainWarnsOfAGroupWithFullDisks(t *testing.T) {
+	for name, hang := range map[string]func(*sickGroup){
+		"disk": func(g *sickGroup) { g.processes[2].Disk.SetSyncTime(simtest.Forever) },
+		"machines": func(g *sickGroup) {
 			g.delays[1].Store(int64(time.Hour))
 			g.delays[2].Store(int64(time.Hour))
 		},
 	} {
-		simulateAs(t, want, func(t *testing.T) {
+		simulateAs(t, name, func(t *testing.T) {
 			g := startSickGroup(t, simtest.Of(t).Processes(3))
 			neighbor := g.fillDisks(0, 3)
 			_, _ = neighbor.Propose(withDeadline(t), strings.Repeat("x", 600<<10)) // it is refused
 			time.Sleep(10 * time.Second)
 			hang(g)
-			g.propose()
+			go g.values[0].Propose(withDeadline(t), 1)
+			time.Sleep(100 * time.Millisecond)
 			_, _, got := ctl("process", "drain", "--insecure", "--at", g.processes[0].Address)
-			if !strings.Contains(got, "would have "+want+": g") {
-				t.Errorf("got %q, want a warning of %s", got, want)
+			// A new leader has not heard from the hanging disk, and counts its member as absent.
+			if !strings.Contains(got, "in time: g") && !strings.Contains(got, "no majority: g") {
+				t.Errorf("got %q, want a warning about g", got)
 			}
 		})
 	}
+}
+
+func TestADrainWarnsIfTheMajorityWouldNeedAHangingDisk(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[2].Disk.SetSyncTime(simtest.Forever)
+		g.propose()
+		g.expect(exitOK, "1 group would have no majority: g", "process", "drain")
+	})
 }

@@ -1,7 +1,6 @@
 package raftctl
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -48,7 +47,7 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 			lacksSnapshot[k] = raftstatus.Has(g.Own, raftpb.Problem_SNAPSHOT_FAILED)
 		}
 		lacks[k] = lackWithout(g, own)
-		isUnknown[k] = !hasFailed(k) && (!isSettled || worksOutOfSight(g))
+		isUnknown[k] = !hasFailed(k) && (!isSettled || mayStillServe(g))
 	})
 	var unknown, withoutSnapshot []string
 	needing := map[string][]string{} // by lack
@@ -73,8 +72,8 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 	if len(unknown) > 0 {
 		out.note("it is unknown whether %s can do without %s, because too few members answer "+
-			"raftctl or apply commands in time: %s", count(len(unknown), "group"), address,
-			firstNames(unknown))
+			"raftctl, have room, or apply commands in time: %s", count(len(unknown), "group"),
+			address, firstNames(unknown))
 	}
 }
 
@@ -138,29 +137,27 @@ func (p *processes) settledStatuses(
 }
 
 // lackWithout returns what a group has now, and would lack without the process at an address, or
-// "". Only voters that have just answered count, because the leader notices a loss late. A group
-// that refuses commands still has something to lose, so two milder views of its faults count, too.
+// "". Only voters that have just answered count, because the leader notices a loss late. Those with
+// full disks store no commands, but their majority still serves reads.
 func lackWithout(g *verdict.Group, address string) string {
-	return cmp.Or(lackBy(confirmedFault, g, address), lackBy(faultBesidesRoom, g, address),
-		lackBy(absence, g, address))
-}
-
-// A faultView returns the fault of a voter.
-type faultView func(*verdict.Group, *raftpb.MemberInfo) raftstatus.Fault
-
-func lackBy(faultOf faultView, g *verdict.Group, address string) string {
 	var now, rest raftstatus.Tally
+	answering, answeringElsewhere := 0, 0
 	for _, m := range raftstatus.Voters(g.Best) {
-		fault := faultOf(g, m)
-		now.Add(m, fault)
-		if s := g.Answers[m.Id]; s != nil && s.Address == address {
+		s, fault := g.Answers[m.Id], confirmedFault(g, m)
+		if now.Add(m, fault); fault != raftstatus.Absent {
+			answering++
+		}
+		if s != nil && s.Address == address {
 			fault = raftstatus.Absent
 		}
-		rest.Add(m, fault)
+		if rest.Add(m, fault); fault != raftstatus.Absent {
+			answeringElsewhere++
+		}
 	}
 	needed := now.Needed()
 	switch {
-	case now.Storing >= needed && rest.Storing < needed:
+	case now.Storing >= needed && rest.Storing < needed,
+		answering >= needed && answeringElsewhere < needed:
 		return "no majority"
 	case now.Spare() >= 0 && rest.Applying == 0:
 		return "no member that applies commands"
@@ -170,15 +167,21 @@ func lackBy(faultOf faultView, g *verdict.Group, address string) string {
 	return ""
 }
 
-// worksOutOfSight reports whether a group may work only thanks to voters that have not answered.
-// For lackWithout, such a group has nothing to lose.
-func worksOutOfSight(g *verdict.Group) bool {
+// mayStillServe reports whether a group has nothing to lose for lackWithout, but may serve requests
+// all the same: thanks to voters that have not answered, or because a sick majority still allows
+// reads, backups or small commands.
+func mayStillServe(g *verdict.Group) bool {
 	var seen raftstatus.Tally
+	answering := 0
 	for _, m := range raftstatus.Voters(g.Best) {
-		seen.Add(m, confirmedFault(g, m))
+		fault := confirmedFault(g, m)
+		if seen.Add(m, fault); fault != raftstatus.Absent {
+			answering++
+		}
 	}
 	followsUnseenLeader := g.Leader == nil && g.Own.Leader != 0
-	return seen.Spare() < 0 && (followsUnseenLeader || g.MayBeOutdated())
+	return seen.Spare() < 0 &&
+		(answering >= seen.Needed() || followsUnseenLeader || g.MayBeOutdated())
 }
 
 // confirmedFault counts a voter as absent unless it has just answered.
@@ -187,25 +190,6 @@ func confirmedFault(g *verdict.Group, m *raftpb.MemberInfo) raftstatus.Fault {
 		return raftstatus.Absent
 	}
 	return g.FaultOf(m)
-}
-
-// faultBesidesRoom ignores a full disk, which still allows reads, backups and small commands.
-func faultBesidesRoom(g *verdict.Group, m *raftpb.MemberInfo) raftstatus.Fault {
-	switch fault := confirmedFault(g, m); {
-	case fault != raftstatus.DiskFull:
-		return fault
-	case m.MachineStalled, raftstatus.Has(g.Answers[m.Id], raftpb.Problem_MACHINE_STALLED):
-		return raftstatus.MachineStalled
-	}
-	return raftstatus.NoFault
-}
-
-// absence ignores all other faults, because a majority that answers may still serve reads.
-func absence(g *verdict.Group, m *raftpb.MemberInfo) raftstatus.Fault {
-	if confirmedFault(g, m) == raftstatus.Absent {
-		return raftstatus.Absent
-	}
-	return raftstatus.NoFault
 }
 
 func firstNames(names []string) string {
