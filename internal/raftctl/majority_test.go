@@ -163,10 +163,28 @@ func TestADrainWarnsOfAGroupWithFullDisks(t *testing.T) {
 }
 
 func TestADrainWarnsIfTheMajorityWouldNeedAHangingDisk(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		g := startSickGroup(t, simtest.Of(t).Processes(3))
-		g.processes[2].Disk.SetSyncTime(simtest.Forever)
-		g.propose()
-		g.expect(exitOK, "1 group would have no majority: g", "process", "drain")
-	})
+	write := func(g *sickGroup) {
+		_, err := g.values[0].Propose(withDeadline(g.t), 1)
+		must(g.t, err)
+	}
+	for name, test := range map[string]struct {
+		hanging, drained int
+		before           func(*sickGroup)
+	}{
+		"long after a write":       {2, 0, (*sickGroup).propose},
+		"right after a write":      {2, 1, write},
+		"only the handover writes": {2, 0, func(*sickGroup) {}},
+		"the disk of the leader": {0, 1, func(g *sickGroup) {
+			go g.values[0].Propose(withDeadline(g.t), 1)
+			time.Sleep(10 * time.Millisecond)
+		}},
+	} {
+		simulateAs(t, name, func(t *testing.T) {
+			g := startSickGroup(t, simtest.Of(t).Processes(3))
+			g.processes[test.hanging].Disk.SetSyncTime(simtest.Forever)
+			test.before(g)
+			timed(t, exitOK, "1 group would have no majority: g", "process", "drain", "--insecure",
+				"--at", g.processes[test.drained].Address)
+		})
+	}
 }

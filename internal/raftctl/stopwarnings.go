@@ -72,7 +72,7 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 	if len(unknown) > 0 {
 		out.note("it is unknown whether %s can do without %s, because too few members answer "+
-			"raftctl, have room, or apply commands in time: %s", count(len(unknown), "group"),
+			"raftctl, or store and apply commands in time: %s", count(len(unknown), "group"),
 			address, firstNames(unknown))
 	}
 }
@@ -110,30 +110,52 @@ func (p *processes) distantVoters(address string) map[string][]uint64 {
 	return distant
 }
 
-// settledStatuses asks the members of a group until another voter has applied what was committed at
-// first, or until none is expected to. A machine that has just begun to hang reports no stall yet.
+// settledStatuses asks the members of a group until the other voters have stored and applied what
+// the group had at first. A disk or a machine that has just begun to hang reports no stall yet.
 func (p *processes) settledStatuses(
 	name, address string,
 ) (_ *verdict.Group, isSettled bool, _ error) {
-	commit, end := uint64(0), time.Time{}
+	var commit, last uint64
+	var end time.Time
 	for {
 		g, err := p.statuses(name, []string{address})
 		if err != nil {
 			return nil, false, err
 		}
 		if end.IsZero() {
-			commit, end = g.Own.CommitIndex, time.Now().Add(p.patience())
+			commit, last, end = g.Own.CommitIndex, g.Best.LastIndex, time.Now().Add(p.patience())
 		}
-		others := slices.DeleteFunc(raftstatus.Voters(g.Best), func(m *raftpb.MemberInfo) bool {
-			return m.Id == g.Own.Id || !confirmedFault(g, m).Applies()
-		})
-		keepsUp := func(m *raftpb.MemberInfo) bool { return g.Answers[m.Id].AppliedIndex >= commit }
-		isSettled = len(others) == 0 || slices.ContainsFunc(others, keepsUp)
+		last = min(last, g.Best.LastIndex) // a new leader may have dropped entries
+		isSettled = !awaitsDisks(g, last) && !awaitsMachines(g, commit)
 		if isSettled || time.Now().After(end) {
 			return g, isSettled, nil
 		}
 		time.Sleep(settlePause)
 	}
+}
+
+// awaitsDisks reports whether the other voters seem able to store an entry as a majority, but have
+// not done so yet. Only a leader knows that.
+func awaitsDisks(g *verdict.Group, index uint64) bool {
+	voters, able, done := raftstatus.Voters(g.Best), 0, 0
+	for _, m := range voters {
+		if m.Id == g.Own.Id || !confirmedFault(g, m).Stores() {
+			continue
+		}
+		if able++; g.Leader != nil && m.MatchIndex >= index {
+			done++
+		}
+	}
+	return able > len(voters)/2 && done <= len(voters)/2
+}
+
+// awaitsMachines reports whether another voter seems able to apply an entry, but none has yet.
+func awaitsMachines(g *verdict.Group, index uint64) bool {
+	able := slices.DeleteFunc(raftstatus.Voters(g.Best), func(m *raftpb.MemberInfo) bool {
+		return m.Id == g.Own.Id || !confirmedFault(g, m).Applies()
+	})
+	isDone := func(m *raftpb.MemberInfo) bool { return g.Answers[m.Id].AppliedIndex >= index }
+	return len(able) > 0 && !slices.ContainsFunc(able, isDone)
 }
 
 // lackWithout returns what a group has now, and would lack without the process at an address, or
