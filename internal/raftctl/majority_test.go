@@ -188,3 +188,18 @@ func TestADrainWarnsIfTheMajorityWouldNeedAHangingDisk(t *testing.T) {
 		})
 	}
 }
+
+func TestADrainWarnsIfACommandInFlightHangsTheOtherMachines(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		for _, p := range g.processes {
+			p.Disk.SetSyncTime(200 * time.Millisecond)
+		}
+		g.delays[0].Store(int64(time.Hour))
+		g.delays[1].Store(int64(time.Hour))
+		go g.values[0].Propose(withDeadline(t), 1)
+		time.Sleep(10 * time.Millisecond)
+		timed(t, exitOK, "1 group would have no member that applies commands: g",
+			"process", "drain", "--insecure", "--at", g.processes[2].Address)
+	})
+}

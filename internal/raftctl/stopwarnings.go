@@ -115,18 +115,17 @@ func (p *processes) distantVoters(address string) map[string][]uint64 {
 func (p *processes) settledStatuses(
 	name, address string,
 ) (_ *verdict.Group, isSettled bool, _ error) {
-	var commit, last uint64
-	var end time.Time
+	last, end := uint64(0), time.Time{}
 	for {
 		g, err := p.statuses(name, []string{address})
 		if err != nil {
 			return nil, false, err
 		}
 		if end.IsZero() {
-			commit, last, end = g.Own.CommitIndex, g.Best.LastIndex, time.Now().Add(p.patience())
+			last, end = g.Best.LastIndex, time.Now().Add(p.patience())
 		}
 		last = min(last, g.Best.LastIndex) // a new leader may have dropped entries
-		isSettled = !awaitsDisks(g, last) && !awaitsMachines(g, commit)
+		isSettled = !awaitsDisks(g, last) && !awaitsMachines(g, min(last, g.Best.CommitIndex))
 		if isSettled || time.Now().After(end) {
 			return g, isSettled, nil
 		}
