@@ -15,6 +15,8 @@ const (
 	handOverWaitMax = 128
 	// goBetweenWaitMin is the first wait after a transfer to a voter that never leads.
 	goBetweenWaitMin = 10
+	// catchUpWaitMax limits the extra time for a successor with a slow disk, in election timeouts.
+	catchUpWaitMax = 20
 )
 
 // A handOverBackoff delays the next transfer after one that may have been in vain: each attempt
@@ -28,7 +30,18 @@ func (n *Node) handOver() {
 	}
 	if p := n.successor(); p != nil {
 		n.beginTransfer(transfer{target: p.id, automatic: true}, TransferYields)
+		if n.isMachineStuck() { // a slow disk has to finish one sync, and make another
+			n.transfer.deadline += min(2*uint64(p.fitness.DelayTicks),
+				catchUpWaitMax*uint64(n.cfg.ElectionTicks))
+		}
 	}
+}
+
+// isMachineStuck reports whether this member is stalled, and its machine has entries to apply. Such
+// a leader answers no command in time, so it can afford to wait for a successor.
+func (n *Node) isMachineStuck() bool {
+	return n.reportedFitness.Condition >= ConditionStalled &&
+		n.machine.applied < min(n.commit, n.disk.durable)
 }
 
 // successor returns the best of the voters that should lead instead of this member, or nil. Group
@@ -41,9 +54,11 @@ func (n *Node) successor() *progress {
 	})
 }
 
-// isCurrent reports whether a peer has told its fitness, and follows the log closely.
+// isCurrent reports whether a peer has told its fitness, and follows the log closely. If all disks
+// are slow, none does under load, and a stuck leader is content with the committed entries.
 func (n *Node) isCurrent(p *progress) bool {
-	return p.hasFitness && p.state == replicating && p.match >= n.leaderState.ends[0]
+	return p.hasFitness && p.state == replicating &&
+		(p.match >= n.leaderState.ends[0] || p.match >= n.commit && n.isMachineStuck())
 }
 
 // needsGoBetween reports whether this leader is stalled, and may be kept from its successor: its

@@ -156,6 +156,29 @@ func TestSlownessEverywhereCausesNoElection(t *testing.T) {
 	}
 }
 
+// With commands always in flight, a successor needs longer than an election timeout to catch up.
+func TestAHangingLeaderIsReplacedWhileAllDisksAreSlow(t *testing.T) {
+	for _, syncTime := range []time.Duration{700 * time.Millisecond, 2 * time.Second} {
+		t.Run(fmt.Sprint(syncTime), func(t *testing.T) {
+			withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
+				for _, p := range w.processes {
+					p.Disk.SetSyncTime(syncTime)
+				}
+				w.setApplyTime(0, simtest.Forever)
+				start := time.Now()
+				for ; w.status(1).Leader <= 1; time.Sleep(100 * time.Millisecond) {
+					go w.values[0].Propose(w.Context(), 1)
+					if time.Since(start) > 15*syncTime {
+						w.Fatalf("no other member leads after 15 syncs: %v", w.status(0))
+					}
+				}
+				w.Logf("replaced after %v", time.Since(start))
+				add(w.T, w.values[1], 1)
+			})
+		})
+	}
+}
+
 func TestAnUnfitMemberLeadsIfNoFitOneIsLeft(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
 		for _, p := range w.processes {
