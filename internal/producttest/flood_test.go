@@ -114,6 +114,32 @@ func TestAFloodOfNarrowLinksCausesNoElectionsNextDoor(t *testing.T) {
 	}
 }
 
+// The first flood finds fast links, so the second one begins with limits that are far too high.
+func TestANeighborRecoversSoonAfterFloodedLinksBecomeNarrow(t *testing.T) {
+	const bytesPerSecond, recoveryTime, readTimeMax = 256 << 10, 6 * time.Second, time.Second / 2
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(2)
+		p[1].Options.Priority = raftactor.NeverLeads
+		quiet, bulk := openSum(t, p...)[1], openText(t, "bulk", p...)[0]
+		var callers sync.WaitGroup
+		for range 100 {
+			callers.Go(func() { bulk.Propose(patient(t), "="+strings.Repeat("x", 64<<10)) })
+		}
+		callers.Wait()
+		p[1].SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
+		flood(t, 64<<10, bulk)
+		time.Sleep(recoveryTime)
+		for range 10 {
+			start := time.Now()
+			must(t, quiet.Read(patient(t), func(*int) {}))
+			if took := time.Since(start); took > readTimeMax {
+				t.Fatalf("got %v for a read, want at most %v", took, readTimeMax)
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}
+
 // The limit on floods must not waste a link, also after its route has become longer.
 func TestAFloodFillsALongLink(t *testing.T) {
 	sampletest.SkipUnlessAll(t)

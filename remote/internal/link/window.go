@@ -100,6 +100,9 @@ type window struct {
 	promptTransit time.Duration
 	// roundTrip is that of the empty route, which was last measured at probedAt.
 	roundTrip, probedAt time.Duration
+	// isDoubtful: that measurement has found a much longer route than the one before, or than none.
+	// It may have met a queue of another connection, so it is repeated after probeIntervalMin.
+	isDoubtful bool
 	// probes is the number of echoes that floods still wait for. isProbing: the mark has been sent.
 	probes    int
 	isProbing bool
@@ -119,10 +122,11 @@ func newWindow() *window {
 func (w *window) allowance() time.Duration { return queueingMax + w.roundTrip/4 }
 
 // stepBytes is the part of the window that passes the route in half of the allowance. A larger
-// frame would make its own mark late, and leave the route idle until the echo.
+// frame would make its own mark late, and leave the route idle until the echo. It has an upper
+// bound, so that an echo comes soon even if the route has just become narrow.
 func (w *window) stepBytes() int64 {
 	share := float64(w.allowance()) / float64(w.allowance()+w.roundTrip)
-	return int64(float64(w.bytes) * share / 2)
+	return min(int64(float64(w.bytes)*share/2), frameBytes)
 }
 
 // quota returns that of the next frame.
@@ -194,12 +198,14 @@ func (w *window) onEcho(m mark) (needsProbe bool) {
 	}
 	now := time.Since(w.start)
 	transit, roundTrip := time.Duration(m.arrivedAt-m.sentAt), max(1, now-time.Duration(m.sentAt))
-	wasUsed := w.sent.sum()-w.echoed.sum() >= w.bytes/2
+	inFlight := w.sent.sum() - w.echoed.sum()
 	w.echoed = m.offsets
 	if w.isProbing && m.offsets.sum() == w.marked {
-		w.probes, w.isProbing, w.probedAt = w.probes-1, false, now
-		w.roundTrip = roundTrip
-		w.promptTransit = transit + w.allowance()
+		if w.probes, w.isProbing = w.probes-1, false; w.probes == 0 {
+			w.isDoubtful = roundTrip > w.roundTrip+w.allowance()
+			w.roundTrip, w.probedAt = roundTrip, now
+			w.promptTransit = transit + w.allowance()
+		}
 		return false
 	}
 	if w.probes > 0 {
@@ -208,15 +214,27 @@ func (w *window) onEcho(m mark) (needsProbe bool) {
 	w.promptTransit = min(w.promptTransit, transit+w.allowance())
 	late := transit - w.promptTransit
 	if late > 0 {
-		excess := float64(arrived) * min(1, float64(late)/float64(roundTrip))
-		w.bytes = max(w.bytes-int64(excess), windowBytesMin)
-		return now-w.probedAt > max(probeIntervalMin, probeRoundTrips*w.roundTrip)
-	}
-	if wasUsed {
+		// If a link has become narrow, small steps would take many seconds. So the limit also falls
+		// to twice the bytes that the route can carry in time.
+		lateShare := min(1, float64(late)/float64(roundTrip))
+		excess, carried := float64(arrived)*lateShare, float64(inFlight)*(1-lateShare)
+		w.bytes = max(min(w.bytes-int64(excess), int64(2*carried)), windowBytesMin)
+	} else if inFlight >= w.bytes/2 {
 		gain := float64(arrived) * float64(-late) / float64(w.allowance())
 		w.bytes = min(w.bytes+int64(gain), windowBytesMax)
 	}
-	return now-w.probedAt > probeIntervalMax
+	return now-w.probedAt > w.probeInterval(late > 0)
+}
+
+// probeInterval is called with mu held.
+func (w *window) probeInterval(isLate bool) time.Duration {
+	switch {
+	case w.isDoubtful:
+		return probeIntervalMin
+	case isLate:
+		return max(probeIntervalMin, probeRoundTrips*w.roundTrip)
+	}
+	return probeIntervalMax
 }
 
 func (w *window) startProbe() {

@@ -27,6 +27,30 @@ func TestMarksThatWaitForTheCPUShrinkNoWindow(t *testing.T) {
 	}
 }
 
+// echoAfter sends a full window, whose mark takes some time. It returns the result of onEcho.
+func echoAfter(w *window, transit time.Duration) (needsProbe bool) {
+	w.finishFrame(new(coder), laneBytes{floodLane: w.bytes})
+	sentAt := time.Since(w.start)
+	time.Sleep(transit)
+	return w.onEcho(mark{offsets: w.sent, sentAt: int64(sentAt), arrivedAt: int64(sentAt + transit)})
+}
+
+func TestALongRouteIsMeasuredTwice(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		w := newWindow()
+		for _, want := range []bool{true, false} {
+			w.startProbe()
+			for range probeMarks {
+				echoAfter(w, time.Second)
+			}
+			time.Sleep(probeIntervalMin)
+			if got := echoAfter(w, time.Second); got != want {
+				t.Errorf("got %t for the need of a probe, want %t", got, want)
+			}
+		}
+	})
+}
+
 func TestEachLaneFillsTheWindowOnItsOwn(t *testing.T) {
 	for _, full := range []lane{lightLane, floodLane} {
 		w, used := newWindow(), laneBytes{}
