@@ -63,6 +63,13 @@ func (c *Client) RemoveMember(ctx context.Context, id ID) error {
 	return c.remove(ctx, &node.RemoveMember{ID: id})
 }
 
+// RemoveIncarnation is [Client.RemoveMember], but returns [ErrFailedPrecondition] if the member has
+// another incarnation. Use it if the ID may join again: on a congested link, a copy of the request
+// can arrive seconds after the call has returned. Zero matches every incarnation.
+func (c *Client) RemoveIncarnation(ctx context.Context, id ID, incarnation uint64) error {
+	return c.remove(ctx, &node.RemoveMember{ID: id, Incarnation: node.Incarnation(incarnation)})
+}
+
 // ForceDemote is [Client.Demote], even if no majority of live voters is left. The group then stops
 // until enough of its voters are up again.
 func (c *Client) ForceDemote(ctx context.Context, id ID) error {

@@ -184,13 +184,21 @@ func (n *Node) demote(c Configuration, e *Demote, call *RollCall) (Configuration
 func (n *Node) removeMember(
 	c Configuration, e *RemoveMember, call *RollCall,
 ) (Configuration, error) {
-	if _, ok := c.Member(e.ID); ok {
-		return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force, call)
-	}
-	if n.members.hasMember(e.ID) {
+	m, isMember := c.Member(e.ID)
+	switch known := n.peerIncarnation(e.ID); {
+	case !isMember && n.members.hasMember(e.ID):
 		return c, nil // the client repeats a request
+	case !isMember:
+		return c, membershipError(e.ID, "not a member")
+	case e.Incarnation == 0 || e.Incarnation == known:
+	case known != 0:
+		return c, membershipError(e.ID, "it has joined again with the incarnation %x, and the "+
+			"request is for %x: check the status, and repeat the removal if it is still needed",
+			uint64(known), uint64(e.Incarnation))
+	case m.Suffrage == Learner: // its first reply names the incarnation
+		return c, ErrNoContact
 	}
-	return c, membershipError(e.ID, "not a member")
+	return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force, call)
 }
 
 // checkReduction checks a configuration without the vote of member id. A majority of its voters

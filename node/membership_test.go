@@ -54,6 +54,20 @@ func TestRemovedVoterCountsNoMore(t *testing.T) {
 	equal(t, "commit", s.commit, 3)
 }
 
+func TestARemovalOfAnIncarnationSparesAllOthers(t *testing.T) {
+	s := start(t, given{}).leads()
+	s.does(&AddMember{ID: 4})
+	s.syncs()
+	s.gets(s.ack(2, 3))
+	reply := s.ack(4, 3)
+	own := &RemoveMember{ID: 4, Incarnation: reply.Head().FromIncarnation}
+	want(t, s.does(own), "rejected 0+1: "+ErrNoContact.Error())
+	s.gets(reply)
+	wantSome(t, s.does(&RemoveMember{ID: 4, Incarnation: own.Incarnation + 1}),
+		"rejected 0+1: node: membership change of member 4: it has joined again")
+	wantSome(t, s.does(own), "members {1 2 3}@4 committed=false")
+}
+
 func TestTruncationBringsBackConfigurationAndSuffrage(t *testing.T) {
 	s := start(t, given{id: 3, terms: []Term{1}}).follows(1, 1)
 	s.gets(s.append(1, 1, command(2, 1, ""), 0, configurationAt(3, 1, founders(1, 2)), command(4, 1, "x")))

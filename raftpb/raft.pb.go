@@ -1790,7 +1790,7 @@ type ChangeMembers struct {
 	// The address of a member to add or replace.
 	Address string `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
 	// The incarnation of the storage of a member to add or replace, from its Status. 0: the one that
-	// the leader meets first.
+	// the leader meets first. REMOVE is rejected if the member has another one, unless this is 0.
 	Incarnation uint64 `protobuf:"fixed64,4,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Allow DEMOTE and REMOVE although no majority of the voters is running afterwards. The group
 	// then stops until enough of them have started again.

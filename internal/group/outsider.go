@@ -48,8 +48,8 @@ func (o Outsider) Health(ctx context.Context) error {
 
 // Remove removes a member from the group.
 func (o Outsider) Remove(ctx context.Context, id uint64) error {
-	o.PrepareRemoval(ctx, id)
-	return o.client.RemoveMember(ctx, raft.ID(id))
+	incarnation := o.PrepareRemoval(ctx, id)
+	return o.client.RemoveIncarnation(ctx, raft.ID(id), incarnation)
 }
 
 // Delete deletes the group, and returns the members that still have their data. With force, it

@@ -8,6 +8,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // RemoveAt removes the member at an address, and reports whether the group had one. It fails
@@ -49,7 +50,8 @@ func (g *Group) removeBy(ctx context.Context, leader *raft.Status, id uint64) er
 	defer cancel()
 	client := g.NewClient(g.Peer(leader, leader.Id))
 	defer client.Close()
-	if err := client.RemoveMember(ctx, raft.ID(id)); !keeper.IsNotAMember(err) {
+	incarnation := raftstatus.Member(leader, id).GetIncarnation()
+	if err := client.RemoveIncarnation(ctx, raft.ID(id), incarnation); !keeper.IsNotAMember(err) {
 		return err
 	}
 	return nil

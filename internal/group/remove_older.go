@@ -18,12 +18,16 @@ import (
 const lossTimeout = 2 * time.Second
 
 // PrepareRemoval returns when a removal is safe with an older leader, as far as this process knows.
-func (g *Group) PrepareRemoval(ctx context.Context, id uint64) {
+// It returns the member's incarnation in the leader's configuration, or zero.
+func (g *Group) PrepareRemoval(ctx context.Context, id uint64) (incarnation uint64) {
 	limited, cancel := context.WithTimeout(ctx, patienceWithin(ctx))
 	defer cancel()
-	if leader, err := g.LeaderStatus(raftstatus.Brief(limited)); err == nil {
-		g.awaitLosses(ctx, leader, id)
+	leader, err := g.LeaderStatus(raftstatus.Brief(limited))
+	if err != nil {
+		return 0
 	}
+	g.awaitLosses(ctx, leader, id)
+	return raftstatus.Member(leader, id).GetIncarnation()
 }
 
 // awaitLosses waits if the leader counts on a majority without a member, and none replies now.

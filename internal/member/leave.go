@@ -13,9 +13,9 @@ import (
 
 // Remove removes a member from the group, which may be this one.
 func (m *Member) Remove(ctx context.Context, id uint64) error {
-	m.PrepareRemoval(ctx, id)
+	incarnation := m.PrepareRemoval(ctx, id)
 	if raft.ID(id) != m.id {
-		return m.Client().RemoveMember(ctx, raft.ID(id))
+		return m.Client().RemoveIncarnation(ctx, raft.ID(id), incarnation)
 	}
 	// A member that is removed may get no reply, and has no leader to ask again. Later attempts are
 	// longer, because a leader needs seconds to reject a removal beside a sick voter.
@@ -25,7 +25,7 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 			return nil
 		}
 		limited, cancel := context.WithTimeout(ctx, limit)
-		err = m.Client().RemoveMember(limited, m.id)
+		err = m.Client().RemoveIncarnation(limited, m.id, own.GetIncarnation())
 		cancel()
 		if keeper.IsNotAMember(err) {
 			return nil

@@ -38,6 +38,9 @@ type life struct {
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
+	// joinsFrom is the lowest index at which the member's request to join can take effect, or zero
+	// if no such request has an unknown outcome.
+	joinsFrom atomic.Uint64
 	// hasWithheldVote: others have asked for help with a founding, which a repair forbids.
 	hasWithheldVote atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
@@ -91,7 +94,12 @@ func (l *life) OnEvent(event any) {
 		if l.member.doubtsDisk.Swap(e.DoubtsDisk) != e.DoubtsDisk {
 			l.member.shared.balancer.wake()
 		}
-	case *raft.MembershipChanged, *raft.StorageOutdated, keeper.CaughtUp:
+	case *raft.MembershipChanged:
+		_, isListed := e.Configuration.Member(e.Member)
+		if isListed && e.Committed && uint64(e.Index) >= l.joinsFrom.Load() {
+			l.joinsFrom.Store(0)
+		}
+	case *raft.StorageOutdated, keeper.CaughtUp:
 	default:
 		return
 	}
@@ -198,6 +206,7 @@ func (l *life) observe(own *raft.Status) situation {
 		l.votedAs.Store(own.Incarnation)
 	}
 	s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
+	s.isJoinInDoubt = l.joinsFrom.Load() != 0
 	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
 	return s
 }
@@ -295,6 +304,13 @@ func (l *life) take(ctx context.Context, s situation) error {
 	ctx, cancel := context.WithTimeout(ctx, group.StepTimeout)
 	defer cancel()
 	switch next {
+	case join:
+		l.joinsFrom.Store(s.leader.CommitIndex + 1)
+		err := client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
+		if err == nil {
+			l.joinsFrom.Store(0)
+		}
+		return err
 	case replace:
 		return client.ReplaceMember(ctx, m.id, s.own.Address, s.own.Incarnation)
 	case promote:
@@ -305,7 +321,7 @@ func (l *life) take(ctx context.Context, s situation) error {
 			l.uninvited = l.uninvited[1:]
 		}
 		return err
-	default: // join and move
+	default: // move
 		return client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
 	}
 }

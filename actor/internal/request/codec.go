@@ -209,7 +209,9 @@ func membershipEvent(m *raftpb.ChangeMembers) (node.Event, *raftpb.Rejected) {
 	case raftpb.ChangeMembers_DEMOTE:
 		return &node.Demote{ID: id, Force: m.Force}, nil
 	case raftpb.ChangeMembers_REMOVE:
-		return &node.RemoveMember{ID: id, Force: m.Force}, nil
+		return &node.RemoveMember{
+			ID: id, Force: m.Force, Incarnation: node.Incarnation(m.Incarnation),
+		}, nil
 	}
 	return nil, reject.Invalid("ChangeMembers has the change %v: want ADD, PROMOTE, DEMOTE, "+
 		"REMOVE or REPLACE", m.Change)
@@ -232,6 +234,7 @@ func membershipMessage(c *Request, timeoutMs int64) proto.Message {
 		m.Change, m.Id, m.Force = raftpb.ChangeMembers_DEMOTE, uint64(e.ID), e.Force
 	case *node.RemoveMember:
 		m.Change, m.Id, m.Force = raftpb.ChangeMembers_REMOVE, uint64(e.ID), e.Force
+		m.Incarnation = uint64(e.Incarnation)
 	}
 	return m
 }

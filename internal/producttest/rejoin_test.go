@@ -1,0 +1,78 @@
+package producttest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/simtest"
+)
+
+func TestAMemberJoinsAgainIfTheNextLeaderDropsItsAddition(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(4)
+		members := openSum(t, p...)
+		must(t, members[3].Leave(patient(t)))
+		time.Sleep(time.Second)
+		p[0].Cut(p[1], p[2])
+		p[3].Cut(p[1], p[2])
+		p[3].Options.Join = p[0].Address
+		joiner := closing(t)(raftactor.Open(p[3].System, "sum", p[3].Options, addUp))
+		eventually(t, "the old leader sends its log", func() bool {
+			return statusOf(t, joiner).LastIndex > 1
+		})
+		add(t, members[1], 1)
+		time.Sleep(5 * time.Second) // the request to join has timed out
+		p[0].Heal()
+		p[3].Heal()
+		eventually(t, "the member votes", func() bool {
+			return len(raftstatus.Voters(statusOf(t, members[1]))) == 4
+		})
+		add(t, joiner, 1)
+
+		must(t, members[1].Remove(patient(t), 4))
+		time.Sleep(10 * time.Second)
+		if got := statusOf(t, members[1]).Members; len(got) != 3 {
+			t.Errorf("got the members %v after a removal, want three", got)
+		}
+	})
+}
+
+// A removal that waits behind commands is sent again, and the copy arrives seconds later.
+func TestALateCopyOfARemovalSparesAMemberThatHasJoinedAgain(t *testing.T) {
+	for name, test := range map[string]struct {
+		caller int
+		after  time.Duration
+	}{"own": {2, 100 * time.Millisecond}, "by another member": {1, time.Second}} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				openSum(t, p...) // it keeps the connections open
+				members := openText(t, "bulk", p...)
+				must(t, members[0].TransferLeadership(patient(t), 1))
+				p[test.caller].SetLink(simtest.Link{BytesPerSecond: 256 << 10})
+				go func() {
+					command := "=" + strings.Repeat("x", 64<<10)
+					for range 64 {
+						go members[test.caller].Propose(patient(t), command)
+						time.Sleep(50 * time.Millisecond)
+					}
+				}()
+				time.Sleep(test.after)
+				must(t, members[test.caller].Remove(patient(t), 3))
+				must(t, members[2].Leave(patient(t)))
+				fresh := w.Process()
+				fresh.Options.ID, fresh.Options.Join = 3, p[0].Address
+				again, err := raftactor.Open(fresh.System, "bulk", fresh.Options, appendText)
+				must(t, err)
+				defer again.Close(t.Context())
+				time.Sleep(30 * time.Second)
+				if got := raftstatus.Voters(statusOf(t, members[0])); len(got) != 3 {
+					t.Errorf("got the voters %v, want three", got)
+				}
+			})
+		})
+	}
+}
