@@ -16,6 +16,9 @@ const (
 	// syncsPerAnswer is added to both if all disks are slow. An election takes several syncs, and
 	// each may wait for the one before it.
 	syncsPerAnswer = 10
+	// syncsPerHandOver is added if a machine is unwell, too. A write takes up to two syncs, a leader
+	// gives way when it is three times as late, and then its successor has to catch up.
+	syncsPerHandOver = 2*3 + 2
 	// calmTermsMax limits the elections during a recoveryTime without a change.
 	calmTermsMax = 4
 )
@@ -45,6 +48,9 @@ func (s *scenario) checkLiveness(g *group) {
 	slack := syncsPerAnswer * e.slowSync
 	if e.has(g, fullDisk) { // large commands fill segments, and each new one takes seven syncs
 		slack *= 3
+	}
+	if e.has(g, slowMachine, hungMachine) {
+		slack += syncsPerHandOver * e.slowSync
 	}
 	if !s.allServe(fit, "after the last fault", recoveryTime+slack, recoveryTime+slack) {
 		return
