@@ -30,11 +30,26 @@ func (n *Node) handOver() {
 	}
 	if p := n.successor(); p != nil {
 		n.beginTransfer(transfer{target: p.id, automatic: true}, TransferYields)
-		if n.isMachineStuck() { // a slow disk has to finish one sync, and make another
-			n.transfer.deadline += min(2*uint64(p.fitness.DelayTicks),
-				catchUpWaitMax*uint64(n.cfg.ElectionTicks))
-		}
+		n.transfer.deadlineMax = n.transfer.deadline + n.writeTicks(p, catchUpWaitMax)
 	}
+}
+
+// writeTicks estimates the time of a voter's next write, up to so many election timeouts. A slow
+// disk has to finish one sync, and make another. The result is zero for a voter without a delay.
+func (n *Node) writeTicks(p *progress, timeoutsMax uint64) uint64 {
+	return min(2*uint64(p.fitness.DelayTicks), timeoutsMax*uint64(n.cfg.ElectionTicks))
+}
+
+// extendHandOver moves the deadline of a transfer while a stuck leader waits for the disk of its
+// successor. It reports whether it has.
+func (n *Node) extendHandOver() bool {
+	t := &n.transfer
+	if n.clock >= t.deadlineMax || !n.isMachineStuck() ||
+		!t.confirmed && (n.role != Leader || !n.isResponsive(t.target)) {
+		return false
+	}
+	t.deadline = n.clock + 1
+	return true
 }
 
 // isMachineStuck reports whether this member is stalled, and its machine has entries to apply. Such

@@ -11,6 +11,8 @@ type transfer struct {
 	id uint64
 	// deadline is the node's clock when the transfer fails.
 	deadline uint64
+	// deadlineMax limits the extensions of the deadline. It is zero if there are none.
+	deadlineMax uint64
 	// sent reports that the leader has sent TimeoutNow.
 	sent bool
 	// confirmed reports that the target has asked for confirmation. From then on, it may campaign.
@@ -132,13 +134,14 @@ func (n *Node) confirmTransfer(m *PreVote) bool {
 		return false
 	}
 	n.transfer.confirmed = true
+	n.giveHeadStart(n.leaderState.progress(m.From))
 	return true
 }
 
 // expireTransfer ends the transfer at its deadline. Then the leader accepts proposals again, unless
 // it was removed.
 func (n *Node) expireTransfer() {
-	if n.transfer.target == None || n.clock < n.transfer.deadline {
+	if n.transfer.target == None || n.clock < n.transfer.deadline || n.extendHandOver() {
 		return
 	}
 	var reason string

@@ -179,6 +179,30 @@ func TestAHangingLeaderIsReplacedWhileAllDisksAreSlow(t *testing.T) {
 	}
 }
 
+func TestAHangingLeaderDoesNotOvertakeASuccessorWithASlowDisk(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		for _, p := range w.processes[1:] {
+			p.Disk.SetSyncTime(2 * time.Second)
+		}
+		w.setApplyTime(0, simtest.Forever)
+		add(w.T, w.values[1], 1)
+	})
+}
+
+func TestAHandOverToASlowDiskTakesOneElection(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.processes[1].Disk.SetSyncTime(900 * time.Millisecond)
+		add(w.T, w.values[0], 1)
+		time.Sleep(time.Second) // the member has stored it, and reported its delay
+		term := w.status(0).Term
+		_ = w.values[0].TransferLeadership(patient(w.T), 2) // it outlasts an election timeout
+		w.awaitLeader(1, 3*time.Second)
+		if now := w.status(1).Term; now != term+1 {
+			w.Errorf("got %d elections, want one", now-term)
+		}
+	})
+}
+
 func TestAnUnfitMemberLeadsIfNoFitOneIsLeft(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
 		for _, p := range w.processes {
