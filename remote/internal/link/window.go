@@ -214,11 +214,14 @@ func (w *window) onEcho(m mark) (needsProbe bool) {
 	w.promptTransit = min(w.promptTransit, transit+w.allowance())
 	late := transit - w.promptTransit
 	if late > 0 {
-		// If a link has become narrow, small steps would take many seconds. So the limit also falls
-		// to twice the bytes that the route can carry in time.
 		lateShare := min(1, float64(late)/float64(roundTrip))
-		excess, carried := float64(arrived)*lateShare, float64(inFlight)*(1-lateShare)
-		w.bytes = max(min(w.bytes-int64(excess), int64(2*carried)), windowBytesMin)
+		w.bytes -= int64(float64(arrived) * lateShare)
+		// If a link has become narrow, such steps would take many seconds. So the limit falls to
+		// twice the bytes that the route can carry in time.
+		if lateShare > 0.5 {
+			w.bytes = min(w.bytes, int64(2*float64(inFlight)*(1-lateShare)))
+		}
+		w.bytes = max(w.bytes, windowBytesMin)
 	} else if inFlight >= w.bytes/2 {
 		gain := float64(arrived) * float64(-late) / float64(w.allowance())
 		w.bytes = min(w.bytes+int64(gain), windowBytesMax)
