@@ -32,6 +32,8 @@ type episode struct {
 	illnesses map[seat]illness
 	// slowSync is the time of a sync if all disks are slow.
 	slowSync time.Duration
+	// slowestDisk is the longest time of a sync among the single disks that are slow.
+	slowestDisk time.Duration
 	// flooder is the group that floods narrow links, or nil.
 	flooder       *group
 	hasWrongClock bool

@@ -203,7 +203,11 @@ func (s *scenario) poison(programs ...*program) {
 
 func (s *scenario) slowDisk(p *program, i illness) {
 	s.afflict(p, s.groups, i)
-	p.Disk.SetSyncTime(s.duration(i))
+	d := s.duration(i)
+	p.Disk.SetSyncTime(d)
+	if i == slowDisk {
+		s.episode.slowestDisk = max(s.episode.slowestDisk, d)
+	}
 }
 
 // fillDisk leaves less room than the commands need that follow.

@@ -56,7 +56,11 @@ func (s *scenario) checkReadiness(r *replica) {
 	if !r.isReady() {
 		return
 	}
-	err := r.serves(context.Background(), servingTime+syncsPerAnswer*s.episode.slowSync)
+	syncTime := s.episode.slowSync
+	if !s.episode.mustAnswer(r.group) { // the majority may need a slow disk
+		syncTime = max(syncTime, s.episode.slowestDisk)
+	}
+	err := r.serves(context.Background(), servingTime+syncsPerAnswer*syncTime)
 	if err == nil || errors.Is(err, raft.ErrNoSpace) { // the disks of other members may be full
 		return
 	}
@@ -136,6 +140,9 @@ func (s *scenario) checkVerdicts(p *program, r *run) {
 func (s *scenario) stallMetric(r *replica) string {
 	switch i, status := s.episode.illnesses[seat{r.program, r.group}], r.status(); {
 	case i == hungMachine && raftstatus.Has(status, raft.Problem_MACHINE_STALLED):
+		if status.AppliedIndex >= status.CommitIndex { // a read hangs while no command waits
+			return "raftactor.problem"
+		}
 		return "raftactor.apply.lag"
 	case i == hungDisk && raftstatus.Has(status, raft.Problem_STORAGE_STALLED):
 		return "raftactor.unsynced"
