@@ -192,10 +192,10 @@ func (n *Node) removeMember(
 		return c, membershipError(e.ID, "not a member")
 	case e.Incarnation == 0 || e.Incarnation == known:
 	case known != 0:
-		return c, membershipError(e.ID, "it has joined again with the incarnation %x, and the "+
-			"request is for %x: check the status, and repeat the removal if it is still needed",
+		return c, membershipError(e.ID, "it has the incarnation %x, and the request is for %x: "+
+			"it may have joined again; check the status, and repeat the removal if it is needed",
 			uint64(known), uint64(e.Incarnation))
-	case m.Suffrage == Learner: // its first reply names the incarnation
+	case m.Suffrage == Learner && n.isUnproven(e.ID): // its first reply names the incarnation
 		return c, ErrNoContact
 	}
 	return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force, call)

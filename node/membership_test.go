@@ -64,7 +64,7 @@ func TestARemovalOfAnIncarnationSparesAllOthers(t *testing.T) {
 	want(t, s.does(own), "rejected 0+1: "+ErrNoContact.Error())
 	s.gets(reply)
 	wantSome(t, s.does(&RemoveMember{ID: 4, Incarnation: own.Incarnation + 1}),
-		"rejected 0+1: node: membership change of member 4: it has joined again")
+		"rejected 0+1: node: membership change of member 4: it has the incarnation")
 	wantSome(t, s.does(own), "members {1 2 3}@4 committed=false")
 }
 

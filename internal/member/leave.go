@@ -24,8 +24,12 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 		if err == nil && raftstatus.Has(own, raft.Problem_REMOVED) {
 			return nil
 		}
+		incarnation = 0 // the group may still know a former storage
+		if own != nil && (situation{own: own}).isFollowing() {
+			incarnation = own.Incarnation
+		}
 		limited, cancel := context.WithTimeout(ctx, limit)
-		err = m.Client().RemoveIncarnation(limited, m.id, own.GetIncarnation())
+		err = m.Client().RemoveIncarnation(limited, m.id, incarnation)
 		cancel()
 		if keeper.IsNotAMember(err) {
 			return nil

@@ -38,9 +38,8 @@ type life struct {
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
-	// joinsFrom is the lowest index at which the member's request to join can take effect, or zero
-	// if no such request has an unknown outcome.
-	joinsFrom atomic.Uint64
+	// pendingJoin is nil unless the outcome of a request to join is unknown.
+	pendingJoin atomic.Pointer[joinRequest]
 	// hasWithheldVote: others have asked for help with a founding, which a repair forbids.
 	hasWithheldVote atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
@@ -95,9 +94,8 @@ func (l *life) OnEvent(event any) {
 			l.member.shared.balancer.wake()
 		}
 	case *raft.MembershipChanged:
-		_, isListed := e.Configuration.Member(e.Member)
-		if isListed && e.Committed && uint64(e.Index) >= l.joinsFrom.Load() {
-			l.joinsFrom.Store(0)
+		if r := l.pendingJoin.Load(); r != nil && r.isConfirmedBy(e) {
+			l.pendingJoin.Store(nil)
 		}
 	case *raft.StorageOutdated, keeper.CaughtUp:
 	default:
@@ -206,7 +204,9 @@ func (l *life) observe(own *raft.Status) situation {
 		l.votedAs.Store(own.Incarnation)
 	}
 	s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
-	s.isJoinInDoubt = l.joinsFrom.Load() != 0
+	if r := l.pendingJoin.Load(); r != nil && time.Since(r.sentAt) < joinTimeout {
+		s.joinTerm = r.term
+	}
 	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
 	return s
 }
@@ -305,10 +305,12 @@ func (l *life) take(ctx context.Context, s situation) error {
 	defer cancel()
 	switch next {
 	case join:
-		l.joinsFrom.Store(s.leader.CommitIndex + 1)
+		l.pendingJoin.Store(&joinRequest{
+			term: s.leader.Term, commit: s.leader.CommitIndex, sentAt: time.Now(),
+		})
 		err := client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
 		if err == nil {
-			l.joinsFrom.Store(0)
+			l.pendingJoin.Store(nil)
 		}
 		return err
 	case replace:

@@ -32,9 +32,8 @@ type situation struct {
 	hasNews bool
 	// mayJoin: since its start, the member has not been in the group. So no operator has removed it.
 	mayJoin bool
-	// isJoinInDoubt: the member has asked to join, and does not know that this was committed. It may
-	// have the log of a leader whose successor has dropped the addition.
-	isJoinInDoubt bool
+	// joinTerm is the term of a recent joinRequest with an unknown outcome, or zero.
+	joinTerm uint64
 	// wantsVote: the member is not configured as a learner, and no operator has demoted it.
 	wantsVote bool
 	// mayInvite: the member knows founders, is none of them, and has started as the only member,
@@ -56,7 +55,7 @@ func (s situation) next() step {
 		return rest
 	case s.leader != nil:
 		return s.nextByLeader()
-	case s.hasNews || s.isJoinInDoubt || s.isOutside():
+	case s.hasNews || s.joinTerm != 0 || s.isOutside():
 		return askLeader
 	}
 	return rest
@@ -65,7 +64,8 @@ func (s situation) next() step {
 func (s situation) nextByLeader() step {
 	known := raftstatus.Member(s.leader, s.own.Id)
 	switch {
-	case known == nil && s.wantsToJoin():
+	case known == nil && s.mayJoin && s.isEmpty(),
+		known == nil && s.joinTerm != 0 && s.joinTerm < s.leader.Term:
 		return join
 	case known == nil: // the group has removed this member
 		return rest
@@ -97,13 +97,11 @@ func (s situation) isFollowing() bool { return s.own.Leader != 0 && s.self() != 
 // isOutside reports whether the member knows that no leader will contact it as it is.
 func (s situation) isOutside() bool {
 	if raftstatus.Has(s.own, raft.Problem_REMOVED) || s.own.LastIndex == 0 {
-		return s.wantsToJoin() || raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED)
+		return s.mayJoin && s.isEmpty() || raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED)
 	}
 	return s.self() == nil || raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED) ||
 		s.self().Address != s.own.Address
 }
-
-func (s situation) wantsToJoin() bool { return s.mayJoin && s.isEmpty() || s.isJoinInDoubt }
 
 // isEmpty reports whether the log has the founding entry at most.
 func (s situation) isEmpty() bool { return s.own.LastIndex <= 1 }

@@ -40,6 +40,66 @@ func TestAMemberJoinsAgainIfTheNextLeaderDropsItsAddition(t *testing.T) {
 	})
 }
 
+func TestAJoinerThatHasMissedItsAdditionDoesNotUndoItsRemoval(t *testing.T) {
+	for name, test := range map[string]struct {
+		leader  uint64
+		absence time.Duration
+	}{"same leader": {1, 3 * time.Second}, "long absence": {2, 20 * time.Second}} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(4)
+				members := openSum(t, p...)
+				must(t, members[3].Leave(patient(t)))
+				time.Sleep(time.Second)
+				for _, voter := range p[:3] {
+					voter.Disk.SetSyncTime(100 * time.Millisecond)
+				}
+				p[3].Options.Join = p[0].Address
+				joiner := closing(t)(raftactor.Open(p[3].System, "sum", p[3].Options, addUp))
+				eventually(t, "the log arrives", func() bool {
+					return statusOf(t, joiner).LastIndex > 1
+				})
+				p[3].Silence()
+				time.Sleep(test.absence)
+				must(t, members[0].Remove(patient(t), 4))
+				must(t, members[0].TransferLeadership(patient(t), test.leader))
+				time.Sleep(2 * time.Second)
+				p[3].Heal()
+				time.Sleep(20 * time.Second)
+				if got := statusOf(t, members[0]).Members; len(got) != 3 {
+					t.Errorf("got the members %v, want three", got)
+				}
+			})
+		})
+	}
+}
+
+func TestAMemberWithNewStorageRemovesItself(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		must(t, openSum(t, p...)[2].Close(patient(t)))
+		p[2].Restart()
+		p[2].Options.Dir = t.TempDir()
+		emptied := closing(t)(raftactor.Open(p[2].System, "sum", p[2].Options, addUp))
+		must(t, emptied.Remove(patient(t), 3))
+	})
+}
+
+func TestALearnerThatANewLeaderHasNotMetRemovesItself(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		voters, p := w.Processes(2), w.Process()
+		first := openSum(t, voters...)[0]
+		p.Options.ID, p.Options.Join, p.Options.Learner = 3, voters[0].Address, true
+		learner := closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+		time.Sleep(2 * time.Second)
+		p.Disk.SetSyncTime(simtest.Forever)
+		defer p.Disk.Heal()
+		must(t, first.TransferLeadership(patient(t), 2))
+		time.Sleep(5 * time.Second)
+		must(t, learner.Remove(patient(t), 3))
+	})
+}
+
 // A removal that waits behind commands is sent again, and the copy arrives seconds later.
 func TestALateCopyOfARemovalSparesAMemberThatHasJoinedAgain(t *testing.T) {
 	for name, test := range map[string]struct {
