@@ -71,7 +71,7 @@ func Run(t *testing.T, test func(*testing.T, *World)) {
 	})
 }
 
-// collectLessOften lets garbage wait, because each actor system allocates megabytes of small maps.
+// collectLessOften lets garbage wait, because the tests allocate much memory and keep little.
 var collectLessOften = sync.OnceFunc(func() { debug.SetGCPercent(400) })
 
 var worlds sync.Map // testing.TB to *World
