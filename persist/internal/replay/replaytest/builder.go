@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/format"
@@ -63,12 +64,21 @@ func (b *Builder) Begin(number, predecessor uint64, end format.Position) {
 		Predecessor: predecessor, End: end, BootID: b.Boot, Bytes: uint64(b.Size),
 	}
 	b.File, b.Offset, b.At = format.SegmentName(number), format.BlockBytes, end
-	b.Files[b.File] = formerLife(b.Size, number)
+	b.Files[b.File] = slices.Clone(formerLife(b.Size, number))
 	copy(b.Files[b.File], b.Header.Append(nil))
 }
 
-// formerLife returns older content of a file: batches from elsewhere, and garbage.
+// formerLives caches the results of formerLife by size and seed. Tests need the same few contents
+// thousands of times.
+var formerLives sync.Map
+
+// formerLife returns older content of a file: batches from elsewhere, and garbage. The caller must
+// not modify it.
 func formerLife(size int64, seed uint64) []byte {
+	key := [2]uint64{uint64(size), seed}
+	if cached, ok := formerLives.Load(key); ok {
+		return cached.([]byte)
+	}
 	all := make([]byte, size)
 	FillRandom(rand.New(rand.NewPCG(seed, 1)), all)
 	b := &Builder{Files: map[string][]byte{"": all}}
@@ -77,6 +87,7 @@ func formerLife(size int64, seed uint64) []byte {
 		b.At = format.Position{Sequence: 999}
 		b.Write(NewEntry(1, node.Index(b.Offset), 100))
 	}
+	formerLives.Store(key, all)
 	return all
 }
 
