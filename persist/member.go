@@ -183,16 +183,17 @@ func (m *member) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, er
 	if err := m.store.failure(); err != nil {
 		return nil, err
 	}
+	room := m.store.usableBytes()
 	w, err := m.store.snapshots.Create(m.state.owner(), meta)
 	if vfs.IsFull(err) {
-		m.recordFailedSnapshot(meta.Index, 0)
+		m.recordFailedSnapshot(meta.Index, room, 0)
 	} else if err != nil {
 		m.clearFailedSnapshot()
 	}
 	if err != nil {
 		return nil, err
 	}
-	return m.trackSnapshot(w, meta.Index), nil
+	return m.trackSnapshot(w, meta.Index, room), nil
 }
 
 // OpenSnapshot implements [node.Storage].

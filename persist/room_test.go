@@ -5,6 +5,7 @@ import (
 	"math"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -165,5 +166,31 @@ func TestAFailedSnapshotIsRequestedUntilAnotherOneHasEnded(t *testing.T) {
 	s.monitor.check()
 	if requests != 2 {
 		t.Errorf("got %d requests, want 2: after the room, and before the snapshot", requests)
+	}
+}
+
+// A failingWriter calls a function before it reports a full disk.
+type failingWriter struct {
+	node.SnapshotWriter
+	beforeReturn func()
+}
+
+func (w failingWriter) Write([]byte) (int, error) {
+	w.beforeReturn()
+	return 0, syscall.ENOSPC
+}
+
+func TestASnapshotIsRepeatedIfRoomArrivesWhileItFails(t *testing.T) {
+	volume, s := onSmallVolume(t)
+	m, isAsked := mustMember(t, s, "g", 1), false
+	m.OnCompactionNeeded(func(node.Index) { isAsked = true })
+	w, err := fillSnapshot(m, 1, 100)
+	must(t, err)
+	tracked := w.(*trackedSnapshot)
+	tracked.SnapshotWriter = failingWriter{tracked.SnapshotWriter, func() { volume.bytes *= 2 }}
+	_, _ = w.Write([]byte("x")) // it fails
+	w.Abort()
+	if s.monitor.check(); !isAsked {
+		t.Error("the store has not asked for another snapshot")
 	}
 }

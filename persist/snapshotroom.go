@@ -28,13 +28,13 @@ type failedSnapshot struct {
 }
 
 // recordFailedSnapshot records that a snapshot has found no room, and has a file of so many bytes.
-// It is called at once, because an operator may make room before the snapshot ends.
-func (m *member) recordFailedSnapshot(index node.Index, fileBytes int64) {
+// An operator may make room at any moment, so no more counts than the room at the snapshot's start.
+func (m *member) recordFailedSnapshot(index node.Index, roomAtStart, fileBytes int64) {
 	s := m.store
 	if s.monitor == nil {
 		return
 	}
-	roomBytes := s.monitor.measureRoom().usable() + fileBytes
+	roomBytes := min(roomAtStart, s.monitor.measureRoom().usable()+fileBytes)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.failedSnapshot = failedSnapshot{index, roomBytes}
@@ -81,16 +81,16 @@ func (s *Store) retrySnapshots() {
 // A trackedSnapshot is a snapshot that is being written. The store expects room from its end.
 type trackedSnapshot struct {
 	node.SnapshotWriter
-	member *member
-	index  node.Index
-	bytes  int64
+	member             *member
+	index              node.Index
+	bytes, roomAtStart int64
 	// isOutOfRoom: a write has failed because the disk is full.
 	isOutOfRoom, hasEnded bool
 }
 
-func (m *member) trackSnapshot(w node.SnapshotWriter, index node.Index) *trackedSnapshot {
+func (m *member) trackSnapshot(w node.SnapshotWriter, index node.Index, room int64) *trackedSnapshot {
 	m.store.logRoom.openSnapshots.Add(1)
-	return &trackedSnapshot{SnapshotWriter: w, member: m, index: index}
+	return &trackedSnapshot{SnapshotWriter: w, member: m, index: index, roomAtStart: room}
 }
 
 // Write implements [node.SnapshotWriter].
@@ -122,7 +122,7 @@ func (t *trackedSnapshot) Abort() {
 func (t *trackedSnapshot) checkRoom(err error, fileBytes int64) {
 	if err != nil && !t.isOutOfRoom && vfs.IsFull(err) {
 		t.isOutOfRoom = true
-		t.member.recordFailedSnapshot(t.index, fileBytes)
+		t.member.recordFailedSnapshot(t.index, t.roomAtStart, fileBytes)
 	}
 }
 
