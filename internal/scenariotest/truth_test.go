@@ -60,7 +60,13 @@ func (s *scenario) checkReadiness(r *replica) {
 	if !s.episode.mustAnswer(r.group) { // the majority may need a slow disk
 		syncTime = max(syncTime, s.episode.slowestDisk)
 	}
-	err := r.serves(context.Background(), servingTime+syncsPerAnswer*syncTime)
+	limit := servingTime + syncsPerAnswer*syncTime
+	_, term := s.leaderOf(r.group)
+	err := r.serves(context.Background(), limit)
+	// In an idle group, only this call reveals a hanging leader, and slow disks delay the next one.
+	if _, now := s.leaderOf(r.group); err != nil && syncTime > 0 && now > term {
+		err = r.serves(context.Background(), limit)
+	}
 	if err == nil || errors.Is(err, raft.ErrNoSpace) { // the disks of other members may be full
 		return
 	}
