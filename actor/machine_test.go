@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -138,8 +139,8 @@ func (v *journalView) WriteTo(w io.Writer) (int64, error) {
 		b = binary.AppendUvarint(b, uint64(len(e.Data)))
 		b = append(b, e.Data...)
 	}
-	for i := len(b); i < v.journal.padding; i++ {
-		b = append(b, byte(i*i>>8))
+	if len(b) < v.journal.padding {
+		b = append(b, paddingBetween(len(b), v.journal.padding)...)
 	}
 	n, err := w.Write(b)
 	return int64(n), err
@@ -193,10 +194,25 @@ func (j *journal) Restore(state io.Reader) error {
 		j.entries = append(j.entries, Command{Index: index, Term: term, Data: b[:length:length]})
 		b = b[length:]
 	}
-	for i := size - len(b); i < size; i++ {
-		if b[i-(size-len(b))] != byte(i*i>>8) {
-			return fmt.Errorf("journal: byte %d of the padding is damaged", i)
-		}
+	if !bytes.Equal(b, paddingBetween(size-len(b), size)) {
+		return errors.New("journal: the padding is damaged")
 	}
 	return err
 }
+
+// paddingBetween returns the padding between two offsets of a journal's state. It copies a pattern,
+// because a loop over megabytes is slow with the race detector.
+func paddingBetween(from, to int) []byte {
+	if from == to {
+		return nil
+	}
+	return bytes.Repeat(paddingPattern, to/len(paddingPattern)+1)[from:to]
+}
+
+var paddingPattern = func() []byte {
+	pattern := make([]byte, 1<<16)
+	for i := range pattern {
+		pattern[i] = byte(i * i >> 8)
+	}
+	return pattern
+}()
