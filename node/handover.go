@@ -30,14 +30,10 @@ func (n *Node) handOver() {
 	}
 	if p := n.successor(); p != nil {
 		n.beginTransfer(transfer{target: p.id, automatic: true}, TransferYields)
-		n.transfer.deadlineMax = n.transfer.deadline + n.writeTicks(p, catchUpWaitMax)
+		// A slow disk has to finish one sync, and make another.
+		wait := min(2*uint64(p.fitness.DelayTicks), catchUpWaitMax*uint64(n.cfg.ElectionTicks))
+		n.transfer.deadlineMax = n.transfer.deadline + wait
 	}
-}
-
-// writeTicks estimates the time of a voter's next write, up to so many election timeouts. A slow
-// disk has to finish one sync, and make another. The result is zero for a voter without a delay.
-func (n *Node) writeTicks(p *progress, timeoutsMax uint64) uint64 {
-	return min(2*uint64(p.fitness.DelayTicks), timeoutsMax*uint64(n.cfg.ElectionTicks))
 }
 
 // extendHandOver moves the deadline of a transfer while a stuck leader waits for the disk of its
@@ -101,7 +97,7 @@ func (n *Node) shouldReplace(p *progress) bool {
 		return n.isAhead(p) && speedupMin*uint64(other.DelayTicks) <= uint64(own.DelayTicks)
 	default:
 		return other.Condition <= ConditionFit && other.Priority > own.Priority &&
-			!n.leaderState.isPlaced
+			other.DelayTicks <= own.DelayTicks && !n.leaderState.isPlaced
 	}
 }
 

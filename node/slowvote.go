@@ -15,22 +15,10 @@ func (n *Node) awaitsVotes() bool {
 	return n.termLeader == None && (isWritingVote || n.clock < n.election.votesDue)
 }
 
-// giveHeadStart keeps a leader from overtaking the target of its transfer, which has to write its
-// vote first. A leader whose machine is stuck would win in vain, so it waits as long as it may.
-func (n *Node) giveHeadStart(target *progress) {
-	e, timeout := &n.election, uint64(n.cfg.ElectionTicks)
-	if wait := n.writeTicks(target, voteWaitMax-1); wait > 0 {
-		e.votesDue = n.clock + timeout + wait
-		e.successorDue = e.votesDue
-	}
-	if n.isMachineStuck() {
-		e.successorDue = n.clock + voteWaitMax*timeout
-	}
-}
-
-// awaitsSuccessor reports whether the head start of a transfer's target still lasts.
+// awaitsSuccessor reports whether this member has given way, and its machine is still stuck. With a
+// faster disk it would overtake the successor, which has to write its vote, and would win in vain.
 func (n *Node) awaitsSuccessor() bool {
-	return n.termLeader == None && n.clock < n.election.successorDue
+	return n.termLeader == None && n.clock < n.election.successorDue && n.isMachineStuck()
 }
 
 // extendElection runs in each tick in which the term or the vote is not durable. The other voters

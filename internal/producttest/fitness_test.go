@@ -189,17 +189,38 @@ func TestAHangingLeaderDoesNotOvertakeASuccessorWithASlowDisk(t *testing.T) {
 	})
 }
 
-func TestAHandOverToASlowDiskTakesOneElection(t *testing.T) {
+func TestAFormerLeaderThatHasRecoveredCampaignsInTime(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
-		w.processes[1].Disk.SetSyncTime(900 * time.Millisecond)
-		add(w.T, w.values[0], 1)
-		time.Sleep(time.Second) // the member has stored it, and reported its delay
-		term := w.status(0).Term
-		_ = w.values[0].TransferLeadership(patient(w.T), 2) // it outlasts an election timeout
-		w.awaitLeader(1, 3*time.Second)
-		if now := w.status(1).Term; now != term+1 {
-			w.Errorf("got %d elections, want one", now-term)
+		w.kill(2) // so its log is too short to win
+		w.setApplyTime(0, simtest.Forever)
+		go w.values[0].Propose(w.Context(), 1)
+		time.Sleep(500 * time.Millisecond)
+		w.processes[1].Disk.SetSyncTime(simtest.Forever)
+		eventually(w.T, "the leader gives way", func() bool { return w.status(0).Leader != 1 })
+		w.setApplyTime(0, 0)
+		w.processes[2].Restart()
+		w.open(2)
+		w.awaitLeader(0, 3*time.Second)
+	})
+}
+
+// Such a disk is fit, but its member would often lose the election to the former leader.
+func TestAPriorityWaitsWhileItsDiskIsNoticeablySlower(t *testing.T) {
+	withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
+		w.setApplyTime(0, 1500*time.Millisecond)
+		add(w.T, w.values[1], 1)
+		w.setApplyTime(0, 0)
+		w.processes[0].Disk.SetSyncTime(400 * time.Millisecond)
+		term := w.status(1).Term
+		for range 25 {
+			add(w.T, w.values[1], 1)
+			time.Sleep(600 * time.Millisecond)
 		}
+		if now := w.status(1).Term; now != term {
+			w.Errorf("got %d elections, want none", now-term)
+		}
+		w.heal()
+		w.awaitLeader(0, time.Minute)
 	})
 }
 
