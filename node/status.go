@@ -27,6 +27,8 @@ type Status struct {
 	UnsyncedSeq   uint64
 	// Configuration is the newest one in the log, which is in effect, committed or not.
 	Configuration Configuration
+	// ConfigurationIndex is the index of its entry.
+	ConfigurationIndex Index
 	// ReachedVersion is that of [Node.ReachedVersion].
 	ReachedVersion uint32
 	// TransferTarget is the target of a leadership transfer in progress, or None.
@@ -81,7 +83,7 @@ func (n *Node) Status() Status {
 		Configuration: n.members.newest.configuration, TransferTarget: n.transfer.target,
 		UnappliedBytes: n.machine.bytes, Group: n.group, ReachedVersion: n.ReachedVersion(),
 		ReplicationStalled: n.isReplicationStalled(), SupersededBy: n.superseded.by,
-		LeaderDelayTicks: n.leaderDelayTicks,
+		LeaderDelayTicks: n.leaderDelayTicks, ConfigurationIndex: n.members.newest.index,
 	}
 	if n.disk.pending.count > 0 {
 		oldest := n.disk.pending.at(0)

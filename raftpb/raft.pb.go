@@ -2445,6 +2445,8 @@ type Status struct {
 	// The last index that the machine has applied.
 	AppliedIndex uint64        `protobuf:"varint,10,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	Members      []*MemberInfo `protobuf:"bytes,11,rep,name=members,proto3" json:"members,omitempty"`
+	// The index of the entry with these members. 0 in older releases.
+	MembersIndex uint64 `protobuf:"varint,62,opt,name=members_index,json=membersIndex,proto3" json:"members_index,omitempty"`
 	// The incarnation of the member's storage. An empty storage begins with a new one.
 	Incarnation uint64 `protobuf:"fixed64,12,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The voter to which the leader transfers its leadership, or 0.
@@ -2603,6 +2605,13 @@ func (x *Status) GetMembers() []*MemberInfo {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *Status) GetMembersIndex() uint64 {
+	if x != nil {
+		return x.MembersIndex
+	}
+	return 0
 }
 
 func (x *Status) GetIncarnation() uint64 {
@@ -3641,7 +3650,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xc7\v\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xec\v\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -3656,7 +3665,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\fcommit_index\x18\t \x01(\x04R\vcommitIndex\x12#\n" +
 	"\rapplied_index\x18\n" +
 	" \x01(\x04R\fappliedIndex\x122\n" +
-	"\amembers\x18\v \x03(\v2\x18.raftactor.v1.MemberInfoR\amembers\x12 \n" +
+	"\amembers\x18\v \x03(\v2\x18.raftactor.v1.MemberInfoR\amembers\x12#\n" +
+	"\rmembers_index\x18> \x01(\x04R\fmembersIndex\x12 \n" +
 	"\vincarnation\x18\f \x01(\x06R\vincarnation\x12'\n" +
 	"\x0ftransfer_target\x18\r \x01(\x04R\x0etransferTarget\x12,\n" +
 	"\x06queues\x18\x0e \x01(\v2\x14.raftactor.v1.QueuesR\x06queues\x12\x1a\n" +

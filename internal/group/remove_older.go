@@ -2,6 +2,7 @@ package group
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 const lossTimeout = 2 * time.Second
 
 // PrepareRemoval returns when a removal is safe with an older leader, as far as this process knows.
-// It returns the member's incarnation in the leader's configuration, or zero.
+// It returns the incarnation for the request, which is zero if it is unknown.
 func (g *Group) PrepareRemoval(ctx context.Context, id uint64) (incarnation uint64) {
 	limited, cancel := context.WithTimeout(ctx, patienceWithin(ctx))
 	defer cancel()
@@ -27,7 +28,10 @@ func (g *Group) PrepareRemoval(ctx context.Context, id uint64) (incarnation uint
 		return 0
 	}
 	g.awaitLosses(ctx, leader, id)
-	return raftstatus.Member(leader, id).GetIncarnation()
+	if m := raftstatus.Member(leader, id); m != nil {
+		return m.Incarnation
+	}
+	return math.MaxUint64 // it matches no member that joins later
 }
 
 // awaitLosses waits if the leader counts on a majority without a member, and none replies now.

@@ -23,20 +23,6 @@ const (
 	joinersMax = 32
 )
 
-// A joinRequest is that of a running member. A leader sends its log to the member before the addition
-// is committed, and the next leader may drop the addition. The member cannot tell that from a
-// removal, so it asks again only in a later term, and only within joinTimeout.
-type joinRequest struct {
-	// term and commit are those of the leader before the request.
-	term, commit uint64
-	sentAt       time.Time
-}
-
-func (r *joinRequest) isConfirmedBy(e *raft.MembershipChanged) bool {
-	_, isListed := e.Configuration.Member(e.Member)
-	return isListed && e.Committed && uint64(e.Index) > r.commit
-}
-
 // join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
 func (m *Member) join(cfg Config) (raft.ID, error) {
 	// A crash may leave the file empty. Then the group knows the ID by the address.

@@ -17,6 +17,14 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	if raft.ID(id) != m.id {
 		return m.Client().RemoveIncarnation(ctx, raft.ID(id), incarnation)
 	}
+	err := m.removeSelf(ctx)
+	if err == nil {
+		m.hasRemovedItself.Store(true)
+	}
+	return err
+}
+
+func (m *Member) removeSelf(ctx context.Context) error {
 	// A member that is removed may get no reply, and has no leader to ask again. Later attempts are
 	// longer, because a leader needs seconds to reject a removal beside a sick voter.
 	for limit := group.StepTimeout; ; limit = 4 * group.StepTimeout {
@@ -24,7 +32,7 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 		if err == nil && raftstatus.Has(own, raft.Problem_REMOVED) {
 			return nil
 		}
-		incarnation = 0 // the group may still know a former storage
+		incarnation := uint64(0) // the group may still know a former storage
 		if own != nil && (situation{own: own}).isFollowing() {
 			incarnation = own.Incarnation
 		}

@@ -38,8 +38,8 @@ type life struct {
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
-	// pendingJoin is nil unless the outcome of a request to join is unknown.
-	pendingJoin atomic.Pointer[joinRequest]
+	// joinBase is that of the situation.
+	joinBase atomic.Uint64
 	// hasWithheldVote: others have asked for help with a founding, which a repair forbids.
 	hasWithheldVote atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
@@ -94,8 +94,8 @@ func (l *life) OnEvent(event any) {
 			l.member.shared.balancer.wake()
 		}
 	case *raft.MembershipChanged:
-		if r := l.pendingJoin.Load(); r != nil && r.isConfirmedBy(e) {
-			l.pendingJoin.Store(nil)
+		if e.Committed && uint64(e.Index) > l.joinBase.Load() {
+			l.joinBase.Store(0)
 		}
 	case *raft.StorageOutdated, keeper.CaughtUp:
 	default:
@@ -203,9 +203,8 @@ func (l *life) observe(own *raft.Status) situation {
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}
-	s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
-	if r := l.pendingJoin.Load(); r != nil && time.Since(r.sentAt) < joinTimeout {
-		s.joinTerm = r.term
+	if !l.member.hasRemovedItself.Load() {
+		s.mayJoin, s.joinBase = !l.hasJoined.Load() && !l.staysOutside(), l.joinBase.Load()
 	}
 	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
 	return s
@@ -305,12 +304,10 @@ func (l *life) take(ctx context.Context, s situation) error {
 	defer cancel()
 	switch next {
 	case join:
-		l.pendingJoin.Store(&joinRequest{
-			term: s.leader.Term, commit: s.leader.CommitIndex, sentAt: time.Now(),
-		})
+		l.joinBase.Store(s.leader.MembersIndex)
 		err := client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
 		if err == nil {
-			l.pendingJoin.Store(nil)
+			l.joinBase.Store(0)
 		}
 		return err
 	case replace:

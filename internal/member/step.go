@@ -32,8 +32,10 @@ type situation struct {
 	hasNews bool
 	// mayJoin: since its start, the member has not been in the group. So no operator has removed it.
 	mayJoin bool
-	// joinTerm is the term of a recent joinRequest with an unknown outcome, or zero.
-	joinTerm uint64
+	// joinBase is the leader's MembersIndex before a request to join whose outcome is unknown, or
+	// zero. The member may have the log by now, although the next leader has dropped the addition.
+	// While the index stays the same, the member was never added, so no operator has removed it.
+	joinBase uint64
 	// wantsVote: the member is not configured as a learner, and no operator has demoted it.
 	wantsVote bool
 	// mayInvite: the member knows founders, is none of them, and has started as the only member,
@@ -55,7 +57,7 @@ func (s situation) next() step {
 		return rest
 	case s.leader != nil:
 		return s.nextByLeader()
-	case s.hasNews || s.joinTerm != 0 || s.isOutside():
+	case s.hasNews || s.joinBase != 0 || s.isOutside():
 		return askLeader
 	}
 	return rest
@@ -65,7 +67,7 @@ func (s situation) nextByLeader() step {
 	known := raftstatus.Member(s.leader, s.own.Id)
 	switch {
 	case known == nil && s.mayJoin && s.isEmpty(),
-		known == nil && s.joinTerm != 0 && s.joinTerm < s.leader.Term:
+		known == nil && s.joinBase != 0 && s.joinBase == s.leader.MembersIndex:
 		return join
 	case known == nil: // the group has removed this member
 		return rest

@@ -13,18 +13,19 @@ import (
 func TestAMemberJoinsAgainIfTheNextLeaderDropsItsAddition(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(4)
+		openText(t, "text", p...) // it keeps the connections open
 		members := openSum(t, p...)
 		must(t, members[3].Leave(patient(t)))
 		time.Sleep(time.Second)
 		p[0].Cut(p[1], p[2])
-		p[3].Cut(p[1], p[2])
 		p[3].Options.Join = p[0].Address
 		joiner := closing(t)(raftactor.Open(p[3].System, "sum", p[3].Options, addUp))
 		eventually(t, "the old leader sends its log", func() bool {
 			return statusOf(t, joiner).LastIndex > 1
 		})
+		p[3].Cut(p[1], p[2])
 		add(t, members[1], 1)
-		time.Sleep(5 * time.Second) // the request to join has timed out
+		time.Sleep(15 * time.Second) // the request to join has timed out
 		p[0].Heal()
 		p[3].Heal()
 		eventually(t, "the member votes", func() bool {
@@ -41,37 +42,30 @@ func TestAMemberJoinsAgainIfTheNextLeaderDropsItsAddition(t *testing.T) {
 }
 
 func TestAJoinerThatHasMissedItsAdditionDoesNotUndoItsRemoval(t *testing.T) {
-	for name, test := range map[string]struct {
-		leader  uint64
-		absence time.Duration
-	}{"same leader": {1, 3 * time.Second}, "long absence": {2, 20 * time.Second}} {
-		t.Run(name, func(t *testing.T) {
-			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				p := w.Processes(4)
-				members := openSum(t, p...)
-				must(t, members[3].Leave(patient(t)))
-				time.Sleep(time.Second)
-				for _, voter := range p[:3] {
-					voter.Disk.SetSyncTime(100 * time.Millisecond)
-				}
-				p[3].Options.Join = p[0].Address
-				joiner := closing(t)(raftactor.Open(p[3].System, "sum", p[3].Options, addUp))
-				eventually(t, "the log arrives", func() bool {
-					return statusOf(t, joiner).LastIndex > 1
-				})
-				p[3].Silence()
-				time.Sleep(test.absence)
-				must(t, members[0].Remove(patient(t), 4))
-				must(t, members[0].TransferLeadership(patient(t), test.leader))
-				time.Sleep(2 * time.Second)
-				p[3].Heal()
-				time.Sleep(20 * time.Second)
-				if got := statusOf(t, members[0]).Members; len(got) != 3 {
-					t.Errorf("got the members %v, want three", got)
-				}
-			})
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(4)
+		members := openSum(t, p...)
+		must(t, members[3].Leave(patient(t)))
+		time.Sleep(time.Second)
+		for _, voter := range p[:3] {
+			voter.Disk.SetSyncTime(100 * time.Millisecond)
+		}
+		p[3].Options.Join = p[0].Address
+		joiner := closing(t)(raftactor.Open(p[3].System, "sum", p[3].Options, addUp))
+		eventually(t, "the log arrives", func() bool {
+			return statusOf(t, joiner).LastIndex > 1
 		})
-	}
+		p[3].Silence()
+		time.Sleep(3 * time.Second)
+		must(t, members[0].Remove(patient(t), 4))
+		must(t, members[0].TransferLeadership(patient(t), 2))
+		time.Sleep(2 * time.Second)
+		p[3].Heal()
+		time.Sleep(20 * time.Second)
+		if got := statusOf(t, members[0]).Members; len(got) != 3 {
+			t.Errorf("got the members %v, want three", got)
+		}
+	})
 }
 
 func TestAMemberWithNewStorageRemovesItself(t *testing.T) {
@@ -103,15 +97,23 @@ func TestALearnerThatANewLeaderHasNotMetRemovesItself(t *testing.T) {
 // A removal that waits behind commands is sent again, and the copy arrives seconds later.
 func TestALateCopyOfARemovalSparesAMemberThatHasJoinedAgain(t *testing.T) {
 	for name, test := range map[string]struct {
-		caller int
-		after  time.Duration
-	}{"own": {2, 100 * time.Millisecond}, "by another member": {1, time.Second}} {
+		caller     int
+		after      time.Duration
+		isRepeated bool
+	}{
+		"own":               {2, 100 * time.Millisecond, false},
+		"by another member": {1, time.Second, false},
+		"repeated":          {1, time.Second, true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				p := w.Processes(3)
 				openSum(t, p...) // it keeps the connections open
 				members := openText(t, "bulk", p...)
 				must(t, members[0].TransferLeadership(patient(t), 1))
+				if test.isRepeated {
+					must(t, members[0].Remove(patient(t), 3))
+				}
 				p[test.caller].SetLink(simtest.Link{BytesPerSecond: 256 << 10})
 				go func() {
 					command := "=" + strings.Repeat("x", 64<<10)
