@@ -1,7 +1,6 @@
 package host
 
 import (
-	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/tombstone"
 )
@@ -63,28 +63,34 @@ func (h *Host) Tombstones(name string) (tombstone.List, error) {
 	return h.tombstones.inMemory[name], nil
 }
 
-// adding has the locks for changes of tombstones, by a hash of the name in lower case. One store
+// adding has the locks for changes of tombstones, by directory and name in lower case. One store
 // may have several members of a group, also of several actor systems.
-var adding [64]sync.Mutex
+var adding locks.Keyed
 
 func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
-	mu := &adding[crc32.ChecksumIEEE([]byte(strings.ToLower(name)))%uint32(len(adding))]
-	mu.Lock()
-	defer mu.Unlock()
-	list, err := h.Tombstones(name)
+	dir := h.dir()
+	if dir == "" {
+		h.tombstones.addInMemory(name, t)
+		return nil
+	}
+	unlock := adding.Lock(dir + "/" + strings.ToLower(name))
+	defer unlock()
+	list, err := tombstone.Read(dir, name)
 	if err != nil {
 		return err
 	}
-	all, list := h.tombstones, list.With(t)
-	if dir := h.dir(); dir != "" {
-		if err := h.checkDir(); err != nil {
-			return err
-		}
-		defer all.addDir(dir)
-		return h.withRoom(func() error { return tombstone.Write(dir, name, list) })
+	if err := h.checkDir(); err != nil {
+		return err
 	}
+	list = list.With(t)
+	defer h.tombstones.addDir(dir)
+	return h.withRoom(func() error { return tombstone.Write(dir, name, list) })
+}
+
+func (all *tombstones) addInMemory(name string, t tombstone.Tombstone) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
+	list := all.inMemory[name].With(t)
 	for other := range all.inMemory {
 		if len(all.inMemory) < inMemoryMax {
 			break
@@ -92,5 +98,4 @@ func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
 		delete(all.inMemory, other)
 	}
 	all.inMemory[name] = list
-	return nil
 }

@@ -136,3 +136,18 @@ func TestEachMemberRepeatsADeletionAfterThePortsHaveClosed(t *testing.T) {
 		}
 	})
 }
+
+// The simulated processes share the program's variables, as the stores of one process do.
+func TestATombstoneThatWaitsForItsDiskHoldsUpNoOtherStore(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members, namesake := openSum(t, p...), openSum(t, w.Process())[0]
+		time.Sleep(time.Second)
+		p[2].Disk.Fill(0) // so the tombstone needs a sync of the store
+		p[2].Disk.SetSyncTime(simtest.Forever)
+		defer p[2].Disk.Heal()
+		must(t, members[0].Delete(patient(t)))
+		time.Sleep(20 * time.Second)
+		must(t, namesake.Delete(patient(t)))
+	})
+}

@@ -50,7 +50,7 @@ var imports = map[string]string{
 	"internal/repotest":    "",
 	"internal/proctest":    "",
 	"internal/sampletest":  "timer/timertest",
-	"internal/tombstone":   "node internal/disk internal/groupfile",
+	"internal/tombstone":   "node internal/disk internal/groupfile internal/locks",
 	"internal/verdict":     "actor raftpb internal/raftstatus",
 	"mailbox":              "protoactor",
 	"node":                 "",

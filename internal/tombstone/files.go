@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 
 	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/internal/groupfile"
+	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/node"
 )
 
@@ -67,8 +67,8 @@ func Read(dir, name string) (List, error) {
 }
 
 // creating is held by a Write that creates Subdir. Another one would take it for the program's
-// while it is empty.
-var creating sync.Mutex
+// while it is empty. The key is the directory of the store.
+var creating locks.Keyed
 
 // Write replaces the tombstones of a name, durably and all at once. No other call may write a name
 // that differs at most in case.
@@ -77,11 +77,11 @@ func Write(dir, name string, list List) error {
 	for _, t := range list {
 		text = fmt.Appendf(text, lineFormat, uint64(t.Group), uint64(t.Incarnation), t.HasLeft)
 	}
-	creating.Lock()
+	unlock := creating.Lock(dir)
 	if _, err := os.Lstat(filepath.Join(dir, Subdir)); err == nil {
-		creating.Unlock()
+		unlock()
 	} else {
-		defer creating.Unlock()
+		defer unlock()
 	}
 	usual, fallback := filepath.Join(dir, Subdir, name), fallbackFile(dir, name)
 	former, err := readShared(usual)
