@@ -4,8 +4,7 @@ import "example.com/raftactor/node"
 
 // expectsSuccessor reports whether a leader whose disk is full will hand over to a voter that can
 // commit a command of so many bytes. Until then, the command has to wait rather than fail: the
-// group has room for it. Slow voters count, because room is not what they lack. Voters of older
-// releases are never chosen.
+// group has room for it. Slow voters count, because room is not what they lack.
 func (d *diskRoom) expectsSuccessor(bytes int64) bool {
 	s := d.node.Status()
 	count, mayLead := 0, false
@@ -15,8 +14,16 @@ func (d *diskRoom) expectsSuccessor(bytes int64) bool {
 		hasRoom := !hasLittleRoom || !report.IsFull && report.FreeBytes >= bytes
 		if hasRoom && d.isLiveVoter(p) {
 			count++
-			mayLead = mayLead || p.Fitness.Condition != 0 && p.Fitness.Priority != node.NeverLeads
+			mayLead = mayLead || d.maySucceed(p.Fitness)
 		}
 	}
 	return mayLead && count > s.Configuration.VoterCount()/2
+}
+
+// maySucceed reports whether a voter may get the leadership soon. Voters of older releases are never
+// chosen, and neither are those whose machines hang.
+func (d *diskRoom) maySucceed(f node.Fitness) bool {
+	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
+		int(f.DelayTicks) >= d.cfg.ticks(d.cfg.RequestTimeout)
+	return f.Condition != 0 && f.Priority != node.NeverLeads && !hangs
 }

@@ -319,3 +319,20 @@ func TestAStoreWhoseReserveIsUsedUpGoesOnWhenThereIsRoom(t *testing.T) {
 		expectRoom(t, values)
 	})
 }
+
+func TestAFullLeaderRefusesCommandsIfAllSuccessorsHang(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(1, simtest.Forever)
+		w.setApplyTime(2, simtest.Forever)
+		add(w.T, w.values[0], 1)
+		w.processes[0].Disk.SetSize(1)
+		time.Sleep(2 * time.Second)
+		var err error
+		for err == nil { // until the store's own files are full
+			_, err = w.values[0].Propose(timeout(w.T, 20*time.Second), 1)
+		}
+		if !errors.Is(err, raft.ErrNoSpace) {
+			w.Errorf("got %v, want ErrNoSpace", err)
+		}
+	})
+}
