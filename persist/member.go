@@ -183,6 +183,7 @@ func (m *member) CreateSnapshot(meta node.SnapshotMeta) (node.SnapshotWriter, er
 	if err := m.store.failure(); err != nil {
 		return nil, err
 	}
+	m.store.remeasure() // the last figure may count the file of a snapshot that has failed
 	room := m.store.usableBytes()
 	w, err := m.store.snapshots.Create(m.state.owner(), meta)
 	if vfs.IsFull(err) {

@@ -194,3 +194,17 @@ func TestASnapshotIsRepeatedIfRoomArrivesWhileItFails(t *testing.T) {
 		t.Error("the store has not asked for another snapshot")
 	}
 }
+
+func TestAFailedSnapshotMakesNoOtherGroupRepeatItsOwn(t *testing.T) {
+	volume, s := onSmallVolume(t)
+	for _, group := range []string{"a", "b"} {
+		m := mustMember(t, s, group, 1)
+		w, err := fillSnapshot(m, 1, int(volume.bytes))
+		if !vfs.IsFull(err) {
+			t.Fatalf("got %v, want a full disk", err)
+		}
+		w.Abort()
+		m.OnCompactionNeeded(func(node.Index) { t.Errorf("%s is asked without more room", group) })
+	}
+	s.monitor.check()
+}
