@@ -31,7 +31,8 @@ func (c *conn) serve(welcomed func()) {
 			c.caller, c.frames.readLarge = t.addCaller(c), c.readLarge
 			defer c.caller.close()
 		} else {
-			c.peer = t.peer(c.remote.address)
+			c.peer = t.countAccepted(c.remote.address, 1)
+			defer t.countAccepted(c.remote.address, -1)
 			c.peer.onReturn()
 			defer c.peer.notifyLost()
 		}

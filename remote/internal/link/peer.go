@@ -18,6 +18,8 @@ type peer struct {
 	// uses is the number of configurations with this address. Guarded by the mutex of the
 	// transport.
 	uses int
+	// accepted is the number of its connections, whose messages need replies. Guarded like uses.
+	accepted int
 	// missedTicks is the time for which a control connection is missing. Guarded like uses.
 	missedTicks int
 
@@ -86,6 +88,16 @@ func (t *Transport) usePeers(c node.Configuration, uses int) {
 	}
 }
 
+// countAccepted returns the system at an address, and adds to its accepted connections. Both happen
+// under one lock, so that a new peer cannot be removed in between.
+func (t *Transport) countAccepted(address string, change int) *peer {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := t.peerLocked(address)
+	p.accepted += change
+	return p
+}
+
 func (p *peer) isUsed() bool {
 	p.t.mu.RLock()
 	defer p.t.mu.RUnlock()
@@ -100,17 +112,12 @@ const unusedAfter = 30 * time.Second
 func (t *Transport) removeUnused(p *peer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if p.uses > 0 {
+	if p.uses > 0 || p.accepted > 0 {
 		return
 	}
 	for kind := range p.outbound {
 		if o := &p.outbound[kind]; !o.isUnused() {
 			return
-		}
-	}
-	for c := range t.conns {
-		if c.peer == p && !c.isDialed {
-			return // its messages need replies
 		}
 	}
 	delete(t.peers, p.address)
