@@ -20,8 +20,8 @@ func (d *diskRoom) expectsSuccessor(bytes int64) bool {
 	return mayLead && count > s.Configuration.VoterCount()/2
 }
 
-// maySucceed reports whether a voter may get the leadership soon. Voters of older releases are never
-// chosen, and neither are those whose machines hang.
+// maySucceed reports whether a voter may get the leadership soon. Voters of older releases are
+// never chosen, and neither are those whose machines hang.
 func (d *diskRoom) maySucceed(f node.Fitness) bool {
 	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
 		int(f.DelayTicks) >= d.cfg.ticks(d.cfg.RequestTimeout)

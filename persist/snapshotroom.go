@@ -88,7 +88,9 @@ type trackedSnapshot struct {
 	isOutOfRoom, hasEnded bool
 }
 
-func (m *member) trackSnapshot(w node.SnapshotWriter, index node.Index, room int64) *trackedSnapshot {
+func (m *member) trackSnapshot(
+	w node.SnapshotWriter, index node.Index, room int64,
+) *trackedSnapshot {
 	m.store.logRoom.openSnapshots.Add(1)
 	return &trackedSnapshot{SnapshotWriter: w, member: m, index: index, roomAtStart: room}
 }

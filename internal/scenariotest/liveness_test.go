@@ -16,8 +16,8 @@ const (
 	// syncsPerAnswer is added to both if all disks are slow. An election takes several syncs, and
 	// each may wait for the one before it.
 	syncsPerAnswer = 10
-	// syncsPerHandOver is added if a machine is unwell, too. A write takes up to two syncs, a leader
-	// gives way when it is three times as late, and then its successor has to catch up.
+	// syncsPerHandOver is added if a machine is unwell, too. A write takes up to two syncs, a
+	// leader gives way when it is three times as late, and then its successor has to catch up.
 	syncsPerHandOver = 2*3 + 2
 	// calmTermsMax limits the elections during a recoveryTime without a change.
 	calmTermsMax = 4

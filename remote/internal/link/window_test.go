@@ -32,7 +32,9 @@ func echoAfter(w *window, transit time.Duration) (needsProbe bool) {
 	w.finishFrame(new(coder), laneBytes{floodLane: w.bytes})
 	sentAt := time.Since(w.start)
 	time.Sleep(transit)
-	return w.onEcho(mark{offsets: w.sent, sentAt: int64(sentAt), arrivedAt: int64(sentAt + transit)})
+	return w.onEcho(mark{
+		offsets: w.sent, sentAt: int64(sentAt), arrivedAt: int64(sentAt + transit),
+	})
 }
 
 func TestALongRouteIsMeasuredTwice(t *testing.T) {
