@@ -97,7 +97,7 @@ func (n *Node) shouldReplace(p *progress) bool {
 		return n.isAhead(p) && speedupMin*uint64(other.DelayTicks) <= uint64(own.DelayTicks)
 	default:
 		return other.Condition <= ConditionFit && other.Priority > own.Priority &&
-			other.DelayTicks <= own.DelayTicks && !n.leaderState.isPlaced
+			uint64(other.DelayTicks) <= speedupMin*uint64(own.DelayTicks) && !n.leaderState.isPlaced
 	}
 }
 

@@ -55,6 +55,17 @@ func TestALeaderHandsOverToABetterOne(t *testing.T) {
 	}
 }
 
+// A follower reports its peak, and a leader its present delay, so equal disks differ.
+func TestAPriorityWaitsOnlyIfItIsMuchSlowerThanTheLeader(t *testing.T) {
+	preferred := Fitness{Condition: ConditionFit, Priority: 1, DelayTicks: 9}
+	for delay, want := range map[uint32]ID{0: None, 5: 2} {
+		own := Fitness{Condition: ConditionFit, DelayTicks: delay}
+		s := leaderWithFitness(t, own, preferred, own)
+		s.ticks(1)
+		equal(t, "successor", s.transfer.target, want)
+	}
+}
+
 func TestAFollowerThatHasNotReachedASlowCommandIsNoSuccessor(t *testing.T) {
 	stalled := Fitness{Condition: ConditionStalled, DelayTicks: 20}
 	s := leaderWithFitness(t, stalled, stalled, stalled)
