@@ -3,11 +3,14 @@ package raftctl
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/parallel"
 )
 
 // oneProcess has the flags of a command for one running process.
@@ -42,15 +45,44 @@ func (*drainCommand) Help() string {
 
 func (c *drainCommand) Run(out *printer) error {
 	return c.use(func(ctx context.Context, p *processes, address string) error {
-		distant := p.distantVoters(address)
+		distant := distantVoters(p.leadersAt(address))
 		err := group.DrainAt(ctx, p.system, address, p.Timeout)
-		if err == nil {
-			out.line("%s leads no group, and asks for no leadership until it is resumed or "+
-				"restarted.", address)
-		}
 		p.warnBeforeStop(out, address, distant)
-		return err
+		if err != nil {
+			return err
+		}
+		// The warnings may have taken seconds, in which a sick successor gives the leadership back.
+		if led := p.leadersAt(address); len(led) > 0 {
+			return fmt.Errorf("%s is drained, but leads %s again (%s): check the other members "+
+				"with status --all, and repeat the drain", address, count(len(led), "group"),
+				firstNames(slices.Sorted(maps.Keys(led))))
+		}
+		out.line("%s leads no group, and asks for no leadership until it is resumed or restarted.",
+			address)
+		return nil
 	})
+}
+
+// leadersAt returns the statuses of the leaders at an address, by group. It must not hold up a
+// drain, so it omits those that reply late.
+func (p *processes) leadersAt(address string) map[string]*raft.Status {
+	ctx, cancel := context.WithTimeout(context.Background(), p.patience()/2)
+	defer cancel()
+	list, _ := group.ListAt(ctx, p.system, address) // the drain reports an error
+	names := list.GetNames()
+	var mu sync.Mutex
+	leaders := map[string]*raft.Status{}
+	parallel.Each(len(names), statusesAtOnce, func(k int) {
+		c, release := p.client(names[k], []string{address})
+		defer release()
+		s, err := c.Status(ctx, group.MembersAt(names[k], address)[0])
+		if err == nil && s.Role == raft.Status_LEADER {
+			mu.Lock()
+			defer mu.Unlock()
+			leaders[names[k]] = s
+		}
+	})
+	return leaders
 }
 
 type resumeCommand struct {

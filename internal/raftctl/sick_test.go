@@ -87,7 +87,11 @@ func TestADrainWarnsRightAfterTheOtherMachinesBeginToHang(t *testing.T) {
 		g.delays[2].Store(int64(time.Hour))
 		_, err := g.values[0].Propose(withDeadline(t), 1)
 		must(t, err)
-		g.expect(exitOK, "1 group would have no member that applies commands", "process", "drain")
+		got := g.expect(exitFailed, "1 group would have no member that applies commands",
+			"process", "drain")
+		if strings.Contains(got, "leads no group") {
+			t.Errorf("got %s, although the leadership has returned", got)
+		}
 	})
 }
 

@@ -1,15 +1,12 @@
 package raftctl
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
-	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
@@ -77,23 +74,12 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 }
 
-// distantVoters returns the voters that are far from the leaders at an address, by group.
-// Their successors need seconds to notice the same. It omits a distant majority, for which the slow
-// link is probably that of the leader. It must not hold up the drain, so it may be incomplete.
-func (p *processes) distantVoters(address string) map[string][]uint64 {
-	ctx, cancel := context.WithTimeout(context.Background(), p.patience()/2)
-	defer cancel()
-	list, _ := group.ListAt(ctx, p.system, address) // the drain reports an error
-	names := list.GetNames()
-	var mu sync.Mutex
+// distantVoters returns the voters that are far from these leaders, by group. Their successors need
+// seconds to notice the same. It omits a distant majority, for which the slow link is probably that
+// of the leader.
+func distantVoters(leaders map[string]*raftpb.Status) map[string][]uint64 {
 	distant := map[string][]uint64{}
-	parallel.Each(len(names), statusesAtOnce, func(k int) {
-		c, release := p.client(names[k], []string{address})
-		defer release()
-		s, err := c.Status(ctx, group.MembersAt(names[k], address)[0])
-		if err != nil {
-			return
-		}
+	for name, s := range leaders {
 		var ids []uint64
 		voters := raftstatus.Voters(s)
 		for _, m := range voters {
@@ -102,11 +88,9 @@ func (p *processes) distantVoters(address string) map[string][]uint64 {
 			}
 		}
 		if len(ids) <= len(voters)/2 {
-			mu.Lock()
-			defer mu.Unlock()
-			distant[names[k]] = ids
+			distant[name] = ids
 		}
-	})
+	}
 	return distant
 }
 
