@@ -34,17 +34,21 @@ func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, er
 		if err := g.checkAddress(ctx, s, s.Members[k]); err != nil {
 			return true, err
 		}
-		isMember, err = true, g.removeBy(ctx, s, s.Members[k].Id)
-		if err == nil || errors.Is(err, raft.ErrDenied) ||
-			errors.Is(err, raft.ErrFailedPrecondition) {
+		isMember, err = true, g.RemoveBy(ctx, s, s.Members[k].Id)
+		if IsDecided(err) {
 			break
 		}
 	}
 	return isMember, err
 }
 
-// removeBy asks the leader to remove a member.
-func (g *Group) removeBy(ctx context.Context, leader *raft.Status, id uint64) error {
+// IsDecided reports whether a leader has made a change, or would reject it again.
+func IsDecided(err error) bool {
+	return err == nil || errors.Is(err, raft.ErrDenied) || errors.Is(err, raft.ErrFailedPrecondition)
+}
+
+// RemoveBy asks the leader to remove a member.
+func (g *Group) RemoveBy(ctx context.Context, leader *raft.Status, id uint64) error {
 	g.awaitLosses(ctx, leader, id)
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()

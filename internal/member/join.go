@@ -58,6 +58,10 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 	if id, err = addSelf(ctx, running, found, cfg, hasData); err != nil {
 		return 0, fmt.Errorf("joining at %s: %w", cfg.Join, err)
 	}
+	if raftstatus.Member(found, uint64(id)) == nil {
+		m.admission.begin(found)
+		m.admission.isGranted.Store(true)
+	}
 	return id, m.keepID(id)
 }
 

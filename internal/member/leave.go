@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
@@ -17,11 +18,13 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	if raft.ID(id) != m.id {
 		return m.Client().RemoveIncarnation(ctx, raft.ID(id), incarnation)
 	}
-	err := m.removeSelf(ctx)
-	if err == nil {
-		m.hasRemovedItself.Store(true)
-	}
-	return err
+	return m.admission.inTurn(ctx, func() error {
+		err := m.removeSelf(ctx)
+		if err == nil {
+			m.admission.revoke()
+		}
+		return err
+	})
 }
 
 func (m *Member) removeSelf(ctx context.Context) error {
@@ -29,6 +32,9 @@ func (m *Member) removeSelf(ctx context.Context) error {
 	// longer, because a leader needs seconds to reject a removal beside a sick voter.
 	for limit := group.StepTimeout; ; limit = 4 * group.StepTimeout {
 		own, err := m.Status(ctx)
+		if err == nil && m.admission.base.Load() != 0 {
+			return m.removeJoiner(ctx, own)
+		}
 		if err == nil && raftstatus.Has(own, raft.Problem_REMOVED) {
 			return nil
 		}
@@ -50,6 +56,21 @@ func (m *Member) removeSelf(ctx context.Context) error {
 				ctx.Err(), err)
 		}
 	}
+}
+
+// removeJoiner removes this member while it does not know whether the group has added it.
+func (m *Member) removeJoiner(ctx context.Context, own *raft.Status) (err error) {
+	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
+		var leader *raft.Status
+		if leader, err = m.findOwnLeader(ctx, own); err != nil {
+			continue
+		}
+		if err = m.RemoveBy(ctx, leader, own.Id); group.IsDecided(err) {
+			return err
+		}
+	}
+	return fmt.Errorf("raftactor: removing this member, which has asked to join: %w: %w (%v)",
+		raft.ErrUnknown, ctx.Err(), err)
 }
 
 // Leave removes this member from the group, deletes its data, and closes it.

@@ -38,8 +38,6 @@ type life struct {
 	uninvited []raft.Member
 
 	hasNews, hasJoined atomic.Bool
-	// joinBase is that of the situation.
-	joinBase atomic.Uint64
 	// hasWithheldVote: others have asked for help with a founding, which a repair forbids.
 	hasWithheldVote atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
@@ -94,9 +92,7 @@ func (l *life) OnEvent(event any) {
 			l.member.shared.balancer.wake()
 		}
 	case *raft.MembershipChanged:
-		if e.Committed && uint64(e.Index) > l.joinBase.Load() {
-			l.joinBase.Store(0)
-		}
+		l.member.admission.onMembershipChanged(e)
 	case *raft.StorageOutdated, keeper.CaughtUp:
 	default:
 		return
@@ -118,7 +114,14 @@ func (l *life) onNews(from string) {
 // Problems implements [keeper.Keeper]. So readiness follows from the same state as the steps.
 func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	s := l.observe(own)
-	if s.awaitsVote() {
+	// A member without a log does not get the entry of its removal.
+	if l.member.admission.isRevoked.Load() && own.LastIndex == 0 && !l.staysOutside() &&
+		!raftstatus.Has(own, raft.Problem_REMOVED) {
+		problems = append(problems, &raft.Problem{
+			Kind:   raft.Problem_REMOVED,
+			Detail: "the group has removed this member while it joined: stop it, or add it again",
+		})
+	} else if s.awaitsVote() {
 		detail := "this member is meant to vote, and does not yet: stop no other member"
 		if failure := l.failure.Load(); failure != nil {
 			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
@@ -203,8 +206,9 @@ func (l *life) observe(own *raft.Status) situation {
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}
-	if !l.member.hasRemovedItself.Load() {
-		s.mayJoin, s.joinBase = !l.hasJoined.Load() && !l.staysOutside(), l.joinBase.Load()
+	if a := &l.member.admission; !a.isRevoked.Load() {
+		s.isAdmitted = a.isGranted.Load()
+		s.mayJoin, s.joinBase = !l.hasJoined.Load() && !l.staysOutside(), a.base.Load()
 	}
 	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
 	return s
@@ -265,11 +269,13 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 	m.place(placementOf(s))
 	s.hasNews, s.mayInvite = hasNews, len(l.uninvited) > 0
 	if s.next() == askLeader {
-		if s.leader, err = l.findOwnLeader(ctx, own); err != nil {
+		if s.leader, err = m.findOwnLeader(ctx, own); err != nil {
 			return askLeader, err
 		}
 		if raftstatus.Member(s.leader, own.Id) != nil {
 			l.hasJoined.Store(true)
+		} else {
+			m.admission.onMissing(s.leader)
 		}
 	}
 	return s.next(), l.take(ctx, s)
@@ -277,8 +283,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 
 // findOwnLeader returns the leader's status. A member without a group id looks only in the chosen
 // group: a namesake may run at one of the addresses that it finds on the way.
-func (l *life) findOwnLeader(ctx context.Context, own *raft.Status) (*raft.Status, error) {
-	m := l.member
+func (m *Member) findOwnLeader(ctx context.Context, own *raft.Status) (*raft.Status, error) {
 	if own.GroupId == 0 {
 		own = proto.CloneOf(own)
 		own.GroupId, _ = m.choice.choose(m.groupsAtContacts()...)
@@ -304,12 +309,7 @@ func (l *life) take(ctx context.Context, s situation) error {
 	defer cancel()
 	switch next {
 	case join:
-		l.joinBase.Store(s.leader.MembersIndex)
-		err := client.AddIncarnation(ctx, m.id, s.own.Address, s.own.Incarnation)
-		if err == nil {
-			l.joinBase.Store(0)
-		}
-		return err
+		return m.admission.request(ctx, client, s.own, s.leader)
 	case replace:
 		return client.ReplaceMember(ctx, m.id, s.own.Address, s.own.Incarnation)
 	case promote:

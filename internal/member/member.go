@@ -32,11 +32,10 @@ type Member struct {
 	status atomic.Pointer[func() *raft.Status]
 	wake   atomic.Pointer[func()]
 	// isOpen is set when Start is complete, and the process may use the member.
-	isOpen  atomic.Bool
-	hasLeft atomic.Bool
-	// hasRemovedItself ends the requests to join.
-	hasRemovedItself atomic.Bool
-	idFile           string // empty if the member has no directory, or has not joined
+	isOpen    atomic.Bool
+	hasLeft   atomic.Bool
+	admission admission
+	idFile    string // empty if the member has no directory, or has not joined
 	// formerFiles is the directory in which a repair may have left the data of this member, which
 	// has started without any, or empty.
 	formerFiles string

@@ -47,7 +47,8 @@ func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 	return &Member{
 		Group: group.New(system, cfg.group()), system: system, host: h,
 		shared: processes.Of(system), stopped: make(chan struct{}),
-		ending: ending{halted: make(chan struct{})},
+		ending:    ending{halted: make(chan struct{})},
+		admission: admission{turn: make(chan struct{}, 1)},
 	}
 }
 

@@ -6,37 +6,87 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/simtest"
 )
 
+// joinAtAnOldLeader has member 4 join at a leader that is cut off, with it, from the majority. It
+// returns a member of that majority, and the joiner.
+func joinAtAnOldLeader(t *testing.T, p []*simtest.Process) (voter, joiner *sumValue) {
+	openText(t, "text", p...) // it keeps the connections open
+	members := openSum(t, p...)
+	must(t, members[3].Leave(patient(t)))
+	time.Sleep(time.Second)
+	p[0].Cut(p[1], p[2])
+	p[3].Options.Join = p[0].Address
+	joiner = closing(t)(raftactor.Open(p[3].System, "sum", p[3].Options, addUp))
+	eventually(t, "the old leader sends its log", func() bool {
+		return statusOf(t, joiner).LastIndex > 1
+	})
+	p[3].Cut(p[1], p[2])
+	add(t, members[1], 1)
+	return members[1], joiner
+}
+
 func TestAMemberJoinsAgainIfTheNextLeaderDropsItsAddition(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(4)
-		openText(t, "text", p...) // it keeps the connections open
-		members := openSum(t, p...)
-		must(t, members[3].Leave(patient(t)))
-		time.Sleep(time.Second)
-		p[0].Cut(p[1], p[2])
-		p[3].Options.Join = p[0].Address
-		joiner := closing(t)(raftactor.Open(p[3].System, "sum", p[3].Options, addUp))
-		eventually(t, "the old leader sends its log", func() bool {
-			return statusOf(t, joiner).LastIndex > 1
-		})
-		p[3].Cut(p[1], p[2])
-		add(t, members[1], 1)
+		voter, joiner := joinAtAnOldLeader(t, p)
 		time.Sleep(15 * time.Second) // the request to join has timed out
 		p[0].Heal()
 		p[3].Heal()
 		eventually(t, "the member votes", func() bool {
-			return len(raftstatus.Voters(statusOf(t, members[1]))) == 4
+			return len(raftstatus.Voters(statusOf(t, voter))) == 4
 		})
 		add(t, joiner, 1)
 
-		must(t, members[1].Remove(patient(t), 4))
+		must(t, voter.Remove(patient(t), 4))
 		time.Sleep(10 * time.Second)
-		if got := statusOf(t, members[1]).Members; len(got) != 3 {
+		if got := statusOf(t, voter).Members; len(got) != 3 {
 			t.Errorf("got the members %v after a removal, want three", got)
+		}
+	})
+}
+
+func TestAJoinInFlightDoesNotUndoTheMembersOwnRemoval(t *testing.T) {
+	for delay := time.Duration(0); delay < time.Second; delay += 200 * time.Millisecond {
+		t.Run(delay.String(), func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(4)
+				voter, joiner := joinAtAnOldLeader(t, p)
+				time.Sleep(4 * time.Second)
+				p[3].SetLink(simtest.Link{Delay: 50 * time.Millisecond})
+				p[0].Heal()
+				p[3].Heal()
+				time.Sleep(delay)
+				must(t, joiner.Remove(patient(t), 4))
+				time.Sleep(10 * time.Second)
+				if got := statusOf(t, voter).Members; len(got) != 3 {
+					t.Errorf("got the members %v, want three", got)
+				}
+			})
+		})
+	}
+}
+
+func TestAJoinerThatIsStillEmptyDoesNotUndoItsRemoval(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		voters, p := w.Processes(2), w.Process()
+		first := openSum(t, voters...)[0]
+		p.Options.ID, p.Options.Join = 3, voters[0].Address
+		p.SetLink(simtest.Link{Delay: 50 * time.Millisecond})
+		joiner := closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+		p.Cut(voters...)
+		must(t, first.Remove(patient(t), 3))
+		time.Sleep(5 * time.Second)
+		p.Heal()
+		time.Sleep(20 * time.Second)
+		if got := statusOf(t, first).Members; len(got) != 2 {
+			t.Errorf("got the members %v, want two", got)
+		}
+		if s := statusOf(t, joiner); !raftstatus.Has(s, raft.Problem_REMOVED) {
+			t.Errorf("got the problems %v, want REMOVED", s.Problems)
 		}
 	})
 }
