@@ -186,6 +186,8 @@ func (n *Node) removeMember(
 ) (Configuration, error) {
 	m, isMember := c.Member(e.ID)
 	switch known := n.peerIncarnation(e.ID); {
+	case !isMember && call != nil && n.commit < call.index:
+		return c, ErrNoContact // a later leader may have added it
 	case !isMember && n.members.hasMember(e.ID):
 		return c, nil // the client repeats a request
 	case !isMember:

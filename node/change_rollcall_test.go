@@ -48,10 +48,11 @@ func TestARollCallEndsWhenAVoterRepliesAndStoresNothing(t *testing.T) {
 
 func TestARollCallThatIsUsedAgainNeedsNewReplies(t *testing.T) {
 	s, call := start(t, given{}).leads(), &RollCall{Change: &RemoveMember{ID: 9}}
-	wantSome(t, s.does(call), "rejected 0+1: node: membership change of member 9: not a member")
+	wantSome(t, s.does(call), "rejected 0+1: "+ErrNoContact.Error()) // it may be a former leader
 	s.syncs()
 	s.gets(s.ack(2, s.last()))
 	s.gets(s.ack(3, s.last()))
+	wantSome(t, s.does(call), "rejected 0+1: node: membership change of member 9: not a member")
 	call.Change = &RemoveMember{ID: 2}
 	wantSome(t, s.does(call), "rejected 0+1: node: the leader has not heard from the member")
 }
