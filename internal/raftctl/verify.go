@@ -12,7 +12,7 @@ type verifyBackupCommand struct {
 }
 
 func (c *verifyBackupCommand) Run(out *printer) error {
-	backups, _ := findBackups(c.File) // opening it as a file reports an error
+	backups, err := findBackups(c.File)
 	if rescue.HasStore(c.File) && (backups == nil || !backups.hasList) {
 		return (&verifyCommand{Dir: c.File}).Run(out)
 	}
@@ -23,6 +23,9 @@ func (c *verifyBackupCommand) Run(out *printer) error {
 		}
 		out.line("The backups of %s are intact.", count(len(backups.usable), "group"))
 		return nil
+	}
+	if info, _ := os.Stat(c.File); info != nil && info.IsDir() {
+		return err
 	}
 	backup, err := rescue.OpenBackup(c.File, os.TempDir())
 	if err != nil {

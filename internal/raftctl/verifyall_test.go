@@ -212,3 +212,10 @@ func TestBackupsOfGroupsThatDifferInCaseShareNoFile(t *testing.T) {
 		expectList(t, listCalled(t, system, name, o), name)
 	}
 }
+
+func TestVerifyNamesADirectoryWithoutBackups(t *testing.T) {
+	if code, _, got := ctl("verify", t.TempDir()); code != exitFailed ||
+		!strings.Contains(got, "has no backups") {
+		t.Errorf("got %d and %s, want an error about missing backups", code, got)
+	}
+}

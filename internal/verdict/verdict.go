@@ -128,8 +128,9 @@ func (g *Group) Verdict() Verdict {
 	switch {
 	case raftstatus.Has(g.Own, raft.Problem_SUPERSEDED):
 		v.Title = "A recovered or restored group has replaced this one."
-		v.Reason = "Its members serve nothing, and keep their data. To join the new group, start " +
-			"them with other, empty directories."
+		v.Reason = fmt.Sprintf("Member %d, and any other that reports SUPERSEDED, serves nothing "+
+			"and keeps its data. To join the new group, start only those with other, empty "+
+			"directories. To see the new group, ask only its members.", g.Own.Id)
 	case isReported(raft.Problem_GROUP_CONFLICT):
 		v.Title = "Members of different groups have met."
 		v.Reason = "Clients may reach either group. An empty member may also be waiting for " +
