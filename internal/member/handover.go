@@ -150,6 +150,8 @@ func (m *Member) successors(
 		// A voter that has moved may answer only the leader's messages.
 		isFitForLeader := info.Contact == raft.MemberInfo_REACHABLE && !info.Unfit
 		switch {
+		case isOlderAndStalled(ctx, m, voter, status):
+			err = fmt.Errorf("the machine or disk of the member at %s is stalled", voter.Address)
 		case isFirstRelease(status):
 			ids = slices.Insert(ids, 0, voter.ID)
 		case isDrain && voter.Address == "":

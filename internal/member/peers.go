@@ -39,6 +39,19 @@ func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.
 // member cannot read all snapshots of a later leader, so it should lead while it is in the group.
 func isFirstRelease(s *raft.Status) bool { return s != nil && s.RequiredVersion == nil }
 
+// isOlderAndStalled reports whether a peer of m is stalled, and its release does not tell that to a
+// leader. neighbour is the status of any member in its process, or nil.
+func isOlderAndStalled(
+	ctx context.Context, m *Member, peer raft.Member, neighbour *raft.Status,
+) bool {
+	if neighbour == nil || neighbour.MembersIndex != 0 {
+		return false
+	}
+	s, err := new(peers).status(ctx, m, peer)
+	return err == nil &&
+		raftstatus.Has(s, raft.Problem_MACHINE_STALLED, raft.Problem_STORAGE_STALLED)
+}
+
 // mayHaveFirstRelease reports whether one of the others in a group runs 22dacac, or runs and has
 // not answered in time.
 func (p *peers) mayHaveFirstRelease(m *Member, others []raft.Member) bool {

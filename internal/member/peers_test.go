@@ -26,6 +26,7 @@ type upgrade struct {
 	// Guarded by mu.
 
 	old     string // the process of 22dacac
+	stalled string // the process whose machines hang
 	leader  uint64
 	targets []uint64
 }
@@ -70,6 +71,9 @@ func (u *upgrade) answer(address string, request any) proto.Message {
 	}
 	if s.Id == u.leader {
 		s.Role = raft.Status_LEADER
+	}
+	if address == u.stalled {
+		s.Problems = []*raft.Problem{{Kind: raft.Problem_MACHINE_STALLED}}
 	}
 	if address != u.old {
 		s.RequiredVersion = new(uint32)
@@ -118,6 +122,19 @@ func TestAHigherPriorityAsksAnOlderLeader(t *testing.T) {
 		if tried, _, _ := u.process.balancer.transfer(); tried != want {
 			t.Errorf("with 22dacac in %q: got %d transfers, want %d", old, tried, want)
 		}
+	}
+}
+
+func TestADrainAvoidsAStalledMemberOfAnOlderRelease(t *testing.T) {
+	u := newUpgrade(t, "", 1)
+	u.mu.Lock()
+	u.stalled = "2"
+	u.mu.Unlock()
+	failures := handOverAll(t.Context(), u.process.running(), onDrain)
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(failures) > 0 || slices.Contains(u.targets, 2) {
+		t.Errorf("got %v and the targets %v, want only 3", failures, u.targets)
 	}
 }
 

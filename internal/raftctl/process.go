@@ -1,12 +1,14 @@
 package raftctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
@@ -45,14 +47,18 @@ func (*drainCommand) Help() string {
 
 func (c *drainCommand) Run(out *printer) error {
 	return c.use(func(ctx context.Context, p *processes, address string) error {
-		distant := distantVoters(p.leadersAt(address))
+		led, _ := p.leadersAt(address, p.patience()/2) // it must not hold up the drain
 		err := group.DrainAt(ctx, p.system, address, p.Timeout)
-		p.warnBeforeStop(out, address, distant)
+		p.warnBeforeStop(out, address, distantVoters(led))
 		if err != nil {
 			return err
 		}
 		// The warnings may have taken seconds, in which a sick successor gives the leadership back.
-		if led := p.leadersAt(address); len(led) > 0 {
+		if led, err = p.leadersAt(address, p.Timeout); err != nil {
+			return fmt.Errorf("%s is drained, but has not said whether it leads again; repeat "+
+				"the drain with a longer --timeout: %w", address, err)
+		}
+		if len(led) > 0 {
 			return fmt.Errorf("%s is drained, but leads %s again (%s): check the other members "+
 				"with status --all, and repeat the drain", address, count(len(led), "group"),
 				firstNames(slices.Sorted(maps.Keys(led))))
@@ -63,12 +69,12 @@ func (c *drainCommand) Run(out *printer) error {
 	})
 }
 
-// leadersAt returns the statuses of the leaders at an address, by group. It must not hold up a
-// drain, so it omits those that reply late.
-func (p *processes) leadersAt(address string) map[string]*raft.Status {
-	ctx, cancel := context.WithTimeout(context.Background(), p.patience()/2)
+// leadersAt returns the statuses of the leaders at an address, by group. With an error, some may be
+// missing.
+func (p *processes) leadersAt(address string, wait time.Duration) (map[string]*raft.Status, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	list, _ := group.ListAt(ctx, p.system, address) // the drain reports an error
+	list, err := group.ListAt(ctx, p.system, address)
 	names := list.GetNames()
 	var mu sync.Mutex
 	leaders := map[string]*raft.Status{}
@@ -82,7 +88,7 @@ func (p *processes) leadersAt(address string) map[string]*raft.Status {
 			leaders[names[k]] = s
 		}
 	})
-	return leaders
+	return leaders, cmp.Or(err, ctx.Err())
 }
 
 type resumeCommand struct {

@@ -95,6 +95,25 @@ func TestADrainWarnsRightAfterTheOtherMachinesBeginToHang(t *testing.T) {
 	})
 }
 
+func TestADistantOperatorSeesThatADrainedProcessLeadsAgain(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g, operator := startSickGroup(t, simtest.Of(t).Processes(3)), simtest.Of(t).Process()
+		operator.SetLink(simtest.Link{Delay: 350 * time.Millisecond})
+		newSystem = func() *actor.ActorSystem { return operator.System }
+		g.delays[1].Store(int64(time.Hour))
+		g.delays[2].Store(int64(time.Hour))
+		go func() {
+			for ctx := t.Context(); ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+				if s, _ := g.values[0].Status(ctx); s.GetLeader() != 1 {
+					_, _ = g.values[0].Propose(ctx, 1) // it stalls the successor
+					return
+				}
+			}
+		}()
+		g.expect(exitFailed, "leads 1 group again", "process", "drain", "--timeout", "10s")
+	})
+}
+
 func TestAHastyDrainWarnsWhileNoMachineHasAppliedACommand(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))

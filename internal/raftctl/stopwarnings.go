@@ -168,6 +168,9 @@ func lackWithout(g *verdict.Group, address string) string {
 		return "no member that applies commands"
 	case now.Spare() >= 0 && (rest.Eligible == 0 || rest.Electing < needed):
 		return "to rely on a voter with a slow or broken link"
+	case g.Leader != nil && g.Leader.Address != address &&
+		raftstatus.Has(g.Leader, raftpb.Problem_MACHINE_STALLED) && now.Applying > 0:
+		return "a leader whose machine is stalled" // one of an older release stays
 	}
 	return ""
 }
