@@ -16,12 +16,13 @@ import (
 // An idleKeeper is a parent like that of a Value, but takes no steps.
 type idleKeeper struct{ actor.SpawnerContext }
 
-func (idleKeeper) OnEvent(any)                 {}
-func (idleKeeper) Problems(*Status) []*Problem { return nil }
-func (idleKeeper) Reluctance() string          { return "" }
-func (idleKeeper) DelaysFounding(bool) bool    { return false }
-func (idleKeeper) Present() context.Context    { return context.Background() }
-func (idleKeeper) Ignores(*node.Header) bool   { return false }
+func (idleKeeper) OnEvent(any)                  {}
+func (idleKeeper) Problems(*Status) []*Problem  { return nil }
+func (idleKeeper) Reluctance() string           { return "" }
+func (idleKeeper) HasJoinedBefore(*Status) bool { return false }
+func (idleKeeper) DelaysFounding(bool) bool     { return false }
+func (idleKeeper) Present() context.Context     { return context.Background() }
+func (idleKeeper) Ignores(*node.Header) bool    { return false }
 
 func (idleKeeper) Screen(keeper.Arrival) keeper.Admission { return keeper.Admit }
 

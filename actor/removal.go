@@ -28,6 +28,8 @@ type removalDetector struct {
 	isNamed bool
 	// reported: Removed has been published.
 	reported bool
+	// hasJoined: the group has added the member, whose log may be empty all the same.
+	hasJoined bool
 	// leaderless counts the ticks without a leader since the last request for a status.
 	leaderless int64
 	// probes counts these requests since the member had a leader.
@@ -79,7 +81,7 @@ func (d *removalDetector) removed(by ID) {
 	}
 	d.reported = true
 	detail := "the group has removed this member: stop it, or add it again"
-	if d.node.Status().LastIndex <= 1 { // it has only the founding entry
+	if d.node.Status().LastIndex <= 1 && !d.hasJoined { // it has only the founding entry
 		detail = "the group exists without this member, and its founders cannot change: to add " +
 			"the member, start it with Options.Join, or without Config.Members"
 	}
@@ -154,6 +156,7 @@ func (d *removalDetector) onStatus(s *Status) {
 	if s.Role == Status_LEADER && (isSameGroup || d.publishedStatus.groupHash == 0) {
 		d.notify(keeper.LeaderFound{Address: s.Address})
 	}
+	hasJoined := d.keeper != nil && d.keeper.HasJoinedBefore(s)
 	switch own := raftstatus.Member(s, uint64(d.cfg.ID)); {
 	case d.node.Leader() != node.None || s.Leader == 0 || Term(s.Term) < d.node.Term():
 	case !isSameGroup && d.publishedStatus.groupHash != 0:
@@ -162,7 +165,8 @@ func (d *removalDetector) onStatus(s *Status) {
 		if pid := d.addresses.pidAt(ID(s.Leader), address); pid != nil {
 			d.requestStatus(pid)
 		}
-	case d.isConfirmed(d.cfg.ID, s) && d.node.Status().LastIndex > 0:
+	case d.isConfirmed(d.cfg.ID, s) && (d.node.Status().LastIndex > 0 || hasJoined):
+		d.hasJoined = hasJoined
 		d.removed(ID(s.Id))
 	case own.GetContact() == MemberInfo_UNREACHABLE && s.Address != "":
 		d.problems.report(Problem_TRANSPORT, s.Id, "the leader cannot reach this member at %s: "+

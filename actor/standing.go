@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
@@ -10,6 +11,7 @@ import (
 type standing struct {
 	*core
 	hub             *subscribe.Hub
+	feed            *applierFeed
 	removalDetector *removalDetector
 
 	isSuperseded, isReplicationStalled bool
@@ -49,12 +51,15 @@ func (s *standing) updateExclusion(now *node.Status) {
 	switch {
 	case s.isSuperseded:
 		kind = Problem_SUPERSEDED
-	case s.removalDetector.reported && now.LastIndex > 1:
+	case s.removalDetector.reported && (now.LastIndex > 1 || s.removalDetector.hasJoined):
 		kind = Problem_REMOVED
 	}
 	if kind != s.exclusion.GetKind() {
 		s.exclusion = s.problems.find(kind)
 		s.hub.SetExclusion(s.exclusion.GetDetail())
 		s.notify(keeper.Excluded{Problem: s.exclusion})
+		if s.exclusion != nil {
+			s.feed.work.Add(apply.AbandonQueries{Last: now.Commit, Reason: s.exclusion.Detail})
+		}
 	}
 }

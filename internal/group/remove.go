@@ -35,16 +35,12 @@ func (g *Group) RemoveAt(ctx context.Context, address string) (isMember bool, er
 			return true, err
 		}
 		isMember, err = true, g.RemoveBy(ctx, s, s.Members[k].Id)
-		if IsDecided(err) {
+		if err == nil || errors.Is(err, raft.ErrDenied) ||
+			errors.Is(err, raft.ErrFailedPrecondition) {
 			break
 		}
 	}
 	return isMember, err
-}
-
-// IsDecided reports whether a leader has made a change, or would reject it again.
-func IsDecided(err error) bool {
-	return err == nil || errors.Is(err, raft.ErrDenied) || errors.Is(err, raft.ErrFailedPrecondition)
 }
 
 // RemoveBy asks the leader to remove a member.

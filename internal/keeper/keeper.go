@@ -24,6 +24,9 @@ type Keeper interface {
 	// Reluctance returns the cause for which the member should not lead although it works, or "".
 	// The member calls it in each turn.
 	Reluctance() string
+	// HasJoinedBefore reports whether the group has added the member before a status of its leader,
+	// although the member's log may not show that yet.
+	HasJoinedBefore(leader *raftpb.Status) bool
 	// Screen decides about an envelope before the transport trusts its address. Any goroutine calls
 	// it.
 	Screen(Arrival) Admission

@@ -105,6 +105,9 @@ func (p *deletionProbe) check() {
 
 // findsTombstone reports whether another process has deleted the group of a member with a status.
 func (m *Member) findsTombstone(ctx context.Context, own *raft.Status) bool {
+	if asked := m.admission.asked.Load(); asked != nil && own.GroupId == 0 {
+		return m.FindsTombstone(ctx, asked.GroupId, asked.Members)
+	}
 	// Until the member has the id, its log may be that of a predecessor, which may be deleted.
 	groupID := cmp.Or(own.GroupId, m.choice.sourceID())
 	if left, ok := m.tombstones.Left(); ok && own.LastIndex == 0 {

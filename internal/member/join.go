@@ -59,8 +59,8 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 		return 0, fmt.Errorf("joining at %s: %w", cfg.Join, err)
 	}
 	if raftstatus.Member(found, uint64(id)) == nil {
-		m.admission.begin(found)
-		m.admission.isGranted.Store(true)
+		m.admission.asked.Store(found)
+		m.admission.isOver.Store(true)
 	}
 	return id, m.keepID(id)
 }

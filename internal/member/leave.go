@@ -18,59 +18,56 @@ func (m *Member) Remove(ctx context.Context, id uint64) error {
 	if raft.ID(id) != m.id {
 		return m.Client().RemoveIncarnation(ctx, raft.ID(id), incarnation)
 	}
-	return m.admission.inTurn(ctx, func() error {
-		err := m.removeSelf(ctx)
-		if err == nil {
-			m.admission.revoke()
-		}
-		return err
-	})
-}
-
-func (m *Member) removeSelf(ctx context.Context) error {
 	// A member that is removed may get no reply, and has no leader to ask again. Later attempts are
 	// longer, because a leader needs seconds to reject a removal beside a sick voter.
-	for limit := group.StepTimeout; ; limit = 4 * group.StepTimeout {
-		own, err := m.Status(ctx)
-		if err == nil && m.admission.base.Load() != 0 {
-			return m.removeJoiner(ctx, own)
-		}
-		if err == nil && raftstatus.Has(own, raft.Problem_REMOVED) {
-			return nil
-		}
-		incarnation := uint64(0) // the group may still know a former storage
-		if own != nil && (situation{own: own}).isFollowing() {
-			incarnation = own.Incarnation
-		}
+	var err error
+	limit := group.StepTimeout
+	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
 		limited, cancel := context.WithTimeout(ctx, limit)
-		err = m.Client().RemoveIncarnation(limited, m.id, incarnation)
+		err = m.admission.inTurn(limited, func() error { return m.removeSelf(limited) })
 		cancel()
-		if keeper.IsNotAMember(err) {
-			return nil
-		}
-		if !errors.Is(err, context.DeadlineExceeded) {
+		if errors.Is(err, context.DeadlineExceeded) {
+			limit = 4 * group.StepTimeout
+		} else if !errors.Is(err, errJoining) {
 			return err
 		}
-		if ctx.Err() != nil { // an earlier attempt may have arrived
-			return fmt.Errorf("raftactor: removing this member: %w: %w (%v)", raft.ErrUnknown,
-				ctx.Err(), err)
-		}
 	}
+	// An attempt may have arrived.
+	return fmt.Errorf("raftactor: removing this member: %w: %w (%v)", raft.ErrUnknown,
+		ctx.Err(), err)
 }
 
-// removeJoiner removes this member while it does not know whether the group has added it.
-func (m *Member) removeJoiner(ctx context.Context, own *raft.Status) (err error) {
-	for range async.Attempts(ctx, group.PauseMin, group.PauseMax) {
-		var leader *raft.Status
-		if leader, err = m.findOwnLeader(ctx, own); err != nil {
-			continue
-		}
-		if err = m.RemoveBy(ctx, leader, own.Id); group.IsDecided(err) {
-			return err
-		}
+// removeSelf makes one attempt to remove this member.
+func (m *Member) removeSelf(ctx context.Context) error {
+	incarnation := uint64(0) // the group may still know a former storage
+	own, err := m.Status(ctx)
+	switch s := (situation{own: own}); {
+	case err != nil: // the request reports the cause
+	case m.admission.asked.Load() != nil:
+		return m.removeJoiner(ctx, own)
+	case raftstatus.Has(own, raft.Problem_REMOVED):
+		return nil
+	case s.isFollowing():
+		incarnation = own.Incarnation
+	case s.isEmpty() && own.Leader == 0:
+		return errJoining // a request would wait for the join, and hold it up
 	}
-	return fmt.Errorf("raftactor: removing this member, which has asked to join: %w: %w (%v)",
-		raft.ErrUnknown, ctx.Err(), err)
+	if err := m.Client().RemoveIncarnation(ctx, m.id, incarnation); !keeper.IsNotAMember(err) {
+		return err
+	}
+	return nil
+}
+
+// removeJoiner asks the leader, because the member does not know whether the group has added it.
+func (m *Member) removeJoiner(ctx context.Context, own *raft.Status) error {
+	leader, err := m.findOwnLeader(ctx, own)
+	if err == nil {
+		err = m.RemoveBy(ctx, leader, own.Id)
+	}
+	if err == nil || errors.Is(err, raft.ErrDenied) || errors.Is(err, raft.ErrFailedPrecondition) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", errJoining, err)
 }
 
 // Leave removes this member from the group, deletes its data, and closes it.

@@ -114,14 +114,7 @@ func (l *life) onNews(from string) {
 // Problems implements [keeper.Keeper]. So readiness follows from the same state as the steps.
 func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	s := l.observe(own)
-	// A member without a log does not get the entry of its removal.
-	if l.member.admission.isRevoked.Load() && own.LastIndex == 0 && !l.staysOutside() &&
-		!raftstatus.Has(own, raft.Problem_REMOVED) {
-		problems = append(problems, &raft.Problem{
-			Kind:   raft.Problem_REMOVED,
-			Detail: "the group has removed this member while it joined: stop it, or add it again",
-		})
-	} else if s.awaitsVote() {
+	if s.awaitsVote() {
 		detail := "this member is meant to vote, and does not yet: stop no other member"
 		if failure := l.failure.Load(); failure != nil {
 			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
@@ -174,6 +167,11 @@ func (l *life) Reluctance() string {
 	return ""
 }
 
+// HasJoinedBefore implements [keeper.Keeper].
+func (l *life) HasJoinedBefore(leader *raft.Status) bool {
+	return l.member.admission.precedes(leader)
+}
+
 // Present implements [keeper.Keeper].
 func (l *life) Present() context.Context { return l.member.Present() }
 
@@ -206,9 +204,9 @@ func (l *life) observe(own *raft.Status) situation {
 	if s.isFollowing() && s.self().Voter && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
 		l.votedAs.Store(own.Incarnation)
 	}
-	if a := &l.member.admission; !a.isRevoked.Load() {
-		s.isAdmitted = a.isGranted.Load()
-		s.mayJoin, s.joinBase = !l.hasJoined.Load() && !l.staysOutside(), a.base.Load()
+	if a := &l.member.admission; !a.isOver.Load() {
+		s.mayJoin = !l.hasJoined.Load() && !l.staysOutside()
+		s.joinBase = a.asked.Load().GetMembersIndex()
 	}
 	s.wantsVote = !l.cfg.Learner && l.votedAs.Load() != own.Incarnation
 	return s
@@ -274,8 +272,6 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 		}
 		if raftstatus.Member(s.leader, own.Id) != nil {
 			l.hasJoined.Store(true)
-		} else {
-			m.admission.onMissing(s.leader)
 		}
 	}
 	return s.next(), l.take(ctx, s)

@@ -74,6 +74,9 @@ func (m *Member) PID() *actor.PID {
 	return cmp.Or(m.addressed.Load(), m.pid)
 }
 
+// HasLog reports whether the member runs, and has an entry or a snapshot.
+func (m *Member) HasLog() bool { return m.ownStatus().GetLastIndex() > 0 }
+
 // updateFitness makes the raft actor ask for [life.Reluctance], which an idle one would do late.
 func (m *Member) updateFitness() {
 	if wake := m.wake.Load(); wake != nil {

@@ -32,12 +32,10 @@ type situation struct {
 	hasNews bool
 	// mayJoin: since its start, the member has not been in the group. So no operator has removed it.
 	mayJoin bool
-	// joinBase is the leader's MembersIndex before a request to join that the log has not settled,
-	// or zero. The member may have the log, although the next leader has dropped the addition.
+	// joinBase is the leader's MembersIndex before a request to join whose outcome is unknown, or
+	// zero. The member may have the log by now, although the next leader has dropped the addition.
 	// While the index stays the same, the member was never added, so no operator has removed it.
 	joinBase uint64
-	// isAdmitted: a request to join has succeeded, so there must be no further one.
-	isAdmitted bool
 	// wantsVote: the member is not configured as a learner, and no operator has demoted it.
 	wantsVote bool
 	// mayInvite: the member knows founders, is none of them, and has started as the only member,
@@ -68,8 +66,6 @@ func (s situation) next() step {
 func (s situation) nextByLeader() step {
 	known := raftstatus.Member(s.leader, s.own.Id)
 	switch {
-	case known == nil && s.isAdmitted:
-		return rest
 	case known == nil && s.mayJoin && s.isEmpty(),
 		known == nil && s.joinBase != 0 && s.joinBase == s.leader.MembersIndex:
 		return join

@@ -1,6 +1,7 @@
 package producttest
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -70,23 +71,87 @@ func TestAJoinInFlightDoesNotUndoTheMembersOwnRemoval(t *testing.T) {
 	}
 }
 
-func TestAJoinerThatIsStillEmptyDoesNotUndoItsRemoval(t *testing.T) {
+// withEmptyJoiner calls a function while member 3 is added, and cut off before it has a log.
+func withEmptyJoiner(t *testing.T, w *simtest.World, do func(voter, joiner *sumValue)) *sumValue {
+	voters, p := w.Processes(2), w.Process()
+	openText(t, "text", voters...) // it keeps the ports open
+	first := openSum(t, voters...)[0]
+	p.Options.ID, p.Options.Join = 3, voters[0].Address
+	p.SetLink(simtest.Link{Delay: 50 * time.Millisecond})
+	joiner := closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+	p.Cut(voters...)
+	do(first, joiner)
+	time.Sleep(5 * time.Second)
+	p.Heal()
+	time.Sleep(30 * time.Second)
+	return joiner
+}
+
+func TestAnEmptyJoinerLearnsOfItsRemovalAndDoesNotUndoIt(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		var watchers []*follower
+		joiner := withEmptyJoiner(t, w, func(voter, joiner *sumValue) {
+			watchers = append(watchers, followQuery(t, joiner), followValue(t, joiner))
+			must(t, voter.Remove(patient(t), 3))
+		})
+		if s := statusOf(t, joiner); !raftstatus.Has(s, raft.Problem_REMOVED) {
+			t.Errorf("got the problems %v, want REMOVED", s.Problems)
+		}
+		for _, watcher := range watchers {
+			if !isRemoval(watcher.err()) {
+				t.Errorf("got the end %v, want the problem REMOVED", watcher.err())
+			}
+		}
+	})
+}
+
+func TestAReadThatWaitsForEntriesMovesOnWhenItsMemberIsRemoved(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		voters, p := w.Processes(2), w.Process()
 		first := openSum(t, voters...)[0]
 		p.Options.ID, p.Options.Join = 3, voters[0].Address
 		p.SetLink(simtest.Link{Delay: 50 * time.Millisecond})
 		joiner := closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
-		p.Cut(voters...)
+		p.Disk.SetSyncTime(simtest.Forever)
+		time.Sleep(time.Second)
+		read := make(chan error)
+		go func() {
+			for _, err := range joiner.Watch(patient(t)) {
+				read <- err
+				return
+			}
+		}()
+		time.Sleep(time.Second)
 		must(t, first.Remove(patient(t), 3))
 		time.Sleep(5 * time.Second)
-		p.Heal()
-		time.Sleep(20 * time.Second)
-		if got := statusOf(t, first).Members; len(got) != 2 {
-			t.Errorf("got the members %v, want two", got)
+		p.Disk.Heal()
+		must(t, <-read)
+	})
+}
+
+func TestAnEmptyJoinerLearnsOfADeletion(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		joiner := withEmptyJoiner(t, w, func(voter, _ *sumValue) {
+			must(t, voter.Delete(patient(t)))
+		})
+		if err := joiner.Err(); !errors.Is(err, raftactor.ErrDeleted) {
+			t.Errorf("got %v, want ErrDeleted", err)
 		}
-		if s := statusOf(t, joiner); !raftstatus.Has(s, raft.Problem_REMOVED) {
-			t.Errorf("got the problems %v, want REMOVED", s.Problems)
+	})
+}
+
+func TestAMemberLeavesBeforeItHasAskedToJoin(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSum(t, p...)
+		must(t, members[2].Leave(patient(t)))
+		time.Sleep(time.Second)
+		p[2].Options.Join = p[0].Address
+		joiner := closing(t)(raftactor.Open(p[2].System, "sum", p[2].Options, addUp))
+		must(t, joiner.Leave(patient(t)))
+		time.Sleep(10 * time.Second)
+		if got := statusOf(t, members[0]).Members; len(got) != 2 {
+			t.Errorf("got the members %v, want two", got)
 		}
 	})
 }

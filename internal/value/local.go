@@ -79,6 +79,14 @@ func (l *local) explainEnd(err error) error {
 	return err
 }
 
+// whileReachable ends with the removal of a member whose log names no other one.
+func (l *local) whileReachable(ctx context.Context, ask func(context.Context) error) error {
+	if l.member.HasLog() {
+		return ask(ctx)
+	}
+	return l.whileBelonging(ctx, ask)
+}
+
 // whileBelonging runs a stream until the member gets no more commands, and returns that cause.
 func (l *local) whileBelonging(ctx context.Context, stream func(context.Context) error) error {
 	belonging := l.member.Belonging()

@@ -29,6 +29,10 @@ func (r *remote) check(command []byte) error {
 	return err
 }
 
+func (*remote) whileReachable(ctx context.Context, ask func(context.Context) error) error {
+	return ask(ctx)
+}
+
 func (*remote) explainEnd(err error) error { return err }
 
 func (r *remote) catchUp(ctx context.Context) (view, error) {

@@ -21,7 +21,11 @@ type Change struct {
 func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
 	isOutdated := false
 	for request := requestRecentState; ; request = requestState {
-		fetched, err := v.fetch(ctx, request)
+		var fetched stateCopy
+		err := v.source.whileReachable(ctx, func(ctx context.Context) (err error) {
+			fetched, err = v.fetch(ctx, request)
+			return err
+		})
 		if err == nil {
 			r := replica{stateCopy: fetched, reader: v.reader, isOutdated: isOutdated}
 			err = r.watch(ctx, yield)

@@ -210,6 +210,8 @@ func (a *applier) process(ctx actor.Context, item any) error {
 		a.accept(item)
 	case DropAnswered:
 		a.awaited, a.queries = removeAnswered(a.awaited), removeAnswered(a.queries)
+	case AbandonQueries:
+		a.abandonQueries(item)
 	case *logread.Request:
 		logread.Read(ctx, a.Storage, a.Member, item)
 	case *TakeSnapshot:

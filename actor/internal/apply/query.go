@@ -20,6 +20,17 @@ func (a *applier) serveQueries() {
 	})
 }
 
+func (a *applier) abandonQueries(m AbandonQueries) {
+	a.queries = slices.DeleteFunc(a.queries, func(c *request.Request) bool {
+		isLost := c.Index > m.Last
+		if isLost {
+			a.complete(c, request.Reply{Rejected: reject.ForNow(raftpb.Code_NOT_LEADER,
+				raftpb.Outcome_NOT_APPLIED, "%s; ask another member", m.Reason)})
+		}
+		return isLost
+	})
+}
+
 func (a *applier) serve(c *request.Request) {
 	r := request.Reply{Index: a.applied}
 	if c.Kind == request.Ready {

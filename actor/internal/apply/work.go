@@ -61,6 +61,12 @@ type Compare struct {
 	Index   node.Index
 }
 
+// AbandonQueries rejects the queries that wait for an entry after Last, which will not arrive.
+type AbandonQueries struct {
+	Last   node.Index
+	Reason string
+}
+
 // TakeSnapshot requests a snapshot. First is the first index in the log.
 type TakeSnapshot struct {
 	Meta  node.SnapshotMeta
