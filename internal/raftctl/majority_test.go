@@ -162,6 +162,15 @@ func TestADrainWarnsOfAGroupWithFullDisks(t *testing.T) {
 	}
 }
 
+func TestADrainWarnsIfTheMajorityWouldNeedANearlyFullDisk(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[1].Disk.Fill(0)
+		time.Sleep(3 * time.Second)
+		g.expect(exitOK, "rely on a voter with a nearly full disk: g", "process", "drain")
+	})
+}
+
 func TestADrainWarnsIfTheMajorityWouldNeedAHangingDisk(t *testing.T) {
 	write := func(g *sickGroup) {
 		_, err := g.values[0].Propose(withDeadline(g.t), 1)

@@ -171,8 +171,23 @@ func lackWithout(g *verdict.Group, address string) string {
 	case g.Leader != nil && g.Leader.Address != address &&
 		raftstatus.Has(g.Leader, raftpb.Problem_MACHINE_STALLED) && now.Applying > 0:
 		return "a leader whose machine is stalled" // one of an older release stays
+	case now.Spare() >= 0 && countWithRoom(g, "") >= needed && countWithRoom(g, address) < needed:
+		return "to rely on a voter with a nearly full disk"
 	}
 	return ""
+}
+
+// countWithRoom counts the voters that store commands and are not about to refuse them, except
+// those at an address.
+func countWithRoom(g *verdict.Group, except string) (count int) {
+	for _, m := range raftstatus.Voters(g.Best) {
+		s := g.Answers[m.Id]
+		if confirmedFault(g, m).Stores() && s.Address != except &&
+			!raftstatus.Has(s, raftpb.Problem_DISK_NEARLY_FULL) {
+			count++
+		}
+	}
+	return count
 }
 
 // mayStillServe reports whether a group has nothing to lose for lackWithout, but may serve requests
