@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // errJoining ends an attempt that is worth repeating.
@@ -21,6 +22,8 @@ type admission struct {
 	// isOver: the group has added the member since its start, or the member has removed itself. If
 	// the group lacks it now, that is intended.
 	isOver atomic.Bool
+	// isRemoved: the member has learned of a removal since then.
+	isRemoved atomic.Bool
 }
 
 // inTurn tries to join or leave when no other attempt runs. A success ends the requests to join.
@@ -48,6 +51,19 @@ func (a *admission) request(ctx context.Context, c *raft.Client, own, leader *ra
 		return c.AddIncarnation(ctx, raft.ID(own.Id), own.Address, own.Incarnation)
 	})
 }
+
+// isAheadOf reports whether a request to join may have outdated the member's own status.
+func (a *admission) isAheadOf(own *raft.Status) bool {
+	switch {
+	case a.asked.Load() == nil:
+		return false
+	case raftstatus.Has(own, raft.Problem_REMOVED):
+		return !a.isRemoved.Load()
+	}
+	return !a.isOver.Load() || own.LastIndex == 0
+}
+
+func (a *admission) onRemoved() { a.isRemoved.Store(a.isOver.Load()) }
 
 // precedes reports whether a leader's status is from after the member's addition. An older release
 // reports no index.

@@ -43,13 +43,13 @@ func (m *Member) removeSelf(ctx context.Context) error {
 	own, err := m.Status(ctx)
 	switch s := (situation{own: own}); {
 	case err != nil: // the request reports the cause
-	case m.admission.asked.Load() != nil:
+	case m.admission.isAheadOf(own):
 		return m.removeJoiner(ctx, own)
 	case raftstatus.Has(own, raft.Problem_REMOVED):
 		return nil
 	case s.isFollowing():
 		incarnation = own.Incarnation
-	case s.isEmpty() && own.Leader == 0:
+	case s.isEmpty() && own.Leader == 0 && !m.admission.isOver.Load():
 		return errJoining // a request would wait for the join, and hold it up
 	}
 	if err := m.Client().RemoveIncarnation(ctx, m.id, incarnation); !keeper.IsNotAMember(err) {

@@ -81,6 +81,7 @@ func (l *life) OnEvent(event any) {
 		l.member.setExclusion(e.Problem)
 	case *raft.Removed:
 		l.votedAs.Store(0)
+		l.member.admission.onRemoved()
 		l.probe.schedule()
 	case *raft.LeaderChanged:
 		l.member.leadership.update(l.member.Running(), e)

@@ -90,7 +90,9 @@ func withEmptyJoiner(t *testing.T, w *simtest.World, do func(voter, joiner *sumV
 func TestAnEmptyJoinerLearnsOfItsRemovalAndDoesNotUndoIt(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		var watchers []*follower
+		var first *sumValue
 		joiner := withEmptyJoiner(t, w, func(voter, joiner *sumValue) {
+			first = voter
 			watchers = append(watchers, followQuery(t, joiner), followValue(t, joiner))
 			must(t, voter.Remove(patient(t), 3))
 		})
@@ -102,6 +104,8 @@ func TestAnEmptyJoinerLearnsOfItsRemovalAndDoesNotUndoIt(t *testing.T) {
 				t.Errorf("got the end %v, want the problem REMOVED", watcher.err())
 			}
 		}
+		must(t, first.Close(patient(t))) // so the group has no leader
+		must(t, joiner.Leave(patient(t)))
 	})
 }
 
