@@ -131,6 +131,7 @@ func (m *Member) successors(
 ) (ids []raft.ID, err error) {
 	err = errNoOtherVoter
 	isDrain := why != onStepDown
+	var behind []raft.ID
 	for _, info := range bestFirst(own.Members) {
 		voter := raft.Member{ID: raft.ID(info.Id), Address: info.Address}
 		if !info.Voter || voter.ID == m.id {
@@ -149,8 +150,10 @@ func (m *Member) successors(
 		}
 		// A voter that has moved may answer only the leader's messages.
 		isFitForLeader := info.Contact == raft.MemberInfo_REACHABLE && !info.Unfit
+		older := olderStatus(ctx, m, voter, status)
 		switch {
-		case isOlderAndStalled(ctx, m, voter, status):
+		case older != nil &&
+			raftstatus.Has(older, raft.Problem_MACHINE_STALLED, raft.Problem_STORAGE_STALLED):
 			err = fmt.Errorf("the machine or disk of the member at %s is stalled", voter.Address)
 		case isFirstRelease(status):
 			ids = slices.Insert(ids, 0, voter.ID)
@@ -162,11 +165,13 @@ func (m *Member) successors(
 			err = fmt.Errorf("%s is drained, too", voter.Address)
 		case why == whileDrained && info.Unfit:
 			err = fmt.Errorf("%s is unfit to lead", voter.Address)
+		case older != nil && older.AppliedIndex < own.AppliedIndex: // it reports a hang only later
+			behind = append(behind, voter.ID)
 		default: // the transfer shows any other failure
 			ids = append(ids, voter.ID)
 		}
 	}
-	return ids, err
+	return append(ids, behind...), err
 }
 
 // bestFirst returns the fit members by priority, and then the unfit ones. Equals are in a random

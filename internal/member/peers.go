@@ -39,17 +39,16 @@ func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.
 // member cannot read all snapshots of a later leader, so it should lead while it is in the group.
 func isFirstRelease(s *raft.Status) bool { return s != nil && s.RequiredVersion == nil }
 
-// isOlderAndStalled reports whether a peer of m is stalled, and its release does not tell that to a
-// leader. neighbour is the status of any member in its process, or nil.
-func isOlderAndStalled(
+// olderStatus returns the status of a peer of m whose release does not tell its fitness to a
+// leader, or nil. neighbour is the status of any member in its process, or nil.
+func olderStatus(
 	ctx context.Context, m *Member, peer raft.Member, neighbour *raft.Status,
-) bool {
-	if neighbour == nil || neighbour.MembersIndex != 0 {
-		return false
+) *raft.Status {
+	if !raftstatus.LacksFitness(neighbour) {
+		return nil
 	}
-	s, err := new(peers).status(ctx, m, peer)
-	return err == nil &&
-		raftstatus.Has(s, raft.Problem_MACHINE_STALLED, raft.Problem_STORAGE_STALLED)
+	s, _ := new(peers).status(ctx, m, peer) // the transfer shows a failure
+	return s
 }
 
 // mayHaveFirstRelease reports whether one of the others in a group runs 22dacac, or runs and has

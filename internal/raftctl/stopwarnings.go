@@ -132,13 +132,16 @@ func awaitsDisks(g *verdict.Group, index uint64) bool {
 	return able > len(voters)/2 && done <= len(voters)/2
 }
 
-// awaitsMachines reports whether another voter seems able to apply an entry, but none has yet.
+// awaitsMachines reports whether another voter seems able to apply an entry, but none has yet. Of an
+// older release, it waits for each one.
 func awaitsMachines(g *verdict.Group, index uint64) bool {
 	able := slices.DeleteFunc(raftstatus.Voters(g.Best), func(m *raftpb.MemberInfo) bool {
 		return m.Id == g.Own.Id || !confirmedFault(g, m).Applies()
 	})
 	isDone := func(m *raftpb.MemberInfo) bool { return g.Answers[m.Id].AppliedIndex >= index }
-	return len(able) > 0 && !slices.ContainsFunc(able, isDone)
+	isLate := func(s *raftpb.Status) bool { return s.AppliedIndex < index && !isMachineStalled(s) }
+	return len(able) > 0 && !slices.ContainsFunc(able, isDone) ||
+		slices.ContainsFunc(olderCandidates(g), isLate)
 }
 
 // lackWithout returns what a group has now, and would lack without the process at an address, or
@@ -168,13 +171,28 @@ func lackWithout(g *verdict.Group, address string) string {
 		return "no member that applies commands"
 	case now.Spare() >= 0 && (rest.Eligible == 0 || rest.Electing < needed):
 		return "to rely on a voter with a slow or broken link"
-	case g.Leader != nil && g.Leader.Address != address &&
-		raftstatus.Has(g.Leader, raftpb.Problem_MACHINE_STALLED) && now.Applying > 0:
-		return "a leader whose machine is stalled" // one of an older release stays
+	case slices.ContainsFunc(olderCandidates(g), isMachineStalled):
+		return "a stalled member of an older release as a possible leader (drain that one first)"
 	case now.Spare() >= 0 && countWithRoom(g, "") >= needed && countWithRoom(g, address) < needed:
 		return "to rely on a voter with a nearly full disk"
 	}
 	return ""
+}
+
+// olderCandidates returns the other voters that would lead even if their machines hung.
+func olderCandidates(g *verdict.Group) (older []*raftpb.Status) {
+	for _, m := range raftstatus.Voters(g.Best) {
+		s := g.Answers[m.Id]
+		if m.Id != g.Own.Id && raftstatus.LacksFitness(s) &&
+			(s == g.Leader || !raftstatus.Has(s, raftpb.Problem_DRAINED)) {
+			older = append(older, s)
+		}
+	}
+	return older
+}
+
+func isMachineStalled(s *raftpb.Status) bool {
+	return raftstatus.Has(s, raftpb.Problem_MACHINE_STALLED)
 }
 
 // countWithRoom counts the voters that store commands and are not about to refuse them, except

@@ -41,3 +41,7 @@ func Voters(s *raftpb.Status) []*raftpb.MemberInfo {
 func IsIncarnation(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	return m.Incarnation == 0 || m.Incarnation == own.Incarnation
 }
+
+// LacksFitness reports whether a status, which may be nil, comes from a release that knows neither
+// fitness nor priorities. Such a member takes and keeps leaderships while its machine hangs.
+func LacksFitness(s *raftpb.Status) bool { return s != nil && s.Priority == nil }
