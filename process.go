@@ -15,6 +15,9 @@ import (
 //
 // If a member has lost its leadership in the last 30 s, Drain waits for the next leader, unless no
 // majority of the voters replies within 3 s.
+//
+// A member of release 0.2 or 0.3 may take a leadership although its apply function hangs. Drain
+// logs an error if it meets such a member.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return member.Drain(ctx, system)
 }

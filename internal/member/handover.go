@@ -155,6 +155,10 @@ func (m *Member) successors(
 		case older != nil &&
 			raftstatus.Has(older, raft.Problem_MACHINE_STALLED, raft.Problem_STORAGE_STALLED):
 			err = fmt.Errorf("the machine or disk of the member at %s is stalled", voter.Address)
+			if why == onDrain && !m.hasWarnedOfOlder.Swap(true) {
+				m.Logger().Error("a stalled member of an older release may take the leadership: "+
+					"drain or restart its process", "address", voter.Address)
+			}
 		case isFirstRelease(status):
 			ids = slices.Insert(ids, 0, voter.ID)
 		case isDrain && voter.Address == "":

@@ -58,6 +58,8 @@ type Member struct {
 	// placed it, or because of its priority.
 	refusedTerm    atomic.Uint64
 	hasSteppedDown atomic.Bool
+	// hasWarnedOfOlder keeps the attempts of a drain from repeating a log record.
+	hasWarnedOfOlder atomic.Bool
 	// doubtsDisk is that of the last [keeper.FitnessChanged].
 	doubtsDisk atomic.Bool
 }

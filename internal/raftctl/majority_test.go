@@ -165,9 +165,11 @@ func TestADrainWarnsOfAGroupWithFullDisks(t *testing.T) {
 func TestADrainWarnsIfTheMajorityWouldNeedANearlyFullDisk(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))
-		g.processes[1].Disk.Fill(0)
-		time.Sleep(3 * time.Second)
-		g.expect(exitOK, "rely on a voter with a nearly full disk: g", "process", "drain")
+		for _, p := range g.processes[1:] {
+			p.Disk.Fill(0)
+			time.Sleep(3 * time.Second)
+			g.expect(exitOK, "rely on a voter with a nearly full disk: g", "process", "drain")
+		}
 	})
 }
 

@@ -28,7 +28,7 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
 	lacks, isUnknown := make([]string, len(list.Names)), make([]bool, len(list.Names))
-	lacksSnapshot := make([]bool, len(list.Names))
+	lacksSnapshot, hanging := make([]bool, len(list.Names)), make([][]string, len(list.Names))
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
 		g, isSettled, err := p.settledStatuses(list.Names[k], address)
 		if err != nil {
@@ -43,7 +43,7 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 			own = g.Own.Address // the operator may have spelled it differently
 			lacksSnapshot[k] = raftstatus.Has(g.Own, raftpb.Problem_SNAPSHOT_FAILED)
 		}
-		lacks[k] = lackWithout(g, own)
+		lacks[k], hanging[k] = lackWithout(g, own), hangingCandidates(g)
 		isUnknown[k] = !hasFailed(k) && (!isSettled || mayStillServe(g))
 	})
 	var unknown, withoutSnapshot []string
@@ -61,6 +61,10 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	for _, lack := range slices.Sorted(maps.Keys(needing)) {
 		out.note("do not stop %s yet: without it, %s would have %s: %s", address,
 			count(len(needing[lack]), "group"), lack, firstNames(needing[lack]))
+	}
+	for _, older := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(hanging...)))) {
+		out.note("drain or restart %s now: it runs an older release, which takes and keeps "+
+			"leaderships although a machine there is stalled", older)
 	}
 	if len(withoutSnapshot) > 0 {
 		out.note("read the problem SNAPSHOT_FAILED of %s before you stop %s, because a member "+
@@ -132,8 +136,8 @@ func awaitsDisks(g *verdict.Group, index uint64) bool {
 	return able > len(voters)/2 && done <= len(voters)/2
 }
 
-// awaitsMachines reports whether another voter seems able to apply an entry, but none has yet. Of an
-// older release, it waits for each one.
+// awaitsMachines reports whether another voter seems able to apply an entry, but none has yet.
+// Each of the olderCandidates has to apply it.
 func awaitsMachines(g *verdict.Group, index uint64) bool {
 	able := slices.DeleteFunc(raftstatus.Voters(g.Best), func(m *raftpb.MemberInfo) bool {
 		return m.Id == g.Own.Id || !confirmedFault(g, m).Applies()
@@ -171,9 +175,7 @@ func lackWithout(g *verdict.Group, address string) string {
 		return "no member that applies commands"
 	case now.Spare() >= 0 && (rest.Eligible == 0 || rest.Electing < needed):
 		return "to rely on a voter with a slow or broken link"
-	case slices.ContainsFunc(olderCandidates(g), isMachineStalled):
-		return "a stalled member of an older release as a possible leader (drain that one first)"
-	case now.Spare() >= 0 && countWithRoom(g, "") >= needed && countWithRoom(g, address) < needed:
+	case now.Spare() >= 0 && rest.Storing < now.Storing && countWithRoom(g, address) < needed:
 		return "to rely on a voter with a nearly full disk"
 	}
 	return ""
@@ -189,6 +191,16 @@ func olderCandidates(g *verdict.Group) (older []*raftpb.Status) {
 		}
 	}
 	return older
+}
+
+// hangingCandidates returns the addresses of the olderCandidates whose machines do hang.
+func hangingCandidates(g *verdict.Group) (addresses []string) {
+	for _, s := range olderCandidates(g) {
+		if isMachineStalled(s) {
+			addresses = append(addresses, s.Address)
+		}
+	}
+	return addresses
 }
 
 func isMachineStalled(s *raftpb.Status) bool {

@@ -1,7 +1,7 @@
 package raftctl
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	"example.com/raftactor/internal/verdict"
@@ -24,10 +24,10 @@ func TestADrainDoubtsAMemberOfAnOlderReleaseThatAppliesNothing(t *testing.T) {
 		t.Error("the drain does not wait for the member")
 	}
 	older.Problems = []*raftpb.Problem{{Kind: raftpb.Problem_MACHINE_STALLED}}
-	if got := lackWithout(g, "a"); !strings.Contains(got, "older release") {
+	if got := hangingCandidates(g); !slices.Equal(got, []string{"b"}) {
 		t.Errorf("got %q, want a warning of the member", got)
 	}
-	if older.Priority = new(int32); lackWithout(g, "a") != "" {
+	if older.Priority = new(int32); hangingCandidates(g) != nil {
 		t.Error("got a warning of a member that knows that it is unfit")
 	}
 }
