@@ -17,7 +17,7 @@ import (
 // majority of the voters replies within 3 s.
 //
 // A member of release 0.2 or 0.3 may take a leadership although its apply function hangs. Drain
-// logs an error if it meets such a member.
+// logs an error if such a member reports the stall, which takes it up to ten seconds.
 func Drain(ctx context.Context, system *actor.ActorSystem) error {
 	return member.Drain(ctx, system)
 }

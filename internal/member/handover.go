@@ -155,7 +155,8 @@ func (m *Member) successors(
 		case older != nil &&
 			raftstatus.Has(older, raft.Problem_MACHINE_STALLED, raft.Problem_STORAGE_STALLED):
 			err = fmt.Errorf("the machine or disk of the member at %s is stalled", voter.Address)
-			if why == onDrain && !m.hasWarnedOfOlder.Swap(true) {
+			if why == onDrain && !raftstatus.Has(older, raft.Problem_DRAINED) &&
+				!m.hasWarnedOfOlder.Swap(true) {
 				m.Logger().Error("a stalled member of an older release may take the leadership: "+
 					"drain or restart its process", "address", voter.Address)
 			}

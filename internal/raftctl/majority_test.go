@@ -173,6 +173,21 @@ func TestADrainWarnsIfTheMajorityWouldNeedANearlyFullDisk(t *testing.T) {
 	})
 }
 
+func TestARemovalWarnsIfTheMajorityNeedsANearlyFullDisk(t *testing.T) {
+	for _, command := range []string{"members", "process"} {
+		simulateAs(t, command, func(t *testing.T) {
+			g := startSickGroup(t, simtest.Of(t).Processes(3))
+			g.processes[1].Disk.Fill(0)
+			time.Sleep(3 * time.Second)
+			args := []string{command, "remove", g.processes[0].Address}
+			if command == "members" {
+				args = []string{command, "remove", "1", "--group", "g"}
+			}
+			g.expect(exitOK, "the majority of 1 group needs one of them: g", args...)
+		})
+	}
+}
+
 func TestADrainWarnsIfTheMajorityWouldNeedAHangingDisk(t *testing.T) {
 	write := func(g *sickGroup) {
 		_, err := g.values[0].Propose(withDeadline(g.t), 1)

@@ -138,6 +138,13 @@ func (c *removeProcessCommand) Run(out *printer) error {
 			return fmt.Errorf("the removal has failed for %d of %s: repeat the command for these",
 				failures, count(len(groups), "group"))
 		}
+		var endangered []string
+		for _, g := range groups {
+			if needsNearlyFullDisk(g.Group, isThere) {
+				endangered = append(endangered, g.name)
+			}
+		}
+		warnOfNearlyFullDisks(out, endangered)
 		out.line("%s is removed from %s.", c.Address, count(len(groups), "group"))
 		return nil
 	})
