@@ -183,7 +183,7 @@ func TestARemovalWarnsIfTheMajorityNeedsANearlyFullDisk(t *testing.T) {
 			if command == "members" {
 				args = []string{command, "remove", "1", "--group", "g"}
 			}
-			g.expect(exitOK, "the majority of 1 group needs one of them: g", args...)
+			g.expect(exitOK, "DISK_NEARLY_FULL, or has not answered raftctl: g", args...)
 		})
 	}
 }

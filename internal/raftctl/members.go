@@ -2,6 +2,7 @@ package raftctl
 
 import (
 	"slices"
+	"sync"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/raftstatus"
@@ -46,34 +47,38 @@ func (c *removeCommand) Run(out *printer) error {
 		}
 		members := p.connectTo(c.Group, p.At)
 		defer members.Disconnect()
-		if err := members.Remove(client.ctx, c.ID); err != nil {
-			return err
-		}
+		// After its removal, the member at --at may stop. A silent member must not delay it.
+		var g *verdict.Group
+		var survey sync.WaitGroup
+		survey.Go(func() { g, _ = p.statuses(c.Group, p.At) })
+		err := members.Remove(client.ctx, c.ID)
+		survey.Wait()
 		isRemoved := func(m *raft.MemberInfo) bool { return m.Id == c.ID }
-		if g, err := p.statuses(c.Group, p.At); err == nil && needsNearlyFullDisk(g, isRemoved) {
-			warnOfNearlyFullDisks(out, []string{c.Group})
+		if err == nil && (g == nil || mayLackRoom(g, isRemoved)) {
+			warnOfRoom(out, []string{c.Group})
 		}
-		return nil
+		return err
 	})
 }
 
-// needsNearlyFullDisk reports whether the voters that remain after a removal have no majority
-// without a nearly full disk. The leader rejects a removal only for a disk that is full.
-func needsNearlyFullDisk(g *verdict.Group, isRemoved func(*raft.MemberInfo) bool) bool {
-	voters, roomy, nearlyFull := slices.DeleteFunc(raftstatus.Voters(g.Best), isRemoved), 0, 0
+// mayLackRoom reports whether the voters that remain after a removal need one whose disk is nearly
+// full, or that has not answered. The leader rejects a removal only for a disk that is full.
+func mayLackRoom(g *verdict.Group, isRemoved func(*raft.MemberInfo) bool) bool {
+	voters, roomy, doubtful := slices.DeleteFunc(raftstatus.Voters(g.Best), isRemoved), 0, 0
 	for _, m := range voters {
-		if s := g.Answers[m.Id]; s != nil && raftstatus.Has(s, raft.Problem_DISK_NEARLY_FULL) {
-			nearlyFull++
-		} else if confirmedFault(g, m).Stores() {
+		if s := g.Answers[m.Id]; s == nil || raftstatus.Has(s, raft.Problem_DISK_NEARLY_FULL) {
+			doubtful++
+		} else if g.FaultOf(m).Stores() {
 			roomy++
 		}
 	}
-	return nearlyFull > 0 && roomy <= len(voters)/2
+	return doubtful > 0 && roomy <= len(voters)/2
 }
 
-func warnOfNearlyFullDisks(out *printer, groups []string) {
+func warnOfRoom(out *printer, groups []string) {
 	if len(groups) > 0 {
-		out.note("enlarge the disks that report DISK_NEARLY_FULL, because the majority of %s "+
-			"needs one of them: %s", count(len(groups), "group"), firstNames(groups))
+		out.note("check the status of %s whose majority needs a voter that reports "+
+			"DISK_NEARLY_FULL, or has not answered raftctl: %s", count(len(groups), "group"),
+			firstNames(groups))
 	}
 }

@@ -131,20 +131,19 @@ func (c *removeProcessCommand) Run(out *printer) error {
 			return fmt.Errorf("no group has a member at %s; the known processes are %s", c.Address,
 				strings.Join(p.asked(), ", "))
 		}
+		endangered := make([]string, len(groups))
 		failures := forEach(out, "removing", groups, func(k int) error {
-			return p.remove(groups[k], c.Address)
+			err := p.remove(groups[k], c.Address)
+			if err == nil && mayLackRoom(groups[k].Group, isThere) {
+				endangered[k] = groups[k].name
+			}
+			return err
 		})
+		warnOfRoom(out, slices.DeleteFunc(endangered, func(name string) bool { return name == "" }))
 		if failures > 0 {
 			return fmt.Errorf("the removal has failed for %d of %s: repeat the command for these",
 				failures, count(len(groups), "group"))
 		}
-		var endangered []string
-		for _, g := range groups {
-			if needsNearlyFullDisk(g.Group, isThere) {
-				endangered = append(endangered, g.name)
-			}
-		}
-		warnOfNearlyFullDisks(out, endangered)
 		out.line("%s is removed from %s.", c.Address, count(len(groups), "group"))
 		return nil
 	})

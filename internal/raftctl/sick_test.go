@@ -114,6 +114,15 @@ func TestADistantOperatorSeesThatADrainedProcessLeadsAgain(t *testing.T) {
 	})
 }
 
+func TestARemovalWarnsIfTheOperatorCannotSeeTheRemainingDisks(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g, operator := startSickGroup(t, simtest.Of(t).Processes(3)), simtest.Of(t).Process()
+		operator.Cut(g.processes[1])
+		newSystem = func() *actor.ActorSystem { return operator.System }
+		g.expect(exitOK, "has not answered raftctl: g", "members", "remove", "3", "--group", "g")
+	})
+}
+
 func TestAHastyDrainWarnsWhileNoMachineHasAppliedACommand(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		g := startSickGroup(t, simtest.Of(t).Processes(3))
