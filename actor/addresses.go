@@ -22,6 +22,8 @@ type addressBook struct {
 	// disconnected is node.Fitness.Disconnected. Unlike unreachable, it also follows
 	// the members from which no message comes.
 	disconnected uint64
+	// listening is the transport's report, and reportedListening the one that the node has.
+	listening, reportedListening node.PeersListening
 	// hasMoved: the configuration has another address for this member.
 	hasMoved bool
 	// moved has the new addresses of members, by their addresses in the configuration.
@@ -125,14 +127,20 @@ func (b *addressBook) configureLink() {
 	}
 	b.linked = c.Members
 	b.link.Configure(c)
-	b.updateDisconnected()
+	b.updateConnectivity()
 	transport, hasAddress := b.cfg.Transport.(node.AddressedTransport)
 	own, isMember := c.Member(b.cfg.ID)
 	b.hasMoved = hasAddress && isMember && own.Address != transport.Address()
 }
 
-func (b *addressBook) updateDisconnected() {
-	if link, ok := b.link.(interface{ Disconnected() uint64 }); ok {
-		b.disconnected = link.Disconnected()
+// A connectivityLink is a [node.Link] that knows the connections to the other members' processes.
+type connectivityLink interface {
+	Disconnected() uint64
+	Listening() uint64
+}
+
+func (b *addressBook) updateConnectivity() {
+	if link, ok := b.link.(connectivityLink); ok {
+		b.disconnected, b.listening.Members = link.Disconnected(), link.Listening()
 	}
 }

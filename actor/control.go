@@ -68,7 +68,7 @@ func (r *raftActor) handleControl(message any) {
 		}
 		r.step(&m.Event)
 	case connectivityChanged:
-		r.addresses.updateDisconnected()
+		r.addresses.updateConnectivity()
 	case peerUnreachable:
 		r.transportReports.remove(m.id)
 		r.addresses.setUnreachable(m.id)

@@ -192,6 +192,22 @@ func TestFoundersThatHaveLostTheirDataFoundNoEmptyPartition(t *testing.T) {
 	})
 }
 
+func TestALoneFounderWithoutItsDataReturnsToAnIdleCluster(t *testing.T) {
+	simulateWith(t, 1, durableOptions, func(e *estate) {
+		e.fill()
+		e.growTo(3)
+		e.awaitCopies(4, 4, 4)
+		founder := e.machines[0]
+		e.stop(founder)
+		e.wipe(founder)
+		time.Sleep(2 * time.Second) // the idle leaders have just sent a heartbeat
+		e.start(founder)
+		e.settle()
+		e.awaitCopies(4, 4, 4)
+		e.expectFilled()
+	})
+}
+
 func TestAProcessIsReadyOnlyWhenItsCopiesAreRebuilt(t *testing.T) {
 	simulateDurable(t, func(e *estate) {
 		e.fill()

@@ -38,8 +38,8 @@
 //   - stop when Step returns an error or panics.
 //
 // A driver may also report a [Fitness]. Then a leader whose machine is stalled, or whose priority
-// is lower than that of a fit voter, transfers the leadership by itself. Three further events
-// are optional: [ProbeDisk], [RollCall] and [FollowersFull].
+// is lower than that of a fit voter, transfers the leadership by itself. Four further events
+// are optional: [ProbeDisk], [RollCall], [FollowersFull] and [PeersListening].
 //
 // Section numbers (§) refer to Diego Ongaro's dissertation, "Consensus: Bridging Theory and
 // Practice" (2014).

@@ -24,10 +24,32 @@ func (n *Node) nextPause() int {
 		}
 		mayPause = mayPause && p.removedAt == 0 && (follows || willAsk)
 	}
-	if !mayPause || votersDown > 1 {
+	if !mayPause || votersDown > 1 || n.mayMissEmptyFounder() {
 		return 0
 	}
 	return n.cfg.IdleHeartbeatTicks
+}
+
+// mayMissEmptyFounder reports whether this member leads, and a peer that is down could start as an
+// empty founder without asking it for a vote. Such a peer asks only at the addresses of the
+// founders. A leader that has joined does not know which peers are founders.
+func (n *Node) mayMissEmptyFounder() bool {
+	c := n.members.newest.configuration
+	for k, m := range c.Members {
+		if n.listening&(1<<k) != 0 && n.isPeerDown(m.ID) {
+			own, _ := c.Member(n.id)
+			asFounder, isFounder := n.log.Founders().Member(n.id)
+			return !isFounder || asFounder.Address != own.Address
+		}
+	}
+	return false
+}
+
+// onPeersListening handles a [PeersListening].
+func (n *Node) onPeersListening(e *PeersListening) {
+	if n.listening = e.Members; n.mayMissEmptyFounder() {
+		n.endPause()
+	}
 }
 
 // announcedPause returns the pause for which the followers wait. It has room for a late heartbeat.

@@ -79,6 +79,30 @@ func TestALeaderDoesNotPauseWhileTwoVotersAreDown(t *testing.T) {
 	equal(t, "pause", s.leaderState.pause, 0)
 }
 
+func TestOnlyALeaderThatFoundersAskPausesWhileOneCouldStart(t *testing.T) {
+	moved := founders(1, 2, 3)
+	moved.Members[0].Address = "former:7001"
+	for name, c := range map[string]struct {
+		founders Configuration
+		pause    int
+	}{"joiner": {}, "moved founder": {moved, 0}, "founder": {founders(1, 2, 3), 100}} {
+		s := leaderWithoutThree(t)
+		s.store.founders = c.founders
+		laterPause := func() int {
+			for range 150 {
+				s.ticks(1)
+				s.gets(s.pulseOfAll(2))
+			}
+			return s.leaderState.pause
+		}
+		s.does(&PeersListening{Members: 0b110})
+		equal(t, name+": pause when the process of 3 is back", s.leaderState.pause, c.pause)
+		equal(t, name+": pause while it runs", laterPause(), c.pause)
+		s.does(&PeersListening{Members: 0b010})
+		equal(t, name+": pause without it", laterPause(), 100)
+	}
+}
+
 func TestAVoterThatIsDownIsNoPartOfAPausedLeadersQuorum(t *testing.T) {
 	s := leaderWithoutThree(t)
 	s.does(&PeerSilent{Peer: 2, Ticks: 6})

@@ -10,11 +10,20 @@ import "example.com/raftactor/node"
 // and a failover are over by then.
 const disconnectedTicks = 2
 
-// A connectivityReceiver is a [node.Receiver] that learns when to call Disconnected again.
+// A connectivityReceiver is a [node.Receiver] that learns when to call Disconnected and Listening
+// again.
 type connectivityReceiver interface{ ConnectivityChanged() }
 
 // Disconnected returns [node.Fitness].Disconnected for the last configuration.
-func (m *member) Disconnected() (bits uint64) {
+func (m *member) Disconnected() uint64 { return m.membersAt((*peer).isDisconnected) }
+
+// Listening returns [node.PeersListening].Members for the last configuration.
+func (m *member) Listening() uint64 {
+	return m.membersAt(func(p *peer) bool { return p.isListening })
+}
+
+// membersAt returns the bits of the other members whose systems match.
+func (m *member) membersAt(matches func(*peer) bool) (bits uint64) {
 	m.mu.RLock()
 	members := m.configured.Members
 	m.mu.RUnlock()
@@ -22,7 +31,7 @@ func (m *member) Disconnected() (bits uint64) {
 	defer m.t.mu.RUnlock()
 	for k, other := range members {
 		p := m.t.peers[other.Address]
-		if other.ID != m.id && p != nil && p.isDisconnected() {
+		if other.ID != m.id && p != nil && matches(p) {
 			bits |= 1 << k
 		}
 	}
@@ -36,14 +45,19 @@ func (p *peer) isDisconnected() bool { return p.missedTicks >= disconnectedTicks
 // of a change.
 func (t *Transport) updateConnectivity(ticks int) {
 	t.mu.Lock()
-	connected, hasChanged := t.connectedPeersLocked(), false
+	dialed, hasChanged := t.dialedPeersLocked(), false
 	for _, p := range t.peers {
+		isConnected, isListening := dialed[p]
 		wasDisconnected := p.isDisconnected()
 		p.missedTicks = min(p.missedTicks+ticks, disconnectedTicks)
-		if connected[p] || p.uses == 0 {
+		if isConnected || p.uses == 0 {
 			p.missedTicks = 0
 		}
 		hasChanged = hasChanged || p.isDisconnected() != wasDisconnected
+		// The loss is reported together with the disconnection, so that members wake only once.
+		if isListening != p.isListening && (isListening || p.isDisconnected()) {
+			p.isListening, hasChanged = isListening, true
+		}
 	}
 	t.mu.Unlock()
 	if !hasChanged {
@@ -56,20 +70,21 @@ func (t *Transport) updateConnectivity(ticks int) {
 	}
 }
 
-// connectedPeersLocked returns the peers with a control connection in each direction. It pairs the
-// two by their process, because a system may spell its address otherwise than a configuration.
-func (t *Transport) connectedPeersLocked() map[*peer]bool {
+// dialedPeersLocked returns the peers that have accepted a control connection, and whether they
+// have one in the other direction, too. It pairs the two by their process, because a system may
+// spell its address otherwise than a configuration.
+func (t *Transport) dialedPeersLocked() map[*peer]bool {
 	accepted := map[uint64]bool{}
 	for c := range t.conns {
 		if c.remote.kind == controlConn && !c.isDialed {
 			accepted[c.remote.process] = true
 		}
 	}
-	connected := map[*peer]bool{}
+	dialed := map[*peer]bool{}
 	for c := range t.conns {
-		if c.remote.kind == controlConn && c.isDialed && accepted[c.remote.process] {
-			connected[c.peer] = true
+		if c.remote.kind == controlConn && c.isDialed {
+			dialed[c.peer] = accepted[c.remote.process]
 		}
 	}
-	return connected
+	return dialed
 }

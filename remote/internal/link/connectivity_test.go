@@ -22,8 +22,19 @@ func TestBothSidesReportARouteThatFailsInOneDirection(t *testing.T) {
 			}
 		}
 	}
+	expectListening := func(want uint64) {
+		t.Helper()
+		for end := time.Now().Add(time.Minute); one.Link.(*member).Listening() != want; {
+			if time.Sleep(10 * time.Millisecond); time.Now().After(end) {
+				t.Fatalf("member 1 does not report the listening members %b", want)
+			}
+		}
+	}
+	expectListening(0b10)
 	b.proxy.Silence(proxytest.ToServer, true)
 	await(0b10, 0b01)
+	expectListening(0)
 	b.proxy.Silence(proxytest.ToServer, false)
 	await(0, 0)
+	expectListening(0b10)
 }

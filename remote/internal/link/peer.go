@@ -22,6 +22,8 @@ type peer struct {
 	accepted int
 	// missedTicks is the time for which a control connection is missing. Guarded like uses.
 	missedTicks int
+	// isListening reports that it has accepted a control connection. Guarded like uses.
+	isListening bool
 
 	mu sync.Mutex
 	// forwards are the requests that were sent and have no reply. After a while they are older, and
