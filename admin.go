@@ -25,6 +25,9 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 // Leave removes this member from the group, deletes its data, and closes it. If it is opened again
 // with Options.Join, it is a new member. Otherwise it stays removed, and founds no second group.
 //
+// If ctx ends after the removal, as beside a hanging disk, Leave returns the error of ctx, and the
+// rest continues in the background. Call it again to wait for that.
+//
 // A member that knows of its removal asks nobody. If it was added again and has not heard of that
 // yet, the group keeps it as an unreachable member, until the next Remove.
 func (h *handle) Leave(ctx context.Context) error {

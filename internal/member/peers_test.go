@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -27,14 +29,29 @@ type upgrade struct {
 
 	old     string // the process of 22dacac
 	stalled string // the process whose machines hang
+	behind  string // the process whose machines have applied less than the others
 	leader  uint64
 	targets []uint64
+	logged  string
+}
+
+func (u *upgrade) Write(record []byte) (int, error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.logged += string(record)
+	return len(record), nil
+}
+
+func (u *upgrade) hasLogged(text string) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return strings.Contains(u.logged, text)
 }
 
 func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
-	quiet := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
-	system := actor.NewActorSystem(actor.WithLoggerFactory(quiet))
-	u := &upgrade{system: system, old: old, leader: leader}
+	u := &upgrade{old: old, leader: leader}
+	logger := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.NewTextHandler(u, nil)) }
+	u.system = actor.NewActorSystem(actor.WithLoggerFactory(logger))
 	u.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
 		return async.Callback(func(request any, sender *actor.PID) {
 			u.system.Root.Send(sender, u.answer(pid.Address, request))
@@ -74,6 +91,9 @@ func (u *upgrade) answer(address string, request any) proto.Message {
 	}
 	if address == u.stalled {
 		s.Problems = []*raft.Problem{{Kind: raft.Problem_MACHINE_STALLED}}
+	}
+	if address != u.behind {
+		s.AppliedIndex = 1
 	}
 	if address != u.old {
 		s.RequiredVersion = new(uint32)
@@ -131,10 +151,29 @@ func TestADrainAvoidsAStalledMemberOfAnOlderRelease(t *testing.T) {
 	u.stalled = "2"
 	u.mu.Unlock()
 	failures := handOverAll(t.Context(), u.process.running(), onDrain)
+	for end := time.Now().Add(time.Minute); !u.hasLogged("a stalled member of an older release"); {
+		if time.Sleep(time.Millisecond); time.Now().After(end) {
+			t.Fatal("got no warning of the member")
+		}
+	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if len(failures) > 0 || slices.Contains(u.targets, 2) {
 		t.Errorf("got %v and the targets %v, want only 3", failures, u.targets)
+	}
+}
+
+// Such a member reports a hanging machine only after seconds.
+func TestADrainTriesAnOlderMemberLastIfItIsBehind(t *testing.T) {
+	u := newUpgrade(t, "", 1)
+	u.mu.Lock()
+	u.behind = "2"
+	u.mu.Unlock()
+	for _, m := range u.process.running() {
+		got, _ := m.successors(t.Context(), &peers{}, m.ownStatus(), onDrain)
+		if want := []raft.ID{3, 2}; !slices.Equal(got, want) {
+			t.Errorf("got the successors %v, want %v", got, want)
+		}
 	}
 }
 

@@ -229,6 +229,21 @@ func TestAClientLearnsOfADeletion(t *testing.T) {
 	})
 }
 
+func TestALeaveThatHasTimedOutCanBeRepeated(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSum(t, p...)
+		p[2].Disk.SetSyncTime(time.Hour)
+		err := members[2].Leave(timeout(t, 5*time.Second))
+		s, _ := members[0].Status(patient(t))
+		if !errors.Is(err, context.DeadlineExceeded) || len(s.GetMembers()) != 2 {
+			t.Errorf("got %v and %v, want the deadline and two members", err, s.GetMembers())
+		}
+		p[2].Disk.Heal()
+		must(t, members[2].Leave(patient(t)))
+	})
+}
+
 func TestAFounderThatJoinsAgainReportsNoRemoval(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)

@@ -173,6 +173,22 @@ func TestADrainWarnsIfTheMajorityWouldNeedANearlyFullDisk(t *testing.T) {
 	})
 }
 
+func TestARemovalThatFailsForOneGroupStillWarnsOfAnother(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		first := g.processes[0]
+		alone := first.Options
+		alone.Founders = ""
+		v, err := raftactor.Open(first.System, "alone", alone,
+			func(*int, int) (int, error) { return 0, nil })
+		must(t, err)
+		defer v.Close(t.Context())
+		g.processes[1].Disk.Fill(0)
+		time.Sleep(3 * time.Second)
+		g.expect(exitFailed, "has not answered raftctl: g", "process", "remove", first.Address)
+	})
+}
+
 func TestARemovalWarnsIfTheMajorityNeedsANearlyFullDisk(t *testing.T) {
 	for _, command := range []string{"members", "process"} {
 		simulateAs(t, command, func(t *testing.T) {
