@@ -34,15 +34,20 @@ func (n *Node) nextPause() int {
 // empty founder without asking it for a vote. Such a peer asks only at the addresses of the
 // founders. A leader that has joined does not know which peers are founders.
 func (n *Node) mayMissEmptyFounder() bool {
-	c := n.members.newest.configuration
-	for k, m := range c.Members {
+	for k, m := range n.members.newest.configuration.Members {
 		if n.listening&(1<<k) != 0 && n.isPeerDown(m.ID) {
-			own, _ := c.Member(n.id)
-			asFounder, isFounder := n.log.Founders().Member(n.id)
-			return !isFounder || asFounder.Address != own.Address
+			// The peer may have the first list of founders, or the present one.
+			return !n.isListedIn(n.log.Founders()) || !n.isListedIn(n.cfg.Bootstrap)
 		}
 	}
 	return false
+}
+
+// isListedIn reports whether the founders include this member, at its present address.
+func (n *Node) isListedIn(founders Configuration) bool {
+	own, _ := n.members.newest.configuration.Member(n.id)
+	listed, ok := founders.Member(n.id)
+	return ok && listed.Address == own.Address
 }
 
 // onPeersListening handles a [PeersListening].

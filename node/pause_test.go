@@ -83,11 +83,16 @@ func TestOnlyALeaderThatFoundersAskPausesWhileOneCouldStart(t *testing.T) {
 	moved := founders(1, 2, 3)
 	moved.Members[0].Address = "former:7001"
 	for name, c := range map[string]struct {
-		founders Configuration
-		pause    int
-	}{"joiner": {}, "moved founder": {moved, 0}, "founder": {founders(1, 2, 3), 100}} {
+		stored, given Configuration
+		pause         int
+	}{
+		"joiner":           {},
+		"moved founder":    {moved, founders(1, 2, 3), 0},
+		"unlisted founder": {stored: founders(1, 2, 3)},
+		"founder":          {founders(1, 2, 3), founders(1, 2, 3), 100},
+	} {
 		s := leaderWithoutThree(t)
-		s.store.founders = c.founders
+		s.store.founders, s.cfg.Bootstrap = c.stored, c.given
 		laterPause := func() int {
 			for range 150 {
 				s.ticks(1)

@@ -11,6 +11,9 @@ import (
 	"example.com/raftactor/internal/simtest"
 )
 
+// afterIdleHeartbeat is a time from the loss of a voter until early in a pause of its leader.
+const afterIdleHeartbeat = 6500 * time.Millisecond
+
 func TestALoneFounderWithoutItsDataReturnsToAnIdleGroup(t *testing.T) {
 	withReturningFounders(t, 1, func(t *testing.T, first *sumValue) {
 		if total, err := first.Propose(patient(t), 1); total != 43 {
@@ -33,6 +36,50 @@ func TestFoundersWithoutTheirDataFoundNoGroupBesideAnIdleOne(t *testing.T) {
 	})
 }
 
+func TestAnEmptyFounderHearsFromALeaderThatFoundersNoLongerNames(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		members := openSumsAt(t, "sum", p...)
+		addAll(t, members[0], 42)
+		for k := range p {
+			must(t, members[k].Close(patient(t)))
+			p[k].Restart()
+			p[k].Options.Founders, p[k].Options.Join = "1="+p[0].Address, p[0].Address
+			members[k] = openSumsAt(t, "sum", p[k])[0]
+			addAll(t, members[k], 0)
+		}
+		must(t, members[0].Close(patient(t)))
+		p[0].Restart()
+		p[0].Options.Dir = t.TempDir()
+		time.Sleep(afterIdleHeartbeat)
+		if total, err := openSumsAt(t, "sum", p[0])[0].Propose(patient(t), 1); total != 43 {
+			t.Errorf("got %d and %v, want 43", total, err)
+		}
+	})
+}
+
+// Another group has made the connections before, and keeps them.
+func TestALeaderThatHasJoinedPausesOnlyWhileTheFoundersProcessIsDown(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, joiners := w.Processes(1), []*simtest.Process{w.Process(), w.Process()}
+		openSumsAt(t, "other", p...)
+		joinSumAt(t, "other", p[0], joiners)
+		leaveGroupToJoiners(t, p, joiners)
+		traffic := func() int64 {
+			time.Sleep(5 * time.Second)
+			before := w.SentBytes()
+			time.Sleep(10 * time.Second)
+			return w.SentBytes() - before
+		}
+		listening := traffic()
+		p[0].Kill()
+		// The loss of a process alone ends about two thirds of the traffic.
+		if down := traffic(); down > listening/6 {
+			t.Errorf("got %d bytes, and %d while the process ran; want far fewer", down, listening)
+		}
+	})
+}
+
 // withReturningFounders starts all founders without their data. Their group has the total 42, only
 // the first of them as a member, and an idle leader that has joined.
 func withReturningFounders(t *testing.T, count int, check func(t *testing.T, first *sumValue)) {
@@ -40,7 +87,7 @@ func withReturningFounders(t *testing.T, count int, check func(t *testing.T, fir
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				founders := w.Processes(count)
-				leaveGroupToJoiners(t, w, founders)
+				leaveGroupToJoiners(t, founders, []*simtest.Process{w.Process(), w.Process()})
 				for _, p := range founders {
 					p.Restart()
 					p.Options.Dir = t.TempDir()
@@ -51,26 +98,29 @@ func withReturningFounders(t *testing.T, count int, check func(t *testing.T, fir
 				if isLate {
 					openSumsAt(t, "other", founders[0])
 				}
-				time.Sleep(6 * time.Second) // an idle leader has just sent a heartbeat
+				time.Sleep(afterIdleHeartbeat)
 				check(t, openSumsAt(t, "sum", founders...)[0])
 			})
 		})
 	}
 }
 
-func leaveGroupToJoiners(t *testing.T, w *simtest.World, founders []*simtest.Process) {
+func leaveGroupToJoiners(t *testing.T, founders, joiners []*simtest.Process) {
 	members := openSumsAt(t, "sum", founders...)
 	addAll(t, members[0], 42)
-	for range 2 {
-		p := w.Process()
-		p.Options.Join = founders[0].Address
-		joiner := openSumsAt(t, "sum", p)[0]
-		eventually(t, "the joiner votes", func() bool { return joiner.Health(t.Context()) == nil })
-	}
+	joinSumAt(t, "sum", founders[0], joiners)
 	for _, v := range members[1:] {
 		must(t, v.Leave(patient(t)))
 	}
 	must(t, members[0].Close(patient(t)))
+}
+
+func joinSumAt(t *testing.T, group string, contact *simtest.Process, joiners []*simtest.Process) {
+	for _, p := range joiners {
+		p.Options.Join = contact.Address
+		joiner := openSumsAt(t, group, p)[0]
+		eventually(t, "the joiner votes", func() bool { return joiner.Health(t.Context()) == nil })
+	}
 }
 
 func openSumsAt(t *testing.T, group string, processes ...*simtest.Process) (members []*sumValue) {
