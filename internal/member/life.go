@@ -45,6 +45,8 @@ type life struct {
 	votedAs atomic.Uint64
 	// failure is the error of the last step, or nil.
 	failure atomic.Pointer[error]
+	// rivalry describes the second group that watchRivals sees, or is nil.
+	rivalry atomic.Pointer[string]
 }
 
 var _ keeper.Keeper = (*life)(nil)
@@ -141,6 +143,10 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 			Detail: "Founders and Join name no member of the group, so founders with empty " +
 				"directories would found a second one: add the addresses of members to Join",
 		})
+	}
+	if detail := l.rivalry.Load(); detail != nil {
+		problems = append(problems,
+			&raft.Problem{Kind: raft.Problem_GROUP_CONFLICT, Detail: *detail})
 	}
 	if l.member.shared.isDrained.Load() {
 		problems = append(problems, &raft.Problem{

@@ -1,10 +1,12 @@
 package member
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
@@ -20,16 +22,51 @@ func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 	if !stored.IsJustRestored && !stored.IsJustRecovered && !isSeparate {
 		return nil
 	}
+	if rival := m.findRival(stored); rival != nil {
+		return fmt.Errorf("this member's data was restored, recovered or founded separately, "+
+			"and %s has another group of this name: to replace that group, stop all its "+
+			"members first; to join it, start with another, empty directory (%w)",
+			rival.Address, raft.ErrFounding)
+	}
+	return nil
+}
+
+// findRival returns the status of a contact that serves another group than the stored ones, or nil.
+func (m *Member) findRival(stored host.Stored) *raft.Status {
 	for _, other := range m.groupsAtContacts() {
 		hasItsID := func(g node.GroupID) bool { return keeper.PublicGroupID(g) == other.GroupId }
 		isSame := slices.ContainsFunc(stored.Groups, hasItsID) ||
 			raftstatus.Member(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
 		if !isSame && !raftstatus.Has(other, raft.Problem_SUPERSEDED) {
-			return fmt.Errorf("this member's data was restored, recovered or founded separately, "+
-				"and %s has another group of this name: to replace that group, stop all its "+
-				"members first; to join it, start with another, empty directory (%w)",
-				other.Address, raft.ErrFounding)
+			return other
 		}
 	}
 	return nil
+}
+
+// watchRivals reports a group that is founded at the contacts of a restored or recovered member.
+// That member has only Join, so it cannot add the founders, and they do not find it. It watches
+// until one of the contacts is in its group.
+func (l *life) watchRivals(ctx context.Context, stored host.Stored) {
+	m := l.member
+	defer l.rivalry.Store(nil)
+	isContact := func(other *raft.MemberInfo) bool {
+		return raft.ID(other.Id) != m.id && slices.Contains(l.cfg.contacts(), other.Address)
+	}
+	for range async.Attempts(ctx, probePauseMin, probePauseMax) {
+		rival := m.findRival(stored)
+		switch {
+		case rival == nil && slices.ContainsFunc(m.ownStatus().GetMembers(), isContact):
+			return
+		case rival == nil:
+			l.rivalry.Store(nil)
+			continue
+		}
+		detail := fmt.Sprintf("%s serves another group of this name, without the data that was "+
+			"restored or recovered here: stop that group's members, keep their directories, and "+
+			"start them with empty ones and with %s in Join", rival.Address, l.cfg.Address)
+		if l.rivalry.Swap(&detail) == nil {
+			m.Logger().Error("a second group was founded", "detail", detail)
+		}
+	}
 }

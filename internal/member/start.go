@@ -107,5 +107,8 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	}
 	m.shared.open(m)
 	go life.start(m.Running())
+	if cfg.Join != "" && len(cfg.Founders) == 0 && (stored.IsJustRestored || stored.IsJustRecovered) {
+		go life.watchRivals(m.Running(), stored)
+	}
 	return nil
 }

@@ -125,6 +125,34 @@ func TestEmptyFoundersDoNotReplaceTheGroupOfOthers(t *testing.T) {
 	})
 }
 
+func TestARestoredJoinerReportsFoundersThatDoNotFindIt(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, 4)
+		for k := range f.options {
+			f.options[k].Join = f.options[0].Address
+		}
+		f.options[3].Founders = ""
+		f.start(0, 1, 2, 3)
+		addAll(t, f.values[3], 42)
+		dir := restore(t, f.values[3], 4)
+		f.wipe(0, 1, 2, 3)
+		f.options[3].Dir = dir
+		f.start(3)
+		time.Sleep(time.Minute)
+		f.must(f.values[3].Health(t.Context()))
+		f.start(0, 1, 2)
+		f.await(3, "reports the empty group", reports(raft.Problem_GROUP_CONFLICT))
+
+		f.wipe(0, 1, 2)
+		for k := range 3 {
+			f.options[k].Join = f.options[3].Address
+		}
+		f.start(0, 1, 2)
+		f.expectTotal(0, 42)
+		f.await(3, "has no problem", func(s *raft.Status) bool { return len(s.Problems) == 0 })
+	})
+}
+
 func TestAJoinerWithAWrongDirectoryHarmsNoGroup(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		f := newFleet(t, 4)

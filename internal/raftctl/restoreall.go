@@ -39,8 +39,9 @@ func (c *restoreCommand) restoreAll(out *printer) error {
 
 // describeJoiningAll prints how members join many new groups.
 func (p *printer) describeJoiningAll() {
-	p.line("2. Start the other processes with directories without data of these groups. Those " +
-		"with Options.Founders keep their options, and the others get Options.Join.\n" +
+	p.line("2. Start the other processes with directories without data of these groups. Add the " +
+		"addresses of step 1 to their Options.Join, unless their Options.Founders has them: " +
+		"otherwise founders may found empty groups.\n" +
 		"A member of an old group that comes back cannot join the new one. When they meet, it " +
 		"stops serving, and reports SUPERSEDED and GROUP_CONFLICT.")
 }
