@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -170,6 +171,29 @@ func TestADrainWarnsIfTheMajorityWouldNeedANearlyFullDisk(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			g.expect(exitOK, "rely on a voter with a nearly full disk: g", "process", "drain")
 		}
+	})
+}
+
+func TestARemovalWarnsIfTheMajorityNeedsAStalledDisk(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g := startSickGroup(t, simtest.Of(t).Processes(3))
+		g.processes[1].Disk.SetSyncTime(2 * time.Second)
+		_, err := g.values[0].Propose(withDeadline(t), 1)
+		must(t, err)
+		time.Sleep(1500 * time.Millisecond)
+		g.expect(exitOK, "check the status of 1 group", "members", "remove", "3", "--group", "g")
+	})
+}
+
+func TestADrainWarnsOfCertificatesWithWhichTheProcessCannotStart(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(3)
+		simtest.Of(t).Secure(p...)
+		startSickGroup(t, p)
+		must(t, os.Remove(p[0].Options.TLS+".key"))
+		time.Sleep(5 * time.Second)
+		timed(t, exitOK, "read the problem TRANSPORT of 1 group",
+			"process", "drain", "--at", p[0].Address, "--tls", p[1].Options.TLS)
 	})
 }
 

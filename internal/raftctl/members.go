@@ -1,11 +1,10 @@
 package raftctl
 
 import (
-	"slices"
 	"sync"
+	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -51,34 +50,14 @@ func (c *removeCommand) Run(out *printer) error {
 		var g *verdict.Group
 		var survey sync.WaitGroup
 		survey.Go(func() { g, _ = p.statuses(c.Group, p.At) })
+		start := time.Now()
 		err := members.Remove(client.ctx, c.ID)
+		took := time.Since(start)
 		survey.Wait()
 		isRemoved := func(m *raft.MemberInfo) bool { return m.Id == c.ID }
-		if err == nil && (g == nil || mayLackRoom(g, isRemoved)) {
-			warnOfRoom(out, []string{c.Group})
+		if err == nil && (g == nil || mayNeedSickVoter(g, isRemoved, took)) {
+			warnOfSickVoters(out, []string{c.Group})
 		}
 		return err
 	})
-}
-
-// mayLackRoom reports whether the voters that remain after a removal need one whose disk is nearly
-// full, or that has not answered. The leader rejects a removal only for a disk that is full.
-func mayLackRoom(g *verdict.Group, isRemoved func(*raft.MemberInfo) bool) bool {
-	voters, roomy, doubtful := slices.DeleteFunc(raftstatus.Voters(g.Best), isRemoved), 0, 0
-	for _, m := range voters {
-		if s := g.Answers[m.Id]; s == nil || raftstatus.Has(s, raft.Problem_DISK_NEARLY_FULL) {
-			doubtful++
-		} else if g.FaultOf(m).Stores() {
-			roomy++
-		}
-	}
-	return doubtful > 0 && roomy <= len(voters)/2
-}
-
-func warnOfRoom(out *printer, groups []string) {
-	if len(groups) > 0 {
-		out.note("check the status of %s whose majority needs a voter that reports "+
-			"DISK_NEARLY_FULL, or has not answered raftctl: %s", count(len(groups), "group"),
-			firstNames(groups))
-	}
 }

@@ -42,7 +42,7 @@ func (*drainCommand) Help() string {
 	return "The process at --at asks for no leadership until it is resumed or restarted, also " +
 		"after an error. Its members keep voting and serving. A warning names the groups that " +
 		"would lose their majority if the process stopped now, and those whose member " +
-		"reports SNAPSHOT_FAILED."
+		"reports SNAPSHOT_FAILED or TRANSPORT."
 }
 
 func (c *drainCommand) Run(out *printer) error {
@@ -133,13 +133,15 @@ func (c *removeProcessCommand) Run(out *printer) error {
 		}
 		endangered := make([]string, len(groups))
 		failures := forEach(out, "removing", groups, func(k int) error {
+			start := time.Now()
 			err := p.remove(groups[k], c.Address)
-			if err == nil && mayLackRoom(groups[k].Group, isThere) {
+			if err == nil && mayNeedSickVoter(groups[k].Group, isThere, time.Since(start)) {
 				endangered[k] = groups[k].name
 			}
 			return err
 		})
-		warnOfRoom(out, slices.DeleteFunc(endangered, func(name string) bool { return name == "" }))
+		endangered = slices.DeleteFunc(endangered, func(name string) bool { return name == "" })
+		warnOfSickVoters(out, endangered)
 		if failures > 0 {
 			return fmt.Errorf("the removal has failed for %d of %s: repeat the command for these",
 				failures, count(len(groups), "group"))

@@ -28,7 +28,7 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 	}
 	hasFailed := func(k int) bool { return k < len(list.Groups) && list.Groups[k].Failure != "" }
 	lacks, isUnknown := make([]string, len(list.Names)), make([]bool, len(list.Names))
-	lacksSnapshot, hanging := make([]bool, len(list.Names)), make([][]string, len(list.Names))
+	members, hanging := make([]*raftpb.Status, len(list.Names)), make([][]string, len(list.Names))
 	parallel.Each(len(list.Names), statusesAtOnce, func(k int) {
 		g, isSettled, err := p.settledStatuses(list.Names[k], address)
 		if err != nil {
@@ -41,17 +41,14 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 		own := address
 		if !hasFailed(k) { // otherwise another process has answered
 			own = g.Own.Address // the operator may have spelled it differently
-			lacksSnapshot[k] = raftstatus.Has(g.Own, raftpb.Problem_SNAPSHOT_FAILED)
+			members[k] = g.Own
 		}
 		lacks[k], hanging[k] = lackWithout(g, own), hangingCandidates(g)
 		isUnknown[k] = !hasFailed(k) && (!isSettled || mayStillServe(g))
 	})
-	var unknown, withoutSnapshot []string
+	var unknown []string
 	needing := map[string][]string{} // by lack
 	for k, name := range list.Names {
-		if lacksSnapshot[k] {
-			withoutSnapshot = append(withoutSnapshot, name)
-		}
 		if lacks[k] != "" {
 			needing[lacks[k]] = append(needing[lacks[k]], name)
 		} else if isUnknown[k] {
@@ -66,16 +63,31 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 		out.note("drain or restart %s now: it runs an older release, which takes and keeps "+
 			"leaderships although a machine there is stalled", older)
 	}
-	if len(withoutSnapshot) > 0 {
-		out.note("read the problem SNAPSHOT_FAILED of %s before you stop %s, because a member "+
-			"with a damaged snapshot would not start again: %s",
-			count(len(withoutSnapshot), "group"), address, firstNames(withoutSnapshot))
-	}
+	warnOfNextStart(out, address, members)
 	if len(unknown) > 0 {
 		out.note("it is unknown whether %s can do without %s, because too few members answer "+
 			"raftctl, or store and apply commands in time: %s", count(len(unknown), "group"),
 			address, firstNames(unknown))
 	}
+}
+
+// warnOfNextStart names the members at an address that may not start again. A status may be nil.
+func warnOfNextStart(out *printer, address string, members []*raftpb.Status) {
+	warn := func(problem raftpb.Problem_Kind, obstacle string) {
+		var names []string
+		for _, s := range members {
+			if raftstatus.Has(s, problem) {
+				names = append(names, s.Group)
+			}
+		}
+		if len(names) > 0 {
+			out.note("read the problem %v of %s before you stop %s, because a member with %s "+
+				"would not start again: %s", problem, count(len(names), "group"), address, obstacle,
+				firstNames(names))
+		}
+	}
+	warn(raftpb.Problem_SNAPSHOT_FAILED, "a damaged snapshot")
+	warn(raftpb.Problem_TRANSPORT, "unusable certificate files")
 }
 
 // distantVoters returns the voters that are far from these leaders, by group. Their successors need

@@ -1,0 +1,38 @@
+package raftctl
+
+import (
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/verdict"
+)
+
+// slowRemoval is the duration from which on a removal casts doubt on the remaining majority, which
+// has had to store two entries for it. A status shows a slow disk only during a write.
+const slowRemoval = 2 * time.Second
+
+// mayNeedSickVoter reports whether the voters that remain after a removal need one that is slow,
+// whose disk is nearly full, or that has not answered. The leader accepts all of these if they
+// store an entry.
+func mayNeedSickVoter(
+	g *verdict.Group, isRemoved func(*raft.MemberInfo) bool, took time.Duration,
+) bool {
+	voters, sound := slices.DeleteFunc(raftstatus.Voters(g.Best), isRemoved), 0
+	for _, m := range voters {
+		if confirmedFault(g, m).Stores() &&
+			!raftstatus.Has(g.Answers[m.Id], raft.Problem_DISK_NEARLY_FULL) {
+			sound++
+		}
+	}
+	return sound <= len(voters)/2 || took >= slowRemoval
+}
+
+func warnOfSickVoters(out *printer, groups []string) {
+	if len(groups) > 0 {
+		out.note("check the status of %s whose majority may need a voter that is slow, reports "+
+			"DISK_NEARLY_FULL, or has not answered raftctl: %s", count(len(groups), "group"),
+			firstNames(groups))
+	}
+}
