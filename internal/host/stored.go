@@ -28,6 +28,9 @@ type Stored struct {
 // HasData reports whether the log has more than the founding entry.
 func (s Stored) HasData() bool { return s.LastIndex > 1 }
 
+// IsNewSuccessor reports whether the member was just restored or recovered.
+func (s Stored) IsNewSuccessor() bool { return s.IsJustRestored || s.IsJustRecovered }
+
 // Group returns the id of the newest group, or zero.
 func (s Stored) Group() node.GroupID {
 	if len(s.Groups) == 0 {
@@ -97,6 +100,18 @@ func describe(log node.Log) Stored {
 			uint64(s.LastIndex-snapshot.Index) <= starts+uint64(len(entries))
 	}
 	return s
+}
+
+// NewSuccessor returns the directory's only member of a group if that was just restored or
+// recovered, or zero.
+func (h *Host) NewSuccessor(group string) node.ID {
+	if h.own == nil {
+		return node.None
+	}
+	if ids := h.own.MembersOf(group); len(ids) == 1 && h.Stored(group, ids[0]).IsNewSuccessor() {
+		return ids[0]
+	}
+	return node.None
 }
 
 // OtherMember returns another member of a group whose data is in the directory, or zero. A store of

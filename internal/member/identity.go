@@ -15,6 +15,9 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	if cfg.Dir != "" && cfg.Join != "" {
 		m.idFile = host.IDFile(cfg.Dir, m.Name())
 	}
+	if !cfg.isFounder() && cfg.ID != 0 && stored.IsNewSuccessor() { // it has no group to join
+		return nil, m.keepID(m.id)
+	}
 	if !cfg.isFounder() {
 		m.id, err = m.join(cfg)
 		return nil, err

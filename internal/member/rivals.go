@@ -19,7 +19,7 @@ import (
 func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 	isSeparate := stored.HasData() && stored.SnapshotGroup == 0 && len(stored.Founders) > 0 &&
 		cfg.isFounder() && !isSameFounding(stored.Founders, cfg.Founders)
-	if !stored.IsJustRestored && !stored.IsJustRecovered && !isSeparate {
+	if !stored.IsNewSuccessor() && !isSeparate {
 		return nil
 	}
 	if rival := m.findRival(stored); rival != nil {
@@ -44,7 +44,7 @@ func (m *Member) findRival(stored host.Stored) *raft.Status {
 	return nil
 }
 
-// watchRivals reports a group that is founded at the contacts of a restored or recovered member.
+// watchRivals reports a group that appears at the contacts of a restored or recovered member.
 // That member has only Join, so it cannot add the founders, and they do not find it. It watches
 // until one of the contacts is in its group.
 func (l *life) watchRivals(ctx context.Context, stored host.Stored) {
@@ -62,11 +62,12 @@ func (l *life) watchRivals(ctx context.Context, stored host.Stored) {
 			l.rivalry.Store(nil)
 			continue
 		}
-		detail := fmt.Sprintf("%s serves another group of this name, without the data that was "+
-			"restored or recovered here: stop that group's members, keep their directories, and "+
-			"start them with empty ones and with %s in Join", rival.Address, l.cfg.Address)
+		detail := fmt.Sprintf("%s serves another group of this name than the one that was "+
+			"restored or recovered here; it may be empty, or be the old one with newer commands: "+
+			"compare them, stop the group that you do not want, keep its directories, and let "+
+			"its processes join the other with empty ones", rival.Address)
 		if l.rivalry.Swap(&detail) == nil {
-			m.Logger().Error("a second group was founded", "detail", detail)
+			m.Logger().Error("a second group of this name runs", "detail", detail)
 		}
 	}
 }

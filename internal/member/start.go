@@ -63,6 +63,9 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		return err
 	}
 	m.choice = newChoice(m, cfg)
+	if cfg.ID == 0 && !cfg.isFounder() { // no running group can tell such a member its ID
+		cfg.ID = uint64(m.host.NewSuccessor(m.Name()))
+	}
 	m.id = raft.ID(max(cfg.ID, 1))
 	stored := m.host.Stored(m.Name(), m.id)
 	if err := m.checkRivals(cfg, stored); err != nil {
@@ -107,7 +110,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	}
 	m.shared.open(m)
 	go life.start(m.Running())
-	if cfg.Join != "" && len(cfg.Founders) == 0 && (stored.IsJustRestored || stored.IsJustRecovered) {
+	if cfg.Join != "" && len(cfg.Founders) == 0 && stored.IsNewSuccessor() {
 		go life.watchRivals(m.Running(), stored)
 	}
 	return nil

@@ -153,6 +153,35 @@ func TestARestoredJoinerReportsFoundersThatDoNotFindIt(t *testing.T) {
 	})
 }
 
+func TestAJoinerWithoutAnIDTakesThatOfItsRestoredDirectory(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, 4)
+		o := &f.options[3]
+		o.ID, o.Founders, o.Join = 0, "", f.options[0].Address
+		f.start(0, 1, 2)
+		f.start(3)
+		addAll(t, f.values[3], 42)
+		id := raft.ID(f.status(3).Id)
+		early, late := restore(t, f.values[3], id), restore(t, f.values[3], id)
+		f.wipe(3)
+		o.Dir = early
+		_, err := raftactor.Open(newSystem(t), "sum", *o, addUp)
+		if !errors.Is(err, raft.ErrFounding) {
+			t.Fatalf("beside the old group: got %v, want %v", err, raft.ErrFounding)
+		}
+		f.expectTotal(0, 42)
+
+		f.wipe(0, 1, 2)
+		o.Dir = late
+		f.start(3)
+		addAll(t, f.values[3], 1)
+		f.must(f.values[3].Close(t.Context()))
+		f.start(3)
+		f.start(0, 1, 2)
+		f.expectTotal(0, 43)
+	})
+}
+
 func TestAJoinerWithAWrongDirectoryHarmsNoGroup(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		f := newFleet(t, 4)

@@ -81,6 +81,11 @@ func TestRecoveringAllGroupsFailsForOneWithoutEntries(t *testing.T) {
 	}
 }
 
+func TestRecoveringAllGroupsTellsAnEmptiedProcessWhereToJoin(t *testing.T) {
+	expectOutput(t, exitOK, "the program has to repeat that call", "recover", "--all", "--force",
+		"--yes", makeMember(t, 1, 7, 4, 3), makeMember(t, 2, 7, 4, 3))
+}
+
 func TestRecoveringAllGroupsNamesOneThatTheMemberHasLeft(t *testing.T) {
 	dir := makeMember(t, 1, 7, 4, 3)
 	must(t, tombstone.Write(dir, "left", tombstone.List{{Group: 8, HasLeft: true}}))

@@ -3,7 +3,6 @@ package raftctl
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/persist"
@@ -131,12 +130,11 @@ func (c *recoverCommand) execute(out *printer, plan *recoveryPlan, unlock func()
 			"add --into NEW-DIR: %w", err)
 	}
 	out.line("Recovered: %s. Old members deleted: %d.\n\nNext steps:\n1. Start the processes of "+
-		"these directories as before.", count(len(plan.newest), "group"), len(plan.others))
-	isElsewhere := func(s rescue.Survivor) bool { return s.Dir != plan.newest[0].Dir }
-	if slices.ContainsFunc(plan.newest, isElsewhere) {
-		out.line("   Each has only some of the groups. Add the others' addresses to its " +
-			"Options.Join, unless its Options.Founders has them. Without Founders, Open fails " +
-			"until the group runs there, so the program has to repeat that call.")
+		"these directories.", count(len(plan.newest), "group"), len(plan.others))
+	if len(c.Dirs) > 1 {
+		out.line("   Each group is now in only one of them. So first add the others' addresses to " +
+			"the Options.Join of each, unless its Options.Founders has them. Without Founders, " +
+			"Open fails until the group runs there, so the program has to repeat that call.")
 	}
 	out.describeJoiningAll()
 	return nil
