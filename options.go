@@ -18,8 +18,8 @@ type Options struct {
 	// system can share it. Empty: the data is in memory.
 	Dir string
 
-	// ID is the number of this member. Default: that of the founder at Address, or with Join one
-	// that the group gives, or 1.
+	// ID is the number of this member. Default: that of the founder at Address, or with Join that
+	// of a restored Dir or one that the group gives, or 1.
 	ID uint64
 	// Founders are all members of a new group with their addresses:
 	// "1=db1:7001,2=db2:7001,3=db3:7001". They are the same on all members, and at every start, but

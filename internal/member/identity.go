@@ -50,6 +50,23 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	return cfg.Founders, nil
 }
 
+// joinerID returns the ID of a process that is no founder, or zero. If its directory has a member
+// that was just restored or recovered, it has to be that one: no other process has the data.
+func (cfg Config) joinerID(successor raft.ID) (uint64, error) {
+	isFounder := slices.ContainsFunc(cfg.Founders, func(founder raft.Member) bool {
+		return founder.ID == successor
+	})
+	switch {
+	case successor == node.None:
+		return cfg.ID, nil
+	case isFounder, cfg.ID != 0 && raft.ID(cfg.ID) != successor:
+		return 0, fmt.Errorf("the data in the Dir %q was restored or recovered as member %d, and "+
+			"ID or Founders make this process another member: start the process of member %[2]d "+
+			"on that Dir, or restore the backup into a new one with --id", cfg.Dir, successor)
+	}
+	return uint64(successor), nil
+}
+
 func (cfg Config) isFounder() bool {
 	return cfg.Join == "" || slices.ContainsFunc(cfg.Founders, func(founder raft.Member) bool {
 		return founder.ID == raft.ID(cfg.ID)

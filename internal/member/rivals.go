@@ -22,23 +22,15 @@ func (m *Member) checkRivals(cfg Config, stored host.Stored) error {
 	if !stored.IsNewSuccessor() && !isSeparate {
 		return nil
 	}
-	if rival := m.findRival(stored); rival != nil {
-		return fmt.Errorf("this member's data was restored, recovered or founded separately, "+
-			"and %s has another group of this name: to replace that group, stop all its "+
-			"members first; to join it, start with another, empty directory (%w)",
-			rival.Address, raft.ErrFounding)
-	}
-	return nil
-}
-
-// findRival returns the status of a contact that serves another group than the stored ones, or nil.
-func (m *Member) findRival(stored host.Stored) *raft.Status {
 	for _, other := range m.groupsAtContacts() {
 		hasItsID := func(g node.GroupID) bool { return keeper.PublicGroupID(g) == other.GroupId }
 		isSame := slices.ContainsFunc(stored.Groups, hasItsID) ||
 			raftstatus.Member(other, uint64(m.id)).GetIncarnation() == uint64(stored.Incarnation)
 		if !isSame && !raftstatus.Has(other, raft.Problem_SUPERSEDED) {
-			return other
+			return fmt.Errorf("this member's data was restored, recovered or founded separately, "+
+				"and %s has another group of this name: to replace that group, stop all its "+
+				"members first; to join it, start with another, empty directory (%w)",
+				other.Address, raft.ErrFounding)
 		}
 	}
 	return nil
@@ -47,25 +39,31 @@ func (m *Member) findRival(stored host.Stored) *raft.Status {
 // watchRivals reports a group that appears at the contacts of a restored or recovered member.
 // That member has only Join, so it cannot add the founders, and they do not find it. It watches
 // until one of the contacts is in its group.
-func (l *life) watchRivals(ctx context.Context, stored host.Stored) {
+func (l *life) watchRivals(ctx context.Context) {
 	m := l.member
 	defer l.rivalry.Store(nil)
 	isContact := func(other *raft.MemberInfo) bool {
 		return raft.ID(other.Id) != m.id && slices.Contains(l.cfg.contacts(), other.Address)
 	}
 	for range async.Attempts(ctx, probePauseMin, probePauseMax) {
-		rival := m.findRival(stored)
+		others, own := m.groupsAtContacts(), m.ownStatus()
+		k := slices.IndexFunc(others, func(other *raft.Status) bool {
+			// Without a leader, the remains of the old group serve nothing. A new member has the
+			// old group's id while it catches up.
+			return own != nil && other.GroupId != own.GroupId && other.Leader != 0 &&
+				raftstatus.Member(own, other.Id).GetAddress() != other.Address
+		})
 		switch {
-		case rival == nil && slices.ContainsFunc(m.ownStatus().GetMembers(), isContact):
+		case k < 0 && slices.ContainsFunc(own.GetMembers(), isContact):
 			return
-		case rival == nil:
+		case k < 0:
 			l.rivalry.Store(nil)
 			continue
 		}
 		detail := fmt.Sprintf("%s serves another group of this name than the one that was "+
 			"restored or recovered here; it may be empty, or be the old one with newer commands: "+
 			"compare them, stop the group that you do not want, keep its directories, and let "+
-			"its processes join the other with empty ones", rival.Address)
+			"its processes join the other with empty ones", others[k].Address)
 		if l.rivalry.Swap(&detail) == nil {
 			m.Logger().Error("a second group of this name runs", "detail", detail)
 		}

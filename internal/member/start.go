@@ -63,8 +63,10 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 		return err
 	}
 	m.choice = newChoice(m, cfg)
-	if cfg.ID == 0 && !cfg.isFounder() { // no running group can tell such a member its ID
-		cfg.ID = uint64(m.host.NewSuccessor(m.Name()))
+	if !cfg.isFounder() {
+		if cfg.ID, err = cfg.joinerID(m.host.NewSuccessor(m.Name())); err != nil {
+			return err
+		}
 	}
 	m.id = raft.ID(max(cfg.ID, 1))
 	stored := m.host.Stored(m.Name(), m.id)
@@ -111,7 +113,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	m.shared.open(m)
 	go life.start(m.Running())
 	if cfg.Join != "" && len(cfg.Founders) == 0 && stored.IsNewSuccessor() {
-		go life.watchRivals(m.Running(), stored)
+		go life.watchRivals(m.Running())
 	}
 	return nil
 }

@@ -83,7 +83,7 @@ func TestALeaderThatHasJoinedPausesOnlyWhileTheFoundersProcessIsDown(t *testing.
 // withReturningFounders starts all founders without their data. Their group has the total 42, only
 // the first of them as a member, and an idle leader that has joined.
 func withReturningFounders(t *testing.T, count int, check func(t *testing.T, first *sumValue)) {
-	for name, isLate := range map[string]bool{"with the process": false, "after the process": true} {
+	for name, isLate := range map[string]bool{"with the process": false, "later": true} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				founders := w.Processes(count)

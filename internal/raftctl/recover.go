@@ -269,7 +269,7 @@ func (p *printer) describeJoining(first node.ID, old node.Configuration) {
 	}
 	p.line("2. Start the other members as new ones: with directories without data of this group, "+
 		"with the address of member %d as Options.Join, and with Options.ID from %d on. "+
-		"Processes with Options.Founders keep their IDs, none of which may be %[1]d. They need "+
+		"Those with Options.Founders keep their IDs, which must differ from %[1]d. They need "+
 		"that Join, too, unless Founders has the address: otherwise they may found an empty "+
 		"group. Start member %[1]d first.\n"+
 		"A member of the old group that comes back cannot join the new one. When they meet, "+

@@ -132,7 +132,7 @@ func (c *recoverCommand) execute(out *printer, plan *recoveryPlan, unlock func()
 	out.line("Recovered: %s. Old members deleted: %d.\n\nNext steps:\n1. Start the processes of "+
 		"these directories.", count(len(plan.newest), "group"), len(plan.others))
 	if len(c.Dirs) > 1 {
-		out.line("   Each group is now in only one of them. So first add the others' addresses to " +
+		out.line("   Each group is now in only one of them. First add the others' addresses to " +
 			"the Options.Join of each, unless its Options.Founders has them. Without Founders, " +
 			"Open fails until the group runs there, so the program has to repeat that call.")
 	}
