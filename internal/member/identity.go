@@ -2,7 +2,9 @@ package member
 
 import (
 	"fmt"
+	"os"
 	"slices"
+	"strings"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/host"
@@ -59,12 +61,19 @@ func (cfg Config) joinerID(successor raft.ID) (uint64, error) {
 	switch {
 	case successor == node.None:
 		return cfg.ID, nil
+	case isFounder && cfg.ID == 0 && cfg.hasJoinedAs(successor):
+		return 0, nil // join reads the ID; in cfg, it would make the process a founder
 	case isFounder, cfg.ID != 0 && raft.ID(cfg.ID) != successor:
 		return 0, fmt.Errorf("the data in the Dir %q was restored or recovered as member %d, and "+
 			"ID or Founders make this process another member: start the process of member %[2]d "+
 			"on that Dir, or restore the backup into a new one with --id", cfg.Dir, successor)
 	}
 	return uint64(successor), nil
+}
+
+func (cfg Config) hasJoinedAs(id raft.ID) bool {
+	text, _ := os.ReadFile(host.IDFile(cfg.Dir, cfg.Name))
+	return strings.TrimSpace(string(text)) == fmt.Sprint(uint64(id))
 }
 
 func (cfg Config) isFounder() bool {

@@ -13,6 +13,13 @@ import (
 	"example.com/raftactor/persist"
 )
 
+// recover makes a stopped member the only one of a new group.
+func (f *fleet) recover(k int) {
+	survivor := rescue.Survivor{Dir: f.options[k].Dir}
+	survivor.MemberName = persist.MemberName{Group: "sum", ID: raft.ID(f.options[k].ID)}
+	f.must(rescue.Recover([]rescue.Survivor{survivor}, func() {}))
+}
+
 func TestARestoredJoinerReportsFoundersThatDoNotFindIt(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		f := newFleet(t, 4)
@@ -49,9 +56,7 @@ func TestARecoveredJoinerReportsItsOldGroupOnceThatServesAgain(t *testing.T) {
 		o.Founders, o.Join = "", f.options[0].Address
 		f.start(0, 1, 2, 3)
 		closeSums(t, f.values[1:]...)
-		survivor := rescue.Survivor{Dir: o.Dir}
-		survivor.MemberName = persist.MemberName{Group: "sum", ID: 4}
-		f.must(rescue.Recover([]rescue.Survivor{survivor}, func() {}))
+		f.recover(3)
 		o.Address = freeAddress(t)
 		f.start(3)
 		time.Sleep(10 * time.Second)
@@ -106,5 +111,22 @@ func TestAJoinerRefusesDataThatWasRestoredForAnotherMember(t *testing.T) {
 				t.Errorf("with the ID %d: got %v, want an error about member 1", o.ID, err)
 			}
 		}
+	})
+}
+
+func TestARecoveredJoinerKeepsAFoundersIDWithWhichItHasJoined(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, 3)
+		f.start(0, 1, 2)
+		addAll(t, f.values[0], 42)
+		f.wipe(2)
+		o := &f.options[2]
+		o.Founders, o.Join = "", f.options[0].Address
+		f.start(2)
+		closeSums(t, f.values...)
+		f.recover(2)
+		o.ID, o.Founders, o.Address = 0, f.options[0].Founders, freeAddress(t)
+		f.start(2)
+		f.expectTotal(2, 42)
 	})
 }
