@@ -5,14 +5,47 @@ import "slices"
 // misses reports whether a peer has reported that it has no connection to another. The bits of a
 // report mean nothing until the peer has the same configuration as this leader.
 func (n *Node) misses(p, other *progress) bool {
-	newest := &n.members.newest
-	if p.fitness.Disconnected == 0 || p.match < newest.index {
-		return false
-	}
-	k := slices.IndexFunc(newest.configuration.Members, func(m Member) bool {
-		return m.ID == other.id
+	return p.fitness.Disconnected != 0 && p.match >= n.members.newest.index &&
+		n.hasBit(p.fitness.Disconnected, other.id)
+}
+
+// hasBit reports whether the bit of a member of the newest configuration is set.
+func (n *Node) hasBit(bits uint64, id ID) bool {
+	k := slices.IndexFunc(n.members.newest.configuration.Members, func(m Member) bool {
+		return m.ID == id
 	})
-	return k >= 0 && p.fitness.Disconnected&(1<<k) != 0
+	return k >= 0 && bits&(1<<k) != 0
+}
+
+// isBetterConnected reports whether a peer has all connections of this leader, and more. So two
+// members cannot each find the other one better.
+func (n *Node) isBetterConnected(p *progress) bool {
+	own, other := n.reportedFitness.Disconnected, p.fitness.Disconnected
+	return other != own && other&^own == 0 && p.match >= n.members.newest.index
+}
+
+// hasStoringMajority reports whether a majority answers this leader, not counting the followers
+// whose disks are full or hang.
+func (n *Node) hasStoringMajority() bool {
+	return n.members.voters.hasMajority(func(id ID) bool {
+		return id == n.id || n.isResponsive(id) && !n.leaderState.progress(id).fitness.DiskStalled
+	})
+}
+
+// mayHaveStoringMajority is hasStoringMajority for a peer as the leader. A voter from which only
+// this leader has long been cut off may well store commands.
+func (n *Node) mayHaveStoringMajority(p *progress) bool {
+	return n.members.voters.hasMajority(func(id ID) bool {
+		switch other := n.leaderState.progress(id); {
+		case id == n.id || other == p:
+			return true
+		case n.isResponsive(id):
+			return !other.fitness.DiskStalled && n.areConnected(p, other)
+		default:
+			return n.isLost(id) && n.hasBit(n.reportedFitness.Disconnected, id) &&
+				!n.misses(p, other)
+		}
+	})
 }
 
 // areConnected reports whether neither of two peers misses the other. The report of one is enough,

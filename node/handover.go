@@ -95,9 +95,12 @@ func (n *Node) shouldReplace(p *progress) bool {
 		return true
 	case own.Condition >= ConditionStalled:
 		return n.isAhead(p) && speedupMin*uint64(other.DelayTicks) <= uint64(own.DelayTicks)
+	case other.Condition == ConditionFit && n.isBetterConnected(p) && !n.hasStoringMajority():
+		return n.mayHaveStoringMajority(p)
 	default:
 		return other.Condition <= ConditionFit && other.Priority > own.Priority &&
-			uint64(other.DelayTicks) <= speedupMin*uint64(own.DelayTicks) && !n.leaderState.isPlaced
+			uint64(other.DelayTicks) <= speedupMin*uint64(own.DelayTicks) &&
+			!n.leaderState.isPlaced && (n.reachesAllPeers(p) || n.mayHaveStoringMajority(p))
 	}
 }
 
