@@ -17,11 +17,26 @@ func (n *Node) hasBit(bits uint64, id ID) bool {
 	return k >= 0 && bits&(1<<k) != 0
 }
 
+// hasAllConnections reports whether a peer has all connections of this leader.
+func (n *Node) hasAllConnections(p *progress) bool {
+	return p.fitness.Disconnected&^n.reportedFitness.Disconnected == 0
+}
+
+// isConnectedEnough reports whether a peer would keep the leadership, and not return it for lack of
+// connections. Unfit followers do not count, because a slow disk is only stalled now and then.
+func (n *Node) isConnectedEnough(p *progress) bool {
+	return n.hasAllConnections(p) || n.members.voters.hasMajority(func(id ID) bool {
+		other := n.leaderState.progress(id)
+		return id == n.id || n.isResponsive(id) && other.fitness.Condition <= ConditionFit &&
+			n.areConnected(p, other)
+	})
+}
+
 // isBetterConnected reports whether a peer has all connections of this leader, and more. So two
 // members cannot each find the other one better.
 func (n *Node) isBetterConnected(p *progress) bool {
-	own, other := n.reportedFitness.Disconnected, p.fitness.Disconnected
-	return other != own && other&^own == 0 && p.match >= n.members.newest.index
+	return p.fitness.Disconnected != n.reportedFitness.Disconnected && n.hasAllConnections(p) &&
+		p.match >= n.members.newest.index
 }
 
 // hasStoringMajority reports whether a majority answers this leader, not counting the followers

@@ -100,7 +100,7 @@ func (n *Node) shouldReplace(p *progress) bool {
 	default:
 		return other.Condition <= ConditionFit && other.Priority > own.Priority &&
 			uint64(other.DelayTicks) <= speedupMin*uint64(own.DelayTicks) &&
-			!n.leaderState.isPlaced && (n.reachesAllPeers(p) || n.mayHaveStoringMajority(p))
+			!n.leaderState.isPlaced && n.isConnectedEnough(p)
 	}
 }
 
@@ -145,7 +145,7 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 		return "it is unfit to lead: its status has the cause"
 	case other.Priority < own.Priority && purpose == TransferBalances:
 		return "the leader has a higher priority"
-	case purpose == TransferBalances && !n.reachesAllPeers(p):
+	case purpose == TransferBalances && (!n.reachesAllPeers(p) || !n.isConnectedEnough(p)):
 		return "it reaches fewer members than the leader"
 	case purpose == TransferBalances && n.isDistant(p.id),
 		purpose == TransferYields && n.isDistant(p.id) && !n.hasDistantMajority():
