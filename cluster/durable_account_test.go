@@ -92,10 +92,18 @@ func (a *account) run(ctx actor.Context, script string) {
 
 var durableOptions = Options{Durable: []string{"account"}, Partitions: 4}
 
-// simulateDurable runs a test with three founders that serve accounts.
-func simulateDurable(t *testing.T, test func(*estate)) {
+// simulateNewDurable runs a test with three founders that have just begun to serve accounts.
+func simulateNewDurable(t *testing.T, test func(*estate)) {
 	simulateWith(t, 3, durableOptions, func(e *estate) {
 		e.awaitHealth()
+		test(e)
+	})
+}
+
+// simulateDurable first lets the leaders spread, because a grain stops when its leader changes.
+func simulateDurable(t *testing.T, test func(*estate)) {
+	simulateNewDurable(t, func(e *estate) {
+		time.Sleep(10 * time.Second)
 		test(e)
 	})
 }

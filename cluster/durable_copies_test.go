@@ -56,7 +56,7 @@ func (e *estate) awaitCopies(want ...int) {
 }
 
 func TestCopiesFollowJoinsAndLeavesWithoutAFailedCall(t *testing.T) {
-	simulateDurable(t, func(e *estate) {
+	simulateNewDurable(t, func(e *estate) {
 		e.fill()
 		client, calls, stop, stopped := e.client(), 0, make(chan struct{}), make(chan struct{})
 		go func() {
@@ -114,7 +114,7 @@ func TestTheCopiesOfALostProcessAreRebuiltAfterReplaceAfter(t *testing.T) {
 }
 
 func TestAProcessThatHasLostItsDirectoryGetsItsCopiesAgain(t *testing.T) {
-	simulateDurable(t, func(e *estate) {
+	simulateNewDurable(t, func(e *estate) {
 		e.fill()
 		e.growTo(4)
 		e.awaitCopies(3, 3, 3, 3)
@@ -131,7 +131,7 @@ func TestAProcessThatHasLostItsDirectoryGetsItsCopiesAgain(t *testing.T) {
 }
 
 func TestCopiesAreInAsManyZonesAsPossible(t *testing.T) {
-	simulateDurable(t, func(e *estate) {
+	simulateNewDurable(t, func(e *estate) {
 		for _, zone := range []string{"b", "c"} {
 			e.template.Zone = zone
 			e.grow(e.machines[:3]...)
@@ -156,7 +156,7 @@ func TestDurableGrainsOutlastAStopOfAllInAnyOrder(t *testing.T) {
 		"founders first": {0, 1, 2, 3, 4, 5}, "founders last": {5, 4, 3, 2, 1, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simulateDurable(t, func(e *estate) {
+			simulateNewDurable(t, func(e *estate) {
 				e.fill()
 				e.growTo(6)
 				e.awaitCopies(2, 2, 2, 2, 2, 2)
@@ -178,7 +178,7 @@ func TestDurableGrainsOutlastAStopOfAllInAnyOrder(t *testing.T) {
 }
 
 func TestFoundersThatHaveLostTheirDataFoundNoEmptyPartition(t *testing.T) {
-	simulateDurable(t, func(e *estate) {
+	simulateNewDurable(t, func(e *estate) {
 		e.fill()
 		e.crash(e.machines...)
 		e.wipe(e.machines[:2]...)
@@ -209,7 +209,7 @@ func TestALoneFounderWithoutItsDataReturnsToAnIdleCluster(t *testing.T) {
 }
 
 func TestAProcessIsReadyOnlyWhenItsCopiesAreRebuilt(t *testing.T) {
-	simulateDurable(t, func(e *estate) {
+	simulateNewDurable(t, func(e *estate) {
 		e.fill()
 		for _, m := range e.machines {
 			e.crash(m)

@@ -292,7 +292,6 @@ func (e *estate) dropMail() (resume func()) {
 
 // accountAwayFrom returns an account that runs in another process than one, and stays there.
 func (e *estate) accountAwayFrom(identity string) (other string) {
-	time.Sleep(30 * time.Second) // the leaders spread
 	for k := 0; other == "" || e.leaderOf(other) == e.leaderOf(identity); k++ {
 		other = fmt.Sprint(k)
 	}
@@ -341,7 +340,6 @@ func TestAHoldStopsMessagesAndNoCall(t *testing.T) {
 
 func TestAHostOfAnEarlierEpochAcknowledgesNothing(t *testing.T) {
 	simulateDurable(t, func(e *estate) {
-		e.accountAwayFrom("ann")
 		e.proposeToPartitions("begin")
 		e.call("ann", "add 1")
 		e.crash(e.machines...)
@@ -383,7 +381,6 @@ func TestALateAttemptOfARefusedCallHasNoEffect(t *testing.T) {
 
 func TestASlowCallRunsOnce(t *testing.T) {
 	simulateDurable(t, func(e *estate) {
-		time.Sleep(30 * time.Second) // the leaders spread
 		e.call("ann", "")
 		began := time.Now()
 		if e.call("ann", "sleep 4s"); time.Since(began) > 5*time.Second {
