@@ -2,9 +2,7 @@ package member
 
 import (
 	"fmt"
-	"os"
 	"slices"
-	"strings"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/host"
@@ -61,7 +59,7 @@ func (cfg Config) joinerID(successor raft.ID) (uint64, error) {
 	switch {
 	case successor == node.None:
 		return cfg.ID, nil
-	case isFounder && cfg.ID == 0 && cfg.hasJoinedAs(successor):
+	case isFounder && cfg.ID == 0 && containsID(host.IDFile(cfg.Dir, cfg.Name), successor):
 		return 0, nil // join reads the ID; in cfg, it would make the process a founder
 	case isFounder, cfg.ID != 0 && raft.ID(cfg.ID) != successor:
 		return 0, fmt.Errorf("the data in the Dir %q was restored or recovered as member %d, and "+
@@ -69,11 +67,6 @@ func (cfg Config) joinerID(successor raft.ID) (uint64, error) {
 			"on that Dir, or restore the backup into a new one with --id", cfg.Dir, successor)
 	}
 	return uint64(successor), nil
-}
-
-func (cfg Config) hasJoinedAs(id raft.ID) bool {
-	text, _ := os.ReadFile(host.IDFile(cfg.Dir, cfg.Name))
-	return strings.TrimSpace(string(text)) == fmt.Sprint(uint64(id))
 }
 
 func (cfg Config) isFounder() bool {

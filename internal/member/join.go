@@ -67,10 +67,15 @@ func (m *Member) join(cfg Config) (raft.ID, error) {
 
 // keepID records that the member has its ID, so that a restart does not undo a removal.
 func (m *Member) keepID(id raft.ID) error {
-	if m.idFile == "" {
+	if m.idFile == "" || containsID(m.idFile, id) {
 		return nil
 	}
 	return os.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
+}
+
+func containsID(file string, id raft.ID) bool {
+	text, _ := os.ReadFile(file)
+	return strings.TrimSpace(string(text)) == fmt.Sprint(uint64(id))
 }
 
 // findGroup returns the leader's status, because another member may have missed a removal. Without

@@ -3,12 +3,14 @@ package producttest
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/persist"
 )
@@ -128,5 +130,25 @@ func TestARecoveredJoinerKeepsAFoundersIDWithWhichItHasJoined(t *testing.T) {
 		o.ID, o.Founders, o.Address = 0, f.options[0].Founders, freeAddress(t)
 		f.start(2)
 		f.expectTotal(2, 42)
+	})
+}
+
+// A crash or a full disk could leave the file empty, and no other member knows the ID.
+func TestARecoveredJoinerDoesNotRewriteItsID(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, 4)
+		o := &f.options[3]
+		o.Founders, o.Join = "", f.options[0].Address
+		f.start(0, 1, 2, 3)
+		closeSums(t, f.values...)
+		f.recover(3)
+		file, written := host.IDFile(o.Dir, "sum"), time.Unix(1000, 0)
+		f.must(os.Chtimes(file, written, written))
+		f.start(3)
+		info, err := os.Stat(file)
+		f.must(err)
+		if !info.ModTime().Equal(written) {
+			t.Errorf("%s was written again", file)
+		}
 	})
 }
