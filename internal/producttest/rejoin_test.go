@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/simtest"
 )
@@ -256,4 +257,23 @@ func TestALateCopyOfARemovalSparesAMemberThatHasJoinedAgain(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestARemovalByAnOldStatusSparesAMemberThatHasJoinedAgain(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, fresh := w.Processes(3), w.Process()
+		members := openSum(t, p...)
+		old := statusOf(t, members[0])
+		must(t, members[2].Leave(patient(t)))
+		fresh.Options.ID, fresh.Options.Join = 3, p[0].Address
+		closing(t)(raftactor.Open(fresh.System, "sum", fresh.Options, addUp))
+		hasThreeVoters := func() bool { return len(raftstatus.Voters(statusOf(t, members[0]))) == 3 }
+		eventually(t, "the new member votes", hasThreeVoters)
+
+		g := group.Connect(p[1].System, group.Config{Name: "sum", Contacts: []string{p[0].Address}})
+		defer g.Disconnect()
+		if err := g.RemoveBy(patient(t), old, 3); !hasThreeVoters() {
+			t.Errorf("the new member was removed; the error is %v", err)
+		}
+	})
 }
