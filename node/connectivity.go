@@ -33,7 +33,8 @@ func (n *Node) isConnectedEnough(p *progress) bool {
 }
 
 // isBetterConnected reports whether a peer has all connections of this leader, and more. So two
-// members cannot each find the other one better.
+// members cannot each find the other one better, and the group never trades a slow follower for
+// followers whose disks are unknown, and may be full.
 func (n *Node) isBetterConnected(p *progress) bool {
 	return p.fitness.Disconnected != n.reportedFitness.Disconnected && n.hasAllConnections(p) &&
 		p.match >= n.members.newest.index

@@ -116,6 +116,20 @@ func TestATransferThatWouldBeUndoneIsRejected(t *testing.T) {
 	}
 }
 
+// Member 3 of five is unfit, and 4 and 5 do not answer the leader, which has connections to them.
+func TestABalancingTransferNeedsTheLeadersConnectionsOrAFitMajority(t *testing.T) {
+	for disconnected, want := range map[uint64]ID{0: 2, 0b11000: None} {
+		s := start(t, given{members: founders(1, 2, 3, 4, 5)}).leads()
+		for range 2 * s.cfg.ElectionTicks {
+			s.ticks(1)
+			s.reports(2, Fitness{Condition: ConditionFit, Disconnected: disconnected})
+			s.reports(3, Fitness{Condition: ConditionSlow})
+		}
+		s.does(&TransferLeadership{Target: 2, Purpose: TransferBalances})
+		equal(t, "target", s.transfer.target, want)
+	}
+}
+
 func TestAFollowerAnnouncesANewCondition(t *testing.T) {
 	s := start(t, given{id: 2}).follows(1, 2)
 	s.gets(&Heartbeat{Header: s.from(1, 2), Round: 1})
