@@ -100,10 +100,13 @@ func simulateNewDurable(t *testing.T, test func(*estate)) {
 	})
 }
 
+// spreadTime is ample for the balancer, which moves leaders for about three seconds after a start.
+const spreadTime = 10 * time.Second
+
 // simulateDurable first lets the leaders spread, because a grain stops when its leader changes.
 func simulateDurable(t *testing.T, test func(*estate)) {
 	simulateNewDurable(t, func(e *estate) {
-		time.Sleep(10 * time.Second)
+		time.Sleep(spreadTime)
 		test(e)
 	})
 }

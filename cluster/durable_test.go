@@ -209,6 +209,7 @@ func TestAMessageThatAlwaysFailsIsReportedAndCanBeDropped(t *testing.T) {
 		e.awaitAccount("bob", 1)
 		e.crash(e.machines...)
 		e.start(e.machines...)
+		time.Sleep(spreadTime)
 		client := e.client()
 		client.awaitProblem(e.T, `grain "bob" of kind "account" fails`)
 		var failed []FailedMessage
