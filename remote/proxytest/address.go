@@ -21,6 +21,7 @@ func FreeAddress(t testing.TB) string {
 		if err != nil {
 			continue
 		}
+		shutDown(l.(*net.TCPListener))
 		if err := l.Close(); err != nil {
 			t.Fatalf("proxytest: closing a listener: %v", err)
 		}
@@ -30,4 +31,18 @@ func FreeAddress(t testing.TB) string {
 	}
 	t.Fatal("proxytest: none of 1,000 random ports is free")
 	return ""
+}
+
+// shutDown ends the listening for all copies of a socket, where the system allows that. A child
+// process that is just starting has such a copy, which would occupy the port after Close.
+func shutDown(l *net.TCPListener) {
+	file, err := l.File()
+	if err != nil {
+		return
+	}
+	defer file.Close()
+	if conn, err := net.FileConn(file); err == nil {
+		_ = conn.(*net.TCPConn).CloseRead()
+		conn.Close()
+	}
 }

@@ -1,0 +1,27 @@
+package proxytest
+
+import (
+	"net"
+	"os/exec"
+	"sync"
+	"testing"
+)
+
+func TestAnAddressIsFreeWhileOtherTestsStartProcesses(t *testing.T) {
+	var starting sync.WaitGroup
+	t.Cleanup(starting.Wait)
+	for range 4 {
+		starting.Go(func() {
+			for t.Context().Err() == nil {
+				_ = exec.Command("true").Run()
+			}
+		})
+	}
+	for range 300 {
+		l, err := net.Listen("tcp", FreeAddress(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.Close()
+	}
+}
