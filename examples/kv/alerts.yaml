@@ -141,6 +141,22 @@ groups:
           summary: "{{ $value }} members at {{ $labels.instance }} have the problem {{ $labels.kind }}."
           description: '"raftctl status --all" names the groups, and the remedy.'
 
+      # The problems of a slow disk or machine come and go, so the rule above never fires for them.
+      - alert: RaftMemberSlow
+        expr: >-
+          count_over_time((
+            count by (namespace, job, instance) (ALERTS{
+              alertname="RaftMemberProblem", alertstate="pending",
+              kind=~"STALLED|MACHINE_STALLED|MACHINE_BEHIND|STORAGE_STALLED|REPLICATION_STALLED"
+            })
+          )[5m:15s]) > 4
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Members at {{ $labels.instance }} are stalled or behind again and again.
+          description: A disk, an apply function or the network is too slow. "raftctl status --all" has the cause.
+
       - alert: RaftLeaderChangesOften
         expr: max by (namespace, job, group) (increase(raftactor_leader_changes_total[15m])) > 10
         for: 5m
