@@ -149,8 +149,8 @@ groups:
               alertname="RaftMemberProblem", alertstate="pending",
               kind=~"STALLED|MACHINE_STALLED|MACHINE_BEHIND|STORAGE_STALLED|REPLICATION_STALLED"
             })
-          )[5m:15s]) > 4
-        for: 15m
+          )[15m:15s]) > 14
+        for: 30m
         labels:
           severity: warning
         annotations:

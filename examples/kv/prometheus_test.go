@@ -32,7 +32,7 @@ func startPrometheus(t *testing.T, processes []*patient) *prometheusServer {
 	check(t, err)
 	rules = regexp.MustCompile(`(?m)^( +for:) \w+$`).ReplaceAll(rules, []byte("$1 2s"))
 	rules = bytes.ReplaceAll(rules, []byte("m])"), []byte("s])"))
-	rules = bytes.ReplaceAll(rules, []byte("[5m:15s]"), []byte("[5s:250ms]"))
+	rules = bytes.ReplaceAll(rules, []byte("[15m:15s]"), []byte("[5s:250ms]"))
 	var targets []string
 	for _, p := range processes {
 		targets = append(targets, p.metrics.Listener.Addr().String())

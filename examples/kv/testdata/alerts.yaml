@@ -105,16 +105,18 @@ tests:
   - name: the problems of a slow member come and go, unlike those of one that hangs or recovers
     interval: 1m
     input_series:
-      - {series: 'up{job="kv"}', values: 1x25}
+      - {series: 'up{job="kv"}', values: 1x45}
       - series: raftactor_problem{instance="slow", kind="STORAGE_STALLED"}
-        values: 1x3 stale 1x3 stale 1x3 stale 1x3 stale 1x3 stale
+        values: 1x3 stale _x5 1x3 stale _x5 1x3 stale _x5 1x3 stale _x5 1x3 stale _x5
       - series: raftactor_problem{instance="hangs", kind="STORAGE_STALLED"}
-        values: 1x25
-      - series: raftactor_problem{instance="recovers", kind="MACHINE_BEHIND"}
+        values: 1x45
+      - series: raftactor_problem{instance="recovers", kind="STORAGE_STALLED"}
         values: 1x8 stale
+      - series: raftactor_problem{instance="recovers", kind="MACHINE_BEHIND"}
+        values: _x9 1x3 stale
     promql_expr_test:
-      - expr: count by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[25m]))
-        eval_time: 25m
+      - expr: count by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[45m]))
+        eval_time: 45m
         exp_samples:
           - {labels: '{alertname="RaftMemberSlow", instance="slow"}', value: 1}
           - {labels: '{alertname="RaftMemberProblem", instance="hangs"}', value: 1}
