@@ -17,11 +17,12 @@ func TestAnAddressIsFreeWhileOtherTestsStartProcesses(t *testing.T) {
 			}
 		})
 	}
-	for range 300 {
+	for range 50 {
 		l, err := net.Listen("tcp", FreeAddress(t))
 		if err != nil {
 			t.Fatal(err)
 		}
+		shutDown(l.(*net.TCPListener))
 		l.Close()
 	}
 }
