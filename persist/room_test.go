@@ -208,3 +208,16 @@ func TestAFailedSnapshotMakesNoOtherGroupRepeatItsOwn(t *testing.T) {
 	}
 	s.monitor.check()
 }
+
+func TestASpareKeepsItsRoomOnAVolumeWithoutInodes(t *testing.T) {
+	dir, opts := t.TempDir(), quiet()
+	opts.SegmentBytes = 1 << 20
+	must(t, mustOpen(t, dir, opts).Close())
+	opts.fs = elasticVolume{space: vfs.Space{TotalBytes: 16 << 20, LacksInodes: true}}
+	s := mustOpen(t, dir, opts)
+	defer s.Close()
+	segments := *s.wal.published.Load()
+	if got := segments[len(segments)-1].size; got != opts.SegmentBytes {
+		t.Errorf("the new segment has %d bytes, want %d", got, opts.SegmentBytes)
+	}
+}

@@ -208,7 +208,7 @@ func (p *segmentPool) leaveReserve(taken *spare, least int64) error {
 		r.spareBytes += s.size
 	}
 	size := segmentBytesWithin(r.usable(), p.size, least)
-	if r.TotalBytes == 0 || size >= taken.size {
+	if r.TotalBytes == 0 || size >= taken.size || r.LacksInodes { // no new file could use the room
 		return nil
 	}
 	return p.shorten(taken, size)

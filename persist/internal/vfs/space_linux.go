@@ -11,14 +11,15 @@ func (OS) Space(dir string) (Space, error) {
 	if err := syscall.Statfs(dir, &s); err != nil {
 		return Space{}, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
+	space := spaceOf(s.Blocks, uint64(s.Bavail), uint64(s.Frsize))
 	if s.Files > 0 && s.Ffree == 0 && lacksInodes(dir) {
-		s.Bavail = 0 // a store grows only by new files
+		space.FreeBytes, space.LacksInodes = 0, true // a store grows only by new files
 	}
-	return spaceOf(s.Blocks, uint64(s.Bavail), uint64(s.Frsize)), nil
+	return space, nil
 }
 
-// lacksInodes tries to create a file without a name, because some file systems do not count their
-// free inodes.
+// lacksInodes reports whether there is no room for a file without a name. The count of free inodes
+// is no proof, because some file systems do not keep one.
 func lacksInodes(dir string) bool {
 	const tmpFile = 0o20000000 | syscall.O_DIRECTORY // O_TMPFILE, which package syscall lacks
 	fd, err := syscall.Open(dir, tmpFile|syscall.O_WRONLY|syscall.O_CLOEXEC, 0o600)

@@ -14,7 +14,7 @@ func TestAVolumeWithoutInodesHasNoFreeSpace(t *testing.T) {
 	}
 	defer syscall.Unmount(dir, syscall.MNT_DETACH)
 	for _, free := range []int64{1 << 20, 0} {
-		want := Space{TotalBytes: 1 << 20, FreeBytes: free}
+		want := Space{TotalBytes: 1 << 20, FreeBytes: free, LacksInodes: free == 0}
 		if got, err := (OS{}).Space(dir); got != want || err != nil {
 			t.Errorf("got %+v and %v, want %+v", got, err, want)
 		}

@@ -22,7 +22,11 @@ type Volume interface {
 }
 
 // Space is the size of a file system, and the part that this user can still fill.
-type Space struct{ TotalBytes, FreeBytes int64 }
+type Space struct {
+	TotalBytes, FreeBytes int64
+	// LacksInodes reports that no file can be created. FreeBytes is then zero.
+	LacksInodes bool
+}
 
 // spaceOf converts numbers of blocks. An elastic volume may report more bytes than an int64 holds:
 // they count as its highest value.
