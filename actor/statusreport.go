@@ -85,7 +85,7 @@ func addStorageStats(s *Status, storage node.Storage) {
 	if sizes.DiskNearlyFull {
 		s.Problems = append(s.Problems, newProblem(Problem_DISK_NEARLY_FULL, 0,
 			"the disk has %d of %d MiB free, and the member refuses commands when it is full: "+
-				"enlarge it, or delete files of other programs; without free inodes, no space "+
-				"counts as free", s.DiskFreeBytes>>20, s.DiskBytes>>20))
+				"enlarge it, or delete files of other programs; if df shows more free space, "+
+				"check the inodes with df -i", s.DiskFreeBytes>>20, s.DiskBytes>>20))
 	}
 }

@@ -12,14 +12,15 @@ func (OS) Space(dir string) (Space, error) {
 		return Space{}, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
 	space := spaceOf(s.Blocks, uint64(s.Bavail), uint64(s.Frsize))
-	if s.Files > 0 && s.Ffree == 0 && lacksInodes(dir) {
+	// XFS makes inodes from free blocks, so it also lacks them when it is simply full.
+	if space.FreeBytes >= 1<<20 && s.Files > 0 && s.Ffree == 0 && lacksInodes(dir) {
 		space.FreeBytes, space.LacksInodes = 0, true // a store grows only by new files
 	}
 	return space, nil
 }
 
-// lacksInodes reports whether there is no room for a file without a name. The count of free inodes
-// is no proof, because some file systems do not keep one.
+// lacksInodes reports whether creating an unnamed file fails for lack of space. The count of free
+// inodes is no proof, because some file systems do not keep one.
 func lacksInodes(dir string) bool {
 	const tmpFile = 0o20000000 | syscall.O_DIRECTORY // O_TMPFILE, which package syscall lacks
 	fd, err := syscall.Open(dir, tmpFile|syscall.O_WRONLY|syscall.O_CLOEXEC, 0o600)

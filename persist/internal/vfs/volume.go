@@ -24,7 +24,7 @@ type Volume interface {
 // Space is the size of a file system, and the part that this user can still fill.
 type Space struct {
 	TotalBytes, FreeBytes int64
-	// LacksInodes reports that no file can be created. FreeBytes is then zero.
+	// LacksInodes reports that no file can be created despite free blocks. FreeBytes is then zero.
 	LacksInodes bool
 }
 
