@@ -64,7 +64,8 @@ func (s *scenario) checkReadiness(r *replica) {
 	_, term := s.leaderOf(r.group)
 	err := r.serves(context.Background(), limit)
 	// In an idle group, only this call reveals a hanging leader. A slow successor takes over late.
-	mayBeSlow := syncTime > 0 || !s.episode.mustAnswer(r.group)
+	mayBeSlow := syncTime > 0 ||
+		s.episode.has(r.group, slowMachine) && !s.episode.mustAnswer(r.group)
 	if _, now := s.leaderOf(r.group); err != nil && mayBeSlow && now > term {
 		err = r.serves(context.Background(), limit)
 	}
