@@ -63,10 +63,8 @@ func (s *scenario) checkReadiness(r *replica) {
 	limit := servingTime + syncsPerAnswer*syncTime
 	_, term := s.leaderOf(r.group)
 	err := r.serves(context.Background(), limit)
-	// In an idle group, only this call reveals a hanging leader. A slow successor takes over late.
-	mayBeSlow := syncTime > 0 ||
-		s.episode.has(r.group, slowMachine) && !s.episode.mustAnswer(r.group)
-	if _, now := s.leaderOf(r.group); err != nil && mayBeSlow && now > term {
+	// In an idle group, only this call reveals a hanging leader, and slow disks delay the next one.
+	if _, now := s.leaderOf(r.group); err != nil && syncTime > 0 && now > term {
 		err = r.serves(context.Background(), limit)
 	}
 	if err == nil || errors.Is(err, raft.ErrNoSpace) { // the disks of other members may be full
