@@ -168,8 +168,7 @@ func (d *diskRoom) roomOfMajority(roomOf func(*node.PeerStatus) int64) int64 {
 }
 
 func (d *diskRoom) isLiveVoter(p *node.PeerStatus) bool {
-	return d.node.Configuration().IsVoter(p.ID) &&
-		p.TicksSinceContact <= uint64(d.cfg.ticks(d.cfg.ElectionTimeout))
+	return p.Active && d.node.Configuration().IsVoter(p.ID)
 }
 
 // askFollowers asks the followers with little room to make enough for a command.

@@ -62,6 +62,9 @@ type PeerStatus struct {
 	// TicksSinceContact is the time since the leader last heard from the member, or since it became
 	// the leader. It does not include a pause in which the leader sends nothing.
 	TicksSinceContact uint64
+	// Active reports that the leader counts on the member. In a pause, that outlasts a long silence,
+	// because the transport would report a loss.
+	Active bool
 	// Removed reports that the member was removed and is being informed.
 	Removed bool
 	// Fitness is the last one that the member has reported, or zero.
@@ -98,7 +101,8 @@ func (n *Node) Status() Status {
 		n.peerStatus = append(n.peerStatus, PeerStatus{
 			ID: p.id, State: string(p.state), Match: p.match, Next: p.next, Paused: p.paused,
 			InflightMessages: p.inflights.runs.count, InflightBytes: p.inflights.bytes,
-			TicksSinceContact: n.silentTicks(p), Removed: p.removedAt != 0, Fitness: p.fitness,
+			TicksSinceContact: n.silentTicks(p), Active: n.isActive(p),
+			Removed: p.removedAt != 0, Fitness: p.fitness,
 			DisconnectedVoters: n.disconnectedVoters(p), Distant: p.roundTrips.areLong(),
 		})
 	}

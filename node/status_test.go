@@ -24,6 +24,7 @@ func TestStatusOfALeaderHasItsPeers(t *testing.T) {
 	s.proposes("a")
 	want := PeerStatus{
 		ID: 2, State: "replicate", Match: 2, Next: 4, InflightMessages: 1, InflightBytes: entryBytesOverhead + 1,
+		Active: true,
 	}
 	if got := s.Status().Peers; len(got) != 2 || got[0] != want {
 		t.Errorf("got %+v, want %+v and another one", got, want)

@@ -103,3 +103,36 @@ func TestACommandWaitsForSlowVotersToReplaceALeaderWithAFullDisk(t *testing.T) {
 		must(t, err)
 	})
 }
+
+// While the leader pauses its heartbeats, it rarely hears from a voter that receives a command.
+func TestAVoterBehindANarrowLinkCountsBesideAFullOne(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(3)
+		values := openText(t, "text", processes...)
+		time.Sleep(time.Second)
+		processes[2].Disk.Fill(64 << 10)
+		processes[1].SetLink(simtest.Link{BytesPerSecond: 48 << 10, Delay: 40 * time.Millisecond})
+		const count = 100
+		errs := make(chan error, count)
+		for k := range count {
+			bytes := 1
+			if k%10 == 0 {
+				bytes = 48 << 10
+			}
+			go func() { errs <- proposeBriefly(t, values[0], bytes) }()
+			time.Sleep(130 * time.Millisecond)
+		}
+		for range count {
+			must(t, <-errs)
+		}
+		if !textReports(t, values[2], raft.Problem_DISK_FULL) {
+			t.Error("member 3 reports no full disk")
+		}
+		processes[1].Silence()
+		time.Sleep(2 * time.Second)
+		if err := proposeBriefly(t, values[0], 1); !errors.Is(err, raft.ErrNoSpace) {
+			t.Errorf("got %v without member 2, want ErrNoSpace", err)
+		}
+		processes[1].Heal()
+	})
+}
