@@ -49,6 +49,7 @@ type fitness struct {
 	// machine times the committed entries, and work all that waits for the applier, such as queries.
 	machine backlog
 	work    workProgress
+	writes  writeTimes
 	// delay is the present one of the machine or the disk, or -1 if neither has work.
 	delay int64
 	// peaks are the recent delays that no later one has reached, the highest first.
@@ -64,6 +65,19 @@ type fitness struct {
 // A peak is a delay that counts until a time.
 type peak struct{ delay, until int64 }
 
+// writeTimes has the age of the oldest unfinished write, and the time that the one before it took.
+type writeTimes struct {
+	seq              uint64
+	ticks, lastTicks int64
+}
+
+func (w *writeTimes) update(seq uint64, ticks int64) {
+	if seq != w.seq && w.seq != 0 {
+		w.lastTicks = w.ticks
+	}
+	w.seq, w.ticks = seq, ticks
+}
+
 // update judges the member after a turn. It reports whether the node has something to send or to
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
@@ -72,6 +86,7 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	f.work.update(finished, f.feed.due(), f.now)
 	machine, work := f.machine.delay(f.now), f.work.stall(finished, f.now)
 	disk := int64(s.UnsyncedTicks)
+	f.writes.update(s.UnsyncedSeq, disk)
 	f.delay = max(machine, work, disk)
 	if f.machine.isEmpty() && f.work.waiting.isEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
@@ -89,6 +104,10 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	}
 	if condition == node.ConditionFit && f.probation.isActive() && !isLeader {
 		condition, cause = node.ConditionReluctant, causeProbation
+	}
+	if condition == node.ConditionReluctant && !isLeader && f.probation.doubtsDisk() &&
+		f.isSlowWrite(f.writes.lastTicks) { // the disk is only between two stalls
+		condition = node.ConditionSlow
 	}
 	now := node.Fitness{
 		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.cfg.Priority),
@@ -118,7 +137,7 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.ConditionStalled, causeMachineStalled
 	case isDiskFull(f.storage):
 		return node.ConditionStalled, causeDiskFull
-	case disk > (diskLimit-1)/2:
+	case f.isSlowWrite(disk):
 		return node.ConditionSlow, causeDiskSlow
 	case machine >= machineLimit/2:
 		return node.ConditionSlow, causeMachineSlow
@@ -138,6 +157,8 @@ func (f *fitness) machineLimit() int64 {
 }
 
 func (f *fitness) diskLimit() int64 { return int64(f.cfg.ticks(f.cfg.DiskStallTimeout)) }
+
+func (f *fitness) isSlowWrite(ticks int64) bool { return ticks > (f.diskLimit()-1)/2 }
 
 // noticeableDelay is the least delay that matters in a comparison with a stalled leader.
 func (f *fitness) noticeableDelay() int64 { return max(1, min(f.machineLimit(), f.diskLimit())/4) }
@@ -192,6 +213,12 @@ func (f *fitness) unfitCause() string {
 func (f *fitness) stalls() (disk, machine bool) {
 	cause := f.unfitCause()
 	return stallsDisk(cause), cause == causeMachineStalled
+}
+
+// isLate reports whether a stall holds up the member's replies. A full disk does not.
+func (f *fitness) isLate() bool {
+	cause := f.unfitCause()
+	return cause == causeDiskStalled || cause == causeMachineStalled
 }
 
 func stallsDisk(cause string) bool { return cause == causeDiskStalled || cause == causeDiskFull }

@@ -91,7 +91,7 @@ func (n *Node) needsGoBetween() bool {
 func (n *Node) shouldReplace(p *progress) bool {
 	own, other := n.fitness(), p.fitness
 	switch {
-	case own.neverLeads() && other.Condition < ConditionStalled:
+	case own.neverLeads() && other.Condition < ConditionSlow: // a slow one would hand back
 		return true
 	case own.Condition >= ConditionStalled:
 		return n.isAhead(p) && speedupMin*uint64(other.DelayTicks) <= uint64(own.DelayTicks)

@@ -15,10 +15,22 @@ func (n *Node) awaitsVotes() bool {
 	return n.termLeader == None && (isWritingVote || n.clock < n.election.votesDue)
 }
 
-// awaitsSuccessor reports whether this member has given way, and its machine is still stuck. With a
+// expectSuccessor begins the wait of a leader that gives way. The election takes two writes, one
+// after the other, and each may wait for an earlier sync.
+func (n *Node) expectSuccessor(id ID) {
+	const syncsPerElection = 4
+	if p := n.leaderState.progress(id); p != nil {
+		n.election.successorDue = n.clock + syncsPerElection*uint64(p.fitness.DelayTicks)
+	}
+	n.election.successorDueMax = n.clock + voteWaitMax*uint64(n.cfg.ElectionTicks)
+}
+
+// awaitsSuccessor reports whether this member has given way, and must not campaign yet. With a
 // faster disk it would overtake the successor, which has to write its vote, and would win in vain.
+// While its machine is stuck, it loses nothing by waiting longer.
 func (n *Node) awaitsSuccessor() bool {
-	return n.termLeader == None && n.clock < n.election.successorDue && n.isMachineStuck()
+	return n.termLeader == None && n.clock < n.election.successorDueMax &&
+		(n.clock < n.election.successorDue || n.isMachineStuck())
 }
 
 // extendElection runs in each tick in which the term or the vote is not durable. The other voters

@@ -134,7 +134,7 @@ func (n *Node) confirmTransfer(m *PreVote) bool {
 		return false
 	}
 	n.transfer.confirmed = true
-	n.election.successorDue = n.clock + voteWaitMax*uint64(n.cfg.ElectionTicks)
+	n.expectSuccessor(m.From)
 	return true
 }
 
