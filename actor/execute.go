@@ -132,7 +132,7 @@ func (e *executor) onAccepted(a *node.Accepted) {
 // for the machine needs no applier if the machine is there.
 func (e *executor) onReadReady(a *node.ReadReady) {
 	applied := e.feed.machineApplied()
-	for _, c := range e.queries.takeAnswered(a.ID) {
+	for _, c := range e.queries.takeConfirmed(a.ID) {
 		index := max(a.Index, c.MinIndex)
 		if rejected := e.diskRoom.rejectRead(c, a.Index); rejected != nil {
 			c.Reject(e.system, rejected)

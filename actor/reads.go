@@ -21,6 +21,11 @@ type queries struct {
 	// ReadIndex.
 	waiting map[uint64]queryBatch
 	id      uint64
+
+	// timedID is the batch whose confirmation is being timed since timedStart, or zero. The timing
+	// goes on if the batch expires. confirmationTicks is the last result.
+	timedID                       uint64
+	timedStart, confirmationTicks int64
 }
 
 type queryBatch struct {
@@ -35,7 +40,18 @@ func (q *queries) takeBatch(clock int64) (id uint64) {
 	}
 	q.id++
 	q.waiting[q.id], q.pending = queryBatch{q.pending, clock}, nil
+	if q.timedID == 0 {
+		q.timedID, q.timedStart = q.id, clock
+	}
 	return q.id
+}
+
+// takeConfirmed is takeAnswered for a batch that has got its read index.
+func (q *queries) takeConfirmed(id uint64) []*request.Request {
+	if id == q.timedID {
+		q.timedID, q.confirmationTicks = 0, q.clock-q.timedStart
+	}
+	return q.takeAnswered(id)
 }
 
 // takeAnswered removes a batch, and returns its queries.
@@ -63,6 +79,9 @@ func (q *queries) removeExpired(start int64) (unconfirmed []*request.Request) {
 
 // readFailed rejects linearizable queries, or holds them until there is a leader.
 func (q *queries) readFailed(a *node.ReadFailed) {
+	if a.ID == q.timedID {
+		q.timedID, q.confirmationTicks = 0, 0
+	}
 	requests := q.takeAnswered(a.ID)
 	if errors.Is(a.Err, node.ErrNotLeader) && q.clock < q.retries.until {
 		q.retries.hold(requests...)
@@ -73,9 +92,12 @@ func (q *queries) readFailed(a *node.ReadFailed) {
 	}
 }
 
-// expire gives up the batches that the leader has not confirmed in time.
+// expire gives up the batches that the leader has not confirmed in time. If confirmations are only
+// slow, it waits longer, because each further attempt would expire, too.
 func (q *queries) expire() {
-	start := q.clock - int64(4*q.cfg.ticks(q.cfg.ElectionTimeout))
+	const timeoutsMin, timeoutsMax = 4, 32
+	timeout := int64(q.cfg.ticks(q.cfg.ElectionTimeout))
+	start := q.clock - min(max(2*q.confirmationTicks, timeoutsMin*timeout), timeoutsMax*timeout)
 	for _, c := range q.removeExpired(start) {
 		q.retries.holdOrReject(c, reject.ForNow(Code_NOT_LEADER, Outcome_NOT_APPLIED,
 			"the leader has not confirmed the read to this member; ask another member"))

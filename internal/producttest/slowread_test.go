@@ -84,3 +84,18 @@ func TestAClientsReadFollowsItsCommandsAwayFromASlowMember(t *testing.T) {
 		reader.Wait()
 	})
 }
+
+// A read at a follower takes two round trips.
+func TestAFollowerReadsBesideADistantLeader(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		for k := range time.Duration(11) { // a sudden delay would cause an election
+			w.processes[0].SetLink(simtest.Link{Delay: k * 52 * time.Millisecond})
+			w.write(0, time.Second)
+		}
+		w.readWithin(1, 10*time.Second)
+		for range 3 {
+			w.readWithin(1, 5*time.Second)
+		}
+		w.awaitLeader(0, 0)
+	})
+}
