@@ -35,6 +35,8 @@ type Deletion struct {
 	hasBegun bool
 	// hasFoundLeader: the group has worked during this deletion, and has not failed since.
 	hasFoundLeader bool
+	// hasAvoidedLateLeader: the deletion has tried to keep another voter than a late leader.
+	hasAvoidedLateLeader bool
 	// newest has the voters, as far as they are known without a leader.
 	newest *raft.Status
 	// cause is the error of the last step that has failed before the context ended, or nil.
@@ -259,20 +261,42 @@ func (d *Deletion) deleteDecisive(ctx context.Context, s *raft.Status, onlyIfAlo
 var errCannotDelete = errors.New("no voter can delete its data")
 
 // chooseLast returns the voter that stays to the end: the leader, unless its process cannot delete
-// members, or cannot write a tombstone.
+// members, or cannot write a tombstone. A leader whose machine is late should not stay either,
+// because an interrupted deletion would leave a group that hangs. But a transfer may be impossible,
+// so that gets only one attempt.
 func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64, error) {
+	isLate := leader.UnfitReason != "" && leader.AppliedIndex < leader.CommitIndex
+	if isLate && !d.hasAvoidedLateLeader {
+		d.hasAvoidedLateLeader = true
+		working := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
+			return m.MachineStalled || m.DiskStalled || m.LogBehind || m.Distant
+		})
+		if id := d.findSuccessor(ctx, leader.Id, working); id != 0 {
+			return id, nil
+		}
+	}
 	cause := d.request(ctx, leader.Address, leader.Incarnation, true)
 	if !errors.Is(cause, errNoAgent) && !errors.Is(cause, raft.ErrFailedPrecondition) {
 		return leader.Id, cause
 	}
-	for _, m := range leader.Members {
-		isCandidate := m.Voter && m.Id != leader.Id && m.Contact == raft.MemberInfo_REACHABLE &&
-			m.Priority != raft.NeverLeads
-		if isCandidate && d.request(ctx, m.Address, m.Incarnation, true) == nil {
-			return m.Id, nil
-		}
+	if id := d.findSuccessor(ctx, leader.Id, leader.Members); id != 0 {
+		return id, nil
 	}
 	return 0, fmt.Errorf("%w: %v", errCannotDelete, cause)
+}
+
+// findSuccessor returns one of the members that may lead and can delete its data, or zero.
+func (d *Deletion) findSuccessor(
+	ctx context.Context, leader uint64, members []*raft.MemberInfo,
+) uint64 {
+	for _, m := range members {
+		isCandidate := m.Voter && m.Id != leader && m.Contact == raft.MemberInfo_REACHABLE &&
+			m.Priority != raft.NeverLeads
+		if isCandidate && d.request(ctx, m.Address, m.Incarnation, true) == nil {
+			return m.Id
+		}
+	}
+	return 0
 }
 
 // nextToRemove returns a member other than the leader, or nil. Learners come first, because they

@@ -343,3 +343,22 @@ func TestAnEarlierDelayIsNoHangOfTheLastMachineThatWorks(t *testing.T) {
 		})
 	}
 }
+
+func TestAnInterruptedDeletionDoesNotLeaveOnlyAHangingMember(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		client := closing(w.T)(raftactor.Connect(w.processes[1].System, "sum",
+			w.processes[0].Address, raftactor.Options{Insecure: true}, addUp))
+		add(w.T, client, 1)
+		w.setApplyTime(0, simtest.Forever)
+		for k := range 2 { // this delays the handover
+			w.setApplyTime(1+k, 450*time.Millisecond)
+		}
+		_, _ = client.Propose(timeout(w.T, 20*time.Millisecond), 1)
+		if err := client.Delete(timeout(w.T, 1500*time.Millisecond)); err != nil {
+			_, err = client.Propose(patient(w.T), 1)
+			if err != nil && !errors.Is(err, raftactor.ErrDeleted) {
+				w.Errorf("the group is neither deleted nor working: %v", err)
+			}
+		}
+	})
+}
