@@ -235,8 +235,8 @@ func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall
 		return membershipError(id, "only %d of the remaining %d voters store entries: check the "+
 			"disks and links of %v, and try again", live, c.VoterCount(), silent)
 	}
-	return membershipError(id, "only %d of the remaining %d voters reply: remove %v first, or "+
-		"force the change", live, c.VoterCount(), silent)
+	return membershipError(id, "only %d of the remaining %d voters reply: repair the processes "+
+		"or routes of %v, remove those members first, or force the change", live, c.VoterCount(), silent)
 }
 
 // appendConfiguration appends c and sends it to all members.

@@ -157,7 +157,8 @@ func TestChangeThatIsMadeAlreadyIsAcceptedWhereItStands(t *testing.T) {
 
 // TestChangeThatLeavesNoLiveMajorityIsRejected: with member 3 silent, the group needs both others.
 func TestChangeThatLeavesNoLiveMajorityIsRejected(t *testing.T) {
-	silent := "only 1 of the remaining 2 voters reply: remove [3] first, or force the change"
+	silent := "only 1 of the remaining 2 voters reply: repair the processes or routes of [3], " +
+		"remove those members first, or force the change"
 	for name, c := range map[string]struct {
 		event Event
 		want  string
