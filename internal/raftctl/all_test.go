@@ -313,9 +313,10 @@ func TestAllGroupsAreBackedUpWhileOneOfTheirProcessesIsDown(t *testing.T) {
 		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
 		hosts[2].stop()
 		hosts[0].expectTotals(0, 7)
-		timed(t, exitOK, "groups that run only there are missing", "backup", "--all",
-			filepath.Join(t.TempDir(), "backups"), "--insecure",
-			"--at", hosts[2].options.Address+","+hosts[0].options.Address)
+		dir, down := filepath.Join(t.TempDir(), "backups"), hosts[2].options.Address
+		timed(t, exitOK, "groups that run only there are missing", "backup", "--all", dir,
+			"--insecure", "--at", down+","+hosts[0].options.Address)
+		timed(t, exitOK, "groups that ran only at "+down+" are missing", "verify", dir)
 	})
 }
 

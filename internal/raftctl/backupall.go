@@ -92,6 +92,10 @@ func (p *processes) beginBackup(name string, groups []surveyed) (*pendingBackup,
 	}
 	list := newContents(groups)
 	list.Unreached = p.unreached(groups)
+	list.Unlisted = slices.DeleteFunc(p.asked(), func(address string) bool {
+		_, err := p.list(address)
+		return err == nil || slices.Contains(list.Unreached, address)
+	})
 	if err := list.write(dir); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

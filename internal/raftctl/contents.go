@@ -36,6 +36,9 @@ type contents struct {
 	Groups  []listedBackup `json:"groups"`
 	// Unreached has the addresses of processes whose groups are all missing, and unknown.
 	Unreached []string `json:"unreached,omitempty"`
+	// Unlisted has the addresses of the other processes that have not listed their groups. Only
+	// groups without a member elsewhere are missing, and usually there are none.
+	Unlisted []string `json:"unlisted,omitempty"`
 }
 
 // A listedBackup has an index and a checksum only if the backup of its group was finished.

@@ -73,6 +73,11 @@ func (s *backupSet) verify(out *printer, tempDir string) {
 	case list == nil:
 		out.note("cannot check that %s is complete: it has no list of its groups (%s). Either an "+
 			"older raftctl has made it, or it is a copy that lacks files", s.dir, contentsName)
+	default:
+		for _, address := range list.Unlisted {
+			out.note("any groups that ran only at %s are missing: the process did not list its "+
+				"groups for the backup", address)
+		}
 	}
 	step := out.progress("verifying", len(s.files))
 	parallel.Each(len(s.files), groupsAtOnce, func(k int) {
