@@ -116,11 +116,12 @@ groups:
           summary: The disk of {{ $labels.instance }} is nearly full.
           description: Enlarge the volume before the members have to refuse commands.
 
-      # A group with one member has no followers, and is not meant to survive a loss.
+      # A job in which no group has followers is not meant to survive a loss.
       - alert: RaftNoSpareVoter
         expr: >-
           min by (namespace, job, group) (raftactor_voters_spare) < 1
-          and on (namespace, job, group) raftactor_peer_lag
+          and on (namespace, job)
+          count by (namespace, job) (raftactor_peer_lag)
         for: 10m
         labels:
           severity: warning
@@ -128,7 +129,8 @@ groups:
           summary: The group {{ $labels.group }} stops if it loses one more voter.
           description: >-
             A voter is missing, stalled, far behind or cut off from another. raftctl status names it.
-            Stop no other process until it works.
+            Stop no other process until it works. If the group has only one member, as after a
+            restore, open it in the other processes.
 
       - alert: RaftMemberProblem
         expr: >-

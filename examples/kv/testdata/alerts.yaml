@@ -120,3 +120,16 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftMemberSlow", instance="slow"}', value: 1}
           - {labels: '{alertname="RaftMemberProblem", instance="hangs"}', value: 1}
+
+  - name: a restored group stays on one voter, beside a group with followers
+    interval: 1m
+    input_series:
+      - {series: 'raftactor_voters_spare{job="kv", group="whole"}', values: 1x15}
+      - {series: 'raftactor_peer_lag{job="kv", group="whole"}', values: 0x15}
+      - {series: 'raftactor_voters_spare{job="kv", group="restored"}', values: 0x15}
+      - {series: 'raftactor_voters_spare{job="single", group="alone"}', values: 0x15}
+    promql_expr_test:
+      - expr: count by (group) (ALERTS{alertname="RaftNoSpareVoter", alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{group="restored"}', value: 1}
