@@ -15,14 +15,21 @@ func (n *Node) awaitsVotes() bool {
 	return n.termLeader == None && (isWritingVote || n.clock < n.election.votesDue)
 }
 
-// expectSuccessor begins the wait of a leader that gives way. The election takes two writes, one
-// after the other, and each may wait for an earlier sync.
+// expectSuccessor begins the wait of a leader that gives way. The successor's disk has to finish
+// one sync, and make another for its vote.
 func (n *Node) expectSuccessor(id ID) {
-	const syncsPerElection = 4
+	n.election.successor = id
 	if p := n.leaderState.progress(id); p != nil {
-		n.election.successorDue = n.clock + syncsPerElection*uint64(p.fitness.DelayTicks)
+		n.election.successorDue = n.clock + 2*uint64(p.fitness.DelayTicks)
 	}
 	n.election.successorDueMax = n.clock + voteWaitMax*uint64(n.cfg.ElectionTicks)
+}
+
+// doubtSuccessor ends the wait for a successor that has stopped or is silent.
+func (n *Node) doubtSuccessor(peer ID) {
+	if peer == n.election.successor {
+		n.election.successorDue = 0
+	}
 }
 
 // awaitsSuccessor reports whether this member has given way, and must not campaign yet. With a
