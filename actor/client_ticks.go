@@ -4,13 +4,18 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/internal/reject"
+	"example.com/raftactor/actor/internal/request"
 )
 
 // onTick ends requests whose context is done, and handles the attempts that are overdue.
 func (w *clientWorker) onTick(now int64) {
 	w.alarmAt, w.overdueAt = 0, 0
 	isCanceled := func(o *clientRequest) bool { return o.done == nil && o.ctx.Err() != nil }
-	isDue := func(o *clientRequest) bool { return isCanceled(o) || w.isOverdue(o, now) }
+	hasRepeated := false
+	isDue := func(o *clientRequest) bool {
+		hasRepeated = hasRepeated || o.isRepeatedCommand()
+		return isCanceled(o) || w.isOverdue(o, now)
+	}
 	for _, f := range w.client.inflight() {
 		for _, o := range f.matching(isDue) {
 			if isCanceled(o) {
@@ -27,10 +32,35 @@ func (w *clientWorker) onTick(now int64) {
 		len(w.client.proposals.matching(w.isLate)) > 0 {
 		w.discoverAt = now + lateTicks
 	}
+	if hasRepeated { // see onLeaderKnown
+		w.discoverAt = min(w.discoverAt, now+lateTicks)
+		w.overdueAt = min(w.overdueAt, now+lateTicks)
+	}
 	w.endIfDeleted(now)
 	w.checkReadMember(now)
 	w.discover(now)
 	w.stopTicksIfIdle()
+}
+
+// onLeaderKnown ends the patience with repeated commands if the leader is new. They may wait at a
+// former leader that hangs, and their patience has grown to many seconds.
+func (w *clientWorker) onLeaderKnown(term uint64) {
+	if term == w.leaderTerm {
+		return
+	}
+	w.leaderTerm = term
+	for _, f := range w.client.inflight() {
+		for _, o := range f.matching((*clientRequest).isRepeatedCommand) {
+			w.stopWaiting(o)
+		}
+	}
+}
+
+// isRepeatedCommand reports whether an attempt is in flight that follows a late one, and that any
+// leader would accept. The opening of a session counts as a command.
+func (o *clientRequest) isRepeatedCommand() bool {
+	return o.attempt.Load() != nil && o.lateCount > 0 && (o.first.Kind == request.OpenSession ||
+		o.first.Kind == request.Propose && o.isIdempotent() && o.inflight.client.term == 0)
 }
 
 // isLate reports whether another system is late with an attempt that can be repeated.

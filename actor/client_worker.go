@@ -55,11 +55,12 @@ type clientWorker struct {
 
 	// members are the known ones: those from the configuration, and the voters that they name. next
 	// is the index of the one to try next. They are asked for their status at discoverAt. term is
-	// the highest one in a status.
+	// the highest one in a status, and leaderTerm the last one with a leader.
 	members    []*actor.PID
 	next       int
 	discoverAt int64
 	term       uint64
+	leaderTerm uint64
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64

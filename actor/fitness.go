@@ -9,7 +9,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// NeverLeads is the [Config].Priority of a voter that passes each leadership on at once.
+// NeverLeads is the [Config].Priority of a voter that leads only while no other one can.
 const NeverLeads = node.NeverLeads
 
 // priorityMax is the highest [Config].Priority.
@@ -106,7 +106,7 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 		condition, cause = node.ConditionReluctant, causeProbation
 	}
 	if condition == node.ConditionReluctant && !isLeader && f.probation.doubtsDisk() &&
-		f.isSlowWrite(f.writes.lastTicks) { // the disk is only between two stalls
+		f.writes.lastTicks >= f.noticeableDelay() { // the disk is only between two stalls
 		condition = node.ConditionSlow
 	}
 	now := node.Fitness{
@@ -137,7 +137,7 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.ConditionStalled, causeMachineStalled
 	case isDiskFull(f.storage):
 		return node.ConditionStalled, causeDiskFull
-	case f.isSlowWrite(disk):
+	case disk > (diskLimit-1)/2:
 		return node.ConditionSlow, causeDiskSlow
 	case machine >= machineLimit/2:
 		return node.ConditionSlow, causeMachineSlow
@@ -157,8 +157,6 @@ func (f *fitness) machineLimit() int64 {
 }
 
 func (f *fitness) diskLimit() int64 { return int64(f.cfg.ticks(f.cfg.DiskStallTimeout)) }
-
-func (f *fitness) isSlowWrite(ticks int64) bool { return ticks > (f.diskLimit()-1)/2 }
 
 // noticeableDelay is the least delay that matters in a comparison with a stalled leader.
 func (f *fitness) noticeableDelay() int64 { return max(1, min(f.machineLimit(), f.diskLimit())/4) }
@@ -213,12 +211,6 @@ func (f *fitness) unfitCause() string {
 func (f *fitness) stalls() (disk, machine bool) {
 	cause := f.unfitCause()
 	return stallsDisk(cause), cause == causeMachineStalled
-}
-
-// isLate reports whether a stall holds up the member's replies. A full disk does not.
-func (f *fitness) isLate() bool {
-	cause := f.unfitCause()
-	return cause == causeDiskStalled || cause == causeMachineStalled
 }
 
 func stallsDisk(cause string) bool { return cause == causeDiskStalled || cause == causeDiskFull }

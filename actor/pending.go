@@ -54,11 +54,10 @@ func (cs *admittedRequests) compact() {
 }
 
 // expire rejects the requests that have timed out. If it is safe to send a request again, it is
-// also rejected when it was forwarded to an earlier leader, when this member has no contact with
-// any leader, or when it is late and no longer leads: the client then makes another attempt.
-func (cs *admittedRequests) expire(isLeaderless, isLate bool) {
+// also rejected when it was forwarded to an earlier leader, or when this member has no contact with
+// any leader: the client then asks another member.
+func (cs *admittedRequests) expire(isLeaderless bool) {
 	leader := cs.node.Leader()
-	isReplaced := isLate && leader != 0 && leader != cs.cfg.ID
 	cs.deadline, cs.leader = math.MaxInt64, leader
 	for _, c := range cs.open {
 		cs.deadline = min(cs.deadline, c.Deadline)
@@ -66,14 +65,7 @@ func (cs *admittedRequests) expire(isLeaderless, isLate bool) {
 		case c.Answered.Load():
 		case c.Deadline <= cs.clock:
 			c.Reject(cs.system, reject.TimedOut(c.Outcome()))
-		case !c.Submitted || !c.IsIdempotent():
-		case c.AtApplier:
-			// No other leader accepts a fenced command, and an actor does not repeat its change.
-			if isReplaced && !c.IsFenced && c.Kind != request.Change {
-				c.Reject(cs.system, reject.ForNow(Code_UNREACHABLE, Outcome_UNKNOWN,
-					"member %d is stalled, and member %d has replaced it as the leader",
-					cs.cfg.ID, leader))
-			}
+		case c.AtApplier || !c.Submitted || !c.IsIdempotent():
 		case isLeaderless, c.ForwardedTo != 0 && leader != 0 && c.ForwardedTo != leader:
 			c.Reject(cs.system, reject.Unreachable())
 		}
