@@ -4,16 +4,14 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/internal/reject"
-	"example.com/raftactor/actor/internal/request"
 )
 
 // onTick ends requests whose context is done, and handles the attempts that are overdue.
 func (w *clientWorker) onTick(now int64) {
 	w.alarmAt, w.overdueAt = 0, 0
 	isCanceled := func(o *clientRequest) bool { return o.done == nil && o.ctx.Err() != nil }
-	hasRepeated := false
 	isDue := func(o *clientRequest) bool {
-		hasRepeated = hasRepeated || o.isRepeatedCommand()
+		w.watchLeader(o, now)
 		return isCanceled(o) || w.isOverdue(o, now)
 	}
 	for _, f := range w.client.inflight() {
@@ -27,46 +25,10 @@ func (w *clientWorker) onTick(now int64) {
 		}
 	}
 	w.client.remoteRequests.reject("")
-	route := w.client.route.Load() // nil without members
-	if w.discoverAt > now+lateTicks && route != nil && !route.isLocal &&
-		len(w.client.proposals.matching(w.isLate)) > 0 {
-		w.discoverAt = now + lateTicks
-	}
-	if hasRepeated { // see onLeaderKnown
-		w.discoverAt = min(w.discoverAt, now+lateTicks)
-		w.overdueAt = min(w.overdueAt, now+lateTicks)
-	}
 	w.endIfDeleted(now)
 	w.checkReadMember(now)
 	w.discover(now)
 	w.stopTicksIfIdle()
-}
-
-// onLeaderKnown ends the patience with repeated commands if the leader is new. They may wait at a
-// former leader that hangs, and their patience has grown to many seconds.
-func (w *clientWorker) onLeaderKnown(term uint64) {
-	if term == w.leaderTerm {
-		return
-	}
-	w.leaderTerm = term
-	for _, f := range w.client.inflight() {
-		for _, o := range f.matching((*clientRequest).isRepeatedCommand) {
-			w.stopWaiting(o)
-		}
-	}
-}
-
-// isRepeatedCommand reports whether an attempt is in flight that follows a late one, and that any
-// leader would accept. The opening of a session counts as a command.
-func (o *clientRequest) isRepeatedCommand() bool {
-	return o.attempt.Load() != nil && o.lateCount > 0 && (o.first.Kind == request.OpenSession ||
-		o.first.Kind == request.Propose && o.isIdempotent() && o.inflight.client.term == 0)
-}
-
-// isLate reports whether another system is late with an attempt that can be repeated.
-func (w *clientWorker) isLate(o *clientRequest) bool {
-	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
-		w.clock.Ticks()-o.time.Load() >= lateTicks
 }
 
 // isOverdue reports whether the attempt in flight is overdue. If not, the worker wakes when it is.
@@ -76,10 +38,20 @@ func (w *clientWorker) isOverdue(o *clientRequest, now int64) bool {
 		return false
 	}
 	at := o.overdueAt(attempt)
-	if at > now && (w.overdueAt == 0 || at < w.overdueAt) {
-		w.overdueAt = at
+	if sentAt := o.time.Load(); sentAt < w.leaderChangedAt && o.isMovableCommand() {
+		at = min(at, sentAt+patienceTicksMin)
+	}
+	if at > now {
+		w.wakeAt(at)
 	}
 	return at <= now
+}
+
+// wakeAt has the worker check the attempts at this time, at the latest.
+func (w *clientWorker) wakeAt(at int64) {
+	if w.overdueAt == 0 || at < w.overdueAt {
+		w.overdueAt = at
+	}
 }
 
 // stopWaiting goes on without the reply to the attempt in flight, unless that has just arrived. If

@@ -31,7 +31,7 @@ type clientWorker struct {
 	ticking atomic.Bool
 	alarm   *ticker.Alarm
 	// alarmAt is the time of the next wake-up. overdueAt is the time at which the first of the
-	// attempts of the last wake-up is overdue, or zero.
+	// attempts of the last wake-up needs another check, or zero.
 	alarmAt, overdueAt int64
 	idle               int
 	// hasCallbacks: the client has had a request whose context only the worker watches.
@@ -61,6 +61,8 @@ type clientWorker struct {
 	discoverAt int64
 	term       uint64
 	leaderTerm uint64
+	// leaderChangedAt is the time at which the client has last learned of another leader.
+	leaderChangedAt int64
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64
@@ -105,7 +107,7 @@ const (
 	// the leader answers and after a rejection.
 	discoverTicks, discoverTicksMin = 1000, 100
 	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
-	// then asks the members at this interval: they elect another one before the connection ends.
+	// then begins to ask the members: they elect another one before the connection ends.
 	lateTicks = 10
 	// loggingMax limits the log records that wait for the logger.
 	loggingMax = 64

@@ -109,3 +109,34 @@ func TestAHandoverKeepsTheResultOfACommandThatTookTheLastRoom(t *testing.T) {
 		must(t, proposeBriefly(t, values[0], 700<<10))
 	})
 }
+
+// The patience with such a command is over ten seconds. Small ones show the new leader early.
+func TestALargeCommandLeavesAHangingLeaderWhenItIsReplaced(t *testing.T) {
+	for _, hasSmallCommand := range []bool{false, true} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			cured := make(chan struct{})
+			var values []*textValue
+			for k, p := range w.Processes(3) {
+				v, err := raftactor.Open(p.System, "text", p.Options,
+					func(state *string, text string) (int, error) {
+						if k == 0 && text != "" {
+							<-cured
+						}
+						return appendText(state, text)
+					})
+				must(t, err)
+				defer v.Close(t.Context())
+				values = append(values, v)
+			}
+			defer close(cured)
+			must(t, values[0].TransferLeadership(patient(t), 1))
+			must(t, proposeBriefly(t, values[0], 0))
+			time.Sleep(time.Second)
+			if hasSmallCommand {
+				time.AfterFunc(1700*time.Millisecond, func() { _ = proposeBriefly(t, values[0], 0) })
+			}
+			must(t, proposeBriefly(t, values[0], 900<<10))
+			expectTextBytes(t, 900<<10, values[1])
+		})
+	}
+}

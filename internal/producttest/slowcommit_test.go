@@ -146,3 +146,29 @@ func TestABackupOnASlowLinkIsNotSentAgainAndAgain(t *testing.T) {
 		must(t, remote.Backup(allowing(t, 2*stateBytes/bytesPerSecond*time.Second), io.Discard))
 	})
 }
+
+// Requests for the status share the link with other groups.
+func TestAWaitingClientAsksForTheLeaderLessAndLessOften(t *testing.T) {
+	for _, hasSession := range []bool{false, true} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			g := newSlowGroup(t, w)
+			client := g.values[3]
+			if hasSession {
+				add(t, client, 0)
+			}
+			time.Sleep(time.Second)
+			g.setSyncTime(30 * time.Second)
+			defer g.setSyncTime(0)
+			client.Submit(timeout(t, 20*time.Second), 1)
+			traffic := func(after time.Duration) int64 {
+				time.Sleep(after)
+				before := w.SentBytes()
+				time.Sleep(3 * time.Second)
+				return w.SentBytes() - before
+			}
+			if early, late := traffic(2*time.Second), traffic(10*time.Second); late > early/2 {
+				t.Errorf("got %d bytes at first, and %d later; want half at most", early, late)
+			}
+		})
+	}
+}
