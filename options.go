@@ -37,7 +37,7 @@ type Options struct {
 	// Learner keeps the member from voting. It receives all commands.
 	Learner bool
 	// Priority says which processes lead: the fit ones with the highest priority, from 0 to 1,000.
-	// With [NeverLeads], the member votes, and leads only while no other one can. A client
+	// With [NeverLeads], the member votes, and passes each leadership on if it can. A client
 	// ignores it.
 	Priority int
 	// Address is the address at which the others reach this member, as HOST:PORT. Default: that in

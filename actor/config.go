@@ -38,7 +38,7 @@ type Config struct {
 	// proposer gets the code SKIPPED, and subscribers do not get the command.
 	Skip []Index
 	// Priority says which member leads: a fit one with the highest priority, from 0 to 1,000. With
-	// [NeverLeads], the member votes, and passes each leadership on at once. A leader that was
+	// [NeverLeads], the member votes, and passes each leadership on if it can. A leader that was
 	// placed with TransferLeadership stays, whatever its priority.
 	Priority int
 

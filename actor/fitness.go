@@ -9,7 +9,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// NeverLeads is the [Config].Priority of a voter that leads only while no other one can.
+// NeverLeads is the [Config].Priority of a voter that passes each leadership on if it can.
 const NeverLeads = node.NeverLeads
 
 // priorityMax is the highest [Config].Priority.

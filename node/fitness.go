@@ -2,7 +2,7 @@ package node
 
 import "cmp"
 
-// NeverLeads is the priority of a voter that leads only while no other one can.
+// NeverLeads is the priority of a voter that passes each leadership on if it can.
 const NeverLeads = -1
 
 // Fitness reports how well this member can lead. It holds until the next one. The driver measures
