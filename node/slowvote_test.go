@@ -43,6 +43,7 @@ func TestAFormerLeaderWaitsForTheVoteOfItsSuccessor(t *testing.T) {
 		"it is very slow":      {200, &PeerSilent{Peer: 3}, 100},
 		"it has stopped":       {20, &PeerStopped{Peer: 2}, 0},
 		"it has fallen silent": {20, &PeerSilent{Peer: 2}, 0},
+		"the former one hangs": {0, &Fitness{Condition: ConditionStalled, DelayTicks: 20}, 100},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fit := Fitness{Condition: ConditionFit}
