@@ -3,6 +3,7 @@ package raftctl
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -115,11 +116,25 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 				out.line("member %d %s", id, note)
 			}
 		}
+		explainSilence(out, g)
 	}
 	if !v.Works {
 		return errReported
 	}
 	return nil
+}
+
+// explainSilence notes the known causes for which members have not answered. The verdict already
+// has the reasons of failed members.
+func explainSilence(out *printer, g *verdict.Group) {
+	for _, m := range g.Best.Members {
+		err := g.Errors[m.Id]
+		_, hasFailed := verdict.FailureOf(err)
+		isTimeout := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
+		if g.Answers[m.Id] == nil && err != nil && !hasFailed && !isTimeout {
+			out.note("member %d does not answer: %v", m.Id, err)
+		}
+	}
 }
 
 // leadingNote returns a member's priority and the cause for which it is unfit to lead, or "" if it

@@ -2,6 +2,7 @@ package raftctl
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -124,6 +125,26 @@ func TestEveryAddressCounts(t *testing.T) {
 		err := (&statusCommand{}).print(out, client)
 		if err == nil || !strings.Contains(out.buf.String(), "GROUP_CONFLICT") {
 			t.Errorf("got %v and %s, want a conflict", err, &out.buf)
+		}
+	})
+}
+
+func TestStatusSaysWhyAMemberDoesNotAnswer(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		client, statuses := fakeGroup("db1", "db2")
+		statuses["db3"] = nil // a timeout adds nothing to the table
+		status := client.status
+		client.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+			if member.Address == "db2" {
+				return nil, errors.New("the certificate has expired")
+			}
+			return status(ctx, member)
+		}
+		var notes strings.Builder
+		err := (&statusCommand{}).print(&printer{notes: &notes}, client)
+		want := "raftctl: member 2 does not answer: the certificate has expired\n"
+		if notes.String() != want || err == nil {
+			t.Errorf("got %q and %v, want %q and an error", notes.String(), err, want)
 		}
 	})
 }

@@ -1,8 +1,10 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -164,7 +166,7 @@ func (o *outbound) dial(address string) (*conn, error) {
 	stop := context.AfterFunc(ctx, func() { activity.Close() })
 	c, err := o.clientHandshake(ctx, activity, address)
 	if !stop() {
-		err = errors.Join(err, errHandshakeTimeout)
+		err = fmt.Errorf("%w; %w", cmp.Or(err, ctx.Err()), errHandshakeTimeout)
 	}
 	if err != nil {
 		activity.Close()
