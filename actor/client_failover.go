@@ -6,38 +6,40 @@ import "example.com/raftactor/actor/internal/request"
 // members who leads, and repeats the command if the leader is new.
 const (
 	patienceTicksMin = int64(patienceMin / clientTick)
-	// questionsPerAttempt is how often the client asks until its patience ends. The interval grows
-	// with the patience, so that a slow group leaves the link to its neighbors.
-	questionsPerAttempt = patienceTicksMin / lateTicks
+	// waitPerInterval is the ratio of a command's wait to the interval between these requests. The
+	// interval grows, so that a slow group leaves the link to its neighbors.
+	waitPerInterval = patienceTicksMin / lateTicks
 )
 
 // watchLeader has the members asked for their status soon, if a command may wait at a former
 // leader.
 func (w *clientWorker) watchLeader(o *clientRequest, now int64) {
+	waited := now - o.time.Load()
 	mayBeSilent := o.inflight == &w.client.proposals && w.isLate(o) &&
 		!w.client.route.Load().isLocal
-	mayHang := o.isMovableCommand() && (o.lateCount > 0 || now-o.time.Load() >= patienceTicksMin)
-	if !mayBeSilent && !mayHang {
-		return
+	mayHang := o.isMovableCommand() && (o.lateCount > 0 || waited >= patienceTicksMin)
+	if mayBeSilent || mayHang {
+		interval := min(max(lateTicks<<o.lateCount, waited/waitPerInterval), discoverTicksMin)
+		w.discoverAt = min(w.discoverAt, now+interval)
+		w.wakeAt(w.discoverAt)
 	}
-	at := now + int64(o.basePatience()/clientTick)/questionsPerAttempt
-	w.discoverAt = min(w.discoverAt, at, now+discoverTicksMin)
-	w.wakeAt(w.discoverAt)
 }
 
 // onLeaderKnown ends the patience with repeated commands if the leader is new, because it has grown
-// to many seconds. First attempts keep patienceMin, whatever their size: see isOverdue.
-func (w *clientWorker) onLeaderKnown(term uint64) {
-	if term == w.leaderTerm {
+// to many seconds. A first attempt may be a large command on its way to the new leader, so it is
+// repeated only if the client's own member is stalled.
+func (w *clientWorker) onLeaderKnown(s *Status, isLocal bool) {
+	if s.Term == w.leaderTerm {
 		return
 	}
-	if w.leaderTerm != 0 {
-		w.leaderChangedAt = w.clock.Ticks()
+	w.leaderTerm = s.Term
+	isStalled := isLocal && s.Leader != s.Id &&
+		(s.UnfitReason == causeMachineStalled || s.UnfitReason == causeDiskStalled)
+	mayBeStuck := func(o *clientRequest) bool {
+		return o.isMovableCommand() && (o.lateCount > 0 || isStalled)
 	}
-	w.leaderTerm = term
-	isRepeated := func(o *clientRequest) bool { return o.isMovableCommand() && o.lateCount > 0 }
 	for _, f := range w.client.inflight() {
-		for _, o := range f.matching(isRepeated) {
+		for _, o := range f.matching(mayBeStuck) {
 			w.stopWaiting(o)
 		}
 	}

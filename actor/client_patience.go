@@ -63,15 +63,11 @@ func (o *clientRequest) timeout(isLocal bool) time.Duration {
 }
 
 func (o *clientRequest) patience() time.Duration {
+	usual := time.Duration(o.inflight.replyTicks.Load()) * clientTick
 	if !o.first.IsWrite() {
-		return o.basePatience()
+		return patience(o.lateCount, usual)
 	}
-	return o.basePatience() + time.Duration(o.bytes)*patiencePerByte
-}
-
-// basePatience is the patience without the time for the size of a command.
-func (o *clientRequest) basePatience() time.Duration {
-	return patience(o.lateCount, time.Duration(o.inflight.replyTicks.Load())*clientTick)
+	return patience(o.lateCount, usual) + time.Duration(o.bytes)*patiencePerByte
 }
 
 // overdueAt returns the time at which the attempt in flight is late or lost, by the worker's clock.

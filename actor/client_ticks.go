@@ -38,9 +38,6 @@ func (w *clientWorker) isOverdue(o *clientRequest, now int64) bool {
 		return false
 	}
 	at := o.overdueAt(attempt)
-	if sentAt := o.time.Load(); sentAt < w.leaderChangedAt && o.isMovableCommand() {
-		at = min(at, sentAt+patienceTicksMin)
-	}
 	if at > now {
 		w.wakeAt(at)
 	}

@@ -61,8 +61,6 @@ type clientWorker struct {
 	discoverAt int64
 	term       uint64
 	leaderTerm uint64
-	// leaderChangedAt is the time at which the client has last learned of another leader.
-	leaderChangedAt int64
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64

@@ -140,3 +140,22 @@ func TestALargeCommandLeavesAHangingLeaderWhenItIsReplaced(t *testing.T) {
 		})
 	}
 }
+
+func TestAHealthyTransferCausesNoCopyOfALargeCommand(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := w.Processes(3)
+		values := openText(t, "text", processes...)
+		must(t, proposeBriefly(t, values[2], 0))
+		time.Sleep(2 * time.Second)
+		must(t, values[0].TransferLeadership(patient(t), 2))
+		time.Sleep(time.Second)
+		processes[2].SetLink(simtest.Link{BytesPerSecond: 300 << 10, Delay: 10 * time.Millisecond})
+		const size = 900 << 10
+		before := w.SentBytes()
+		must(t, proposeBriefly(t, values[2], size))
+		time.Sleep(10 * time.Second)
+		if got := (w.SentBytes() - before) / size; got != 3 {
+			t.Errorf("got %d copies, want one to the leader, and one to each follower", got)
+		}
+	})
+}

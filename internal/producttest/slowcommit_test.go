@@ -172,3 +172,30 @@ func TestAWaitingClientAsksForTheLeaderLessAndLessOften(t *testing.T) {
 		})
 	}
 }
+
+func TestAWaitingClientSoonFindsTheSuccessorOfASilentLeader(t *testing.T) {
+	for name, c := range map[string]struct{ lastCommand, waited, limit time.Duration }{
+		"after a slow command": {lastCommand: 10 * time.Second, limit: 250 * time.Millisecond},
+		"after a long wait":    {waited: 35 * time.Second, limit: 1200 * time.Millisecond},
+	} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			g := newSlowGroup(t, w)
+			client := g.values[3]
+			g.applyTime.Store(int64(c.lastCommand))
+			_, err := client.Propose(allowing(t, time.Minute), 1)
+			must(t, err)
+			g.applyTime.Store(0)
+			g.setSyncTime(simtest.Forever)
+			proposal := client.Submit(allowing(t, time.Minute), 1)
+			time.Sleep(c.waited)
+			g.processes[0].Silence()
+			defer g.processes[0].Heal()
+			g.setSyncTime(0)
+			add(t, g.values[1], 0)
+			start := time.Now()
+			if _, err := proposal.Result(); err != nil || time.Since(start) > c.limit {
+				t.Errorf("%s: got %v, %v after the election", name, err, time.Since(start))
+			}
+		})
+	}
+}
