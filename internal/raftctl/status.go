@@ -128,11 +128,10 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 // has the reasons of failed members.
 func explainSilence(out *printer, g *verdict.Group) {
 	for _, m := range g.Best.Members {
-		err := g.Errors[m.Id]
-		_, hasFailed := verdict.FailureOf(err)
-		isTimeout := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
-		if g.Answers[m.Id] == nil && err != nil && !hasFailed && !isTimeout {
-			out.note("member %d does not answer: %v", m.Id, err)
+		_, hasFailed := verdict.FailureOf(g.Errors[m.Id])
+		var rejected *raft.RejectedError
+		if g.Answers[m.Id] == nil && !hasFailed && errors.As(g.Errors[m.Id], &rejected) {
+			out.note("member %d does not answer: %s", m.Id, rejected.Detail)
 		}
 	}
 }

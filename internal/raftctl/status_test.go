@@ -2,7 +2,6 @@ package raftctl
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -136,7 +135,7 @@ func TestStatusSaysWhyAMemberDoesNotAnswer(t *testing.T) {
 		status := client.status
 		client.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 			if member.Address == "db2" {
-				return nil, errors.New("the certificate has expired")
+				return nil, &raft.RejectedError{Detail: "the certificate has expired"}
 			}
 			return status(ctx, member)
 		}
