@@ -107,7 +107,7 @@ func (w *clientWorker) onStatus(s *Status) {
 		}
 	}
 	if s.Leader != 0 {
-		w.onLeaderKnown(s, fromIsLocal)
+		w.onLeaderKnown(s.Term)
 	}
 	if fromIsLocal && s.Version > s.GroupVersion {
 		return // older members do not know which version a command of this program needs

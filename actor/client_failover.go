@@ -4,51 +4,58 @@ import "example.com/raftactor/actor/internal/request"
 
 // A leader that falls silent or hangs rejects nothing. So a client whose command is late asks the
 // members who leads, and repeats the command if the leader is new.
-const (
-	patienceTicksMin = int64(patienceMin / clientTick)
-	// waitPerInterval is the ratio of a command's wait to the interval between these requests. The
-	// interval grows, so that a slow group leaves the link to its neighbors.
-	waitPerInterval = patienceTicksMin / lateTicks
-)
+
+// waitPerInterval is the ratio of a command's wait to the interval between these requests. The
+// interval grows, so that a slow group leaves the link to its neighbors.
+const waitPerInterval = int64(patienceMin/clientTick) / lateTicks
 
 // watchLeader has the members asked for their status soon, if a command may wait at a former
 // leader.
 func (w *clientWorker) watchLeader(o *clientRequest, now int64) {
-	waited := now - o.time.Load()
 	mayBeSilent := o.inflight == &w.client.proposals && w.isLate(o) &&
 		!w.client.route.Load().isLocal
-	mayHang := o.isMovableCommand() && (o.lateCount > 0 || waited >= patienceTicksMin)
-	if mayBeSilent || mayHang {
-		interval := min(max(lateTicks<<o.lateCount, waited/waitPerInterval), discoverTicksMin)
-		w.discoverAt = min(w.discoverAt, now+interval)
+	if mayBeSilent || o.isRepeatedCommand() {
+		interval := max(lateTicks<<o.lateCount, (now-o.time.Load())/waitPerInterval)
+		w.discoverAt = min(w.discoverAt, now+min(interval, discoverTicksMin))
 		w.wakeAt(w.discoverAt)
 	}
 }
 
-// onLeaderKnown ends the patience with repeated commands if the leader is new, because it has grown
-// to many seconds. A first attempt may be a large command on its way to the new leader, so it is
-// repeated only if the client's own member is stalled.
-func (w *clientWorker) onLeaderKnown(s *Status, isLocal bool) {
-	if s.Term == w.leaderTerm {
+// onLeaderKnown ends the patience with repeated commands if the leader is new. They may wait at a
+// former leader that hangs, and their patience has grown to many seconds.
+func (w *clientWorker) onLeaderKnown(term uint64) {
+	if term == w.leaderTerm {
 		return
 	}
-	w.leaderTerm = s.Term
-	isStalled := isLocal && s.Leader != s.Id &&
-		(s.UnfitReason == causeMachineStalled || s.UnfitReason == causeDiskStalled)
-	mayBeStuck := func(o *clientRequest) bool {
-		return o.isMovableCommand() && (o.lateCount > 0 || isStalled)
-	}
+	w.leaderTerm = term
 	for _, f := range w.client.inflight() {
-		for _, o := range f.matching(mayBeStuck) {
+		for _, o := range f.matching((*clientRequest).isRepeatedCommand) {
 			w.stopWaiting(o)
 		}
 	}
 }
 
-// isMovableCommand reports whether an attempt is in flight that any leader would accept. The
-// opening of a session counts as a command.
-func (o *clientRequest) isMovableCommand() bool {
-	return o.attempt.Load() != nil && (o.first.Kind == request.OpenSession ||
+// reportStranded tells a client in this actor system, once, that its command is stranded. The raft
+// actor calls it. A rejection would discard the result that the member may still deliver.
+func reportStranded(attempt *request.Request) {
+	if o, ok := attempt.Responder.(*clientRequest); ok && !attempt.IsStranded {
+		attempt.IsStranded = true
+		o.inflight.client.worker.post(attemptStranded{o, attempt})
+	}
+}
+
+// onStranded repeats a command that would otherwise wait longer than usual, such as a large one.
+func (w *clientWorker) onStranded(o *clientRequest, attempt *request.Request) {
+	if !o.hasEnded.Load() && o.attempt.Load() == attempt && o.isIdempotent() &&
+		o.overdueAt(attempt) > w.clock.Ticks()+int64(patienceMin/clientTick) {
+		w.stopWaiting(o)
+	}
+}
+
+// isRepeatedCommand reports whether an attempt is in flight that follows a late one, and that any
+// leader would accept. The opening of a session counts as a command.
+func (o *clientRequest) isRepeatedCommand() bool {
+	return o.attempt.Load() != nil && o.lateCount > 0 && (o.first.Kind == request.OpenSession ||
 		o.first.Kind == request.Propose && o.isIdempotent() && o.inflight.client.term == 0)
 }
 

@@ -83,6 +83,10 @@ type (
 		rejectedAttempt *request.Request
 		rejected        *Rejected
 	}
+	attemptStranded struct {
+		*clientRequest
+		strandedAttempt *request.Request
+	}
 	ticksNeeded struct{}
 	// membersNeeded: the client needs the leader, or the members that it was not given.
 	membersNeeded struct{}
@@ -166,6 +170,8 @@ func (w *clientWorker) handle(message any) {
 		if !m.hasEnded.Load() {
 			w.onRejected(m.clientRequest, m.rejectedAttempt, m.rejected)
 		}
+	case attemptStranded:
+		w.onStranded(m.clientRequest, m.strandedAttempt)
 	case ticked:
 		w.onTick(w.clock.Ticks())
 	case membersNeeded:

@@ -55,9 +55,10 @@ func (cs *admittedRequests) compact() {
 
 // expire rejects the requests that have timed out. If it is safe to send a request again, it is
 // also rejected when it was forwarded to an earlier leader, or when this member has no contact with
-// any leader: the client then asks another member.
-func (cs *admittedRequests) expire(isLeaderless bool) {
+// any leader: the client then asks another member. A stalled member reports its stranded commands.
+func (cs *admittedRequests) expire(isLeaderless, isStalled bool) {
 	leader := cs.node.Leader()
+	isReplaced := isStalled && leader != 0 && leader != cs.cfg.ID
 	cs.deadline, cs.leader = math.MaxInt64, leader
 	for _, c := range cs.open {
 		cs.deadline = min(cs.deadline, c.Deadline)
@@ -65,6 +66,8 @@ func (cs *admittedRequests) expire(isLeaderless bool) {
 		case c.Answered.Load():
 		case c.Deadline <= cs.clock:
 			c.Reject(cs.system, reject.TimedOut(c.Outcome()))
+		case isReplaced && c.AtApplier && c.Kind == request.Propose && !c.IsFenced:
+			reportStranded(c)
 		case c.AtApplier || !c.Submitted || !c.IsIdempotent():
 		case isLeaderless, c.ForwardedTo != 0 && leader != 0 && c.ForwardedTo != leader:
 			c.Reject(cs.system, reject.Unreachable())

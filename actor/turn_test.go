@@ -72,7 +72,7 @@ func TestIdleTicksPassBeforeTheMessagesOfALateTurn(t *testing.T) {
 func TestAMemberIsDueAtTheFirstDeadline(t *testing.T) {
 	_, leader, members := spawnMembers(t, func(*Config) {}, 1, 2, 3)
 	cs := &members[leader].admitted
-	cs.expire(false)
+	cs.expire(false, false)
 	for _, timeout := range []time.Duration{time.Hour, 300 * time.Millisecond} {
 		if rejected := cs.admit(&request.Request{Timeout: timeout}); rejected != nil {
 			t.Fatal(rejected)

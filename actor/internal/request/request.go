@@ -80,6 +80,9 @@ type Request struct {
 	Submitted bool
 	// AtApplier: the applier has the request, and releases it. Set by the raft actor.
 	AtApplier bool
+	// IsStranded: the member has appended the command, and has then stalled and been replaced as
+	// the leader. Owned by the raft actor.
+	IsStranded bool
 
 	// Index must be applied before the applier replies. For a command, it is the index of its
 	// entry, and Term is the entry's term. Set by the raft actor, and with IsFenced by the sender.
