@@ -44,7 +44,7 @@ func reportStranded(attempt *request.Request) {
 	}
 }
 
-// onStranded repeats a command that would otherwise wait longer than usual, such as a large one.
+// onStranded repeats a command that has more than patienceMin left to wait, such as a large one.
 func (w *clientWorker) onStranded(o *clientRequest, attempt *request.Request) {
 	if !o.hasEnded.Load() && o.attempt.Load() == attempt && o.isIdempotent() &&
 		o.overdueAt(attempt) > w.clock.Ticks()+int64(patienceMin/clientTick) {
