@@ -17,6 +17,8 @@ const goldenSums = `
 1908fe354eaba84c3802d4f12fac5865 testdata/065d517/cluster.zip
 543c9ceca47118563872c77dc9117419 testdata/065d517/workshop.zip
 79e27bf10df47bbb9dcd88e2a69d02c3 testdata/22dacac/value.zip
+b9aaa04faf62d26eec4cab7271189191 testdata/3265f50/durable.zip
+567ca6712c411144c0cb06caa90b76f1 testdata/3265f50/imported.zip
 05ac348742320881cd5f89fbf58e05c7 testdata/4b782e1/golden-v1.txt
 6a8c1f39b47d71df4a61c7541fea7e0e testdata/4b782e1/golden-v1/0000000000000001.wal
 88527242007d20627ff310a28141e051 testdata/4b782e1/golden-v1/0000000000000002.wal
