@@ -485,13 +485,34 @@ func TestAFollowerIsNotReadyWhileItsLeaderHangs(t *testing.T) {
 }
 
 func TestALeaderThatAloneDoesNotRecoverIsReplaced(t *testing.T) {
+	const (
+		tick, heartbeat = 50 * time.Millisecond, 100 * time.Millisecond // the default Limits
+		// The successor must have had no delay for 2.5 s (docs/operations.md). Its apply function
+		// needs up to a tick to return. The member notices the end of the 2.5 s at a tick, and
+		// reports it after the next heartbeat. The leader hands over at its next tick.
+		takeOverMax = 2500*time.Millisecond + 3*tick + heartbeat
+		// The client asks who leads at least once in a second. It then repeats the command after
+		// a pause of up to 100 ms, with as much jitter.
+		repeatMax = time.Second + 2*100*time.Millisecond
+	)
 	withTrio(t, [3]int{}, func(w *trio) {
 		for k := range 3 {
 			w.setApplyTime(k, simtest.Forever)
 		}
-		time.AfterFunc(10*time.Second, func() { w.setApplyTime(1, 0) })
-		if got := w.write(1, time.Second); got > 13*time.Second {
-			w.Errorf("got a result after %v, want it within 3 s of the recovery", got)
+		result := make(chan error, 1)
+		go func() {
+			_, err := w.values[1].Propose(w.Context(), 1)
+			result <- err
+		}()
+		time.Sleep(10 * time.Second)
+		w.setApplyTime(1, 0)
+		time.Sleep(takeOverMax) // requests for the status would wake the member
+		w.awaitLeader(1, 0)
+		select {
+		case err := <-result:
+			must(w.T, err)
+		case <-time.After(repeatMax):
+			w.Errorf("got no result %v after the takeover", repeatMax)
 		}
 	})
 }
