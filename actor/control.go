@@ -34,6 +34,7 @@ func (r *raftActor) handleControl(message any) {
 		r.results.shareResults(m)
 	case *apply.Started:
 		r.validator.hasMachine, r.validator.checker = true, m.Checker
+		r.yielding.machine = m.Yielder
 		r.comparisons.hashesState = m.HashesState
 	case *apply.Found:
 		r.comparisons.onFound(m)

@@ -16,6 +16,7 @@ type dispatcher struct {
 	admitted        *admittedRequests
 	waiting         *waitingRequests
 	executor        *executor
+	yielding        *yielding
 	rejecter        *rejecter
 	addresses       *addressBook
 	standing        *standing
@@ -64,6 +65,8 @@ func (d *dispatcher) dispatch(c *request.Request) {
 		d.waiting.holdOrReject(c, d.versionRejection(c))
 	case c.IsForLeader() && d.node.Role() != node.Leader:
 		d.forward(c)
+	case d.yielding.takes(c):
+		d.yielding.hold(c)
 	default:
 		d.executor.execute(c)
 	}

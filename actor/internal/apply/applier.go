@@ -186,7 +186,9 @@ func (a *applier) setMachine(m machine.Machine) error {
 		reader.SetHistory(a.History)
 	}
 	checker, _ := m.(machine.CommandChecker)
-	a.ctx.Send(a.Member, &Started{Checker: checker, HashesState: a.hashes.machine != nil})
+	yielder, _ := m.(extension.Yielder)
+	a.ctx.Send(a.Member,
+		&Started{Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil})
 	return nil
 }
 

@@ -4,12 +4,14 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 )
 
 // Started: the machine exists. Checker is the machine if it checks commands, or nil.
 type Started struct {
 	Checker     machine.CommandChecker
+	Yielder     extension.Yielder // or nil
 	HashesState bool
 }
 
