@@ -12,13 +12,21 @@ import (
 // Check returns an error with a remedy if the encoding does not restore all values of a type. role
 // is "state" for a type that only snapshots encode, which restore more than plain JSON does.
 func Check(t reflect.Type, role string) error {
+	if err := CheckDefault(t, role); err != nil {
+		return fmt.Errorf("%w, or set Options.Codec", err)
+	}
+	return nil
+}
+
+// CheckDefault is Check for a caller that cannot choose another codec.
+func CheckDefault(t reflect.Type, role string) error {
 	if planOf(t).asMessage() != nil {
 		return nil
 	}
 	finder := lossFinder{isState: role == "state", seen: map[reflect.Type]bool{}}
 	if l := finder.find(t, t.String()); l != nil {
-		return fmt.Errorf("the %s type %v: JSON does not restore %s, which %s: %s, or set "+
-			"Options.Codec", role, t, l.path, l.reason, l.remedy)
+		return fmt.Errorf("the %s type %v: JSON does not restore %s, which %s: %s",
+			role, t, l.path, l.reason, l.remedy)
 	}
 	return nil
 }

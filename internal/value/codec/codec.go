@@ -32,6 +32,8 @@ type Settings struct {
 	IsStrict bool
 	// OnEdit is called for each value of a state for which IsStrict would have been an error.
 	OnEdit func(error)
+	// KeepsUnknownFields keeps the unknown fields of the messages in a state, as protobuf does.
+	KeepsUnknownFields bool
 }
 
 // MarshalCommand encodes a command. Unlike Default.Marshal, it marks zeros with a meaning, so that
@@ -69,6 +71,7 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	defer d.release()
 	d.setReader(r)
 	d.linked, d.origin = linkedIn(p), OriginOld
+	d.rules.keepsUnknown = s.KeepsUnknownFields
 	switch {
 	case lenient:
 		d.rules.rejects = 0

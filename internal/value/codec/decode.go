@@ -21,6 +21,8 @@ type rules struct {
 	rejects    content // in an unknown field
 	// hasExactNames: an encoder of this package has written the input, and it was never applied.
 	hasExactNames bool
+	// keepsUnknown: the unknown fields of a protobuf message stay in it, and are no error.
+	keepsUnknown bool
 
 	// isLocal puts a time with the offset of the process into time.Local, and calls onLocal unless
 	// that is nil.

@@ -178,6 +178,7 @@ func (c *entryCodec) check(key, value reflect.Value) error {
 	e := c.encoder
 	if c.decoder == nil {
 		c.decoder = newDecoder(nil, e.root, stateRules)
+		c.decoder.rules.keepsUnknown = e.keepsUnknown
 		c.differ = e.verifier()
 		c.differ.start(e.root, stateDepthMax)
 		c.key, c.value = reflect.New(key.Type()).Elem(), reflect.New(value.Type()).Elem()

@@ -66,7 +66,7 @@ func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, 
 // newEncoder returns an encoder for the whole state.
 func (m *Image) newEncoder() *encoder {
 	e := newEncoder(modeState, m.plan.t.String())
-	e.readBack = readBack{m.settings.IsStrict, m.settings.OnEdit}
+	e.readBack = readBack{m.settings.IsStrict, m.settings.OnEdit, m.settings.KeepsUnknownFields}
 	if m.origin != OriginOld || m.plan.encodesTimes(map[*plan]bool{}) {
 		e.preamble = preambles[m.origin]
 	}

@@ -80,7 +80,7 @@ func unmarshalMessage(data []byte, v reflect.Value, r rules) error {
 	if r.isState { // the blanks may be within a lazy field
 		options.RecursionLimit, options.NoLazyDecoding = messageDepthMax, true
 	}
-	if err := options.Unmarshal(data, m); err != nil || options.DiscardUnknown {
+	if err := options.Unmarshal(data, m); err != nil || options.DiscardUnknown || r.keepsUnknown {
 		return err
 	}
 	return checkFields(m.ProtoReflect())

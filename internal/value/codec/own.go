@@ -15,6 +15,8 @@ import (
 type readBack struct {
 	isStrict bool
 	onEdit   func(error)
+	// keepsUnknown is Settings.KeepsUnknownFields.
+	keepsUnknown bool
 }
 
 // ownRepeatsMax is the allowance for repetitions in a value whose fields can stand in for its own
