@@ -37,18 +37,26 @@ func (a adminGroup) MemberStatus(ctx context.Context, id uint64) (*raft.Status, 
 	return a.provider.group().MemberStatus(ctx, id)
 }
 
-// Health also fails for a process that gets no grains, so that a deployment waits for it.
+// Health also fails for a process that gets no grains, and while the stop of another process could
+// cost a majority, so that a deployment waits.
 func (a adminGroup) Health(ctx context.Context) error {
-	err := a.provider.group().Health(ctx)
-	if c := a.provider.copies; c != nil && !c.IsCaughtUp() {
-		return errors.Join(fmt.Errorf(
-			"raftcluster: %w: the copies of durable grains are catching up", raft.ErrNotReady), err)
+	p := a.provider
+	err := p.group().Health(ctx)
+	var cause error
+	if p.copies != nil {
+		cause = p.copies.CheckReady()
 	}
-	if a.provider.isReady() || errors.Is(err, raft.ErrNotReady) {
+	switch {
+	case cause != nil, errors.Is(err, raft.ErrNotReady):
+	case !p.isReady():
+		cause = errors.New(strings.Join(p.ownProblems(ctx), "; "))
+	case p.isMember():
+		cause = p.checkVoters(ctx)
+	}
+	if cause == nil {
 		return err
 	}
-	problems := strings.Join(a.provider.ownProblems(ctx), "; ")
-	return errors.Join(fmt.Errorf("raftcluster: %w: %s", raft.ErrNotReady, problems), err)
+	return errors.Join(fmt.Errorf("raftcluster: %w: %v", raft.ErrNotReady, cause), err)
 }
 
 func (a adminGroup) AddLearner(ctx context.Context, id uint64, address string) error {

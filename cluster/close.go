@@ -40,7 +40,13 @@ func (p *Provider) close() (err error) {
 	isOrderly := p.isOpen() && p.isMember() && p.running.Err() == nil
 	if isOrderly {
 		p.handOverCopies()
-		p.leave()
+		held := p.handOverShards()
+		if p.copies != nil { // after the other grains, which may call durable ones as they stop
+			p.copies.Stop()
+		}
+		if held != nil {
+			p.leave(held)
+		}
 	}
 	p.stop()
 	p.loops.Wait()
@@ -63,16 +69,17 @@ func (p *Provider) close() (err error) {
 	return err
 }
 
-// leave hands over the shards, the lease and the vote. Without a majority, the lease expires.
-func (p *Provider) leave() {
+// handOverShards returns the lease whose shards have moved. Without a majority it returns nil, and
+// the lease expires.
+func (p *Provider) handOverShards() *lease {
 	p.holder.isLeaving.Store(true)
 	held := p.host.newestLease()
 	if !held.isValid() {
-		return
+		return nil
 	}
 	ctx, g, timeout := p.running, p.group(), p.options.Lease
 	if _, err := propose(ctx, g, timeout, command{Op: opDrain, Lease: held.id}); err != nil {
-		return
+		return nil
 	}
 	isDrained := func() bool {
 		own := p.router.current().process(held.id)
@@ -86,6 +93,12 @@ func (p *Provider) leave() {
 		}
 		before = queued
 	}
+	return held
+}
+
+// leave gives up a lease, and the vote.
+func (p *Provider) leave(held *lease) {
+	ctx, g, timeout := p.running, p.group(), p.options.Lease
 	held.end()
 	if _, err := propose(ctx, g, timeout, command{Op: opLeave, Lease: held.id}); err != nil {
 		return

@@ -1,13 +1,11 @@
 package raftcluster
 
 import (
-	"bytes"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/durable"
 )
 
@@ -22,8 +20,11 @@ import (
 // The state is a protobuf message, or has any type that a raftactor.Value can have. It is written
 // whole, and a message may write 512 KiB in all. A state of zero takes no room.
 //
-// Keep, Tell, Remind and Delete panic after an error, and so fail the message with its text. Only
-// the grain's own goroutine calls them.
+// Call Keep before any other work. When a member starts, it runs each durable kind up to Keep, with
+// the identity "raftcluster-trial", to check the type of the state.
+//
+// Keep and the other functions that take a grain's context panic after an error, and so fail the
+// message with its text. Only the grain's own goroutine calls them.
 func Keep[S any](ctx actor.Context, state *S) { durable.Keep(ctx, &keptState[S]{value: state}) }
 
 // Tell sends a message to a durable grain when the present message is committed. It has its effect
@@ -35,41 +36,58 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 
 // Remind has this durable grain get a message after a time, also if the grain has stopped or the
 // cluster was down. It has its effect once, as one of [Tell] has. It replaces the grain's reminder
-// of the same name, and a nil message only cancels that.
+// of the same name, and a nil message only cancels that. In the grain's start, a reminder that is
+// due already is not replaced: it arrives instead.
+//
+// The turn of a reminder sees only committed state, so it is the place for calls to the outside.
 func Remind(ctx actor.Context, name string, after time.Duration, message proto.Message) {
 	durable.Remind(ctx, name, after, message)
+}
+
+// A Reminder is a message that a durable grain has arranged to get later.
+type Reminder struct {
+	// Name is unique within the grain.
+	Name string
+	// At is the instant at which the reminder is due. With a Period, it is the first tick, and zero
+	// means one period from now.
+	At time.Time
+	// Period, unless it is zero, repeats the reminder at each multiple of it after At, however long
+	// its turns take. The ticks that are missed during an outage or a long turn arrive as one.
+	Period time.Duration
+	// Message is nil to cancel the reminder.
+	Message proto.Message
+}
+
+// SetReminder is [Remind] for an instant, or with a period. An instant that is over is due at once,
+// but the ticks of a period that are over are skipped. Setting the same period again keeps the
+// times of the ticks, so a grain may do that in each start.
+func SetReminder(ctx actor.Context, r Reminder) { durable.SetReminder(ctx, durable.Reminder(r)) }
+
+// Reminders returns the reminders of this durable grain in the order of their names, with the
+// changes of the present turn. At is the next time at which each is due. A message whose type the
+// program lacks is an *anypb.Any.
+func Reminders(ctx actor.Context) (all []Reminder) {
+	for _, r := range durable.Reminders(ctx) {
+		all = append(all, Reminder(r))
+	}
+	return all
+}
+
+// A Delivery describes the message that a durable grain handles.
+type Delivery struct {
+	// Reminder is the name of a reminder, and empty for any other message.
+	Reminder string
+	// Attempt is 1, plus the number of this message's turns that were discarded. It does not count
+	// a turn that was lost with its process, so the first attempt may run twice.
+	Attempt int
+}
+
+// DeliveryOf describes the message of the present turn.
+func DeliveryOf(ctx actor.Context) (d Delivery) {
+	d.Reminder, d.Attempt = durable.Delivery(ctx)
+	return d
 }
 
 // Delete sets the state of this durable grain to zero, and cancels all its reminders, with the
 // commit of the present message. Later messages find a new grain.
 func Delete(ctx actor.Context) { durable.Delete(ctx) }
-
-// A keptState implements [durable.State].
-type keptState[S any] struct {
-	value *S
-	// zero is the encoding of the zero value, after Decode.
-	zero []byte
-}
-
-func (s *keptState[S]) Encode() ([]byte, error) {
-	data, err := raftactor.MarshalState(s.value)
-	if bytes.Equal(data, s.zero) {
-		data = nil
-	}
-	return data, err
-}
-
-func (s *keptState[S]) Decode(data []byte) (err error) {
-	*s.value = *new(S)
-	if s.zero, err = raftactor.MarshalState(s.value); err != nil || len(data) == 0 {
-		return err
-	}
-	return raftactor.UnmarshalState(data, s.value)
-}
-
-func (s *keptState[S]) Verify(data []byte) error {
-	if len(data) == 0 {
-		return nil
-	}
-	return raftactor.UnmarshalState(data, new(S))
-}

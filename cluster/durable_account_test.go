@@ -3,9 +3,11 @@ package raftcluster
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -25,6 +27,22 @@ type account struct {
 type accountCode struct {
 	// first sees each message before the account, and returns false to take it.
 	first atomic.Pointer[func(actor.Context) bool]
+
+	// charges stand for a service outside the cluster, which forgets nothing. Guarded by mu.
+	mu      sync.Mutex
+	charges []string
+}
+
+func (c *accountCode) charge(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.charges = append(c.charges, text)
+}
+
+func (c *accountCode) charged() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.charges)
 }
 
 func (c *accountCode) set(first func(actor.Context) bool) { c.first.Store(&first) }
@@ -40,7 +58,7 @@ func (c *accountCode) kind() *cluster.Kind {
 			case *actor.Started:
 				Keep(ctx, &state)
 			case *wrapperspb.StringValue:
-				state.run(ctx, m.Value)
+				state.run(ctx, m.Value, c.charge)
 				if ctx.Sender() != nil {
 					text, _ := json.Marshal(state)
 					ctx.Respond(wrapperspb.String(string(text)))
@@ -50,8 +68,10 @@ func (c *accountCode) kind() *cluster.Kind {
 	}))
 }
 
-// run runs steps with semicolons between them. The script within a step has commas instead.
-func (a *account) run(ctx actor.Context, script string) {
+// run runs steps with semicolons between them. The script within a step has commas instead. Each
+// run puts another random text in the place of $key.
+func (a *account) run(ctx actor.Context, script string, charge func(string)) {
+	script = strings.ReplaceAll(script, "$key", strconv.FormatUint(uint64(rand.Uint32()), 36))
 	for step := range strings.SplitSeq(script, ";") {
 		verb, rest, _ := strings.Cut(strings.TrimSpace(step), " ")
 		word, inner, _ := strings.Cut(rest, " ")
@@ -69,6 +89,10 @@ func (a *account) run(ctx actor.Context, script string) {
 			}
 		case "note":
 			a.Notes = append(a.Notes, rest)
+		case "charge":
+			charge(rest)
+		case "charge-last":
+			charge(a.Notes[len(a.Notes)-1])
 		case "grow":
 			a.Notes = append(a.Notes, strings.Repeat("x", amount))
 		case "tell":

@@ -29,6 +29,9 @@ const auditedAccounts = 8
 
 // An audit makes transfers, and then looks for each of them in the notes of the accounts. A
 // transfer notes "paid ID" and later "reminded ID" at its sender, and "got ID" at its receiver.
+//
+// It also notes a random key, which its message and its reminder pass to a witness outside the
+// cluster. A key that only the witness has is a payment that the cluster will make again.
 type audit struct {
 	*estate
 	random *rand.Rand
@@ -88,11 +91,16 @@ func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request))
 		}
 		backup := filepath.Join(e.TempDir(), "backup")
 		stop := a.startCallers()
-		for range faults {
+		a.cutOff(a.leaderOf("0"))
+		replacement := a.random.IntN(faults)
+		for k := range faults {
+			if k == replacement && tamper == nil {
+				a.replaceAll()
+			}
 			a.disturb()
 		}
 		a.awaitCalm()
-		a.ctl("backup", "--all", backup, "--at", a.addresses(), "--tls", a.machines[0].Options.TLS)
+		a.ctl("backup", "--all", backup, "--at", addressesOf(a.up()), "--tls", a.machines[0].Options.TLS)
 		stop()
 		a.check(true)
 		if tamper == nil {
@@ -139,8 +147,10 @@ func (a *audit) startCallers() (stop func()) {
 			for n := 0; wait(ctx, rand.N(600*time.Millisecond), nil); n++ {
 				to := rand.N(auditedAccounts)
 				id := fmt.Sprintf("%d>%d#%d", k, to, n)
-				script := fmt.Sprintf("add -1; note paid %s; tell %d add 1, note got %[1]s; "+
-					"after %[3]v %[1]s note reminded %[1]s", id, to, rand.N(5*time.Second))
+				script := fmt.Sprintf("add -1; note paid %s; note $key; "+
+					"tell %d charge $key, add 1, note got %[1]s; "+
+					"after %[3]v %[1]s charge $key, charge-last, note reminded %[1]s",
+					id, to, max(rand.N(8*time.Second)-3*time.Second, 0))
 				timeout := cluster.WithTimeout(100*time.Millisecond + rand.N(10*time.Second))
 				if read, err := client.call(fmt.Sprint(k), "", timeout); err == nil && last != "" &&
 					!slices.Contains(read.Notes, "paid "+last) {
@@ -174,12 +184,7 @@ func (a *audit) report(format string, args ...any) {
 // disturb causes one fault, and ends it after a while. The next may come before all is well again,
 // unless that would lose the majority of a partition for good.
 func (a *audit) disturb() {
-	var running []*machine
-	for _, m := range a.machines {
-		if m.node != nil {
-			running = append(running, m)
-		}
-	}
+	running := a.up()
 	m, other := running[a.random.IntN(len(running))], running[a.random.IntN(len(running))]
 	pause := func() { time.Sleep(time.Duration(a.random.ExpFloat64() * float64(4*time.Second))) }
 	faults := []struct {
@@ -191,15 +196,16 @@ func (a *audit) disturb() {
 		{"restart", func() { a.stop(m); pause(); a.start(m) }},
 		{"long absence", func() { a.crash(m); time.Sleep(30 * time.Second); a.start(m) }},
 		{"pause", func() { a.freeze(m, true); pause(); a.freeze(m, false) }},
+		{"cut off", func() { a.cutOff(m) }},
 		{"partition", func() { m.Cut(other.Process); pause(); m.Heal() }},
 		{"wrong clock", func() { m.SetClockError(time.Hour); pause(); m.SetClockError(0) }},
 		{"slow disk", func() { m.Disk.SetSyncTime(300 * time.Millisecond); pause(); m.Disk.Heal() }},
 		{"hanging disk", func() { m.Disk.SetSyncTime(simtest.Forever); pause(); m.Disk.Heal() }},
 		{"full disk", func() { m.Disk.Fill(0); pause(); m.Disk.Heal() }},
 		{"lost directory", func() { a.awaitCalm(); a.crash(m); a.wipe(m); a.start(m); a.awaitCalm() }},
-		{"join", func() { a.grow(a.machines[:3]...) }},
+		{"join", func() { a.grow(running...) }},
 		{"leave", func() {
-			if slices.Index(a.machines, m) >= 3 {
+			if len(running) > 3 {
 				a.awaitCalm()
 				a.stop(m)
 			}
@@ -207,9 +213,43 @@ func (a *audit) disturb() {
 	}
 	fault := faults[a.random.IntN(len(faults))]
 	a.Log(time.Now().Format(time.TimeOnly), fault.name, m.Address, other.Address)
+	a.resolveJoin()
 	fault.cause()
 	a.meddle(a.unreliable)
 	pause()
+}
+
+// resolveJoin does what a host name in Join does: it leads to the processes that run now.
+func (a *audit) resolveJoin() {
+	for _, m := range a.up() {
+		if m.options.Raft.Join != "" {
+			m.options.Raft.Join = addressesOf(a.up())
+		}
+	}
+}
+
+// cutOff has a machine get calls for a while, and commit none of them.
+func (a *audit) cutOff(m *machine) {
+	m.Silence()
+	time.Sleep(3 * time.Second)
+	m.Heal()
+}
+
+// replaceAll is a rolling deployment on a platform that keeps no disk.
+func (a *audit) replaceAll() {
+	a.awaitCalm()
+	old, startsFirst := a.up(), a.random.IntN(2) == 0
+	a.random.Shuffle(len(old), func(i, k int) { old[i], old[k] = old[k], old[i] })
+	for _, m := range old {
+		end, name := a.stop, "stop"
+		if a.random.IntN(2) == 0 {
+			end, name = a.crash, "kill"
+		}
+		a.Log(time.Now().Format(time.TimeOnly), "replace", m.Address, name, "starts first:", startsFirst)
+		a.replace(m, end, startsFirst)
+		a.meddle(a.unreliable)
+	}
+	a.awaitCalm()
 }
 
 func (a *audit) freeze(m *machine, isFrozen bool) {
@@ -228,22 +268,12 @@ func (a *audit) awaitCalm() {
 	a.awaitHealth()
 	eventually(a.T, func() error {
 		for k, p := range a.partitions() {
-			if !slices.Equal(p.Copies, p.Wanted) {
+			if len(p.Copies) != 3 || !slices.Equal(p.Copies, p.Wanted) {
 				return fmt.Errorf("partition %d: %+v", k, p)
 			}
 		}
 		return nil
 	})
-}
-
-func (a *audit) addresses() string {
-	var addresses []string
-	for _, m := range a.machines {
-		if m.node != nil {
-			addresses = append(addresses, m.Address)
-		}
-	}
-	return strings.Join(addresses, ",")
 }
 
 func (a *audit) ctl(args ...string) {
@@ -255,11 +285,7 @@ func (a *audit) ctl(args ...string) {
 
 // restore replaces the cluster by its founders, the first of which has a backup.
 func (a *audit) restore(backup string) {
-	for _, m := range a.machines {
-		if m.node != nil {
-			a.crash(m)
-		}
-	}
+	a.crash(a.up()...)
 	a.wipe(a.machines...)
 	a.ctl("restore", "--all", backup, a.machines[0].options.Raft.Dir)
 	a.start(a.machines[:3]...)
@@ -279,6 +305,11 @@ func (a *audit) check(isComplete bool) {
 		total += account.Balance
 		for _, note := range account.Notes {
 			notes[note]++
+		}
+	}
+	for _, key := range a.account.charged() {
+		if isComplete && notes[key] == 0 {
+			a.report("the witness has seen %q, which no account has stored", key)
 		}
 	}
 	paid := 0

@@ -1,9 +1,12 @@
 package raftcluster
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"example.com/raftactor/admin"
 	"example.com/raftactor/cluster/internal/copies"
@@ -19,6 +22,17 @@ type PartitionStatus struct {
 	// Failed are the ten oldest messages that fail. HasMoreFailed reports that there are others.
 	Failed        []FailedMessage
 	HasMoreFailed bool
+
+	// The other fields are zero if the leader has not answered.
+
+	// Grains counts those that have a state. Bytes is the memory of one copy.
+	Grains, Bytes int64
+	// Waiting counts the messages of [Tell] and the due reminders that have not had their turn.
+	// WaitingAge is the age of the oldest.
+	Waiting    int64
+	WaitingAge time.Duration
+	// Turns counts those since the present leader has begun. It includes DiscardedTurns.
+	Turns, DiscardedTurns int64
 }
 
 // A FailedMessage is one of [Tell] or [Remind] at which its grain fails. It is tried again, after
@@ -52,11 +66,37 @@ func partitionsIn(v copies.View) (all []PartitionStatus) {
 	return all
 }
 
+// usageTimeout limits the wait for a leader that has become silent a moment ago.
+const usageTimeout = 500 * time.Millisecond
+
+// addUsage asks the leaders for their figures, which change too often for the cluster's state.
+func (p *Provider) addUsage(ctx context.Context, all []PartitionStatus) {
+	ctx, cancel := context.WithTimeout(ctx, usageTimeout)
+	defer cancel()
+	var asking sync.WaitGroup
+	for k := range all {
+		s := &all[k]
+		if s.Leader == "" || p.running.Err() != nil {
+			continue
+		}
+		asking.Go(func() {
+			if u, err := p.durable.Usage(ctx, k); err == nil {
+				s.Grains, s.Bytes, s.Turns, s.DiscardedTurns = u.Grains, u.Bytes, u.Turns, u.DiscardedTurns
+				s.Waiting, s.WaitingAge = u.Waiting, time.Duration(u.WaitingAge)
+			}
+		})
+	}
+	asking.Wait()
+}
+
 // partitionTables returns the tables of the admin page for durable grains, if there are any.
 func partitionTables(all []PartitionStatus) (tables []admin.Table) {
 	partitions := admin.Table{
-		Title:   "Partitions of durable grains",
-		Columns: []string{"Partition", "Leader", "Copies", "Moving to"},
+		Title: "Partitions of durable grains",
+		Columns: []string{
+			"Partition", "Leader", "Copies", "Moving to", "Grains", "Bytes", "Waiting", "Oldest",
+			"Turns", "Discarded",
+		},
 	}
 	failed := admin.Table{
 		Title:   "Messages that fail",
@@ -68,7 +108,12 @@ func partitionTables(all []PartitionStatus) (tables []admin.Table) {
 			move = strings.Join(p.Wanted, ", ")
 		}
 		partitions.Rows = append(partitions.Rows, admin.Row{
-			Cells:     []string{fmt.Sprint(k), p.Leader, strings.Join(p.Copies, ", "), move},
+			Cells: []string{
+				fmt.Sprint(k), p.Leader, strings.Join(p.Copies, ", "), move,
+				fmt.Sprint(p.Grains), fmt.Sprint(p.Bytes),
+				fmt.Sprint(p.Waiting), p.WaitingAge.Round(time.Millisecond).String(),
+				fmt.Sprint(p.Turns), fmt.Sprint(p.DiscardedTurns),
+			},
 			IsProblem: p.Leader == "",
 		})
 		for _, m := range p.Failed {

@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"context"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/cluster"
 
+	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -77,6 +80,9 @@ func (e *estate) newMachine(p *simtest.Process) *machine {
 	m := &machine{Process: p, options: e.template}
 	m.options.Raft = p.Options
 	m.options.Raft.Limits = e.template.Raft.Limits
+	if m.options.Raft.Founders != "" { // docs/cluster.md sets none for a founder
+		m.options.Raft.Address = ""
+	}
 	return m
 }
 
@@ -123,20 +129,66 @@ func (e *estate) setNode(m *machine, n *node) {
 	m.node = n
 }
 
-// grow starts a new machine, and waits for its shards.
-func (e *estate) grow(contacts ...*machine) *machine {
+// add starts a new machine.
+func (e *estate) add(contacts ...*machine) *machine {
 	m := e.newMachine(e.world.Process())
-	var addresses []string
-	for _, contact := range contacts {
-		addresses = append(addresses, contact.Address)
-	}
-	m.options.Raft.Join = strings.Join(addresses, ",")
+	m.options.Raft.Join = addressesOf(contacts)
 	e.mu.Lock()
 	e.machines = append(e.machines, m)
 	e.mu.Unlock()
 	e.start(m)
+	return m
+}
+
+func addressesOf(machines []*machine) string {
+	var addresses []string
+	for _, m := range machines {
+		addresses = append(addresses, m.Address)
+	}
+	return strings.Join(addresses, ",")
+}
+
+// grow starts a new machine, and waits for its shards.
+func (e *estate) grow(contacts ...*machine) *machine {
+	m := e.add(contacts...)
 	e.settle()
 	return m
+}
+
+// awaitReady does what a deployment does with /readyz.
+func (e *estate) awaitReady(m *machine) {
+	e.Helper()
+	eventually(e.T, func() error {
+		group, err := m.node.provider.Group(e.Context())
+		if err != nil {
+			return err
+		}
+		answer, request := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/readyz", nil)
+		admin.Handler(admin.Options{}, group).ServeHTTP(answer, request)
+		if answer.Code != http.StatusOK {
+			return fmt.Errorf("%s is not ready: %s", m.Address, answer.Body)
+		}
+		return nil
+	})
+}
+
+// replace ends a machine for good, before or after the start of a new one. It waits only for the
+// readiness of the new machine.
+func (e *estate) replace(old *machine, end func(...*machine), startsFirst bool) {
+	e.Helper()
+	if startsFirst {
+		e.awaitReady(e.add(e.up()...))
+	}
+	end(old)
+	e.wipe(old)
+	if !startsFirst {
+		e.awaitReady(e.add(e.up()...))
+	}
+}
+
+// up returns the machines that run.
+func (e *estate) up() []*machine {
+	return slices.DeleteFunc(slices.Clone(e.machines), func(m *machine) bool { return m.node == nil })
 }
 
 // growTo adds machines that join through the present ones.

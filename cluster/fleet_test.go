@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -80,7 +81,7 @@ func withoutLogs() actor.ConfigOption {
 // configure returns a node that has not started.
 func configure(t *testing.T, o Options, options ...cluster.ConfigOption) *node {
 	t.Helper()
-	return configureIn(t, quietSystem(t, o.Raft.Address), o, options...)
+	return configureIn(t, quietSystem(t, addressOf(o)), o, options...)
 }
 
 func configureIn(
@@ -128,26 +129,28 @@ func freeAddress(t *testing.T) string {
 	return loopback.Address()
 }
 
-// founders returns the options of a new cluster.
+// founders returns the options of a new cluster, as docs/cluster.md has them.
 func founders(t *testing.T, count int, lease time.Duration) []Options {
 	var list []string
+	for i := range count {
+		list = append(list, fmt.Sprintf("%d=%s", i+1, freeAddress(t)))
+	}
 	all := make([]Options, count)
 	for i := range all {
 		all[i] = Options{Lease: lease, Raft: raftactor.Options{
-			Dir: t.TempDir(), Address: freeAddress(t), Insecure: true,
+			ID: uint64(i + 1), Founders: strings.Join(list, ","), Dir: t.TempDir(), Insecure: true,
 		}}
-		list = append(list, fmt.Sprintf("%d=%s", i+1, all[i].Raft.Address))
-	}
-	for i := range all {
-		all[i].Raft.Founders = strings.Join(list, ",")
 	}
 	return all
 }
 
+// addressOf returns the address of a process's raft members.
+func addressOf(o Options) string { return cmp.Or(o.Raft.Address, o.founders()[o.Raft.ID]) }
+
 // joiner returns the options of a new process.
 func joiner(t *testing.T, contact Options) Options {
 	return Options{Lease: contact.Lease, Raft: raftactor.Options{
-		Dir: t.TempDir(), Address: freeAddress(t), Join: contact.Raft.Address, Insecure: true,
+		Dir: t.TempDir(), Address: freeAddress(t), Join: addressOf(contact), Insecure: true,
 	}}
 }
 

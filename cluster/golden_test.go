@@ -45,7 +45,7 @@ func TestTheGoldenClusterIsReadWholeAndContinues(t *testing.T) {
 	store, want := unpackGolden(t)
 	o := founders(t, 1, 2*time.Second)[0]
 	o.Raft.Dir = store
-	g, err := raftactor.Open(quietSystem(t, o.Raft.Address), "test", o.Raft, apply)
+	g, err := raftactor.Open(quietSystem(t, addressOf(o)), "test", o.Raft, apply)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	raft "example.com/raftactor/actor"
@@ -42,6 +43,34 @@ func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
 		}
 	}
 	return !m.Voter || voters == 2 || voters > 3
+}
+
+// checkVoters returns an error while the group counts on a voter that does not answer, and that its
+// leader is going to remove. With four voters of which one is gone, the stop of the next process
+// would end the majority. It asks the voters themselves, because a process that has stopped just
+// before this one began still has its lease. Once it has passed, it always does.
+func (p *Provider) checkVoters(ctx context.Context) error {
+	if p.hasSpareVoter.Load() {
+		return nil
+	}
+	g := p.group()
+	own, err := g.Status(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range own.Members {
+		if !m.Voter || m.Id == own.Id || !isDispensable(own, m) {
+			continue
+		}
+		asking, cancel := context.WithTimeout(ctx, 2*p.options.electionTimeout())
+		_, err := g.MemberStatus(asking, m.Id)
+		cancel()
+		if err != nil {
+			return fmt.Errorf("the voter at %s does not answer, and is not removed yet", m.Address)
+		}
+	}
+	p.hasSpareVoter.Store(true)
+	return nil
 }
 
 // memberIn returns a member of a configuration, or nil.

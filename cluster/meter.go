@@ -11,6 +11,9 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 )
 
+// metricPrefix begins the names of the instruments.
+const metricPrefix = "raftactor.cluster."
+
 // A meter has the instruments of a provider. Without a meter provider in the actor system, they do
 // nothing.
 type meter struct {
@@ -22,6 +25,7 @@ type meter struct {
 
 	leaseHeld, leases, shards, shardsMoving, shardsUnowned metric.Int64ObservableGauge
 	grains, grainsStuck, grainsFailing, problems           metric.Int64ObservableGauge
+	durable                                                *durableMeter
 }
 
 func newMeter(p *Provider) *meter {
@@ -31,16 +35,15 @@ func newMeter(p *Provider) *meter {
 		provider: p, scope: meters.Meter("example.com/raftactor/cluster"),
 		name: attribute.String("cluster", p.cluster.Config.Name),
 	}
-	const prefix = "raftactor.cluster."
 	var failure, err error
-	m.leasesLost, failure = m.scope.Int64Counter(prefix+"lease.lost", metric.WithUnit("{lease}"),
+	m.leasesLost, failure = m.scope.Int64Counter(metricPrefix+"lease.lost", metric.WithUnit("{lease}"),
 		metric.WithDescription("Leases that this process has lost."))
-	m.moves, err = m.scope.Float64Histogram(prefix+"move.duration", metric.WithUnit("s"),
+	m.moves, err = m.scope.Float64Histogram(metricPrefix+"move.duration", metric.WithUnit("s"),
 		metric.WithDescription("From the stop of a shard's grains to its release."),
 		metric.WithExplicitBucketBoundaries(.01, .03, .1, .3, 1, 3, 10, 30))
 	failure = errors.Join(failure, err)
 	gauge := func(name, unit, description string) metric.Int64ObservableGauge {
-		g, err := m.scope.Int64ObservableGauge(prefix+name, metric.WithUnit(unit),
+		g, err := m.scope.Int64ObservableGauge(metricPrefix+name, metric.WithUnit(unit),
 			metric.WithDescription(description))
 		failure = errors.Join(failure, err)
 		return g
@@ -54,7 +57,8 @@ func newMeter(p *Provider) *meter {
 	m.grainsStuck = gauge("grains.stuck", "{grain}", "Its grains that are stuck.")
 	m.grainsFailing = gauge("grains.failing", "{grain}", "Its grains that fail to start.")
 	m.problems = gauge("problems", "{problem}", "The problems in its status.")
-	if failure != nil {
+	m.durable, err = newDurableMeter(m)
+	if failure = errors.Join(failure, err); failure != nil {
 		p.logger.Warn("some metrics are missing", "error", failure)
 	}
 	return m
@@ -62,8 +66,9 @@ func newMeter(p *Provider) *meter {
 
 // observe reports the gauges until stop.
 func (m *meter) observe() (stop func()) {
-	registration, err := m.scope.RegisterCallback(m.collect, m.leaseHeld, m.leases, m.shards,
-		m.shardsMoving, m.shardsUnowned, m.grains, m.grainsStuck, m.grainsFailing, m.problems)
+	registration, err := m.scope.RegisterCallback(m.collect, append(m.durable.instruments(),
+		m.leaseHeld, m.leases, m.shards, m.shardsMoving, m.shardsUnowned, m.grains, m.grainsStuck,
+		m.grainsFailing, m.problems)...)
 	if err != nil {
 		m.provider.logger.Warn("the gauges are missing", "error", err)
 		return func() {}
@@ -94,6 +99,7 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 		observe(m.shardsMoving, kind.Moving, attribute.String("kind", kind.Name))
 		observe(m.shardsUnowned, kind.Unowned, attribute.String("kind", kind.Name))
 	}
+	m.durable.collect(o, status)
 	if !p.isMember() {
 		return nil
 	}

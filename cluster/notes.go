@@ -27,6 +27,8 @@ const (
 	founderNote note = "founder"
 	// dataNote says that the partitions of the durable grains have been founded.
 	dataNote note = "durable"
+	// newcomerNote says that the process has begun without data, and has not been ready since.
+	newcomerNote note = "new"
 )
 
 func (p *Provider) notes() notes {

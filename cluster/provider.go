@@ -56,6 +56,8 @@ type Provider struct {
 	openFailure atomic.Pointer[error]
 	// outlook is the last result of the lookout, or nil.
 	outlook atomic.Pointer[outlook]
+	// hasSpareVoter: checkVoters has passed.
+	hasSpareVoter atomic.Bool
 	// ended is done when the group has ended for good.
 	ended context.Context
 	end   context.CancelFunc
@@ -106,7 +108,10 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.router, p.meter, p.protoMeter = newRouter(c.ActorSystem, p.running.Done()), newMeter(p),
 		newProtoMeter(c)
 	p.host = newHost(p)
-	p.durable = durable.NewService(c, p.options.Durable, p.options.Partitions, p.logger)
+	p.durable = durable.NewService(c, durable.Config{
+		Kinds: p.options.Durable, Partitions: p.options.Partitions,
+		Patience: p.options.DrainTimeout, Logger: p.logger, MemoryLimit: durable.MemoryLimit,
+	})
 	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections, isLed: p.isLed}
 	return newClusterContext(p, actor.NewFuture)
 }
@@ -154,6 +159,7 @@ func (p *Provider) run(isMember bool, failed chan<- error) {
 	p.loops.Go(func() { p.reach.run(p.running) })
 	defer p.meter.observe()()
 	if p.copies != nil {
+		p.durable.CheckKinds()
 		p.loops.Go(func() { p.copiesFailure = p.copies.Run(p.running) })
 	}
 	if isMember {

@@ -294,7 +294,7 @@ func TestAJoinerMayStartBeforeTheFounder(t *testing.T) {
 func TestTheGroupCanShareThePortOfRemoting(t *testing.T) {
 	t.Parallel()
 	o := founders(t, 1, patience)[0]
-	address := o.Raft.Address
+	address := addressOf(o)
 	shared, err := raftremote.New(raftremote.Config{Listen: address, Insecure: true})
 	if err != nil {
 		t.Fatal(err)
@@ -394,7 +394,7 @@ func TestTwoClustersWithOneNameAreAProblem(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
 		options := founders(t, 3, patience)
 		rival := options[2]
-		rival.Raft.Dir, rival.Raft.Founders = t.TempDir(), "3="+rival.Raft.Address
+		rival.Raft.Dir, rival.Raft.Founders = t.TempDir(), "3="+addressOf(rival)
 		startAll(t, []Options{rival})[0].stop() // without data, it would join the other cluster
 		startAll(t, options)[2].stop()
 		start(t, rival).awaitProblem(t, "GROUP_CONFLICT")

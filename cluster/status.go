@@ -15,6 +15,9 @@ type Status struct {
 	Partitions []PartitionStatus
 	// Grains is the number of activations in this process.
 	Grains int
+	// StoredBytes is the memory of this process's copies of durable grains. StoredBytesMax is the
+	// size at which they cannot grow any more, or zero if the process has no limit on memory.
+	StoredBytes, StoredBytesMax int64
 	// Problems name what keeps grains from working, with those of the raft group.
 	Problems []string
 }
@@ -54,18 +57,22 @@ type KindStatus struct {
 	Shards, Moving, Unowned int
 }
 
-// Status returns what this process knows, also without a majority.
+// Status returns what this process knows, also without a majority. It waits up to half a second for
+// the figures of the partitions.
 func (p *Provider) Status(ctx context.Context) Status {
 	if p.cluster == nil {
 		return Status{Problems: []string{errUnconfigured.Error()}}
 	}
-	return p.status(ctx, p.host.check())
+	s := p.status(ctx, p.host.check())
+	p.addUsage(ctx, s.Partitions)
+	return s
 }
 
 func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	v := p.router.current()
 	held := p.host.newestLease()
 	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.copies)}
+	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
 	owned := map[epoch]int{}
 	for _, name := range slices.Sorted(maps.Keys(v.Shards)) {
 		kind := KindStatus{Name: name, Shards: shardCount}
@@ -93,7 +100,7 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		s.Processes = append(s.Processes, status)
 	}
 	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems(),
-		v.copies.Problems())
+		v.copies.Problems(len(p.options.founders())))
 	return s
 }
 

@@ -41,7 +41,7 @@ func (f *fleet) start() {
 	}
 	for i := range all {
 		if f.template.Dir != "" {
-			all[i].Founders = strings.Join(founders, ",")
+			all[i].ID, all[i].Founders, all[i].Address = uint64(i+1), strings.Join(founders, ","), ""
 		}
 	}
 	f.add(all[1])
@@ -70,7 +70,7 @@ func (f *fleet) add(s settings) {
 func (f *fleet) join() {
 	s := f.next()
 	if f.provider != nil {
-		s.Join = f.own.Address
+		s.Join = strings.TrimPrefix(strings.Split(f.own.Founders, ",")[0], "1=")
 	}
 	f.add(s)
 	f.announce()

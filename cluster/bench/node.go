@@ -23,6 +23,7 @@ import (
 // settings are those of one process. Without Founders and Join, it uses disthash.
 type settings struct {
 	Port                         int
+	ID                           uint64
 	Dir, Address, Founders, Join string
 	Lease                        time.Duration
 	TakeOverWhenRefused          bool
@@ -66,7 +67,8 @@ func startNode(s settings) (n node) {
 		n.provider = must(raftcluster.New(raftcluster.Options{
 			Lease: s.Lease, TakeOverWhenRefused: s.TakeOverWhenRefused,
 			Raft: raftactor.Options{
-				Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join, Insecure: true,
+				ID: s.ID, Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join,
+				Insecure: true,
 			},
 		}))
 		n.provider.Configure(config)

@@ -26,6 +26,7 @@ import (
 
 // settings are those of one process. A client has only Founders.
 type settings struct {
+	ID                           uint64
 	Dir, Address, Founders, Join string
 	Partitions                   int
 	// Postgres is a connection string, or empty.
@@ -40,7 +41,8 @@ func newCluster(s settings) (*cluster.Cluster, *raftcluster.Provider) {
 	provider := must(raftcluster.New(raftcluster.Options{
 		Durable: []string{durableKind}, Partitions: s.Partitions,
 		Raft: raftactor.Options{
-			Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join, Insecure: true,
+			ID: s.ID, Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join,
+			Insecure: true,
 		},
 	}))
 	newDurable := func() actor.Actor { return &durableAccount{} }
@@ -90,6 +92,9 @@ func startFleet(template settings) *fleet {
 func (f *fleet) add(address, founders, join string) {
 	s := f.template
 	s.Dir, s.Address, s.Founders, s.Join = filepath.Join(s.Dir, address), address, founders, join
+	if founders != "" {
+		s.ID, s.Address = uint64(len(f.settings)+1), ""
+	}
 	f.settings = append(f.settings, s)
 	f.processes = append(f.processes, must(child.Start(s, os.Stderr)))
 }

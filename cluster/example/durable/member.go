@@ -32,10 +32,7 @@ func serve() error {
 }
 
 func newCluster(options raftactor.Options) (*cluster.Cluster, *raftcluster.Provider, error) {
-	provider, err := raftcluster.New(raftcluster.Options{
-		Raft: options, Durable: []string{"Account"},
-		ReplaceAfter: 2 * time.Second, // the default gives a process five minutes to return
-	})
+	provider, err := raftcluster.New(raftcluster.Options{Raft: options, Durable: []string{"Account"}})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -46,14 +46,17 @@ func (p *processes) start(ctx context.Context, count int) error {
 	}
 	for range count {
 		k := len(p.started)
-		group := "RAFTACTOR_FOUNDERS=" + p.founders()
+		group := []string{"RAFTACTOR_FOUNDERS=" + p.founders(), fmt.Sprint("RAFTACTOR_ID=", k+1)}
 		if k >= 3 {
-			group = "RAFTACTOR_JOIN=" + strings.Join(p.addresses[:3], ",")
+			group = []string{
+				"RAFTACTOR_JOIN=" + strings.Join(p.addresses[:3], ","),
+				"RAFTACTOR_ADDRESS=" + p.addresses[k],
+			}
 		}
 		cmd := exec.CommandContext(ctx, program)
-		cmd.Env = append(os.Environ(), memberVariable+"=true", group, "RAFTACTOR_INSECURE=true",
-			"RAFTACTOR_ADDRESS="+p.addresses[k],
+		cmd.Env = append(os.Environ(), memberVariable+"=true", "RAFTACTOR_INSECURE=true",
 			"RAFTACTOR_DIR="+filepath.Join(p.dir, fmt.Sprint(k)))
+		cmd.Env = append(cmd.Env, group...)
 		cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 		if _, err := cmd.StdinPipe(); err != nil {
 			return err

@@ -28,7 +28,8 @@ type Site struct {
 	Partitions int
 	// HasSeenData: its directory has known partitions that were founded.
 	HasSeenData bool
-	// IsLeaving: its copies are to move, and it gets no others.
+	// IsLeaving: it stops, or a new process replaces it. Its copies are to move, and it gets no
+	// others.
 	IsLeaving bool
 }
 
@@ -185,6 +186,24 @@ func (v View) takesCopies(s Site) bool {
 	return v.Running[s.System] && !s.IsLeaving && s.Partitions == len(v.Partitions)
 }
 
+// countTakers returns the number of sites that can become holders now, besides one.
+func (v View) countTakers(besides string) (count int) {
+	for _, s := range v.Sites {
+		if v.takesCopies(s) && s.Address != besides {
+			count++
+		}
+	}
+	return count
+}
+
+// stays reports whether the site at an address runs, and is not leaving.
+func (v View) stays(address string) bool { return v.takesCopies(v.site(address)) }
+
+// hasSeenData reports whether the partitions were founded, although the catalog may lack them.
+func (v View) hasSeenData() bool {
+	return slices.ContainsFunc(v.Sites, func(s Site) bool { return s.HasSeenData })
+}
+
 // IsLed reports whether the last leader of a partition still runs, and has no rival.
 func (v View) IsLed(p Partition) bool { return v.Running[p.System] && !v.Running[p.Rival.System] }
 
@@ -211,3 +230,16 @@ func (v View) IsServing(expectsSites bool) bool {
 
 // IsMoving reports whether the voters of a partition are to change.
 func (p Partition) IsMoving() bool { return p.Holders != nil && !slices.Equal(p.Holders, p.Voters) }
+
+// CountCopies returns the number of each partition's voters that run.
+func (v View) CountCopies() []int {
+	counts := make([]int, len(v.Partitions))
+	for k, p := range v.Partitions {
+		for _, voter := range p.Voters {
+			if v.isRunning(voter) {
+				counts[k]++
+			}
+		}
+	}
+	return counts
+}

@@ -9,6 +9,10 @@
 //  2. The partition's leader removes a member that is no holder, if three good voters remain.
 //  3. The removed member deletes its data.
 //
+// A deployment discards the directory of each process that it stops, and goes on when the next new
+// process is ready. So a process that stops moves its copies away if it can (leave.go), and a new
+// process takes the copies of those that are away, and is ready only then (newcomer.go).
+//
 // No data depends on the catalog. The cluster's group may be founded again, empty: the sites and
 // the leaders then enter themselves again, and the voters become the holders. Only the founding of
 // the partitions must not be repeated, so it needs all founders, and no site that has seen data.

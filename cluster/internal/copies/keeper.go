@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,9 +33,12 @@ type keeper struct {
 	mayHaveData bool
 	// ledAt is the last time at which the partition was known to have a leader, or could have one.
 	ledAt time.Time
+	// failingSince has the time since which each voter of a partition that this process leads has
+	// not been good, by its address.
+	failingSince map[string]time.Time
 }
 
-func (k *keeper) run(ctx context.Context) error {
+func (k *keeper) run(ctx context.Context) {
 	k.mayHaveData, k.ledAt = true, time.Now()
 	for ctx.Err() == nil {
 		v := k.Cluster.View()
@@ -53,10 +57,6 @@ func (k *keeper) run(ctx context.Context) error {
 			wait(ctx, idlePause, v.Replaced, k.Service.Changed(k.partition))
 		}
 	}
-	if m := k.member.Swap(nil); m != nil {
-		return m.Close(context.Background())
-	}
-	return nil
 }
 
 // record keeps an error for the status. Those of requests that may succeed later are no problems:
@@ -99,22 +99,36 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 		k.ledAt = time.Now()
 	}
 	isLeaderless := time.Since(k.ledAt) > leaderlessTime
-	isReady := !errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady)
-	if isReady || isLeaderless && !v.IsLed(p) {
+	if isReady(status) || isLeaderless && !v.IsLed(p) {
 		k.isCaughtUp.Store(true)
 	}
 	if err := k.report(ctx, v, p, status); err != nil {
 		return err
 	}
-	switch spare := spareIn(status, p.Holders); {
+	switch spare := spareIn(status, v, p); {
 	case slices.ContainsFunc(status.Problems, isRemoval):
 		return k.end(m.Leave(ctx))
 	case isLeaderless && v.IsLed(p) && k.isLeftBehind(ctx, p, status):
 		return k.end(m.Discard(ctx))
 	case spare != 0 && v.IsLed(p) && p.GroupID == status.GroupId:
-		return m.Remove(ctx, spare)
+		return remove(ctx, m, status, spare)
 	}
 	return nil
+}
+
+// remove removes a member. A leader leaves its own removal to its successor, because only a transfer
+// waits for the running turns.
+func remove(ctx context.Context, m *raftactor.Member, own *raft.Status, id uint64) error {
+	if id == own.Id {
+		if err := m.StepDown(ctx); !errors.Is(err, raft.ErrFailedPrecondition) {
+			return err
+		}
+	}
+	return m.Remove(ctx, id)
+}
+
+func isReady(status *raft.Status) bool {
+	return !errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady)
 }
 
 // needsNoCatchUp reports whether a process without a member is known to be no holder, or has waited
@@ -142,22 +156,26 @@ func (k *keeper) end(err error) error {
 func (k *keeper) open(p Partition) error {
 	o, hasData := k.Options, false
 	if k.mayHaveData {
-		stored, err := raftactor.StoredGroups(k.System, o)
-		if err != nil {
+		var err error
+		if hasData, err = k.isStored(k.group); err != nil {
 			return err
 		}
-		hasData = slices.Contains(stored, k.group)
 		k.mayHaveData = hasData
 	}
 	switch join := strings.Join(without(p.Voters, k.Site.Address), ","); {
-	case hasData:
-	case !slices.Contains(p.Holders, k.Site.Address) || k.isLeaving.Load():
+	case hasData && slices.Contains(k.Founders, k.Site.Address):
+	case hasData: // the founders need not have this partition, so their absence is no problem
+		o.Founders = ""
+	case !slices.Contains(p.Holders, k.Site.Address) || k.isLeaving():
 		return nil
 	case p.IsNew:
 		o.Join = ""
 	case join == "": // the process would found an empty partition alone
 		return errors.New("its only copy was in this process, whose directory lacks it now")
 	default: // never with Founders, so that it is not founded again
+		if err := k.Service.CheckRoom(); err != nil {
+			return fmt.Errorf("taking a copy: %w", err)
+		}
 		o.Founders, o.Join = "", join
 	}
 	m, err := k.Service.Open(k.partition, k.group, o)
@@ -171,7 +189,8 @@ func (k *keeper) open(p Partition) error {
 
 // report keeps the catalog current about a partition that this process leads, or has led.
 func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.Status) error {
-	host, isHosted := k.Service.Report(k.partition, k.Patience)
+	host, isHosted := k.Service.Report(k.partition)
+	host.Problems = append(host.Problems, k.failingCopies(v, status)...)
 	change := &ReportChange{
 		Partition: k.partition, Partitions: len(k.keepers),
 		Report:  Report{k.Site.System, status.GroupId, votersIn(status), host},
@@ -188,6 +207,25 @@ func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.S
 		return nil
 	}
 	return k.propose(ctx, Change{Report: change})
+}
+
+// failingCopies returns a problem for each process that runs, and whose voter has not been good for
+// a while. Only the leader sees that.
+func (k *keeper) failingCopies(v View, status *raft.Status) (problems []string) {
+	failingSince := map[string]time.Time{}
+	for _, m := range status.Members {
+		address := addressOf(m, status)
+		if status.Role != raft.Status_LEADER || !m.Voter || isGood(m, status) || !v.isRunning(address) {
+			continue
+		}
+		failingSince[address] = cmp.Or(k.failingSince[address], time.Now())
+		if time.Since(failingSince[address]) > leaderlessTime {
+			problems = append(problems, fmt.Sprintf("the process at %s runs, but has copies of "+
+				"durable grains that are not up to date: see the status of that process", address))
+		}
+	}
+	k.failingSince = failingSince
+	return problems
 }
 
 func votersIn(status *raft.Status) (addresses []string) {
@@ -208,22 +246,29 @@ func addressOf(m *raft.MemberInfo, status *raft.Status) string {
 	return m.Address
 }
 
+// isGood reports whether a leader's member is a voter that answers, stores the log, and has caught
+// up.
+func isGood(m *raft.MemberInfo, leader *raft.Status) bool {
+	return m.Voter && m.Contact != raft.MemberInfo_UNREACHABLE && !m.DiskStalled &&
+		(m.Id == leader.Id || m.State == raft.MemberInfo_REPLICATE)
+}
+
 // spareIn returns a member that a leader should remove, or zero. A voter goes only if enough others
-// are good: they answer, store the log, and have caught up.
-func spareIn(status *raft.Status, holders []string) uint64 {
-	if status.Role != raft.Status_LEADER || len(holders) == 0 {
+// are good.
+func spareIn(status *raft.Status, v View, p Partition) uint64 {
+	if status.Role != raft.Status_LEADER || len(p.Holders) == 0 {
 		return 0
 	}
+	p.Voters = votersIn(status)
 	for _, spare := range status.Members {
-		good := 0
+		address, good := addressOf(spare, status), 0
 		for _, m := range status.Members {
-			if m != spare && m.Voter &&
-				m.Contact != raft.MemberInfo_UNREACHABLE && !m.DiskStalled &&
-				(m.Id == status.Id || m.State == raft.MemberInfo_REPLICATE) {
+			if m != spare && isGood(m, status) {
 				good++
 			}
 		}
-		if !slices.Contains(holders, addressOf(spare, status)) && (!spare.Voter || good >= wanted) {
+		mayGo := !spare.Voter || good >= wanted || good == 1 && v.mayLeaveAlone(p, address)
+		if mayGo && !slices.Contains(p.Holders, address) {
 			return spare.Id
 		}
 	}

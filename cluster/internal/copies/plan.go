@@ -95,6 +95,9 @@ func (p planner) repair(partition Partition) []string {
 		if !slices.Contains(partition.Voters, holder) { // the move is called off
 			return partition.Voters
 		}
+		if len(others) == 1 && p.mayLeaveAlone(partition, holder) {
+			return others
+		}
 	}
 	if len(holders) > wanted {
 		return without(holders, slices.MaxFunc(holders, func(a, b string) int {
@@ -105,6 +108,14 @@ func (p planner) repair(partition Partition) []string {
 		return with(holders, best)
 	}
 	return nil
+}
+
+// mayLeaveAlone reports whether a voter may leave a partition to its only other one. Two voters
+// survive no failure anyway, and the partition would stop with the process that leaves.
+func (v View) mayLeaveAlone(partition Partition, voter string) bool {
+	others := without(partition.Voters, voter)
+	return len(partition.Voters) == 2 && len(others) == 1 && v.stays(others[0]) &&
+		v.isRunning(voter) && v.site(voter).IsLeaving
 }
 
 // improve returns holders in more zones, or with a more even load, or nil. It moves the copy for
@@ -187,7 +198,7 @@ func planFounding(v View, founders []string, count int) *Plan {
 		return !v.isRunning(founder) || v.site(founder).Partitions != count
 	}
 	if len(v.Partitions) > 0 || len(founders) == 0 || slices.ContainsFunc(founders, isMissing) ||
-		slices.ContainsFunc(v.Sites, func(s Site) bool { return s.HasSeenData }) {
+		v.hasSeenData() {
 		return nil
 	}
 	return &Plan{Revision: v.Revision, Founded: count, Founders: founders}

@@ -10,58 +10,86 @@ import (
 	raft "example.com/raftactor/actor"
 )
 
-// Problems returns those that every process sees.
-func (v View) Problems() (problems []string) {
+// Problems returns those that every process sees. founders is their number in its options: one
+// founder alone is meant to have the only copies.
+func (v View) Problems(founders int) (problems []string) {
 	if len(v.Sites) == 0 {
 		return nil
 	}
 	problems = v.settingProblems()
 	if len(v.Partitions) == 0 {
-		if slices.ContainsFunc(v.Sites, func(s Site) bool { return s.HasSeenData }) {
+		if v.hasSeenData() {
 			return append(problems, "no partition of the durable grains has a leader: start the "+
 				"processes that have their copies, or restore a backup")
 		}
 		return append(problems, "the durable grains wait for their first start: it needs all "+
 			"founders, with the same Durable and Partitions")
 	}
-	var unreported []int
+	for k, p := range v.Partitions {
+		for _, problem := range v.problemsOf(k, p) {
+			if !slices.Contains(problems, problem) { // all leaders report a problem of one process
+				problems = append(problems, problem)
+			}
+		}
+	}
+	return append(problems, v.copyProblems(founders == 1 && len(v.Sites) == 1)...)
+}
+
+func (v View) problemsOf(k int, p Partition) (problems []string) {
+	switch {
+	case p.Voters == nil:
+	case v.Running[p.System] && v.Running[p.Rival.System]:
+		problems = append(problems, fmt.Sprintf(
+			"partition %d was founded twice, at %s and at %s, so its grains get no calls: "+
+				"stop the processes with the data that you do not want, "+
+				"and set their directories aside",
+			k, strings.Join(p.Voters, ", "), strings.Join(p.Rival.Voters, ", ")))
+	case !v.IsLed(p):
+		problems = append(problems, fmt.Sprintf(
+			"partition %d has no leader: it needs a majority of its copies at %s",
+			k, strings.Join(p.Voters, ", ")))
+	}
+	problems = append(problems, p.Host.Problems...)
+	for _, f := range p.Host.Failures {
+		problems = append(problems, fmt.Sprintf(
+			"the message %s for the durable grain %q of kind %q fails, and is tried again: "+
+				"correct the program, or call DropMessage: %s",
+			f.ID, f.Identity, f.Kind, f.Cause))
+	}
+	return problems
+}
+
+// copyProblems names the partitions that lack copies.
+func (v View) copyProblems(isAlone bool) (problems []string) {
+	var unreported, short []int
 	missing := map[string][]int{}
 	for k, p := range v.Partitions {
-		switch {
-		case p.Voters == nil:
+		if p.Voters == nil {
 			unreported = append(unreported, k)
-		case v.Running[p.System] && v.Running[p.Rival.System]:
-			problems = append(problems, fmt.Sprintf(
-				"partition %d was founded twice, at %s and at %s, so its grains get no calls: "+
-					"stop the processes with the data that you do not want, "+
-					"and set their directories aside",
-				k, strings.Join(p.Voters, ", "), strings.Join(p.Rival.Voters, ", ")))
-		case !v.IsLed(p):
-			problems = append(problems, fmt.Sprintf(
-				"partition %d has no leader: it needs a majority of its copies at %s",
-				k, strings.Join(p.Voters, ", ")))
+		} else if len(p.Voters) < wanted && !isAlone {
+			short = append(short, k)
 		}
 		for _, voter := range p.Voters {
 			if !v.isRunning(voter) {
 				missing[voter] = append(missing[voter], k)
 			}
 		}
-		problems = append(problems, p.Host.Problems...)
-		for _, f := range p.Host.Failures {
-			problems = append(problems, fmt.Sprintf(
-				"the message %s for the durable grain %q of kind %q fails, and is tried again: "+
-					"correct the program, or call DropMessage: %s",
-				f.ID, f.Identity, f.Kind, f.Cause))
-		}
 	}
 	if unreported != nil {
 		problems = append(problems, fmt.Sprintf("no leader of the partitions %v has reported yet: "+
 			"start the processes that have their copies", unreported))
 	}
+	if short != nil {
+		remedy := "run three processes with the durable kinds"
+		if v.countTakers("") >= wanted {
+			remedy = "if that lasts, see the status of the processes that are to get them"
+		}
+		problems = append(problems,
+			fmt.Sprintf("the partitions %v have fewer than three copies: %s", short, remedy))
+	}
 	for _, address := range slices.Sorted(maps.Keys(missing)) {
 		problems = append(problems, fmt.Sprintf("the process at %s is away with copies of the "+
-			"partitions %v: start it, or have three others run until ReplaceAfter is over", address,
-			missing[address]))
+			"partitions %v: start it, or a new process in its place", address, missing[address]))
 	}
 	return problems
 }

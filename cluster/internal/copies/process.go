@@ -15,7 +15,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/persist"
 )
 
 const (
@@ -32,6 +34,10 @@ type Cluster interface {
 	Propose(context.Context, Change) error
 	// RecordData is called when the partitions are known to exist. It makes Site.HasSeenData last.
 	RecordData()
+	// RecordArrival is called when a new process has become ready. It ends Config.IsNew for good.
+	RecordArrival()
+	// HasLease reports whether the process has a lease, and so whether its view is current.
+	HasLease() bool
 }
 
 // Config describes a process that holds copies.
@@ -47,16 +53,22 @@ type Config struct {
 	Options raftactor.Options
 	// Founders are the addresses in the options, in order.
 	Founders []string
-	// ReplaceAfter is the silence after which a site is lost. Patience is the time for a turn of a
-	// grain, and for a move that a leaving process waits for.
+	// IsNew: the process has begun with an empty directory, and has not been ready since.
+	IsNew bool
+	// ReplaceAfter is the silence after which a site is lost. Patience is the time for a move
+	// that a leaving process waits for.
 	ReplaceAfter, Patience time.Duration
 }
 
 // A Process has the copies of one site. Its methods are safe for concurrent use.
 type Process struct {
 	Config
-	keepers   []*keeper
-	isLeaving atomic.Bool
+	keepers []*keeper
+	// leaving is closed when the process begins to stop in order, stopping when its members are to
+	// stop, and stopped when they have.
+	leaving, stopping, stopped chan struct{}
+	// lack is the reason why a new process is not ready, or nil.
+	lack atomic.Pointer[error]
 	// silent has the time since which each known address has not been running. run owns it.
 	silent map[string]time.Time
 }
@@ -72,11 +84,14 @@ func groupName(cluster string, partition, count int) string {
 
 // New returns a process that has not started. It fails if the stored partitions do not fit.
 func New(c Config) (*Process, error) {
-	stored, err := raftactor.StoredGroups(c.System, c.Options)
+	p := &Process{
+		Config: c, silent: map[string]time.Time{},
+		leaving: make(chan struct{}), stopping: make(chan struct{}), stopped: make(chan struct{}),
+	}
+	stored, err := p.storedGroups()
 	if err != nil {
 		return nil, err
 	}
-	p := &Process{Config: c, silent: map[string]time.Time{}}
 	for _, name := range stored {
 		var partition, count int
 		numbers, isOurs := strings.CutPrefix(name, c.Name+groupInfix)
@@ -93,24 +108,86 @@ func New(c Config) (*Process, error) {
 			Process: p, partition: k, group: groupName(c.Name, k, c.Site.Partitions),
 		})
 	}
+	if p.IsNew = p.IsNew || !p.Site.HasSeenData; p.IsNew {
+		p.lack.Store(&errNoView)
+	}
 	return p, nil
+}
+
+// storedGroups returns the groups in the store. Of a store that cannot list them, such as one in
+// memory, it returns only the partitions.
+func (p *Process) storedGroups() (groups []string, err error) {
+	o := p.Options
+	if _, hasList := o.Store.(*persist.Store); hasList || o.Store == nil {
+		return raftactor.StoredGroups(p.System, o)
+	}
+	for k := range p.Site.Partitions {
+		group := groupName(p.Name, k, p.Site.Partitions)
+		if has, err := p.isStored(group); err != nil {
+			return nil, err
+		} else if has {
+			groups = append(groups, group)
+		}
+	}
+	return groups, nil
+}
+
+// isStored reports whether the store has a partition that is not open.
+func (p *Process) isStored(group string) (bool, error) {
+	o := p.Options
+	if _, hasList := o.Store.(*persist.Store); hasList || o.Store == nil {
+		stored, err := raftactor.StoredGroups(p.System, o)
+		return slices.Contains(stored, group), err
+	}
+	storage, err := o.Store.Open(group, raft.ID(o.ID)) // with Store, each process has an ID
+	if err != nil {
+		return false, err
+	}
+	hasEntries := storage.Log().LastIndex() > 0
+	return hasEntries, storage.Close()
 }
 
 // Run keeps the copies until ctx ends, and then closes their members.
 func (p *Process) Run(ctx context.Context) error {
-	var keepers sync.WaitGroup
-	failures := make([]error, len(p.keepers))
-	for k, keeper := range p.keepers {
-		keepers.Go(func() { failures[k] = keeper.run(ctx) })
+	var loops sync.WaitGroup
+	var failure error
+	loops.Go(func() { failure = p.runKeepers(ctx) })
+	loops.Go(func() { p.Service.WatchMemory(ctx) })
+	if p.IsNew {
+		loops.Go(func() { p.arrive(ctx) })
 	}
 	for ctx.Err() == nil {
-		v := p.Cluster.View()
+		v, leaving := p.Cluster.View(), p.leaving
+		if p.isLeaving() {
+			leaving = nil
+		}
 		if change, ok := p.nextChange(v); ok {
 			_ = p.propose(ctx, change) // the next view shows the outcome
 		} else {
-			wait(ctx, idlePause, v.Replaced, nil)
+			wait(ctx, idlePause, v.Replaced, leaving)
 		}
 	}
+	loops.Wait()
+	return failure
+}
+
+// runKeepers returns when all members are closed: at once when ctx ends, and in order after Stop.
+func (p *Process) runKeepers(ctx context.Context) error {
+	defer close(p.stopped)
+	keeping, stop := context.WithCancel(ctx)
+	var keepers sync.WaitGroup
+	failures := make([]error, len(p.keepers))
+	for k, keeper := range p.keepers {
+		keepers.Go(func() {
+			keeper.run(keeping)
+			failures[k] = keeper.close(ctx)
+		})
+	}
+	select {
+	case <-p.stopping:
+	case <-ctx.Done():
+	}
+	stop()
 	keepers.Wait()
 	return errors.Join(failures...)
 }
@@ -119,7 +196,7 @@ func (p *Process) Run(ctx context.Context) error {
 func (p *Process) nextChange(v View) (change Change, ok bool) {
 	p.observe(v)
 	site := p.Site
-	if site.IsLeaving = p.isLeaving.Load(); !reflect.DeepEqual(v.site(site.Address), site) {
+	if site.IsLeaving = p.isLeaving(); !reflect.DeepEqual(v.site(site.Address), site) {
 		return Change{Site: &site}, true
 	}
 	if slices.Contains(p.Founders, site.Address) {
@@ -170,47 +247,17 @@ func (p *Process) propose(ctx context.Context, c Change) error {
 	return p.Cluster.Propose(ctx, c)
 }
 
-// Leave has the copies of this process move, while three other sites can take them. It returns the
-// number of those that remain, when none has moved for the time of Patience.
-func (p *Process) Leave(ctx context.Context) (remaining int) {
-	if remaining = p.countMembers(); !p.canLeave() {
-		return remaining
+// CheckReady returns an error while the stop of another process could cost a majority. Each copy
+// must have been current once since the start, or have no leader from which to catch up. A new
+// process also waits until all partitions have their copies.
+func (p *Process) CheckReady() error {
+	if slices.ContainsFunc(p.keepers, func(k *keeper) bool { return !k.isCaughtUp.Load() }) {
+		return errors.New("the copies of durable grains are catching up")
 	}
-	p.isLeaving.Store(true)
-	for lastMove := time.Now(); remaining > 0 && p.canLeave(); wait(ctx, busyPause, nil, nil) {
-		if count := p.countMembers(); count < remaining {
-			remaining, lastMove = count, time.Now()
-		}
-		if ctx.Err() != nil || time.Since(lastMove) > p.Patience+idlePause {
-			break
-		}
+	if lack := p.lack.Load(); lack != nil {
+		return *lack
 	}
-	return p.countMembers()
-}
-
-func (p *Process) canLeave() bool {
-	v, others := p.Cluster.View(), 0
-	for _, s := range v.Sites {
-		if v.takesCopies(s) && s.Address != p.Site.Address {
-			others++
-		}
-	}
-	return others >= wanted
-}
-
-func (p *Process) countMembers() (count int) {
-	for _, k := range p.keepers {
-		if k.member.Load() != nil {
-			count++
-		}
-	}
-	return count
-}
-
-// IsCaughtUp reports whether each copy has been current once since the start, or has no leader from
-// which to catch up. Until then, the stop of another process could cost a majority.
-func (p *Process) IsCaughtUp() bool {
-	return !slices.ContainsFunc(p.keepers, func(k *keeper) bool { return !k.isCaughtUp.Load() })
+	return nil
 }
 
 // wait returns after a time, or when a channel is ready.

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
@@ -32,7 +33,7 @@ type activation struct {
 	// hasWorked: the activation has looked for a call or a letter. An end before that is a failed
 	// start.
 	hasWorked, isStopping, hasStopped bool
-	// state is nil until Keep. saved is its row.
+	// state is nil until Keep. saved is its encoding after the last turn.
 	state State
 	saved string
 }
@@ -54,6 +55,9 @@ func newActivation(h *host, g *grain, start *turn) *activation {
 
 // spawn starts the actor. The program's producer may take any time.
 func (a *activation) spawn() {
+	a.host.mu.Lock()
+	a.turn.began, a.turn.isScheduled = time.Now(), false
+	a.host.mu.Unlock()
 	s := a.host.service
 	err := guard(func() error {
 		var ok bool
@@ -61,21 +65,7 @@ func (a *activation) spawn() {
 			return fmt.Errorf("the process at %s lacks this kind: give all members the same kinds",
 				s.system.Address())
 		}
-		isTaken := false
-		props := a.kind.Props.Clone(
-			actor.WithMailbox(func() actor.Mailbox {
-				if isTaken {
-					return actor.Unbounded()()
-				}
-				isTaken = true
-				return gate{a.mailbox, a}
-			}),
-			actor.WithOnInit(func(ctx actor.Context) {
-				identity := cluster.NewClusterIdentity(a.grain.identity, a.grain.kind)
-				cluster.SetClusterIdentity(ctx, identity)
-				ctx.Set(a)
-			}))
-		s.system.Root.SpawnPrefix(props, "durable/"+a.grain.kind+"/"+a.grain.identity)
+		s.spawn(a.kind, a.grain.name, gate{a.mailbox, a}, a)
 		return nil
 	})
 	if err == nil && a.invoker == nil {
@@ -84,6 +74,26 @@ func (a *activation) spawn() {
 	if err != nil {
 		a.endTurn(err)
 	}
+}
+
+// spawn starts the actor of a grain with a mailbox, and with an extension in its context.
+func (s *Service) spawn(
+	kind *cluster.ActivatedKind, n name, mailbox actor.Mailbox, extension ctxext.ContextExtension,
+) {
+	isTaken := false
+	props := kind.Props.Clone(
+		actor.WithMailbox(func() actor.Mailbox {
+			if isTaken {
+				return actor.Unbounded()()
+			}
+			isTaken = true
+			return mailbox
+		}),
+		actor.WithOnInit(func(ctx actor.Context) {
+			cluster.SetClusterIdentity(ctx, cluster.NewClusterIdentity(n.identity, n.kind))
+			ctx.Set(extension)
+		}))
+	s.system.Root.SpawnPrefix(props, "durable/"+n.kind+"/"+n.identity)
 }
 
 // A gate is the mailbox that the actor's Props get.
@@ -154,6 +164,9 @@ func (a *activation) work() {
 	if t := a.turn; t != nil {
 		a.run(func() error {
 			envelope, err := t.envelope(h.caller)
+			if err == nil && t.letter.Reminder != "" {
+				err = a.awaitCommittedState()
+			}
 			if err == nil {
 				a.invoker.InvokeUserMessage(envelope)
 			}
@@ -176,7 +189,33 @@ func (a *activation) runOwnTurn(invoke func()) {
 	a.host.mu.Lock()
 	a.turn = a.host.beginTurn(a.grain)
 	a.host.mu.Unlock()
-	a.run(func() error { invoke(); return nil })
+	a.run(func() error {
+		err := a.awaitCommittedState()
+		if err == nil {
+			invoke()
+		}
+		return err
+	})
+}
+
+// awaitCommittedState keeps a turn from acting on a state that may still be lost. It returns an
+// error if the host ends first.
+func (a *activation) awaitCommittedState() error {
+	h, key := a.host, stateRow+a.grain.key()
+	h.mu.Lock()
+	if h.draft.get(key) == h.table.get(key) {
+		h.mu.Unlock()
+		return nil
+	}
+	committed := make(chan struct{})
+	h.draft.afterCommit(func() { close(committed) })
+	h.mu.Unlock()
+	select {
+	case <-committed:
+		return nil
+	case <-h.running.Done():
+		return h.running.Err()
+	}
 }
 
 // run runs the turn that has begun. If it is discarded, the actor's memory has effects that the
@@ -194,7 +233,7 @@ func (a *activation) endTurn(err error) bool {
 	a.turn = nil
 	h.mu.Lock()
 	delete(h.turns, t.number)
-	err = cmp.Or(err, t.check())
+	err = cmp.Or(err, t.check(), h.checkRoom(t))
 	isRunning := h.running.Err() == nil
 	switch {
 	case !isRunning:
@@ -205,6 +244,7 @@ func (a *activation) endTurn(err error) bool {
 		h.discardTurn(t, textOf(err), !a.hasWorked)
 		a.grain.activation = nil
 	}
+	h.countTurn(t, isRunning && err == nil)
 	h.schedule(a.grain)
 	h.mu.Unlock()
 	if err != nil && isRunning {
@@ -255,7 +295,7 @@ func (a *activation) logFailure(message string, err error) {
 	if p := (*panicError)(nil); errors.As(err, &p) {
 		args = append(args, "stack", p.stack)
 	}
-	a.host.service.logger.Error(message, args...)
+	a.host.service.Logger.Error(message, args...)
 }
 
 type panicError struct{ reason, stack string }

@@ -55,6 +55,9 @@ func (d *draft) last() *batch { return d.batches[len(d.batches)-1] }
 // isBacklogged reports whether the writes outrun the commits.
 func (d *draft) isBacklogged() bool { return len(d.batches) > 2 }
 
+// isCommitted reports whether no write and no reply waits for a commit.
+func (d *draft) isCommitted() bool { return len(d.batches) == 1 && d.last().isEmpty() }
+
 // put writes a row. An empty value deletes it.
 func (d *draft) put(key, value string) {
 	b := d.last()
@@ -117,7 +120,7 @@ func (h *host) commitBatches(ctx context.Context) error {
 	defer idle.Stop()
 	for {
 		h.mu.Lock()
-		pause := h.dispatch()
+		pause := min(h.dispatch(), h.admitAll())
 		h.forgetCalls()
 		b := h.draft.next()
 		h.mu.Unlock()
@@ -138,6 +141,7 @@ func (h *host) commitBatches(ctx context.Context) error {
 }
 
 func (h *host) commit(ctx context.Context, b *batch) error {
+	sent := time.Now()
 	result, err := h.send(ctx, b)
 	if err != nil {
 		return err
@@ -147,10 +151,9 @@ func (h *host) commit(ctx context.Context, b *batch) error {
 	}
 	h.mu.Lock()
 	if len(result) > numberBytes {
-		h.clock.set(numberIn(result[numberBytes:]))
+		h.clock.setAfter(numberIn(result[numberBytes:]), sent)
 	}
 	h.draft.onCommitted(h.table)
-	h.resumeLetters()
 	h.mu.Unlock()
 	for _, f := range b.after {
 		f()

@@ -2,6 +2,7 @@ package durable
 
 import (
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
@@ -102,6 +103,15 @@ func mustEncode(m proto.Message) string {
 		panic(err)
 	}
 	return string(data)
+}
+
+// outcomeOf returns the outcome that has a message of this package as its response.
+func outcomeOf(m proto.Message) *wire.Outcome {
+	response, err := anypb.New(m)
+	if err != nil {
+		panic(err)
+	}
+	return &wire.Outcome{Response: response}
 }
 
 // mustDecode is for rows that a host has encoded.

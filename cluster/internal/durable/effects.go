@@ -3,7 +3,6 @@ package durable
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -16,6 +15,10 @@ type State interface {
 	Decode([]byte) error
 	// Verify returns an error if Decode would fail. It does not change the value.
 	Verify([]byte) error
+	// Check returns an error if the type cannot be saved.
+	Check() error
+	// IsBlank reports whether the value differs from zero only by containers that are empty.
+	IsBlank() bool
 }
 
 // A misuse is the value of a panic that discards a turn, and needs no stack.
@@ -37,6 +40,7 @@ func (a *activation) must(operation string, err error) {
 
 // activationOf returns the activation that has a turn.
 func activationOf(operation string, ctx actor.Context) *activation {
+	endTrial(ctx, nil)
 	a, _ := ctx.Get(activationID).(*activation)
 	if a == nil {
 		panic(newMisuse(operation,
@@ -51,6 +55,7 @@ func activationOf(operation string, ctx actor.Context) *activation {
 
 // Keep loads a state, which is saved at the end of each turn from now on.
 func Keep(ctx actor.Context, state State) {
+	endTrial(ctx, state)
 	a := activationOf("Keep", ctx)
 	if a.state != nil {
 		a.must("Keep", errors.New("the grain keeps a state already: put all data into one struct"))
@@ -61,6 +66,7 @@ func Keep(ctx actor.Context, state State) {
 	if a.turn.hasDeleted {
 		saved = ""
 	}
+	a.must("Keep", state.Check())
 	a.must("Keep", state.Decode([]byte(saved)))
 	a.state, a.saved = state, saved
 }
@@ -77,6 +83,12 @@ func (a *activation) save() error {
 	if err == nil && string(data) == a.saved {
 		return nil
 	}
+	// The next start makes the same empty maps, so a look at a missing grain need not store them.
+	if t := a.turn; err == nil && t.isStart && a.saved == "" && len(t.writes) == 0 &&
+		a.state.IsBlank() {
+		a.saved = string(data)
+		return nil
+	}
 	if err == nil && len(data) <= turnBytesMax { // otherwise the turn is too large
 		err = a.state.Verify(data)
 	}
@@ -89,6 +101,7 @@ func (a *activation) save() error {
 
 func (a *activation) write(state string) {
 	key := stateRow + a.grain.key()
+	a.turn.growth += len(state) - len(a.saved)
 	a.saved = state
 	a.turn.add(len(key)+len(state)+rowOverheadBytes, func() { a.host.draft.put(key, state) })
 }
@@ -107,51 +120,13 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	err = h.checkOutbox(letter)
 	h.mu.Unlock()
 	a.must("Tell", err)
-	rowsBytes := proto.Size(letter) + len(kind) + len(identity) + letterRowsBytes
-	a.turn.add(rowsBytes, func() { h.post(letter) })
+	a.turn.growth += sizeOf(letter)
+	a.turn.add(rowsBytesOf(letter), func() { h.post(letter) })
 }
 
-// Remind adds a reminder to the turn. A nil message only cancels the one of this name.
-func Remind(ctx actor.Context, reminder string, after time.Duration, message proto.Message) {
-	a := activationOf("Remind", ctx)
-	if reminder == "" {
-		a.must("Remind", errors.New("the reminder has no name"))
-	}
-	a.must("Remind", checkName("name", reminder))
-	a.cancel(reminder)
-	if message == nil || !message.ProtoReflect().IsValid() {
-		return
-	}
-	letter, err := newLetter(a.grain.name, message)
-	a.must("Remind", err)
-	letter.Reminder = reminder
-	a.turn.reminded = append(a.turn.reminded, reminder)
-	bytes := proto.Size(letter) + 3*a.keyBytes(reminder) + letterRowsBytes
-	a.turn.add(bytes, func() { a.host.enqueue(letter, after) })
-}
-
-func (a *activation) cancel(reminder string) {
-	bytes := 2*a.keyBytes(reminder) + letterRowsBytes
-	a.turn.add(bytes, func() { a.host.cancelReminder(a.grain.name, reminder) })
-}
-
-// keyBytes returns the size of the names in the key of a reminder.
-func (a *activation) keyBytes(reminder string) int {
-	return len(a.grain.kind) + len(a.grain.identity) + len(reminder)
-}
-
-// Delete adds the removal of the state and of all reminders to the turn.
-func Delete(ctx actor.Context) {
-	a := activationOf("Delete", ctx)
-	a.host.mu.Lock()
-	reminders := a.host.remindersOf(a.grain.name)
-	a.host.mu.Unlock()
-	for _, reminder := range append(reminders, a.turn.reminded...) {
-		a.cancel(reminder)
-	}
-	if a.state != nil {
-		a.must("Delete", a.state.Decode(nil))
-	}
-	a.write("")
-	a.turn.hasDeleted = true
+// Delivery returns the name of the reminder that the turn handles, or "", and the number of its
+// turns with this message.
+func Delivery(ctx actor.Context) (reminder string, attempt int) {
+	letter := activationOf("DeliveryOf", ctx).turn.letter
+	return letter.GetReminder(), int(letter.GetFailure().GetCount()) + 1
 }

@@ -2,6 +2,7 @@ package durable
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
@@ -17,8 +18,9 @@ type grain struct {
 	letters []string
 	// activation is nil if the next work has to start one.
 	activation *activation
-	// isPaused: the grain is in queue.paused. prefersLetter makes calls and letters take turns.
-	isPaused, prefersLetter bool
+	admission  admission
+	// prefersLetter makes calls and letters take turns.
+	prefersLetter bool
 }
 
 // grain returns the grain with a name. The caller gives it work, and schedules it.
@@ -34,18 +36,25 @@ func (h *host) grain(n name) *grain {
 // schedule has a grain go on with its work, if it has any.
 func (h *host) schedule(g *grain) {
 	a := g.activation
-	switch hasWork := len(g.calls) > 0 || len(g.letters) > 0 && !g.isPaused; {
+	switch hasWork := h.nextCall(g) >= 0 || h.mayTakeLetter(g); {
 	case h.running.Err() != nil:
 	case a == nil && hasWork:
-		g.activation = newActivation(h, g, h.beginTurn(g))
+		start := h.beginTurn(g)
+		start.isStart, start.isScheduled = true, true
+		g.activation = newActivation(h, g, start)
 		go g.activation.spawn()
-	case a == nil && len(g.letters) == 0 && h.grains[g.name] == g:
+	case a == nil && len(g.calls)+len(g.letters) == 0 && h.grains[g.name] == g:
 		delete(h.grains, g.name)
 	case hasWork && a.hasStarted && !a.isSignaled:
 		a.isSignaled = true
 		a.mailbox.PostUserMessage(workSignal{})
 	}
 }
+
+// nextCall returns the position of the first call that may have its turn, or -1.
+func (h *host) nextCall(g *grain) int { return slices.IndexFunc(g.calls, h.yielding.allows) }
+
+func (h *host) mayTakeLetter(g *grain) bool { return g.admission >= admitted && h.yielding == nil }
 
 // beginTurn returns a turn without a call or a letter.
 func (h *host) beginTurn(g *grain) *turn {
@@ -62,8 +71,9 @@ func (h *host) beginWork(g *grain) *turn {
 			return t
 		}
 	}
-	for len(g.calls) > 0 {
-		c := g.calls[0]
+	for k := h.nextCall(g); k >= 0; k = h.nextCall(g) {
+		c := g.calls[k]
+		copy(g.calls[1:], g.calls[:k])
 		g.calls[0], g.calls = nil, g.calls[1:]
 		if !h.refusesLate(c) {
 			t := h.beginTurn(g)
@@ -75,18 +85,18 @@ func (h *host) beginWork(g *grain) *turn {
 }
 
 func (h *host) beginLetter(g *grain) *turn {
-	for len(g.letters) > 0 && !g.isPaused {
-		if h.draft.isBacklogged() {
-			g.isPaused, h.queue.paused = true, append(h.queue.paused, g)
-			break
-		}
+	if !h.mayTakeLetter(g) {
+		return nil
+	}
+	for len(g.letters) > 0 {
 		if letter := h.letterAt(g.letters[0]); letter != nil {
 			t := h.beginTurn(g)
-			t.key, t.letter = g.letters[0], letter
+			t.take(g.letters[0], letter)
 			return t
 		}
 		h.finishLetter(g) // it was replaced, canceled or dropped
 	}
+	h.release(g)
 	return nil
 }
 
@@ -98,10 +108,17 @@ func (h *host) commitTurn(t *turn) {
 		h.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
 	case t.key != "": // first, because the turn may set this reminder again
 		h.dequeue(t.key)
+		h.repeat(t)
 		h.finishLetter(t.grain)
 	}
 	for _, write := range t.writes {
 		write()
+	}
+	if t.hasDeleted {
+		h.beginDeletion(t)
+	}
+	if t.key != "" {
+		h.release(t.grain)
 	}
 }
 
@@ -128,5 +145,8 @@ func (h *host) discardTurn(t *turn, cause string, isStart bool) {
 		h.draft.beginWrites()
 		h.retryLater(g.letters[0], cause)
 		h.finishLetter(g)
+	}
+	if letters > 0 {
+		h.release(g)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -39,10 +40,18 @@ type host struct {
 	calls    map[string]*call
 	queue    queue
 	outboxes []outbox
+	lanes    lanes
+	// yielding is nil unless the host prepares a handover.
+	yielding *yielding
+	// memories are the last reports of the processes with little room, by their addresses.
+	memories map[string]memory
+	// turnCount includes discardedCount.
+	turnCount, discardedCount int64
 }
 
 // lead runs a host of a partition, and returns the reason for its end.
 func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadership) error {
+	sent := time.Now()
 	begun, err := l.Propose(l.Context(), []byte(beginCommand))
 	if err != nil {
 		return err
@@ -52,19 +61,24 @@ func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadersh
 		service: s, partition: partition, epoch: numberIn(string(begun.Data)), table: t,
 		leadership: l, client: client, running: ctx, draft: newDraft(t),
 		grains: map[name]*grain{}, turns: map[uint32]*turn{}, calls: map[string]*call{},
+		lanes: lanes{byKind: map[string]*lane{}}, memories: map[string]memory{},
 	}
-	h.clock.set(numberIn(string(begun.Data[numberBytes:])))
+	h.clock.setAfter(numberIn(string(begun.Data[numberBytes:])), sent)
 	registry := s.system.ProcessRegistry
 	h.caller, _ = registry.Add(receiver(h.onResponse), s.newID())
 	defer registry.Remove(h.caller)
 	defer h.stopGrains()
 	defer stop()
+	h.finishDeletions()
 	h.openOutboxes()
 
 	slot := &s.slots[partition]
 	slot.host.Store(h)
 	defer slot.notify()
 	defer slot.host.CompareAndSwap(h, nil)
+	if slot.isStopping.Load() {
+		h.prepareToYield()
+	}
 	slot.notify()
 	return h.commitBatches(ctx)
 }
@@ -73,6 +87,7 @@ func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadersh
 func (h *host) stopGrains() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.endYielding()
 	for _, g := range h.grains {
 		if g.activation != nil && g.activation.hasStarted {
 			g.activation.mailbox.PostSystemMessage(&actor.Stop{})
@@ -97,6 +112,13 @@ func (h *host) handle(request *wire.Request, from *actor.MessageEnvelope) {
 		h.onMail(body.Mail, by)
 	case *wire.Request_Drop:
 		h.onDrop(body.Drop, by)
+	case *wire.Request_List:
+		h.reply(by, outcomeOf(h.page(body.List)), true)
+	case *wire.Request_GetUsage: // it answers also while no commit succeeds
+		h.service.root.Send(by.pid,
+			&wire.Reply{Attempt: by.attempt, Outcome: outcomeOf(h.usage()), IsFinal: true})
+	case *wire.Request_Memory:
+		h.onMemory(body.Memory)
 	default:
 		h.reply(by, &wire.Outcome{Failure: fmt.Sprintf("the leader of partition %d does not know "+
 			"this request: upgrade its program", h.partition)}, false)

@@ -115,7 +115,7 @@ func (h *host) nextMail(to int, confirmed *wire.Mail) *wire.Mail {
 
 // onMail puts the new letters into the queue. The caller holds mu.
 func (h *host) onMail(mail *wire.Mail, by requester) {
-	if numberIn(h.table.get(holdRow)) > h.clock.now() {
+	if numberIn(h.table.get(holdRow)) > h.clock.now() || !h.hasRoomForMail() {
 		h.refuse(by, wire.Reply_HELD)
 		return
 	}

@@ -9,6 +9,9 @@ import (
 // Limits of a report, which every process of the cluster gets.
 const failuresMax, stuckMax = 10, 3
 
+// Waiting messages are a problem from this age on, or from this size on in one partition.
+const backlogAge, backlogBytes = time.Minute, 16 << 20
+
 // A Report has what an operator must know of a partition. It stays the same while nothing new
 // happens.
 type Report struct {
@@ -28,9 +31,8 @@ func (r Report) Equal(other Report) bool {
 		r.HasMoreFailures == other.HasMoreFailures && slices.Equal(r.Problems, other.Problems)
 }
 
-// Report returns the report of a partition that this process leads. A turn that lasts longer than
-// patience is a problem.
-func (s *Service) Report(partition int, patience time.Duration) (r Report, isHosted bool) {
+// Report returns the report of a partition that this process leads.
+func (s *Service) Report(partition int) (r Report, isHosted bool) {
 	h := s.hostOf(partition)
 	if h == nil {
 		return Report{}, false
@@ -44,7 +46,7 @@ func (s *Service) Report(partition int, patience time.Duration) (r Report, isHos
 		}
 		return !r.HasMoreFailures
 	})
-	r.Problems = append(h.stuckGrains(patience), h.fullOutboxes()...)
+	r.Problems = slices.Concat(h.stuckGrains(), h.fullOutboxes(), h.backlogs(), h.shortages())
 	return r, true
 }
 
@@ -54,13 +56,14 @@ func (h *host) failureAt(key string) Failure {
 		ID:       failureID(h.partition, l.Failure.Number),
 		Kind:     l.Kind,
 		Identity: shorten(l.Identity),
-		Type:     string(l.Message.MessageName()),
+		Type:     string(messageIn(l).MessageName()),
 		Reminder: shorten(l.Reminder),
 		Cause:    l.Failure.Cause,
 	}
 }
 
-func (h *host) stuckGrains(patience time.Duration) (problems []string) {
+func (h *host) stuckGrains() (problems []string) {
+	patience := h.service.Patience
 	for _, t := range h.turns {
 		if time.Since(t.began) > patience {
 			problems = append(problems, fmt.Sprintf(
@@ -80,4 +83,21 @@ func (h *host) fullOutboxes() (problems []string) {
 		}
 	}
 	return problems
+}
+
+// backlogs reports messages and reminders that come faster than their grains work.
+func (h *host) backlogs() []string {
+	key, _ := h.draft.first(queueRow, "")
+	oldest, _ := addressIn(key)
+	var excess string
+	switch {
+	case h.table.count().queuedBytes >= backlogBytes:
+		excess = fmt.Sprintf("more than %d MiB of messages wait", backlogBytes>>20)
+	case key != "" && h.ageOf(dueTimeIn(key)) >= backlogAge:
+		excess = "messages or reminders have waited for more than a minute"
+	default:
+		return nil
+	}
+	return []string{fmt.Sprintf("%s in partition %d, the oldest for a grain of kind %q: send "+
+		"fewer, or divide the work among more grains", excess, h.partition, oldest.kind)}
 }

@@ -29,6 +29,8 @@ type Call struct {
 	// end is the caller's deadline, and deadline that of the attempts, in the partition's time.
 	end      time.Time
 	deadline uint64
+	// isNested: a turn makes the call, while a host of this process prepares a handover.
+	isNested bool
 }
 
 // All attempts need the headers that the caller's middleware adds. So the message first passes the
@@ -44,6 +46,7 @@ func (s *Service) Begin(
 ) (*Call, error) {
 	e := s.newExchange(func(count int) int { return partitionOf(identity, count) })
 	c := &Call{exchange: e, to: name{kind, identity}, end: time.Now().Add(timeout)}
+	c.isNested = s.yieldingHosts.Load() > 0 && isInTurn()
 	e.fill = c.fill
 	sender := &actor.PID{Address: e.pid.Address, Id: e.pid.Id, RequestId: middlewareRequestID}
 	from.Send(e.pid, &actor.MessageEnvelope{Message: message, Sender: sender})
@@ -84,6 +87,7 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 	}
 	request.Body = &wire.Request_Call{Call: &wire.Call{
 		Letter: c.letter, Id: c.exchange.pid.Id, Deadline: c.deadline, IsRepeated: isRepeated,
+		IsNested: c.isNested && c.exchange.route.Address == c.exchange.service.system.Address(),
 	}}
 	return c.deadline != 0
 }
@@ -120,7 +124,9 @@ func (c *Call) Await(ctx context.Context) (any, error) {
 }
 
 // request has a partition answer a request that can be repeated.
-func (s *Service) request(ctx context.Context, partition int, body *wire.Request) error {
+func (s *Service) request(
+	ctx context.Context, partition int, body *wire.Request,
+) (*wire.Outcome, error) {
 	e := s.newExchange(func(int) int { return partition })
 	defer e.close()
 	e.fill = func(request *wire.Request, _ *clock) bool {
@@ -128,18 +134,17 @@ func (s *Service) request(ctx context.Context, partition int, body *wire.Request
 		return true
 	}
 	e.send()
-	_, err := e.await(ctx)
-	return err
+	return e.await(ctx)
 }
 
 // sendMail reports whether a partition has committed a Mail before the end of ctx.
 func (s *Service) sendMail(ctx context.Context, to int, mail *wire.Mail) bool {
 	for {
-		err := s.request(ctx, to, &wire.Request{Body: &wire.Request_Mail{Mail: mail}})
+		_, err := s.request(ctx, to, &wire.Request{Body: &wire.Request_Mail{Mail: mail}})
 		if err == nil || ctx.Err() != nil {
 			return err == nil
 		}
-		s.logger.Error("a partition does not accept mail", "partition", to, "error", err)
+		s.Logger.Error("a partition does not accept mail", "partition", to, "error", err)
 		select {
 		case <-time.After(retryPauseMax):
 		case <-ctx.Done():
@@ -160,6 +165,7 @@ func (s *Service) Drop(ctx context.Context, id string) error {
 	if partitionErr != nil || numberErr != nil || count > 0 && int(partition) >= count {
 		return fmt.Errorf("invalid ID: use one from the status, such as %q", failureID(3, 1<<60))
 	}
-	return s.request(ctx, int(partition),
+	_, err := s.request(ctx, int(partition),
 		&wire.Request{Body: &wire.Request_Drop{Drop: &wire.Drop{Number: n}}})
+	return err
 }

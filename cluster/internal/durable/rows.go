@@ -13,6 +13,7 @@ import (
 // stored data: later releases must read them.
 const (
 	callRow     = "c" // deadline, ID: the wire.Outcome of a call
+	deletedRow  = "d" // grain: "=", and the names of the reminders that its Delete spares
 	epochRow    = "e" // nothing: the index at which the present host has begun
 	failureRow  = "f" // number of a wire.Failure: the key of its queueRow
 	holdRow     = "h" // nothing: the time until which the partition accepts no mail
@@ -37,13 +38,23 @@ func (r rows) get(key string) string {
 	return value
 }
 
-// set deletes the row if the value is empty.
-func (r rows) set(key, value string) {
+// set deletes the row if the value is empty. It returns the former value.
+func (r rows) set(key, value string) (former string) {
 	if value == "" {
-		r.tree.Delete(key)
+		former, _ = r.tree.Delete(key)
 	} else {
-		r.tree.Set(key, value)
+		former, _ = r.tree.Set(key, value)
 	}
+	return former
+}
+
+// first returns the first row with a prefix from a key on, or two empty texts.
+func (r rows) first(prefix, from string) (key, value string) {
+	r.scan(prefix, from, func(k, v string) bool {
+		key, value = k, v
+		return false
+	})
+	return key, value
 }
 
 // scan visits the rows with a prefix, from the key first on, while visit returns true. visit must

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
@@ -19,14 +20,25 @@ import (
 // serviceName is the ID of the PID that gets the requests for the partitions of a process.
 const serviceName = "raftcluster-durable"
 
+// Config describes the durable grains of a process.
+type Config struct {
+	// Kinds are those that the process can host, in so many Partitions.
+	Kinds      []string
+	Partitions int
+	// Patience is the time after which a turn counts as stuck.
+	Patience time.Duration
+	Logger   *slog.Logger
+	// MemoryLimit returns the bytes that the process may use, or zero.
+	MemoryLimit func() int64
+}
+
 // A Service has the hosts of a process, and makes its requests. It is safe for concurrent use.
 type Service struct {
+	Config
 	cluster *cluster.Cluster
 	system  *actor.ActorSystem
 	// root has none of the program's middleware.
 	root   *actor.RootContext
-	logger *slog.Logger
-	kinds  []string
 	slots  []slot
 	routes atomic.Pointer[routes]
 	lastID atomic.Uint64
@@ -34,6 +46,20 @@ type Service struct {
 	activations atomic.Int64
 	// stateless has the kinds of which a grain has had a turn without a state.
 	stateless sync.Map
+	// kinds has an entry for each of Kinds.
+	kinds map[string]*kind
+	// yieldingHosts counts the hosts that prepare a handover.
+	yieldingHosts atomic.Int64
+	// memoryLimit is the last result of MemoryLimit.
+	memoryLimit atomic.Int64
+}
+
+// A kind is what a process knows of one of its durable kinds.
+type kind struct {
+	// turns includes discardedTurns.
+	turns, discardedTurns atomic.Int64
+	// unfitState is the reason why the type of the state cannot be saved, or nil.
+	unfitState atomic.Pointer[error]
 }
 
 // A slot is the place of a partition's host in this process.
@@ -41,6 +67,10 @@ type slot struct {
 	// host is nil unless the process leads.
 	host    atomic.Pointer[host]
 	changed chan struct{}
+	// table is nil unless the process has a copy.
+	table atomic.Pointer[table]
+	// isStopping: the process stops in order, so a host begins no more turns.
+	isStopping atomic.Bool
 }
 
 func (s *slot) notify() {
@@ -66,11 +96,15 @@ type routes struct {
 	replaced chan struct{}
 }
 
-// NewService returns a service that can host the given kinds, in so many partitions.
-func NewService(c *cluster.Cluster, kinds []string, partitions int, logger *slog.Logger) *Service {
+// NewService returns a service that answers requests at once.
+func NewService(c *cluster.Cluster, config Config) *Service {
 	s := &Service{
-		cluster: c, system: c.ActorSystem, root: actor.NewRootContext(c.ActorSystem, nil),
-		logger: logger, kinds: kinds, slots: make([]slot, partitions),
+		Config: config, cluster: c, system: c.ActorSystem,
+		root:  actor.NewRootContext(c.ActorSystem, nil),
+		slots: make([]slot, config.Partitions), kinds: map[string]*kind{},
+	}
+	for _, name := range config.Kinds {
+		s.kinds[name] = &kind{}
 	}
 	for k := range s.slots {
 		s.slots[k].changed = make(chan struct{}, 1)
@@ -99,7 +133,7 @@ func (s *Service) SetRoutes(kinds []string, hosts []Route) {
 
 // HasKind reports whether a kind is durable in this process, or in another one.
 func (s *Service) HasKind(kind string) bool {
-	return slices.Contains(s.kinds, kind) || slices.Contains(s.routes.Load().kinds, kind)
+	return slices.Contains(s.Kinds, kind) || slices.Contains(s.routes.Load().kinds, kind)
 }
 
 // Open opens this process's member of a partition, which hosts the grains whenever it leads.
@@ -107,14 +141,20 @@ func (s *Service) Open(
 	partition int, group string, o raftactor.Options,
 ) (*raftactor.Member, error) {
 	var current atomic.Pointer[table]
+	slot := &s.slots[partition]
 	m, err := raftactor.OpenMachine(s.system, group, o, func() raft.Machine {
 		t := &table{rows: newRows()}
 		current.Store(t)
-		return t
+		slot.table.Store(t)
+		return machine{t, slot}
 	})
 	if err != nil {
 		return nil, err
 	}
+	go func() {
+		<-m.Done()
+		slot.table.CompareAndSwap(current.Load(), nil)
+	}()
 	_, err = m.WhileLeading(func(l *leadership) *actor.Props {
 		return actor.PropsFromFunc(func(ctx actor.Context) {
 			if _, ok := ctx.Message().(*actor.Started); !ok {
@@ -122,7 +162,7 @@ func (s *Service) Open(
 			}
 			err := s.lead(partition, current.Load(), m.Client(), l)
 			if l.Context().Err() == nil && !errors.Is(err, raft.ErrFenced) {
-				s.logger.Warn("the durable grains of a partition start again",
+				s.Logger.Warn("the durable grains of a partition start again",
 					"partition", partition, "error", err)
 			}
 			ctx.Stop(ctx.Self())
@@ -139,7 +179,7 @@ func (s *Service) CountGrains() int { return int(s.activations.Load()) }
 
 func (s *Service) warnOfNoState(kind string) {
 	if _, isKnown := s.stateless.LoadOrStore(kind, true); !isKnown {
-		s.logger.Warn("a durable grain has not called Keep, so its state is not saved",
+		s.Logger.Warn("a durable grain has not called Keep, so its state is not saved",
 			"kind", kind)
 	}
 }

@@ -32,8 +32,10 @@ const rowBytesMax = 16 << 20
 
 // A table is the [raft.Machine] of a partition. It is safe for concurrent use.
 type table struct {
-	mu   sync.Mutex
-	rows rows // guarded by mu
+	mu sync.Mutex
+	// Guarded by mu.
+	rows   rows
+	counts counts
 }
 
 // Apply implements [raft.Machine].
@@ -47,11 +49,17 @@ func (t *table) Apply(c raft.Command) ([]byte, error) {
 	if batch, ok := bytes.CutPrefix(c.Data, []byte(writeCommand)); ok {
 		t.write(batch)
 	} else if string(c.Data) == beginCommand {
-		t.rows.set(epochRow, number(uint64(c.Index)))
+		t.set(epochRow, number(uint64(c.Index)))
 	} else {
 		return nil, nil
 	}
 	return []byte(t.rows.get(epochRow) + number(now)), nil
+}
+
+// set is called with mu held.
+func (t *table) set(key, value string) {
+	t.counts.add(key, t.rows.set(key, value), -1)
+	t.counts.add(key, value, 1)
 }
 
 func (t *table) write(batch []byte) {
@@ -62,7 +70,7 @@ func (t *table) write(batch []byte) {
 		if !ok {
 			return
 		}
-		t.rows.set(string(key), string(value))
+		t.set(string(key), string(value))
 		batch = rest
 	}
 }
@@ -72,7 +80,7 @@ func (t *table) hold(now uint64, duration string) []byte {
 	if err != nil {
 		return nil
 	}
-	t.rows.set(holdRow, number(now+milliseconds*uint64(time.Millisecond)))
+	t.set(holdRow, number(now+milliseconds*uint64(time.Millisecond)))
 	var received []byte
 	t.rows.scan(receivedRow, "", func(key, value string) bool {
 		received = append(append(received, key...), value...)
@@ -94,6 +102,12 @@ func (t *table) scan(prefix, first string, visit func(key, value string) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.rows.scan(prefix, first, visit)
+}
+
+func (t *table) count() counts {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.counts
 }
 
 func (t *table) copy() rows {
@@ -134,6 +148,7 @@ func (s snapshot) WriteTo(w io.Writer) (written int64, err error) {
 // Restore implements [raft.Machine].
 func (t *table) Restore(state io.Reader) error {
 	restored, r := newRows(), bufio.NewReader(state)
+	var counted counts
 	for {
 		if _, err := r.Peek(1); err == io.EOF {
 			break
@@ -144,10 +159,11 @@ func (t *table) Restore(state io.Reader) error {
 			return fmt.Errorf("reading row %d of a partition: %w", restored.tree.Len()+1, err)
 		}
 		restored.tree.Load(key, value)
+		counted.add(key, value, 1)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.rows = restored
+	t.rows, t.counts = restored, counted
 	return nil
 }
 

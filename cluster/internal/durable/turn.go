@@ -19,16 +19,22 @@ type turn struct {
 	number uint32
 	grain  *grain
 	began  time.Time
+	// isStart: the turn starts the actor. isScheduled: it still waits for a processor. The host's
+	// lock guards isScheduled and began.
+	isStart, isScheduled bool
 	// letter is that of the call, or that at the key in the queue. All three may be missing.
 	letter *wire.Letter
 	call   *call
 	key    string
+	// periodic is nil unless the letter is a reminder with a period.
+	periodic *wire.Periodic
 
 	// The grain's goroutine owns the next fields. writes are called with the host's lock held.
-	// bytes is above the size of their rows. reminded has the names of the reminders that they set.
-	writes   []func()
-	bytes    int
-	reminded []string
+	// bytes is above the size of their rows, and growth is about the change of the table's size.
+	writes        []func()
+	bytes, growth int
+	// reminders are those that the turn has set or canceled since its last Delete, by their names.
+	reminders map[string]reminder
 	// failure discards the turn. hasDeleted: the grain has called Delete.
 	failure    error
 	hasDeleted bool
@@ -42,15 +48,43 @@ type turn struct {
 // and the letter itself.
 const letterRowsBytes = 80
 
+// rowsBytesOf returns more than the size of the rows that add a letter.
+func rowsBytesOf(l *wire.Letter) int {
+	keyBytes := len(l.Kind) + len(l.Identity) + len(l.Reminder)
+	if l.Reminder != "" {
+		keyBytes *= 3
+	}
+	return proto.Size(l) + keyBytes + letterRowsBytes
+}
+
+// sizeOf returns the bytes by which a letter, which may be nil, makes a table grow.
+func sizeOf(l *wire.Letter) int {
+	if l == nil {
+		return 0
+	}
+	return rowsBytesOf(l)
+}
+
 var errNoResponse = errors.New("the grain has not responded in its turn: a durable grain cannot " +
 	"respond later, as from ReenterAfter, or through another actor")
 
+// take makes the turn that of a letter in the queue.
+func (t *turn) take(key string, letter *wire.Letter) {
+	t.key, t.letter, t.periodic = key, letter, periodicIn(letter)
+	if t.periodic == nil {
+		t.growth = -sizeOf(letter)
+	} else { // it is written again
+		t.bytes = rowsBytesOf(letter)
+	}
+}
+
 // envelope returns the message of a call or a letter.
 func (t *turn) envelope(caller *actor.PID) (*actor.MessageEnvelope, error) {
-	message, err := t.letter.GetMessage().UnmarshalNew()
+	packed := messageIn(t.letter)
+	message, err := packed.UnmarshalNew()
 	if err != nil {
 		return nil, fmt.Errorf("decoding a message of the type %s, which this program may lack: %w",
-			t.letter.GetMessage().MessageName(), err)
+			packed.MessageName(), err)
 	}
 	envelope := &actor.MessageEnvelope{Message: message}
 	if t.call != nil {

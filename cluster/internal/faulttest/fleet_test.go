@@ -48,8 +48,8 @@ func newFleet(t *testing.T, hasFence bool) *fleet {
 	for id := 1; id <= 3; id++ {
 		founders = append(founders, fmt.Sprintf("%d=%s", id, f.add().Address))
 	}
-	for _, m := range f.members {
-		m.Founders = strings.Join(founders, ",")
+	for k, m := range f.members {
+		m.ID, m.Founders = uint64(k+1), strings.Join(founders, ",")
 		f.start(m)
 	}
 	f.settle()

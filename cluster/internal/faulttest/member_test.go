@@ -36,6 +36,8 @@ const (
 
 // Settings are those of a member's process.
 type Settings struct {
+	// ID is zero unless the process is a founder, whose options then lack the Address.
+	ID                                   uint64
 	Dir, Founders, Join, Address, Listen string
 	Remoting, Database                   string
 }
@@ -56,8 +58,12 @@ func runMember(s Settings) {
 	if err != nil {
 		log.Fatal(err)
 	}
+	address := s.Address
+	if s.ID != 0 {
+		address = ""
+	}
 	provider, err := raftcluster.New(raftcluster.Options{Lease: lease, Raft: raftactor.Options{
-		Dir: s.Dir, Founders: s.Founders, Join: s.Join, Address: s.Address, Listen: s.Listen,
+		ID: s.ID, Dir: s.Dir, Founders: s.Founders, Join: s.Join, Address: address, Listen: s.Listen,
 		Insecure: true,
 		Limits: raft.Limits{
 			TickInterval: 25 * time.Millisecond, HeartbeatInterval: 50 * time.Millisecond,

@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: cluster/internal/durable/wire/wire.proto
 
-// The messages between the processes of durable grains. Letter and Outcome are also stored.
+// The messages between the processes of durable grains. Letter, Periodic and Outcome are also stored.
 
 package wire
 
@@ -33,7 +33,7 @@ const (
 	Reply_NOT_HOSTED Reply_Refusal = 1
 	// The deadline of the call is over.
 	Reply_EXPIRED Reply_Refusal = 2
-	// The partition accepts no mail during a backup.
+	// The partition accepts no mail during a backup, or for lack of memory.
 	Reply_HELD Reply_Refusal = 3
 )
 
@@ -77,7 +77,7 @@ func (x Reply_Refusal) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Reply_Refusal.Descriptor instead.
 func (Reply_Refusal) EnumDescriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{6, 0}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{12, 0}
 }
 
 // A Letter is a message with the grain that gets it.
@@ -159,6 +159,69 @@ func (x *Letter) GetFailure() *Failure {
 	return nil
 }
 
+// Periodic is the message in the Letter of a reminder with a period. Release 0.4 lacks this type, so
+// its hosts keep such a reminder as one that fails, instead of delivering it once and for all.
+type Periodic struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Message *anypb.Any             `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
+	// The ticks are at start, and at each multiple of period after it. Both are in nanoseconds.
+	Start         uint64 `protobuf:"varint,2,opt,name=start,proto3" json:"start,omitempty"`
+	Period        uint64 `protobuf:"varint,3,opt,name=period,proto3" json:"period,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Periodic) Reset() {
+	*x = Periodic{}
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Periodic) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Periodic) ProtoMessage() {}
+
+func (x *Periodic) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Periodic.ProtoReflect.Descriptor instead.
+func (*Periodic) Descriptor() ([]byte, []int) {
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Periodic) GetMessage() *anypb.Any {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *Periodic) GetStart() uint64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
+}
+
+func (x *Periodic) GetPeriod() uint64 {
+	if x != nil {
+		return x.Period
+	}
+	return 0
+}
+
 type Failure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// It identifies the letter within its partition.
@@ -172,7 +235,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[1]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -184,7 +247,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[1]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -197,7 +260,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{1}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Failure) GetNumber() uint64 {
@@ -232,6 +295,9 @@ type Request struct {
 	//	*Request_Call
 	//	*Request_Mail
 	//	*Request_Drop
+	//	*Request_List
+	//	*Request_GetUsage
+	//	*Request_Memory
 	Body          isRequest_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -239,7 +305,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[2]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -251,7 +317,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[2]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -264,7 +330,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{2}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Request) GetPartition() uint32 {
@@ -315,6 +381,33 @@ func (x *Request) GetDrop() *Drop {
 	return nil
 }
 
+func (x *Request) GetList() *List {
+	if x != nil {
+		if x, ok := x.Body.(*Request_List); ok {
+			return x.List
+		}
+	}
+	return nil
+}
+
+func (x *Request) GetGetUsage() *GetUsage {
+	if x != nil {
+		if x, ok := x.Body.(*Request_GetUsage); ok {
+			return x.GetUsage
+		}
+	}
+	return nil
+}
+
+func (x *Request) GetMemory() *Memory {
+	if x != nil {
+		if x, ok := x.Body.(*Request_Memory); ok {
+			return x.Memory
+		}
+	}
+	return nil
+}
+
 type isRequest_Body interface {
 	isRequest_Body()
 }
@@ -331,11 +424,29 @@ type Request_Drop struct {
 	Drop *Drop `protobuf:"bytes,5,opt,name=drop,proto3,oneof"`
 }
 
+type Request_List struct {
+	List *List `protobuf:"bytes,6,opt,name=list,proto3,oneof"`
+}
+
+type Request_GetUsage struct {
+	GetUsage *GetUsage `protobuf:"bytes,7,opt,name=get_usage,json=getUsage,proto3,oneof"`
+}
+
+type Request_Memory struct {
+	Memory *Memory `protobuf:"bytes,8,opt,name=memory,proto3,oneof"`
+}
+
 func (*Request_Call) isRequest_Body() {}
 
 func (*Request_Mail) isRequest_Body() {}
 
 func (*Request_Drop) isRequest_Body() {}
+
+func (*Request_List) isRequest_Body() {}
+
+func (*Request_GetUsage) isRequest_Body() {}
+
+func (*Request_Memory) isRequest_Body() {}
 
 // A Call has the same id and deadline in all attempts that may run.
 type Call struct {
@@ -345,14 +456,16 @@ type Call struct {
 	// The partition's time, in nanoseconds, after which no turn begins for this call.
 	Deadline uint64 `protobuf:"varint,3,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	// An earlier attempt may have run, or may still run.
-	IsRepeated    bool `protobuf:"varint,4,opt,name=is_repeated,json=isRepeated,proto3" json:"is_repeated,omitempty"`
+	IsRepeated bool `protobuf:"varint,4,opt,name=is_repeated,json=isRepeated,proto3" json:"is_repeated,omitempty"`
+	// The caller is a turn in the host's process, for whose end a handover may be waiting.
+	IsNested      bool `protobuf:"varint,5,opt,name=is_nested,json=isNested,proto3" json:"is_nested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[3]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +477,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[3]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +490,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{3}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Call) GetLetter() *Letter {
@@ -408,6 +521,13 @@ func (x *Call) GetIsRepeated() bool {
 	return false
 }
 
+func (x *Call) GetIsNested() bool {
+	if x != nil {
+		return x.IsNested
+	}
+	return false
+}
+
 // Mail has letters from the outbox of another partition.
 type Mail struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -421,7 +541,7 @@ type Mail struct {
 
 func (x *Mail) Reset() {
 	*x = Mail{}
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[4]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -433,7 +553,7 @@ func (x *Mail) String() string {
 func (*Mail) ProtoMessage() {}
 
 func (x *Mail) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[4]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -446,7 +566,7 @@ func (x *Mail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mail.ProtoReflect.Descriptor instead.
 func (*Mail) Descriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{4}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Mail) GetFrom() uint32 {
@@ -480,7 +600,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[5]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -492,7 +612,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[5]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -505,12 +625,322 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{5}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Drop) GetNumber() uint64 {
 	if x != nil {
 		return x.Number
+	}
+	return 0
+}
+
+// List asks for a Page of the grains of a kind.
+type List struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// It is empty for the first page, and otherwise Page.next.
+	From          []byte `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *List) Reset() {
+	*x = List{}
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *List) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*List) ProtoMessage() {}
+
+func (x *List) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use List.ProtoReflect.Descriptor instead.
+func (*List) Descriptor() ([]byte, []int) {
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *List) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *List) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+type Page struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A state is empty for a grain that has only reminders.
+	Identities []string `protobuf:"bytes,1,rep,name=identities,proto3" json:"identities,omitempty"`
+	States     [][]byte `protobuf:"bytes,2,rep,name=states,proto3" json:"states,omitempty"`
+	// It is empty in the last page.
+	Next []byte `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
+	// The number of all partitions.
+	Partitions    uint32 `protobuf:"varint,4,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Page) Reset() {
+	*x = Page{}
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Page) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Page) ProtoMessage() {}
+
+func (x *Page) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Page.ProtoReflect.Descriptor instead.
+func (*Page) Descriptor() ([]byte, []int) {
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Page) GetIdentities() []string {
+	if x != nil {
+		return x.Identities
+	}
+	return nil
+}
+
+func (x *Page) GetStates() [][]byte {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
+func (x *Page) GetNext() []byte {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *Page) GetPartitions() uint32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return 0
+}
+
+// GetUsage asks for the Usage of a partition.
+type GetUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetUsage) Reset() {
+	*x = GetUsage{}
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetUsage) ProtoMessage() {}
+
+func (x *GetUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetUsage.ProtoReflect.Descriptor instead.
+func (*GetUsage) Descriptor() ([]byte, []int) {
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{9}
+}
+
+type Usage struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Grains int64                  `protobuf:"varint,1,opt,name=grains,proto3" json:"grains,omitempty"`
+	Bytes  int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The messages and the reminders that are due, and the age of the oldest in nanoseconds.
+	Waiting    int64 `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	WaitingAge int64 `protobuf:"varint,4,opt,name=waiting_age,json=waitingAge,proto3" json:"waiting_age,omitempty"`
+	// The turns since the host has begun.
+	Turns          int64 `protobuf:"varint,5,opt,name=turns,proto3" json:"turns,omitempty"`
+	DiscardedTurns int64 `protobuf:"varint,6,opt,name=discarded_turns,json=discardedTurns,proto3" json:"discarded_turns,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Usage) Reset() {
+	*x = Usage{}
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Usage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Usage) ProtoMessage() {}
+
+func (x *Usage) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Usage.ProtoReflect.Descriptor instead.
+func (*Usage) Descriptor() ([]byte, []int) {
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Usage) GetGrains() int64 {
+	if x != nil {
+		return x.Grains
+	}
+	return 0
+}
+
+func (x *Usage) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *Usage) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *Usage) GetWaitingAge() int64 {
+	if x != nil {
+		return x.WaitingAge
+	}
+	return 0
+}
+
+func (x *Usage) GetTurns() int64 {
+	if x != nil {
+		return x.Turns
+	}
+	return 0
+}
+
+func (x *Usage) GetDiscardedTurns() int64 {
+	if x != nil {
+		return x.DiscardedTurns
+	}
+	return 0
+}
+
+// Memory comes from a process that has a copy of the partition, and little room. It gets no Reply.
+type Memory struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// The size of all copies in the process, and its limit on memory.
+	Stored        int64 `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
+	Limit         int64 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Memory) Reset() {
+	*x = Memory{}
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Memory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Memory) ProtoMessage() {}
+
+func (x *Memory) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Memory.ProtoReflect.Descriptor instead.
+func (*Memory) Descriptor() ([]byte, []int) {
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Memory) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Memory) GetStored() int64 {
+	if x != nil {
+		return x.Stored
+	}
+	return 0
+}
+
+func (x *Memory) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
 	}
 	return 0
 }
@@ -530,7 +960,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[6]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +972,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[6]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +985,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{6}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Reply) GetAttempt() uint64 {
@@ -604,7 +1034,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[7]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -616,7 +1046,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[7]
+	mi := &file_cluster_internal_durable_wire_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -629,7 +1059,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{7}
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Outcome) GetResponse() *anypb.Any {
@@ -656,30 +1086,64 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12.\n" +
 	"\amessage\x18\x03 \x01(\v2\x14.google.protobuf.AnyR\amessage\x12\x1a\n" +
 	"\breminder\x18\x04 \x01(\tR\breminder\x124\n" +
-	"\afailure\x18\x05 \x01(\v2\x1a.raftactor.durable.FailureR\afailure\"M\n" +
+	"\afailure\x18\x05 \x01(\v2\x1a.raftactor.durable.FailureR\afailure\"h\n" +
+	"\bPeriodic\x12.\n" +
+	"\amessage\x18\x01 \x01(\v2\x14.google.protobuf.AnyR\amessage\x12\x14\n" +
+	"\x05start\x18\x02 \x01(\x04R\x05start\x12\x16\n" +
+	"\x06period\x18\x03 \x01(\x04R\x06period\"M\n" +
 	"\aFailure\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xd6\x01\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xf6\x02\n" +
 	"\aRequest\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12-\n" +
 	"\x04call\x18\x03 \x01(\v2\x17.raftactor.durable.CallH\x00R\x04call\x12-\n" +
 	"\x04mail\x18\x04 \x01(\v2\x17.raftactor.durable.MailH\x00R\x04mail\x12-\n" +
-	"\x04drop\x18\x05 \x01(\v2\x17.raftactor.durable.DropH\x00R\x04dropB\x06\n" +
-	"\x04body\"\x86\x01\n" +
+	"\x04drop\x18\x05 \x01(\v2\x17.raftactor.durable.DropH\x00R\x04drop\x12-\n" +
+	"\x04list\x18\x06 \x01(\v2\x17.raftactor.durable.ListH\x00R\x04list\x12:\n" +
+	"\tget_usage\x18\a \x01(\v2\x1b.raftactor.durable.GetUsageH\x00R\bgetUsage\x123\n" +
+	"\x06memory\x18\b \x01(\v2\x19.raftactor.durable.MemoryH\x00R\x06memoryB\x06\n" +
+	"\x04body\"\xa3\x01\n" +
 	"\x04Call\x121\n" +
 	"\x06letter\x18\x01 \x01(\v2\x19.raftactor.durable.LetterR\x06letter\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
 	"\bdeadline\x18\x03 \x01(\x04R\bdeadline\x12\x1f\n" +
 	"\vis_repeated\x18\x04 \x01(\bR\n" +
-	"isRepeated\"N\n" +
+	"isRepeated\x12\x1b\n" +
+	"\tis_nested\x18\x05 \x01(\bR\bisNested\"N\n" +
 	"\x04Mail\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\rR\x04from\x12\x18\n" +
 	"\aletters\x18\x02 \x03(\fR\aletters\x12\x18\n" +
 	"\anumbers\x18\x03 \x03(\x04R\anumbers\"\x1e\n" +
 	"\x04Drop\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number\"\x8d\x02\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\".\n" +
+	"\x04List\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\fR\x04from\"r\n" +
+	"\x04Page\x12\x1e\n" +
+	"\n" +
+	"identities\x18\x01 \x03(\tR\n" +
+	"identities\x12\x16\n" +
+	"\x06states\x18\x02 \x03(\fR\x06states\x12\x12\n" +
+	"\x04next\x18\x03 \x01(\fR\x04next\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x04 \x01(\rR\n" +
+	"partitions\"\n" +
+	"\n" +
+	"\bGetUsage\"\xaf\x01\n" +
+	"\x05Usage\x12\x16\n" +
+	"\x06grains\x18\x01 \x01(\x03R\x06grains\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
+	"\awaiting\x18\x03 \x01(\x03R\awaiting\x12\x1f\n" +
+	"\vwaiting_age\x18\x04 \x01(\x03R\n" +
+	"waitingAge\x12\x14\n" +
+	"\x05turns\x18\x05 \x01(\x03R\x05turns\x12'\n" +
+	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"P\n" +
+	"\x06Memory\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
+	"\x06stored\x18\x02 \x01(\x03R\x06stored\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\x03R\x05limit\"\x8d\x02\n" +
 	"\x05Reply\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x04R\x04time\x12:\n" +
@@ -709,34 +1173,44 @@ func file_cluster_internal_durable_wire_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_internal_durable_wire_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_internal_durable_wire_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_cluster_internal_durable_wire_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_cluster_internal_durable_wire_wire_proto_goTypes = []any{
 	(Reply_Refusal)(0), // 0: raftactor.durable.Reply.Refusal
 	(*Letter)(nil),     // 1: raftactor.durable.Letter
-	(*Failure)(nil),    // 2: raftactor.durable.Failure
-	(*Request)(nil),    // 3: raftactor.durable.Request
-	(*Call)(nil),       // 4: raftactor.durable.Call
-	(*Mail)(nil),       // 5: raftactor.durable.Mail
-	(*Drop)(nil),       // 6: raftactor.durable.Drop
-	(*Reply)(nil),      // 7: raftactor.durable.Reply
-	(*Outcome)(nil),    // 8: raftactor.durable.Outcome
-	(*anypb.Any)(nil),  // 9: google.protobuf.Any
+	(*Periodic)(nil),   // 2: raftactor.durable.Periodic
+	(*Failure)(nil),    // 3: raftactor.durable.Failure
+	(*Request)(nil),    // 4: raftactor.durable.Request
+	(*Call)(nil),       // 5: raftactor.durable.Call
+	(*Mail)(nil),       // 6: raftactor.durable.Mail
+	(*Drop)(nil),       // 7: raftactor.durable.Drop
+	(*List)(nil),       // 8: raftactor.durable.List
+	(*Page)(nil),       // 9: raftactor.durable.Page
+	(*GetUsage)(nil),   // 10: raftactor.durable.GetUsage
+	(*Usage)(nil),      // 11: raftactor.durable.Usage
+	(*Memory)(nil),     // 12: raftactor.durable.Memory
+	(*Reply)(nil),      // 13: raftactor.durable.Reply
+	(*Outcome)(nil),    // 14: raftactor.durable.Outcome
+	(*anypb.Any)(nil),  // 15: google.protobuf.Any
 }
 var file_cluster_internal_durable_wire_wire_proto_depIdxs = []int32{
-	9, // 0: raftactor.durable.Letter.message:type_name -> google.protobuf.Any
-	2, // 1: raftactor.durable.Letter.failure:type_name -> raftactor.durable.Failure
-	4, // 2: raftactor.durable.Request.call:type_name -> raftactor.durable.Call
-	5, // 3: raftactor.durable.Request.mail:type_name -> raftactor.durable.Mail
-	6, // 4: raftactor.durable.Request.drop:type_name -> raftactor.durable.Drop
-	1, // 5: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
-	0, // 6: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
-	8, // 7: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
-	9, // 8: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
-	9, // [9:9] is the sub-list for method output_type
-	9, // [9:9] is the sub-list for method input_type
-	9, // [9:9] is the sub-list for extension type_name
-	9, // [9:9] is the sub-list for extension extendee
-	0, // [0:9] is the sub-list for field type_name
+	15, // 0: raftactor.durable.Letter.message:type_name -> google.protobuf.Any
+	3,  // 1: raftactor.durable.Letter.failure:type_name -> raftactor.durable.Failure
+	15, // 2: raftactor.durable.Periodic.message:type_name -> google.protobuf.Any
+	5,  // 3: raftactor.durable.Request.call:type_name -> raftactor.durable.Call
+	6,  // 4: raftactor.durable.Request.mail:type_name -> raftactor.durable.Mail
+	7,  // 5: raftactor.durable.Request.drop:type_name -> raftactor.durable.Drop
+	8,  // 6: raftactor.durable.Request.list:type_name -> raftactor.durable.List
+	10, // 7: raftactor.durable.Request.get_usage:type_name -> raftactor.durable.GetUsage
+	12, // 8: raftactor.durable.Request.memory:type_name -> raftactor.durable.Memory
+	1,  // 9: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
+	0,  // 10: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
+	14, // 11: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
+	15, // 12: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_cluster_internal_durable_wire_wire_proto_init() }
@@ -744,10 +1218,13 @@ func file_cluster_internal_durable_wire_wire_proto_init() {
 	if File_cluster_internal_durable_wire_wire_proto != nil {
 		return
 	}
-	file_cluster_internal_durable_wire_wire_proto_msgTypes[2].OneofWrappers = []any{
+	file_cluster_internal_durable_wire_wire_proto_msgTypes[3].OneofWrappers = []any{
 		(*Request_Call)(nil),
 		(*Request_Mail)(nil),
 		(*Request_Drop)(nil),
+		(*Request_List)(nil),
+		(*Request_GetUsage)(nil),
+		(*Request_Memory)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -755,7 +1232,7 @@ func file_cluster_internal_durable_wire_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_internal_durable_wire_wire_proto_rawDesc), len(file_cluster_internal_durable_wire_wire_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   8,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

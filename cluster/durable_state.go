@@ -1,0 +1,121 @@
+package raftcluster
+
+import (
+	"bytes"
+	"reflect"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"example.com/raftactor/internal/value/codec"
+)
+
+// stateCodec is that of raftactor.MarshalState, but keeps the unknown fields of protobuf messages. A
+// value must refuse them, because its members would apply commands differently. No call of a grain
+// is ever applied again.
+var stateCodec = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true, KeepsUnknownFields: true}
+
+// checkedStates has the error of each type, or nil, by its reflect.Type.
+var checkedStates sync.Map
+
+// A keptState implements [durable.State].
+type keptState[S any] struct {
+	value *S
+	// zero is the encoding of the zero value, after Decode.
+	zero []byte
+}
+
+func (*keptState[S]) Check() error {
+	t := reflect.TypeFor[S]()
+	checked, ok := checkedStates.Load(t)
+	if !ok {
+		checked, _ = checkedStates.LoadOrStore(t, codec.CheckDefault(t, "state"))
+	}
+	err, _ := checked.(error)
+	return err
+}
+
+func (s *keptState[S]) Encode() ([]byte, error) {
+	data, err := encodeState(s.value)
+	if bytes.Equal(data, s.zero) {
+		data = nil
+	}
+	return data, err
+}
+
+func (s *keptState[S]) Decode(data []byte) (err error) {
+	*s.value = *new(S)
+	if s.zero, err = encodeState(s.value); err != nil {
+		return err
+	}
+	return decodeState(data, s.value)
+}
+
+func (*keptState[S]) Verify(data []byte) error { return decodeState(data, new(S)) }
+
+func (s *keptState[S]) IsBlank() bool { return isBlank(reflect.ValueOf(s.value), blankDepthMax) }
+
+func encodeState[S any](state *S) ([]byte, error) {
+	image, err := stateCodec.Capture(state, codec.OriginOld, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer image.Release()
+	var data bytes.Buffer
+	_, err = image.WriteTo(&data)
+	return data.Bytes(), err
+}
+
+// decodeState sets a zero state. Empty data leaves it so.
+func decodeState[S any](data []byte, state *S) error {
+	if len(data) == 0 {
+		return nil
+	}
+	_, err := stateCodec.Decode(bytes.NewReader(data), state, false)
+	return err
+}
+
+// blankDepthMax ends the search in a value that refers to itself.
+const blankDepthMax = 16
+
+// isBlank reports whether a value is zero, apart from empty maps and slices, and from pointers to
+// values that are blank in turn.
+func isBlank(v reflect.Value, depth int) bool {
+	switch {
+	case v.IsZero():
+		return true
+	case depth == 0:
+		return false
+	case v.Kind() == reflect.Struct && v.CanAddr() && v.CanInterface():
+		m, isMessage := v.Addr().Interface().(proto.Message)
+		if isMessage && reflect.TypeOf(m.ProtoReflect().Interface()).Elem() == v.Type() {
+			return isBlankMessage(m.ProtoReflect())
+		}
+	}
+	switch v.Kind() {
+	case reflect.Map, reflect.Slice:
+		return v.Len() == 0
+	case reflect.Pointer:
+		return isBlank(v.Elem(), depth-1)
+	case reflect.Struct:
+		for k := range v.NumField() {
+			if !isBlank(v.Field(k), depth-1) {
+				return false
+			}
+		}
+		return true
+	}
+	return false
+}
+
+// isBlankMessage is isBlank for a protobuf message, whose struct also has fields of the runtime.
+func isBlankMessage(m protoreflect.Message) bool {
+	blank := len(m.GetUnknown()) == 0
+	m.Range(func(_ protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		inner, isMessage := value.Interface().(protoreflect.Message)
+		blank = blank && isMessage && isBlankMessage(inner)
+		return blank
+	})
+	return blank
+}

@@ -1,0 +1,122 @@
+package copies
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A process that begins with an empty directory may be the replacement of one whose directory is
+// gone. The deployment discards the next directory as soon as this process is ready. So a new
+// process does not wait for ReplaceAfter: it marks the sites that are away as leaving. And it is
+// ready only when each partition has all of its copies in processes that stay.
+//
+// The catalog alone cannot show that, because a process that has just been killed still has its
+// lease. So the new process also asks each voter.
+
+// arrivalPause is the time between two checks of a new process.
+const arrivalPause = 200 * time.Millisecond
+
+var errNoView = errors.New("the partitions of durable grains are not known yet")
+
+// An arrival is the progress of a new process.
+type arrival struct {
+	*Process
+	client *raft.Client
+	// replaced has the actor system of each site that was marked, by its address. A site that still
+	// runs takes the mark back, and does not get it again.
+	replaced map[string]string
+	// isComplete has the partitions that have had all their copies since the start of the process.
+	isComplete map[int]bool
+}
+
+// arrive runs until the process is ready, or ctx ends.
+func (p *Process) arrive(ctx context.Context) {
+	a := &arrival{p, raft.NewClient(p.System), map[string]string{}, map[int]bool{}}
+	defer a.client.Close()
+	for ; ctx.Err() == nil; wait(ctx, arrivalPause, nil, nil) {
+		v := p.Cluster.View()
+		switch {
+		case !v.Running[p.Site.System], len(v.Partitions) == 0 && v.hasSeenData():
+			p.lack.Store(&errNoView)
+		case len(v.Partitions) == 0: // a deployment that adds the first durable kind must go on
+			p.lack.Store(nil)
+		default:
+			a.replaceAbsent(ctx, v)
+			err := a.checkPartitions(ctx, v)
+			if err == nil {
+				p.Cluster.RecordArrival()
+				p.lack.Store(nil)
+				return
+			}
+			p.lack.Store(&err)
+		}
+	}
+}
+
+// replaceAbsent marks the holders that do not run.
+func (a *arrival) replaceAbsent(ctx context.Context, v View) {
+	for _, partition := range v.Partitions {
+		for _, address := range partition.Holders {
+			site := v.site(address)
+			system, isMarked := a.replaced[address]
+			if v.Running[site.System] || site.IsLeaving || address == a.Site.Address ||
+				isMarked && system == site.System || !v.stays(a.Site.Address) {
+				continue
+			}
+			site.Address, site.IsLeaving = address, true
+			if a.propose(ctx, Change{Site: &site}) != nil {
+				return
+			}
+			a.replaced[address] = site.System
+		}
+	}
+}
+
+// checkPartitions returns the reason why a partition could not lose a further process, or nil.
+func (a *arrival) checkPartitions(ctx context.Context, v View) error {
+	if v.site(a.Site.Address).System != a.Site.System {
+		return errNoView
+	}
+	needed := min(wanted, max(len(a.Founders), v.countTakers("")))
+	for k, partition := range v.Partitions {
+		if a.isComplete[k] {
+			continue
+		}
+		if err := a.checkPartition(ctx, v, k, needed); err != nil {
+			return fmt.Errorf("partition %d of the durable grains, whose copies are at %v, %w",
+				k, partition.Voters, err)
+		}
+		a.isComplete[k] = true
+	}
+	return nil
+}
+
+func (a *arrival) checkPartition(ctx context.Context, v View, k, needed int) error {
+	partition := v.Partitions[k]
+	switch away := slices.IndexFunc(partition.Voters, func(s string) bool { return !v.stays(s) }); {
+	case !v.IsLed(partition):
+		return errors.New("has no leader")
+	case away >= 0:
+		return fmt.Errorf("has yet to replace the copy at %s", partition.Voters[away])
+	case len(partition.Voters) < needed:
+		return fmt.Errorf("needs %d copies", needed)
+	}
+	ctx, cancel := context.WithTimeout(ctx, idlePause)
+	defer cancel()
+	member := raft.Name(groupName(a.Name, k, len(v.Partitions)), 0)
+	for _, address := range partition.Voters {
+		status, err := a.client.Status(ctx, actor.NewPID(address, member))
+		if err != nil || !isReady(status) || status.GroupId != partition.GroupID ||
+			!slices.Equal(votersIn(status), partition.Voters) {
+			return fmt.Errorf("waits for the copy at %s", address)
+		}
+	}
+	return nil
+}

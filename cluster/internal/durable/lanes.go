@@ -1,0 +1,118 @@
+package durable
+
+import "time"
+
+// A million reminders may be due at once. If all their grains ran, calls would wait seconds for a
+// processor. So a grain with letters lines up in the lane of its kind, and is admitted for one
+// letter at a time. A grain whose turn lasts long is waiting for something, and needs no processor:
+// it leaves its place to the next one. Each kind has a lane, so that a slow service which holds up
+// all grains of one kind delays no other kind.
+
+const (
+	// runningMax limits the admitted grains of a lane that are not slow.
+	runningMax = 64
+	// slowTurn is the duration from which on a turn is slow.
+	slowTurn = 50 * time.Millisecond
+	// admittedMax limits the admitted grains of a kind in all partitions together, because each has
+	// a goroutine.
+	admittedMax = 16 << 10
+)
+
+// An admission is the place of a grain in its lane.
+type admission uint8
+
+const (
+	absent admission = iota
+	inLine
+	admitted
+	admittedAndSlow
+)
+
+// lanes are guarded by the host's lock, which is held in all methods of this file.
+type lanes struct {
+	byKind map[string]*lane
+	// searchedAt is the time of the last search for slow turns.
+	searchedAt time.Time
+}
+
+type lane struct {
+	// line has the grains that wait for their admission, in order.
+	line []*grain
+	// admitted includes slow.
+	admitted, slow int
+}
+
+// lineUp has a grain with letters wait for its admission, unless it has a place already.
+func (h *host) lineUp(g *grain) {
+	if g.admission != absent {
+		return
+	}
+	l := h.lanes.byKind[g.kind]
+	if l == nil {
+		l = &lane{}
+		h.lanes.byKind[g.kind] = l
+	}
+	g.admission, l.line = inLine, append(l.line, g)
+}
+
+// release ends the admission of a grain, if it has one. With further letters, it lines up again.
+func (h *host) release(g *grain) {
+	if g.admission < admitted {
+		return
+	}
+	l := h.lanes.byKind[g.kind]
+	l.admitted--
+	if g.admission == admittedAndSlow {
+		l.slow--
+	}
+	g.admission = absent
+	if len(g.letters) > 0 {
+		h.lineUp(g)
+	}
+	h.admit(l)
+}
+
+// admit admits no grain while the writes outrun the commits.
+func (h *host) admit(l *lane) {
+	limit := min(runningMax+l.slow, max(admittedMax/len(h.service.slots), runningMax))
+	for len(l.line) > 0 && l.admitted < limit && !h.draft.isBacklogged() && h.yielding == nil {
+		g := l.line[0]
+		l.line[0], l.line = nil, l.line[1:]
+		if len(g.letters) == 0 { // they have failed with a start of the grain
+			g.admission = absent
+			continue
+		}
+		g.admission = admitted
+		l.admitted++
+		h.schedule(g)
+	}
+}
+
+// admitAll fills the places of all lanes. It returns the time after which it may find further ones.
+func (h *host) admitAll() (pause time.Duration) {
+	pause = idlePause
+	for _, l := range h.lanes.byKind {
+		if len(l.line) > 0 {
+			h.markSlowGrains()
+			h.admit(l)
+		}
+		if len(l.line) > 0 {
+			pause = slowTurn
+		}
+	}
+	return pause
+}
+
+func (h *host) markSlowGrains() {
+	now := time.Now()
+	if now.Sub(h.lanes.searchedAt) < slowTurn {
+		return
+	}
+	h.lanes.searchedAt = now
+	for _, t := range h.turns {
+		if g := t.grain; g.admission == admitted && !t.isScheduled && now.Sub(t.began) >= slowTurn {
+			g.admission = admittedAndSlow
+			h.lanes.byKind[g.kind].slow++
+		}
+	}
+}

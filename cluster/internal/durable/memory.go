@@ -1,0 +1,183 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+// Each copy of a partition is in memory, and a process that runs out of memory dies again at each
+// start. So the copies of a process have a share of its limit, their room. A host discards the turns
+// that would make its partition grow while the room of any copy is full. It knows the room of its
+// own process, and each other process reports when it has little left.
+
+const (
+	// The room is the limit divided by roomDivisor. An active grain has its state twice more, and
+	// the garbage collector lets the heap double.
+	roomDivisor = 5
+	// warningPercent is the share of the room from which on a process has little left.
+	warningPercent = 60
+	// A process with little room reports that after each memoryPause. A report is valid for
+	// memoryLifetime.
+	memoryPause, memoryLifetime = 500 * time.Millisecond, 2 * time.Second
+	// queuedBytesWhenFull limits the mail that a partition without room accepts. It accepts some,
+	// because a message may have its grain delete data.
+	queuedBytesWhenFull = 1 << 20
+)
+
+// MemoryLimit returns the lowest of GOMEMLIMIT and the limits of the operating system, or zero.
+func MemoryLimit() int64 {
+	if limit := min(debug.SetMemoryLimit(-1), systemMemoryLimit()); limit < math.MaxInt64 {
+		return limit
+	}
+	return 0
+}
+
+// memory compares the copies of a process with its limit, which is zero if there is none.
+type memory struct {
+	stored, limit int64
+	reportedAt    time.Time
+}
+
+func (m memory) room() int64 { return m.limit / roomDivisor }
+
+func (m memory) isFull() bool { return m.limit > 0 && m.stored >= m.room() }
+
+func (m memory) isShort() bool { return m.limit > 0 && m.stored >= m.room()/100*warningPercent }
+
+// problem returns the same text while the situation stays the same, or "" if there is room.
+func (m memory) problem(process string) string {
+	const remedy = "raise that limit, add processes, or delete grains"
+	room := fmt.Sprintf("%d MiB of room, a fifth of its limit on memory", m.room()>>20)
+	switch {
+	case m.isFull():
+		return fmt.Sprintf("the durable grains in %s have filled its %s, so they cannot grow: %s",
+			process, room, remedy)
+	case m.isShort():
+		return fmt.Sprintf("the durable grains in %s have used %d %% of its %s: %s",
+			process, warningPercent, room, remedy)
+	}
+	return ""
+}
+
+func (s *Service) memory() memory {
+	m := memory{limit: s.memoryLimit.Load()}
+	for k := range s.slots {
+		if t := s.slots[k].table.Load(); t != nil {
+			m.stored += t.count().bytes
+		}
+	}
+	return m
+}
+
+// Stored returns the size of the copies in this process, and their room. That is zero if the process
+// has no limit on memory.
+func (s *Service) Stored() (bytes, room int64) {
+	m := s.memory()
+	return m.stored, m.room()
+}
+
+// CheckRoom returns an error if the room of this process is full.
+func (s *Service) CheckRoom() error {
+	if s.memoryLimit.Load() == 0 {
+		return nil
+	}
+	if m := s.memory(); m.isFull() {
+		return errors.New(m.problem("the process at " + s.system.Address()))
+	}
+	return nil
+}
+
+// WatchMemory reports a shortage to the hosts of this process's copies, until ctx ends.
+func (s *Service) WatchMemory(ctx context.Context) {
+	ticker := time.NewTicker(memoryPause)
+	defer ticker.Stop()
+	for former := ""; ctx.Err() == nil; {
+		s.memoryLimit.Store(s.MemoryLimit())
+		m := s.memory()
+		problem := m.problem("this process")
+		if problem != "" && problem != former {
+			s.Logger.Warn(problem)
+		}
+		if problem != "" || former != "" {
+			s.reportMemory(m)
+		}
+		former = problem
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (s *Service) reportMemory(m memory) {
+	own := actor.NewPID(s.system.Address(), serviceName)
+	report := &wire.Request_Memory{
+		Memory: &wire.Memory{Address: own.Address, Stored: m.stored, Limit: m.limit},
+	}
+	for k, route := range s.routes.Load().hosts {
+		if route.Address != "" && k < len(s.slots) && s.slots[k].table.Load() != nil {
+			s.root.RequestWithCustomSender(actor.NewPID(route.Address, serviceName),
+				&wire.Request{Partition: uint32(k), Body: report}, own)
+		}
+	}
+}
+
+// onMemory is called with mu held, as the other methods of the host in this file are.
+func (h *host) onMemory(report *wire.Memory) {
+	h.memories[report.Address] = memory{report.Stored, report.Limit, time.Now()}
+	// The outcomes of old calls leave only with other writes, and there may be none any more.
+	key, _ := h.draft.first(callRow, "")
+	if key != "" && numberIn(key[len(callRow):]) < h.clock.now() {
+		h.stamp()
+	}
+}
+
+func (h *host) forgetOldMemories() {
+	maps.DeleteFunc(h.memories, func(_ string, m memory) bool {
+		return time.Since(m.reportedAt) > memoryLifetime
+	})
+}
+
+// checkRoom returns an error if a turn would make the partition grow, and a copy has no room. A
+// grain with a state may always start, so that it can be read and deleted.
+func (h *host) checkRoom(t *turn) error {
+	if t.growth <= 0 || t.hasDeleted || t.isStart && h.draft.get(stateRow+t.grain.key()) != "" {
+		return nil
+	}
+	return h.checkCopies()
+}
+
+func (h *host) checkCopies() error {
+	h.forgetOldMemories()
+	for address, m := range h.memories {
+		if m.isFull() && address != h.service.system.Address() {
+			return errors.New(m.problem("the process at " + address))
+		}
+	}
+	return h.service.CheckRoom()
+}
+
+func (h *host) hasRoomForMail() bool {
+	return h.table.count().queuedBytes < queuedBytesWhenFull || h.checkCopies() == nil
+}
+
+// shortages returns the problems of the processes with little room.
+func (h *host) shortages() (problems []string) {
+	h.forgetOldMemories()
+	for _, address := range slices.Sorted(maps.Keys(h.memories)) {
+		if problem := h.memories[address].problem("the process at " + address); problem != "" {
+			problems = append(problems, problem)
+		}
+	}
+	return problems
+}

@@ -1,0 +1,212 @@
+package durable
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+)
+
+// A Reminder is a message that a grain gets at a time, and with a Period again and again.
+type Reminder struct {
+	Name    string
+	At      time.Time
+	Period  time.Duration
+	Message proto.Message
+}
+
+// A reminder is a letter with the time at which it is due. The zero value is no reminder.
+type reminder struct {
+	letter *wire.Letter
+	due    uint64
+}
+
+// Remind adds a reminder to the turn, which is due at a time after the turn's end. A nil message
+// only cancels the one of this name.
+func Remind(ctx actor.Context, name string, after time.Duration, message proto.Message) {
+	a := activationOf("Remind", ctx)
+	h := a.host
+	r := reminder{a.newReminder("Remind", name, message), h.clock.latest() + uint64(max(after, 0))}
+	a.replaceReminder(name, r, func() uint64 { return h.timeAfter(after) })
+}
+
+// SetReminder is Remind for an instant, or with a period.
+func SetReminder(ctx actor.Context, wanted Reminder) {
+	const operation = "SetReminder"
+	a := activationOf(operation, ctx)
+	if wanted.Period < 0 {
+		a.must(operation, fmt.Errorf("the Period is %v, want a positive time", wanted.Period))
+	}
+	r := reminder{a.newReminder(operation, wanted.Name, wanted.Message), timeOf(wanted.At)}
+	if r.letter != nil && wanted.Period > 0 {
+		p := &wire.Periodic{Message: r.letter.Message, Start: r.due, Period: uint64(wanted.Period)}
+		former := a.reminder(wanted.Name)
+		switch kept := periodicIn(former.letter); {
+		case kept.GetPeriod() == p.Period && (wanted.At.IsZero() || kept.Start == p.Start):
+			p.Start, r.due = kept.Start, former.due
+		case wanted.At.IsZero():
+			p.Start = a.host.clock.latest() + p.Period
+			r.due = p.Start
+		default:
+			r.due = nextTick(p, a.host.clock.now())
+		}
+		r.letter.Message = outcomeOf(p).Response
+	}
+	a.replaceReminder(wanted.Name, r, func() uint64 { return r.due })
+}
+
+// Reminders returns the reminders that the grain has if its turn commits, by their names.
+func Reminders(ctx actor.Context) (all []Reminder) {
+	a := activationOf("Reminders", ctx)
+	a.host.mu.Lock()
+	names := a.host.remindersOf(a.grain.name)
+	a.host.mu.Unlock()
+	names = slices.AppendSeq(names, maps.Keys(a.turn.reminders))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		r := a.reminder(name)
+		if r.letter == nil {
+			continue
+		}
+		packed := messageIn(r.letter)
+		message, err := packed.UnmarshalNew()
+		if err != nil {
+			message = packed
+		}
+		all = append(all, Reminder{
+			Name: name, At: time.Unix(0, int64(min(r.due, math.MaxInt64))),
+			Period: time.Duration(periodicIn(r.letter).GetPeriod()), Message: message,
+		})
+	}
+	return all
+}
+
+// newReminder returns the letter of a reminder, or nil for a nil message.
+func (a *activation) newReminder(operation, name string, message proto.Message) *wire.Letter {
+	if name == "" {
+		a.must(operation, errors.New("the reminder has no name"))
+	}
+	a.must(operation, checkName("name", name))
+	if message == nil || !message.ProtoReflect().IsValid() {
+		return nil
+	}
+	letter, err := newLetter(a.grain.name, message)
+	a.must(operation, err)
+	letter.Reminder = name
+	return letter
+}
+
+// reminder returns the reminder of a name as the turn has left it so far.
+func (a *activation) reminder(name string) reminder {
+	h, t := a.host, a.turn
+	if r, isSet := t.reminders[name]; isSet || t.hasDeleted {
+		return r
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch key := h.draft.get(reminderRow + a.grain.key() + name); {
+	case key != t.key:
+		return reminder{h.letterAt(key), dueTimeIn(key)}
+	case t.periodic != nil:
+		return h.successorOf(t)
+	}
+	return reminder{}
+}
+
+// replaceReminder adds the change of a reminder to the turn. due is called at the turn's end.
+func (a *activation) replaceReminder(name string, r reminder, due func() uint64) {
+	h, t, former := a.host, a.turn, a.reminder(name)
+	// A reminder that is due has started the grain, or waits for it. If each start replaced it, a
+	// grain that is idle between its reminders would never get one.
+	_, isOwn := t.reminders[name]
+	if t.isStart && r.letter != nil && !isOwn && h.isDue(former) {
+		return
+	}
+	if t.reminders == nil {
+		t.reminders = map[string]reminder{}
+	}
+	t.reminders[name] = r
+	t.growth += sizeOf(r.letter) - sizeOf(former.letter)
+	keyBytes := len(a.grain.kind) + len(a.grain.identity) + len(name)
+	t.add(2*keyBytes+letterRowsBytes+sizeOf(r.letter), func() {
+		h.cancelReminder(a.grain.name, name)
+		if r.letter != nil {
+			h.enqueue(r.letter, due())
+		}
+	})
+}
+
+// isDue reports whether the time of a reminder has come. One that has failed was due before.
+func (h *host) isDue(r reminder) bool {
+	return r.letter != nil && (r.letter.Failure != nil || r.due <= h.clock.latest())
+}
+
+// cancelReminder is called with mu held, as the next three methods are.
+func (h *host) cancelReminder(of name, reminder string) {
+	h.dequeue(h.draft.get(reminderRow + of.key() + reminder))
+}
+
+func (h *host) remindersOf(of name) (reminders []string) {
+	prefix := reminderRow + of.key()
+	h.draft.scan(prefix, "", func(key, _ string) bool {
+		reminders = append(reminders, key[len(prefix):])
+		return true
+	})
+	return reminders
+}
+
+// repeat sets the next tick of a turn's reminder, if that has a period.
+func (h *host) repeat(t *turn) {
+	if t.periodic != nil {
+		next := h.successorOf(t)
+		h.enqueue(next.letter, next.due)
+	}
+}
+
+// successorOf returns the next tick of a turn's periodic reminder. Missed ticks are skipped.
+func (h *host) successorOf(t *turn) reminder {
+	l := t.letter
+	return reminder{
+		&wire.Letter{Kind: l.Kind, Identity: l.Identity, Message: l.Message, Reminder: l.Reminder},
+		nextTick(t.periodic, max(h.clock.now(), dueTimeIn(t.key))),
+	}
+}
+
+// nextTick returns the first tick after a time.
+func nextTick(p *wire.Periodic, after uint64) uint64 {
+	if after < p.Start {
+		return p.Start
+	}
+	return after - (after-p.Start)%p.Period + p.Period
+}
+
+// periodicIn returns nil unless a letter is a reminder with a period.
+func periodicIn(letter *wire.Letter) *wire.Periodic {
+	if letter.GetReminder() == "" {
+		return nil
+	}
+	p := &wire.Periodic{}
+	if !letter.Message.MessageIs(p) || letter.Message.UnmarshalTo(p) != nil || p.Period == 0 {
+		return nil
+	}
+	return p
+}
+
+// messageIn returns the program's message in a letter.
+func messageIn(letter *wire.Letter) *anypb.Any {
+	if p := periodicIn(letter); p != nil {
+		return p.Message
+	}
+	return letter.GetMessage()
+}
+
+// timeOf returns the time of a partition for an instant, or the nearest one that there is.
+func timeOf(at time.Time) uint64 { return uint64(max(at.Sub(time.Unix(0, 0)), 0)) }
