@@ -42,6 +42,8 @@ type estate struct {
 type machine struct {
 	*simtest.Process
 	options Options
+	// memoryLimit is zero for none, whatever the limit of the test's process is.
+	memoryLimit int64
 	// node is nil while the machine is down.
 	node *node
 }
@@ -206,6 +208,8 @@ func (e *estate) start(machines ...*machine) {
 			kinds = append(kinds, e.account.kind())
 		}
 		n := configureIn(e.T, m.System, m.options, cluster.WithKinds(kinds...))
+		limit := m.memoryLimit
+		n.provider.durable.MemoryLimit = func() int64 { return limit }
 		n.startSimulated(e.T, true)
 		e.setNode(m, n)
 	}

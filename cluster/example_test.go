@@ -1,6 +1,7 @@
 package raftcluster_test
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net"
@@ -13,11 +14,14 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	raftcluster "example.com/raftactor/cluster"
 )
 
 // startMember starts a cluster of one process, with one kind of grain.
-func startMember(options raftcluster.Options, kind *cluster.Kind) *cluster.Cluster {
+func startMember(
+	options raftcluster.Options, kind *cluster.Kind,
+) (*cluster.Cluster, *raftcluster.Provider) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0") // finds a free port
 	if err != nil {
 		panic(err)
@@ -34,7 +38,7 @@ func startMember(options raftcluster.Options, kind *cluster.Kind) *cluster.Clust
 	c := cluster.New(system, cluster.Configure("shop", nil, nil, remote.Configure("127.0.0.1", 0),
 		cluster.WithKinds(kind), cluster.WithRequestTimeout(time.Minute), provider.Configure))
 	c.StartMember()
-	return c
+	return c, provider
 }
 
 // Grains run as with any other provider.
@@ -44,7 +48,7 @@ func Example() {
 			ctx.Respond(wrapperspb.String("hello, " + name.Value))
 		}
 	}))
-	c := startMember(raftcluster.Options{}, greeter)
+	c, _ := startMember(raftcluster.Options{}, greeter)
 	defer c.Shutdown(true)
 	reply, err := c.Request("door", "greeter", wrapperspb.String("Ann"))
 	if err != nil {
@@ -78,7 +82,7 @@ func ExampleKeep() {
 		options := raftcluster.Options{
 			Raft: raftactor.Options{Dir: dir}, Durable: []string{"account"}, Partitions: 2,
 		}
-		c := startMember(options, cluster.NewKind("account",
+		c, _ := startMember(options, cluster.NewKind("account",
 			actor.PropsFromProducer(func() actor.Actor { return &account{} })))
 		reply, err := c.Request("ann", "account", wrapperspb.Int64(30))
 		if err != nil {
@@ -90,4 +94,29 @@ func ExampleKeep() {
 	// Output:
 	// 30
 	// 60
+}
+
+// The list reads the stored states, and starts no grain.
+func ExampleGrains() {
+	options := raftcluster.Options{
+		Raft:    raftactor.Options{Store: raft.NewMemoryStore()},
+		Durable: []string{"account"}, Partitions: 2,
+	}
+	c, provider := startMember(options, cluster.NewKind("account",
+		actor.PropsFromProducer(func() actor.Actor { return &account{} })))
+	defer c.Shutdown(true)
+	for name, deposit := range map[string]int64{"ann": 30, "bob": 12} {
+		if _, err := c.Request(name, "account", wrapperspb.Int64(deposit)); err != nil {
+			panic(err)
+		}
+	}
+	for g, err := range raftcluster.Grains[int64](context.Background(), provider, "account") {
+		if err != nil {
+			panic(err)
+		}
+		fmt.Println(g.Identity, *g.State)
+	}
+	// Unordered output:
+	// ann 30
+	// bob 12
 }

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"reflect"
 	"strings"
@@ -41,6 +42,10 @@ func collect(t *testing.T, reader sdk.Reader) map[string]int64 {
 				points = data.DataPoints
 			case metricdata.Sum[int64]:
 				points = data.DataPoints
+			case metricdata.Gauge[float64]:
+				for _, p := range data.DataPoints {
+					add(m.Name, p.Attributes, int64(math.Round(p.Value)))
+				}
 			case metricdata.Histogram[float64]:
 				for _, p := range data.DataPoints {
 					add(m.Name, p.Attributes, int64(p.Count))

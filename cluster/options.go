@@ -31,7 +31,8 @@ type Options struct {
 	TakeOverWhenRefused bool
 	// DrainTimeout limits the time for which a shard waits for its grains before it moves. They
 	// finish their messages and requests in nine tenths of it, and have the rest for their stop. A
-	// grain that needs longer for one message is reported as stuck. Default 10 s.
+	// grain that needs longer for one message is reported as stuck. A partition of durable grains
+	// waits as long for its running turns. Default 10 s.
 	DrainTimeout time.Duration
 	// Singletons are grains that are kept active without requests. List each in all members that
 	// have its kind.
@@ -51,7 +52,7 @@ type Options struct {
 	// many zones as possible.
 	Zone string
 	// ReplaceAfter is the time for which a process may be away before its copies are rebuilt in
-	// other processes. Default 5 minutes.
+	// other processes. A new process takes them at once. Default 5 minutes.
 	ReplaceAfter time.Duration
 }
 

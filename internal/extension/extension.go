@@ -1,5 +1,5 @@
-// Package extension declares optional methods of the machine of a value. The applier calls them,
-// and they are no public API.
+// Package extension declares optional methods of the library's own machines: that of a value, and
+// that of a partition of durable grains. They are no public API.
 package extension
 
 import (

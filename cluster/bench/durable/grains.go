@@ -20,6 +20,9 @@ const durableKind, leasedKind = "durable", "leased"
 // remindersPerGrain are set by a Timestamp, for that time. Each adds one to the balance.
 const remindersPerGrain = 100
 
+// grainsPerOpener get a state from a StringValue, which begins their identities. They then stop.
+const grainsPerOpener = 1000
+
 type durableAccount struct{ balance wrapperspb.Int64Value }
 
 func (a *durableAccount) Receive(ctx actor.Context) {
@@ -30,6 +33,14 @@ func (a *durableAccount) Receive(ctx actor.Context) {
 		if a.balance.Value += m.Value; ctx.Sender() != nil {
 			ctx.Respond(&a.balance)
 		}
+	case *wrapperspb.StringValue:
+		for k := range grainsPerOpener {
+			raftcluster.Tell(ctx, durableKind, fmt.Sprint(m.Value, "-", k), wrapperspb.Bool(true))
+		}
+		ctx.Respond(&a.balance)
+	case *wrapperspb.BoolValue:
+		a.balance.Value = 1
+		ctx.Stop(ctx.Self())
 	case *timestamppb.Timestamp:
 		for k := range remindersPerGrain {
 			raftcluster.Remind(ctx, fmt.Sprint(k), time.Until(m.AsTime()), wrapperspb.Int64(1))

@@ -1,6 +1,6 @@
 // Durable measures durable grains in three processes on loopback, from a client. It compares them
 // with grains that have a lease and a row in PostgreSQL, which it starts with a synchronous
-// standby. It needs about five minutes, and prints tables in Markdown.
+// standby. It needs about eight minutes, and prints tables in Markdown.
 //
 //	go -C cluster/bench/durable run .
 package main
@@ -20,6 +20,7 @@ import (
 var (
 	partitions = flag.Int("partitions", 0, "the number of partitions, if it is not the default")
 	rounds     = flag.Int("rounds", 5, "the turns of each contender, and the kills")
+	listed     = flag.Int("grains", 1_000_000, "the grains in the longer of two lists")
 	reminders  = flag.Int("reminders", 1_000_000, "the reminders that are due at once")
 )
 
@@ -55,6 +56,7 @@ func main() {
 	measureKills(f)
 	measureReminders(f)
 	measureMoves(f)
+	measureLists(f)
 }
 
 // compare takes turns, so that a change of the machine's load hits both. The first one warms up.

@@ -10,9 +10,12 @@
 //	   └───reply─── batch of rows, committed ──mail──▶ host of another partition
 //
 // Each message of a grain is a turn. At its end, the host writes all its effects into one batch.
-// The next turn sees these rows at once, so a busy grain does not wait for the disk. But no reply
-// and no mail leaves before its batch is committed. After any error, the host ends with all its
-// grains, and the next one begins from the table. That is the only path of recovery.
+// No reply leaves, and no message or reminder begins its turn, before its batch is committed. The
+// next call or message of the grain sees the new state at once, so that a busy grain does not wait
+// for the disk. A reminder does wait, which makes its turn the place for calls to the outside.
+//
+// After any error, the host ends with all its grains, and the next one begins from the table. That
+// is the only path of recovery. A planned end first lets the running turns commit (yield.go).
 //
 // A host begins with an entry in the log, whose index is its epoch. The table ignores the batches
 // of earlier epochs. A batch without rows, whose turns have only read, is confirmed by a

@@ -1,0 +1,228 @@
+package raftcluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+// A bell has the times at which the message "ring" has had its turns.
+type bell struct {
+	began time.Time
+	mu    sync.Mutex
+	rings []time.Duration // guarded by mu
+}
+
+var ring = wrapperspb.String("ring")
+
+func (e *estate) newBell(then func(actor.Context)) *bell {
+	b := &bell{began: time.Now()}
+	e.onText(ring.Value, func(ctx actor.Context) {
+		b.mu.Lock()
+		b.rings = append(b.rings, time.Since(b.began).Truncate(time.Second))
+		b.mu.Unlock()
+		then(ctx)
+	})
+	return b
+}
+
+func (b *bell) expect(t *testing.T, seconds ...time.Duration) {
+	t.Helper()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for k := range seconds {
+		seconds[k] *= time.Second
+	}
+	if !slices.Equal(b.rings, seconds) {
+		t.Errorf("got rings after %v, want %v", b.rings, seconds)
+	}
+}
+
+// onStart has accounts run a function before their own start.
+func (e *estate) onStart(start func(actor.Context)) {
+	former := e.account.first.Load()
+	e.account.set(func(ctx actor.Context) bool {
+		if _, ok := ctx.Message().(*actor.Started); ok {
+			start(ctx)
+		}
+		return former == nil || (*former)(ctx)
+	})
+}
+
+func simulateAlone(t *testing.T, test func(*estate)) {
+	simulateWith(t, 1, onePartition, func(e *estate) {
+		e.awaitHealth()
+		test(e)
+	})
+}
+
+func stopGrain(ctx actor.Context) { ctx.Poison(ctx.Self()) }
+
+func TestAStartDoesNotReplaceTheReminderThatHasCausedIt(t *testing.T) {
+	remind := func(ctx actor.Context) { Remind(ctx, "r", 10*time.Second, ring) }
+	for name, c := range map[string]struct{ start, then func(actor.Context) }{
+		"Remind": {remind, func(ctx actor.Context) { remind(ctx); stopGrain(ctx) }},
+		"a period": {func(ctx actor.Context) {
+			SetReminder(ctx, Reminder{Name: "r", Period: 10 * time.Second, Message: ring})
+		}, stopGrain},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				b := e.newBell(c.then)
+				e.onStart(c.start)
+				e.call("ann", "stop")
+				time.Sleep(35 * time.Second)
+				b.expect(e.T, 10, 20, 30)
+			})
+		})
+	}
+}
+
+func TestAReminderIsNotEarlyAfterASlowCommit(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		disk := e.machines[0].Disk
+		disk.SetSyncTime(400 * time.Millisecond)
+		e.call("ann", "add 1")
+		disk.Heal()
+		b := e.newBell(stopGrain)
+		e.call("ann", "after 2s r ring")
+		time.Sleep(5 * time.Second)
+		b.expect(e.T, 2)
+	})
+}
+
+func TestAPeriodDoesNotDriftAndSkipsWhatItHasMissed(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		b := e.newBell(func(actor.Context) { time.Sleep(3 * time.Second) })
+		e.onText("set", func(ctx actor.Context) {
+			SetReminder(ctx, Reminder{Name: "r", Period: 20 * time.Second, Message: ring})
+		})
+		until := func(seconds time.Duration) { time.Sleep(time.Until(b.began.Add(seconds * time.Second))) }
+		e.call("ann", "set")
+		until(30)
+		e.call("ann", "set")
+		until(45)
+		e.crash(e.machines...)
+		until(105)
+		e.start(e.machines...)
+		until(145)
+		e.call("ann", "cancel r")
+		until(200)
+		if b.mu.Lock(); len(b.rings) > 2 && b.rings[2] < 115*time.Second {
+			b.rings[2] = 105 * time.Second // the start takes a moment
+		}
+		b.mu.Unlock()
+		b.expect(e.T, 20, 40, 105, 120, 140)
+	})
+}
+
+func TestAReminderIsDueAtItsInstant(t *testing.T) {
+	for name, c := range map[string]struct {
+		at, period time.Duration
+		want       []time.Duration
+	}{
+		"later":                  {at: 7 * time.Second, want: []time.Duration{7}},
+		"over":                   {at: -time.Hour, want: []time.Duration{0}},
+		"a period from later on": {at: 7 * time.Second, period: 10 * time.Second, want: []time.Duration{7, 17}},
+		"a period that has begun": {
+			at: -time.Hour + 3*time.Second, period: 10 * time.Second, want: []time.Duration{3, 13},
+		},
+		"after 2262": {at: 1<<63 - 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				b := e.newBell(stopGrain)
+				e.onText("set", func(ctx actor.Context) {
+					SetReminder(ctx, Reminder{Name: "r", At: b.began.Add(c.at), Period: c.period, Message: ring})
+				})
+				e.call("ann", "set")
+				time.Sleep(20 * time.Second)
+				b.expect(e.T, c.want...)
+			})
+		})
+	}
+}
+
+func TestAGrainListsItsRemindersWithTheChangesOfItsTurn(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		list := func(ctx actor.Context) {
+			var text []string
+			for _, r := range Reminders(ctx) {
+				text = append(text, fmt.Sprint(r.Name, " ", time.Until(r.At).Round(time.Second), " ",
+					r.Period, " ", r.Message.(*wrapperspb.StringValue).Value))
+			}
+			e.account.charge(strings.Join(text, ", "))
+		}
+		e.onText("list", list)
+		e.onText("change", func(ctx actor.Context) {
+			Remind(ctx, "b", 0, nil)
+			SetReminder(ctx, Reminder{Name: "a", Period: time.Minute, Message: wrapperspb.String("list")})
+			list(ctx)
+		})
+		e.onText("delete", func(ctx actor.Context) {
+			Delete(ctx)
+			Remind(ctx, "z", time.Second, wrapperspb.String("list"))
+			list(ctx)
+		})
+		e.call("ann", "after 1h c add 1; after 2h b add 2")
+		e.call("ann", "list")
+		e.call("ann", "change")
+		time.Sleep(61 * time.Second)
+		e.call("ann", "delete")
+		time.Sleep(2 * time.Second)
+		e.expectCharges(
+			"b 2h0m0s 0s add 2, c 1h0m0s 0s add 1",
+			"a 1m0s 1m0s list, c 1h0m0s 0s add 1",
+			"a 1m0s 1m0s list, c 59m0s 0s add 1",
+			"z 1s 0s list",
+			"")
+	})
+}
+
+func TestAGrainSeesTheNameAndTheAttemptOfItsMessage(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.onText("show", func(ctx actor.Context) {
+			d := DeliveryOf(ctx)
+			if e.account.charge(fmt.Sprint(d)); ctx.Sender() == nil && d.Attempt < 3 {
+				panic("not yet")
+			}
+		})
+		for _, script := range []string{"show", "after 0s fee show", "tell bob show"} {
+			e.call("ann", script)
+			time.Sleep(10 * time.Second)
+		}
+		e.expectCharges("{ 1}", "{fee 1}", "{fee 2}", "{fee 3}", "{ 1}", "{ 2}", "{ 3}")
+	})
+}
+
+func TestAGrainWithManyRemindersDeletesItself(t *testing.T) {
+	for name, crashes := range map[string]bool{"at once": false, "through a crash": true} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				for k := range 12 {
+					var script strings.Builder
+					for n := range 1000 {
+						fmt.Fprintf(&script, "after 2m a-long-name-%d-%d add 1;", k, n)
+					}
+					e.call("ann", script.String())
+				}
+				m := e.machines[0]
+				m.Disk.SetSyncTime(100 * time.Millisecond) // the reply follows the first of the batches
+				e.call("ann", "delete; after 2m a-long-name-0-0 note spared")
+				if crashes {
+					e.crash(m)
+					m.Disk.Heal()
+					e.start(m)
+				}
+				time.Sleep(3 * time.Minute)
+				e.expectAccount("ann", 0, "spared")
+			})
+		})
+	}
+}

@@ -1,0 +1,197 @@
+package raftcluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
+)
+
+func TestARollingReplacementKeepsAllData(t *testing.T) {
+	for name, c := range map[string]struct {
+		founders, processes int
+		kills, startsFirst  bool
+	}{
+		"start, then stop":      {founders: 3, processes: 3, startsFirst: true},
+		"start, then kill":      {founders: 3, processes: 3, startsFirst: true, kills: true},
+		"stop, then start":      {founders: 3, processes: 3},
+		"kill, then start":      {founders: 3, processes: 3, kills: true},
+		"five processes":        {founders: 3, processes: 5, kills: true},
+		"one founder, of three": {founders: 1, processes: 3, kills: true},
+		"two processes":         {founders: 1, processes: 2},
+		"one process":           {founders: 1, processes: 1, startsFirst: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateWith(t, c.founders, durableOptions, func(e *estate) {
+				e.fill()
+				for len(e.machines) < c.processes {
+					e.awaitReady(e.add(e.up()...))
+				}
+				end := e.stop
+				if c.kills {
+					end = e.crash
+				}
+				for _, old := range e.up() {
+					e.replace(old, end, c.startsFirst)
+				}
+				e.expectFilled()
+			})
+		})
+	}
+}
+
+// Kubernetes starts the next process while the last one still stops.
+func TestANewProcessDoesNotCountOnOneThatStops(t *testing.T) {
+	simulateDurable(t, func(e *estate) {
+		e.fill()
+		old := e.leaderOf("slow")
+		e.call("slow", "after 0s r sleep 8s")
+		var stopping sync.WaitGroup
+		defer stopping.Wait()
+		contacts := slices.DeleteFunc(e.up(), func(m *machine) bool { return m == old })
+		stopping.Go(old.node.shutdown)
+		e.setNode(old, nil)
+		e.awaitReady(e.add(contacts...))
+		for k, p := range e.partitions() {
+			if slices.Contains(p.Copies, old.Address) {
+				e.Errorf("partition %d still has a copy in the process that stops", k)
+			}
+		}
+	})
+}
+
+func TestAllOldProcessesCanStopTogetherBesideThreeNewOnes(t *testing.T) {
+	simulateNewDurable(t, func(e *estate) {
+		e.fill()
+		old := e.up()
+		for range old {
+			m := e.add(old...)
+			e.awaitReady(m)
+			m.Disk.SetSyncTime(150 * time.Millisecond)
+		}
+		e.stop(old...)
+		e.expectFilled()
+	})
+}
+
+func TestAClusterWithoutItsFoundersIsHealthyAndStartsAgain(t *testing.T) {
+	simulateNewDurable(t, func(e *estate) {
+		e.fill()
+		for _, old := range e.up() {
+			e.replace(old, e.stop, true)
+		}
+		heirs := e.up()
+		for _, end := range []func(...*machine){e.crash, e.stopInTurn, e.stop} {
+			e.awaitHealth()
+			end(heirs...)
+			e.start(heirs...)
+			e.settle()
+			e.expectFilled()
+		}
+	})
+}
+
+func TestANewProcessThatRestartsStillWaitsForAllCopies(t *testing.T) {
+	simulateNewDurable(t, func(e *estate) {
+		e.fill()
+		e.crash(e.machines[0])
+		m := e.add(e.up()...)
+		eventually(e.T, func() error {
+			if !slices.Contains(e.partitions()[0].Copies, m.Address) {
+				return fmt.Errorf("got %+v", e.partitions())
+			}
+			return nil
+		})
+		e.crash(m)
+		e.start(m)
+		e.awaitReady(m)
+		e.crash(e.machines[1])
+		e.expectFilled()
+	})
+}
+
+func TestARestartedProcessIsReadyBesideOneThatIsAway(t *testing.T) {
+	simulateNewDurable(t, func(e *estate) {
+		e.awaitReady(e.machines[0])
+		e.crash(e.machines...)
+		e.start(e.machines[:2]...)
+		e.awaitReady(e.machines[0])
+	})
+}
+
+func TestADeploymentThatAddsTheFirstDurableKindGoesOn(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		for _, m := range e.machines {
+			e.stop(m)
+			m.options.Durable, m.options.Partitions = durableOptions.Durable, 2
+			e.start(m)
+			e.awaitReady(m)
+		}
+		e.call("ann", "add 1")
+	})
+}
+
+func TestFewerThanThreeCopiesAreAProblemInEveryProcess(t *testing.T) {
+	const want = "the partitions [0 1 2 3] have fewer than three copies"
+	simulateWith(t, 1, durableOptions, func(e *estate) {
+		e.awaitHealth() // one process alone is meant to have one copy
+		e.growTo(2)
+		e.awaitCopies(4, 4)
+		for _, n := range append(e.running(), e.client()) {
+			n.awaitProblem(e.T, want)
+		}
+		e.growTo(3)
+		e.awaitCopies(4, 4, 4)
+		if e.machines[0].node.hasProblem(want) {
+			e.Error("the problem has outlasted its cause")
+		}
+	})
+}
+
+func TestACopyThatDoesNotWorkIsAProblemInEveryProcess(t *testing.T) {
+	simulateDurable(t, func(e *estate) {
+		sick := e.besides(e.leaderOf("ann"))
+		sick.Disk.SetSyncTime(simtest.Forever)
+		e.call("ann", "add 1")
+		e.client().awaitProblem(e.T, sick.Address+" runs, but has copies")
+		sick.Disk.Heal()
+		e.awaitHealth()
+	})
+}
+
+func TestDurableGrainsRunAndMoveOnStoresInMemory(t *testing.T) {
+	simulate(t, 1, func(e *estate) {
+		inMemory := func(m *machine, id uint64) *machine {
+			m.options.Durable, m.options.Partitions = durableOptions.Durable, 2
+			m.options.Raft.ID, m.options.Raft.Dir, m.options.Raft.Store = id, "", raft.NewMemoryStore()
+			return m
+		}
+		founder := e.machines[0]
+		e.stop(founder)
+		e.start(inMemory(founder, 1))
+		e.fill()
+		e.stop(founder)
+		e.start(founder) // the store outlasts its actor system
+		e.expectFilled()
+		for id := range uint64(3) {
+			m := inMemory(e.newMachine(e.world.Process()), 10+id)
+			m.options.Raft.Join = founder.Address
+			e.mu.Lock()
+			e.machines = append(e.machines, m)
+			e.mu.Unlock()
+			e.start(m)
+			e.awaitReady(m)
+		}
+		e.stop(founder)
+		e.expectFilled()
+		e.awaitHealth()
+		if copies := strings.Join(e.partitions()[0].Copies, ","); copies != addressesOf(e.up()) {
+			e.Errorf("got the copies %s, want %s", copies, addressesOf(e.up()))
+		}
+	})
+}

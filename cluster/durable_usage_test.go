@@ -1,0 +1,167 @@
+package raftcluster
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/cluster"
+	sdk "go.opentelemetry.io/otel/sdk/metric"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+// limitMemory restarts a machine with a limit on memory.
+func (e *estate) limitMemory(m *machine, bytes int64) {
+	e.stop(m)
+	m.memoryLimit = bytes
+	e.start(m)
+	e.awaitHealth()
+}
+
+func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
+	const room, state = 4 << 20, 100 << 10
+	for name, growth := range map[string]string{
+		"states":    fmt.Sprint("grow ", state),
+		"reminders": "after 1h r " + strings.Repeat("x", state),
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateWith(t, 3, onePartition, func(e *estate) {
+				small := e.besides(e.leaderOf("ann"))
+				e.limitMemory(small, 5*room)
+				client, count, wasWarned := e.client(), 0, false
+				client.awaitHealth(e.T)
+				grow := func() error {
+					_, err := client.call(fmt.Sprint(count), growth, cluster.WithTimeout(time.Second))
+					return err
+				}
+				err := grow()
+				for ; err == nil && count < 100; err = grow() {
+					count++
+					wasWarned = wasWarned || client.hasProblem("have used 60 % of its 4 MiB of room")
+					time.Sleep(time.Second)
+				}
+				if !errors.Is(err, ErrDiscarded) || !strings.Contains(err.Error(), "so they cannot grow") ||
+					!wasWarned || count > room/state+2 || count < room/state/2 {
+					e.Fatalf("got %v after %d grains; warned: %t", err, count, wasWarned)
+				}
+				client.awaitProblem(e.T, "so they cannot grow")
+				if s := small.node.provider.Status(e.Context()); s.StoredBytesMax != room || s.StoredBytes < room {
+					e.Errorf("got %d of %d bytes", s.StoredBytes, s.StoredBytesMax)
+				}
+				for k := range count - 1 {
+					e.call(fmt.Sprint(k), "")
+					e.call(fmt.Sprint(k), "delete")
+				}
+				e.awaitHealth()
+				if err := grow(); err != nil {
+					e.Error(err)
+				}
+			})
+		})
+	}
+}
+
+func TestTheRepliesOfOldCallsDoNotKeepAProcessFull(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.limitMemory(e.machines[0], 5<<20)
+		e.call("ann", "add 1; grow 200000")
+		for range 4 {
+			e.call("ann", "add 1") // each reply has the state
+		}
+		if _, err := e.running()[0].call("bob", "add 1"); !errors.Is(err, ErrDiscarded) {
+			e.Errorf("got %v, want %v", err, ErrDiscarded)
+		}
+		time.Sleep(patience + 5*time.Second)
+		e.call("bob", "add 1")
+	})
+}
+
+func TestWaitingMessagesAreReportedAndLimited(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.limitMemory(e.machines[0], 5*20<<20)
+		n, sent := e.running()[0], 0
+		e.call("ann", "tell slow sleep 90s")
+		for ; sent < 100; sent++ {
+			if _, err := n.call("ann", "tell slow add 1, "+strings.Repeat("x", 400<<10)); err != nil {
+				break
+			}
+		}
+		n.awaitProblem(e.T, `16 MiB of messages wait in partition 0, the oldest for a grain of kind "account"`)
+		if p := e.partitions()[0]; sent != 52 || p.Waiting != 53 {
+			e.Errorf("got %d messages, of which %d wait", sent, p.Waiting)
+		}
+		time.Sleep(time.Minute)
+		e.awaitAccount("slow", sent)
+		e.awaitHealth()
+
+		e.call("ann", strings.Repeat("tell slow sleep 5s;", 20))
+		time.Sleep(time.Minute)
+		n.awaitProblem(e.T, "have waited for more than a minute")
+		e.awaitHealth()
+	})
+}
+
+func TestTheStatusAndTheMetricsCountTurnsGrainsAndMessages(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		o, system, reader := founders(t, 1, 0)[0], w.System(), sdk.NewManualReader()
+		o.Durable, o.Partitions = onePartition.Durable, 1
+		system.Config.MetricsProvider = sdk.NewMeterProvider(sdk.WithReader(reader))
+		n := configureIn(t, system, o, cluster.WithKinds(new(accountCode).kind()))
+		n.provider.durable.MemoryLimit = func() int64 { return 5 << 30 }
+		n.startSimulated(t, true)
+		_, _ = n.call("ann", "add 1; after 1h later add 1; after 1s due add 1; tell ann sleep 9s")
+		_, _ = n.call("bob", "grow 1000")
+		_, _ = n.call("cy", "panic")
+		time.Sleep(5 * time.Second)
+
+		p := n.provider.Status(t.Context()).Partitions[0]
+		if p.Grains != 2 || p.Bytes < 2000 || p.Bytes > 4000 || p.Turns != 3 || p.DiscardedTurns != 1 ||
+			p.Waiting != 2 || p.WaitingAge.Round(time.Second) != 5*time.Second {
+			t.Errorf("got %+v", p)
+		}
+		want := map[string]int64{
+			"turns account": 3, "turns.discarded account": 1, "grains": 2, "size": p.Bytes, "copies": 1,
+			"stored": p.Bytes, "stored.limit": 1 << 30, "waiting": 2, "waiting.age": 5,
+		}
+		got := collect(t, reader)
+		for name, want := range want {
+			name = "raftactor.cluster.durable." + name
+			if got[name] != want {
+				t.Errorf("%s: got %d, want %d", name, got[name], want)
+			}
+			if name, _, _ = strings.Cut(name, " "); !strings.Contains(read(t, "../docs/durable.md"), name+"`") {
+				t.Errorf("the guide lacks %s", name)
+			}
+		}
+		expectMetricsOfAlerts(t, got)
+		time.Sleep(5 * time.Second)
+	})
+}
+
+// expectMetricsOfAlerts checks that the alert rules name only metrics that exist.
+func expectMetricsOfAlerts(t *testing.T, metrics map[string]int64) {
+	exists := map[string]bool{}
+	for name := range metrics {
+		name, _, _ = strings.Cut(name, " ")
+		exists[strings.ReplaceAll(name, ".", "_")] = true
+	}
+	names := regexp.MustCompile(`(raftactor_\w+?)(_bytes|_seconds|_total)?\b`)
+	for _, found := range names.FindAllStringSubmatch(read(t, "example/durable/alerts.yaml"), -1) {
+		if !exists[found[1]] {
+			t.Errorf("an alert rule names %s, which does not exist", found[0])
+		}
+	}
+}
+
+func read(t *testing.T, path string) string {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
