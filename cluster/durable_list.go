@@ -19,7 +19,7 @@ type Grain[S any] struct {
 // order. It starts no grain, and works in a member or a client. S is the type that the grains pass
 // to [Keep].
 //
-// The list is read in pages of some hundred grains, and only one page is in memory at a time. Each
+// The list is read in pages of about 256 KiB at most, and only one page is in memory at a time. Each
 // page is committed, and has all changes that were acknowledged before it was read. The list is no
 // snapshot of one moment: a grain that exists throughout appears exactly once, and others may appear
 // or not. So the loop may call the grains, and have them delete themselves.

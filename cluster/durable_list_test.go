@@ -56,7 +56,7 @@ func TestAClientListsAllGrainsThroughAFailoverAndStartsNone(t *testing.T) {
 
 func TestTheLoopOverAListMayDeleteItsGrains(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
-		count := len(e.open(1200))
+		count := len(e.open(2100))
 		for g, err := range Grains[account](e.Context(), e.running()[0].provider, "account") {
 			if err != nil {
 				e.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -32,7 +33,7 @@ func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulateWith(t, 3, onePartition, func(e *estate) {
 				small := e.besides(e.leaderOf("ann"))
-				e.limitMemory(small, 5*room)
+				e.limitMemory(small, 4*room)
 				client, count, wasWarned := e.client(), 0, false
 				client.awaitHealth(e.T)
 				grow := func() error {
@@ -68,7 +69,7 @@ func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
 
 func TestTheRepliesOfOldCallsDoNotKeepAProcessFull(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
-		e.limitMemory(e.machines[0], 5<<20)
+		e.limitMemory(e.machines[0], 4<<20)
 		e.call("ann", "add 1; grow 200000")
 		for range 4 {
 			e.call("ann", "add 1") // each reply has the state
@@ -81,9 +82,28 @@ func TestTheRepliesOfOldCallsDoNotKeepAProcessFull(t *testing.T) {
 	})
 }
 
+// The heap of the test is far above half of this limit.
+func TestIdleGrainsStopWhenTheyFillTheHeap(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.limitMemory(e.machines[0], 1<<20)
+		runtime.GC()
+		for k := range 100 {
+			e.call(fmt.Sprint(k), "add 1")
+		}
+		for range 10 {
+			e.call("busy", "")
+			time.Sleep(300 * time.Millisecond)
+		}
+		if got := e.running()[0].provider.Status(e.Context()).Grains; got != 1 {
+			e.Errorf("got %d active grains, want the busy one", got)
+		}
+		e.expectAccount("7", 1)
+	})
+}
+
 func TestWaitingMessagesAreReportedAndLimited(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
-		e.limitMemory(e.machines[0], 5*20<<20)
+		e.limitMemory(e.machines[0], 4*20<<20)
 		n, sent := e.running()[0], 0
 		e.call("ann", "tell slow sleep 90s")
 		for ; sent < 100; sent++ {
@@ -112,7 +132,7 @@ func TestTheStatusAndTheMetricsCountTurnsGrainsAndMessages(t *testing.T) {
 		o.Durable, o.Partitions = onePartition.Durable, 1
 		system.Config.MetricsProvider = sdk.NewMeterProvider(sdk.WithReader(reader))
 		n := configureIn(t, system, o, cluster.WithKinds(new(accountCode).kind()))
-		n.provider.durable.MemoryLimit = func() int64 { return 5 << 30 }
+		n.provider.durable.MemoryLimit = func() int64 { return 4 << 30 }
 		n.startSimulated(t, true)
 		_, _ = n.call("ann", "add 1; after 1h later add 1; after 1s due add 1; tell ann sleep 9s")
 		_, _ = n.call("bob", "grow 1000")

@@ -110,7 +110,7 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.host = newHost(p)
 	p.durable = durable.NewService(c, durable.Config{
 		Kinds: p.options.Durable, Partitions: p.options.Partitions,
-		Patience: p.options.DrainTimeout, Logger: p.logger, MemoryLimit: durable.MemoryLimit,
+		Patience: p.options.DrainTimeout, Logger: p.logger, MemoryLimit: durable.LimitMemory,
 	})
 	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections, isLed: p.isLed}
 	return newClusterContext(p, actor.NewFuture)

@@ -21,8 +21,9 @@ type activation struct {
 	host    *host
 	grain   *grain
 	mailbox actor.Mailbox
-	// The host's lock guards these two. isSignaled: the mailbox has a workSignal.
-	hasStarted, isSignaled bool
+	// The host's lock guards these three. isSignaled: the mailbox has a workSignal. isIdle: no turn
+	// has ended since the last search for idle grains.
+	hasStarted, isSignaled, isIdle bool
 
 	// The mailbox's goroutine owns the other fields.
 	invoker actor.MessageInvoker
@@ -55,9 +56,7 @@ func newActivation(h *host, g *grain, start *turn) *activation {
 
 // spawn starts the actor. The program's producer may take any time.
 func (a *activation) spawn() {
-	a.host.mu.Lock()
-	a.turn.began, a.turn.isScheduled = time.Now(), false
-	a.host.mu.Unlock()
+	a.endPending()
 	s := a.host.service
 	err := guard(func() error {
 		var ok bool
@@ -208,14 +207,23 @@ func (a *activation) awaitCommittedState() error {
 		return nil
 	}
 	committed := make(chan struct{})
+	a.turn.isPending = true
 	h.draft.afterCommit(func() { close(committed) })
 	h.mu.Unlock()
 	select {
 	case <-committed:
+		a.endPending()
 		return nil
 	case <-h.running.Done():
 		return h.running.Err()
 	}
+}
+
+// endPending has the time of the turn count from now.
+func (a *activation) endPending() {
+	a.host.mu.Lock()
+	defer a.host.mu.Unlock()
+	a.turn.began, a.turn.isPending = time.Now(), false
 }
 
 // run runs the turn that has begun. If it is discarded, the actor's memory has effects that the
@@ -239,7 +247,7 @@ func (a *activation) endTurn(err error) bool {
 	case !isRunning:
 	case err == nil:
 		h.commitTurn(t)
-		a.hasStarted = true
+		a.hasStarted, a.isIdle = true, false
 	default:
 		h.discardTurn(t, textOf(err), !a.hasWorked)
 		a.grain.activation = nil

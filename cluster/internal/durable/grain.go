@@ -40,7 +40,7 @@ func (h *host) schedule(g *grain) {
 	case h.running.Err() != nil:
 	case a == nil && hasWork:
 		start := h.beginTurn(g)
-		start.isStart, start.isScheduled = true, true
+		start.isStart, start.isPending = true, true
 		g.activation = newActivation(h, g, start)
 		go g.activation.spawn()
 	case a == nil && len(g.calls)+len(g.letters) == 0 && h.grains[g.name] == g:

@@ -110,7 +110,7 @@ func (h *host) markSlowGrains() {
 	}
 	h.lanes.searchedAt = now
 	for _, t := range h.turns {
-		if g := t.grain; g.admission == admitted && !t.isScheduled && now.Sub(t.began) >= slowTurn {
+		if g := t.grain; g.admission == admitted && !t.isPending && now.Sub(t.began) >= slowTurn {
 			g.admission = admittedAndSlow
 			h.lanes.byKind[g.kind].slow++
 		}

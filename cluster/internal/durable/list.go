@@ -10,9 +10,9 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A page takes no further grain when it has pageGrains or pageBytes. So it holds the host's lock
-// for less than a millisecond, and fits into a frame of remoting.
-const pageGrains, pageBytes = 512, 256 << 10
+// A page takes no further grain when it has pageGrains or pageBytes. So it holds the host's lock only
+// briefly, and fits into a frame of remoting.
+const pageGrains, pageBytes = 2048, 256 << 10
 
 // afterName follows the key of a name in the key from which the next grain is searched. The name of
 // a reminder is UTF-8, so it cannot begin with this byte.

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
-	"runtime/debug"
 	"slices"
 	"time"
 
@@ -21,9 +19,9 @@ import (
 // own process, and each other process reports when it has little left.
 
 const (
-	// The room is the limit divided by roomDivisor. An active grain has its state twice more, and
-	// the garbage collector lets the heap double.
-	roomDivisor = 5
+	// The room is the limit divided by roomDivisor. The rest is for active grains, the newest
+	// entries of the logs, snapshots, garbage and the program.
+	roomDivisor = 4
 	// warningPercent is the share of the room from which on a process has little left.
 	warningPercent = 60
 	// A process with little room reports that after each memoryPause. A report is valid for
@@ -33,14 +31,6 @@ const (
 	// because a message may have its grain delete data.
 	queuedBytesWhenFull = 1 << 20
 )
-
-// MemoryLimit returns the lowest of GOMEMLIMIT and the limits of the operating system, or zero.
-func MemoryLimit() int64 {
-	if limit := min(debug.SetMemoryLimit(-1), systemMemoryLimit()); limit < math.MaxInt64 {
-		return limit
-	}
-	return 0
-}
 
 // memory compares the copies of a process with its limit, which is zero if there is none.
 type memory struct {
@@ -57,7 +47,7 @@ func (m memory) isShort() bool { return m.limit > 0 && m.stored >= m.room()/100*
 // problem returns the same text while the situation stays the same, or "" if there is room.
 func (m memory) problem(process string) string {
 	const remedy = "raise that limit, add processes, or delete grains"
-	room := fmt.Sprintf("%d MiB of room, a fifth of its limit on memory", m.room()>>20)
+	room := fmt.Sprintf("%d MiB of room, a quarter of its limit on memory", m.room()>>20)
 	switch {
 	case m.isFull():
 		return fmt.Sprintf("the durable grains in %s have filled its %s, so they cannot grow: %s",
@@ -97,7 +87,8 @@ func (s *Service) CheckRoom() error {
 	return nil
 }
 
-// WatchMemory reports a shortage to the hosts of this process's copies, until ctx ends.
+// WatchMemory reports a shortage to the hosts of this process's copies, and stops idle grains
+// that fill the heap, until ctx ends.
 func (s *Service) WatchMemory(ctx context.Context) {
 	ticker := time.NewTicker(memoryPause)
 	defer ticker.Stop()
@@ -112,6 +103,9 @@ func (s *Service) WatchMemory(ctx context.Context) {
 			s.reportMemory(m)
 		}
 		former = problem
+		if s.hasTooManyGrains(m) {
+			s.stopIdleGrains()
+		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():

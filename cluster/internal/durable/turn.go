@@ -19,9 +19,9 @@ type turn struct {
 	number uint32
 	grain  *grain
 	began  time.Time
-	// isStart: the turn starts the actor. isScheduled: it still waits for a processor. The host's
-	// lock guards isScheduled and began.
-	isStart, isScheduled bool
+	// isStart: the turn starts the actor. isPending: it waits for a processor or a commit, so the
+	// program's code does not run yet. The host's lock guards isPending and began.
+	isStart, isPending bool
 	// letter is that of the call, or that at the key in the queue. All three may be missing.
 	letter *wire.Letter
 	call   *call
