@@ -36,7 +36,9 @@ type audit struct {
 	*estate
 	random *rand.Rand
 	// tamper, unless it is nil, changes the requests between processes.
-	tamper func(*wire.Request)
+	tamper    func(*wire.Request)
+	caller    *node
+	transfers atomic.Int64
 
 	mu sync.Mutex
 	// outcomes has the error of each transfer, by its ID. Guarded by mu, as is violations.
@@ -91,6 +93,7 @@ func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request))
 		}
 		backup := filepath.Join(e.TempDir(), "backup")
 		stop := a.startCallers()
+		a.caller.awaitHealth(a.T)
 		a.cutOff(a.leaderOf("0"))
 		replacement := a.random.IntN(faults)
 		for k := range faults {
@@ -136,43 +139,49 @@ func (a *audit) unreliable(message any, deliver func(any)) {
 }
 
 func (a *audit) startCallers() (stop func()) {
-	client := a.client()
-	client.meddle.Store(new(a.unreliable))
+	a.caller = a.client()
+	a.caller.meddle.Store(new(a.unreliable))
 	a.meddle(a.unreliable)
 	ctx, cancel := context.WithCancel(a.Context())
 	var callers sync.WaitGroup
 	for k := range auditedAccounts {
 		callers.Go(func() {
-			last := ""
-			for n := 0; wait(ctx, rand.N(600*time.Millisecond), nil); n++ {
-				to := rand.N(auditedAccounts)
-				id := fmt.Sprintf("%d>%d#%d", k, to, n)
-				script := fmt.Sprintf("add -1; note paid %s; note $key; "+
-					"tell %d charge $key, add 1, note got %[1]s; "+
-					"after %[3]v %[1]s charge $key, charge-last, note reminded %[1]s",
-					id, to, max(rand.N(8*time.Second)-3*time.Second, 0))
-				timeout := cluster.WithTimeout(100*time.Millisecond + rand.N(10*time.Second))
-				if read, err := client.call(fmt.Sprint(k), "", timeout); err == nil && last != "" &&
-					!slices.Contains(read.Notes, "paid "+last) {
+			for last := ""; wait(ctx, rand.N(600*time.Millisecond), nil); {
+				if read, err := a.caller.call(fmt.Sprint(k), "", anyTimeout()); err == nil &&
+					last != "" && !slices.Contains(read.Notes, "paid "+last) {
 					a.report("a read lacks the earlier transfer %s", last)
 				}
-				_, err := client.call(fmt.Sprint(k), script, timeout)
-				if err == nil {
+				if id, err := a.transfer(k); err == nil {
 					last = id
 				}
-				a.mu.Lock()
-				a.outcomes[id] = err
-				a.mu.Unlock()
 			}
 		})
 	}
 	stop = func() {
 		cancel()
 		callers.Wait()
-		client.stop()
+		a.caller.stop()
 	}
 	a.Cleanup(stop)
 	return stop
+}
+
+func anyTimeout() cluster.GrainCallOption {
+	return cluster.WithTimeout(100*time.Millisecond + rand.N(10*time.Second))
+}
+
+// transfer records the outcome of a transfer from an account. Many reminders are due at once.
+func (a *audit) transfer(from int) (id string, err error) {
+	to, after := rand.N(auditedAccounts), max(rand.N(8*time.Second)-3*time.Second, 0)
+	id = fmt.Sprintf("%d>%d#%d", from, to, a.transfers.Add(1))
+	script := fmt.Sprintf("add -1; note paid %s; note $key; "+
+		"tell %d charge $key, add 1, note got %[1]s; "+
+		"after %[3]v %[1]s charge $key, charge-last, note reminded %[1]s", id, to, after)
+	_, err = a.caller.call(fmt.Sprint(from), script, anyTimeout())
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.outcomes[id] = err
+	return id, err
 }
 
 func (a *audit) report(format string, args ...any) {
@@ -231,8 +240,13 @@ func (a *audit) resolveJoin() {
 // cutOff has a machine get calls for a while, and commit none of them.
 func (a *audit) cutOff(m *machine) {
 	m.Silence()
+	var transfers sync.WaitGroup
+	for k := range 3 * auditedAccounts {
+		transfers.Go(func() { _, _ = a.transfer(k % auditedAccounts) })
+	}
 	time.Sleep(3 * time.Second)
 	m.Heal()
+	transfers.Wait()
 }
 
 // replaceAll is a rolling deployment on a platform that keeps no disk.
