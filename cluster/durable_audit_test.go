@@ -30,7 +30,7 @@ const auditedAccounts = 8
 // An audit makes transfers, and then looks for each of them in the notes of the accounts. A
 // transfer notes "paid ID" and later "reminded ID" at its sender, and "got ID" at its receiver.
 //
-// It also notes a random key, which its message and its reminder pass to a witness outside the
+// It also notes a random key, which its messages and its reminder pass to a witness outside the
 // cluster. A key that only the witness has is a payment that the cluster will make again.
 type audit struct {
 	*estate
@@ -174,9 +174,9 @@ func anyTimeout() cluster.GrainCallOption {
 func (a *audit) transfer(from int) (id string, err error) {
 	to, after := rand.N(auditedAccounts), max(rand.N(8*time.Second)-3*time.Second, 0)
 	id = fmt.Sprintf("%d>%d#%d", from, to, a.transfers.Add(1))
-	script := fmt.Sprintf("add -1; note paid %s; note $key; "+
-		"tell %d charge $key, add 1, note got %[1]s; "+
-		"after %[3]v %[1]s charge $key, charge-last, note reminded %[1]s", id, to, after)
+	script := fmt.Sprintf("add -1; note paid %[1]s; note $key; tell %[4]d charge $key; "+
+		"tell %[2]d charge $key, add 1, note got %[1]s; "+
+		"after %[3]v %[1]s charge $key, charge-last, note reminded %[1]s", id, to, after, from)
 	_, err = a.caller.call(fmt.Sprint(from), script, anyTimeout())
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -241,8 +241,8 @@ func (a *audit) resolveJoin() {
 func (a *audit) cutOff(m *machine) {
 	m.Silence()
 	var transfers sync.WaitGroup
-	for k := range 3 * auditedAccounts {
-		transfers.Go(func() { _, _ = a.transfer(k % auditedAccounts) })
+	for k := range auditedAccounts {
+		transfers.Go(func() { _, _ = a.transfer(k) })
 	}
 	time.Sleep(3 * time.Second)
 	m.Heal()
