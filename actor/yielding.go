@@ -24,7 +24,11 @@ type yielding struct {
 // takes reports whether a request for this member has to pass through hold.
 func (y *yielding) takes(c *request.Request) bool {
 	transfer, isTransfer := c.Change.(*node.TransferLeadership)
-	return y.machine != nil && isTransfer && transfer.Target != y.cfg.ID
+	if y.machine == nil || !isTransfer || transfer.Target == y.cfg.ID {
+		return false
+	}
+	members := y.node.Configuration()
+	return members.IsVoter(transfer.Target) // the node rejects any other at once
 }
 
 // hold keeps a transfer. It takes place even if its request times out meanwhile, because the

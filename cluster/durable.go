@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -20,12 +21,18 @@ import (
 // The state is a protobuf message, or has any type that a raftactor.Value can have. It is written
 // whole, and a message may write 512 KiB in all. A state of zero takes no room.
 //
-// Call Keep before any other work. When a member starts, it runs each durable kind up to Keep, with
-// the identity "raftcluster-trial", to check the type of the state.
-//
 // Keep and the other functions that take a grain's context panic after an error, and so fail the
 // message with its text. Only the grain's own goroutine calls them.
 func Keep[S any](ctx actor.Context, state *S) { durable.Keep(ctx, &keptState[S]{value: state}) }
+
+// CheckState returns an error with a remedy if [Keep] cannot save a state of the type S. A program
+// calls it at its start, because the cluster learns the type only when the first grain runs.
+func CheckState[S any]() error {
+	if err := new(keptState[S]).Check(); err != nil {
+		return fmt.Errorf("raftcluster: %w", err)
+	}
+	return nil
+}
 
 // Tell sends a message to a durable grain when the present message is committed. It has its effect
 // there once, after any outage. The messages from one grain to another keep their order, except
@@ -59,8 +66,8 @@ type Reminder struct {
 }
 
 // SetReminder is [Remind] for an instant, or with a period. An instant that is over is due at once,
-// but the ticks of a period that are over are skipped. Setting the same period again keeps the
-// times of the ticks, so a grain may do that in each start.
+// but the ticks of a period that are over by more than a second are skipped. Setting the same period
+// again keeps the times of the ticks, so a grain may do that in each start.
 func SetReminder(ctx actor.Context, r Reminder) { durable.SetReminder(ctx, durable.Reminder(r)) }
 
 // Reminders returns the reminders of this durable grain in the order of their names, with the

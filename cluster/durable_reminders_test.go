@@ -84,6 +84,51 @@ func TestAStartDoesNotReplaceTheReminderThatHasCausedIt(t *testing.T) {
 	}
 }
 
+func TestTheStartOfAnIdleGrainChangesItsPeriod(t *testing.T) {
+	every := func(period time.Duration) func(actor.Context) {
+		return func(ctx actor.Context) {
+			SetReminder(ctx, Reminder{Name: "r", Period: period, Message: ring})
+		}
+	}
+	once := func(ctx actor.Context) { Remind(ctx, "r", 20*time.Second, ring) }
+	for name, c := range map[string]struct {
+		before, after func(actor.Context)
+		want          []time.Duration
+	}{
+		"another period": {every(20 * time.Second), every(10 * time.Second), []time.Duration{20, 30, 40}},
+		"a first period": {once, every(10 * time.Second), []time.Duration{20, 30, 40}},
+		"no period":      {every(20 * time.Second), once, []time.Duration{20}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				b := e.newBell(stopGrain)
+				plain := e.account.first.Load()
+				e.onStart(c.before)
+				e.call("ann", "stop")
+				e.account.first.Store(plain)
+				e.onStart(c.after)
+				time.Sleep(45 * time.Second)
+				b.expect(e.T, c.want...)
+			})
+		})
+	}
+}
+
+func TestAStartDoesNotReplaceAReminderThatFails(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.call("ann", "after 0s r panic")
+		n := e.running()[0]
+		n.awaitProblem(e.T, "as asked")
+		e.onStart(func(ctx actor.Context) { Remind(ctx, "r", time.Hour, ring) })
+		time.Sleep(20 * time.Second) // it now waits for its next attempt
+		e.call("ann", "")
+		time.Sleep(2 * time.Second)
+		if !n.hasProblem("as asked") {
+			e.Error("the reminder is gone")
+		}
+	})
+}
+
 func TestAReminderIsNotEarlyAfterASlowCommit(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
 		disk := e.machines[0].Disk
@@ -133,7 +178,8 @@ func TestAReminderIsDueAtItsInstant(t *testing.T) {
 		"a period that has begun": {
 			at: -time.Hour + 3*time.Second, period: 10 * time.Second, want: []time.Duration{3, 13},
 		},
-		"after 2262": {at: 1<<63 - 1},
+		"a period from now on": {period: 15 * time.Second, want: []time.Duration{0, 15}},
+		"after 2262":           {at: 1<<63 - 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateAlone(t, func(e *estate) {

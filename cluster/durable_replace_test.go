@@ -79,6 +79,46 @@ func TestAllOldProcessesCanStopTogetherBesideThreeNewOnes(t *testing.T) {
 	})
 }
 
+// Each move takes longer than DrainTimeout here, as one of a large partition does.
+func TestAProcessThatStopsWaitsForSlowMovesIfAMajorityIsAtStake(t *testing.T) {
+	simulateWith(t, 3, onePartition, func(e *estate) {
+		e.fill()
+		for k := range 5 {
+			e.call(fmt.Sprint("large", k), "grow 200000")
+		}
+		old := e.up()
+		for range old {
+			e.awaitReady(e.add(old...))
+		}
+		for _, m := range e.machines[3:] {
+			m.SetLink(simtest.Link{BytesPerSecond: 100 << 10})
+		}
+		e.stop(old...)
+		e.expectFilled()
+	})
+}
+
+// A process that has just been killed still runs according to the catalog, as this one does.
+func TestANewProcessAsksTheCopiesThemselves(t *testing.T) {
+	simulateWith(t, 3, onePartition, func(e *estate) {
+		e.fill()
+		status, err := e.machines[0].node.provider.group().Status(e.Context())
+		if err != nil {
+			e.Fatal(err)
+		}
+		leader := e.machines[status.Leader-1]
+		m, silent := e.add(leader), e.besides(leader)
+		m.Cut(silent.Process)
+		time.Sleep(10 * time.Second)
+		err = adminGroup{m.node.provider}.Health(e.Context())
+		if err == nil || !strings.Contains(err.Error(), "waits for the copy at "+silent.Address) {
+			e.Errorf("got %v, want a wait for %s", err, silent.Address)
+		}
+		m.Heal()
+		e.awaitReady(m)
+	})
+}
+
 func TestAClusterWithoutItsFoundersIsHealthyAndStartsAgain(t *testing.T) {
 	simulateNewDurable(t, func(e *estate) {
 		e.fill()

@@ -54,7 +54,9 @@ func (s *keptState[S]) Decode(data []byte) (err error) {
 
 func (*keptState[S]) Verify(data []byte) error { return decodeState(data, new(S)) }
 
-func (s *keptState[S]) IsBlank() bool { return isBlank(reflect.ValueOf(s.value), blankDepthMax) }
+func (s *keptState[S]) IsBlank() bool {
+	return isBlank(reflect.ValueOf(s.value).Elem(), blankDepthMax)
+}
 
 func encodeState[S any](state *S) ([]byte, error) {
 	image, err := stateCodec.Capture(state, codec.OriginOld, nil)
@@ -80,7 +82,7 @@ func decodeState[S any](data []byte, state *S) error {
 const blankDepthMax = 16
 
 // isBlank reports whether a value is zero, apart from empty maps and slices, and from pointers to
-// values that are blank in turn.
+// structs that are blank in turn.
 func isBlank(v reflect.Value, depth int) bool {
 	switch {
 	case v.IsZero():
@@ -97,7 +99,7 @@ func isBlank(v reflect.Value, depth int) bool {
 	case reflect.Map, reflect.Slice:
 		return v.Len() == 0
 	case reflect.Pointer:
-		return isBlank(v.Elem(), depth-1)
+		return v.Elem().Kind() == reflect.Struct && isBlank(v.Elem(), depth-1)
 	case reflect.Struct:
 		for k := range v.NumField() {
 			if !isBlank(v.Field(k), depth-1) {
@@ -112,9 +114,9 @@ func isBlank(v reflect.Value, depth int) bool {
 // isBlankMessage is isBlank for a protobuf message, whose struct also has fields of the runtime.
 func isBlankMessage(m protoreflect.Message) bool {
 	blank := len(m.GetUnknown()) == 0
-	m.Range(func(_ protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		inner, isMessage := value.Interface().(protoreflect.Message)
-		blank = blank && isMessage && isBlankMessage(inner)
+		blank = blank && isMessage && field.ContainingOneof() == nil && isBlankMessage(inner)
 		return blank
 	})
 	return blank

@@ -2,7 +2,6 @@ package raftcluster
 
 import (
 	"errors"
-	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -81,12 +80,14 @@ func TestOnlyEmptyContainersAreBlank(t *testing.T) {
 		Inner   *inner
 		List    []int
 		Time    time.Time
-		Message *structpb.Value
+		Message *structpb.Struct
+		Choice  *structpb.Value
+		Number  *int
 		Next    *state
 	}
 	cycle := &state{}
 	cycle.Next = cycle
-	empty := structpb.NewStructValue(&structpb.Struct{Fields: map[string]*structpb.Value{}})
+	empty := &structpb.Struct{Fields: map[string]*structpb.Value{}}
 	_ = proto.Size(empty) // that sets fields of the runtime
 	for name, c := range map[string]struct {
 		state *state
@@ -96,7 +97,9 @@ func TestOnlyEmptyContainersAreBlank(t *testing.T) {
 		"an empty message": {&state{Message: empty}, true},
 		"an entry":         {&state{Inner: &inner{map[string]int{"": 0}}}, false},
 		"a time":           {&state{Time: time.Now()}, false},
-		"a message":        {&state{Message: structpb.NewBoolValue(true)}, false},
+		"a message":        {&state{Choice: structpb.NewBoolValue(true)}, false},
+		"a choice":         {&state{Choice: structpb.NewStructValue(empty)}, false},
+		"a chosen zero":    {&state{Number: new(0)}, false},
 		"a cycle":          {cycle, false},
 	} {
 		if got := isBlank(reflect.ValueOf(c.state), blankDepthMax); got != c.want {
@@ -130,26 +133,21 @@ func TestALookAtAMissingGrainStoresNoEmptyMap(t *testing.T) {
 	})
 }
 
-func TestAnUnfitStateIsReportedBeforeTheFirstCall(t *testing.T) {
+func TestAnUnfitStateIsReportedWithAdviceThatAGrainCanFollow(t *testing.T) {
+	type unfit struct{ Wake chan int }
+	const want = "keep it outside, and refer to it by a name or a number"
+	if err := CheckState[unfit](); err == nil || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+	if err := CheckState[account](); err != nil {
+		t.Error(err)
+	}
 	simulateAlone(t, func(e *estate) {
-		e.account.set(func(ctx actor.Context) bool {
-			defer func() {
-				if reason := recover(); reason != nil {
-					e.account.charge(fmt.Sprint(reason))
-				}
-			}()
-			Keep(ctx, &struct{ balance int }{balance: 0})
-			e.account.charge("after Keep")
-			return false
-		})
-		m := e.machines[0]
-		e.stop(m)
-		e.start(m)
-		m.node.awaitProblem(e.T, `kind "account" cannot start: the state type`)
-		problems := strings.Join(m.node.provider.Status(e.Context()).Problems, "\n")
-		if !strings.Contains(problems, "export it") || strings.Contains(problems, "Codec") {
-			e.Errorf("got %q, want advice that a grain can follow", problems)
+		e.onStart(func(ctx actor.Context) { Keep(ctx, &unfit{}) })
+		_, err := e.running()[0].call("ann", "")
+		if !errors.Is(err, ErrDiscarded) || !strings.HasSuffix(err.Error(), want) {
+			e.Errorf("got %v, want %q", err, want)
 		}
-		e.expectCharges()
+		e.client().awaitProblem(e.T, `kind "account" cannot start: the state type`)
 	})
 }

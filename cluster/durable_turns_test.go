@@ -158,6 +158,46 @@ func TestARollingRestartRepeatsNoTurn(t *testing.T) {
 	})
 }
 
+func TestAStopUnderLoadRepeatsNoCall(t *testing.T) {
+	for name, script := range map[string]string{
+		"slow calls": "charge call; add 1; sleep 8s", "calls from goroutines": "fan out",
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateWith(t, 3, onePartition, func(e *estate) {
+				e.onText("fan out", func(ctx actor.Context) {
+					e.account.charge("call")
+					time.Sleep(200 * time.Millisecond)
+					var inner sync.WaitGroup
+					inner.Go(func() {
+						c := cluster.GetCluster(ctx.ActorSystem())
+						if _, err := c.Request("inner", "account", wrapperspb.String("add 1")); err != nil {
+							e.Error(err)
+						}
+					})
+					inner.Wait()
+				})
+				const calls = 40
+				leader := e.leaderOf("ann")
+				caller := e.besides(leader).node
+				var all sync.WaitGroup
+				for k := range calls {
+					all.Go(func() {
+						if _, err := caller.call(fmt.Sprint(k), script); err != nil {
+							e.Error(err)
+						}
+					})
+					if time.Sleep(70 * time.Millisecond); k == 10 {
+						all.Go(leader.node.shutdown)
+					}
+				}
+				if all.Wait(); len(e.account.charged()) != calls {
+					e.Errorf("got %d charges for %d calls", len(e.account.charged()), calls)
+				}
+			})
+		})
+	}
+}
+
 func TestAGrainThatHangsDelaysAStopOnlyForDrainTimeout(t *testing.T) {
 	simulateWith(t, 3, onePartition, func(e *estate) {
 		leader := e.leaderOf("ann")
@@ -187,9 +227,17 @@ func TestAFailedTransferHoldsUpNoGrain(t *testing.T) {
 		member := raft.Name("test.durable.0-of-1", raft.ID(leader.options.Raft.ID))
 		client := raft.NewClient(leader.System, leader.System.NewLocalPID(member))
 		defer client.Close()
+		absent := e.besides(leader)
+		e.crash(absent)
+		time.Sleep(2 * time.Second)
 		e.call("ann", "after 0s r sleep 1s; tell bob sleep 500ms; tell bob add 1")
-		if err := client.TransferLeadership(e.Context(), 9); err == nil {
-			e.Error("a member that does not exist has become the leader")
+		began := time.Now()
+		if err := client.TransferLeadership(e.Context(), 9); err == nil || time.Since(began) > 0 {
+			e.Errorf("got %v after %v for a member that does not exist", err, time.Since(began))
+		}
+		time.Sleep(100 * time.Millisecond)
+		if err := client.TransferLeadership(e.Context(), raft.ID(absent.options.Raft.ID)); err == nil {
+			e.Error("a member that is down has become the leader")
 		}
 		time.Sleep(100 * time.Millisecond)
 		e.expectAccount("bob", 1)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	sdk "go.opentelemetry.io/otel/sdk/metric"
 
@@ -65,6 +66,40 @@ func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
 			})
 		})
 	}
+}
+
+// fillRoom gives the machines 1 MiB of room, and fills it.
+func (e *estate) fillRoom(machines ...*machine) {
+	for k := range 11 {
+		e.call(fmt.Sprint(k), "grow 100000; stop")
+	}
+	for _, m := range machines {
+		e.stop(m)
+		m.memoryLimit = 4 << 20
+		e.start(m)
+		m.node.awaitProblem(e.T, "so they cannot grow")
+	}
+}
+
+func TestAGrainWhoseStartAddsDataCanBeDeletedWithoutRoom(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.fillRoom(e.machines...)
+		e.onStart(func(ctx actor.Context) { Remind(ctx, "r", time.Hour, ring) })
+		e.call("0", "delete")
+	})
+}
+
+func TestAProcessWithoutRoomTakesNoFurtherCopy(t *testing.T) {
+	simulateWith(t, 3, durableOptions, func(e *estate) {
+		for k := range 40 {
+			e.call(fmt.Sprint(k), "grow 100000; stop")
+		}
+		small := e.add(e.machines...)
+		e.crash(small)
+		small.memoryLimit = 1 << 20
+		e.start(small)
+		small.node.awaitProblem(e.T, "taking a copy: the durable grains in the process")
+	})
 }
 
 func TestTheRepliesOfOldCallsDoNotKeepAProcessFull(t *testing.T) {

@@ -29,7 +29,7 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	}
 	problems = append(problems, p.reach.problems()...)
 	if p.copies != nil {
-		problems = slices.Concat(problems, p.durable.Problems(), p.copies.Problems(ctx))
+		problems = append(problems, p.copies.Problems(ctx)...)
 	}
 	status, err := p.group().Status(ctx)
 	if err != nil {

@@ -159,7 +159,6 @@ func (p *Provider) run(isMember bool, failed chan<- error) {
 	p.loops.Go(func() { p.reach.run(p.running) })
 	defer p.meter.observe()()
 	if p.copies != nil {
-		p.durable.CheckKinds()
 		p.loops.Go(func() { p.copiesFailure = p.copies.Run(p.running) })
 	}
 	if isMember {

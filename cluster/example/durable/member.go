@@ -32,6 +32,9 @@ func serve() error {
 }
 
 func newCluster(options raftactor.Options) (*cluster.Cluster, *raftcluster.Provider, error) {
+	if err := raftcluster.CheckState[bank.Statement](); err != nil {
+		return nil, nil, err
+	}
 	provider, err := raftcluster.New(raftcluster.Options{Raft: options, Durable: []string{"Account"}})
 	if err != nil {
 		return nil, nil, err

@@ -64,7 +64,21 @@ func (a *activation) spawn() {
 			return fmt.Errorf("the process at %s lacks this kind: give all members the same kinds",
 				s.system.Address())
 		}
-		s.spawn(a.kind, a.grain.name, gate{a.mailbox, a}, a)
+		isTaken := false
+		props := a.kind.Props.Clone(
+			actor.WithMailbox(func() actor.Mailbox {
+				if isTaken {
+					return actor.Unbounded()()
+				}
+				isTaken = true
+				return gate{a.mailbox, a}
+			}),
+			actor.WithOnInit(func(ctx actor.Context) {
+				identity := cluster.NewClusterIdentity(a.grain.identity, a.grain.kind)
+				cluster.SetClusterIdentity(ctx, identity)
+				ctx.Set(a)
+			}))
+		s.system.Root.SpawnPrefix(props, "durable/"+a.grain.kind+"/"+a.grain.identity)
 		return nil
 	})
 	if err == nil && a.invoker == nil {
@@ -73,26 +87,6 @@ func (a *activation) spawn() {
 	if err != nil {
 		a.endTurn(err)
 	}
-}
-
-// spawn starts the actor of a grain with a mailbox, and with an extension in its context.
-func (s *Service) spawn(
-	kind *cluster.ActivatedKind, n name, mailbox actor.Mailbox, extension ctxext.ContextExtension,
-) {
-	isTaken := false
-	props := kind.Props.Clone(
-		actor.WithMailbox(func() actor.Mailbox {
-			if isTaken {
-				return actor.Unbounded()()
-			}
-			isTaken = true
-			return mailbox
-		}),
-		actor.WithOnInit(func(ctx actor.Context) {
-			cluster.SetClusterIdentity(ctx, cluster.NewClusterIdentity(n.identity, n.kind))
-			ctx.Set(extension)
-		}))
-	s.system.Root.SpawnPrefix(props, "durable/"+n.kind+"/"+n.identity)
 }
 
 // A gate is the mailbox that the actor's Props get.

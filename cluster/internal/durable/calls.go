@@ -28,6 +28,8 @@ type call struct {
 	// by is the latest attempt that has arrived. mustStore: one of them was a repetition.
 	by        requester
 	mustStore bool
+	// isReleased: it may have its turn although the host holds calls.
+	isReleased bool
 }
 
 // onCall gives a call to its grain. The caller holds mu, as for all methods of this file.

@@ -40,7 +40,6 @@ func (a *activation) must(operation string, err error) {
 
 // activationOf returns the activation that has a turn.
 func activationOf(operation string, ctx actor.Context) *activation {
-	endTrial(ctx, nil)
 	a, _ := ctx.Get(activationID).(*activation)
 	if a == nil {
 		panic(newMisuse(operation,
@@ -55,7 +54,6 @@ func activationOf(operation string, ctx actor.Context) *activation {
 
 // Keep loads a state, which is saved at the end of each turn from now on.
 func Keep(ctx actor.Context, state State) {
-	endTrial(ctx, state)
 	a := activationOf("Keep", ctx)
 	if a.state != nil {
 		a.must("Keep", errors.New("the grain keeps a state already: put all data into one struct"))
@@ -66,7 +64,12 @@ func Keep(ctx actor.Context, state State) {
 	if a.turn.hasDeleted {
 		saved = ""
 	}
-	a.must("Keep", state.Check())
+	if err := state.Check(); err != nil {
+		if k := a.host.service.kinds[a.grain.kind]; k != nil {
+			k.unfitState.Store(&err)
+		}
+		a.must("Keep", err)
+	}
 	a.must("Keep", state.Decode([]byte(saved)))
 	a.state, a.saved = state, saved
 }

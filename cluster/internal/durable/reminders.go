@@ -15,6 +15,9 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
+// presentTime is the age up to which the first tick of a period counts as now, and is not skipped.
+const presentTime = time.Second
+
 // A Reminder is a message that a grain gets at a time, and with a Period again and again.
 type Reminder struct {
 	Name    string
@@ -56,7 +59,7 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 			p.Start = a.host.clock.latest() + p.Period
 			r.due = p.Start
 		default:
-			r.due = nextTick(p, a.host.clock.now())
+			r.due = nextTick(p, a.host.clock.latest()-uint64(presentTime))
 		}
 		r.letter.Message = outcomeOf(p).Response
 	}
@@ -124,11 +127,13 @@ func (a *activation) reminder(name string) reminder {
 // replaceReminder adds the change of a reminder to the turn. due is called at the turn's end.
 func (a *activation) replaceReminder(name string, r reminder, due func() uint64) {
 	h, t, former := a.host, a.turn, a.reminder(name)
-	// A reminder that is due has started the grain, or waits for it. If each start replaced it, a
+	// A reminder that is due has started the grain, or waits for it. If each start postponed it, a
 	// grain that is idle between its reminders would never get one.
-	_, isOwn := t.reminders[name]
-	if t.isStart && r.letter != nil && !isOwn && h.isDue(former) {
-		return
+	if _, isOwn := t.reminders[name]; t.isStart && !isOwn && r.letter != nil && h.isDue(former) {
+		if !changesPeriod(former.letter, r.letter) {
+			return
+		}
+		r.due, due = former.due, func() uint64 { return former.due }
 	}
 	if t.reminders == nil {
 		t.reminders = map[string]reminder{}
@@ -142,6 +147,13 @@ func (a *activation) replaceReminder(name string, r reminder, due func() uint64)
 			h.enqueue(r.letter, due())
 		}
 	})
+}
+
+// changesPeriod reports whether a letter adds, removes or changes the period of a reminder, or the
+// message of its ticks. A tick that fails keeps its message, and with it its pause and its ID.
+func changesPeriod(former, next *wire.Letter) bool {
+	a, b := periodicIn(former), periodicIn(next)
+	return a.GetPeriod() != b.GetPeriod() || former.Failure == nil && !proto.Equal(a, b)
 }
 
 // isDue reports whether the time of a reminder has come. One that has failed was due before.

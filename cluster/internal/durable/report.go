@@ -46,7 +46,8 @@ func (s *Service) Report(partition int) (r Report, isHosted bool) {
 		}
 		return !r.HasMoreFailures
 	})
-	r.Problems = slices.Concat(h.stuckGrains(), h.fullOutboxes(), h.backlogs(), h.shortages())
+	r.Problems = slices.Concat(s.unfitKinds(), h.stuckGrains(), h.fullOutboxes(), h.backlogs(),
+		h.shortages())
 	return r, true
 }
 
@@ -60,6 +61,17 @@ func (h *host) failureAt(key string) Failure {
 		Reminder: shorten(l.Reminder),
 		Cause:    l.Failure.Cause,
 	}
+}
+
+// unfitKinds returns the kinds of this process whose states cannot be saved.
+func (s *Service) unfitKinds() (problems []string) {
+	for _, name := range s.Kinds {
+		if err := s.kinds[name].unfitState.Load(); err != nil {
+			problems = append(problems,
+				fmt.Sprintf("the grains of the durable kind %q cannot start: %s", name, textOf(*err)))
+		}
+	}
+	return problems
 }
 
 func (h *host) stuckGrains() (problems []string) {

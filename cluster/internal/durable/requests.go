@@ -29,8 +29,7 @@ type Call struct {
 	// end is the caller's deadline, and deadline that of the attempts, in the partition's time.
 	end      time.Time
 	deadline uint64
-	// isNested: a turn makes the call, while a host of this process prepares a handover.
-	isNested bool
+	origin   wire.Call_Origin
 }
 
 // All attempts need the headers that the caller's middleware adds. So the message first passes the
@@ -46,7 +45,7 @@ func (s *Service) Begin(
 ) (*Call, error) {
 	e := s.newExchange(func(count int) int { return partitionOf(identity, count) })
 	c := &Call{exchange: e, to: name{kind, identity}, end: time.Now().Add(timeout)}
-	c.isNested = s.yieldingHosts.Load() > 0 && isInTurn()
+	c.origin = s.originOfCall()
 	e.fill = c.fill
 	sender := &actor.PID{Address: e.pid.Address, Id: e.pid.Id, RequestId: middlewareRequestID}
 	from.Send(e.pid, &actor.MessageEnvelope{Message: message, Sender: sender})
@@ -87,7 +86,7 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 	}
 	request.Body = &wire.Request_Call{Call: &wire.Call{
 		Letter: c.letter, Id: c.exchange.pid.Id, Deadline: c.deadline, IsRepeated: isRepeated,
-		IsNested: c.isNested && c.exchange.route.Address == c.exchange.service.system.Address(),
+		Origin: c.origin,
 	}}
 	return c.deadline != 0
 }

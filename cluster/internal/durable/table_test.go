@@ -47,6 +47,9 @@ func TestATableIgnoresTheBatchesOfEarlierEpochs(t *testing.T) {
 	if got := snapshotOf(t, restored); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+	if got := restored.count(); got != original.count() || got.grains != 1 {
+		t.Errorf("got the counts %+v, want %+v with one grain", got, original.count())
+	}
 	if err := restored.Restore(strings.NewReader(want[:len(want)-1])); err == nil {
 		t.Error("a snapshot that is cut short was restored")
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/extension"
 )
 
@@ -14,28 +15,39 @@ import (
 //
 //  1. It begins no turn for a letter, and waits for the turns that were running. Calls go on, so a
 //     grain that hangs holds up no caller.
-//  2. It begins no turn for a call either, unless a running turn has made that call and waits for it.
+//  2. It holds the calls, too, and waits for the turns that have begun meanwhile.
 //  3. It waits for the commit of all turns.
 //
 // The callers repeat the held calls at the next host. A turn that has lasted for Config.Patience is
-// not waited for, and the last two steps have a third of that time.
+// not waited for.
+//
+// A running turn may itself wait for a held call. If it has made the call on its own goroutine, the
+// call is not held. But it may use another goroutine, or an ordinary grain. So the host now and then
+// releases the calls of the processes that prepare a handover. These may begin new turns, so the
+// pauses double, until one is long enough for all turns to end.
 
-// stopPause is the time between two looks at a host of a process that stops.
-const stopPause = 5 * time.Millisecond
+const (
+	// stopPause is the time between two looks at a host of a process that stops.
+	stopPause = 5 * time.Millisecond
+	// firstRelease is the time after which held calls are first released.
+	firstRelease = 100 * time.Millisecond
+)
 
 // yielding is the progress of a host towards a handover. The host's lock guards it.
 type yielding struct {
 	// lastTurn is the last one that has begun before.
 	lastTurn uint32
-	// heldSince is the beginning of the second step, or zero.
-	heldSince time.Time
-	// isQuiet: the third step has begun. isCommitted: it is over.
-	isQuiet, isCommitted bool
+	// heldSince and quietSince are the beginnings of the second and the third step, or zero.
+	heldSince, quietSince time.Time
+	// releasedAfter is the time from heldSince to the last release.
+	releasedAfter time.Duration
+	isCommitted   bool
 }
 
 // allows reports whether a call may have its turn. y may be nil.
 func (y *yielding) allows(c *call) bool {
-	return y == nil || y.heldSince.IsZero() || c.IsNested && !y.isQuiet
+	return y == nil || y.heldSince.IsZero() ||
+		y.quietSince.IsZero() && (c.isReleased || c.Origin == wire.Call_TURN)
 }
 
 // A machine is the table of a partition, and an [extension.Yielder] for its host.
@@ -97,8 +109,13 @@ func (h *host) prepareToYield() bool {
 		}
 		y.heldSince = time.Now()
 	}
-	if !y.isQuiet && !h.hasTurnThrough(h.lastTurn) {
-		y.isQuiet, y.isCommitted = true, h.draft.isCommitted()
+	if y.quietSince.IsZero() {
+		// Nested calls of other partitions could keep this one busy for ever.
+		if h.hasTurnThrough(h.lastTurn) && time.Since(y.heldSince) < 3*h.service.Patience/2 {
+			h.releaseCalls()
+			return false
+		}
+		y.quietSince, y.isCommitted = time.Now(), h.draft.isCommitted()
 		if !y.isCommitted {
 			h.draft.afterCommit(func() {
 				h.mu.Lock()
@@ -107,7 +124,24 @@ func (h *host) prepareToYield() bool {
 			})
 		}
 	}
-	return y.isCommitted || time.Since(y.heldSince) >= h.service.Patience/3
+	return y.isCommitted || time.Since(y.quietSince) >= h.service.Patience/3
+}
+
+// releaseCalls releases the held calls for which a turn may be waiting, if that is due. It does so
+// only while their turns can still have the time of Patience.
+func (h *host) releaseCalls() {
+	y := h.yielding
+	held := time.Since(y.heldSince)
+	if held < 2*y.releasedAfter+firstRelease || held > h.service.Patience/2 {
+		return
+	}
+	y.releasedAfter = held
+	for _, c := range h.calls {
+		if c.Origin == wire.Call_YIELDING_PROCESS && !c.isReleased {
+			c.isReleased = true
+			h.schedule(h.grain(name{c.Letter.GetKind(), c.Letter.GetIdentity()}))
+		}
+	}
 }
 
 // hasTurnThrough reports whether a turn up to a number runs, and is not stuck.
@@ -128,18 +162,21 @@ func (h *host) endYielding() {
 	}
 }
 
-// isInTurn reports whether the goroutine runs the code of a durable grain. Only its stack shows
-// that, because Cluster.Request takes no context of an actor unless the program passes one.
-func isInTurn() bool {
+// originOfCall describes the calling goroutine. Only its stack shows whether it runs a turn, because
+// Cluster.Request takes no context of an actor unless the program passes one.
+func (s *Service) originOfCall() wire.Call_Origin {
+	if s.yieldingHosts.Load() == 0 {
+		return wire.Call_ORIGIN_UNSPECIFIED
+	}
 	var callers [256]uintptr
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers[:])])
 	for {
 		frame, hasMore := frames.Next()
 		if strings.HasSuffix(frame.Function, "/durable.(*activation).run") {
-			return true
+			return wire.Call_TURN
 		}
 		if !hasMore {
-			return false
+			return wire.Call_YIELDING_PROCESS
 		}
 	}
 }

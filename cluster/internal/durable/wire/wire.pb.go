@@ -24,6 +24,59 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// While the caller's process prepares a handover, that may be waiting for a turn that waits for
+// this call.
+type Call_Origin int32
+
+const (
+	Call_ORIGIN_UNSPECIFIED Call_Origin = 0
+	// The call comes from such a process.
+	Call_YIELDING_PROCESS Call_Origin = 1
+	// It comes from the goroutine of a turn in such a process.
+	Call_TURN Call_Origin = 2
+)
+
+// Enum value maps for Call_Origin.
+var (
+	Call_Origin_name = map[int32]string{
+		0: "ORIGIN_UNSPECIFIED",
+		1: "YIELDING_PROCESS",
+		2: "TURN",
+	}
+	Call_Origin_value = map[string]int32{
+		"ORIGIN_UNSPECIFIED": 0,
+		"YIELDING_PROCESS":   1,
+		"TURN":               2,
+	}
+)
+
+func (x Call_Origin) Enum() *Call_Origin {
+	p := new(Call_Origin)
+	*p = x
+	return p
+}
+
+func (x Call_Origin) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Call_Origin) Descriptor() protoreflect.EnumDescriptor {
+	return file_cluster_internal_durable_wire_wire_proto_enumTypes[0].Descriptor()
+}
+
+func (Call_Origin) Type() protoreflect.EnumType {
+	return &file_cluster_internal_durable_wire_wire_proto_enumTypes[0]
+}
+
+func (x Call_Origin) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Call_Origin.Descriptor instead.
+func (Call_Origin) EnumDescriptor() ([]byte, []int) {
+	return file_cluster_internal_durable_wire_wire_proto_rawDescGZIP(), []int{4, 0}
+}
+
 // A refused attempt has had no effect.
 type Reply_Refusal int32
 
@@ -64,11 +117,11 @@ func (x Reply_Refusal) String() string {
 }
 
 func (Reply_Refusal) Descriptor() protoreflect.EnumDescriptor {
-	return file_cluster_internal_durable_wire_wire_proto_enumTypes[0].Descriptor()
+	return file_cluster_internal_durable_wire_wire_proto_enumTypes[1].Descriptor()
 }
 
 func (Reply_Refusal) Type() protoreflect.EnumType {
-	return &file_cluster_internal_durable_wire_wire_proto_enumTypes[0]
+	return &file_cluster_internal_durable_wire_wire_proto_enumTypes[1]
 }
 
 func (x Reply_Refusal) Number() protoreflect.EnumNumber {
@@ -456,9 +509,8 @@ type Call struct {
 	// The partition's time, in nanoseconds, after which no turn begins for this call.
 	Deadline uint64 `protobuf:"varint,3,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	// An earlier attempt may have run, or may still run.
-	IsRepeated bool `protobuf:"varint,4,opt,name=is_repeated,json=isRepeated,proto3" json:"is_repeated,omitempty"`
-	// The caller is a turn in the host's process, for whose end a handover may be waiting.
-	IsNested      bool `protobuf:"varint,5,opt,name=is_nested,json=isNested,proto3" json:"is_nested,omitempty"`
+	IsRepeated    bool        `protobuf:"varint,4,opt,name=is_repeated,json=isRepeated,proto3" json:"is_repeated,omitempty"`
+	Origin        Call_Origin `protobuf:"varint,5,opt,name=origin,proto3,enum=raftactor.durable.Call_Origin" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -521,11 +573,11 @@ func (x *Call) GetIsRepeated() bool {
 	return false
 }
 
-func (x *Call) GetIsNested() bool {
+func (x *Call) GetOrigin() Call_Origin {
 	if x != nil {
-		return x.IsNested
+		return x.Origin
 	}
-	return false
+	return Call_ORIGIN_UNSPECIFIED
 }
 
 // Mail has letters from the outbox of another partition.
@@ -1104,14 +1156,18 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\x04list\x18\x06 \x01(\v2\x17.raftactor.durable.ListH\x00R\x04list\x12:\n" +
 	"\tget_usage\x18\a \x01(\v2\x1b.raftactor.durable.GetUsageH\x00R\bgetUsage\x123\n" +
 	"\x06memory\x18\b \x01(\v2\x19.raftactor.durable.MemoryH\x00R\x06memoryB\x06\n" +
-	"\x04body\"\xa3\x01\n" +
+	"\x04body\"\x80\x02\n" +
 	"\x04Call\x121\n" +
 	"\x06letter\x18\x01 \x01(\v2\x19.raftactor.durable.LetterR\x06letter\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
 	"\bdeadline\x18\x03 \x01(\x04R\bdeadline\x12\x1f\n" +
 	"\vis_repeated\x18\x04 \x01(\bR\n" +
-	"isRepeated\x12\x1b\n" +
-	"\tis_nested\x18\x05 \x01(\bR\bisNested\"N\n" +
+	"isRepeated\x126\n" +
+	"\x06origin\x18\x05 \x01(\x0e2\x1e.raftactor.durable.Call.OriginR\x06origin\"@\n" +
+	"\x06Origin\x12\x16\n" +
+	"\x12ORIGIN_UNSPECIFIED\x10\x00\x12\x14\n" +
+	"\x10YIELDING_PROCESS\x10\x01\x12\b\n" +
+	"\x04TURN\x10\x02\"N\n" +
 	"\x04Mail\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\rR\x04from\x12\x18\n" +
 	"\aletters\x18\x02 \x03(\fR\aletters\x12\x18\n" +
@@ -1172,45 +1228,47 @@ func file_cluster_internal_durable_wire_wire_proto_rawDescGZIP() []byte {
 	return file_cluster_internal_durable_wire_wire_proto_rawDescData
 }
 
-var file_cluster_internal_durable_wire_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_cluster_internal_durable_wire_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_cluster_internal_durable_wire_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_cluster_internal_durable_wire_wire_proto_goTypes = []any{
-	(Reply_Refusal)(0), // 0: raftactor.durable.Reply.Refusal
-	(*Letter)(nil),     // 1: raftactor.durable.Letter
-	(*Periodic)(nil),   // 2: raftactor.durable.Periodic
-	(*Failure)(nil),    // 3: raftactor.durable.Failure
-	(*Request)(nil),    // 4: raftactor.durable.Request
-	(*Call)(nil),       // 5: raftactor.durable.Call
-	(*Mail)(nil),       // 6: raftactor.durable.Mail
-	(*Drop)(nil),       // 7: raftactor.durable.Drop
-	(*List)(nil),       // 8: raftactor.durable.List
-	(*Page)(nil),       // 9: raftactor.durable.Page
-	(*GetUsage)(nil),   // 10: raftactor.durable.GetUsage
-	(*Usage)(nil),      // 11: raftactor.durable.Usage
-	(*Memory)(nil),     // 12: raftactor.durable.Memory
-	(*Reply)(nil),      // 13: raftactor.durable.Reply
-	(*Outcome)(nil),    // 14: raftactor.durable.Outcome
-	(*anypb.Any)(nil),  // 15: google.protobuf.Any
+	(Call_Origin)(0),   // 0: raftactor.durable.Call.Origin
+	(Reply_Refusal)(0), // 1: raftactor.durable.Reply.Refusal
+	(*Letter)(nil),     // 2: raftactor.durable.Letter
+	(*Periodic)(nil),   // 3: raftactor.durable.Periodic
+	(*Failure)(nil),    // 4: raftactor.durable.Failure
+	(*Request)(nil),    // 5: raftactor.durable.Request
+	(*Call)(nil),       // 6: raftactor.durable.Call
+	(*Mail)(nil),       // 7: raftactor.durable.Mail
+	(*Drop)(nil),       // 8: raftactor.durable.Drop
+	(*List)(nil),       // 9: raftactor.durable.List
+	(*Page)(nil),       // 10: raftactor.durable.Page
+	(*GetUsage)(nil),   // 11: raftactor.durable.GetUsage
+	(*Usage)(nil),      // 12: raftactor.durable.Usage
+	(*Memory)(nil),     // 13: raftactor.durable.Memory
+	(*Reply)(nil),      // 14: raftactor.durable.Reply
+	(*Outcome)(nil),    // 15: raftactor.durable.Outcome
+	(*anypb.Any)(nil),  // 16: google.protobuf.Any
 }
 var file_cluster_internal_durable_wire_wire_proto_depIdxs = []int32{
-	15, // 0: raftactor.durable.Letter.message:type_name -> google.protobuf.Any
-	3,  // 1: raftactor.durable.Letter.failure:type_name -> raftactor.durable.Failure
-	15, // 2: raftactor.durable.Periodic.message:type_name -> google.protobuf.Any
-	5,  // 3: raftactor.durable.Request.call:type_name -> raftactor.durable.Call
-	6,  // 4: raftactor.durable.Request.mail:type_name -> raftactor.durable.Mail
-	7,  // 5: raftactor.durable.Request.drop:type_name -> raftactor.durable.Drop
-	8,  // 6: raftactor.durable.Request.list:type_name -> raftactor.durable.List
-	10, // 7: raftactor.durable.Request.get_usage:type_name -> raftactor.durable.GetUsage
-	12, // 8: raftactor.durable.Request.memory:type_name -> raftactor.durable.Memory
-	1,  // 9: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
-	0,  // 10: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
-	14, // 11: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
-	15, // 12: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	16, // 0: raftactor.durable.Letter.message:type_name -> google.protobuf.Any
+	4,  // 1: raftactor.durable.Letter.failure:type_name -> raftactor.durable.Failure
+	16, // 2: raftactor.durable.Periodic.message:type_name -> google.protobuf.Any
+	6,  // 3: raftactor.durable.Request.call:type_name -> raftactor.durable.Call
+	7,  // 4: raftactor.durable.Request.mail:type_name -> raftactor.durable.Mail
+	8,  // 5: raftactor.durable.Request.drop:type_name -> raftactor.durable.Drop
+	9,  // 6: raftactor.durable.Request.list:type_name -> raftactor.durable.List
+	11, // 7: raftactor.durable.Request.get_usage:type_name -> raftactor.durable.GetUsage
+	13, // 8: raftactor.durable.Request.memory:type_name -> raftactor.durable.Memory
+	2,  // 9: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
+	0,  // 10: raftactor.durable.Call.origin:type_name -> raftactor.durable.Call.Origin
+	1,  // 11: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
+	15, // 12: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
+	16, // 13: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_cluster_internal_durable_wire_wire_proto_init() }
@@ -1231,7 +1289,7 @@ func file_cluster_internal_durable_wire_wire_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_internal_durable_wire_wire_proto_rawDesc), len(file_cluster_internal_durable_wire_wire_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
