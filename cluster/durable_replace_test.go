@@ -119,6 +119,22 @@ func TestANewProcessAsksTheCopiesThemselves(t *testing.T) {
 	})
 }
 
+func TestAStopBesideALostProcessKeepsAllMajorities(t *testing.T) {
+	simulateNewDurable(t, func(e *estate) {
+		e.fill()
+		e.growTo(4)
+		e.awaitCopies(3, 3, 3, 3)
+		e.crash(e.machines[0])
+		time.Sleep(spreadTime)
+		for _, m := range e.up() {
+			e.stop(m)
+			e.expectFilled()
+			e.start(m)
+			e.awaitReady(m)
+		}
+	})
+}
+
 func TestAClusterWithoutItsFoundersIsHealthyAndStartsAgain(t *testing.T) {
 	simulateNewDurable(t, func(e *estate) {
 		e.fill()

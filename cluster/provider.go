@@ -128,6 +128,9 @@ func (p *Provider) start(c *cluster.Cluster, isMember bool) error {
 	if err == nil && isMember {
 		err = p.checkDurable()
 	}
+	if err == nil && isMember && len(p.options.Durable) > 0 {
+		p.durable.MemoryLimit() // it may set the limit by which the store sizes its cache
+	}
 	if err == nil {
 		failed := make(chan error, 1)
 		p.loops.Go(func() { p.run(isMember, failed) })

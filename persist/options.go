@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime/debug"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -27,7 +28,7 @@ type Options struct {
 	// BatchBytesMax is about the largest write. Default 8 MiB, at most 1 GiB.
 	BatchBytesMax int
 	// RecentBytesMax is about the memory for the newest entries of all logs. Older ones are read
-	// from disk. Default 128 MiB.
+	// from disk. Default 128 MiB, or an eighth of GOMEMLIMIT if that is less.
 	RecentBytesMax int
 	// SegmentsMax is the number of segments from which on members are asked to take a snapshot and
 	// release their entries in older ones. If they do not, or are not open, these entries are
@@ -79,7 +80,8 @@ func (o Options) Validate() error {
 func (o Options) withDefaults() Options {
 	o.SegmentBytes = cmp.Or(o.SegmentBytes, segmentBytesDefault)
 	o.BatchBytesMax = cmp.Or(o.BatchBytesMax, batchBytesMaxDefault)
-	o.RecentBytesMax = cmp.Or(o.RecentBytesMax, recentBytesMaxDefault)
+	o.RecentBytesMax = cmp.Or(o.RecentBytesMax,
+		int(min(recentBytesMaxDefault, debug.SetMemoryLimit(-1)/8)))
 	o.SegmentsMax = cmp.Or(o.SegmentsMax, segmentsMaxDefault)
 	o.copyBytes = cmp.Or(o.copyBytes, 1<<20)
 	if o.Logger == nil {

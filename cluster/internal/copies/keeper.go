@@ -268,7 +268,9 @@ func spareIn(status *raft.Status, v View, p Partition) uint64 {
 			}
 		}
 		mayGo := !spare.Voter || good >= wanted || good == 1 && v.mayLeaveAlone(p, address)
-		if mayGo && !slices.Contains(p.Holders, address) {
+		// Beside three good voters, one that is away only raises the majority.
+		isBurden := spare.Voter && !isGood(spare, status) && !v.isRunning(address)
+		if mayGo && (isBurden || !slices.Contains(p.Holders, address)) {
 			return spare.Id
 		}
 	}

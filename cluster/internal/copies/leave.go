@@ -28,10 +28,13 @@ func (p *Process) Leave(ctx context.Context) (remaining int) {
 		if !slices.EqualFunc(v.Partitions, former.Partitions, haveSameVoters) {
 			former, lastMove = v, time.Now()
 		}
-		if p.Cluster.HasLease() && slices.ContainsFunc(v.Partitions, p.isNeededIn(v)) {
+		// Two other sites are enough for a majority, if they take the place of one that is away.
+		isNeeded := p.Cluster.HasLease() && v.countTakers(p.Site.Address) >= 2 &&
+			slices.ContainsFunc(v.Partitions, p.isNeededIn(v))
+		if isNeeded {
 			patience = max(patience, p.ReplaceAfter)
 		}
-		if !p.canLeave(v) || time.Since(lastMove) > patience {
+		if !isNeeded && !p.canLeave(v) || time.Since(lastMove) > patience {
 			break
 		}
 	}

@@ -89,7 +89,8 @@ func (v View) copyProblems(isAlone bool) (problems []string) {
 	}
 	for _, address := range slices.Sorted(maps.Keys(missing)) {
 		problems = append(problems, fmt.Sprintf("the process at %s is away with copies of the "+
-			"partitions %v: start it, or a new process in its place", address, missing[address]))
+			"partitions %v: start it or a new process, or have three others run until "+
+			"ReplaceAfter is over", address, missing[address]))
 	}
 	return problems
 }

@@ -8,6 +8,10 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
+// unusedDataBytes is about the memory that counts for RLIMIT_DATA without being used, such as the
+// stacks of threads.
+const unusedDataBytes = 256 << 20
+
 // systemMemoryLimit returns the lowest limit of the process and its control group, as they were at
 // the first call, or math.MaxInt64.
 var systemMemoryLimit = sync.OnceValue(func() int64 {
@@ -15,11 +19,9 @@ var systemMemoryLimit = sync.OnceValue(func() int64 {
 	if limit, err := memlimit.FromCgroup(); err == nil && limit > 0 {
 		lowest = min(lowest, limit)
 	}
-	for _, resource := range []int{syscall.RLIMIT_DATA, syscall.RLIMIT_AS} {
-		var limit syscall.Rlimit
-		if syscall.Getrlimit(resource, &limit) == nil {
-			lowest = min(lowest, limit.Cur)
-		}
+	var data syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_DATA, &data) == nil && data.Cur < math.MaxInt64 {
+		lowest = min(lowest, data.Cur-min(unusedDataBytes, data.Cur/2))
 	}
 	return int64(lowest)
 })
