@@ -114,6 +114,30 @@ func TestTheStartOfAnIdleGrainChangesItsPeriod(t *testing.T) {
 	}
 }
 
+func TestSettingAPeriodAgainAddsNoTick(t *testing.T) {
+	const period = 10 * time.Second
+	for name, at := range map[string]func(began time.Time) time.Time{
+		"from now":           func(time.Time) time.Time { return time.Now() },
+		"from the last tick": func(began time.Time) time.Time { return began.Add(time.Since(began).Truncate(period)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				var b *bell
+				set := func(ctx actor.Context) {
+					SetReminder(ctx, Reminder{Name: "r", At: at(b.began), Period: period, Message: ring})
+				}
+				b = e.newBell(set)
+				e.onStart(set)
+				for range 9 {
+					e.call("ann", "stop")
+					time.Sleep(3 * time.Second)
+				}
+				b.expect(e.T, 0, 10, 20)
+			})
+		})
+	}
+}
+
 func TestAStartDoesNotReplaceAReminderThatFails(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
 		e.call("ann", "after 0s r panic")

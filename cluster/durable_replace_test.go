@@ -119,6 +119,27 @@ func TestANewProcessAsksTheCopiesThemselves(t *testing.T) {
 	})
 }
 
+func TestOneOfTwoProcessesLeavesAlsoDuringSlowCalls(t *testing.T) {
+	simulateWith(t, 1, onePartition, func(e *estate) {
+		e.fill()
+		e.growTo(2)
+		e.awaitCopies(1, 1)
+		leader := e.leaderOf("ann")
+		caller := e.besides(leader).node
+		var calls sync.WaitGroup
+		defer calls.Wait()
+		for k := range 12 {
+			calls.Go(func() {
+				time.Sleep(time.Duration(k) * time.Second)
+				_, _ = caller.call(fmt.Sprint("slow", k), "add 1; sleep 7s")
+			})
+		}
+		time.Sleep(1500 * time.Millisecond)
+		e.stop(leader)
+		e.expectFilled()
+	})
+}
+
 func TestAStopBesideALostProcessKeepsAllMajorities(t *testing.T) {
 	simulateNewDurable(t, func(e *estate) {
 		e.fill()

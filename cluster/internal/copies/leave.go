@@ -29,7 +29,7 @@ func (p *Process) Leave(ctx context.Context) (remaining int) {
 			former, lastMove = v, time.Now()
 		}
 		// Two other sites are enough for a majority, if they take the place of one that is away.
-		isNeeded := p.Cluster.HasLease() && v.countTakers(p.Site.Address) >= 2 &&
+		isNeeded := p.Cluster.HasLease() && (p.canLeave(v) || v.countTakers(p.Site.Address) == 2) &&
 			slices.ContainsFunc(v.Partitions, p.isNeededIn(v))
 		if isNeeded {
 			patience = max(patience, p.ReplaceAfter)

@@ -15,7 +15,7 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// presentTime is the age up to which the first tick of a period counts as now, and is not skipped.
+// presentTime is the age up to which the start of a period counts as now.
 const presentTime = time.Second
 
 // A Reminder is a message that a grain gets at a time, and with a Period again and again.
@@ -51,19 +51,28 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 	r := reminder{a.newReminder(operation, wanted.Name, wanted.Message), timeOf(wanted.At)}
 	if r.letter != nil && wanted.Period > 0 {
 		p := &wire.Periodic{Message: r.letter.Message, Start: r.due, Period: uint64(wanted.Period)}
-		former := a.reminder(wanted.Name)
-		switch kept := periodicIn(former.letter); {
-		case kept.GetPeriod() == p.Period && (wanted.At.IsZero() || kept.Start == p.Start):
-			p.Start, r.due = kept.Start, former.due
-		case wanted.At.IsZero():
-			p.Start = a.host.clock.latest() + p.Period
-			r.due = p.Start
-		default:
-			r.due = nextTick(p, a.host.clock.latest()-uint64(presentTime))
-		}
+		p.Start, r.due = planTicks(p, a.reminder(wanted.Name), a.host.clock.latest())
 		r.letter.Message = outcomeOf(p).Response
 	}
 	a.replaceReminder(wanted.Name, r, func() uint64 { return r.due })
+}
+
+// planTicks returns the start of a period that a grain sets, and the time of its next tick. A start
+// of zero is one period from now. A grain may set its period in each start and in each tick, so that
+// must neither add a tick nor move one.
+func planTicks(p *wire.Periodic, former reminder, now uint64) (start, due uint64) {
+	kept := periodicIn(former.letter)
+	isNow := p.Start <= now && now-p.Start <= uint64(presentTime)
+	switch {
+	case kept.GetPeriod() == p.Period && (p.Start == 0 || isNow ||
+		p.Start <= former.due && p.Start%p.Period == kept.Start%p.Period):
+		return kept.Start, former.due
+	case p.Start == 0:
+		return now + p.Period, now + p.Period
+	case isNow && kept == nil:
+		return p.Start, p.Start
+	}
+	return p.Start, nextTick(p, now)
 }
 
 // Reminders returns the reminders that the grain has if its turn commits, by their names.
