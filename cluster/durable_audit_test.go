@@ -103,7 +103,8 @@ func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request))
 			a.disturb()
 		}
 		a.awaitCalm()
-		a.ctl("backup", "--all", backup, "--at", addressesOf(a.up()), "--tls", a.machines[0].Options.TLS)
+		a.ctl("backup", "--all", backup, "--at", addressesOf(a.up()), "--tls",
+			a.machines[0].Options.TLS)
 		stop()
 		a.check(true)
 		if tamper == nil {
@@ -259,7 +260,8 @@ func (a *audit) replaceAll() {
 		if a.random.IntN(2) == 0 {
 			end, name = a.crash, "kill"
 		}
-		a.Log(time.Now().Format(time.TimeOnly), "replace", m.Address, name, "starts first:", startsFirst)
+		a.Log(time.Now().Format(time.TimeOnly), "replace", m.Address, name, "starts first:",
+			startsFirst)
 		a.replace(m, end, startsFirst)
 		a.meddle(a.unreliable)
 	}

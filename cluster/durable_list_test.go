@@ -49,7 +49,8 @@ func TestAClientListsAllGrainsThroughAFailoverAndStartsNone(t *testing.T) {
 			}
 		}
 		if !maps.Equal(got, want) || starts.Load() != 0 {
-			e.Errorf("got %d grains and %d starts, want %d grains", len(got), starts.Load(), len(want))
+			e.Errorf("got %d grains and %d starts, want %d grains", len(got), starts.Load(),
+				len(want))
 		}
 	})
 }
@@ -98,17 +99,19 @@ func TestTheErrorsOfAListNameTheirCause(t *testing.T) {
 		e.call("bob", "add 1")
 		ctx, n := e.Context(), e.running()[0]
 		for want, got := range map[string][]error{
-			`grain "ann" of kind "account".*Notes.* <nil>`: errorsOf[struct{ Balance int }](ctx, n, "account"),
-			`kind "acount": no member has this kind`:       errorsOf[account](ctx, n, "acount"),
-			"invalid UTF-8":                                errorsOf[account](ctx, n, "\xff"),
-			"is of kind chan":                              errorsOf[chan int](ctx, n, "account"),
+			`grain "ann" of kind "account".*Notes.* <nil>`: errorsOf[struct{ Balance int }](ctx, n,
+				"account"),
+			`kind "acount": no member has this kind`: errorsOf[account](ctx, n, "acount"),
+			"invalid UTF-8":                          errorsOf[account](ctx, n, "\xff"),
+			"is of kind chan":                        errorsOf[chan int](ctx, n, "account"),
 		} {
 			if !regexp.MustCompile(want).MatchString(fmt.Sprint(got)) {
 				e.Errorf("got %v, want %q", got, want)
 			}
 		}
 		e.stop(e.machines...)
-		if got := errorsOf[account](ctx, n, "account"); len(got) != 1 || !errors.Is(got[0], errClosed) {
+		if got := errorsOf[account](ctx, n, "account"); len(got) != 1 ||
+			!errors.Is(got[0], errClosed) {
 			e.Errorf("got %v, want %v", got, errClosed)
 		}
 	})

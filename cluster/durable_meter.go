@@ -39,10 +39,10 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 		discardedTurns: counter("turns.discarded", "Its turns that have had no effect."),
 		stored:         gauge("stored", "By", "The memory of this process's copies."),
 		room:           gauge("stored.limit", "By", "The size at which its copies cannot grow."),
-		copies:         gauge("copies", "{copy}", "The copies of a partition in running processes."),
-		grains:         gauge("grains", "{grain}", "The grains of a partition that have a state."),
-		size:           gauge("size", "By", "The memory of one copy of a partition."),
-		waiting:        gauge("waiting", "{message}", "The messages and due reminders of a partition."),
+		copies:         gauge("copies", "{copy}", "The running copies of a partition."),
+		grains:         gauge("grains", "{grain}", "Its grains that have a state."),
+		size:           gauge("size", "By", "The memory of one of its copies."),
+		waiting:        gauge("waiting", "{message}", "Its messages and due reminders."),
 	}
 	var err error
 	m.waitingAge, err = of.scope.Float64ObservableGauge(prefix+"waiting.age", metric.WithUnit("s"),

@@ -117,8 +117,10 @@ func TestTheStartOfAnIdleGrainChangesItsPeriod(t *testing.T) {
 func TestSettingAPeriodAgainAddsNoTick(t *testing.T) {
 	const period = 10 * time.Second
 	for name, at := range map[string]func(began time.Time) time.Time{
-		"from now":           func(time.Time) time.Time { return time.Now() },
-		"from the last tick": func(began time.Time) time.Time { return began.Add(time.Since(began).Truncate(period)) },
+		"from now": func(time.Time) time.Time { return time.Now() },
+		"from the last tick": func(began time.Time) time.Time {
+			return began.Add(time.Since(began).Truncate(period))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateAlone(t, func(e *estate) {
@@ -172,7 +174,9 @@ func TestAPeriodDoesNotDriftAndSkipsWhatItHasMissed(t *testing.T) {
 		e.onText("set", func(ctx actor.Context) {
 			SetReminder(ctx, Reminder{Name: "r", Period: 20 * time.Second, Message: ring})
 		})
-		until := func(seconds time.Duration) { time.Sleep(time.Until(b.began.Add(seconds * time.Second))) }
+		until := func(seconds time.Duration) {
+			time.Sleep(time.Until(b.began.Add(seconds * time.Second)))
+		}
 		e.call("ann", "set")
 		until(30)
 		e.call("ann", "set")

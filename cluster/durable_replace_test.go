@@ -245,7 +245,8 @@ func TestDurableGrainsRunAndMoveOnStoresInMemory(t *testing.T) {
 	simulate(t, 1, func(e *estate) {
 		inMemory := func(m *machine, id uint64) *machine {
 			m.options.Durable, m.options.Partitions = durableOptions.Durable, 2
-			m.options.Raft.ID, m.options.Raft.Dir, m.options.Raft.Store = id, "", raft.NewMemoryStore()
+			o := &m.options.Raft
+			o.ID, o.Dir, o.Store = id, "", raft.NewMemoryStore()
 			return m
 		}
 		founder := e.machines[0]

@@ -11,9 +11,9 @@ import (
 	"example.com/raftactor/internal/value/codec"
 )
 
-// stateCodec is that of raftactor.MarshalState, but keeps the unknown fields of protobuf messages. A
-// value must refuse them, because its members would apply commands differently. No call of a grain
-// is ever applied again.
+// stateCodec is that of raftactor.MarshalState, but keeps the unknown fields of protobuf messages.
+// A value must refuse them, because its members would apply commands differently. No call of a
+// grain is ever applied again.
 var stateCodec = codec.Settings{Zones: codec.ZonesFixed, IsStrict: true, KeepsUnknownFields: true}
 
 // checkedStates has the error of each type, or nil, by its reflect.Type.

@@ -81,7 +81,8 @@ func (p *Provider) addUsage(ctx context.Context, all []PartitionStatus) {
 		}
 		asking.Go(func() {
 			if u, err := p.durable.Usage(ctx, k); err == nil {
-				s.Grains, s.Bytes, s.Turns, s.DiscardedTurns = u.Grains, u.Bytes, u.Turns, u.DiscardedTurns
+				s.Grains, s.Bytes = u.Grains, u.Bytes
+				s.Turns, s.DiscardedTurns = u.Turns, u.DiscardedTurns
 				s.Waiting, s.WaitingAge = u.Waiting, time.Duration(u.WaitingAge)
 			}
 		})

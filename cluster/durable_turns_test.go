@@ -88,9 +88,12 @@ func TestGrainsThatWaitForAServiceDelayNoOther(t *testing.T) {
 func TestAPlannedHandoverLetsARunningTurnCommit(t *testing.T) {
 	const work = "charge mail, sleep 3s, add 1"
 	handovers := map[string]func(*estate, *machine){
-		"a stop":        func(e *estate, leader *machine) { e.stop(leader) },
-		"a stop of all": func(e *estate, _ *machine) { e.stop(e.machines...); e.start(e.machines...) },
-		"a move":        func(e *estate, leader *machine) { e.stop(leader) },
+		"a stop": func(e *estate, leader *machine) { e.stop(leader) },
+		"a stop of all": func(e *estate, _ *machine) {
+			e.stop(e.machines...)
+			e.start(e.machines...)
+		},
+		"a move": func(e *estate, leader *machine) { e.stop(leader) },
 		"a transfer": func(e *estate, leader *machine) {
 			id := raft.ID(e.besides(leader).options.Raft.ID)
 			member := raft.Name("test.durable.0-of-1", raft.ID(leader.options.Raft.ID))
@@ -236,7 +239,7 @@ func TestAFailedTransferHoldsUpNoGrain(t *testing.T) {
 			e.Errorf("got %v after %v for a member that does not exist", err, time.Since(began))
 		}
 		time.Sleep(100 * time.Millisecond)
-		if err := client.TransferLeadership(e.Context(), raft.ID(absent.options.Raft.ID)); err == nil {
+		if client.TransferLeadership(e.Context(), raft.ID(absent.options.Raft.ID)) == nil {
 			e.Error("a member that is down has become the leader")
 		}
 		time.Sleep(100 * time.Millisecond)

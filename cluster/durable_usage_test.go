@@ -47,12 +47,14 @@ func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
 					wasWarned = wasWarned || client.hasProblem("have used 60 % of its 4 MiB of room")
 					time.Sleep(time.Second)
 				}
-				if !errors.Is(err, ErrDiscarded) || !strings.Contains(err.Error(), "so they cannot grow") ||
+				if !errors.Is(err, ErrDiscarded) ||
+					!strings.Contains(err.Error(), "so they cannot grow") ||
 					!wasWarned || count > room/state+2 || count < room/state/2 {
 					e.Fatalf("got %v after %d grains; warned: %t", err, count, wasWarned)
 				}
 				client.awaitProblem(e.T, "so they cannot grow")
-				if s := small.node.provider.Status(e.Context()); s.StoredBytesMax != room || s.StoredBytes < room {
+				if s := small.node.provider.Status(e.Context()); s.StoredBytesMax != room ||
+					s.StoredBytes < room {
 					e.Errorf("got %d of %d bytes", s.StoredBytes, s.StoredBytesMax)
 				}
 				for k := range count - 1 {
@@ -175,12 +177,14 @@ func TestTheStatusAndTheMetricsCountTurnsGrainsAndMessages(t *testing.T) {
 		time.Sleep(5 * time.Second)
 
 		p := n.provider.Status(t.Context()).Partitions[0]
-		if p.Grains != 2 || p.Bytes < 2000 || p.Bytes > 4000 || p.Turns != 3 || p.DiscardedTurns != 1 ||
+		if p.Grains != 2 || p.Bytes < 2000 || p.Bytes > 4000 || p.Turns != 3 ||
+			p.DiscardedTurns != 1 ||
 			p.Waiting != 2 || p.WaitingAge.Round(time.Second) != 5*time.Second {
 			t.Errorf("got %+v", p)
 		}
 		want := map[string]int64{
-			"turns account": 3, "turns.discarded account": 1, "grains": 2, "size": p.Bytes, "copies": 1,
+			"turns account": 3, "turns.discarded account": 1, "grains": 2, "size": p.Bytes,
+			"copies": 1,
 			"stored": p.Bytes, "stored.limit": 1 << 30, "waiting": 2, "waiting.age": 5,
 		}
 		got := collect(t, reader)
@@ -189,7 +193,8 @@ func TestTheStatusAndTheMetricsCountTurnsGrainsAndMessages(t *testing.T) {
 			if got[name] != want {
 				t.Errorf("%s: got %d, want %d", name, got[name], want)
 			}
-			if name, _, _ = strings.Cut(name, " "); !strings.Contains(read(t, "../docs/durable.md"), name+"`") {
+			name, _, _ = strings.Cut(name, " ")
+			if !strings.Contains(read(t, "../docs/durable.md"), name+"`") {
 				t.Errorf("the guide lacks %s", name)
 			}
 		}

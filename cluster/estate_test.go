@@ -165,7 +165,8 @@ func (e *estate) awaitReady(m *machine) {
 		if err != nil {
 			return err
 		}
-		answer, request := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/readyz", nil)
+		answer := httptest.NewRecorder()
+		request := httptest.NewRequest(http.MethodGet, "/readyz", nil)
 		admin.Handler(admin.Options{}, group).ServeHTTP(answer, request)
 		if answer.Code != http.StatusOK {
 			return fmt.Errorf("%s is not ready: %s", m.Address, answer.Body)
@@ -190,7 +191,9 @@ func (e *estate) replace(old *machine, end func(...*machine), startsFirst bool) 
 
 // up returns the machines that run.
 func (e *estate) up() []*machine {
-	return slices.DeleteFunc(slices.Clone(e.machines), func(m *machine) bool { return m.node == nil })
+	return slices.DeleteFunc(slices.Clone(e.machines), func(m *machine) bool {
+		return m.node == nil
+	})
 }
 
 // growTo adds machines that join through the present ones.

@@ -36,8 +36,8 @@ func newMeter(p *Provider) *meter {
 		name: attribute.String("cluster", p.cluster.Config.Name),
 	}
 	var failure, err error
-	m.leasesLost, failure = m.scope.Int64Counter(metricPrefix+"lease.lost", metric.WithUnit("{lease}"),
-		metric.WithDescription("Leases that this process has lost."))
+	m.leasesLost, failure = m.scope.Int64Counter(metricPrefix+"lease.lost",
+		metric.WithUnit("{lease}"), metric.WithDescription("Leases that this process has lost."))
 	m.moves, err = m.scope.Float64Histogram(metricPrefix+"move.duration", metric.WithUnit("s"),
 		metric.WithDescription("From the stop of a shard's grains to its release."),
 		metric.WithExplicitBucketBoundaries(.01, .03, .1, .3, 1, 3, 10, 30))

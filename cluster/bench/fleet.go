@@ -41,7 +41,8 @@ func (f *fleet) start() {
 	}
 	for i := range all {
 		if f.template.Dir != "" {
-			all[i].ID, all[i].Founders, all[i].Address = uint64(i+1), strings.Join(founders, ","), ""
+			all[i].ID, all[i].Address = uint64(i+1), ""
+			all[i].Founders = strings.Join(founders, ",")
 		}
 	}
 	f.add(all[1])

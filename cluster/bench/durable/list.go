@@ -29,8 +29,8 @@ func measureLists(f *fleet) {
 			}
 			took = time.Since(began)
 		})
-		fmt.Printf("| a list of %d grains: time; the client's largest live heap | %.1f s; %.1f MB |\n",
-			grains, took.Seconds(), float64(peak)/1e6)
+		fmt.Printf("| a list of %d grains: time; the client's largest live heap | "+
+			"%.1f s; %.1f MB |\n", grains, took.Seconds(), float64(peak)/1e6)
 		result.print("meanwhile")
 	}
 }
@@ -44,7 +44,8 @@ func (f *fleet) open(count int) {
 		return grains, waiting
 	}
 	for grains, _ := total(); grains < int64(count); grains += grainsPerOpener {
-		must(f.client.Request("opener", durableKind, wrapperspb.String(fmt.Sprint("listed-", grains))))
+		must(f.client.Request("opener", durableKind,
+			wrapperspb.String(fmt.Sprint("listed-", grains))))
 		await("the new grains", func() bool {
 			_, waiting := total()
 			return waiting < 20*grainsPerOpener

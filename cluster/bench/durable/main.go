@@ -1,6 +1,6 @@
 // Durable measures durable grains in three processes on loopback, from a client. It compares them
 // with grains that have a lease and a row in PostgreSQL, which it starts with a synchronous
-// standby. It needs about ten minutes, and prints tables in Markdown.
+// standby. It needs about seven minutes, and prints tables in Markdown.
 //
 //	go -C cluster/bench/durable run .
 package main

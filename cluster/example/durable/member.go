@@ -35,7 +35,9 @@ func newCluster(options raftactor.Options) (*cluster.Cluster, *raftcluster.Provi
 	if err := raftcluster.CheckState[bank.Statement](); err != nil {
 		return nil, nil, err
 	}
-	provider, err := raftcluster.New(raftcluster.Options{Raft: options, Durable: []string{"Account"}})
+	provider, err := raftcluster.New(raftcluster.Options{
+		Raft: options, Durable: []string{"Account"},
+	})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -116,8 +116,8 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 	return nil
 }
 
-// remove removes a member. A leader leaves its own removal to its successor, because only a transfer
-// waits for the running turns.
+// remove removes a member. A leader leaves its own removal to its successor, because only a
+// transfer waits for the running turns.
 func remove(ctx context.Context, m *raftactor.Member, own *raft.Status, id uint64) error {
 	if id == own.Id {
 		if err := m.StepDown(ctx); !errors.Is(err, raft.ErrFailedPrecondition) {
@@ -215,7 +215,8 @@ func (k *keeper) failingCopies(v View, status *raft.Status) (problems []string) 
 	failingSince := map[string]time.Time{}
 	for _, m := range status.Members {
 		address := addressOf(m, status)
-		if status.Role != raft.Status_LEADER || !m.Voter || isGood(m, status) || !v.isRunning(address) {
+		if status.Role != raft.Status_LEADER || !m.Voter || isGood(m, status) ||
+			!v.isRunning(address) {
 			continue
 		}
 		failingSince[address] = cmp.Or(k.failingSince[address], time.Now())

@@ -43,7 +43,8 @@ func (p *Process) Leave(ctx context.Context) (remaining int) {
 
 func haveSameVoters(a, b Partition) bool { return slices.Equal(a.Voters, b.Voters) }
 
-// isNeededIn returns a test for the partitions that work, and whose voters that stay are no majority.
+// isNeededIn returns a test for the partitions that work, and whose voters that stay are no
+// majority.
 func (p *Process) isNeededIn(v View) func(Partition) bool {
 	return func(partition Partition) bool {
 		staying := 0

@@ -15,9 +15,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable"
-	"example.com/raftactor/persist"
 )
 
 const (
@@ -112,39 +110,6 @@ func New(c Config) (*Process, error) {
 		p.lack.Store(&errNoView)
 	}
 	return p, nil
-}
-
-// storedGroups returns the groups in the store. Of a store that cannot list them, such as one in
-// memory, it returns only the partitions.
-func (p *Process) storedGroups() (groups []string, err error) {
-	o := p.Options
-	if _, hasList := o.Store.(*persist.Store); hasList || o.Store == nil {
-		return raftactor.StoredGroups(p.System, o)
-	}
-	for k := range p.Site.Partitions {
-		group := groupName(p.Name, k, p.Site.Partitions)
-		if has, err := p.isStored(group); err != nil {
-			return nil, err
-		} else if has {
-			groups = append(groups, group)
-		}
-	}
-	return groups, nil
-}
-
-// isStored reports whether the store has a partition that is not open.
-func (p *Process) isStored(group string) (bool, error) {
-	o := p.Options
-	if _, hasList := o.Store.(*persist.Store); hasList || o.Store == nil {
-		stored, err := raftactor.StoredGroups(p.System, o)
-		return slices.Contains(stored, group), err
-	}
-	storage, err := o.Store.Open(group, raft.ID(o.ID)) // with Store, each process has an ID
-	if err != nil {
-		return false, err
-	}
-	hasEntries := storage.Log().LastIndex() > 0
-	return hasEntries, storage.Close()
 }
 
 // Run keeps the copies until ctx ends, and then closes their members.

@@ -4,7 +4,8 @@ import "github.com/asynkron/protoactor-go/actor"
 
 // A grain may have more reminders than one command can remove. So the batch of a turn that calls
 // Delete has only a mark, and the next batches remove the reminders and then the mark. They come
-// before those of all later turns. A host that finds a mark finishes this work before its first turn.
+// before those of all later turns. A host that finds a mark finishes this work before its first
+// turn.
 
 // deletionMark precedes the names in a deletedRow, which must not be empty.
 const deletionMark = "="

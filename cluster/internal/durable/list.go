@@ -10,8 +10,8 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
 
-// A page takes no further grain when it has pageGrains or pageBytes. So it holds the host's lock only
-// briefly, and fits into a frame of remoting.
+// A page takes no further grain when it has pageGrains or pageBytes. So it holds the host's lock
+// only briefly, and fits into a frame of remoting.
 const pageGrains, pageBytes = 2048, 256 << 10
 
 // afterName follows the key of a name in the key from which the next grain is searched. The name of
@@ -65,7 +65,8 @@ func (s *Service) List(
 		// The number of partitions is known when the first one has answered.
 		for partition, count := 0, 1; partition < count; partition++ {
 			for from, hasMore := []byte(nil), true; hasMore; hasMore = len(from) > 0 {
-				page, err := s.askForPage(ctx, partition, &wire.List{Kind: kind, From: from}, timeout)
+				list := &wire.List{Kind: kind, From: from}
+				page, err := s.askForPage(ctx, partition, list, timeout)
 				if err != nil {
 					yield(Listed{}, err)
 					return

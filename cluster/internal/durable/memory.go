@@ -14,9 +14,9 @@ import (
 )
 
 // Each copy of a partition is in memory, and a process that runs out of memory dies again at each
-// start. So the copies of a process have a share of its limit, their room. A host discards the turns
-// that would make its partition grow while the room of any copy is full. It knows the room of its
-// own process, and each other process reports when it has little left.
+// start. So the copies of a process have a share of its limit, their room. A host discards the
+// turns that would make its partition grow while the room of any copy is full. It knows the room of
+// its own process, and each other process reports when it has little left.
 
 const (
 	// The room is the limit divided by roomDivisor. The rest is for active grains, the newest
@@ -69,8 +69,8 @@ func (s *Service) memory() memory {
 	return m
 }
 
-// Stored returns the size of the copies in this process, and their room. That is zero if the process
-// has no limit on memory.
+// Stored returns the size of the copies in this process, and their room. That is zero if the
+// process has no limit on memory.
 func (s *Service) Stored() (bytes, room int64) {
 	m := s.memory()
 	return m.stored, m.room()

@@ -58,8 +58,8 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 }
 
 // planTicks returns the start of a period that a grain sets, and the time of its next tick. A start
-// of zero is one period from now. A grain may set its period in each start and in each tick, so that
-// must neither add a tick nor move one.
+// of zero is one period from now. A grain may set its period in each start and in each tick, so
+// that must neither add a tick nor move one.
 func planTicks(p *wire.Periodic, former reminder, now uint64) (start, due uint64) {
 	kept := periodicIn(former.letter)
 	isNow := p.Start <= now && now-p.Start <= uint64(presentTime)

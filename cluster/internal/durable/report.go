@@ -68,7 +68,8 @@ func (s *Service) unfitKinds() (problems []string) {
 	for _, name := range s.Kinds {
 		if err := s.kinds[name].unfitState.Load(); err != nil {
 			problems = append(problems,
-				fmt.Sprintf("the grains of the durable kind %q cannot start: %s", name, textOf(*err)))
+				fmt.Sprintf("the grains of the durable kind %q cannot start: %s", name,
+					textOf(*err)))
 		}
 	}
 	return problems

@@ -22,9 +22,9 @@ import (
 // not waited for.
 //
 // A running turn may itself wait for a held call. If it has made the call on its own goroutine, the
-// call is not held. But it may use another goroutine, or an ordinary grain. So the host now and then
-// releases the calls of the processes that prepare a handover. These may begin new turns, so the
-// pauses double, until one is long enough for all turns to end.
+// call is not held. But it may use another goroutine, or an ordinary grain. So the host now and
+// then releases the calls of the processes that prepare a handover. These may begin new turns, so
+// the pauses double, until one is long enough for all turns to end.
 
 const (
 	// stopPause is the time between two looks at a host of a process that stops.
@@ -162,8 +162,8 @@ func (h *host) endYielding() {
 	}
 }
 
-// originOfCall describes the calling goroutine. Only its stack shows whether it runs a turn, because
-// Cluster.Request takes no context of an actor unless the program passes one.
+// originOfCall describes the calling goroutine. Only its stack shows whether it runs a turn,
+// because Cluster.Request takes no context of an actor unless the program passes one.
 func (s *Service) originOfCall() wire.Call_Origin {
 	if s.yieldingHosts.Load() == 0 {
 		return wire.Call_ORIGIN_UNSPECIFIED

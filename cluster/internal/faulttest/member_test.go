@@ -63,8 +63,8 @@ func runMember(s Settings) {
 		address = ""
 	}
 	provider, err := raftcluster.New(raftcluster.Options{Lease: lease, Raft: raftactor.Options{
-		ID: s.ID, Dir: s.Dir, Founders: s.Founders, Join: s.Join, Address: address, Listen: s.Listen,
-		Insecure: true,
+		ID: s.ID, Dir: s.Dir, Founders: s.Founders, Join: s.Join, Address: address,
+		Listen: s.Listen, Insecure: true,
 		Limits: raft.Limits{
 			TickInterval: 25 * time.Millisecond, HeartbeatInterval: 50 * time.Millisecond,
 			ElectionTimeout: 250 * time.Millisecond,

@@ -4,7 +4,8 @@
 // 	protoc        v3.21.12
 // source: cluster/internal/durable/wire/wire.proto
 
-// The messages between the processes of durable grains. Letter, Periodic and Outcome are also stored.
+// The messages between the processes of durable grains. Letter, Periodic and Outcome are also
+// stored.
 
 package wire
 
@@ -212,8 +213,8 @@ func (x *Letter) GetFailure() *Failure {
 	return nil
 }
 
-// Periodic is the message in the Letter of a reminder with a period. Release 0.4 lacks this type, so
-// its hosts keep such a reminder as one that fails, instead of delivering it once and for all.
+// Periodic is the message in the Letter of a reminder with a period. Release 0.4 lacks this type,
+// so its hosts keep such a reminder as one that fails, instead of delivering it once and for all.
 type Periodic struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Message *anypb.Any             `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`

@@ -1,0 +1,48 @@
+package copies
+
+import (
+	"slices"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/persist"
+)
+
+// listsGroups reports whether the store can list its groups. One in memory cannot.
+func (p *Process) listsGroups() bool {
+	_, isOnDisk := p.Options.Store.(*persist.Store)
+	return isOnDisk || p.Options.Store == nil
+}
+
+// storedGroups returns the groups in the store, or at least its partitions.
+func (p *Process) storedGroups() (groups []string, err error) {
+	if p.listsGroups() {
+		return raftactor.StoredGroups(p.System, p.Options)
+	}
+	for k := range p.Site.Partitions {
+		group := groupName(p.Name, k, p.Site.Partitions)
+		isStored, err := p.isStored(group)
+		if err != nil {
+			return nil, err
+		}
+		if isStored {
+			groups = append(groups, group)
+		}
+	}
+	return groups, nil
+}
+
+// isStored reports whether the store has a partition that is not open.
+func (p *Process) isStored(group string) (bool, error) {
+	o := p.Options
+	if p.listsGroups() {
+		stored, err := raftactor.StoredGroups(p.System, o)
+		return slices.Contains(stored, group), err
+	}
+	storage, err := o.Store.Open(group, raft.ID(o.ID)) // with Store, each process has an ID
+	if err != nil {
+		return false, err
+	}
+	hasEntries := storage.Log().LastIndex() > 0
+	return hasEntries, storage.Close()
+}
