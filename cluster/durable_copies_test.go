@@ -101,6 +101,7 @@ func TestTheCopiesOfALostProcessAreRebuiltAfterReplaceAfter(t *testing.T) {
 		e.fill()
 		e.growTo(4)
 		e.awaitCopies(3, 3, 3, 3)
+		e.awaitReady(e.machines[3]) // until then, it replaces a lost process at once
 		lost := e.machines[1]
 		e.crash(lost)
 		time.Sleep(25 * time.Second)

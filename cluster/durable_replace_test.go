@@ -145,6 +145,7 @@ func TestAStopBesideALostProcessKeepsAllMajorities(t *testing.T) {
 		e.fill()
 		e.growTo(4)
 		e.awaitCopies(3, 3, 3, 3)
+		e.awaitReady(e.machines[3])
 		e.crash(e.machines[0])
 		time.Sleep(spreadTime)
 		for _, m := range e.up() {
