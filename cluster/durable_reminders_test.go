@@ -95,7 +95,9 @@ func TestTheStartOfAnIdleGrainChangesItsPeriod(t *testing.T) {
 		before, after func(actor.Context)
 		want          []time.Duration
 	}{
-		"another period": {every(20 * time.Second), every(10 * time.Second), []time.Duration{20, 30, 40}},
+		"another period": {
+			every(20 * time.Second), every(10 * time.Second), []time.Duration{20, 30, 40},
+		},
 		"a first period": {once, every(10 * time.Second), []time.Duration{20, 30, 40}},
 		"no period":      {every(20 * time.Second), once, []time.Duration{20}},
 	} {
@@ -126,7 +128,9 @@ func TestSettingAPeriodAgainAddsNoTick(t *testing.T) {
 			simulateAlone(t, func(e *estate) {
 				var b *bell
 				set := func(ctx actor.Context) {
-					SetReminder(ctx, Reminder{Name: "r", At: at(b.began), Period: period, Message: ring})
+					SetReminder(ctx, Reminder{
+						Name: "r", At: at(b.began), Period: period, Message: ring,
+					})
 				}
 				b = e.newBell(set)
 				e.onStart(set)
@@ -200,9 +204,11 @@ func TestAReminderIsDueAtItsInstant(t *testing.T) {
 		at, period time.Duration
 		want       []time.Duration
 	}{
-		"later":                  {at: 7 * time.Second, want: []time.Duration{7}},
-		"over":                   {at: -time.Hour, want: []time.Duration{0}},
-		"a period from later on": {at: 7 * time.Second, period: 10 * time.Second, want: []time.Duration{7, 17}},
+		"later": {at: 7 * time.Second, want: []time.Duration{7}},
+		"over":  {at: -time.Hour, want: []time.Duration{0}},
+		"a period from later on": {
+			at: 7 * time.Second, period: 10 * time.Second, want: []time.Duration{7, 17},
+		},
 		"a period that has begun": {
 			at: -time.Hour + 3*time.Second, period: 10 * time.Second, want: []time.Duration{3, 13},
 		},
@@ -213,7 +219,9 @@ func TestAReminderIsDueAtItsInstant(t *testing.T) {
 			simulateAlone(t, func(e *estate) {
 				b := e.newBell(stopGrain)
 				e.onText("set", func(ctx actor.Context) {
-					SetReminder(ctx, Reminder{Name: "r", At: b.began.Add(c.at), Period: c.period, Message: ring})
+					SetReminder(ctx, Reminder{
+						Name: "r", At: b.began.Add(c.at), Period: c.period, Message: ring,
+					})
 				})
 				e.call("ann", "set")
 				time.Sleep(20 * time.Second)
@@ -228,7 +236,8 @@ func TestAGrainListsItsRemindersWithTheChangesOfItsTurn(t *testing.T) {
 		list := func(ctx actor.Context) {
 			var text []string
 			for _, r := range Reminders(ctx) {
-				text = append(text, fmt.Sprint(r.Name, " ", time.Until(r.At).Round(time.Second), " ",
+				left := time.Until(r.At).Round(time.Second)
+				text = append(text, fmt.Sprint(r.Name, " ", left, " ",
 					r.Period, " ", r.Message.(*wrapperspb.StringValue).Value))
 			}
 			e.account.charge(strings.Join(text, ", "))
@@ -236,7 +245,9 @@ func TestAGrainListsItsRemindersWithTheChangesOfItsTurn(t *testing.T) {
 		e.onText("list", list)
 		e.onText("change", func(ctx actor.Context) {
 			Remind(ctx, "b", 0, nil)
-			SetReminder(ctx, Reminder{Name: "a", Period: time.Minute, Message: wrapperspb.String("list")})
+			SetReminder(ctx, Reminder{
+				Name: "a", Period: time.Minute, Message: wrapperspb.String("list"),
+			})
 			list(ctx)
 		})
 		e.onText("delete", func(ctx actor.Context) {
@@ -287,7 +298,8 @@ func TestAGrainWithManyRemindersDeletesItself(t *testing.T) {
 					e.call("ann", script.String())
 				}
 				m := e.machines[0]
-				m.Disk.SetSyncTime(100 * time.Millisecond) // the reply follows the first of the batches
+				// The reply follows the first of the batches.
+				m.Disk.SetSyncTime(100 * time.Millisecond)
 				e.call("ann", "delete; after 2m a-long-name-0-0 note spared")
 				if crashes {
 					e.crash(m)

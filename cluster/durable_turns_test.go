@@ -173,7 +173,8 @@ func TestAStopUnderLoadRepeatsNoCall(t *testing.T) {
 					var inner sync.WaitGroup
 					inner.Go(func() {
 						c := cluster.GetCluster(ctx.ActorSystem())
-						if _, err := c.Request("inner", "account", wrapperspb.String("add 1")); err != nil {
+						_, err := c.Request("inner", "account", wrapperspb.String("add 1"))
+						if err != nil {
 							e.Error(err)
 						}
 					})

@@ -38,13 +38,14 @@ func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
 				client, count, wasWarned := e.client(), 0, false
 				client.awaitHealth(e.T)
 				grow := func() error {
-					_, err := client.call(fmt.Sprint(count), growth, cluster.WithTimeout(time.Second))
+					soon := cluster.WithTimeout(time.Second)
+					_, err := client.call(fmt.Sprint(count), growth, soon)
 					return err
 				}
 				err := grow()
 				for ; err == nil && count < 100; err = grow() {
 					count++
-					wasWarned = wasWarned || client.hasProblem("have used 60 % of its 4 MiB of room")
+					wasWarned = wasWarned || client.hasProblem("used 60 % of its 4 MiB of room")
 					time.Sleep(time.Second)
 				}
 				if !errors.Is(err, ErrDiscarded) ||
@@ -144,11 +145,13 @@ func TestWaitingMessagesAreReportedAndLimited(t *testing.T) {
 		n, sent := e.running()[0], 0
 		e.call("ann", "tell slow sleep 90s")
 		for ; sent < 100; sent++ {
-			if _, err := n.call("ann", "tell slow add 1, "+strings.Repeat("x", 400<<10)); err != nil {
+			_, err := n.call("ann", "tell slow add 1, "+strings.Repeat("x", 400<<10))
+			if err != nil {
 				break
 			}
 		}
-		n.awaitProblem(e.T, `16 MiB of messages wait in partition 0, the oldest for a grain of kind "account"`)
+		n.awaitProblem(e.T,
+			`16 MiB of messages wait in partition 0, the oldest for a grain of kind "account"`)
 		if p := e.partitions()[0]; sent != 52 || p.Waiting != 53 {
 			e.Errorf("got %d messages, of which %d wait", sent, p.Waiting)
 		}
