@@ -41,10 +41,13 @@ func (e *estate) expectCharges(want ...string) {
 
 func TestWhatATurnArrangesWaitsForItsCommit(t *testing.T) {
 	for name, c := range map[string]struct{ before, script string }{
-		"a message":            {script: "tell bob charge lost"},
-		"a message to itself":  {script: "tell ann charge lost"},
-		"a reminder":           {script: "after 0s r charge lost"},
-		"an earlier reminder":  {before: "after 100ms r charge-last", script: "note lost"},
+		"a message":           {script: "tell bob charge lost"},
+		"a message to itself": {script: "tell ann charge lost"},
+		"a reminder":          {script: "after 0s r charge lost"},
+		"an earlier reminder": { // the call comes between the reminders
+			before: "after 0s a sleep 100ms; after 0s b charge-last; after 0s c charge-last",
+			script: "note lost",
+		},
 		"a message to its PID": {before: "send later", script: "note lost"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -58,6 +61,7 @@ func TestWhatATurnArrangesWaitsForItsCommit(t *testing.T) {
 				leader := e.leaderOf("ann")
 				e.call("ann", "note kept")
 				e.call("ann", c.before)
+				time.Sleep(10 * time.Millisecond)
 				leader.Silence()
 				_, _ = leader.node.call("ann", c.script, cluster.WithTimeout(300*time.Millisecond))
 				time.Sleep(5 * time.Second)
