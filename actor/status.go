@@ -140,6 +140,7 @@ func (p *publishedStatus) ownStatus() *Status {
 		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
 		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
 		Priority: new(int32(p.cfg.Priority)), UnfitReason: p.fitness.unfitCause(),
+		Placed: now.Placed,
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)

@@ -33,6 +33,8 @@ type Status struct {
 	ReachedVersion uint32
 	// TransferTarget is the target of a leadership transfer in progress, or None.
 	TransferTarget ID
+	// Placed reports that this member leads because of a transfer with [TransferPlaces].
+	Placed bool
 	// UncommittedBytes is the size of the leader's own entries that the machine has not received.
 	UncommittedBytes int
 	// UnappliedBytes is the size of the entries that the machine has received, but not applied.
@@ -95,7 +97,7 @@ func (n *Node) Status() Status {
 	if n.leaderState == nil {
 		return s
 	}
-	s.UncommittedBytes = n.leaderState.proposed.bytes
+	s.UncommittedBytes, s.Placed = n.leaderState.proposed.bytes, n.leaderState.isPlaced
 	n.peerStatus = n.peerStatus[:0]
 	for _, p := range n.leaderState.peers {
 		n.peerStatus = append(n.peerStatus, PeerStatus{

@@ -2489,6 +2489,9 @@ type Status struct {
 	Priority *int32 `protobuf:"zigzag32,60,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	// The cause for which the member is unfit to lead, for people. Empty: it is fit.
 	UnfitReason string `protobuf:"bytes,61,opt,name=unfit_reason,json=unfitReason,proto3" json:"unfit_reason,omitempty"`
+	// This member leads because an operator has placed it. Neither priorities nor the balancer move
+	// such a leadership.
+	Placed bool `protobuf:"varint,70,opt,name=placed,proto3" json:"placed,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -2766,6 +2769,13 @@ func (x *Status) GetUnfitReason() string {
 		return x.UnfitReason
 	}
 	return ""
+}
+
+func (x *Status) GetPlaced() bool {
+	if x != nil {
+		return x.Placed
+	}
+	return false
 }
 
 func (x *Status) GetProposalLatency() *Latency {
@@ -3650,7 +3660,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xec\v\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\x84\f\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -3691,7 +3701,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x183 \x01(\x03R\ftimeUnixNano\x12\x19\n" +
 	"\bgroup_id\x18\x1f \x01(\x06R\agroupId\x12\x1f\n" +
 	"\bpriority\x18< \x01(\x11H\x01R\bpriority\x88\x01\x01\x12!\n" +
-	"\funfit_reason\x18= \x01(\tR\vunfitReason\x12@\n" +
+	"\funfit_reason\x18= \x01(\tR\vunfitReason\x12\x16\n" +
+	"\x06placed\x18F \x01(\bR\x06placed\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +
