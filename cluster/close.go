@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Close hands the grains of this process to the others, and closes its member of the raft group. If
@@ -108,7 +110,7 @@ func (p *Provider) leave(held *lease) {
 		if err != nil || isRemoved(status) {
 			return true
 		}
-		own := memberIn(status, status.Id)
+		own := raftstatus.Member(status, status.Id)
 		return own != nil && !isDispensable(status, own)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -144,7 +145,7 @@ func (l *lookout) noteFounder(own *raft.Status) {
 func (s *state) hasLeaseAt(own *raft.Status, address string) bool {
 	return slices.ContainsFunc(s.Processes, func(p process) bool {
 		return !p.HasEnded && p.Suspicion == 0 &&
-			memberIn(own, p.Applicant.Member).GetAddress() == address
+			raftstatus.Member(own, p.Applicant.Member).GetAddress() == address
 	})
 }
 
@@ -186,7 +187,7 @@ func (l *lookout) addMembers(ctx context.Context, s survey) {
 		// A voter that had missed its removal would take its return for a demotion by an operator.
 		mayReturn := isRemoved(s.own) || l.provider.host.newestLease() == nil
 		via = s.withLeader(s.own.GroupId)
-		if !mayReturn || via == nil || memberIn(via, s.own.Id) != nil {
+		if !mayReturn || via == nil || raftstatus.Member(via, s.own.Id) != nil {
 			return
 		}
 		guests = []*raft.MemberInfo{{Id: s.own.Id, Address: s.own.Address}}

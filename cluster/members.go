@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // removeMember removes one member that has no lease, and has left or is silent. That frees its vote
@@ -36,12 +37,7 @@ func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status
 // isDispensable reports whether the group survives as many further failures without a member that
 // is gone. The third voter stays until there is a fourth, because it may return.
 func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
-	voters := 0
-	for _, other := range status.Members {
-		if other.Voter {
-			voters++
-		}
-	}
+	voters := len(raftstatus.Voters(status))
 	return !m.Voter || voters == 2 || voters > 3
 }
 
@@ -73,18 +69,4 @@ func (p *Provider) checkVoters(ctx context.Context) error {
 	return nil
 }
 
-// memberIn returns a member of a configuration, or nil.
-func memberIn(status *raft.Status, id uint64) *raft.MemberInfo {
-	for _, m := range status.Members {
-		if m.Id == id {
-			return m
-		}
-	}
-	return nil
-}
-
-func isRemoved(own *raft.Status) bool { return hasProblem(own, raft.Problem_REMOVED) }
-
-func hasProblem(s *raft.Status, kind raft.Problem_Kind) bool {
-	return slices.ContainsFunc(s.Problems, func(p *raft.Problem) bool { return p.Kind == kind })
-}
+func isRemoved(own *raft.Status) bool { return raftstatus.Has(own, raft.Problem_REMOVED) }

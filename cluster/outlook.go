@@ -7,6 +7,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 const (
@@ -111,7 +112,7 @@ func (l *lookout) strand(s survey) (due outlook, patience time.Duration) {
 	}
 	if s.own.GroupId == 0 {
 		// After a contact with a group, a founder founds none. But that group may have gone.
-		if l.isFounder && hasProblem(s.own, raft.Problem_INCARNATION_REJECTED) {
+		if l.isFounder && raftstatus.Has(s.own, raft.Problem_INCARNATION_REJECTED) {
 			return outlook{isObsolete: true}, l.patience()
 		}
 		return outlook{}, 0

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // leasesUntilForgotten is the time from the end of a lease to the end of the membership, in leases.
@@ -43,7 +44,7 @@ func (s *steward) run(ctx context.Context) {
 			continue
 		}
 		for _, p := range v.Processes {
-			if c, ok := s.dueCommand(ctx, v, p, memberIn(status, p.Applicant.Member)); ok {
+			if c, ok := s.dueCommand(ctx, v, p, raftstatus.Member(status, p.Applicant.Member)); ok {
 				_, err := propose(ctx, s.group, s.options.Lease/2, c)
 				s.logger.Info("proposed a change of a lease", "change", c.Op,
 					"process", p.Applicant.Address, "error", err)

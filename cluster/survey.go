@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A survey has the statuses of the members of this name that have answered at some addresses. They
@@ -50,7 +51,7 @@ func (s survey) withLeader(groupID uint64) *raft.Status {
 func (s survey) withoutThisMember() *raft.Status {
 	contact := s.precedent()
 	if s.own.GroupId != 0 || contact == nil ||
-		memberIn(contact, s.own.Id).GetAddress() == s.own.Address {
+		raftstatus.Member(contact, s.own.Id).GetAddress() == s.own.Address {
 		return nil
 	}
 	return contact
@@ -66,7 +67,7 @@ func (s survey) guests() (guests []*raft.MemberInfo) {
 		switch {
 		case s.isRival(other):
 			guests = append(guests, &raft.MemberInfo{Id: other.Id, Address: other.Address})
-		case other.GroupId == 0 && memberIn(s.own, other.Id) == nil:
+		case other.GroupId == 0 && raftstatus.Member(s.own, other.Id) == nil:
 			// It accepts a group at once that has all of its founders.
 			guests = append(guests, other.Members...)
 		}
@@ -105,7 +106,7 @@ func (s survey) rollCall(founders map[uint64]string) rollCall {
 
 func (s survey) votesIn(group, member *raft.Status) bool {
 	return member.GroupId == s.own.GroupId && !isRemoved(member) &&
-		memberIn(group, member.Id).GetVoter()
+		raftstatus.Member(group, member.Id).GetVoter()
 }
 
 // longest returns the member of this group with the longest log.

@@ -1,7 +1,6 @@
 package group
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -268,10 +267,7 @@ func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64,
 	isLate := leader.UnfitReason != "" && leader.AppliedIndex < leader.CommitIndex
 	if isLate && !d.hasAvoidedLateLeader {
 		d.hasAvoidedLateLeader = true
-		working := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
-			return m.MachineStalled || m.DiskStalled || m.LogBehind || m.Distant
-		})
-		if id := d.findSuccessor(ctx, leader.Id, working); id != 0 {
+		if id := d.findSuccessor(ctx, leader, raftstatus.Disconnected); id != 0 {
 			return id, nil
 		}
 	}
@@ -279,20 +275,19 @@ func (d *Deletion) chooseLast(ctx context.Context, leader *raft.Status) (uint64,
 	if !errors.Is(cause, errNoAgent) && !errors.Is(cause, raft.ErrFailedPrecondition) {
 		return leader.Id, cause
 	}
-	if id := d.findSuccessor(ctx, leader.Id, leader.Members); id != 0 {
+	if id := d.findSuccessor(ctx, leader, raftstatus.DiskStalled); id != 0 {
 		return id, nil
 	}
 	return 0, fmt.Errorf("%w: %v", errCannotDelete, cause)
 }
 
-// findSuccessor returns one of the members that may lead and can delete its data, or zero.
+// findSuccessor returns the best other voter that may lead, can delete its data, and has no worse
+// fault than the tolerated one. It returns zero if there is none.
 func (d *Deletion) findSuccessor(
-	ctx context.Context, leader uint64, members []*raft.MemberInfo,
+	ctx context.Context, leader *raft.Status, tolerated raftstatus.Fault,
 ) uint64 {
-	for _, m := range members {
-		isCandidate := m.Voter && m.Id != leader && m.Contact == raft.MemberInfo_REACHABLE &&
-			m.Priority != raft.NeverLeads
-		if isCandidate && d.request(ctx, m.Address, m.Incarnation, true) == nil {
+	for _, m := range raftstatus.Rank(leader, nil).Successors(leader.Id) {
+		if m.Fault <= tolerated && d.request(ctx, m.Address, m.Incarnation, true) == nil {
 			return m.Id
 		}
 	}
@@ -300,44 +295,26 @@ func (d *Deletion) findSuccessor(
 }
 
 // nextToRemove returns a member other than the leader, or nil. Learners come first, because they
-// would take the free votes. Silent voters follow, because the others need a running majority. A
-// leader notices a silence late, above all while it pauses, so each voter has to reply now. Of
-// those that do, one with a hanging disk goes first, then one that has no room for the committed
-// entries, then a distant one, and then the one that lags most.
+// would take the free votes. The voter with the worst fault follows, because the others need a
+// working majority. Unless the leader has noticed a loss already, each voter has to reply now.
 func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.MemberInfo {
 	others := slices.DeleteFunc(slices.Clone(leader.Members), func(m *raft.MemberInfo) bool {
 		return m.Id == leader.Id
 	})
-	isLearner := func(m *raft.MemberInfo) bool { return !m.Voter }
-	isSilent := func(m *raft.MemberInfo) bool { return m.Contact != raft.MemberInfo_REACHABLE }
-	if k := slices.IndexFunc(others, isLearner); k >= 0 {
-		return others[k]
-	}
-	if k := slices.IndexFunc(others, isSilent); k >= 0 {
-		return others[k]
-	}
 	if len(others) == 0 {
 		return nil
 	}
-	replies := d.statuses(ctx, others)
-	isLost := func(r Reply) bool {
-		return r.Err != nil ||
-			raftstatus.Has(r.Status, raft.Problem_STOPPED, raft.Problem_STORAGE_STALLED)
-	}
-	if k := slices.IndexFunc(replies, isLost); k >= 0 {
+	if k := slices.IndexFunc(others, func(m *raft.MemberInfo) bool { return !m.Voter }); k >= 0 {
 		return others[k]
 	}
-	for k, r := range replies {
-		if raftstatus.HasFullDisk(r.Status) && r.Status.LastIndex < leader.CommitIndex {
-			return others[k]
-		}
+	if m := raftstatus.Rank(leader, nil).Without(leader.Id).Worst(); m.Fault == raftstatus.Absent {
+		return m.MemberInfo
 	}
-	if k := slices.IndexFunc(others, (*raft.MemberInfo).GetDistant); k >= 0 {
-		return others[k]
+	answers := map[uint64]*raft.Status{}
+	for k, r := range d.statuses(ctx, others) {
+		answers[others[k].Id] = r.Status
 	}
-	return slices.MaxFunc(others, func(a, b *raft.MemberInfo) int {
-		return cmp.Compare(a.Lag, b.Lag)
-	})
+	return raftstatus.Rank(leader, answers).Without(leader.Id).Confirmed().Worst().MemberInfo
 }
 
 func (d *Deletion) request(

@@ -103,7 +103,7 @@ func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
 	var failures atomic.Int64
 	var known peers
 	mayAsk := func(m *Member) bool {
-		mustWait := known.mayHaveFirstRelease(m, m.placement.Load().others)
+		mustWait := known.mayHaveRelease02(m, m.placement.Load().others)
 		isDeferred = isDeferred || mustWait
 		return !mustWait
 	}
@@ -130,25 +130,6 @@ func leadersOf(members []*Member) []*Member {
 // mayReplace reports whether the member may ask the leader of a placement to give way.
 func (m *Member) mayReplace(p *placement) bool {
 	return p != nil && p.leader != "" && p.mayLead && m.refusedTerm.Load() != p.term
-}
-
-// claimedLeaderships returns a batch of members that pass mayAsk, and whose priority is above that
-// of a leader of an older release. A newer leader hands over by itself.
-func claimedLeaderships(
-	members []*Member, known *peers, mayAsk func(*Member) bool,
-) (batch []*Member) {
-	for _, m := range members {
-		p := m.placement.Load()
-		if len(batch) == transfersMax || !m.mayReplace(p) || !p.hasPriority {
-			continue
-		}
-		isLeader := func(other raft.Member) bool { return other.Address == p.leader }
-		leader, err := known.status(m.Running(), m, p.others[slices.IndexFunc(p.others, isLeader)])
-		if err == nil && leader.Priority == nil && mayAsk(m) {
-			batch = append(batch, m)
-		}
-	}
-	return batch
 }
 
 // A share compares this process with another, in the groups in which both vote.

@@ -1,11 +1,9 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -130,68 +128,39 @@ func (m *Member) successors(
 	ctx context.Context, known *peers, own *raft.Status, why occasion,
 ) (ids []raft.ID, err error) {
 	err = errNoOtherVoter
+	if len(raftstatus.Voters(own)) > 1 {
+		err = fmt.Errorf("%w that may lead", errNoOtherVoter)
+	}
 	isDrain := why != onStepDown
-	var behind []raft.ID
-	for _, info := range bestFirst(own.Members) {
+	var first, last []raft.ID
+	for _, info := range raftstatus.Rank(own, nil).Successors(own.Id) {
 		voter := raft.Member{ID: raft.ID(info.Id), Address: info.Address}
-		if !info.Voter || voter.ID == m.id {
-			continue
-		}
-		if info.Priority == raft.NeverLeads {
-			if err == errNoOtherVoter { //nolint:errorlint // any other reason says more
-				err = fmt.Errorf("%w that may lead", errNoOtherVoter)
-			}
-			continue
-		}
 		var status *raft.Status
 		var failure error
 		if voter.Address != "" {
 			status, failure = known.status(ctx, m, voter)
 		}
 		// A voter that has moved may answer only the leader's messages.
-		isFitForLeader := info.Contact == raft.MemberInfo_REACHABLE && !info.Unfit
-		older := olderStatus(ctx, m, voter, status)
+		isFitForLeader := info.Fault != raftstatus.Absent && !info.Unfit
+		isBehind, stall := m.checkOlderSuccessor(ctx, own, voter, status, why)
 		switch {
-		case older != nil &&
-			raftstatus.Has(older, raft.Problem_MACHINE_STALLED, raft.Problem_STORAGE_STALLED):
-			err = fmt.Errorf("the machine or disk of the member at %s is stalled", voter.Address)
-			if why == onDrain && !raftstatus.Has(older, raft.Problem_DRAINED) &&
-				!m.hasWarnedOfOlder.Swap(true) {
-				m.Logger().Error("a stalled member of an older release may take the leadership: "+
-					"drain or restart its process", "address", voter.Address)
-			}
-		case isFirstRelease(status):
-			ids = slices.Insert(ids, 0, voter.ID)
+		case stall != nil:
+			err = stall
+		case isRelease02(status):
+			first = append(first, voter.ID)
 		case isDrain && voter.Address == "":
 			err = fmt.Errorf("%w in another process", errNoOtherVoter)
 		case isDrain && errors.Is(failure, raft.ErrUnreachable) && !isFitForLeader:
 			err = failure
-		case isDrain && status != nil && raftstatus.Has(status, raft.Problem_DRAINED):
+		case isDrain && raftstatus.Has(status, raft.Problem_DRAINED):
 			err = fmt.Errorf("%s is drained, too", voter.Address)
 		case why == whileDrained && info.Unfit:
 			err = fmt.Errorf("%s is unfit to lead", voter.Address)
-		case older != nil && older.AppliedIndex < own.AppliedIndex: // it reports a hang only later
-			behind = append(behind, voter.ID)
+		case isBehind:
+			last = append(last, voter.ID)
 		default: // the transfer shows any other failure
 			ids = append(ids, voter.ID)
 		}
 	}
-	return append(ids, behind...), err
-}
-
-// bestFirst returns the fit members by priority, and then the unfit ones. Equals are in a random
-// order, so that the groups of a process do not all move to the same other one.
-func bestFirst(members []*raft.MemberInfo) []*raft.MemberInfo {
-	members = slices.Clone(members)
-	rand.Shuffle(len(members), func(i, k int) { members[i], members[k] = members[k], members[i] })
-	slices.SortStableFunc(members, func(a, b *raft.MemberInfo) int {
-		switch {
-		case a.Unfit == b.Unfit:
-			return cmp.Compare(b.Priority, a.Priority)
-		case a.Unfit:
-			return 1
-		}
-		return -1
-	})
-	return members
+	return slices.Concat(first, ids, last), err
 }

@@ -34,31 +34,3 @@ func (p *peers) status(ctx context.Context, m *Member, peer raft.Member) (*raft.
 	p.answers.Delete(peer.Address) // the error concerns one group only
 	return ask()
 }
-
-// isFirstRelease reports whether a status, which may be nil, comes from a member of 22dacac. Such a
-// member cannot read all snapshots of a later leader, so it should lead while it is in the group.
-func isFirstRelease(s *raft.Status) bool { return s != nil && s.RequiredVersion == nil }
-
-// olderStatus returns the status of a peer of m whose release does not tell its fitness to a
-// leader, or nil. neighbour is the status of any member in its process, or nil.
-func olderStatus(
-	ctx context.Context, m *Member, peer raft.Member, neighbour *raft.Status,
-) *raft.Status {
-	if !raftstatus.LacksFitness(neighbour) {
-		return nil
-	}
-	s, _ := new(peers).status(ctx, m, peer) // the transfer shows a failure
-	return s
-}
-
-// mayHaveFirstRelease reports whether one of the others in a group runs 22dacac, or runs and has
-// not answered in time.
-func (p *peers) mayHaveFirstRelease(m *Member, others []raft.Member) bool {
-	for _, other := range others {
-		status, err := p.status(m.Running(), m, other)
-		if isFirstRelease(status) || errors.Is(err, context.DeadlineExceeded) {
-			return true
-		}
-	}
-	return false
-}

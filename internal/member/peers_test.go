@@ -27,7 +27,7 @@ type upgrade struct {
 	mu sync.Mutex
 	// Guarded by mu.
 
-	old     string // the process of 22dacac
+	old     string // the process of 0.2
 	stalled string // the process whose machines hang
 	behind  string // the process whose machines have applied less than the others
 	leader  uint64
@@ -124,13 +124,13 @@ func TestBalancingWaitsForAProcessThatAnswersTooLate(t *testing.T) {
 		var p peers
 		p.answers.Store("2", func() (*raft.Status, error) { return nil, failure })
 		m := newUpgrade(t, "", 1).process.running()[0]
-		if got := p.mayHaveFirstRelease(m, []raft.Member{{ID: 2, Address: "2"}}); got != want {
+		if got := p.mayHaveRelease02(m, []raft.Member{{ID: 2, Address: "2"}}); got != want {
 			t.Errorf("%v: got %t, want %t", failure, got, want)
 		}
 	}
 }
 
-// No status of these processes has a priority, as in 065d517.
+// No status of these processes has a priority, as in 0.3.
 func TestAHigherPriorityAsksAnOlderLeader(t *testing.T) {
 	for old, want := range map[string]int{"": 12, "3": 0} {
 		u := newUpgrade(t, old, 2)
@@ -140,7 +140,7 @@ func TestAHigherPriorityAsksAnOlderLeader(t *testing.T) {
 			m.placement.Store(placementOf(situation{own: own}))
 		}
 		if tried, _, _ := u.process.balancer.transfer(); tried != want {
-			t.Errorf("with 22dacac in %q: got %d transfers, want %d", old, tried, want)
+			t.Errorf("with 0.2 in %q: got %d transfers, want %d", old, tried, want)
 		}
 	}
 }

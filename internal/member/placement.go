@@ -18,7 +18,7 @@ type placement struct {
 	leader  string
 	others  []raft.Member
 	mayLead bool
-	// hasPriority: this member's priority is above that of a member of an older release.
+	// hasPriority: this member's priority is above that of all members of 0.2 and 0.3.
 	hasPriority bool
 }
 

@@ -2,11 +2,12 @@ package raftstatus
 
 import "example.com/raftactor/raftpb"
 
-// A Fault is the reason why a voter does not work. The metric of spare voters, the verdict and the
-// warning of a drain all count by [FaultOf].
+// A Fault is the reason why a member does not work. All that count voters or choose among members
+// do so by [FaultOf], so that their results agree.
 type Fault int
 
-// The faults. Those below MachineStalled in this list keep a voter from storing new commands.
+// The faults, from mild to severe. Those after MachineStalled keep a voter from storing new
+// commands. Of these, the ones that pass without a repair come first.
 const (
 	NoFault Fault = iota
 	// Disconnected: the voter counts for a majority, but lacks the connection to a voter that the
@@ -17,16 +18,17 @@ const (
 	Distant
 	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader.
 	MachineStalled
-	// Absent: the voter does not answer, or does so from another storage than the group counts on.
-	Absent
-	// ActorStalled: its raft actor gets no turn.
-	ActorStalled
-	DiskStalled
-	DiskFull
-	// NeedsSnapshot: it takes no entries until it has the leader's snapshot.
-	NeedsSnapshot
 	// LogBehind: it needs too long for the entries before a new one, as on a narrow link.
 	LogBehind
+	// NeedsSnapshot: it takes no entries until it has the leader's snapshot.
+	NeedsSnapshot
+	DiskFull
+	DiskStalled
+	// ActorStalled: its raft actor gets no turn.
+	ActorStalled
+	// Absent: the voter has stopped, does not answer, or answers from another storage than the
+	// group counts on.
+	Absent
 )
 
 // Stores reports whether a voter with this fault counts for a majority.
@@ -47,7 +49,7 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 		return DiskStalled
 	case Has(own, raftpb.Problem_STALLED):
 		return ActorStalled
-	case isSilent, HasLostStorage(m, own):
+	case isSilent, Has(own, raftpb.Problem_STOPPED), HasLostStorage(m, own):
 		return Absent
 	case HasFullDisk(own),
 		own == nil && m.DiskStalled && Has(view, raftpb.Problem_DISK_FULL):
@@ -68,6 +70,12 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 	return NoFault
 }
 
+// OwnFault returns the fault that a member's own status shows, without the view of its leader.
+func OwnFault(own *raftpb.Status) Fault {
+	m := &raftpb.MemberInfo{Incarnation: own.Incarnation}
+	return FaultOf(&raftpb.Status{}, m, own)
+}
+
 // isCatchingUp reports whether a member lacks committed entries, and knows that it is behind. A new
 // leader has not timed its lag yet.
 func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) bool {
@@ -76,7 +84,7 @@ func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status)
 }
 
 // HasLostStorage reports whether a member answers from another storage than the group counts on.
-// The incarnations decide if they are known: older members report a problem after its end.
+// The incarnations decide if they are known: 0.2 and 0.3 report a problem after its end.
 func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 	if own != nil && m.Incarnation != 0 {
 		return m.Incarnation != own.Incarnation
@@ -86,8 +94,18 @@ func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 
 // A Tally counts the voters of a group. A group works while a majority of them stores commands, and
 // one of these also applies them. Eligible are those that apply, and could also be elected.
-// Electing are those that store, and whose votes arrive in time.
-type Tally struct{ Voters, Storing, Applying, Eligible, Electing int }
+// Electing are those that store, and whose votes arrive in time. Copies are as for [IsCopy].
+type Tally struct{ Voters, Storing, Applying, Eligible, Electing, Copies int }
+
+// IsCopy reports whether a member is a voter that is known to store the log of a leader. A new
+// leader has found no faults yet, but still searches for the end of each log.
+func IsCopy(leader *raftpb.Status, m *raftpb.MemberInfo) bool {
+	return isCopy(m, FaultOf(leader, m, nil))
+}
+
+func isCopy(m *raftpb.MemberInfo, f Fault) bool {
+	return m.Voter && f.Stores() && m.State != raftpb.MemberInfo_PROBE
+}
 
 // Add counts a voter with its fault.
 func (t *Tally) Add(m *raftpb.MemberInfo, f Fault) {
@@ -97,6 +115,9 @@ func (t *Tally) Add(m *raftpb.MemberInfo, f Fault) {
 	}
 	if f.Stores() && !m.Distant {
 		t.Electing++
+	}
+	if isCopy(m, f) {
+		t.Copies++
 	}
 	if f.Applies() {
 		t.Applying++

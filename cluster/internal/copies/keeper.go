@@ -14,6 +14,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // leaderlessTime is the time after which a member that knows no leader looks for the cause.
@@ -106,7 +107,7 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 		return err
 	}
 	switch spare := spareIn(status, v, p); {
-	case slices.ContainsFunc(status.Problems, isRemoval):
+	case raftstatus.Has(status, raft.Problem_REMOVED):
 		return k.end(m.Leave(ctx))
 	case isLeaderless && v.IsLed(p) && k.isLeftBehind(ctx, p, status):
 		return k.end(m.Discard(ctx))
@@ -140,8 +141,6 @@ func (k *keeper) needsNoCatchUp(v View, p Partition) bool {
 	isHolder := p.Holders == nil || slices.Contains(p.Holders, k.Site.Address)
 	return v.Running[k.Site.System] && !isHolder || time.Since(k.ledAt) > leaderlessTime
 }
-
-func isRemoval(p *raft.Problem) bool { return p.Kind == raft.Problem_REMOVED }
 
 // end follows the deletion of the member's data.
 func (k *keeper) end(err error) error {
@@ -215,7 +214,7 @@ func (k *keeper) failingCopies(v View, status *raft.Status) (problems []string) 
 	failingSince := map[string]time.Time{}
 	for _, m := range status.Members {
 		address := addressOf(m, status)
-		if status.Role != raft.Status_LEADER || !m.Voter || isGood(m, status) ||
+		if status.Role != raft.Status_LEADER || !m.Voter || raftstatus.IsCopy(status, m) ||
 			!v.isRunning(address) {
 			continue
 		}
@@ -247,13 +246,6 @@ func addressOf(m *raft.MemberInfo, status *raft.Status) string {
 	return m.Address
 }
 
-// isGood reports whether a leader's member is a voter that answers, stores the log, and has caught
-// up.
-func isGood(m *raft.MemberInfo, leader *raft.Status) bool {
-	return m.Voter && m.Contact != raft.MemberInfo_UNREACHABLE && !m.DiskStalled &&
-		(m.Id == leader.Id || m.State == raft.MemberInfo_REPLICATE)
-}
-
 // spareIn returns a member that a leader should remove, or zero. A voter goes only if enough others
 // are good.
 func spareIn(status *raft.Status, v View, p Partition) uint64 {
@@ -262,15 +254,11 @@ func spareIn(status *raft.Status, v View, p Partition) uint64 {
 	}
 	p.Voters = votersIn(status)
 	for _, spare := range status.Members {
-		address, good := addressOf(spare, status), 0
-		for _, m := range status.Members {
-			if m != spare && isGood(m, status) {
-				good++
-			}
-		}
+		address := addressOf(spare, status)
+		good := raftstatus.Rank(status, nil).Without(spare.Id).Tally().Copies
 		mayGo := !spare.Voter || good >= wanted || good == 1 && v.mayLeaveAlone(p, address)
 		// Beside three good voters, one that is away only raises the majority.
-		isBurden := spare.Voter && !isGood(spare, status) && !v.isRunning(address)
+		isBurden := spare.Voter && !raftstatus.IsCopy(status, spare) && !v.isRunning(address)
 		if mayGo && (isBurden || !slices.Contains(p.Holders, address)) {
 			return spare.Id
 		}

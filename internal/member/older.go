@@ -1,0 +1,73 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// This file has the choice of leaders in a group with members of the releases 0.2 and 0.3.
+
+// isRelease02 reports whether a status, which may be nil, comes from a member of 0.2. Such a member
+// cannot read all snapshots of a later leader, so it should lead while it is in the group.
+func isRelease02(s *raft.Status) bool { return s != nil && s.RequiredVersion == nil }
+
+// mayHaveRelease02 reports whether one of the others in a group runs 0.2, or runs and has not
+// answered in time.
+func (p *peers) mayHaveRelease02(m *Member, others []raft.Member) bool {
+	for _, other := range others {
+		status, err := p.status(m.Running(), m, other)
+		if isRelease02(status) || errors.Is(err, context.DeadlineExceeded) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkOlderSuccessor asks a voter of 0.2 or 0.3 for its status, because it reports no fitness to
+// its leader. It returns an error if the voter is stalled. The voter reports a hanging machine only
+// after seconds, so isBehind reports whether it has applied less than this leader. neighbour is the
+// status of any member in the voter's process, or nil.
+func (m *Member) checkOlderSuccessor(
+	ctx context.Context, own *raft.Status, voter raft.Member, neighbour *raft.Status, why occasion,
+) (isBehind bool, _ error) {
+	if !raftstatus.LacksFitness(neighbour) {
+		return false, nil
+	}
+	s, err := new(peers).status(ctx, m, voter)
+	if err != nil {
+		return false, nil // the transfer shows the failure
+	}
+	if raftstatus.OwnFault(s).Applies() {
+		return s.AppliedIndex < own.AppliedIndex, nil
+	}
+	if why == onDrain && !raftstatus.Has(s, raft.Problem_DRAINED) &&
+		!m.hasWarnedOfOlder.Swap(true) {
+		m.Logger().Error("a stalled member of an older release may take the leadership: "+
+			"drain or restart its process", "address", voter.Address)
+	}
+	return false, fmt.Errorf("the machine or disk of the member at %s is stalled", voter.Address)
+}
+
+// claimedLeaderships returns a batch of members that pass mayAsk, and whose priority is above that
+// of a leader of 0.2 or 0.3, which knows no priorities. A later leader hands over by itself.
+func claimedLeaderships(
+	members []*Member, known *peers, mayAsk func(*Member) bool,
+) (batch []*Member) {
+	for _, m := range members {
+		p := m.placement.Load()
+		if len(batch) == transfersMax || !m.mayReplace(p) || !p.hasPriority {
+			continue
+		}
+		isLeader := func(other raft.Member) bool { return other.Address == p.leader }
+		leader, err := known.status(m.Running(), m, p.others[slices.IndexFunc(p.others, isLeader)])
+		if err == nil && raftstatus.LacksFitness(leader) && mayAsk(m) {
+			batch = append(batch, m)
+		}
+	}
+	return batch
+}

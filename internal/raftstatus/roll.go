@@ -1,0 +1,103 @@
+package raftstatus
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+
+	"example.com/raftactor/raftpb"
+)
+
+// A Roll has members of a group with their faults, the soundest first. Among equals, the one that
+// lacks fewer entries comes first. Its methods leave it unchanged.
+type Roll []Ranked
+
+// Ranked is a member in a [Roll].
+type Ranked struct {
+	*raftpb.MemberInfo
+	// Own is the member's own status, or nil.
+	Own   *raftpb.Status
+	Fault Fault
+}
+
+// Rank returns the members in the status view, which may be nil. answers has their own statuses by
+// ID, as far as the caller has them. For the others, Rank believes a leader.
+func Rank(view *raftpb.Status, answers map[uint64]*raftpb.Status) Roll {
+	var r Roll
+	for _, m := range view.GetMembers() {
+		r = append(r, Ranked{m, answers[m.Id], FaultOf(view, m, answers[m.Id])})
+	}
+	return r.sorted()
+}
+
+func (r Roll) sorted() Roll {
+	slices.SortStableFunc(r, func(a, b Ranked) int {
+		return cmp.Or(cmp.Compare(a.Fault, b.Fault), cmp.Compare(a.Lag, b.Lag))
+	})
+	return r
+}
+
+// Confirmed returns the roll in which the members without an answer are absent. A leader notices a
+// loss late, above all while its heartbeats pause.
+func (r Roll) Confirmed() Roll {
+	return r.withAbsent(func(m Ranked) bool { return m.Own == nil })
+}
+
+// Stopping returns the roll after a member has stopped. It still raises the majority.
+func (r Roll) Stopping(id uint64) Roll {
+	return r.withAbsent(func(m Ranked) bool { return m.Id == id })
+}
+
+func (r Roll) withAbsent(isAbsent func(Ranked) bool) Roll {
+	r = slices.Clone(r)
+	for k, m := range r {
+		if isAbsent(m) {
+			r[k].Fault = Absent
+		}
+	}
+	return r.sorted()
+}
+
+// Without returns the roll after the removal of a member.
+func (r Roll) Without(id uint64) Roll {
+	return slices.DeleteFunc(slices.Clone(r), func(m Ranked) bool { return m.Id == id })
+}
+
+// Worst returns the last member. The roll must not be empty.
+func (r Roll) Worst() Ranked { return r[len(r)-1] }
+
+// Tally counts the voters.
+func (r Roll) Tally() Tally {
+	var t Tally
+	for _, m := range r {
+		if m.Voter {
+			t.Add(m.MemberInfo, m.Fault)
+		}
+	}
+	return t
+}
+
+// Successors returns the voters besides a leader that may lead, in the order in which to try them:
+// by their faults, then the fit ones by priority. Equals are in a random order, so that the groups
+// of a process do not all move to the same other one.
+func (r Roll) Successors(leader uint64) Roll {
+	r = slices.DeleteFunc(r.Without(leader), func(m Ranked) bool {
+		return !m.Voter || m.neverLeads()
+	})
+	rand.Shuffle(len(r), func(i, k int) { r[i], r[k] = r[k], r[i] })
+	slices.SortStableFunc(r, func(a, b Ranked) int {
+		switch {
+		case a.Fault != b.Fault:
+			return cmp.Compare(a.Fault, b.Fault)
+		case a.Unfit == b.Unfit:
+			return cmp.Compare(b.Priority, a.Priority)
+		case a.Unfit:
+			return 1
+		}
+		return -1
+	})
+	return r
+}
+
+// neverLeads reports whether the priority is raft.NeverLeads, the only negative one.
+func (m Ranked) neverLeads() bool { return m.Priority < 0 || m.Own.GetPriority() < 0 }
