@@ -2,11 +2,11 @@ package raft
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/internal/keeper"
 )
 
 // sendDue makes the attempts that are due, and opens a session if a command needs one.
@@ -108,8 +108,7 @@ func (o *clientRequest) isAboutToExpire() bool {
 // replace one that names the missing founders, and the remedy.
 func (o *clientRequest) noteRejection(r *Rejected) {
 	isMissing := r.Code == Code_UNREACHABLE || r.Code == Code_STOPPED
-	if !isMissing || !o.isRetryable(r.Code) ||
-		!strings.HasPrefix(o.lastRejection.Load().GetDetail(), notFounded) {
+	if !isMissing || !o.isRetryable(r.Code) || !keeper.IsNotFounded(o.lastRejection.Load()) {
 		o.lastRejection.Store(r)
 	}
 }

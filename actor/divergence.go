@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
 )
 
 // results are the newest blocks that this member has applied. Owned by the raft actor.
@@ -85,9 +87,10 @@ func (s *results) compareResults(from ID, c *node.ResultChecksum) {
 		}
 	}
 	if voters > members.VoterCount()/2 {
-		s.fail(fmt.Errorf("raft: the results of the commands %d to %d differ from those of %d of "+
+		cause := fmt.Errorf("raft: the results of the commands %d to %d differ from those of %d of "+
 			"%d voters: the machine is not deterministic",
-			c.First, c.Last, voters, members.VoterCount()))
+			c.First, c.Last, voters, members.VoterCount())
+		s.fail(&keeper.MachineError{Kind: raftpb.Failure_DIVERGED, Cause: cause})
 	}
 }
 

@@ -84,7 +84,7 @@ func TestAMissingFounderDoesNotHideTheReason(t *testing.T) {
 	for _, code := range []Code{Code_UNREACHABLE, Code_STOPPED} {
 		f := newFixture(t)
 		waiting := rejects(Code_NOT_LEADER, Outcome_NOT_APPLIED)
-		waiting.Rejected.Detail = notFounded + ": waiting for the founders 2"
+		waiting.Rejected.Detail = "the group is not founded yet: waiting for the founders 2"
 		f.newStub(1, func(*request.Request) *request.Reply { return waiting })
 		missing := f.newStub(2, func(*request.Request) *request.Reply {
 			return rejects(code, Outcome_NOT_APPLIED)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"example.com/raftactor/internal/keeper"
 )
 
 // founding reports the founders that a new group waits for.
@@ -58,9 +60,6 @@ func (f *founding) hearsExistingGroup() bool {
 		f.keeper != nil && f.keeper.DelaysFounding(false)
 }
 
-// notFounded begins the result of waitReason.
-const notFounded = "the group is not founded yet"
-
 // waitReason returns the founders that requests wait for, with the remedy, or "".
 func (f *founding) waitReason() string {
 	missing := f.node.AppendMissingFounders(nil)
@@ -69,7 +68,7 @@ func (f *founding) waitReason() string {
 	}
 	return fmt.Sprintf("%s: waiting for the founders %s: start them, and open the group there; if "+
 		"one is gone for good, see the problem FOUNDING in the status",
-		notFounded, f.cfg.memberNames(missing))
+		keeper.NotFoundedText, f.cfg.memberNames(missing))
 }
 
 // memberNames lists founders with their addresses.

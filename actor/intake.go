@@ -5,6 +5,7 @@ import (
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/keeper"
 )
 
 // The intake takes requests from the mailbox to the dispatcher.
@@ -44,8 +45,8 @@ func (in *intake) handleRequest(message any, sender *actor.PID) {
 		c.Reject(in.system, reject.Stopped(c.Outcome()))
 		return
 	}
-	if m, ok := message.(*ChangeMembers); ok { // no client sets both, in any release
-		c.IsOfDeletion = m.Direct && m.GroupId != 0
+	if m, ok := message.(*ChangeMembers); ok {
+		c.IsOfDeletion = keeper.DeletesGroup(m)
 	}
 	if m, ok := message.(interface{ GetGroupId() uint64 }); ok &&
 		m.GetGroupId() != 0 && m.GetGroupId() != in.publishedStatus.groupHash {

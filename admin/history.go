@@ -2,17 +2,14 @@ package admin
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 )
-
-// leaderRecord is the log record of a member that has a new leader, or none.
-const leaderRecord = "leader changed leader=%d term=%d"
 
 // A cursor is the number of samples and records that a page has.
 type cursor struct{ samples, records int }
@@ -43,10 +40,11 @@ func (w *watcher) addRecords(m *member, events []*raft.Event) {
 // those of the time in which no page was open. The caller holds mu.
 func (w *watcher) addLeaders(events []*raft.Event) {
 	for _, e := range events {
-		l := leadership{SinceUnixMs: e.TimeUnixMs}
-		if _, err := fmt.Sscanf(e.Text, leaderRecord, &l.Leader, &l.Term); err != nil {
+		change := keeper.LeaderChangeOf(e)
+		if change == nil {
 			continue
 		}
+		l := leadership{change.Leader, change.Term, e.TimeUnixMs}
 		if l.Leader == 0 {
 			l.Term = 0
 		}

@@ -9,6 +9,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/raftstatus"
 )
@@ -48,7 +49,7 @@ func curable(ctx context.Context, problem error, failures []failure, passed []Gr
 		case hasFailed:
 			all := surveyFrom(ctx, g, own, &silent)
 			// If no group is live, a restart harms none, and is worth a try in case of doubt.
-			failures[k].isIncurable = all.OutlastsRestart(failed.Reason(), failed.IsDurable) &&
+			failures[k].isIncurable = all.OutlastsRestart(keeper.FailureOf(failed), failed.IsDurable) &&
 				(len(passed) > 0 || all.HasFailedMachine())
 		}
 		if !failures[k].isIncurable && !raftstatus.Has(own, raft.Problem_FOUNDING) {

@@ -144,7 +144,7 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
 		other.Condition > ConditionFit && purpose == TransferBalances:
 		return "it is unfit to lead: its status has the cause"
 	case other.Priority < own.Priority && purpose == TransferBalances:
-		return "the leader has a higher priority"
+		return ErrOutranked.Error()
 	case purpose == TransferBalances && (!n.reachesAllPeers(p) || !n.isConnectedEnough(p)):
 		return "it reaches fewer members than the leader"
 	case purpose == TransferBalances && n.isDistant(p.id),

@@ -40,7 +40,7 @@ func (n *Node) transferLeadership(target ID, purpose TransferPurpose) {
 		n.leaderState.isPlaced = n.leaderState.isPlaced || purpose == TransferPlaces
 		emit(n, TransferEnded{Target: target})
 	case purpose == TransferBalances && n.leaderState.isPlaced:
-		reject("an operator has placed the leader")
+		reject(ErrPlaced.Error())
 	case !n.members.voters.contains(target):
 		reject("not a voter")
 	case n.isUnproven(target):

@@ -80,6 +80,9 @@ type RejectedError struct {
 	// RetryAfter is the time to wait before the next attempt.
 	RetryAfter time.Duration
 	Detail     string
+	// Reason and Failure are as in [Rejected].
+	Reason  Rejected_Reason
+	Failure *Failure
 }
 
 func (e *RejectedError) Error() string {
@@ -99,7 +102,7 @@ func (e *RejectedError) Is(target error) bool {
 func (x *Rejected) Err() error {
 	return &RejectedError{
 		Code: x.Code, Outcome: x.Outcome, Leader: node.ID(x.Leader), LeaderPID: x.LeaderPid,
-		Detail:     x.Detail,
+		Detail: x.Detail, Reason: x.Reason, Failure: x.Failure,
 		RetryAfter: time.Duration(x.RetryAfterMs) * time.Millisecond,
 	}
 }

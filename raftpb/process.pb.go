@@ -150,9 +150,11 @@ type ListedGroup struct {
 	// As in Status. It tells the group from others of its name, and is zero if it is not known.
 	GroupId uint64 `protobuf:"fixed64,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	// The reason why a member in the system has failed, or empty.
-	Failure       string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Failure string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	// The same in fields. Unset up to release 0.4.
+	FailureDetails *Failure `protobuf:"bytes,3,opt,name=failure_details,json=failureDetails,proto3" json:"failure_details,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListedGroup) Reset() {
@@ -197,6 +199,13 @@ func (x *ListedGroup) GetFailure() string {
 		return x.Failure
 	}
 	return ""
+}
+
+func (x *ListedGroup) GetFailureDetails() *Failure {
+	if x != nil {
+		return x.FailureDetails
+	}
+	return nil
 }
 
 // GetFailedMembers requests the members of a group that have failed in the system, and have not
@@ -654,12 +663,14 @@ func (x *GetFounders) GetGroupId() uint64 {
 	return 0
 }
 
-// Founders is empty if no such member runs, if it has joined the group, or if it has not been
-// restarted since the founding.
+// Founders has no addresses if no such member runs, if it has joined the group, or if it has
+// not been restarted since the founding.
 type Founders struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The address of each founder at the founding, by ID.
-	Addresses     map[uint64]string `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Addresses map[uint64]string `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The system's founder is importing the group's data. It has no raft actor until that has ended.
+	Importing     bool `protobuf:"varint,2,opt,name=importing,proto3" json:"importing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -701,6 +712,13 @@ func (x *Founders) GetAddresses() map[uint64]string {
 	return nil
 }
 
+func (x *Founders) GetImporting() bool {
+	if x != nil {
+		return x.Importing
+	}
+	return false
+}
+
 var File_actor_process_proto protoreflect.FileDescriptor
 
 const file_actor_process_proto_rawDesc = "" +
@@ -713,10 +731,11 @@ const file_actor_process_proto_rawDesc = "" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x1a\n" +
 	"\bdraining\x18\x03 \x01(\bR\bdraining\x121\n" +
-	"\x06groups\x18\x04 \x03(\v2\x19.raftactor.v1.ListedGroupR\x06groups\"B\n" +
+	"\x06groups\x18\x04 \x03(\v2\x19.raftactor.v1.ListedGroupR\x06groups\"\x82\x01\n" +
 	"\vListedGroup\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\x06R\agroupId\x12\x18\n" +
-	"\afailure\x18\x02 \x01(\tR\afailure\"(\n" +
+	"\afailure\x18\x02 \x01(\tR\afailure\x12>\n" +
+	"\x0ffailure_details\x18\x03 \x01(\v2\x15.raftactor.v1.FailureR\x0efailureDetails\"(\n" +
 	"\x10GetFailedMembers\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\"?\n" +
 	"\rFailedMembers\x12.\n" +
@@ -740,9 +759,10 @@ const file_actor_process_proto_rawDesc = "" +
 	"\adeleted\x18\x01 \x01(\bR\adeleted\">\n" +
 	"\vGetFounders\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x19\n" +
-	"\bgroup_id\x18\x02 \x01(\x06R\agroupId\"\x8d\x01\n" +
+	"\bgroup_id\x18\x02 \x01(\x06R\agroupId\"\xab\x01\n" +
 	"\bFounders\x12C\n" +
-	"\taddresses\x18\x01 \x03(\v2%.raftactor.v1.Founders.AddressesEntryR\taddresses\x1a<\n" +
+	"\taddresses\x18\x01 \x03(\v2%.raftactor.v1.Founders.AddressesEntryR\taddresses\x12\x1c\n" +
+	"\timporting\x18\x02 \x01(\bR\timporting\x1a<\n" +
 	"\x0eAddressesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x1eZ\x1cexample.com/raftactor/raftpbb\x06proto3"
@@ -775,17 +795,19 @@ var file_actor_process_proto_goTypes = []any{
 	(*GetFounders)(nil),      // 11: raftactor.v1.GetFounders
 	(*Founders)(nil),         // 12: raftactor.v1.Founders
 	nil,                      // 13: raftactor.v1.Founders.AddressesEntry
-	(*Status)(nil),           // 14: raftactor.v1.Status
+	(*Failure)(nil),          // 14: raftactor.v1.Failure
+	(*Status)(nil),           // 15: raftactor.v1.Status
 }
 var file_actor_process_proto_depIdxs = []int32{
 	2,  // 0: raftactor.v1.GroupList.groups:type_name -> raftactor.v1.ListedGroup
-	14, // 1: raftactor.v1.FailedMembers.members:type_name -> raftactor.v1.Status
-	13, // 2: raftactor.v1.Founders.addresses:type_name -> raftactor.v1.Founders.AddressesEntry
-	3,  // [3:3] is the sub-list for method output_type
-	3,  // [3:3] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	14, // 1: raftactor.v1.ListedGroup.failure_details:type_name -> raftactor.v1.Failure
+	15, // 2: raftactor.v1.FailedMembers.members:type_name -> raftactor.v1.Status
+	13, // 3: raftactor.v1.Founders.addresses:type_name -> raftactor.v1.Founders.AddressesEntry
+	4,  // [4:4] is the sub-list for method output_type
+	4,  // [4:4] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_actor_process_proto_init() }

@@ -776,6 +776,121 @@ func (MemberInfo_Contact) EnumDescriptor() ([]byte, []int) {
 	return file_actor_raft_proto_rawDescGZIP(), []int{28, 1}
 }
 
+type Rejected_Reason int32
+
+const (
+	Rejected_REASON_UNSPECIFIED Rejected_Reason = 0
+	// With NOT_LEADER: the group waits for founders.
+	Rejected_NOT_FOUNDED Rejected_Reason = 1
+	// With FAILED_PRECONDITION: the leader does not know the member that a change names.
+	Rejected_NOT_A_MEMBER Rejected_Reason = 2
+	// With FAILED_PRECONDITION: an operator has placed the leader, so it does not give way.
+	Rejected_LEADER_PLACED Rejected_Reason = 3
+	// With FAILED_PRECONDITION: the leader has a higher priority than the target of a transfer.
+	Rejected_TARGET_OUTRANKED Rejected_Reason = 4
+)
+
+// Enum value maps for Rejected_Reason.
+var (
+	Rejected_Reason_name = map[int32]string{
+		0: "REASON_UNSPECIFIED",
+		1: "NOT_FOUNDED",
+		2: "NOT_A_MEMBER",
+		3: "LEADER_PLACED",
+		4: "TARGET_OUTRANKED",
+	}
+	Rejected_Reason_value = map[string]int32{
+		"REASON_UNSPECIFIED": 0,
+		"NOT_FOUNDED":        1,
+		"NOT_A_MEMBER":       2,
+		"LEADER_PLACED":      3,
+		"TARGET_OUTRANKED":   4,
+	}
+)
+
+func (x Rejected_Reason) Enum() *Rejected_Reason {
+	p := new(Rejected_Reason)
+	*p = x
+	return p
+}
+
+func (x Rejected_Reason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Rejected_Reason) Descriptor() protoreflect.EnumDescriptor {
+	return file_actor_raft_proto_enumTypes[10].Descriptor()
+}
+
+func (Rejected_Reason) Type() protoreflect.EnumType {
+	return &file_actor_raft_proto_enumTypes[10]
+}
+
+func (x Rejected_Reason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Rejected_Reason.Descriptor instead.
+func (Rejected_Reason) EnumDescriptor() ([]byte, []int) {
+	return file_actor_raft_proto_rawDescGZIP(), []int{30, 0}
+}
+
+type Failure_Kind int32
+
+const (
+	// Any other cause, such as the disk.
+	Failure_KIND_UNSPECIFIED Failure_Kind = 0
+	// The machine has failed at a command.
+	Failure_COMMAND Failure_Kind = 1
+	// The machine has failed elsewhere, for example at the restore of a snapshot.
+	Failure_MACHINE Failure_Kind = 2
+	// The machine's results differ from those of a majority.
+	Failure_DIVERGED Failure_Kind = 3
+)
+
+// Enum value maps for Failure_Kind.
+var (
+	Failure_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "COMMAND",
+		2: "MACHINE",
+		3: "DIVERGED",
+	}
+	Failure_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"COMMAND":          1,
+		"MACHINE":          2,
+		"DIVERGED":         3,
+	}
+)
+
+func (x Failure_Kind) Enum() *Failure_Kind {
+	p := new(Failure_Kind)
+	*p = x
+	return p
+}
+
+func (x Failure_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Failure_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_actor_raft_proto_enumTypes[11].Descriptor()
+}
+
+func (Failure_Kind) Type() protoreflect.EnumType {
+	return &file_actor_raft_proto_enumTypes[11]
+}
+
+func (x Failure_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Failure_Kind.Descriptor instead.
+func (Failure_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_actor_raft_proto_rawDescGZIP(), []int{31, 0}
+}
+
 // Propose applies a command to the machines of all members. The reply is Proposed.
 type Propose struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1801,8 +1916,11 @@ type ChangeMembers struct {
 	Tag       uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in Propose.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
-	// As in Propose. Together with direct, it marks a step in the deletion of a group, for which
-	// voters with full disks or long round trips count, too.
+	// The change is a step in the deletion of the group, for which voters with full disks or long
+	// round trips count, too. Release 0.4 ignores this field, and takes direct together with a
+	// group_id for it. So that combination has the same effect.
+	DeletesGroup bool `protobuf:"varint,14,opt,name=deletes_group,json=deletesGroup,proto3" json:"deletes_group,omitempty"`
+	// As in Propose.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1897,6 +2015,13 @@ func (x *ChangeMembers) GetTag() uint64 {
 func (x *ChangeMembers) GetDirect() bool {
 	if x != nil {
 		return x.Direct
+	}
+	return false
+}
+
+func (x *ChangeMembers) GetDeletesGroup() bool {
+	if x != nil {
+		return x.DeletesGroup
 	}
 	return false
 }
@@ -2932,10 +3057,12 @@ func (x *SavedSnapshot) GetTimeUnixMs() int64 {
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of the record since the member's start, from 1 up.
-	Number        uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	TimeUnixMs    int64  `protobuf:"varint,2,opt,name=time_unix_ms,json=timeUnixMs,proto3" json:"time_unix_ms,omitempty"`
-	Level         string `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`
-	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	Number     uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	TimeUnixMs int64  `protobuf:"varint,2,opt,name=time_unix_ms,json=timeUnixMs,proto3" json:"time_unix_ms,omitempty"`
+	Level      string `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`
+	Text       string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	// Set if the record reports a change of the member's leader. Unset up to release 0.4.
+	LeaderChange  *Event_LeaderChange `protobuf:"bytes,5,opt,name=leader_change,json=leaderChange,proto3" json:"leader_change,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2998,6 +3125,13 @@ func (x *Event) GetText() string {
 	return ""
 }
 
+func (x *Event) GetLeaderChange() *Event_LeaderChange {
+	if x != nil {
+		return x.LeaderChange
+	}
+	return nil
+}
+
 // A Problem keeps a member from its work, or may do so soon.
 type Problem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3005,7 +3139,10 @@ type Problem struct {
 	// The other member of the problem, or 0.
 	Member uint64 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`
 	// A description for people.
-	Detail        string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
+	Detail string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
+	// With FOUNDING: this founder has no data, knows of no group, and consents to an import. Unset up
+	// to release 0.4.
+	AwaitedImport *Problem_AwaitedImport `protobuf:"bytes,4,opt,name=awaited_import,json=awaitedImport,proto3" json:"awaited_import,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3059,6 +3196,13 @@ func (x *Problem) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *Problem) GetAwaitedImport() *Problem_AwaitedImport {
+	if x != nil {
+		return x.AwaitedImport
+	}
+	return nil
 }
 
 // MemberInfo is a member of the current configuration.
@@ -3414,9 +3558,13 @@ type Rejected struct {
 	// The leader's raft actor: in this member's actor system, or at its address in the configuration.
 	LeaderPid *actor.PID `protobuf:"bytes,4,opt,name=leader_pid,json=leaderPid,proto3" json:"leader_pid,omitempty"`
 	// 0: there is no need to wait.
-	RetryAfterMs  int64  `protobuf:"varint,5,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	Detail        string `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"`
-	Tag           uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
+	RetryAfterMs int64  `protobuf:"varint,5,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	Detail       string `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"`
+	Tag          uint64 `protobuf:"varint,7,opt,name=tag,proto3" json:"tag,omitempty"`
+	// Tells some rejections from others with the same code. Unset up to release 0.4.
+	Reason Rejected_Reason `protobuf:"varint,8,opt,name=reason,proto3,enum=raftactor.v1.Rejected_Reason" json:"reason,omitempty"`
+	// With STOPPED: why a member in another system has failed. Unset up to release 0.4.
+	Failure       *Failure `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3498,6 +3646,199 @@ func (x *Rejected) GetTag() uint64 {
 		return x.Tag
 	}
 	return 0
+}
+
+func (x *Rejected) GetReason() Rejected_Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return Rejected_REASON_UNSPECIFIED
+}
+
+func (x *Rejected) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+// Failure describes why a member has failed.
+type Failure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Failure_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=raftactor.v1.Failure_Kind" json:"kind,omitempty"`
+	// With COMMAND: its index. 0: it is one of a batch.
+	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// The first line of the error, for people.
+	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The member's advice on how to skip the command, for people. Empty if it does not fit.
+	Advice        string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Failure) Reset() {
+	*x = Failure{}
+	mi := &file_actor_raft_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Failure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Failure) ProtoMessage() {}
+
+func (x *Failure) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_raft_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Failure.ProtoReflect.Descriptor instead.
+func (*Failure) Descriptor() ([]byte, []int) {
+	return file_actor_raft_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *Failure) GetKind() Failure_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Failure_KIND_UNSPECIFIED
+}
+
+func (x *Failure) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Failure) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Failure) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+type Event_LeaderChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 0: the member has lost its leader.
+	Leader        uint64 `protobuf:"varint,1,opt,name=leader,proto3" json:"leader,omitempty"`
+	Term          uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Event_LeaderChange) Reset() {
+	*x = Event_LeaderChange{}
+	mi := &file_actor_raft_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Event_LeaderChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Event_LeaderChange) ProtoMessage() {}
+
+func (x *Event_LeaderChange) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_raft_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Event_LeaderChange.ProtoReflect.Descriptor instead.
+func (*Event_LeaderChange) Descriptor() ([]byte, []int) {
+	return file_actor_raft_proto_rawDescGZIP(), []int{26, 0}
+}
+
+func (x *Event_LeaderChange) GetLeader() uint64 {
+	if x != nil {
+		return x.Leader
+	}
+	return 0
+}
+
+func (x *Event_LeaderChange) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+type Problem_AwaitedImport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id and the address of each founder, because the status has no members yet.
+	Founders []*MemberInfo `protobuf:"bytes,1,rep,name=founders,proto3" json:"founders,omitempty"`
+	// The first founder has begun to import the data.
+	Running       bool `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Problem_AwaitedImport) Reset() {
+	*x = Problem_AwaitedImport{}
+	mi := &file_actor_raft_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Problem_AwaitedImport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Problem_AwaitedImport) ProtoMessage() {}
+
+func (x *Problem_AwaitedImport) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_raft_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Problem_AwaitedImport.ProtoReflect.Descriptor instead.
+func (*Problem_AwaitedImport) Descriptor() ([]byte, []int) {
+	return file_actor_raft_proto_rawDescGZIP(), []int{27, 0}
+}
+
+func (x *Problem_AwaitedImport) GetFounders() []*MemberInfo {
+	if x != nil {
+		return x.Founders
+	}
+	return nil
+}
+
+func (x *Problem_AwaitedImport) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
 }
 
 var File_actor_raft_proto protoreflect.FileDescriptor
@@ -3597,7 +3938,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"subscriber\x18\x01 \x01(\v2\n" +
 	".actor.PIDR\n" +
-	"subscriber\"\x8d\x03\n" +
+	"subscriber\"\xb2\x03\n" +
 	"\rChangeMembers\x12:\n" +
 	"\x06change\x18\x01 \x01(\x0e2\".raftactor.v1.ChangeMembers.ChangeR\x06change\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x18\n" +
@@ -3609,7 +3950,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\x12\x10\n" +
 	"\x03tag\x18\a \x01(\x04R\x03tag\x12\x16\n" +
-	"\x06direct\x18\b \x01(\bR\x06direct\x12\x19\n" +
+	"\x06direct\x18\b \x01(\bR\x06direct\x12#\n" +
+	"\rdeletes_group\x18\x0e \x01(\bR\fdeletesGroup\x12\x19\n" +
 	"\bgroup_id\x18\x0f \x01(\x06R\agroupId\"[\n" +
 	"\x06Change\x12\x16\n" +
 	"\x12CHANGE_UNSPECIFIED\x10\x00\x12\a\n" +
@@ -3724,17 +4066,25 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\vduration_ms\x18\x03 \x01(\x03R\n" +
 	"durationMs\x12 \n" +
 	"\ftime_unix_ms\x18\x04 \x01(\x03R\n" +
-	"timeUnixMs\"k\n" +
+	"timeUnixMs\"\xee\x01\n" +
 	"\x05Event\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12 \n" +
 	"\ftime_unix_ms\x18\x02 \x01(\x03R\n" +
 	"timeUnixMs\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xa1\x05\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\x12E\n" +
+	"\rleader_change\x18\x05 \x01(\v2 .raftactor.v1.Event.LeaderChangeR\fleaderChange\x1a:\n" +
+	"\fLeaderChange\x12\x16\n" +
+	"\x06leader\x18\x01 \x01(\x04R\x06leader\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xce\x06\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xb5\x04\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\x12J\n" +
+	"\x0eawaited_import\x18\x04 \x01(\v2#.raftactor.v1.Problem.AwaitedImportR\rawaitedImport\x1a_\n" +
+	"\rAwaitedImport\x124\n" +
+	"\bfounders\x18\x01 \x03(\v2\x18.raftactor.v1.MemberInfoR\bfounders\x12\x18\n" +
+	"\arunning\x18\x02 \x01(\bR\arunning\"\xb5\x04\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -3819,7 +4169,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	" \x01(\x04R\n" +
 	"logRecords\x12\x16\n" +
 	"\x06events\x18\v \x01(\x04R\x06events\x12'\n" +
-	"\x0fnotices_dropped\x18\f \x01(\x04R\x0enoticesDropped\"\xf6\x01\n" +
+	"\x0fnotices_dropped\x18\f \x01(\x04R\x0enoticesDropped\"\xcc\x03\n" +
 	"\bRejected\x12&\n" +
 	"\x04code\x18\x01 \x01(\x0e2\x12.raftactor.v1.CodeR\x04code\x12/\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x15.raftactor.v1.OutcomeR\aoutcome\x12\x16\n" +
@@ -3829,7 +4179,25 @@ const file_actor_raft_proto_rawDesc = "" +
 	".actor.PIDR\tleaderPid\x12$\n" +
 	"\x0eretry_after_ms\x18\x05 \x01(\x03R\fretryAfterMs\x12\x16\n" +
 	"\x06detail\x18\x06 \x01(\tR\x06detail\x12\x10\n" +
-	"\x03tag\x18\a \x01(\x04R\x03tag**\n" +
+	"\x03tag\x18\a \x01(\x04R\x03tag\x125\n" +
+	"\x06reason\x18\b \x01(\x0e2\x1d.raftactor.v1.Rejected.ReasonR\x06reason\x12/\n" +
+	"\afailure\x18\t \x01(\v2\x15.raftactor.v1.FailureR\afailure\"l\n" +
+	"\x06Reason\x12\x16\n" +
+	"\x12REASON_UNSPECIFIED\x10\x00\x12\x0f\n" +
+	"\vNOT_FOUNDED\x10\x01\x12\x10\n" +
+	"\fNOT_A_MEMBER\x10\x02\x12\x11\n" +
+	"\rLEADER_PLACED\x10\x03\x12\x14\n" +
+	"\x10TARGET_OUTRANKED\x10\x04\"\xc3\x01\n" +
+	"\aFailure\x12.\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Failure.KindR\x04kind\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06advice\x18\x04 \x01(\tR\x06advice\"D\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aCOMMAND\x10\x01\x12\v\n" +
+	"\aMACHINE\x10\x02\x12\f\n" +
+	"\bDIVERGED\x10\x03**\n" +
 	"\vConsistency\x12\x10\n" +
 	"\fLINEARIZABLE\x10\x00\x12\t\n" +
 	"\x05LOCAL\x10\x01*\xc8\x02\n" +
@@ -3876,8 +4244,8 @@ func file_actor_raft_proto_rawDescGZIP() []byte {
 	return file_actor_raft_proto_rawDescData
 }
 
-var file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_actor_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
+var file_actor_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_actor_raft_proto_goTypes = []any{
 	(Consistency)(0),                // 0: raftactor.v1.Consistency
 	(Code)(0),                       // 1: raftactor.v1.Code
@@ -3889,66 +4257,77 @@ var file_actor_raft_proto_goTypes = []any{
 	(Problem_Kind)(0),               // 7: raftactor.v1.Problem.Kind
 	(MemberInfo_State)(0),           // 8: raftactor.v1.MemberInfo.State
 	(MemberInfo_Contact)(0),         // 9: raftactor.v1.MemberInfo.Contact
-	(*Propose)(nil),                 // 10: raftactor.v1.Propose
-	(*Proposed)(nil),                // 11: raftactor.v1.Proposed
-	(*OpenSession)(nil),             // 12: raftactor.v1.OpenSession
-	(*SessionOpened)(nil),           // 13: raftactor.v1.SessionOpened
-	(*Query)(nil),                   // 14: raftactor.v1.Query
-	(*Answer)(nil),                  // 15: raftactor.v1.Answer
-	(*AwaitReady)(nil),              // 16: raftactor.v1.AwaitReady
-	(*IsReady)(nil),                 // 17: raftactor.v1.IsReady
-	(*Subscribe)(nil),               // 18: raftactor.v1.Subscribe
-	(*GrantCredit)(nil),             // 19: raftactor.v1.GrantCredit
-	(*SubscriptionStarted)(nil),     // 20: raftactor.v1.SubscriptionStarted
-	(*Applied)(nil),                 // 21: raftactor.v1.Applied
-	(*SubscriptionEnded)(nil),       // 22: raftactor.v1.SubscriptionEnded
-	(*Unsubscribe)(nil),             // 23: raftactor.v1.Unsubscribe
-	(*ChangeMembers)(nil),           // 24: raftactor.v1.ChangeMembers
-	(*MembersChanged)(nil),          // 25: raftactor.v1.MembersChanged
-	(*TransferLeadership)(nil),      // 26: raftactor.v1.TransferLeadership
-	(*LeadershipTransferred)(nil),   // 27: raftactor.v1.LeadershipTransferred
-	(*TakeSnapshot)(nil),            // 28: raftactor.v1.TakeSnapshot
-	(*SnapshotTaken)(nil),           // 29: raftactor.v1.SnapshotTaken
-	(*ReadSnapshot)(nil),            // 30: raftactor.v1.ReadSnapshot
-	(*SnapshotPart)(nil),            // 31: raftactor.v1.SnapshotPart
-	(*GetStatus)(nil),               // 32: raftactor.v1.GetStatus
-	(*Status)(nil),                  // 33: raftactor.v1.Status
-	(*Latency)(nil),                 // 34: raftactor.v1.Latency
-	(*SavedSnapshot)(nil),           // 35: raftactor.v1.SavedSnapshot
-	(*Event)(nil),                   // 36: raftactor.v1.Event
-	(*Problem)(nil),                 // 37: raftactor.v1.Problem
-	(*MemberInfo)(nil),              // 38: raftactor.v1.MemberInfo
-	(*Queues)(nil),                  // 39: raftactor.v1.Queues
-	(*Rejected)(nil),                // 40: raftactor.v1.Rejected
-	(*actor.PID)(nil),               // 41: actor.PID
+	(Rejected_Reason)(0),            // 10: raftactor.v1.Rejected.Reason
+	(Failure_Kind)(0),               // 11: raftactor.v1.Failure.Kind
+	(*Propose)(nil),                 // 12: raftactor.v1.Propose
+	(*Proposed)(nil),                // 13: raftactor.v1.Proposed
+	(*OpenSession)(nil),             // 14: raftactor.v1.OpenSession
+	(*SessionOpened)(nil),           // 15: raftactor.v1.SessionOpened
+	(*Query)(nil),                   // 16: raftactor.v1.Query
+	(*Answer)(nil),                  // 17: raftactor.v1.Answer
+	(*AwaitReady)(nil),              // 18: raftactor.v1.AwaitReady
+	(*IsReady)(nil),                 // 19: raftactor.v1.IsReady
+	(*Subscribe)(nil),               // 20: raftactor.v1.Subscribe
+	(*GrantCredit)(nil),             // 21: raftactor.v1.GrantCredit
+	(*SubscriptionStarted)(nil),     // 22: raftactor.v1.SubscriptionStarted
+	(*Applied)(nil),                 // 23: raftactor.v1.Applied
+	(*SubscriptionEnded)(nil),       // 24: raftactor.v1.SubscriptionEnded
+	(*Unsubscribe)(nil),             // 25: raftactor.v1.Unsubscribe
+	(*ChangeMembers)(nil),           // 26: raftactor.v1.ChangeMembers
+	(*MembersChanged)(nil),          // 27: raftactor.v1.MembersChanged
+	(*TransferLeadership)(nil),      // 28: raftactor.v1.TransferLeadership
+	(*LeadershipTransferred)(nil),   // 29: raftactor.v1.LeadershipTransferred
+	(*TakeSnapshot)(nil),            // 30: raftactor.v1.TakeSnapshot
+	(*SnapshotTaken)(nil),           // 31: raftactor.v1.SnapshotTaken
+	(*ReadSnapshot)(nil),            // 32: raftactor.v1.ReadSnapshot
+	(*SnapshotPart)(nil),            // 33: raftactor.v1.SnapshotPart
+	(*GetStatus)(nil),               // 34: raftactor.v1.GetStatus
+	(*Status)(nil),                  // 35: raftactor.v1.Status
+	(*Latency)(nil),                 // 36: raftactor.v1.Latency
+	(*SavedSnapshot)(nil),           // 37: raftactor.v1.SavedSnapshot
+	(*Event)(nil),                   // 38: raftactor.v1.Event
+	(*Problem)(nil),                 // 39: raftactor.v1.Problem
+	(*MemberInfo)(nil),              // 40: raftactor.v1.MemberInfo
+	(*Queues)(nil),                  // 41: raftactor.v1.Queues
+	(*Rejected)(nil),                // 42: raftactor.v1.Rejected
+	(*Failure)(nil),                 // 43: raftactor.v1.Failure
+	(*Event_LeaderChange)(nil),      // 44: raftactor.v1.Event.LeaderChange
+	(*Problem_AwaitedImport)(nil),   // 45: raftactor.v1.Problem.AwaitedImport
+	(*actor.PID)(nil),               // 46: actor.PID
 }
 var file_actor_raft_proto_depIdxs = []int32{
 	0,  // 0: raftactor.v1.Query.consistency:type_name -> raftactor.v1.Consistency
-	41, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID
-	41, // 2: raftactor.v1.GrantCredit.subscriber:type_name -> actor.PID
+	46, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID
+	46, // 2: raftactor.v1.GrantCredit.subscriber:type_name -> actor.PID
 	3,  // 3: raftactor.v1.SubscriptionEnded.reason:type_name -> raftactor.v1.SubscriptionEnded.Reason
-	41, // 4: raftactor.v1.Unsubscribe.subscriber:type_name -> actor.PID
+	46, // 4: raftactor.v1.Unsubscribe.subscriber:type_name -> actor.PID
 	4,  // 5: raftactor.v1.ChangeMembers.change:type_name -> raftactor.v1.ChangeMembers.Change
 	5,  // 6: raftactor.v1.TransferLeadership.purpose:type_name -> raftactor.v1.TransferLeadership.Purpose
 	6,  // 7: raftactor.v1.Status.role:type_name -> raftactor.v1.Status.Role
-	38, // 8: raftactor.v1.Status.members:type_name -> raftactor.v1.MemberInfo
-	39, // 9: raftactor.v1.Status.queues:type_name -> raftactor.v1.Queues
-	37, // 10: raftactor.v1.Status.problems:type_name -> raftactor.v1.Problem
-	34, // 11: raftactor.v1.Status.proposal_latency:type_name -> raftactor.v1.Latency
-	34, // 12: raftactor.v1.Status.sync_latency:type_name -> raftactor.v1.Latency
-	35, // 13: raftactor.v1.Status.snapshot:type_name -> raftactor.v1.SavedSnapshot
-	36, // 14: raftactor.v1.Status.events:type_name -> raftactor.v1.Event
-	7,  // 15: raftactor.v1.Problem.kind:type_name -> raftactor.v1.Problem.Kind
-	8,  // 16: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
-	9,  // 17: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
-	1,  // 18: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
-	2,  // 19: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
-	41, // 20: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	40, // 8: raftactor.v1.Status.members:type_name -> raftactor.v1.MemberInfo
+	41, // 9: raftactor.v1.Status.queues:type_name -> raftactor.v1.Queues
+	39, // 10: raftactor.v1.Status.problems:type_name -> raftactor.v1.Problem
+	36, // 11: raftactor.v1.Status.proposal_latency:type_name -> raftactor.v1.Latency
+	36, // 12: raftactor.v1.Status.sync_latency:type_name -> raftactor.v1.Latency
+	37, // 13: raftactor.v1.Status.snapshot:type_name -> raftactor.v1.SavedSnapshot
+	38, // 14: raftactor.v1.Status.events:type_name -> raftactor.v1.Event
+	44, // 15: raftactor.v1.Event.leader_change:type_name -> raftactor.v1.Event.LeaderChange
+	7,  // 16: raftactor.v1.Problem.kind:type_name -> raftactor.v1.Problem.Kind
+	45, // 17: raftactor.v1.Problem.awaited_import:type_name -> raftactor.v1.Problem.AwaitedImport
+	8,  // 18: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
+	9,  // 19: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
+	1,  // 20: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
+	2,  // 21: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
+	46, // 22: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
+	10, // 23: raftactor.v1.Rejected.reason:type_name -> raftactor.v1.Rejected.Reason
+	43, // 24: raftactor.v1.Rejected.failure:type_name -> raftactor.v1.Failure
+	11, // 25: raftactor.v1.Failure.kind:type_name -> raftactor.v1.Failure.Kind
+	40, // 26: raftactor.v1.Problem.AwaitedImport.founders:type_name -> raftactor.v1.MemberInfo
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_actor_raft_proto_init() }
@@ -3964,8 +4343,8 @@ func file_actor_raft_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actor_raft_proto_rawDesc), len(file_actor_raft_proto_rawDesc)),
-			NumEnums:      10,
-			NumMessages:   31,
+			NumEnums:      12,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3,31 +3,27 @@ package group
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/raftpb"
 )
 
 // A Failure is what remains of a failed member in this process. The error of [Group.Status] wraps
 // it.
 type Failure struct {
-	Cause error
+	keeper.FailedError
 	// Last is the member's last status. It names no leader, and its only problem is STOPPED, with
-	// the first line of the cause. Do not change it.
+	// the [keeper.Text] of the failure. Do not change it.
 	Last *raft.Status
 	// IsDurable reports whether the member's log outlives the process.
 	IsDurable bool
 }
 
-func (f *Failure) Error() string { return fmt.Sprint("the member has failed: ", f.Cause) }
-
-func (f *Failure) Unwrap() error { return f.Cause }
-
-// Reason returns the first line of the cause.
-func (f *Failure) Reason() string { return f.Last.Problems[0].Detail }
+// Unwrap returns the error that [keeper.FailureOf] looks for.
+func (f *Failure) Unwrap() error { return &f.FailedError }
 
 // SetFailure records the failure of the member in this process, before its End.
 func (g *Group) SetFailure(f *Failure) { g.failure.Store(f) }

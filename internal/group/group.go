@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/logging"
 )
 
@@ -155,5 +156,5 @@ func (g *Group) Explain(err error) error {
 	if errors.Is(err, raft.ErrNotApplied) {
 		outcome = raft.ErrNotApplied
 	}
-	return fmt.Errorf("%w: the member has failed: %w", outcome, failure)
+	return fmt.Errorf("%w: %w", outcome, &keeper.FailedError{Cause: failure})
 }

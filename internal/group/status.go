@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 )
 
 // Status returns the group's status as a member that gets the requests sees it. It prefers one that
@@ -21,7 +22,7 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 	case g.Err() == ErrDeleted:
 		err = fmt.Errorf("%w: %w", raft.ErrStopped, ErrDeleted)
 	case g.Err() != nil:
-		err = fmt.Errorf("%w: the member has failed: %w", raft.ErrStopped, g.Err())
+		err = fmt.Errorf("%w: %w", raft.ErrStopped, &keeper.FailedError{Cause: g.Err()})
 	}
 	return status, err
 }

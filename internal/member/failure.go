@@ -3,7 +3,6 @@ package member
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
@@ -37,9 +36,6 @@ type ending struct {
 	erasure *erasure
 }
 
-// reasonBytesMax limits the reason of a failure for other processes.
-const reasonBytesMax = 512
-
 // onHalted runs in the raft actor, so a failure is listed before any other report of it.
 func (m *Member) onHalted(e keeper.Halted, k keeper.Keeper) {
 	m.ending.last, m.ending.keeper = e, k
@@ -58,7 +54,10 @@ func (m *Member) recordFailure(cause error) {
 		return
 	}
 	_, isInMemory := m.host.Store.(*raft.MemoryStore)
-	m.SetFailure(&group.Failure{Cause: cause, Last: m.failedStatus(cause), IsDurable: !isInMemory})
+	m.SetFailure(&group.Failure{
+		FailedError: keeper.FailedError{Cause: cause}, Last: m.failedStatus(cause),
+		IsDurable: !isInMemory,
+	})
 	m.ending.listed = &persystem.Failure{
 		Group: m.Name(), Member: uint64(m.id), Keeper: m.ending.keeper,
 	}
@@ -71,8 +70,7 @@ func (m *Member) recordFailure(cause error) {
 // failedStatus returns [group.Failure].Last.
 func (m *Member) failedStatus(cause error) *raft.Status {
 	s := proto.CloneOf(m.ending.last.Status)
-	reason, _, _ := strings.Cut(cause.Error(), "\n") // without the stack of a panic
-	reason = strings.ToValidUTF8(reason[:min(len(reason), reasonBytesMax)], "\uFFFD")
+	reason := keeper.Text(keeper.Describe(cause))
 	s.Role, s.Leader = raft.Status_FOLLOWER, 0
 	s.Problems = []*raft.Problem{{Kind: raft.Problem_STOPPED, Detail: reason}}
 	if id := m.ending.last.Group; id != 0 {

@@ -15,8 +15,10 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
+	"example.com/raftactor/raftpb"
 )
 
 // An imported group begins with a snapshot at its first founder. The configuration in that snapshot
@@ -35,14 +37,13 @@ const (
 	// listeningTimeouts is the number of election timeouts in which a running group contacts an
 	// empty founder.
 	listeningTimeouts = 4
-	// importConsent begins the problem by which a founder consents. Other releases compare it.
-	importConsent = "this founder has no data, and is ready for the import"
 )
 
 // An awaitedImport is what an empty founder with Config.Import knows from its start.
 type awaitedImport struct {
 	// importer is the founder with the lowest ID.
 	importer raft.Member
+	founders []raft.Member
 	// mayFound is false if the member would not found an empty group either.
 	mayFound, isRepaired bool
 	listensUntil         time.Time
@@ -79,7 +80,7 @@ func (m *Member) importOnce(cfg Config, stored host.Stored, mayFound bool) (host
 func newAwaitedImport(cfg Config, mayFound bool) *awaitedImport {
 	byID := func(a, b raft.Member) int { return cmp.Compare(a.ID, b.ID) }
 	a := &awaitedImport{
-		importer: slices.MinFunc(cfg.Founders, byID),
+		importer: slices.MinFunc(cfg.Founders, byID), founders: cfg.Founders,
 		mayFound: mayFound, isRepaired: host.IsRepaired(cfg.Dir),
 	}
 	if cfg.Join != "" { // the group may have members that are no founders
@@ -106,7 +107,7 @@ func (m *Member) awaitConsent(cfg Config) (voters []node.Member, err error) {
 		missing = nil
 		voters = []node.Member{{ID: m.id, Suffrage: node.Voter, Address: cfg.Address}}
 		for k, status := range statuses {
-			if !consentsToImport(status) {
+			if !keeper.ConsentsToImport(status) {
 				missing = append(missing, describeDissent(others[k], status))
 			}
 			voters = append(voters, node.Member{
@@ -124,13 +125,6 @@ func (m *Member) awaitConsent(cfg Config) (voters []node.Member, err error) {
 	}
 	return nil, fmt.Errorf("all founders must run without data, and with Options.Import; after "+
 		"%v, %s", importTimeout, strings.Join(missing, "; "))
-}
-
-// consentsToImport reports whether a founder, whose status may be nil, waits for the import.
-func consentsToImport(s *raft.Status) bool {
-	return slices.ContainsFunc(s.GetProblems(), func(p *raft.Problem) bool {
-		return p.Kind == raft.Problem_FOUNDING && strings.HasPrefix(p.Detail, importConsent)
-	})
 }
 
 func describeDissent(founder raft.Member, s *raft.Status) string {
@@ -191,7 +185,18 @@ func (m *Member) importProblem(own *raft.Status) *raft.Problem {
 		m.choice.mayHaveGroup() {
 		return nil
 	}
-	return &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: fmt.Sprintf("%s: founder %d (%s) "+
-		"imports the data when all founders run with Options.Import", importConsent,
-		a.importer.ID, a.importer.Address)}
+	return a.consent()
+}
+
+// consent returns the problem by which a founder consents to the import.
+func (a *awaitedImport) consent() *raft.Problem {
+	awaited := &raftpb.Problem_AwaitedImport{}
+	for _, f := range a.founders {
+		founder := &raft.MemberInfo{Id: uint64(f.ID), Address: f.Address, Voter: true}
+		awaited.Founders = append(awaited.Founders, founder)
+	}
+	progress := "imports the data when all founders run with Options.Import"
+	detail := fmt.Sprintf("%s: founder %d (%s) %s", keeper.ImportConsentText, a.importer.ID,
+		a.importer.Address, progress)
+	return &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: detail, AwaitedImport: awaited}
 }

@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/tombstone"
 
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/raftpb"
@@ -68,7 +69,8 @@ func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 		}
 		listed.GroupId = cmp.Or(listed.GroupId, own.GetGroupId())
 		if f := m.Failure(); f != nil {
-			listed.Failure = f.Reason()
+			listed.FailureDetails = keeper.Describe(f.Cause)
+			listed.Failure = keeper.Text(listed.FailureDetails)
 		}
 	}
 	isGone := len(a.process.groups.MembersOf(name)) == 0 && listed.Failure == ""

@@ -51,7 +51,7 @@ var imports = map[string]string{
 	"internal/proctest":    "",
 	"internal/sampletest":  "timer/timertest",
 	"internal/tombstone":   "node internal/disk internal/groupfile internal/locks",
-	"internal/verdict":     "actor raftpb internal/raftstatus",
+	"internal/verdict":     "actor raftpb internal/keeper internal/raftstatus",
 	"mailbox":              "protoactor",
 	"node":                 "",
 	"persist":              "node internal/disk internal/locks hclog",
@@ -72,7 +72,7 @@ var imports = map[string]string{
 	"internal/value/state":   "internal/locks internal/value/codec internal/value/ordered",
 
 	"actor/machine":          "node",
-	"actor/internal/process": "internal/async protoactor",
+	"actor/internal/process": "raftpb internal/async internal/keeper protoactor",
 	"actor/internal/ticker":  "timer internal/lag",
 	"actor/internal/logread": "node protoactor",
 	"actor/internal/reject":  "raftpb protoactor protobuf",
@@ -86,7 +86,7 @@ var imports = map[string]string{
 	"actor/internal/apply": "actor/internal/logread actor/internal/process " +
 		"actor/internal/reject actor/internal/request actor/internal/session actor/internal/stats " +
 		"actor/internal/subscribe actor/machine raftpb node internal/async internal/extension " +
-		"protoactor",
+		"internal/keeper protoactor",
 }
 
 const protoActor = "github.com/asynkron/protoactor-go/"

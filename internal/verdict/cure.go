@@ -2,10 +2,10 @@ package verdict
 
 import (
 	"slices"
-	"strings"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/raftpb"
 )
 
 // A probe of a process stands for all its groups. If a cause that all members of one group have in
@@ -17,13 +17,13 @@ import (
 // machine has failed, and that of another member, too: restarts of both would cost the other
 // groups their majority, and seldom help. Otherwise it is so if no member with the same program has
 // got further, and the machine has failed, or another member for the same reason.
-func (g *Group) OutlastsRestart(reason string, isDurable bool) bool {
+func (g *Group) OutlastsRestart(own *raftpb.Failure, isDurable bool) bool {
 	switch {
-	case strings.Contains(reason, divergenceMark):
+	case own.Kind == raftpb.Failure_DIVERGED:
 		return isDurable
 	case !isDurable && len(g.Own.Members) == 1: // the log ends with the process
 		return false
-	case strings.Contains(reason, machineMark) && g.HasFailedMachine():
+	case isOfMachine(own) && g.HasFailedMachine():
 		return true
 	}
 	for id, s := range g.Answers {
@@ -32,15 +32,13 @@ func (g *Group) OutlastsRestart(reason string, isDurable bool) bool {
 			return false
 		}
 	}
-	isSame := func(p Problem) bool { return p.Detail == reason }
-	return strings.Contains(reason, machineMark) || slices.ContainsFunc(g.failures(), isSame)
+	isSame := func(other failure) bool { return other.Cause == own.Cause }
+	return isOfMachine(own) || slices.ContainsFunc(g.failures(), isSame)
 }
 
 // HasFailedMachine reports whether the machine of another member is known to have failed.
 func (g *Group) HasFailedMachine() bool {
-	return slices.ContainsFunc(g.failures(), func(p Problem) bool {
-		return strings.Contains(p.Detail, machineMark)
-	})
+	return slices.ContainsFunc(g.failures(), func(f failure) bool { return isOfMachine(f.Failure) })
 }
 
 // IsUnreadyEverywhere reports whether no member serves, and none is about to. It reports false if

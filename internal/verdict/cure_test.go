@@ -1,16 +1,18 @@
 package verdict
 
 import (
-	"errors"
 	"testing"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/raftpb"
 )
 
 func TestWhichFailuresOutlastARestart(t *testing.T) {
-	const panicked, diverged, full = commandMark + "index 9", divergenceMark, "no space left"
+	panicked := &raftpb.Failure{Kind: raftpb.Failure_COMMAND, Index: 9, Cause: "panic"}
+	diverged := &raftpb.Failure{Kind: raftpb.Failure_DIVERGED}
+	full := &raftpb.Failure{Cause: "no space left"}
 	for name, c := range map[string]struct {
-		reason, otherReason string
+		reason, otherReason *raftpb.Failure
 		otherApplied        uint64 // zero: the other member does not answer
 		isInMemory, want    bool
 		otherSkips          bool
@@ -36,8 +38,8 @@ func TestWhichFailuresOutlastARestart(t *testing.T) {
 			answers[2].Problems = []*raft.Problem{{Kind: raft.Problem_SKIPPING}}
 		}
 		g := NewGroup(own, answers)
-		if c.otherReason != "" {
-			g.Errors = map[uint64]error{2: errors.New(failureMark + c.otherReason)}
+		if c.otherReason != nil {
+			g.Errors = map[uint64]error{2: &raft.RejectedError{Failure: c.otherReason}}
 		}
 		if got := g.OutlastsRestart(c.reason, !c.isInMemory); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)

@@ -2,55 +2,49 @@ package verdict
 
 import (
 	"fmt"
-	"regexp"
-	"strconv"
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/raftpb"
 )
 
-// These texts are part of the protocol between systems, also of older releases.
-const (
-	// failureMark precedes the reason when a system replies for a member that has failed.
-	failureMark = "the member has failed: "
-	// machineMark is in the reason if the machine has failed, and commandMark if that was at a
-	// command.
-	machineMark, commandMark = "the machine failed to ", "the machine failed to apply "
-	// ownAdviceMark begins the advice that follows in such a reason.
-	ownAdviceMark = `; "raftctl wal dump`
-	// divergenceMark is in the reason if a majority has had other results.
-	divergenceMark = "the machine is not deterministic"
-)
-
-// FailureOf returns the first line of the reason if the error of a request, which may be nil,
-// reports that the member has failed.
-func FailureOf(err error) (reason string, hasFailed bool) {
-	_, reason, hasFailed = strings.Cut(fmt.Sprint(err), failureMark)
-	return firstLine(reason), hasFailed
+// A failure is that of a member whose process has reported it.
+type failure struct {
+	member uint64
+	*raftpb.Failure
 }
 
-// failures returns a problem for each member whose process has reported its failure.
-func (g *Group) failures() (problems []Problem) {
+// FailureOf returns the reason, in one line, if the error of a request reports that the member has
+// failed. The error may be nil.
+func FailureOf(err error) (reason string, hasFailed bool) {
+	f := keeper.FailureOf(err)
+	return keeper.Text(f), f != nil
+}
+
+// failures returns those that the processes of the members have reported.
+func (g *Group) failures() (all []failure) {
 	for _, m := range g.Best.Members {
-		if reason, ok := FailureOf(g.Errors[m.Id]); ok {
-			problems = append(problems, Problem{m.Id, raft.Problem_STOPPED.String(), reason})
+		if f := keeper.FailureOf(g.Errors[m.Id]); f != nil {
+			all = append(all, failure{m.Id, f})
 		}
 	}
-	return problems
+	return all
 }
 
 // hasFailed reports whether the process of a member has reported its failure.
-func (g *Group) hasFailed(id uint64) bool {
-	_, hasFailed := FailureOf(g.Errors[id])
-	return hasFailed
+func (g *Group) hasFailed(id uint64) bool { return keeper.FailureOf(g.Errors[id]) != nil }
+
+func isOfMachine(f *raftpb.Failure) bool {
+	return f.Kind == raftpb.Failure_COMMAND || f.Kind == raftpb.Failure_MACHINE
 }
 
 // describeFailures names the failed members, of which there is at least one.
-func describeFailures(failures []Problem) string {
+func describeFailures(failures []failure) string {
 	var ids []string
-	for _, p := range failures {
-		ids = append(ids, fmt.Sprint(p.Member))
+	for _, f := range failures {
+		ids = append(ids, fmt.Sprint(f.member))
 	}
 	if len(ids) == 1 {
 		return fmt.Sprintf("Member %s has failed", ids[0])
@@ -58,49 +52,42 @@ func describeFailures(failures []Problem) string {
 	return fmt.Sprintf("Members %s have failed", strings.Join(ids, " and "))
 }
 
-// failedIndex finds the index in the reason of a member that has failed at a command.
-var failedIndex = regexp.MustCompile(commandMark + `index (\d+):`)
-
-// skipAdvice is conditional, because a member that does not answer may have applied the command.
-const skipAdvice = "correct the program, or skip the command if no member has applied it"
-
-// IndexToSkip returns the index of a command that the verdict offers to skip, or "".
-func (v Verdict) IndexToSkip() string {
-	index := failedIndex.FindStringSubmatch(v.Reason)
-	if index == nil || !strings.Contains(v.Reason, skipAdvice) {
-		return ""
-	}
-	return index[1]
-}
-
-// withAdvice is the function of that name, unless another member has applied the command.
-func (g *Group) withAdvice(reason string) string {
-	found := failedIndex.FindStringSubmatch(reason)
-	if found == nil {
-		return withAdvice(reason)
-	}
-	index, _ := strconv.ParseUint(found[1], 10, 64)
+// explainFailures names the failed members, of which there is at least one, with the reason of the
+// first and the way out. It also returns that failure, unless a member has applied its command.
+func (g *Group) explainFailures() (text string, skippable *raftpb.Failure) {
+	failures := g.failures()
+	members, first := describeFailures(failures), failures[0].Failure
 	for _, m := range g.Best.Members {
 		s := g.Answers[m.Id]
-		if s.GetAppliedIndex() >= index && !raftstatus.Has(s, raft.Problem_SKIPPING) {
-			cause, _, _ := strings.Cut(reason, ownAdviceMark)
-			return fmt.Sprintf("%s. Member %d has applied this command, so do not skip it: its "+
-				"caller may have the result. Remove the cause, and restart the process.",
-				cause, m.Id)
+		hasApplied := first.Index != 0 && s.GetAppliedIndex() >= first.Index
+		if hasApplied && !raftstatus.Has(s, raft.Problem_SKIPPING) {
+			return fmt.Sprintf("%s: %s. Member %d has applied this command, so do not skip it: "+
+				"its caller may have the result. Remove the cause, and restart the process.",
+				members, first.Cause, m.Id), nil
 		}
 	}
-	return withAdvice(reason)
+	return members + ": " + withAdvice(first), first
+}
+
+// IndexToSkip returns the index of a command that the verdict offers to skip, if its reason does
+// not name the setting for that. Otherwise it returns "".
+func (v Verdict) IndexToSkip() string {
+	if v.skippable.GetIndex() == 0 || v.skippable.Advice != "" {
+		return ""
+	}
+	return fmt.Sprint(v.skippable.Index)
 }
 
 // withAdvice returns the reason of a failure, and the way out.
-func withAdvice(reason string) string {
-	switch {
-	case strings.Contains(reason, commandMark):
-		return reason + ". A restart applies this command again: " + skipAdvice + "."
-	case strings.Contains(reason, divergenceMark):
-		return reason + ". Correct the program, and see DIVERGED in docs/problems.md."
+func withAdvice(f *raftpb.Failure) string {
+	switch f.Kind {
+	case raftpb.Failure_COMMAND: // a member that does not answer may have applied it
+		return keeper.Text(f) + ". A restart applies this command again: correct the program, " +
+			"or skip the command if no member has applied it."
+	case raftpb.Failure_DIVERGED:
+		return f.Cause + ". Correct the program, and see DIVERGED in docs/problems.md."
 	}
-	return reason + ". Remove the cause, and restart the process."
+	return f.Cause + ". Remove the cause, and restart the process."
 }
 
 // firstLine returns the text of an error without the stack of a panic.

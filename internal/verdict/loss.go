@@ -6,6 +6,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/raftpb"
 )
 
 // FaultOf returns the fault of a member in Best.
@@ -31,8 +32,8 @@ const makeRoom = "Make room on the full disk of member %s: enlarge the volume, o
 
 // remedy returns the advice for a group that lacks a majority. It follows from what the members
 // report. Recovery discards data, so it needs proof: silent members may be a working majority
-// beyond a broken network.
-func (g *Group) remedy(tally raftstatus.Tally) string {
+// beyond a broken network. skippable is that of the [Verdict].
+func (g *Group) remedy(tally raftstatus.Tally) (_ string, skippable *raftpb.Failure) {
 	gone, ids := 0, map[raftstatus.Fault][]string{}
 	for _, m := range raftstatus.Voters(g.Best) {
 		if raftstatus.HasLostStorage(m, g.Answers[m.Id]) {
@@ -44,11 +45,13 @@ func (g *Group) remedy(tally raftstatus.Tally) string {
 	}
 	if g.Leader == nil && gone > tally.Voters-tally.Needed() {
 		return "Too many have lost their data. Give them their directories back, or see " +
-			"raftctl recover."
+			"raftctl recover.", nil
 	}
 	var advice []string
-	if failures := g.failures(); len(failures) > 0 {
-		advice = append(advice, describeFailures(failures)+": "+g.withAdvice(failures[0].Detail))
+	if len(g.failures()) > 0 {
+		var text string
+		text, skippable = g.explainFailures()
+		advice = append(advice, text)
 	}
 	conjunction := " or "
 	if tally.Needed()-tally.Storing > 1 { // one repair would not be enough
@@ -59,7 +62,7 @@ func (g *Group) remedy(tally raftstatus.Tally) string {
 			advice = append(advice, fmt.Sprintf(r.advice, strings.Join(ids[r.fault], conjunction)))
 		}
 	}
-	return strings.Join(advice, " ")
+	return strings.Join(advice, " "), skippable
 }
 
 // unconfirmed returns the voters that the leader counts on, although they have not answered this
@@ -120,7 +123,7 @@ func (g *Group) describeSilence(silent []uint64) string {
 func (g *Group) MayBeOutdated() bool { return len(g.unconfirmed()) > 0 && g.Verdict().Works }
 
 // IsElecting reports whether the group lacks only a leader, and has the voters to elect one.
-func (g *Group) IsElecting() bool { return g.Verdict().Reason == electing }
+func (g *Group) IsElecting() bool { return g.Verdict().isElecting }
 
 // followed returns the leader that the members follow in the highest term, unless it has
 // failed, or 0.

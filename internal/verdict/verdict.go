@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/raftpb"
 )
 
 // A Level is the colour of a verdict.
@@ -31,14 +33,14 @@ type Verdict struct {
 	// Problems are those that the members report, without those in the reason.
 	Problems []Problem `json:"problems"`
 
-	spare int // the number of members that a working group may lose
+	// isElecting: the group lacks only a leader, and has the voters to elect one.
+	isElecting bool
+	spare      int // the number of members that a working group may lose
+	// skippable is the failure at a command that the reason offers to skip, or nil.
+	skippable *raftpb.Failure
 }
 
-const (
-	doesNotWork = "The group does not work."
-	electing    = "It has no leader. An election is in progress, or the voters do not reach each " +
-		"other."
-)
+const doesNotWork = "The group does not work."
 
 // A Problem is a problem of a member.
 type Problem struct {
@@ -101,17 +103,18 @@ func Disconnected(isClosed bool, cause error) Verdict {
 	v.Title, v.Reason = "No member answers this process.", "Start one, or repair the network."
 	const elsewhere = " The pages of other members still show the group."
 	const stopped = "The member in this process has stopped."
-	switch reason, hasFailed := FailureOf(cause); {
-	case isClosed && hasFailed:
-		v.Title, v.Reason = stopped, "It has failed: "+withAdvice(reason)+elsewhere
+	v.skippable = keeper.FailureOf(cause)
+	switch failure := v.skippable; {
+	case isClosed && failure != nil:
+		v.Title, v.Reason = stopped, "It has failed: "+withAdvice(failure)+elsewhere
 	case isClosed:
 		v.Title, v.Reason = stopped, "Restart the process."+elsewhere
 		if cause != nil {
 			v.Reason = fmt.Sprintf("%s. %s", firstLine(cause.Error()), v.Reason)
 		}
-	case hasFailed:
+	case failure != nil:
 		v.Title = doesNotWork
-		v.Reason = "No member runs. The first failure that was found: " + withAdvice(reason)
+		v.Reason = "No member runs. The first failure that was found: " + withAdvice(failure)
 	}
 	return v
 }
@@ -153,10 +156,14 @@ func (g *Group) Verdict() Verdict {
 		v.Level, v.Title = warning, "The leader does not answer this process."
 		v.Reason = fmt.Sprintf("Member %d leads. Others may reach it.", g.followed())
 	case tally.Storing < tally.Needed():
+		var remedy string
+		remedy, v.skippable = g.remedy(tally)
 		v.Reason = fmt.Sprintf("It needs %d of its %d voters, and has %d. %s", tally.Needed(),
-			tally.Voters, tally.Storing, g.remedy(tally))
+			tally.Voters, tally.Storing, remedy)
 	case g.Leader == nil:
-		v.Reason = electing
+		v.isElecting = true
+		v.Reason = "It has no leader. An election is in progress, or the voters do not reach " +
+			"each other."
 	case raftstatus.HasFullDisk(g.Leader):
 		v.Reason = "Its leader refuses commands. " + fmt.Sprintf(makeRoom, fmt.Sprint(g.Leader.Id))
 	case !isReady(g.Leader) && !(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
@@ -242,7 +249,7 @@ func (g *Group) working(
 	case g.isOutside():
 		return warning, fmt.Sprintf("Member %d, which was asked, is not in the group.", g.Own.Id)
 	case len(failures) > 0:
-		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures), failures[0].Detail)
+		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures), keeper.Text(failures[0].Failure))
 	case len(unconfirmed) > 1 && len(unconfirmed) == len(silent):
 		return warning, fmt.Sprintf("Members %s do not answer this process, but the leader has "+
 			"noticed no loss.", strings.Join(unconfirmed, " and "))
@@ -291,5 +298,8 @@ func (g *Group) problems() []Problem {
 			}
 		}
 	}
-	return append(problems, g.failures()...)
+	for _, f := range g.failures() {
+		problems = append(problems, Problem{f.member, raft.Problem_STOPPED.String(), keeper.Text(f.Failure)})
+	}
+	return problems
 }

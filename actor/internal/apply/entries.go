@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -121,16 +122,18 @@ func (a *applier) callApply(method string, first, last *machine.Command, call fu
 // applyFailed returns the error of a machine at one of some commands, with the way out, and the
 // stack of a panic. It records the failure of a single command.
 func (a *applier) applyFailed(first, last *machine.Command, err error) error {
+	failure := &keeper.MachineError{Kind: raftpb.Failure_COMMAND, Stack: stackOf(err)}
 	indices, index := fmt.Sprintf("one of the indices %d to %d", first.Index, last.Index), "INDEX"
 	if first == last {
 		indices, index = fmt.Sprintf("index %d", first.Index), fmt.Sprint(first.Index)
+		failure.Index = first.Index
 		a.recordFailure(extension.PositionOf(*first))
 	}
-	return fmt.Errorf("raft: the machine failed to apply %s: %w; \"raftctl wal dump DIR "+
-		"--commands\" shows the command; remove the cause, or, if it fails on all members, "+
-		"restart all members with RAFTACTOR_SKIP=%s (Options.Skip), or with its index in "+
-		"Config.Skip%s",
-		indices, err, a.skipSetting(index), stackOf(err))
+	failure.Cause = fmt.Errorf("raft: the machine failed to apply %s: %w", indices, err)
+	failure.Advice = fmt.Sprintf("\"raftctl wal dump DIR --commands\" shows the command; remove "+
+		"the cause, or, if it fails on all members, restart all members with RAFTACTOR_SKIP=%s "+
+		"(Options.Skip), or with its index in Config.Skip", a.skipSetting(index))
+	return failure
 }
 
 // prepare updates the sessions and the version, and decides what the machine gets of an entry.

@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -41,13 +42,12 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 		restored.Err = CallMachine("Restore", func() error { return a.machine.Restore(own) })
 	}
 	if errors.Is(restored.Err, extension.ErrOtherProgram) {
-		return fmt.Errorf("raft: the machine failed to restore the snapshot at %d: %w", meta.Index,
-			restored.Err)
+		return restoreFailed(meta.Index, restored.Err, "")
 	}
 	if restored.Err != nil {
 		if err := a.rebuild(m); err != nil {
-			return fmt.Errorf("raft: the machine failed to restore the snapshot at %d: %w; the "+
-				"log cannot replace it: %w%s", meta.Index, restored.Err, err, stackOf(restored.Err))
+			cause := fmt.Errorf("%w; the log cannot replace it: %w", restored.Err, err)
+			return restoreFailed(meta.Index, cause, stackOf(restored.Err))
 		}
 	}
 	a.versions, a.lastCommand = subscribe.Versions{{Number: meta.Configuration.Version}}, meta.Index
@@ -156,4 +156,10 @@ func (a *applier) readCovered(m *RestoreSnapshot, from node.Index) ([]node.Entry
 		err = fmt.Errorf("index %d was compacted", from)
 	}
 	return entries, err
+}
+
+// restoreFailed returns the error of a machine that cannot use the snapshot at an index.
+func restoreFailed(index node.Index, err error, stack string) error {
+	cause := fmt.Errorf("raft: the machine failed to restore the snapshot at %d: %w", index, err)
+	return &keeper.MachineError{Kind: raftpb.Failure_MACHINE, Cause: cause, Stack: stack}
 }

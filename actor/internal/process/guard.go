@@ -7,6 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/raftpb"
 )
 
 // A Guard reports a panic of an actor to the member. After that, it delivers only Stopping, so
@@ -29,8 +31,8 @@ func (g *Guard) Receive(ctx actor.Context) {
 			Fail(ctx, g.Member, fmt.Errorf("raft: panic: %v\n%s", p, debug.Stack()))
 			return
 		}
-		// With these words, the probes of a process take it for a panic of the machine.
-		Fail(ctx, g.Member, fmt.Errorf("raft: the machine failed to return: %w", async.ErrGoexit))
+		cause := fmt.Errorf("raft: the machine failed to return: %w", async.ErrGoexit)
+		Fail(ctx, g.Member, &keeper.MachineError{Kind: raftpb.Failure_MACHINE, Cause: cause})
 	}()
 	if _, stopping := ctx.Message().(*actor.Stopping); stopping || !g.hasFailed {
 		g.Actor.Receive(ctx)

@@ -1,0 +1,106 @@
+package keeper
+
+import (
+	"errors"
+	"strings"
+	"unicode"
+
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// A MachineError is an error of the program's machine that fails its member. Probes and advice
+// depend on its kind, because a restart seldom cures it.
+type MachineError struct {
+	Kind raftpb.Failure_Kind
+	// Index and Advice are as in [raftpb.Failure].
+	Index  node.Index
+	Advice string
+	Cause  error
+	// Stack is that of a panic, after a line break, or empty.
+	Stack string
+}
+
+func (e *MachineError) Error() string { return withAdvice(e.Cause.Error(), e.Advice) + e.Stack }
+
+func (e *MachineError) Unwrap() error { return e.Cause }
+
+// A FailedError is the error of a request to a member in this process that has failed.
+type FailedError struct{ Cause error }
+
+func (e *FailedError) Error() string { return FailedText + e.Cause.Error() }
+
+func (e *FailedError) Unwrap() error { return e.Cause }
+
+// failureBytesMax limits the [Text] of a failure. A connection passes it on without another cut.
+const failureBytesMax = 480
+
+// Describe returns the error with which a member has failed in the form for other processes: one
+// line of valid UTF-8. Advice that does not fit is left out whole, because it names an index.
+func Describe(cause error) *raftpb.Failure {
+	f := &raftpb.Failure{}
+	if e, ok := errors.AsType[*MachineError](cause); ok {
+		f.Kind, f.Index, f.Advice, cause = e.Kind, uint64(e.Index), e.Advice, e.Cause
+	}
+	f.Cause = strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, firstLine(cause.Error()))
+	if len(Text(f)) > failureBytesMax {
+		f.Advice = ""
+	}
+	if len(f.Cause) > failureBytesMax {
+		f.Cause = strings.ToValidUTF8(f.Cause[:failureBytesMax], "") + "..."
+	}
+	return f
+}
+
+// Text returns the cause of a failure with the member's advice.
+func Text(f *raftpb.Failure) string { return withAdvice(f.GetCause(), f.GetAdvice()) }
+
+// FailureOf returns the first failure of a member that the error of a request reports, or nil. The
+// error may be nil, or join those of several members.
+func FailureOf(err error) *raftpb.Failure {
+	if err == nil {
+		return nil
+	}
+	if f := findFailure(err); f != nil {
+		return f
+	}
+	return parseFailure(err.Error())
+}
+
+// findFailure differs from [errors.As] in that it goes on after a rejection without a failure.
+func findFailure(err error) *raftpb.Failure {
+	switch e := err.(type) {
+	case *raftpb.RejectedError:
+		return e.Failure
+	case *listedError:
+		return e.failure
+	case *FailedError:
+		return Describe(e.Cause)
+	case interface{ Unwrap() error }:
+		return findFailure(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, part := range e.Unwrap() {
+			if f := findFailure(part); f != nil {
+				return f
+			}
+		}
+	}
+	return nil
+}
+
+func withAdvice(cause, advice string) string {
+	if advice == "" {
+		return cause
+	}
+	return cause + "; " + advice
+}
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
+}
