@@ -29,12 +29,17 @@ func withMetrics(
 		values := map[string]int64{}
 		for _, scope := range all.ScopeMetrics {
 			for _, m := range scope.Metrics {
+				if m.Name != instrument {
+					continue
+				}
 				gauge, _ := m.Data.(metricdata.Gauge[int64])
 				sum, _ := m.Data.(metricdata.Sum[int64])
 				for _, point := range append(gauge.DataPoints, sum.DataPoints...) {
-					if m.Name == instrument {
-						values[point.Attributes.Encoded(attribute.DefaultEncoder())] = point.Value
+					series := point.Attributes.Encoded(attribute.DefaultEncoder())
+					if _, exists := values[series]; exists {
+						t.Errorf("%s{%s} is in two scopes, which can fail a scrape", m.Name, series)
 					}
+					values[series] = point.Value
 				}
 			}
 		}
@@ -108,5 +113,46 @@ func TestNoSeriesOfManyGroupsIsLost(t *testing.T) {
 		if got := metrics("raftactor.queue.bytes"); len(got) != 5*groups {
 			t.Errorf("got %d series, want %d", len(got), 5*groups)
 		}
+	})
+}
+
+// An exporter that omits the labels of scopes fails the whole scrape at a series that is in two.
+func TestNoSeriesOfManyGroupsIsInTwoScopes(t *testing.T) {
+	const scopeSize, limit = 200, 210
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Process()
+		metrics := withMetrics(t, p, metric.WithCardinalityLimit(limit))
+		open := func(name string, count int) (values []*sumValue) {
+			for k := range count {
+				v, err := raftactor.Open(p.System, fmt.Sprint(name, k), raftactor.Options{}, addUp)
+				values = append(values, closing(t)(v, err))
+			}
+			time.Sleep(time.Second)
+			return values
+		}
+		closeAll := func(values []*sumValue) {
+			for _, v := range values {
+				must(t, v.Close(patient(t)))
+			}
+			time.Sleep(time.Second)
+		}
+		expect := func(instrument string, want int) {
+			t.Helper()
+			if got := len(metrics(instrument)); got != want {
+				t.Errorf("%s: got %d series, want %d", instrument, got, want)
+			}
+		}
+		early := open("early", 20)
+		open("filler", scopeSize-20)
+		closeAll(early)
+		open("successor", 20) // they fill the first scope again, and its counters overflow
+		open("early", 20)
+		expect("raftactor.role", scopeSize+20)
+		expect("raftactor.leader.changes", limit)
+
+		for round := range 3 { // more names than the second scope could keep
+			closeAll(open(fmt.Sprint("guest", round, "-"), 80))
+		}
+		expect("raftactor.leader.changes", limit+scopeSize)
 	})
 }

@@ -17,7 +17,7 @@ import (
 // provider: then their methods do nothing. All methods are safe for concurrent use.
 type metrics struct {
 	key memberKey
-	// part is the index of the scope. Guarded by the registry's mutex.
+	// part is the index of the scope with the gauges. Guarded by the registry's mutex.
 	part int
 	// status returns nil when the member has stopped. It is nil itself after a failure.
 	status atomic.Pointer[func() *raftpb.Status]
@@ -31,7 +31,9 @@ type metrics struct {
 }
 
 // newMetrics creates the instruments of a member. The collector's goroutine calls status.
-func newMetrics(meter metric.Meter, key memberKey, status func() *raftpb.Status) (*metrics, error) {
+func newMetrics(
+	counterMeter, gaugeMeter metric.Meter, key memberKey, status func() *raftpb.Status,
+) (*metrics, error) {
 	m := &metrics{key: key, byCode: map[raftpb.Code]metric.MeasurementOption{}}
 	m.status.Store(&status)
 	m.member = attribute.NewSet(
@@ -45,15 +47,15 @@ func newMetrics(meter metric.Meter, key memberKey, status func() *raftpb.Status)
 	var errs []error
 	for k, i := range counters {
 		unit, description := i.options()
-		c, err := meter.Int64Counter(i.name, unit, description)
+		c, err := counterMeter.Int64Counter(i.name, unit, description)
 		m.counters[k], errs = c, append(errs, err)
 	}
 	for k, i := range durations {
 		unit, description := i.options()
-		h, err := meter.Float64Histogram(i.name, unit, description, secondsBounds)
+		h, err := counterMeter.Float64Histogram(i.name, unit, description, secondsBounds)
 		m.durations[k], errs = h, append(errs, err)
 	}
-	return m, errors.Join(append(errs, m.observeStatus(meter))...)
+	return m, errors.Join(append(errs, m.observeStatus(gaugeMeter))...)
 }
 
 func (m *metrics) observeStatus(meter metric.Meter) error {

@@ -27,14 +27,19 @@ type Registry struct {
 	// Guarded by mu.
 
 	members map[memberKey]*metrics
-	// parts counts the members in each scope.
-	parts []int
+	// parts has an element for each scope.
+	parts []partCounts
+	// counterParts has the scope with the counters of each member that this system has ever had.
+	counterParts map[memberKey]int
 	// system has the instruments for the whole actor system. It is nil without members.
 	system metric.Registration
 
 	// clocks has each Clock of a member as a key.
 	clocks sync.Map
 }
+
+// partCounts are the numbers of members whose gauges and whose counters are in a scope.
+type partCounts struct{ gauges, counters int }
 
 type memberKey struct {
 	group string
@@ -53,11 +58,12 @@ func (r *Registry) add(m *Meter) (*metrics, error) {
 	defer r.mu.Unlock()
 	key := memberKey{m.Group, m.ID}
 	r.removeLocked(r.members[key])
-	part := slices.IndexFunc(r.parts, func(count int) bool { return count < partSize })
+	part := slices.IndexFunc(r.parts, func(p partCounts) bool { return p.gauges < partSize })
 	if part < 0 {
-		part, r.parts = len(r.parts), append(r.parts, 0)
+		part, r.parts = len(r.parts), append(r.parts, partCounts{})
 	}
-	made, err := newMetrics(meterOf(m.Provider, part), key, m.Status)
+	made, err := newMetrics(meterOf(m.Provider, r.counterPart(key)), meterOf(m.Provider, part),
+		key, m.Status)
 	if err == nil && r.system == nil {
 		r.system, err = r.observeSystem(meterOf(m.Provider, 0))
 	}
@@ -72,8 +78,27 @@ func (r *Registry) add(m *Meter) (*metrics, error) {
 		r.clocks.Store(m.Clock, nil)
 	}
 	r.members[key], made.part = made, part
-	r.parts[part]++
+	r.parts[part].gauges++
 	return made, nil
+}
+
+// counterPart returns the scope for the counters and histograms of a member. The SDK keeps their
+// series after the member has stopped, and an exporter without labels for scopes fails the whole
+// scrape at a series that is in two. So a member returns to its former scope. The series into which
+// the SDK merges the excess must be unique, too, so only the first scope takes more than its share.
+// New scopes for that excess would let the series of deleted groups grow without a limit.
+func (r *Registry) counterPart(key memberKey) int {
+	if part, isKnown := r.counterParts[key]; isKnown {
+		return part
+	}
+	if r.counterParts == nil {
+		r.counterParts = map[memberKey]int{}
+	}
+	hasRoom := func(p partCounts) bool { return p.counters < partSize }
+	part := max(0, slices.IndexFunc(r.parts, hasRoom))
+	r.counterParts[key] = part
+	r.parts[part].counters++
+	return part
 }
 
 // meterOf returns the meter of a part. The scopes differ in their versions, because views select by
@@ -99,7 +124,7 @@ func (r *Registry) removeLocked(m *metrics) {
 	}
 	m.unregister()
 	delete(r.members, m.key)
-	r.parts[m.part]--
+	r.parts[m.part].gauges--
 	if len(r.members) == 0 {
 		_ = r.system.Unregister() // it always succeeds
 		r.system = nil
