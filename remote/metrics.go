@@ -2,6 +2,7 @@ package raftremote
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"go.opentelemetry.io/otel/metric"
@@ -33,32 +34,52 @@ func (s *running) exportMetrics() {
 				s.logger.Error("the meter panicked", "panic", reason)
 			}
 		}()
-		unregister := s.registerMetrics(provider.Meter("example.com/raftactor"))
+		unregisters := s.registerMetrics(provider.Meter("example.com/raftactor"))
 		close(registered)
 		<-s.stopped
-		if unregister != nil {
+		for _, unregister := range unregisters {
 			_ = unregister()
 		}
 	}()
 	awaitMeter(registered)
 }
 
-// registerMetrics returns how to remove the metrics, or nil.
-func (s *running) registerMetrics(meter metric.Meter) func() error {
-	unregister, err := s.metrics.Export(meter, s.transport)
-	if err == nil && s.cfg.TLS != nil {
-		_, err = meter.Float64ObservableGauge("raftactor.tls.expiry", metric.WithUnit("s"),
-			metric.WithDescription("Time until the TLS certificate expires."),
-			metric.WithFloat64Callback(func(_ context.Context, o metric.Float64Observer) error {
-				if s.isRunning() {
-					end := s.expiring.Load().NotAfter
-					o.Observe(time.Until(end).Seconds())
-				}
-				return nil
-			}))
+// registerMetrics returns the functions that remove the metrics.
+func (s *running) registerMetrics(meter metric.Meter) (unregisters []func() error) {
+	add := func(unregister func() error, err error) {
+		if err != nil {
+			s.logger.Warn("cannot export metrics", "error", err)
+			return
+		}
+		unregisters = append(unregisters, unregister)
 	}
+	add(s.metrics.Export(meter, s.transport))
+	if s.cfg.TLS != nil {
+		add(s.exportCertificate(meter))
+	}
+	return unregisters
+}
+
+// exportCertificate registers the instruments of the certificate that expires first. An alert needs
+// its lifetime, too: a day is little for a certificate of a year, and all that a short one has.
+func (s *running) exportCertificate(meter metric.Meter) (unregister func() error, err error) {
+	expiry, expiryErr := meter.Float64ObservableGauge("raftactor.tls.expiry", metric.WithUnit("s"),
+		metric.WithDescription("Time until the TLS certificate expires."))
+	lifetime, lifetimeErr := meter.Float64ObservableGauge("raftactor.tls.lifetime",
+		metric.WithUnit("s"),
+		metric.WithDescription("Time for which the TLS certificate was issued."))
+	if err := errors.Join(expiryErr, lifetimeErr); err != nil {
+		return nil, err
+	}
+	// The SDK ignores a callback among the options if an earlier Remote has created the instrument.
+	registration, err := meter.RegisterCallback(func(_ context.Context, o metric.Observer) error {
+		c := s.expiring.Load()
+		o.ObserveFloat64(expiry, time.Until(c.NotAfter).Seconds())
+		o.ObserveFloat64(lifetime, c.NotAfter.Sub(c.NotBefore).Seconds())
+		return nil
+	}, expiry, lifetime)
 	if err != nil {
-		s.logger.Warn("cannot export metrics", "error", err)
+		return nil, err
 	}
-	return unregister
+	return registration.Unregister, nil
 }

@@ -3,6 +3,7 @@ package raftremote_test
 import (
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -87,17 +88,48 @@ func TestACertificateThatExpiresSoonIsReported(t *testing.T) {
 	eventually(t, "the warning", func() bool {
 		return strings.Contains(log.String(), "the TLS certificate expires at")
 	})
+	if hours := hoursOf(t, reader, "raftactor.tls.expiry"); hours != 24 {
+		t.Errorf("the certificate expires in %v hours, want 24", hours)
+	}
+	if hours := hoursOf(t, reader, "raftactor.tls.lifetime"); hours != 5*24 {
+		t.Errorf("got a lifetime of %v hours, want 120", hours)
+	}
+}
+
+// The connections of a system end with its last group, and start again with the next one.
+func TestTheMetricsOfACertificateReturnWithTheConnections(t *testing.T) {
+	material := loadTLS(newCertificates(t).path("client"))
+	reader := sdkmetric.NewManualReader()
+	provider := sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))
+	system := actor.NewActorSystem(actor.WithMetricProviders(provider))
+	var log proctest.Log
+	for range 2 {
+		r, err := raftremote.Start(system,
+			raftremote.Config{TLS: material, Logger: newTestLogger(&log)})
+		check(t, err)
+		eventually(t, "the metric", func() bool {
+			return hoursOf(t, reader, "raftactor.tls.expiry") == 24
+		})
+		check(t, r.Stop(t.Context()))
+		eventually(t, "the end of the metric", func() bool {
+			return hoursOf(t, reader, "raftactor.tls.expiry") == 0
+		})
+	}
+	if strings.Contains(log.String(), "expires") {
+		t.Errorf("a new certificate of a day has a warning: %s", &log)
+	}
+}
+
+// hoursOf returns a gauge of seconds in whole hours, or zero if it has no value.
+func hoursOf(t *testing.T, reader sdkmetric.Reader, name string) float64 {
 	var collected metricdata.ResourceMetrics
 	check(t, reader.Collect(t.Context(), &collected))
-	hours := 0.0
 	for _, scope := range collected.ScopeMetrics {
 		for _, m := range scope.Metrics {
-			if m.Name == "raftactor.tls.expiry" {
-				hours = m.Data.(metricdata.Gauge[float64]).DataPoints[0].Value / 3600
+			if m.Name == name {
+				return math.Round(m.Data.(metricdata.Gauge[float64]).DataPoints[0].Value / 3600)
 			}
 		}
 	}
-	if hours < 23 || hours > 24 {
-		t.Errorf("the certificate expires in %v hours, want 24", hours)
-	}
+	return 0
 }

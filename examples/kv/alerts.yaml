@@ -187,10 +187,13 @@ groups:
           summary: "{{ $labels.instance }} is short of CPU, so its timeouts and failovers take longer."
           description: Give the process more CPU, or move groups to other processes.
 
+      # A certificate of a day never has two weeks left. Its last quarter shows a missed renewal.
       - alert: RaftCertificateExpires
-        expr: raftactor_tls_expiry_seconds < 14 * 24 * 3600
+        expr: >-
+          raftactor_tls_expiry_seconds < 14 * 24 * 3600
+          unless raftactor_tls_expiry_seconds >= raftactor_tls_lifetime_seconds / 4
         labels:
           severity: warning
         annotations:
-          summary: The certificate of {{ $labels.instance }} expires within two weeks.
+          summary: The certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left.
           description: Renew it. The process reads the new files without a restart.

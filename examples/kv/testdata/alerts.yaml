@@ -133,3 +133,26 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{group="restored"}', value: 1}
+
+  - name: certificates of a day and of a year, and one of a process that exports no lifetime
+    interval: 1m
+    input_series:
+      - {series: 'raftactor_tls_expiry_seconds{instance="day-new"}', values: 86000}
+      - {series: 'raftactor_tls_lifetime_seconds{instance="day-new"}', values: 86400}
+      - {series: 'raftactor_tls_expiry_seconds{instance="day-late"}', values: 21000}
+      - {series: 'raftactor_tls_lifetime_seconds{instance="day-late"}', values: 86400}
+      - {series: 'raftactor_tls_expiry_seconds{instance="day-expired"}', values: "-60"}
+      - {series: 'raftactor_tls_lifetime_seconds{instance="day-expired"}', values: 86400}
+      - {series: 'raftactor_tls_expiry_seconds{instance="year-early"}', values: 1300000}
+      - {series: 'raftactor_tls_lifetime_seconds{instance="year-early"}', values: 31536000}
+      - {series: 'raftactor_tls_expiry_seconds{instance="year-late"}', values: 1200000}
+      - {series: 'raftactor_tls_lifetime_seconds{instance="year-late"}', values: 31536000}
+      - {series: 'raftactor_tls_expiry_seconds{instance="older"}', values: 1200000}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="RaftCertificateExpires", alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{instance="day-late"}', value: 1}
+          - {labels: '{instance="day-expired"}', value: 1}
+          - {labels: '{instance="year-late"}', value: 1}
+          - {labels: '{instance="older"}', value: 1}
