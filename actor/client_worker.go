@@ -70,8 +70,6 @@ type clientWorker struct {
 	checked, unwell *destination
 	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
 	inquireAt, inquireUntil int64
-	// logging counts the goroutines that log.
-	logging atomic.Int32
 }
 
 // Messages to the worker, besides requests that wait for a session.
@@ -111,8 +109,6 @@ const (
 	// lateTicks is the time without a reply after which a leader may have fallen silent. The client
 	// then begins to ask the members: they elect another one before the connection ends.
 	lateTicks = 10
-	// loggingMax limits the log records that wait for the logger.
-	loggingMax = 64
 )
 
 func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
@@ -206,29 +202,15 @@ func (w *clientWorker) complete(o *clientRequest) {
 	defer func() {
 		if p := recover(); p != nil {
 			err := fmt.Errorf("%v\n%s", p, debug.Stack())
-			w.logPanic(err)
+			w.client.logger.Error("callback panicked", "error", err)
 		} else if !hasReturned { // the rest of the turn is lost, so no request may wait for it
-			w.logPanic(async.ErrGoexit)
+			w.client.logger.Error("callback panicked", "error", async.ErrGoexit)
 			w.client.Close()
 			w.endAll(ErrClosed)
 		}
 	}()
 	o.callback(o.result())
 	hasReturned = true
-}
-
-// logPanic logs on another goroutine, so that a blocked logger holds no answer up. It drops the
-// record while too many wait.
-func (w *clientWorker) logPanic(err error) {
-	if w.logging.Load() >= loggingMax {
-		return
-	}
-	w.logging.Add(1)
-	go func() {
-		defer w.logging.Add(-1)
-		defer func() { _ = recover() }() // the logger may panic, too
-		w.client.logger.Error("callback panicked", "error", err)
-	}()
 }
 
 // stop ends all requests. No further ones are admitted.

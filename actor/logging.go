@@ -15,8 +15,8 @@ import (
 func newMemberLogger(
 	cfg Config, system *actor.ActorSystem, counters *stats.Member,
 ) (*async.Logger, *stats.LogRecorder) {
-	to := &stats.LogRecorder{Handler: newLogger(cfg.Logger, system, "raft", "group", cfg.Group,
-		"member", uint64(cfg.ID)).Handler()}
+	handler := newHandler(cfg.Logger, system, "raft", "group", cfg.Group, "member", uint64(cfg.ID))
+	to := &stats.LogRecorder{Handler: handler}
 	return async.NewLogger(to, system, counters.RecordDroppedNotice, cfg.queueGo(system, "log")), to
 }
 
@@ -33,13 +33,13 @@ func newMemberLogger(
 // IncludeLocation, set AdditionalLocationOffset to 3.
 func NewSlogHandler(logger hclog.Logger) slog.Handler { return logging.NewHandler(logger) }
 
-// newLogger returns the configured logger, or otherwise the actor system's, with a name and
-// attributes.
-func newLogger(
+// newHandler returns a handler to the configured logger, or otherwise to the actor system's, with a
+// name and attributes.
+func newHandler(
 	configured hclog.Logger, system *actor.ActorSystem, name string, attributes ...any,
-) *slog.Logger {
+) slog.Handler {
 	if configured != nil {
-		return slog.New(NewSlogHandler(configured.Named(name).With(attributes...)))
+		return NewSlogHandler(configured.Named(name).With(attributes...))
 	}
-	return system.Logger().With("logger", name).With(attributes...)
+	return system.Logger().With("logger", name).With(attributes...).Handler()
 }

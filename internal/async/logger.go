@@ -11,7 +11,8 @@ import (
 // LevelTrace is the level of messages between members.
 const LevelTrace = slog.LevelDebug - 4
 
-// A Logger is a slog.Logger whose handler runs in a Queue. It is safe for concurrent use.
+// A Logger is a slog.Logger whose handler runs in a Queue, so it neither blocks nor panics.
+// Members, clients, stores and connections all log through one. It is safe for concurrent use.
 type Logger struct {
 	*slog.Logger
 	// to is the handler behind the queue.
@@ -25,7 +26,11 @@ func NewLogger(
 	to slog.Handler, system *actor.ActorSystem, onDrop func(), goFunc func(func()),
 ) *Logger {
 	l := &Logger{to: to, queue: Queue[slog.Record]{
-		Deliver: func(r slog.Record) { _ = to.Handle(context.Background(), r) },
+		Deliver: func(r slog.Record) {
+			if ctx := context.Background(); to.Enabled(ctx, r.Level) {
+				_ = to.Handle(ctx, r)
+			}
+		},
 		OnPanic: func(_ slog.Record, reason any) {
 			defer func() { _ = recover() }() // the actor system may have the same logger
 			system.Logger().Error("raft: the logger panics", "panic", reason)
@@ -46,6 +51,11 @@ type queueHandler struct {
 	slog.Handler
 	queue  *Queue[slog.Record]
 	forced bool // even if the queue is full
+}
+
+// Enabled asks the application's handler only about the levels whose records are frequent.
+func (h queueHandler) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo || h.Handler.Enabled(ctx, level)
 }
 
 func (h queueHandler) Handle(_ context.Context, r slog.Record) error {
@@ -70,6 +80,9 @@ func (l *Logger) Trace(message string, args ...any) {
 
 // Len returns the number of waiting records.
 func (l *Logger) Len() int { return l.queue.Len() }
+
+// Flush waits for the records so far, unless the handler is blocked. The process may end next.
+func (l *Logger) Flush() { l.queue.Flush() }
 
 // Close drops all later records. The waiting ones are logged.
 func (l *Logger) Close() { l.queue.Close() }

@@ -138,8 +138,8 @@ func (s *sender) add(d delivery, mayDrop bool) {
 	if len(waiting) >= queuedMax && mayDrop {
 		if !s.isDropping {
 			s.isDropping = true
-			go s.system.Logger().Warn("raft: dropping replies: an actor does not take them",
-				"actor", d.to.Id)
+			logger := NewLogger(s.system.Logger().Handler(), s.system, nil, nil)
+			logger.Warn("raft: dropping replies: an actor does not take them", "actor", d.to.Id)
 		}
 		return
 	}

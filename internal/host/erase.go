@@ -136,8 +136,9 @@ func (h *Host) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) {
 	}
 	for _, m := range store.Members() {
 		if _, err := h.FinishErasing(m.Group); err != nil {
-			logging.New(logger, system).Error("the data of a deleted group may remain",
-				"name", m.Group, "error", err)
+			records := logging.NewQueue(logger, system)
+			records.Error("the data of a deleted group may remain", "name", m.Group, "error", err)
+			records.Flush()
 		}
 	}
 }

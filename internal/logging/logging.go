@@ -6,27 +6,27 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 )
 
-// New returns the configured logger or, if that is nil, one that logs to the actor system's logger.
-func New(configured hclog.Logger, system *actor.ActorSystem) hclog.Logger {
-	if configured != nil {
-		return configured
-	}
+// newHCLogger returns a logger that writes only to a sink.
+func newHCLogger(sink hclog.SinkAdapter) hclog.Logger {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard})
-	logger.RegisterSink(slogSink{system.Logger()})
+	logger.RegisterSink(sink)
 	return logger
 }
 
-// slogSink logs the records of an hclog.Logger to a slog.Logger.
-type slogSink struct{ logger *slog.Logger }
+// slogSink logs the records of an hclog.Logger to a slog.Logger. The name of the logger becomes an
+// attribute of the type Name.
+type slogSink[Name ~string] struct{ logger *slog.Logger }
+
+// A loggerName is an attribute that [hclogHandler] turns into the name of its logger again.
+type loggerName string
 
 // Accept implements [hclog.SinkAdapter].
-func (s slogSink) Accept(name string, level hclog.Level, message string, args ...any) {
+func (s slogSink[Name]) Accept(name string, level hclog.Level, message string, args ...any) {
 	to := slog.Level(4 * (level - hclog.Info)) // slog's levels are 4 apart, and Info is 0
-	s.logger.Log(context.Background(), to, message, append([]any{"logger", name}, args...)...)
+	s.logger.Log(context.Background(), to, message, append([]any{"logger", Name(name)}, args...)...)
 }
 
 // NewHandler returns a slog.Handler that logs to an hclog.Logger.
@@ -58,15 +58,31 @@ func (h *hclogHandler) Enabled(_ context.Context, level slog.Level) bool {
 }
 
 func (h *hclogHandler) Handle(_ context.Context, r slog.Record) error {
-	args := make([]any, 0, 2*r.NumAttrs()+2)
+	to, args := h.logger, make([]any, 0, 2*r.NumAttrs()+2)
 	r.Attrs(func(a slog.Attr) bool {
-		args = appendAttr(args, h.prefix, a)
+		if name, isName := a.Value.Any().(loggerName); !isName {
+			args = appendAttr(args, h.prefix, a)
+		} else if name != "" {
+			to = to.Named(string(name))
+		}
 		return true
 	})
 	if !r.Time.IsZero() && time.Since(r.Time) >= loggedLate {
 		args = append(args, "logged-at", r.Time)
 	}
-	h.logger.Log(hclogLevel(r.Level), r.Message, args...)
+	// Not Log: a logger that embeds another one may override only the methods of some levels.
+	switch hclogLevel(r.Level) {
+	case hclog.Trace:
+		to.Trace(r.Message, args...)
+	case hclog.Debug:
+		to.Debug(r.Message, args...)
+	case hclog.Info:
+		to.Info(r.Message, args...)
+	case hclog.Warn:
+		to.Warn(r.Message, args...)
+	default:
+		to.Error(r.Message, args...)
+	}
 	return nil
 }
 

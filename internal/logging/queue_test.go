@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/bubbletest"
 )
 
 func TestABlockedLoggerGetsTheNumberOfDroppedRecords(t *testing.T) {
@@ -25,5 +26,21 @@ func TestABlockedLoggerGetsTheNumberOfDroppedRecords(t *testing.T) {
 		if !lines.Scan() || !strings.HasSuffix(lines.Text(), want) {
 			t.Errorf("got %q, want %q", lines.Text(), want)
 		}
+	}
+}
+
+// A sink may want records below the level of its logger.
+func TestTheSinksOfALoggerGetAllLevels(t *testing.T) {
+	var out strings.Builder
+	to := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Error})
+	to.RegisterSink(hclog.NewSinkAdapter(
+		&hclog.LoggerOptions{Output: &out, Level: hclog.Debug, DisableTime: true}))
+	bubbletest.Run(t, func(*testing.T) { // Flush must not give up on a busy machine
+		q := NewQueue(to, nil)
+		q.Named("part").Debug("detail", "logger", "own")
+		q.Flush()
+	})
+	if got, want := out.String(), "[DEBUG] part: detail: logger=own\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
