@@ -14,15 +14,19 @@ import (
 // A systemTimer serves all members and clients of an actor system. One for the whole process would
 // cross the bubbles of testing/synctest.
 type systemTimer struct {
-	*timer.Real
+	source timer.Source
 
 	mu sync.Mutex
 	// tickers are those of the members and clients, by interval. Guarded by mu.
 	tickers map[time.Duration]*ticker.Ticker
 }
 
-var systemTimers = persystem.NewSlot(func(*actor.ActorSystem) *systemTimer {
-	return &systemTimer{Real: timer.NewReal(), tickers: map[time.Duration]*ticker.Ticker{}}
+var systemTimers = persystem.NewSlot(func(system *actor.ActorSystem) *systemTimer {
+	source := persystem.EdgesOf(system).Timer
+	if source == nil {
+		source = timer.NewReal()
+	}
+	return &systemTimer{source: source, tickers: map[time.Duration]*ticker.Ticker{}}
 })
 
 // tickerOf returns the ticker of a member or a client. It is shared with the others in the system,
@@ -35,7 +39,7 @@ func tickerOf(system *actor.ActorSystem, own timer.Source, interval time.Duratio
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
 	if shared.tickers[interval] == nil {
-		shared.tickers[interval] = ticker.NewLagging(shared.Real, interval)
+		shared.tickers[interval] = ticker.NewLagging(shared.source, interval)
 	}
 	return shared.tickers[interval]
 }

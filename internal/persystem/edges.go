@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/timer"
 )
 
 // Edges are the places where an actor system meets its machine. A simulation sets them before the
@@ -13,6 +15,8 @@ import (
 type Edges struct {
 	Listen func(address string) (net.Listener, error)
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
+	// Timer is the source of the ticks of members and clients.
+	Timer timer.Source
 	// SegmentBytes is the size of the log's files in the stores that package host opens.
 	SegmentBytes int64
 	// ClockError is what the machine's wall clock is ahead, in nanoseconds. It may change at any

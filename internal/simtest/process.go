@@ -3,6 +3,7 @@ package simtest
 import (
 	"context"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -10,6 +11,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/internal/persystem"
+	"example.com/raftactor/timer"
 )
 
 // segmentBytes keeps the stores small. Filling a file of the default size takes most of a test.
@@ -29,6 +31,7 @@ type Process struct {
 	host       string
 	run        *run
 	clockError time.Duration
+	isFrozen   atomic.Bool
 }
 
 // A run is a process between one start and the next.
@@ -48,6 +51,7 @@ func (p *Process) Restart(options ...actor.ConfigOption) {
 	edges.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		return n.dial(ctx, r, address)
 	}
+	edges.Timer = freezableTimer{timer.NewReal(), &p.isFrozen}
 	edges.SegmentBytes = segmentBytes
 	edges.ClockError.Store(int64(p.clockError))
 }
@@ -67,8 +71,19 @@ func (p *Process) Cut(others ...*Process) {
 	}
 }
 
-// Heal ends the silence of the process, and all cuts that concern it. The held traffic arrives.
-func (p *Process) Heal() { p.world.network.heal(p.host) }
+// Freeze is like SIGSTOP, as far as members can tell: the process is silent, and they get the ticks
+// of that time at once, after Heal. The other timers of the process keep running.
+func (p *Process) Freeze() {
+	p.Silence()
+	p.isFrozen.Store(true)
+}
+
+// Heal ends the silence or the freeze of the process, and all cuts that concern it. The held
+// traffic arrives.
+func (p *Process) Heal() {
+	p.isFrozen.Store(false)
+	p.world.network.heal(p.host)
+}
 
 // SetLink changes the link of the process, for the traffic that is sent from now on.
 func (p *Process) SetLink(l Link) { p.world.network.setLink(p.host, l) }
@@ -78,4 +93,21 @@ func (p *Process) SetLink(l Link) { p.world.network.setLink(p.host, l) }
 func (p *Process) SetClockError(e time.Duration) {
 	p.clockError = e
 	persystem.EdgesOf(p.System).ClockError.Store(int64(e))
+}
+
+// A freezableTimer withholds its ticks while its process is frozen.
+type freezableTimer struct {
+	source   timer.Source
+	isFrozen *atomic.Bool
+}
+
+func (t freezableTimer) Subscribe(interval time.Duration, tick func(int)) *timer.Subscription {
+	withheld := 0
+	return t.source.Subscribe(interval, func(elapsed int) {
+		withheld += elapsed
+		if !t.isFrozen.Load() {
+			tick(withheld)
+			withheld = 0
+		}
+	})
 }
