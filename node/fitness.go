@@ -1,7 +1,5 @@
 package node
 
-import "cmp"
-
 // NeverLeads is the priority of a voter that passes each leadership on if it can.
 const NeverLeads = -1
 
@@ -46,22 +44,6 @@ const (
 // String returns the name of the condition in lower case.
 func (c Condition) String() string {
 	return [...]string{"unknown", "fit", "reluctant", "slow", "stalled"}[min(c, ConditionStalled)]
-}
-
-// compare returns a positive number if f is the better leader, and zero if the two are equal.
-func (f Fitness) compare(other Fitness) int { return cmp.Compare(other.rank(), f.rank()) }
-
-// rankBits is the size of a rank.
-const rankBits = 19
-
-// rank orders the members as leaders. The best one has the lowest.
-func (f Fitness) rank() uint64 {
-	class := 2 * uint64(max(f.Condition, ConditionFit)-ConditionFit)
-	if f.neverLeads() {
-		// Only a stalled member is worse.
-		class = max(class, 2*uint64(ConditionStalled-ConditionFit)-1)
-	}
-	return min(class, 7)<<16 | uint64(1<<15-1-int(f.Priority))
 }
 
 func (f Fitness) neverLeads() bool { return f.Priority <= NeverLeads }
@@ -115,7 +97,7 @@ func (n *Node) recordFitness(p *progress, m *HeartbeatReply) {
 	if m.Round == 0 && m.Fitness.Condition == 0 { // a reply to an earlier term
 		return
 	}
-	isNews := !p.hasFitness || p.fitness.compare(m.Fitness) != 0
+	isNews := !p.hasFitness || p.fitness.rank() != m.Fitness.rank()
 	if p.hasFitness && m.Applied > p.applied {
 		p.appliedAt = n.clock
 	}

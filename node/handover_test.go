@@ -32,20 +32,22 @@ func TestALeaderHandsOverToABetterOne(t *testing.T) {
 		own, second, third Fitness
 		want               ID
 	}{
-		"equals":                       {fit, fit, fit, None},
-		"the highest priority":         {fit, preferred(ConditionFit, 1), preferred(ConditionFit, 2), 3},
-		"the highest fit one":          {fit, preferred(ConditionFit, 1), preferred(ConditionReluctant, 2), 2},
-		"a lower priority":             {preferred(ConditionFit, 2), preferred(ConditionFit, 1), Fitness{}, None},
-		"slow is not stalled":          {Fitness{Condition: ConditionSlow, DelayTicks: 15}, fit, fit, None},
-		"stalled":                      {stalled(20), preferred(ConditionReluctant, 9), fit, 3},
-		"stalled, and none is fit":     {stalled(20), preferred(ConditionReluctant, 0), never, 2},
-		"stalled everywhere":           {stalled(60), stalled(60), stalled(50), None},
-		"all were slow":                {stalled(60), late(50), late(21), None},
-		"far slower than the others":   {stalled(90), stalled(31), stalled(30), 3},
-		"stalled beside an old member": {stalled(20), never, Fitness{}, 3},
-		"the second one is as slow":    {stalled(60), stalled(60), never, None},
-		"never leads":                  {never, never, preferred(ConditionReluctant, 0), 3},
-		"no other one can lead":        {never, never, stalled(20), None},
+		"equals":                              {fit, fit, fit, None},
+		"the highest priority":                {fit, preferred(ConditionFit, 1), preferred(ConditionFit, 2), 3},
+		"the highest fit one":                 {fit, preferred(ConditionFit, 1), preferred(ConditionReluctant, 2), 2},
+		"a lower priority":                    {preferred(ConditionFit, 2), preferred(ConditionFit, 1), Fitness{}, None},
+		"slow is not stalled":                 {Fitness{Condition: ConditionSlow, DelayTicks: 15}, fit, fit, None},
+		"stalled":                             {stalled(20), preferred(ConditionReluctant, 9), fit, 3},
+		"stalled, and none is fit":            {stalled(20), preferred(ConditionReluctant, 0), never, 2},
+		"stalled everywhere":                  {stalled(60), stalled(60), stalled(50), None},
+		"all were slow":                       {stalled(60), late(50), late(21), None},
+		"far slower than the others":          {stalled(90), stalled(31), stalled(30), 3},
+		"stalled beside an old member":        {stalled(20), never, Fitness{}, 3},
+		"only one that never leads is faster": {stalled(60), stalled(60), never, 3},
+		"never leads before a slow one":       {stalled(60), Fitness{Condition: ConditionSlow}, never, 3},
+		"never leads, and is not slow":        {never, never, Fitness{Condition: ConditionSlow}, None},
+		"never leads":                         {never, never, preferred(ConditionReluctant, 0), 3},
+		"no other one can lead":               {never, never, stalled(20), None},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := leaderWithFitness(t, c.own, c.second, c.third)
@@ -116,17 +118,22 @@ func TestATransferThatWouldBeUndoneIsRejected(t *testing.T) {
 	}
 }
 
-// Member 3 of five is unfit, and 4 and 5 do not answer the leader, which has connections to them.
-func TestABalancingTransferNeedsTheLeadersConnectionsOrAFitMajority(t *testing.T) {
-	for disconnected, want := range map[uint64]ID{0: 2, 0b11000: None} {
-		s := start(t, given{members: founders(1, 2, 3, 4, 5)}).leads()
-		for range 2 * s.cfg.ElectionTicks {
+func TestOnlyALeaderThatMustGoGivesWayToAVoterThatLacksAConnection(t *testing.T) {
+	fit := Fitness{Condition: ConditionFit}
+	for name, c := range map[string]struct {
+		own  Fitness
+		want ID
+	}{
+		"a lower priority": {fit, None},
+		"stalled":          {Fitness{Condition: ConditionStalled, DelayTicks: 20}, 2},
+		"never leads":      {Fitness{Condition: ConditionFit, Priority: NeverLeads}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cutFromThird := Fitness{Condition: ConditionFit, Priority: 1, Disconnected: 0b100}
+			s := leaderWithFitness(t, c.own, cutFromThird, fit)
 			s.ticks(1)
-			s.reports(2, Fitness{Condition: ConditionFit, Disconnected: disconnected})
-			s.reports(3, Fitness{Condition: ConditionSlow})
-		}
-		s.does(&TransferLeadership{Target: 2, Purpose: TransferBalances})
-		equal(t, "target", s.transfer.target, want)
+			equal(t, "successor", s.transfer.target, c.want)
+		})
 	}
 }
 
@@ -154,41 +161,9 @@ func TestALateVoteCounts(t *testing.T) {
 	equal(t, "leads its term again", s.role == Leader, false)
 }
 
-func TestAStalledLeaderGoesThroughAVoterThatNeverLeads(t *testing.T) {
-	fit, never := Fitness{Condition: ConditionFit}, Fitness{Condition: ConditionFit, Priority: NeverLeads}
-	for name, c := range map[string]struct {
-		second  Fitness
-		replies bool
-		want    ID
-	}{
-		"the second voter is silent":       {fit, false, 3},
-		"the second voter gets no entries": {fit, true, 3},
-		"the second voter never leads":     {never, false, None},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := leaderWithFitness(t, fit, c.second, never)
-			s.proposes("b") // member 2 never has it
-			s.syncs()
-			for range 3 * s.cfg.ElectionTicks {
-				if s.reports(3, never); c.replies {
-					s.gets(s.pulse(2))
-				}
-				s.ticks(1)
-			}
-			equal(t, "successor of a fit leader", s.transfer.target, None)
-			s.does(&Fitness{Condition: ConditionStalled, DelayTicks: 20})
-			s.ticks(1)
-			equal(t, "successor", s.transfer.target, c.want)
-		})
-	}
-}
-
 // Member 2 needs entries from the leader's disk, so only member 3 can bring it up to date.
 func TestALeaderWithAStalledDiskGivesWayToAVoterThatNeverLeads(t *testing.T) {
 	s := start(t, given{}).leads()
-	for range 4 { // the wait after stalls of the machine does not count
-		s.recordHandOver(transfer{target: 3, id: transferInsists}, true)
-	}
 	s.proposes("a")
 	s.syncs()
 	s.gets(s.ack(3, s.last()))

@@ -113,7 +113,6 @@ func (n *Node) isPeerDown(id ID) bool {
 // onPeerSilent ends a pause. A follower continues as if it had missed heartbeats during the
 // silence, and leaves a live leader at least a heartbeat interval.
 func (n *Node) onPeerSilent(e *PeerSilent) {
-	n.doubtSuccessor(e.Peer)
 	switch {
 	case n.isPeerDown(e.Peer):
 	case n.role == Leader:

@@ -33,32 +33,20 @@ func TestPreVoteIsRefusedForAsLongAsAStalledWriteTook(t *testing.T) {
 	}
 }
 
+// The successor's disk has to finish one sync, and make another for its vote.
 func TestAFormerLeaderWaitsForTheVoteOfItsSuccessor(t *testing.T) {
-	for name, c := range map[string]struct {
-		delayTicks uint32
-		event      Event
-		waitTicks  int
-	}{
-		"it is slow":           {20, &PeerSilent{Peer: 3}, 40},
-		"it is very slow":      {200, &PeerSilent{Peer: 3}, 100},
-		"it has stopped":       {20, &PeerStopped{Peer: 2}, 0},
-		"it has fallen silent": {20, &PeerSilent{Peer: 2}, 0},
-		"the former one hangs": {0, &Fitness{Condition: ConditionStalled, DelayTicks: 20}, 100},
-	} {
-		t.Run(name, func(t *testing.T) {
-			fit := Fitness{Condition: ConditionFit}
-			s := leaderWithFitness(t, fit, Fitness{Condition: ConditionFit, DelayTicks: c.delayTicks}, fit)
-			s.does(&TransferLeadership{Target: 2})
-			term := s.hardState.Term
-			s.gets(&PreVote{
-				Header: s.from(2, term), Round: s.transfer.id, CampaignTerm: term + 1,
-				LastIndex: s.last(), LastTerm: term,
-			})
-			s.gets(&AppendEntriesReply{Header: s.re(2, term+1)})
-			s.syncs()
-			s.does(c.event)
-			wantNo(t, s.ticks(max(c.waitTicks-1, 1)), "->3 PreVote")
-			wantSome(t, s.ticks(2*s.cfg.ElectionTicks), "->3 PreVote")
+	for delayTicks, waitTicks := range map[uint32]int{0: 10, 20: 50, 200: 110} {
+		stalled := Fitness{Condition: ConditionStalled, DelayTicks: 1000}
+		s := leaderWithFitness(t, stalled, Fitness{Condition: ConditionFit, DelayTicks: delayTicks}, stalled)
+		s.ticks(1)
+		term := s.hardState.Term
+		s.gets(&PreVote{
+			Header: s.from(2, term), Round: s.transfer.id, CampaignTerm: term + 1,
+			LastIndex: s.last(), LastTerm: term,
 		})
+		s.gets(&AppendEntriesReply{Header: s.re(2, term+1)})
+		s.syncs()
+		wantNo(t, s.ticks(waitTicks-1), "->3 PreVote")
+		wantSome(t, s.ticks(2*s.cfg.ElectionTicks), "->3 PreVote")
 	}
 }

@@ -20,7 +20,6 @@ func (n *Node) drawRound() uint64 {
 
 // onPeerStopped starts the succession if the peer was the leader.
 func (n *Node) onPeerStopped(peer ID) {
-	n.doubtSuccessor(peer)
 	if n.role == Leader && !n.isPeerDown(peer) {
 		n.endPause() // so that the peer soon hears from its leader when it starts again
 	}

@@ -11,8 +11,6 @@ type transfer struct {
 	id uint64
 	// deadline is the node's clock when the transfer fails.
 	deadline uint64
-	// deadlineMax limits the extensions of the deadline. It is zero if there are none.
-	deadlineMax uint64
 	// sent reports that the leader has sent TimeoutNow.
 	sent bool
 	// confirmed reports that the target has asked for confirmation. From then on, it may campaign.
@@ -72,7 +70,7 @@ func (n *Node) transferAfterRemoval() {
 	if n.transfer.target != None {
 		return
 	}
-	// A voter that never leads is the best one only if all others are stalled or silent.
+	// A voter that never leads is the best one only if all others are slow or silent.
 	best := n.bestVoter(0, func(*progress) bool { return true })
 	if best == nil {
 		n.resign()
@@ -84,7 +82,9 @@ func (n *Node) transferAfterRemoval() {
 func (n *Node) beginTransfer(t transfer, purpose TransferPurpose) {
 	target := n.leaderState.progress(t.target)
 	t.id = n.transfer.id&^(transferPlaces|transferInsists) + 1
-	t.deadline = n.clock + uint64(n.cfg.ElectionTicks)
+	// A slow disk has to finish one sync, and make another for its vote.
+	timeout := uint64(n.cfg.ElectionTicks)
+	t.deadline = n.clock + timeout + min(2*uint64(target.fitness.DelayTicks), voteWaitMax*timeout)
 	if purpose == TransferPlaces {
 		t.id |= transferPlaces
 	}
@@ -134,14 +134,13 @@ func (n *Node) confirmTransfer(m *PreVote) bool {
 		return false
 	}
 	n.transfer.confirmed = true
-	n.expectSuccessor(m.From)
 	return true
 }
 
 // expireTransfer ends the transfer at its deadline. Then the leader accepts proposals again, unless
 // it was removed.
 func (n *Node) expireTransfer() {
-	if n.transfer.target == None || n.clock < n.transfer.deadline || n.extendHandOver() {
+	if n.transfer.target == None || n.clock < n.transfer.deadline {
 		return
 	}
 	var reason string

@@ -82,7 +82,7 @@ func TestAMemberThatNeverLeadsWaitsUntilASlowDiskIsFast(t *testing.T) {
 				}
 				w.processes[1].Disk.Heal()
 				w.write(2, time.Second)
-				w.awaitLeader(1, time.Second)
+				w.awaitLeader(1, 30*time.Second) // after its probation
 			})
 		})
 	}

@@ -1,0 +1,38 @@
+package node
+
+// speedupMin is the factor by which a successor must be faster than a stalled leader. On equal
+// disks, a write takes one or two syncs, depending on when it arrives.
+const speedupMin = 3
+
+// leadsBetter reports whether a voter should replace the leader. It is the whole policy:
+//
+//  1. A stalled leader gives way to any voter that is three times as fast. The comparison is
+//     relative: if a command or all disks are slow for every member, another leader gains nothing.
+//  2. Otherwise the better rank wins, unless an operator has placed the leader. A priority is no
+//     reason to give way to a voter that is three times as slow, but [NeverLeads] is.
+//
+// A leader that is not stalled ranks as fit. An election costs more than a delay that may be over
+// in a moment, and a leader that has to leave requests its transfer.
+func leadsBetter(voter, leader Fitness, isPlaced bool) bool {
+	voterDelay, leaderDelay := uint64(voter.DelayTicks), uint64(leader.DelayTicks)
+	if leader.Condition >= ConditionStalled {
+		return speedupMin*voterDelay <= leaderDelay
+	}
+	leader.Condition = ConditionFit
+	isFastEnough := voterDelay <= speedupMin*leaderDelay || leader.neverLeads()
+	return !isPlaced && voter.rank() < leader.rank() && isFastEnough
+}
+
+// rankBits is the size of a rank.
+const rankBits = 19
+
+// rank orders the members as leaders, and the best one has the lowest: fit, reluctant, never leads,
+// slow, stalled. Within each of these classes, the priority decides. The numbers of the classes
+// have gaps, because a succession compares them with those of members of release 0.4.
+func (f Fitness) rank() uint64 {
+	class := 2 * uint64(min(max(f.Condition, ConditionFit), ConditionStalled)-ConditionFit)
+	if f.neverLeads() {
+		class = max(class, 2*uint64(ConditionSlow-ConditionFit)-1)
+	}
+	return class<<16 | uint64(1<<15-1-int(f.Priority))
+}
