@@ -36,6 +36,9 @@ func (r *raftActor) handleControl(message any) {
 		r.validator.hasMachine, r.validator.checker = true, m.Checker
 		r.yielding.machine = m.Yielder
 		r.comparisons.hashesState = m.HashesState
+		if !m.IsDurable { // after a crash, a durable machine must not be ahead of the log
+			r.step(&node.ApplyUnsynced{})
+		}
 	case *apply.Found:
 		r.comparisons.onFound(m)
 	case *apply.SnapshotDeferred:
@@ -101,4 +104,5 @@ func (r *raftActor) completeSync(seq uint64, at time.Duration) {
 	r.held.complete(seq, at, &r.outbox.peerMessages)
 	r.synced.Seq = seq
 	r.step(&r.synced)
+	r.snapshots.adoptDurable()
 }

@@ -126,7 +126,7 @@ func TestRequestsUnderWayAreBoundedInBytes(t *testing.T) {
 // Also a member that is overloaded can be told what it is to do, but not without end.
 func TestWhatRunsTheGroupHasRoomOfItsOwn(t *testing.T) {
 	f, leader, members := spawnMembers(t, func(c *Config) { c.PendingMax = 1 }, 1, 2, 3)
-	f.store(leader).slow = true // the others commit, and nothing is applied here
+	f.held[Name("g", leader)+"/applier"] = true // the group commits, and nothing is applied here
 	f.propose(leader, "all that may be pending")
 	refused := f.propose(leader, "one too many")
 	f.settle()
@@ -149,8 +149,7 @@ func TestWhatRunsTheGroupHasRoomOfItsOwn(t *testing.T) {
 	if got := members[leader].admitted.usage[request.Administration].Requests.Load(); got != adminMax {
 		t.Errorf("%d are pending, want %d", got, adminMax)
 	}
-	f.store(leader).slow = false
-	f.store(leader).complete(100)
+	clear(f.held)
 	f.pass(3)
 	for _, in := range changes[:adminMax] {
 		only[*MembersChanged](f, in)

@@ -92,6 +92,8 @@ type asked struct {
 // tally counts what happened.
 type tally struct {
 	applied, rejected, read, lost, stops, failures, restores, changes, transfers int
+	// stopsAhead are the stops of members that have applied more than they have stored.
+	stopsAhead int
 	// streams go on to the end, covered ones end at a snapshot, and resumed ones go on after another has ended.
 	streams, covered, resumed int
 	codes                     [16]int
@@ -226,6 +228,9 @@ func (s *schedule) act() {
 	case happens(s.moods.stop):
 		if s.isThere(id) {
 			s.tally.stops++
+			if s.isAheadOfItsDisk(id) {
+				s.tally.stopsAhead++
+			}
 			s.system.Root.Stop(s.pids[id])
 		}
 	case happens(s.moods.breakDisk):
@@ -271,6 +276,16 @@ func (s *schedule) act() {
 	default:
 		s.turn()
 	}
+}
+
+// isAheadOfItsDisk reports whether a member's machine has a command that a stop would take from its
+// log.
+func (s *schedule) isAheadOfItsDisk(id ID) bool {
+	if s.machines[id] == nil || s.store(id).durable == nil {
+		return false
+	}
+	all := s.machines[id].all()
+	return len(all) > 0 && all[len(all)-1].Index > s.store(id).durable.LastIndex()
 }
 
 func (s *schedule) request(id ID, request any) *asked {
@@ -454,6 +469,7 @@ func (s *schedule) addTo(sum *tally) {
 	sum.read += s.tally.read
 	sum.lost += s.lost
 	sum.stops += s.tally.stops
+	sum.stopsAhead += s.tally.stopsAhead
 	sum.failures += s.tally.failures
 	sum.restores += s.tally.restores
 	sum.changes += s.tally.changes
@@ -473,8 +489,9 @@ func (sum *tally) expectEverythingSeen(t *testing.T) {
 		"messages lost": sum.lost, "stops": sum.stops, "failures": sum.failures, "restores": sum.restores,
 		"membership changes": sum.changes, "transfers": sum.transfers, "superseded": sum.codes[Code_SUPERSEDED],
 		"streams": sum.streams, "streams ended by a snapshot": sum.covered, "streams resumed": sum.resumed,
-		"deadlines": sum.codes[Code_DEADLINE],
-		"stopped":   sum.codes[Code_STOPPED], "not leader": sum.codes[Code_NOT_LEADER],
+		"stops with unstored entries applied": sum.stopsAhead,
+		"deadlines":                           sum.codes[Code_DEADLINE],
+		"stopped":                             sum.codes[Code_STOPPED], "not leader": sum.codes[Code_NOT_LEADER],
 	} {
 		if n == 0 {
 			t.Errorf("no %s in all schedules: they prove nothing about it", name)

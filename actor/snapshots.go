@@ -34,6 +34,9 @@ type ownSnapshots struct {
 	// handled. The storage writes it.
 	compactIndex atomic.Uint64
 
+	// unadopted are the saved snapshots that cover entries that are not durable yet.
+	unadopted []*apply.SnapshotEnded
+
 	// damaged is the finding about the latest snapshot, or zero.
 	damaged snapshotDamaged
 	// stalledAt is the index of the running snapshot if that has stalled, or zero.
@@ -104,6 +107,21 @@ func (s *ownSnapshots) snapshotEnded(m *apply.SnapshotEnded) {
 		s.snapshotFailed(m)
 		return
 	}
+	s.unadopted = append(s.unadopted, m)
+	s.adoptDurable()
+}
+
+// adoptDurable passes the saved snapshots to the node whose entries the log has stored. The machine
+// may be ahead of the disk, but no store and no backup has to expect a snapshot that is.
+func (s *ownSnapshots) adoptDurable() {
+	for len(s.unadopted) > 0 && s.unadopted[0].Meta.Index <= s.node.Status().Durable {
+		m := s.unadopted[0]
+		s.unadopted = s.unadopted[1:]
+		s.adopt(m)
+	}
+}
+
+func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
 	s.stats.Count(stats.SnapshotsTaken)
 	s.stats.SavedSnapshot.Store(&SavedSnapshot{
 		Index: uint64(m.Meta.Index), Bytes: m.Bytes, DurationMs: m.Took.Milliseconds(),

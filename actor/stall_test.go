@@ -58,12 +58,10 @@ func TestALeaderWhoseDiskStallsGivesUpAndSaysSo(t *testing.T) {
 			f.apply(f.leader(), "b")
 			f.pass(1)
 			f.unwell(leader, Problem_STORAGE_STALLED)
-			f.noReply(in)
+			only[*Proposed](f, in) // the others have committed it
 
 			f.store(leader).slow = false
 			f.store(leader).complete(1000)
-			f.settle()
-			only[*Proposed](f, in) // the others have committed it
 			f.pass(5)
 			f.unwell(leader)
 			f.agree(1, 2, 3)

@@ -107,10 +107,10 @@ func (p *publishedStatus) update() {
 	if applied != p.applied { // one item may have many entries
 		p.work.movedAt = p.clock
 	}
-	if applied != p.applied || applied >= min(now.Commit, now.Durable) {
+	if applied != p.applied || applied >= now.Applicable {
 		p.applied, p.appliedAt = applied, p.clock
 	}
-	p.unapplied.update(applied, min(now.Commit, now.Durable), p.clock)
+	p.unapplied.update(applied, now.Applicable, p.clock)
 	if now.Leader != node.None {
 		p.uncommitted.update(now.Commit, now.Durable, p.clock)
 	} else {
@@ -159,7 +159,7 @@ func (p *publishedStatus) ownStatus() *Status {
 	clock := p.updatedAt + ticks
 	// A machine that has not advanced since its work began has the problem MACHINE_STALLED later.
 	var delay int64
-	if applied >= min(now.Commit, now.Durable) {
+	if applied >= now.Applicable {
 		delay = p.work.delay(p.updatedAt)
 	} else if p.unapplied.delay(p.appliedAt) > 0 {
 		delay = p.unapplied.delay(clock)

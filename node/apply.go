@@ -42,10 +42,18 @@ func (n *Node) machineApplied(index Index) {
 	n.machine.advance(index)
 }
 
-// advanceApplied sends entries to the machine that are committed, and durable here, until the
-// machine is throttled. It requests entries that are not in memory, one read at a time.
+// applicable returns the highest index that the machine may receive.
+func (n *Node) applicable() Index {
+	if n.appliesUnsynced {
+		return n.commit
+	}
+	return min(n.commit, n.disk.durable)
+}
+
+// advanceApplied sends the applicable entries to the machine, until the machine is throttled. It
+// requests entries that are not in memory, one read at a time.
 func (n *Node) advanceApplied() {
-	target := min(n.commit, n.disk.durable)
+	target := n.applicable()
 	for n.err == nil && n.applied < target && !n.readingForApply && !n.machine.throttled {
 		entries, err := n.log.Entries(n.applied+1, target+1, n.machine.budget())
 		if err == ErrNotInMemory { //nolint:errorlint // documented to be returned as it is
@@ -65,7 +73,7 @@ func (n *Node) advanceApplied() {
 
 func (n *Node) apply(entries []Entry) {
 	last := entries[len(entries)-1].Index
-	if entries[0].Index != n.applied+1 || last > min(n.commit, n.disk.durable) {
+	if entries[0].Index != n.applied+1 || last > n.applicable() {
 		n.invariantFailed("applying %d to %d after %d, with %d committed and %d durable",
 			entries[0].Index, last, n.applied, n.commit, n.disk.durable)
 	}
@@ -73,9 +81,6 @@ func (n *Node) apply(entries []Entry) {
 	bytes := EntriesBytes(entries)
 	n.machine.received(last, bytes)
 	n.snapshots.applied.add(last, bytes, n.cfg.RetainBytes)
-	if n.leaderState != nil {
-		n.leaderState.proposed.ackTo(last)
-	}
 	emit(n, Apply{Entries: entries})
 }
 
@@ -90,7 +95,7 @@ func (n *Node) applyRead(e *EntriesRead) {
 			"the storage returned other entries for %d to %d than the log contains", e.Lo, e.Hi-1))
 		return
 	}
-	if count := min(n.commit, n.disk.durable) - n.applied; Index(len(e.Entries)) > count {
+	if count := n.applicable() - n.applied; Index(len(e.Entries)) > count {
 		e.Entries = e.Entries[:count]
 	}
 	n.apply(e.Entries)

@@ -45,8 +45,8 @@ type Config struct {
 
 	// CommandBytesMax limits one command. Default 1 MiB.
 	CommandBytesMax int
-	// UncommittedBytesMax limits the leader's own entries that are not committed, or that the
-	// machine has not received. Default 64 MiB.
+	// UncommittedBytesMax limits the leader's own entries that are not committed, not durable, or
+	// that the machine has not received. Default 64 MiB.
 	UncommittedBytesMax int
 	// UnappliedBytesMax limits the entries between [Apply] and [MachineApplied]. One entry may
 	// exceed it. More committed entries wait in the log, and the leader rejects proposals. Default

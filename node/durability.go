@@ -83,6 +83,7 @@ func (n *Node) truncate(from Index) {
 	}
 	if n.wrote("a truncation", n.log.Truncate(from)) {
 		n.disk.truncate(from - 1)
+		n.matched = min(n.matched, from-1)
 		n.updateMembership()
 	}
 }
@@ -98,7 +99,11 @@ func (n *Node) synced(seq uint64) {
 	if seq > n.disk.seq {
 		n.invariantFailed("Synced %d: only %d was asked for", seq, n.disk.seq)
 	}
+	wasWritingVote := n.disk.hardSeq > n.disk.synced
 	n.disk.complete(seq)
+	if wasWritingVote && n.disk.hardSeq <= n.disk.synced {
+		n.resumeCampaign()
+	}
 	switch n.role {
 	case PreCandidate, Candidate:
 		n.tallyVotes()

@@ -13,7 +13,7 @@ func (n *Node) handleAppendEntries(m *AppendEntries) {
 	if m.PrevIndex+Index(len(m.Entries)) > n.commit {
 		n.appendFrom(m.Entries)
 	}
-	n.commit = max(n.commit, min(m.Commit, match))
+	n.commit, n.matched = max(n.commit, min(m.Commit, match)), max(n.matched, match)
 	sendAfterSync(n, AppendEntriesReply{
 		Header: n.replyTo(m), Success: true, Match: match, Commit: n.commit,
 	})

@@ -26,7 +26,7 @@ func (n *Node) checkMonotonic() {
 		term: n.hardState.Term, vote: n.hardState.Vote, commit: n.commit, applied: n.applied,
 	}
 	if now.term < last.term || now.commit < last.commit || now.applied < last.applied ||
-		n.applied > n.commit || n.applied > n.disk.durable || n.commit > n.last() ||
+		n.applied > n.applicable() || n.commit > n.last() ||
 		(now.term == last.term && last.vote != None && now.vote != last.vote) {
 		n.invariantFailed("state %+v after %+v, durable %d, last %d",
 			now, last, n.disk.durable, n.last())
@@ -50,7 +50,7 @@ func (n *Node) checkInvariants() {
 		n.log.HardState(), n.hardState)
 	n.require(n.disk.durable <= n.last(), "durable up to %d, last %d", n.disk.durable, n.last())
 	n.require(n.disk.synced <= n.disk.seq, "synced %d of %d", n.disk.synced, n.disk.seq)
-	m, available := &n.machine, min(n.commit, n.disk.durable)
+	m, available := &n.machine, n.applicable()
 	n.checkInflights("machine", &m.inflights, m.applied)
 	n.require(m.applied <= n.applied, "machine has applied %d of %d", m.applied, n.applied)
 	n.require(n.applied == available || n.readingForApply || m.throttled,
@@ -58,7 +58,7 @@ func (n *Node) checkInvariants() {
 	if n.leaderState == nil {
 		return
 	}
-	n.checkInflights("proposed", &n.leaderState.proposed, n.applied)
+	n.checkInflights("proposed", &n.leaderState.proposed, min(n.applied, n.disk.durable))
 	for _, p := range n.leaderState.peers {
 		n.require(p.match < p.next && p.next <= n.last()+1, "member %d: match %d, next %d, last %d",
 			p.id, p.match, p.next, n.last())

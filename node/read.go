@@ -160,6 +160,8 @@ func (n *Node) handleReadIndexReply(m *ReadIndexReply) {
 	if m.From != n.leader || m.Batch > n.reads.request {
 		return
 	}
+	// Heartbeats commit only what this member has acknowledged, which would wait for its disk.
+	n.commit = max(n.commit, min(m.Index, n.matched))
 	for n.reads.isConfirmed(m.Batch) {
 		emit(n, ReadReady{ID: n.reads.queue.pop().id, Index: m.Index})
 	}

@@ -21,6 +21,9 @@ type Status struct {
 	Commit, Applied, MachineApplied Index
 	// Durable is the highest index up to which the log is durable.
 	Durable Index
+	// Applicable is the highest index that the machine may receive: Commit after [ApplyUnsynced],
+	// and otherwise at most Durable.
+	Applicable Index
 	// UnsyncedTicks is the age of the oldest write that is not durable, and UnsyncedSeq its number.
 	// Both are zero if all writes are durable.
 	UnsyncedTicks uint64
@@ -35,7 +38,8 @@ type Status struct {
 	TransferTarget ID
 	// Placed reports that this member leads because of a transfer with [TransferPlaces].
 	Placed bool
-	// UncommittedBytes is the size of the leader's own entries that the machine has not received.
+	// UncommittedBytes is the size of the leader's own entries that are not durable, or that the
+	// machine has not received.
 	UncommittedBytes int
 	// UnappliedBytes is the size of the entries that the machine has received, but not applied.
 	UnappliedBytes int
@@ -84,7 +88,7 @@ func (n *Node) Status() Status {
 		Incarnation: n.incarnation, Role: n.role, Term: n.hardState.Term, Vote: n.hardState.Vote,
 		Leader: n.leader, FirstIndex: n.log.FirstIndex(), LastIndex: n.last(),
 		Snapshot: n.snapshots.index, Commit: n.commit, Durable: n.disk.durable,
-		Applied: n.applied, MachineApplied: n.machine.applied,
+		Applicable: n.applicable(), Applied: n.applied, MachineApplied: n.machine.applied,
 		Configuration: n.members.newest.configuration, TransferTarget: n.transfer.target,
 		UnappliedBytes: n.machine.bytes, Group: n.group, ReachedVersion: n.ReachedVersion(),
 		ReplicationStalled: n.isReplicationStalled(), SupersededBy: n.superseded.by,

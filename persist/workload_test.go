@@ -357,17 +357,21 @@ func (w *workload) claim(cluster string) {
 	})
 }
 
-// vouch is what the writer does when it has been idle, and nothing is staged: the commit indices of
-// all members become durable.
+// vouch is what the writer does when it has been idle: the commit indices of all members become
+// durable, as far as their entries are.
 func (w *workload) vouch() {
 	w.do("vouch", func() {
 		w.store.writeWatermark()
 		for name, v := range w.handed.members {
-			if i := w.commits[name]; i != v.commit {
+			i := min(w.commits[name], v.last())
+			for w.changed[name] && i > v.commit && v.term(i) != w.staged[name].term(i) {
+				i--
+			}
+			if i != v.commit {
 				written := *v
 				written.commit = i
 				w.handed = w.handed.with(name, &written)
-				if w.staged[name] != nil {
+				if w.staged[name] != nil && !w.changed[name] {
 					w.staged[name] = &written
 				}
 			}

@@ -16,6 +16,7 @@ var writtenWorkloads = map[string]func(w *workload){
 	"the cluster is claimed last":               claimedLast,
 	"more is handed over than a batch takes":    severalBatches,
 	"commit indices come late":                  commitsComeLate,
+	"the machine is ahead of the log":           machineIsAhead,
 	"a member that keeps old segments":          keepsOldSegments,
 }
 
@@ -98,6 +99,29 @@ func snapshotsFollow(w *workload) {
 		w.syncs(two)
 	}
 	w.compact(one, w.staged[one].snapshot, "state", 24)
+	w.syncs(one)
+	w.restart()
+}
+
+// machineIsAhead: a member has applied entries that are not durable, and that replace durable ones.
+// Neither its commit index nor its snapshot may outlive them.
+func machineIsAhead(w *workload) {
+	w.create(one)
+	w.create(two)
+	w.append(one, 1, 100, 100, 100)
+	w.syncs(one)
+	w.vote(one, node.HardState{Term: 2})
+	w.truncate(one, 2)
+	w.append(one, 2, 500, 500, 500)
+	w.setCommit(one, 4)
+	w.append(two, 1, 10) // the writer is busy, and then idle, before the entries are submitted
+	w.syncs(two)
+	w.vouch()
+	snapshot := w.snapshot(one, 4, 2, "state")
+	w.sync(one)
+	w.compact(one, snapshot, "state", 4)
+	w.append(one, 2, 500)
+	w.setCommit(one, 5)
 	w.syncs(one)
 	w.restart()
 }

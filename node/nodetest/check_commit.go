@@ -144,7 +144,7 @@ func (k *checker) applies(m *Member, v *view, entries []node.Entry) error {
 			return fmt.Errorf("state machine safety: member %d applies %s, and committed is %s",
 				m.id,
 				formatEntries(entries[i:i+1]), formatEntries([]node.Entry{c.entry}))
-		case !holds(m.log.durable, position{e.Index, e.Term}):
+		case !v.appliesUnsynced && !holds(m.log.durable, position{e.Index, e.Term}):
 			return fmt.Errorf("member %d applies index %d, which is not durable there", m.id,
 				e.Index)
 		}

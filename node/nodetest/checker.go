@@ -115,6 +115,8 @@ type view struct {
 	// round is that of the newest pre-vote, and granted are those who said yes in it.
 	round uint64
 	votes map[node.ID]bool
+	// appliesUnsynced: the driver has sent ApplyUnsynced.
+	appliesUnsynced bool
 	// transferring: an accepted transfer has not ended.
 	transferring bool
 }
@@ -174,6 +176,8 @@ func (k *checker) before(m *Member, event node.Event) {
 		v.report(e.Index)
 	case *node.Restored:
 		v.report(e.Index)
+	case *node.ApplyUnsynced:
+		v.appliesUnsynced = true
 	case *node.ReadIndex:
 		v.reads[e.ID] = openRead{sees: k.end(), step: k.step}
 	case *node.Receive:

@@ -49,6 +49,11 @@ func FormatEvent(event node.Event) string {
 		return "SnapshotSaved " + formatMeta(e.Meta)
 	case *node.SnapshotReceived:
 		return fmt.Sprintf("SnapshotReceived handle=%v %s", e.Handle, FormatMessage(e.Message))
+	case *node.Unsent:
+		return "Unsent " + FormatMessage(e.Message)
+	case *node.RollCall:
+		return fmt.Sprintf("RollCall %s full=%v distant=%v", FormatEvent(e.Change), e.FullDisks,
+			e.Distant)
 	default:
 		return fmt.Sprintf("%s%s", name(e), strings.TrimPrefix(fmt.Sprintf("%+v", e), "&"))
 	}

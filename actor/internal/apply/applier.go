@@ -187,8 +187,9 @@ func (a *applier) setMachine(m machine.Machine) error {
 	}
 	checker, _ := m.(machine.CommandChecker)
 	yielder, _ := m.(extension.Yielder)
-	a.ctx.Send(a.Member,
-		&Started{Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil})
+	a.ctx.Send(a.Member, &Started{
+		Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil, IsDurable: isDurable,
+	})
 	return nil
 }
 

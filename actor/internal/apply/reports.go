@@ -13,6 +13,7 @@ type Started struct {
 	Checker     machine.CommandChecker
 	Yielder     extension.Yielder // or nil
 	HashesState bool
+	IsDurable   bool
 }
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
