@@ -42,6 +42,8 @@ type comparisons struct {
 	early       []peerValue
 	differences []peerValue
 	repeatAt    int64 // in ticks
+	// isOutvoted: a majority of the voters agrees on another state than this member has.
+	isOutvoted bool
 	// reported has the problem. It is apart from that of different results, which may end sooner.
 	reported reportedProblems
 
@@ -59,7 +61,9 @@ type comparisons struct {
 type ownValue struct {
 	node.Comparison
 	answered []ID
-	repeats  int
+	// differing are the answers with another value.
+	differing []peerValue
+	repeats   int
 }
 
 type peerValue struct {
@@ -176,6 +180,9 @@ func (c *comparisons) onPeer(from ID, m *node.ResultChecksum) {
 func (c *comparisons) compare(own *ownValue, v peerValue) {
 	if !slices.Contains(own.answered, v.peer) {
 		own.answered = append(own.answered, v.peer)
+		if own.Value != v.Value {
+			own.differing = append(own.differing, v)
+		}
 	}
 	if !v.IsReply {
 		c.send(v.peer, own, true)
@@ -194,6 +201,24 @@ func (c *comparisons) compare(own *ownValue, v peerValue) {
 			Group: c.cfg.Group, Member: c.cfg.ID, Peer: v.peer, First: v.Index, Last: v.Index,
 		})
 	}
+	if !c.isOutvoted && c.isMajority(own.differing, func(d peerValue) bool {
+		return d.Value == v.Value
+	}) {
+		c.isOutvoted = true
+		c.report()
+	}
+}
+
+// isMajority reports whether the states among the values that pass a test come from a majority of
+// the voters.
+func (c *comparisons) isMajority(values []peerValue, passes func(peerValue) bool) bool {
+	members, voters := c.node.Configuration(), 0
+	for _, v := range values {
+		if v.Subject == node.SubjectState && members.IsVoter(v.peer) && passes(v) {
+			voters++
+		}
+	}
+	return voters > members.VoterCount()/2
 }
 
 // resolve drops the differences that have ended.
@@ -204,13 +229,20 @@ func (c *comparisons) resolve(hasEnded func(peerValue) bool) {
 	}
 }
 
+// report updates the problem. It names no peer if a majority has another state, and otherwise
+// the first peer that differs.
 func (c *comparisons) report() {
-	if len(c.differences) == 0 {
+	c.isOutvoted = c.isOutvoted && c.isMajority(c.differences, func(peerValue) bool { return true })
+	switch {
+	case len(c.differences) == 0:
 		c.reported.resolve(Problem_DIVERGED)
-		return
+	case c.isOutvoted:
+		c.reported.report(Problem_DIVERGED, 0, "a majority of the voters has another state than "+
+			"this member, which is therefore not ready; %s", c.differences[0].difference())
+	default:
+		d := c.differences[0]
+		c.reported.report(Problem_DIVERGED, uint64(d.peer), "%s", d.difference())
 	}
-	d := c.differences[0]
-	c.reported.report(Problem_DIVERGED, uint64(d.peer), "%s", d.difference())
 }
 
 // difference describes a value that differs from this member's.

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"errors"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -111,6 +112,32 @@ func TestAnotherStateAfterARestartIsReportedUntilItEnds(t *testing.T) {
 		f.spawnHashing(wrong, "")
 		f.pass(20)
 		f.expectNoProblem(Problem_DIVERGED)
+	})
+}
+
+func TestAMemberWhoseStateAMajorityContradictsNeitherLeadsNorIsReady(t *testing.T) {
+	withHashingGroup(t, nil, func(f *fixture, wrong ID, machines hashingJournals) {
+		isReady := func(id ID) bool {
+			return !errors.Is(&UnhealthyError{Problems: f.status(id).Problems}, ErrNotReady)
+		}
+		machines[wrong].salt = "wrong"
+		f.apply(wrong, "a")
+		f.pass(400)
+		if s := f.status(wrong); s.Role == Status_LEADER || s.UnfitReason != causeDiverged {
+			f.Errorf("got %v, want a follower with the cause", s)
+		}
+		for id := ID(1); id <= 3; id++ {
+			if got := isReady(id); got == (id == wrong) {
+				f.Errorf("member %d is ready: %v; member %d has the wrong state", id, got, wrong)
+			}
+		}
+
+		machines[wrong].salt = ""
+		f.apply(f.leader(), "b")
+		f.pass(400)
+		if !isReady(wrong) || f.status(wrong).UnfitReason != "" {
+			f.Errorf("got %v after the states have become equal", f.status(wrong))
+		}
 	})
 }
 

@@ -30,18 +30,20 @@ const (
 	causeDiskSlow       = "its disk is slow"
 	causeMachineSlow    = "its machine is slow"
 	causeCatchingUp     = "it is catching up"
-	causeProbation      = "it was stalled a short time ago"
+	causeDiverged       = "its state differs from that of a majority"
 )
 
 // fitness judges whether the member is fit to lead. The node compares the result with that of the
 // others, in elections and transfers. The balancer of the process reads it from the status.
 type fitness struct {
 	*core
-	step      func(node.Event) []node.Action
-	catchUp   *catchUp
-	held      *heldMessages
-	feed      *applierFeed
-	addresses *addressBook
+	step        func(node.Event) []node.Action
+	catchUp     *catchUp
+	held        *heldMessages
+	feed        *applierFeed
+	addresses   *addressBook
+	ticks       *tickCounter
+	comparisons *comparisons
 
 	// now counts the ticks without those in which the process was suspended or short of CPU. All
 	// times below are on this clock, so a busy host makes no member unfit.
@@ -49,12 +51,12 @@ type fitness struct {
 	// machine times the committed entries, and work all that waits for the applier, such as queries.
 	machine backlog
 	work    workProgress
-	writes  writeTimes
 	// delay is the present one of the machine or the disk, or -1 if neither has work.
 	delay int64
 	// peaks are the recent delays that no later one has reached, the highest first.
 	peaks     []peak
 	probation probation
+	contact   leaderContact
 	reported  node.Fitness
 	// notified is the last event for the keeper.
 	notified keeper.FitnessChanged
@@ -65,28 +67,14 @@ type fitness struct {
 // A peak is a delay that counts until a time.
 type peak struct{ delay, until int64 }
 
-// writeTimes has the age of the oldest unfinished write, and the time that the one before it took.
-type writeTimes struct {
-	seq              uint64
-	ticks, lastTicks int64
-}
-
-func (w *writeTimes) update(seq uint64, ticks int64) {
-	if seq != w.seq && w.seq != 0 {
-		w.lastTicks = w.ticks
-	}
-	w.seq, w.ticks = seq, ticks
-}
-
 // update judges the member after a turn. It reports whether the node has something to send or to
 // sync because of that.
 func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
-	f.machine.update(applied, min(s.Commit, s.Durable), f.now)
+	f.machine.update(applied, s.Applicable, f.now)
 	finished := f.feed.finished()
 	f.work.update(finished, f.feed.due(), f.now)
 	machine, work := f.machine.delay(f.now), f.work.stall(finished, f.now)
 	disk := int64(s.UnsyncedTicks)
-	f.writes.update(s.UnsyncedSeq, disk)
 	f.delay = max(machine, work, disk)
 	if f.machine.isEmpty() && f.work.waiting.isEmpty() && s.UnsyncedSeq == 0 {
 		f.delay = -1
@@ -98,16 +86,12 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	}
 	condition, cause := f.judge(machine, disk)
 	isLeader := s.Role == node.Leader
-	if f.probation.update(f.now, s, condition == node.ConditionStalled, cause == causeDiskStalled) {
+	if f.probation.update(f.now, s, f.doubt(s, cause)) {
 		f.step(&node.ProbeDisk{})
 		f.probation.probe, hasActions = f.held.requested, true
 	}
-	if condition == node.ConditionFit && f.probation.isActive() && !isLeader {
-		condition, cause = node.ConditionReluctant, causeProbation
-	}
-	if condition == node.ConditionReluctant && !isLeader && f.probation.doubtsDisk() &&
-		f.writes.lastTicks >= f.noticeableDelay() { // the disk is only between two stalls
-		condition = node.ConditionSlow
+	if !isLeader && f.probation.condition() > condition {
+		condition, cause = f.probation.condition(), f.probation.doubt.cause()
 	}
 	now := node.Fitness{
 		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.cfg.Priority),
@@ -119,7 +103,7 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 		hasActions = len(f.step(&f.reported)) > 0 || hasActions
 	}
 	f.publishCause(cause)
-	news := keeper.FitnessChanged{IsFit: cause == "", DoubtsDisk: f.probation.doubtsDisk()}
+	news := keeper.FitnessChanged{IsFit: cause == "", DoubtsDisk: f.probation.doubtsProcess()}
 	if news != f.notified {
 		f.notified = news
 		f.notify(f.notified)
@@ -137,6 +121,8 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.ConditionStalled, causeMachineStalled
 	case isDiskFull(f.storage):
 		return node.ConditionStalled, causeDiskFull
+	case f.comparisons.isOutvoted:
+		return node.ConditionStalled, causeDiverged
 	case disk > (diskLimit-1)/2:
 		return node.ConditionSlow, causeDiskSlow
 	case machine >= machineLimit/2:
@@ -150,6 +136,23 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		}
 	}
 	return node.ConditionFit, ""
+}
+
+// doubt returns the reason for a probation that has come up in this turn, if any.
+func (f *fitness) doubt(s *node.Status, cause string) doubt {
+	wasFrozen := f.ticks.takeSuspension() >= f.probation.electionTicks
+	wasCutOff := f.contact.update(f.now, s, f.probation.electionTicks)
+	switch {
+	case cause == causeDiskStalled:
+		return diskStall
+	case wasFrozen:
+		return freeze
+	case wasCutOff:
+		return outage
+	case cause == causeMachineStalled, cause == causeDiskFull:
+		return stall
+	}
+	return noDoubt
 }
 
 func (f *fitness) machineLimit() int64 {
@@ -179,7 +182,7 @@ func (f *fitness) comparableDelay(cause string, isLeader bool) int64 {
 	if !isLeader && len(f.peaks) > 0 {
 		delay = f.peaks[0].delay
 	}
-	if cause == causeDiskFull { // such a member still serves reads, which one that hangs does not
+	if cause == causeDiskFull || cause == causeDiverged { // it answers, unlike one that hangs
 		delay = max(delay, f.machineLimit())
 	}
 	return delay
@@ -222,8 +225,8 @@ func (f *fitness) ticksUntilDue() int64 {
 	if f.delay >= 0 {
 		due = max(f.noticeableDelay()-f.delay, int64(f.cfg.ticks(f.cfg.HeartbeatInterval)))
 	}
-	if f.probation.until > f.now {
-		due = min(due, f.probation.until-f.now)
+	if f.probation.end() > f.now {
+		due = min(due, f.probation.end()-f.now)
 	}
 	return due
 }

@@ -16,8 +16,8 @@ func TestALeaderWhoseMachineHangsHandsOver(t *testing.T) {
 	f.apply(f.leader(), "b")
 	clear(f.held)
 	f.pass(5)
-	if got := f.status(leader).UnfitReason; got != causeProbation {
-		t.Errorf("got the cause %q, want %q", got, causeProbation)
+	if got := f.status(leader).UnfitReason; got != stall.cause() {
+		t.Errorf("got the cause %q, want %q", got, stall.cause())
 	}
 	f.pass(int(5 * time.Second / step))
 	if got := f.status(leader).UnfitReason; got != "" {
@@ -37,7 +37,7 @@ func TestASpawnedMemberLeadsByItsPriority(t *testing.T) {
 }
 
 // The ticks of a suspension, or of a shortage of CPU, arrive together.
-func TestLostTimeMakesNoMemberUnfit(t *testing.T) {
+func TestLostTimeStallsNoMember(t *testing.T) {
 	f, leader := newGroup(t)
 	f.held[Name("g", leader)+"/applier"] = true
 	f.propose(leader, "a")

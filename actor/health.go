@@ -51,6 +51,10 @@ func (e *UnhealthyError) Is(target error) bool {
 			if target == ErrNotReady {
 				return true
 			}
+		case Problem_DIVERGED: // without a peer, this member's state is the wrong one
+			if target == ErrNotReady && p.Member == 0 {
+				return true
+			}
 		}
 	}
 	return false

@@ -283,7 +283,7 @@ func TestProblemsAreThoseOfTheStatus(t *testing.T) {
 // Each kind of problem says how bad it is.
 func TestEveryProblemIsAWarningOrMore(t *testing.T) {
 	for kind, name := range Problem_Kind_name {
-		e := &UnhealthyError{actor.NewPID("", "m"), []*Problem{{Kind: Problem_Kind(kind), Detail: "why"}}}
+		e := &UnhealthyError{actor.NewPID("", "m"), []*Problem{{Kind: Problem_Kind(kind), Member: 2, Detail: "why"}}}
 		live, ready := !errors.Is(e, ErrNotLive), !errors.Is(e, ErrNotReady)
 		want := map[string]string{
 			"STOPPED": "false false", "STALLED": "false false",

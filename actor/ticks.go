@@ -19,6 +19,8 @@ type tickCounter struct {
 	due atomic.Int64
 	// wokenAt is the ticker's count of calls at the last wake-up.
 	wokenAt atomic.Int64
+	// suspension is the last one of the process that the member knows, or nil.
+	suspension *ticker.Suspension
 }
 
 // elapsed returns the ticks that have passed, but are not handled yet. It is safe for concurrent
@@ -71,6 +73,16 @@ func (t *tickCounter) take() (elapsed, events int64) {
 // had no chance to be heard. The same applies to the ticks after due, when this actor was busy.
 func nodeTicks(elapsed, calls, due int64) int64 { return max(1, min(elapsed, calls, due)) }
 
+// takeSuspension returns the ticks for which the process was suspended since the last call.
+func (t *tickCounter) takeSuspension() int64 {
+	source := t.ticker.Load()
+	if source == nil || source.LastSuspension() == t.suspension {
+		return 0
+	}
+	t.suspension = source.LastSuspension()
+	return t.suspension.Ticks
+}
+
 // allowProbe is [ticker.Ticker.AllowProbe].
 func (t *tickCounter) allowProbe() bool { return t.ticker.Load().AllowProbe() }
 
@@ -86,7 +98,7 @@ func (t *tickCounter) start(source *ticker.Ticker, member *mailbox.Mailbox) {
 		member.PostUserMessage(ticksPassed{})
 	})
 	t.handled.Store(source.Ticks())
-	t.handledCalls = source.Calls()
+	t.handledCalls, t.suspension = source.Calls(), source.LastSuspension()
 	t.ticker.Store(source)
 	t.wakeAfter(1)
 }

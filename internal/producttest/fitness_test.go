@@ -238,6 +238,7 @@ func TestASlowDiskGetsItsLeadershipBackOnlyWhenItIsFast(t *testing.T) {
 	withTrio(t, [3]int{1, 0, 0}, func(w *trio) {
 		w.processes[0].Disk.SetSyncTime(1500 * time.Millisecond)
 		add(w.T, w.values[1], 1)
+		time.Sleep(2 * time.Second)
 		term := w.status(1).Term
 		time.Sleep(time.Minute)
 		if s := w.status(0); s.Term != term || s.Role == raft.Status_LEADER || s.UnfitReason == "" {
@@ -297,7 +298,10 @@ func TestTheFitMemberWithTheHighestPriorityLeads(t *testing.T) {
 
 		must(w.T, w.values[1].TransferLeadership(patient(w.T), 2))
 		time.Sleep(10 * time.Second)
-		w.awaitLeader(1, 0) // it is placed
+		w.awaitLeader(1, 0)
+		if !w.status(1).Placed {
+			w.Errorf("the status does not show why the lower priority leads: %v", w.status(1))
+		}
 	})
 }
 
@@ -470,8 +474,15 @@ func TestAProcessWithAStalledDiskLeavesIdleGroupsAlone(t *testing.T) {
 	})
 }
 
-func TestAFollowerIsNotReadyWhileItsLeaderHangs(t *testing.T) {
-	withTrio(t, [3]int{0, raftactor.NeverLeads, raftactor.NeverLeads}, func(w *trio) {
+func TestALearnerIsNotReadyWhileItsLeaderHangs(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, world *simtest.World) {
+		w := &trio{T: t, processes: []*simtest.Process{world.Process(), world.Process()}}
+		w.values = make([]*sumValue, 2)
+		learner := &w.processes[1].Options // a voter would take over
+		learner.ID, learner.Learner, learner.Join = 2, true, w.processes[0].Address
+		w.open(0)
+		w.open(1)
+		eventually(t, "the learner is ready", func() bool { return w.isReady(1) })
 		w.setApplyTime(0, simtest.Forever)
 		ctx, cancel := context.WithTimeout(w.Context(), 4*time.Second)
 		defer cancel()

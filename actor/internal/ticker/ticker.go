@@ -30,6 +30,8 @@ type Ticker struct {
 	ticks, calls atomic.Int64
 	// uncounted is ticks minus calls, in one number.
 	uncounted atomic.Int64
+	// suspension is the latest one, or nil.
+	suspension atomic.Pointer[Suspension]
 	// probes counts the calls of AllowProbe in the current tick.
 	probes atomic.Int64
 	// changed lists the alarms that were set in the current tick. It has no lock, because the gauge
@@ -70,6 +72,16 @@ func (t *Ticker) Calls() int64 { return t.calls.Load() }
 // suspended. It never decreases.
 func (t *Ticker) Withheld() time.Duration { return time.Duration(t.uncounted.Load()) * t.interval }
 
+// A Suspension is a time in which the process did not run, as after SIGSTOP, in a long pause of its
+// virtual machine, or while it was swapped out. Each one is a new value.
+type Suspension struct{ Ticks int64 }
+
+// suspensionTicksMin is the length of the shortest suspension. A busy host misses single ticks.
+const suspensionTicksMin = 4
+
+// LastSuspension returns the latest suspension, or nil. A shortage of CPU is none.
+func (t *Ticker) LastSuspension() *Suspension { return t.suspension.Load() }
+
 // probesMax limits the probes of all members in a tick.
 const probesMax = 8
 
@@ -102,6 +114,9 @@ func (t *Ticker) remove(a *Alarm) {
 func (t *Ticker) tick(elapsed int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if elapsed >= suspensionTicksMin {
+		t.suspension.Store(&Suspension{Ticks: int64(elapsed)})
+	}
 	if t.withheld += int64(elapsed); t.gauge != nil && !t.gauge.Counts(t.alarms) {
 		return
 	}
