@@ -542,7 +542,8 @@ const (
 	// The member has rejected all proposals, or all reads, as OVERLOADED for Config.RequestTimeout.
 	Problem_OVERLOADED Problem_Kind = 18
 	// The machines of this member and another one have different results or states after the same
-	// commands, or only one of them has skipped a command.
+	// commands, or only one of them has skipped a command. If the problem names no other member, a
+	// majority of the voters has another state, and this member is not ready.
 	Problem_DIVERGED Problem_Kind = 19
 	// The transport has a problem, for example a certificate that expires soon.
 	Problem_TRANSPORT Problem_Kind = 20
@@ -3140,6 +3141,9 @@ type Problem struct {
 	Member uint64 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`
 	// A description for people.
 	Detail string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
+	// If this problem is only the effect of another in the same status: the kind of that problem.
+	// An effect counts for readiness like any problem, but reports for people omit it.
+	Cause Problem_Kind `protobuf:"varint,10,opt,name=cause,proto3,enum=raftactor.v1.Problem_Kind" json:"cause,omitempty"`
 	// With FOUNDING: this founder has no data, knows of no group, and consents to an import. Unset up
 	// to release 0.4.
 	AwaitedImport *Problem_AwaitedImport `protobuf:"bytes,4,opt,name=awaited_import,json=awaitedImport,proto3" json:"awaited_import,omitempty"`
@@ -3196,6 +3200,13 @@ func (x *Problem) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *Problem) GetCause() Problem_Kind {
+	if x != nil {
+		return x.Cause
+	}
+	return Problem_KIND_UNSPECIFIED
 }
 
 func (x *Problem) GetAwaitedImport() *Problem_AwaitedImport {
@@ -4076,11 +4087,13 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\rleader_change\x18\x05 \x01(\v2 .raftactor.v1.Event.LeaderChangeR\fleaderChange\x1a:\n" +
 	"\fLeaderChange\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\x04R\x06leader\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xce\x06\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\x80\a\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\x12J\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\x120\n" +
+	"\x05cause\x18\n" +
+	" \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x05cause\x12J\n" +
 	"\x0eawaited_import\x18\x04 \x01(\v2#.raftactor.v1.Problem.AwaitedImportR\rawaitedImport\x1a_\n" +
 	"\rAwaitedImport\x124\n" +
 	"\bfounders\x18\x01 \x03(\v2\x18.raftactor.v1.MemberInfoR\bfounders\x12\x18\n" +
@@ -4313,21 +4326,22 @@ var file_actor_raft_proto_depIdxs = []int32{
 	38, // 14: raftactor.v1.Status.events:type_name -> raftactor.v1.Event
 	44, // 15: raftactor.v1.Event.leader_change:type_name -> raftactor.v1.Event.LeaderChange
 	7,  // 16: raftactor.v1.Problem.kind:type_name -> raftactor.v1.Problem.Kind
-	45, // 17: raftactor.v1.Problem.awaited_import:type_name -> raftactor.v1.Problem.AwaitedImport
-	8,  // 18: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
-	9,  // 19: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
-	1,  // 20: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
-	2,  // 21: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
-	46, // 22: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
-	10, // 23: raftactor.v1.Rejected.reason:type_name -> raftactor.v1.Rejected.Reason
-	43, // 24: raftactor.v1.Rejected.failure:type_name -> raftactor.v1.Failure
-	11, // 25: raftactor.v1.Failure.kind:type_name -> raftactor.v1.Failure.Kind
-	40, // 26: raftactor.v1.Problem.AwaitedImport.founders:type_name -> raftactor.v1.MemberInfo
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	7,  // 17: raftactor.v1.Problem.cause:type_name -> raftactor.v1.Problem.Kind
+	45, // 18: raftactor.v1.Problem.awaited_import:type_name -> raftactor.v1.Problem.AwaitedImport
+	8,  // 19: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
+	9,  // 20: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
+	1,  // 21: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
+	2,  // 22: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
+	46, // 23: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
+	10, // 24: raftactor.v1.Rejected.reason:type_name -> raftactor.v1.Rejected.Reason
+	43, // 25: raftactor.v1.Rejected.failure:type_name -> raftactor.v1.Failure
+	11, // 26: raftactor.v1.Failure.kind:type_name -> raftactor.v1.Failure.Kind
+	40, // 27: raftactor.v1.Problem.AwaitedImport.founders:type_name -> raftactor.v1.MemberInfo
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_actor_raft_proto_init() }
