@@ -95,7 +95,7 @@ func (n *notices) started() {
 
 // leaderChanged reports a new leader, or the loss of one.
 func (n *notices) leaderChanged(a *node.LeaderChanged) {
-	n.logger.Info("leader changed", "leader", uint64(a.Leader), "term", uint64(a.Term))
+	n.logger.Info(stats.LeaderChanged, "leader", uint64(a.Leader), "term", uint64(a.Term))
 	n.leader = LeaderChanged{
 		Group: n.cfg.Group, Member: n.cfg.ID, Leader: a.Leader,
 		Term: a.Term,

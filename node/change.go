@@ -173,7 +173,7 @@ func (n *Node) demote(c Configuration, e *Demote, call *RollCall) (Configuration
 	m, ok := c.Member(e.ID)
 	switch {
 	case !ok:
-		return c, membershipError(e.ID, "not a member")
+		return c, membershipError(e.ID, "%w", ErrNotMember)
 	case m.Suffrage == Learner:
 		return c, nil
 	}
@@ -191,7 +191,7 @@ func (n *Node) removeMember(
 	case !isMember && n.members.hasMember(e.ID):
 		return c, nil // the client repeats a request
 	case !isMember:
-		return c, membershipError(e.ID, "not a member")
+		return c, membershipError(e.ID, "%w", ErrNotMember)
 	case e.Incarnation == 0 || e.Incarnation == known:
 	case known != 0:
 		return c, membershipError(e.ID, "it has the incarnation %x, and the request is for %x: "+

@@ -232,6 +232,7 @@ func (d *Deletion) remove(ctx context.Context, leader *actor.PID, id uint64) err
 	_, err := askActor[*raftpb.MembersChanged](ctx, d.via.system, leader, errNoLeader,
 		&raftpb.ChangeMembers{
 			Change: raftpb.ChangeMembers_REMOVE, Id: id, Direct: true, GroupId: d.groupID,
+			DeletesGroup: true,
 		})
 	if keeper.IsNotAMember(err) {
 		return nil

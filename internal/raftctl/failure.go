@@ -8,10 +8,10 @@ import (
 	"example.com/raftactor/internal/verdict"
 )
 
-// adviseSkip names the setting that skips the command at which a group has failed. Other processes
-// get only the first line of a failure, and the member's own advice may follow a stack.
+// adviseSkip names the setting that skips the command at which a group has failed. The member's
+// own advice is missing if its error is long.
 func adviseSkip(out *printer, group string, v verdict.Verdict) {
-	if index := v.IndexToSkip(); index != "" && !strings.Contains(v.Reason, "RAFTACTOR_SKIP=") {
+	if index := v.IndexToSkip(); index != "" {
 		out.line("If the command has failed on all members, skip it: restart them with "+
 			"RAFTACTOR_SKIP=%s:%s (keep what the variable has already, and separate by commas). "+
 			"Start a member that is down first, because it may have applied the command.",
@@ -25,7 +25,7 @@ func withoutRepetitions(group string, err error) error {
 	shown, _ := verdict.FailureOf(err)
 	rest := []error{fmt.Errorf("the group %q has failed", group)}
 	for line := range strings.SplitSeq(err.Error(), "\n") {
-		if !strings.HasSuffix(line, shown) {
+		if !strings.Contains(line, shown) {
 			rest = append(rest, errors.New(line))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/verdict"
 )
@@ -73,7 +74,7 @@ func (p *processes) failureOf(name string, at []string) error {
 	for _, address := range at {
 		list, _ := p.list(address)
 		if k, ok := slices.BinarySearch(list.GetNames(), name); ok && list.Groups[k].Failure != "" {
-			return fmt.Errorf("at %s, the member has failed: %s", address, list.Groups[k].Failure)
+			return fmt.Errorf("at %s, %w", address, keeper.ListedFailure(list.Groups[k]))
 		}
 	}
 	return nil

@@ -14,6 +14,10 @@ import (
 // LogRecordsMax is the number of log records in a [Status].
 const LogRecordsMax = 64
 
+// LeaderChanged is the message of the log record whose attributes "leader" and "term" become the
+// fields of its event.
+const LeaderChanged = "leader changed"
+
 // A LogRecorder is a slog.Handler that keeps the latest records from level Info on, and passes
 // on those that the next handler wants.
 type LogRecorder struct {
@@ -51,11 +55,28 @@ func (e *LogRecorder) add(r slog.Record) {
 	e.number++
 	e.latest = append(e.latest, &raftpb.Event{
 		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
-		Text: WireText(text.String()),
+		Text: WireText(text.String()), LeaderChange: leaderChangeIn(r),
 	})
 	if len(e.latest) > LogRecordsMax {
 		e.latest = slices.Delete(e.latest, 0, 1)
 	}
+}
+
+// leaderChangeIn returns nil unless a record is that of [LeaderChanged].
+func leaderChangeIn(r slog.Record) *raftpb.Event_LeaderChange {
+	if r.Message != LeaderChanged {
+		return nil
+	}
+	change := &raftpb.Event_LeaderChange{}
+	for a := range r.Attrs {
+		switch a.Key {
+		case "leader":
+			change.Leader = a.Value.Uint64()
+		case "term":
+			change.Term = a.Value.Uint64()
+		}
+	}
+	return change
 }
 
 // Events returns the latest records.

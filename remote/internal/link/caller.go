@@ -91,10 +91,7 @@ func (r *caller) receiveRequest(m *actorMessage) {
 	case (member == nil || !exists) && m.kind == watchMessage:
 		r.reply(&actorMessage{kind: terminatedMessage, to: m.from, from: m.to})
 	case member == nil || !exists:
-		r.reply(&actorMessage{
-			kind: undeliveredMessage, to: m.from, from: m.to,
-			requestID: m.requestID, data: r.describeMissing(m.to),
-		})
+		r.replyMissing(m)
 	case m.kind == watchMessage:
 		if err := t.Watches.Add(r, r.pid(m.from, 0), &actor.PID{Id: m.to}, name); err != nil {
 			r.conn.close(err)
@@ -119,9 +116,6 @@ func (r *caller) terminated(watcher, name string) {
 // status the caller may read. It returns nil if there are none, or if the group runs here.
 func (r *caller) describeMissing(name string) []byte {
 	const checkedMax, listedMax = 32, 5
-	if reason := r.describeFailure(name); reason != nil {
-		return reason
-	}
 	t := r.conn.t
 	group, _, _ := strings.Cut(strings.TrimPrefix(name, raftPrefix), "/")
 	getStatus := &raftpb.GetStatus{}

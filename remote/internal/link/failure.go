@@ -1,8 +1,9 @@
 package link
 
 import (
-	"strings"
+	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -10,7 +11,7 @@ import (
 // A failure is the reason why the latest member of a group has ended.
 type failure struct {
 	id     node.ID
-	reason string
+	reason *raftpb.Failure
 }
 
 // failuresMax limits the groups whose failure a transport remembers.
@@ -19,11 +20,11 @@ const failuresMax = 1 << 14
 // RecordFailure keeps the reason of the member's end for clients, until its group has a member here
 // again. The raft actor calls it before Leave.
 func (m *member) RecordFailure(reason error) {
-	line, _, _ := strings.Cut(reason.Error(), "\n") // without the stack of a panic
+	described := keeper.Describe(reason)
 	m.t.mu.Lock()
 	defer m.t.mu.Unlock()
 	if len(m.t.failures) < failuresMax {
-		m.t.failures[m.group] = failure{m.id, shorten(line)}
+		m.t.failures[m.group] = failure{m.id, described}
 	}
 }
 
@@ -34,8 +35,8 @@ func (t *Transport) ForgetFailure(group string) {
 	delete(t.failures, group)
 }
 
-// describeFailure returns why a raft actor has failed, or nil. It needs the right to a status.
-func (r *caller) describeFailure(name string) []byte {
+// failureOf returns why a raft actor has failed, or nil. It needs the right to a status.
+func (r *caller) failureOf(name string) *raftpb.Failure {
 	t := r.conn.t
 	n, _ := ParseName(name)
 	t.mu.RLock()
@@ -45,5 +46,30 @@ func (r *caller) describeFailure(name string) []byte {
 		t.cfg.Authorize(r.conn.identity, Request{n.Group, f.id, &raftpb.GetStatus{}}) != nil {
 		return nil
 	}
-	return []byte("the member has failed: " + f.reason)
+	return f.reason
+}
+
+// replyMissing reports that there is no raft actor for a request. The fields of a failure travel in
+// the name of the message, which releases up to 0.4 ignore.
+func (r *caller) replyMissing(request *actorMessage) {
+	reply := &actorMessage{
+		kind: undeliveredMessage, to: request.from, from: request.to, requestID: request.requestID,
+	}
+	if f := r.failureOf(request.to); f != nil {
+		fields, _ := proto.Marshal(f) // its texts are valid, and shorter than nameBytesMax
+		reply.name, reply.data = string(fields), []byte(keeper.FailedText+keeper.Text(f))
+	} else {
+		reply.data = r.describeMissing(request.to)
+	}
+	r.reply(reply)
+}
+
+// failureIn returns the failure that an undelivered message reports in fields, or nil.
+func failureIn(m *actorMessage) *raftpb.Failure {
+	f := &raftpb.Failure{}
+	if m.name == "" || proto.Unmarshal([]byte(m.name), f) != nil {
+		return nil
+	}
+	f.Cause, f.Advice = shorten(f.Cause), shorten(f.Advice)
+	return f
 }

@@ -83,7 +83,7 @@ func (p *peer) undelivered(m *actorMessage) {
 		cause := fmt.Sprintf("the actor system at %s cannot be reached: %v", p.address,
 			p.outbound[clientConn].cause())
 		for _, to := range p.takeReceivers(m.from, m.requestID) {
-			t.replyUndelivered(to, target, raftpb.Code_UNREACHABLE, cause)
+			t.replyUndelivered(to, target, raftpb.Code_UNREACHABLE, cause, nil)
 		}
 	case m.kind == userMessage:
 		t.cfg.Publish(&actor.DeadLetterEvent{PID: target, Message: Undelivered{Type: m.name}})
@@ -92,10 +92,14 @@ func (p *peer) undelivered(m *actorMessage) {
 
 // replyUndelivered sends a rejection with the cause to a client. An actor gets Proto.Actor's usual
 // reply, which has no field for a cause.
-func (t *Transport) replyUndelivered(to, target *actor.PID, code raftpb.Code, cause string) {
+func (t *Transport) replyUndelivered(
+	to, target *actor.PID, code raftpb.Code, cause string, failure *raftpb.Failure,
+) {
 	process, _ := async.Find(t.cfg.Actors, to)
 	if _, isClient := process.(async.DirectProcess); isClient && cause != "" {
-		t.cfg.Send(to, NewRejected(nil, code, raftpb.Outcome_NOT_APPLIED, shorten(cause)))
+		rejected := NewRejected(nil, code, raftpb.Outcome_NOT_APPLIED, shorten(cause))
+		rejected.Failure = failure
+		t.cfg.Send(to, rejected)
 	} else {
 		t.cfg.Send(to, &actor.DeadLetterResponse{Target: target})
 	}
@@ -113,7 +117,7 @@ func (c *conn) receiveReply(m *actorMessage) {
 		t.metrics.drop(dropUnexpected, 1)
 	case m.kind == undeliveredMessage: // without a target: the system can be reached
 		for _, to := range p.takeReceivers(m.to, m.requestID) {
-			t.replyUndelivered(to, nil, raftpb.Code_STOPPED, string(m.data))
+			t.replyUndelivered(to, nil, raftpb.Code_STOPPED, string(m.data), failureIn(m))
 		}
 	case m.kind == terminatedMessage:
 		p.endWatch(m.to, m.from)
