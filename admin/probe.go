@@ -7,83 +7,143 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/parallel"
 	"example.com/raftactor/internal/printable"
 	"example.com/raftactor/internal/raftstatus"
-	"example.com/raftactor/internal/verdict"
 )
 
-// reasonsMax limits the lines in the reply to a probe.
-const reasonsMax = 20
+const (
+	// reasonsMax limits the lines in the reply to a probe.
+	reasonsMax = 20
+	// comparisonTimeout limits the time for which a probe waits for the other members of a group,
+	// or for its own. The default timeout of a probe in Kubernetes is a second.
+	comparisonTimeout = 400 * time.Millisecond
+)
 
-// A failure is a group that fails a probe.
-type failure struct {
-	group Group
-	err   error
-	// isIncurable: the effect of a failed probe would not cure it.
-	isIncurable bool
+// A probe is one request to /livez or /readyz.
+type probe struct {
+	// problem is raft.ErrNotLive or raft.ErrNotReady.
+	problem  error
+	passed   []Group
+	troubles []trouble
+	silent   group.Silence
 }
 
-// probe returns a handler that fails if a group has a problem of this kind. A probe of the whole
-// process ignores problems that neither a restart nor another process can cure.
+// A trouble is a group whose health matches the problem of a probe.
+type trouble struct {
+	group Group
+	err   error
+	// isExcused: it does not fail the probe of the whole process.
+	isExcused bool
+}
+
+// probe returns a handler that fails if a group has a problem of this kind. For the probe of a
+// whole process, package verdict decides which troubles count.
 func (h *handler) probe(problem error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(raftstatus.Brief(r.Context()), probeTimeout)
 		defer cancel()
-		var groups []*watcher
-		isOfProcess := r.FormValue("group") == ""
-		if isOfProcess {
-			groups = h.groups.members()
+		p := &probe{problem: problem}
+		if r.FormValue("group") == "" {
+			p.check(ctx, h.groups.members()...)
+			p.excuse(ctx)
 		} else if g := h.find(w, r); g != nil {
-			groups = []*watcher{g}
+			p.check(ctx, g)
 		} else {
 			return
 		}
-		var passed []Group
-		var failures []failure
-		for _, g := range groups {
-			switch err := g.group.Health(ctx); {
-			case g.isGone():
-			case errors.Is(err, problem):
-				failures = append(failures, failure{group: g.group, err: err})
-			default:
-				passed = append(passed, g.group)
-			}
-		}
-		if len(failures) > 0 && isOfProcess {
-			failures = curable(ctx, problem, failures, passed)
-		}
-		isOK := len(failures) == 0 || problem == raft.ErrNotReady && areNew(ctx, failures, passed)
-		if !isOK {
-			http.Error(w, printable.Text(reasons(failures)), http.StatusServiceUnavailable)
+		if len(p.troubles) > 0 {
+			http.Error(w, printable.Text(p.reasons()), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, "ok")
 	}
 }
 
-// areNew reports whether all unready groups are new ones that wait for a founder. They do not make
-// the process unready: in all processes at once, that would take the other groups out of service.
-func areNew(ctx context.Context, unready []failure, ready []Group) bool {
-	var founding verdict.Foundings
-	for _, f := range unready {
-		if s, err := f.group.Status(ctx); err != nil || !founding.Add(s) {
+// check sorts groups by their health.
+func (p *probe) check(ctx context.Context, groups ...*watcher) {
+	for _, g := range groups {
+		switch err := g.group.Health(ctx); {
+		case g.isGone():
+		case errors.Is(err, p.problem):
+			p.troubles = append(p.troubles, trouble{group: g.group, err: err})
+		default:
+			p.passed = append(p.passed, g.group)
+		}
+	}
+}
+
+// excuse drops the troubles that do not fail the probe of a process. After it has found one that
+// does, it examines no more: the probe fails anyway.
+func (p *probe) excuse(ctx context.Context) {
+	servesNothing := p.problem == raft.ErrNotReady && len(p.passed) == 0
+	if len(p.troubles) == 0 || servesNothing {
+		return
+	}
+	hasPeers := p.problem == raft.ErrNotReady && p.hasPeers(ctx)
+	var isDecided atomic.Bool
+	parallel.Each(len(p.troubles), surveyorsMax, func(k int) {
+		if isDecided.Load() || ctx.Err() != nil {
+			return
+		}
+		t := &p.troubles[k]
+		t.isExcused = !p.failsProcess(ctx, t.group, hasPeers)
+		if !t.isExcused {
+			isDecided.Store(true)
+		}
+	})
+	p.troubles = slices.DeleteFunc(p.troubles, func(t trouble) bool { return t.isExcused })
+}
+
+// failsProcess compares a member in trouble with the other members of its group.
+func (p *probe) failsProcess(ctx context.Context, g Group, hasPeers bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, comparisonTimeout)
+	defer cancel()
+	own, failed, _ := lastStatus(ctx, g)
+	switch {
+	case own == nil:
+		return true
+	case p.problem == raft.ErrNotReady:
+		return surveyFrom(ctx, g, own, &p.silent).FailsReadiness(hasPeers) && staysUnready(ctx, g)
+	case failed == nil: // its raft actor hangs
+		return true
+	}
+	return surveyFrom(ctx, g, own, &p.silent).
+		FailsLiveness(keeper.FailureOf(failed), failed.IsDurable, len(p.passed) > 0)
+}
+
+// staysUnready reports whether a member is unready until ctx is done. Of equally slow members, one
+// is ready a moment before the others.
+func staysUnready(ctx context.Context, g Group) bool {
+	for range async.Attempts(ctx, group.PauseMin, comparisonTimeout/8) {
+		if !errors.Is(g.Health(ctx), raft.ErrNotReady) {
 			return false
 		}
 	}
-	for _, g := range ready {
-		if s, err := g.Status(ctx); err == nil && founding.Confirm(s) {
-			return true
-		}
-	}
-	return false
+	return true
 }
 
-func reasons(failures []failure) string {
-	lines := make([]string, len(failures))
-	for i, f := range failures {
-		lines[i] = f.err.Error()
+// hasPeers reports whether one of the groups that have passed needs another process.
+func (p *probe) hasPeers(ctx context.Context) bool {
+	return slices.ContainsFunc(p.passed, func(g Group) bool {
+		s, _ := g.Status(ctx)
+		return slices.ContainsFunc(raftstatus.Voters(s), func(m *raft.MemberInfo) bool {
+			return m.Address != "" && m.Address != s.Address
+		})
+	})
+}
+
+func (p *probe) reasons() string {
+	lines := make([]string, len(p.troubles))
+	for i, t := range p.troubles {
+		lines[i] = t.err.Error()
 	}
 	slices.Sort(lines)
 	if more := len(lines) - reasonsMax; more > 0 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/simtest"
 )
@@ -23,16 +24,10 @@ func tenants(
 	p = w.Processes(3)
 	for k, q := range p {
 		open(t, q.System, "good", q.Options)
-		v, err := raftactor.Open(q.System, "bad", q.Options, func(sum *int, n int) (int, error) {
+		bad = append(bad, openWith(t, q, "bad", func() {
 			time.Sleep(time.Second) // all members learn of the commit
 			ill(k)
-			return add(sum, n)
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = v.Close(context.Background()) })
-		bad = append(bad, v)
+		}))
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
@@ -147,6 +142,176 @@ func TestTheOnlyGroupOfAProcessAsksForARestartUnlessOthersHaveFailedToo(t *testi
 					t.Errorf("%d members: got %q, want %q", count, failingProbes(q), want)
 				}
 			}
+		})
+	}
+}
+
+func TestAGroupThatIsSlowEverywhereFailsNoProbeOfAProcess(t *testing.T) {
+	for name, c := range map[string]struct {
+		takes, pause time.Duration
+		count        int
+	}{
+		"almost a timeout":    {takes: 4800 * time.Millisecond, pause: 5 * time.Second, count: 3},
+		"more than a timeout": {takes: 8 * time.Second, pause: 9 * time.Second, count: 2},
+		"a growing backlog":   {takes: 500 * time.Millisecond, pause: time.Second / 4, count: 30},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				var slow *counter
+				for k, q := range p {
+					open(t, q.System, "good", q.Options)
+					slow = openWith(t, q, "slow", func() { // no two hosts are exactly alike
+						time.Sleep(c.takes + time.Duration(k)*c.takes/200)
+					})
+				}
+				time.Sleep(5 * time.Second)
+				wasUnready, isUnready := false, func(q *simtest.Process) bool {
+					return ask(q, "/readyz?group=slow").Code != http.StatusOK
+				}
+				for k := range c.count + int(10*time.Second/c.pause) {
+					if k < c.count {
+						slow.Submit(t.Context(), 1)
+					}
+					for range c.pause / (125 * time.Millisecond) {
+						time.Sleep(125 * time.Millisecond)
+						wasUnready = wasUnready || slices.ContainsFunc(p, isUnready)
+						if got := failingProbes(p...); got != "" {
+							t.Fatalf("after command %d: got %q, want no failure", k, got)
+						}
+					}
+				}
+				if !wasUnready {
+					t.Error("the slow group was always ready")
+				}
+			})
+		})
+	}
+}
+
+// openWith opens a group whose member calls before for each command.
+func openWith(t *testing.T, p *simtest.Process, name string, before func()) *counter {
+	t.Helper()
+	v, err := raftactor.Open(p.System, name, p.Options, func(sum *int, n int) (int, error) {
+		before()
+		return add(sum, n)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = v.Close(context.Background()) })
+	return v
+}
+
+func expectPage(t *testing.T, p *simtest.Process, path string, wants ...string) {
+	t.Helper()
+	body := ask(p, path).Body.String()
+	for _, want := range wants {
+		if !strings.Contains(body, want) {
+			t.Errorf("%s: got %.600s, want %q", path, body, want)
+		}
+	}
+}
+
+// withImport returns the options of a process with an import that waits for the end of a channel.
+func withImport(p *simtest.Process, proceed <-chan struct{}) raftactor.Options {
+	o := p.Options
+	o.Import = raftactor.NewImport(func(*int) (raft.Index, error) {
+		<-proceed
+		return 0, nil
+	})
+	return o
+}
+
+func TestAnImportIsReportedAndHoldsUpNoRollout(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		for _, q := range p {
+			open(t, q.System, "good", q.Options)
+		}
+		proceed, opened := make(chan struct{}), make(chan struct{})
+		expectStage := func(title string) {
+			t.Helper()
+			time.Sleep(10 * time.Second)
+			if got := failingProbes(p...); got != "" {
+				t.Errorf("%s: got %q, want no failure", title, got)
+			}
+			expectPage(t, p[2], "/status?group=moved", title)
+		}
+		for _, q := range []*simtest.Process{p[2], p[1]} {
+			open(t, q.System, "moved", withImport(q, proceed))
+			expectStage("The new group waits for its import.")
+		}
+		go func() {
+			defer close(opened)
+			open(t, p[0].System, "moved", withImport(p[0], proceed))
+		}()
+		expectStage("The import of the new group is running.")
+		expectPage(t, p[2], "/readyz?group=moved", "is importing the data")
+		close(proceed)
+		<-opened
+		expectStage("The group works")
+	})
+}
+
+// A founder with an empty directory looks like one of a new group, with an import and without.
+func TestAnEmptiedFounderDoesNotMakeItsGroupNew(t *testing.T) {
+	for name, c := range map[string]struct {
+		hasImport, othersFail bool
+		want, wantProbes      string
+	}{
+		"failed":                 {othersFail: true, want: "Members 1 and 2 have failed"},
+		"failed, with an import": {othersFail: true, hasImport: true, want: "1 and 2 have failed"},
+		"down":                   {want: "Bring back member 2", wantProbes: "readyz1"},
+		"down, with an import":   {hasImport: true, want: "no leader", wantProbes: "readyz1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				var old []*counter
+				for _, q := range p {
+					q.Options.Dir = "" // a member that is closed loses its data
+					open(t, q.System, "good", q.Options)
+					old = append(old, openWith(t, q, "old", func() {
+						time.Sleep(time.Second) // all members learn of the commit
+						panic("poison")
+					}))
+				}
+				time.Sleep(5 * time.Second)
+				_ = old[2].Close(t.Context())
+				if c.othersFail {
+					_, _ = old[0].Propose(t.Context(), 1)
+				} else {
+					_ = old[1].Close(t.Context())
+				}
+				time.Sleep(5 * time.Second)
+				if c.hasImport {
+					p[2].Options = withImport(p[2], nil)
+				}
+				open(t, p[2].System, "old", p[2].Options)
+				time.Sleep(5 * time.Second)
+				expectPage(t, p[2], "/groups", c.want)
+				if got := failingProbes(p[2]); got != c.wantProbes {
+					t.Errorf("got %q, want %q", got, c.wantProbes)
+				}
+			})
+		})
+	}
+}
+
+func TestThePagesOfAFailedMemberShowWhetherItsGroupWorks(t *testing.T) {
+	for failed, wants := range map[int][]string{
+		1: {"The group works, but may lose no more members.", "Member 1 has failed", "poison"},
+		2: {"The group does not work.", "Members 1 and 2 have failed", "do not skip it"},
+	} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			p, _ := tenants(t, w, func(k int) {
+				if k < failed {
+					panic("poison")
+				}
+			})
+			expectPage(t, p[0], "/groups", wants...)
+			expectPage(t, p[0], "/status?group=bad", append(wants, `"self":1`)...)
 		})
 	}
 }

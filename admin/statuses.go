@@ -1,7 +1,9 @@
 package admin
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -14,18 +16,35 @@ import (
 // statuses are the replies of the members of one group. A member replies without a turn, so an idle
 // group stays idle.
 type statuses struct {
-	// Own in Group is the status of the member in this process, or nil after ownErr.
+	// Own in Group is the status of the member in this process, or of another one if that has
+	// failed. It is nil if no member has answered.
 	*verdict.Group
-	ownErr error
+	// ownErr is the error of the first request. failedID is the member in this process if it has
+	// failed, and otherwise 0.
+	ownErr   error
+	failedID uint64
 }
 
 // requestStatuses asks the members of a group, except those at silent addresses.
 func requestStatuses(ctx context.Context, g Group, silent *group.Silence) statuses {
-	own, err := g.Status(ctx)
-	if err != nil {
-		return statuses{verdict.NewGroup(nil, nil), err}
+	own, failed, err := lastStatus(ctx, g)
+	switch {
+	case own == nil:
+		return statuses{Group: verdict.NewGroup(nil, nil), ownErr: err}
+	case failed != nil: // the group may work without this member
+		return statuses{surveyFrom(ctx, g, own, silent).WithoutOwn(err), err, own.Id}
 	}
 	return statuses{Group: surveyFrom(ctx, g, own, silent)}
+}
+
+// lastStatus is the method Status, which also returns the last status of a member in this process
+// that has failed.
+func lastStatus(ctx context.Context, g Group) (*raft.Status, *group.Failure, error) {
+	own, err := g.Status(ctx)
+	if failed, ok := errors.AsType[*group.Failure](err); ok {
+		return failed.Last, failed, err
+	}
+	return own, nil, err
 }
 
 // surveyFrom asks the other members in the status of one.
@@ -37,7 +56,7 @@ func surveyFrom(
 	})
 	// MemberStatus uses the address that own has, also if another member knows a newer one.
 	ask := func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
-		address := raftstatus.Member(own, group.IDOf(member)).GetAddress()
+		address := raftstatus.AddressOf(own, group.IDOf(member))
 		return byID(ctx, actor.NewPID(address, member.Id))
 	}
 	all, _ := group.Survey{Group: g.Name(), Ask: ask}.All(ctx, own, nil) // has own
@@ -53,8 +72,9 @@ func (s statuses) verdict(of Group) verdict.Verdict {
 
 // self returns the id of the member in this process, or 0.
 func (s statuses) self(of Group) uint64 {
-	if of.PID().GetId() != raft.Name(of.Name(), raft.ID(s.Own.GetId())) {
+	id := cmp.Or(s.failedID, s.Own.GetId())
+	if of.PID().GetId() != raft.Name(of.Name(), raft.ID(id)) {
 		return 0
 	}
-	return s.Own.GetId()
+	return id
 }

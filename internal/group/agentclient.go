@@ -68,6 +68,15 @@ func FoundersAt(
 	return reply.GetAddresses()
 }
 
+// IsImportedAt reports whether the actor system at an address replies that it is importing the data
+// of the group.
+func (g *Group) IsImportedAt(ctx context.Context, address string) bool {
+	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
+	defer cancel()
+	reply, _ := ask[*raftpb.Founders](ctx, g.system, address, &raftpb.GetFounders{Group: g.Name()})
+	return reply.GetImporting()
+}
+
 // errNoAgent is the error of a system that runs, and has no agent.
 var errNoAgent = errors.New("the process has opened no group, or its release of raftactor is " +
 	"too old for this request")

@@ -127,7 +127,7 @@ func (s Survey) All(
 
 // memberOf returns a member in a status. Its address is empty if the status has none.
 func memberOf(group string, status *raft.Status, id uint64) *actor.PID {
-	address := raftstatus.Member(status, id).GetAddress()
+	address := raftstatus.AddressOf(status, id)
 	if id == status.Id { // the configuration may have a former address
 		address = cmp.Or(status.Address, address)
 	}

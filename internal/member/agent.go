@@ -71,6 +71,7 @@ func (a *agent) failedMembers(r *raftpb.GetFailedMembers) *raftpb.FailedMembers 
 
 func (a *agent) founders(r *raftpb.GetFounders) *raftpb.Founders {
 	reply := &raftpb.Founders{Addresses: map[uint64]string{}}
+	_, reply.Importing = a.process.imports.Load(r.Group)
 	for _, m := range a.process.membersOf(r.Group) {
 		if m.ownStatus().GetGroupId() == r.GroupId {
 			for _, founder := range m.storedFounders {

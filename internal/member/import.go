@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -47,6 +48,8 @@ type awaitedImport struct {
 	// mayFound is false if the member would not found an empty group either.
 	mayFound, isRepaired bool
 	listensUntil         time.Time
+	// isRunning is the last reply of the importer's process.
+	isRunning atomic.Bool
 }
 
 // importOnce imports the group's data if that is this member's job, and returns what the store then
@@ -149,6 +152,8 @@ func (m *Member) pidsOf(founders []raft.Member) (pids []*actor.PID) {
 
 func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, error) {
 	m.Logger().Info("importing the data of the group")
+	m.shared.imports.Store(m.Name(), m)
+	defer m.shared.imports.CompareAndDelete(m.Name(), m)
 	view, index, err := cfg.Import()
 	if err != nil {
 		return host.Stored{}, err
@@ -167,6 +172,19 @@ func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, error
 		m.Logger().Info("imported the data of the group", "index", uint64(index))
 	}
 	return stored, err
+}
+
+// watchImport asks the importer's process whether the import runs, for as long as this founder is
+// empty. The importer has no raft actor meanwhile, and so no status of its own.
+func (m *Member) watchImport(ctx context.Context) {
+	a := m.awaited
+	if a == nil || a.importer.ID == m.id || a.importer.Address == "" {
+		return
+	}
+	defer a.isRunning.Store(false)
+	for async.Sleep(ctx, group.PauseMax) == nil && m.ownStatus().GetLastIndex() <= 1 {
+		a.isRunning.Store(m.IsImportedAt(ctx, a.importer.Address))
+	}
 }
 
 // importProblem returns the problem of an empty founder that knows no group, or nil.
@@ -190,12 +208,15 @@ func (m *Member) importProblem(own *raft.Status) *raft.Problem {
 
 // consent returns the problem by which a founder consents to the import.
 func (a *awaitedImport) consent() *raft.Problem {
-	awaited := &raftpb.Problem_AwaitedImport{}
+	awaited := &raftpb.Problem_AwaitedImport{Running: a.isRunning.Load()}
 	for _, f := range a.founders {
 		founder := &raft.MemberInfo{Id: uint64(f.ID), Address: f.Address, Voter: true}
 		awaited.Founders = append(awaited.Founders, founder)
 	}
 	progress := "imports the data when all founders run with Options.Import"
+	if awaited.Running {
+		progress = "is importing the data: do not stop it"
+	}
 	detail := fmt.Sprintf("%s: founder %d (%s) %s", keeper.ImportConsentText, a.importer.ID,
 		a.importer.Address, progress)
 	return &raft.Problem{Kind: raft.Problem_FOUNDING, Detail: detail, AwaitedImport: awaited}

@@ -117,7 +117,10 @@ func (l *life) onNews(from string) {
 // Problems implements [keeper.Keeper]. So readiness follows from the same state as the steps.
 func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	s := l.observe(own)
-	if s.awaitsVote() {
+	// An import needs the restart of the other founders, which AWAITING_VOTE would advise against.
+	if problem := l.member.importProblem(own); problem != nil {
+		problems = append(problems, problem)
+	} else if s.awaitsVote() {
 		detail := "this member is meant to vote, and does not yet: stop no other member"
 		if failure := l.failure.Load(); failure != nil {
 			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
@@ -127,9 +130,6 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	if l.staysOutside() && own.LastIndex == 0 {
 		problems = append(problems,
 			&raft.Problem{Kind: raft.Problem_REMOVED, Detail: hasLeftDetail})
-	}
-	if problem := l.member.importProblem(own); problem != nil {
-		problems = append(problems, problem)
 	}
 	if l.hasWithheldVote.Load() && own.LastIndex == 0 && l.member.formerFiles != "" {
 		detail := fmt.Sprintf("others want to found the group without data, and %q may have it: "+

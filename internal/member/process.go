@@ -21,6 +21,8 @@ type process struct {
 	probeTurn chan struct{}
 	groups    *persystem.Groups
 	failures  *persystem.Failures
+	// imports has the founder that is importing the data of a group, by the group's name.
+	imports sync.Map
 
 	// mu puts the openings and failures of members, and the starts of observers, in one order.
 	// It also guards a part of the ending of each member.

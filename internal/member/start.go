@@ -112,6 +112,7 @@ func (m *Member) spawn(cfg Config, newMachine func() raft.Machine) (err error) {
 	}
 	m.shared.open(m)
 	go life.start(m.Running())
+	go m.watchImport(m.Running())
 	if cfg.Join != "" && len(cfg.Founders) == 0 && stored.IsNewSuccessor() {
 		go life.watchRivals(m.Running())
 	}

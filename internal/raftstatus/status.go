@@ -31,6 +31,27 @@ func Member(s *raftpb.Status, id uint64) *raftpb.MemberInfo {
 	return nil
 }
 
+// AwaitedImport returns the import to which a founder consents, or nil. The status may be nil.
+func AwaitedImport(s *raftpb.Status) *raftpb.Problem_AwaitedImport {
+	for _, p := range s.GetProblems() {
+		if p.AwaitedImport != nil {
+			return p.AwaitedImport
+		}
+	}
+	return nil
+}
+
+// AddressOf returns the address of a member in a status, or of a founder of the import that the
+// status waits for. It returns "" if it has none.
+func AddressOf(s *raftpb.Status, id uint64) string {
+	for _, m := range slices.Concat(s.GetMembers(), AwaitedImport(s).GetFounders()) {
+		if m.Id == id {
+			return m.Address
+		}
+	}
+	return ""
+}
+
 // Voters returns the voters of the configuration in a status, which may be nil.
 func Voters(s *raftpb.Status) []*raftpb.MemberInfo {
 	isLearner := func(m *raftpb.MemberInfo) bool { return !m.Voter }

@@ -32,8 +32,10 @@ func OfAll(groups []Verdict) Verdict {
 		}
 	}
 	worst := slices.MinFunc(groups, Compare)
+	isDown := func(v Verdict) bool { return v.Level == bad && !v.isUnknown }
+	isAnyDown := slices.ContainsFunc(groups, isDown)
 	peers := slices.DeleteFunc(slices.Clone(groups), func(v Verdict) bool {
-		return v.Level != worst.Level || v.Works != worst.Works
+		return v.Level != worst.Level || v.Works != worst.Works || isDown(v) != isAnyDown
 	})
 	v := Verdict{
 		Works: worst.Works, Level: worst.Level, Reason: commonReason(peers), Problems: []Problem{},
@@ -44,9 +46,9 @@ func OfAll(groups []Verdict) Verdict {
 	switch {
 	case len(groups) == 1:
 		v.Title, v.Reason = worst.Title, worst.Reason
-	case worst.Level == bad && len(peers) == 1:
+	case isAnyDown && len(peers) == 1:
 		v.Title = part + " does not work."
-	case worst.Level == bad:
+	case isAnyDown:
 		v.Title = part + " do not work."
 	case !worst.Works:
 		v.Title = part + " may not work."

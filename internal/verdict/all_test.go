@@ -12,11 +12,16 @@ func TestOneVerdictForAllGroups(t *testing.T) {
 	warned := Verdict{Works: true, Level: warning, spare: 1, Reason: "A problem."}
 	atRisk := Verdict{Works: true, Level: warning, Reason: "3 is silent."}
 	unclear := Verdict{Level: warning, Title: "No answer.", Reason: "2 leads."}
+	closed := Verdict{Level: bad, Title: "Closed.", Reason: "Ask another.", isUnknown: true}
 	down := Verdict{Level: bad, Title: doesNotWork, Reason: "No leader."}
 	for want, groups := range map[string][]Verdict{
 		"warning: This process has no groups. They appear here when it opens them.": nil,
 
 		"good: It works. All answer.": {fine},
+
+		"bad: 1 of 2 groups may not work. Closed. Ask another.": {fine, closed},
+
+		"bad: 1 of 3 groups does not work. No leader.": {fine, closed, down},
 
 		"good: All 1,005 groups work, and may lose 1 member. Each has a leader, and all members " +
 			"answer.": slices.Repeat([]Verdict{fine}, 1005),

@@ -2,6 +2,8 @@ package verdict
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	raft "example.com/raftactor/actor"
@@ -25,9 +27,10 @@ func FailureOf(err error) (reason string, hasFailed bool) {
 
 // failures returns those that the processes of the members have reported.
 func (g *Group) failures() (all []failure) {
-	for _, m := range g.Best.Members {
-		if f := keeper.FailureOf(g.Errors[m.Id]); f != nil {
-			all = append(all, failure{m.Id, f})
+	for _, id := range slices.Sorted(maps.Keys(g.Errors)) {
+		isOfGroup := id == g.asked || raftstatus.Member(g.Best, id) != nil
+		if f := keeper.FailureOf(g.Errors[id]); f != nil && isOfGroup {
+			all = append(all, failure{id, f})
 		}
 	}
 	return all

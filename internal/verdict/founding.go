@@ -7,36 +7,44 @@ import (
 	"example.com/raftactor/internal/raftstatus"
 )
 
-// Foundings finds out whether the members of one process that wait for founders belong to new
-// groups. A founder whose directory was emptied looks the same, until another member of its group
-// reaches it. So a group counts as new only if the process is in contact with another of its
-// founders: that one would have reported an existing group. The zero value has no members.
-type Foundings struct {
-	unconfirmed []*raft.Status
-}
-
-// Add adds a member, and reports whether it is empty, waits for founders, knows of no existing
-// group, and is unready for no other reason.
-func (f *Foundings) Add(s *raft.Status) bool {
-	isExpected := func(p *raft.Problem) bool { return p.Kind == raft.Problem_NO_LEADER }
-	others := &raft.Status{Problems: slices.DeleteFunc(slices.Clone(s.Problems), isExpected)}
-	f.unconfirmed = append(f.unconfirmed, s)
-	return raftstatus.Has(s, raft.Problem_FOUNDING) && s.GroupId == 0 && s.LastIndex <= 1 &&
-		isReady(others)
-}
-
-// Confirm uses the contacts of a ready member of another group in the process. It reports whether
-// all groups now count as new.
-func (f *Foundings) Confirm(ready *raft.Status) bool {
-	for _, peer := range ready.Members {
-		if peer.Id == ready.Id || peer.Contact != raft.MemberInfo_REACHABLE || peer.Address == "" {
-			continue
+// isFounded reports whether a running member has the group. A founder whose directory was emptied
+// reports FOUNDING, too, so that problem alone does not make a group new.
+func (g *Group) isFounded() bool {
+	for _, s := range g.Answers {
+		if s.GroupId != 0 {
+			return true
 		}
-		f.unconfirmed = slices.DeleteFunc(f.unconfirmed, func(s *raft.Status) bool {
-			return slices.ContainsFunc(s.Members, func(founder *raft.MemberInfo) bool {
-				return founder.Id != s.Id && founder.Address == peer.Address
-			})
-		})
 	}
-	return len(f.unconfirmed) == 0
+	return false
+}
+
+// isEmptyFounder reports whether a member knows only the founders in its options.
+func isEmptyFounder(s *raft.Status) bool { return s.GetGroupId() == 0 && s.GetLastIndex() <= 1 }
+
+// explainFounding completes the verdict on a group of which only waiting founders answer.
+func (g *Group) explainFounding(v *Verdict) {
+	var isAwaited, isRunning bool
+	for _, s := range g.Answers {
+		awaited := raftstatus.AwaitedImport(s)
+		isAwaited, isRunning = isAwaited || awaited != nil, isRunning || awaited.GetRunning()
+	}
+	switch {
+	case len(g.failures()) > 0:
+		v.Reason, v.skippable = g.explainFailures()
+		return
+	case isRunning:
+		v.Title = "The import of the new group is running."
+		v.Reason = "The first founder answers when it has stored the data. Do not stop it."
+		return
+	case isAwaited:
+		v.Title = "The new group waits for its import."
+		v.Reason = "All its founders must run with Options.Import."
+	default:
+		v.Title = "The new group does not work yet."
+		v.Reason = "All its founders must be up at the same time once."
+	}
+	isMissing := func(m *raft.MemberInfo) bool { return g.Answers[m.Id] == nil }
+	if slices.ContainsFunc(g.Best.Members, isMissing) {
+		v.Reason += " If it has worked before, the missing ones have its data."
+	}
 }

@@ -3,6 +3,7 @@ package verdict
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	raft "example.com/raftactor/actor"
@@ -56,4 +57,9 @@ func (g *Group) hasLeft(s *raft.Status) bool {
 
 func isReady(s *raft.Status) bool {
 	return !errors.Is(&raft.UnhealthyError{Problems: s.Problems}, raft.ErrNotReady)
+}
+
+// isReadyExceptFor reports whether a member would be ready without some of its problems.
+func isReadyExceptFor(s *raft.Status, isExcepted func(*raft.Problem) bool) bool {
+	return isReady(&raft.Status{Problems: slices.DeleteFunc(slices.Clone(s.Problems), isExcepted)})
 }

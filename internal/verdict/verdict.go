@@ -33,6 +33,8 @@ type Verdict struct {
 	// Problems are those that the members report, without those in the reason.
 	Problems []Problem `json:"problems"`
 
+	// isUnknown: the verdict is about the member that was asked, and the group may work.
+	isUnknown bool
 	// isElecting: the group lacks only a leader, and has the voters to elect one.
 	isElecting bool
 	spare      int // the number of members that a working group may lose
@@ -60,6 +62,8 @@ type Group struct {
 	Errors    map[uint64]error
 	strangers []*raft.Status // the members that answer with another group id
 	leaders   []string
+	// asked is the failed member that was asked first, or 0.
+	asked uint64
 }
 
 // NewGroup returns the group of the member with the status own. The answers include that one.
@@ -73,7 +77,7 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 			continue
 		}
 		g.Answers[id] = s
-		if len(g.Best.GetMembers()) == 0 || s.CommitIndex > g.Best.CommitIndex {
+		if hasNewerMembers(s, g.Best) {
 			g.Best = s
 		}
 		if s.Role == raft.Status_LEADER {
@@ -93,7 +97,35 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 		}
 	}
 	g.Best = cmp.Or(g.Leader, g.Best)
+	if awaited := raftstatus.AwaitedImport(own); awaited != nil && len(g.Best.Members) == 0 {
+		g.Best = &raft.Status{Group: own.Group, Members: awaited.Founders} // as in other new groups
+	}
 	return g
+}
+
+// hasNewerMembers reports whether a status has a newer list of members than best, which may be nil.
+func hasNewerMembers(s, best *raft.Status) bool {
+	if isEmptyFounder(s) != isEmptyFounder(best) {
+		return isEmptyFounder(best)
+	}
+	return len(best.GetMembers()) == 0 || s.CommitIndex > best.CommitIndex
+}
+
+// WithoutOwn returns the group as the others see it, if Own is the last status of a member that has
+// failed with an error. If none of them has answered, the result has no statuses.
+func (g *Group) WithoutOwn(err error) *Group {
+	rest := *g
+	rest.Own, rest.asked = g.Leader, g.Own.Id
+	rest.Answers, rest.Errors = maps.Clone(g.Answers), maps.Clone(g.Errors)
+	delete(rest.Answers, g.Own.Id)
+	rest.Errors[g.Own.Id] = err
+	for _, m := range g.Best.Members {
+		rest.Own = cmp.Or(rest.Own, rest.Answers[m.Id])
+	}
+	if rest.Own == nil {
+		return NewGroup(nil, nil)
+	}
+	return &rest
 }
 
 // Disconnected is the verdict if no member answers this process, which may have none itself. The
@@ -108,7 +140,7 @@ func Disconnected(isClosed bool, cause error) Verdict {
 	case isClosed && failure != nil:
 		v.Title, v.Reason = stopped, "It has failed: "+withAdvice(failure)+elsewhere
 	case isClosed:
-		v.Title, v.Reason = stopped, "Restart the process."+elsewhere
+		v.Title, v.Reason, v.isUnknown = stopped, "Restart the process."+elsewhere, true
 		if cause != nil {
 			v.Reason = fmt.Sprintf("%s. %s", firstLine(cause.Error()), v.Reason)
 		}
@@ -143,14 +175,13 @@ func (g *Group) Verdict() Verdict {
 		v.Title = "The group has more than one leader."
 		v.Reason = fmt.Sprintf("Members %s report that they lead.",
 			strings.Join(g.leaders, " and "))
-	case isReported(raft.Problem_FOUNDING) && g.Leader.GetGroupId() == 0:
-		v.Title = "The new group does not work yet."
-		v.Reason = "All its founders must be up at the same time once."
+	case isReported(raft.Problem_FOUNDING) && !g.isFounded():
+		g.explainFounding(&v)
 	case tally.Voters == 0:
-		v.Title = "This member has no data and no leader."
+		v.Title, v.isUnknown = "This member has no data and no leader.", true
 		v.Reason = "It waits for its group. Ask another member."
 	case g.Leader == nil && g.isOutside():
-		v.Title = fmt.Sprintf("Member %d is not in the group.", g.Own.Id)
+		v.Title, v.isUnknown = fmt.Sprintf("Member %d is not in the group.", g.Own.Id), true
 		v.Reason = "It finds no leader. Ask another member."
 	case g.Leader == nil && g.followed() != 0:
 		v.Level, v.Title = warning, "The leader does not answer this process."
@@ -180,8 +211,7 @@ func (g *Group) Verdict() Verdict {
 // groups. It serves reads, and hands over when a write of its own stalls.
 func isIdleOnStalledDisk(leader *raft.Status) bool {
 	isStall := func(p *raft.Problem) bool { return p.Kind == raft.Problem_STORAGE_STALLED }
-	others := slices.DeleteFunc(slices.Clone(leader.Problems), isStall)
-	return leader.AppliedIndex == leader.LastIndex && isReady(&raft.Status{Problems: others})
+	return leader.AppliedIndex == leader.LastIndex && isReadyExceptFor(leader, isStall)
 }
 
 // hasSuccessor reports whether a ready voter could take the leadership, and would keep it.
@@ -249,7 +279,8 @@ func (g *Group) working(
 	case g.isOutside():
 		return warning, fmt.Sprintf("Member %d, which was asked, is not in the group.", g.Own.Id)
 	case len(failures) > 0:
-		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures), keeper.Text(failures[0].Failure))
+		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures),
+			keeper.Text(failures[0].Failure))
 	case len(unconfirmed) > 1 && len(unconfirmed) == len(silent):
 		return warning, fmt.Sprintf("Members %s do not answer this process, but the leader has "+
 			"noticed no loss.", strings.Join(unconfirmed, " and "))
@@ -299,7 +330,8 @@ func (g *Group) problems() []Problem {
 		}
 	}
 	for _, f := range g.failures() {
-		problems = append(problems, Problem{f.member, raft.Problem_STOPPED.String(), keeper.Text(f.Failure)})
+		reason := keeper.Text(f.Failure)
+		problems = append(problems, Problem{f.member, raft.Problem_STOPPED.String(), reason})
 	}
 	return problems
 }

@@ -41,7 +41,7 @@ func TestWhichFailuresOutlastARestart(t *testing.T) {
 		if c.otherReason != nil {
 			g.Errors = map[uint64]error{2: &raft.RejectedError{Failure: c.otherReason}}
 		}
-		if got := g.OutlastsRestart(c.reason, !c.isInMemory); got != c.want {
+		if got := !g.FailsLiveness(c.reason, !c.isInMemory, true); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
