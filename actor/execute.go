@@ -103,7 +103,12 @@ func (e *executor) onRejected(a *node.Rejected) {
 		if c == e.transfer {
 			e.transfer = nil
 		}
-		if !e.rollCalls.hold(c, a.Err, e.waiting) {
+		if e.rollCalls.hold(c, a.Err, e.waiting) {
+			continue
+		}
+		if lack, isResult := lackOf(a.Err); isResult && c.Kind == request.StopCheck {
+			c.Answer(e.system, request.Reply{Lack: lack})
+		} else {
 			e.waiting.holdOrReject(c, rejected)
 		}
 	}

@@ -28,11 +28,14 @@ func (n *Node) changeMembership(event Event) {
 	err := n.checkChange()
 	c := n.members.newest.configuration
 	call, _ := event.(*RollCall)
-	if err == nil {
-		if call != nil {
-			n.callRoll(call)
-			event = call.Change
+	if err == nil && call != nil {
+		n.callRoll(call)
+		event = call.Change
+		if call.Stopping != None {
+			err = n.checkStop(call) // never nil
 		}
+	}
+	if err == nil {
 		switch e := event.(type) {
 		case *AddMember:
 			c, err = n.addMember(c, e, call)
@@ -46,8 +49,8 @@ func (n *Node) changeMembership(event Event) {
 			err = fmt.Errorf("node: RollCall.Change is a %T, want a membership change", event)
 		}
 	}
-	if call != nil && err != ErrNoContact {
-		*call = RollCall{Change: call.Change, EndsGroup: call.EndsGroup} // new replies are needed
+	if call != nil && err != ErrNoContact { // new replies are needed
+		*call = RollCall{Change: call.Change, Stopping: call.Stopping, EndsGroup: call.EndsGroup}
 	}
 	if err != nil {
 		n.reject(0, 1, err)
@@ -203,40 +206,48 @@ func (n *Node) removeMember(
 	return c.without(e.ID), n.checkReduction(c.without(e.ID), e.ID, e.Force, call)
 }
 
-// checkReduction checks a configuration without the vote of member id. A majority of its voters
-// must be responsive, or the group could not commit it. call may be nil.
+// checkReduction checks a configuration without the vote of member id. call may be nil.
 func (n *Node) checkReduction(c Configuration, id ID, force bool, call *RollCall) error {
-	silent, unproven := []ID{}, false
-	for _, m := range c.Members {
-		if m.Suffrage == Voter && !n.hasAnswered(m.ID, call) {
-			silent = append(silent, m.ID)
-			unproven = unproven || n.mayAnswer(m.ID, call)
-		}
-	}
-	live := c.VoterCount() - len(silent)
 	switch {
 	case c.VoterCount() == 0:
 		return membershipError(id, "the last voter")
 	case force:
 		return nil
-	case live > c.VoterCount()/2 && call != nil && !call.EndsGroup:
-		if err := n.checkImpaired(c, id, call); err != nil {
+	}
+	return n.checkRemainder(remainderAfterChange(c), id, call)
+}
+
+// checkRemainder checks the voters that are left without member id. A majority must be responsive,
+// or the group could commit nothing, not even the change. call may be nil.
+func (n *Node) checkRemainder(rest remainder, id ID, call *RollCall) error {
+	silent, unproven := []ID{}, false
+	for _, voter := range rest.voters {
+		if !n.hasAnswered(voter, call) {
+			silent = append(silent, voter)
+			unproven = unproven || n.mayAnswer(voter, call)
+		}
+	}
+	live := len(rest.voters) - len(silent)
+	switch {
+	case live >= rest.majority && call != nil && !call.EndsGroup:
+		if err := n.checkImpaired(rest, id, call); err != nil {
 			return err
 		}
 		if id != n.id {
-			return n.checkMachines(c, id, call)
+			return n.checkMachines(rest, id, call)
 		}
-		return n.checkSuccessors(c, call)
-	case live > c.VoterCount()/2:
+		return n.checkSuccessors(rest, call)
+	case live >= rest.majority:
 		return nil
 	case unproven:
 		return ErrNoContact
 	case slices.ContainsFunc(silent, n.isRunning): // it may only be slow
-		return membershipError(id, "only %d of the remaining %d voters store entries: check the "+
-			"disks and links of %v, and try again", live, c.VoterCount(), silent)
+		return needed(ErrNeededToStore, id, "only %d of the remaining %d voters store entries: "+
+			"check the disks and links of %v, and try again", live, len(rest.voters), silent)
 	}
-	return membershipError(id, "only %d of the remaining %d voters reply: repair the processes "+
-		"or routes of %v, remove those members first, or force the change", live, c.VoterCount(), silent)
+	return needed(ErrNeededToStore, id, "only %d of the remaining %d voters reply: repair the "+
+		"processes or routes of %v, remove those members first, or force the change",
+		live, len(rest.voters), silent)
 }
 
 // appendConfiguration appends c and sends it to all members.

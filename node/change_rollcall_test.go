@@ -1,6 +1,9 @@
 package node
 
-import "testing"
+import (
+	"errors"
+	"testing"
+)
 
 func TestARollCallCountsOnlyVotersThatStoreItsEntry(t *testing.T) {
 	const open = "rejected 0+1: node: the leader has not heard from the member"
@@ -55,4 +58,60 @@ func TestARollCallThatIsUsedAgainNeedsNewReplies(t *testing.T) {
 	wantSome(t, s.does(call), "rejected 0+1: node: membership change of member 9: not a member")
 	call.Change = &RemoveMember{ID: 2}
 	wantSome(t, s.does(call), "rejected 0+1: node: the leader has not heard from the member")
+}
+
+func TestADryRunReportsWhyAMemberIsNeeded(t *testing.T) {
+	both, third := []ID{2, 3}, []ID{3}
+	for name, test := range map[string]struct {
+		call    RollCall
+		storing []ID
+		want    error
+	}{
+		"a follower":       {RollCall{Stopping: 2}, both, ErrNotNeeded},
+		"the leader":       {RollCall{Stopping: 1}, both, ErrNotNeeded},
+		"a silent voter":   {RollCall{Stopping: 2}, third, ErrNotNeeded},
+		"no member":        {RollCall{Stopping: 9}, third, ErrNotNeeded},
+		"beside a silence": {RollCall{Stopping: 3}, third, ErrNeededToStore},
+		"beside no room":   {RollCall{Stopping: 2, FullDisks: third}, both, ErrNeededToStore},
+		"beside distance":  {RollCall{Stopping: 2, Distant: third}, both, ErrNeededToElect},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t, given{}).leads()
+			before := s.Configuration()
+			if got := s.dryRun(&test.call, test.storing); !errors.Is(got, test.want) {
+				t.Errorf("got %v, want %v", got, test.want)
+			}
+			equal(t, "the configuration is unchanged", s.Configuration().Equal(before), true)
+		})
+	}
+}
+
+// The removal of the same voter would succeed.
+func TestAStoppedVoterStillRaisesTheMajority(t *testing.T) {
+	s := start(t, given{members: founders(1, 2, 3, 4)}).leads()
+	if got := s.dryRun(&RollCall{Stopping: 2}, []ID{2, 3}); !errors.Is(got, ErrNeededToStore) {
+		t.Errorf("got %v, want %v", got, ErrNeededToStore)
+	}
+}
+
+// dryRun repeats a roll call until it has a result. Only some peers reply, and store its entry.
+func (s *subject) dryRun(call *RollCall, storing []ID) error {
+	s.tb.Helper()
+	for range 2 * progressTimeouts * s.cfg.ElectionTicks {
+		actions, err := s.Step(call)
+		if err != nil {
+			return err
+		}
+		for _, a := range actions {
+			if rejected, ok := a.(*Rejected); ok && rejected.Err != ErrNoContact {
+				return rejected.Err
+			}
+		}
+		s.syncs()
+		s.ticks(1)
+		for _, id := range storing {
+			s.gets(s.ack(id, s.last()))
+		}
+	}
+	return ErrNoContact
 }

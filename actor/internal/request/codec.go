@@ -35,6 +35,8 @@ func (c *Request) replyMessage(r Reply) any {
 		return &raftpb.Answer{Index: uint64(r.Index), Result: r.Result, Tag: c.tag}
 	case Ready:
 		return &raftpb.IsReady{Index: uint64(r.Index), Tag: c.tag}
+	case StopCheck:
+		return &raftpb.StopChecked{Lack: r.Lack}
 	case Change:
 		return &raftpb.MembersChanged{Index: uint64(r.Index), Tag: c.tag}
 	case Transfer:
@@ -90,6 +92,12 @@ func (c *Request) decode(message any) *raftpb.Rejected {
 		change, rejected := membershipEvent(m)
 		c.Kind, c.Change, c.NoForward = Change, change, m.Direct
 		return rejected
+	case *raftpb.CheckStop:
+		if m.Id == 0 {
+			return reject.Invalid("CheckStop has the member id 0: ids start at 1")
+		}
+		c.Kind, c.NoForward = StopCheck, true
+		c.Change = &node.RollCall{Stopping: node.ID(m.Id)}
 	case *raftpb.TransferLeadership:
 		c.Kind, c.NoForward = Transfer, m.Direct
 		c.Change = TransferEvent(node.ID(m.Target), m.Purpose)

@@ -41,7 +41,7 @@ func Copy(posted any) any {
 		r.Consistency, r.MinIndex, r.GroupId = m.Consistency, m.MinIndex, m.GroupId
 		return envelop(&own.envelope, posted, r)
 	case *raftpb.ChangeMembers, *raftpb.OpenSession, *raftpb.AwaitReady, *raftpb.TransferLeadership,
-		*raftpb.TakeSnapshot:
+		*raftpb.TakeSnapshot, *raftpb.CheckStop:
 		return envelop(new(actor.MessageEnvelope), posted, proto.Clone(m.(proto.Message)))
 	}
 	return posted

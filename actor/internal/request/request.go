@@ -25,6 +25,7 @@ const (
 	Change
 	Transfer
 	Snapshot
+	StopCheck // a dry run of a roll call, which no client sends and no member forwards
 )
 
 // A Request is a request to a member. It gets one reply. The raft actor, which checks its deadline,
@@ -32,7 +33,7 @@ const (
 type Request struct {
 	// Payload is the encoded command, or the query. It does not change.
 	Payload []byte
-	// Change is the event for a membership change or a leadership transfer.
+	// Change is the event for a membership change, its dry run, or a leadership transfer.
 	Change   node.Event
 	MinIndex node.Index // the index that must be applied before a query
 
@@ -107,6 +108,8 @@ type Reply struct {
 	Rejected *raftpb.Rejected
 	// DetailBytes is the length of the detail at the end of a command's result.
 	DetailBytes uint8
+	// Lack is the result of a StopCheck.
+	Lack raftpb.StopChecked_Lack
 }
 
 // PlainResult returns the result without its detail.
@@ -180,7 +183,7 @@ func (c *Request) Outcome() raftpb.Outcome {
 
 // IsForLeader reports whether only the leader can execute the request.
 func (c *Request) IsForLeader() bool {
-	return c.Class() == Proposals || c.Kind == Change || c.Kind == Transfer
+	return c.Class() == Proposals || c.Kind == Change || c.Kind == Transfer || c.Kind == StopCheck
 }
 
 // TimeoutMax limits the timeout of a request.

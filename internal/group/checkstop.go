@@ -1,0 +1,28 @@
+package group
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/raftpb"
+)
+
+// CheckStop asks the leader with a status what its group would lack if a member stopped now. The
+// error of a leader of 0.4 or before matches [raft.ErrDenied].
+func CheckStop(
+	ctx context.Context, system *actor.ActorSystem, leader *raft.Status, id uint64,
+) (raftpb.StopChecked_Lack, error) {
+	if ctx.Err() != nil {
+		return 0, ctx.Err()
+	}
+	request := &raftpb.CheckStop{Id: id, GroupId: leader.GroupId}
+	if deadline, ok := ctx.Deadline(); ok {
+		request.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
+	}
+	to := memberOf(leader.Group, leader, leader.Id)
+	reply, err := askActor[*raftpb.StopChecked](ctx, system, to, errNoLeader, request)
+	return reply.GetLack(), err
+}

@@ -1,0 +1,50 @@
+package node
+
+import (
+	"errors"
+	"slices"
+)
+
+// The results of a dry run: see [RollCall.Stopping]. The rejection of a change that would leave
+// the group in the same state matches the last three, too.
+var (
+	// ErrNotNeeded means that the group can do without the member.
+	ErrNotNeeded = errors.New("node: the group can do without the member")
+	// ErrNeededToStore means that too few of the other voters store commands.
+	ErrNeededToStore = errors.New("node: the majority needs the member")
+	// ErrNeededToApply means that the machines of the other voters hang.
+	ErrNeededToApply = errors.New("node: only the member applies commands")
+	// ErrNeededToElect means that the other voters do not reach each other in time.
+	ErrNeededToElect = errors.New("node: an election needs the member")
+)
+
+// A neededError is the rejection of a change, and matches the reason why the member is needed.
+type neededError struct {
+	error
+	need error
+}
+
+func (e neededError) Unwrap() error { return e.need }
+
+func needed(need error, id ID, format string, args ...any) error {
+	return neededError{membershipError(id, format, args...), need}
+}
+
+// A remainder has the voters that are left without a member, and the size of the majority that
+// they have to form. A removal lowers that size, and a stop does not.
+type remainder struct {
+	voters
+	majority int
+}
+
+func remainderAfterChange(c Configuration) remainder {
+	v := newVoters(c)
+	return remainder{v, len(v)/2 + 1}
+}
+
+func remainderAfterStop(all voters, id ID) remainder {
+	others := slices.DeleteFunc(slices.Clone(all), func(other ID) bool { return other == id })
+	return remainder{others, len(all)/2 + 1}
+}
+
+func (r remainder) hasMajority(yes func(ID) bool) bool { return r.count(yes) >= r.majority }
