@@ -2,7 +2,6 @@ package raft
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -16,34 +15,14 @@ import (
 // memberCheckInterval is the time between two checks, and the time for each reply.
 const memberCheckInterval = time.Second
 
-// A grade says how well a member serves reads and streams. A higher one is better.
-type grade int
-
-const (
-	gradeNotReady grade = iota
-	gradeUnfit
-	gradeFit
-)
-
-// gradeOf returns the grade of a status, which is nil if the member has not replied.
-func gradeOf(s *Status) grade {
-	switch {
-	case s == nil || errors.Is(&UnhealthyError{Problems: s.Problems}, ErrNotReady):
-		return gradeNotReady
-	case s.UnfitReason != "":
-		return gradeUnfit
-	}
-	return gradeFit
-}
-
-// checkReadMember asks for the status of a member in another system for which a linearizable read
-// waits. A late read at a member that the client has left meanwhile is repeated at once.
-func (w *clientWorker) checkReadMember(now int64) {
+// watchReads handles linearizable reads that are late at a member in another system. The client
+// asks the members for their status, and goes to a fit leader if its own member is unwell. It
+// repeats the reads that wait at a member that it has left.
+func (w *clientWorker) watchReads(now int64) {
 	c, route := w.client, w.client.route.Load()
-	if now < w.checkAt || route == nil || route.isLocal {
+	if route == nil || route.isLocal {
 		return
 	}
-	w.checkAt = now + lateTicks
 	isHere := false
 	for _, o := range c.queries.matching(w.isLateRead) {
 		if o.to.pid.Equal(route.pid) {
@@ -52,9 +31,12 @@ func (w *clientWorker) checkReadMember(now int64) {
 			w.stopWaiting(o)
 		}
 	}
-	if isHere {
-		w.checked, w.checkAt = route, now+int64(memberCheckInterval/clientTick)
-		w.requestStatus(route.pid)
+	switch {
+	case !isHere:
+	case now >= w.checkAt:
+		w.checkAt, w.discoverAt = now+int64(memberCheckInterval/clientTick), now
+	case w.fitLeader != nil && c.table.isUnwell(route.pid) && !isSameMember(w.fitLeader, route.pid):
+		w.moveTo(w.fitLeader, c.queries.matching(isMovableRead))
 	}
 }
 
@@ -64,14 +46,6 @@ func isMovableRead(o *clientRequest) bool {
 }
 
 func (w *clientWorker) isLateRead(o *clientRequest) bool { return isMovableRead(o) && w.isLate(o) }
-
-// onChecked looks for the leader if the status of the checked member shows that it is unwell.
-func (w *clientWorker) onChecked(s *Status) {
-	if w.unwell = nil; gradeOf(s) != gradeFit {
-		w.unwell, w.discoverAt = w.checked, 0
-	}
-	w.checked = nil
-}
 
 // A memberChoice is the member that serves a stream best, with the first index in its log.
 type memberChoice struct {
@@ -101,22 +75,16 @@ func (c *Client) chooseMembers(
 // chooseMember returns a member with the best grade. It prefers one in this actor system, and then
 // the present one.
 func (c *Client) chooseMember(ctx context.Context, present *actor.PID) (memberChoice, bool) {
-	check := func(m *actor.PID) *Status {
-		ctx, cancel := context.WithTimeout(ctx, memberCheckInterval)
-		defer cancel()
-		s, _ := requestStatus(ctx, c.system, m, &GetStatus{}, c.closed)
-		return s
-	}
-	choice, own := memberChoice{member: present}, gradeOf(check(present))
+	choice, own := memberChoice{member: present}, c.table.check(ctx, present).grade
 	best := own
-	for _, m := range c.Members() {
+	for _, m := range c.table.members() {
 		isCloser := async.IsLocal(c.system, m) && !async.IsLocal(c.system, choice.member)
 		if isSameMember(m, present) || best == gradeFit && !isCloser {
 			continue
 		}
-		s := check(m)
-		if g := gradeOf(s); g > best || g == best && g != gradeNotReady && isCloser {
-			choice, best = memberChoice{m, Index(s.FirstIndex), g > own}, g
+		r := c.table.check(ctx, m)
+		if r.grade > best || r.grade == best && r.grade != gradeNotReady && isCloser {
+			choice, best = memberChoice{m, r.firstIndex, r.grade > own}, r.grade
 		}
 	}
 	return choice, best != gradeNotReady

@@ -101,6 +101,6 @@ func (w *clientWorker) endIfDeleted(now int64) {
 		w.inquireAt, w.discoverAt = now+inquiryTicks, now
 	case now < w.inquireUntil:
 		w.inquireAt = now + inquiryTicks
-		c.askForDeletion(id, w.members...)
+		c.askForDeletion(id, c.table.members()...)
 	}
 }

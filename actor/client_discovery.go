@@ -9,7 +9,7 @@ import (
 )
 
 // Members returns the members that the client was given, and then the voters that it has found.
-func (c *Client) Members() []*actor.PID { return slices.Clone(*c.known.Load()) }
+func (c *Client) Members() []*actor.PID { return slices.Clone(c.table.members()) }
 
 // tryNextMember selects the next member, unless another request has done so.
 func (w *clientWorker) tryNextMember(from *destination) {
@@ -17,11 +17,22 @@ func (w *clientWorker) tryNextMember(from *destination) {
 		return
 	}
 	w.discoverTerm.Store(0)
+	members := w.client.table.members()
 	w.next++
-	if w.members[w.next%len(w.members)].Equal(from.pid) {
+	if members[w.next%len(members)].Equal(from.pid) {
 		w.next++
 	}
-	w.client.route.Store(w.client.resolve(w.members[w.next%len(w.members)]))
+	w.client.route.Store(w.client.resolve(members[w.next%len(members)]))
+}
+
+// moveTo changes the client's member, and repeats the stuck requests that wait at the former one.
+func (w *clientWorker) moveTo(member *actor.PID, stuck []*clientRequest) {
+	former := w.client.route.Swap(w.client.resolve(member))
+	for _, o := range stuck {
+		if o.to == former {
+			w.stopWaiting(o)
+		}
+	}
 }
 
 // onResult looks for the leader after the first result of a term or of a member. The way through a
@@ -39,27 +50,66 @@ func (w *clientWorker) discover(now int64) {
 	if now < w.discoverAt {
 		return
 	}
-	w.discoverAt = now + discoverTicksMin
-	system, route := w.client.system, w.client.route.Load()
-	for _, member := range w.members {
-		if route.isLocal && !async.IsLocal(system, member) {
-			continue
+	w.discoverAt, w.fitLeader = now+discoverTicksMin, nil
+	c, route := w.client, w.client.route.Load()
+	for _, member := range c.table.members() {
+		if !route.isLocal || async.IsLocal(c.system, member) {
+			c.table.poll(member)
 		}
-		w.requestStatus(member)
 	}
 }
 
-func (w *clientWorker) requestStatus(member *actor.PID) {
-	self := actor.NewPID(w.client.system.Address(), w.self.Id)
-	async.Post(w.client.system, member, &actor.MessageEnvelope{Message: &GetStatus{}, Sender: self})
-}
-
-// onStatus learns the leader and the voters. A client stays with its member if it only reads and
-// that is well, and with local members in any case: they forward requests to a leader elsewhere.
+// onStatus learns the group, the leader and the voters.
 func (w *clientWorker) onStatus(s *Status) {
 	c := w.client
-	var from *actor.PID
-	for _, member := range w.members {
+	from := memberOf(s, c.table.members())
+	if from == nil {
+		return
+	}
+	fromIsLocal := async.IsLocal(c.system, from)
+	isGiven := slices.ContainsFunc(c.members, func(m *actor.PID) bool {
+		return m.Address == from.Address
+	})
+	if (fromIsLocal || isGiven) && s.GroupId != 0 && c.groupID.Swap(s.GroupId) != s.GroupId {
+		w.term = 0
+	}
+	group := c.groupID.Load()
+	if s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
+		return
+	}
+	w.term = s.Term
+	if s.Role == Status_LEADER || c.route.Load().isLocal && s.Leader != 0 {
+		w.discoverAt = w.clock.Ticks() + discoverTicks
+	}
+	if s.Role == Status_LEADER {
+		w.follow(from, gradeOf(s))
+	}
+	if s.Leader != 0 {
+		w.onLeaderKnown(s.Term)
+	}
+	if fromIsLocal && s.Version > s.GroupVersion {
+		return // older members do not know which version a command of this program needs
+	}
+	c.table.setMembers(c.withVoters(s))
+}
+
+// follow goes to the leader. A client stays with a given member if it only reads, and with local
+// members in any case: they forward requests to a leader elsewhere.
+func (w *clientWorker) follow(leader *actor.PID, g grade) {
+	c, route := w.client, w.client.route.Load()
+	w.fitLeader = nil
+	if g == gradeFit {
+		w.fitLeader = leader
+	}
+	isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
+	if isFree && !leader.Equal(route.pid) && (async.IsLocal(c.system, leader) || !route.isLocal) {
+		w.moveTo(leader, c.proposals.matching(w.isLate))
+	}
+}
+
+// memberOf returns the member that has sent a status, or nil.
+func memberOf(s *Status, members []*actor.PID) (from *actor.PID) {
+	for _, member := range members {
 		switch isThere := member.Address == s.Address; member.Id {
 		case Name(s.Group, ID(s.Id)):
 			if from == nil || isThere { // it may have moved
@@ -71,48 +121,12 @@ func (w *clientWorker) onStatus(s *Status) {
 			}
 		}
 	}
-	fromIsLocal := from != nil && async.IsLocal(c.system, from)
-	isGiven := slices.ContainsFunc(c.members, func(m *actor.PID) bool {
-		return m.Address == from.GetAddress()
-	})
-	if (fromIsLocal || isGiven) && s.GroupId != 0 && c.groupID.Swap(s.GroupId) != s.GroupId {
-		w.term = 0
-	}
-	if from != nil && w.checked != nil && isSameMember(from, w.checked.pid) {
-		defer w.onChecked(s)
-	}
-	group := c.groupID.Load()
-	if from == nil || s.Term < w.term || group != 0 && s.GroupId != 0 && group != s.GroupId {
-		return
-	}
-	w.term = s.Term
-	route := c.route.Load()
-	if s.Role == Status_LEADER || route.isLocal && s.Leader != 0 {
-		w.discoverAt = w.clock.Ticks() + discoverTicks
-	}
-	if s.Role == Status_LEADER {
-		isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal) ||
-			w.unwell == route && gradeOf(s) == gradeFit
-		if isFree && !from.Equal(route.pid) && (fromIsLocal || !route.isLocal) {
-			c.route.Store(c.resolve(from))
-			late := c.proposals.matching(w.isLate)
-			if w.unwell == route {
-				late = append(late, c.queries.matching(isMovableRead)...)
-			}
-			for _, o := range late {
-				if o.to == route {
-					w.stopWaiting(o)
-				}
-			}
-		}
-	}
-	if s.Leader != 0 {
-		w.onLeaderKnown(s.Term)
-	}
-	if fromIsLocal && s.Version > s.GroupVersion {
-		return // older members do not know which version a command of this program needs
-	}
-	w.members = slices.Clip(c.members)
+	return from
+}
+
+// withVoters returns the members that the client was given, and then the other voters in a status.
+func (c *Client) withVoters(s *Status) []*actor.PID {
+	members := slices.Clip(c.members)
 	for _, m := range s.Members {
 		member := actor.NewPID(m.Address, Name(s.Group, ID(m.Id)))
 		if _, exists := c.system.ProcessRegistry.GetLocal(member.Id); exists {
@@ -121,9 +135,8 @@ func (w *clientWorker) onStatus(s *Status) {
 			continue // this system has no connections to others
 		}
 		if m.Voter && !slices.ContainsFunc(c.members, member.Equal) {
-			w.members = append(w.members, member)
+			members = append(members, member)
 		}
 	}
-	known := w.members
-	c.known.Store(&known)
+	return members
 }

@@ -26,7 +26,7 @@ func (w *clientWorker) onTick(now int64) {
 	}
 	w.client.remoteRequests.reject("")
 	w.endIfDeleted(now)
-	w.checkReadMember(now)
+	w.watchReads(now)
 	w.discover(now)
 	w.stopTicksIfIdle()
 }

@@ -53,10 +53,8 @@ type clientWorker struct {
 	sessionRequest *clientRequest
 	queued         int
 
-	// members are the known ones: those from the configuration, and the voters that they name. next
-	// is the index of the one to try next. They are asked for their status at discoverAt. term is
-	// the highest one in a status, and leaderTerm the last one with a leader.
-	members    []*actor.PID
+	// next is the index of the known member to try next. The members are asked for their status at
+	// discoverAt. term is the highest one in a status, and leaderTerm the last one with a leader.
 	next       int
 	discoverAt int64
 	term       uint64
@@ -64,10 +62,10 @@ type clientWorker struct {
 	// discoverTerm is the term from which on a result shows that another member may lead. Any
 	// goroutine uses it.
 	discoverTerm atomic.Uint64
-	// checkAt is the time for checkReadMember. checked is the route whose status it awaits, and
-	// unwell one that has failed the last check. Both may be nil.
-	checkAt         int64
-	checked, unwell *destination
+	// fitLeader is a fit leader that has answered since the members were last asked, or nil.
+	fitLeader *actor.PID
+	// checkAt is the time from which on a late read has the members asked again.
+	checkAt int64
 	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
 	inquireAt, inquireUntil int64
 }
@@ -114,7 +112,7 @@ const (
 func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
 	seed := cmp.Or(cfg.seed, rand.Uint64())
 	w := &clientWorker{
-		client: c, members: c.members, random: rand.New(rand.NewPCG(seed, seed)),
+		client: c, random: rand.New(rand.NewPCG(seed, seed)),
 		clock: tickerOf(c.system, cfg.timer, clientTick), isRealTime: cfg.timer == nil,
 	}
 	options := mailbox.Options{ // unlimited: the requests in flight bound the messages

@@ -303,7 +303,7 @@ func TestAClientIgnoresAnotherGroupAtADiscoveredAddress(t *testing.T) {
 	client := f.client(ClientConfig{}, 1)
 	defer client.Close()
 	for _, c := range []struct{ id, group, want uint64 }{{1, 5, 5}, {2, 7, 5}, {1, 0, 5}, {1, 9, 9}} {
-		client.worker.members = []*actor.PID{f.pids[1], actor.NewPID("discovered:1", Name("g", 2))}
+		client.table.setMembers([]*actor.PID{f.pids[1], actor.NewPID("discovered:1", Name("g", 2))})
 		client.worker.onStatus(&Status{Group: "g", Id: c.id, GroupId: c.group})
 		if got := client.groupID.Load(); got != c.want {
 			t.Errorf("after group %d of member %d: got %d, want %d", c.group, c.id, got, c.want)
