@@ -6,8 +6,9 @@
 //	go test ./internal/scenariotest -seed 7 -v -count 10  # one, with its schedule
 //
 // A seed chooses three to five programs with TLS, each with a member of every group, and a client.
-// With an even seed, one program has a higher priority, and one never leads. All of them
-// propose, read, query, watch and subscribe. The run is a series of episodes:
+// With an even seed, one program has a higher priority, and one never leads. With every second pair
+// of seeds, one group is founded by an import. All programs propose, read, query, watch and
+// subscribe. The run is a series of episodes:
 //
 //	healthy ──> faults and operations, in any order ──> checks ──> repair ──> checks
 //
@@ -17,13 +18,19 @@
 // The checks are about four promises:
 //
 //   - Safety: histories are linearizable, each command has one outcome, and states are equal.
-//   - Liveness: a group with a connected majority of fit members answers within 20 election
-//     timeouts after a fault, and each call within 4 from then on, whatever its neighbours do.
+//   - Liveness: a majority of fit members answers within 20 election timeouts after a fault, and
+//     each call within 4 from then on, whatever its neighbours do. One sick member does not slow the
+//     callers at the others. After the repair, nothing is left of any fault.
 //   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
 //   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
 //     unless it is. A problem ends with its cause.
 //
-// Liveness has three limits. If all disks are slow, its times grow by some syncs. A group that
-// floods the links waits behind its own commands. And members do not relay requests, so a member
+// The times and the reports are promised for one fault, and for one fault beside a stopped process.
+// With more faults at once, the scenario checks safety, streams, and the recovery after the repair.
+// A promise for every combination would need a rule for each, although users meet none of them.
+//
+// Liveness has four limits. If all disks are slow, its times grow by some syncs. A group that
+// floods the links waits behind its own commands. A leader whose machine is late by less than two
+// election timeouts stays, and delays the commands. And members do not relay requests, so a member
 // that may be cut off from the leader need not answer; it must not be ready then.
 package scenariotest

@@ -23,6 +23,8 @@ type episode struct {
 
 	// faultCount is also read by operations.
 	faultCount atomic.Int64
+	// hasStop: one of the faults has stopped a process.
+	hasStop bool
 	// victims are the programs that have had a fault. None gets a second one.
 	victims map[*program]bool
 	// lost programs are down or silent.
@@ -34,6 +36,8 @@ type episode struct {
 	slowSync time.Duration
 	// slowestDisk is the longest time of a sync among the single disks that are slow.
 	slowestDisk time.Duration
+	// hasMildlySlowMachine: a machine is slow, but its member need not give way.
+	hasMildlySlowMachine bool
 	// flooder is the group that floods narrow links, or nil.
 	flooder       *group
 	hasWrongClock bool
@@ -56,6 +60,8 @@ const (
 	slowDisk
 	hungDisk
 	fullDisk
+	// recurring: the network, the process or the disk fails again and again.
+	recurring
 )
 
 // A shrink is an operation that removes one member of a group, or all.
@@ -85,6 +91,12 @@ func (e *episode) end() {
 	e.callers.Wait()
 }
 
+// isOrdinary reports whether the product promises times and true reports: for one fault, and for
+// one beside a stopped process. With more faults, it promises safety, and to recover.
+func (e *episode) isOrdinary() bool {
+	return e.faultCount.Load() <= 1 || e.faultCount.Load() == 2 && e.hasStop
+}
+
 func (e *episode) areConnected(a, b *program) bool {
 	return !e.lost[a] && !e.lost[b] && !e.cuts[[2]*program{a, b}] && !e.cuts[[2]*program{b, a}]
 }
@@ -98,6 +110,12 @@ func (e *episode) has(g *group, illnesses ...illness) bool {
 	return slices.ContainsFunc(e.members, func(p *program) bool {
 		return slices.Contains(illnesses, e.illnesses[seat{p, g}])
 	})
+}
+
+// hasOneSickMember reports whether the only fault has made one member of a group unfit.
+func (e *episode) hasOneSickMember(g *group) bool {
+	isFit := func(p *program) bool { return e.isFit(p, g) }
+	return e.faultCount.Load() == 1 && len(slices.DeleteFunc(slices.Clone(e.members), isFit)) == 1
 }
 
 // hasMajority reports whether more than half of the voters are fit, and connected to each other.

@@ -22,14 +22,21 @@ var faults = map[string]func(*scenario, *program){
 	"distance":  (*scenario).moveAway,
 	"clock":     (*scenario).stepClock,
 
-	"slow apply": func(s *scenario, p *program) { s.slowApply(p, slowMachine) },
-	"hung apply": func(s *scenario, p *program) { s.slowApply(p, hungMachine) },
-	"slow Read":  func(s *scenario, p *program) { s.slowRead(p, slowMachine) },
-	"hung Read":  func(s *scenario, p *program) { s.slowRead(p, hungMachine) },
-	"panic":      func(s *scenario, p *program) { s.poison(p) },
-	"slow disk":  func(s *scenario, p *program) { s.slowDisk(p, slowDisk) },
-	"hung disk":  func(s *scenario, p *program) { s.slowDisk(p, hungDisk) },
-	"full disk":  (*scenario).fillDisk,
+	"slow apply":       func(s *scenario, p *program) { s.slowApply(p, slowMachine) },
+	"hung apply":       func(s *scenario, p *program) { s.slowApply(p, hungMachine) },
+	"slow Read":        func(s *scenario, p *program) { s.slowRead(p, slowMachine) },
+	"hung Read":        func(s *scenario, p *program) { s.slowRead(p, hungMachine) },
+	"panic":            func(s *scenario, p *program) { s.poison(p) },
+	"slow disk":        func(s *scenario, p *program) { s.slowDisk(p, slowDisk) },
+	"hung disk":        func(s *scenario, p *program) { s.slowDisk(p, hungDisk) },
+	"full disk":        (*scenario).fillDisk,
+	"mildly slow disk": (*scenario).slowDiskMildly,
+
+	"network comes and goes": func(s *scenario, p *program) { s.recur(p, p.Silence, p.Heal) },
+	"freezes come and go":    func(s *scenario, p *program) { s.recur(p, p.Freeze, p.Heal) },
+	"disk comes and goes": func(s *scenario, p *program) {
+		s.recur(p, func() { p.Disk.SetSyncTime(simtest.Forever) }, p.Disk.Heal)
+	},
 
 	"panic everywhere": func(s *scenario, _ *program) { s.poison(s.members...) },
 	"all disks slow":   (*scenario).slowAllDisks,
@@ -37,22 +44,31 @@ var faults = map[string]func(*scenario, *program){
 	"flood":            (*scenario).flood,
 }
 
-// causeFault causes a random fault. What it draws from the seed does not depend on the product, so
-// that the seed repeats the schedule.
-func (s *scenario) causeFault() {
+// stops are the faults that stop a process.
+var stops = []string{"kill", "power off", "stop"}
+
+// causeNextFault causes the faults in turn, so that a few seeds in a row have all of them.
+func (s *scenario) causeNextFault() {
+	names := slices.Sorted(maps.Keys(faults))
+	s.turn++
+	s.cause(names[s.turn%uint64(len(names))])
+}
+
+func (s *scenario) causeAnyFault() { s.cause(pick(s, slices.Sorted(maps.Keys(faults)))) }
+
+func (s *scenario) causeStop() { s.cause(pick(s, stops)) }
+
+// cause causes a fault at a random program. What it draws from the seed does not depend on the
+// product, so that the seed repeats the schedule.
+func (s *scenario) cause(name string) {
 	e := s.episode
 	candidates := without(s.members, slices.Collect(maps.Keys(e.victims))...)
 	if len(candidates) == 0 {
 		return
 	}
-	names := slices.Sorted(maps.Keys(faults))
-	name, victim := pick(s, names), pick(s, candidates)
-	if e.faultCount.Load() == 0 { // in turn, so that a few seeds in a row have every fault
-		name = names[s.turn%uint64(len(names))]
-		s.turn++
-	}
+	victim := pick(s, candidates)
 	s.logf("fault: %s, %v", name, victim)
-	e.victims[victim] = true
+	e.victims[victim], e.hasStop = true, e.hasStop || slices.Contains(stops, name)
 	e.faultCount.Add(1)
 	faults[name](s, victim)
 }
@@ -140,6 +156,21 @@ func (s *scenario) stepClock(p *program) {
 	p.SetClockError(step)
 }
 
+// recur has a fault come and go until the repair.
+func (s *scenario) recur(p *program, begin, end func()) {
+	e := s.episode
+	down, up := s.between(300*time.Millisecond, 3*time.Second), s.between(time.Second, 10*time.Second)
+	s.logf("  for %v, with %v between", down, up)
+	s.afflict(p, s.groups, recurring)
+	e.callers.Go(func() {
+		for ; e.lasting.Err() == nil; sleep(e.lasting, up) {
+			begin()
+			sleep(e.lasting, down)
+			end()
+		}
+	})
+}
+
 // afflict records an illness of a program's members.
 func (s *scenario) afflict(p *program, groups []*group, i illness) {
 	for _, g := range groups {
@@ -159,6 +190,8 @@ func (s *scenario) duration(i illness) time.Duration {
 	}
 	d := s.between(200*time.Millisecond, 3*time.Second)
 	s.logf("  by %v", d)
+	s.episode.hasMildlySlowMachine = s.episode.hasMildlySlowMachine ||
+		i == slowMachine && d < machineStallTime
 	return d
 }
 
@@ -208,6 +241,15 @@ func (s *scenario) slowDisk(p *program, i illness) {
 	if i == slowDisk {
 		s.episode.slowestDisk = max(s.episode.slowestDisk, d)
 	}
+}
+
+// slowDiskMildly makes a disk slow, but not so slow that its members would give way.
+func (s *scenario) slowDiskMildly(p *program) {
+	s.afflict(p, s.groups, slowDisk)
+	d := s.between(50*time.Millisecond, 400*time.Millisecond)
+	s.logf("  by %v", d)
+	p.Disk.SetSyncTime(d)
+	s.episode.slowestDisk = max(s.episode.slowestDisk, d)
 }
 
 // fillDisk leaves less room than the commands need that follow.

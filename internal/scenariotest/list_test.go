@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/historytest"
 )
 
@@ -16,7 +17,8 @@ type (
 
 // A list is the state of a group. Each command appends a value, of which only digests are kept.
 type list struct {
-	Length int
+	IsImported bool
+	Length     int
 	// Recent has the digests after the last commands, by their lengths.
 	Recent raftactor.Map[int, digest]
 	// Timers are the times of alarms, by the index of the command that has set them.
@@ -42,6 +44,13 @@ var latestQuery = raftactor.NewQuery("latest", func(l *list, _ bool) (latest dig
 	}
 	return latest, nil
 })
+
+const importedRevision = 4711
+
+func importList(l *list) (raft.Index, error) {
+	l.IsImported = true
+	return importedRevision, nil
+}
 
 func (l *list) digest() digest {
 	d, _ := l.Recent.Get(l.Length)

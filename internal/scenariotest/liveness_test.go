@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -16,9 +17,13 @@ const (
 	// syncsPerAnswer is added to both if all disks are slow. An election takes several syncs, and
 	// each may wait for the one before it.
 	syncsPerAnswer = 10
-	// syncsPerHandOver is added if a machine is unwell, too. A write takes up to two syncs, a
-	// leader gives way when it is three times as late, and then its successor has to catch up.
-	syncsPerHandOver = 2*3 + 2
+	// failoverTime is added if a fault comes and goes, because it may hit a leader once more.
+	failoverTime = 4 * electionTimeout
+	// machineStallTime is the delay from which on a leader's machine makes it give way, with a
+	// margin for ticks.
+	machineStallTime = 2*electionTimeout + 200*time.Millisecond
+	// usualLatency limits the median time of a command that no fault delays.
+	usualLatency = 20 * time.Millisecond
 	// calmTermsMax limits the elections during a recoveryTime without a change.
 	calmTermsMax = 4
 )
@@ -46,11 +51,8 @@ func (s *scenario) checkLiveness(g *group) {
 		}
 	}
 	slack := syncsPerAnswer * e.slowSync
-	if e.has(g, fullDisk) { // large commands fill segments, and each new one takes seven syncs
-		slack *= 3
-	}
-	if e.has(g, slowMachine, hungMachine) {
-		slack += syncsPerHandOver * e.slowSync
+	if e.has(g, recurring) {
+		slack += failoverTime
 	}
 	if !s.allServe(fit, "after the last fault", recoveryTime+slack, recoveryTime+slack) {
 		return
@@ -66,11 +68,31 @@ func (s *scenario) checkLiveness(g *group) {
 			s.report("streams: %v", err)
 		}
 	})
-	if e.has(g, slowDisk, hungDisk, slowMachine, hungMachine) || e.flooder != nil {
+	if e.hasOneSickMember(g) && !e.hasMildlySlowMachine && e.shrinks[g] == nil {
+		inParallel(fit, s.checkLatency)
+	}
+	if e.has(g, slowDisk, hungDisk, slowMachine, hungMachine, recurring) || e.flooder != nil {
 		time.Sleep(recoveryTime)
 	}
 	if _, term := s.leaderOf(g); term > firstTerm+calmTermsMax {
 		s.report("liveness: the term of %v rises from %d to %d", g, firstTerm, term)
+	}
+}
+
+// checkLatency requires that a sick member does not slow the callers at another one.
+func (s *scenario) checkLatency(r *replica) {
+	var times []time.Duration
+	for range 9 {
+		ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
+		start := time.Now()
+		_ = r.propose(ctx, 0) // a failure counts by its time
+		times = append(times, time.Since(start))
+		cancel()
+		time.Sleep(electionTimeout / 2)
+	}
+	slices.Sort(times)
+	if times[len(times)/2] > usualLatency {
+		s.report("liveness: beside one sick member, commands of %v take %v", r, times)
 	}
 }
 

@@ -22,6 +22,8 @@ import (
 type group struct {
 	name   string
 	ledger ledger
+	// isImported: the group is founded by an import.
+	isImported bool
 	// isDoomed: a deletion may have begun. isDeleted: a call has said that it is final.
 	isDoomed, isDeleted atomic.Bool
 	// clock orders the beginnings and ends of calls, which fake time does not. Its readings are
@@ -144,7 +146,11 @@ func (p *program) open(g *group) {
 		members := p.scenario.addresses()
 		r.value, err = raftactor.Connect(r.run.system, g.name, members, p.Options, r.apply)
 	} else {
-		r.value, err = raftactor.Open(r.run.system, g.name, p.Options, r.apply)
+		options := p.Options
+		if g.isImported && p.id <= founderCount {
+			options.Import = raftactor.NewImport(importList)
+		}
+		r.value, err = raftactor.Open(r.run.system, g.name, options, r.apply)
 	}
 	if err != nil { // a fault may be the cause, and the repair tries again
 		p.scenario.logf("opening %v: %v", r, err)
@@ -166,6 +172,9 @@ func (r *replica) ailment() func() {
 func (r *replica) apply(l *list, c command) (digest, error) {
 	if ailment := r.ailment(); ailment != nil {
 		ailment()
+	}
+	if r.group.isImported && (!l.IsImported || c.Index <= importedRevision) {
+		r.program.scenario.report("safety: %v applies index %d without the import", r, c.Index)
 	}
 	result := l.apply(c)
 	if err := r.group.ledger.record(c, result); err != nil {

@@ -60,7 +60,7 @@ func (s *scenario) repair() {
 		if shrink := s.episode.shrinks[g]; g.isDoomed.Load() {
 			s.finishDeletion(g)
 			s.checkHistory(g)
-			s.groups[k] = &group{name: g.name}
+			s.groups[k] = &group{name: g.name, isImported: g.isImported}
 		} else if shrink != nil && shrink.target != nil && !shrink.isUndone.Load() {
 			s.finishRemoval(shrink.target.replicaOf(g))
 		}

@@ -69,7 +69,7 @@ func newScenario(t *testing.T, w *simtest.World, seed uint64) *scenario {
 		s.members[(seed/2+1)%3].Options.Priority = raftactor.NeverLeads
 	}
 	for _, name := range []string{"ann", "bob", "eve"}[:2+s.random.IntN(2)] {
-		s.groups = append(s.groups, &group{name: name})
+		s.groups = append(s.groups, &group{name: name, isImported: name == "bob" && seed%4 >= 2})
 	}
 	return s
 }
@@ -106,10 +106,18 @@ func (s *scenario) play() {
 	} else {
 		s.startWorkload()
 	}
-	var steps []func()
-	for range pick(s, []int{0, 1, 1, 1, 1, 2, 2, 3}) {
-		steps = append(steps, s.causeFault)
-	}
+	next, stop, another := s.causeNextFault, s.causeStop, s.causeAnyFault
+	steps := pick(s, [][]func(){
+		{},
+		{next},
+		{next},
+		{next},
+		{next},
+		{next, stop},
+		{stop, next},
+		{next, another},
+		{next, another, another},
+	})
 	for range pick(s, []int{0, 1, 1, 2, 3}) {
 		steps = append(steps, s.startOperation)
 	}
@@ -122,6 +130,10 @@ func (s *scenario) play() {
 	}
 	if s.random.IntN(5) == 0 {
 		time.Sleep(s.between(time.Millisecond, 3*time.Second))
+		return
+	}
+	if !e.isOrdinary() {
+		time.Sleep(reportTime)
 		return
 	}
 	e.lastChange = time.Now()

@@ -53,7 +53,9 @@ func (r *replica) isReady() bool { return !errors.Is(r.health(), raft.ErrNotRead
 
 // checkReadiness requires that a ready replica serves, or stops being ready.
 func (s *scenario) checkReadiness(r *replica) {
-	if !r.isReady() {
+	e := s.episode
+	mayComeAndGo := e.has(r.group, recurring) && (!e.mustAnswer(r.group) || !e.isFit(r.program, r.group))
+	if mayComeAndGo || !r.isReady() {
 		return
 	}
 	syncTime := s.episode.slowSync
@@ -209,7 +211,7 @@ func (s *scenario) hasLeftWithoutRoom(p *program, g *group) bool {
 
 // checkListing requires that a program's list of groups and its metrics have each open member.
 func (s *scenario) checkListing(p *program, r *run) {
-	if s.episode.lost[p] {
+	if s.episode.lost[p] || s.episode.illnesses[seat{p, s.groups[0]}] == recurring {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), recoveryTime)
