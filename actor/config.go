@@ -96,7 +96,8 @@ type Limits struct {
 	// their results. The group evicts the session that has not been used for the longest time. The
 	// leader's values apply whenever a session is opened. Defaults 4,096 and 64 MiB.
 	SessionsMax, SessionBytesMax int
-	// UncommittedBytesMax limits the size of a leader's uncommitted entries. Default 64 MiB.
+	// UncommittedBytesMax limits the size of a leader's entries that are not committed, or not on
+	// its own disk. Default 64 MiB.
 	UncommittedBytesMax int
 	// UnappliedBytesMax limits the size of the entries that wait for the machine. Further committed
 	// entries stay in the log, and a leader rejects proposals with OVERLOADED. Default 64 MiB.

@@ -25,5 +25,5 @@ func (d *diskRoom) expectsSuccessor(bytes int64) bool {
 func (d *diskRoom) maySucceed(f node.Fitness) bool {
 	hangs := f.Condition == node.ConditionStalled && !f.DiskStalled &&
 		int(f.DelayTicks) >= d.cfg.ticks(d.cfg.RequestTimeout)
-	return f.Condition != 0 && f.Priority != node.NeverLeads && !hangs
+	return f.Condition != 0 && !hangs
 }

@@ -100,9 +100,13 @@
 // the other members. Since no higher layer takes part, a member from [Spawn] behaves like one from
 // raftactor.Open.
 //
-// A member whose disk has stalled looks healthy again as soon as it is idle, and trying it as the
-// leader would cost two elections. Such a member first makes a test write, and asks for leaderships
-// only after the disk has proved to be fast (probation.go).
+// A member whose fault comes and goes looks healthy in between, and each try as the leader would
+// cost two elections. Stalls, freezes and outages therefore put it on probation (probation.go).
+//
+// A disk that is only slow needs no rule. The machine gets an entry as soon as a majority has
+// stored it, whether or not this member has. After a crash, the member gets the entry again from
+// its leader. That would leave a durable machine ahead of its log, so such a machine waits for the
+// member's disk. A snapshot also enters the log only after its entries (snapshots.go).
 //
 // # Readiness and time
 //

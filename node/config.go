@@ -27,8 +27,8 @@ type Config struct {
 	Bootstrap Configuration
 
 	// ElectionTicks is the minimum election timeout. Each timeout is random, up to twice as long.
-	// After ElectionTicks without a quorum, a leader steps down, and a leadership transfer fails.
-	// Default 10.
+	// After ElectionTicks without a quorum, a leader steps down. A leadership transfer fails after
+	// that time, and twice the delay in the target's [Fitness]. Default 10.
 	ElectionTicks int
 	// HeartbeatTicks is the heartbeat interval. It must be less than ElectionTicks. Default 2.
 	HeartbeatTicks int

@@ -38,8 +38,8 @@
 //   - stop when Step returns an error or panics.
 //
 // A driver may also report a [Fitness]. Then a leader whose machine is stalled, or whose priority
-// is lower than that of a fit voter, transfers the leadership by itself. Four further events
-// are optional: [ProbeDisk], [RollCall], [FollowersFull] and [PeersListening].
+// is lower than that of a fit voter, transfers the leadership by itself. Five further events
+// are optional: [ApplyUnsynced], [ProbeDisk], [RollCall], [FollowersFull] and [PeersListening].
 //
 // Section numbers (§) refer to Diego Ongaro's dissertation, "Consensus: Bridging Theory and
 // Practice" (2014).
@@ -115,16 +115,16 @@
 //
 // On slow disks, writing the votes takes longer than the election timeout, and each election would
 // be replaced by the next one before it could end. A vote therefore counts until its term has a
-// leader, even after the attempt has timed out. A voter also rejects pre-votes while its own disk
-// suggests that votes are still being written (slowvote.go).
+// leader, even after the attempt has timed out, and so does the candidate's own one. A voter also
+// rejects pre-votes while its own disk suggests that votes are still being written (slowvote.go).
 //
 // # Replacing a leader
 //
 // A leader whose machine or disk hangs still sends heartbeats, which prevent an election. Such a
-// leader transfers the leadership by itself (handover.go). If all members are slow, however,
-// another leader gains nothing. The target must therefore be three times as fast, and must have
-// done the work at which the leader is stuck. A voter that never leads is a target only as a
-// go-between, if the leader cannot bring another voter up to date.
+// leader transfers the leadership by itself (handover.go). One function of two members' fitness
+// decides to whom (choice.go). It has no cases for combinations of faults: in measurements, they
+// saved no time in any single fault. A new rule has to improve a row with one fault in the matrix
+// of internal/matrixtest.
 //
 // The member with the newest log may be the only one that can be elected, whatever its priority is.
 // A low priority therefore delays no campaign beyond the usual range of election timeouts.

@@ -18,6 +18,9 @@ type StateHasher interface {
 //
 // The machine stores Command.Index in the same transaction as the effect of the command. A View
 // includes this index, and Restore replaces both atomically.
+//
+// Other machines get a command as soon as a majority has stored it. A durable one must not be ahead
+// of its member's log after a crash, so it also waits for that member's disk.
 type DurableMachine interface {
 	// AppliedIndex returns the index of the last command in the state, or 0 if there is none.
 	AppliedIndex() node.Index
