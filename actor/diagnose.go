@@ -130,13 +130,19 @@ func (c Config) problems(s *Status) (found []*Problem) {
 			add(Problem_QUEUE_NEARLY_FULL, 0, "%d of Config.%s = %d", q.waiting, q.limit, q.max)
 		}
 	}
-	if nearlyFull(s.Queues.LogRecords, async.QueueMax) {
-		add(Problem_QUEUE_NEARLY_FULL, 0, "%d log records wait: the logger is slow or blocked",
-			s.Queues.LogRecords)
+	return found
+}
+
+// handlerProblems returns the problems of the application's logger and event handlers. No other
+// problem of the member explains them.
+func handlerProblems(q *Queues) (found []*Problem) {
+	if nearlyFull(q.LogRecords, async.QueueMax) {
+		found = append(found, newProblem(Problem_QUEUE_NEARLY_FULL, 0,
+			"%d log records wait: the logger is slow or blocked", q.LogRecords))
 	}
-	if nearlyFull(s.Queues.Events, async.QueueMax) {
-		add(Problem_QUEUE_NEARLY_FULL, 0, "%d events wait: a handler of events is slow or blocked",
-			s.Queues.Events)
+	if nearlyFull(q.Events, async.QueueMax) {
+		found = append(found, newProblem(Problem_QUEUE_NEARLY_FULL, 0,
+			"%d events wait: a handler of events is slow or blocked", q.Events))
 	}
 	return found
 }

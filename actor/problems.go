@@ -36,9 +36,20 @@ func (p *reportedProblems) find(kind Problem_Kind) *Problem {
 
 // report adds a problem to the status, and replaces one of the same kind.
 func (p *reportedProblems) report(kind Problem_Kind, member uint64, format string, args ...any) {
-	p.resolve(kind)
+	p.set(newProblem(kind, member, format, args...))
+}
+
+// reportEffect is report for a problem that may be the effect of another: see [withCauses].
+func (p *reportedProblems) reportEffect(kind, suspect Problem_Kind, format string, args ...any) {
+	problem := newProblem(kind, 0, format, args...)
+	problem.Cause = suspect
+	p.set(problem)
+}
+
+func (p *reportedProblems) set(problem *Problem) {
+	p.resolve(problem.Kind)
 	p.mu.Lock()
-	p.problems = append(p.problems, newProblem(kind, member, format, args...))
+	p.problems = append(p.problems, problem)
 	p.mu.Unlock()
 }
 

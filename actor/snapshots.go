@@ -43,6 +43,8 @@ type ownSnapshots struct {
 	stalledAt Index
 	// lastFailure describes why the last snapshot was not taken or not restored, or is empty.
 	lastFailure string
+	// lackedRoom: the disk was too full for the snapshot of lastFailure.
+	lackedRoom bool
 }
 
 // onCompactionNeeded records up to which index the storage needs compaction. The storage calls it
@@ -166,6 +168,7 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 	}
 	s.logger.Error("snapshot failed", args...)
 	s.lastFailure = fmt.Sprintf("no snapshot was taken, and the log keeps growing: %v", m.Err)
+	s.lackedRoom = isNoSpace(m.Err)
 	s.updateProblem()
 	s.publish(&SnapshotFailed{
 		Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index,
@@ -187,7 +190,7 @@ func (s *ownSnapshots) restored(m *apply.Restored) {
 			"index", uint64(m.Index), "error", m.Err)
 		s.lastFailure = fmt.Sprintf("the snapshot at %d does not restore, so "+
 			"the member has built its state from the log: %v", m.Index, m.Err)
-		s.owedAt = m.Index + 1
+		s.owedAt, s.lackedRoom = m.Index+1, false
 	case !m.IsKept:
 		s.lastFailure = "" // a received one has shortened the log
 		s.publish(&SnapshotRestored{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Index})
@@ -214,9 +217,13 @@ func (s *ownSnapshots) updateProblem() {
 	case s.damaged.err != nil:
 		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "%s", s.describeDamage())
 	case s.stalledAt != 0:
-		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "the snapshot at %d has written nothing "+
-			"for more than %v, and the log keeps growing: the encoding of the state or the disk "+
-			"hangs, or is very slow", s.stalledAt, snapshotStallTime)
+		s.problems.reportEffect(Problem_SNAPSHOT_FAILED, Problem_STORAGE_STALLED,
+			"the snapshot at %d has written nothing for more than %v, and the log keeps growing: "+
+				"the encoding of the state or the disk hangs, or is very slow", s.stalledAt,
+			snapshotStallTime)
+	case s.lastFailure != "" && s.lackedRoom:
+		s.problems.reportEffect(Problem_SNAPSHOT_FAILED, Problem_DISK_NEARLY_FULL, "%s",
+			s.lastFailure)
 	case s.lastFailure != "":
 		s.problems.report(Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)
 	default:

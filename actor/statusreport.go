@@ -53,6 +53,7 @@ func (r *statusReporter) status() *Status {
 	if r.keeper != nil {
 		s.Problems = append(s.Problems, r.keeper.Problems(s)...)
 	}
+	s.Problems = append(withCauses(s.Problems), handlerProblems(q)...)
 	return s
 }
 

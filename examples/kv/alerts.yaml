@@ -1,5 +1,6 @@
 # Alert rules for Prometheus. They fit any program with raftactor: replace the job "kv" with yours.
-# docs/problems.md explains each kind of problem, and its remedy.
+# docs/problems.md explains each kind of problem, and its remedy. One cause can lead to several
+# problems: "unless raftactor_problem_effect" leaves the alert to the cause.
 #
 #   promtool check rules examples/kv/alerts.yaml
 groups:
@@ -52,8 +53,10 @@ groups:
       # A start may take minutes, but the group serves no commands until its leader has caught up.
       - alert: RaftSlowStart
         expr: >-
-          max by (namespace, job, group)
-          (raftactor_problem{kind="CATCHING_UP"} and ignoring (kind) raftactor_role == 3)
+          max by (namespace, job, group) (
+            (raftactor_problem{kind="CATCHING_UP"} unless raftactor_problem_effect)
+            and ignoring (kind) raftactor_role == 3
+          )
         for: 10m
         labels:
           severity: critical
@@ -108,7 +111,9 @@ groups:
           description: Enlarge the volume, or delete files of other programs. Never delete files of the store.
 
       - alert: RaftDiskNearlyFull
-        expr: max by (namespace, job, instance) (raftactor_problem{kind="DISK_NEARLY_FULL"})
+        expr: >-
+          max by (namespace, job, instance)
+          (raftactor_problem{kind="DISK_NEARLY_FULL"} unless raftactor_problem_effect)
         for: 5m
         labels:
           severity: warning
@@ -134,8 +139,10 @@ groups:
 
       - alert: RaftMemberProblem
         expr: >-
-          count by (namespace, job, instance, kind)
-          (raftactor_problem{kind!~"STOPPED|DIVERGED|GROUP_CONFLICT|DISK_FULL|DISK_NEARLY_FULL"})
+          count by (namespace, job, instance, kind) (
+            raftactor_problem{kind!~"STOPPED|DIVERGED|GROUP_CONFLICT|DISK_FULL|DISK_NEARLY_FULL"}
+            unless raftactor_problem_effect
+          )
         for: 10m
         labels:
           severity: warning

@@ -209,7 +209,7 @@ func TestAlertsFireAndEnd(t *testing.T) {
 	if !errors.Is(err, raft.ErrNoSpace) {
 		t.Fatalf("filling the disks: got %v, want ErrNoSpace", err)
 	}
-	server.awaitAlerts("RaftDiskFull", "RaftDiskNearlyFull")
+	server.awaitAlerts("RaftDiskFull")
 	for _, each := range p {
 		each.volume.size.Store(1 << 30)
 	}
@@ -234,6 +234,9 @@ func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 	missing := regexp.MustCompile(`raftactor_\w+`).
 		FindAllString(string(rules)+strings.Join(dashboardQueries(t), " "), -1)
 	p[2].close() // the others have a problem
+	unfounded, err := raftactor.Open(p[0].system, "unfounded", p[0].options, p[0].apply)
+	check(t, err) // it has no leader, as the effect of another problem
+	defer unfounded.Close(context.Background())
 	eventually(t, func() error {
 		for _, each := range p[:2] {
 			_ = each.diary.Remove(t.Context(), 99) // a rejection

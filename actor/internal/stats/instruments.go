@@ -1,6 +1,7 @@
 package stats
 
 import (
+	"slices"
 	"strconv"
 
 	"go.opentelemetry.io/otel/metric"
@@ -105,6 +106,12 @@ var statusMetrics = []statusMetric{
 	},
 	{
 		instrument: instrument{
+			"raftactor.problem.effect", "{problem}", "1 for each of those that another one causes.",
+		},
+		read: readEffects,
+	},
+	{
+		instrument: instrument{
 			"raftactor.voters.spare", "{voter}", "Voters that the group may still lose. Leader only.",
 		},
 		read: readSpareVoters,
@@ -161,12 +168,28 @@ var statusMetrics = []statusMetric{
 
 func readProblems(s *raftpb.Status, o observer) {
 	for _, p := range s.Problems {
-		if p.Kind == raftpb.Problem_DISK_FULL && p.Member != 0 { // an alert names the full one
-			o(1, "kind", p.Kind.String(), "disk", "other")
-		} else {
-			o(1, "kind", p.Kind.String())
+		o(1, attributesOf(p)...)
+	}
+}
+
+// readEffects repeats the series of readProblems that stand only for effects. An attribute of those
+// series would be simpler, but would break the queries that match them with others.
+func readEffects(s *raftpb.Status, o observer) {
+	for _, p := range s.Problems {
+		isCauseInSeries := func(other *raftpb.Problem) bool {
+			return other.Cause == 0 && slices.Equal(attributesOf(other), attributesOf(p))
+		}
+		if !slices.ContainsFunc(s.Problems, isCauseInSeries) {
+			o(1, attributesOf(p)...)
 		}
 	}
+}
+
+func attributesOf(p *raftpb.Problem) []string {
+	if p.Kind == raftpb.Problem_DISK_FULL && p.Member != 0 { // an alert names the full one
+		return []string{"kind", p.Kind.String(), "disk", "other"}
+	}
+	return []string{"kind", p.Kind.String()}
 }
 
 // readSpareVoters counts from the leader's status alone.

@@ -156,3 +156,21 @@ tests:
           - {labels: '{instance="day-expired"}', value: 1}
           - {labels: '{instance="year-late"}', value: 1}
           - {labels: '{instance="older"}', value: 1}
+
+  - name: a full disk raises one alert, although it causes other problems
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kv"}', values: 1x15}
+      - {series: 'raftactor_role{group="g"}', values: 3x15}
+      - {series: 'raftactor_problem{group="g", kind="DISK_FULL"}', values: 1x15}
+      - {series: 'raftactor_problem{group="g", kind="DISK_NEARLY_FULL"}', values: 1x15}
+      - {series: 'raftactor_problem{group="g", kind="SNAPSHOT_FAILED"}', values: 1x15}
+      - {series: 'raftactor_problem{group="g", kind="CATCHING_UP"}', values: 1x15}
+      - {series: 'raftactor_problem_effect{group="g", kind="DISK_NEARLY_FULL"}', values: 1x15}
+      - {series: 'raftactor_problem_effect{group="g", kind="SNAPSHOT_FAILED"}', values: 1x15}
+      - {series: 'raftactor_problem_effect{group="g", kind="CATCHING_UP"}', values: 1x15}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="RaftDiskFull"}', value: 1}

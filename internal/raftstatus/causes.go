@@ -1,0 +1,45 @@
+package raftstatus
+
+import (
+	"slices"
+
+	"example.com/raftactor/raftpb"
+)
+
+// Causes returns the problems of a member that a report for people shows: it omits the effects of
+// others in the list. A judgement needs all problems, because an effect may be the more severe one.
+func Causes(problems []*raftpb.Problem) []*raftpb.Problem {
+	return slices.DeleteFunc(slices.Clone(problems), func(effect *raftpb.Problem) bool {
+		return effect.Cause != 0 && slices.ContainsFunc(problems, func(p *raftpb.Problem) bool {
+			return p.Kind == effect.Cause && p.Cause == 0
+		})
+	})
+}
+
+// CausesInGroup is [Causes] for a report on a whole group, which has the statuses of the members by
+// their ids. It also omits what a member suffers from another one that reports the cause itself.
+func CausesInGroup(s *raftpb.Status, group map[uint64]*raftpb.Status) []*raftpb.Problem {
+	return slices.DeleteFunc(Causes(s.GetProblems()), func(p *raftpb.Problem) bool {
+		for id, other := range group {
+			if id != s.Id && isCausedBy(p, other) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// isCausedBy reports whether a problem is the effect of one that another member reports.
+func isCausedBy(p *raftpb.Problem, other *raftpb.Status) bool {
+	switch p.Kind {
+	case raftpb.Problem_DISK_FULL: // a follower names its leader, whichever disks are full
+		return p.Member != 0 && HasFullDisk(other)
+	case raftpb.Problem_MACHINE_BEHIND:
+		return p.Member != 0 && p.Member == other.GetId() && Has(other,
+			raftpb.Problem_MACHINE_BEHIND, raftpb.Problem_MACHINE_STALLED,
+			raftpb.Problem_STORAGE_STALLED)
+	case raftpb.Problem_REPLICATION_STALLED: // with a member, it is about the link to the leader
+		return p.Member == 0 && Has(other, raftpb.Problem_STORAGE_STALLED)
+	}
+	return false
+}
