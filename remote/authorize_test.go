@@ -44,8 +44,12 @@ func TestADenialForOneGroupCoversTheRequestsToItsSystem(t *testing.T) {
 	ctx, options := patient(t), raftactor.Options{Insecure: true}
 	protected := connectSum(t, other, r.Address(), options)
 	_, listErr := raftactor.GroupsAt(ctx, other, r.Address(), options)
+	leader, err := protected.Status(ctx)
+	check(t, err)
+	_, checkErr := groups.CheckStop(ctx, other, leader, leader.Id)
 	for operation, err := range map[string]error{
 		"list":   listErr,
+		"check":  checkErr,
 		"drain":  groups.DrainAt(ctx, other, r.Address(), patience),
 		"resume": groups.ResumeAt(ctx, other, r.Address()),
 		"delete": protected.Delete(ctx),

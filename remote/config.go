@@ -37,7 +37,8 @@ type Config struct {
 	//
 	// A request to the whole system must be allowed itself, and so must its equivalent for each
 	// member that it concerns: GetStatus to list the groups, TransferLeadership to drain or resume,
-	// and a ChangeMembers that removes the member to delete it.
+	// and a ChangeMembers that removes the member to delete it. A CheckStop, which raftctl sends
+	// after a drain, also needs a TransferLeadership.
 	Authorize func(Identity, Request) error
 	// PeerTimeout is the silence after which another system counts as unreachable. Systems may
 	// differ in it. Default 1 s.

@@ -151,7 +151,7 @@ func (r *caller) request(to MemberName, name string, process actor.Process, m *a
 	if err == nil && to.Group == "" {
 		err = t.authorizeForSystem(r.conn.identity, request)
 	} else if err == nil {
-		err = t.cfg.Authorize(r.conn.identity, Request{to.Group, to.ID, request})
+		err = t.authorizeForMember(r.conn.identity, Request{to.Group, to.ID, request})
 	}
 	if err == nil {
 		process.SendUserMessage(t.localPID(name, 0),

@@ -28,7 +28,17 @@ func (t *Transport) Check(from Identity, to string, request proto.Message) error
 	if m == nil {
 		return fmt.Errorf("there is no member %s in this system", to)
 	}
-	return t.cfg.Authorize(from, Request{m.group, m.id, request})
+	return t.authorizeForMember(from, Request{m.group, m.id, request})
+}
+
+// authorizeForMember checks a request to a raft actor. A CheckStop is a part of a drain, so it also
+// needs the rights for a transfer, which an Authorize that does not know the request may deny.
+func (t *Transport) authorizeForMember(from Identity, r Request) error {
+	err := t.cfg.Authorize(from, r)
+	if _, isCheck := r.Message.(*raftpb.CheckStop); err != nil || !isCheck {
+		return err
+	}
+	return t.cfg.Authorize(from, Request{r.Group, r.Member, &raftpb.TransferLeadership{}})
 }
 
 // authorizeForSystem checks a request to the whole system, and then its equivalent for each member
@@ -108,6 +118,7 @@ var requests = map[protoreflect.FullName]rights{
 	proto.MessageName(&raftpb.GetStatus{}):   ofClient,
 
 	proto.MessageName(&raftpb.ChangeMembers{}):      ofMember,
+	proto.MessageName(&raftpb.CheckStop{}):          ofMember,
 	proto.MessageName(&raftpb.TransferLeadership{}): ofMember,
 	proto.MessageName(&raftpb.TakeSnapshot{}):       ofMember,
 	proto.MessageName(&raftpb.ReadSnapshot{}):       ofMember,
