@@ -55,7 +55,8 @@ func runMember(address string) error {
 	if err != nil {
 		return err
 	}
-	sum, err := raftactor.Open(actor.NewActorSystem(), "counter", o, add)
+	system := actor.NewActorSystem()
+	sum, err := raftactor.Open(system, "counter", o, add)
 	if err != nil {
 		return err
 	}
@@ -67,6 +68,9 @@ func runMember(address string) error {
 	anyone := func(*http.Request, string, admin.Action) bool { return true }
 	handler := admin.Handler(admin.Options{Authorize: anyone, Tables: leases}, sum)
 	http.Handle("/raft/", http.StripPrefix("/raft", handler))
+	http.HandleFunc("POST /drain", func(_ http.ResponseWriter, r *http.Request) {
+		_ = raftactor.Drain(r.Context(), system) // the page shows the result
+	})
 	return http.ListenAndServe(address, nil)
 }
 
@@ -234,4 +238,31 @@ func TestPage(t *testing.T) {
 	b.expect("#connection", "Disconnected")
 	processes[0].start(t)
 	b.expect("#connection", "Live")
+}
+
+func TestThePageExplainsWhoLeads(t *testing.T) {
+	processes := startGroup(t)
+	for k, priority := range map[int]string{0: "10", 1: "never"} {
+		processes[k].Kill()
+		processes[k].env = append(processes[k].env, "RAFTACTOR_PRIORITY="+priority)
+		processes[k].start(t)
+	}
+	b := openPage(t, processes[2])
+	b.expect("tr[data-id='1'][data-role=Leader]", "priority\u00a010")
+	b.expect("tr[data-id='2']", "never leads")
+	b.do("no notes without a reason", `!/placed|unfit/.test(
+		document.querySelector('#members').textContent) &&
+		!document.querySelector("tr[data-id='3']").textContent.includes('priority')`)
+
+	b.click("tr[data-id='3'] .actions button:not([hidden])")
+	b.click("#confirm")
+	b.expect("tr[data-id='3'][data-role=Leader]", "placed by an operator")
+
+	response, err := http.Post("http://"+processes[0].page+"/drain", "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response.Body.Close()
+	b.expect("tr[data-id='1']", "unfit to lead: its process is drained")
+	b.checkLayout("leaders")
 }

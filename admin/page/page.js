@@ -25,9 +25,24 @@ function role({ is_answering, status, leader_view }) {
 
 const waits = { CATCHING_UP: 'catching up', AWAITING_VOTE: 'awaits its vote', STOPPED: 'failed' };
 
-// roleDetail returns why a member does not fill its role.
-function roleDetail({ id }, { verdict }) {
-	return waits[verdict.problems.find((p) => p.member === id && waits[p.kind])?.kind] ?? '';
+const neverLeads = -1;
+
+// roleDetail returns why a member does not fill its role, or what keeps the priorities from
+// choosing the leader.
+function roleDetail({ id, is_answering, status, leader_view }, { verdict }) {
+	const wait = waits[verdict.problems.find((p) => p.member === id && waits[p.kind])?.kind];
+	if (wait || !is_answering || !leader_view.voter) return wait ?? '';
+	if (status.unfit_reason && status.priority !== neverLeads) {
+		return `unfit to lead: ${status.unfit_reason}`;
+	}
+	return status.placed ? 'placed by an operator' : '';
+}
+
+// priority returns a member's priority, unless it is the default.
+function priority({ status, leader_view }) {
+	const value = status?.priority ?? leader_view.priority;
+	if (value === neverLeads) return 'never leads';
+	return value ? `priority\u00a0${value}` : '';
 }
 
 function lastContact(m, { leader, time_unix_ms: now }) {
@@ -75,7 +90,8 @@ function showMembers(status) {
 		}
 		const [name, roleCell, ...cells] = row.cells;
 		const place = m.id === status.self ? 'this process' : '';
-		put(name.lastChild, [m.leader_view.address, place].filter(Boolean).join(', '));
+		const notes = [m.leader_view.address, place, priority(m)];
+		put(name.lastChild, notes.filter(Boolean).join(', '));
 		put(roleCell.firstChild, role(m));
 		put(roleCell.lastChild, roleDetail(m, status));
 		row.dataset.role = role(m);
