@@ -269,3 +269,37 @@ func TestADrainWarnsIfACommandInFlightHangsTheOtherMachines(t *testing.T) {
 			"process", "drain", "--insecure", "--at", g.processes[2].Address)
 	})
 }
+
+// The leader knows better than raftctl which voters work.
+func TestADrainDoesNotWarnOfAVoterThatOnlyTheOperatorCannotReach(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		g, operator := startSickGroup(t, simtest.Of(t).Processes(3)), simtest.Of(t).Process()
+		operator.Cut(g.processes[1])
+		newSystem = func() *actor.ActorSystem { return operator.System }
+		code, _, stderr := ctl("process", "drain", "--insecure", "--at", g.processes[2].Address)
+		if code != exitOK || stderr != "" {
+			t.Errorf("got %d and %q, want no warning", code, stderr)
+		}
+	})
+}
+
+// Nothing but the leader's roll call writes, so no status shows these faults.
+func TestADrainOfAnIdleFollowerWarnsOfAFaultThatHasJustBegun(t *testing.T) {
+	for name, fail := range map[string]func(*simtest.Process){
+		"disk":    func(p *simtest.Process) { p.Disk.SetSyncTime(simtest.Forever) },
+		"silence": (*simtest.Process).Silence,
+	} {
+		for _, voters := range []int{3, 4} {
+			simulateAs(t, fmt.Sprint(name, voters), func(t *testing.T) {
+				g := startSickGroup(t, simtest.Of(t).Processes(voters))
+				fail(g.processes[1])
+				timed(t, exitOK, "1 group would have no majority: g", "process", "drain",
+					"--insecure", "--at", g.processes[2].Address)
+				status, err := g.values[0].Status(t.Context())
+				if err != nil || len(status.Members) != voters {
+					t.Errorf("got %v, %v, want all members", status.GetMembers(), err)
+				}
+			})
+		}
+	}
+}

@@ -19,14 +19,11 @@ const slowRemoval = 2 * time.Second
 func mayNeedSickVoter(
 	g *verdict.Group, isRemoved func(*raft.MemberInfo) bool, took time.Duration,
 ) bool {
-	voters, sound := slices.DeleteFunc(raftstatus.Voters(g.Best), isRemoved), 0
-	for _, m := range voters {
-		if confirmedFault(g, m).Stores() &&
-			!raftstatus.Has(g.Answers[m.Id], raft.Problem_DISK_NEARLY_FULL) {
-			sound++
-		}
-	}
-	return sound <= len(voters)/2 || took >= slowRemoval
+	roll := raftstatus.Rank(g.Best, g.Answers).Confirmed()
+	roll = slices.DeleteFunc(roll, func(m raftstatus.Ranked) bool {
+		return isRemoved(m.MemberInfo)
+	})
+	return !roll.HasRoom() || took >= slowRemoval
 }
 
 func warnOfSickVoters(out *printer, groups []string) {

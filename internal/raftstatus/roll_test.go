@@ -109,3 +109,31 @@ func TestAVoterIsNoCopyWhileItsLeaderSearchesItsLog(t *testing.T) {
 		t.Errorf("got %d copies, want the leader and member 2", got)
 	}
 }
+
+func TestWhatAGroupLacksWithoutItsLeader(t *testing.T) {
+	type info = raftpb.MemberInfo
+	const silent = raftpb.MemberInfo_UNREACHABLE
+	for name, test := range map[string]struct {
+		second, third *info
+		want          raftpb.StopChecked_Lack
+	}{
+		"all are well":    {&info{}, &info{}, raftpb.StopChecked_NOTHING},
+		"a silent voter":  {&info{}, &info{Contact: silent}, raftpb.StopChecked_MAJORITY},
+		"a hanging disk":  {&info{}, &info{DiskStalled: true}, raftpb.StopChecked_MAJORITY},
+		"a distant voter": {&info{}, &info{Distant: true}, raftpb.StopChecked_LINKS},
+		"one machine":     {&info{}, &info{MachineStalled: true}, raftpb.StopChecked_NOTHING},
+		"both machines": {
+			&info{MachineStalled: true}, &info{MachineStalled: true}, raftpb.StopChecked_MACHINE,
+		},
+		"only reads work": {
+			&info{DiskStalled: true}, &info{Contact: silent}, raftpb.StopChecked_MAJORITY,
+		},
+		"nothing to lose": {
+			&info{Contact: silent}, &info{Contact: silent}, raftpb.StopChecked_NOTHING,
+		},
+	} {
+		if got := Rank(leaderOf(test.second, test.third), nil).LackWithout(1); got != test.want {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}

@@ -76,6 +76,10 @@ func OwnFault(own *raftpb.Status) Fault {
 	return FaultOf(&raftpb.Status{}, m, own)
 }
 
+// IsMachineLate reports whether a member's machine has had work for a second, and made no progress.
+// That is no fault yet, but the earliest sign of one.
+func IsMachineLate(own *raftpb.Status) bool { return own.MachineStalledMs >= 1000 }
+
 // isCatchingUp reports whether a member lacks committed entries, and knows that it is behind. A new
 // leader has not timed its lag yet.
 func isCatchingUp(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) bool {
@@ -94,8 +98,9 @@ func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 
 // A Tally counts the voters of a group. A group works while a majority of them stores commands, and
 // one of these also applies them. Eligible are those that apply, and could also be elected.
-// Electing are those that store, and whose votes arrive in time. Copies are as for [IsCopy].
-type Tally struct{ Voters, Storing, Applying, Eligible, Electing, Copies int }
+// Electing are those that store, and whose votes arrive in time. Running are not absent. Copies are
+// as for [IsCopy].
+type Tally struct{ Voters, Running, Storing, Applying, Eligible, Electing, Copies int }
 
 // IsCopy reports whether a member is a voter that is known to store the log of a leader. A new
 // leader has found no faults yet, but still searches for the end of each log.
@@ -110,6 +115,9 @@ func isCopy(m *raftpb.MemberInfo, f Fault) bool {
 // Add counts a voter with its fault.
 func (t *Tally) Add(m *raftpb.MemberInfo, f Fault) {
 	t.Voters++
+	if f != Absent {
+		t.Running++
+	}
 	if f.Stores() {
 		t.Storing++
 	}

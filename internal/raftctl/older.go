@@ -1,0 +1,60 @@
+package raftctl
+
+import (
+	"slices"
+
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/verdict"
+	"example.com/raftactor/raftpb"
+)
+
+// This file has the warnings of a drain in groups with members of the releases 0.2 to 0.4.
+
+// judgeStopWithoutRollCall is for a leader of 0.4 or before, which denies a CheckStop. It notices a
+// loss late, so only the voters that have just answered count.
+func judgeStopWithoutRollCall(g *verdict.Group) stopCheck {
+	check := judgeStop(g, raftstatus.Rank(g.Best, g.Answers).Confirmed())
+	check.isUnknown = check.isUnknown || hasLateOlderVoter(g)
+	return check
+}
+
+// olderCandidates returns the other voters of 0.2 and 0.3 that would lead even if their machines
+// hung. No roll call sees their machines. g may be nil.
+func olderCandidates(g *verdict.Group) (older []*raftpb.Status) {
+	if g == nil {
+		return nil
+	}
+	for _, m := range raftstatus.Voters(g.Best) {
+		s := g.Answers[m.Id]
+		if m.Id != g.Own.Id && raftstatus.LacksFitness(s) &&
+			(s == g.Leader || !raftstatus.Has(s, raftpb.Problem_DRAINED)) {
+			older = append(older, s)
+		}
+	}
+	return older
+}
+
+// hasLateOlderVoter reports whether one of the olderCandidates may have begun to hang.
+func hasLateOlderVoter(g *verdict.Group) bool {
+	return slices.ContainsFunc(olderCandidates(g), func(s *raftpb.Status) bool {
+		return raftstatus.IsMachineLate(s) && !raftstatus.Has(s, raftpb.Problem_MACHINE_STALLED)
+	})
+}
+
+// hangingCandidates returns the addresses of the olderCandidates whose machines do hang.
+func hangingCandidates(g *verdict.Group) (addresses []string) {
+	for _, s := range olderCandidates(g) {
+		if raftstatus.Has(s, raftpb.Problem_MACHINE_STALLED) {
+			addresses = append(addresses, s.Address)
+		}
+	}
+	return addresses
+}
+
+// warnOfOlderProcesses names each address in the results of hangingCandidates once.
+func warnOfOlderProcesses(out *printer, hanging []string) {
+	for _, address := range slices.Compact(slices.Sorted(slices.Values(hanging))) {
+		out.note("drain or restart %s now: it runs an older release, which takes and keeps "+
+			"leaderships although a machine there is stalled", address)
+	}
+}

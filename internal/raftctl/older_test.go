@@ -1,0 +1,64 @@
+package raftctl
+
+import (
+	"slices"
+	"testing"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/verdict"
+	"example.com/raftactor/raftpb"
+)
+
+// olderGroup returns the statuses of the members 1 to 3 of 0.3, at "a" to "c". Member 3 leads.
+func olderGroup() map[uint64]*raftpb.Status {
+	var members []*raftpb.MemberInfo
+	answers := map[uint64]*raftpb.Status{}
+	for k, address := range []string{"a", "b", "c"} {
+		id := uint64(k + 1)
+		members = append(members, &raftpb.MemberInfo{
+			Id: id, Address: address, Voter: true, Contact: raftpb.MemberInfo_REACHABLE,
+		})
+		answers[id] = &raftpb.Status{Id: id, Address: address, Leader: 3}
+	}
+	answers[3].Role, answers[3].Members = raftpb.Status_LEADER, members
+	return answers
+}
+
+// checkStopAtOlderLeader checks the stop of member 1.
+func checkStopAtOlderLeader(t *testing.T, answers map[uint64]*raftpb.Status) stopCheck {
+	t.Helper()
+	deny := func() (raftpb.StopChecked_Lack, error) { return 0, raft.ErrDenied }
+	check, isFinal := checkStopOf(verdict.NewGroup(answers[1], answers), deny)
+	if !isFinal {
+		t.Error("raftctl would ask the leader again")
+	}
+	return check
+}
+
+func TestADrainCountsOnlyVotersThatAnswerIfTheLeaderIsOlder(t *testing.T) {
+	answers := olderGroup()
+	if got := checkStopAtOlderLeader(t, answers); got.describeLack() != "" || got.isUnknown {
+		t.Errorf("got %+v, want no warning", got)
+	}
+	delete(answers, 2) // the leader has not noticed the loss
+	if got := checkStopAtOlderLeader(t, answers).describeLack(); got != "no majority" {
+		t.Errorf("got %q, want no majority", got)
+	}
+}
+
+func TestADrainDoubtsAMemberOfAnOlderReleaseThatAppliesNothing(t *testing.T) {
+	answers := olderGroup()
+	g, older := verdict.NewGroup(answers[1], answers), answers[2]
+	older.MachineStalledMs = 1500
+	if !checkStopAtOlderLeader(t, answers).isUnknown {
+		t.Error("the drain does not doubt the member")
+	}
+	older.Problems = []*raftpb.Problem{{Kind: raftpb.Problem_MACHINE_STALLED}}
+	if got := hangingCandidates(g); !slices.Equal(got, []string{"b"}) {
+		t.Errorf("got %q, want a warning of the member", got)
+	}
+	older.Priority = new(int32)
+	if hangingCandidates(g) != nil {
+		t.Error("got a warning of a member that knows that it is unfit")
+	}
+}

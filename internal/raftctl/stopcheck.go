@@ -1,0 +1,103 @@
+package raftctl
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/verdict"
+	"example.com/raftactor/raftpb"
+)
+
+// A stopCheck has what the stop of a process would mean for one group.
+type stopCheck struct {
+	// group is nil if no member has answered. Its Own is the member in the process.
+	group *verdict.Group
+	lack  raftpb.StopChecked_Lack
+	// lacksRoom: the majority would need a voter with a nearly full disk.
+	lacksRoom bool
+	// isUnknown: the group may lack more.
+	isUnknown bool
+}
+
+// checkStop finds out what a group would lack without its member at an address. It tries again
+// while the leader changes. distant are voters that a former leader has found too far away.
+func (p *processes) checkStop(name, address string, distant []uint64) stopCheck {
+	g, err := p.statuses(name, []string{address})
+	ctx, cancel := context.WithTimeout(context.Background(), p.patience())
+	defer cancel()
+	for pause := group.PauseMin; err == nil; pause *= 2 {
+		for _, m := range g.Best.Members {
+			m.Distant = m.Distant || slices.Contains(distant, m.Id)
+		}
+		isLast := ctx.Err() != nil
+		check, isFinal := checkStopOf(g, func() (raftpb.StopChecked_Lack, error) {
+			return group.CheckStop(ctx, p.system, g.Leader, g.Own.Id)
+		})
+		if isFinal || isLast {
+			return check
+		}
+		// If the time is up, the last statuses may show the fault at which the roll call hangs.
+		_ = async.Sleep(ctx, pause)
+		g, err = p.statuses(name, []string{address})
+	}
+	return stopCheck{isUnknown: true}
+}
+
+// checkStopOf is one attempt of checkStop. Statuses have only the faults that the members have
+// noticed, so the leader's roll call decides. It needs a write, and time to prove a hang. The leader
+// is therefore not asked if the statuses show already that the group would not work.
+func checkStopOf(
+	g *verdict.Group, askLeader func() (raftpb.StopChecked_Lack, error),
+) (_ stopCheck, isFinal bool) {
+	roll := raftstatus.Rank(g.Best, g.Answers)
+	check := judgeStop(g, roll)
+	switch {
+	case check.lack > raftpb.StopChecked_LINKS, roll.Tally().Spare() < 0:
+		return check, true
+	case g.Leader == nil:
+		check.isUnknown = true
+		return check, false
+	}
+	lack, err := askLeader()
+	if errors.Is(err, raft.ErrDenied) {
+		return judgeStopWithoutRollCall(g), true
+	}
+	check.lack, check.isUnknown = max(check.lack, lack), err != nil || hasLateOlderVoter(g)
+	return check, err == nil
+}
+
+// judgeStop returns what the statuses in a roll show.
+func judgeStop(g *verdict.Group, roll raftstatus.Roll) stopCheck {
+	rest := roll.Stopping(g.Own.Id)
+	now := roll.Tally()
+	// A sick majority still allows reads, backups or small commands, and voters that have not
+	// answered may be a healthy one.
+	followsUnseenLeader := g.Leader == nil && g.Own.Leader != 0
+	mayStillServe := now.Running >= now.Needed() || followsUnseenLeader || g.MayBeOutdated()
+	return stopCheck{
+		group:     g,
+		lack:      roll.LackWithout(g.Own.Id),
+		lacksRoom: now.Spare() >= 0 && rest.Tally().Storing < now.Storing && !rest.HasRoom(),
+		isUnknown: now.Spare() < 0 && mayStillServe,
+	}
+}
+
+// describeLack completes "would have", or returns "" if no lack is known.
+func (c stopCheck) describeLack() string {
+	switch {
+	case c.lack == raftpb.StopChecked_MAJORITY:
+		return "no majority"
+	case c.lack == raftpb.StopChecked_MACHINE:
+		return "no member that applies commands"
+	case c.lack != raftpb.StopChecked_NOTHING:
+		return "to rely on a voter with a slow or broken link"
+	case c.lacksRoom:
+		return "to rely on a voter with a nearly full disk"
+	}
+	return ""
+}
