@@ -73,7 +73,7 @@ func (h *handle) Snapshot(ctx context.Context) error {
 
 // Backup writes a copy of the group's state, with all commands that were acknowledged before. The
 // group continues meanwhile. "raftctl restore" founds a new group from the copy. If the member in
-// this process follows a leader, and is not ready or has no room, the copy comes from that leader.
+// this process is not ready, is late or has no room, the copy comes from the soundest member.
 func (h *handle) Backup(ctx context.Context, w io.Writer) error {
 	return h.group.Backup(ctx, w)
 }

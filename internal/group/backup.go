@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
@@ -31,66 +29,56 @@ func (g *Group) runningMember(ctx context.Context) *actor.PID {
 	return g.entries[0]
 }
 
-// stalledMs is the time without progress after which a backup does not wait for a machine.
-const stalledMs = 1000
+// backupPatience is the first wait for a source of a backup to have all commands.
+const backupPatience = 1500 * time.Millisecond
 
-// backupMember is runningMember, but the leader replaces a follower that may never have all
-// commands: one that is not ready, or that lacks room on its disk and so drops entries.
-func (g *Group) backupMember(ctx context.Context) *actor.PID {
+// Backup writes a copy of the group's state, with all commands that were acknowledged before. It
+// prefers the member that gets the requests. A fault shows in a status only after a second, and a
+// member may only be slow. So Backup asks all members again and again, and waits longer each time.
+func (g *Group) Backup(ctx context.Context, w io.Writer) error {
+	for patience := backupPatience; ; patience *= 2 {
+		sources := g.backupSources(ctx, patience > backupPatience)
+		isAnyLate := false
+		_, err := TryBackup(sources, func(s BackupSource) error {
+			limited, cancel := context.WithTimeout(ctx, patience)
+			defer cancel()
+			if _, err := g.client.Ready(limited, s.Member); err != nil {
+				isAnyLate = isAnyLate || limited.Err() != nil
+				return UnservedError{g.Explain(err)}
+			}
+			meta, state, err := g.client.OpenSnapshot(ctx, s.Member)
+			if err != nil {
+				return UnservedError{g.Explain(err)}
+			}
+			return persist.WriteBackup(w, g.cfg.Name, meta, state)
+		}, func(BackupSource, error) {})
+		if !isAnyLate || ctx.Err() != nil || !errors.As(err, new(UnservedError)) {
+			return err
+		}
+	}
+}
+
+// backupSources returns the member that gets the requests. It adds the others if that one is
+// hindered, or has been late.
+func (g *Group) backupSources(ctx context.Context, wasLate bool) []BackupSource {
 	status, err := g.Status(ctx)
 	if err != nil {
-		return g.entries[0]
+		return []BackupSource{{g.entries[0], &raft.Status{}}} // the attempt reports the cause
 	}
-	leader := raftstatus.Member(status, status.Leader).GetAddress()
-	isFull := raftstatus.HasFullDisk(status) ||
-		raftstatus.Has(status, raft.Problem_DISK_NEARLY_FULL)
-	isUnready := errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady) ||
-		status.MachineStalledMs >= stalledMs
-	switch {
-	case (isFull || isUnready) && status.Leader != status.Id && leader != "":
-		return MembersAt(g.cfg.Name, leader)[0]
-	case len(g.entries) > 1:
-		return MembersAt(g.cfg.Name, status.Address)[0]
+	own := BackupSource{g.entries[0], status}
+	if len(g.entries) > 1 {
+		own.Member = g.Peer(status, status.Id)
 	}
-	return g.entries[0]
-}
-
-// Backup writes a copy of the group's state, with all commands that were acknowledged before.
-func (g *Group) Backup(ctx context.Context, w io.Writer) error {
-	member := g.backupMember(ctx)
-	first, abandon := context.WithCancel(ctx)
-	defer abandon()
-	// chosen is set once: by the reply of the first member, or by its replacement.
-	var chosen atomic.Pointer[actor.PID]
-	searching, endSearch := context.WithCancel(first)
-	go func() {
-		other := g.replacement(searching, member)
-		if other != nil && chosen.CompareAndSwap(nil, other) {
-			abandon()
-		}
-	}()
-	meta, state, err := g.client.OpenSnapshot(first, member)
-	if endSearch(); !chosen.CompareAndSwap(nil, member) {
-		meta, state, err = g.client.OpenSnapshot(ctx, chosen.Load())
+	if !wasLate && own.hindrance() == raftstatus.NoFault {
+		return []BackupSource{own}
 	}
-	if err != nil {
-		return g.Explain(err)
-	}
-	return persist.WriteBackup(w, g.cfg.Name, meta, state)
-}
-
-// replacement returns a better member for a backup, or nil if this one is ready first. A fault
-// shows in its status only after a second, and a new leader may be known still later.
-func (g *Group) replacement(ctx context.Context, member *actor.PID) *actor.PID {
-	for range async.Attempts(ctx, PauseMin, PauseMax) {
-		limited, cancel := context.WithTimeout(ctx, 3*stalledMs*time.Millisecond/2)
-		_, err := g.client.Ready(limited, member)
-		if cancel(); err == nil {
-			break
-		}
-		if other := g.backupMember(ctx); ctx.Err() == nil && !other.Equal(member) {
-			return other
+	all, _ := g.survey(g.ask).All(ctx, status, nil) // with a status, it has no error
+	sources := BackupSourcesOf(g.cfg.Name, all)
+	for k, s := range sources {
+		sources[k].Member = g.reachable(s.Member)
+		if s.Status == status {
+			sources[k] = own
 		}
 	}
-	return nil
+	return sources
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"testing"
 	"time"
 
@@ -77,5 +78,26 @@ func TestLeaveNamesTheFailureOfItsMember(t *testing.T) {
 		err = v.Leave(patient(t))
 		expectError(t, err, "the apply function is wrong")
 		expectError(t, err, "call Remove")
+	})
+}
+
+// No status shows the hang when the backup begins, and the member still leads.
+func TestABackupLeavesALeaderWhoseMachineHasJustBegunToHang(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		w.setApplyTime(0, simtest.Forever)
+		go w.values[0].Propose(timeout(w.T, time.Minute), 1)
+		time.Sleep(100 * time.Millisecond)
+		must(w.T, w.values[0].Backup(timeout(w.T, 4*time.Second), io.Discard))
+	})
+}
+
+func TestABackupWaitsIfAllMachinesAreSlow(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		for k := range w.values {
+			w.setApplyTime(k, 15*time.Second)
+		}
+		go w.values[0].Propose(timeout(w.T, time.Minute), 1)
+		time.Sleep(100 * time.Millisecond)
+		must(w.T, w.values[1].Backup(timeout(w.T, 20*time.Second), io.Discard))
 	})
 }

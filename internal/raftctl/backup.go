@@ -9,13 +9,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/verdict"
 	"example.com/raftactor/persist"
 )
@@ -34,29 +34,22 @@ func (c *backupCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error { return c.backUpOne(out, p) })
 }
 
-// backUpOne asks the members in --at in turn, because a status does not show all that keeps a
-// member from making a backup.
+// backUpOne copies the state of one of the members in --at.
 func (c *backupCommand) backUpOne(out *printer, p *processes) error {
-	for at := p.At; ; {
-		client, release := p.client(c.Group, at)
-		member, status, err := client.backupSource()
-		if err == nil {
-			err = c.backUpFrom(out, client, member, status.Id)
-		}
-		release()
-		if err == nil {
-			g, _ := p.groupOf(c.Group, member.Address) // the status of the source is enough
-			warnOfDoubts(out, copied{name: c.Group, source: status, group: g})
-		}
-		if !errors.As(err, new(unservedError)) {
-			return err
-		}
-		at = slices.DeleteFunc(slices.Clone(at), func(a string) bool { return a == member.Address })
-		if len(at) == 0 {
-			return err
-		}
-		out.note("%v; asking the other addresses", err)
+	client, release := p.client(c.Group, p.At)
+	defer release()
+	sources, err := client.awaitBackupSources()
+	if err != nil {
+		return err
 	}
+	source, err := group.TryBackup(sources,
+		func(s group.BackupSource) error { return c.backUpFrom(out, client, s) },
+		func(_ group.BackupSource, err error) { out.note("%v; asking the other addresses", err) })
+	if err == nil {
+		g, _ := p.groupOf(c.Group, source.Member.Address) // the status of the source is enough
+		warnOfDoubts(out, copied{name: c.Group, source: source.Status, group: g})
+	}
+	return err
 }
 
 // groupOf returns the statuses of the group with a member at an address, and of all others in --at.
@@ -67,12 +60,10 @@ func (p *processes) groupOf(name, address string) (*verdict.Group, error) {
 }
 
 // backUpFrom writes the backup of one member.
-func (c *backupCommand) backUpFrom(
-	out *printer, client *groupClient, member *actor.PID, id uint64,
-) error {
+func (c *backupCommand) backUpFrom(out *printer, client *groupClient, s group.BackupSource) error {
 	var index raft.Index
 	write := func(ctx context.Context, w io.Writer) (err error) {
-		index, err = client.backUp(ctx, member, w)
+		index, err = client.backUp(ctx, s.Member, w)
 		return err
 	}
 	if c.File == "-" {
@@ -84,39 +75,55 @@ func (c *backupCommand) backUpFrom(
 		return err
 	}
 	if c.JSON {
-		out.line(snapshotJSON, id, index)
+		out.line(snapshotJSON, s.Status.Id, index)
 	} else {
 		out.line("%s has all commands up to index %d", c.File, index)
 	}
 	return nil
 }
 
-// backupSource returns the first member in --at that can make a backup. It waits for an election.
-func (c *groupClient) backupSource() (*actor.PID, *raft.Status, error) {
-	member, status, err := c.first(verdict.CheckBackup)
+// awaitBackupSources returns the members in --at that can make a backup. It waits for an election.
+func (c *groupClient) awaitBackupSources() ([]group.BackupSource, error) {
+	sources, err := c.backupSources()
 	for isElecting := true; err != nil && isElecting; {
 		g, failed := c.statuses(c.ctx)
 		if failed != nil {
 			break
 		}
-		if isElecting = g.IsElecting(); isElecting {
+		isElecting = g.IsElecting()
+		if isElecting {
 			time.Sleep(waitPause)
 		}
 		// The end of the timeout is a worse cause than the last one.
-		if m, s, next := c.first(verdict.CheckBackup); next == nil || c.ctx.Err() == nil {
-			member, status, err = m, s, next
+		if found, next := c.backupSources(); next == nil || c.ctx.Err() == nil {
+			sources, err = found, next
 		}
 	}
-	return member, status, err
+	return sources, err
+}
+
+// backupSources returns the members in --at that can make a backup now, or the errors of all.
+func (c *groupClient) backupSources() (sources []group.BackupSource, _ error) {
+	var failures []error
+	for _, r := range c.survey().Each(c.ctx, group.MembersAt(c.group, c.At...)) {
+		err := r.Err
+		if err == nil {
+			err = verdict.CheckBackup(r.Status)
+		}
+		if err != nil {
+			failures = append(failures, err)
+			continue
+		}
+		member := c.member(r.Member.Address, r.Status.Id)
+		sources = append(sources, group.BackupSource{Member: member, Status: r.Status})
+	}
+	if len(sources) == 0 {
+		return nil, errors.Join(failures...)
+	}
+	return sources, nil
 }
 
 var errSentNothing = errors.New("has sent nothing")
-
-// An unservedError is the reason why a member has not begun a backup. Nothing was written, and
-// another member may do better.
-type unservedError struct{ error }
-
-func (e unservedError) Unwrap() error { return e.error }
 
 // backUp writes a member's backup, and returns its index. A backup may take long, so the timeout
 // applies to each wait for the member.
@@ -132,7 +139,7 @@ func (c *groupClient) backUp(
 	meta, state, err := c.OpenSnapshot(ctx, member)
 	silence.Stop()
 	if err != nil && parent.Err() == nil && !errors.Is(err, raft.ErrDenied) {
-		return 0, unservedError{cmp.Or(context.Cause(ctx), err)}
+		return 0, group.UnservedError{Cause: cmp.Or(context.Cause(ctx), err)}
 	}
 	if err == nil {
 		err = persist.WriteBackup(w, c.group, meta, timedReader{state, silence, c.Timeout})

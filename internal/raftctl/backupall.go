@@ -15,8 +15,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -116,8 +118,8 @@ func (b *pendingBackup) fill(ctx context.Context, out *printer, p *processes) er
 	})
 	misfit := releaseMail()
 	for _, backup := range b.backups {
-		if backup.passedOver != nil {
-			out.note("%s: passed over %v", backup.name, backup.passedOver)
+		for _, err := range backup.passedOver {
+			out.note("%s: passed over %v", backup.name, err)
 		}
 	}
 	switch {
@@ -163,35 +165,38 @@ func (c *backupCommand) printBackups(out *printer, name string, b *pendingBackup
 }
 
 // backUp writes the backup of a group into a directory, completes its item of the list, and records
-// in result which members it has asked. An idle member does not know that its disk hangs, so a
-// second one gets a chance if the first one does not serve.
+// in result which members it has asked.
 func (p *processes) backUp(
 	ctx context.Context, g surveyed, dir string, listed *listedBackup, result *copied,
 ) error {
-	from, err := g.backupSource()
+	sources, err := g.backupSources()
 	if err != nil {
 		return err
 	}
-	err = p.backUpFrom(ctx, g.name, from, dir, listed)
-	isUnserved := errors.Is(err, errSentNothing) || errors.As(err, new(unservedError))
-	if other := g.workingVoterBesides(from); isUnserved && other != nil {
-		result.passedOver = fmt.Errorf("member %d at %s: %w", from.Id, from.Address, err)
-		from, err = other, p.backUpFrom(ctx, g.name, other, dir, listed)
-	}
+	source, err := group.TryBackup(sources, func(s group.BackupSource) error {
+		err := p.backUpFrom(ctx, g.name, s.Member, dir, listed)
+		if errors.Is(err, errSentNothing) { // also in the middle: the file is new each time
+			return group.UnservedError{Cause: err}
+		}
+		return err
+	}, func(s group.BackupSource, err error) {
+		result.passedOver = append(result.passedOver,
+			fmt.Errorf("member %d at %s: %w", s.Status.Id, s.Status.Address, err))
+	})
 	if err == nil {
-		result.source = from
+		result.source = source.Status
 	}
 	return err
 }
 
 // backUpFrom is backUp with one member.
 func (p *processes) backUpFrom(
-	ctx context.Context, name string, from *raft.Status, dir string, listed *listedBackup,
+	ctx context.Context, name string, member *actor.PID, dir string, listed *listedBackup,
 ) error {
-	client, release := p.client(name, []string{from.Address})
+	client, release := p.client(name, []string{member.Address})
 	defer release()
 	var index raft.Index
-	member, sum := client.member(from.Address, from.Id), sha256.New()
+	sum := sha256.New()
 	write := func(ctx context.Context, w io.Writer) (err error) {
 		index, err = client.backUp(ctx, member, io.MultiWriter(w, sum))
 		return err
@@ -203,18 +208,17 @@ func (p *processes) backUpFrom(
 	return nil
 }
 
-// backupSource returns the leader, so that the work is spread as the leaders are, or else another
-// member that can make a backup.
-func (g surveyed) backupSource() (from *raft.Status, err error) {
-	if g.Leader != nil {
-		return g.Leader, nil
-	}
-	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
-		unfit := verdict.CheckBackup(g.Answers[id])
+// backupSources returns the members that can make a backup, or the reason why there is none.
+func (g surveyed) backupSources() (sources []group.BackupSource, err error) {
+	for _, s := range group.BackupSourcesOf(g.name, g.Group) {
+		unfit := verdict.CheckBackup(s.Status)
 		if unfit == nil {
-			return g.Answers[id], nil
+			sources = append(sources, s)
 		}
 		err = cmp.Or(err, unfit)
+	}
+	if len(sources) > 0 {
+		return sources, nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.Errors)) { // a better cause than "no leader"
 		if reason, hasFailed := verdict.FailureOf(g.Errors[id]); hasFailed {
@@ -222,14 +226,4 @@ func (g surveyed) backupSource() (from *raft.Status, err error) {
 		}
 	}
 	return nil, err
-}
-
-// workingVoterBesides returns the status of another voter that has answered and works, or nil.
-func (g surveyed) workingVoterBesides(first *raft.Status) *raft.Status {
-	for _, m := range raftstatus.Voters(g.Best) {
-		if s := g.Answers[m.Id]; s != nil && s != first && g.FaultOf(m).Applies() {
-			return s
-		}
-	}
-	return nil
 }

@@ -15,8 +15,8 @@ type copied struct {
 	// source is nil if the backup has failed, and group if the members have not answered.
 	source *raft.Status
 	group  *verdict.Group
-	// passedOver names the member that was asked first and has not served, with its error.
-	passedOver error
+	// passedOver names the members that were asked before and have not served, with their errors.
+	passedOver []error
 }
 
 // doubts are the problems with which one name stands for several states. A backup stays possible,
