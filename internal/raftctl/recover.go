@@ -20,8 +20,6 @@ type recoverCommand struct {
 	Yes       bool   `help:"Make the changes. Without it, the command only describes them."`
 	Force     bool   `help:"Also if a majority survived."`
 	Into      string `placeholder:"NEW-DIR" help:"Salvage damaged directories into this new one."`
-
-	hasMajority bool
 }
 
 // Help implements [kong.HelpProvider].
@@ -82,8 +80,6 @@ func (c *recoverCommand) lockAndRecover(out *printer) (err error) {
 	switch {
 	case err != nil:
 		return err
-	case c.Into != "" && c.All:
-		return createIn(out, c.Into, func() error { return c.salvageAll(out, all) })
 	case c.Into != "":
 		return createIn(out, c.Into, func() error { return c.salvage(out, all) })
 	case c.All:
@@ -111,19 +107,20 @@ func (c *recoverCommand) recoverInPlace(
 		}
 		survivors = append(survivors, found...)
 	}
-	rescue.SortNewestFirst(survivors)
-	if err := rescue.CheckGroupIDs(survivors); err != nil {
+	plan, err := planRecovery(survivors)
+	if err != nil {
 		return err
 	}
-	c.describe(out, survivors)
-	if newer := all[c.Group].describeNewer(survivors[0]); newer != "" {
+	out.describePlan(plan)
+	newest := plan.newest()
+	if newer := all[c.Group].describeNewer(newest); newer != "" {
 		out.line("%s.", newer)
 	}
 	if others := all.namesBesides(c.Group); len(others) > 0 {
 		out.line("The directories have %s, which this command does not recover: %s. To recover "+
 			"all groups, use --all.", count(len(others), "other group"), firstNames(others))
 	}
-	if c.Yes && c.hasMajority && !c.Force {
+	if c.Yes && plan.hasMajority() && !c.Force {
 		return errors.New("a majority survived: use --force to found a new group all the same")
 	}
 	if !c.Yes {
@@ -131,28 +128,17 @@ func (c *recoverCommand) recoverInPlace(
 			"command with --yes.")
 		return nil
 	}
-	if err := c.keepCopies(out, unlock); err != nil {
+	deleted, err := c.execute(out, []recoveryPlan{plan}, unlock)
+	if err != nil {
 		return err
 	}
-	return c.recover(out, survivors)
-}
-
-// keepCopies copies each store, and then unlocks all.
-func (c *recoverCommand) keepCopies(out *printer, unlock func() error) error {
-	out.line("")
-	var copies []string
-	for _, dir := range c.Dirs {
-		copied, err := persist.KeepCopy(dir)
-		if err != nil {
-			for _, earlier := range copies {
-				err = errors.Join(err, os.RemoveAll(earlier))
-			}
-			return err
-		}
-		copies = append(copies, copied)
-		out.line("The former files of %s are copied to %s.", dir, copied)
+	for _, other := range deleted {
+		out.line("The old member %d is deleted from %s.", other.ID, other.Dir)
 	}
-	return unlock()
+	out.line("Member %d is the only member of the new group.\n\nNext steps:\n"+
+		"1. Start member %d as before.", newest.ID, newest.ID)
+	out.describeJoining(newest.ID, newest.Configuration)
+	return nil
 }
 
 // survivorsIn returns the members of the group in a directory.
@@ -189,45 +175,30 @@ func checkIntact(store *persist.Inspection) error {
 		"out", store.Dir)
 }
 
-// countVoters returns the voters in the first survivor's log, and how many of them have survived.
-func countVoters(survivors []rescue.Survivor) (voters, surviving int) {
-	for _, m := range survivors[0].Configuration.Members {
-		if m.Suffrage == node.Voter {
-			voters++
-			isVoter := func(s rescue.Survivor) bool { return s.ID == m.ID }
-			if slices.ContainsFunc(survivors, isVoter) {
-				surviving++
-			}
-		}
-	}
-	return voters, surviving
-}
-
-// describe prints the survivors, and the missing entries. The first survivor has
-// the newest log.
-func (c *recoverCommand) describe(out *printer, survivors []rescue.Survivor) {
+// describePlan prints the survivors of one group, and the missing entries.
+func (p *printer) describePlan(plan recoveryPlan) {
 	lines := [][]string{
 		{"MEMBER", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "DIRECTORY"},
 	}
-	for _, s := range survivors {
+	for _, s := range plan.survivors {
 		lines = append(lines, []string{
 			s.String(), fmt.Sprint(s.Last), fmt.Sprint(s.LastTerm), fmt.Sprint(s.Commit),
 			lastWrite(s.Time), s.Dir,
 		})
 	}
-	out.table(lines)
-	newest := survivors[0]
-	voters, surviving := countVoters(survivors)
-	out.line("\nThe group has %s, of which %d survived.", count(voters, "voter"), surviving)
-	if c.hasMajority = surviving > voters/2; c.hasMajority {
-		out.line("That is a majority: just start these members, and the group continues.")
-		out.line("Only if they report SUPERSEDED or elect no leader, recover them with --force.")
+	p.table(lines)
+	newest := plan.newest()
+	p.line("\nThe group has %s, of which %d survived.", count(plan.voters, "voter"),
+		plan.surviving)
+	if plan.hasMajority() {
+		p.line("That is a majority: just start these members, and the group continues.")
+		p.line("Only if they report SUPERSEDED or elect no leader, recover them with --force.")
 	}
-	out.line("Member %d has the newest log, and becomes the only member of a new group.", newest.ID)
-	out.line("Entries after %d are missing, if the lost members have acknowledged any.",
+	p.line("Member %d has the newest log, and becomes the only member of a new group.", newest.ID)
+	p.line("Entries after %d are missing, if the lost members have acknowledged any.",
 		newest.Last)
 	if newest.Commit < newest.Last {
-		out.line("Entries %d to %d are kept, although they may never have been acknowledged.",
+		p.line("Entries %d to %d are kept, although they may never have been acknowledged.",
 			newest.Commit+1, newest.Last)
 	}
 }
@@ -239,25 +210,6 @@ func lastWrite(t time.Time) string {
 	}
 	age := time.Since(t).Round(time.Second)
 	return fmt.Sprintf("%s (%v ago)", t.UTC().Format(time.DateTime), age)
-}
-
-// recover makes the first survivor the only member of a new group, and deletes the others.
-func (c *recoverCommand) recover(out *printer, survivors []rescue.Survivor) error {
-	newest := survivors[0]
-	if err := rescue.Recover(survivors[:1], func() {}); err != nil {
-		return err
-	}
-	for _, other := range survivors[1:] {
-		if err := rescue.Delete(other); err != nil {
-			return fmt.Errorf("the new group exists, but the old member %v in %s does, too: %w",
-				other, other.Dir, err)
-		}
-		out.line("The old member %d is deleted from %s.", other.ID, other.Dir)
-	}
-	out.line("Member %d is the only member of the new group.\n\nNext steps:\n"+
-		"1. Start member %d as before.", newest.ID, newest.ID)
-	out.describeJoining(newest.ID, newest.Configuration)
-	return nil
 }
 
 // describeJoining prints how members join a new group. Members of the old configuration may come

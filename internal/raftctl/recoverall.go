@@ -8,15 +8,6 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// A recoveryPlan has what happens to all groups in the directories.
-type recoveryPlan struct {
-	// newest become the only members of new groups, and others are deleted.
-	newest, others []rescue.Survivor
-	// table has a line for each group. failures counts those that cannot be recovered.
-	table    [][]string
-	failures int
-}
-
 // recoverAll recovers each group without a majority in the locked stores.
 func (c *recoverCommand) recoverAll(
 	out *printer, stores []*persist.Inspection, all inventory, unlock func() error,
@@ -33,31 +24,21 @@ func (c *recoverCommand) recoverAll(
 		return errors.New("the directories have no entries of any group; after a repair, name " +
 			"their former files old-NUMBER instead, and add --into NEW-DIR")
 	}
-	plan := &recoveryPlan{table: [][]string{
-		{"GROUP", "SURVIVED", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "PLAN"},
-	}}
-	for _, name := range all.names() {
-		if len(all[name].survivors) == 0 {
-			plan.leaveOut(name, all[name])
-		} else {
-			c.addToPlan(plan, all[name])
-		}
-	}
-	out.table(plan.table)
-	out.line("\nTo recover: %d of %s. Entries after the last index are missing, if the lost "+
-		"members have acknowledged any.", len(plan.newest), count(len(all), "group"))
+	plans, failures := c.planAll(out, all)
 	switch {
-	case len(plan.newest) == 0:
+	case len(plans) == 0:
 		out.line("Nothing has been changed.")
 	case !c.Yes:
 		out.line("Nothing has been changed. If the other members are lost for good, repeat the " +
 			"command with --yes.")
 	default:
-		if err := c.execute(out, plan, unlock); err != nil {
+		deleted, err := c.execute(out, plans, unlock)
+		if err != nil {
 			return err
 		}
+		c.describeRecovered(out, len(plans), len(deleted))
 	}
-	return checkFailures(plan.failures)
+	return checkFailures(failures)
 }
 
 // warnOfUnnamed reports the former files of repairs that have a group which no plan can name.
@@ -77,67 +58,55 @@ func (c *recoverCommand) warnOfUnnamed(out *printer) error {
 	return nil
 }
 
-// leaveOut adds a group without survivors.
-func (plan *recoveryPlan) leaveOut(name string, group *traces) {
-	action := group.skipped()
-	if err := group.checkLost(); err != nil {
-		plan.failures++
-		action = "FAILED: " + err.Error()
+// planAll prints a line for each group, and returns the plans of those that are to be recovered.
+// failures counts the groups that cannot be.
+func (c *recoverCommand) planAll(out *printer, all inventory) (plans []recoveryPlan, failures int) {
+	table := [][]string{
+		{"GROUP", "SURVIVED", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "PLAN"},
 	}
-	plan.table = append(plan.table, []string{name, "-", "-", "-", "-", "-", action})
-}
-
-// addToPlan decides what happens to the survivors of one group.
-func (c *recoverCommand) addToPlan(plan *recoveryPlan, group *traces) {
-	survivors := group.survivors
-	rescue.SortNewestFirst(survivors)
-	newest := survivors[0]
-	voters, surviving := countVoters(survivors)
-	action := fmt.Sprintf("recover with member %d in %s", newest.ID, newest.Dir)
-	switch err := rescue.CheckGroupIDs(survivors); {
-	case err != nil:
-		plan.failures++
-		action = "FAILED: " + err.Error()
-	case surviving > voters/2 && !c.Force:
-		action = "skipped: a majority survived"
-	default:
-		plan.newest = append(plan.newest, newest)
-		plan.others = append(plan.others, survivors[1:]...)
-		if newer := group.describeNewer(newest); newer != "" {
-			action += "; " + newer
+	add := func(cells []string, action string, err error) {
+		if err != nil {
+			failures++
+			action = "FAILED: " + err.Error()
 		}
+		table = append(table, append(cells, action))
 	}
-	plan.table = append(plan.table, []string{
-		newest.Group, fmt.Sprintf("%d of %d", surviving, voters), fmt.Sprint(newest.Last),
-		fmt.Sprint(newest.LastTerm), fmt.Sprint(newest.Commit), lastWrite(newest.Time), action,
-	})
+	for _, name := range all.names() {
+		group := all[name]
+		if len(group.survivors) == 0 {
+			add([]string{name, "-", "-", "-", "-", "-"}, group.skipped(), group.checkLost())
+			continue
+		}
+		plan, err := planRecovery(group.survivors)
+		newest, action := plan.newest(), "skipped: a majority survived"
+		if err == nil && (c.Force || !plan.hasMajority()) {
+			plans = append(plans, plan)
+			action = fmt.Sprintf("recover with member %d in %s", newest.ID, newest.Dir)
+			if newer := group.describeNewer(newest); newer != "" {
+				action += "; " + newer
+			}
+		}
+		add([]string{
+			name, fmt.Sprintf("%d of %d", plan.surviving, plan.voters), fmt.Sprint(newest.Last),
+			fmt.Sprint(newest.LastTerm), fmt.Sprint(newest.Commit), lastWrite(newest.Time),
+		}, action, err)
+	}
+	out.table(table)
+	out.line("\nTo recover: %d of %s. Entries after the last index are missing, if the lost "+
+		"members have acknowledged any.", len(plans), count(len(all), "group"))
+	return plans, failures
 }
 
-// isDeleted reports whether a survivor has missed the deletion of its group.
-func (c *recoverCommand) isDeleted(v rescue.Survivor) bool { return rescue.IsDeleted(v, c.Dirs...) }
-
-// execute founds all new groups before it deletes a member, so that a failure loses no log.
-func (c *recoverCommand) execute(out *printer, plan *recoveryPlan, unlock func() error) error {
-	if err := c.keepCopies(out, unlock); err != nil {
-		return err
-	}
-	err := rescue.Recover(plan.newest, out.progress("recovering", len(plan.newest)))
-	if err == nil {
-		err = rescue.Delete(plan.others...)
-	}
-	if err != nil {
-		return fmt.Errorf("only some groups are recovered; to begin again, name the copies and "+
-			"add --into NEW-DIR: %w", err)
-	}
+// describeRecovered prints the next steps after the recovery of all groups.
+func (c *recoverCommand) describeRecovered(out *printer, groups, deleted int) {
 	out.line("Recovered: %s. Old members deleted: %d.\n\nNext steps:\n1. Start the processes of "+
-		"these directories.", count(len(plan.newest), "group"), len(plan.others))
+		"these directories.", count(groups, "group"), deleted)
 	if len(c.Dirs) > 1 {
 		out.line("   Each group is now in only one of them. First add the others' addresses to " +
 			"the Options.Join of each, unless its Options.Founders has them. Without Founders, " +
 			"Open fails until the group runs there, so the program has to repeat that call.")
 	}
 	out.describeJoiningAll()
-	return nil
 }
 
 func checkFailures(failures int) error {

@@ -1,54 +1,81 @@
 package raftctl
 
 import (
+	"slices"
+
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 )
 
-// salvage founds a group in a new directory. It only reads the others.
-func (c *recoverCommand) salvage(out *printer, all inventory) error {
-	if err := rescue.CheckRoomFor(c.Into, c.Group); err != nil {
+// salvage founds the selected groups in a new directory. It only reads the others.
+func (c *recoverCommand) salvage(out *printer, known inventory) error {
+	var all rescue.Salvages
+	defer all.Close()
+	var named []string
+	describe, conclude, selected := c.describeSalvages, c.concludeSalvages, "groups"
+	if !c.All {
+		named = []string{c.Group}
+		describe, conclude, selected = c.describeSalvage, c.concludeSalvage, "group"
+	}
+	for _, dir := range rescue.WithFormerFiles(c.Dirs) {
+		isReplaced := func(group string) bool { return known[group].isReplacedIn(dir) }
+		if err := all.Read(dir, named, isReplaced); err != nil {
+			return err
+		}
+	}
+	if err := rescue.CheckRoomFor(c.Into, all.Groups()...); err != nil {
 		return err
 	}
-	s := rescue.NewSalvage(c.Group)
-	defer s.Close()
-	var survivors []rescue.Survivor
+	logs, failure := describe(out, &all, known)
+	switch {
+	case len(logs) == 0:
+	case !c.Yes:
+		out.line("\nNothing has been changed. To found the %s, repeat the command with --yes.",
+			selected)
+	default:
+		if err := all.Found(c.Into, logs, c.progress(out, "salvaging", len(logs))); err != nil {
+			return err
+		}
+		conclude(out, &all, len(logs))
+	}
+	return failure
+}
+
+// describeSalvage prints what each directory has of one group, and returns its log.
+func (c *recoverCommand) describeSalvage(
+	out *printer, all *rescue.Salvages, known inventory,
+) ([]*rescue.SalvagedLog, error) {
+	survivors := all.Survivors(c.Group)
 	for _, dir := range rescue.WithFormerFiles(c.Dirs) {
-		if all[c.Group].isReplacedIn(dir) {
+		k := slices.IndexFunc(survivors, func(v rescue.Survivor) bool { return v.Dir == dir })
+		if k < 0 {
 			out.line(replacedNote, dir)
 			continue
 		}
-		v, err := s.Read(dir)
-		if err != nil {
-			return err
-		}
-		survivors = append(survivors, v)
-		out.line("%s: snapshot at %d, last intact entry %d", dir, v.Snapshot, v.Last)
+		out.line("%s: snapshot at %d, last intact entry %d", dir, survivors[k].Snapshot,
+			survivors[k].Last)
 	}
-	if err := rescue.CheckGroupIDs(survivors); err != nil {
-		return err
-	}
-	log, err := s.Log()
+	log, err := all.Log(c.Group)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out.describeSalvage(log)
-	if note := all[c.Group].deletionNote(); note != "" {
+	out.describeLog(log)
+	out.describeUnnamed(all)
+	if note := known[c.Group].deletionNote(); note != "" {
 		out.line("Only the former files of a repair have this group%s.", note)
 	}
-	if others := all.namesBesides(append(storedGroups(c.Into), c.Group)...); len(others) > 0 {
+	if others := known.namesBesides(append(storedGroups(c.Into), c.Group)...); len(others) > 0 {
 		out.line("%s lacks %s of these directories: %s. A program founds a missing group empty. "+
 			"Before the start, repeat the command for each one with the same --into, or use --all.",
 			c.Into, count(len(others), "other group"), firstNames(others))
 	}
-	if !c.Yes {
-		out.line("\nNothing has been changed. To found the group, repeat the command with --yes.")
-		return nil
-	}
+	return []*rescue.SalvagedLog{log}, nil
+}
+
+// concludeSalvage prints the next steps after the salvage of one group.
+func (c *recoverCommand) concludeSalvage(out *printer, all *rescue.Salvages, _ int) {
+	survivors := all.Survivors(c.Group)
 	id := rescue.FirstID(survivors)
-	if err := log.Found(c.Into, id); err != nil {
-		return err
-	}
 	out.line("\nMember %d in %s is the only member of the new group.\n\nNext steps:\n1. Start "+
 		"member %[1]d on this directory, with its usual options.", id, c.Into)
 	var old node.Configuration
@@ -56,10 +83,9 @@ func (c *recoverCommand) salvage(out *printer, all inventory) error {
 		old.Members = append(old.Members, v.Configuration.Members...)
 	}
 	out.describeJoining(id, old)
-	return nil
 }
 
-func (p *printer) describeSalvage(log *rescue.SalvagedLog) {
+func (p *printer) describeLog(log *rescue.SalvagedLog) {
 	p.line("Entries up to %d are intact, %d of them in a snapshot. The last ones may never "+
 		"have been acknowledged.", log.Last, log.Snapshot)
 	if log.Newest > log.Last {
@@ -68,8 +94,11 @@ func (p *printer) describeSalvage(log *rescue.SalvagedLog) {
 	}
 	p.line("Entries after %d are missing, if only other members or damaged parts had any.",
 		max(log.Last, log.Newest))
-	if log.Unnamed > 0 {
+}
+
+func (p *printer) describeUnnamed(all *rescue.Salvages) {
+	if all.Unnamed > 0 {
 		p.line("Entries that are ignored because the name of their group is damaged: %d.",
-			log.Unnamed)
+			all.Unnamed)
 	}
 }

@@ -8,43 +8,14 @@ import (
 	"example.com/raftactor/internal/rescue"
 )
 
-// salvageAll founds all groups in a new directory. It only reads the others.
-func (c *recoverCommand) salvageAll(out *printer, known inventory) error {
-	var all rescue.Salvages
-	defer all.Close()
-	for _, dir := range rescue.WithFormerFiles(c.Dirs) {
-		isReplaced := func(group string) bool { return known[group].isReplacedIn(dir) }
-		if err := all.Read(dir, isReplaced); err != nil {
-			return err
-		}
-	}
-	if err := rescue.CheckRoomFor(c.Into, all.Groups()...); err != nil {
-		return err
-	}
-	logs, failures := c.describeSalvages(out, &all, known)
-	switch {
-	case len(logs) == 0:
-		return errors.New("the directories have no group to salvage: name more directories, or " +
-			"restore a backup")
-	case !c.Yes:
-		out.line("\nNothing has been changed. To found the groups, repeat the command with --yes.")
-	default:
-		if err := all.Found(c.Into, logs, out.progress("salvaging", len(logs))); err != nil {
-			return err
-		}
-		out.line("\nFounded in %s: %s.\n\nNext steps:\n1. Start the process of %s on this "+
-			"directory, with its usual options.", c.Into, count(len(logs), "group"), c.Dirs[0])
-		out.describeJoiningAll()
-	}
-	return checkFailures(failures)
-}
-
 // describeSalvages prints a line for each group, and returns the logs of those that can be founded.
+// The error is about the others.
 func (c *recoverCommand) describeSalvages(
 	out *printer, all *rescue.Salvages, known inventory,
-) (logs []*rescue.SalvagedLog, failures int) {
+) (logs []*rescue.SalvagedLog, _ error) {
+	failures := 0
 	table := [][]string{{"GROUP", "PLAN"}}
-	isAlive := func(v rescue.Survivor) bool { return !c.isDeleted(v) }
+	isAlive := func(v rescue.Survivor) bool { return !rescue.IsDeleted(v, c.Dirs...) }
 	names := append(all.Groups(), known.names()...)
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
@@ -76,9 +47,17 @@ func (c *recoverCommand) describeSalvages(
 	}
 	out.table(table)
 	out.line("\nLater entries are missing, if only other members or damaged parts had any.")
-	if all.Unnamed > 0 {
-		out.line("Entries that are ignored because the name of their group is damaged: %d.",
-			all.Unnamed)
+	out.describeUnnamed(all)
+	if len(logs) == 0 {
+		return nil, errors.New("the directories have no group to salvage: name more directories, " +
+			"or restore a backup")
 	}
-	return logs, failures
+	return logs, checkFailures(failures)
+}
+
+// concludeSalvages prints the next steps after the salvage of all groups.
+func (c *recoverCommand) concludeSalvages(out *printer, _ *rescue.Salvages, founded int) {
+	out.line("\nFounded in %s: %s.\n\nNext steps:\n1. Start the process of %s on this "+
+		"directory, with its usual options.", c.Into, count(founded, "group"), c.Dirs[0])
+	out.describeJoiningAll()
 }

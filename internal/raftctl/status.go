@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -29,10 +30,13 @@ const waitPause = 200 * time.Millisecond
 // noticeTime is the time in which a leader notices a loss, with the default timeouts.
 const noticeTime = 3 * time.Second
 
-// awaitNotice waits until the leaders have noticed the losses from before a time, but leaves half
-// of the timeout for asking them again.
-func (c connection) awaitNotice(since time.Time) {
-	time.Sleep(min(noticeTime, c.Timeout/2) - time.Since(since))
+// A statusReport is the result of asking the selected groups once.
+type statusReport struct {
+	groups []surveyed
+	// unready is the reason for which --wait goes on, or nil.
+	unready error
+	// describe prints the report, and returns an error unless the groups work.
+	describe func() error
 }
 
 func (c *statusCommand) Run(out *printer) error {
@@ -42,56 +46,67 @@ func (c *statusCommand) Run(out *printer) error {
 	return c.useGroup(c.Group, func(client *groupClient) error { return c.print(out, client) })
 }
 
-// print returns an error unless the group works and, with --wait, all members are ready.
+// print is Run for one group.
 func (c *statusCommand) print(out *printer, client *groupClient) error {
-	ctx, cancel := context.WithTimeout(context.Background(), client.Timeout)
-	defer cancel()
-	start := time.Now()
-	g, err := client.statuses(ctx)
-	if err == nil && !c.Wait && g.MayBeOutdated() {
-		client.awaitNotice(start)
-		g, err = client.statuses(context.Background())
-	}
-	for c.Wait && (err != nil || g.CheckReady() != nil) {
-		select {
-		case <-time.After(waitPause):
-		case <-ctx.Done():
-			if err == nil {
-				_, err = c.describe(out, g), g.CheckReady()
-			} else {
-				err = c.describeFailure(out, err)
+	return c.await(client.Timeout, func(ctx context.Context) statusReport {
+		g, err := client.statuses(ctx)
+		if err != nil {
+			return c.reportFailure(out, err)
+		}
+		r := statusReport{groups: []surveyed{{name: c.Group, Group: g}}, unready: g.CheckReady()}
+		r.describe = func() error {
+			if c.Wait && r.unready == nil {
+				client.warnOfOutsiders(out, g)
 			}
-			return fmt.Errorf("not ready after --timeout %v: %w", client.Timeout, err)
+			return c.describe(out, g)
 		}
-		// A check that the timeout cuts short would blame members that are well.
-		if next, failed := client.statuses(ctx); ctx.Err() == nil {
-			g, err = next, failed
-		}
-	}
-	if err != nil {
-		return c.describeFailure(out, err)
-	}
-	if c.Wait {
-		client.warnOfOutsiders(out, g)
-	}
-	return c.describe(out, g)
+		return r
+	})
 }
 
-// describeFailure prints the verdict if no member has answered, and one has failed. It returns
-// the part of the error that remains to be reported.
-func (c *statusCommand) describeFailure(out *printer, err error) error {
+// await asks the groups until their report is final, and prints it. It returns an error unless they
+// work and, with --wait, all members are ready.
+func (c *statusCommand) await(timeout time.Duration, ask func(context.Context) statusReport) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	start := time.Now()
+	r := ask(ctx)
+	if !c.Wait {
+		if slices.ContainsFunc(r.groups, surveyed.mayBeOutdated) {
+			time.Sleep(min(noticeTime, timeout/2) - time.Since(start))
+			r = ask(context.Background())
+		}
+		return r.describe()
+	}
+	for r.unready != nil && async.Sleep(ctx, waitPause) == nil {
+		// A report that the timeout cuts short would blame members that are well.
+		if next := ask(ctx); next.unready == nil || ctx.Err() == nil {
+			r = next
+		}
+	}
+	err := r.describe()
+	if r.unready != nil {
+		return fmt.Errorf("not ready after --timeout %v: %w", timeout, r.unready)
+	}
+	return err
+}
+
+// reportFailure returns the report if no member has answered. It has a verdict if one has failed.
+func (c *statusCommand) reportFailure(out *printer, err error) statusReport {
 	if _, hasFailed := verdict.FailureOf(err); !hasFailed {
-		return err
+		return statusReport{unready: err, describe: func() error { return err }}
 	}
-	v := verdict.Disconnected(false, err)
-	if c.JSON {
-		text, _ := json.Marshal(v) // has no error for this type
-		out.line(`{"verdict":%s}`, text)
-	} else {
-		out.line("%s %s", v.Title, v.Reason)
-		adviseSkip(out, c.Group, v)
-	}
-	return withoutRepetitions(c.Group, err)
+	v, rest := verdict.Disconnected(false, err), withoutRepetitions(c.Group, err)
+	return statusReport{unready: rest, describe: func() error {
+		if c.JSON {
+			text, _ := json.Marshal(v) // has no error for this type
+			out.line(`{"verdict":%s}`, text)
+		} else {
+			out.line("%s %s", v.Title, v.Reason)
+			adviseSkip(out, c.Group, v)
+		}
+		return rest
+	}}
 }
 
 // describe returns errReported unless the group works.

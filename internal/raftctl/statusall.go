@@ -2,13 +2,13 @@ package raftctl
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
@@ -22,35 +22,27 @@ type statusLine struct {
 	verdict verdict.Verdict
 }
 
-// printAll returns an error unless all groups work and, with --wait, all members are ready.
-func (c *statusCommand) printAll(out *printer, p *processes) error {
-	for deadline := time.Now().Add(p.Timeout); ; time.Sleep(waitPause) {
-		p = newProcesses(p.connection, p.system) // asks all processes again
-		start := time.Now()
+// printAll is Run for all groups.
+func (c *statusCommand) printAll(out *printer, first *processes) error {
+	return c.await(first.Timeout, func(context.Context) statusReport {
+		p := newProcesses(first.connection, first.system) // asks all processes again
 		groups, err := p.survey(out)
-		if !c.Wait && slices.ContainsFunc(groups, surveyed.mayBeOutdated) {
-			p.awaitNotice(start)
-			p = newProcesses(p.connection, p.system)
-			groups, err = p.survey(out)
+		if err != nil {
+			return statusReport{unready: err, describe: func() error { return err }}
 		}
-		var unready error
+		r := statusReport{groups: groups}
 		if c.Wait {
-			unready = cmp.Or(err, checkAllReady(groups), p.checkReached(groups), p.checkOpened())
+			r.unready = cmp.Or(checkAllReady(groups), p.checkReached(groups), p.checkOpened())
 		}
-		if unready != nil && time.Now().Before(deadline) {
-			continue
+		r.describe = func() error {
+			err := c.describeAll(out, p, groups)
+			if err == nil && c.Wait {
+				p.warnOfAbsences(out, groups)
+			}
+			return err
 		}
-		if err == nil {
-			err = c.describeAll(out, p, groups)
-		}
-		if err == nil && c.Wait {
-			p.warnOfAbsences(out, groups)
-		}
-		if unready != nil {
-			return fmt.Errorf("not ready after --timeout %v: %w", p.Timeout, unready)
-		}
-		return err
-	}
+		return r
+	})
 }
 
 // checkAllReady returns the error of the first group that is not ready.

@@ -33,24 +33,15 @@ type Salvage struct {
 	// previous has the term of the entry before, if a log has both without damage between them.
 	previous  map[entryID]node.Term
 	committed map[entryID]bool
-	newest    entryID         // the newest entry that any record names
-	groups    map[string]bool // all that the directories name
-	unnamed   int             // the number of entries of unknown groups
+	newest    entryID // the newest entry that any record names
 }
 
 // NewSalvage returns an empty salvage. The caller closes it.
 func NewSalvage(group string) *Salvage {
 	return &Salvage{
 		group: group, entries: map[entryID]node.Entry{}, previous: map[entryID]node.Term{},
-		committed: map[entryID]bool{}, groups: map[string]bool{},
+		committed: map[entryID]bool{},
 	}
-}
-
-// Read adds the intact data in a directory, and returns the member that it belongs to.
-func (s *Salvage) Read(dir string) (Survivor, error) {
-	v := Survivor{Dir: dir}
-	err := errors.Join(s.readSnapshots(&v), s.readLog(&v))
-	return v, err
 }
 
 // Close closes the snapshot that the salvage has chosen.
@@ -81,27 +72,6 @@ func (s *Salvage) readSnapshots(v *Survivor) error {
 		s.snapshot, s.base = b, entryID{b.Meta.Index, b.Meta.Term}
 	}
 	return nil
-}
-
-// readLog adds the intact records of a directory.
-func (s *Salvage) readLog(v *Survivor) error {
-	owners, err := readOwners(v.Dir)
-	if err != nil {
-		return err
-	}
-	for _, name := range owners.names {
-		if name.Group != "" {
-			s.groups[name.Group] = true
-		}
-	}
-	unnamed, err := owners.readLog(v.Dir, func(group string) (*Salvage, *Survivor) {
-		if group != s.group {
-			return nil, nil
-		}
-		return s, v
-	})
-	s.unnamed += unnamed
-	return err
 }
 
 // owners are the members that the intact records of a directory name.

@@ -6,12 +6,13 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
-// Salvages are those of all groups in several directories. The zero value is empty. The caller
+// Salvages are those of any groups in several directories. The zero value is empty. The caller
 // closes it.
 type Salvages struct {
 	// Unnamed is the number of entries that were ignored because their group is unknown.
@@ -19,20 +20,36 @@ type Salvages struct {
 
 	salvages  map[string]*Salvage
 	survivors map[string][]Survivor
+	// named are all groups that the logs name.
+	named map[string]bool
 }
 
-// Read adds the intact data of all groups in a directory, except the skipped ones. It reads the log
-// as often as for one.
-func (all *Salvages) Read(dir string, isSkipped func(group string) bool) error {
+// Read adds the intact data of some groups in a directory, except the skipped ones. Without groups,
+// it reads all that the directory has. It reads the log as often as for one.
+func (all *Salvages) Read(dir string, groups []string, isSkipped func(group string) bool) error {
 	if all.salvages == nil {
 		all.salvages, all.survivors = map[string]*Salvage{}, map[string][]Survivor{}
+		all.named = map[string]bool{}
+	}
+	isSelected := len(groups) > 0
+	groups = slices.DeleteFunc(slices.Clone(groups), isSkipped)
+	if isSelected && len(groups) == 0 {
+		return nil
 	}
 	owners, err := readOwners(dir)
 	if err != nil {
 		return err
 	}
+	for _, name := range owners.names {
+		if name.Group != "" {
+			all.named[name.Group] = true
+		}
+	}
+	if !isSelected {
+		groups = slices.DeleteFunc(groupsIn(dir, owners), isSkipped)
+	}
 	found := map[string]*Survivor{}
-	for _, group := range slices.DeleteFunc(groupsIn(dir, owners), isSkipped) {
+	for _, group := range groups {
 		if all.salvages[group] == nil {
 			all.salvages[group] = NewSalvage(group)
 		}
@@ -87,7 +104,12 @@ func (all *Salvages) Log(group string) (*SalvagedLog, error) {
 	if err := CheckGroupIDs(all.survivors[group]); err != nil {
 		return nil, err
 	}
-	return all.salvages[group].Log()
+	log, err := all.salvages[group].Log()
+	if err != nil && len(all.named) > 0 && !all.named[group] {
+		return nil, fmt.Errorf("the directories have no group %q; they have the groups: %s",
+			group, strings.Join(slices.Sorted(maps.Keys(all.named)), ", "))
+	}
+	return log, err
 }
 
 // Found founds a group for each log in a directory, all or none. Any goroutine calls progress after

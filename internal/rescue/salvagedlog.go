@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"example.com/raftactor/node"
 )
@@ -15,8 +14,6 @@ type SalvagedLog struct {
 	// Snapshot is the index of its snapshot, or zero, and Last that of its last entry. Newest is
 	// that of the newest entry that any record names.
 	Snapshot, Last, Newest node.Index
-	// Unnamed is the number of entries that were ignored because their group is unknown.
-	Unnamed int
 
 	salvage *Salvage
 	entries []node.Entry
@@ -26,25 +23,14 @@ type SalvagedLog struct {
 func (s *Salvage) Log() (*SalvagedLog, error) {
 	entries := s.newestLog()
 	last := s.base.index + node.Index(len(entries))
-	if last <= 1 && len(s.groups) > 0 && !s.groups[s.group] {
-		return nil, fmt.Errorf("the directories have no group %q; they have the groups: %s",
-			s.group, strings.Join(slices.Sorted(maps.Keys(s.groups)), ", "))
-	}
 	if last <= 1 { // the first entry only has the founders
 		return nil, fmt.Errorf("the directories have neither an intact snapshot of the group %q "+
 			"nor the start of its log: name more directories, or restore a backup", s.group)
 	}
 	return &SalvagedLog{
-		Snapshot: s.base.index, Last: last, Newest: s.newest.index, Unnamed: s.unnamed,
+		Snapshot: s.base.index, Last: last, Newest: s.newest.index,
 		salvage: s, entries: entries,
 	}, nil
-}
-
-// Found founds a group with this log and one member in a directory.
-func (l *SalvagedLog) Found(dir string, id node.ID) error {
-	return CreateMember(dir, l.salvage.group, id, func(m node.Storage) error {
-		return l.salvage.write(m, id, l.entries)
-	})
 }
 
 // newestLog returns the newest log that provably continues the snapshot. The highest term at each

@@ -1,0 +1,95 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"example.com/raftactor/internal/rescue"
+	"example.com/raftactor/node"
+	"example.com/raftactor/persist"
+)
+
+// A recoveryPlan has what happens to the survivors of one group.
+type recoveryPlan struct {
+	// survivors are the newest first. That one becomes the only member of a new group, and the
+	// others are deleted.
+	survivors []rescue.Survivor
+	// voters counts those in the newest log, and surviving those among the survivors.
+	voters, surviving int
+}
+
+// planRecovery returns an error if the survivors, of which there is at least one, belong to
+// namesakes. The plan is still complete then, so that it can be printed.
+func planRecovery(survivors []rescue.Survivor) (recoveryPlan, error) {
+	rescue.SortNewestFirst(survivors)
+	plan := recoveryPlan{survivors: survivors}
+	for _, m := range plan.newest().Configuration.Members {
+		if m.Suffrage != node.Voter {
+			continue
+		}
+		plan.voters++
+		if slices.ContainsFunc(survivors, func(s rescue.Survivor) bool { return s.ID == m.ID }) {
+			plan.surviving++
+		}
+	}
+	return plan, rescue.CheckGroupIDs(survivors)
+}
+
+func (p recoveryPlan) newest() rescue.Survivor { return p.survivors[0] }
+
+func (p recoveryPlan) hasMajority() bool { return p.surviving > p.voters/2 }
+
+// execute carries out plans in the locked stores, and returns the deleted members. It founds all
+// new groups before it deletes a member, so that a failure loses no log.
+func (c *recoverCommand) execute(
+	out *printer, plans []recoveryPlan, unlock func() error,
+) (deleted []rescue.Survivor, err error) {
+	if err := c.keepCopies(out, unlock); err != nil {
+		return nil, err
+	}
+	var newest []rescue.Survivor
+	for _, plan := range plans {
+		newest, deleted = append(newest, plan.newest()), append(deleted, plan.survivors[1:]...)
+	}
+	err = rescue.Recover(newest, c.progress(out, "recovering", len(newest)))
+	isFounded := err == nil
+	if isFounded {
+		err = rescue.Delete(deleted...)
+	}
+	switch {
+	case err != nil && c.All:
+		err = fmt.Errorf("only some groups are recovered; to begin again, name the copies and "+
+			"add --into NEW-DIR: %w", err)
+	case err != nil && isFounded:
+		err = fmt.Errorf("the new group exists, but an old member does, too: %w", err)
+	}
+	return deleted, err
+}
+
+// progress is that of the printer with --all. One group has no progress to report.
+func (c *recoverCommand) progress(out *printer, activity string, total int) (step func()) {
+	if !c.All {
+		return func() {}
+	}
+	return out.progress(activity, total)
+}
+
+// keepCopies copies each store, and then unlocks all.
+func (c *recoverCommand) keepCopies(out *printer, unlock func() error) error {
+	out.line("")
+	var copies []string
+	for _, dir := range c.Dirs {
+		copied, err := persist.KeepCopy(dir)
+		if err != nil {
+			for _, earlier := range copies {
+				err = errors.Join(err, os.RemoveAll(earlier))
+			}
+			return err
+		}
+		copies = append(copies, copied)
+		out.line("The former files of %s are copied to %s.", dir, copied)
+	}
+	return unlock()
+}
