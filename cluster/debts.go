@@ -31,7 +31,7 @@ func (d *debts) add(caller *actor.PID, deadline instant) {
 	d.open = append(d.open, debt{caller: caller, deadline: deadline})
 }
 
-// remove has no effect for the caller of another grain. The callers in a process of 065d517 differ
+// remove has no effect for the caller of another grain. The callers in a process of 0.3 differ
 // only in their RequestId.
 func (d *debts) remove(caller *actor.PID) {
 	d.mu.Lock()

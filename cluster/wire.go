@@ -19,7 +19,7 @@ const (
 	routerPrefix      = "raftcluster-router-"
 	destinationHeader = "raftcluster-to"
 	// timingMark precedes a [timing] at the end of the sender's ID, which costs far less than another
-	// header. 065d517 sends none.
+	// header. Release 0.3 sends none.
 	timingMark = "~"
 	// causeHeader is in the rejection by a grain that fails to start.
 	causeHeader = "raftcluster-cause"

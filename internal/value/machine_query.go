@@ -2,7 +2,6 @@ package value
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -90,9 +89,7 @@ func (m *Machine) query(payload []byte) (answer []byte, err error) {
 	case hasPrefix(payload, paging.Tag):
 		return nil, errors.New("unknown request: upgrade the members before their clients")
 	}
-	// A client of 22dacac cannot read the extended forms of an image.
-	failure := m.state.Read(func(s any) { answer, err = m.encoding.marshal(s) })
-	return answer, cmp.Or(failure, err)
+	return m.stateForRelease02()
 }
 
 // wholeImage returns the state without pages. A client takes such a reply for that of a member

@@ -49,7 +49,7 @@ func (r *reader) fetch(ctx context.Context, request string) (c stateCopy, err er
 	return c, err
 }
 
-// ask sends a request until read has got all pages of the answer that it wants. A member of 22dacac
+// ask sends a request until read has got all pages of the answer that it wants. A member of 0.2
 // replies with its whole state, which readOld gets.
 func (r *reader) ask(
 	ctx context.Context, client *raft.Client, request []byte,

@@ -93,7 +93,7 @@ func (r *remote) askMember(
 }
 
 // askByName sends a query to a member. It replies with its state if the name is ambiguous there,
-// or if it is one of 22dacac.
+// or if it runs 0.2.
 func (r *remote) askByName(
 	ctx context.Context, client *raft.Client, request []byte, c *call,
 ) (whole []byte, isOld bool, err error) {

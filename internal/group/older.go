@@ -11,15 +11,15 @@ import (
 )
 
 // A leader removes a voter only if a majority of the remaining ones replies to a new round. Leaders
-// of 22dacac and 065d517 trust their last contact instead, which may be from before a loss. So the
-// caller asks the remaining voters, too. It may not reach all that the leader does, so it rejects
-// nothing: it only gives the leader the time to notice a loss.
+// of the releases 0.2 and 0.3 trust their last contact instead, which may be from before a loss. So
+// the caller asks the remaining voters, too. It may not reach all that the leader does, so it
+// rejects nothing: it only gives the leader the time to notice a loss.
 
 // lossTimeout is the time in which a leader notices a silent process, with the default timeouts.
 const lossTimeout = 2 * time.Second
 
-// PrepareRemoval returns when a removal is safe with an older leader, as far as this process knows.
-// It returns the incarnation for the request, which is zero if it is unknown.
+// PrepareRemoval returns when a removal is safe with a leader of 0.2 or 0.3, as far as this process
+// knows. It returns the incarnation for the request, which is zero if it is unknown.
 func (g *Group) PrepareRemoval(ctx context.Context, id uint64) (incarnation uint64) {
 	limited, cancel := context.WithTimeout(ctx, patienceWithin(ctx))
 	defer cancel()
