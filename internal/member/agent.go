@@ -61,7 +61,7 @@ func (a *agent) receive(request any, sender *actor.PID) {
 
 func (a *agent) failedMembers(r *raftpb.GetFailedMembers) *raftpb.FailedMembers {
 	reply := &raftpb.FailedMembers{}
-	for _, m := range failedOf(a.process.failures.Of(r.Group)) {
+	for _, m := range a.process.membersOf(r.Group) {
 		if f := m.Failure(); f != nil {
 			reply.Members = append(reply.Members, f.Last)
 		}
@@ -73,7 +73,7 @@ func (a *agent) founders(r *raftpb.GetFounders) *raftpb.Founders {
 	reply := &raftpb.Founders{Addresses: map[uint64]string{}}
 	_, reply.Importing = a.process.imports.Load(r.Group)
 	for _, m := range a.process.membersOf(r.Group) {
-		if m.ownStatus().GetGroupId() == r.GroupId {
+		if m.phase() == phaseRunning && m.ownStatus().GetGroupId() == r.GroupId {
 			for _, founder := range m.storedFounders {
 				reply.Addresses[uint64(founder.ID)] = founder.Address
 			}
@@ -131,13 +131,14 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 // find returns the member with an incarnation and its status, or nil. It may have failed, or be in
 // the middle of its deletion.
 func (a *agent) find(name string, incarnation uint64) (*Member, *raftpb.Status) {
-	for _, m := range a.process.presentOf(name) {
-		if s := m.presentStatus(); s != nil && s.Incarnation == incarnation && m.isOpen.Load() {
+	for _, m := range a.process.membersOf(name) {
+		s := m.presentStatus()
+		if s == nil && m.hasHalted() && m.isBeingDeleted() {
+			s = m.last.Status
+		}
+		if s != nil && s.Incarnation == incarnation && m.phase() != phaseStarting {
 			return m, s
 		}
-	}
-	if m := a.process.findErasing(name, incarnation); m != nil {
-		return m, m.ending.last.Status
 	}
 	return nil, nil
 }

@@ -16,14 +16,14 @@ import (
 func (m *Member) Delete(ctx context.Context) error {
 	err, isPartial := cmp.Or(m.Err(), raft.ErrClosed), false
 	advise := func(err error) error { return err }
-	if m.Present().Err() == nil {
+	if m.phase() != phaseGone {
 		if release, ok := m.host.Hold(); ok { // the connections outlive the member
 			d := m.StartDeletion(ctx, false, m.isBeingDeleted, release)
 			err, isPartial, advise = d.Wait(ctx), d.IsPartial(), d.Advise
 		}
 	}
 	if isPartial {
-		m.ending.doubtsDeletion.Store(true)
+		m.doubtsDeletion.Store(true)
 	}
 	// Another process may be deleting the group at the same time.
 	isByAnother := err != nil
@@ -43,26 +43,24 @@ func (m *Member) Delete(ctx context.Context) error {
 	default:
 		return m.DeletionError(cmp.Or(e.err, raft.ErrClosed))
 	}
-	if last := m.ending.last; isByAnother && m.mayBePartlyDeleted() {
+	if last := m.last; isByAnother && m.mayBePartlyDeleted() {
 		if err := m.ConfirmDeletion(ctx, last.Status, last.Status.Members); err != nil {
 			return m.DeletionError(err)
 		}
 	}
-	select {
-	case <-m.stopped:
-		return m.host.CloseAfterDeletion(ctx)
-	default: // the machine hangs, and the erasure closes the host
+	if !isClosed(m.stopped) { // the machine hangs, and the erasure closes the host
 		return nil
 	}
+	return m.host.CloseAfterDeletion(ctx)
 }
 
 // mayBePartlyDeleted reports whether the group of a deleted member may have had no leader during
 // its deletion. Then no members were removed, and one tombstone is not enough.
 func (m *Member) mayBePartlyDeleted() bool {
-	last := m.ending.last
+	last := m.last
 	isRemoved := raftstatus.Has(last.Status, raft.Problem_REMOVED) ||
 		raftstatus.Member(last.Status, last.Status.Id) == nil
-	return last.Failure != nil || m.ending.doubtsDeletion.Load() ||
+	return last.Failure != nil || m.doubtsDeletion.Load() ||
 		last.Status.Leader == 0 && !isRemoved
 }
 
@@ -82,6 +80,7 @@ func (m *Member) endAsDeleted(report func(error)) {
 
 // isBeingDeleted reports whether the member has ended with [group.ErrDeleted], or is about to.
 func (m *Member) isBeingDeleted() bool {
-	e := m.erasure()
-	return e != nil && e.cause == groupDeleted
+	m.shared.mu.Lock()
+	defer m.shared.mu.Unlock()
+	return m.erasure != nil && m.erasure.err == nil && m.erasure.cause == groupDeleted
 }

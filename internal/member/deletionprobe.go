@@ -94,7 +94,7 @@ func (p *deletionProbe) check() {
 		return
 	}
 	if m.findsTombstone(m.Present(), own) && m.host.CheckErase() == nil {
-		m.ending.doubtsDeletion.Store(true)
+		m.doubtsDeletion.Store(true)
 		e := m.erase(groupDeleted)
 		if <-e.ended; e.err == nil {
 			return

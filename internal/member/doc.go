@@ -25,6 +25,9 @@
 //
 // # The end of a member
 //
+// A member is starting, running, failed, erasing or gone. One function changes its phase, and keeps
+// the lists of the process and the contexts of the group in step with it (phase.go).
+//
 // A lone founder whose data is gone would found a second group at its next start. A member that has
 // left its group therefore keeps a tombstone.
 //

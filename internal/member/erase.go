@@ -28,7 +28,7 @@ const (
 type erasure struct {
 	cause erasureCause
 	// ended is closed after err is set, and the member has ended. If its machine hangs, that is
-	// before its data is deleted.
+	// before its data is deleted. Until then, the mutex of the process guards err.
 	ended chan struct{}
 	err   error
 }
@@ -36,38 +36,32 @@ type erasure struct {
 // stopPatience is the time for which the end of a deleted member waits for its machine.
 const stopPatience = time.Second
 
-// erasure returns the one that has begun and has not failed, or nil.
-func (m *Member) erasure() *erasure {
-	m.shared.mu.Lock()
-	defer m.shared.mu.Unlock()
-	return m.ending.erasure
-}
-
 // erase begins to stop a member that runs or has failed, to delete its data, and to close it. It
 // returns the erasure, which may have begun earlier.
 func (m *Member) erase(cause erasureCause) *erasure {
 	m.shared.mu.Lock()
 	defer m.shared.mu.Unlock()
-	if m.ending.erasure != nil {
-		return m.ending.erasure
+	if m.erasure != nil && m.erasure.err == nil {
+		return m.erasure
 	}
 	e := &erasure{cause: cause, ended: make(chan struct{})}
 	var release func()
-	if m.Present().Err() == nil {
+	if m.phase() != phaseGone {
 		release, _ = m.host.Hold()
 	}
+	m.erasure = e
 	if release == nil {
 		e.err = m.erasureError(raft.ErrClosed)
 		close(e.ended)
 		return e
 	}
-	m.ending.erasure = e
-	erased := make(chan struct{})
-	listed := &persystem.Member{Group: m.Name(), ID: uint64(m.id), Erased: erased}
+	m.advance(erasureBegun, nil)
+	nameFreed := make(chan struct{})
+	listed := &persystem.Member{Group: m.Name(), ID: uint64(m.id), Erased: nameFreed}
 	m.shared.groups.Add(listed) // Open waits meanwhile
 	go m.runErasure(e, release, func() {
 		m.shared.groups.Remove(listed)
-		close(erased)
+		close(nameFreed)
 	})
 	return e
 }
@@ -77,13 +71,10 @@ func (m *Member) erase(cause erasureCause) *erasure {
 // enough: the data is deleted when the machine returns, or at the next start.
 func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	m.process.Stop(m.pid)
-	<-m.ending.halted
-	if e.cause == groupDeleted {
-		m.shared.setErasing(m, true)
-	}
-	canErase, hasEnded := m.host.CheckErase() == nil, false
+	<-m.halted
+	canErase := m.host.CheckErase() == nil
 	var err error
-	if last := m.ending.last; canErase && e.cause != dataDiscarded {
+	if last := m.last; canErase && e.cause != dataDiscarded {
 		err = m.host.Bury(m.Name(), tombstone.Tombstone{
 			Group: last.Group, Incarnation: node.Incarnation(last.Status.Incarnation),
 			HasLeft: e.cause == memberLeft,
@@ -93,18 +84,16 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	case <-m.stopped:
 	case <-time.After(stopPatience):
 		m.endErasure(e, err)
-		hasEnded = true
 		<-m.stopped
 	}
 	if err == nil && canErase {
 		err = m.host.Erase(m.Name(), m.id)
 	}
-	if err != nil && !hasEnded { // before a new member can take its place
+	if err != nil && !isClosed(e.ended) { // before a new member can take its place
 		m.endErasure(e, err)
-		hasEnded = true
 	}
 	releaseName()
-	if !hasEnded {
+	if !isClosed(e.ended) {
 		m.awaitInquiries(e)
 		m.endErasure(e, err)
 	}
@@ -114,63 +103,33 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	}
 }
 
-func (p *process) setErasing(m *Member, isErasing bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if isErasing {
-		p.erasing = append(p.erasing, m)
-	} else if k := slices.Index(p.erasing, m); k >= 0 {
-		p.erasing = slices.Delete(p.erasing, k, k+1)
-	}
-}
-
-// findErasing returns the member with an incarnation that has halted for its deletion, or nil.
-func (p *process) findErasing(name string, incarnation uint64) *Member {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, m := range p.erasing {
-		if m.Name() == name && m.ending.last.Status.Incarnation == incarnation {
-			return m
-		}
-	}
-	return nil
-}
-
 // inquiryTime is that in which a client notices the end of a member, and asks for the tombstone.
 const inquiryTime = 250 * time.Millisecond
 
 // awaitInquiries delays the end of the last member of a process, because the port closes with it.
 func (m *Member) awaitInquiries(e *erasure) {
-	isOther := func(other *Member) bool { return other != m && other.erasure() == nil }
 	_, hasPort := m.host.Transport.(node.AddressedTransport)
-	if e.cause == groupDeleted && hasPort && !slices.ContainsFunc(m.shared.running(), isOther) {
+	if e.cause == groupDeleted && hasPort && len(m.shared.running()) == 0 {
 		time.Sleep(inquiryTime)
 	}
 }
 
 // endErasure ends the member. After an error, it is a failed one, whose deletion can be repeated.
 func (m *Member) endErasure(e *erasure, err error) {
-	defer close(e.ended)
-	defer m.shared.setErasing(m, false)
+	if err == nil && e.cause == groupDeleted {
+		if t, ok := m.host.Transport.(interface{ ForgetFailure(group string) }); ok {
+			t.ForgetFailure(m.Name())
+		}
+		m.Logger().Warn("the group was deleted: this member has stopped, and deletes its data")
+	}
+	m.shared.mu.Lock()
+	defer m.shared.mu.Unlock()
 	if err != nil {
 		e.err = m.erasureError(err)
-		m.recordFailure(e.err)
-		m.End(e.err)
-		m.shared.mu.Lock()
-		defer m.shared.mu.Unlock()
-		m.ending.erasure = nil
-		return
+		m.advance(erasureFailed, e.err)
+	} else {
+		m.advance(erased, nil)
 	}
-	m.shared.forget(m)
-	if e.cause != groupDeleted {
-		m.End(nil)
-		return
-	}
-	if t, ok := m.host.Transport.(interface{ ForgetFailure(group string) }); ok {
-		t.ForgetFailure(m.Name())
-	}
-	m.Logger().Warn("the group was deleted: this member has stopped, and deletes its data")
-	m.EndAsDeleted()
 }
 
 func (m *Member) erasureError(err error) error {
@@ -180,13 +139,14 @@ func (m *Member) erasureError(err error) error {
 // closeAfterLeaving closes a member whose removal is committed, and deletes its durable data. If
 // ctx ends first, that continues in the background.
 func (m *Member) closeAfterLeaving(ctx context.Context) error {
-	e := m.ending.leaving.Load()
-	if e == nil && (!m.host.IsDurable() || m.Present().Err() != nil) {
+	m.shared.mu.Lock()
+	e, isGone := m.erasure, m.phase() == phaseGone
+	m.shared.mu.Unlock()
+	switch {
+	case !m.host.IsDurable(), isGone && e == nil:
 		return m.Close(ctx)
-	}
-	if e == nil { // a repeated call has the same result, because the member is closed then
+	case !isGone: // otherwise the call is repeated, and has the same result
 		e = m.erase(memberLeft)
-		m.ending.leaving.Store(e)
 	}
 	return m.closeAfter(ctx, e, "Leave")
 }

@@ -2,8 +2,6 @@ package member
 
 import (
 	"cmp"
-	"slices"
-	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,66 +12,36 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A member that has failed is still present: its process lists it, answers for it, and can delete
-// it. That ends when it is closed, deleted or opened again.
-
-// An ending is what a member knows about its own end.
-type ending struct {
-	// halted is closed after last is set.
-	halted chan struct{}
-	last   keeper.Halted
-	keeper keeper.Keeper
-	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
-	doubtsDeletion atomic.Bool
-	// leaving is the erasure of Leave, also after it has failed.
-	leaving atomic.Pointer[erasure]
-
-	// Guarded by the mutex of the process.
-
-	// listed is nil unless the process lists the member as failed.
-	listed *persystem.Failure
-	// erasure is nil unless the deletion of the member's data has begun, and has not failed.
-	erasure *erasure
-}
-
 // onHalted runs in the raft actor, so a failure is listed before any other report of it.
-func (m *Member) onHalted(e keeper.Halted, k keeper.Keeper) {
-	m.ending.last, m.ending.keeper = e, k
-	close(m.ending.halted)
-	if e.Failure != nil {
-		m.recordFailure(e.Failure)
-	}
+func (m *Member) onHalted(e keeper.Halted) {
+	m.shared.mu.Lock()
+	defer m.shared.mu.Unlock()
+	m.last = e
+	close(m.halted)
+	m.advance(halted, e.Failure)
 }
 
-// recordFailure lists a halted member as failed, unless it has been closed.
-func (m *Member) recordFailure(cause error) {
-	p := m.shared
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if m.Present().Err() != nil || m.ending.listed != nil {
-		return
-	}
+// listFailure lists a halted member as failed. Only [Member.advance] calls it.
+func (m *Member) listFailure(cause error) {
 	_, isInMemory := m.host.Store.(*raft.MemoryStore)
 	m.SetFailure(&group.Failure{
 		FailedError: keeper.FailedError{Cause: cause}, Last: m.failedStatus(cause),
 		IsDurable: !isInMemory,
 	})
-	m.ending.listed = &persystem.Failure{
-		Group: m.Name(), Member: uint64(m.id), Keeper: m.ending.keeper,
-	}
-	p.failures.Add(m.ending.listed)
-	if m.ending.last.Failure == nil { // the actor has stopped normally, and its metrics have ended
-		m.ending.last.MeterFailure()
+	m.failure = &persystem.Failure{Group: m.Name(), Member: uint64(m.id)}
+	m.shared.failures.Add(m.failure)
+	if m.last.Failure == nil { // the actor has stopped normally, and its metrics have ended
+		m.last.MeterFailure()
 	}
 }
 
 // failedStatus returns [group.Failure].Last.
 func (m *Member) failedStatus(cause error) *raft.Status {
-	s := proto.CloneOf(m.ending.last.Status)
+	s := proto.CloneOf(m.last.Status)
 	reason := keeper.Text(keeper.Describe(cause))
 	s.Role, s.Leader = raft.Status_FOLLOWER, 0
 	s.Problems = []*raft.Problem{{Kind: raft.Problem_STOPPED, Detail: reason}}
-	if id := m.ending.last.Group; id != 0 {
+	if id := m.last.Group; id != 0 {
 		s.GroupId = cmp.Or(s.GroupId, keeper.PublicGroupID(id))
 	}
 	if transport, ok := m.host.Transport.(node.AddressedTransport); ok {
@@ -88,37 +56,4 @@ func (m *Member) presentStatus() *raft.Status {
 		return f.Last
 	}
 	return m.ownStatus()
-}
-
-// forget ends the presence of a member.
-func (p *process) forget(m *Member) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if m.ending.listed != nil {
-		p.failures.Remove(m.ending.listed)
-	}
-	m.ending.listed = nil
-	m.EndPresence()
-}
-
-// replaceFailed forgets the failed members whose place a new one takes. The members of OpenLocal,
-// which have no contacts, start in the order of their IDs, and replace none of their own.
-func (p *process) replaceFailed(m *Member) {
-	for _, old := range failedOf(p.failures.Of(m.Name())) {
-		if old != m && (old.id >= m.id || len(m.choice.options.contacts) > 0) {
-			p.forget(old)
-		}
-	}
-}
-
-// presentOf returns the members of one group that run or have failed.
-func (p *process) presentOf(name string) []*Member {
-	return slices.Concat(p.membersOf(name), failedOf(p.failures.Of(name)))
-}
-
-func failedOf(failures []*persystem.Failure) (members []*Member) {
-	for _, f := range failures {
-		members = append(members, f.Keeper.(*life).member)
-	}
-	return members
 }

@@ -72,7 +72,7 @@ func (l *life) OnEvent(event any) {
 	case keeper.LeaderFound:
 		l.onNews(e.Address)
 	case keeper.Halted:
-		l.member.onHalted(e, l)
+		l.member.onHalted(e)
 		l.probe.schedule()
 		return
 	case keeper.Stopped:

@@ -59,10 +59,10 @@ func (a *agent) list(r *raftpb.ListGroups) *raftpb.GroupList {
 // describe returns a group for a list, or nil if it turns out to be deleted.
 func (a *agent) describe(ctx context.Context, name string) *raftpb.ListedGroup {
 	listed := &raftpb.ListedGroup{}
-	for _, m := range a.process.presentOf(name) {
+	for _, m := range a.process.membersOf(name) {
 		own := m.presentStatus()
 		if mayBeDeleted(own) && ctx.Err() == nil && m.findsTombstone(ctx, own) {
-			if m.isOpen.Load() && m.host.CheckErase() == nil {
+			if m.phase() != phaseStarting && m.host.CheckErase() == nil {
 				m.erase(groupDeleted)
 			}
 			return nil

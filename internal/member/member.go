@@ -31,11 +31,12 @@ type Member struct {
 	// status and wake are those of [keeper.Started].
 	status atomic.Pointer[func() *raft.Status]
 	wake   atomic.Pointer[func()]
-	// isOpen is set when Start is complete, and the process may use the member.
-	isOpen    atomic.Bool
-	hasLeft   atomic.Bool
-	admission admission
-	idFile    string // empty if the member has no directory, or has not joined
+	lifecycle
+	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
+	doubtsDeletion atomic.Bool
+	hasLeft        atomic.Bool
+	admission      admission
+	idFile         string // empty if the member has no directory, or has not joined
 	// formerFiles is the directory in which a repair may have left the data of this member, which
 	// has started without any, or empty.
 	formerFiles string
@@ -43,10 +44,8 @@ type Member struct {
 	awaited *awaitedImport
 	// tombstones are those of earlier members with this name. They do not change after the start.
 	tombstones tombstone.List
-	ending     ending
-	// process is the raft actor in this process, and stopped is closed when it has stopped.
+	// process is the raft actor in this process.
 	process    actor.Process
-	stopped    chan struct{}
 	leadership leadership
 	reads      sharedReads
 	belonging  belonging

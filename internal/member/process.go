@@ -24,13 +24,12 @@ type process struct {
 	// imports has the founder that is importing the data of a group, by the group's name.
 	imports sync.Map
 
-	// mu puts the openings and failures of members, and the starts of observers, in one order.
-	// It also guards a part of the ending of each member.
+	// mu puts the changes of the members' phases, and the starts of observers, in one order.
 	mu        sync.Mutex
 	observers map[*observer]struct{} // guarded by mu
-	// erasing are the members that have halted for their deletion, and have not ended yet. Guarded
-	// by mu.
-	erasing []*Member
+	// members has those that run, are listed as failed, or are being erased, by the names of their
+	// groups. Guarded by mu.
+	members map[string][]*Member
 }
 
 type observer struct{ onOpen func(*Member) }
@@ -38,7 +37,7 @@ type observer struct{ onOpen func(*Member) }
 var processes = persystem.NewSlot(newProcess)
 
 func newProcess(system *actor.ActorSystem) *process {
-	p := &process{observers: map[*observer]struct{}{}}
+	p := &process{observers: map[*observer]struct{}{}, members: map[string][]*Member{}}
 	p.groups, p.failures = persystem.GroupsOf(system), persystem.FailuresOf(system)
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
 	a := &agent{system: system, process: p}
@@ -46,41 +45,67 @@ func newProcess(system *actor.ActorSystem) *process {
 	return p
 }
 
-// open announces a member that has started.
+// open announces a member that has started. It takes the place of failed members of its group. The
+// members of OpenLocal, which have no contacts, start in the order of their IDs, and replace none
+// of their own.
 func (p *process) open(m *Member) {
-	p.replaceFailed(m)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m.isOpen.Store(true)
+	for _, old := range slices.Clone(p.members[m.Name()]) {
+		hasFailed := old != m && old.failure != nil
+		if hasFailed && (old.id >= m.id || len(m.choice.options.contacts) > 0) {
+			old.advance(dropped, nil)
+		}
+	}
+	m.advance(opened, nil)
 	for o := range p.observers {
 		o.onOpen(m)
 	}
 }
 
-// running returns the running members, in any order.
-func (p *process) running() []*Member { return runningOf(p.groups.Members()) }
+// setListed adds a member to members, or removes it. Only [Member.advance] calls it.
+func (p *process) setListed(m *Member, isListed bool) {
+	listed := slices.DeleteFunc(p.members[m.Name()], func(other *Member) bool { return other == m })
+	if isListed {
+		listed = append(listed, m)
+	}
+	p.members[m.Name()] = listed
+	if len(listed) == 0 {
+		delete(p.members, m.Name())
+	}
+}
 
-// membersOf returns the running members of one group.
-func (p *process) membersOf(name string) []*Member { return runningOf(p.groups.MembersOf(name)) }
+// membersOf returns the listed members of one group, in any phase.
+func (p *process) membersOf(name string) []*Member {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.members[name])
+}
 
-// runningOf returns those of the listed members that this package has opened, and that run.
-func runningOf(listed []*persystem.Member) (members []*Member) {
-	for _, m := range listed {
-		l, ok := m.Keeper.(*life)
-		if ok && l.member.isOpen.Load() && l.member.Running().Err() == nil {
-			members = append(members, l.member)
+// inPhase returns the listed members of all groups that are in a phase, in any order.
+func (p *process) inPhase(wanted phase) (found []*Member) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, members := range p.members {
+		for _, m := range members {
+			if m.phase() == wanted {
+				found = append(found, m)
+			}
 		}
 	}
-	return members
+	return found
 }
+
+// running returns the running members, in any order.
+func (p *process) running() []*Member { return p.inPhase(phaseRunning) }
 
 // Members returns the running members of an actor system, by name and ID.
 func Members(system *actor.ActorSystem) []*Member {
-	all := processes.Of(system).running()
-	slices.SortFunc(all, func(a, b *Member) int {
-		return cmp.Or(cmp.Compare(a.Name(), b.Name()), cmp.Compare(a.id, b.id))
-	})
-	return all
+	return slices.SortedFunc(slices.Values(processes.Of(system).running()), byNameAndID)
+}
+
+func byNameAndID(a, b *Member) int {
+	return cmp.Or(cmp.Compare(a.Name(), b.Name()), cmp.Compare(a.id, b.id))
 }
 
 // Observe calls onOpen for each member that runs or has failed in an actor system, and for each
@@ -90,14 +115,11 @@ func Observe(system *actor.ActorSystem, onOpen func(*Member)) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observers[o] = struct{}{}
-	for _, m := range p.running() {
-		if m.ending.listed == nil {
-			onOpen(m)
-		}
-	}
-	for _, m := range failedOf(p.failures.All()) {
-		if m.isOpen.Load() {
-			onOpen(m)
+	for _, members := range p.members {
+		for _, m := range slices.SortedFunc(slices.Values(members), byNameAndID) {
+			if m.phase() != phaseStarting && m.phase() != phaseGone {
+				onOpen(m)
+			}
 		}
 	}
 	return func() {

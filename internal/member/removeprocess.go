@@ -7,8 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"example.com/raftactor/internal/persystem"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
@@ -24,7 +22,8 @@ func RemoveProcess(ctx context.Context, system *actor.ActorSystem, address strin
 		return errors.New("raftactor: removing a process: the address is empty, want HOST:PORT")
 	}
 	members := Members(system)
-	for _, m := range failedOf(persystem.FailuresOf(system).All()) {
+	failed := processes.Of(system).inPhase(phaseFailed)
+	for _, m := range slices.SortedFunc(slices.Values(failed), byNameAndID) {
 		isThere := func(other *raft.MemberInfo) bool { return other.Address == address }
 		if slices.ContainsFunc(m.presentStatus().GetMembers(), isThere) {
 			members = append(members, m) // so that the error names its group

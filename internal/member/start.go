@@ -46,8 +46,8 @@ func Start(
 func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 	return &Member{
 		Group: group.New(system, cfg.group()), system: system, host: h,
-		shared: processes.Of(system), stopped: make(chan struct{}),
-		ending:    ending{halted: make(chan struct{})},
+		shared:    processes.Of(system),
+		lifecycle: lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
 		admission: admission{turn: make(chan struct{}, 1)},
 	}
 }

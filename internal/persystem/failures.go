@@ -7,8 +7,6 @@ import (
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/keeper"
 )
 
 // A Failure stands for a member of package raftactor, from its failure until it is closed, deleted
@@ -16,8 +14,6 @@ import (
 type Failure struct {
 	Group  string
 	Member uint64
-	// Keeper has looked after the member.
-	Keeper keeper.Keeper
 }
 
 // Failures has the failed members of an actor system. It is safe for concurrent use.
