@@ -12,9 +12,9 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-const advice04 = `"raftctl wal dump DIR --commands" shows the command; remove the cause, or, if it ` +
-	"fails on all members, restart all members with RAFTACTOR_SKIP=bank:17 (Options.Skip), or " +
-	"with its index in Config.Skip"
+const advice04 = `"raftctl wal dump DIR --commands" shows the command; remove the cause, or, ` +
+	"if it fails on all members, restart all members with RAFTACTOR_SKIP=bank:17 " +
+	"(Options.Skip), or with its index in Config.Skip"
 
 func TestTheFailuresOfOlderReleasesAreUnderstood(t *testing.T) {
 	const (
@@ -36,7 +36,8 @@ func TestTheFailuresOfOlderReleasesAreUnderstood(t *testing.T) {
 		"no space left": {Cause: "no space left"},
 	} {
 		rejected := &raftpb.Rejected{Detail: "the member has failed: " + text}
-		for _, err := range []error{rejected.Err(), ListedFailure(&raftpb.ListedGroup{Failure: text})} {
+		listed := ListedFailure(&raftpb.ListedGroup{Failure: text})
+		for _, err := range []error{rejected.Err(), listed} {
 			if got := FailureOf(err); !proto.Equal(got, want) {
 				t.Errorf("%v: got %v, want %v", err, got, want)
 			}
