@@ -266,7 +266,7 @@ func TestProblemsAreThoseOfTheStatus(t *testing.T) {
 					want = []Problem_Kind{test.want}
 				}
 				var got []Problem_Kind
-				for _, p := range c.problems(s) {
+				for _, p := range append(c.problems(s), handlerProblems(s.Queues)...) {
 					got = append(got, p.Kind)
 				}
 				if !slices.Equal(got, want) {

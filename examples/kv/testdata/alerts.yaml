@@ -169,8 +169,10 @@ tests:
       - {series: 'raftactor_problem_effect{group="g", kind="DISK_NEARLY_FULL"}', values: 1x15}
       - {series: 'raftactor_problem_effect{group="g", kind="SNAPSHOT_FAILED"}', values: 1x15}
       - {series: 'raftactor_problem_effect{group="g", kind="CATCHING_UP"}', values: 1x15}
+      - {series: 'raftactor_problem{instance="other", kind="DISK_NEARLY_FULL"}', values: 1x15}
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS)
+      - expr: count by (alertname, instance) (ALERTS)
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="RaftDiskFull"}', value: 1}
+          - {labels: '{alertname="RaftDiskNearlyFull", instance="other"}', value: 1}
