@@ -214,12 +214,10 @@ func isIdleOnStalledDisk(leader *raft.Status) bool {
 	return leader.AppliedIndex == leader.LastIndex && isReadyExceptFor(leader, isStall)
 }
 
-// hasSuccessor reports whether a ready voter could take the leadership, and would keep it.
+// hasSuccessor reports whether another voter could take the leadership, and would keep it.
 func (g *Group) hasSuccessor() bool {
-	return slices.ContainsFunc(raftstatus.Voters(g.Leader), func(m *raft.MemberInfo) bool {
-		s := g.Answers[m.Id]
-		return m.Id != g.Leader.Id && s != nil && isReady(s) && s.GetPriority() != raft.NeverLeads
-	})
+	successors := raftstatus.Rank(g.Leader, g.Answers).Confirmed().Successors(g.Leader.Id)
+	return len(successors) > 0 && successors[0].Fault.Applies()
 }
 
 // CheckBackup returns an error if a backup from this member would wait, maybe forever.
