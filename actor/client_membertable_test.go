@@ -145,8 +145,8 @@ func TestStreamsShareAFreshReport(t *testing.T) {
 			time.Sleep(step.pause)
 			got, requests := checkWith(t, c, m, step.reply)
 			if got != step.want || requests != step.requests {
-				t.Errorf("%v: got %v after %d requests, want %v after %d", step.reply, got, requests,
-					step.want, step.requests)
+				t.Errorf("%v: got %v after %d requests, want %v after %d", step.reply, got,
+					requests, step.want, step.requests)
 			}
 		}
 		time.Sleep(reportFreshness)
