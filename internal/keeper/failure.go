@@ -36,7 +36,8 @@ func (e *FailedError) Unwrap() error { return e.Cause }
 const failureBytesMax = 480
 
 // Describe returns the error with which a member has failed in the form for other processes: one
-// line of valid UTF-8. Advice that does not fit is left out whole, because it names an index.
+// line of valid UTF-8. Advice that does not fit into the first line is left out whole, because
+// it names an index.
 func Describe(cause error) *raftpb.Failure {
 	f := &raftpb.Failure{}
 	if e, ok := errors.AsType[*MachineError](cause); ok {
@@ -48,7 +49,7 @@ func Describe(cause error) *raftpb.Failure {
 		}
 		return r
 	}, firstLine(cause.Error()))
-	if len(Text(f)) > failureBytesMax {
+	if len(Text(f)) > failureBytesMax || strings.Contains(cause.Error(), "\n") {
 		f.Advice = ""
 	}
 	if len(f.Cause) > failureBytesMax {

@@ -65,7 +65,7 @@ func TestTheFieldsOfAFailureWinOverItsText(t *testing.T) {
 
 func TestAFailureIsOneShortLineWithAllOfItsAdviceOrNone(t *testing.T) {
 	for size := range 400 {
-		cause := errors.New("\xff\t" + strings.Repeat("é", size) + "\nsecond line")
+		cause := errors.New("\xff\t" + strings.Repeat("é", size) + []string{"", "\nmore"}[size%2])
 		got := Text(Describe(&MachineError{Cause: cause, Advice: advice04, Stack: "\nstack"}))
 		isWhole := strings.Contains(got, "raftctl") == strings.HasSuffix(got, advice04)
 		if !isWhole || !utf8.ValidString(got) || strings.ContainsAny(got, "\t\n") ||

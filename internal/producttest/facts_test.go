@@ -30,8 +30,8 @@ func TestAnotherProcessGetsTheKindAndTheIndexOfAFailure(t *testing.T) {
 		<-v.Done()
 		_, err := connectSum(t, w, p...).Status(patient(t))
 		got := rejectionIn(t, err).Failure
-		if got.GetKind() != raftpb.Failure_COMMAND || got.GetIndex() == 0 || got.GetAdvice() == "" {
-			t.Errorf("got %v, want a command with its index and the advice", got)
+		if got.GetKind() != raftpb.Failure_COMMAND || got.GetIndex() == 0 {
+			t.Errorf("got %v, want a command with its index", got)
 		}
 	})
 }

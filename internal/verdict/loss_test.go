@@ -1,11 +1,13 @@
 package verdict
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/raftpb"
 )
 
 func TestRecoveryIsAdvisedOnlyWithProof(t *testing.T) {
@@ -71,5 +73,19 @@ func TestAMemberOfAnotherGroupIsNamedWithItsAddressAndState(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestTheAdviceOfAFailedMemberIsOmittedIfAnotherHasAppliedItsCommand(t *testing.T) {
+	members := []*raft.MemberInfo{{Id: 1, Voter: true}, {Id: 2, Voter: true}}
+	failure := &raftpb.Failure{Kind: raftpb.Failure_COMMAND, Index: 9, Advice: "set SKIP"}
+	for applied, want := range map[uint64]bool{8: true, 9: false} {
+		own := &raft.Status{Id: 1, AppliedIndex: applied, Members: members}
+		g := NewGroup(own, map[uint64]*raft.Status{1: own})
+		g.Errors = map[uint64]error{2: &raft.RejectedError{Failure: failure}}
+		v := g.Verdict()
+		if got := fmt.Sprint(v.Reason, v.Problems); strings.Contains(got, "SKIP") != want {
+			t.Errorf("applied %d: got %q, want the advice: %t", applied, got, want)
+		}
 	}
 }

@@ -277,8 +277,7 @@ func (g *Group) working(
 	case g.isOutside():
 		return warning, fmt.Sprintf("Member %d, which was asked, is not in the group.", g.Own.Id)
 	case len(failures) > 0:
-		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures),
-			keeper.Text(failures[0].Failure))
+		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures), failures[0].Cause)
 	case len(unconfirmed) > 1 && len(unconfirmed) == len(silent):
 		return warning, fmt.Sprintf("Members %s do not answer this process, but the leader has "+
 			"noticed no loss.", strings.Join(unconfirmed, " and "))
@@ -328,8 +327,7 @@ func (g *Group) problems() []Problem {
 		}
 	}
 	for _, f := range g.failures() {
-		reason := keeper.Text(f.Failure)
-		problems = append(problems, Problem{f.member, raft.Problem_STOPPED.String(), reason})
+		problems = append(problems, Problem{f.member, raft.Problem_STOPPED.String(), f.Cause})
 	}
 	return problems
 }
