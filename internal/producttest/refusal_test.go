@@ -16,8 +16,8 @@ import (
 func TestEachMemberAndClientReportsThatFullDisksStopItsGroup(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	for name, full := range map[string][]int{
-		"a majority of the followers":     {2, 3, 4},
-		"the only member that is to lead": {0},
+		"a majority of the followers": {2, 3, 4},
+		"the only voter":              {0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
@@ -25,6 +25,10 @@ func TestEachMemberAndClientReportsThatFullDisksStopItsGroup(t *testing.T) {
 				metrics := withMetrics(t, processes[1])
 				for _, p := range processes[1:] {
 					p.Options.Priority = raftactor.NeverLeads
+					if len(full) == 1 { // any other voter would take over
+						processes[0].Options.Founders, p.Options.Founders = "", ""
+						p.Options.Learner, p.Options.Join = true, processes[0].Address
+					}
 				}
 				values := openText(t, "text", processes...)
 				client, err := raftactor.Connect(w.System(), "text", processes[1].Address,
@@ -60,7 +64,9 @@ func TestEachMemberAndClientReportsThatFullDisksStopItsGroup(t *testing.T) {
 				}
 				time.Sleep(3 * time.Second)
 				for _, v := range values {
-					must(t, v.Health(patient(t)))
+					if s := statusOf(t, v); reports(raft.Problem_DISK_FULL)(s) {
+						t.Errorf("got %v after the repair", s.Problems)
+					}
 				}
 			})
 		})

@@ -52,6 +52,10 @@ func FormatEvent(event node.Event) string {
 	case *node.Unsent:
 		return "Unsent " + FormatMessage(e.Message)
 	case *node.RollCall:
+		if e.Stopping != node.None {
+			return fmt.Sprintf("RollCall stopping=%d full=%v distant=%v", e.Stopping, e.FullDisks,
+				e.Distant)
+		}
 		return fmt.Sprintf("RollCall %s full=%v distant=%v", FormatEvent(e.Change), e.FullDisks,
 			e.Distant)
 	default:
