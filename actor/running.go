@@ -29,7 +29,7 @@ func (c Config) storageKey() (storageKey, bool) {
 
 // beginRunning lists the member in its actor system.
 func (c *core) beginRunning() {
-	c.listed.Group, c.listed.ID, c.listed.Keeper = c.cfg.Group, uint64(c.cfg.ID), c.keeper
+	c.listed.Group, c.listed.ID = c.cfg.Group, uint64(c.cfg.ID)
 	c.listed.IsRunning.Store(true)
 	persystem.GroupsOf(c.system).Add(&c.listed)
 	if key, ok := c.cfg.storageKey(); ok {

@@ -15,7 +15,6 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
-	"example.com/raftactor/internal/persystem"
 )
 
 // An upgrade is a process with the members 1 of groups in the processes "1", "2" and "3". All
@@ -64,7 +63,6 @@ func newUpgrade(t *testing.T, old string, leader uint64) *upgrade {
 		m.Enter(m.pid)
 		m.placement.Store(placementOf(situation{own: u.answer("1", nil).(*raft.Status)}))
 		m.status.Store(new(func() *raft.Status { return u.answer("1", nil).(*raft.Status) }))
-		u.process.groups.Add(&persystem.Member{Group: m.Name(), Keeper: &life{member: m}})
 		u.process.open(m)
 		t.Cleanup(m.Disconnect)
 	}

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"example.com/raftactor/internal/keeper"
 )
 
 // Groups has the members of each group in an actor system, so that no one has to search all actors
@@ -24,8 +22,6 @@ type Groups struct {
 type Member struct {
 	Group string
 	ID    uint64
-	// Keeper looks after the member, or is nil.
-	Keeper keeper.Keeper
 	// IsRunning is true until the raft actor fails or begins to stop.
 	IsRunning atomic.Bool
 	// Erased is nil, except in the entry that stands for the deletion of a member's data. It is
