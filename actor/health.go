@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Errors that an [*UnhealthyError] matches.
@@ -24,13 +26,13 @@ var (
 // is silent, or that a queue is nearly full.
 type UnhealthyError struct {
 	Member *actor.PID
-	// Problems has at least one element.
+	// Problems has at least one element. The error's text omits those that are effects of others.
 	Problems []*Problem
 }
 
 func (e *UnhealthyError) Error() string {
 	details := make([]string, 0, len(e.Problems))
-	for _, p := range e.Problems {
+	for _, p := range raftstatus.Causes(e.Problems) {
 		details = append(details, p.Detail)
 	}
 	return fmt.Sprintf("raft: member %s: %s", e.Member.GetId(), strings.Join(details, "; "))

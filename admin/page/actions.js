@@ -47,7 +47,8 @@ const actions = [
 	{
 		name: 'Make leader', permission: 'transfer',
 		isOffered: (m, { leader }) =>
-			leader && leader !== m.id && m.is_answering && m.leader_view.voter,
+			leader && leader !== m.id && m.is_answering && m.leader_view.voter &&
+			m.status.priority !== -1, // it never leads
 		act: ({ id }) => ask({
 			question: `Make member ${id} the leader?`,
 			consequence: 'Writes pause until it leads. This takes some milliseconds.',

@@ -93,8 +93,10 @@ func TestTheEffectsOfAFullDiskStayInTheStatusAndTheMetrics(t *testing.T) {
 		processes[2].Disk.Fill(0)
 		defer processes[2].Disk.Heal()
 		keepWriting(t, values)
-		if err := values[2].Health(patient(t)); !errors.Is(err, raft.ErrNotReady) {
-			t.Errorf("got %v, want ErrNotReady", err)
+		err := values[2].Health(patient(t))
+		if !errors.Is(err, raft.ErrNotReady) || !strings.Contains(err.Error(), "is full") ||
+			strings.Contains(err.Error(), ";") {
+			t.Errorf("got %v, want ErrNotReady, and only that the disk is full", err)
 		}
 		problems, effects := metrics("raftactor.problem"), metrics("raftactor.problem.effect")
 		for kind, wantEffect := range map[raft.Problem_Kind]int64{

@@ -24,7 +24,7 @@ func (g *Group) CheckReady() error {
 		return errors.New(strings.ToLower(strings.TrimSuffix(g.describeSilence(silent[:1]), ".")))
 	case s != nil:
 		var kinds []string
-		for _, p := range s.Problems {
+		for _, p := range raftstatus.Causes(s.Problems) {
 			kinds = append(kinds, p.Kind.String())
 		}
 		return fmt.Errorf("member %d reports %s", s.Id, strings.Join(kinds, ", "))

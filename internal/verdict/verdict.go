@@ -318,7 +318,7 @@ func (g *Group) problems() []Problem {
 		problems = append(problems, Problem{s.Id, raft.Problem_GROUP_CONFLICT.String(), detail})
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
-		for _, p := range g.Answers[id].Problems {
+		for _, p := range raftstatus.CausesInGroup(g.Answers[id], g.Answers) {
 			isKnown := p.Kind == raft.Problem_VOTER_SILENT ||
 				p.Kind == raft.Problem_NO_LEADER && g.Leader == nil
 			if !isKnown {
