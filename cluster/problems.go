@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"example.com/raftactor/internal/raftstatus"
 )
 
 var errUnconfigured = errors.New("the provider has no cluster: pass Provider.Configure to " +
@@ -35,7 +37,7 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	if err != nil {
 		return append(problems, err.Error())
 	}
-	for _, problem := range status.Problems {
+	for _, problem := range raftstatus.Causes(status.Problems) {
 		problems = append(problems, fmt.Sprintf("%v: %s", problem.Kind, problem.Detail))
 	}
 	return problems

@@ -28,6 +28,19 @@ func TestTheStatusShowsPrioritiesAndUnfitMembers(t *testing.T) {
 	})
 }
 
+func TestTheStatusSaysWhyTheHighestPriorityDoesNotLead(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(k int, o *raftactor.Options) {
+			o.Insecure, o.Priority = true, []int{5, 0, 0}[k]
+		})
+		must(t, hosts[0].values["g0000"].TransferLeadership(withDeadline(t), 3))
+		time.Sleep(time.Minute)
+		at := hosts[0].options.Address
+		timed(t, exitOK, "member 1 has the priority 5\nmember 3 leads because an operator has "+
+			"placed it", "status", "--group", "g0000", "--insecure", "--at", at)
+	})
+}
+
 func TestADrainWarnsOfGroupsThatNeedTheProcess(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) { o.Insecure = true })
@@ -89,10 +102,8 @@ func TestFullFollowersAreNamedThroughALeaderWithRoom(t *testing.T) {
 		time.Sleep(time.Second)
 		g.expect(exitFailed, "Make room on the full disk of member 2 or 3", "status", "--all")
 		_, table, _ := ctl("status", "--group=large", "--insecure", "--at", g.processes[0].Address)
-		for row := range strings.Lines(table) {
-			if strings.Count(row, "DISK_FULL") > 1 {
-				t.Errorf("got %q, want each problem once", row)
-			}
+		if strings.Count(table, "DISK_") != 4 || strings.Count(table, "DISK_FULL") != 4 {
+			t.Errorf("got %s\nwant DISK_FULL in the row and in one line of each full member", table)
 		}
 		operator.Cut(g.processes[1:]...)
 		newSystem = func() *actor.ActorSystem { return operator.System }

@@ -14,6 +14,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -151,8 +152,8 @@ func explainSilence(out *printer, g *verdict.Group) {
 	}
 }
 
-// leadingNote returns a member's priority and the cause for which it is unfit to lead, or "" if it
-// has neither.
+// leadingNote returns a member's priority, the cause for which it is unfit to lead, and whether an
+// operator has placed it. It returns "" if none of that applies.
 func leadingNote(s *raft.Status) string {
 	var facts []string
 	switch priority := s.GetPriority(); {
@@ -163,6 +164,10 @@ func leadingNote(s *raft.Status) string {
 	}
 	if s.UnfitReason != "" {
 		facts = append(facts, "is unfit to lead: "+s.UnfitReason)
+	}
+	if s.Placed {
+		facts = append(facts, "leads because an operator has placed it: neither priorities nor "+
+			"the balancer move this leadership")
 	}
 	return strings.Join(facts, ", and ")
 }
@@ -183,7 +188,7 @@ func memberTable(g *verdict.Group) [][]string {
 				role = "learner"
 			}
 			var problems []string
-			for _, p := range s.Problems {
+			for _, p := range raftstatus.CausesInGroup(s, g.Answers) {
 				if !slices.Contains(problems, p.Kind.String()) {
 					problems = append(problems, p.Kind.String())
 				}

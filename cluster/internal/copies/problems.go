@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // Problems returns those that every process sees. founders is their number in its options: one
@@ -125,6 +126,7 @@ func (p *Process) Problems(ctx context.Context) (problems []string) {
 		raft.Problem_NO_LEADER, raft.Problem_VOTER_SILENT, raft.Problem_FOUNDING,
 		raft.Problem_CATCHING_UP, raft.Problem_AWAITING_VOTE, raft.Problem_REMOVED,
 	}
+	isExpected := func(p *raft.Problem) bool { return slices.Contains(expected, p.Kind) }
 	for _, k := range p.keepers {
 		if failure := k.failure.Load(); failure != nil {
 			problems = append(problems, fmt.Sprintf("partition %d: %v", k.partition, *failure))
@@ -134,11 +136,10 @@ func (p *Process) Problems(ctx context.Context) (problems []string) {
 			continue
 		}
 		status, _ := m.Status(ctx)
-		for _, problem := range status.GetProblems() {
-			if !slices.Contains(expected, problem.Kind) {
-				problems = append(problems, fmt.Sprintf("partition %d: %v: %s", k.partition,
-					problem.Kind, problem.Detail))
-			}
+		unexpected := slices.DeleteFunc(slices.Clone(status.GetProblems()), isExpected)
+		for _, problem := range raftstatus.Causes(unexpected) {
+			problems = append(problems, fmt.Sprintf("partition %d: %v: %s", k.partition,
+				problem.Kind, problem.Detail))
 		}
 	}
 	return problems
