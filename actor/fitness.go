@@ -103,7 +103,7 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 		hasActions = len(f.step(&f.reported)) > 0 || hasActions
 	}
 	f.publishCause(cause)
-	news := keeper.FitnessChanged{IsFit: cause == "", DoubtsDisk: f.probation.doubtsProcess()}
+	news := keeper.FitnessChanged{IsFit: cause == "", DoubtsProcess: f.probation.doubtsProcess()}
 	if news != f.notified {
 		f.notified = news
 		f.notify(f.notified)

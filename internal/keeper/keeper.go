@@ -45,11 +45,12 @@ type Started struct {
 }
 
 // FitnessChanged reports that the member has become fit to lead, or unfit, or has changed its
-// opinion of the disk. The keeper then reads the status again, for the balancer.
+// opinion of the process. The keeper then reads the status again, for the balancer.
 type FitnessChanged struct {
 	IsFit bool
-	// DoubtsDisk: the disk has stalled, and has not proved to be fast since.
-	DoubtsDisk bool
+	// DoubtsProcess: the member is on probation for a fault that the others in its process share,
+	// which is a stall of the disk, a freeze or an outage.
+	DoubtsProcess bool
 }
 
 // CaughtUp is the end of the problem CATCHING_UP.

@@ -96,8 +96,8 @@ func (b *balancer) transfer() (tried, failed int, isDeferred bool) {
 		leaders := leadersOf(members)
 		return len(leaders), len(handOverAll(context.Background(), leaders, whileDrained)), false
 	}
-	// Idle members share the disk, and would notice its stall only in their elections.
-	if slices.ContainsFunc(members, func(m *Member) bool { return m.doubtsDisk.Load() }) {
+	// Idle members share the disk and the network, and may have missed their faults.
+	if slices.ContainsFunc(members, func(m *Member) bool { return m.doubtsProcess.Load() }) {
 		return 0, 0, false
 	}
 	var failures atomic.Int64

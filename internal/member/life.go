@@ -91,7 +91,7 @@ func (l *life) OnEvent(event any) {
 			l.probe.schedule()
 		}
 	case keeper.FitnessChanged:
-		if l.member.doubtsDisk.Swap(e.DoubtsDisk) != e.DoubtsDisk {
+		if l.member.doubtsProcess.Swap(e.DoubtsProcess) != e.DoubtsProcess {
 			l.member.shared.balancer.wake()
 		}
 	case *raft.MembershipChanged:

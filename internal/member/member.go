@@ -59,8 +59,8 @@ type Member struct {
 	hasSteppedDown atomic.Bool
 	// hasWarnedOfOlder keeps the attempts of a drain from repeating a log record.
 	hasWarnedOfOlder atomic.Bool
-	// doubtsDisk is that of the last [keeper.FitnessChanged].
-	doubtsDisk atomic.Bool
+	// doubtsProcess is that of the last [keeper.FitnessChanged].
+	doubtsProcess atomic.Bool
 }
 
 // PID returns the raft actor. If that has started without an address, it gets the first one that
