@@ -6,7 +6,7 @@ import "example.com/raftactor/node"
 // which is no reason to doubt the follower. It is the member's own outage if
 //
 //   - the member has led, and another one has replaced it without a transfer,
-//   - the leader that it has lost is still in office, or
+//   - the leader that it has lost still leads, or
 //   - it has had no leader for an election timeout.
 type leaderContact struct {
 	// term is that of the last leader, or zero before the first.

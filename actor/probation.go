@@ -14,6 +14,7 @@ const (
 	noDoubt doubt = iota
 	// stall: the machine was stalled, or the disk was full.
 	stall
+	// diskStall: a write was stalled. The probation then ends only after a probe of the disk.
 	diskStall
 	// freeze: the process was suspended for an election timeout.
 	freeze

@@ -19,10 +19,11 @@ type Send struct {
 // actions wait for the same writes.
 type Sync struct{ Seq uint64 }
 
-// Apply delivers a contiguous run of committed entries, which are durable here. Runs follow each
-// other without a gap, except at a [RestoreSnapshot]. They contain entries of every kind, but only
-// those of kind [EntryCommand] concern the machine. [MachineApplied] reports that the machine has
-// applied them. If too many bytes wait for that, the node sends no more.
+// Apply delivers a contiguous run of committed entries. They are durable here, unless the driver
+// has sent [ApplyUnsynced]. Runs follow each other without a gap, except at a [RestoreSnapshot].
+// They contain entries of every kind, but only those of kind [EntryCommand] concern the machine.
+// [MachineApplied] reports that the machine has applied them. If too many bytes wait for that, the
+// node sends no more.
 type Apply struct{ Entries []Entry }
 
 // ReadEntries requests entries that the log no longer has in memory. [EntriesRead] returns them. If

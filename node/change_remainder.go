@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// The results of a dry run: see [RollCall.Stopping]. The rejection of a change that would leave
-// the group in the same state matches the last three, too.
+// The results of a dry run: see [RollCall.Stopping]. If the node rejects a removal or a demotion
+// because the group needs the member, that error matches one of the last three, too.
 var (
 	// ErrNotNeeded means that the group can do without the member.
 	ErrNotNeeded = errors.New("node: the group can do without the member")

@@ -216,7 +216,7 @@ func (n *Node) isApplying(p *progress, call *RollCall) bool {
 		p.appliedAt > call.since+uint64(n.cfg.ElectionTicks)
 }
 
-// hasNoReports reports whether a peer will never tell its progress, as in 0.2 and 0.3.
+// hasNoReports reports whether a peer will never report its progress, as in 0.2 and 0.3.
 func (n *Node) hasNoReports(p *progress) bool {
 	return n.reportedFitness.Condition == 0 || p.hasFitness && p.fitness.Condition == 0
 }

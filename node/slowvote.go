@@ -6,7 +6,8 @@ package node
 // votes are still being written. It must not grant them later instead: the grants would arrive
 // together with the votes, and depose the winner.
 
-// voteWaitMax limits the wait for the disks of others after a stalled write, in election timeouts.
+// voteWaitMax limits the wait for the disks of others, in election timeouts: after a stalled write,
+// and in a transfer to a slow voter.
 const voteWaitMax = 10
 
 // awaitsVotes reports whether the election of this term may still be decided by a slow write.

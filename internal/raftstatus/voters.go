@@ -97,10 +97,16 @@ func HasLostStorage(m *raftpb.MemberInfo, own *raftpb.Status) bool {
 }
 
 // A Tally counts the voters of a group. A group works while a majority of them stores commands, and
-// one of these also applies them. Eligible are those that apply, and could also be elected.
-// Electing are those that store, and whose votes arrive in time. Running are not absent. Copies are
-// as for [IsCopy].
-type Tally struct{ Voters, Running, Storing, Applying, Eligible, Electing, Copies int }
+// one of these also applies them.
+type Tally struct {
+	Voters   int
+	Running  int // not absent
+	Storing  int // see [Fault.Stores]
+	Applying int // see [Fault.Applies]
+	Eligible int // apply commands, and could be elected
+	Electing int // store commands, and their votes arrive in time
+	Copies   int // see [IsCopy]
+}
 
 // IsCopy reports whether a member is a voter that is known to store the log of a leader. A new
 // leader has found no faults yet, but still searches for the end of each log.
