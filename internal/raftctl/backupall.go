@@ -19,6 +19,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -221,8 +222,8 @@ func (g surveyed) backupSources() (sources []group.BackupSource, err error) {
 		return sources, nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.Errors)) { // a better cause than "no leader"
-		if reason, hasFailed := verdict.FailureOf(g.Errors[id]); hasFailed {
-			return nil, fmt.Errorf("no leader, and member %d has failed: %s", id, reason)
+		if f := keeper.FailureOf(g.Errors[id]); f != nil {
+			return nil, fmt.Errorf("no leader, and member %d has failed: %s", id, keeper.Text(f))
 		}
 	}
 	return nil, err

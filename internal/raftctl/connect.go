@@ -15,6 +15,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/verdict"
 	raftremote "example.com/raftactor/remote"
 )
@@ -155,7 +156,7 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	if err == nil {
 		return c.withMoved(ctx, g), nil
 	}
-	if _, hasFailed := verdict.FailureOf(err); !hasFailed {
+	if keeper.FailureOf(err) == nil {
 		return nil, err
 	}
 	// The group may work without the failed members. Their last status names the others.
@@ -182,8 +183,7 @@ func (c *groupClient) withMoved(ctx context.Context, g *verdict.Group) *verdict.
 	}
 	at := slices.Clone(c.At)
 	for _, m := range g.Best.Members {
-		_, hasFailed := verdict.FailureOf(g.Errors[m.Id])
-		isAbsent := errors.Is(g.Errors[m.Id], raft.ErrStopped) && !hasFailed
+		isAbsent := errors.Is(g.Errors[m.Id], raft.ErrStopped) && !g.HasFailed(m.Id)
 		hasMoved := cmp.Or(g.Answers[m.Id].GetAddress(), m.Address) != m.Address
 		if (isAbsent || hasMoved) && m.Address != "" && !slices.Contains(at, m.Address) {
 			at = append(at, m.Address)

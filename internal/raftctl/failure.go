@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/verdict"
 )
 
@@ -22,7 +23,7 @@ func adviseSkip(out *printer, group string, v verdict.Verdict) {
 // withoutRepetitions returns the errors of all addresses, except for the failure that the verdict
 // has shown.
 func withoutRepetitions(group string, err error) error {
-	shown, _ := verdict.FailureOf(err)
+	shown := keeper.Text(keeper.FailureOf(err))
 	rest := []error{fmt.Errorf("the group %q has failed", group)}
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		if !strings.Contains(line, shown) {

@@ -14,6 +14,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/internal/verdict"
 )
@@ -94,7 +95,7 @@ func (c *statusCommand) await(timeout time.Duration, ask func(context.Context) s
 
 // reportFailure returns the report if no member has answered. It has a verdict if one has failed.
 func (c *statusCommand) reportFailure(out *printer, err error) statusReport {
-	if _, hasFailed := verdict.FailureOf(err); !hasFailed {
+	if keeper.FailureOf(err) == nil {
 		return statusReport{unready: err, describe: func() error { return err }}
 	}
 	v, rest := verdict.Disconnected(false, err), withoutRepetitions(c.Group, err)
@@ -144,9 +145,8 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 // has the reasons of failed members.
 func explainSilence(out *printer, g *verdict.Group) {
 	for _, m := range g.Best.Members {
-		_, hasFailed := verdict.FailureOf(g.Errors[m.Id])
 		var rejected *raft.RejectedError
-		if g.Answers[m.Id] == nil && !hasFailed && errors.As(g.Errors[m.Id], &rejected) {
+		if g.Answers[m.Id] == nil && !g.HasFailed(m.Id) && errors.As(g.Errors[m.Id], &rejected) {
 			out.note("member %d does not answer: %s", m.Id, rejected.Detail)
 		}
 	}
@@ -179,7 +179,7 @@ func memberTable(g *verdict.Group) [][]string {
 	}
 	for _, m := range g.Best.Members {
 		line := []string{fmt.Sprint(m.Id), m.Address, "no reply", "-", "-", "-", "-", "-", ""}
-		if _, hasFailed := verdict.FailureOf(g.Errors[m.Id]); hasFailed {
+		if g.HasFailed(m.Id) {
 			line[2] = "failed"
 		}
 		if s := g.Answers[m.Id]; s != nil {

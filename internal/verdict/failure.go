@@ -18,13 +18,6 @@ type failure struct {
 	*raftpb.Failure
 }
 
-// FailureOf returns the reason, in one line, if the error of a request reports that the member has
-// failed. The error may be nil.
-func FailureOf(err error) (reason string, hasFailed bool) {
-	f := keeper.FailureOf(err)
-	return keeper.Text(f), f != nil
-}
-
 // failures returns those that the processes of the members have reported.
 func (g *Group) failures() (all []failure) {
 	for _, id := range slices.Sorted(maps.Keys(g.Errors)) {
@@ -36,8 +29,8 @@ func (g *Group) failures() (all []failure) {
 	return all
 }
 
-// hasFailed reports whether the process of a member has reported its failure.
-func (g *Group) hasFailed(id uint64) bool { return keeper.FailureOf(g.Errors[id]) != nil }
+// HasFailed reports whether the process of a member has reported its failure.
+func (g *Group) HasFailed(id uint64) bool { return keeper.FailureOf(g.Errors[id]) != nil }
 
 func isOfMachine(f *raftpb.Failure) bool {
 	return f.Kind == raftpb.Failure_COMMAND || f.Kind == raftpb.Failure_MACHINE

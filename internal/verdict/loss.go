@@ -39,7 +39,7 @@ func (g *Group) remedy(tally raftstatus.Tally) (_ string, skippable *raftpb.Fail
 		if raftstatus.HasLostStorage(m, g.Answers[m.Id]) {
 			gone++
 		}
-		if fault := g.FaultOf(m); !g.hasFailed(m.Id) {
+		if fault := g.FaultOf(m); !g.HasFailed(m.Id) {
 			ids[fault] = append(ids[fault], fmt.Sprint(m.Id))
 		}
 	}
@@ -134,7 +134,7 @@ func (g *Group) followed() uint64 {
 			newest = s
 		}
 	}
-	if g.hasFailed(newest.Leader) {
+	if g.HasFailed(newest.Leader) {
 		return 0
 	}
 	return newest.Leader
