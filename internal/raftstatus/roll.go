@@ -71,7 +71,7 @@ func (r Roll) Tally() Tally {
 	var t Tally
 	for _, m := range r {
 		if m.Voter {
-			t.Add(m.MemberInfo, m.Fault)
+			t.add(m.MemberInfo, m.Fault)
 		}
 	}
 	return t

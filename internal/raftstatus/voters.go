@@ -118,8 +118,8 @@ func isCopy(m *raftpb.MemberInfo, f Fault) bool {
 	return m.Voter && f.Stores() && m.State != raftpb.MemberInfo_PROBE
 }
 
-// Add counts a voter with its fault.
-func (t *Tally) Add(m *raftpb.MemberInfo, f Fault) {
+// add counts a voter with its fault.
+func (t *Tally) add(m *raftpb.MemberInfo, f Fault) {
 	t.Voters++
 	if f != Absent {
 		t.Running++

@@ -243,15 +243,11 @@ func (g *Group) count() (tally raftstatus.Tally, lost []*raft.MemberInfo, silent
 		if s == nil || isCutOff && fault != raftstatus.DiskStalled {
 			silent = append(silent, m.Id)
 		}
-		if !m.Voter {
-			continue
-		}
-		tally.Add(m, fault)
-		if !fault.Stores() {
+		if m.Voter && !fault.Stores() {
 			lost = append(lost, m)
 		}
 	}
-	return tally, lost, silent
+	return raftstatus.Rank(g.Best, g.Answers).Tally(), lost, silent
 }
 
 // tolerance says how many more members a group may lose.

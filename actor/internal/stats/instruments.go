@@ -197,15 +197,7 @@ func readSpareVoters(s *raftpb.Status, o observer) {
 	if s.Role != raftpb.Status_LEADER {
 		return
 	}
-	var tally raftstatus.Tally
-	for _, m := range raftstatus.Voters(s) {
-		var own *raftpb.Status
-		if m.Id == s.Id {
-			own = s
-		}
-		tally.Add(m, raftstatus.FaultOf(s, m, own))
-	}
-	o(int64(tally.Spare()))
+	o(int64(raftstatus.Rank(s, map[uint64]*raftpb.Status{s.Id: s}).Tally().Spare()))
 }
 
 // Unapplied returns the number of committed entries that the machine has not applied.
