@@ -2,7 +2,6 @@ package raft
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A memberTable has the members that a client knows, and the last report of each. All requests for
@@ -75,7 +75,7 @@ const (
 // gradeOf returns the grade of a status, which is nil if the member has rejected the request.
 func gradeOf(s *Status) grade {
 	switch {
-	case s == nil || errors.Is(&UnhealthyError{Problems: s.Problems}, ErrNotReady):
+	case s == nil || !raftstatus.IsReady(s):
 		return gradeNotReady
 	case s.UnfitReason != "":
 		return gradeUnfit

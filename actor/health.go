@@ -40,26 +40,9 @@ func (e *UnhealthyError) Error() string {
 
 // Is reports whether a problem is as severe as target.
 func (e *UnhealthyError) Is(target error) bool {
-	for _, p := range e.Problems {
-		switch p.Kind {
-		case Problem_STOPPED, Problem_STALLED:
-			if target == ErrNotLive || target == ErrNotReady {
-				return true
-			}
-		case Problem_NO_LEADER, Problem_MACHINE_STALLED, Problem_MACHINE_BEHIND,
-			Problem_STORAGE_STALLED, Problem_CATCHING_UP, Problem_AWAITING_VOTE,
-			Problem_REMOVED, Problem_SUPERSEDED, Problem_INCARNATION_REJECTED, Problem_OVERLOADED,
-			Problem_REPLICATION_STALLED:
-			if target == ErrNotReady {
-				return true
-			}
-		case Problem_DIVERGED: // without a peer, this member's state is the wrong one
-			if target == ErrNotReady && p.Member == 0 {
-				return true
-			}
-		}
-	}
-	return false
+	s := &Status{Problems: e.Problems}
+	return target == ErrNotLive && !raftstatus.IsLive(s) ||
+		target == ErrNotReady && !raftstatus.IsReady(s)
 }
 
 // Health returns nil if a member has no problems, and an [*UnhealthyError] with its problems

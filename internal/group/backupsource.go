@@ -64,8 +64,7 @@ func TryBackup(
 // lack of room, may never have all commands. It ranks with those whose machines hang.
 func (s BackupSource) hindrance() raftstatus.Fault {
 	fault := raftstatus.OwnFault(s.Status)
-	isUnready := errors.Is(&raft.UnhealthyError{Problems: s.Status.Problems}, raft.ErrNotReady)
-	if isUnready || raftstatus.IsMachineLate(s.Status) ||
+	if !raftstatus.IsReady(s.Status) || raftstatus.IsMachineLate(s.Status) ||
 		raftstatus.Has(s.Status, raft.Problem_DISK_NEARLY_FULL) {
 		return max(fault, raftstatus.MachineStalled)
 	}

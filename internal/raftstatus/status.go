@@ -13,6 +13,29 @@ func Has(s *raftpb.Status, kinds ...raftpb.Problem_Kind) bool {
 	})
 }
 
+// IsLive reports whether the raft actor of a member runs, and gets turns.
+func IsLive(s *raftpb.Status) bool {
+	return !Has(s, raftpb.Problem_STOPPED, raftpb.Problem_STALLED)
+}
+
+// IsReady reports whether a member has no problem that keeps it from serving requests.
+func IsReady(s *raftpb.Status) bool {
+	return IsLive(s) && !slices.ContainsFunc(s.Problems, makesUnready)
+}
+
+func makesUnready(p *raftpb.Problem) bool {
+	switch p.Kind {
+	case raftpb.Problem_NO_LEADER, raftpb.Problem_MACHINE_STALLED, raftpb.Problem_MACHINE_BEHIND,
+		raftpb.Problem_STORAGE_STALLED, raftpb.Problem_CATCHING_UP, raftpb.Problem_AWAITING_VOTE,
+		raftpb.Problem_REMOVED, raftpb.Problem_SUPERSEDED, raftpb.Problem_INCARNATION_REJECTED,
+		raftpb.Problem_OVERLOADED, raftpb.Problem_REPLICATION_STALLED:
+		return true
+	case raftpb.Problem_DIVERGED: // without a peer, this member's state is the wrong one
+		return p.Member == 0
+	}
+	return false
+}
+
 // HasFullDisk reports whether the disk of a member is full. A member also has the problem DISK_FULL
 // if those of others make its group refuse commands: that one names another member.
 func HasFullDisk(s *raftpb.Status) bool {

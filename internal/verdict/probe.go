@@ -27,7 +27,7 @@ import (
 // process may be cut off, and the silence of a member shows nothing.
 func (g *Group) FailsReadiness(hasPeers bool) bool {
 	switch {
-	case isReady(g.Own): // the trouble is not that of the group
+	case raftstatus.IsReady(g.Own): // the trouble is not that of the group
 		return true
 	case g.lacksData():
 		return !hasPeers || !g.isAwaitedEverywhere()
@@ -68,7 +68,7 @@ func (g *Group) servesElsewhere() bool {
 	// member is unfit long before it is unready, and a follower also for some seconds afterwards.
 	isOnlySlow := isReadyExceptFor(g.Own, isDelay)
 	for _, s := range g.Answers {
-		if isReady(s) && (!isOnlySlow || s.UnfitReason == "") {
+		if raftstatus.IsReady(s) && (!isOnlySlow || s.UnfitReason == "") {
 			return true
 		}
 	}
@@ -79,7 +79,8 @@ func (g *Group) servesElsewhere() bool {
 func (g *Group) canElect() bool {
 	voters, electing := raftstatus.Voters(g.Best), 0
 	for _, m := range voters {
-		if s := g.Answers[m.Id]; s != nil && !isReady(s) && isReadyExceptFor(s, endsWithElection) {
+		s := g.Answers[m.Id]
+		if s != nil && !raftstatus.IsReady(s) && isReadyExceptFor(s, endsWithElection) {
 			electing++
 		}
 	}

@@ -39,7 +39,7 @@ func (g *Group) CheckReady() error {
 // firstUnready returns the member with the lowest id that is unready and has not left, or nil.
 func (g *Group) firstUnready() (first *raft.Status) {
 	for _, s := range g.Answers {
-		if !isReady(s) && !g.hasLeft(s) && (first == nil || s.Id < first.Id) {
+		if !raftstatus.IsReady(s) && !g.hasLeft(s) && (first == nil || s.Id < first.Id) {
 			first = s
 		}
 	}
@@ -55,11 +55,8 @@ func (g *Group) hasLeft(s *raft.Status) bool {
 		!isNewFounder
 }
 
-func isReady(s *raft.Status) bool {
-	return !errors.Is(&raft.UnhealthyError{Problems: s.Problems}, raft.ErrNotReady)
-}
-
 // isReadyExceptFor reports whether a member would be ready without some of its problems.
 func isReadyExceptFor(s *raft.Status, isExcepted func(*raft.Problem) bool) bool {
-	return isReady(&raft.Status{Problems: slices.DeleteFunc(slices.Clone(s.Problems), isExcepted)})
+	rest := slices.DeleteFunc(slices.Clone(s.Problems), isExcepted)
+	return raftstatus.IsReady(&raft.Status{Problems: rest})
 }

@@ -197,7 +197,7 @@ func (g *Group) Verdict() Verdict {
 			"each other."
 	case raftstatus.HasFullDisk(g.Leader):
 		v.Reason = "Its leader refuses commands. " + fmt.Sprintf(makeRoom, fmt.Sprint(g.Leader.Id))
-	case !isReady(g.Leader) && !(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
+	case !raftstatus.IsReady(g.Leader) && !(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
 		v.Works, v.spare = true, max(tally.Spare(), 0) // a ready leader may be at a slow command

@@ -100,7 +100,7 @@ func (k *keeper) step(ctx context.Context, v View, p Partition) error {
 		k.ledAt = time.Now()
 	}
 	isLeaderless := time.Since(k.ledAt) > leaderlessTime
-	if isReady(status) || isLeaderless && !v.IsLed(p) {
+	if raftstatus.IsReady(status) || isLeaderless && !v.IsLed(p) {
 		k.isCaughtUp.Store(true)
 	}
 	if err := k.report(ctx, v, p, status); err != nil {
@@ -126,10 +126,6 @@ func remove(ctx context.Context, m *raftactor.Member, own *raft.Status, id uint6
 		}
 	}
 	return m.Remove(ctx, id)
-}
-
-func isReady(status *raft.Status) bool {
-	return !errors.Is(&raft.UnhealthyError{Problems: status.Problems}, raft.ErrNotReady)
 }
 
 // needsNoCatchUp reports whether a process without a member is known to be no holder, or has waited

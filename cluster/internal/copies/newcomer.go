@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A process that begins with an empty directory may be the replacement of one whose directory is
@@ -113,7 +114,7 @@ func (a *arrival) checkPartition(ctx context.Context, v View, k, needed int) err
 	member := raft.Name(groupName(a.Name, k, len(v.Partitions)), 0)
 	for _, address := range partition.Voters {
 		status, err := a.client.Status(ctx, actor.NewPID(address, member))
-		if err != nil || !isReady(status) || status.GroupId != partition.GroupID ||
+		if err != nil || !raftstatus.IsReady(status) || status.GroupId != partition.GroupID ||
 			!slices.Equal(votersIn(status), partition.Voters) {
 			return fmt.Errorf("waits for the copy at %s", address)
 		}
