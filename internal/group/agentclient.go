@@ -68,9 +68,9 @@ func FoundersAt(
 	return reply.GetAddresses()
 }
 
-// IsImportedAt reports whether the actor system at an address replies that it is importing the data
-// of the group.
-func (g *Group) IsImportedAt(ctx context.Context, address string) bool {
+// IsImportingAt reports whether the actor system at an address replies that it is importing the
+// data of the group.
+func (g *Group) IsImportingAt(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
 	defer cancel()
 	reply, _ := ask[*raftpb.Founders](ctx, g.system, address, &raftpb.GetFounders{Group: g.Name()})

@@ -28,8 +28,8 @@ func (m *Member) listFailure(cause error) {
 		FailedError: keeper.FailedError{Cause: cause}, Last: m.failedStatus(cause),
 		IsDurable: !isInMemory,
 	})
-	m.failure = &persystem.Failure{Group: m.Name(), Member: uint64(m.id)}
-	m.shared.failures.Add(m.failure)
+	m.listing = &persystem.Failure{Group: m.Name(), Member: uint64(m.id)}
+	m.shared.failures.Add(m.listing)
 	if m.last.Failure == nil { // the actor has stopped normally, and its metrics have ended
 		m.last.MeterFailure()
 	}

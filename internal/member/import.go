@@ -183,7 +183,7 @@ func (m *Member) watchImport(ctx context.Context) {
 	}
 	defer a.isRunning.Store(false)
 	for async.Sleep(ctx, group.PauseMax) == nil && m.ownStatus().GetLastIndex() <= 1 {
-		a.isRunning.Store(m.IsImportedAt(ctx, a.importer.Address))
+		a.isRunning.Store(m.IsImportingAt(ctx, a.importer.Address))
 	}
 }
 

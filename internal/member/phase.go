@@ -79,8 +79,8 @@ type lifecycle struct {
 
 	// Guarded by the mutex of the process.
 
-	// failure is nil unless the actor system lists the member as failed.
-	failure *persystem.Failure
+	// listing is nil unless the actor system lists the member as failed.
+	listing *persystem.Failure
 	// erasure is the latest one, or nil.
 	erasure *erasure
 }
@@ -109,15 +109,15 @@ func (m *Member) advance(c change, failure error) {
 
 	// The lists come first: a program that sees the end of a context may look at them at once.
 	switch {
-	case next == phaseGone && m.failure != nil:
-		p.failures.Remove(m.failure)
-		m.failure = nil
-	case next != phaseGone && m.failure == nil && failure != nil:
+	case next == phaseGone && m.listing != nil:
+		p.failures.Remove(m.listing)
+		m.listing = nil
+	case next != phaseGone && m.listing == nil && failure != nil:
 		m.listFailure(failure)
 	}
 	hasErasureEnded := c == erased || c == erasureFailed
 	isAtErasure := m.erasure != nil && !hasErasureEnded && !isClosed(m.erasure.ended)
-	p.setListed(m, next == phaseRunning || m.failure != nil || isAtErasure)
+	p.setListed(m, next == phaseRunning || m.listing != nil || isAtErasure)
 
 	if next == phaseGone {
 		m.EndPresence()

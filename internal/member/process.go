@@ -52,7 +52,7 @@ func (p *process) open(m *Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, old := range slices.Clone(p.members[m.Name()]) {
-		hasFailed := old != m && old.failure != nil
+		hasFailed := old != m && old.listing != nil
 		if hasFailed && (old.id >= m.id || len(m.choice.options.contacts) > 0) {
 			old.advance(dropped, nil)
 		}

@@ -19,11 +19,11 @@ const slowRemoval = 2 * time.Second
 func mayNeedSickVoter(
 	g *verdict.Group, isRemoved func(*raft.MemberInfo) bool, took time.Duration,
 ) bool {
-	roll := raftstatus.Rank(g.Best, g.Answers).Confirmed()
-	roll = slices.DeleteFunc(roll, func(m raftstatus.Ranked) bool {
+	ranking := raftstatus.Rank(g.Best, g.Answers).Confirmed()
+	ranking = slices.DeleteFunc(ranking, func(m raftstatus.Ranked) bool {
 		return isRemoved(m.MemberInfo)
 	})
-	return !roll.HasRoom() || took >= slowRemoval
+	return !ranking.HasRoom() || took >= slowRemoval
 }
 
 func warnOfSickVoters(out *printer, groups []string) {

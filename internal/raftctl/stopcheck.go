@@ -54,10 +54,10 @@ func (p *processes) checkStop(name, address string, distant []uint64) stopCheck 
 func checkStopOf(
 	g *verdict.Group, askLeader func() (raftpb.StopChecked_Lack, error),
 ) (_ stopCheck, isFinal bool) {
-	roll := raftstatus.Rank(g.Best, g.Answers)
-	check := judgeStop(g, roll)
+	ranking := raftstatus.Rank(g.Best, g.Answers)
+	check := judgeStop(g, ranking)
 	switch {
-	case check.lack > raftpb.StopChecked_LINKS, roll.Tally().Spare() < 0:
+	case check.lack > raftpb.StopChecked_LINKS, ranking.Tally().Spare() < 0:
 		return check, true
 	case g.Leader == nil:
 		check.isUnknown = true
@@ -71,17 +71,17 @@ func checkStopOf(
 	return check, err == nil
 }
 
-// judgeStop returns what the statuses in a roll show.
-func judgeStop(g *verdict.Group, roll raftstatus.Roll) stopCheck {
-	rest := roll.Stopping(g.Own.Id)
-	now := roll.Tally()
+// judgeStop returns what the statuses in a ranking show.
+func judgeStop(g *verdict.Group, ranking raftstatus.Ranking) stopCheck {
+	rest := ranking.Stopping(g.Own.Id)
+	now := ranking.Tally()
 	// A sick majority still allows reads, backups or small commands, and voters that have not
 	// answered may be a healthy one.
 	followsUnseenLeader := g.Leader == nil && g.Own.Leader != 0
 	mayStillServe := now.Running >= now.Needed() || followsUnseenLeader || g.MayBeOutdated()
 	return stopCheck{
 		group:     g,
-		lack:      roll.LackWithout(g.Own.Id),
+		lack:      ranking.LackWithout(g.Own.Id),
 		lacksRoom: now.Spare() >= 0 && rest.Tally().Storing < now.Storing && !rest.HasRoom(),
 		isUnknown: now.Spare() < 0 && mayStillServe,
 	}

@@ -5,7 +5,7 @@ import "example.com/raftactor/raftpb"
 // LackWithout returns what a group has now, and would lack if a member stopped, as far as statuses
 // show. A disk or a machine that has just begun to hang shows only in a roll call of the leader.
 // Voters with full disks store no commands, but their majority still serves reads.
-func (r Roll) LackWithout(id uint64) raftpb.StopChecked_Lack {
+func (r Ranking) LackWithout(id uint64) raftpb.StopChecked_Lack {
 	stopped := r.Stopping(id)
 	now, rest := r.Tally(), stopped.Tally()
 	needed := now.Needed()
@@ -24,7 +24,7 @@ func (r Roll) LackWithout(id uint64) raftpb.StopChecked_Lack {
 
 // HasRoom reports whether a majority of the voters stores commands, and is not about to refuse them
 // for lack of room.
-func (r Roll) HasRoom() bool {
+func (r Ranking) HasRoom() bool {
 	count := 0
 	for _, m := range r {
 		if m.Voter && m.Fault.Stores() && !Has(m.Own, raftpb.Problem_DISK_NEARLY_FULL) {

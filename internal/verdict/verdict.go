@@ -60,7 +60,7 @@ type Group struct {
 	Answers map[uint64]*raft.Status
 	// Errors are those of the requests for a status, by id. The caller sets them.
 	Errors    map[uint64]error
-	strangers []*raft.Status // the members that answer with another group id
+	namesakes []*raft.Status // the members that answer with another group id
 	leaders   []string
 	// asked is the failed member that was asked first, or 0.
 	asked uint64
@@ -73,7 +73,7 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
 		s := answers[id]
 		if groupID = cmp.Or(groupID, s.GroupId); s.GroupId != 0 && s.GroupId != groupID {
-			g.strangers = append(g.strangers, s)
+			g.namesakes = append(g.namesakes, s)
 			continue
 		}
 		g.Answers[id] = s
@@ -90,10 +90,10 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 		}
 	}
 	for _, s := range others {
-		isStranger := groupID != 0 && s.GroupId != 0 && s.GroupId != groupID
+		isNamesake := groupID != 0 && s.GroupId != 0 && s.GroupId != groupID
 		isSame := func(known *raft.Status) bool { return known.Id == s.Id }
-		if isStranger && !slices.ContainsFunc(g.strangers, isSame) {
-			g.strangers = append(g.strangers, s)
+		if isNamesake && !slices.ContainsFunc(g.namesakes, isSame) {
+			g.namesakes = append(g.namesakes, s)
 		}
 	}
 	g.Best = cmp.Or(g.Leader, g.Best)
@@ -306,7 +306,7 @@ func (g *Group) working(
 // and that there is no leader.
 func (g *Group) problems() []Problem {
 	problems := []Problem{}
-	for _, s := range g.strangers {
+	for _, s := range g.namesakes {
 		detail := fmt.Sprintf("the process at %s belongs to another group of this name", s.Address)
 		if raftstatus.Has(s, raft.Problem_SUPERSEDED) {
 			detail += ", which was superseded and has stopped serving"

@@ -24,7 +24,7 @@ func reporting(kind raftpb.Problem_Kind) *raftpb.Status {
 	return &raftpb.Status{Problems: []*raftpb.Problem{{Kind: kind}}}
 }
 
-func expectOrder(t *testing.T, r Roll, want ...uint64) {
+func expectOrder(t *testing.T, r Ranking, want ...uint64) {
 	t.Helper()
 	var got []uint64
 	for _, m := range r {

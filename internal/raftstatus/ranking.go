@@ -8,11 +8,11 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// A Roll has members of a group with their faults, the soundest first. Among equals, the one that
-// lacks fewer entries comes first. Its methods leave it unchanged.
-type Roll []Ranked
+// A Ranking has members of a group with their faults, the soundest first. Among equals, the one
+// that lacks fewer entries comes first. Its methods leave it unchanged.
+type Ranking []Ranked
 
-// Ranked is a member in a [Roll].
+// Ranked is a member in a [Ranking].
 type Ranked struct {
 	*raftpb.MemberInfo
 	// Own is the member's own status, or nil.
@@ -22,33 +22,33 @@ type Ranked struct {
 
 // Rank returns the members in the status view, which may be nil. answers has their own statuses by
 // ID, as far as the caller has them. For the others, Rank believes a leader.
-func Rank(view *raftpb.Status, answers map[uint64]*raftpb.Status) Roll {
-	var r Roll
+func Rank(view *raftpb.Status, answers map[uint64]*raftpb.Status) Ranking {
+	var r Ranking
 	for _, m := range view.GetMembers() {
 		r = append(r, Ranked{m, answers[m.Id], FaultOf(view, m, answers[m.Id])})
 	}
 	return r.sorted()
 }
 
-func (r Roll) sorted() Roll {
+func (r Ranking) sorted() Ranking {
 	slices.SortStableFunc(r, func(a, b Ranked) int {
 		return cmp.Or(cmp.Compare(a.Fault, b.Fault), cmp.Compare(a.Lag, b.Lag))
 	})
 	return r
 }
 
-// Confirmed returns the roll in which the members without an answer are absent. A leader notices a
-// loss late, above all while its heartbeats pause.
-func (r Roll) Confirmed() Roll {
+// Confirmed returns the ranking in which the members without an answer are absent. A leader notices
+// a loss late, above all while its heartbeats pause.
+func (r Ranking) Confirmed() Ranking {
 	return r.withAbsent(func(m Ranked) bool { return m.Own == nil })
 }
 
-// Stopping returns the roll after a member has stopped. It still raises the majority.
-func (r Roll) Stopping(id uint64) Roll {
+// Stopping returns the ranking after a member has stopped. It still raises the majority.
+func (r Ranking) Stopping(id uint64) Ranking {
 	return r.withAbsent(func(m Ranked) bool { return m.Id == id })
 }
 
-func (r Roll) withAbsent(isAbsent func(Ranked) bool) Roll {
+func (r Ranking) withAbsent(isAbsent func(Ranked) bool) Ranking {
 	r = slices.Clone(r)
 	for k, m := range r {
 		if isAbsent(m) {
@@ -58,16 +58,16 @@ func (r Roll) withAbsent(isAbsent func(Ranked) bool) Roll {
 	return r.sorted()
 }
 
-// Without returns the roll after the removal of a member.
-func (r Roll) Without(id uint64) Roll {
+// Without returns the ranking after the removal of a member.
+func (r Ranking) Without(id uint64) Ranking {
 	return slices.DeleteFunc(slices.Clone(r), func(m Ranked) bool { return m.Id == id })
 }
 
-// Worst returns the last member. The roll must not be empty.
-func (r Roll) Worst() Ranked { return r[len(r)-1] }
+// Worst returns the last member. The ranking must not be empty.
+func (r Ranking) Worst() Ranked { return r[len(r)-1] }
 
 // Tally counts the voters.
-func (r Roll) Tally() Tally {
+func (r Ranking) Tally() Tally {
 	var t Tally
 	for _, m := range r {
 		if m.Voter {
@@ -80,7 +80,7 @@ func (r Roll) Tally() Tally {
 // Successors returns the voters besides a leader that may lead, in the order in which to try them:
 // by their faults, then the fit ones by priority. Equals are in a random order, so that the groups
 // of a process do not all move to the same other one.
-func (r Roll) Successors(leader uint64) Roll {
+func (r Ranking) Successors(leader uint64) Ranking {
 	r = slices.DeleteFunc(r.Without(leader), func(m Ranked) bool {
 		return !m.Voter || m.neverLeads()
 	})
