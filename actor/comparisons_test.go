@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/bubbletest"
+
+	"example.com/raftactor/internal/raftstatus"
 )
 
 // A hashingJournal is a journal with a hash. Its salt stands for a wrong state.
@@ -125,6 +127,9 @@ func TestAMemberWhoseStateAMajorityContradictsNeitherLeadsNorIsReady(t *testing.
 		f.pass(400)
 		if s := f.status(wrong); s.Role == Status_LEADER || s.UnfitReason != causeDiverged {
 			f.Errorf("got %v, want a follower with the cause", s)
+		}
+		if got := raftstatus.OwnFault(f.status(wrong)); got.Applies() {
+			f.Errorf("got the fault %v, want one of its machine", got)
 		}
 		for id := ID(1); id <= 3; id++ {
 			if got := isReady(id); got == (id == wrong) {

@@ -213,7 +213,7 @@ func (f *fitness) unfitCause() string {
 // stalls reports which part of the member is stalled, if any. It is safe for concurrent use.
 func (f *fitness) stalls() (disk, machine bool) {
 	cause := f.unfitCause()
-	return stallsDisk(cause), cause == causeMachineStalled
+	return stallsDisk(cause), cause == causeMachineStalled || cause == causeDiverged
 }
 
 func stallsDisk(cause string) bool { return cause == causeDiskStalled || cause == causeDiskFull }

@@ -4,7 +4,8 @@ package node
 // disks, a write takes one or two syncs, depending on when it arrives.
 const speedupMin = 3
 
-// leadsBetter reports whether a voter should replace the leader. It is the whole policy:
+// leadsBetter reports whether a voter should replace the leader. It is the whole policy of the
+// transfers that a leader begins by itself:
 //
 //  1. A stalled leader gives way to any voter that is three times as fast. The comparison is
 //     relative: if a command or all disks are slow for every member, another leader gains nothing.

@@ -1,6 +1,9 @@
 package node
 
-import "cmp"
+import (
+	"cmp"
+	"errors"
+)
 
 // A leader whose machine or disk hangs still sends heartbeats, so no follower would replace it.
 // And an election knows nothing of priorities. So the leader looks for a better one in each tick,
@@ -75,24 +78,24 @@ func (n *Node) bestVoter(offset uint64, passes func(*progress) bool) (best *prog
 	return best
 }
 
-// objectionTo returns the reason why a requested transfer would do harm or be undone, or "".
-func (n *Node) objectionTo(p *progress, purpose TransferPurpose) string {
+// objectionTo returns the reason why a requested transfer would do harm or be undone, or nil.
+func (n *Node) objectionTo(p *progress, purpose TransferPurpose) error {
 	own, other := n.fitness(), p.fitness
 	switch {
 	case other.neverLeads():
-		return "it is set never to lead: choose another voter, or change its priority"
+		return errors.New("it is set never to lead: choose another voter, or change its priority")
 	case other.Condition >= ConditionStalled && own.Condition < ConditionSlow,
 		other.Condition > ConditionFit && purpose == TransferBalances:
-		return "it is unfit to lead: its status has the cause"
+		return errors.New("it is unfit to lead: its status has the cause")
 	case other.Priority < own.Priority && purpose == TransferBalances:
-		return ErrOutranked.Error()
+		return ErrOutranked
 	case purpose == TransferBalances && !n.reachesAllPeers(p):
-		return "it reaches fewer members than the leader"
+		return errors.New("it reaches fewer members than the leader")
 	case purpose == TransferBalances && n.isDistant(p.id),
 		purpose == TransferYields && n.isDistant(p.id) && !n.hasDistantMajority():
-		return "its replies are too late for an election"
+		return errors.New("its replies are too late for an election")
 	}
-	return ""
+	return nil
 }
 
 // recordHandOver records the outcome of a transfer that this member has begun by itself.

@@ -1,6 +1,9 @@
 package node
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // transfer is a leadership transfer in progress (§3.10). It may end after the leadership, when the
 // next leader is known.
@@ -28,7 +31,9 @@ const (
 )
 
 func (n *Node) transferLeadership(target ID, purpose TransferPurpose) {
-	reject := func(reason string) { n.reject(0, 1, &TransferError{Target: target, Reason: reason}) }
+	reject := func(objection error) {
+		n.reject(0, 1, &TransferError{Target: target, Reason: objection.Error(), objection: objection})
+	}
 	switch {
 	case n.role != Leader:
 		n.reject(0, 1, n.notLeader())
@@ -38,15 +43,15 @@ func (n *Node) transferLeadership(target ID, purpose TransferPurpose) {
 		n.leaderState.isPlaced = n.leaderState.isPlaced || purpose == TransferPlaces
 		emit(n, TransferEnded{Target: target})
 	case purpose == TransferBalances && n.leaderState.isPlaced:
-		reject(ErrPlaced.Error())
+		reject(ErrPlaced)
 	case !n.members.voters.contains(target):
-		reject("not a voter")
+		reject(errors.New("not a voter"))
 	case n.isUnproven(target):
 		n.reject(0, 1, ErrNoContact)
 	case !n.isResponsive(target):
-		reject("no reply within an election timeout")
+		reject(errors.New("no reply within an election timeout"))
 	default:
-		if objection := n.objectionTo(n.leaderState.progress(target), purpose); objection != "" {
+		if objection := n.objectionTo(n.leaderState.progress(target), purpose); objection != nil {
 			reject(objection)
 			return
 		}

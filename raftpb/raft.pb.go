@@ -3237,7 +3237,7 @@ type MemberInfo struct {
 	Priority int32 `protobuf:"zigzag32,12,opt,name=priority,proto3" json:"priority,omitempty"`
 	Unfit    bool  `protobuf:"varint,13,opt,name=unfit,proto3" json:"unfit,omitempty"`
 	// The member has reported a stall. Either it stores no commands, because its disk hangs or is
-	// full, or it stores them, and its machine hangs or is far behind.
+	// full, or it stores them, and its machine hangs, is far behind or has diverged.
 	DiskStalled    bool `protobuf:"varint,14,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
 	MachineStalled bool `protobuf:"varint,15,opt,name=machine_stalled,json=machineStalled,proto3" json:"machine_stalled,omitempty"`
 	// The member has lacked committed entries for most of the timeout of a request.

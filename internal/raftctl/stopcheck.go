@@ -49,8 +49,8 @@ func (p *processes) checkStop(name, address string, distant []uint64) stopCheck 
 }
 
 // checkStopOf is one attempt of checkStop. Statuses have only the faults that the members have
-// noticed, so the leader's roll call decides. That needs a write, and time to prove a hang. The
-// leader is therefore not asked if the statuses show already that the group would not work.
+// noticed, so only the leader's roll call can show that nothing is lacking. That needs a write, and
+// time to prove a hang. The leader is therefore not asked if the statuses show a lack already.
 func checkStopOf(
 	g *verdict.Group, askLeader func() (raftpb.StopChecked_Lack, error),
 ) (_ stopCheck, isFinal bool) {

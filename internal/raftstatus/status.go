@@ -30,10 +30,14 @@ func makesUnready(p *raftpb.Problem) bool {
 		raftpb.Problem_REMOVED, raftpb.Problem_SUPERSEDED, raftpb.Problem_INCARNATION_REJECTED,
 		raftpb.Problem_OVERLOADED, raftpb.Problem_REPLICATION_STALLED:
 		return true
-	case raftpb.Problem_DIVERGED: // without a peer, this member's state is the wrong one
-		return p.Member == 0
 	}
-	return false
+	return isOutvoted(p)
+}
+
+// isOutvoted reports whether a majority has another state than the member with this problem. Any
+// other difference names the peer, and does not show which state is right.
+func isOutvoted(p *raftpb.Problem) bool {
+	return p.Kind == raftpb.Problem_DIVERGED && p.Member == 0
 }
 
 // HasFullDisk reports whether the disk of a member is full. A member also has the problem DISK_FULL

@@ -1,6 +1,10 @@
 package raftstatus
 
-import "example.com/raftactor/raftpb"
+import (
+	"slices"
+
+	"example.com/raftactor/raftpb"
+)
 
 // A Fault is the reason why a member does not work. All that count voters or choose among members
 // do so by [FaultOf], so that their results agree.
@@ -16,7 +20,8 @@ const (
 	// Distant: the voter counts for the majority of this leader, but its round trip is too long to
 	// elect another.
 	Distant
-	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader.
+	// MachineStalled: the voter still counts for a majority, but cannot serve as the leader. Its
+	// machine hangs, is far behind, or has another state than a majority.
 	MachineStalled
 	// LogBehind: it needs too long for the entries before a new one, as on a narrow link.
 	LogBehind
@@ -60,7 +65,8 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 		return NeedsSnapshot
 	case m.LogBehind, isCatchingUp(view, m, own):
 		return LogBehind
-	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED):
+	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED),
+		slices.ContainsFunc(own.GetProblems(), isOutvoted):
 		return MachineStalled
 	case m.Distant:
 		return Distant
