@@ -28,8 +28,9 @@ func (f *fixture) unwell(id ID, want ...Problem_Kind) []*Problem {
 	var got []Problem_Kind
 	for _, p := range unhealthy.Problems {
 		got = append(got, p.Kind)
-		if !strings.Contains(err.Error(), p.Detail) || p.Detail == "" {
-			f.Errorf("%q does not say %q", err, p.Detail)
+		isEffect := p.Cause != Problem_KIND_UNSPECIFIED
+		if strings.Contains(err.Error(), p.Detail) == isEffect || p.Detail == "" {
+			f.Errorf("got the text %q, want %q in it unless it is an effect: %v", err, p.Detail, p.Cause)
 		}
 	}
 	if !slices.Equal(got, want) {
