@@ -57,8 +57,10 @@ func (n *Node) isAhead(p *progress) bool {
 	if p.fitness.Condition == 0 {
 		applied = p.commitAcked
 	}
-	return n.isDiskStalled() && p.match > n.disk.durable || applied > n.machine.applied ||
-		n.machine.applied == n.last()
+	isStuckAtNoEntry := n.machine.applied == n.last() ||
+		n.machine.applied >= n.commit && !n.isDiskStalled()
+	return isStuckAtNoEntry || applied > n.machine.applied ||
+		n.isDiskStalled() && p.match > n.disk.durable
 }
 
 // bestVoter returns the best leader among the responsive voters that pass a test, or nil. Among

@@ -47,6 +47,7 @@ func TestALeaderHandsOverToABetterOne(t *testing.T) {
 		"never leads before a slow one":       {stalled(60), Fitness{Condition: ConditionSlow}, never, 3},
 		"never leads, and is not slow":        {never, never, Fitness{Condition: ConditionSlow}, None},
 		"never leads":                         {never, never, preferred(ConditionReluctant, 0), 3},
+		"never leads, and is faster":          {never, never, late(9), 3},
 		"no other one can lead":               {never, never, stalled(20), None},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,6 +77,16 @@ func TestAFollowerThatHasNotReachedASlowCommandIsNoSuccessor(t *testing.T) {
 	reply.Fitness, reply.Applied = Fitness{Condition: ConditionFit}, s.last()-1
 	s.gets(reply)
 	wantNo(t, s.ticks(1), "->2 TimeoutNow")
+}
+
+// Its state has diverged, for example. Under load, it has always accepted further commands.
+func TestALeaderThatIsStuckAtNoEntryGivesWayWhileItIsBusy(t *testing.T) {
+	fit := Fitness{Condition: ConditionFit}
+	s := leaderWithFitness(t, Fitness{Condition: ConditionStalled, DelayTicks: 20}, fit, fit)
+	s.does(&MachineApplied{Index: s.last()})
+	s.proposes("b")
+	s.ticks(1)
+	equal(t, "has a successor", s.transfer.target != None, true)
 }
 
 func TestFailedHandOversBecomeRarer(t *testing.T) {
