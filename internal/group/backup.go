@@ -3,12 +3,15 @@ package group
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/persist"
 )
@@ -46,7 +49,15 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 				isAnyLate = isAnyLate || limited.Err() != nil
 				return UnservedError{g.Explain(err)}
 			}
-			meta, state, err := g.client.OpenSnapshot(ctx, s.Member)
+			attempt, giveUp := context.WithCancel(ctx)
+			defer giveUp()
+			endWatch := g.watchDisk(attempt, s.Member, patience, giveUp)
+			meta, state, err := g.client.OpenSnapshot(attempt, s.Member)
+			endWatch()
+			if attempt.Err() != nil && ctx.Err() == nil {
+				isAnyLate = true
+				err = fmt.Errorf("a write of member %d has taken more than %v", s.Status.Id, patience)
+			}
 			if err != nil {
 				return UnservedError{g.Explain(err)}
 			}
@@ -55,6 +66,28 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 		if !isAnyLate || ctx.Err() != nil || !errors.As(err, new(UnservedError)) {
 			return err
 		}
+	}
+}
+
+// watchDisk calls onStall if a write to a member's log takes longer than patience, but not after
+// end has returned. A member applies commands while its disk hangs, so only its snapshot would show
+// that. But a large snapshot may take any time.
+func (g *Group) watchDisk(
+	ctx context.Context, member *actor.PID, patience time.Duration, onStall func(),
+) (end func()) {
+	ctx, cancel := context.WithCancel(raftstatus.Brief(ctx))
+	var watch sync.WaitGroup
+	watch.Go(func() {
+		for async.Sleep(ctx, backupPatience/3) == nil {
+			status, _ := g.ask(ctx, member) // the request for the snapshot reports any error
+			if status.GetUnsyncedMs() >= patience.Milliseconds() {
+				onStall()
+			}
+		}
+	})
+	return func() {
+		cancel()
+		watch.Wait()
 	}
 }
 

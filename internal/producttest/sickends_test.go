@@ -91,6 +91,29 @@ func TestABackupLeavesALeaderWhoseMachineHasJustBegunToHang(t *testing.T) {
 	})
 }
 
+// Such a member has applied all commands, and hangs only at its snapshot.
+func TestABackupLeavesAMemberWhoseDiskHasJustBegunToHang(t *testing.T) {
+	for k, role := range []string{"the leader", "a follower"} {
+		t.Run(role, func(t *testing.T) {
+			withTrio(t, [3]int{}, func(w *trio) {
+				w.processes[k].Disk.SetSyncTime(simtest.Forever)
+				add(w.T, w.values[2], 1)
+				must(w.T, w.values[k].Backup(timeout(w.T, 5*time.Second), io.Discard))
+			})
+		})
+	}
+}
+
+func TestABackupWaitsIfAllDisksAreSlow(t *testing.T) {
+	withTrio(t, [3]int{}, func(w *trio) {
+		for _, p := range w.processes {
+			p.Disk.SetSyncTime(3 * time.Second)
+		}
+		go w.values[0].Propose(w.Context(), 1)
+		must(w.T, w.values[0].Backup(timeout(w.T, time.Minute), io.Discard))
+	})
+}
+
 func TestABackupWaitsIfAllMachinesAreSlow(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
 		for k := range w.values {
