@@ -7,7 +7,7 @@ import "example.com/raftactor/node"
 //
 //   - the member has led, and another one has replaced it without a transfer,
 //   - the leader that it has lost still leads, or
-//   - it has had no leader for an election timeout.
+//   - it has had no leader for an election timeout, and has missed the election.
 type leaderContact struct {
 	// term is that of the last leader, or zero before the first.
 	term Term
@@ -27,7 +27,8 @@ func (c *leaderContact) update(now int64, s *node.Status, electionTicks int64) (
 		return false
 	}
 	isLeader := s.Role == node.Leader
-	wasOutage = c.isLeading || c.isLost && (s.Term == c.term || now-c.lostAt >= electionTicks)
+	hasMissedElection := now-c.lostAt >= electionTicks && s.Vote == node.None
+	wasOutage = c.isLeading || c.isLost && (s.Term == c.term || hasMissedElection)
 	*c = leaderContact{term: s.Term, isLeading: isLeader && s.TransferTarget == node.None}
 	return wasOutage && !isLeader
 }

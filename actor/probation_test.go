@@ -38,6 +38,24 @@ func TestAProbationLastsTwiceTheLongestCalm(t *testing.T) {
 	}
 }
 
+func TestOnlyAStallAsTheLeaderRanksBelowAVoterThatNeverLeads(t *testing.T) {
+	for name, c := range map[string]struct {
+		role  node.Role
+		doubt doubt
+		want  node.Condition
+	}{
+		"a stalled leader":   {node.Leader, stall, node.ConditionSlow},
+		"a stalled follower": {node.Follower, diskStall, node.ConditionReluctant},
+		"a frozen leader":    {node.Leader, freeze, node.ConditionReluctant},
+	} {
+		p := probation{electionTicks: 10}
+		p.update(0, &node.Status{Role: c.role}, c.doubt)
+		if got := p.condition(); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
 func TestAMemberTellsItsOwnOutageFromThatOfItsLeader(t *testing.T) {
 	following := func(leader ID, term Term) node.Status { return node.Status{Leader: leader, Term: term} }
 	leading := func(term Term, successor ID) node.Status {
@@ -48,13 +66,14 @@ func TestAMemberTellsItsOwnOutageFromThatOfItsLeader(t *testing.T) {
 		lostTicks     int64
 		want          bool
 	}{
-		"the start":                {node.Status{}, following(2, 1), 100, false},
-		"a quick election":         {following(2, 1), following(3, 2), 9, false},
-		"long without a leader":    {following(2, 1), following(3, 2), 10, true},
-		"the leader has stayed":    {following(2, 1), following(2, 1), 1, true},
-		"it was deposed":           {leading(1, node.None), following(2, 2), 1, true},
-		"it has handed over":       {leading(1, 2), following(2, 2), 1, false},
-		"it was elected once more": {leading(1, node.None), leading(2, node.None), 100, false},
+		"the start":                      {node.Status{}, following(2, 1), 100, false},
+		"a quick election":               {following(2, 1), following(3, 2), 9, false},
+		"long without a leader":          {following(2, 1), following(3, 2), 10, true},
+		"a long election, with its vote": {following(2, 1), node.Status{Leader: 3, Term: 3, Vote: 3}, 30, false},
+		"the leader has stayed":          {following(2, 1), following(2, 1), 1, true},
+		"it was deposed":                 {leading(1, node.None), following(2, 2), 1, true},
+		"it has handed over":             {leading(1, 2), following(2, 2), 1, false},
+		"it was elected once more":       {leading(1, node.None), leading(2, node.None), 100, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var contact leaderContact

@@ -70,7 +70,11 @@ func TestTheBalancerPassesOverAProcessWhoseOutagesReturn(t *testing.T) {
 
 func TestTheLossOfALeaderPutsNoOtherMemberOnProbation(t *testing.T) {
 	for name, lose := range map[string]func(*trio){
-		"a kill":     func(w *trio) { w.kill(0) },
+		"a kill": func(w *trio) { w.kill(0) },
+		"a power loss": func(w *trio) {
+			w.processes[0].Silence()
+			w.kill(0)
+		},
 		"a transfer": func(w *trio) { must(w.T, w.values[0].TransferLeadership(patient(w.T), 2)) },
 	} {
 		t.Run(name, func(t *testing.T) {
