@@ -128,6 +128,9 @@ func TestAMemberWhoseStateAMajorityContradictsNeitherLeadsNorIsReady(t *testing.
 		if s := f.status(wrong); s.Role == Status_LEADER || s.UnfitReason != causeDiverged {
 			f.Errorf("got %v, want a follower with the cause", s)
 		}
+		if got := f.status(f.leader()).Members[wrong-1]; !got.MachineStalled {
+			f.Errorf("got %v at the leader, want a fault of the machine", got)
+		}
 		if got := raftstatus.OwnFault(f.status(wrong)); got.Applies() {
 			f.Errorf("got the fault %v, want one of its machine", got)
 		}
@@ -144,6 +147,32 @@ func TestAMemberWhoseStateAMajorityContradictsNeitherLeadsNorIsReady(t *testing.
 			f.Errorf("got %v after the states have become equal", f.status(wrong))
 		}
 	})
+}
+
+func TestOnlyEqualStatesOfAMajorityOfVotersMakeAMemberUnfit(t *testing.T) {
+	for name, differ := range map[string]func(*fixture, []ID, hashingJournals){
+		"all three differ": func(_ *fixture, others []ID, machines hashingJournals) {
+			machines[others[0]].salt, machines[others[1]].salt = "one", "another"
+		},
+		"one of the two is a learner": func(f *fixture, others []ID, machines hashingJournals) {
+			done[*MembersChanged](f, f.leader(), &ChangeMembers{
+				Change: ChangeMembers_DEMOTE, Id: uint64(others[0]),
+			})
+			machines[others[0]].salt, machines[others[1]].salt = "one", "one"
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withHashingGroup(t, nil, func(f *fixture, leader ID, machines hashingJournals) {
+				differ(f, f.others(leader), machines)
+				f.apply(leader, "a")
+				f.pass(400)
+				f.expectProblem(leader, Problem_DIVERGED, "has another state")
+				if s := f.status(leader); s.UnfitReason != "" || !raftstatus.IsReady(s) {
+					f.Errorf("got %v, want a fit and ready member", s)
+				}
+			})
+		})
+	}
 }
 
 func TestALostHashIsSentAgain(t *testing.T) {

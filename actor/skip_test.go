@@ -78,6 +78,9 @@ func TestASkipOfOneMemberIsReported(t *testing.T) {
 	f.pass(20)
 	f.expectProblem(one, Problem_DIVERGED, "this member has skipped it")
 	f.expectProblem(leader, Problem_DIVERGED, "this member has applied it")
+	if got := f.status(one).UnfitReason; got != "" {
+		t.Errorf("got the cause %q, want none: only states make a member unfit", got)
+	}
 
 	f.configure = func(*Config) {}
 	f.spawn(late, &journal{})

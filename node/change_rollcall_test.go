@@ -86,6 +86,15 @@ func TestADryRunReportsWhyAMemberIsNeeded(t *testing.T) {
 	}
 }
 
+func TestADryRunThatIsUsedAgainStaysOne(t *testing.T) {
+	s, call := start(t, given{}).leads(), &RollCall{Stopping: 2}
+	for range 2 {
+		if got := s.dryRun(call, []ID{2, 3}); !errors.Is(got, ErrNotNeeded) {
+			t.Errorf("got %v, want %v", got, ErrNotNeeded)
+		}
+	}
+}
+
 // The removal of the same voter would succeed.
 func TestAStoppedVoterStillRaisesTheMajority(t *testing.T) {
 	s := start(t, given{members: founders(1, 2, 3, 4)}).leads()

@@ -18,6 +18,15 @@ func TestOnlyAPeerProvesThatTheGroupIsSuperseded(t *testing.T) {
 	equal(t, "superseded by", s.Status().SupersededBy, 3)
 }
 
+func TestACandidateThatIsSupersededIgnoresItsLateVote(t *testing.T) {
+	s := start(t, given{commit: 1}).becomes(PreCandidate)
+	s.gets(s.preVoteGrant(2))
+	equal(t, "role", s.role, Candidate)
+	s.getsSupersededProof(3)
+	s.syncs()
+	equal(t, "role after the sync", s.role, Follower)
+}
+
 func TestAMemberSupersededDuringATransferInstallsNoSnapshot(t *testing.T) {
 	s := start(t, given{id: 2, commit: 1}).follows(1, 2)
 	offer, log := s.offer(1, 2, metaAt(9, 2)), s.holds()
