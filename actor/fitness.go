@@ -96,7 +96,7 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	now := node.Fitness{
 		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.cfg.Priority),
 		DelayTicks:   uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
-		Disconnected: f.addresses.disconnected,
+		Disconnected: f.addresses.disconnected, Diverged: cause == causeDiverged,
 	}
 	if now != f.reported {
 		f.reported = now

@@ -44,7 +44,7 @@ func (n *Node) canTakeOver(p *progress, own Fitness) bool {
 	case !followsClosely || n.clock < n.handOverBackoffs[p.id].until:
 		return false
 	case own.Condition >= ConditionStalled:
-		return n.isAhead(p)
+		return own.Diverged || n.isAhead(p)
 	default: // a priority is no reason to cut a member off
 		return own.neverLeads() || n.reachesAllPeers(p)
 	}
@@ -57,10 +57,8 @@ func (n *Node) isAhead(p *progress) bool {
 	if p.fitness.Condition == 0 {
 		applied = p.commitAcked
 	}
-	isStuckAtNoEntry := n.machine.applied == n.last() ||
-		n.machine.applied >= n.commit && !n.isDiskStalled()
-	return isStuckAtNoEntry || applied > n.machine.applied ||
-		n.isDiskStalled() && p.match > n.disk.durable
+	return n.isDiskStalled() && p.match > n.disk.durable || applied > n.machine.applied ||
+		n.machine.applied == n.last()
 }
 
 // bestVoter returns the best leader among the responsive voters that pass a test, or nil. Among

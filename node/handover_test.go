@@ -79,14 +79,18 @@ func TestAFollowerThatHasNotReachedASlowCommandIsNoSuccessor(t *testing.T) {
 	wantNo(t, s.ticks(1), "->2 TimeoutNow")
 }
 
-// Its state has diverged, for example. Under load, it has always accepted further commands.
-func TestALeaderThatIsStuckAtNoEntryGivesWayWhileItIsBusy(t *testing.T) {
-	fit := Fitness{Condition: ConditionFit}
-	s := leaderWithFitness(t, Fitness{Condition: ConditionStalled, DelayTicks: 20}, fit, fit)
-	s.does(&MachineApplied{Index: s.last()})
-	s.proposes("b")
-	s.ticks(1)
-	equal(t, "has a successor", s.transfer.target != None, true)
+// Under load, no follower is ever ahead of a leader whose machine runs.
+func TestADivergedLeaderWaitsForNoSuccessorToGetAhead(t *testing.T) {
+	for isDiverged, want := range map[bool]ID{false: None, true: 2} {
+		stalled := Fitness{Condition: ConditionStalled, DelayTicks: 20}
+		s := leaderWithFitness(t, stalled, stalled, stalled)
+		s.does(&Fitness{Condition: ConditionStalled, DelayTicks: 20, Diverged: isDiverged})
+		reply := s.pulse(2).(*HeartbeatReply)
+		reply.Fitness = Fitness{Condition: ConditionFit}
+		s.gets(reply)
+		s.ticks(1)
+		equal(t, "successor", s.transfer.target, want)
+	}
 }
 
 func TestFailedHandOversBecomeRarer(t *testing.T) {

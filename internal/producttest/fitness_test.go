@@ -381,6 +381,40 @@ func TestLeadersSpreadOverTheHighestPriority(t *testing.T) {
 	})
 }
 
+func TestABusyLeaderWithAWrongStateHandsOver(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, world *simtest.World) {
+		w := &trio{T: t, processes: world.Processes(3)}
+		w.processes[0].Options.Priority = 1
+		for k, p := range w.processes {
+			v, err := raftactor.Open(p.System, "sum", p.Options, func(total *int, n int) (int, error) {
+				time.Sleep(20 * time.Millisecond)
+				if k == 0 {
+					*total++
+				}
+				*total += n
+				return 0, nil
+			})
+			w.values = append(w.values, closing(t)(v, err))
+		}
+		var callers sync.WaitGroup
+		defer callers.Wait()
+		for range 4 {
+			callers.Go(func() {
+				for start := time.Now(); time.Since(start) < 30*time.Second; {
+					_, _ = w.values[1].Propose(timeout(t, time.Second), 1)
+				}
+			})
+		}
+		for w.status(0).Leader == 0 || w.isReady(0) || !reports(raft.Problem_DIVERGED)(w.status(0)) {
+			time.Sleep(100 * time.Millisecond)
+		}
+		time.Sleep(time.Second)
+		if s := w.status(0); s.Role == raft.Status_LEADER || s.AppliedIndex > 1400 {
+			t.Errorf("got %v, want a follower while the callers still run", s)
+		}
+	})
+}
+
 func TestAMemberThatIsSecondsBehindIsNotReady(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
 		w.setApplyTime(2, 400*time.Millisecond)
