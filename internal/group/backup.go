@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -69,9 +70,9 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 	}
 }
 
-// watchDisk calls onStall if a write to a member's log takes longer than patience, but not after
-// end has returned. A member applies commands while its disk hangs, so only its snapshot would show
-// that. But a large snapshot may take any time.
+// watchDisk calls onStall if a write to a member's log takes longer than patience while another
+// member is fit, but not after end has returned. A member applies commands while its disk hangs, so
+// only its snapshot would show that. But a large snapshot may take any time.
 func (g *Group) watchDisk(
 	ctx context.Context, member *actor.PID, patience time.Duration, onStall func(),
 ) (end func()) {
@@ -80,7 +81,8 @@ func (g *Group) watchDisk(
 	watch.Go(func() {
 		for async.Sleep(ctx, backupPatience/3) == nil {
 			status, _ := g.ask(ctx, member) // the request for the snapshot reports any error
-			if status.GetUnsyncedMs() >= patience.Milliseconds() {
+			if status.GetUnsyncedMs() >= patience.Milliseconds() &&
+				slices.ContainsFunc(g.backupSources(ctx, true), BackupSource.isFit) {
 				onStall()
 			}
 		}

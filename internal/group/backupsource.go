@@ -70,3 +70,8 @@ func (s BackupSource) hindrance() raftstatus.Fault {
 	}
 	return fault
 }
+
+// isFit reports whether a source has no hindrance, and has not been slow a short time ago.
+func (s BackupSource) isFit() bool {
+	return s.Status.Id != 0 && s.hindrance() == raftstatus.NoFault && s.Status.UnfitReason == ""
+}

@@ -104,13 +104,17 @@ func TestABackupLeavesAMemberWhoseDiskHasJustBegunToHang(t *testing.T) {
 	}
 }
 
-func TestABackupWaitsIfAllDisksAreSlow(t *testing.T) {
+func TestABackupStaysAtItsSourceIfAllDisksAreSlow(t *testing.T) {
 	withTrio(t, [3]int{}, func(w *trio) {
 		for _, p := range w.processes {
-			p.Disk.SetSyncTime(3 * time.Second)
+			p.Disk.SetSyncTime(2 * time.Second)
 		}
 		go w.values[0].Propose(w.Context(), 1)
 		must(w.T, w.values[0].Backup(timeout(w.T, time.Minute), io.Discard))
+		time.Sleep(20 * time.Second)
+		if got := w.status(1).SnapshotIndex + w.status(2).SnapshotIndex; got != 0 {
+			w.Error("another member has taken a snapshot, too")
+		}
 	})
 }
 
