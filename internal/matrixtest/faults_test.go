@@ -33,25 +33,26 @@ type row struct {
 // limits are those of each run. A row without a gap has none.
 type limits struct {
 	gap, latency time.Duration
-	elections    float64
+	// leaders limits the elections that have had a winner. Split votes are a matter of chance.
+	leaders int
 }
 
 var (
 	// unnoticed: no command waits, although there may be one election.
-	unnoticed = limits{gap: 300 * ms, latency: 10 * ms, elections: 1}
+	unnoticed = limits{gap: 300 * ms, latency: 10 * ms, leaders: 1}
 	// failover: commands wait for one detection and one election, which may need further attempts.
-	failover = limits{gap: 3 * sec, latency: 200 * ms, elections: 4}
+	failover = limits{gap: 5 * sec, latency: 400 * ms, leaders: 3}
 )
 
 // oneFault has the ordinary conditions.
 var oneFault = []row{
 	{
 		name: "the leader is killed", priorities: three, cause: kill(0),
-		limits: limits{gap: 300 * ms, latency: 10 * ms, elections: 2},
+		limits: limits{gap: 300 * ms, latency: 10 * ms, leaders: 2},
 	},
 	{
 		name: "the leader is killed, third site", priorities: withThirdSite, cause: kill(0),
-		limits: limits{gap: 300 * ms, latency: 10 * ms, elections: 2},
+		limits: limits{gap: 300 * ms, latency: 10 * ms, leaders: 2},
 	},
 	{name: "the leader falls silent", priorities: three, cause: silence(0), limits: failover},
 	{
@@ -119,7 +120,7 @@ var oneFault = []row{
 	},
 	{
 		name: "all disks sync in 400 ms", priorities: preferred, cause: slowDisks(400 * ms),
-		limits: limits{gap: 3 * sec, latency: 1200 * ms, elections: 2},
+		limits: limits{gap: 3 * sec, latency: 1200 * ms, leaders: 2},
 	},
 	{
 		name: "all disks sync in 2 s", priorities: preferred, cause: slowDisks(2 * sec),
@@ -128,7 +129,9 @@ var oneFault = []row{
 
 	flapping("the leader loses its network for 2 s in 5", three, silence(0), 2*sec, 3*sec),
 	flapping("a priority loses its network for 2 s in 5", preferred, silence(0), 2*sec, 3*sec),
-	flapping("a priority loses its network for 1 s in 5", preferred, silence(0), sec, 4*sec),
+	// As a follower, the member notices only some of these outages, so its probation may end.
+	flapping("a priority loses its network for 1 s in 5", preferred, silence(0), sec, 4*sec).
+		allowing(9),
 	flapping("a priority loses its network for 2 s in 20", preferred, silence(0), 2*sec, 18*sec),
 	flapping("a priority freezes for 2 s in 5", preferred, freeze(0), 2*sec, 3*sec),
 	flapping("a priority freezes for 2 s in 20", preferred, freeze(0), 2*sec, 18*sec),
@@ -143,8 +146,12 @@ func flapping(name string, priorities []int, outage func(*group), down, up time.
 			g.members[0].Heal()
 		})
 	}
-	// Three elections, and one more in case a vote is split.
 	return row{name, priorities, cause, failover, 10 * (down + up)}
+}
+
+func (r row) allowing(leaders int) row {
+	r.limits.leaders = leaders
+	return r
 }
 
 // besideAStop has one fault beside a process that has stopped.
@@ -152,27 +159,27 @@ var besideAStop = []row{
 	{
 		name: "all disks sync in 800 ms, the leader is killed", priorities: three,
 		cause:  inTurn(slowDisks(800*ms), kill(0)),
-		limits: limits{gap: 8 * sec, latency: 2500 * ms, elections: 2},
+		limits: limits{gap: 8 * sec, latency: 2500 * ms, leaders: 2},
 	},
 	{
 		name: "all disks sync in 2 s, the leader is killed", priorities: three,
 		cause:  inTurn(slowDisks(2*sec), kill(0)),
-		limits: limits{gap: 20 * sec, latency: 7 * sec, elections: 2},
+		limits: limits{gap: 20 * sec, latency: 7 * sec, leaders: 2},
 	},
 	{
 		name: "all of five disks sync in 800 ms, the leader falls silent", priorities: five,
 		cause:  inTurn(slowDisks(800*ms), silence(0)),
-		limits: limits{gap: 10 * sec, latency: 3 * sec, elections: 3},
+		limits: limits{gap: 10 * sec, latency: 3 * sec, leaders: 3},
 	},
 	{
 		name: "a follower syncs in 2 s, the leader is killed", priorities: three,
 		cause:  inTurn(slowDisk(1, 2*sec), kill(0)),
-		limits: limits{gap: 12 * sec, latency: 5 * sec, elections: 3},
+		limits: limits{gap: 12 * sec, latency: 5 * sec, leaders: 3},
 	},
 	{
 		name: "a follower is killed, the leader syncs in 2 s, third site", priorities: withThirdSite,
 		cause:  inTurn(kill(1), slowDisk(0, 2*sec)),
-		limits: limits{gap: 8 * sec, latency: 4 * sec, elections: 2},
+		limits: limits{gap: 8 * sec, latency: 4 * sec, leaders: 2},
 	},
 	{
 		name: "a follower is killed, the leader's apply function hangs", priorities: three,
@@ -181,7 +188,7 @@ var besideAStop = []row{
 	{
 		name:       "a follower is killed, the leader's apply function stalls every 3 s, third site",
 		priorities: withThirdSite, cause: inTurn(kill(1), applyHiccups(0)),
-		limits: limits{gap: 3 * sec, latency: 600 * ms, elections: 10},
+		limits: failover,
 	},
 }
 

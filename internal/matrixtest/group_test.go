@@ -35,6 +35,8 @@ type group struct {
 	// faulty ends with the faults.
 	faulty    context.Context
 	endFaults context.CancelFunc
+	// leaders counts the elections that a member has won.
+	leaders atomic.Int64
 }
 
 type member struct {
@@ -52,6 +54,11 @@ func startGroup(t *testing.T, w *simtest.World, priorities []int) *group {
 	for k, p := range w.Processes(len(priorities)) {
 		m := &member{Process: p}
 		m.Options.Priority = priorities[k]
+		m.System.EventStream.Subscribe(func(event any) {
+			if e, ok := event.(*raft.LeaderChanged); ok && e.Leader == e.Member {
+				g.leaders.Add(1)
+			}
+		})
 		g.open(t, m)
 		g.members, addresses = append(g.members, m), append(addresses, p.Address)
 	}

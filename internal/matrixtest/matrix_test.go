@@ -30,6 +30,7 @@ type outcome struct {
 	// gap is the longest time without a result, and latency the mean one.
 	gap, latency      time.Duration
 	failed, elections float64
+	leaders           int
 }
 
 func TestFaultMatrix(t *testing.T) {
@@ -77,7 +78,7 @@ func (g *group) measure(length time.Duration) (got outcome) {
 		err        error
 	}
 	calls := make([]call, length/commandInterval)
-	firstTerm, start := g.term(), time.Now()
+	firstTerm, firstLeaders, start := g.term(), g.leaders.Load(), time.Now()
 	var callers sync.WaitGroup
 	for k := range calls {
 		callers.Go(func() {
@@ -88,7 +89,7 @@ func (g *group) measure(length time.Duration) (got outcome) {
 		})
 		time.Sleep(commandInterval)
 	}
-	got.elections = float64(g.term() - firstTerm)
+	got.elections, got.leaders = float64(g.term()-firstTerm), int(g.leaders.Load()-firstLeaders)
 	callers.Wait()
 
 	results := []time.Duration{0, length}
@@ -113,10 +114,10 @@ func (l limits) check(t *testing.T, got outcome) {
 		return
 	}
 	mayFail := l.gap > patience/2 // a command that has waited through the gap still needs its time
-	if got.gap > l.gap || got.latency > l.latency || got.elections > l.elections ||
+	if got.gap > l.gap || got.latency > l.latency || got.leaders > l.leaders ||
 		got.failed > 0 && !mayFail {
-		t.Errorf("got %v, want at most a gap of %v, a latency of %v and %v elections", got, l.gap,
-			l.latency, l.elections)
+		t.Errorf("got %v and %d new leaders, want at most a gap of %v, a latency of %v and %d leaders",
+			got, got.leaders, l.gap, l.latency, l.leaders)
 	}
 }
 
