@@ -109,7 +109,7 @@ const (
 	Code_DEADLINE Code = 8
 	// A snapshot covers the command's index, and its outcome is unknown.
 	Code_OUTCOME_COMPACTED Code = 9
-	// The member has stopped or failed.
+	// The member has stopped or failed, or has not started yet.
 	Code_STOPPED Code = 10
 	// The request is invalid.
 	Code_INVALID Code = 11
@@ -119,6 +119,7 @@ const (
 	// may have been. Open a new session for commands that were certainly not applied.
 	Code_SESSION_EXPIRED Code = 13
 	// This member cannot reach the leader. A Client also reports this for a member in another system.
+	// A sender with plain remoting gets it if the member could not connect to it in time.
 	Code_UNREACHABLE Code = 14
 	// The sender's system may not send this request. The detail has the remedy.
 	Code_DENIED Code = 15

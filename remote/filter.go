@@ -27,6 +27,9 @@ type filteredStream struct {
 	running  *running
 	from     string // the address
 	identity Identity
+	// hasWaitedInVain: a sender could not be dialed. The stream does not wait for one again, because
+	// that holds up its other messages.
+	hasWaitedInVain bool
 }
 
 // filterStream filters the messages of a stream, and recovers panics of Proto.Actor.
@@ -119,30 +122,6 @@ func (f *filteredStream) check(b *remote.MessageBatch, e *remote.MessageEnvelope
 		return fmt.Errorf("%s for %.100q: other systems must not send this to internal actors",
 			name, target.Id)
 	}
-}
-
-// checkRequest returns an error if a raft actor must not get a request, and rejects it.
-func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
-	name, target := b.TypeNames[e.TypeId], targetOf(b, e)
-	if e.SerializerId != 0 {
-		return fmt.Errorf("%s is not encoded as protobuf", name)
-	}
-	message, err := link.DecodeRequest(name, e.MessageData)
-	if err != nil {
-		return err
-	}
-	sender := senderOf(b, e)
-	if max(proto.Size(link.SubscriberOf(message)), proto.Size(sender)) > remotingPIDBytesMax {
-		return fmt.Errorf("%s has a PID of more than %d bytes", name, remotingPIDBytesMax)
-	}
-	err = f.running.transport.Check(f.identity, target.Id, message)
-	if err == nil && link.NeedsMember(message) {
-		err = fmt.Errorf("%s is not accepted from Proto.Actor's remoting: use a Client", name)
-	}
-	if err != nil && sender != nil {
-		f.running.send(sender, link.Deny(message, err))
-	}
-	return err
 }
 
 // errHandled marks a valid message that needs no delivery.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/eventstream"
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/async"
@@ -67,6 +68,9 @@ type running struct {
 	records      *logging.Queue // of logger
 	unregistered chan struct{}  // closed when the metrics are removed
 	users        int            // of package raftactor; guarded by the mutex of the remotes
+	// replyPaths are the connections on which remoting replies, and remotingEvents keeps them current.
+	replyPaths     *replyPaths
+	remotingEvents *eventstream.Subscription
 	// handshakes are the connections that are not authenticated yet.
 	handshakes handshakes
 	// remotingConns counts the connections of Proto.Actor's remoting.
@@ -215,6 +219,8 @@ func (r *Remote) start(
 		s.expiring.Store(current.firstToExpire())
 		go s.watchCertificate(current)
 	}
+	s.replyPaths = newReplyPaths(system)
+	s.remotingEvents = system.EventStream.Subscribe(s.replyPaths.onEvent)
 	s.exportMetrics()
 	*own = s
 	r.latest.Store(s)
@@ -274,6 +280,7 @@ func (s *running) stop(ctx context.Context, all *remotes) {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	s.transport.Close(ctx)
+	s.system.EventStream.Unsubscribe(s.remotingEvents)
 	awaitMeter(s.unregistered)
 	s.logger.Info("stopped")
 	s.events.Close()

@@ -84,16 +84,13 @@ func (w *window) send(system *actor.ActorSystem, d delivery) {
 
 // drain waits until the messages that were sent have left the queue.
 func (w *window) drain(system *actor.ActorSystem, address string) {
-	// Each system has this process, which ignores system messages.
-	to := actor.NewPID(address, "eventstream")
-	process, _ := system.ProcessRegistry.Get(to)
 	encoded := make(chan struct{})
-	m := &marker{&actor.Unwatch{Watcher: to}, sync.OnceFunc(func() {
+	onEncode := sync.OnceFunc(func() {
 		w.isGone.Store(false)
 		close(encoded)
-	})}
+	})
 	for range markerTimeout / markerInterval {
-		delivery{to, process, m}.run(system)
+		SendMarker(system, address, onEncode)
 		patience := markerInterval
 		if w.isGone.Load() {
 			patience /= 10 // enough for a system that has returned
@@ -108,6 +105,16 @@ func (w *window) drain(system *actor.ActorSystem, address string) {
 		}
 	}
 	w.isGone.Store(true)
+}
+
+// SendMarker sends a message that the other system ignores through Proto.Actor's remoting. Remoting
+// calls onEncode, maybe more than once, when it has a connection and the earlier messages have left
+// its queue. It drops the marker if it cannot connect.
+func SendMarker(system *actor.ActorSystem, address string, onEncode func()) {
+	// Each system has this process, which ignores system messages.
+	to := actor.NewPID(address, "eventstream")
+	process, _ := system.ProcessRegistry.Get(to)
+	delivery{to, process, &marker{&actor.Unwatch{Watcher: to}, onEncode}}.run(system)
 }
 
 // A marker is a message that reports when it is encoded.

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -22,11 +23,16 @@ type Request struct {
 	Message proto.Message
 }
 
-// Check returns an error if another system must not send a request to a raft actor.
+// ErrNoMember is the error of a request to a member that does not run here, or not yet.
+var ErrNoMember = errors.New("no such member is running")
+
+// Check returns an error if another system must not send a request to a raft actor, or one that
+// matches [ErrNoMember].
 func (t *Transport) Check(from Identity, to string, request proto.Message) error {
 	m := t.memberNamed(to)
 	if m == nil {
-		return fmt.Errorf("there is no member %s in this system", to)
+		return fmt.Errorf("%s at %s: %w: if it is still starting, try again", to, t.cfg.Address,
+			ErrNoMember)
 	}
 	return t.authorizeForMember(from, Request{m.group, m.id, request})
 }

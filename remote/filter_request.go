@@ -1,0 +1,84 @@
+package raftremote
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/raftpb"
+	"example.com/raftactor/remote/internal/link"
+)
+
+// retryAfterMs is the pause that the filter advises while a member or a connection is missing.
+const retryAfterMs = 100
+
+// errNoReplyPath is the error of a request whose reply would be lost.
+var errNoReplyPath = errors.New("remoting cannot connect to this address for the reply")
+
+// checkRequest returns an error if a raft actor must not get a request, and rejects it.
+func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageEnvelope) error {
+	name, target := b.TypeNames[e.TypeId], targetOf(b, e)
+	if e.SerializerId != 0 {
+		return fmt.Errorf("%s is not encoded as protobuf", name)
+	}
+	request, err := link.DecodeRequest(name, e.MessageData)
+	if err != nil {
+		return err
+	}
+	sender := senderOf(b, e)
+	if max(proto.Size(link.SubscriberOf(request)), proto.Size(sender)) > remotingPIDBytesMax {
+		return fmt.Errorf("%s has a PID of more than %d bytes", name, remotingPIDBytesMax)
+	}
+	err = f.running.transport.Check(f.identity, target.Id, request)
+	if link.NeedsMember(request) {
+		err = fmt.Errorf("%s is not accepted from Proto.Actor's remoting: use a Client", name)
+	}
+	if err == nil {
+		err = f.checkReplyPath(request, sender)
+	}
+	if err != nil && hasAddress(sender) {
+		f.running.send(sender, rejectionOf(request, err)) // remoting may still connect
+	}
+	return err
+}
+
+// checkReplyPath returns an error that matches errNoReplyPath if a request cannot be answered.
+func (f *filteredStream) checkReplyPath(request proto.Message, sender *actor.PID) error {
+	switch request.(type) {
+	case *raftpb.GrantCredit, *raftpb.Unsubscribe:
+		return nil // they belong to a subscription that has passed this check
+	}
+	receiver, timeout := cmp.Or(link.SubscriberOf(request), sender), replyPathTimeout
+	if f.hasWaitedInVain {
+		timeout = 0
+	}
+	if receiver == nil || f.running.replyPaths.await(receiver, timeout) {
+		return nil
+	}
+	remedy := "spawn the sender after its remoting has started"
+	if hasAddress(receiver) {
+		f.hasWaitedInVain = true
+		remedy = "advertise an address that the member reaches, and with TLS use a certificate " +
+			"for its host"
+	}
+	return fmt.Errorf("%s from %.100q is not applied: %w: %s; or call raftremote.Start at the "+
+		"sender, which then needs no port", proto.MessageName(request).Name(), receiver.Address,
+		errNoReplyPath, remedy)
+}
+
+// rejectionOf returns the reply to a request that has not passed the filter. Only missing rights
+// are DENIED: a sender does not try again after that.
+func rejectionOf(request proto.Message, reason error) *raftpb.Rejected {
+	rejected := link.Deny(request, reason)
+	switch {
+	case errors.Is(reason, link.ErrNoMember):
+		rejected.Code, rejected.RetryAfterMs = raftpb.Code_STOPPED, retryAfterMs
+	case errors.Is(reason, errNoReplyPath):
+		rejected.Code, rejected.RetryAfterMs = raftpb.Code_UNREACHABLE, retryAfterMs
+	}
+	return rejected
+}
