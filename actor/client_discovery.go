@@ -22,12 +22,12 @@ func (w *clientWorker) tryNextMember(from *destination) {
 	if members[w.next%len(members)].Equal(from.pid) {
 		w.next++
 	}
-	w.client.route.Store(w.client.resolve(members[w.next%len(members)]))
+	w.setRoute(members[w.next%len(members)])
 }
 
 // moveTo changes the client's member, and repeats the stuck requests that wait at the former one.
 func (w *clientWorker) moveTo(member *actor.PID, stuck []*clientRequest) {
-	former := w.client.route.Swap(w.client.resolve(member))
+	former := w.setRoute(member)
 	for _, o := range stuck {
 		if o.to == former {
 			w.stopWaiting(o)
@@ -47,6 +47,7 @@ func (w *clientWorker) onResult(term Term) {
 // discover asks the known members for their status. This also connects to them before the leader
 // ends. A client that uses a local member asks only the local ones.
 func (w *clientWorker) discover(now int64) {
+	w.checkOwnMember(now)
 	if now < w.discoverAt {
 		return
 	}
@@ -78,6 +79,7 @@ func (w *clientWorker) onStatus(s *Status) {
 		return
 	}
 	w.term = s.Term
+	w.returnIfReady(from, s)
 	if s.Role == Status_LEADER || c.route.Load().isLocal && s.Leader != 0 {
 		w.discoverAt = w.clock.Ticks() + discoverTicks
 	}

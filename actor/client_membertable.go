@@ -53,6 +53,19 @@ type memberRow struct {
 type memberReport struct {
 	grade      grade
 	firstIndex Index
+	// noLeader is the detail of the problem NO_LEADER, or empty.
+	noLeader string
+}
+
+// reportOf returns the report of a status, which is nil if the member has rejected the request.
+func reportOf(s *Status) memberReport {
+	r := memberReport{grade: gradeOf(s), firstIndex: Index(s.GetFirstIndex())}
+	for _, p := range s.GetProblems() {
+		if p.Kind == Problem_NO_LEADER {
+			r.noLeader = p.Detail
+		}
+	}
+	return r
 }
 
 // A grade says how well a member serves reads and streams. A higher one is better.
@@ -193,7 +206,7 @@ func (t *memberTable) SendUserMessage(sender *actor.PID, reply any) {
 	}
 	r := t.rows[k]
 	s, _ := actor.UnwrapEnvelopeMessage(reply).(*Status)
-	r.report, r.answeredAt = memberReport{gradeOf(s), Index(s.GetFirstIndex())}, time.Now()
+	r.report, r.answeredAt = reportOf(s), time.Now()
 	if r.answered != nil {
 		close(r.answered)
 		r.answered = nil

@@ -130,7 +130,7 @@ func checkWith(t *testing.T, c *Client, m *farMember, reply any) (r memberReport
 
 func TestStreamsShareAFreshReport(t *testing.T) {
 	withFarMember(t, func(t *testing.T, c *Client, m *farMember) {
-		fit := memberReport{gradeFit, 7}
+		fit := memberReport{grade: gradeFit, firstIndex: 7}
 		for _, step := range []struct {
 			pause    time.Duration
 			reply    any

@@ -119,6 +119,8 @@ func (o *clientRequest) send(attempt *request.Request) {
 	to := c.route.Load()
 	if o.onlyMember != nil {
 		to = c.resolve(o.onlyMember)
+	} else if attempt.AllowStale {
+		to = o.localDestination()
 	} else if c.term != 0 && attempt.Kind == request.Propose {
 		to, attempt.IsFenced, attempt.Term = c.fenced, true, c.term
 	}
@@ -211,10 +213,8 @@ func (o *clientRequest) failure(cause error) error {
 	}
 	last = proto.CloneOf(last)
 	last.Outcome = outcome // of all attempts
-	c := o.inflight.client
-	if last.Code == Code_UNREACHABLE && c.groupID.Load() != 0 && !c.route.Load().isLocal {
-		// A process closes its port with its last group, and then cannot report a deletion.
-		last.Detail += "; if no process of the group answers, the group may have been deleted"
+	if last.Code == Code_UNREACHABLE || last.Code == Code_STOPPED || last.Code == Code_DEADLINE {
+		last.Detail += o.inflight.client.adviceOnSilence(last)
 	}
 	rejected := last.Err()
 	if cause == nil {

@@ -73,8 +73,9 @@ func (w *clientWorker) startTicks() {
 	}
 	w.alarm, w.alarmAt, w.idle = w.clock.NewAlarm(func() { w.post(ticked{}) }), 0, 0
 	if !w.stoppedAt.IsZero() { // the clock may have stood still
-		counted := w.clock.Ticks() - w.stoppedTick
-		w.discoverAt -= int64(time.Since(w.stoppedAt)/clientTick) - counted
+		missed := int64(time.Since(w.stoppedAt)/clientTick) - (w.clock.Ticks() - w.stoppedTick)
+		w.discoverAt -= missed
+		w.ownCheckAt -= missed
 	}
 	w.discover(w.clock.Ticks()) // now, because the only known member may end soon
 }

@@ -66,6 +66,10 @@ type clientWorker struct {
 	fitLeader *actor.PID
 	// checkAt is the time from which on a late read has the members asked again.
 	checkAt int64
+	// ownCheckAt is the time of the next check of the own member, while the client is away from it.
+	// mayReturn: the first of these checks has begun.
+	ownCheckAt int64
+	mayReturn  bool
 	// The worker asks for a deletion at the ticks from inquireAt to inquireUntil.
 	inquireAt, inquireUntil int64
 }

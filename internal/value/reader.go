@@ -12,6 +12,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/value/paging"
 )
@@ -65,7 +66,7 @@ func (r *reader) ask(
 			return nil
 		}
 		pages := paging.NewReader(first.Data, func(request []byte) ([]byte, error) {
-			page, err := client.QueryLocal(ctx, request, 0)
+			page, err := client.QueryLocal(extension.Continuation(ctx), request, 0)
 			return page.Data, err
 		})
 		read(pages)

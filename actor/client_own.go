@@ -1,0 +1,106 @@
+package raft
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// A client's own member is one that it was given, and that runs in its actor system. Local queries
+// never leave that member. Other requests leave it when it is late or has no leader, and the client
+// then follows the leader. If it stayed there, the reads of all processes would in time collect at
+// the leader. So a client that is away checks its own member, and returns when that is ready.
+
+// awayTicks is the time from leaving the own member to the first check, because a member needs some
+// time to notice its own fault. Further checks follow every ownCheckTicks.
+const awayTicks, ownCheckTicks = 300, 100
+
+// ownMember returns the client's own member, or nil. Among several, it prefers the present one. It
+// is safe for concurrent use.
+func (c *Client) ownMember() *actor.PID {
+	route := c.route.Load()
+	if route == nil {
+		return nil
+	}
+	if c.isRunningHere(route.pid) && slices.ContainsFunc(c.members, route.pid.Equal) {
+		return route.pid
+	}
+	if k := slices.IndexFunc(c.members, c.isRunningHere); k >= 0 {
+		return c.members[k]
+	}
+	return nil
+}
+
+func (c *Client) isRunningHere(member *actor.PID) bool {
+	_, exists := c.system.ProcessRegistry.GetLocal(member.Id)
+	return exists && async.IsLocal(c.system, member)
+}
+
+// localDestination returns the member for the next attempt of a query that allows a stale state.
+func (o *clientRequest) localDestination() *destination {
+	c := o.inflight.client
+	own, route := c.ownMember(), c.route.Load()
+	hasStopped := o.lastRejection.Load().GetCode() == Code_STOPPED
+	if own == nil || hasStopped || extension.IsContinuation(o.ctx) {
+		return route
+	}
+	if len(c.members) > 1 && own == route.pid {
+		return route // after a failure, the client tries the next member that it was given
+	}
+	return c.resolve(own) // a failure does not change the route
+}
+
+// setRoute changes the client's member, and returns the former one.
+func (w *clientWorker) setRoute(member *actor.PID) (former *destination) {
+	next := w.client.resolve(member)
+	former = w.client.route.Swap(next)
+	if former.isLocal && !next.isLocal {
+		w.ownCheckAt, w.mayReturn = w.clock.Ticks()+awayTicks, false
+		w.client.table.poll(former.pid) // for adviceOnSilence
+	}
+	return former
+}
+
+// checkOwnMember asks the own member for its status, if the client is away from it.
+func (w *clientWorker) checkOwnMember(now int64) {
+	c := w.client
+	if route := c.route.Load(); route == nil || route.isLocal || now < w.ownCheckAt {
+		return
+	}
+	w.ownCheckAt = now + ownCheckTicks
+	if own := c.ownMember(); own != nil {
+		w.mayReturn = true
+		c.table.poll(own)
+	}
+}
+
+// returnIfReady moves the client to the sender of a status, if that is its own member and serves
+// requests again. The member need not be fit to lead.
+func (w *clientWorker) returnIfReady(from *actor.PID, s *Status) {
+	c := w.client
+	if w.mayReturn && !c.route.Load().isLocal && raftstatus.IsReady(s) && c.ownMember() == from {
+		w.moveTo(from, append(c.proposals.matching(w.isLate), c.queries.matching(w.isLateRead)...))
+	}
+}
+
+// adviceOnSilence returns the end of an error's text, if the last attempt has found no member or no
+// answer. A member in this process knows more about the cause than such a rejection shows.
+func (c *Client) adviceOnSilence(last *Rejected) string {
+	members := c.table.members()
+	here := slices.IndexFunc(members, c.isRunningHere)
+	if here >= 0 {
+		if problem := c.table.row(members[here]).report.noLeader; problem != "" {
+			return "; the member in this process last reported: " + problem
+		}
+		return ""
+	}
+	if last.Code == Code_UNREACHABLE && c.groupID.Load() != 0 && !c.route.Load().isLocal {
+		// A process closes its port with its last group, and then cannot report a deletion.
+		return "; if no process of the group answers, the group may have been deleted"
+	}
+	return ""
+}
