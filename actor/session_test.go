@@ -197,7 +197,7 @@ func TestAPlaceInASessionIsChecked(t *testing.T) {
 		"no sequence":     {&Propose{Session: 1}, "from 1"},
 		"lowest above":    {inSession(1, 2, 3, ""), "lowest"},
 		"too far ahead":   {inSession(1, session.SequencesMax+1, 1, ""), "65535"},
-		"far ahead, zero": {inSession(1, session.SequencesMax+1, 0, ""), "65535"},
+		"far ahead, zero": {inSession(1, session.SequencesMax+1, 0, ""), "LowestUnanswered"},
 	} {
 		in := f.ask(leader, c.request)
 		f.settle()

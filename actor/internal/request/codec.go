@@ -125,7 +125,8 @@ func (c *Request) propose(m *raftpb.Propose) *raftpb.Rejected {
 		Lowest: max(m.LowestUnanswered, 1),
 	}
 	if err := id.Validate(); err != nil {
-		return reject.Invalid("%v", err)
+		return reject.Invalid("%v; in each Propose of a session, set Sequence, and set "+
+			"LowestUnanswered to the lowest sequence that has no reply yet", err)
 	}
 	c.Payload = session.EncodeSessionCommand(id, m.Command)
 	return nil
