@@ -91,8 +91,8 @@ func ExampleSpawn() {
 		switch m := ctx.Message().(type) {
 		case *actor.Started:
 			ctx.Request(pid, &raft.Propose{Command: []byte("increment")})
-		case *raft.Rejected: // no leader yet
-			ctx.Request(pid, &raft.Propose{Command: []byte("increment")})
+		case *raft.Rejected: // the request has waited for a leader until its timeout
+			log.Fatal(m.Err())
 		case *raft.Proposed:
 			done <- string(m.Result)
 		}

@@ -3,8 +3,10 @@ package main
 import (
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/scheduler"
 
 	raft "example.com/raftactor/actor"
 )
@@ -14,13 +16,17 @@ const (
 	inflightMax = 64
 	// credit is the number of Applied messages that the member may send ahead.
 	credit = 1024
+	// retryPause keeps a member that rejects at once from being asked in a hot loop.
+	retryPause = 20 * time.Millisecond
 )
 
 // An incrementer is an ordinary actor. It proposes increments to a member, and counts them as the
 // member applies them.
 //
 // When the leader fails, the outcome of some commands is unknown. The incrementer sends them again.
-// They have numbers in a session, so the group applies each one once.
+// They have numbers in a session, so the group applies each one once. The incrementer stays with
+// its member: "Across processes" in docs/actors.md shows an actor that survives the loss of any
+// member.
 type incrementer struct {
 	member *actor.PID
 	// fromIndex is the first index of the subscription, and total the number of increments.
@@ -34,6 +40,9 @@ type incrementer struct {
 	lowest, last uint64
 	isAnswered   map[uint64]bool
 }
+
+// retry is the tag of a rejected request whose pause is over.
+type retry uint64
 
 func (i *incrementer) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
@@ -52,10 +61,12 @@ func (i *incrementer) Receive(ctx actor.Context) {
 		}
 		i.proposeMore(ctx)
 	case *raft.Rejected:
+		i.onRejected(ctx, m)
+	case retry:
 		if i.session == 0 {
 			ctx.Request(i.member, &raft.OpenSession{})
 		} else {
-			i.propose(ctx, m.Tag)
+			i.propose(ctx, uint64(m))
 		}
 	case *raft.Applied:
 		i.onApplied(ctx, m)
@@ -78,6 +89,19 @@ func (i *incrementer) propose(ctx actor.Context, sequence uint64) {
 		Session: i.session, Sequence: sequence, LowestUnanswered: i.lowest,
 		Tag: sequence, // comes back in the reply
 	})
+}
+
+// onRejected repeats a request after a pause, unless it can never succeed.
+func (i *incrementer) onRejected(ctx actor.Context, m *raft.Rejected) {
+	switch m.Code {
+	case raft.Code_INVALID, raft.Code_TOO_LARGE, raft.Code_DENIED, raft.Code_SESSION_EXPIRED:
+		i.done <- m.Err()
+		ctx.Stop(ctx.Self())
+	default:
+		pause := max(retryPause, time.Duration(m.RetryAfterMs)*time.Millisecond)
+		timers := scheduler.NewTimerScheduler(ctx.ActorSystem().Root)
+		timers.SendOnce(pause, ctx.Self(), retry(m.Tag))
+	}
 }
 
 // onApplied handles a command of the subscription. Their numbers count from 1.
