@@ -27,8 +27,8 @@ type filteredStream struct {
 	running  *running
 	from     string // the address
 	identity Identity
-	// hasWaitedInVain: a sender could not be dialed. The stream does not wait for one again, because
-	// that holds up its other messages.
+	// hasWaitedInVain: a sender could not be dialed. The stream does not wait for one again,
+	// because that holds up its other messages.
 	hasWaitedInVain bool
 }
 

@@ -15,10 +15,13 @@ import (
 	"golang.org/x/net/http2"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/proctest"
+	"example.com/raftactor/internal/sampletest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/proxytest"
@@ -29,12 +32,12 @@ type port func(*testing.T, *actor.ActorSystem, raftremote.Config) *raftremote.Re
 
 // ports are the two kinds of port at which plain remoting reaches a member through the filter.
 var ports = map[string]port{
-	"shared port": func(t *testing.T, s *actor.ActorSystem, c raftremote.Config) *raftremote.Remote {
+	"shared": func(t *testing.T, s *actor.ActorSystem, c raftremote.Config) *raftremote.Remote {
 		r, err := startWithRemoting(s, c)
 		check(t, err)
 		return r
 	},
-	"own port": func(t *testing.T, s *actor.ActorSystem, c raftremote.Config) *raftremote.Remote {
+	"own": func(t *testing.T, s *actor.ActorSystem, c raftremote.Config) *raftremote.Remote {
 		r, err := raftremote.Start(startRemoting(t, s), c)
 		check(t, err)
 		return r
@@ -78,6 +81,28 @@ func TestRemotingMayPingAtAnyRate(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestPingsRevealAFrozenMember(t *testing.T) {
+	sampletest.SkipUnlessAll(t) // gRPC waits at least 10 s for its first ping
+	if !proctest.IsAlone(t) {
+		return
+	}
+	address, system := proxytest.FreeAddress(t), newSystem()
+	p := startMember(t, memberConfig{
+		ID: 1, Listen: address, Advertise: address, Founders: []string{address}, Remoting: true,
+	})
+	remote.NewRemote(system, remote.Configure("127.0.0.1", 0, remote.WithDialOptions(
+		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{ // as in docs/actors.md
+			Time: 10 * time.Second, Timeout: 5 * time.Second,
+		}),
+	))).Start()
+	watcher := newProbe(system)
+	watcher.watch(t, p.pid())
+	p.Pause()
+	time.Sleep(10 * time.Second) // until the first ping
+	expect[*actor.Terminated](t, watcher)
 }
 
 func TestARequestBeforeTheMembersStartCanBeRepeated(t *testing.T) {

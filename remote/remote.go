@@ -68,7 +68,8 @@ type running struct {
 	records      *logging.Queue // of logger
 	unregistered chan struct{}  // closed when the metrics are removed
 	users        int            // of package raftactor; guarded by the mutex of the remotes
-	// replyPaths are the connections on which remoting replies, and remotingEvents keeps them current.
+	// replyPaths are the connections on which remoting replies, and remotingEvents keeps them
+	// current.
 	replyPaths     *replyPaths
 	remotingEvents *eventstream.Subscription
 	// handshakes are the connections that are not authenticated yet.

@@ -43,8 +43,8 @@ func (r *Remote) serverOptions() []grpc.ServerOption {
 		grpc.MaxConcurrentStreams(remotingStreamsMax),
 		grpc.MaxHeaderListSize(remotingHeaderBytesMax),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: remotingIdleMax}),
-		// Pings are the only way for plain remoting to notice a frozen member. By default, gRPC closes
-		// a connection that has more than one in five minutes, and zero means that default.
+		// Pings are the only way for plain remoting to notice a frozen member. By default, gRPC
+		// closes a connection that has more than one in five minutes, and zero means that default.
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
 			MinTime: time.Nanosecond, PermitWithoutStream: true,
 		}),

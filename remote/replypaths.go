@@ -17,8 +17,8 @@ import (
 // connection for the reply.
 
 const (
-	// replyPathTimeout limits the wait for that connection, during which the sender's other messages
-	// wait, too. It allows for a second attempt, which remoting makes after 2 s.
+	// replyPathTimeout limits the wait for that connection, during which the sender's other
+	// messages wait, too. It allows for a second attempt, which remoting makes after 2 s.
 	replyPathTimeout = 3 * time.Second
 	// markerInterval is the time between the markers that make remoting dial.
 	// A connection that is ending loses them.

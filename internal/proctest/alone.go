@@ -1,6 +1,7 @@
 package proctest
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"regexp"
@@ -24,6 +25,9 @@ func IsAlone(t *testing.T, variables ...string) bool {
 	t.Parallel()
 	exactly := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
 	cmd := testBinary(t, "-test.run="+exactly, "-test.v", "-test.timeout=2m")
+	if all := flag.Lookup("all"); all != nil { // of package sampletest
+		cmd.Args = append(cmd.Args, "-all="+all.Value.String())
+	}
 	cmd.Env = append(append(cmd.Env, variables...), aloneVariable+"="+t.Name())
 	out, err := cmd.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()+" ") {
