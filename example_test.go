@@ -56,6 +56,30 @@ func Example() {
 	// <nil>
 }
 
+func ExampleValue_ReadLocal() {
+	members, err := raftactor.OpenLocal(newSystem(), "bank", 2, raftactor.Options{}, apply)
+	if err != nil {
+		panic(err)
+	}
+	ctx, writer, reader := context.Background(), members[0], members[1]
+	defer reader.Close(ctx)
+	if _, err := writer.Propose(ctx, transfer{"ann", "bob", 30}); err != nil {
+		panic(err)
+	}
+	show := func(b *bank) { fmt.Println(b.Accounts) }
+	index, err := reader.ReadLocal(ctx, writer.WriteIndex(), show) // waits for the transfer
+	if err != nil {
+		panic(err)
+	}
+	writer.Close(ctx) // the group loses its majority
+	_, err = reader.ReadLocal(ctx, index, show)
+	fmt.Println(err)
+	// Output:
+	// map[ann:70 bob:30]
+	// map[ann:70 bob:30]
+	// <nil>
+}
+
 func ExampleValue_Submit() {
 	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{}, apply)
 	if err != nil {

@@ -61,6 +61,30 @@ func (q *Query[S, A, T]) Ask(ctx actor.Context, v Queryable[S], argument A, done
 	})
 }
 
+// GetLocal is [Query.Get] for a state as [Value.ReadLocal] shows it: it needs no majority, and may
+// be out of date. It returns the index of that state, also with a [*CommandError].
+func (q *Query[S, A, T]) GetLocal(
+	ctx context.Context, v Queryable[S], argument A, minIndex uint64,
+) (answer T, index uint64, err error) {
+	core := v.queried(nil)
+	reply, err := q.core.GetLocal(ctx, core, &argument, raft.Index(minIndex))
+	answer, err = decodeResult[T](core.Encoding(), q.core.Answers(), reply, err)
+	return answer, uint64(reply.Index), err
+}
+
+// AskLocal is [Query.GetLocal] for actors. It returns at once, and done is called as by
+// [Value.Ask].
+func (q *Query[S, A, T]) AskLocal(
+	ctx actor.Context, v Queryable[S], argument A, minIndex uint64,
+	done func(answer T, index uint64, err error),
+) {
+	core := v.queried(nil)
+	q.core.AskLocal(ctx, core, &argument, raft.Index(minIndex), func(reply raft.Result, err error) {
+		answer, err := decodeResult[T](core.Encoding(), q.core.Answers(), reply, err)
+		done(answer, uint64(reply.Index), err)
+	})
+}
+
 // Watch yields the answer of [Query.Get], and then a new one whenever it differs from the last. A
 // slow loop skips answers, and never gets an older one. A [*CommandError] is an answer, too. Any
 // other error ends the loop: ctx is done, the value is closed, or the query has failed.

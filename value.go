@@ -38,6 +38,7 @@ func newValue[S, C, R any](u untypedValue) *Value[S, C, R] {
 			return core.Encode(cell)
 		},
 		decode: func(reply raft.Result, err error) (R, error) {
+			core.RecordWrite(reply.Index)
 			return decodeResult[R](core.Encoding(), core.Results(), reply, err)
 		},
 	}}

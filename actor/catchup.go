@@ -16,7 +16,8 @@ type catchUp struct {
 	*core
 	// target is the index to reach, or zero while that is unknown. Any goroutine reads it.
 	target atomic.Uint64
-	isDone bool
+	// wasDone: isDone has been set since the start.
+	isDone, wasDone bool
 	// lacksRoomIn is the term of a leader whose entries the member has no room for, or zero. They
 	// may be uncommitted, but no later command can pass them. Any goroutine reads it.
 	lacksRoomIn atomic.Uint64
@@ -99,7 +100,7 @@ func (c *catchUp) update(s *node.Status, applied Index) {
 		return
 	}
 	if target := c.target.Load(); !c.isDone && target != 0 && uint64(applied) >= target {
-		c.isDone = true
+		c.isDone, c.wasDone = true, true
 		c.notify(keeper.CaughtUp{})
 	}
 }

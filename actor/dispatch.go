@@ -21,6 +21,7 @@ type dispatcher struct {
 	addresses       *addressBook
 	standing        *standing
 	outbox          *outbox
+	localReads      *localReads
 	removalDetector *removalDetector
 }
 
@@ -57,6 +58,10 @@ func (d *dispatcher) dispatch(c *request.Request) {
 	}
 	if d.mustWait(c) {
 		d.waiting.hold(c)
+		return
+	}
+	if rejected := d.localReads.check(c); rejected != nil {
+		c.Reject(d.system, rejected)
 		return
 	}
 	d.waiting.number(c)
@@ -100,7 +105,7 @@ func (d *dispatcher) versionRejection(c *request.Request) *Rejected {
 // requests.
 func (d *dispatcher) mustWait(c *request.Request) bool {
 	switch needsLeader := c.Class() != request.Administration && !c.AllowStale || c.IsForLeader(); {
-	case c.Kind == request.Propose && !d.validator.hasMachine:
+	case (c.Kind == request.Propose || c.AllowStale) && !d.validator.hasMachine:
 		return true
 	case needsLeader && !d.addresses.reachesLeader():
 		return d.clock < d.waiting.until || c.IsPatient && !d.removalDetector.reported

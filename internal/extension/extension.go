@@ -42,6 +42,15 @@ type SlowQuerier interface {
 	StartQuery(payload []byte, applied node.Index) (answer func(context.Context) ([]byte, error))
 }
 
+// A LocalReader is a [machine.CommandChecker] with queries that must not see a state from before
+// the member has replayed its log. The raft actor calls the methods, also during Apply.
+type LocalReader interface {
+	// IsLocalRead reports whether a query is one of these.
+	IsLocalRead(payload []byte) bool
+	// IsEmpty reports whether the machine has had neither a command nor a snapshot.
+	IsEmpty() bool
+}
+
 // A ResultSplitter is a machine whose results may end with a detail. Members and clients of earlier
 // releases do not know it. So it has its own field in replies, and is not in checksums.
 type ResultSplitter interface {

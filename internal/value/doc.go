@@ -29,6 +29,14 @@
 // next turn. AskRead therefore locks the state only during the turn in which the actor reads
 // (read.go), and a busy actor holds up no member.
 //
+// A local read needs no leader, but must not show a state that the member is still building from
+// its log. Only the raft actor knows when that is over, so the first local read is a request, which
+// the member rejects until then. The machine records the index at which it got the request, and
+// keeps that index up to date. Later reads only lock the state (localread.go).
+//
+// A caller needs an index to read its own writes, and the result of a command has none. One index
+// for the whole value serves Propose, Ask, Submit and leaderships alike: WriteIndex.
+//
 // A member must know a query in order to answer it for a client. A list of queries in Options would
 // have to be repeated for each Open, and would make Options incomparable. Queries are therefore
 // registered for the whole process, by their name and the type of the state (query_registry.go).

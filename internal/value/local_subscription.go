@@ -23,11 +23,11 @@ type localSubscription struct {
 	caughtUp raft.Index
 }
 
-// subscribe ignores the state that the actor sees. While an actor reads, the member has caught up
-// and applies nothing, so the next command in the feed follows that state.
-func (l *local) subscribe(_ *view, starts *gate) subscription {
+// subscribe needs no copy of the state that the actor sees. While an actor reads, the member
+// applies nothing, so the next command in the feed follows that state.
+func (l *local) subscribe(seen *view, starts *gate) subscription {
 	s := &localSubscription{source: l, feed: l.machine.feed.NewReader()}
-	if l.hasCaughtUp.Load() {
+	if seen != nil || l.hasCaughtUp.Load() {
 		s.feed.Start()
 		return s.run
 	}

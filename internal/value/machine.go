@@ -29,6 +29,12 @@ type Machine struct {
 	// lastCommand is the index of the last command that was applied since the start or a restore.
 	// Owned by the applier.
 	lastCommand raft.Index
+	// localIndex is the index of the state for local reads. It is zero until the member accepts
+	// such a read, and again when the state is replaced, because the new one may still be built.
+	// The applier writes it. It stays valid for a reader that holds the state.
+	localIndex atomic.Uint64
+	// isFilled: the machine has had a command or a snapshot.
+	isFilled atomic.Bool
 	// shared is the image that readers of the whole state share, and pages are their transfers.
 	shared sharedImage
 	pages  paging.Sender
@@ -38,6 +44,7 @@ var (
 	_ raft.CommandChecker      = (*Machine)(nil)
 	_ raft.StateHasher         = (*Machine)(nil)
 	_ extension.HistoryReader  = (*Machine)(nil)
+	_ extension.LocalReader    = (*Machine)(nil)
 	_ extension.SlowQuerier    = (*Machine)(nil)
 	_ extension.ResultSplitter = (*Machine)(nil)
 )
@@ -78,11 +85,17 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if m.lastCommand == 0 {
+		m.isFilled.Store(true)
+	}
 	m.lastCommand = c.Index
 	err = m.state.Write(func(s any) (err error) {
 		defer recoverAs(&err, "apply")
 		whole = m.encoding.encodeResult(m.apply(s, command.Pointer))
 		command.Release()
+		if m.localIndex.Load() != 0 {
+			m.localIndex.Store(uint64(c.Index))
+		}
 		m.feed.Append(feed.Item{Command: c, Result: whole})
 		return nil
 	})
@@ -94,7 +107,11 @@ func (m *Machine) replace(s any, o codec.Origin) {
 	m.origin.Store(uint32(o))
 	m.shared.drop()
 	m.lastCommand = 0
-	m.state.Replace(s, m.feed.Skip)
+	m.isFilled.Store(true)
+	m.state.Replace(s, func() {
+		m.localIndex.Store(0)
+		m.feed.Skip()
+	})
 }
 
 // SetHistory implements [extension.HistoryReader].

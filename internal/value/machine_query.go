@@ -29,7 +29,13 @@ const (
 	// requestProbe has an empty answer as soon as the state can be read. Only the member's own
 	// process sends it.
 	requestProbe = paging.Tag + "h"
+	// requestLocal precedes a requestState or a requestAnswer that is a local read. The member's
+	// own process sends it alone, and then reads the state directly.
+	requestLocal = paging.Tag + "l"
 )
+
+// errUnknownRequest has the same text in all releases, because clients recognize it.
+var errUnknownRequest = errors.New("unknown request: upgrade the members before their clients")
 
 // A stateHeader precedes a state, which has all commands up to Index. If Pending is above that, it
 // is the last command that the member has applied.
@@ -84,10 +90,12 @@ func (m *Machine) query(payload []byte) (answer []byte, err error) {
 			return nil, err
 		}
 		return m.pages.Send(answer)
+	case isLocalAnswer(payload):
+		return m.answerLocally(payload)
 	case string(payload) == requestProbe:
 		return nil, m.state.Read(func(any) {})
 	case hasPrefix(payload, paging.Tag):
-		return nil, errors.New("unknown request: upgrade the members before their clients")
+		return nil, errUnknownRequest
 	}
 	return m.stateForRelease02()
 }
@@ -109,6 +117,7 @@ func (m *Machine) wholeImage() ([]byte, error) {
 func (m *Machine) IsSlow(payload []byte) bool {
 	return hasPrefix(payload, paging.RequestPage) ||
 		hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
+		m.IsLocalRead(payload) && !isLocalAnswer(payload) ||
 		isChange(payload) && !m.isAmbiguous(callIn(payload))
 }
 
@@ -119,6 +128,8 @@ func (m *Machine) StartQuery(
 	switch {
 	case hasPrefix(payload, requestState):
 		return m.startState(m.lastCommand, applied)
+	case m.IsLocalRead(payload):
+		return m.startLocalRead(payload, applied)
 	case hasPrefix(payload, requestRecentState):
 		return m.startState(0, applied)
 	case hasPrefix(payload, requestChange):

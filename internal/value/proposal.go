@@ -8,7 +8,7 @@ import (
 
 // A Proposal is a raftactor.Proposal without its type. Its methods are safe for concurrent use.
 type Proposal struct {
-	route groupRoute
+	value *Value
 	done  chan struct{}
 	// reply and err are set before done is closed.
 	reply raft.Result
@@ -18,7 +18,7 @@ type Proposal struct {
 // Submit sends a command as soon as there is room, and has its outcome recorded in p. If the
 // command could not be encoded, failure is that outcome.
 func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure error) {
-	p.route, p.done = groupRoute{v.group}, make(chan struct{})
+	p.value, p.done = v, make(chan struct{})
 	if failure != nil {
 		p.err = failure
 		close(p.done)
@@ -31,7 +31,8 @@ func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure
 }
 
 func (p *Proposal) finish(reply raft.Result, err error) {
-	p.reply, p.err = reply, p.route.explain(err)
+	p.reply, p.err = reply, groupRoute{p.value.group}.explain(err)
+	p.value.RecordWrite(reply.Index)
 	close(p.done)
 }
 

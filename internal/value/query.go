@@ -54,6 +54,16 @@ func (q *Query) Get(ctx context.Context, v *Value, argument any) (raft.Result, e
 
 // Ask is Get for actors. It returns at once, and has done called in a later turn.
 func (q *Query) Ask(ctx actor.Context, v *Value, argument any, done func(raft.Result, error)) {
+	q.ask(ctx, v, argument, done, func(ctx context.Context, c *call) (raft.Result, error) {
+		return q.get(ctx, v, c)
+	})
+}
+
+// ask calls get on a goroutine of its own, and passes the result to done in a later turn.
+func (q *Query) ask(
+	ctx actor.Context, v *Value, argument any, done func(raft.Result, error),
+	get func(context.Context, *call) (raft.Result, error),
+) {
 	finish := reenter.Callback(ctx, done)
 	c, err := q.newCall(v.encoding, argument)
 	if err != nil {
@@ -65,7 +75,7 @@ func (q *Query) Ask(ctx actor.Context, v *Value, argument any, done func(raft.Re
 		defer cancel()
 		result, err := raft.Result{}, async.ErrGoexit
 		defer func() { finish(result, err) }()
-		result, err = q.get(timeout, v, c)
+		result, err = get(timeout, c)
 	}()
 }
 

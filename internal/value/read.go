@@ -3,6 +3,7 @@ package value
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -19,6 +20,8 @@ type view struct {
 	stateCopy
 	// live is the state of the member in this process, which replaces the copy, or nil.
 	live *state.Guard
+	// liveIndex is the index of live in a local read, and otherwise nil.
+	liveIndex *atomic.Uint64
 }
 
 // show calls see with the state, unless it returns an error.

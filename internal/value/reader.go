@@ -26,10 +26,19 @@ type reader struct {
 }
 
 // fetch returns a copy of the state.
-func (r *reader) fetch(ctx context.Context, request string) (c stateCopy, err error) {
+func (r *reader) fetch(ctx context.Context, request string) (stateCopy, error) {
+	return r.fetchWith(func(read func(*paging.Reader), readOld func(raft.Result)) error {
+		return r.ask(ctx, r.group.Client(), []byte(request), read, readOld)
+	})
+}
+
+// fetchWith decodes the state that ask gets from a member, in the way of [reader.ask].
+func (r *reader) fetchWith(
+	ask func(read func(*paging.Reader), readOld func(raft.Result)) error,
+) (c stateCopy, err error) {
 	read := func(s strictness) (decoding, err error) {
 		c = stateCopy{isPartial: s == lenient}
-		err = r.ask(ctx, r.group.Client(), []byte(request), func(pages *paging.Reader) {
+		err = ask(func(pages *paging.Reader) {
 			c.state = r.cfg.Program.NewState()
 			if decoding = binary.Read(pages, binary.BigEndian, &c.stateHeader); decoding == nil {
 				c.origin, decoding = r.encoding.decodeState(pages, c.state, s)
@@ -56,8 +65,17 @@ func (r *reader) ask(
 	ctx context.Context, client *raft.Client, request []byte,
 	read func(*paging.Reader), readOld func(raft.Result),
 ) error {
+	begin := func() (raft.Result, error) { return client.Query(ctx, request) }
+	return readPages(extension.Continuation(ctx), client, begin, read, readOld)
+}
+
+// readPages is [reader.ask] with any request for the first page.
+func readPages(
+	ctx context.Context, client *raft.Client, begin func() (raft.Result, error),
+	read func(*paging.Reader), readOld func(raft.Result),
+) error {
 	for pause := time.Millisecond; ; pause = min(2*pause, time.Second) {
-		first, err := client.Query(ctx, request)
+		first, err := begin()
 		if err != nil {
 			return err
 		}
@@ -66,7 +84,7 @@ func (r *reader) ask(
 			return nil
 		}
 		pages := paging.NewReader(first.Data, func(request []byte) ([]byte, error) {
-			page, err := client.QueryLocal(extension.Continuation(ctx), request, 0)
+			page, err := client.QueryLocal(ctx, request, 0)
 			return page.Data, err
 		})
 		read(pages)

@@ -17,6 +17,8 @@ type Value struct {
 	*reader
 	source   source
 	proposer *Proposer
+	// writeIndex is the highest index of a result that this value has received.
+	writeIndex highestIndex
 
 	// reading has the state that an actor sees in AskRead, and subscribers end its subscription.
 	reading     reenter.Table[view]
@@ -31,7 +33,12 @@ type source interface {
 	catchUp(context.Context) (view, error)
 	// answer returns the result of a query for such a state.
 	answer(context.Context, *call) ([]byte, error)
-	// watch yields that result, and then each new one, until yield returns false.
+	// localView returns a state with the commands up to minIndex, without the leader's help.
+	localView(ctx context.Context, minIndex raft.Index) (view, error)
+	// localAnswer returns the result of a query for such a state, and its index. If the result is
+	// empty, the caller computes it from a localView.
+	localAnswer(ctx context.Context, c *call, minIndex raft.Index) ([]byte, raft.Index, error)
+	// watch yields the result of answer, and then each new one, until yield returns false.
 	watch(ctx context.Context, c *call, yield func(whole []byte) bool) error
 	// whileReachable calls a function until it returns, or no member is left that it could ask.
 	whileReachable(ctx context.Context, ask func(context.Context) error) error

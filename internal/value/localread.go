@@ -1,0 +1,221 @@
+package value
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/value/paging"
+)
+
+// ReadLocal calls see with a state that has the commands up to minIndex, and returns its index.
+func (v *Value) ReadLocal(
+	ctx context.Context, minIndex raft.Index, see func(state any),
+) (index raft.Index, err error) {
+	for index == 0 && err == nil {
+		var present view
+		if present, err = v.source.localView(ctx, minIndex); err != nil {
+			return 0, err
+		}
+		err = present.show(ctx, func(state any) {
+			if index = present.localIndex(); index != 0 {
+				see(state)
+			}
+		})
+	}
+	return index, err
+}
+
+// AskReadLocal is ReadLocal for actors, as [Value.AskRead] is Read.
+func (v *Value) AskReadLocal(
+	ctx actor.Context, minIndex raft.Index, see func(state any, index raft.Index, err error),
+) {
+	v.askReadLocal(ctx, time.Now().Add(v.cfg.AskTimeout), minIndex, see)
+}
+
+func (v *Value) askReadLocal(
+	ctx actor.Context, deadline time.Time, minIndex raft.Index, see func(any, raft.Index, error),
+) {
+	var present view // set before finish is called
+	timeout, cancel := context.WithDeadline(reenter.Of(ctx).Life(), deadline)
+	finish := v.seeLater(ctx, firstStateWait, func(state any, err error) {
+		if err != nil {
+			see(nil, 0, err)
+		} else if index := present.localIndex(); index != 0 {
+			see(state, index, nil)
+		} else {
+			v.askReadLocal(ctx, deadline, minIndex, see)
+		}
+	})
+	go func() {
+		defer cancel()
+		err := async.ErrGoexit // in the codec
+		defer func() { finish(present, err) }()
+		present, err = v.source.localView(timeout, minIndex)
+	}()
+}
+
+// localIndex returns the index of the state that a view of localView is showing. It is zero if the
+// member has replaced its state meanwhile: the caller then needs another view.
+func (v view) localIndex() raft.Index {
+	if v.liveIndex != nil {
+		return raft.Index(v.liveIndex.Load())
+	}
+	return v.Index
+}
+
+// GetLocal returns the answer for a state with the commands up to minIndex, with its index.
+func (q *Query) GetLocal(
+	ctx context.Context, v *Value, argument any, minIndex raft.Index,
+) (raft.Result, error) {
+	c, err := q.newCall(v.encoding, argument)
+	if err != nil {
+		return raft.Result{}, q.failure(err)
+	}
+	return q.getLocal(ctx, v, c, minIndex)
+}
+
+// AskLocal is GetLocal for actors, as [Query.Ask] is Get.
+func (q *Query) AskLocal(
+	ctx actor.Context, v *Value, argument any, minIndex raft.Index, done func(raft.Result, error),
+) {
+	q.ask(ctx, v, argument, done, func(ctx context.Context, c *call) (raft.Result, error) {
+		return q.getLocal(ctx, v, c, minIndex)
+	})
+}
+
+func (q *Query) getLocal(
+	ctx context.Context, v *Value, c *call, minIndex raft.Index,
+) (raft.Result, error) {
+	whole, index, err := v.source.localAnswer(ctx, c, minIndex)
+	if err == nil && len(whole) == 0 {
+		whole, err = c.answer(func(see func(state any)) (err error) {
+			index, err = v.ReadLocal(ctx, minIndex, see)
+			return err
+		})
+	}
+	if err != nil {
+		return raft.Result{}, q.failure(err)
+	}
+	reply := replyOf(whole)
+	reply.Index = index
+	return reply, nil
+}
+
+// localView sends no message if the machine has an index for local reads that is high enough.
+// Otherwise the member has to accept a request, which sets that index.
+func (l *local) localView(ctx context.Context, minIndex raft.Index) (view, error) {
+	index := &l.machine.localIndex
+	isEnough := func() bool { return raft.Index(index.Load()) >= max(minIndex, 1) }
+	mustAsk := ctx.Err() != nil || l.member.Belonging().Err() != nil || !isEnough()
+	for mustAsk {
+		_, err := l.member.Client().QueryLocal(ctx, []byte(requestLocal), minIndex)
+		if err != nil {
+			return view{}, localFailure(minIndex, l.member.Explain(err))
+		}
+		if mustAsk = !isEnough(); mustAsk { // the member is replacing its state, or stopping
+			_ = async.Sleep(ctx, time.Millisecond)
+		}
+	}
+	return view{live: l.machine.state, liveIndex: index}, nil
+}
+
+// localAnswer leaves the query to the caller, which has the state at hand.
+func (*local) localAnswer(context.Context, *call, raft.Index) ([]byte, raft.Index, error) {
+	return nil, 0, nil
+}
+
+func (r *remote) localView(ctx context.Context, minIndex raft.Index) (view, error) {
+	fetched, err := r.fetchWith(func(read func(*paging.Reader), readOld func(raft.Result)) error {
+		_, err := r.askLocally(ctx, []byte(requestState), minIndex, read, readOld)
+		return err
+	})
+	return view{stateCopy: fetched}, err
+}
+
+func (r *remote) localAnswer(
+	ctx context.Context, c *call, minIndex raft.Index,
+) (whole []byte, index raft.Index, err error) {
+	if r.isAmbiguous(c.encoded) {
+		r.warnAmbiguous(c.encoded)
+		return nil, 0, nil
+	}
+	var failure error
+	index, err = r.askLocally(ctx, append([]byte(requestAnswer), c.encoded...), minIndex,
+		func(pages *paging.Reader) { whole, failure = pages.ReadAll() },
+		func(raft.Result) { whole, failure = nil, nil })
+	switch {
+	case errors.Is(err, raft.ErrTooLarge): // an older member has tried to send its whole state
+		return nil, 0, nil
+	case err != nil:
+		return nil, 0, err
+	}
+	return whole, index, failure
+}
+
+// askLocally is [reader.ask] for a local read, and returns the index of the answer. A member of an
+// earlier release would also show a state that it is still replaying, so it gets a linearizable
+// read instead.
+func (r *remote) askLocally(
+	ctx context.Context, request []byte, minIndex raft.Index,
+	read func(*paging.Reader), readOld func(raft.Result),
+) (index raft.Index, err error) {
+	client := r.group.Client()
+	begin := func() (raft.Result, error) {
+		first, err := client.QueryLocal(ctx, append([]byte(requestLocal), request...), minIndex)
+		if lacksLocalReads(first, err) {
+			first, err = client.Query(ctx, request)
+		}
+		if index = first.Index; err == nil && index < minIndex {
+			err = fmt.Errorf("%w: the group has only reached index %d", raft.ErrNotApplied, index)
+		}
+		return first, err
+	}
+	if err = readPages(ctx, client, begin, read, readOld); err != nil {
+		return 0, localFailure(minIndex, err)
+	}
+	return index, nil
+}
+
+// lacksLocalReads reports whether the reply to a requestLocal comes from an earlier release. That
+// of 0.2 is the whole state.
+func lacksLocalReads(reply raft.Result, err error) bool {
+	if err == nil {
+		return !paging.IsPage(reply.Data)
+	}
+	isUnknown := strings.Contains(err.Error(), errUnknownRequest.Error())
+	return errors.Is(err, raft.ErrTooLarge) || errors.Is(err, raft.ErrQueryFailed) && isUnknown
+}
+
+func localFailure(minIndex raft.Index, err error) error {
+	if minIndex == 0 {
+		return fmt.Errorf("raftactor: reading locally: %w", err)
+	}
+	return fmt.Errorf("raftactor: reading locally at index %d or later: %w", minIndex, err)
+}
+
+// A highestIndex is an index that only grows. It is safe for concurrent use.
+type highestIndex struct{ atomic.Uint64 }
+
+func (h *highestIndex) raise(index raft.Index) {
+	for {
+		old := h.Load()
+		if old >= uint64(index) || h.CompareAndSwap(old, uint64(index)) {
+			return
+		}
+	}
+}
+
+// RecordWrite records the index of a command whose result the caller is about to get.
+func (v *Value) RecordWrite(index raft.Index) { v.writeIndex.raise(index) }
+
+// WriteIndex returns the highest index of RecordWrite.
+func (v *Value) WriteIndex() raft.Index { return raft.Index(v.writeIndex.Load()) }
