@@ -45,6 +45,8 @@ var strict = codec.Settings{IsStrict: true}
 //   - A snapshot fails, or a member that has restored it has another state or other results.
 //   - A command that is applied while a snapshot is being written changes that snapshot, or has
 //     another effect than at other times.
+//   - A result has a nil protobuf message that its caller would get as an empty one. With Strict,
+//     that includes a result that is nil as a whole, which only earlier releases get wrong.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
 //
 // An error of apply is a result like any other. The commands are one second apart in
@@ -207,10 +209,7 @@ func (r *run[S, C, R]) applyTo(state *S, proposed *raft.Propose) (result string,
 	if err != nil {
 		return "", err
 	}
-	if result, err = r.describe(r.apply(state, command)); err != nil {
-		return "", fmt.Errorf("encoding the result: %w", err)
-	}
-	return result, nil
+	return r.describe(r.apply(state, command))
 }
 
 // compare returns an error if another state, or its result, differs from that of kept.
@@ -233,7 +232,29 @@ func (r *run[S, C, R]) describe(result R, refusal error) (string, error) {
 		own = r.options.Codec
 	}
 	encoded, err := own.Marshal(&result)
-	return fmt.Sprintf("the result %q", encoded), err
+	if err != nil {
+		return "", fmt.Errorf("encoding the result: %w", err)
+	}
+	return fmt.Sprintf("the result %q", encoded), r.checkNil(&result, own, encoded)
+}
+
+// checkNil returns an error if a caller would get an empty message where the result has a nil one.
+func (r *run[S, C, R]) checkNil(result *R, own raftactor.Codec, encoded []byte) error {
+	decoded := new(R)
+	if own.Unmarshal(encoded, decoded) != nil {
+		return nil // the caller gets this error, and no wrong message
+	}
+	path, isFilled := codec.FilledMessage(result, decoded)
+	isMarked := r.options.Codec == nil && codec.IsZero(result)
+	switch {
+	case isFilled && !isMarked:
+		return fmt.Errorf("result%s is a nil message, and the caller gets an empty one: leave it "+
+			"out, or return an error", path)
+	case isFilled && r.options.Strict:
+		return errors.New("the result is a nil message, and the caller gets an empty one if it or " +
+			"a member runs release 0.4 or earlier: return an error, or wrap the message in another")
+	}
+	return nil
 }
 
 // difference returns the path at which a state differs from kept, or "". An own Codec may leave

@@ -58,6 +58,11 @@ type ResultSplitter interface {
 	SplitResult(whole []byte) (result, detail []byte)
 }
 
+// NilDetail is the detail of a result that is a nil protobuf message, which protobuf encodes as it
+// does an empty one. It is the only detail that snapshots keep. Its bytes are the reserved field
+// 19000, so an earlier release that gets them within an answer skips them.
+const NilDetail = "\xc0\xa3\x09\x00"
+
 // A Yielder is a machine whose leader has work in progress outside of the log, as the partitions of
 // durable grains have. A requested transfer of the leadership waits for that work.
 type Yielder interface {

@@ -8,7 +8,6 @@ import (
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/feed"
 	"example.com/raftactor/internal/value/paging"
-	"example.com/raftactor/internal/value/result"
 	"example.com/raftactor/internal/value/state"
 )
 
@@ -118,4 +117,4 @@ func (m *Machine) replace(s any, o codec.Origin) {
 func (m *Machine) SetHistory(h extension.History) { m.history.Store(&h) }
 
 // SplitResult implements [extension.ResultSplitter].
-func (*Machine) SplitResult(whole []byte) (_, detail []byte) { return result.Split(whole) }
+func (m *Machine) SplitResult(whole []byte) (_, detail []byte) { return m.encoding.split(whole) }

@@ -1,11 +1,14 @@
 package value
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/result"
 )
@@ -43,7 +46,30 @@ func (e *Encoding) marshalResult(v any) ([]byte, error) {
 		encoded, err := e.own.Marshal(v)
 		return result.EncodeValue(encoded), err
 	}
-	return codec.MarshalAfter([]byte{result.KindValue}, v)
+	whole, err := codec.MarshalAfter([]byte{result.KindValue}, v)
+	if len(whole) == 1 && codec.IsZero(v) { // only protobuf has values without bytes
+		return nilResult, nil
+	}
+	return whole, err
+}
+
+// Protobuf has no bytes for a nil message, and none for an empty one. Members of all releases must
+// have the same bytes for a result, so the difference is in the detail. nilResult is the whole
+// result for nil in the default encoding. It is shared, and never changed.
+var nilResult = slices.Clip(append([]byte{result.KindValue}, extension.NilDetail...))
+
+// split returns a result without its detail, and the detail.
+func (e *Encoding) split(whole []byte) (plain, detail []byte) {
+	if e.own == nil && bytes.Equal(whole, nilResult) {
+		return whole[:1:1], whole[1:]
+	}
+	return result.Split(whole)
+}
+
+// isNil reports whether a reply is [nilResult]. That of [replyOf] has all of it in Data.
+func (e *Encoding) isNil(reply raft.Result) bool {
+	return e.own == nil &&
+		(string(reply.Detail) == extension.NilDetail || bytes.Equal(reply.Data, nilResult))
 }
 
 // replyOf returns an encoded result in the form of a member's reply.
@@ -65,6 +91,9 @@ var errForeignResult = errors.New("it is not that of a value: the members run an
 // DecodeResult decodes a reply that is no [Refusal]. The command may have had its effect even if
 // that fails.
 func (e *Encoding) DecodeResult(reply raft.Result, into *Cell) error {
+	if e.isNil(reply) {
+		return nil // the cell has the zero value
+	}
 	err := errForeignResult
 	if len(reply.Data) > 0 && reply.Data[0] == result.KindValue {
 		err = e.unmarshal(reply.Data[1:], into.target(e), lenient)

@@ -45,6 +45,7 @@ type Result struct {
 	Data  []byte
 	// Detail is the end of the result that older releases do not have. It is in no snapshot, and
 	// counts for no limit, so that their members read the same results and evict the same sessions.
+	// Snapshots only keep the mark of a nil message (nildetail.go).
 	Detail []byte
 }
 
@@ -243,7 +244,7 @@ func (t *Table) encode(b []byte) []byte {
 		for _, r := range s.results[s.first:] {
 			b = binary.AppendUvarint(b, uint64(r.Index))
 			b = binary.AppendUvarint(b, uint64(r.Term))
-			b = binary.AppendUvarint(b, uint64(len(r.Data)))
+			b = appendLength(b, &r)
 			b = append(b, r.Data...)
 		}
 	}
@@ -261,7 +262,7 @@ func decodeTable(b []byte) (*Table, error) {
 		for n := r.next(); n > 0 && !r.isInvalid; n-- {
 			result := Result{
 				Index: node.Index(r.next()), Term: node.Term(r.next()),
-				Data: r.bytes(),
+				Detail: r.peekDetail(), Data: r.bytes(),
 			}
 			s.results = append(s.results, result)
 			s.bytes += resultBytes + uint64(len(result.Data))

@@ -7,7 +7,8 @@
 //	1 byte        their number
 //	1 byte        0
 //
-// An error without a detail wraps nothing, and its text has neither ": " nor a zero byte.
+// An error without a detail wraps nothing, and its text has neither ": " nor a zero byte. The only
+// value with a detail is a nil protobuf message, which package value handles.
 //
 // Older releases do not know the detail, and their clients would show it as a part of the error's
 // text. The detail therefore travels in a field of its own. Older members also compare checksums of

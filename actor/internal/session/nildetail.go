@@ -1,0 +1,29 @@
+package session
+
+import (
+	"encoding/binary"
+
+	"example.com/raftactor/internal/extension"
+)
+
+// A retry that is answered from a restored snapshot must still get nil, and not an empty message.
+// But earlier releases reject a table with any further field. So the length of such a result has a
+// needless last byte, 0x81 0x00 in place of 0x01, which they read as the same number.
+
+// appendLength appends the length of a result's Data, with the mark of a nil message.
+func appendLength(b []byte, r *Result) []byte {
+	b = binary.AppendUvarint(b, uint64(len(r.Data)))
+	if string(r.Detail) == extension.NilDetail {
+		b[len(b)-1] |= 0x80
+		b = append(b, 0)
+	}
+	return b
+}
+
+// peekDetail returns the detail that the next number, a length, stands for. It reads nothing.
+func (r *uvarintReader) peekDetail() []byte {
+	if _, n := binary.Uvarint(r.data); n > 1 && r.data[n-1] == 0 {
+		return []byte(extension.NilDetail)
+	}
+	return nil
+}
