@@ -81,10 +81,16 @@ func (w *clientWorker) checkOwnMember(now int64) {
 // returnIfReady moves the client to the sender of a status, if that is its own member and serves
 // requests again. The member need not be fit to lead.
 func (w *clientWorker) returnIfReady(from *actor.PID, s *Status) {
-	c := w.client
-	if w.mayReturn && !c.route.Load().isLocal && raftstatus.IsReady(s) && c.ownMember() == from {
-		w.moveTo(from, append(c.proposals.matching(w.isLate), c.queries.matching(w.isLateRead)...))
+	c, route := w.client, w.client.route.Load()
+	if !w.mayReturn || route.isLocal || !raftstatus.IsReady(s) || c.ownMember() != from {
+		return
 	}
+	stuck := c.queries.matching(w.isLateRead)
+	// A command that waits at the leader is only slow, and a repetition would add an entry.
+	if raftstatus.AddressOf(s, s.Leader) != route.pid.Address {
+		stuck = append(stuck, c.proposals.matching(w.isLate)...)
+	}
+	w.moveTo(from, stuck)
 }
 
 // adviceOnSilence returns the end of an error's text, if the last attempt has found no member or no
