@@ -26,6 +26,8 @@ type childConfig struct {
 	// Connect has the addresses of members, for a process without one.
 	Connect    string
 	IsDiskFull bool
+	// IsNumbers: the process runs runNumbersMember instead, with Options.
+	IsNumbers bool
 }
 
 // A child is the program under test. It serves the test on its standard input and output.
@@ -54,6 +56,9 @@ type pipes struct {
 
 // runChild runs until the test closes the standard input.
 func runChild(cfg childConfig) error {
+	if cfg.IsNumbers {
+		return runNumbersMember(cfg.Options)
+	}
 	if cfg.IsDiskFull {
 		if err := fillDisk(); err != nil {
 			return err

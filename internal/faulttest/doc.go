@@ -12,6 +12,9 @@
 // the faults of a round, but not the timing of its processes. -faults and -skipfaults select faults
 // by name. -groups sets the number of groups. -artifacts keeps the log of a round that has failed.
 //
+// TestAnActorsCommandsKeepTheirOrderAcrossProcesses sends numbered commands from one actor while it
+// freezes, kills and drains leaders: 18,000 of them, and with -all 100,000.
+//
 // TestACrashLeavesADeletedGroupWholeOrGone kills processes while they delete groups. It runs only
 // with -for or -seed.
 package faulttest

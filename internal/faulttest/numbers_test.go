@@ -1,0 +1,131 @@
+//go:build unix
+
+package faulttest
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+)
+
+// numbers is the state of a group whose commands should be 1, 2, 3 and so on.
+type numbers struct {
+	Count int
+	// Fault describes the first command that was not the next number.
+	Fault string
+}
+
+type numbersValue = raftactor.Value[numbers, int, int]
+
+// addNumber accepts every number, so that it cannot repair a wrong order. It returns the count.
+func addNumber(s *numbers, n int) (int, error) {
+	s.Count++
+	if n != s.Count && s.Fault == "" {
+		s.Fault = fmt.Sprintf("command %d is at position %d", n, s.Count)
+	}
+	return s.Count, nil
+}
+
+// runNumbersMember runs a member until its standard input ends. It answers each line of the input
+// with a quoted text: "drain" and "transfer ID" with their errors, and "state" with the state.
+func runNumbersMember(o raftactor.Options) error {
+	ctx, system := context.Background(), actor.NewActorSystem()
+	v, err := raftactor.Open(system, "numbers", o, addNumber)
+	if err != nil {
+		return err
+	}
+	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
+		var answer string
+		switch verb, argument, _ := strings.Cut(input.Text(), " "); verb {
+		case "drain":
+			answer = fmt.Sprint(raftactor.Drain(ctx, system))
+			raftactor.Resume(system)
+		case "transfer":
+			id, _ := strconv.ParseUint(argument, 10, 64)
+			answer = fmt.Sprint(v.TransferLeadership(ctx, id))
+		case "state":
+			if err := v.Read(ctx, func(s *numbers) { answer = fmt.Sprint(*s) }); err != nil {
+				return err
+			}
+		}
+		fmt.Printf("%q\n", answer)
+	}
+	return nil
+}
+
+// unansweredMax limits the commands of a numberer that have no result yet.
+const unansweredMax = 1024
+
+// A numberer is an actor like the one in "Across processes" of docs/actors.md. It proposes numbers,
+// and checks that their results and its subscription have each one once, in order.
+type numberer struct {
+	value *numbersValue
+	// marks gets each number of results that is a multiple of markInterval, and complete the number
+	// of commands whenever results and subscription have all that the actor may propose.
+	marks, complete chan int
+	markInterval    int
+	// failure gets the first broken promise.
+	failure chan error
+
+	allowed, asked, answered, applied int
+}
+
+// allowUpTo lets a numberer propose the numbers up to this one.
+type allowUpTo int
+
+func (n *numberer) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		n.value.AskRead(ctx, func(_ *numbers, err error) {
+			n.expect(err == nil, "reading: %v", err)
+			n.value.Subscribe(ctx)
+			n.complete <- 0
+		})
+	case allowUpTo:
+		n.allowed = int(m)
+		n.askMore(ctx)
+	case *raftactor.Applied[int, int]:
+		n.applied++
+		n.expect(m.Command == n.applied && m.Result == n.applied,
+			"message %d of the subscription is %+v", n.applied, m)
+		n.reportIfComplete()
+	case *raftactor.SubscriptionEnded:
+		n.expect(false, "the subscription has ended after %d commands: %v", n.applied, m.Err)
+	}
+}
+
+func (n *numberer) askMore(ctx actor.Context) {
+	for n.asked < min(n.allowed, n.answered+unansweredMax) {
+		n.asked++
+		number := n.asked
+		n.value.Ask(ctx, number, func(count int, err error) {
+			n.answered++
+			n.expect(err == nil && count == number && n.answered == number,
+				"callback %d is that of command %d, with %d, %v", n.answered, number, count, err)
+			if n.answered%n.markInterval == 0 {
+				n.marks <- n.answered
+			}
+			n.reportIfComplete()
+			n.askMore(ctx)
+		})
+	}
+}
+
+func (n *numberer) reportIfComplete() {
+	if n.answered == n.allowed && n.applied == n.allowed {
+		n.complete <- n.allowed
+	}
+}
+
+func (n *numberer) expect(holds bool, format string, args ...any) {
+	if !holds && len(n.failure) == 0 {
+		n.failure <- fmt.Errorf(format, args...)
+	}
+}
