@@ -46,6 +46,12 @@
 // Proto.Actor's remoting. These connections report losses, have bounded queues, and check
 // permissions in one place.
 //
+// Plain remoting gets its replies on a connection that the member's system dials, so a request can
+// arrive although no reply can. The filter rejects such a request before it has an effect
+// (replypaths.go). It could answer a client's certificate that names no host by not verifying the
+// host. But all messages to an address share that connection, also those of the application, so any
+// client could then pass for any host.
+//
 // All members and clients of an actor system share its connections, but each raftactor.Open or
 // raftactor.Connect brings settings of its own. The first call decides. Release 0.2 ignored the
 // settings of later calls, and programs that rely on this must still start. A conflict is therefore
