@@ -195,7 +195,7 @@ func TestARestartedMemberShowsItsStateOnlyAfterTheReplay(t *testing.T) {
 				for _, v := range []*sumValue{lone, client} {
 					got := readLocal(timeout(t, 500*time.Millisecond), v, 0)
 					if !strings.Contains(fmt.Sprint(got.err), "replaying its log") {
-						t.Errorf("got %+v, want an error that names the replay", got)
+						t.Errorf("got %d, %v, want an error that names the replay", got.total, got.err)
 					}
 				}
 				expectLocalTotal(t, lone, 0, 30)

@@ -178,3 +178,32 @@ func TestLocalQueriesStayWithAFollowerInTheProcessOfItsLeader(t *testing.T) {
 		}))
 	})
 }
+
+// The pages of a state are local queries, and must follow the first one to the other member.
+func TestAMemberThatIsAwayGetsAllPagesOfALargeState(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		const bytes = 3 << 20
+		fill := func(text *string, n int) (int, error) {
+			*text = strings.Repeat("x", n)
+			return n, nil
+		}
+		var v *raftactor.Value[string, int, int]
+		for _, p := range w.Processes(3) {
+			var err error
+			v, err = raftactor.Open(p.System, "text", p.Options, fill)
+			must(t, err)
+			defer v.Close(context.Background())
+		}
+		_, err := v.Propose(patient(t), bytes)
+		must(t, err)
+		time.Sleep(2 * time.Second)
+		must(t, v.Remove(patient(t), 3))
+		time.Sleep(5 * time.Second)
+		for change, err := range v.Watch(patient(t)) {
+			if must(t, err); len(*change.State) != bytes {
+				t.Errorf("got %d bytes, want %d", len(*change.State), bytes)
+			}
+			break
+		}
+	})
+}
