@@ -92,21 +92,3 @@ func (w *clientWorker) returnIfReady(from *actor.PID, s *Status) {
 	}
 	w.moveTo(from, stuck)
 }
-
-// adviceOnSilence returns the end of an error's text, if the last attempt has found no member or no
-// answer. A member in this process knows more about the cause than such a rejection shows.
-func (c *Client) adviceOnSilence(last *Rejected) string {
-	members := c.table.members()
-	here := slices.IndexFunc(members, c.isRunningHere)
-	if here >= 0 {
-		if problem := c.table.row(members[here]).report.noLeader; problem != "" {
-			return "; the member in this process last reported: " + problem
-		}
-		return ""
-	}
-	if last.Code == Code_UNREACHABLE && c.groupID.Load() != 0 && !c.route.Load().isLocal {
-		// A process closes its port with its last group, and then cannot report a deletion.
-		return "; if no process of the group answers, the group may have been deleted"
-	}
-	return ""
-}

@@ -213,7 +213,7 @@ func (o *clientRequest) failure(cause error) error {
 	}
 	last = proto.CloneOf(last)
 	last.Outcome = outcome // of all attempts
-	if last.Code == Code_UNREACHABLE || last.Code == Code_STOPPED || last.Code == Code_DEADLINE {
+	if isSilence(last) {
 		last.Detail += o.inflight.client.adviceOnSilence(last)
 	}
 	rejected := last.Err()

@@ -107,6 +107,9 @@ func (o *clientRequest) isAboutToExpire() bool {
 // noteRejection records a rejection for the request's error. That of a missing member does not
 // replace one that names the missing founders, and the remedy.
 func (o *clientRequest) noteRejection(r *Rejected) {
+	if o.knowsBetterThan(r) {
+		return
+	}
 	isMissing := r.Code == Code_UNREACHABLE || r.Code == Code_STOPPED
 	if !isMissing || !o.isRetryable(r.Code) || !keeper.IsNotFounded(o.lastRejection.Load()) {
 		o.lastRejection.Store(r)

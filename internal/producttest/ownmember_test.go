@@ -151,6 +151,22 @@ func TestAMemberWithoutAMajorityReportsThatAndNoDeletion(t *testing.T) {
 	})
 }
 
+func TestAClientOfALoneMemberReportsTheMissingLeaderAndNoDeletion(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		values, client := openSum(t, p...), connectSum(t, w, p...)
+		add(t, client, 1)
+		stopAll(t, p[1:], values[1:])
+		time.Sleep(2 * time.Second)
+		for call := range 30 {
+			_, err := client.Propose(timeout(t, 2*time.Second+time.Duration(call)*70*time.Millisecond), 1)
+			if text := fmt.Sprint(err); strings.Contains(text, "deleted") || !strings.Contains(text, "leader") {
+				t.Fatalf("call %d: got %q, want the missing leader, and no deletion", call, text)
+			}
+		}
+	})
+}
+
 func TestLocalQueriesStayWithAFollowerInTheProcessOfItsLeader(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		system := w.System()

@@ -1,0 +1,41 @@
+package raft
+
+import (
+	"slices"
+	"time"
+)
+
+// A request without a majority goes round all members, and its last rejection is often that of a
+// member that is down. A member that runs knows more about the cause, so the error has its report.
+
+// adviceAgeMax limits the age of that report. A client without a leader asks for one every second.
+const adviceAgeMax = 3 * time.Second
+
+// isSilence reports whether an attempt has found no member, or has got no answer.
+func isSilence(r *Rejected) bool {
+	return r.Code == Code_UNREACHABLE || r.Code == Code_STOPPED || r.Code == Code_DEADLINE
+}
+
+// knowsBetterThan reports whether a local query keeps its last rejection, in which a member has
+// named why it shows no state, because the next member is only silent.
+func (o *clientRequest) knowsBetterThan(next *Rejected) bool {
+	return o.first.AllowStale && isSilence(next) && !o.to.isLocal &&
+		o.lastRejection.Load().GetCode() == Code_NOT_LEADER
+}
+
+// adviceOnSilence returns the end of the text of an error whose last rejection is a silence.
+func (c *Client) adviceOnSilence(last *Rejected) string {
+	members := c.table.members()
+	for _, member := range members {
+		r := c.table.row(member)
+		if r.report.noLeader != "" && time.Since(r.answeredAt) < adviceAgeMax {
+			return "; " + c.resolve(member).name() + " last reported: " + r.report.noLeader
+		}
+	}
+	if last.Code == Code_UNREACHABLE && c.groupID.Load() != 0 && !c.route.Load().isLocal &&
+		!slices.ContainsFunc(members, c.isRunningHere) {
+		// A process closes its port with its last group, and then cannot report a deletion.
+		return "; if no process of the group answers, the group may have been deleted"
+	}
+	return ""
+}
