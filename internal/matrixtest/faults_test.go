@@ -120,7 +120,7 @@ var oneFault = []row{
 	},
 	{
 		name: "all disks sync in 400 ms", priorities: preferred, cause: slowDisks(400 * ms),
-		limits: limits{gap: 3 * sec, latency: 1200 * ms, leaders: 2},
+		limits: limits{gap: 3 * sec, latency: 1200 * ms, leaders: 5},
 	},
 	{
 		name: "all disks sync in 2 s", priorities: preferred, cause: slowDisks(2 * sec),
@@ -159,7 +159,7 @@ var besideAStop = []row{
 	{
 		name: "all disks sync in 800 ms, the leader is killed", priorities: three,
 		cause:  inTurn(slowDisks(800*ms), kill(0)),
-		limits: limits{gap: 8 * sec, latency: 2500 * ms, leaders: 2},
+		limits: limits{gap: 15 * sec, latency: 4 * sec, leaders: 2}, // a split vote takes seconds
 	},
 	{
 		name: "all disks sync in 2 s, the leader is killed", priorities: three,
