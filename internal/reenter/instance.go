@@ -22,6 +22,8 @@ type Instance struct {
 	end     context.CancelFunc
 
 	run run
+	// lastTurns has the newest turn of each series with pending callbacks.
+	lastTurns map[*Order]*turn
 }
 
 // Of returns the instance whose turn it is.
@@ -32,6 +34,7 @@ func Of(ctx actor.Context) *Instance {
 		return i
 	}
 	i := &Instance{ctx: ctx, system: system, actor: ctx.Actor(), process: process}
+	i.lastTurns = map[*Order]*turn{}
 	i.life, i.end = context.WithCancel(context.Background())
 	all.add(i)
 	return i
