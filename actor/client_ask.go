@@ -15,8 +15,11 @@ const askTimeout = 5 * time.Second
 // a later turn of the same actor, with the present message and sender in ctx. If the actor has
 // stopped or restarted by then, done is not called; the command may be applied nevertheless.
 // done may be nil, and the caller may reuse command at once.
+//
+// The commands have the order of [Client.ProposeAsync], and the callbacks of one actor run in the
+// order of its calls.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
-	finish := reenter.Callback(ctx, done)
+	finish := reenter.OrderedCallback(ctx, &c.asks, done)
 	err := c.TryProposeAsync(c.askTimeout.Context(), command, finish)
 	if err != nil && finish != nil {
 		finish(Result{}, err)

@@ -29,10 +29,10 @@ type inflightRequests struct {
 	count, bytes   int
 	waiting        []*admission
 	closed         bool
-	// session is that of requests whose first attempt needs no worker, or zero. queued counts the
-	// requests that were posted to the worker, and which later ones must not overtake.
-	session uint64
-	queued  int
+	// queue and obstacle are only for commands. obstacle is the last rejection since the last
+	// result that any command would get, or nil. It explains the errors of queued commands.
+	queue    sendQueue
+	obstacle *Rejected
 }
 
 // An admission is a request that waits for room.
@@ -88,13 +88,13 @@ func (f *inflightRequests) cancel(a *admission, err error) error {
 	return err
 }
 
-// hasRoom is called with mu held, as are lowest, admit and admitWaiting.
+// hasRoom is called with mu held, as are the methods from here to admitWaiting.
 func (f *inflightRequests) hasRoom(o *clientRequest) bool {
 	return f.count < f.countMax && (f.count == 0 || f.bytes+int(o.bytes) <= f.bytesMax) &&
 		(!f.sessions || f.next-f.lowestSequence() < session.SequencesMax)
 }
 
-// lowestSequence returns the lowestSequence number in flight.
+// lowestSequence returns the lowest number in flight.
 func (f *inflightRequests) lowestSequence() uint64 {
 	if f.oldest == nil {
 		return f.next
@@ -103,22 +103,69 @@ func (f *inflightRequests) lowestSequence() uint64 {
 }
 
 func (f *inflightRequests) admit(o *clientRequest) {
-	o.id.Sequence = f.next
-	f.next++
 	f.count++
 	f.bytes += int(o.bytes)
-	if o.older = f.newest; o.older == nil {
+	f.link(o)
+	if f.sessions {
+		o.id.Session, o.id.Lowest = f.queue.session, f.lowestSequence()
+	}
+	if o.isOrdered {
+		f.queue.order.add(o)
+	} else {
+		o.skipsQueue = f.queue.isIdle() && f.sessionAllows(o)
+	}
+}
+
+// link makes a request the newest one, with the next number.
+func (f *inflightRequests) link(o *clientRequest) {
+	o.id.Sequence = f.next
+	f.next++
+	if o.older, o.newer = f.newest, nil; o.older == nil {
 		f.oldest = o
 	} else {
 		o.older.newer = o
 	}
 	f.newest = o
-	switch {
-	case !f.sessions:
-	case f.session == 0 || f.queued > 0:
-		f.queued++
-	default:
-		o.id.Session, o.id.Lowest = f.session, f.lowestSequence()
+}
+
+func (f *inflightRequests) unlink(o *clientRequest) {
+	if o.older == nil {
+		f.oldest = o.newer
+	} else {
+		o.older.newer = o.newer
+	}
+	if o.newer == nil {
+		f.newest = o.older
+	} else {
+		o.newer.older = o.older
+	}
+}
+
+// renumber gives an unordered command that has had no effect the next number. As the oldest one, it
+// would stop all others as soon as the session has no room for further results.
+func (f *inflightRequests) renumber(o *clientRequest) {
+	if o.hasEnded.Load() { // it may be released
+		return
+	}
+	f.unlink(o)
+	f.link(o)
+	o.id.Session = 0 // the payload has the former number
+	f.admitWaiting()
+}
+
+// resolve records, once, the outcome of a request that has ended.
+func (f *inflightRequests) resolve(o *clientRequest) {
+	if o.isResolved {
+		return
+	}
+	o.isResolved = true
+	f.queue.remove(o)
+	if o.isOrdered {
+		f.queue.order.remove(o)
+	}
+	if o.err == nil {
+		f.queue.results.record(len(o.reply.Result))
+		f.obstacle = nil
 	}
 }
 
@@ -138,33 +185,33 @@ func (f *inflightRequests) release(o *clientRequest) {
 	defer f.mu.Unlock()
 	f.count--
 	f.bytes -= int(o.bytes)
-	if o.older == nil {
-		f.oldest = o.newer
-	} else {
-		o.older.newer = o.newer
-	}
-	if o.newer == nil {
-		f.newest = o.older
-	} else {
-		o.newer.older = o.older
-	}
+	f.resolve(o)
+	f.unlink(o)
 	f.admitWaiting()
+	f.wakeWorker()
 }
 
-// join gives a command its place in a session.
-func (f *inflightRequests) join(o *clientRequest, session uint64) {
+// resolveEarly lets later commands go on while a command that has ended waits for its callback.
+func (f *inflightRequests) resolveEarly(o *clientRequest) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	o.id.Session, o.id.Lowest = session, f.lowestSequence()
+	f.resolve(o)
 }
 
-// setSession sets the session, after the worker has sent that many requests that were queued for
-// it.
-func (f *inflightRequests) setSession(session uint64, sent int) {
+func (f *inflightRequests) setObstacle(r *Rejected) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.session = session
-	f.queued -= sent
+	f.obstacle = r
+}
+
+// obstacleOf returns the rejection of another request because of which a command waits, or nil.
+func (f *inflightRequests) obstacleOf(o *clientRequest) *Rejected {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !o.isQueued {
+		return nil
+	}
+	return f.obstacle
 }
 
 // matching returns the requests that match, in the order of their admission.

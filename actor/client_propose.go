@@ -38,10 +38,15 @@ func (c *Client) Propose(ctx context.Context, command []byte) (Result, error) {
 // ProposeAsync waits while InFlightMax proposals are in flight, which slows a fast producer down.
 // The command is copied.
 //
+// The commands are applied in the order of the calls, also if they have to be sent again. A command
+// that fails does not stop the later ones, and is never applied after one of them. A command that
+// needs an upgrade of the group fails after a second if it holds up another one.
+//
 // All calls of done come from one goroutine of the client, one at a time, in the order of the
-// answers. They must not block, because all answers wait for them: in particular they propose with
+// commands. They must not block, because all answers wait for them: in particular they propose with
 // [Client.TryProposeAsync]. A panic in one is logged and otherwise ignored, and runtime.Goexit
-// closes the client. When ctx is done, done is called within some 10 ms.
+// closes the client. When ctx is done, done is called within some 10 ms, even if an earlier command
+// is still in flight.
 func (c *Client) ProposeAsync(ctx context.Context, command []byte, done func(Result, error)) error {
 	return c.proposeAsync(ctx, command, done, true)
 }
@@ -88,7 +93,7 @@ func (c *Client) proposeAsync(
 ) error {
 	o := &clientRequest{
 		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: ctx,
-		callback: done,
+		callback: done, isOrdered: true,
 	}
 	return c.start(o, command, wait)
 }

@@ -14,7 +14,8 @@ import (
 
 // A clientRequest is one request of a client, from its start to its one outcome. It takes any
 // number of attempts, and each attempt is a request to a member. The goroutine that starts the
-// request makes the first one, and the client's worker makes all others.
+// request makes the first one, and the client's worker makes all others. For a command that passes
+// through the sendQueue, the queue's sender makes them.
 //
 // The worker ends a request with a callback. For any other, the first of these ends it: a
 // successful attempt, the worker, or the goroutine that waits, when its context is done.
@@ -33,6 +34,8 @@ type clientRequest struct {
 
 	// older and newer are the neighbors in flight. Guarded by inflight.mu.
 	older, newer *clientRequest
+	// after is the sequence of the ordered command before this one, or zero. Guarded by inflight.mu.
+	after uint64
 
 	// The fields from here to time pass from the goroutine that starts the request to the worker.
 	// attempt publishes them to the worker's checks.
@@ -47,9 +50,8 @@ type clientRequest struct {
 
 	// reply is written by the goroutine that sets late to settled.
 	reply attemptReply
-	// err is the error of a request that has ended, or nil. An error itself would make the request
-	// larger than 384 bytes, which is a size class of the allocator.
-	err *error
+	// err is the error of a request that has ended, or nil.
+	err error
 
 	// attempt is the one in flight, or nil. late are earlier ones that may still get a reply.
 	attempt       atomic.Pointer[request.Request]
@@ -63,6 +65,14 @@ type clientRequest struct {
 	hasEnded atomic.Bool
 	// bytes is the size of the command or the question, counted up to 2 GiB. Constant.
 	bytes int32
+	// callbackNumber counts the earlier ordered commands with a callback. isOrdered: the request is
+	// a command of ProposeAsync. skipsQueue: the first attempt need not wait. All three are
+	// constant after the admission.
+	callbackNumber        uint32
+	isOrdered, skipsQueue bool
+	// isQueued: the command is in the sendQueue. isResolved: the other commands take its outcome
+	// into account. Guarded by inflight.mu.
+	isQueued, isResolved bool
 	// The worker counts pauses, late attempts, and retries without a pause.
 	pauses, lateCount, quickRetries uint8
 	// detailBytes belongs to reply.
@@ -91,14 +101,11 @@ func (o *clientRequest) isIdempotent() bool {
 	return o.first.Kind != request.Transfer && o.first.Kind != request.Snapshot
 }
 
-// needsSession reports whether the request is a command that waits for a session.
-func (o *clientRequest) needsSession() bool { return o.inflight.sessions && o.id.Session == 0 }
-
-// encode sets the payload of a proposal. The worker encodes the command again for another session.
+// encode sets the payload of a proposal. The sendQueue encodes the command again for another id.
 func (o *clientRequest) encode(command []byte) {
 	switch {
 	case o.first.Kind != request.Propose:
-	case o.needsSession() || !o.inflight.sessions:
+	case o.id.Session == 0:
 		o.payload = session.EncodeCommand(command)
 	default:
 		o.payload = session.EncodeSessionCommand(o.id, command)
@@ -147,6 +154,9 @@ func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
 		return
 	}
 	worker.onResult(r.Term)
+	if attempt.Kind == request.OpenSession {
+		worker.client.proposals.setSessionBytesMax(r.SessionBytesMax)
+	}
 	late := o.late.Swap(settled)
 	if late == settled {
 		return
@@ -187,14 +197,17 @@ func (o *clientRequest) end(cause error) bool {
 		return false
 	}
 	o.cancelAttempts(o.late.Swap(settled))
-	o.err = new(o.failure(cause))
+	if obstacle := o.inflight.obstacleOf(o); obstacle != nil && cause != nil {
+		o.lastRejection.Store(obstacle)
+	}
+	o.err = o.failure(cause)
 	return true
 }
 
 // result returns the outcome of a request that has ended.
 func (o *clientRequest) result() (Result, error) {
 	if o.err != nil {
-		return Result{}, *o.err
+		return Result{}, o.err
 	}
 	r := request.Reply{Result: o.reply.Result, DetailBytes: o.detailBytes}
 	return Result{

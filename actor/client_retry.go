@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"example.com/raftactor/actor/internal/request"
-	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/internal/keeper"
 )
 
@@ -18,20 +17,23 @@ func (w *clientWorker) sendDue() {
 			return true
 		case o.time.Load() > now:
 			return false
-		case o.needsSession() && w.session == 0:
-			w.openSession()
-			if last := w.sessionRequest.lastRejection.Load(); last != nil {
-				o.lastRejection.Store(last)
-			}
-			return false
-		case o.needsSession():
-			o.inflight.join(o, w.session)
-			c, _ := session.Decode(o.payload)
-			o.encode(c.Data)
 		}
-		o.send(o.newAttempt())
+		w.retry(o)
 		return true
 	})
+	w.client.proposals.flush()
+	if w.client.proposals.awaitsSession() {
+		w.openSession()
+	}
+}
+
+// retry makes another attempt, for a command at the end of the turn.
+func (w *clientWorker) retry(o *clientRequest) {
+	if o.first.Kind == request.Propose {
+		o.inflight.enqueue(o)
+	} else {
+		o.send(o.newAttempt())
+	}
 }
 
 // onRejected handles the rejection of any attempt. That of a late one matters only if it is the
@@ -69,23 +71,22 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *Rejected) {
 	case Code_NOT_LEADER, Code_DEADLINE:
 		w.tryNextMember(o.to)
 	case Code_SESSION_EXPIRED:
-		if o.inDoubt.Load() > 0 {
-			break
+		if o.inDoubt.Load() == 0 {
+			o.inflight.dropSession(o.id.Session)
 		}
-		if w.session == o.id.Session {
-			w.session = 0
-		}
-		o.id.Session = 0
 	}
 	switch {
 	case rejected.Code == Code_DEADLINE && !o.isIdempotent() && o.isAboutToExpire():
 		// The context ends the request, so that its caller finds the context done.
 	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
-		o == w.sessionRequest && !slices.ContainsFunc(w.paused, (*clientRequest).needsSession):
+		o == w.sessionRequest && !w.client.proposals.awaitsSession(),
+		w.holdsUpOthers(o, rejected.Code):
 		w.end(o, nil)
+	case o.first.Kind == request.Propose && o.inflight.takeBack(o, rejected.Code):
+		w.retry(o)
 	case retryNow:
 		o.quickRetries++
-		o.send(o.newAttempt())
+		w.retry(o)
 	default:
 		hint := int64(time.Duration(rejected.RetryAfterMs) * time.Millisecond / clientTick)
 		ticks := max(min(int64(1)<<o.pauses, pauseTicksMax), hint)
@@ -111,8 +112,15 @@ func (o *clientRequest) noteRejection(r *Rejected) {
 		return
 	}
 	isMissing := r.Code == Code_UNREACHABLE || r.Code == Code_STOPPED
-	if !isMissing || !o.isRetryable(r.Code) || !keeper.IsNotFounded(o.lastRejection.Load()) {
-		o.lastRejection.Store(r)
+	if r.Code == Code_OUT_OF_ORDER || // the cause is that of an earlier command
+		isMissing && o.isRetryable(r.Code) && keeper.IsNotFounded(o.lastRejection.Load()) {
+		return
+	}
+	o.lastRejection.Store(r)
+	concernsAll := isMissing || r.Code == Code_NOT_LEADER || r.Code == Code_DEADLINE ||
+		r.Code == Code_OVERLOADED || r.Code == Code_TRANSFERRING
+	if concernsAll && o.first.Class() == request.Proposals {
+		o.inflight.client.proposals.setObstacle(r)
 	}
 }
 
@@ -122,11 +130,12 @@ func (o *clientRequest) isRetryable(code Code) bool {
 	case Code_STOPPED:
 		return o.onlyMember == nil && o.inflight.client.term == 0 || o.first.Kind == request.Ready
 	case Code_SESSION_EXPIRED:
-		return o.needsSession()
+		return o.inflight.sessions && o.inDoubt.Load() == 0
 	case Code_NO_SPACE: // a late attempt may have got the last room
 		return o.hasOpenAttempt()
 	case Code_NOT_LEADER, Code_OVERLOADED, Code_TRANSFERRING, Code_CHANGE_IN_PROGRESS,
-		Code_SUPERSEDED, Code_DEADLINE, Code_OUTCOME_COMPACTED, Code_UNREACHABLE:
+		Code_SUPERSEDED, Code_DEADLINE, Code_OUTCOME_COMPACTED, Code_UNREACHABLE,
+		Code_OUT_OF_ORDER:
 		return true
 	default:
 		return false

@@ -20,14 +20,15 @@ func (w *clientWorker) openSession() {
 func (w *clientWorker) onSessionOpened(r Result, err error) {
 	opening := w.sessionRequest
 	w.sessionRequest = nil
+	f := &w.client.proposals
 	if err == nil {
-		w.session = uint64(r.Index)
+		f.setSession(uint64(r.Index))
 		return
 	}
-	for _, o := range w.paused {
-		if o.needsSession() {
-			o.lastRejection.Store(opening.lastRejection.Load())
-			w.end(o, nil)
-		}
+	for _, o := range f.matching(func(o *clientRequest) bool {
+		return o.isQueued && f.lacksSession(o)
+	}) {
+		o.lastRejection.Store(opening.lastRejection.Load())
+		w.end(o, nil)
 	}
 }

@@ -9,19 +9,24 @@ import (
 // onTick ends requests whose context is done, and handles the attempts that are overdue.
 func (w *clientWorker) onTick(now int64) {
 	w.alarmAt, w.overdueAt = 0, 0
-	isCanceled := func(o *clientRequest) bool { return o.done == nil && o.ctx.Err() != nil }
 	isDue := func(o *clientRequest) bool {
 		w.watchLeader(o, now)
-		return isCanceled(o) || w.isOverdue(o, now)
+		return o.isCanceled() || w.isOverdue(o, now) || w.isLeftBehind(o, now)
 	}
 	for _, f := range w.client.inflight() {
+		var canceled []*clientRequest
 		for _, o := range f.matching(isDue) {
-			if isCanceled(o) {
-				w.end(o, o.ctx.Err())
-			} else {
-				o.lateCount = min(o.lateCount+1, 16)
-				w.stopWaiting(o)
+			if o.isCanceled() {
+				canceled = append(canceled, o)
+				continue
 			}
+			if w.isOverdue(o, now) {
+				o.lateCount = min(o.lateCount+1, 16)
+			}
+			w.stopWaiting(o)
+		}
+		if len(canceled) > 0 {
+			w.endCanceled(f, canceled)
 		}
 	}
 	w.client.remoteRequests.reject("")
@@ -94,10 +99,7 @@ func (w *clientWorker) setAlarm() {
 		at = min(at, max(w.overdueAt, now+1))
 	}
 	for _, o := range w.paused {
-		awaitsSession := o.needsSession() && w.session == 0
-		if due := o.time.Load(); due > now || !awaitsSession {
-			at = min(at, max(due, now+1))
-		}
+		at = min(at, max(o.time.Load(), now+1))
 	}
 	if w.alarmAt == 0 || at < w.alarmAt {
 		w.alarmAt = at
@@ -114,6 +116,7 @@ func (w *clientWorker) stopTicksIfIdle() {
 	}
 	w.alarm.Close()
 	w.client.proposals.replyTicks.Store(0)
+	w.refusals = versionRefusals{}
 	if w.isRealTime {
 		w.stoppedAt, w.stoppedTick = time.Now(), w.clock.Ticks()
 	}

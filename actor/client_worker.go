@@ -2,9 +2,7 @@ package raft
 
 import (
 	"cmp"
-	"fmt"
 	"math/rand/v2"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -42,16 +40,15 @@ type clientWorker struct {
 	stoppedAt   time.Time
 	stoppedTick int64
 
-	// paused are the requests that wait for their next attempt, or for a session, in order.
+	// paused are the requests that wait for their next attempt, in order.
 	paused []*clientRequest
 	// jitter lengthens the pauses that begin in this turn: all by the same, which keeps their
 	// order.
 	jitter float64
-	// session is the open one, or zero, and opening is the request for the next one, or nil.
-	// queued counts the commands that came in this turn to wait for a session.
-	session        uint64
+	// sessionRequest is the request that opens a session, or nil.
 	sessionRequest *clientRequest
-	queued         int
+	callbacks      callbackOrder
+	refusals       versionRefusals
 
 	// next is the index of the known member to try next. The members are asked for their status at
 	// discoverAt. term is the highest one in a status, and leaderTerm the last one with a leader.
@@ -74,7 +71,7 @@ type clientWorker struct {
 	inquireAt, inquireUntil int64
 }
 
-// Messages to the worker, besides requests that wait for a session.
+// Messages to the worker.
 type (
 	// resultArrived: a request with a callback has its reply.
 	resultArrived   struct{ *clientRequest }
@@ -118,6 +115,7 @@ func newClientWorker(c *Client, cfg ClientConfig) *clientWorker {
 	w := &clientWorker{
 		client: c, random: rand.New(rand.NewPCG(seed, seed)),
 		clock: tickerOf(c.system, cfg.timer, clientTick), isRealTime: cfg.timer == nil,
+		callbacks: callbackOrder{early: map[uint32]*clientRequest{}},
 	}
 	options := mailbox.Options{ // unlimited: the requests in flight bound the messages
 		Classify: func(any) (mailbox.Lane, int) { return mailbox.Control, 0 },
@@ -147,8 +145,6 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 			w.handle(actor.UnwrapEnvelopeMessage(message))
 		}
 		w.sendDue()
-		w.client.proposals.setSession(w.session, w.queued)
-		w.queued = 0
 		w.setAlarm()
 	case *actor.Stopping:
 		w.stop()
@@ -157,9 +153,7 @@ func (w *clientWorker) Receive(ctx actor.Context) {
 
 func (w *clientWorker) handle(message any) {
 	switch m := message.(type) {
-	case *clientRequest:
-		w.queued++
-		w.paused = append(w.paused, m)
+	case commandsWait: // each turn ends with them
 	case resultArrived:
 		if m.hasEnded.CompareAndSwap(false, true) {
 			w.complete(m.clientRequest)
@@ -182,51 +176,10 @@ func (w *clientWorker) handle(message any) {
 	}
 }
 
-// end ends a request with an error, unless it has ended.
-func (w *clientWorker) end(o *clientRequest, cause error) {
-	if o.end(cause) {
-		w.complete(o)
-	}
-}
-
-// complete reports the result of a request that has just ended. For one without a callback, any
-// goroutine may call it.
-func (w *clientWorker) complete(o *clientRequest) {
-	if o.done != nil {
-		o.done <- struct{}{}
-		return
-	}
-	o.inflight.release(o) // first: the callback may propose
-	if o.callback == nil {
-		return
-	}
-	hasReturned := false
-	defer func() {
-		if p := recover(); p != nil {
-			err := fmt.Errorf("%v\n%s", p, debug.Stack())
-			w.client.logger.Error("callback panicked", "error", err)
-		} else if !hasReturned { // the rest of the turn is lost, so no request may wait for it
-			w.client.logger.Error("callback panicked", "error", async.ErrGoexit)
-			w.client.Close()
-			w.endAll(ErrClosed)
-		}
-	}()
-	o.callback(o.result())
-	hasReturned = true
-}
-
 // stop ends all requests. No further ones are admitted.
 func (w *clientWorker) stop() {
 	if w.ticking.Load() {
 		w.alarm.Close()
 	}
 	w.endAll(ErrClosed)
-}
-
-func (w *clientWorker) endAll(cause error) {
-	for _, f := range w.client.inflight() {
-		for _, o := range f.matching(func(*clientRequest) bool { return true }) {
-			w.end(o, cause)
-		}
-	}
 }

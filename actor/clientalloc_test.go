@@ -66,9 +66,9 @@ func TestAllocationsPerProposalOfAClient(t *testing.T) {
 	}
 }
 
-// There is a request for each command in flight, and the allocator's next size class is 416 bytes.
+// There is a request for each command in flight, and the allocator's next size class is 480 bytes.
 func TestAClientRequestFitsItsSizeClass(t *testing.T) {
-	if size := reflect.TypeFor[clientRequest]().Size(); size > 384 {
-		t.Errorf("got %d bytes, want at most 384", size)
+	if size := reflect.TypeFor[clientRequest]().Size(); size > 448 {
+		t.Errorf("got %d bytes, want at most 448", size)
 	}
 }

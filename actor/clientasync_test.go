@@ -116,7 +116,7 @@ func TestRequestsWaitForRoom(t *testing.T) {
 	if err := <-gaveUp; !errors.Is(err, context.Canceled) || !errors.Is(err, ErrNotApplied) {
 		t.Errorf("got %v", err)
 	}
-	kept[1].Answer(f.system, *applied)
+	kept[0].Answer(f.system, *applied)
 	f.settle()
 	if err := <-entered; err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestOneSlowProposalDelaysOthersAfterManySequences(t *testing.T) {
 	f := newFixture(t)
 	f.scheduler.Trace = nil
 	var slow *request.Request
-	f.newStub(1, func(c *request.Request) *request.Reply {
+	s := f.newStub(1, func(c *request.Request) *request.Reply {
 		if c.Kind == request.OpenSession {
 			return &request.Reply{Index: 1}
 		}
@@ -154,9 +154,9 @@ func TestOneSlowProposalDelaysOthersAfterManySequences(t *testing.T) {
 	defer client.Close()
 	first := f.proposes(context.Background(), client, "slow")
 	f.settle()
-	ended, refused := 0, 0
+	refused := 0
 	for range session.SequencesMax + 100 {
-		switch err := client.TryProposeAsync(context.Background(), nil, func(Result, error) { ended++ }); {
+		switch err := client.TryProposeAsync(context.Background(), nil, nil); {
 		case errors.Is(err, ErrOverloaded):
 			refused++
 		case err != nil:
@@ -164,7 +164,7 @@ func TestOneSlowProposalDelaysOthersAfterManySequences(t *testing.T) {
 		}
 		f.run()
 	}
-	if ended != session.SequencesMax-1 || refused != 101 {
+	if ended := len(s.proposals()) - 1; ended != session.SequencesMax-1 || refused != 101 {
 		t.Errorf("%d proposals ended, and %d were refused", ended, refused)
 	}
 	slow.Answer(f.system, *applied)

@@ -143,7 +143,7 @@ func (f *fixture) spawnHome(id ID) {
 }
 
 // Messages are lost and repeated, and leaders crash.
-func TestProposalsFromAnotherSystemAreAppliedOnce(t *testing.T) {
+func TestProposalsFromAnotherSystemAreAppliedOnceAndInOrder(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -181,21 +181,25 @@ func TestProposalsFromAnotherSystemAreAppliedOnce(t *testing.T) {
 			}
 			f.remoting.heal()
 			for _, a := range all {
-				f.until("the end of all", func() bool { return a.ended > 0 })
+				for range 10 { // each lost attempt doubles the client's patience
+					if a.ended == 0 {
+						f.pass(200)
+					}
+				}
 				if a.ended != 1 || a.err != nil {
 					t.Fatalf("a proposal has ended %d times, with %v", a.ended, a.err)
 				}
 			}
 			f.pass(5)
 			f.agree(1, 2, 3)
-			times := map[string]int{}
-			for _, applied := range f.machines[1].all() {
-				times[string(applied.Data)]++
-			}
-			for i := range all {
-				if times[fmt.Sprint(i)] != 1 {
-					t.Errorf("command %d was applied %d times", i, times[fmt.Sprint(i)])
+			commands := f.machines[1].all()
+			for i, applied := range commands {
+				if string(applied.Data) != fmt.Sprint(i) {
+					t.Fatalf("got command %s at position %d", applied.Data, i)
 				}
+			}
+			if len(commands) != len(all) {
+				t.Errorf("got %d commands, want %d", len(commands), len(all))
 			}
 			if n := len(c.remoteRequests.open); n > 2 { // asking for the members
 				t.Errorf("%d requests are still waited for", n)

@@ -3,7 +3,6 @@ package raft
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"runtime"
 	"sync/atomic"
@@ -68,18 +67,14 @@ func (p *racedProposal) release() {
 	p.start.Store(true)
 }
 
-// propose returns when the proposal has ended. ended is called before the client turns to the next
-// one.
-func (p *racedProposal) propose(client *Client, command string, ended func()) {
+// propose returns when the proposal has ended.
+func (p *racedProposal) propose(client *Client, command string) {
 	if p.waits {
 		_, p.err = client.Propose(p, []byte(command))
 		return
 	}
 	over := make(chan error, 1)
-	p.err = client.ProposeAsync(p, []byte(command), func(_ Result, err error) {
-		ended()
-		over <- err
-	})
+	p.err = client.ProposeAsync(p, []byte(command), func(_ Result, err error) { over <- err })
 	if p.err == nil {
 		p.err = <-over
 	}
@@ -92,65 +87,59 @@ func TestACanceledProposalThatWasAcceptedIsUnknown(t *testing.T) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	f := newFixture(t)
 	f.scheduler.Trace = nil
-	var rejected, accepted map[string]bool
-	rejectsFirst := false
+	var rejectsNext, isAccepted bool
 	f.newStub(1, func(c *request.Request) *request.Reply {
-		frame, _ := session.Decode(c.Payload)
-		command := string(frame.Data)
-		if rejectsFirst && c.Kind == request.Propose && !rejected[command] {
-			rejected[command] = true
+		switch frame, _ := session.Decode(c.Payload); {
+		case string(frame.Data) == "before":
+			return nil
+		case string(frame.Data) != "raced":
+		case rejectsNext:
+			rejectsNext = false
 			return rejects(Code_OVERLOADED, Outcome_NOT_APPLIED)
+		default:
+			isAccepted = true
 		}
-		accepted[command] = true
 		return applied
 	})
-	for round := range sampletest.Rounds(t, 1000) {
-		rejected, accepted, rejectsFirst = map[string]bool{}, map[string]bool{}, false
+	for round := range sampletest.Rounds(t, 10_000) {
 		client := f.client(ClientConfig{NoSession: rng.IntN(2) == 0}, 1)
 		f.proposes(context.Background(), client, "opens the session")
 		f.run()
 
-		proposals := make([]*racedProposal, 20)
-		releaseFrom := func(i int) { // up to the next that has a callback, which releases more
-			for ; i < len(proposals); i++ {
-				if proposals[i].release(); !proposals[i].waits {
-					return
-				}
+		p := newRacedProposal(rng)
+		how := pick(rng, "Close", "its context", "its context, at the second attempt")
+		rejectsNext, isAccepted = how == "its context, at the second attempt", false
+		// The client ends the proposal right after the callback of the one before.
+		hasTrigger := !rejectsNext && !p.waits
+		if hasTrigger {
+			trigger := func(Result, error) { p.release() }
+			if err := client.ProposeAsync(p.Context, []byte("before"), trigger); err != nil {
+				t.Fatal(err)
 			}
 		}
-		var running atomic.Int32
-		for i := range proposals {
-			p := newRacedProposal(rng)
-			proposals[i] = p
-			running.Add(1)
-			go func() {
-				defer running.Add(-1)
-				p.propose(client, fmt.Sprint(i), func() { releaseFrom(i + 1) })
-			}()
-			<-p.begun
-		}
-		how := pick(rng, "Close", "its context", "its context, at the second attempt")
-		switch how {
+		var hasEnded atomic.Bool
+		go func() {
+			defer hasEnded.Store(true)
+			p.propose(client, "raced")
+		}()
+		switch <-p.begun; how {
 		case "Close":
 			client.Close()
 		case "its context":
-			for _, p := range proposals {
-				p.cancel()
-			}
-		default:
-			rejectsFirst = true
+			p.cancel()
 		}
-		for releaseFrom(0); running.Load() > 0; runtime.Gosched() {
+		if !hasTrigger {
+			p.release()
+		}
+		for ; !hasEnded.Load(); runtime.Gosched() {
 			f.clock.Advance(clientTick)
 			f.run()
 		}
 		client.Close()
 		f.run()
-		for i, p := range proposals {
-			if errors.Is(p.err, ErrNotApplied) && accepted[fmt.Sprint(i)] {
-				t.Errorf("seed %d, round %d: proposal %d was accepted, and ended by %s with %v",
-					seed, round, i, how, p.err)
-			}
+		if errors.Is(p.err, ErrNotApplied) && isAccepted {
+			t.Errorf("seed %d, round %d: the proposal was accepted, and ended by %s with %v",
+				seed, round, how, p.err)
 		}
 	}
 }

@@ -321,7 +321,7 @@ func TestAClientLeavesASilentLeaderForTheNextOne(t *testing.T) {
 	f.pids[1], f.pids[2] = actor.NewPID("a:1", Name("g", 1)), actor.NewPID("b:1", Name("g", 2))
 	client := f.client(ClientConfig{}, 1, 2)
 	defer client.Close()
-	client.worker.session = 1
+	client.proposals.setSession(1)
 	f.proposes(t.Context(), client, "x")
 	f.settle()
 	next := members["b:1"]

@@ -139,27 +139,3 @@ func TestACanceledRequestAdmitsTheNext(t *testing.T) {
 		t.Errorf("got %v, although there is room", err)
 	}
 }
-
-// A command that is sent without the worker must not overtake those that the worker has not sent
-// yet.
-func TestNoCommandOvertakesThoseThatWaitForASession(t *testing.T) {
-	f := newInflightRequests(nil, 4, 1<<20, true)
-	acquire := func() *clientRequest {
-		o := &clientRequest{ctx: context.Background()}
-		if err := f.acquire(o, false); err != nil {
-			t.Fatal(err)
-		}
-		return o
-	}
-	if acquire().id.Session != 0 {
-		t.Fatal("there is a session already")
-	}
-	f.setSession(7, 0)
-	if acquire().id.Session != 0 {
-		t.Error("the second command overtakes the first")
-	}
-	f.setSession(7, 2)
-	if got := acquire().id; got != (session.CommandID{Session: 7, Sequence: 3, Lowest: 1}) {
-		t.Errorf("got %+v", got)
-	}
-}

@@ -173,7 +173,7 @@ func (c *Config) limits() []setting[int] {
 		{"SubscribersMax", &c.SubscribersMax, 1 << 16},
 		{"CommandBytesMax", &c.CommandBytesMax, 1 << 20},
 		{"SessionsMax", &c.SessionsMax, 1 << 12},
-		{"SessionBytesMax", &c.SessionBytesMax, 64 << 20},
+		{"SessionBytesMax", &c.SessionBytesMax, sessionBytesMaxDefault},
 	}
 }
 

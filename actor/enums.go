@@ -36,6 +36,7 @@ const (
 	Code_DENIED              = raftpb.Code_DENIED
 	Code_SKIPPED             = raftpb.Code_SKIPPED
 	Code_FENCED              = raftpb.Code_FENCED
+	Code_OUT_OF_ORDER        = raftpb.Code_OUT_OF_ORDER
 	Code_NO_SPACE            = raftpb.Code_NO_SPACE
 )
 

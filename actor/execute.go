@@ -29,6 +29,7 @@ type executor struct {
 	propose  node.Propose // reused
 
 	rollCalls rollCalls
+	streams   commandStreams
 }
 
 // execute starts a request that this member handles itself.
@@ -44,6 +45,12 @@ func (e *executor) execute(c *request.Request) {
 			c.Reject(e.system, rejected)
 			return
 		}
+		// This check comes last, so that all commands that fail anyway do so in one round trip.
+		if !e.streams.allows(c, e.node.Term()) {
+			c.Reject(e.system, outOfOrder)
+			return
+		}
+		e.streams.add(c.Order, e.cfg.SessionsMax)
 		c.Submitted = true
 		e.turnProposals = append(e.turnProposals, c)
 		e.propose.Commands = append(e.propose.Commands, command)
@@ -103,6 +110,7 @@ func (e *executor) onRejected(a *node.Rejected) {
 		if c == e.transfer {
 			e.transfer = nil
 		}
+		e.streams.takeBack(c.Order)
 		if e.rollCalls.hold(c, a.Err, e.waiting) {
 			continue
 		}

@@ -29,6 +29,7 @@ func (r *raftActor) perform(actions []node.Action) {
 		case *node.Send:
 			m := node.Clone(a.Message)
 			r.time.stamp(m)
+			r.orderSupport.stamp(m)
 			if afterSeq > r.held.completed {
 				r.held.add(afterSeq, m)
 			} else {

@@ -20,6 +20,7 @@ type statusReporter struct {
 	catchUp          *catchUp
 	comparisons      *comparisons
 	time             *commandTime
+	orderSupport     *orderSupport
 	skips            *apply.Skips
 
 	recorded *stats.LogRecorder
@@ -34,6 +35,7 @@ func (r *statusReporter) status() *Status {
 	}
 	box := r.mailbox.Stats()
 	s.Sessions, s.Subscribers = uint64(r.stats.Sessions.Load()), uint64(r.hub.Count.Load())
+	s.Unordered = r.orderSupport.isMissing.Load()
 	addStorageStats(s, r.storage)
 	q := s.Queues
 	q.Requests, q.RequestBytes = uint64(box.Requests.Waiting), uint64(box.Requests.Bytes)

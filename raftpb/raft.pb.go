@@ -129,6 +129,8 @@ const (
 	Code_FENCED Code = 21
 	// The store lacks the room for further commands. Enlarge the volume.
 	Code_NO_SPACE Code = 22
+	// The leader has not appended the command that Propose.after names. Send both again, in order.
+	Code_OUT_OF_ORDER Code = 23
 )
 
 // Enum value maps for Code.
@@ -153,6 +155,7 @@ var (
 		20: "SKIPPED",
 		21: "FENCED",
 		22: "NO_SPACE",
+		23: "OUT_OF_ORDER",
 	}
 	Code_value = map[string]int32{
 		"CODE_UNSPECIFIED":    0,
@@ -174,6 +177,7 @@ var (
 		"SKIPPED":             20,
 		"FENCED":              21,
 		"NO_SPACE":            22,
+		"OUT_OF_ORDER":        23,
 	}
 )
 
@@ -916,6 +920,14 @@ type Propose struct {
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
 	// The version of the sender's program, as in Config.Version. Default: that of the member.
 	Version *uint32 `protobuf:"varint,9,opt,name=version,proto3,oneof" json:"version,omitempty"`
+	// These three keep commands in order although they are repeated, or sent to several members. A
+	// Client sets them. The stream identifies the sender: it is the session, or else a random number.
+	// The number rises from command to command. Unless after is 0, a leader appends the command only
+	// if it has appended the command with that number, and otherwise replies OUT_OF_ORDER. Releases
+	// up to 0.4 ignore the fields.
+	Stream uint64 `protobuf:"fixed64,10,opt,name=stream,proto3" json:"stream,omitempty"`
+	Number uint64 `protobuf:"varint,11,opt,name=number,proto3" json:"number,omitempty"`
+	After  uint64 `protobuf:"varint,12,opt,name=after,proto3" json:"after,omitempty"`
 	// A member with another Status.group_id rejects the request with NOT_LEADER. 0: any group.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1004,6 +1016,27 @@ func (x *Propose) GetDirect() bool {
 func (x *Propose) GetVersion() uint32 {
 	if x != nil && x.Version != nil {
 		return *x.Version
+	}
+	return 0
+}
+
+func (x *Propose) GetStream() uint64 {
+	if x != nil {
+		return x.Stream
+	}
+	return 0
+}
+
+func (x *Propose) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Propose) GetAfter() uint64 {
+	if x != nil {
+		return x.After
 	}
 	return 0
 }
@@ -1169,9 +1202,12 @@ func (x *OpenSession) GetGroupId() uint64 {
 
 // SessionOpened has the id of a new session.
 type SessionOpened struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Tag           uint64                 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Session uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Tag     uint64                 `protobuf:"varint,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	// The group also evicts sessions when their stored results are larger than this together. It is
+	// the leader's Config.SessionBytesMax. 0 up to release 0.4.
+	BytesMax      uint64 `protobuf:"varint,3,opt,name=bytes_max,json=bytesMax,proto3" json:"bytes_max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1216,6 +1252,13 @@ func (x *SessionOpened) GetSession() uint64 {
 func (x *SessionOpened) GetTag() uint64 {
 	if x != nil {
 		return x.Tag
+	}
+	return 0
+}
+
+func (x *SessionOpened) GetBytesMax() uint64 {
+	if x != nil {
+		return x.BytesMax
 	}
 	return 0
 }
@@ -2619,6 +2662,9 @@ type Status struct {
 	// This member leads because an operator has placed it. Neither priorities nor the balancer move
 	// such a leadership.
 	Placed bool `protobuf:"varint,70,opt,name=placed,proto3" json:"placed,omitempty"`
+	// A member of the group runs release 0.4 or an earlier one, so the order of one sender's commands
+	// is not guaranteed yet. Unset from such a member itself.
+	Unordered bool `protobuf:"varint,71,opt,name=unordered,proto3" json:"unordered,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -2901,6 +2947,13 @@ func (x *Status) GetUnfitReason() string {
 func (x *Status) GetPlaced() bool {
 	if x != nil {
 		return x.Placed
+	}
+	return false
+}
+
+func (x *Status) GetUnordered() bool {
+	if x != nil {
+		return x.Unordered
 	}
 	return false
 }
@@ -3857,7 +3910,7 @@ var File_actor_raft_proto protoreflect.FileDescriptor
 
 const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
-	"\x10actor/raft.proto\x12\fraftactor.v1\x1a\vactor.proto\"\x9b\x02\n" +
+	"\x10actor/raft.proto\x12\fraftactor.v1\x1a\vactor.proto\"\xe1\x02\n" +
 	"\aPropose\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\x12\x1d\n" +
 	"\n" +
@@ -3867,7 +3920,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x11lowest_unanswered\x18\x05 \x01(\x04R\x10lowestUnanswered\x12\x10\n" +
 	"\x03tag\x18\x06 \x01(\x04R\x03tag\x12\x16\n" +
 	"\x06direct\x18\b \x01(\bR\x06direct\x12\x1d\n" +
-	"\aversion\x18\t \x01(\rH\x00R\aversion\x88\x01\x01\x12\x19\n" +
+	"\aversion\x18\t \x01(\rH\x00R\aversion\x88\x01\x01\x12\x16\n" +
+	"\x06stream\x18\n" +
+	" \x01(\x06R\x06stream\x12\x16\n" +
+	"\x06number\x18\v \x01(\x04R\x06number\x12\x14\n" +
+	"\x05after\x18\f \x01(\x04R\x05after\x12\x19\n" +
 	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdB\n" +
 	"\n" +
 	"\b_versionJ\x04\b\a\x10\b\"v\n" +
@@ -3882,10 +3939,11 @@ const file_actor_raft_proto_rawDesc = "" +
 	"timeout_ms\x18\x01 \x01(\x03R\ttimeoutMs\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\x04R\x03tag\x12\x16\n" +
 	"\x06direct\x18\x04 \x01(\bR\x06direct\x12\x19\n" +
-	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdJ\x04\b\x03\x10\x04\";\n" +
+	"\bgroup_id\x18\x0f \x01(\x06R\agroupIdJ\x04\b\x03\x10\x04\"X\n" +
 	"\rSessionOpened\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\xcd\x01\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\x12\x1b\n" +
+	"\tbytes_max\x18\x03 \x01(\x04R\bbytesMax\"\xcd\x01\n" +
 	"\x05Query\x12\x18\n" +
 	"\apayload\x18\x01 \x01(\fR\apayload\x12;\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x19.raftactor.v1.ConsistencyR\vconsistency\x12\x1b\n" +
@@ -4014,7 +4072,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\x84\f\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xa2\f\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4056,7 +4114,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bgroup_id\x18\x1f \x01(\x06R\agroupId\x12\x1f\n" +
 	"\bpriority\x18< \x01(\x11H\x01R\bpriority\x88\x01\x01\x12!\n" +
 	"\funfit_reason\x18= \x01(\tR\vunfitReason\x12\x16\n" +
-	"\x06placed\x18F \x01(\bR\x06placed\x12@\n" +
+	"\x06placed\x18F \x01(\bR\x06placed\x12\x1c\n" +
+	"\tunordered\x18G \x01(\bR\tunordered\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +
@@ -4214,7 +4273,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bDIVERGED\x10\x03**\n" +
 	"\vConsistency\x12\x10\n" +
 	"\fLINEARIZABLE\x10\x00\x12\t\n" +
-	"\x05LOCAL\x10\x01*\xc8\x02\n" +
+	"\x05LOCAL\x10\x01*\xda\x02\n" +
 	"\x04Code\x12\x14\n" +
 	"\x10CODE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -4240,7 +4299,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\aSKIPPED\x10\x14\x12\n" +
 	"\n" +
 	"\x06FENCED\x10\x15\x12\f\n" +
-	"\bNO_SPACE\x10\x16*@\n" +
+	"\bNO_SPACE\x10\x16\x12\x10\n" +
+	"\fOUT_OF_ORDER\x10\x17*@\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vNOT_APPLIED\x10\x01\x12\v\n" +

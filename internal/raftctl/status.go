@@ -133,6 +133,9 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 				out.line("member %d %s", id, note)
 			}
 		}
+		if g.Best.Unordered {
+			out.line("the order of one sender's commands has not begun: upgrade all members")
+		}
 		explainSilence(out, g)
 	}
 	if !v.Works {

@@ -20,6 +20,7 @@ type Proposer struct {
 	askTimeout *async.SharedTimeout
 	// starts holds commands back while subscriptions look for their first index.
 	starts *gate
+	asks   reenter.Order
 }
 
 // A route leads to the log. It is a [groupRoute] or a [member.Fence].
@@ -53,7 +54,7 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, er
 func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
-	finish, timeout := reenter.Callback(ctx, done), p.askTimeout.Context()
+	finish, timeout := reenter.OrderedCallback(ctx, &p.asks, done), p.askTimeout.Context()
 	switch {
 	case failure != nil:
 		if finish != nil {

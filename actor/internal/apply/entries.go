@@ -147,7 +147,7 @@ func (a *applier) prepare(e *node.Entry, s *step) error {
 	case err != nil:
 		return err
 	case c.Kind == session.KindOpenSession:
-		s.reply.Index = node.Index(a.sessions.Open(&c))
+		s.reply.Index, s.reply.SessionBytesMax = node.Index(a.sessions.Open(&c)), c.BytesMax
 		return nil
 	case c.Kind == session.KindSessionCommand:
 		if verdict, known := a.sessions.Check(&c.CommandID); verdict != session.Apply {

@@ -30,7 +30,9 @@ func (c *Request) replyMessage(r Reply) any {
 			Detail: bytes.Clone(r.Detail()),
 		}
 	case OpenSession:
-		return &raftpb.SessionOpened{Session: uint64(r.Index), Tag: c.tag}
+		return &raftpb.SessionOpened{
+			Session: uint64(r.Index), BytesMax: r.SessionBytesMax, Tag: c.tag,
+		}
 	case Query:
 		return &raftpb.Answer{Index: uint64(r.Index), Result: r.Result, Tag: c.tag}
 	case Ready:
@@ -112,6 +114,11 @@ func (c *Request) decode(message any) *raftpb.Rejected {
 func (c *Request) propose(m *raftpb.Propose) *raftpb.Rejected {
 	c.Kind, c.NoForward = Propose, m.Direct
 	c.Version, c.HasVersion = m.GetVersion(), m.Version != nil
+	c.Order = Order{Stream: m.Stream, Number: m.Number, After: m.After}
+	if c.Order != (Order{}) && (m.Stream == 0 || m.After >= m.Number) {
+		return reject.Invalid("Propose has the stream %d, the number %d and after %d: want a stream, "+
+			"and a number above after", m.Stream, m.Number, m.After)
+	}
 	if m.Session == 0 {
 		if m.Sequence != 0 || m.LowestUnanswered != 0 {
 			return reject.Invalid(
@@ -142,6 +149,7 @@ func (c *Request) ToMessage() proto.Message {
 		if c.HasVersion {
 			m.Version = &c.Version
 		}
+		m.Stream, m.Number, m.After = c.Order.Stream, c.Order.Number, c.Order.After
 		if f.Kind == session.KindSessionCommand {
 			m.Session, m.Sequence, m.LowestUnanswered = f.Session, f.Sequence, f.Lowest
 		}
@@ -182,7 +190,7 @@ func DecodeReply(kind Kind, message proto.Message) (Reply, error) {
 			r.Result, r.DetailBytes = slices.Concat(m.Result, m.Detail), uint8(n)
 		}
 	case *raftpb.SessionOpened:
-		to, r = OpenSession, Reply{Index: node.Index(m.Session)}
+		to, r = OpenSession, Reply{Index: node.Index(m.Session), SessionBytesMax: m.BytesMax}
 	case *raftpb.Answer:
 		to, r = Query, Reply{Index: node.Index(m.Index), Result: m.Result}
 	case *raftpb.IsReady:

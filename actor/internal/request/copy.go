@@ -27,6 +27,7 @@ func Copy(posted any) any {
 		r.Command, r.TimeoutMs, r.Tag, r.Direct = bytes.Clone(m.Command), m.TimeoutMs, m.Tag,
 			m.Direct
 		r.Session, r.Sequence, r.LowestUnanswered = m.Session, m.Sequence, m.LowestUnanswered
+		r.Stream, r.Number, r.After = m.Stream, m.Number, m.After
 		if r.GroupId = m.GroupId; m.Version != nil {
 			r.Version = new(*m.Version)
 		}

@@ -36,6 +36,7 @@ type Request struct {
 	// Change is the event for a membership change, its dry run, or a leadership transfer.
 	Change   node.Event
 	MinIndex node.Index // the index that must be applied before a query
+	Order    Order      // zero unless the request is an ordered command
 
 	// Timeout is the sender's timeout, or zero for the default. Deadline is the end of it, by the
 	// raft actor's clock.
@@ -91,6 +92,10 @@ type Request struct {
 	Term  node.Term
 }
 
+// An Order is the position of a command among those of its sender. [raftpb.Propose] describes the
+// fields.
+type Order struct{ Stream, Number, After uint64 }
+
 // IgnoreDeadLetterLogging keeps commands out of Proto.Actor's logs.
 func (*Request) IgnoreDeadLetterLogging() {}
 
@@ -106,6 +111,8 @@ type Reply struct {
 	Term     node.Term
 	Result   []byte
 	Rejected *raftpb.Rejected
+	// SessionBytesMax is the group's limit on stored results, for an opened session.
+	SessionBytesMax uint64
 	// DetailBytes is the length of the detail at the end of a command's result.
 	DetailBytes uint8
 	// Lack is the result of a StopCheck.

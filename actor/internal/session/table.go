@@ -60,7 +60,7 @@ const (
 // The sizes of a session and of a result, in addition to the result's Data.
 const (
 	sessionBytes = 96
-	resultBytes  = 48
+	ResultBytes  = 48
 )
 
 // A Verdict says how to handle a command.
@@ -105,7 +105,7 @@ func (t *Table) add(s *session) {
 
 // dataBytes returns the size of the Data of the session's results.
 func (s *session) dataBytes() uint64 {
-	return s.bytes - sessionBytes - resultBytes*uint64(len(s.results)-s.first)
+	return s.bytes - sessionBytes - ResultBytes*uint64(len(s.results)-s.first)
 }
 
 // evict removes the sessions that have not been used for the longest time, until the limits hold.
@@ -189,7 +189,7 @@ func (t *Table) SetResult(id *CommandID, r Result) {
 	k, before := int(id.Sequence-s.firstSequence), s.bytes
 	for len(s.results)-s.first <= k {
 		s.grow()
-		s.bytes += resultBytes
+		s.bytes += ResultBytes
 	}
 	s.results[s.first+k] = r
 	s.bytes += uint64(len(r.Data))
@@ -206,7 +206,7 @@ func (t *Table) dropAcked(s *session, lowest uint64) {
 	acked := s.results[s.first:]
 	acked = acked[:min(lowest-s.firstSequence, uint64(len(acked)))]
 	for i := range acked {
-		freed := resultBytes + uint64(len(acked[i].Data))
+		freed := ResultBytes + uint64(len(acked[i].Data))
 		s.bytes -= freed
 		t.bytes -= freed
 		t.dataBytes -= uint64(len(acked[i].Data))
@@ -265,7 +265,7 @@ func decodeTable(b []byte) (*Table, error) {
 				Detail: r.peekDetail(), Data: r.bytes(),
 			}
 			s.results = append(s.results, result)
-			s.bytes += resultBytes + uint64(len(result.Data))
+			s.bytes += ResultBytes + uint64(len(result.Data))
 		}
 		if s.firstSequence == 0 || t.sessions[s.id] != nil {
 			return nil, errTable

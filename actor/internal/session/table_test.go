@@ -191,7 +191,7 @@ func TestASessionThatMovesOnAllocatesNothing(t *testing.T) {
 		if n := testing.AllocsPerRun(1000, func() { next(unanswered) }); n > 0 {
 			t.Errorf("%d unanswered: %v allocations for each command", unanswered, n)
 		}
-		if got, want := table.bytes, sessionBytes+unanswered*resultBytes; got != want {
+		if got, want := table.bytes, sessionBytes+unanswered*ResultBytes; got != want {
 			t.Errorf("%d unanswered: %d bytes are counted, want %d", unanswered, got, want)
 		}
 		for k := range unanswered {

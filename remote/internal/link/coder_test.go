@@ -79,6 +79,8 @@ func normalize(m node.Message) node.Message {
 		for i := range m.Entries {
 			m.Entries[i].Index = m.PrevIndex + node.Index(i+1)
 		}
+	case *node.HeartbeatReply:
+		m.Fitness.Diverged = false // only the member itself needs it
 	case *node.InstallSnapshot:
 		m.Meta.Configuration, m.Meta.Handle = node.Voters(1, 2, 3), nil
 	}
@@ -131,9 +133,9 @@ func TestNewerPeersAreUnderstood(t *testing.T) {
 			f.message(&node.HeartbeatReply{Round: 3, Commit: 4})
 			f.data = append(f.data, "a new field"...)
 		})
-		f.encodePart(8, func() { // without its last nine fields
+		f.encodePart(8, func() { // without its last ten fields
 			f.message(&node.HeartbeatReply{Round: 5, Version: 1})
-			f.data = f.data[:len(f.data)-9]
+			f.data = f.data[:len(f.data)-10]
 		})
 	})
 	in := &coder{decodes: true, data: f.frame()[prefixBytes:]}

@@ -75,6 +75,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		c.int(&m.Time)
 		uvarint(c, &m.DelayTicks)
 		uvarint(c, &m.Lag)
+		c.bool(&m.KeepsOrder)
 		return 7
 	case *node.HeartbeatReply:
 		uvarint(c, &m.Round)
@@ -85,6 +86,7 @@ func (c *coder) message(m node.Message) (kind uint8) {
 		c.fitness(&m.Fitness)
 		uvarint(c, &m.Applied)
 		uvarint(c, &m.Fitness.Disconnected)
+		c.bool(&m.KeepsOrder)
 		return 8
 	case *node.InstallSnapshot:
 		c.snapshotMeta(&m.Meta)
