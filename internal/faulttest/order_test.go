@@ -45,6 +45,7 @@ func drainLeader(g *numbersGroup, id uint64) func() {
 // An actor in this process sends numbers to three members in other processes. Each fault hits the
 // member that leads and serves the subscription, and begins and ends while commands are in flight.
 func TestAnActorsCommandsKeepTheirOrderAcrossProcesses(t *testing.T) {
+	sampletest.SkipIfShort(t)
 	t.Parallel()
 	faults, perFault := []leaderFault{freezeLeader, killLeader, drainLeader}, 6_000
 	if sampletest.Stride(2) == 1 {
