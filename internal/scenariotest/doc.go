@@ -17,7 +17,8 @@
 //
 // The checks are about four promises:
 //
-//   - Safety: histories are linearizable, each command has one outcome, and states are equal.
+//   - Safety: histories are linearizable, each command has one outcome, and states are equal. The
+//     commands of Submit and Ask, and the callbacks of Ask, keep the order of their sender.
 //   - Liveness: a majority of fit members answers within 20 election timeouts after a fault, and
 //     each call within 4 from then on, whatever its neighbours do. One sick member does not slow the
 //     callers at the others. After the repair, nothing is left of any fault.

@@ -30,6 +30,17 @@ type command struct {
 	raftactor.Meta
 	Value   int
 	Padding string `json:",omitempty"`
+	// Sender names a pipeline, whose values rise, or is zero.
+	Sender    int  `json:",omitempty"`
+	IsInvalid bool `json:",omitempty"`
+}
+
+// MinVersion has the members refuse an invalid command: no program has that version.
+func (c command) MinVersion() uint32 {
+	if c.IsInvalid {
+		return 1
+	}
+	return 0
 }
 
 const (
@@ -94,6 +105,8 @@ func (l *list) Alarm() (at time.Time, c command, ok bool) {
 type ledger struct {
 	mu      sync.Mutex
 	entries []entry // guarded by mu
+	// latest has the last value of each sender. Guarded by mu.
+	latest map[int]int
 }
 
 type entry struct {
@@ -114,8 +127,12 @@ func (l *ledger) record(c command, result digest) error {
 		return nil
 	case count > 0 && e.Time.Before(l.entries[count-1].Time):
 		return fmt.Errorf("the time has gone back from %+v to %+v", l.entries[count-1], e)
+	case c.Sender != 0 && c.Value < l.latest[c.Sender]:
+		return fmt.Errorf("got %+v after the value %d of the same sender", e, l.latest[c.Sender])
+	case l.latest == nil:
+		l.latest = map[int]int{}
 	}
-	l.entries = append(l.entries, e)
+	l.entries, l.latest[c.Sender] = append(l.entries, e), c.Value
 	return nil
 }
 

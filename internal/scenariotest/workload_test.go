@@ -20,6 +20,12 @@ const (
 	rushPause, calmPause = 150 * time.Millisecond, 1500 * time.Millisecond
 )
 
+// timeouts are those of the calls, some of which end before a result is possible.
+var timeouts = []time.Duration{
+	300 * time.Microsecond, 20 * time.Millisecond, 700 * time.Millisecond,
+	3 * time.Second, 3 * time.Second, 3 * time.Second,
+}
+
 // startWorkload sends volleys of calls until the episode ends.
 func (s *scenario) startWorkload() {
 	e, start := s.episode, time.Now()
@@ -42,12 +48,11 @@ func volley(open []*replica) {
 	if len(open) == 0 {
 		return
 	}
-	timeouts := []time.Duration{
-		300 * time.Microsecond, 20 * time.Millisecond, 700 * time.Millisecond,
-		3 * time.Second, 3 * time.Second, 3 * time.Second,
-	}
 	reader, spread := open[rand.N(len(open))], time.Millisecond<<rand.N(6)
 	var callers sync.WaitGroup
+	if rand.N(6) == 0 {
+		callers.Go(open[rand.N(len(open))].pipelines)
+	}
 	for range 2 + rand.N(5) {
 		callers.Go(func() {
 			time.Sleep(rand.N(spread))
