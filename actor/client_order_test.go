@@ -1,0 +1,176 @@
+package raft
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/session"
+	"example.com/raftactor/node"
+)
+
+// relayID is above the ids whose status the fixture asks for.
+const relayID = 10
+
+// A relay stands between a client and a member, and delays the first attempts of some commands.
+type relay struct {
+	f       *fixture
+	to      ID
+	delayed map[string]*request.Request
+}
+
+// newRelay returns a relay for the commands with these texts, and its client.
+func newRelay(f *fixture, to ID, cfg ClientConfig, commands ...string) (*relay, *Client) {
+	r := &relay{f: f, to: to, delayed: map[string]*request.Request{}}
+	f.newStub(relayID, func(c *request.Request) *request.Reply {
+		decoded, _ := session.Decode(c.Payload)
+		if text := string(decoded.Data); slices.Contains(commands, text) && r.delayed[text] == nil {
+			r.delayed[text] = c
+		} else {
+			f.system.Root.Send(f.pids[r.to], c)
+		}
+		return nil
+	})
+	client := f.client(cfg, relayID)
+	f.Cleanup(client.Close)
+	f.end(f.proposes(context.Background(), client, "opens"))
+	return r, client
+}
+
+// deliverCopy delivers a delayed attempt as from another process, and loses the reply.
+func (r *relay) deliverCopy(command string) {
+	r.f.ask(r.to, r.delayed[command].ToMessage())
+	r.f.pass(5)
+}
+
+func (f *fixture) expectCommands(id ID, want ...string) {
+	f.Helper()
+	f.pass(5)
+	if got := f.commandsOf(id); !slices.Equal(got, want) {
+		f.Errorf("got the commands %q, want %q", got, want)
+	}
+}
+
+func TestACommandThatWasGivenUpIsNeverAppliedAfterALaterOne(t *testing.T) {
+	for name, cfg := range map[string]ClientConfig{"session": {}, "no session": {NoSession: true}} {
+		t.Run(name, func(t *testing.T) {
+			f, leader := newGroup(t)
+			r, client := newRelay(f, leader, cfg, "first", "given up")
+			ctx, cancel := context.WithCancel(t.Context())
+			f.proposes(t.Context(), client, "first")
+			givenUp, later := f.proposes(ctx, client, "given up"), f.proposes(t.Context(), client, "later")
+			f.settle()
+			cancel()
+			if f.pass(3); !errors.Is(givenUp.err, ErrUnknown) || later.ended > 0 {
+				t.Fatalf("got %v, and %d ends of the later command", givenUp.err, later.ended)
+			}
+			f.system.Root.Send(f.pids[leader], r.delayed["first"])
+			if f.end(later); later.err != nil {
+				t.Fatal(later.err)
+			}
+			r.deliverCopy("given up")
+			f.expectCommands(leader, "opens", "first", "later")
+		})
+	}
+}
+
+// The lowest sequence of the later command is all that the next leader knows of the one before.
+func TestACommandThatWasGivenUpIsNotAppliedByTheNextLeader(t *testing.T) {
+	f, leader := newGroup(t)
+	r, client := newRelay(f, leader, ClientConfig{}, "given up")
+	ctx, cancel := context.WithCancel(t.Context())
+	f.proposes(ctx, client, "given up")
+	later := f.proposes(t.Context(), client, "later")
+	f.settle()
+	cancel()
+	f.end(later)
+	f.stop(leader)
+	r.to = f.elect()
+	r.deliverCopy("given up")
+	f.expectCommands(r.to, "opens", "later")
+}
+
+func TestCallbacksWaitForThoseOfEarlierCommands(t *testing.T) {
+	f, leader := newGroup(t)
+	r, client := newRelay(f, leader, ClientConfig{}, "first")
+	first := f.proposes(t.Context(), client, "first")
+	f.settle()
+	r.deliverCopy("first")
+	ctx, cancel := context.WithCancel(t.Context())
+	second, third := f.proposes(t.Context(), client, "second"), f.proposes(ctx, client, "third")
+	f.expectCommands(leader, "opens", "first", "second", "third")
+	cancel()
+	if f.pass(3); third.ended != 1 || third.err != nil || first.ended+second.ended > 0 {
+		t.Errorf("got %v for the one whose context is done, and %d other ends", third.err,
+			first.ended+second.ended)
+	}
+	if f.end(second); first.ended != 1 || first.err != nil || second.err != nil {
+		t.Errorf("got %+v and %+v", first, second)
+	}
+}
+
+func TestALeaderAppendsACommandOnlyAfterItsPredecessor(t *testing.T) {
+	f, leader := newGroup(t)
+	send := func(to ID, command string, stream, number, after uint64) *inbox {
+		defer f.settle()
+		return f.ask(to, &Propose{
+			Command: []byte(command), Stream: stream, Number: number, After: after,
+		})
+	}
+	follower := f.others(leader)[0]
+	f.rejected(send(follower, "early", 7, 2, 1), Code_OUT_OF_ORDER, Outcome_NOT_APPLIED)
+	send(follower, "one", 7, 1, 0)
+	send(follower, "two", 7, 2, 1)
+	f.rejected(send(follower, "other stream", 8, 3, 2), Code_OUT_OF_ORDER, Outcome_NOT_APPLIED)
+	f.rejected(send(leader, "no stream", 0, 3, 2), Code_INVALID, Outcome_NOT_APPLIED)
+	f.rejected(send(leader, "after itself", 7, 3, 3), Code_INVALID, Outcome_NOT_APPLIED)
+	for _, target := range []ID{follower, leader} { // entries of the first term may be gone since
+		f.ask(target, &TransferLeadership{Target: uint64(target)})
+		f.until("the transfer", func() bool { return f.leader() == target })
+	}
+	f.rejected(send(leader, "other term", 7, 3, 2), Code_OUT_OF_ORDER, Outcome_NOT_APPLIED)
+	f.expectCommands(leader, "one", "two")
+}
+
+func TestACommandThatIsNeverSentNamesWhatKeepsTheEarlierOnesBack(t *testing.T) {
+	f := newFixture(t)
+	s := f.newStub(1, script(rejects(Code_NOT_LEADER, Outcome_NOT_APPLIED)))
+	client := f.client(ClientConfig{}, 1)
+	defer client.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	var last *promise
+	for range 100 { // more than a client sends before it knows the size of the results
+		last = f.proposes(ctx, client, "x")
+	}
+	f.pass(20)
+	if cancel(); !errors.Is(f.end(last).err, ErrNotLeader) {
+		t.Errorf("got %v, want ErrNotLeader", last.err)
+	}
+	if slices.Contains(places(s.proposals()), "1/100") {
+		t.Error("the last command was sent")
+	}
+}
+
+func TestTheStatusReportsAMemberThatKeepsNoOrder(t *testing.T) {
+	f, leader := newGroup(t)
+	older, other := f.others(leader)[0], f.others(leader)[1]
+	expect := func(want bool) {
+		t.Helper()
+		f.until("the report", func() bool {
+			return f.status(leader).Unordered == want && f.status(other).Unordered == want
+		})
+	}
+	f.network.fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+		for _, m := range e.Messages {
+			if reply, ok := m.(*node.HeartbeatReply); ok && e.From == older {
+				reply.KeepsOrder = false
+			}
+		}
+		return []*node.PeerEnvelope{e}
+	}
+	expect(true)
+	f.network.fault = nil
+	expect(false)
+}
