@@ -20,6 +20,9 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // actor, with the present message and sender in ctx. If the actor has stopped or restarted by then,
 // done is not called; the command may be applied nevertheless. The command times out after
 // Options.Limits.RequestTimeout. done may be nil.
+//
+// The commands have the order of [Value.Submit], and the callbacks of one actor run in the order of
+// its calls.
 func (v *Value[S, C, R]) Ask(ctx actor.Context, command C, done func(R, error)) {
 	v.proposer.ask(ctx, command, done)
 }

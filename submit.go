@@ -12,8 +12,9 @@ import (
 // [Value.Subscribe] is beginning. The caller may change the command as soon as Submit has returned.
 //
 // ctx applies until the command has its outcome, which follows within about 10 ms when ctx is done.
-// Commands in flight are sent in the order of the calls, but one that has to be sent again is
-// applied after later ones. If a command depends on another, wait for the result of that first.
+//
+// The commands of Submit and [Value.Ask] are applied in the order of the calls, also through
+// failovers. A command that fails does not stop the later ones, and is never applied after them.
 func (v *Value[S, C, R]) Submit(ctx context.Context, command C) *Proposal[R] {
 	p := &Proposal[R]{decode: v.proposer.decode}
 	encoded, err := v.proposer.encode(command)

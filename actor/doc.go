@@ -93,6 +93,16 @@
 // member for its return. A client's stream therefore asks for the status of its member, and the
 // client decides whether to continue at another one (client_choice.go).
 //
+// # Order
+//
+// A client's commands can pass each other whenever one is sent again, or takes another way. So each
+// ordered command names its predecessor, and the leader appends it only after that one
+// (commandstreams.go). The log then keeps the order, and no queue or connection has to be trusted.
+// After a rejection, the client sends the commands again from the oldest one (client_order.go).
+//
+// The applier could make the same check. But that would need a new kind of entry, which no member
+// of an older release could read, and each command that comes too early would cost a commit.
+//
 // # Fitness to lead
 //
 // Whether a member is fit to lead depends on measured times, which the deterministic node must not
