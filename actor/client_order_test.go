@@ -11,9 +11,6 @@ import (
 	"example.com/raftactor/node"
 )
 
-// relayID is above the ids whose status the fixture asks for.
-const relayID = 10
-
 // A relay stands between a client and a member, and delays the first attempts of some commands.
 type relay struct {
 	f       *fixture
@@ -23,6 +20,7 @@ type relay struct {
 
 // newRelay returns a relay for the commands with these texts, and its client.
 func newRelay(f *fixture, to ID, cfg ClientConfig, commands ...string) (*relay, *Client) {
+	const relayID = 9
 	r := &relay{f: f, to: to, delayed: map[string]*request.Request{}}
 	f.newStub(relayID, func(c *request.Request) *request.Reply {
 		decoded, _ := session.Decode(c.Payload)
@@ -35,6 +33,7 @@ func newRelay(f *fixture, to ID, cfg ClientConfig, commands ...string) (*relay, 
 	})
 	client := f.client(cfg, relayID)
 	f.Cleanup(client.Close)
+	delete(f.pids, relayID) // it has no status
 	f.end(f.proposes(context.Background(), client, "opens"))
 	return r, client
 }

@@ -15,14 +15,14 @@ import (
 // pipelineLength is the number of commands of one sender.
 const pipelineLength = 8
 
-// pipelines has several senders use one value at once. None waits for a result, and the ledger
-// checks that the commands of each are applied in the order of its calls.
-func (r *replica) pipelines() {
-	var senders sync.WaitGroup
-	senders.Go(r.submitInOrder)
-	senders.Go(r.submitInOrder)
-	senders.Go(r.askInOrder)
-	senders.Wait()
+// startPipelines has several senders use each value of one group, while a fault or an operation
+// begins. No sender waits for a result, and the ledger checks that the commands of each are applied
+// in the order of its calls.
+func (s *scenario) startPipelines() {
+	for _, r := range replicasOf(s.groups[rand.N(len(s.groups))], s.all) {
+		s.episode.callers.Go(r.submitInOrder)
+		s.episode.callers.Go(r.askInOrder)
+	}
 }
 
 // pipeline calls send for each command of a new sender. send calls isSent when the value has the
@@ -31,7 +31,7 @@ func (r *replica) pipeline(
 	method string, timeouts []time.Duration,
 	send func(ctx context.Context, c command, isSent func()) (digest, error),
 ) {
-	sender, spread := int(r.group.clock.Add(1)), time.Millisecond<<rand.N(8)
+	sender, spread := int(r.group.clock.Add(1)), time.Millisecond<<rand.N(10)
 	var calls, sending sync.WaitGroup
 	for range pipelineLength {
 		c := command{Value: int(r.group.clock.Add(1)), Sender: sender, IsInvalid: rand.N(8) == 0}

@@ -126,6 +126,9 @@ func (s *scenario) play() {
 	}
 	for _, step := range steps {
 		time.Sleep(s.between(100*time.Microsecond, time.Second))
+		if !isIdle {
+			s.startPipelines()
+		}
 		step()
 	}
 	if s.random.IntN(5) == 0 {

@@ -50,9 +50,6 @@ func volley(open []*replica) {
 	}
 	reader, spread := open[rand.N(len(open))], time.Millisecond<<rand.N(6)
 	var callers sync.WaitGroup
-	if rand.N(6) == 0 {
-		callers.Go(open[rand.N(len(open))].pipelines)
-	}
 	for range 2 + rand.N(5) {
 		callers.Go(func() {
 			time.Sleep(rand.N(spread))
