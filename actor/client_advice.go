@@ -3,6 +3,8 @@ package raft
 import (
 	"slices"
 	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 )
 
 // A request without a majority goes round all members, and its last rejection is often that of a
@@ -25,17 +27,32 @@ func (o *clientRequest) knowsBetterThan(next *Rejected) bool {
 
 // adviceOnSilence returns the end of the text of an error whose last rejection is a silence.
 func (c *Client) adviceOnSilence(last *Rejected) string {
-	members := c.table.members()
-	for _, member := range members {
-		r := c.table.row(member)
-		if r.report.noLeader != "" && time.Since(r.answeredAt) < adviceAgeMax {
-			return "; " + c.resolve(member).name() + " last reported: " + r.report.noLeader
-		}
+	if member, problem := c.leaderlessMember(); member != nil {
+		return "; " + c.resolve(member).name() + " last reported: " + problem
 	}
 	if last.Code == Code_UNREACHABLE && c.groupID.Load() != 0 && !c.route.Load().isLocal &&
-		!slices.ContainsFunc(members, c.isRunningHere) {
+		!slices.ContainsFunc(c.table.members(), c.isRunningHere) {
 		// A process closes its port with its last group, and then cannot report a deletion.
 		return "; if no process of the group answers, the group may have been deleted"
 	}
 	return ""
+}
+
+// leaderlessMember returns a member that has lately reported that it has no leader, with the detail
+// of that problem. It returns nil if there is none.
+func (c *Client) leaderlessMember() (member *actor.PID, problem string) {
+	for _, member := range c.table.members() {
+		if problem := c.recentReport(member).noLeader; problem != "" {
+			return member, problem
+		}
+	}
+	return nil, ""
+}
+
+// recentReport returns the zero report unless a member has lately sent its status.
+func (c *Client) recentReport(member *actor.PID) memberReport {
+	if r := c.table.row(member); time.Since(r.answeredAt) < adviceAgeMax {
+		return r.report
+	}
+	return memberReport{}
 }

@@ -44,14 +44,26 @@ func (c *Client) isRunningHere(member *actor.PID) bool {
 func (o *clientRequest) localDestination() *destination {
 	c := o.inflight.client
 	own, route := c.ownMember(), c.route.Load()
-	hasStopped := o.lastRejection.Load().GetCode() == Code_STOPPED
-	if own == nil || hasStopped || extension.IsContinuation(o.ctx) {
+	switch last := o.lastRejection.Load().GetCode(); {
+	case extension.IsContinuation(o.ctx), own == nil && last == Code_NOT_LEADER:
 		return route
-	}
-	if len(c.members) > 1 && own == route.pid {
+	case own == nil, last == Code_STOPPED:
+		return c.runningMember(route)
+	case len(c.members) > 1 && own == route.pid:
 		return route // after a failure, the client tries the next member that it was given
 	}
 	return c.resolve(own) // a failure does not change the route
+}
+
+// runningMember returns the route, unless only another member is known to run. Without a majority,
+// other requests take the route round all members, also the silent ones.
+func (c *Client) runningMember(route *destination) *destination {
+	if c.recentReport(route.pid) == (memberReport{}) {
+		if member, _ := c.leaderlessMember(); member != nil {
+			return c.resolve(member)
+		}
+	}
+	return route
 }
 
 // setRoute changes the client's member, and returns the former one.

@@ -115,6 +115,29 @@ func TestLocalReadsNeedNoMajority(t *testing.T) {
 	})
 }
 
+// Commands go round all members in search of a leader.
+func TestAClientsLocalReadsStayAtTheMemberThatRuns(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		openSum(t, p...)
+		client := connectSum(t, w, p...)
+		add(t, client, 5)
+		time.Sleep(time.Millisecond)
+		for _, frozen := range p[:2] {
+			frozen.Freeze()
+			defer frozen.Heal()
+		}
+		client.Submit(timeout(t, time.Minute), 1)
+		time.Sleep(5 * time.Second)
+		for range 100 {
+			if r := readLocal(timeout(t, 100*time.Millisecond), client, 0); r.total != 5 {
+				t.Fatalf("got %+v, want the total 5", r)
+			}
+			time.Sleep(200 * time.Millisecond)
+		}
+	})
+}
+
 func TestALocalReadWaitsForItsIndex(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
