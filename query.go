@@ -53,7 +53,8 @@ func (q *Query[S, A, T]) Get(
 	return decodeResult[T](core.Encoding(), q.core.Answers(), reply, err)
 }
 
-// Ask is [Query.Get] for actors. It returns at once, and done is called as by [Value.Ask].
+// Ask is [Query.Get] for actors. It returns at once, and done is called as by [Value.Ask], but the
+// callbacks of several calls may run in any order.
 func (q *Query[S, A, T]) Ask(ctx actor.Context, v Queryable[S], argument A, done func(T, error)) {
 	core := v.queried(nil)
 	q.core.Ask(ctx, core, &argument, func(reply raft.Result, err error) {
@@ -73,7 +74,7 @@ func (q *Query[S, A, T]) GetLocal(
 }
 
 // AskLocal is [Query.GetLocal] for actors. It returns at once, and done is called as by
-// [Value.Ask].
+// [Query.Ask].
 func (q *Query[S, A, T]) AskLocal(
 	ctx actor.Context, v Queryable[S], argument A, minIndex uint64,
 	done func(answer T, index uint64, err error),

@@ -19,7 +19,7 @@ func (v *Value[S, C, R]) Read(ctx context.Context, see func(*S)) error {
 // AskRead is [Value.Read] for actors. It returns at once, and see is called as by [Value.Ask]: with
 // the state, or with nil and an error. The rules of Read apply to see: no command is applied on
 // this member until it returns. A [Value.Subscribe] in see begins with the first command after this
-// state.
+// state. The callbacks of several calls may run in any order.
 func (v *Value[S, C, R]) AskRead(ctx actor.Context, see func(*S, error)) {
 	v.core.AskRead(ctx, func(state any, err error) {
 		s, _ := state.(*S) // nil with an error
