@@ -133,7 +133,8 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 				out.line("member %d %s", id, note)
 			}
 		}
-		if g.Best.Unordered {
+		// An older leader does not know the field.
+		if slices.ContainsFunc(slices.Collect(maps.Values(g.Answers)), (*raft.Status).GetUnordered) {
 			out.line("the order of one sender's commands has not begun: upgrade all members")
 		}
 		explainSilence(out, g)
