@@ -20,8 +20,7 @@ type ClientConfig struct {
 	// leader when the first one has stopped. Required.
 	Members []*actor.PID
 	// NoSession proposes commands without a session: a command of unknown outcome is not sent
-	// again, since it could be applied twice. After a change of the leader, such a command may also
-	// be applied after later ones.
+	// again, since it could be applied twice. It may also be applied after later commands.
 	NoSession bool
 	// Term fences the commands: they are applied before any command of a later leader, or never.
 	// Members is one member in the client's actor system. While that does not lead in this term,

@@ -84,6 +84,9 @@ func (o *clientRequest) predecessor(lowest uint64) uint64 {
 func (f *inflightRequests) takeBack(o *clientRequest, code Code) (hasPredecessor bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if code == Code_CHANGE_IN_PROGRESS { // so that the commands behind many such get their turn
+		f.queue.results.record(0)
+	}
 	if !o.isOrdered {
 		if code == Code_CHANGE_IN_PROGRESS && o.inDoubt.Load() == 0 {
 			f.renumber(o)
@@ -99,43 +102,6 @@ func (f *inflightRequests) takeBack(o *clientRequest, code Code) (hasPredecessor
 		c.accepted = older
 	}
 	return o.predecessor(lowest) != 0
-}
-
-// refusalTicks is the time after which commands that need a newer version are no longer expected to
-// be accepted soon. A new leader refuses them for a moment, too.
-const refusalTicks = int64(time.Second / clientTick)
-
-// versionRefusals decides when a client gives up an ordered command that needs an upgrade of the
-// group. That may take hours, and no later command could be applied meanwhile. Owned by the worker.
-type versionRefusals struct {
-	// The present series of refusals has begun at since, and ends at until without a further one.
-	since, until int64
-	// heldUp is the newest command that a leader would have accepted but for its predecessor.
-	heldUp uint64
-}
-
-// holdsUpOthers records a rejection, and reports whether to give its command up.
-func (w *clientWorker) holdsUpOthers(o *clientRequest, code Code) bool {
-	r, now := &w.refusals, w.clock.Ticks()
-	if code == Code_OUT_OF_ORDER {
-		r.heldUp = max(r.heldUp, o.id.Sequence)
-	}
-	if code != Code_CHANGE_IN_PROGRESS || !o.isOrdered {
-		return false
-	}
-	if now >= r.until {
-		r.since = now
-	}
-	r.until = now + refusalTicks
-	return now-r.since >= refusalTicks &&
-		(r.heldUp > o.id.Sequence || o.inflight.hasQueuedUnordered())
-}
-
-// hasQueuedUnordered reports whether a call of Propose waits for older commands to end.
-func (f *inflightRequests) hasQueuedUnordered() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return len(f.queue.unordered) > 0 && !f.sessionAllows(f.queue.unordered[0])
 }
 
 // isLeftBehind reports whether an ordered command is late at a member that the client has left. The

@@ -11,6 +11,16 @@ import (
 	"example.com/raftactor/node"
 )
 
+// clientOfStub returns a client whose only member is a stub beside the group.
+func (f *fixture) clientOfStub(cfg ClientConfig, answer func(*request.Request) *request.Reply) *Client {
+	const id = 9
+	f.newStub(id, answer)
+	client := f.client(cfg, id)
+	f.Cleanup(client.Close)
+	delete(f.pids, id) // it has no status
+	return client
+}
+
 // A relay stands between a client and a member, and delays the first attempts of some commands.
 type relay struct {
 	f       *fixture
@@ -19,10 +29,9 @@ type relay struct {
 }
 
 // newRelay returns a relay for the commands with these texts, and its client.
-func newRelay(f *fixture, to ID, cfg ClientConfig, commands ...string) (*relay, *Client) {
-	const relayID = 9
+func newRelay(f *fixture, to ID, commands ...string) (*relay, *Client) {
 	r := &relay{f: f, to: to, delayed: map[string]*request.Request{}}
-	f.newStub(relayID, func(c *request.Request) *request.Reply {
+	client := f.clientOfStub(ClientConfig{}, func(c *request.Request) *request.Reply {
 		decoded, _ := session.Decode(c.Payload)
 		if text := string(decoded.Data); slices.Contains(commands, text) && r.delayed[text] == nil {
 			r.delayed[text] = c
@@ -31,9 +40,6 @@ func newRelay(f *fixture, to ID, cfg ClientConfig, commands ...string) (*relay, 
 		}
 		return nil
 	})
-	client := f.client(cfg, relayID)
-	f.Cleanup(client.Close)
-	delete(f.pids, relayID) // it has no status
 	f.end(f.proposes(context.Background(), client, "opens"))
 	return r, client
 }
@@ -52,33 +58,107 @@ func (f *fixture) expectCommands(id ID, want ...string) {
 	}
 }
 
+// While the first command has no result, the session suppresses no attempt of the second one.
 func TestACommandThatWasGivenUpIsNeverAppliedAfterALaterOne(t *testing.T) {
-	for name, cfg := range map[string]ClientConfig{"session": {}, "no session": {NoSession: true}} {
-		t.Run(name, func(t *testing.T) {
-			f, leader := newGroup(t)
-			r, client := newRelay(f, leader, cfg, "first", "given up")
-			ctx, cancel := context.WithCancel(t.Context())
-			f.proposes(t.Context(), client, "first")
-			givenUp, later := f.proposes(ctx, client, "given up"), f.proposes(t.Context(), client, "later")
-			f.settle()
-			cancel()
-			if f.pass(3); !errors.Is(givenUp.err, ErrUnknown) || later.ended > 0 {
-				t.Fatalf("got %v, and %d ends of the later command", givenUp.err, later.ended)
-			}
-			f.system.Root.Send(f.pids[leader], r.delayed["first"])
-			if f.end(later); later.err != nil {
-				t.Fatal(later.err)
-			}
-			r.deliverCopy("given up")
-			f.expectCommands(leader, "opens", "first", "later")
-		})
+	f, leader := newGroup(t)
+	r, client := newRelay(f, leader, "first", "given up")
+	ctx, cancel := context.WithCancel(t.Context())
+	f.proposes(t.Context(), client, "first")
+	givenUp := f.proposes(ctx, client, "given up")
+	f.settle()
+	cancel()
+	r.deliverCopy("first")
+	later := f.proposes(t.Context(), client, "later")
+	if f.pass(3); !errors.Is(givenUp.err, ErrUnknown) {
+		t.Fatalf("got %v, want ErrUnknown", givenUp.err)
+	}
+	f.expectCommands(leader, "opens", "first")
+	if f.end(later); later.err != nil {
+		t.Fatal(later.err)
+	}
+	r.deliverCopy("given up")
+	f.expectCommands(leader, "opens", "first", "later")
+}
+
+func TestACommandThatMayBeAppliedStaysInItsSession(t *testing.T) {
+	f := newFixture(t)
+	s := f.newStub(1, script(rejects(Code_DEADLINE, Outcome_UNKNOWN),
+		rejects(Code_SESSION_EXPIRED, Outcome_NOT_APPLIED), applied))
+	client := f.client(ClientConfig{}, 1)
+	defer client.Close()
+	f.proposes(t.Context(), client, "in doubt")
+	f.end(f.proposes(t.Context(), client, "not applied"))
+	want := []string{"1/1", "1/2", "1/1", "2/2"}
+	if got := places(s.proposals()); !slices.Equal(got, want) {
+		t.Errorf("got the attempts %v, want %v", got, want)
+	}
+}
+
+func TestACommandFollowsTheLastOneThatMayHaveAnEffect(t *testing.T) {
+	f := newInflightRequests(nil, 10, 1<<20, false)
+	admit := func(isOrdered bool) *clientRequest {
+		o := &clientRequest{isOrdered: isOrdered}
+		f.admit(o)
+		return o
+	}
+	first, second, _, third, last := admit(true), admit(true), admit(false), admit(true), admit(true)
+	for _, failed := range []*clientRequest{third, second} {
+		failed.err = ErrTooLarge
+		f.resolveEarly(failed)
+	}
+	if last.after != first.id.Sequence {
+		t.Errorf("got the predecessor %d, want %d", last.after, first.id.Sequence)
+	}
+}
+
+func TestOnlyACallOfProposeWithoutAnEffectGetsANewSequence(t *testing.T) {
+	for inDoubt, want := range []uint64{2, 1} {
+		f, o := newInflightRequests(nil, 10, 1<<20, true), &clientRequest{}
+		f.admit(o)
+		o.inDoubt.Store(int32(inDoubt))
+		if f.takeBack(o, Code_CHANGE_IN_PROGRESS); o.id.Sequence != want {
+			t.Errorf("%d in doubt: got the sequence %d, want %d", inDoubt, o.id.Sequence, want)
+		}
+	}
+}
+
+func TestAnOverloadedMemberGetsFewAttemptsForEachCommand(t *testing.T) {
+	f := newFixture(t, 1, 2, 3)
+	f.configure = func(c *Config) { c.PendingMax = 4 }
+	f.spawnFounders()
+	leader, attempts := f.elect(), 0
+	client := f.clientOfStub(ClientConfig{}, func(c *request.Request) *request.Reply {
+		attempts++
+		f.system.Root.Send(f.pids[leader], c)
+		return nil
+	})
+	const count = 300
+	var last *promise
+	for range count {
+		last = f.proposes(t.Context(), client, "x")
+	}
+	if f.end(last); last.err != nil || attempts > 5*count {
+		t.Errorf("got %v after %d attempts for %d commands", last.err, attempts, count)
+	}
+}
+
+func TestALeaderKeepsALimitedNumberOfStreams(t *testing.T) {
+	var s commandStreams
+	for stream := range uint64(100) {
+		order := request.Order{Stream: stream + 1, Number: 1}
+		if s.allows(order, 1) {
+			s.add(order, 10)
+		}
+	}
+	if len(s.last) != 10 {
+		t.Errorf("got %d streams, want 10", len(s.last))
 	}
 }
 
 // The lowest sequence of the later command is all that the next leader knows of the one before.
 func TestACommandThatWasGivenUpIsNotAppliedByTheNextLeader(t *testing.T) {
 	f, leader := newGroup(t)
-	r, client := newRelay(f, leader, ClientConfig{}, "given up")
+	r, client := newRelay(f, leader, "given up")
 	ctx, cancel := context.WithCancel(t.Context())
 	f.proposes(ctx, client, "given up")
 	later := f.proposes(t.Context(), client, "later")
@@ -93,7 +173,7 @@ func TestACommandThatWasGivenUpIsNotAppliedByTheNextLeader(t *testing.T) {
 
 func TestCallbacksWaitForThoseOfEarlierCommands(t *testing.T) {
 	f, leader := newGroup(t)
-	r, client := newRelay(f, leader, ClientConfig{}, "first")
+	r, client := newRelay(f, leader, "first")
 	first := f.proposes(t.Context(), client, "first")
 	f.settle()
 	r.deliverCopy("first")
@@ -170,6 +250,11 @@ func TestTheStatusReportsAMemberThatKeepsNoOrder(t *testing.T) {
 		return []*node.PeerEnvelope{e}
 	}
 	expect(true)
+	asOlder := f.network.fault
 	f.network.fault = nil
+	expect(false)
+	f.network.fault = asOlder
+	expect(true)
+	f.ask(leader, &ChangeMembers{Change: ChangeMembers_REMOVE, Id: uint64(older)})
 	expect(false)
 }

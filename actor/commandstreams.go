@@ -3,7 +3,6 @@ package raft
 import (
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
-	"example.com/raftactor/actor/internal/session"
 )
 
 // commandStreams let a leader append the ordered commands of each sender in their order. A stream has the
@@ -25,18 +24,14 @@ var outOfOrder = reject.New(Code_OUT_OF_ORDER, Outcome_NOT_APPLIED,
 		"commands again, from the oldest one without a result")
 
 // allows reports whether the leader of a term may append a command.
-func (s *commandStreams) allows(c *request.Request, term Term) bool {
-	if c.Order.Number == 0 {
+func (s *commandStreams) allows(order request.Order, term Term) bool {
+	if order.Number == 0 {
 		return true
 	}
 	if s.term != term {
 		s.last, s.term = map[uint64]uint64{}, term
 	}
-	last := s.last[c.Order.Stream]
-	// A command that the sender has given up must not follow a later one. A session suppresses it
-	// when it is applied, and there a lower number may also be a repetition that needs its result.
-	isOvertaken := c.Order.Number <= last && c.Payload[0] != session.KindSessionCommand
-	return c.Order.After <= last && !isOvertaken
+	return order.After <= s.last[order.Stream]
 }
 
 // add records a command that allows has accepted, and keeps at most so many streams.

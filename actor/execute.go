@@ -46,7 +46,7 @@ func (e *executor) execute(c *request.Request) {
 			return
 		}
 		// This check comes last, so that all commands that fail anyway do so in one round trip.
-		if !e.streams.allows(c, e.node.Term()) {
+		if !e.streams.allows(c.Order, e.node.Term()) {
 			c.Reject(e.system, outOfOrder)
 			return
 		}

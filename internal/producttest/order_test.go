@@ -262,19 +262,42 @@ func upgradedButOne(processes []*simtest.Process) {
 	}
 }
 
-func TestACommandThatNeedsAnUpgradeHoldsUpNoOtherForLong(t *testing.T) {
-	forEachSender(t, upgradedButOne, func(t *testing.T, g *listGroup, sender int) {
-		v, ctx, start := g.values[sender], patient(t), time.Now()
-		tooNew, later := v.Submit(ctx, numbered{N: -1, Needs: 2}), v.Submit(ctx, numbered{Needs: 1})
-		awaitAll(t, []*listProposal{later})
-		_, err := tooNew.Result()
-		if !errors.Is(err, raft.ErrChangeInProgress) || !errors.Is(err, raft.ErrNotApplied) {
-			t.Errorf("got %v, want ErrChangeInProgress and ErrNotApplied", err)
+func TestCommandsThatNeedAnUpgradeHoldUpNoOtherForLong(t *testing.T) {
+	for _, count := range []int{1, 100} {
+		forEachSender(t, upgradedButOne, func(t *testing.T, g *listGroup, sender int) {
+			v, ctx, start := g.values[sender], patient(t), time.Now()
+			var tooNew []*listProposal
+			for range count {
+				tooNew = append(tooNew, v.Submit(ctx, numbered{N: -1, Needs: 2}))
+			}
+			awaitAll(t, []*listProposal{v.Submit(ctx, numbered{Needs: 1})})
+			for _, p := range tooNew {
+				_, err := p.Result()
+				if !errors.Is(err, raft.ErrChangeInProgress) || !errors.Is(err, raft.ErrNotApplied) {
+					t.Fatalf("got %v, want ErrChangeInProgress and ErrNotApplied", err)
+				}
+			}
+			if took := time.Since(start); took > 2*time.Second {
+				t.Errorf("the commands took %v, want at most 2s", took)
+			}
+			g.expectFirst(1)
+		})
+	}
+}
+
+func TestACommandThatNeedsAnUpgradeDoesNotFillTheSession(t *testing.T) {
+	configure := func(processes []*simtest.Process) {
+		upgradedButOne(processes)
+		withLimits(raft.Limits{SessionBytesMax: 16 << 10})(processes) // for some 80 results
+	}
+	forEachSender(t, configure, func(t *testing.T, g *listGroup, sender int) {
+		v, ctx := g.values[sender], patient(t)
+		v.Submit(ctx, numbered{N: -1, Needs: 2})
+		for n := range 200 {
+			_, err := v.Propose(ctx, numbered{N: n, Needs: 1})
+			must(t, err)
 		}
-		if took := time.Since(start); took > 2*time.Second {
-			t.Errorf("the commands took %v, want at most 2s", took)
-		}
-		g.expectFirst(1)
+		g.expectFirst(200)
 	})
 }
 
