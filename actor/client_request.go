@@ -34,7 +34,8 @@ type clientRequest struct {
 
 	// older and newer are the neighbors in flight. Guarded by inflight.mu.
 	older, newer *clientRequest
-	// after is the sequence of the ordered command before this one, or zero. Guarded by inflight.mu.
+	// after is the sequence of the ordered command before this one, or zero. Guarded by
+	// inflight.mu.
 	after uint64
 
 	// The fields from here to time pass from the goroutine that starts the request to the worker.

@@ -5,8 +5,8 @@ import (
 	"example.com/raftactor/actor/internal/request"
 )
 
-// commandStreams let a leader append the ordered commands of each sender in their order. A stream has the
-// commands of one sender, and each of them names its predecessor.
+// commandStreams let a leader append the ordered commands of each sender in their order. A stream
+// has the commands of one sender, and each of them names its predecessor.
 //
 // A leader never removes an entry from its own log. So if it appends a command only after it has
 // appended the predecessor, the predecessor is committed and applied first, whichever member leads

@@ -87,8 +87,8 @@ func (s *results) compareResults(from ID, c *node.ResultChecksum) {
 		}
 	}
 	if voters > members.VoterCount()/2 {
-		cause := fmt.Errorf("raft: the results of the commands %d to %d differ from those of %d of "+
-			"%d voters: the machine is not deterministic",
+		cause := fmt.Errorf("raft: the results of the commands %d to %d differ from those of "+
+			"%d of %d voters: the machine is not deterministic",
 			c.First, c.Last, voters, members.VoterCount())
 		s.fail(&keeper.MachineError{Kind: raftpb.Failure_DIVERGED, Cause: cause})
 	}

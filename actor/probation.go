@@ -55,8 +55,8 @@ func (p *probation) isActive() bool { return p.doubt != noDoubt }
 
 func (p *probation) end() int64 { return p.doubtedAt + p.length }
 
-// condition returns the best one that the member may report. A member that has stalled as the leader
-// ranks as slow, so that even a voter that never leads does not return the leadership to it.
+// condition returns the best one that the member may report. A member that has stalled as the
+// leader ranks as slow, so that even a voter that never leads does not return the leadership to it.
 func (p *probation) condition() node.Condition {
 	switch {
 	case p.hasStalledAsLeader:

@@ -32,7 +32,9 @@ const (
 
 func (n *Node) transferLeadership(target ID, purpose TransferPurpose) {
 	reject := func(objection error) {
-		n.reject(0, 1, &TransferError{Target: target, Reason: objection.Error(), objection: objection})
+		n.reject(0, 1, &TransferError{
+			Target: target, Reason: objection.Error(), objection: objection,
+		})
 	}
 	switch {
 	case n.role != Leader:

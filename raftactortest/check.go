@@ -251,8 +251,9 @@ func (r *run[S, C, R]) checkNil(result *R, own raftactor.Codec, encoded []byte) 
 		return fmt.Errorf("result%s is a nil message, and the caller gets an empty one: leave it "+
 			"out, or return an error", path)
 	case isFilled && r.options.Strict:
-		return errors.New("the result is a nil message, and the caller gets an empty one if it or " +
-			"a member runs release 0.4 or earlier: return an error, or wrap the message in another")
+		return errors.New("the result is a nil message, and the caller gets an empty one if it " +
+			"or a member runs release 0.4 or earlier: return an error, or wrap the message in " +
+			"another")
 	}
 	return nil
 }

@@ -57,7 +57,8 @@ func (g *Group) Backup(ctx context.Context, w io.Writer) error {
 			endWatch()
 			if attempt.Err() != nil && ctx.Err() == nil {
 				isAnyLate = true
-				err = fmt.Errorf("a write of member %d has taken more than %v", s.Status.Id, patience)
+				err = fmt.Errorf("a write of member %d has taken more than %v", s.Status.Id,
+					patience)
 			}
 			if err != nil {
 				return UnservedError{g.Explain(err)}

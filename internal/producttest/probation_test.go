@@ -10,7 +10,8 @@ import (
 	"example.com/raftactor/internal/simtest"
 )
 
-// outages are the ways in which a process fails for a moment, by the word in its reason to be unfit.
+// outages are the ways in which a process fails for a moment, by the word in its reason to be
+// unfit.
 var outages = map[string]func(*simtest.Process){
 	"cut off": (*simtest.Process).Silence,
 	"frozen":  (*simtest.Process).Freeze,

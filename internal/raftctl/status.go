@@ -133,8 +133,8 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 				out.line("member %d %s", id, note)
 			}
 		}
-		// An older leader does not know the field.
-		if slices.ContainsFunc(slices.Collect(maps.Values(g.Answers)), (*raft.Status).GetUnordered) {
+		answers := slices.Collect(maps.Values(g.Answers)) // an older leader does not know the field
+		if slices.ContainsFunc(answers, (*raft.Status).GetUnordered) {
 			out.line("the order of one sender's commands has not begun: upgrade all members")
 		}
 		explainSilence(out, g)

@@ -69,7 +69,8 @@ type turn struct {
 	future   continuation
 	// awaited counts the calls of release that are still to come.
 	awaited atomic.Int32
-	// next is the turn that follows this one, or nil. It is this turn itself once that is scheduled.
+	// next is the turn that follows this one, or nil. It is this turn itself once that is
+	// scheduled.
 	next atomic.Pointer[turn]
 }
 

@@ -20,8 +20,8 @@
 //   - Safety: histories are linearizable, each command has one outcome, and states are equal. The
 //     commands of Submit and Ask, and the callbacks of Ask, keep the order of their sender.
 //   - Liveness: a majority of fit members answers within 20 election timeouts after a fault, and
-//     each call within 4 from then on, whatever its neighbours do. One sick member does not slow the
-//     callers at the others. After the repair, nothing is left of any fault.
+//     each call within 4 from then on, whatever its neighbours do. One sick member does not slow
+//     the callers at the others. After the repair, nothing is left of any fault.
 //   - Streams: a watcher or subscriber gets every command in order, or an end with its cause.
 //   - Truth: a ready member serves. No verdict, probe, metric or exit code says that all is well
 //     unless it is. A problem ends with its cause.

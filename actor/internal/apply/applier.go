@@ -188,7 +188,8 @@ func (a *applier) setMachine(m machine.Machine) error {
 	checker, _ := m.(machine.CommandChecker)
 	yielder, _ := m.(extension.Yielder)
 	a.ctx.Send(a.Member, &Started{
-		Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil, IsDurable: isDurable,
+		Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil,
+		IsDurable: isDurable,
 	})
 	return nil
 }

@@ -116,8 +116,8 @@ func (c *Request) propose(m *raftpb.Propose) *raftpb.Rejected {
 	c.Version, c.HasVersion = m.GetVersion(), m.Version != nil
 	c.Order = Order{Stream: m.Stream, Number: m.Number, After: m.After}
 	if c.Order != (Order{}) && (m.Stream == 0 || m.After >= m.Number) {
-		return reject.Invalid("Propose has the stream %d, the number %d and after %d: want a stream, "+
-			"and a number above after", m.Stream, m.Number, m.After)
+		return reject.Invalid("Propose has the stream %d, the number %d and after %d: want a "+
+			"stream, and a number above after", m.Stream, m.Number, m.After)
 	}
 	if m.Session == 0 {
 		if m.Sequence != 0 || m.LowestUnanswered != 0 {
