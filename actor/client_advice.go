@@ -42,17 +42,10 @@ func (c *Client) adviceOnSilence(last *Rejected) string {
 // of that problem. It returns nil if there is none.
 func (c *Client) leaderlessMember() (member *actor.PID, problem string) {
 	for _, member := range c.table.members() {
-		if problem := c.recentReport(member).noLeader; problem != "" {
-			return member, problem
+		r := c.table.row(member)
+		if r.report.noLeader != "" && time.Since(r.answeredAt) < adviceAgeMax {
+			return member, r.report.noLeader
 		}
 	}
 	return nil, ""
-}
-
-// recentReport returns the zero report unless a member has lately sent its status.
-func (c *Client) recentReport(member *actor.PID) memberReport {
-	if r := c.table.row(member); time.Since(r.answeredAt) < adviceAgeMax {
-		return r.report
-	}
-	return memberReport{}
 }

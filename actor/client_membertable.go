@@ -43,8 +43,9 @@ type memberRow struct {
 
 	report              memberReport
 	askedAt, answeredAt time.Time
-	// answered is closed at the next reply. It is nil unless a request is open.
+	// answered is closed at the next reply. It is nil unless a request is open, since openedAt.
 	answered chan struct{}
+	openedAt time.Time
 	// owedToWorker counts the worker's requests without a reply.
 	owedToWorker int
 }
@@ -149,6 +150,13 @@ func (t *memberTable) isUnwell(member *actor.PID) bool {
 	return r.member != nil && r.answered == nil && r.report.grade != gradeFit
 }
 
+// isMissing reports whether a member has rejected the last request, or has long been silent.
+func (t *memberTable) isMissing(member *actor.PID) bool {
+	r := t.row(member)
+	return !r.answeredAt.IsZero() && r.report == memberReport{} ||
+		r.answered != nil && time.Since(r.openedAt) > memberCheckInterval
+}
+
 // row returns a copy of a member's row, which is empty if the client has not asked the member.
 func (t *memberTable) row(member *actor.PID) memberRow {
 	t.mu.Lock()
@@ -179,7 +187,7 @@ func (t *memberTable) ask(member *actor.PID, isForWorker bool) <-chan struct{} {
 		t.rows = append(t.rows, r)
 	}
 	if r.answered == nil {
-		r.answered = make(chan struct{})
+		r.answered, r.openedAt = make(chan struct{}), time.Now()
 	}
 	if isForWorker {
 		r.owedToWorker++

@@ -58,7 +58,7 @@ func (o *clientRequest) localDestination() *destination {
 // runningMember returns the route, unless only another member is known to run. Without a majority,
 // other requests take the route round all members, also the silent ones.
 func (c *Client) runningMember(route *destination) *destination {
-	if c.recentReport(route.pid) == (memberReport{}) {
+	if c.table.isMissing(route.pid) {
 		if member, _ := c.leaderlessMember(); member != nil {
 			return c.resolve(member)
 		}

@@ -138,6 +138,23 @@ func TestAClientsLocalReadsStayAtTheMemberThatRuns(t *testing.T) {
 	})
 }
 
+func TestAClientsLocalReadsAvoidAMemberThatIsCutOffFromItsGroup(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		openSum(t, p...)
+		client := connectSum(t, w, p...)
+		p[2].Cut(p[0], p[1])
+		p[2].SetLink(simtest.Link{Delay: 30 * time.Millisecond})
+		for range 600 {
+			want := add(t, client, 1)
+			if r := readLocal(patient(t), client, 0); r.total != want {
+				t.Fatalf("got %+v, want the total %d", r, want)
+			}
+			time.Sleep(20 * time.Millisecond)
+		}
+	})
+}
+
 func TestALocalReadWaitsForItsIndex(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
