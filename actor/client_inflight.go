@@ -92,7 +92,11 @@ func (f *inflightRequests) cancel(a *admission, err error) error {
 // hasRoom is called with mu held, as are the methods from here to admitWaiting.
 func (f *inflightRequests) hasRoom(o *clientRequest) bool {
 	return f.count < f.countMax && (f.count == 0 || f.bytes+int(o.bytes) <= f.bytesMax) &&
-		(!f.sessions || f.next-f.lowestSequence() < session.SequencesMax)
+		f.hasFreeSequence()
+}
+
+func (f *inflightRequests) hasFreeSequence() bool {
+	return !f.sessions || f.next-f.lowestSequence() < session.SequencesMax
 }
 
 // lowestSequence returns the lowest number in flight.

@@ -258,3 +258,13 @@ func TestTheStatusReportsAMemberThatKeepsNoOrder(t *testing.T) {
 	f.ask(leader, &ChangeMembers{Change: ChangeMembers_REMOVE, Id: uint64(older)})
 	expect(false)
 }
+
+func TestASessionWithoutFreeSequencesIsFull(t *testing.T) {
+	f := newInflightRequests(nil, 10, 1<<20, true)
+	if f.admit(&clientRequest{isOrdered: true}); f.isSessionFull() {
+		t.Error("one command fills the session")
+	}
+	if f.next += session.SequencesMax; !f.isSessionFull() {
+		t.Error("the session has room, although no further command is admitted")
+	}
+}

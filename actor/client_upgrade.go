@@ -36,12 +36,12 @@ func (w *clientWorker) holdsUpOthers(o *clientRequest, code Code) bool {
 		(o.isOrdered && r.heldUp > o.id.Sequence || o.inflight.isSessionFull())
 }
 
-// isSessionFull reports whether a command waits for room among the session's results.
+// isSessionFull reports whether further commands wait for room among the session's results.
 func (f *inflightRequests) isSessionFull() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	isBlocked := func(line []*clientRequest) bool {
 		return len(line) > 0 && !f.lacksSession(line[0]) && !f.sessionAllows(line[0])
 	}
-	return isBlocked(f.queue.ordered) || isBlocked(f.queue.unordered)
+	return isBlocked(f.queue.ordered) || isBlocked(f.queue.unordered) || !f.hasFreeSequence()
 }
