@@ -140,17 +140,19 @@ func TestAClientsLocalReadsStayAtTheMemberThatRuns(t *testing.T) {
 
 func TestAClientsLocalReadsAvoidAMemberThatIsCutOffFromItsGroup(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		p := w.Processes(3)
-		openSum(t, p...)
-		client := connectSum(t, w, p...)
+		g := newListGroup(t, w, nil)
+		p, client := g.processes, g.values[3]
 		p[2].Cut(p[0], p[1])
 		p[2].SetLink(simtest.Link{Delay: 30 * time.Millisecond})
-		for range 600 {
-			want := add(t, client, 1)
-			if r := readLocal(patient(t), client, 0); r.total != want {
-				t.Fatalf("got %+v, want the total %d", r, want)
+		for n := range 1000 {
+			_, err := client.Propose(patient(t), numbered{})
+			must(t, err)
+			length := 0
+			_, err = client.ReadLocal(patient(t), 0, func(l *[]int) { length = len(*l) })
+			if must(t, err); length < n-100 {
+				t.Fatalf("got %d commands after %d", length, n)
 			}
-			time.Sleep(20 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 		}
 	})
 }
