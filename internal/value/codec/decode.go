@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"unsafe"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // rules are what a decoder accepts.
@@ -130,7 +132,7 @@ func (d *decoder) isAtBareScalar(p *plan) bool {
 		return false
 	}
 	next := d.peek()
-	return next == '"' || isDigit(next) || next == '-' || next == 't' || next == 'f'
+	return next == '"' || literal.IsDigit(next) || next == '-' || next == 't' || next == 'f'
 }
 
 // element decodes a value that may have a label.
@@ -228,7 +230,7 @@ func (d *decoder) scalar(p *plan, v reflect.Value) error {
 		return d.word(strconv.FormatBool(next == 't'))
 	case p.kind == reflect.String && (p.form != formNumber || next == '"'):
 		text, err := d.string()
-		if err == nil && p.form == formNumber && !isNumber(text) {
+		if err == nil && p.form == formNumber && !literal.IsNumber(text) {
 			return fmt.Errorf("%.40q is not a number", text)
 		}
 		v.SetString(d.newString(text))
@@ -278,12 +280,12 @@ func (d *decoder) newString(text []byte) string {
 func setNumber(v reflect.Value, text []byte) error {
 	switch {
 	case v.CanInt():
-		if n, err := parseInt(text); err == nil && !v.OverflowInt(n) {
+		if n, err := literal.ParseInt(text); err == nil && !v.OverflowInt(n) {
 			v.SetInt(n)
 			return nil
 		}
 	case v.CanUint():
-		if n, err := parseUint(text); err == nil && !v.OverflowUint(n) {
+		if n, err := literal.ParseUint(text); err == nil && !v.OverflowUint(n) {
 			v.SetUint(n)
 			return nil
 		}
@@ -453,13 +455,14 @@ func (d *decoder) quoted(p *plan, v reflect.Value) error {
 	if p.kind == reflect.Pointer {
 		target = p.elem
 	}
-	isNumeric := len(text) > 0 && (isDigit(text[0]) || text[0] == '-')
+	isNumeric := len(text) > 0 && (literal.IsDigit(text[0]) || text[0] == '-')
 	isString := target.kind == reflect.String && target.form != formNumber
 	if isNumeric && !isString && !target.unmarshals() {
 		return setNumber(allocated(v), text) // also with leading zeros
 	}
 	if err = decodeJSON(text, p, v, d.rules); err != nil && target.isOwn {
-		return decodeJSON(appendString(nil, string(text)), p, v, d.rules) // the type's own string
+		own := literal.AppendString(nil, string(text)) // the type's own string
+		return decodeJSON(own, p, v, d.rules)
 	}
 	return err
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // A mode is the purpose of an encoding.
@@ -214,9 +216,9 @@ func (e *encoder) scalar(p *plan, v reflect.Value) error {
 func (e *encoder) string(s string) error {
 	switch {
 	case utf8.ValidString(s):
-		e.buf = appendString(e.buf, s)
+		e.buf = literal.AppendString(e.buf, s)
 	case e.isExtended():
-		e.buf = appendBytes(append(e.buf, signScalar), []byte(s))
+		e.buf = literal.AppendBytes(append(e.buf, signScalar), []byte(s))
 	default:
 		return errInvalidUTF8
 	}
@@ -226,9 +228,9 @@ func (e *encoder) string(s string) error {
 func (e *encoder) float(f float64, bits int) error {
 	switch {
 	case !math.IsNaN(f) && !math.IsInf(f, 0):
-		e.buf = appendFloat(e.buf, f, bits)
+		e.buf = literal.AppendFloat(e.buf, f, bits)
 	case e.isExtended():
-		e.buf = appendString(append(e.buf, signScalar), fmt.Sprint(f))
+		e.buf = literal.AppendString(append(e.buf, signScalar), fmt.Sprint(f))
 	default:
 		return fmt.Errorf("JSON has no number %v", f)
 	}
@@ -238,12 +240,12 @@ func (e *encoder) float(f float64, bits int) error {
 // number encodes a json.Number.
 func (e *encoder) number(s string) error {
 	switch {
-	case isNumber(s) || s == "":
+	case literal.IsNumber(s) || s == "":
 		if e.write(cmp.Or(s, "0")); s == "" && e.mode == modeState {
 			e.note(noteExact, string(signScalar)+`""`)
 		}
 	case e.isExtended():
-		e.buf = appendBytes(append(e.buf, signScalar), []byte(s))
+		e.buf = literal.AppendBytes(append(e.buf, signScalar), []byte(s))
 	default:
 		return fmt.Errorf("%.40q is not a number", s)
 	}
@@ -261,7 +263,7 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 	e.isInMap = p.kind == reflect.Map || p.kind == reflect.Interface
 	switch {
 	case p.form == formBytes || p.form == formRaw:
-		e.buf = appendBytes(e.buf, v.Bytes())
+		e.buf = literal.AppendBytes(e.buf, v.Bytes())
 		e.nonZeros += min(v.Len(), 1)
 	case p.kind == reflect.Slice:
 		err = e.array(p, v)
@@ -368,7 +370,7 @@ func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
 	}
 	if whole := string(e.buf[start:]); !strings.ContainsAny(whole[:1], "n!#&*") {
 		text := strings.TrimRight(whole, " \t\r\n")
-		e.buf = append(appendString(e.buf[:start], text), whole[len(text):]...)
+		e.buf = append(literal.AppendString(e.buf[:start], text), whole[len(text):]...)
 		if e.nonZeros = nonZeros + 1; e.marks() && v.IsZero() {
 			e.markZero(nonZeros)
 		}

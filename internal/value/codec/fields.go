@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // A field is a member of the JSON object of a struct.
@@ -34,7 +36,7 @@ func (made planner) planFields(p *plan) {
 	all := made.flatten(p, []reflect.Type{p.t}, field{})
 	for _, f := range all {
 		if !slices.ContainsFunc(all, f.losesTo) {
-			f.quoted = string(appendString(nil, f.name))
+			f.quoted = string(literal.AppendString(nil, f.name))
 			p.fields = append(p.fields, f)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"io"
 	"reflect"
 	"strconv"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // An Image is a state at one moment. Its methods may be called concurrently, until Release.
@@ -173,7 +175,7 @@ func (m *Image) verifyOutside() error {
 	e.flushBytes = 0 // so that the path is that of the difference
 	e.sink = writerFunc(func(data []byte) error {
 		for _, c := range data {
-			if !isSpace(c) && !original.accept(c) {
+			if !literal.IsSpace(c) && !original.accept(c) {
 				return errDiffers
 			}
 		}

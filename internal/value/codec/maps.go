@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // A keyText is a key as the name of a member, or its extended form.
@@ -155,7 +157,7 @@ func (e *encoder) entry(p *plan, k keyText, key, value reflect.Value) error {
 	if k.isExtended {
 		e.write(k.text)
 	} else {
-		e.buf = appendString(e.buf, k.text)
+		e.buf = literal.AppendString(e.buf, k.text)
 	}
 	e.write(":")
 	return e.child(step{key: key}, p.elem, value)
@@ -316,7 +318,7 @@ func (d *decoder) setKey(p *plan, key reflect.Value, text []byte) error {
 	case p.form == formTime:
 		return d.setTime(key, text)
 	case p.unmarshalsText && p.unmarshalsJSON:
-		return d.unmarshalJSON(p, key, appendString(nil, string(text)))
+		return d.unmarshalJSON(p, key, literal.AppendString(nil, string(text)))
 	case p.unmarshalsText:
 		return d.unmarshalText(p, key, text)
 	case p.kind == reflect.String:

@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // messageDepthMax limits the fields, elements and keys on a path within a message. A level of
@@ -95,7 +97,7 @@ func (e *encoder) message(p *plan, v reflect.Value) error {
 	if e.nonZeros += min(len(x.Message), 1); x.Blanks != nil {
 		return e.extended(&extendedMessage{x.Message, x.Blanks})
 	}
-	e.buf = appendBytes(e.buf, x.Message)
+	e.buf = literal.AppendBytes(e.buf, x.Message)
 	return nil
 }
 

@@ -9,6 +9,8 @@ import (
 	"reflect"
 	"strconv"
 	"unicode/utf8"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // readBack says how an encoder checks what the methods of a type write.
@@ -157,7 +159,7 @@ func appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error)
 		if err != nil {
 			return b, fmt.Errorf("MarshalJSON of %v: %w", p.t, err)
 		}
-		return appendCompact(b, data), nil
+		return literal.AppendCompact(b, data), nil
 	case useText:
 		text, err := marshalText(v)
 		if err == nil && !utf8.Valid(text) {
@@ -166,7 +168,7 @@ func appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error)
 		if err != nil {
 			return b, fmt.Errorf("MarshalText of %v: %w", p.t, err)
 		}
-		return appendString(b, string(text)), nil
+		return literal.AppendString(b, string(text)), nil
 	}
 	e := newEncoder(modePlain, p.t.String())
 	defer e.release()
@@ -241,8 +243,8 @@ func (e *encoder) raw(p *plan, v reflect.Value) error {
 	case checkJSON(data) != nil:
 		return e.rescue(p, v)
 	case e.mode == modeHash:
-		e.buf = appendCompact(e.buf, data)
-	case isSpace(data[0]) || isSpace(data[len(data)-1]):
+		e.buf = literal.AppendCompact(e.buf, data)
+	case literal.IsSpace(data[0]) || literal.IsSpace(data[len(data)-1]):
 		return e.rescue(p, v)
 	default:
 		e.buf = append(e.buf, data...)
@@ -262,7 +264,7 @@ func (e *encoder) rescue(p *plan, v reflect.Value) (err error) {
 	case p.form == formBigFloat:
 		var data []byte
 		data, err = pointerTo[big.Float](v).GobEncode()
-		e.buf = appendBytes(e.buf, data)
+		e.buf = literal.AppendBytes(e.buf, data)
 	case p.kind == reflect.Struct:
 		err = e.object(p.parts, v)
 	default:

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"example.com/raftactor/internal/sampletest"
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // A generator draws types and values. Only a wild one draws what plain JSON loses.
@@ -199,7 +200,7 @@ func TestRandomValuesMatchEncodingJSON(t *testing.T) {
 			t.Fatalf("got %s, want %s", got, want)
 		}
 		command, err := marshalCommand(value)
-		if must(t, err); !bytes.Equal(appendCompact(nil, command), got) {
+		if must(t, err); !bytes.Equal(literal.AppendCompact(nil, command), got) {
 			t.Fatalf("got the command %s, want %s", command, got)
 		}
 		lowerCase := bytes.ReplaceAll(got, []byte(`"F`), []byte(`"f`))

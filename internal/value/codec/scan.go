@@ -2,14 +2,14 @@ package codec
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // A scanner reads the tokens of JSON from a buffer, which it refills from a reader if it has one.
@@ -97,7 +97,7 @@ func (s *scanner) peek() byte {
 
 func (s *scanner) skipSpace() byte {
 	for ; s.has(0); s.next++ {
-		if c := s.buf[s.next]; c > ' ' || !isSpace(c) {
+		if c := s.buf[s.next]; c > ' ' || !literal.IsSpace(c) {
 			return c
 		}
 	}
@@ -191,39 +191,20 @@ func (s *scanner) word(word string) error {
 func (s *scanner) number() ([]byte, error) {
 	s.peek()
 	rest, n := s.buf[s.next:], 0
-	for n < len(rest) && isDigit(rest[n]) {
+	for n < len(rest) && literal.IsDigit(rest[n]) {
 		n++
 	}
 	digits := n
-	for ; s.has(n); n++ {
-		if c := s.buf[s.next+n]; !isDigit(c) && c != '-' && c != '+' && c != '.' && c|0x20 != 'e' {
-			break
-		}
+	for s.has(n) && literal.IsInNumber(s.buf[s.next+n]) {
+		n++
 	}
 	text := s.buf[s.next : s.next+n]
 	isNatural := n == digits && n > 0 && text[0] != '0'
-	if !isNatural && !isNumber(text) {
+	if !isNatural && !literal.IsNumber(text) {
 		return nil, s.unexpected("a number")
 	}
 	s.next += n
 	return text, nil
-}
-
-// isLiteral is true for the bytes that stand for themselves in a string.
-var isLiteral = func() (table [256]bool) {
-	for c := ' '; c < utf8.RuneSelf; c++ {
-		table[c] = c != '"' && c != '\\'
-	}
-	return table
-}()
-
-// areLiteral is isLiteral for eight bytes at once. The high bit of a byte shows that it is not
-// ASCII, or that a subtraction has taken it below zero.
-func areLiteral(bytes uint64) bool {
-	const ones = 0x0101010101010101
-	controls := bytes - ' '*ones
-	quotes, backslashes := (bytes^'"'*ones)-ones, (bytes^'\\'*ones)-ones
-	return (bytes|controls|quotes|backslashes)&(0x80*ones) == 0
 }
 
 // string returns the contents of a string.
@@ -234,12 +215,7 @@ func (s *scanner) string() ([]byte, error) {
 	hasEscapes, isASCII := false, true
 	for n := 1; s.has(n); {
 		rest := s.buf[s.next:]
-		for n+8 <= len(rest) && areLiteral(binary.LittleEndian.Uint64(rest[n:])) {
-			n += 8
-		}
-		for n < len(rest) && isLiteral[rest[n]] {
-			n++
-		}
+		n += literal.PlainLen(rest[n:])
 		switch {
 		case n == len(rest):
 		case rest[n] == '"':
@@ -247,7 +223,9 @@ func (s *scanner) string() ([]byte, error) {
 			if !hasEscapes && (isASCII || utf8.Valid(rest[1:n])) {
 				return rest[1:n], nil
 			}
-			return s.unescape(rest[1:n])
+			var err error
+			s.unescaped, err = literal.AppendUnescaped(s.unescaped[:0], rest[1:n])
+			return s.unescaped, err
 		case rest[n] == '\\':
 			hasEscapes, n = true, n+2
 		case rest[n] < ' ':
@@ -258,41 +236,4 @@ func (s *scanner) string() ([]byte, error) {
 		}
 	}
 	return nil, s.endError()
-}
-
-// unescape replaces escape sequences. What is not Unicode becomes the replacement character.
-func (s *scanner) unescape(text []byte) ([]byte, error) {
-	s.unescaped = s.unescaped[:0]
-	for len(text) > 0 {
-		r, size := utf8.DecodeRune(text)
-		if r == '\\' {
-			if r, size = escaped(text); size == 0 {
-				return nil, fmt.Errorf("invalid escape sequence at %.6q", text)
-			}
-		}
-		if utf16.IsSurrogate(r) {
-			low, lowSize := escaped(text[size:])
-			if r = utf16.DecodeRune(r, low); r != utf8.RuneError {
-				size += lowSize
-			}
-		}
-		s.unescaped, text = utf8.AppendRune(s.unescaped, r), text[size:]
-	}
-	return s.unescaped, nil
-}
-
-// escaped returns the character of the escape sequence that a text starts with, or a size of 0.
-func escaped(text []byte) (r rune, size int) {
-	if len(text) < 2 || text[0] != '\\' {
-		return 0, 0
-	}
-	if i := slices.Index([]byte(`"\/bfnrt`), text[1]); i >= 0 {
-		return rune("\"\\/\b\f\n\r\t"[i]), 2
-	}
-	if text[1] == 'u' && len(text) >= 6 {
-		if n, err := strconv.ParseUint(string(text[2:6]), 16, 16); err == nil {
-			return rune(n), 6
-		}
-	}
-	return 0, 0
 }
