@@ -92,23 +92,39 @@ func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	if data, ok := marshalPlainMessage(prefix, p, v); ok {
 		return data, nil
 	}
+	if data, ok := s.marshalQuickly(prefix, p, v, m); ok {
+		return data, nil
+	}
+	return s.marshalByPlan(prefix, p, v, m)
+}
+
+// marshalByPlan is the general path for a command or a result.
+func (s Settings) marshalByPlan(prefix []byte, p *plan, v reflect.Value, m mode) ([]byte, error) {
 	e := newEncoder(m, p.name)
 	defer e.release()
 	e.isStrict, e.unmeasured = s.IsStrict, typedValue{p, v}
 	if err := e.whole(p, v); err != nil {
 		return nil, e.wrap("encoding", err)
 	}
-	if m == modeCommand && p.hasTimes && p.isStamped() {
-		e.buf = append(e.buf, s.stamp())
+	if m == modeCommand {
+		e.write(s.stampOf(p))
 	}
 	return append(append(make([]byte, 0, len(prefix)+len(e.buf)), prefix...), e.buf...), nil
 }
 
 func unmarshal(data []byte, value any, rules rules) error {
 	p, v, err := rootOf(value)
-	if err != nil || unmarshalPlainMessage(data, p, v, rules) {
+	if err != nil {
 		return err
 	}
+	if unmarshalPlainMessage(data, p, v, rules) || unmarshalQuickly(data, p, v, rules) {
+		return nil
+	}
+	return unmarshalByPlan(data, p, v, rules)
+}
+
+// unmarshalByPlan is the general path for a command or a result.
+func unmarshalByPlan(data []byte, p *plan, v reflect.Value, rules rules) error {
 	d := newDecoder(data, p.name, rules)
 	defer d.release()
 	return d.rootValue(p, v)

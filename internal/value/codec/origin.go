@@ -57,11 +57,15 @@ func (p *plan) encodesTimes(seen map[*plan]bool) bool {
 		func(f field) bool { return f.name != metaTime && f.plan.encodesTimes(seen) })
 }
 
-func (s Settings) stamp() byte {
-	if s.Zones == ZonesLocal {
-		return stampOfLocal
+// stampOf returns the stamp for a command of a type, or "" if it needs none.
+func (s Settings) stampOf(p *plan) string {
+	switch {
+	case !p.hasTimes || !p.isStamped():
+		return ""
+	case s.Zones == ZonesLocal:
+		return string(stampOfLocal)
 	}
-	return stampOfNew
+	return string(stampOfNew)
 }
 
 // preambles are white space before a state, by its origin. They also show that each time has its

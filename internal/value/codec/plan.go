@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
 // A form selects the code for a type.
@@ -52,6 +54,8 @@ type plan struct {
 	message []int
 	// ownZero returns the result of encodeOwnZero.
 	ownZero func() []byte
+	// layout returns the result of wholeLayout.
+	layout func() *quick.Layout
 	// isStamped returns the result of needsStamp.
 	isStamped func() bool
 	// nestsItself returns the result of that function for t.
@@ -97,6 +101,7 @@ func (made planner) plan(t reflect.Type) *plan {
 	p := &plan{t: t, name: t.String(), kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
 	p.ownZero, p.isStamped = sync.OnceValue(p.encodeOwnZero), sync.OnceValue(p.needsStamp)
+	p.layout = sync.OnceValue(p.wholeLayout)
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isBare = isScalar(p.kind) && p.form == formKind && !p.isOwn

@@ -24,6 +24,8 @@ type generator struct {
 	isWild bool
 	// leaves are types in addition to the usual ones.
 	leaves []reflect.Type
+	// isUsual limits it to the types that the quick path takes.
+	isUsual bool
 }
 
 func pick[T any](g generator, all ...T) T { return rapid.SampledFrom(all).Draw(g.T, "") }
@@ -44,6 +46,10 @@ var (
 
 func (g generator) anyType(depth int) reflect.Type {
 	shapes := []string{"leaf", "struct", "struct", "pointer", "slice", "array", "map"}
+	keys, leaves := keyTypes, slices.Concat(g.leaves, leafTypes)
+	if g.isUsual {
+		shapes[5], keys, leaves = "struct", usualKeyTypes, usualLeafTypes
+	}
 	switch pick(g, shapes[:1+6*min(depth, 1)]...) {
 	case "struct":
 		return g.structType(depth)
@@ -54,9 +60,9 @@ func (g generator) anyType(depth int) reflect.Type {
 	case "array":
 		return reflect.ArrayOf(pick(g, 0, 1, 2), g.anyType(depth-1))
 	case "map":
-		return reflect.MapOf(pick(g, keyTypes...), g.anyType(depth-1))
+		return reflect.MapOf(pick(g, keys...), g.anyType(depth-1))
 	}
-	return either(g, slices.Concat(g.leaves, leafTypes), wildTypes...)
+	return either(g, leaves, wildTypes...)
 }
 
 func (g generator) structType(depth int) reflect.Type {
@@ -68,7 +74,7 @@ func (g generator) structType(depth int) reflect.Type {
 			name += f.Name
 		}
 		options := pick(g, "", "", ",omitempty", ",omitzero", ",omitempty,omitzero")
-		if t := pointedAt(f.Type); isScalar(t.Kind()) && t.PkgPath() == "" {
+		if t := pointedAt(f.Type); isScalar(t.Kind()) && t.PkgPath() == "" && !g.isUsual {
 			options += pick(g, "", "", ",string")
 		}
 		f.Tag = reflect.StructTag(fmt.Sprintf(`json:"%s%s"`, name, options))

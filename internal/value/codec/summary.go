@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"reflect"
+
+	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
 // summaryBytesMin is the size from which on a value is replaced by its summary. A smaller one is
@@ -107,7 +109,7 @@ func measure(p *plan, v reflect.Value, r reach, depthMax int) (size, error) {
 // dependencies, can have an encoding that would never end.
 const (
 	// measuredBytesMin is the size at which the encoder looks at what is still to come.
-	measuredBytesMin = 1 << 20
+	measuredBytesMin = quick.BytesLimit
 	// plainRepeatsMax is the allowance for repetitions.
 	plainRepeatsMax = 256 << 20
 )

@@ -3,15 +3,17 @@ package codec
 import (
 	"bytes"
 	"reflect"
+
+	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
 // A program accepts an unknown field only if it is zero. Two marks follow a field whose JSON would
 // mislead it. They are white space, so a program that knows the field takes no notice.
 const (
 	// mark follows a value that looks like zero, but is not: a pointer to 0, or a set.
-	mark = '\t'
+	mark = quick.Mark
 	// zeroMark follows a value that is zero, but does not look so: a time, or an array.
-	zeroMark = "\r\t"
+	zeroMark = quick.ZeroMark
 )
 
 // marks reports whether the encoder writes marks.

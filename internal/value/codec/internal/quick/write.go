@@ -1,0 +1,293 @@
+package quick
+
+import (
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+	"unsafe"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
+)
+
+// BytesLimit is the size of the shortest encoding that a Layout declines to write. From there on,
+// the general path checks that shared parts are not repeated without end.
+const BytesLimit = 1 << 20
+
+// The marks of a command follow a field whose JSON would mislead a program that lacks the field.
+const (
+	// Mark follows a value that looks like zero, but is not.
+	Mark = '\t'
+	// ZeroMark follows a value that is zero, but does not look so.
+	ZeroMark = "\r\t"
+)
+
+const zeroTime = `"0001-01-01T00:00:00Z"`
+
+// pooledBytesMax limits the buffer of an unused writer.
+const pooledBytesMax = 256 << 10
+
+// A writer appends values to its buffer. Its methods return false to decline.
+type writer struct {
+	buf       []byte
+	isCommand bool
+	// nonZeros counts the values so far that do not look like zero.
+	nonZeros int
+}
+
+var writers = sync.Pool{New: func() any { return new(writer) }}
+
+// Encode returns a copy of prefix and the plain JSON of an addressable value, or declines.
+func (l *Layout) Encode(prefix []byte, v reflect.Value) (data []byte, ok bool) {
+	return l.encode(prefix, v, "", false)
+}
+
+// EncodeCommand returns the JSON of an addressable value with marks, and then suffix, or declines.
+func (l *Layout) EncodeCommand(v reflect.Value, suffix string) (data []byte, ok bool) {
+	return l.encode(nil, v, suffix, true)
+}
+
+func (l *Layout) encode(
+	prefix []byte, v reflect.Value, suffix string, isCommand bool,
+) (data []byte, ok bool) {
+	if l == nil {
+		return nil, false
+	}
+	l.mustDescribe(v.Type())
+	w := writers.Get().(*writer)
+	w.buf, w.isCommand, w.nonZeros = w.buf[:0], isCommand, 0
+	ok = w.value(l, addressOf(v), false)
+	if ok {
+		data = make([]byte, 0, len(prefix)+len(w.buf)+len(suffix))
+		data = append(append(append(data, prefix...), w.buf...), suffix...)
+	}
+	if cap(w.buf) <= pooledBytesMax {
+		writers.Put(w)
+	}
+	return data, ok
+}
+
+func (w *writer) write(s string)   { w.buf = append(w.buf, s...) }
+func (w *writer) writeByte(c byte) { w.buf = append(w.buf, c) }
+
+// fits reports whether the encoding stays below BytesLimit with some more bytes.
+func (w *writer) fits(bytes int) bool { return bytes < BytesLimit-len(w.buf) }
+
+// value writes the value at p. marks is set for a field of a command, and for what it points to.
+func (w *writer) value(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
+	if l == nil {
+		return false
+	}
+	switch l.kind {
+	case kindBool, kindInt, kindUint, kindFloat:
+		ok = w.scalar(l, p)
+	case kindString:
+		s := *(*string)(p)
+		w.nonZeros += min(len(s), 1)
+		ok = w.string(s)
+	case kindTime:
+		ok = w.time((*time.Time)(p))
+	case kindStruct:
+		ok = w.object(l, p, marks)
+	default:
+		ok = w.reference(l, p, marks)
+	}
+	return ok && w.fits(0)
+}
+
+func (w *writer) scalar(l *Layout, p unsafe.Pointer) bool {
+	bits := l.load(p)
+	if bits != 0 {
+		w.nonZeros++
+	}
+	switch {
+	case l.kind == kindBool:
+		w.buf = strconv.AppendBool(w.buf, bits != 0)
+	case l.kind == kindInt:
+		w.buf = strconv.AppendInt(w.buf, l.loadInt(p), 10)
+	case l.kind == kindUint:
+		w.buf = strconv.AppendUint(w.buf, bits, 10)
+	case l.size == 4:
+		return w.float(float64(*(*float32)(p)), 32)
+	default:
+		return w.float(*(*float64)(p), 64)
+	}
+	return true
+}
+
+// float also declines -0, which is zero although its bits are not.
+func (w *writer) float(f float64, bits int) bool {
+	if math.IsNaN(f) || math.IsInf(f, 0) || f == 0 && math.Signbit(f) {
+		return false
+	}
+	w.buf = literal.AppendFloat(w.buf, f, bits)
+	return true
+}
+
+func (w *writer) string(s string) bool {
+	if !w.fits(len(s)) || !utf8.ValidString(s) {
+		return false
+	}
+	w.buf = literal.AppendString(w.buf, s)
+	return true
+}
+
+func (w *writer) time(t *time.Time) bool {
+	b, err := t.AppendText(append(w.buf, '"'))
+	if err != nil {
+		return false
+	}
+	w.buf = append(b, '"')
+	w.nonZeros++
+	return true
+}
+
+func (w *writer) object(l *Layout, p unsafe.Pointer, marks bool) bool {
+	separator := byte('{')
+	for i := range l.members {
+		m := &l.members[i]
+		field := m.in(p)
+		if (m.omitsEmpty || m.omitsZero) && m.isOmitted(field) {
+			continue
+		}
+		w.writeByte(separator)
+		w.write(m.prefix)
+		separator = ','
+		start := len(w.buf)
+		if !w.value(m.layout, field, w.isCommand) {
+			return false
+		}
+		if w.isCommand && m.layout.kind == kindTime && string(w.buf[start:]) == zeroTime {
+			w.write(ZeroMark)
+			w.nonZeros--
+		}
+	}
+	switch {
+	case separator == ',':
+		w.writeByte('}')
+	case marks:
+		w.write("{ }")
+	default:
+		w.write("{}")
+	}
+	return true
+}
+
+// isOmitted reports whether one of its options leaves out the field at p.
+func (m *member) isOmitted(p unsafe.Pointer) bool {
+	switch l := m.layout; l.kind {
+	case kindString:
+		return *(*string)(p) == ""
+	case kindTime:
+		return m.omitsZero && (*time.Time)(p).IsZero()
+	case kindStruct:
+		return m.omitsZero && l.valueAt(p).IsZero()
+	case kindBytes, kindSlice:
+		return isNil(p) || m.omitsEmpty && (*sliceHeader)(p).len == 0
+	case kindMap:
+		return isNil(p) || m.omitsEmpty && l.valueAt(p).Len() == 0
+	case kindPointer:
+		return isNil(p)
+	default:
+		return l.load(p) == 0
+	}
+}
+
+// reference writes a value that may be nil.
+func (w *writer) reference(l *Layout, p unsafe.Pointer, marks bool) (ok bool) {
+	if isNil(p) {
+		w.write("null")
+		return true
+	}
+	nonZeros := w.nonZeros
+	switch l.kind {
+	case kindBytes:
+		ok = w.bytes(*(*[]byte)(p))
+	case kindSlice:
+		ok = w.array(l.elem, (*sliceHeader)(p))
+	case kindMap:
+		ok = w.entries(l, l.valueAt(p))
+	default:
+		ok = w.value(l.elem, *(*unsafe.Pointer)(p), marks)
+	}
+	if marks && w.nonZeros == nonZeros {
+		w.writeByte(Mark)
+		w.nonZeros++
+	}
+	return ok
+}
+
+func (w *writer) bytes(data []byte) bool {
+	if !w.fits(len(data)) {
+		return false
+	}
+	w.buf = literal.AppendBytes(w.buf, data)
+	w.nonZeros += min(len(data), 1)
+	return true
+}
+
+func (w *writer) array(elem *Layout, s *sliceHeader) bool {
+	w.writeByte('[')
+	for i := range s.len {
+		if i > 0 {
+			w.writeByte(',')
+		}
+		w.nonZeros++
+		if elem == nil || !w.value(elem, s.at(i, elem), false) {
+			return false
+		}
+	}
+	w.writeByte(']')
+	return true
+}
+
+// A span is the place of an entry of a map in the buffer.
+type span struct {
+	key        string
+	start, end int
+}
+
+// entries writes those of a map as they come, and then sorts their text by the keys. Sorting them
+// first would need a copy of all values.
+func (w *writer) entries(l *Layout, m reflect.Value) bool {
+	e := l.entries.Get().(*entry)
+	defer l.release(e)
+	spans := slices.Grow(make([]span, 0, 16), m.Len())
+	w.writeByte('{')
+	for e.iterator.Reset(m); e.iterator.Next(); {
+		if len(spans) > 0 {
+			w.writeByte(',')
+		}
+		e.key.SetIterKey(&e.iterator)
+		e.value.SetIterValue(&e.iterator)
+		key, start := e.key.String(), len(w.buf)
+		if !w.string(key) {
+			return false
+		}
+		w.writeByte(':')
+		if !w.value(l.elem, addressOf(e.value), false) {
+			return false
+		}
+		spans = append(spans, span{key, start, len(w.buf)})
+	}
+	if len(spans) > 1 {
+		w.sort(spans)
+	}
+	w.writeByte('}')
+	return true
+}
+
+// sort orders the entries at the end of the buffer. It uses the room after them for a copy.
+func (w *writer) sort(spans []span) {
+	start, end := spans[0].start, len(w.buf)
+	slices.SortFunc(spans, func(a, b span) int { return strings.Compare(a.key, b.key) })
+	for _, s := range spans {
+		w.buf = append(append(w.buf, w.buf[s.start:s.end]...), ',')
+	}
+	copy(w.buf[start:end], w.buf[end:])
+	w.buf = w.buf[:end]
+}

@@ -1,0 +1,77 @@
+package codec
+
+import (
+	"reflect"
+
+	"example.com/raftactor/internal/value/codec/internal/quick"
+)
+
+// wholeLayout returns the layout of a command or a result, or nil if it needs the general path.
+func (p *plan) wholeLayout() *quick.Layout {
+	if p.isRecursive || p.asMessage() != nil {
+		return nil
+	}
+	return layoutsByPlan{}.of(p)
+}
+
+// layoutsByPlan has the known layouts, so that a type in many fields is described once.
+type layoutsByPlan map[*plan]*quick.Layout
+
+// of returns the layout of a type that is not recursive, or nil.
+func (known layoutsByPlan) of(p *plan) *quick.Layout {
+	l, ok := known[p]
+	if !ok {
+		l = known.describe(p)
+		known[p] = l
+	}
+	return l
+}
+
+func (known layoutsByPlan) describe(p *plan) *quick.Layout {
+	switch {
+	case p.isBare || p.form == formTime:
+		return quick.Scalar(p.t)
+	case p.isOwn || p.message != nil:
+		return nil
+	case p.form == formBytes:
+		return quick.Bytes(p.t)
+	case p.form != formKind || p.key != nil && !p.key.isBare:
+		return nil
+	case p.kind == reflect.Struct:
+		return known.describeStruct(p)
+	case p.elem != nil:
+		return quick.Reference(p.t, known.of(p.elem))
+	}
+	return nil
+}
+
+func (known layoutsByPlan) describeStruct(p *plan) *quick.Layout {
+	fields := make([]quick.Field, len(p.fields))
+	for i, f := range p.fields {
+		if f.isQuoted || f.hasTwin {
+			return nil
+		}
+		fields[i] = quick.Field{
+			Name: f.quoted, Index: f.index, Layout: known.of(f.plan),
+			OmitsEmpty: f.omitsEmpty, OmitsZero: f.omitsZero,
+		}
+	}
+	return quick.Struct(p.t, fields)
+}
+
+// marshalQuickly returns the prefix and the encoding of a result, or the encoding of a command,
+// unless the quick path declines.
+func (s Settings) marshalQuickly(prefix []byte, p *plan, v reflect.Value, m mode) ([]byte, bool) {
+	if m == modeCommand {
+		return p.layout().EncodeCommand(v, s.stampOf(p))
+	}
+	return p.layout().Encode(prefix, v)
+}
+
+// unmarshalQuickly decodes a command or a result, and reports whether the quick path has taken it.
+func unmarshalQuickly(data []byte, p *plan, v reflect.Value, r rules) bool {
+	if r.isLocal { // the general path chooses the zone of each time, and warns
+		return p.layout().Decode(data, v, nil)
+	}
+	return p.layout().Decode(data, v, inFixedZone)
+}
