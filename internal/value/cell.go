@@ -32,7 +32,9 @@ type Cells struct {
 	encodedPart func(pointer any) any
 	// isReusable: a copy of a decoded value does not refer to the original.
 	isReusable bool
-	unused     sync.Pool
+	// isVersioned: the encoded part may have the method MinVersion.
+	isVersioned bool
+	unused      sync.Pool
 }
 
 // These map a reflect.Type to its *Cells.
@@ -44,11 +46,17 @@ func ResultCells(t reflect.Type) *Cells { return cellsIn(&resultCells, t, nil) }
 func cellsIn(all *sync.Map, t reflect.Type, encodedPart func(any) any) *Cells {
 	found, ok := all.Load(t)
 	if !ok {
-		found, _ = all.LoadOrStore(t, &Cells{
-			valueType: t, encodedPart: encodedPart, isReusable: !codec.MayReferToItself(t),
-		})
+		found, _ = all.LoadOrStore(t, newCells(t, encodedPart))
 	}
 	return found.(*Cells)
+}
+
+func newCells(t reflect.Type, encodedPart func(any) any) *Cells {
+	all := &Cells{valueType: t, encodedPart: encodedPart, isReusable: !codec.MayReferToItself(t)}
+	pointer, versioned := reflect.TypeOf(all.Get().encoded), reflect.TypeFor[versionedCommand]()
+	all.isVersioned = pointer.Implements(versioned) || pointer.Elem().Implements(versioned) ||
+		pointer.Elem().Kind() == reflect.Interface
+	return all
 }
 
 // Get returns a cell with the zero value.
@@ -83,6 +91,16 @@ func (c *Cell) Keep() (pointer any) {
 	c.root.Clear()
 	c.cells.unused.Put(c)
 	return pointer
+}
+
+// accepts reports whether data is sure to be a valid command without a version of its own. The cell
+// keeps its zero value.
+func (c *Cell) accepts(e *Encoding, data []byte) bool {
+	if e.own != nil || c.cells.isVersioned {
+		return false
+	}
+	c.root.Fill(c.encoded)
+	return c.root.Accepts(data)
 }
 
 // target returns what the methods of an encoding take for the value.

@@ -83,6 +83,10 @@ type versionedCommand interface{ MinVersion() uint32 }
 // the reason why this program cannot apply it.
 func (d *definition) CheckCommand(data []byte, sender uint32) (version uint32, err error) {
 	command := d.commands.Get()
+	if command.accepts(d.encoding, data) {
+		command.Release()
+		return sender, nil
+	}
 	if err = d.encoding.unmarshal(data, command.target(d.encoding), proposed); err != nil {
 		return 0, err
 	}

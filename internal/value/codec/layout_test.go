@@ -101,6 +101,11 @@ func compareDecodings(t *testing.T, data []byte, like any) (isTaken bool) {
 			t.Fatalf("%q: got %#v, want %#v", data, got, want)
 		}
 	}
+	p, _, _ := rootOf(like)
+	want := isTaken && !bytes.HasPrefix(data, []byte("null"))
+	if got := p.layout().Accepts(data); got != want {
+		t.Fatalf("%q: got accepted %v without a value, want %v", data, got, want)
+	}
 	return isTaken
 }
 

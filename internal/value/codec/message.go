@@ -136,15 +136,20 @@ func checkFields(m protoreflect.Message) error {
 			"before a client uses the field, and never delete a field",
 			ErrUnknownField, number, m.Descriptor().FullName())
 	}
-	fields := m.Descriptor().Fields()
-	mayHaveMessages := m.Descriptor().ExtensionRanges().Len() > 0
-	for i := 0; i < fields.Len() && !mayHaveMessages; i++ {
-		mayHaveMessages = fields.Get(i).Message() != nil
-	}
-	if !mayHaveMessages { // Range allocates
+	if !mayHaveMessages(m.Descriptor()) { // Range allocates
 		return nil
 	}
 	return checkInnerFields(m)
+}
+
+func mayHaveMessages(d protoreflect.MessageDescriptor) bool {
+	fields := d.Fields()
+	for i := range fields.Len() {
+		if fields.Get(i).Message() != nil {
+			return true
+		}
+	}
+	return d.ExtensionRanges().Len() > 0
 }
 
 func checkInnerFields(m protoreflect.Message) (err error) {

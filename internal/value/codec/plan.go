@@ -56,6 +56,8 @@ type plan struct {
 	ownZero func() []byte
 	// layout returns the result of wholeLayout.
 	layout func() *quick.Layout
+	// isFlatMessage returns the result of hasNoInnerMessages.
+	isFlatMessage func() bool
 	// isStamped returns the result of needsStamp.
 	isStamped func() bool
 	// nestsItself returns the result of that function for t.
@@ -101,7 +103,7 @@ func (made planner) plan(t reflect.Type) *plan {
 	p := &plan{t: t, name: t.String(), kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
 	p.ownZero, p.isStamped = sync.OnceValue(p.encodeOwnZero), sync.OnceValue(p.needsStamp)
-	p.layout = sync.OnceValue(p.wholeLayout)
+	p.layout, p.isFlatMessage = sync.OnceValue(p.wholeLayout), sync.OnceValue(p.hasNoInnerMessages)
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isBare = isScalar(p.kind) && p.form == formKind && !p.isOwn

@@ -4,12 +4,18 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // A Root is a whole value with the plan of its type. The functions that encode and decode take a
 // *Root in place of a pointer to the value, and then need not search for the plan. The zero value
 // is empty. All values of one Root have the same type.
-type Root struct{ typedValue }
+type Root struct {
+	typedValue
+	// spare is the empty message into which Accepts decodes, or nil. No program ever gets it.
+	spare proto.Message
+}
 
 // Fill sets the value to which a pointer points, unless r has a value.
 func (r *Root) Fill(pointer any) {
@@ -23,6 +29,22 @@ func (r *Root) Fill(pointer any) {
 
 // Clear forgets the value, and keeps the plan.
 func (r *Root) Clear() { r.value = reflect.Value{} }
+
+// Accepts reports whether [UnmarshalProposed] is sure to decode data without an error, and into a
+// value that is not nil. It is for a caller that does not need the value: it allocates less, and
+// leaves the value of r as it is. If it returns false, only UnmarshalProposed can decide.
+func (r *Root) Accepts(data []byte) bool {
+	m := r.plan.plainMessage()
+	if m == nil {
+		return r.plan.layout().Accepts(data)
+	}
+	if r.spare == nil {
+		r.spare = m.newMessage()
+	}
+	ok := mergeMessage(data, m, r.spare, proposedRules)
+	proto.Reset(r.spare)
+	return ok
+}
 
 // rootOf returns the value that v points to, or that it has as a *Root.
 func rootOf(v any) (*plan, reflect.Value, error) {

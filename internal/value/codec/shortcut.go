@@ -33,18 +33,38 @@ func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value) (data []byte, 
 // unmarshalPlainMessage decodes a command or a result into a nil pointer, and reports its success.
 func unmarshalPlainMessage(data []byte, p *plan, v reflect.Value, r rules) bool {
 	m := p.plainMessage()
-	if m == nil || !v.IsNil() || len(data) > 0 && data[0] == signWhole {
+	if m == nil || !v.IsNil() {
 		return false
 	}
-	pointer := reflect.New(m.t)
-	message := pointer.Interface().(proto.Message)
-	options := proto.UnmarshalOptions{Merge: true, DiscardUnknown: r.rejects == 0}
-	if options.Unmarshal(data, message) != nil {
+	message := m.newMessage()
+	if !mergeMessage(data, m, message, r) {
 		return false
 	}
-	if !options.DiscardUnknown && checkFields(message.ProtoReflect()) != nil {
-		return false
-	}
-	v.Set(pointer)
+	v.Set(reflect.ValueOf(message))
 	return true
+}
+
+func (p *plan) newMessage() proto.Message { return reflect.New(p.t).Interface().(proto.Message) }
+
+// mergeMessage decodes data into an empty message with the plan p, and reports its success.
+func mergeMessage(data []byte, p *plan, message proto.Message, r rules) bool {
+	if len(data) > 0 && data[0] == signWhole {
+		return false
+	}
+	options := proto.UnmarshalOptions{Merge: true, DiscardUnknown: r.rejects == 0}
+	switch {
+	case options.Unmarshal(data, message) != nil:
+		return false
+	case options.DiscardUnknown:
+		return true
+	case p.isFlatMessage():
+		return len(message.ProtoReflect().GetUnknown()) == 0
+	}
+	return checkFields(message.ProtoReflect()) == nil
+}
+
+// hasNoInnerMessages reports whether no message of a type has another one within it.
+func (p *plan) hasNoInnerMessages() bool {
+	d := p.newMessage().ProtoReflect().Descriptor()
+	return d != nil && !mayHaveMessages(d) // a dynamic message has no descriptor yet
 }

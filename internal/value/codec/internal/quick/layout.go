@@ -177,7 +177,7 @@ func (l *Layout) load(p unsafe.Pointer) uint64 {
 	return *(*uint64)(p)
 }
 
-// store sets an integer to as many of the low bits as it has.
+// store sets a boolean or a number to as many of the low bits as it has.
 func (l *Layout) store(p unsafe.Pointer, bits uint64) {
 	switch l.size {
 	case 1:
@@ -191,10 +191,10 @@ func (l *Layout) store(p unsafe.Pointer, bits uint64) {
 	}
 }
 
-// loadInt returns a signed integer.
-func (l *Layout) loadInt(p unsafe.Pointer) int64 {
+// signed returns the integer that consists of as many of the low bits as the type has.
+func (l *Layout) signed(bits uint64) int64 {
 	unused := 64 - 8*l.size
-	return int64(l.load(p)<<unused) >> unused
+	return int64(bits<<unused) >> unused
 }
 
 // isNil reports whether a pointer, a slice or a map is nil. Each of them begins with an address.

@@ -2,6 +2,7 @@ package quick
 
 import (
 	"encoding/base64"
+	"math"
 	"reflect"
 	"strconv"
 	"time"
@@ -30,14 +31,17 @@ func (l *Layout) Decode(data []byte, v reflect.Value, inZone func(time.Time) tim
 	}
 	l.mustDescribe(v.Type())
 	r := reader{data: data, inZone: inZone}
-	if r.value(l, addressOf(v)) {
-		r.skipSpace()
-		if r.next == len(data) {
-			return true
-		}
+	if r.value(l, addressOf(v)) && r.isAtEnd() {
+		return true
 	}
 	v.SetZero()
 	return false
+}
+
+// isAtEnd reports whether only white space is left.
+func (r *reader) isAtEnd() bool {
+	r.skipSpace()
+	return r.next == len(r.data)
 }
 
 func (r *reader) skipSpace() {
@@ -67,28 +71,40 @@ func (r *reader) acceptAll(text string) bool {
 
 func (r *reader) value(l *Layout, p unsafe.Pointer) bool {
 	switch l.kind {
-	case kindBool:
-		isTrue := r.acceptAll("true")
-		*(*bool)(p) = isTrue
-		return isTrue || r.acceptAll("false")
-	case kindInt:
-		n, err := literal.ParseInt(r.number())
-		l.store(p, uint64(n))
-		return err == nil && l.loadInt(p) == n
-	case kindUint:
-		n, err := literal.ParseUint(r.number())
-		l.store(p, n)
-		return err == nil && l.load(p) == n
-	case kindFloat:
-		return r.float(l, p)
+	case kindBool, kindInt, kindUint, kindFloat:
+		bits, ok := r.scalar(l)
+		l.store(p, bits)
+		return ok
 	case kindString:
 		return r.string((*string)(p))
 	case kindTime:
 		return r.time((*time.Time)(p))
 	case kindStruct:
-		return r.object(l, p)
+		return r.members(l, func(m *member) bool { return r.value(m.layout, m.in(p)) })
 	}
 	return r.acceptAll("null") || r.reference(l, p)
+}
+
+// scalar consumes a boolean or a number, and returns its bits.
+func (r *reader) scalar(l *Layout) (bits uint64, ok bool) {
+	switch l.kind {
+	case kindBool:
+		if r.acceptAll("true") {
+			return 1, true
+		}
+		return 0, r.acceptAll("false")
+	case kindInt:
+		n, err := literal.ParseInt(r.number())
+		return uint64(n), err == nil && l.signed(uint64(n)) == n
+	case kindUint:
+		n, err := literal.ParseUint(r.number())
+		return n, err == nil && n>>(8*l.size) == 0
+	}
+	f, err := strconv.ParseFloat(string(r.number()), 8*int(l.size))
+	if l.size == 4 {
+		return uint64(math.Float32bits(float32(f))), err == nil
+	}
+	return math.Float64bits(f), err == nil
 }
 
 // number consumes a number, and returns its text. That is empty if the input has no valid number.
@@ -107,16 +123,6 @@ func (r *reader) number() []byte {
 		return nil
 	}
 	return rest[:n]
-}
-
-func (r *reader) float(l *Layout, p unsafe.Pointer) bool {
-	f, err := strconv.ParseFloat(string(r.number()), 8*int(l.size))
-	if l.size == 4 {
-		*(*float32)(p) = float32(f)
-	} else {
-		*(*float64)(p) = f
-	}
-	return err == nil
 }
 
 // quoted consumes a string, and returns the bytes between its quotes. It declines invalid UTF-8.
@@ -155,9 +161,8 @@ func (r *reader) string(s *string) bool {
 }
 
 func (r *reader) time(t *time.Time) bool {
-	text, hasEscapes, ok := r.quoted()
 	switch {
-	case !ok || hasEscapes || t.UnmarshalText(text) != nil:
+	case !r.parseTime(t):
 		return false
 	case t.Location() == time.UTC:
 		return true
@@ -168,8 +173,14 @@ func (r *reader) time(t *time.Time) bool {
 	return true
 }
 
-// object reads fields in the order of the struct. Any of them may be missing.
-func (r *reader) object(l *Layout, p unsafe.Pointer) bool {
+func (r *reader) parseTime(t *time.Time) bool {
+	text, hasEscapes, ok := r.quoted()
+	return ok && !hasEscapes && t.UnmarshalText(text) == nil
+}
+
+// members consumes the object of a struct, and calls read at the value of each field. The fields
+// must be in the order of the struct, and any of them may be missing.
+func (r *reader) members(l *Layout, read func(*member) bool) bool {
 	if !r.accept('{') {
 		return false
 	}
@@ -182,12 +193,28 @@ func (r *reader) object(l *Layout, p unsafe.Pointer) bool {
 		if !r.acceptAll(m.prefix) {
 			continue
 		}
-		if !r.value(m.layout, m.in(p)) {
+		if !read(m) {
 			return false
 		}
 		r.skipSpace() // a mark
 		if !r.accept(',') {
 			return r.accept('}')
+		}
+	}
+	return false
+}
+
+// list consumes an array or the object of a map, and calls read at each element or entry.
+func (r *reader) list(start, end byte, read func() bool) bool {
+	if !r.accept(start) {
+		return false
+	}
+	if r.accept(end) {
+		return true
+	}
+	for read() {
+		if !r.accept(',') {
+			return r.accept(end)
 		}
 	}
 	return false
@@ -211,57 +238,40 @@ func (r *reader) reference(l *Layout, p unsafe.Pointer) bool {
 }
 
 func (r *reader) bytes(data *[]byte) bool {
-	text, hasEscapes, ok := r.quoted()
-	if !ok || hasEscapes {
-		return false
-	}
-	var err error
-	*data, err = base64.StdEncoding.AppendDecode([]byte{}, text)
-	return err == nil
+	text, _, ok := r.quoted() // an escape sequence is invalid in base64
+	decoded, err := base64.StdEncoding.AppendDecode([]byte{}, text)
+	*data = decoded
+	return ok && err == nil
 }
 
 // array grows a slice as the general path does. Its capacity decides whether an append in the apply
 // function changes a copy of the slice, so it must be the same on all members.
 func (r *reader) array(l *Layout, p unsafe.Pointer) bool {
-	if !r.accept('[') {
-		return false
-	}
 	slice, header := l.valueAt(p), (*sliceHeader)(p)
-	if r.accept(']') {
+	if r.acceptAll("[]") {
 		slice.Set(reflect.MakeSlice(l.t, 0, 0))
 		return true
 	}
-	for {
+	return r.list('[', ']', func() bool {
 		if header.len == header.cap {
 			slice.Grow(1)
 		}
 		header.len++
-		if !r.value(l.elem, header.at(header.len-1, l.elem)) {
-			return false
-		}
-		if !r.accept(',') {
-			return r.accept(']')
-		}
-	}
+		return r.value(l.elem, header.at(header.len-1, l.elem))
+	})
 }
 
 func (r *reader) entries(l *Layout, m reflect.Value) bool {
-	if !r.accept('{') {
-		return false
-	}
 	m.Set(reflect.MakeMap(l.t))
-	if r.accept('}') {
-		return true
-	}
 	e := l.entries.Get().(*entry)
 	defer l.release(e)
 	key, value := (*string)(addressOf(e.key)), addressOf(e.value)
-	for r.string(key) && r.accept(':') && r.value(l.elem, value) {
-		m.SetMapIndex(e.key, e.value)
-		if !r.accept(',') {
-			return r.accept('}')
-		}
+	return r.list('{', '}', func() bool {
 		e.value.SetZero()
-	}
-	return false
+		if !r.string(key) || !r.accept(':') || !r.value(l.elem, value) {
+			return false
+		}
+		m.SetMapIndex(e.key, e.value)
+		return true
+	})
 }

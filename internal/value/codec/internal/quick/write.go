@@ -108,7 +108,7 @@ func (w *writer) scalar(l *Layout, p unsafe.Pointer) bool {
 	case l.kind == kindBool:
 		w.buf = strconv.AppendBool(w.buf, bits != 0)
 	case l.kind == kindInt:
-		w.buf = strconv.AppendInt(w.buf, l.loadInt(p), 10)
+		w.buf = strconv.AppendInt(w.buf, l.signed(bits), 10)
 	case l.kind == kindUint:
 		w.buf = strconv.AppendUint(w.buf, bits, 10)
 	case l.size == 4:
