@@ -69,6 +69,12 @@ func BenchmarkProposeToAValue(b *testing.B) {
 			Lines: []purchaseLine{{"milk", 2, 129}, {"bread", 1, 349}, {"apples", 6, 45}},
 		})
 	})
+	b.Run("map", func(b *testing.B) {
+		benchmarkPropose(b, func(total *int, counts map[string]int) (int, error) {
+			*total += counts["milk"]
+			return *total, nil
+		}, map[string]int{"milk": 2, "bread": 1, "apples": 6})
+	})
 	b.Run("protobuf", func(b *testing.B) {
 		benchmarkPropose(b, func(sum *int64, add *wrapperspb.Int64Value) (*wrapperspb.Int64Value, error) {
 			*sum += add.Value

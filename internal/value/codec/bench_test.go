@@ -7,6 +7,9 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 type put struct {
@@ -19,7 +22,9 @@ func run(b *testing.B, name string, size int, f func() error) {
 		b.SetBytes(int64(size))
 		b.ReportAllocs()
 		for b.Loop() {
-			must(b, f())
+			if err := f(); err != nil { // must takes as long as a small command
+				b.Fatal(err)
+			}
 		}
 	})
 }
@@ -34,6 +39,43 @@ func BenchmarkCommand(b *testing.B) {
 	run(b, "encode/json", 0, func() error { return ignoring(json.Marshal(&in)) })
 	run(b, "decode", 0, func() error { return Default{}.Unmarshal(data, out) })
 	run(b, "decode/json", 0, func() error { return json.Unmarshal(data, out) })
+}
+
+// BenchmarkPaths has the steps of a write, and the general path beside them.
+func BenchmarkPaths(b *testing.B) {
+	text := strings.Repeat("v", 64)
+	for name, command := range map[string]any{
+		"flat": &put{"users/4711", text, 7},
+		"nested": &usualCommand{
+			S: "ann", T: time.Unix(2e9, 0).UTC(), L: []Base{{1, "milk"}, {2, "bread"}, {3, "tea"}},
+		},
+		"map":      &map[string]int{"milk": 2, "bread": 1, "tea": 6},
+		"protobuf": new(wrapperspb.String(text)),
+	} {
+		var in, out Root
+		in.Fill(command)
+		out.Fill(zeroLike(command))
+		data, err := marshalCommand(&in)
+		must(b, err)
+		run(b, name+"/encode", 0, func() error { return ignoring(marshalCommand(&in)) })
+		run(b, name+"/generalEncode", 0, func() error {
+			return ignoring(plainSettings.marshalByPlan(nil, in.plan, in.value, modeCommand))
+		})
+		run(b, name+"/check", 0, func() error {
+			if !out.Accepts(data) {
+				return fmt.Errorf("%q is not accepted", data)
+			}
+			return nil
+		})
+		run(b, name+"/decode", 0, func() error {
+			out.value.SetZero()
+			return Default{}.Unmarshal(data, &out)
+		})
+		run(b, name+"/generalDecode", 0, func() error {
+			out.value.SetZero()
+			return unmarshalByPlan(data, out.plan, out.value, storedRules)
+		})
+	}
 }
 
 // BenchmarkState has 1,000,000 keys in 118 MB.
