@@ -9,6 +9,22 @@
 // value, and each keeps a trail, which has the path and guards the stack. Every reflect.Value in
 // this package is addressable.
 //
+// # Usual commands and results
+//
+// A write to a group of three encodes or decodes nine times, so the cost of package reflect and of
+// the trail adds up. Usual values therefore take a quick path, which finds their parts by offsets
+// (layout.go, internal/quick). It has the same bytes and values as the general path. It declines
+// whatever is unusual or wrong, so only the general path makes errors. States never take it.
+//
+// The leader decodes a command only to check it, unless the command has a version. That check
+// builds no value, or reuses one protobuf message ([Root.Accepts]). All other messages are new,
+// because the program gets them and may keep them.
+//
+// The codec does not call the methods that vtprotobuf generates. They are faster, but in v0.6.0
+// they write the entries of a map in a random order, leave out -0, and accept invalid UTF-8 and
+// integers that overflow. Members would then disagree about a result or about the validity of a
+// command.
+//
 // # Old and new members
 //
 // During an upgrade, older members read what newer ones have written. An older member must either

@@ -10,7 +10,7 @@
 // field, fields in another order, an extended form, a very large value. The general path then
 // starts from the beginning, so it alone decides what is valid.
 //
-// The package uses unsafe, and its API is safe: offsets and sizes come from package reflect, and
+// The package uses unsafe, but its API is safe: offsets and sizes come from package reflect, and
 // each entry point checks the type of its value. The tests are in package codec, where they compare
 // both paths.
 package quick
