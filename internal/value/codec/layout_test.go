@@ -210,6 +210,7 @@ func TestTheQuickPathTakesUsualValuesAndDeclinesOthers(t *testing.T) {
 		Zero  T `json:",omitzero"`
 		Empty T `json:",omitempty"`
 	}
+	type due struct{ At time.Time }
 	zeros := usualCommand{D: []byte{}, M: map[itemName]*float64{"": nil}}
 	for name, c := range map[string]struct {
 		value   any
@@ -222,6 +223,7 @@ func TestTheQuickPathTakesUsualValuesAndDeclinesOthers(t *testing.T) {
 		"a struct that is kept":    {&omitting[Base]{Zero: Base{ID: 1}}, true},
 		"an omitted time":          {&omitting[time.Time]{Zero: time.Time{}.Local()}, true},
 		"very many bytes":          {new(make([]byte, measuredBytesMin)), false},
+		"a pointer to a zero time": {&struct{ P *due }{&due{}}, true},
 		"a map with many keys":     {&many, true},
 		"a long slice":             {new(make([]int16, 1000)), true},
 		"extreme integers":         {&[]int64{math.MinInt64, math.MaxInt64}, true},
