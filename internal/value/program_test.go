@@ -1,6 +1,7 @@
 package value
 
 import (
+	"errors"
 	"reflect"
 	"testing"
 )
@@ -42,5 +43,20 @@ func TestACheckFindsTheVersionOfACommandOrRejectsIt(t *testing.T) {
 		if (err != nil) != (c.want == rejected) || err == nil && got != c.want {
 			t.Errorf("%s: got %d, %v, want %d", name, got, err, c.want)
 		}
+	}
+}
+
+// A rejectingCodec decodes nothing.
+type rejectingCodec struct{ Codec }
+
+func (rejectingCodec) Unmarshal([]byte, any) error { return errors.ErrUnsupported }
+
+func TestTheProgramsCodecChecksACommandThatIsValidJSON(t *testing.T) {
+	d := definition{
+		encoding: EncodingOf(rejectingCodec{}),
+		commands: newCells(reflect.TypeFor[plainCommand](), nil),
+	}
+	if _, err := d.CheckCommand([]byte(`{"Need":2}`), 0); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("got %v, want %v", err, errors.ErrUnsupported)
 	}
 }

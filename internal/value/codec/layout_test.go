@@ -25,9 +25,13 @@ type (
 	octet    uint8
 	// An optional is omitted by its method.
 	optional struct{ Value int }
+	// A pointerOptional is omitted by a method of its pointer.
+	pointerOptional optional
 )
 
 func (o optional) IsZero() bool { return o.Value < 0 }
+
+func (o *pointerOptional) IsZero() bool { return o.Value < 0 }
 
 var (
 	usualKeyTypes  = typesOf("", itemName(""))
@@ -211,6 +215,10 @@ func TestTheQuickPathTakesUsualValuesAndDeclinesOthers(t *testing.T) {
 		Empty T `json:",omitempty"`
 	}
 	type due struct{ At time.Time }
+	type embedding struct {
+		First int
+		Base
+	}
 	zeros := usualCommand{D: []byte{}, M: map[itemName]*float64{"": nil}}
 	for name, c := range map[string]struct {
 		value   any
@@ -224,6 +232,7 @@ func TestTheQuickPathTakesUsualValuesAndDeclinesOthers(t *testing.T) {
 		"an omitted time":          {&omitting[time.Time]{Zero: time.Time{}.Local()}, true},
 		"very many bytes":          {new(make([]byte, measuredBytesMin)), false},
 		"a pointer to a zero time": {&struct{ P *due }{&due{}}, true},
+		"a struct embedded second": {&embedding{1, Base{ID: 2}}, true},
 		"a map with many keys":     {&many, true},
 		"a long slice":             {new(make([]int16, 1000)), true},
 		"extreme integers":         {&[]int64{math.MinInt64, math.MaxInt64}, true},
@@ -231,6 +240,8 @@ func TestTheQuickPathTakesUsualValuesAndDeclinesOthers(t *testing.T) {
 		"a very large value":       {&[]string{large, large}, false},
 		"a type with methods":      {&usualCommand{O: &order{}}, false},
 		"a method IsZero":          {&omitting[optional]{}, false},
+		"IsZero of the pointer":    {&omitting[pointerOptional]{}, false},
+		"a negative zero":          {&omitting[float64]{Empty: math.Copysign(0, -1)}, false},
 		"an embedded pointer":      {&struct{ *Base }{}, false},
 		"names in two cases":       {&struct{ ID, Id int }{}, false},
 		"keys with methods":        {&map[folded]int{}, false},
