@@ -274,6 +274,14 @@ func TestAnInputIsMergedIntoAValueThatIsNotZero(t *testing.T) {
 	}
 }
 
+func TestADeclinedInputLeavesANegativeZero(t *testing.T) {
+	got := struct{ A, B float64 }{A: math.Copysign(0, -1)}
+	must(t, Default{}.Unmarshal([]byte(`{"b":1}`), &got))
+	if !math.Signbit(got.A) || got.B != 1 {
+		t.Errorf("got %v, want {-0 1}", got)
+	}
+}
+
 // FuzzQuickPath checks that both paths agree on an input, and on the encodings of its value.
 func FuzzQuickPath(f *testing.F) {
 	for _, seed := range []string{

@@ -1,6 +1,7 @@
 package quick
 
 import (
+	"bytes"
 	"fmt"
 	"reflect"
 	"sync"
@@ -195,6 +196,11 @@ func (l *Layout) store(p unsafe.Pointer, bits uint64) {
 func (l *Layout) signed(bits uint64) int64 {
 	unused := 64 - 8*l.size
 	return int64(bits<<unused) >> unused
+}
+
+// isCleared reports whether all bits of a value are zero. For reflect, -0 is also zero.
+func (l *Layout) isCleared(p unsafe.Pointer) bool {
+	return bytes.Count(unsafe.Slice((*byte)(p), l.size), []byte{0}) == int(l.size)
 }
 
 // isNil reports whether a pointer, a slice or a map is nil. Each of them begins with an address.

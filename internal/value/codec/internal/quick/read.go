@@ -26,10 +26,13 @@ type reader struct {
 // inZone returns a time that is not in UTC in the zone that it must have. If inZone is nil, Decode
 // declines such a time.
 func (l *Layout) Decode(data []byte, v reflect.Value, inZone func(time.Time) time.Time) (ok bool) {
-	if l == nil || !v.IsZero() {
+	if l == nil {
 		return false
 	}
 	l.mustDescribe(v.Type())
+	if !l.isCleared(addressOf(v)) {
+		return false
+	}
 	r := reader{data: data, inZone: inZone}
 	if r.value(l, addressOf(v)) && r.isAtEnd() {
 		return true
