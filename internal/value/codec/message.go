@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
 )
 
 // messageDepthMax limits the fields, elements and keys on a path within a message. A level of
@@ -95,7 +97,7 @@ func (e *encoder) message(p *plan, v reflect.Value) error {
 	if e.nonZeros += min(len(x.Message), 1); x.Blanks != nil {
 		return e.extended(&extendedMessage{x.Message, x.Blanks})
 	}
-	e.buf = appendBytes(e.buf, x.Message)
+	e.buf = literal.AppendBytes(e.buf, x.Message)
 	return nil
 }
 
@@ -134,15 +136,20 @@ func checkFields(m protoreflect.Message) error {
 			"before a client uses the field, and never delete a field",
 			ErrUnknownField, number, m.Descriptor().FullName())
 	}
-	fields := m.Descriptor().Fields()
-	mayHaveMessages := m.Descriptor().ExtensionRanges().Len() > 0
-	for i := 0; i < fields.Len() && !mayHaveMessages; i++ {
-		mayHaveMessages = fields.Get(i).Message() != nil
-	}
-	if !mayHaveMessages { // Range allocates
+	if !mayHaveMessages(m.Descriptor()) { // Range allocates
 		return nil
 	}
 	return checkInnerFields(m)
+}
+
+func mayHaveMessages(d protoreflect.MessageDescriptor) bool {
+	fields := d.Fields()
+	for i := range fields.Len() {
+		if fields.Get(i).Message() != nil {
+			return true
+		}
+	}
+	return d.ExtensionRanges().Len() > 0
 }
 
 func checkInnerFields(m protoreflect.Message) (err error) {
