@@ -33,7 +33,7 @@ var faults = map[string]func(*scenario, *program){
 	"mildly slow disk": (*scenario).slowDiskMildly,
 
 	"network comes and goes": func(s *scenario, p *program) { s.recur(p, p.Silence, p.Heal) },
-	"freezes come and go":    func(s *scenario, p *program) { s.recur(p, p.Freeze, p.Heal) },
+	"freezes come and go":    func(s *scenario, p *program) { s.recur(p, p.freeze, p.thaw) },
 	"disk comes and goes": func(s *scenario, p *program) {
 		s.recur(p, func() { p.Disk.SetSyncTime(simtest.Forever) }, p.Disk.Heal)
 	},

@@ -79,7 +79,7 @@ func (o operation) isCalm() bool { return o.episode.faultCount.Load() == 0 }
 // call makes a call of the product, which must end with its context.
 func (o operation) call(ctx context.Context, name string, f func(context.Context) error) error {
 	err := f(ctx)
-	o.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at))
+	o.at.program.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at))
 	return err
 }
 

@@ -3,6 +3,7 @@ package scenariotest
 import (
 	"context"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"sync"
@@ -45,6 +46,8 @@ type program struct {
 	*simtest.Process
 	scenario *scenario
 	id       uint64 // zero for the client
+	// frozenUntil is the end of the last freeze, in nanoseconds since 1970.
+	frozenUntil atomic.Int64
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -191,6 +194,16 @@ func (p *program) ail(g *group, ailment func()) {
 		p.ailments = map[*group]func(){}
 	}
 	p.ailments[g] = ailment
+}
+
+func (p *program) freeze() {
+	p.frozenUntil.Store(math.MaxInt64)
+	p.Freeze()
+}
+
+func (p *program) thaw() {
+	p.frozenUntil.Store(time.Now().UnixNano())
+	p.Heal()
 }
 
 // running returns nil while the program is down.

@@ -133,7 +133,7 @@ func (r *replica) record(
 	if errors.Is(err, raftactor.ErrDeleted) && g.isDoomed.Load() {
 		g.isDeleted.Store(true)
 	}
-	r.program.scenario.checkReturn(ctx, o.Call)
+	r.program.checkReturn(ctx, o.Call)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.history = append(g.history, o)
@@ -143,11 +143,12 @@ func (r *replica) record(
 	return err
 }
 
-// checkReturn reports a call that has outlasted its context.
-func (s *scenario) checkReturn(ctx context.Context, call string) {
+// checkReturn reports a call that has outlasted its context, unless its program was frozen.
+func (p *program) checkReturn(ctx context.Context, call string) {
 	deadline, _ := ctx.Deadline()
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) && time.Since(deadline) > answerTime {
-		s.report("liveness: %s returns %v after its context", call, time.Since(deadline))
+	late := min(time.Since(deadline), time.Since(time.Unix(0, p.frozenUntil.Load())))
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) && late > answerTime {
+		p.scenario.report("liveness: %s returns %v after its context", call, time.Since(deadline))
 	}
 }
 
