@@ -78,8 +78,9 @@ func (o operation) isCalm() bool { return o.episode.faultCount.Load() == 0 }
 
 // call makes a call of the product, which must end with its context.
 func (o operation) call(ctx context.Context, name string, f func(context.Context) error) error {
+	start := time.Now()
 	err := f(ctx)
-	o.at.program.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at))
+	o.at.program.checkReturn(ctx, fmt.Sprintf("%s of %v", name, o.at), start)
 	return err
 }
 

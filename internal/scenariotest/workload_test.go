@@ -118,7 +118,7 @@ func (r *replica) serves(ctx context.Context, limit time.Duration) error {
 func (r *replica) record(
 	ctx context.Context, method string, value int, call func() (digest, error),
 ) (err error) {
-	g := r.group
+	g, start := r.group, time.Now()
 	o := historytest.Operation{
 		Call:  fmt.Sprintf("%s of %v at %s", method, r, time.Now().UTC().Format("15:04:05.000000")),
 		Value: value, Begin: g.clock.Add(1),
@@ -133,7 +133,7 @@ func (r *replica) record(
 	if errors.Is(err, raftactor.ErrDeleted) && g.isDoomed.Load() {
 		g.isDeleted.Store(true)
 	}
-	r.program.checkReturn(ctx, o.Call)
+	r.program.checkReturn(ctx, o.Call, start)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.history = append(g.history, o)
@@ -143,10 +143,12 @@ func (r *replica) record(
 	return err
 }
 
-// checkReturn reports a call that has outlasted its context, unless its program was frozen.
-func (p *program) checkReturn(ctx context.Context, call string) {
+// checkReturn reports a call that has outlasted its context, unless its program was frozen. The
+// call may also have begun late, after one at a frozen program.
+func (p *program) checkReturn(ctx context.Context, call string, start time.Time) {
 	deadline, _ := ctx.Deadline()
-	late := min(time.Since(deadline), time.Since(time.Unix(0, p.frozenUntil.Load())))
+	late := min(time.Since(deadline), time.Since(start),
+		time.Since(time.Unix(0, p.frozenUntil.Load())))
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) && late > answerTime {
 		p.scenario.report("liveness: %s returns %v after its context", call, time.Since(deadline))
 	}
