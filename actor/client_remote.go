@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -91,21 +92,25 @@ func (*remoteRequests) Stop(*actor.PID) {}
 // reject removes the requests that were answered or given up, and rejects those to an address that
 // cannot be reached any more.
 func (r *remoteRequests) reject(address string) {
-	var lost []remoteRequest
+	lost := map[uint32]remoteRequest{}
 	r.mu.Lock()
 	wasAwaited := len(r.open) > 0
 	for number, c := range r.open {
 		if c.Answered.Load() {
 			delete(r.open, number)
 		} else if c.member.Address == address {
-			lost = append(lost, c)
+			lost[number] = c
 		}
 	}
 	if wasAwaited && len(r.open) == 0 {
 		r.awaited.remove(r)
 	}
 	r.mu.Unlock()
-	for _, c := range lost {
+	if len(lost) == 0 {
+		return
+	}
+	for _, number := range slices.Sorted(maps.Keys(lost)) {
+		c := lost[number]
 		c.Reject(r.system, reject.New(Code_UNREACHABLE, c.LostOutcome(),
 			"lost the connection to %s before a reply", address))
 	}
@@ -114,17 +119,20 @@ func (r *remoteRequests) reject(address string) {
 // awaitedReplies has the clients of an actor system with open remote requests. So a lost connection
 // visits no others. The zero value is ready for use, and safe for concurrent use.
 type awaitedReplies struct {
-	mu      sync.Mutex
-	clients map[*remoteRequests]struct{} // guarded by mu
+	mu sync.Mutex
+	// Guarded by mu. The clients are numbered, so that a simulation visits them in the same order.
+	clients map[*remoteRequests]uint64
+	added   uint64
 }
 
 func (a *awaitedReplies) add(r *remoteRequests) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.clients == nil {
-		a.clients = map[*remoteRequests]struct{}{}
+		a.clients = map[*remoteRequests]uint64{}
 	}
-	a.clients[r] = struct{}{}
+	a.added++
+	a.clients[r] = a.added
 }
 
 func (a *awaitedReplies) remove(r *remoteRequests) {
@@ -136,5 +144,7 @@ func (a *awaitedReplies) remove(r *remoteRequests) {
 func (a *awaitedReplies) all() []*remoteRequests {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Collect(maps.Keys(a.clients))
+	return slices.SortedFunc(maps.Keys(a.clients), func(x, y *remoteRequests) int {
+		return cmp.Compare(a.clients[x], a.clients[y])
+	})
 }
