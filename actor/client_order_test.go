@@ -12,7 +12,9 @@ import (
 )
 
 // clientOfStub returns a client whose only member is a stub beside the group.
-func (f *fixture) clientOfStub(cfg ClientConfig, answer func(*request.Request) *request.Reply) *Client {
+func (f *fixture) clientOfStub(
+	cfg ClientConfig, answer func(*request.Request) *request.Reply,
+) *Client {
 	const id = 9
 	f.newStub(id, answer)
 	client := f.client(cfg, id)
@@ -101,7 +103,9 @@ func TestACommandFollowsTheLastOneThatMayHaveAnEffect(t *testing.T) {
 		f.admit(o)
 		return o
 	}
-	first, second, _, third, last := admit(true), admit(true), admit(false), admit(true), admit(true)
+	first, second := admit(true), admit(true)
+	admit(false)
+	third, last := admit(true), admit(true)
 	for _, failed := range []*clientRequest{third, second} {
 		failed.err = ErrTooLarge
 		f.resolveEarly(failed)

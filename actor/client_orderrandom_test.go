@@ -153,7 +153,8 @@ func (r *orderRun) check() {
 		mayFail := c.isCanceled || c.isTooLarge || errors.Is(c.err, ErrSessionExpired)
 		if c.ended != 1 || c.err == nil && !isApplied || c.err != nil && !mayFail ||
 			errors.Is(c.err, ErrNotApplied) && isApplied {
-			f.Errorf("command %s: got %d ends with %v, applied: %v", c.text, c.ended, c.err, isApplied)
+			f.Errorf("command %s: got %d ends with %v, applied: %v",
+				c.text, c.ended, c.err, isApplied)
 		}
 	}
 	if r.attempts > 20*len(r.commands) {
