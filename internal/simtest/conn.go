@@ -10,8 +10,13 @@ import (
 	"time"
 )
 
-// bufferBytes is what a writer can send before its reader takes any, as with a socket.
-const bufferBytes = 256 << 10
+// bufferBytes is what a writer can send before its reader takes any, as with a socket. On a route
+// with a delay, TCP enlarges its buffers to distantBufferBytes.
+const bufferBytes, distantBufferBytes = 256 << 10, 4 << 20
+
+// queuedBytes is what TCP sends beyond the capacity of a narrow link, so that it waits in a router.
+// It is the least that BBR keeps in flight. Other congestion controls fill the router's buffer.
+const queuedBytes = 4 * tcpSegmentBytes
 
 // A pipe is one direction of a connection. The lock of the network guards it.
 type pipe struct {
@@ -25,8 +30,9 @@ type pipe struct {
 
 // A packet has data of one write. Without any, it is the end of the stream.
 type packet struct {
-	data    []byte
-	arrival time.Time
+	data []byte
+	// departure is the time at which the packet has passed a narrow link.
+	departure, arrival time.Time
 }
 
 func (p *pipe) notify() {
@@ -64,7 +70,8 @@ func (n *network) connect(caller *run, l *listener) (client, server *conn) {
 // send is called with the lock.
 func (c *conn) send(data []byte) {
 	p := c.out
-	p.packets = append(p.packets, packet{bytes.Clone(data), c.network.transmit(c.route, len(data))})
+	departure, arrival := c.network.transmit(c.route, len(data))
+	p.packets = append(p.packets, packet{bytes.Clone(data), departure, arrival})
 	p.bytes += len(data)
 	p.notify()
 }
@@ -126,22 +133,60 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	for p := c.out; n < len(b); {
-		switch {
+		switch room := c.room(); {
 		case c.in.isShut:
 			return n, net.ErrClosed
 		case p.isEnded, p.isShut && !c.network.isBlocked(c.route):
 			return n, &net.OpError{Op: "write", Net: "tcp", Err: syscall.EPIPE}
 		case hasPassed(c.writeDeadline):
 			return n, os.ErrDeadlineExceeded
-		case p.bytes >= bufferBytes:
-			c.wait(p, c.writeDeadline)
+		case room <= 0:
+			c.wait(p, c.writeDeadline, p.timeOfBacklog(bufferBytes-1))
 		default:
-			part := b[n:min(len(b), n+packetBytes, n+bufferBytes-p.bytes)]
+			part := b[n:min(len(b), n+packetBytes, n+room)]
 			c.send(part)
 			n += len(part)
 		}
 	}
 	return n, nil
+}
+
+// room returns the bytes that a write can add. It is called with the lock.
+func (c *conn) room() int {
+	p := c.out
+	if c.network.delay(c.route) == 0 {
+		return bufferBytes - p.bytes
+	}
+	unsent := 0
+	for k := len(p.packets) - 1; k >= 0 && !hasPassed(p.packets[k].departure); k-- {
+		unsent += len(p.packets[k].data)
+	}
+	return min(bufferBytes-unsent, distantBufferBytes-p.bytes)
+}
+
+// AwaitSent waits until at most bytesMax of the written bytes are left in the socket, as a writer
+// does with TCP_NOTSENT_LOWAT.
+func (c *conn) AwaitSent(bytesMax int) {
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
+	for !c.in.isShut {
+		due := c.out.timeOfBacklog(bytesMax + queuedBytes)
+		if due.IsZero() {
+			return
+		}
+		c.wait(c.out, due)
+	}
+}
+
+// timeOfBacklog returns when at most so many bytes still have to pass a narrow link, or zero if
+// that time has come.
+func (p *pipe) timeOfBacklog(bytes int) time.Time {
+	for k := len(p.packets) - 1; k >= 0 && !hasPassed(p.packets[k].departure); k-- {
+		if bytes -= len(p.packets[k].data); bytes < 0 {
+			return p.packets[k].departure
+		}
+	}
+	return time.Time{}
 }
 
 // CloseWrite ends the stream to the other side.

@@ -1,12 +1,18 @@
 package simtest
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // latency is that of each direction. It also lets time advance while a caller asks again and again.
 const latency = 100 * time.Microsecond
 
 // packetBytes limits a packet, so that a large write arrives bit by bit on a narrow link.
 const packetBytes = 16 << 10
+
+// tcpSegmentBytes is the data in one packet of a real network.
+const tcpSegmentBytes = 1448
 
 // A Link describes how a host is connected to the network. The zero value is fast.
 type Link struct {
@@ -15,6 +21,9 @@ type Link struct {
 	// BytesPerSecond limits the traffic in each direction between the host and each other one. Zero
 	// means no limit.
 	BytesPerSecond int
+	// Loss is the share of the segments that TCP has to send again. The later bytes of their
+	// connection wait for them. The rate stays, as with BBR.
+	Loss float64
 }
 
 func (n *network) setLink(host string, l Link) {
@@ -23,22 +32,37 @@ func (n *network) setLink(host string, l Link) {
 	n.links[host] = l
 }
 
-// transmit returns the time at which a packet from r.a arrives at r.b. It is called with the lock.
-func (n *network) transmit(r route, bytes int) time.Time {
-	sent := time.Now()
+// transmit returns the times at which a packet from r.a has passed the link, and arrives at r.b. It
+// is called with the lock, as is delay.
+func (n *network) transmit(r route, bytes int) (departure, arrival time.Time) {
+	departure = time.Now()
 	n.sentBytes += int64(bytes)
 	if r.a == r.b {
-		return sent.Add(latency)
+		return departure, departure.Add(latency)
 	}
 	from, to := n.links[r.a], n.links[r.b]
 	if takes := max(from.timeOf(bytes), to.timeOf(bytes)); takes > 0 {
-		if busy := n.busyUntil[r]; busy.After(sent) {
-			sent = busy
+		if busy := n.busyUntil[r]; busy.After(departure) {
+			departure = busy
 		}
-		sent = sent.Add(takes)
-		n.busyUntil[r] = sent
+		departure = departure.Add(takes)
+		n.busyUntil[r] = departure
 	}
-	return sent.Add(latency + from.Delay + to.Delay)
+	oneWay := latency + n.delay(r)
+	arrival = departure.Add(oneWay)
+	// The sender learns of a loss after a round trip, and waits a quarter more for reordering.
+	segments := float64((bytes + tcpSegmentBytes - 1) / tcpSegmentBytes)
+	if loss := from.Loss + to.Loss; loss > 0 && n.random.Float64() > math.Pow(1-loss, segments) {
+		arrival = arrival.Add(2 * oneWay * 5 / 4)
+	}
+	return departure, arrival
+}
+
+func (n *network) delay(r route) time.Duration {
+	if r.a == r.b {
+		return 0
+	}
+	return n.links[r.a].Delay + n.links[r.b].Delay
 }
 
 func (l Link) timeOf(bytes int) time.Duration {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
@@ -27,6 +28,7 @@ type network struct {
 	healed    chan struct{}
 	lastPort  uint16
 	sentBytes int64
+	random    *rand.Rand // chooses the lost packets
 }
 
 // A route is between two hosts, in both directions.
@@ -39,7 +41,7 @@ func newNetwork() *network {
 	return &network{
 		listeners: map[netip.AddrPort]*listener{}, blocked: map[route]bool{},
 		conns: map[*conn]bool{}, links: map[string]Link{}, busyUntil: map[route]time.Time{},
-		healed: make(chan struct{}),
+		healed: make(chan struct{}), random: rand.New(rand.NewPCG(1, 2)),
 	}
 }
 
