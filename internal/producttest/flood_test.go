@@ -16,7 +16,7 @@ import (
 )
 
 // flood has callers propose large commands as fast as they can, until the end of the test.
-func flood(t *testing.T, commandBytes int, values ...*textValue) {
+func flood[S, R any](t *testing.T, commandBytes int, values ...*raftactor.Value[S, string, R]) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var callers sync.WaitGroup
 	t.Cleanup(func() { cancel(); callers.Wait() })
@@ -140,7 +140,7 @@ func TestANeighborRecoversSoonAfterFloodedLinksBecomeNarrow(t *testing.T) {
 	})
 }
 
-// The limit on floods must not waste a link, also after its route has become longer.
+// The pace of a writer must not waste a link, also after its route has become longer.
 func TestAFloodFillsALongLink(t *testing.T) {
 	sampletest.SkipUnlessAll(t)
 	const bytesPerSecond, commandBytes, seconds = 1 << 20, 64 << 10, 8
@@ -160,6 +160,26 @@ func TestAFloodFillsALongLink(t *testing.T) {
 			if got < bytesPerSecond*8/10 {
 				t.Errorf("got %d bytes per second with a delay of %v, want 80 %% of the link", got, delay)
 			}
+		}
+	})
+}
+
+// A retransmission holds up the bytes behind it, as a queue would. It must not slow the sender.
+func TestAFloodFillsALinkThatLosesPackets(t *testing.T) {
+	const bytesPerSecond, commandBytes, seconds = 2 << 20, 64 << 10, 4
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(2)
+		leader := openSink(t, "sink", p)[0]
+		p[1].SetLink(simtest.Link{
+			BytesPerSecond: bytesPerSecond, Delay: 40 * time.Millisecond, Loss: 0.01,
+		})
+		flood(t, commandBytes, leader)
+		time.Sleep(2 * time.Second)
+		before := statusOf(t, leader).AppliedIndex
+		time.Sleep(seconds * time.Second)
+		got := (statusOf(t, leader).AppliedIndex - before) * commandBytes / seconds
+		if got < bytesPerSecond*8/10 {
+			t.Errorf("got %d bytes per second, want 80 %% of the link", got)
 		}
 	})
 }

@@ -58,7 +58,7 @@ var imports = map[string]string{
 	"persist":              "node internal/disk internal/locks hclog",
 	"raftactortest":        ". actor internal/value/codec",
 	"raftpb":               "node protoactor protobuf",
-	"remote":               "raftpb node internal protoactor remoting protobuf hclog otel",
+	"remote":               "raftpb node internal protoactor remoting protobuf hclog otel unix",
 	"timer":                "",
 
 	"internal/rescue": "persist node internal/groupfile internal/parallel internal/tombstone hclog",
@@ -104,6 +104,7 @@ var libraries = map[string][]string{
 	},
 	"protobuf": {"google.golang.org/protobuf"},
 	"remoting": {protoActor + "remote", "google.golang.org/grpc"},
+	"unix":     {"golang.org/x/sys/unix"},
 }
 
 func TestImportsFollowTheTable(t *testing.T) {

@@ -22,7 +22,7 @@ type conn struct {
 	isDialed bool
 	frames   *frameReader
 	queue    *queue
-	window   *window
+	echo     echo
 	// The reader owns these two.
 	assemblies [sizeClasses]assembly
 	large      largeTurn
@@ -81,7 +81,8 @@ func (c *conn) run() error {
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		c.close((&writer{conn: c}).write())
+		w := writer{conn: c, pace: newPace(socketOf(c.activity.Conn))}
+		c.close(w.write())
 	}()
 	c.close(c.read())
 	<-written
@@ -183,13 +184,10 @@ func (c *conn) handle(f *coder, kind uint8) {
 		if f.actorMessage(&m); !f.failed {
 			c.relay(&m)
 		}
-	case kind == partMark || kind == partEcho:
+	case kind == partMark:
 		var m mark
-		if f.mark(&m); kind == partMark {
-			c.window.onMark(m, c.t.laggingTicks.Load() > 0)
-		} else if c.window.onEcho(m) {
-			c.t.probeRoute(c.remote.process)
-		}
+		f.mark(&m)
+		c.echo.onMark(m, c.t.laggingTicks.Load() > 0)
 		c.queue.notify()
 	case kind == partFragment:
 		c.receiveFragment(f)
@@ -210,6 +208,6 @@ func (c *conn) relay(m *actorMessage) {
 func (t *Transport) newConn(secured net.Conn, activity *Activity, identity Identity) *conn {
 	return &conn{
 		Conn: secured, t: t, activity: activity, identity: identity, done: make(chan struct{}),
-		frames: newFrameReader(secured, t.frameBytesMax()), window: newWindow(),
+		frames: newFrameReader(secured, t.frameBytesMax()),
 	}
 }

@@ -19,11 +19,14 @@
 // group therefore keep one order on each connection, and have no priorities. Votes and heartbeats,
 // which must not wait behind entries, have a connection of their own.
 //
-// Groups take turns on a connection, but turns do not help against bytes that already wait in the
-// buffers of sockets and routers. A writer therefore adds marks to its frames, and limits the bytes
-// in flight by the delay of these marks (window.go). Only the one-way delay counts, because a round
-// trip would include the floods of the other side. A large item travels in fragments, between which
-// the other groups have their turns (fragment.go).
+// Groups take turns on a connection, but turns do not help against bytes that already wait in a
+// socket. A writer therefore keeps the backlog in its queue, and gives the socket only what TCP
+// sends in the next milliseconds (pace.go). A large item travels in fragments, between which the
+// other groups have their turns (fragment.go).
+//
+// TCP alone controls congestion, and so the queues in routers. Above TCP, a retransmission looks
+// like a queue: with 1 % loss, a second window that reacted to delay left a snapshot an eighth of
+// TCP's rate.
 //
 // # Encoding
 //

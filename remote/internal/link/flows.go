@@ -66,6 +66,25 @@ const (
 	keptItemsMax = 256
 )
 
+// A lane has the flows of one size. Each lane has its own room in a frame, so many floods do not
+// hold up a group with little to send, and many such groups cannot starve a flood.
+type lane int
+
+const (
+	lightLane lane = iota
+	floodLane
+
+	lanes
+)
+
+// A quota is what the next frame may have.
+type quota struct {
+	// laneBytes is the room of each lane, which its last item may exceed.
+	laneBytes int
+	// wholeBytes is the size above which an item is sent in fragments.
+	wholeBytes int
+}
+
 // hasRoom reports whether an item may wait. Beyond bytesMax, only a flow below its share may add
 // items, so a flood loses its own messages. An empty queue takes an item of any size.
 func (fs *flows) hasRoom(i *item, bytesMax int) bool {
@@ -132,9 +151,10 @@ func (fs *flows) pushBack(f *flow) {
 	fs.last = f
 }
 
-// take appends the items of a frame to taken: one, and further ones up to frameBytes. It returns
-// their sizes, as far as they count for the quota. A flow that has to wait keeps its place.
-func (fs *flows) take(taken []item, q *quota) (_ []item, used laneBytes) {
+// take appends the items of a frame to taken: one, and further ones up to frameBytes. A flow that
+// has to wait keeps its place.
+func (fs *flows) take(taken []item, q quota) []item {
+	var used [lanes]int
 	var skipped *flow // the last one that has to wait
 	for bytes := 0; bytes < frameBytes; {
 		f := fs.after(skipped)
@@ -142,12 +162,8 @@ func (fs *flows) take(taken []item, q *quota) (_ []item, used laneBytes) {
 			break
 		}
 		next, lane := &f.items[f.head], f.lane()
-		isLimited := !q.limitsOnlyAnswers || f.key.isAnswers
-		turn := min(turnBytes, frameBytes-bytes)
-		if isLimited {
-			turn = min(turn, int(q.room[lane]-used[lane]))
-		}
-		isCut := f.cutBytes > 0 || isLimited && next.bytes > q.wholeBytes
+		turn := min(turnBytes, frameBytes-bytes, q.laneBytes-used[lane])
+		isCut := f.cutBytes > 0 || next.bytes > q.wholeBytes
 		if turn <= 0 || isCut && f.cutBytes == 0 && fs.isCutting[classOf(next.bytes)] {
 			skipped = f
 			continue
@@ -164,16 +180,14 @@ func (fs *flows) take(taken []item, q *quota) (_ []item, used laneBytes) {
 		}
 		size := before - f.bytes
 		f.wait.onTaken(size)
-		if bytes, fs.bytes = bytes+size, fs.bytes-size; isLimited {
-			used[lane] += int64(size)
-		}
+		bytes, fs.bytes, used[lane] = bytes+size, fs.bytes-size, used[lane]+size
 		if len(f.items) > 0 {
 			fs.pushBack(f)
 		} else {
 			fs.remove(f)
 		}
 	}
-	return taken, used
+	return taken
 }
 
 // after returns the flow that follows another one, or the first one after nil.

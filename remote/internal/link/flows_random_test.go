@@ -59,12 +59,9 @@ func (m *flowsModel) add() {
 }
 
 func (m *flowsModel) sendFrame() {
-	q := quota{
-		room:       laneBytes{m.random.Int64N(9000) - 1000, int64(m.size(20) - 100)},
-		wholeBytes: windowBytesMin + m.size(20),
-	}
-	mustSend := m.flows.first != nil && min(q.room[lightLane], q.room[floodLane]) > 0
-	taken, _ := m.flows.take(nil, &q)
+	q := quota{laneBytes: 1 + m.size(20), wholeBytes: stepBytesMin + m.size(20)}
+	mustSend := m.flows.first != nil
+	taken := m.flows.take(nil, q)
 	if mustSend && len(taken) == 0 {
 		m.Fatalf("nothing is sent with the quota %+v", q)
 	}

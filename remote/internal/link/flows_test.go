@@ -1,12 +1,15 @@
 package link
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"testing"
 
 	"example.com/raftactor/node"
 )
+
+var noLimit = quota{laneBytes: math.MaxInt, wholeBytes: math.MaxInt}
 
 // itemOf returns an item of a group. Its number is in the field To.
 func itemOf(group string, number, bytes int) item {
@@ -23,8 +26,7 @@ func TestGroupsTakeTurnsAndKeepTheirOrder(t *testing.T) {
 	}
 	next := map[string]node.ID{}
 	for q.size() > 0 {
-		taken, _ := q.take(nil, &noLimit)
-		for _, i := range taken {
+		for _, i := range q.take(nil, noLimit) {
 			e := i.envelope
 			if e.To != next[e.Group] || e.Group == "quiet" && next["flood"] > 1 {
 				t.Fatalf("got item %d of %s after %v", e.To, e.Group, next)
@@ -44,9 +46,17 @@ func TestAFullQueueRejectsOnlyTheFlood(t *testing.T) {
 	if size := q.size(); size != 1<<20 || !q.put(itemOf("quiet", 0, 128), true) {
 		t.Fatalf("a flood of %d bytes leaves no room for its neighbor", size)
 	}
-	full := &quota{room: laneBytes{lightLane: 1}, wholeBytes: math.MaxInt}
-	if got, _ := q.take(nil, full); len(got) != 1 || got[0].envelope.Group != "quiet" {
-		t.Errorf("got %d items while the window is full, want that of the neighbor", len(got))
+}
+
+func TestALightItemIsInTheNextFrameBesideManyFloods(t *testing.T) {
+	q := newQueue(math.MaxInt32)
+	for k := range 40 {
+		q.put(itemOf(fmt.Sprint("flood", k), 0, 7<<10), true)
+	}
+	q.put(itemOf("quiet", 0, 128), true)
+	got := q.take(nil, quota{laneBytes: stepBytesMin, wholeBytes: math.MaxInt})
+	if len(got) != 2 || got[1].envelope.Group != "quiet" {
+		t.Errorf("got %d items, want that of one flood, and the light one", len(got))
 	}
 }
 
@@ -58,7 +68,7 @@ func TestTurnsAllocateNothing(t *testing.T) {
 		for _, i := range items {
 			q.put(i, true)
 		}
-		taken, _ = q.take(taken, &noLimit)
+		taken = q.take(taken, noLimit)
 	})
 	if allocations != 0 {
 		t.Errorf("got %v allocations, want 0", allocations)
@@ -111,19 +121,19 @@ func TestLightItemsDoNotCostAFloodItsPlace(t *testing.T) {
 	q.put(itemOf("neighbor", 0, 3<<10), true)
 	for range 2 {
 		q.put(itemOf("light", 0, 200), true)
-		q.take(nil, &quota{room: laneBytes{8 << 10, 8 << 10}, wholeBytes: 16 << 10})
+		q.take(nil, quota{laneBytes: 8 << 10, wholeBytes: 16 << 10})
 	}
 	if q.flows.byKey[flowKey{name: "neighbor"}] != nil {
 		t.Error("the neighbor has had no turn in two frames")
 	}
 }
 
-func TestOnlyAnswersWaitOnAControlConnection(t *testing.T) {
+func TestAnswersDoNotDelayTheVotesOfTheirGroup(t *testing.T) {
 	q := newQueue(math.MaxInt32)
-	q.put(item{answer: new(answer), answeredGroup: "g", bytes: 128}, true)
-	q.put(itemOf("g", 0, 4<<10), true)
-	got, used := q.take(nil, &quota{limitsOnlyAnswers: true})
-	if len(got) != 1 || got[0].envelope == nil || used.sum() != 0 {
-		t.Errorf("got %d items that count as %d bytes, want only the envelope", len(got), used.sum())
+	q.put(item{answer: new(answer), answeredGroup: "g", bytes: 1 << 20}, true)
+	q.put(itemOf("g", 0, 128), true)
+	got := q.take(nil, quota{laneBytes: stepBytesMin, wholeBytes: stepBytesMin})
+	if len(got) != 2 || got[1].envelope == nil {
+		t.Errorf("got %d items, want a fragment of the answer, and the envelope", len(got))
 	}
 }

@@ -3,7 +3,7 @@ package link
 import "bytes"
 
 // On a narrow link, a single command or a chunk of a snapshot may take longer than an election
-// timeout. So an item that is larger than the window travels in fragments, between which the other
+// timeout. So an item that is larger than two steps travels in fragments, between which the other
 // groups have their turns.
 
 // A sizeClass has items of similar sizes. Each direction of a connection has at most one item of a
@@ -38,7 +38,7 @@ func (c *coder) fragment(f *fragment) {
 	c.bytes(&f.data)
 }
 
-// fragmentBytesMin keeps a window that is nearly full from causing tiny fragments.
+// fragmentBytesMin keeps a frame that is nearly full from causing tiny fragments.
 const fragmentBytesMin = 2 << 10
 
 // A cutter has the encoded rest of the items that a connection's writer sends in fragments.

@@ -16,18 +16,16 @@ func TestItemsInFragmentsTakeTurnsBySizeClass(t *testing.T) {
 	} {
 		q.put(i, true)
 	}
-	narrow := &quota{room: laneBytes{4 << 10, 4 << 10}, wholeBytes: 8 << 10}
+	narrow := quota{laneBytes: 4 << 10, wholeBytes: 8 << 10}
 	var order []string
-	var sent laneBytes
-	for q.size() > 0 {
-		taken, used := q.take(nil, narrow)
-		for _, i := range taken {
+	for size := q.size(); q.size() > 0; {
+		for _, i := range q.take(nil, narrow) {
 			if i.part == (span{}) || i.part.to == i.bytes {
 				order = append(order, fmt.Sprint(i.envelope.Group, i.envelope.To))
 			}
 		}
-		if sent[floodLane] += used[floodLane]; len(order) < 2 && sent.sum() > 32<<10 {
-			t.Fatalf("got only %v after %d bytes", order, sent.sum())
+		if sent := size - q.size(); len(order) < 2 && sent > 32<<10 {
+			t.Fatalf("got only %v after %d bytes", order, sent)
 		}
 	}
 	if want := []string{"small0", "medium0", "large0", "large1", "second0"}; !slices.Equal(order, want) {
@@ -39,7 +37,7 @@ func TestAnItemThatHasBegunToLeaveIsNotUndelivered(t *testing.T) {
 	q := newQueue(1 << 20)
 	q.put(itemOf("g", 0, 64<<10), true)
 	q.put(itemOf("g", 1, 128), true)
-	q.take(nil, &quota{room: laneBytes{floodLane: 1}, wholeBytes: 8 << 10})
+	q.take(nil, quota{laneBytes: 1, wholeBytes: 8 << 10})
 	if got := q.drain(false); len(got) != 1 || got[0].envelope.To != 1 {
 		t.Errorf("got %d items, want the second one", len(got))
 	}

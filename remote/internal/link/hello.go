@@ -41,8 +41,8 @@ type hello struct {
 	frameBytesMax uint32
 	// peerTimeoutMs is the sender's PeerTimeout. Older systems send none.
 	peerTimeoutMs uint32
-	// knowsMarks: the sender echoes marks, and accepts fragments. Older systems do neither.
-	knowsMarks bool
+	// acceptsFragments: the sender also echoes marks. Releases before 0.4 do neither.
+	acceptsFragments bool
 }
 
 func (c *coder) hello(h *hello) {
@@ -56,7 +56,7 @@ func (c *coder) hello(h *hello) {
 	fixed(c, &h.process)
 	uvarint(c, &h.frameBytesMax)
 	uvarint(c, &h.peerTimeoutMs)
-	c.bool(&h.knowsMarks)
+	c.bool(&h.acceptsFragments)
 }
 
 func (t *Transport) hello(kind connKind, dialed string) *hello {
@@ -64,6 +64,6 @@ func (t *Transport) hello(kind connKind, dialed string) *hello {
 		versionMin: versionMin, versionMax: versionMax, kind: kind, cluster: t.cfg.Cluster,
 		system: t.cfg.System, address: t.cfg.Address, dialed: dialed, process: t.process,
 		frameBytesMax: uint32(t.frameBytesMax()),
-		peerTimeoutMs: uint32(t.cfg.PeerTimeout.Milliseconds()), knowsMarks: true,
+		peerTimeoutMs: uint32(t.cfg.PeerTimeout.Milliseconds()), acceptsFragments: true,
 	}
 }

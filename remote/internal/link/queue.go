@@ -157,7 +157,7 @@ func (q *queue) notify() {
 
 // take returns the items of the next frame, as [flows.take] does. It reuses the slice of the last
 // call.
-func (q *queue) take(last []item, quota *quota) (items []item, used laneBytes) {
+func (q *queue) take(last []item, quota quota) []item {
 	clear(last)
 	q.mu.Lock()
 	defer q.mu.Unlock()

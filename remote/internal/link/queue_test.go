@@ -16,7 +16,7 @@ func TestACommitNoticeWaitsOnlyIfEntriesUsuallyFollow(t *testing.T) {
 		write := func(pause time.Duration) (hasWaited bool) {
 			q.put(itemOf("g", 0, 128), true)
 			<-q.wake
-			q.take(nil, &noLimit)
+			q.take(nil, noLimit)
 			q.put(itemOf("g", 0, 128), false)
 			hasWaited = len(q.wake) == 0
 			time.Sleep(pause)

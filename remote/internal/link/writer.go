@@ -3,6 +3,7 @@ package link
 import (
 	"runtime"
 	"slices"
+	"time"
 
 	"example.com/raftactor/raftpb"
 )
@@ -20,6 +21,7 @@ type writer struct {
 	items  []item // of the next frame
 	frame  coder
 	cutter cutter
+	pace   pace
 }
 
 // write sends frames until the connection ends.
@@ -43,10 +45,12 @@ func (w *writer) write() error {
 			}
 			continue
 		}
+		begun := time.Now()
 		if _, err := w.Write(f.frame()); err != nil {
 			return err
 		}
 		w.t.metrics.sent.Add(int64(len(f.data)))
+		w.pace.onWritten(len(f.data), begun)
 		if len(w.items) > 0 && w.items[0].sender != lastSender {
 			lastSender = w.items[0].sender
 			runtime.Gosched() // other groups have their turns, and fill the next frame
@@ -59,17 +63,12 @@ func (w *writer) write() error {
 
 // nextFrame returns nil if nothing can be sent now.
 func (w *writer) nextFrame() *coder {
-	q := noLimit
-	if w.remote.knowsMarks && !w.queue.finishing.Load() {
-		q = w.window.quota()
-		q.limitsOnlyAnswers = w.remote.kind == controlConn
+	if bytes := int64(w.pace.pieceBytes()); bytes != w.queue.pieceBytes.Load() {
+		w.queue.pieceBytes.Store(bytes)
 	}
-	if int64(q.pieceBytes) != w.queue.pieceBytes.Load() {
-		w.queue.pieceBytes.Store(int64(q.pieceBytes))
-	}
-	var used laneBytes
-	w.items, used = w.queue.take(w.items, &q)
-	if len(w.items) == 0 && !q.isDue && !w.keepalive.Swap(false) {
+	w.items = w.queue.take(w.items, w.pace.quota(w.remote.acceptsFragments))
+	mark, needsEcho := w.echo.take()
+	if len(w.items) == 0 && !needsEcho && !w.keepalive.Swap(false) {
 		return nil
 	}
 	f := &w.frame
@@ -82,8 +81,8 @@ func (w *writer) nextFrame() *coder {
 			w.cutter.addFragment(f, next, w.encode)
 		}
 	}
-	if w.remote.knowsMarks {
-		w.window.finishFrame(f, used)
+	if needsEcho {
+		f.encodePart(partEcho, func() { f.mark(&mark) })
 	}
 	return f
 }

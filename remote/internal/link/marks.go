@@ -1,0 +1,59 @@
+package link
+
+import (
+	"sync"
+	"time"
+)
+
+// Release 0.4 adds marks to its frames, and limits the bytes that no echo has confirmed. The limit
+// shrinks when marks arrive late. This release sends no marks, and only echoes them.
+
+// A mark is a position in each lane of a connection. Its times are in nanoseconds, and each is on
+// the clock of its own side.
+type mark struct {
+	offsets           [lanes]int64
+	sentAt, arrivedAt int64
+}
+
+func (c *coder) mark(m *mark) {
+	c.size(&m.offsets[lightLane])
+	c.size(&m.offsets[floodLane])
+	c.size(&m.sentAt)
+	c.size(&m.arrivedAt)
+}
+
+// An echo has the other side's last mark. A connection's reader and its writer use it.
+type echo struct {
+	mu sync.Mutex
+	// Guarded by mu.
+
+	start time.Time // of this side's clock; zero before the first mark
+	last  mark
+	isDue bool
+	// shortestTransit includes the unknown difference between the clocks.
+	shortestTransit int64
+}
+
+// onMark records a mark. A system that is short of CPU reads every mark late, and the sender would
+// then send next to nothing. So such a system echoes the marks as if they had been prompt.
+func (e *echo) onMark(m mark, isShortOfCPU bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.start.IsZero() {
+		e.start, e.shortestTransit = time.Now(), -m.sentAt
+	}
+	m.arrivedAt = int64(time.Since(e.start))
+	e.shortestTransit = min(e.shortestTransit, m.arrivedAt-m.sentAt)
+	if isShortOfCPU {
+		m.arrivedAt = m.sentAt + e.shortestTransit
+	}
+	e.last, e.isDue = m, true
+}
+
+// take returns the last mark, and reports whether it still needs its echo.
+func (e *echo) take() (m mark, isDue bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	isDue, e.isDue = e.isDue, false
+	return e.last, isDue
+}
