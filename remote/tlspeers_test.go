@@ -25,7 +25,7 @@ func TestPeersOfARemovedAuthorityAreReported(t *testing.T) {
 		other, err := certs.NewAuthority()
 		check(t, err)
 		p := w.Processes(3)
-		// A new leader would dial, and its refused handshake would close the old connections.
+		// A new leader would dial, and its refused handshake would be a problem, too.
 		p[0].Options.Priority = 1
 		issue := func(a *certs.Authority, i int) {
 			dir, name := filepath.Split(p[i].Options.TLS)

@@ -48,7 +48,7 @@ func (t transport) Problems() []string {
 	if s == nil {
 		return nil
 	}
-	problems := s.transport.Refusals()
+	problems := s.transport.Problems()
 	for _, p := range []*string{s.problem.Load(), s.reloadProblem.Load(), s.peerProblem.Load()} {
 		if p != nil {
 			problems = append(problems, *p)

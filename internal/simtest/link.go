@@ -24,6 +24,9 @@ type Link struct {
 	// Loss is the share of the segments that TCP has to send again. The later bytes of their
 	// connection wait for them. The rate stays, as with BBR.
 	Loss float64
+	// MTU is the size above which a write never arrives, and so ends the deliveries of its
+	// connection. Zero means no limit.
+	MTU int
 }
 
 func (n *network) setLink(host string, l Link) {
@@ -48,6 +51,9 @@ func (n *network) transmit(r route, bytes int) (departure, arrival time.Time) {
 		departure = departure.Add(takes)
 		n.busyUntil[r] = departure
 	}
+	if from.drops(bytes) || to.drops(bytes) {
+		return departure, departure.Add(Forever)
+	}
 	oneWay := latency + n.delay(r)
 	arrival = departure.Add(oneWay)
 	// The sender learns of a loss after a round trip, and waits a quarter more for reordering.
@@ -64,6 +70,8 @@ func (n *network) delay(r route) time.Duration {
 	}
 	return n.links[r.a].Delay + n.links[r.b].Delay
 }
+
+func (l Link) drops(bytes int) bool { return l.MTU > 0 && bytes > l.MTU }
 
 func (l Link) timeOf(bytes int) time.Duration {
 	if l.BytesPerSecond == 0 {

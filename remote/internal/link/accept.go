@@ -80,7 +80,7 @@ func (c *conn) serverHandshake() (err error) {
 }
 
 var errHandshakeTimeout = errors.New("the handshake took too long: check whether the other " +
-	"process hangs; on a slow network, raise PeerTimeout")
+	"process hangs, and the MTU; on a slow network, raise PeerTimeout")
 
 func (t *Transport) checkRoom(c *conn) error {
 	t.mu.RLock()

@@ -20,6 +20,7 @@ type conn struct {
 	identity Identity
 	remote   hello
 	isDialed bool
+	openedAt time.Time
 	frames   *frameReader
 	queue    *queue
 	echo     echo
@@ -35,6 +36,8 @@ type conn struct {
 	done    chan struct{} // closed by close
 	err     error         // the reason; set before done is closed
 
+	// largest is nil until the writer has written a large frame.
+	largest atomic.Pointer[largestFrame]
 	// keepalive requests a frame even if nothing waits.
 	keepalive atomic.Bool
 	// isPaused: the reader waits for its turn, so silence means nothing.
@@ -208,6 +211,6 @@ func (c *conn) relay(m *actorMessage) {
 func (t *Transport) newConn(secured net.Conn, activity *Activity, identity Identity) *conn {
 	return &conn{
 		Conn: secured, t: t, activity: activity, identity: identity, done: make(chan struct{}),
-		frames: newFrameReader(secured, t.frameBytesMax()),
+		frames: newFrameReader(secured, t.frameBytesMax()), openedAt: time.Now(),
 	}
 }

@@ -43,7 +43,15 @@ func (p *peer) setReachable(kind connKind, system string) {
 	}
 }
 
-// setUnreachable reports that the peer could not be reached.
+// reportFailure reports a failed attempt to connect. The open connections stay, and so does the
+// contact: after a certificate has expired, a group lives on them until the repair.
+func (p *peer) reportFailure(reason error) {
+	if !p.outbound[controlConn].isConnected() {
+		p.setUnreachable(reason)
+	}
+	p.reportRefusal(reason)
+}
+
 func (p *peer) setUnreachable(reason error) {
 	p.mu.Lock()
 	before := p.contact
@@ -53,7 +61,6 @@ func (p *peer) setUnreachable(reason error) {
 		p.t.cfg.Logger.Warn("peer is unreachable", "address", p.address, "error", reason)
 		p.t.cfg.Publish(PeerUnreachable{Address: p.address})
 	}
-	p.reportRefusal(reason)
 }
 
 // reportRefusal reports that this system or the peer refuses something, once for each reason.
@@ -78,8 +85,8 @@ func (p *peer) reportRefusal(err error) {
 // refusalAge is the time after which a reason that was not repeated does not apply any more.
 const refusalAge = 5 * refusedPause
 
-// Refusals returns the current reasons for which there is no connection to other systems.
-func (t *Transport) Refusals() (reasons []string) {
+// Problems returns the current reasons for which messages do not reach other systems.
+func (t *Transport) Problems() (reasons []string) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for address, p := range t.peers {
@@ -89,6 +96,9 @@ func (t *Transport) Refusals() (reasons []string) {
 				p.refusal))
 		}
 		p.mu.Unlock()
+		if stalls := p.describeStalls(); stalls != "" {
+			reasons = append(reasons, stalls)
+		}
 	}
 	for key, system := range t.misnamed.Range {
 		m := key.(*member)

@@ -92,6 +92,7 @@ func (o *outbound) run() {
 			err = c.run()
 			o.setConn(nil)
 		}
+		o.countStall(c, err)
 		o.lose(err, !isConnected)
 		if isConnected && time.Since(start) > dialPauseMax {
 			failures = 0
@@ -108,7 +109,6 @@ func (o *outbound) run() {
 		wait := dialPause(failures, process != 0)
 		if errors.As(err, new(*RefusedError)) {
 			wait = refusedPause
-			o.peer.closeConns(err)
 		}
 		if !o.isNeeded(wait) {
 			return

@@ -1,5 +1,10 @@
 package link
 
+import (
+	"cmp"
+	"time"
+)
+
 // A connKind is the kind of a connection. Each kind is a connection of its own, so that heartbeats
 // do not wait behind entries, and entries not behind snapshots.
 type connKind uint8
@@ -43,6 +48,10 @@ type hello struct {
 	peerTimeoutMs uint32
 	// acceptsFragments: the sender also echoes marks. Releases before 0.4 do neither.
 	acceptsFragments bool
+}
+
+func (h *hello) peerTimeout() time.Duration {
+	return cmp.Or(time.Duration(h.peerTimeoutMs)*time.Millisecond, DefaultPeerTimeout)
 }
 
 func (c *coder) hello(h *hello) {

@@ -1,7 +1,6 @@
 package link
 
 import (
-	"cmp"
 	"maps"
 	"net"
 	"slices"
@@ -22,7 +21,7 @@ const keepaliveIntervalMin = 10 * time.Millisecond
 
 // extraKeepalives returns the ticks for a system with a shorter PeerTimeout than this one, or nil.
 func (c *conn) extraKeepalives() <-chan time.Time {
-	timeout := cmp.Or(time.Duration(c.remote.peerTimeoutMs)*time.Millisecond, DefaultPeerTimeout)
+	timeout := c.remote.peerTimeout()
 	if timeout >= c.t.cfg.PeerTimeout {
 		return nil
 	}

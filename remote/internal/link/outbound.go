@@ -26,6 +26,7 @@ type outbound struct {
 	used    time.Time // guarded by mu; of the last message
 	retryAt time.Time // guarded by mu; after a failed attempt
 	failure error     // guarded by mu; why there is no connection
+	stalls  stalls    // guarded by mu
 }
 
 // send queues an item. It returns false if the peer cannot be reached, or the queue is full.
@@ -49,6 +50,12 @@ func (o *outbound) setConn(c *conn) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.conn, o.failure = c, nil
+}
+
+func (o *outbound) isConnected() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.conn != nil
 }
 
 // cause returns the reason why an item was not sent.
@@ -104,7 +111,7 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 		return
 	}
 	if hasFailed {
-		p.setUnreachable(reason)
+		p.reportFailure(reason)
 	} else {
 		p.t.metrics.lost.Add(1)
 		p.t.cfg.Logger.Debug("connection lost", "address", p.address, "kind", o.kind.String(),
@@ -120,18 +127,5 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 				i.sender.call(func(inbox node.Receiver) { inbox.Unreachable(i.envelope.To) })
 			}
 		}
-	}
-}
-
-// closeConns closes the connections to a peer that now refuses one, or is refused. Otherwise, a
-// member there could stay the leader, or follow one, without entries.
-func (p *peer) closeConns(reason error) {
-	for kind := range p.outbound {
-		o := &p.outbound[kind]
-		o.mu.Lock()
-		if o.conn != nil {
-			go o.conn.close(reason)
-		}
-		o.mu.Unlock()
 	}
 }

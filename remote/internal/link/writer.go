@@ -45,6 +45,7 @@ func (w *writer) write() error {
 			}
 			continue
 		}
+		w.recordFrame(len(f.data))
 		begun := time.Now()
 		if _, err := w.Write(f.frame()); err != nil {
 			return err

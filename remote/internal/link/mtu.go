@@ -1,0 +1,116 @@
+package link
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// A network with a wrong MTU drops large packets, and TCP repeats them in vain. A connection then
+// falls silent at its first large frame, or in a handshake with TLS, and the next one does the
+// same. Heartbeats are small, so all members look healthy. The dialer therefore counts such stalls,
+// and reports them if another connection with the peer has outlasted them all.
+const (
+	// Each route passes a packet with safeFrameBytes, and none passes one above jumboFrameBytes.
+	safeFrameBytes, jumboFrameBytes = 1200, 9000
+	// stallsMin is the number of stalls in a row that are no chance.
+	stallsMin = 3
+	// Durations in peer timeouts. A frame has arrived if its connection lasts for arrivalTimeouts.
+	// Without further large frames, a report ends after stallAgeTimeouts.
+	arrivalTimeouts, stallAgeTimeouts = 3, 30
+)
+
+// A largestFrame is the first frame of the largest size that a connection has written.
+type largestFrame struct {
+	bytes     int
+	writtenAt time.Time
+}
+
+// stalls are those of consecutive connections of one kind.
+type stalls struct {
+	count       int
+	first, last time.Time
+	// bytes is the size of the last lost frame, or zero for a handshake.
+	bytes int
+}
+
+// recordFrame is called by the writer.
+func (c *conn) recordFrame(bytes int) {
+	if bytes = min(bytes, jumboFrameBytes); bytes > max(safeFrameBytes, c.largestFrame().bytes) {
+		c.largest.Store(&largestFrame{bytes, time.Now()})
+	}
+}
+
+// largestFrame returns the handshake until there is a large frame.
+func (c *conn) largestFrame() largestFrame {
+	if f := c.largest.Load(); f != nil {
+		return *f
+	}
+	return largestFrame{writtenAt: c.openedAt}
+}
+
+// hasDelivered reports whether the other side would have closed the connection by now if a frame
+// of this size had not arrived.
+func (c *conn) hasDelivered(bytes int) bool {
+	f, timeout := c.largestFrame(), max(c.t.cfg.PeerTimeout, c.remote.peerTimeout())
+	return f.bytes >= bytes && time.Since(f.writtenAt) > arrivalTimeouts*timeout
+}
+
+// countStall records the end of a connection, or a failed attempt if c is nil.
+func (o *outbound) countStall(c *conn, reason error) {
+	isStall, bytes := errors.Is(reason, errHandshakeTimeout), 0
+	if c != nil {
+		bytes = c.largestFrame().bytes
+		isStall = bytes > 0 && !c.hasDelivered(bytes)
+	}
+	t, now := o.peer.t, time.Now()
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !isStall {
+		o.stalls = stalls{}
+		return
+	}
+	if !o.stallsPersistLocked(c) {
+		o.stalls = stalls{first: now}
+	}
+	o.stalls.count, o.stalls.last, o.stalls.bytes = o.stalls.count+1, now, bytes
+	if o.stalls.count == stallsMin {
+		t.cfg.Logger.Warn("connections stall at large packets: check the MTU",
+			"address", o.peer.address, "kind", o.kind.String())
+	}
+}
+
+// stallsPersistLocked reports whether the stalls are recent, the connection c has not disproved
+// them, and they were no outage. It is called with the mutexes of the transport and the outbound.
+func (o *outbound) stallsPersistLocked(c *conn) bool {
+	t := o.peer.t
+	if time.Since(o.stalls.last) > stallAgeTimeouts*t.cfg.PeerTimeout ||
+		c != nil && c.hasDelivered(o.stalls.bytes) {
+		return false
+	}
+	for other := range t.conns {
+		if other.peer == o.peer && other.openedAt.Before(o.stalls.first) {
+			return true
+		}
+	}
+	return false
+}
+
+// describeStalls returns the problem of a peer whose route loses large packets, or "". It is called
+// with the mutex of the transport.
+func (p *peer) describeStalls() string {
+	for kind := range p.outbound {
+		o := &p.outbound[kind]
+		o.mu.Lock()
+		isReported := o.stalls.count >= stallsMin && o.stallsPersistLocked(o.conn)
+		o.mu.Unlock()
+		if isReported {
+			return fmt.Sprintf("small messages reach %s, but one connection after the other stalls "+
+				"at a large one: check the MTU of both hosts and of the network between them",
+				p.address)
+		}
+	}
+	return ""
+}
