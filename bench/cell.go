@@ -46,6 +46,7 @@ var workloads = []workload{
 	{name: "failover", kind: inFailover, columns: failoverColumns},
 	{name: "state", kind: inState, rows: stateRows},
 	{name: "kv", kind: inService, rows: kvRows},
+	{name: "distance", kind: inDistance, rows: distanceRows},
 	{name: "groups", kind: inGroups, rows: groupsRows},
 }
 
@@ -71,6 +72,8 @@ func (c cell) String() string {
 		return c.Workload + ", 1 group"
 	case w.kind == inGroups:
 		return fmt.Sprintf("%s, %s groups", c.Workload, grouped(c.Groups))
+	case w.kind == inDistance:
+		return c.Workload + ", round trip and bandwidth"
 	case c.Keys > 0:
 		return fmt.Sprintf("%s, %s keys", c.Workload, grouped(c.Keys))
 	case c.PerSecond > 0:

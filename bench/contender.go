@@ -51,6 +51,9 @@ const (
 	// inSnapshots is as W3, but the replicas have a state of many keys.
 	inSnapshots kind = "snapshots"
 
+	// inDistance has each host in a network namespace, in a program of its own.
+	inDistance kind = "distance"
+
 	inState   kind = "state"  // one durable member with a large state, in a program of its own
 	inService kind = "kv"     // three processes of a key-value store, and a client in a fourth
 	inGroups  kind = "groups" // three processes, each with a durable member of each of many groups
@@ -142,6 +145,7 @@ func contenders() []contender {
 	all = append(all, hashicorpContenders()...)
 	all = append(all, dragonboatContenders()...)
 	all = append(all, stateContenders()...)
+	all = append(all, distanceContenders()...)
 	return append(all, kvExample, etcdServer)
 }
 

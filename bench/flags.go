@@ -219,6 +219,8 @@ func (o options) cellsOf(w workload) (all []cell) {
 		for _, keys := range o.keys {
 			all = append(all, cell{Workload: w.name, Keys: keys})
 		}
+	case w.kind == inDistance:
+		all = append(all, cell{Workload: w.name})
 	case w.kind == inService:
 		all = append(all, cell{Workload: w.name, Keys: min(kvKeys, slices.Min(o.keys))})
 	case w.kind == inGroups:

@@ -34,7 +34,8 @@ func renderSheet(w io.Writer, c cell, columns []*series) {
 	for _, s := range columns {
 		head = append(head, s.Contender)
 	}
-	compares := len(columns) == 2 && workloadNamed(c.Workload).kind != inState
+	kind := workloadNamed(c.Workload).kind
+	compares := len(columns) == 2 && kind != inState && kind != inDistance
 	if compares {
 		head = append(head, "ratio")
 	}

@@ -1,11 +1,9 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 )
@@ -72,21 +70,6 @@ func buildProbe(ctx context.Context, _ options, dir string) (string, error) {
 	return goBuild(ctx, "stateprobe", filepath.Join(dir, "stateprobe"))
 }
 
-// buildReleasedProbe builds the probe in a copy of the first release.
 func buildReleasedProbe(ctx context.Context, _ options, dir string) (string, error) {
-	archive, err := output(exec.CommandContext(ctx, "git", "-C", "..", "archive", firstRelease))
-	if err != nil {
-		return "", absentError("git does not find that commit, so use a clone with the whole history")
-	}
-	release := filepath.Join(dir, "release")
-	source := filepath.Join(release, "stateprobe")
-	if err := os.CopyFS(source, os.DirFS("stateprobe")); err != nil {
-		return "", fmt.Errorf("run bench in its own directory: %w", err)
-	}
-	extract := exec.CommandContext(ctx, "tar", "-x", "-f", "-", "-C", release)
-	extract.Stdin = bytes.NewReader(archive)
-	if _, err := output(extract); err != nil {
-		return "", err
-	}
-	return goBuild(ctx, source, filepath.Join(dir, "stateprobe-released"), "-tags=released")
+	return buildAtRelease(ctx, firstRelease, "stateprobe", dir)
 }

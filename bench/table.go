@@ -129,7 +129,8 @@ func roundsNote(all []*series) string {
 	least, most, legend := math.MaxInt, 0, ""
 	for _, s := range all {
 		least, most = min(least, len(s.Rounds)), max(most, len(s.Rounds))
-		if k := workloadNamed(s.Cell.Workload).kind; k != inState && k != inFailover {
+		if k := workloadNamed(s.Cell.Workload).kind; k != inState && k != inFailover &&
+			k != inDistance {
 			legend = chanceLegend
 		}
 	}

@@ -107,9 +107,9 @@ func (p *peer) describeStalls() string {
 		isReported := o.stalls.count >= stallsMin && o.stallsPersistLocked(o.conn)
 		o.mu.Unlock()
 		if isReported {
-			return fmt.Sprintf("small messages reach %s, but one connection after the other stalls "+
-				"at a large one: check the MTU of both hosts and of the network between them",
-				p.address)
+			return fmt.Sprintf("small messages reach %s, but one connection after the other "+
+				"stalls at a large one: check the MTU of both hosts and of the network between "+
+				"them", p.address)
 		}
 	}
 	return ""

@@ -37,7 +37,7 @@ func TestASocketTakesNoBacklog(t *testing.T) {
 	}()
 	time.Sleep(100 * time.Millisecond)
 	if got := written.Load(); got > 4*receiverBytes {
-		t.Errorf("the sockets have taken %d bytes, want little more than the receiver's buffer", got)
+		t.Errorf("the sockets have taken %d bytes, want about the receiver's buffer", got)
 	}
 	if got, err := io.Copy(io.Discard, receiver); got != total {
 		t.Errorf("got %d bytes and %v, want %d", got, err, total)
