@@ -99,6 +99,16 @@ func (f *fleet) add(address, founders, join string) {
 	f.processes = append(f.processes, must(child.Start(s, os.Stderr)))
 }
 
+// stop ends the client and the processes, and removes their data.
+func (f *fleet) stop() {
+	check(f.provider.Close(context.Background()))
+	f.client.Remote.Shutdown(false)
+	for k, p := range f.processes {
+		p.Kill()
+		check(os.RemoveAll(f.settings[k].Dir))
+	}
+}
+
 // grow adds processes, and waits until the copies have moved.
 func (f *fleet) grow(count int) {
 	for range count {

@@ -1,8 +1,12 @@
 // Durable measures durable grains in three processes on loopback, from a client. It compares them
 // with grains that have a lease and a row in PostgreSQL, which it starts with a synchronous
-// standby. It needs about seven minutes, and prints tables in Markdown.
+// standby. Then it measures failures and other events, and the price of many partitions. It needs
+// about ten minutes, or less than three with -rates, and prints tables in Markdown.
 //
 //	go -C cluster/bench/durable run .
+//	go -C cluster/bench/durable run . -rates
+//
+// The CPU for a call is that of all processes: the client, the members and the database.
 package main
 
 import (
@@ -10,6 +14,8 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -22,6 +28,8 @@ var (
 	rounds     = flag.Int("rounds", 5, "the turns of each contender, and the kills")
 	listed     = flag.Int("grains", 1_000_000, "the grains in the longer of two lists")
 	reminders  = flag.Int("reminders", 1_000_000, "the reminders that are due at once")
+	onlyRates  = flag.Bool("rates", false, "leave out the kills, reminders, moves and lists")
+	compared   = flag.String("compare", "1,4,16,64,256", "the numbers of partitions to compare")
 )
 
 func main() {
@@ -30,9 +38,20 @@ func main() {
 		return
 	}
 	flag.Parse()
+	var counts []int
+	for text := range strings.FieldsFuncSeq(*compared, func(r rune) bool { return r == ',' }) {
+		counts = append(counts, must(strconv.Atoi(text)))
+	}
 	dir, cleanUp, err := child.TempDir()
 	check(err)
 	defer cleanUp()
+	measureWithDatabase(dir)
+	if len(counts) > 0 {
+		comparePartitions(dir, counts)
+	}
+}
+
+func measureWithDatabase(dir string) {
 	database, err := startPostgres(dir)
 	if err != nil {
 		fmt.Printf("%v. Only reads are compared.\n\n", err)
@@ -40,34 +59,16 @@ func main() {
 	}
 	defer database.stop()
 	f := startFleet(settings{Dir: dir, Partitions: *partitions, Postgres: database.source})
-
-	fmt.Println("| calls per second | durable | with a lease | ratio |\n|---|---:|---:|---:|")
-	for _, l := range []load{
-		{"writes, 1 caller", 1, 1000, 1},
-		{"writes, 64 callers", 64, 1000, 1},
-		{"writes, 64 callers of one grain", 64, 1, 1},
-		{"reads, 64 callers", 64, 1000, 0},
-	} {
-		if l.amount == 0 || database.source != "" {
-			compare(f, l)
-		}
+	defer f.stop()
+	compareRates(f)
+	if *onlyRates {
+		return
 	}
 	fmt.Println("\n| | durable |\n|---|---:|")
 	measureKills(f)
 	measureReminders(f)
 	measureMoves(f)
 	measureLists(f)
-}
-
-// compare takes turns, so that a change of the machine's load hits both. The first one warms up.
-func compare(f *fleet, l load) {
-	var durable, leased []float64
-	for range 1 + *rounds {
-		durable = append(durable, f.rate(durableKind, l, time.Second))
-		leased = append(leased, f.rate(leasedKind, l, time.Second))
-	}
-	ours, theirs := median(durable[1:]), median(leased[1:])
-	fmt.Printf("| %s | %.0f | %.0f | %.2f |\n", l.name, ours, theirs, ours/theirs)
 }
 
 func measureKills(f *fleet) {

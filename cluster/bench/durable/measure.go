@@ -7,26 +7,6 @@ import (
 	"time"
 )
 
-// A load is a number of callers, which take turns at some grains.
-type load struct {
-	name            string
-	callers, grains int
-	// amount is zero for reads.
-	amount int64
-}
-
-// rate returns the calls per second.
-func (f *fleet) rate(kind string, l load, duration time.Duration) float64 {
-	var calls atomic.Int64
-	began := time.Now()
-	inParallel(l.callers, func(int) {
-		for time.Since(began) < duration {
-			must(f.call(kind, fmt.Sprint("rate-", int(calls.Add(1))%l.grains), l.amount))
-		}
-	})
-	return float64(calls.Load()) / time.Since(began).Seconds()
-}
-
 // An impact is the effect of a change on the callers of 64 durable grains, which write.
 type impact struct {
 	calls, failed int

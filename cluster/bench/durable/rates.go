@@ -1,0 +1,132 @@
+package main
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// A load is a number of callers, which take turns at some grains.
+type load struct {
+	name            string
+	callers, grains int
+	// amount is zero for reads.
+	amount int64
+}
+
+const ratedGrains = 1000
+
+var (
+	oneWriter       = load{"writes, 1 caller", 1, ratedGrains, 1}
+	someWriters     = load{"writes, 64 callers", 64, ratedGrains, 1}
+	manyWriters     = load{"writes, 1,024 callers", 1024, ratedGrains, 1}
+	writersOfAGrain = load{"writes, 64 callers of one grain", 64, 1, 1}
+	someReaders     = load{"reads, 64 callers", 64, ratedGrains, 0}
+	manyReaders     = load{"reads, 1,024 callers", 1024, ratedGrains, 0}
+
+	comparedLoads = []load{
+		oneWriter, someWriters, manyWriters, writersOfAGrain, someReaders, manyReaders,
+	}
+	partitionedLoads = []load{someWriters, manyWriters, someReaders}
+)
+
+// With these lengths of a turn, all rates together take less than three minutes.
+const comparedTurn, partitionedTurn = 700 * time.Millisecond, 500 * time.Millisecond
+
+// spreadTime lets the balancer move the leaders of a new cluster.
+const spreadTime = 3 * time.Second
+
+// turns has the figures of one contender under one load, one for each turn.
+type turns struct{ callsPerSecond, cpuMicroseconds []float64 }
+
+// medians leaves out the first turn, which warms up.
+func (t *turns) medians() (callsPerSecond, cpuMicroseconds float64) {
+	return median(t.callsPerSecond[1:]), median(t.cpuMicroseconds[1:])
+}
+
+func ratedGrain(k int) string { return "rate-" + strconv.Itoa(k) }
+
+// startGrains keeps the starts out of the turns, in which a slow load reaches only some grains.
+func (f *fleet) startGrains(kind string) {
+	const callers = 64
+	inParallel(callers, func(first int) {
+		for k := first; k < ratedGrains; k += callers {
+			must(f.call(kind, ratedGrain(k), 0))
+		}
+	})
+}
+
+// takeTurn runs a load for a time, and adds its figures to t.
+func (f *fleet) takeTurn(t *turns, kind string, l load, duration time.Duration) {
+	var calls atomic.Int64
+	cpuBefore, began := usedCPU(), time.Now()
+	inParallel(l.callers, func(int) {
+		for time.Since(began) < duration {
+			must(f.call(kind, ratedGrain(int(calls.Add(1))%l.grains), l.amount))
+		}
+	})
+	count := float64(calls.Load())
+	t.callsPerSecond = append(t.callsPerSecond, count/time.Since(began).Seconds())
+	cpu := usedCPU() - cpuBefore
+	t.cpuMicroseconds = append(t.cpuMicroseconds, float64(cpu.Microseconds())/count)
+}
+
+// compareRates has the contenders take turns, so that a change of the machine's load hits both.
+func compareRates(f *fleet) {
+	fmt.Println("| | durable: calls per second | with a lease | ratio | " +
+		"durable: µs of CPU for a call | with a lease |\n|---|---:|---:|---:|---:|---:|")
+	f.startGrains(durableKind)
+	f.startGrains(leasedKind)
+	for _, l := range comparedLoads {
+		if l.amount != 0 && f.template.Postgres == "" {
+			continue
+		}
+		var durable, leased turns
+		for range 1 + *rounds {
+			f.takeTurn(&durable, durableKind, l, comparedTurn)
+			f.takeTurn(&leased, leasedKind, l, comparedTurn)
+		}
+		ours, ourCPU := durable.medians()
+		theirs, theirCPU := leased.medians()
+		fmt.Printf("| %s | %.0f | %.0f | %.2f | %.0f | %.0f |\n",
+			l.name, ours, theirs, ours/theirs, ourCPU, theirCPU)
+	}
+}
+
+// comparePartitions runs one cluster after the other, so that the cost of an idle one does not
+// count for another.
+func comparePartitions(dir string, counts []int) {
+	fmt.Print("\n| partitions |")
+	for _, l := range partitionedLoads {
+		fmt.Printf(" %s: per second; µs of CPU |", l.name)
+	}
+	fmt.Println(" MB in a process without grains |\n|---:|" +
+		strings.Repeat("---:|", len(partitionedLoads)+1))
+	for _, count := range counts {
+		f := startFleet(settings{Dir: dir, Partitions: count})
+		time.Sleep(spreadTime)
+		emptyBytes := f.residentBytes()
+		f.startGrains(durableKind)
+		fmt.Printf("| %d |", count)
+		for _, l := range partitionedLoads {
+			var t turns
+			for range 1 + *rounds {
+				f.takeTurn(&t, durableKind, l, partitionedTurn)
+			}
+			rate, cpu := t.medians()
+			fmt.Printf(" %.0f; %.0f |", rate, cpu)
+		}
+		fmt.Printf(" %.0f |\n", float64(emptyBytes)/1e6)
+		f.stop()
+	}
+}
+
+// residentBytes returns the average memory of a member's process.
+func (f *fleet) residentBytes() (bytes int) {
+	for _, p := range f.processes {
+		bytes += costOf(p.Pid).residentBytes
+	}
+	return bytes / len(f.processes)
+}
