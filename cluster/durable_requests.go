@@ -16,7 +16,7 @@ func (r *request) beginDurable() (err error) {
 	if wantsPID(r.message) {
 		return r.fail(ErrNotDelivered, errNoPID)
 	}
-	r.timeout.Stop()
+	r.stopTimeout()
 	r.call, err = r.provider.durable.Begin(r.from, r.kind, r.identity, r.message, r.deadline-now())
 	if err != nil {
 		return r.fail(ErrNotDelivered, err)

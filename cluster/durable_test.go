@@ -363,9 +363,11 @@ func TestALateAttemptOfARefusedCallHasNoEffect(t *testing.T) {
 		if _, err := caller.call("ann", ""); err != nil { // it learns the time
 			e.Fatal(err)
 		}
+		var hasDelayed atomic.Bool
 		e.meddle(func(message any, deliver func(any)) {
-			if r, _ := actor.UnwrapEnvelopeMessage(message).(*wire.Request); r.GetAttempt() == 1 &&
-				strings.Contains(string(r.GetCall().GetLetter().GetMessage().GetValue()), "need") {
+			r, _ := actor.UnwrapEnvelopeMessage(message).(*wire.Request)
+			script := string(r.GetCall().GetLetter().GetMessage().GetValue())
+			if strings.Contains(script, "need") && !hasDelayed.Swap(true) {
 				time.AfterFunc(3*time.Second, func() { deliver(message) })
 			} else {
 				deliver(message)

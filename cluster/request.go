@@ -53,8 +53,9 @@ type request struct {
 	message         any
 	from            actor.SenderContext
 	began, deadline instant
-	timeout         *time.Timer
 	backoff         time.Duration
+	// timeout is nil until send knows that the grain is not durable: such a call has its own timer.
+	timeout *time.Timer
 
 	// keepsHeaders: from no longer adds the caller's headers, so those of a rejection are used.
 	keepsHeaders bool
@@ -78,7 +79,7 @@ func (p *Provider) newRequest(
 	return &request{
 		provider: p, router: p.router, kind: kind, identity: identity, message: message,
 		from: config.Context, began: began, deadline: began + min(config.Timeout, forever),
-		timeout: time.NewTimer(config.Timeout), backoff: backoffMin, cause: errRejected,
+		backoff: backoffMin, cause: errRejected,
 	}
 }
 
@@ -105,6 +106,9 @@ func (r *request) send() error {
 		r.view = r.router.current()
 		if r.provider.durable.HasKind(r.kind) {
 			return r.beginDurable()
+		}
+		if r.timeout == nil {
+			r.timeout = time.NewTimer(r.deadline - now())
 		}
 		switch r.peer, err = r.view.owner(r.kind, r.identity); {
 		case errors.Is(err, ErrUnknownKind) && !r.view.hasHad[r.kind]:
@@ -154,7 +158,7 @@ func (r *request) await() (any, error) {
 			return nil, r.fail(ErrUnknown, err)
 		}
 		if !isRejection(reply) {
-			r.timeout.Stop()
+			r.stopTimeout()
 			return reply, nil
 		}
 		if header != nil && header.Get(unaddressedHeader) != "" {
@@ -245,8 +249,14 @@ func (r *request) timedOut(cause error) error {
 	return r.fail(ErrNotDelivered, fmt.Errorf("%w: %w", actor.ErrTimeout, cause))
 }
 
+func (r *request) stopTimeout() {
+	if r.timeout != nil {
+		r.timeout.Stop()
+	}
+}
+
 func (r *request) fail(outcome, cause error) error {
-	r.timeout.Stop()
+	r.stopTimeout()
 	return fmt.Errorf("raftcluster: grain %q of kind %q: %w: %w", r.identity, r.kind, outcome,
 		cause)
 }

@@ -42,9 +42,6 @@ type activation struct {
 // A workSignal has an activation take the next call or letter of its grain.
 type workSignal struct{}
 
-// mailboxThroughput is Proto.Actor's default.
-const mailboxThroughput = 300
-
 var activationID = ctxext.NextContextExtensionID()
 
 // ExtensionID implements [ctxext.ContextExtension].
@@ -102,7 +99,7 @@ func (g gate) RegisterHandlers(invoker actor.MessageInvoker, _ actor.Dispatcher)
 	a.invoker, a.ctx = invoker, invoker.(actor.Context)
 	a.kind.Inc()
 	a.host.service.activations.Add(1)
-	g.Mailbox.RegisterHandlers(a, actor.NewDefaultDispatcher(mailboxThroughput))
+	g.Mailbox.RegisterHandlers(a, dispatcher{})
 }
 
 // InvokeUserMessage implements [actor.MessageInvoker].
@@ -194,7 +191,7 @@ func (a *activation) runOwnTurn(invoke func()) {
 // awaitCommittedState keeps a turn from acting on a state that may still be lost. It returns an
 // error if the host ends first.
 func (a *activation) awaitCommittedState() error {
-	h, key := a.host, stateRow+a.grain.key()
+	h, key := a.host, a.grain.stateKey
 	h.mu.Lock()
 	if h.draft.get(key) == h.table.get(key) {
 		h.mu.Unlock()

@@ -59,7 +59,7 @@ func Keep(ctx actor.Context, state State) {
 		a.must("Keep", errors.New("the grain keeps a state already: put all data into one struct"))
 	}
 	a.host.mu.Lock()
-	saved := a.host.draft.get(stateRow + a.grain.key())
+	saved := a.host.draft.get(a.grain.stateKey)
 	a.host.mu.Unlock()
 	if a.turn.hasDeleted {
 		saved = ""
@@ -103,7 +103,7 @@ func (a *activation) save() error {
 }
 
 func (a *activation) write(state string) {
-	key := stateRow + a.grain.key()
+	key := a.grain.stateKey
 	a.turn.growth += len(state) - len(a.saved)
 	a.saved = state
 	a.turn.add(len(key)+len(state)+rowOverheadBytes, func() { a.host.draft.put(key, state) })

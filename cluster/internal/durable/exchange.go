@@ -33,13 +33,12 @@ const (
 // one goroutine at a time.
 type exchange struct {
 	service *Service
-	// partitionIn returns the partition, when their number is known.
-	partitionIn func(count int) int
-	// fill sets the body of an attempt, and reports whether a host may accept it.
-	fill   func(*wire.Request, *clock) bool
-	header map[string]string
+	subject subject
+	header  map[string]string
+	// end is the time at which the exchange gives up, or zero.
+	end time.Time
 
-	pid   *actor.PID
+	id    uint64
 	inbox chan any
 	// routes and route are those of the last try to send.
 	routes    *routes
@@ -51,29 +50,29 @@ type exchange struct {
 	refusal wire.Reply_Refusal
 }
 
-// newExchange returns an exchange that gets replies until it is closed.
-func (s *Service) newExchange(partitionIn func(count int) int) *exchange {
-	e := &exchange{service: s, partitionIn: partitionIn, inbox: make(chan any, inboxSize)}
-	e.pid, _ = s.system.ProcessRegistry.Add(receiver(func(to *actor.PID, message any) {
-		if to.RequestId == middlewareRequestID {
-			message = middlewareReply{actor.UnwrapEnvelopeMessage(message)}
-		}
-		select {
-		case e.inbox <- message:
-		default:
-		}
-	}), s.newID())
-	return e
+// A subject is what an exchange sends.
+type subject interface {
+	// partitionIn returns the partition, when their number is known.
+	partitionIn(count int) int
+	// fill sets the body of an attempt, and reports whether a host may accept it.
+	fill(*wire.Request, *clock) (mayRun bool)
 }
 
-func (e *exchange) close() { e.service.system.ProcessRegistry.Remove(e.pid) }
+// open has a zero exchange get replies until it is closed.
+func (e *exchange) open(s *Service, about subject) {
+	e.service, e.subject, e.inbox = s, about, make(chan any, inboxSize)
+	e.id = s.replies.add(e.inbox)
+	e.attempt = e.id
+}
+
+func (e *exchange) close() { e.service.replies.remove(e.id) }
 
 // findRoute reports whether the route has changed.
 func (e *exchange) findRoute() bool {
 	former := e.route
 	e.routes, e.route = e.service.routes.Load(), Route{}
 	if count := len(e.routes.hosts); count > 0 {
-		if e.partition = e.partitionIn(count); e.partition < count {
+		if e.partition = e.subject.partitionIn(count); e.partition < count {
 			e.route = e.routes.hosts[e.partition]
 		}
 	}
@@ -85,24 +84,25 @@ func (e *exchange) send() {
 	if e.findRoute(); e.route.Address == "" {
 		return
 	}
-	e.attempt++
+	e.attempt += attemptStep
 	request := &wire.Request{Partition: uint32(e.partition), Attempt: e.attempt}
-	if e.fill(request, &e.routes.clocks[e.partition]) {
+	if e.subject.fill(request, &e.routes.clocks[e.partition]) {
 		e.doubts = append(e.doubts, e.attempt)
 	}
-	e.service.root.Send(actor.NewPID(e.route.Address, serviceName),
-		&actor.MessageEnvelope{Header: maps.Clone(e.header), Message: request, Sender: e.pid})
+	e.service.root.Send(e.routes.services[e.partition], &actor.MessageEnvelope{
+		Header: maps.Clone(e.header), Message: request, Sender: e.routes.sender,
+	})
 }
 
 // await follows send. It returns an outcome without a failure.
 func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 	resendPause, refusalPause := resendPauseMin, time.Duration(0)
-	resend := time.NewTimer(resendPause)
+	resend := time.NewTimer(e.limit(resendPause))
 	defer resend.Stop()
 	for {
 		select {
 		case message := <-e.inbox:
-			reply, ok := actor.UnwrapEnvelopeMessage(message).(*wire.Reply)
+			reply, ok := message.(*wire.Reply)
 			if !ok {
 				continue
 			}
@@ -110,24 +110,35 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 				return outcome, err
 			}
 			if reply.Attempt == e.attempt { // it was refused
-				resend.Reset(refusalPause)
+				resend.Reset(e.limit(refusalPause))
 				refusalPause = min(max(2*refusalPause, refusalPauseMin), refusalPauseMax)
 			}
 		case <-e.routes.replaced:
 			if e.findRoute() {
 				e.send()
-				resend.Reset(resendPause)
+				resend.Reset(e.limit(resendPause))
 			}
 		case <-resend.C:
+			if !e.end.IsZero() && time.Until(e.end) <= 0 {
+				return nil, e.giveUp(actor.ErrTimeout)
+			}
 			if len(e.doubts) > 0 {
 				resendPause = min(2*resendPause, resendPauseMax)
 			}
 			e.send()
-			resend.Reset(resendPause)
+			resend.Reset(e.limit(resendPause))
 		case <-ctx.Done():
 			return nil, e.giveUp(context.Cause(ctx))
 		}
 	}
+}
+
+// limit shortens a pause that would last beyond the end, so that one timer serves for both.
+func (e *exchange) limit(pause time.Duration) time.Duration {
+	if e.end.IsZero() {
+		return pause
+	}
+	return min(pause, time.Until(e.end))
 }
 
 // onReply returns neither an outcome nor an error if the exchange goes on.

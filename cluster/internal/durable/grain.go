@@ -13,7 +13,9 @@ import (
 // file.
 type grain struct {
 	name
-	calls []*call
+	// stateKey is that of its stateRow. Like the name, it never changes.
+	stateKey string
+	calls    []*call
 	// letters are keys of the queue. The first may have its turn.
 	letters []string
 	// activation is nil if the next work has to start one.
@@ -27,7 +29,7 @@ type grain struct {
 func (h *host) grain(n name) *grain {
 	g := h.grains[n]
 	if g == nil {
-		g = &grain{name: n}
+		g = &grain{name: n, stateKey: stateRow + n.key()}
 		h.grains[n] = g
 	}
 	return g
@@ -73,8 +75,7 @@ func (h *host) beginWork(g *grain) *turn {
 	}
 	for k := h.nextCall(g); k >= 0; k = h.nextCall(g) {
 		c := g.calls[k]
-		copy(g.calls[1:], g.calls[:k])
-		g.calls[0], g.calls = nil, g.calls[1:]
+		g.removeCall(k)
 		if !h.refusesLate(c) {
 			t := h.beginTurn(g)
 			t.call, t.letter = c, c.Letter
@@ -82,6 +83,17 @@ func (h *host) beginWork(g *grain) *turn {
 		}
 	}
 	return h.beginLetter(g)
+}
+
+// removeCall takes a time in proportion to the position, which is usually zero.
+func (g *grain) removeCall(position int) {
+	copy(g.calls[1:], g.calls[:position])
+	g.calls[0] = nil
+	if len(g.calls) == 1 { // the next call uses the room again
+		g.calls = g.calls[:0]
+	} else {
+		g.calls = g.calls[1:]
+	}
 }
 
 func (h *host) beginLetter(g *grain) *turn {

@@ -145,7 +145,7 @@ func (h *host) forgetOldMemories() {
 // checkRoom returns an error if a turn would make the partition grow, and a copy has no room. A
 // grain with a state may always start, so that it can be read and deleted.
 func (h *host) checkRoom(t *turn) error {
-	if t.growth <= 0 || t.hasDeleted || t.isStart && h.draft.get(stateRow+t.grain.key()) != "" {
+	if t.growth <= 0 || t.hasDeleted || t.isStart && h.draft.get(t.grain.stateKey) != "" {
 		return nil
 	}
 	return h.checkCopies()

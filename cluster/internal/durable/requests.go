@@ -21,19 +21,20 @@ const (
 
 // A Call is a request to a durable grain that has begun. Its owner calls Await exactly once.
 type Call struct {
-	exchange *exchange
-	to       name
+	exchange exchange
+	// pid is the call's own. Its ID identifies the call at the host.
+	pid *actor.PID
+	to  name
 	// One of letter and answer is set when the message has passed the caller's middleware.
 	letter *wire.Letter
 	answer *middlewareReply
-	// end is the caller's deadline, and deadline that of the attempts, in the partition's time.
-	end      time.Time
+	// deadline is that of the attempts, in the partition's time.
 	deadline uint64
 	origin   wire.Call_Origin
 }
 
 // All attempts need the headers that the caller's middleware adds. So the message first passes the
-// middleware to the exchange itself. Its sender there is the exchange, too, with
+// middleware to the call itself. Its sender there is the call, too, with
 // middlewareRequestID, because the middleware may answer in place of the grain.
 const middlewareRequestID = 1
 
@@ -43,20 +44,37 @@ type middlewareReply struct{ message any }
 func (s *Service) Begin(
 	from actor.SenderContext, kind, identity string, message any, timeout time.Duration,
 ) (*Call, error) {
-	e := s.newExchange(func(count int) int { return partitionOf(identity, count) })
-	c := &Call{exchange: e, to: name{kind, identity}, end: time.Now().Add(timeout)}
-	c.origin = s.originOfCall()
-	e.fill = c.fill
-	sender := &actor.PID{Address: e.pid.Address, Id: e.pid.Id, RequestId: middlewareRequestID}
-	from.Send(e.pid, &actor.MessageEnvelope{Message: message, Sender: sender})
+	c := &Call{to: name{kind, identity}, origin: s.originOfCall()}
+	e := &c.exchange
+	e.open(s, c)
+	e.end = time.Now().Add(timeout)
+	c.pid, _ = s.system.ProcessRegistry.Add(receiver(c.receive), s.newID())
+	sender := &actor.PID{Address: c.pid.Address, Id: c.pid.Id, RequestId: middlewareRequestID}
+	from.Send(c.pid, &actor.MessageEnvelope{Message: message, Sender: sender})
 	if len(e.inbox) == 0 {
 		return c, nil
 	}
 	if err := c.onMiddleware(<-e.inbox); err != nil {
-		e.close()
+		c.close()
 		return nil, err
 	}
 	return c, nil
+}
+
+func (c *Call) close() {
+	c.exchange.close()
+	c.exchange.service.system.ProcessRegistry.Remove(c.pid)
+}
+
+// receive takes the output of the middleware.
+func (c *Call) receive(to *actor.PID, message any) {
+	if to.RequestId == middlewareRequestID {
+		message = middlewareReply{actor.UnwrapEnvelopeMessage(message)}
+	}
+	select {
+	case c.exchange.inbox <- message:
+	default:
+	}
 }
 
 // onMiddleware sends the first attempt, unless the middleware has answered.
@@ -73,6 +91,8 @@ func (c *Call) onMiddleware(output any) (err error) {
 	return err
 }
 
+func (c *Call) partitionIn(count int) int { return partitionOf(c.to.identity, count) }
+
 // fill gives the call a new deadline while no attempt can run. Before the first reply of a
 // partition, its time is unknown. The host then refuses the attempt, with the time.
 func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
@@ -80,12 +100,12 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 	if !isRepeated {
 		c.deadline = 0
 		if now := partition.now(); now != 0 {
-			left := min(max(time.Until(c.end), 0), retentionMax)
+			left := min(max(time.Until(c.exchange.end), 0), retentionMax)
 			c.deadline = now + uint64(left+deadlineMargin)
 		}
 	}
 	request.Body = &wire.Request_Call{Call: &wire.Call{
-		Letter: c.letter, Id: c.exchange.pid.Id, Deadline: c.deadline, IsRepeated: isRepeated,
+		Letter: c.letter, Id: c.pid.Id, Deadline: c.deadline, IsRepeated: isRepeated,
 		Origin: c.origin,
 	}}
 	return c.deadline != 0
@@ -93,18 +113,10 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 
 // Await returns the grain's response. It also returns when ctx ends.
 func (c *Call) Await(ctx context.Context) (any, error) {
-	defer c.exchange.close()
-	ctx, cancel := context.WithDeadlineCause(ctx, c.end, actor.ErrTimeout)
-	defer cancel()
+	defer c.close()
 	if c.letter == nil && c.answer == nil {
-		select {
-		case output := <-c.exchange.inbox:
-			if err := c.onMiddleware(output); err != nil {
-				return nil, err
-			}
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%w: the caller's middleware has not passed the message on",
-				context.Cause(ctx))
+		if err := c.awaitMiddleware(ctx); err != nil {
+			return nil, err
 		}
 	}
 	if c.answer != nil {
@@ -122,16 +134,39 @@ func (c *Call) Await(ctx context.Context) (any, error) {
 	return response, nil
 }
 
+// awaitMiddleware is for a middleware that passes the message on later, or answers later.
+func (c *Call) awaitMiddleware(ctx context.Context) error {
+	ctx, cancel := context.WithDeadlineCause(ctx, c.exchange.end, actor.ErrTimeout)
+	defer cancel()
+	select {
+	case output := <-c.exchange.inbox:
+		return c.onMiddleware(output)
+	case <-ctx.Done():
+		return fmt.Errorf("%w: the caller's middleware has not passed the message on",
+			context.Cause(ctx))
+	}
+}
+
+// A repeatable is the [subject] of a request whose attempts are all alike.
+type repeatable struct {
+	partition int
+	request   *wire.Request
+}
+
+func (r repeatable) partitionIn(int) int { return r.partition }
+
+func (r repeatable) fill(request *wire.Request, _ *clock) (mayRun bool) {
+	request.Body = r.request.Body
+	return true
+}
+
 // request has a partition answer a request that can be repeated.
 func (s *Service) request(
 	ctx context.Context, partition int, body *wire.Request,
 ) (*wire.Outcome, error) {
-	e := s.newExchange(func(int) int { return partition })
+	var e exchange
+	e.open(s, repeatable{partition, body})
 	defer e.close()
-	e.fill = func(request *wire.Request, _ *clock) bool {
-		request.Body = body.Body
-		return true
-	}
 	e.send()
 	return e.await(ctx)
 }

@@ -69,7 +69,9 @@ func (r rows) scan(prefix, first string, visit func(key, value string) bool) {
 func (r rows) copy() rows { return rows{r.tree.Copy()} }
 
 func number[N int | uint32 | uint64](n N) string {
-	return string(binary.BigEndian.AppendUint64(nil, uint64(n)))
+	var bytes [numberBytes]byte
+	binary.BigEndian.PutUint64(bytes[:], uint64(n))
+	return string(bytes[:])
 }
 
 // numberIn returns the number at the start of a text, or zero for an empty one.

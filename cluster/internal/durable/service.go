@@ -38,10 +38,11 @@ type Service struct {
 	cluster *cluster.Cluster
 	system  *actor.ActorSystem
 	// root has none of the program's middleware.
-	root   *actor.RootContext
-	slots  []slot
-	routes atomic.Pointer[routes]
-	lastID atomic.Uint64
+	root    *actor.RootContext
+	slots   []slot
+	routes  atomic.Pointer[routes]
+	lastID  atomic.Uint64
+	replies replies
 	// activations counts those that have not stopped.
 	activations atomic.Int64
 	// stateless has the kinds of which a grain has had a turn without a state.
@@ -89,8 +90,12 @@ type Route struct {
 
 // routes never change, except for the clocks.
 type routes struct {
-	kinds  []string
-	hosts  []Route
+	kinds []string
+	hosts []Route
+	// services are the PIDs of the hosts. A PID remembers its process, which saves a lookup.
+	services []*actor.PID
+	// sender gets the replies. Its address is known only when remoting has started.
+	sender *actor.PID
 	clocks []clock
 	// replaced is closed when there are newer routes.
 	replaced chan struct{}
@@ -110,6 +115,9 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 		s.slots[k].changed = make(chan struct{}, 1)
 	}
 	s.routes.Store(&routes{replaced: make(chan struct{})})
+	s.replies.inboxes = map[uint64]chan<- any{}
+	s.replies.name = s.newID()
+	s.system.ProcessRegistry.Add(receiver(s.replies.receive), s.replies.name)
 	s.system.ProcessRegistry.Add(receiver(s.receive), serviceName)
 	return s
 }
@@ -123,6 +131,10 @@ func (s *Service) SetRoutes(kinds []string, hosts []Route) {
 	}
 	next := &routes{
 		kinds: kinds, hosts: hosts, clocks: former.clocks, replaced: make(chan struct{}),
+		sender: s.system.NewLocalPID(s.replies.name),
+	}
+	for _, route := range hosts {
+		next.services = append(next.services, actor.NewPID(route.Address, serviceName))
 	}
 	if len(next.clocks) != len(hosts) {
 		next.clocks = make([]clock, len(hosts))
@@ -214,7 +226,8 @@ func (s *Service) hostOf(partition int) *host {
 
 // newID returns a name that no process uses again.
 func (s *Service) newID() string {
-	return s.system.ID + "/" + strconv.FormatUint(s.lastID.Add(1), 36)
+	var digits [16]byte
+	return s.system.ID + "/" + string(strconv.AppendUint(digits[:0], s.lastID.Add(1), 36))
 }
 
 // A receiver is an [actor.Process] without a mailbox. No other system can stop it.

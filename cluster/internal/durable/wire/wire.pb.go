@@ -342,7 +342,7 @@ func (x *Failure) GetCause() string {
 type Request struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
-	// It counts the copies of this request, from 1.
+	// It grows with each copy of this request, and has no other meaning for the host.
 	Attempt uint64 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Types that are valid to be assigned to Body:
 	//
