@@ -314,8 +314,8 @@ func TestRemovedLeaderHandsOver(t *testing.T) {
 		"->2 Heartbeat t2 round 0 commit 3",
 		"->3 Heartbeat t2 round 0 commit 3",
 		"apply 3@2{2 3}",
-		"members {2 3}@3 committed=true",
-		"->2 TimeoutNow t2 transfer 1 last 4")
+		"members {2 3}@3 committed=true")
+	wantSome(t, s.gets(s.ack(3, 4)), "->2 TimeoutNow t2 transfer 1 last 4")
 	want(t, s.proposes("b"), "rejected 0+1: "+ErrTransferring.Error())
 	want(t, s.does(&TransferLeadership{Target: 3}), "rejected 0+1: "+ErrTransferring.Error())
 	equal(t, "role", s.role, Leader)

@@ -118,7 +118,7 @@ func (n *Node) onAcknowledged(p *progress, match Index) {
 	n.advanceCommit()
 	n.replicateTo(p)
 	n.broadcastCommit()
-	if n.transfer.target == p.id && !n.transfer.sent {
+	if n.transfer.target != None && !n.transfer.sent {
 		n.sendTimeoutNow()
 	}
 }

@@ -104,14 +104,21 @@ func (n *Node) beginTransfer(t transfer, purpose TransferPurpose) {
 	n.sendTimeoutNow()
 }
 
-// sendTimeoutNow asks the target to campaign if it has the whole log.
+// sendTimeoutNow asks the target to campaign if it has the whole log, and could commit it.
 func (n *Node) sendTimeoutNow() {
-	if p := n.leaderState.progress(n.transfer.target); p != nil && p.match == n.last() {
+	p := n.leaderState.progress(n.transfer.target)
+	if p != nil && p.match == n.last() && n.members.voters.hasMajority(n.mayHaveLog) {
 		n.transfer.sent = true
 		send(n, TimeoutNow{
 			Header: n.header(p.id, p.incarnation), Transfer: n.transfer.id, LastIndex: n.last(),
 		})
 	}
+}
+
+// mayHaveLog is false for a voter that replies and lacks entries. Its disk may be too full for
+// them. This leader can give such entries up, but a successor cannot (fullfollowers.go).
+func (n *Node) mayHaveLog(id ID) bool {
+	return !n.isResponsive(id) || n.leaderState.progress(id).match == n.last()
 }
 
 // handleTimeoutNow asks the leader to confirm the transfer, because the message may be old: it must
@@ -158,6 +165,8 @@ func (n *Node) expireTransfer() {
 		reason = "not the leader within an election timeout, but it may still become the leader"
 	case n.transfer.sent:
 		reason = "no reply within an election timeout"
+	case !n.members.voters.hasMajority(n.mayHaveLog) && n.mayHaveLog(n.transfer.target):
+		reason = "no majority has stored the log within an election timeout"
 	default:
 		reason = "its log has not caught up within an election timeout"
 	}

@@ -16,6 +16,28 @@ func TestTransferWaitsForTheTargetToHaveEverything(t *testing.T) {
 		"->2 TimeoutNow t2 transfer 1 last 3")
 }
 
+// Two of four voters can neither commit an entry nor be outvoted by the others, whose disks may be
+// too full for it. Only the present leader can give the entry up.
+func TestTransferWaitsUntilAMajorityHasTheLog(t *testing.T) {
+	s := start(t, given{members: founders(1, 2, 3, 4)}).leads()
+	s.proposes("a")
+	s.gets(s.ack(2, 3))
+	wantNo(t, s.does(&TransferLeadership{Target: 2}), "->2 TimeoutNow")
+	wantSome(t, s.gets(s.ack(3, 3)), "->2 TimeoutNow")
+}
+
+func TestTransferDoesNotWaitForVotersThatTheLeaderCannotReach(t *testing.T) {
+	s := start(t, given{members: founders(1, 2, 3, 4, 5)}).leads()
+	s.proposes("a")
+	s.gets(s.ack(2, 3))
+	for range s.cfg.ElectionTicks + 1 {
+		s.gets(s.pulse(2))
+		s.gets(s.pulse(3))
+		s.ticks(1)
+	}
+	wantSome(t, s.does(&TransferLeadership{Target: 2}), "->2 TimeoutNow")
+}
+
 func TestTransferEndsWhenTheTargetLeads(t *testing.T) {
 	s := start(t, given{}).leads()
 	want(t, s.does(&TransferLeadership{Target: 2}), "->2 TimeoutNow t2 transfer 1 last 2")
