@@ -11,9 +11,6 @@ import (
 // Callback returns a function that has done called in a later turn of the actor, unless the
 // instance has ended by then. Call finish exactly once, on any goroutine. It does not block, and
 // the turns follow in the order of the calls. If done is nil, so is finish.
-//
-// Each callback has a future, because only ReenterAfter can give a later turn the present message
-// and its sender.
 func Callback[T any](ctx actor.Context, done func(T, error)) (finish func(T, error)) {
 	return OrderedCallback(ctx, nil, done)
 }
@@ -21,8 +18,8 @@ func Callback[T any](ctx actor.Context, done func(T, error)) (finish func(T, err
 // An Order identifies, by its address, a series of requests whose callbacks keep their order.
 type Order struct{ _ byte }
 
-// OrderedCallback is [Callback] for a request of a series. Its turn also follows the turns of the
-// actor's earlier requests in that series, even if it has failed before they have their outcomes.
+// OrderedCallback is [Callback] for a request of a series. Its turn follows the turns of the
+// actor's earlier requests in that series, whichever has its outcome first.
 func OrderedCallback[T any](
 	ctx actor.Context, order *Order, done func(T, error),
 ) (finish func(T, error)) {
@@ -30,20 +27,22 @@ func OrderedCallback[T any](
 		return nil
 	}
 	i := Of(ctx)
-	c := &callback[T]{turn: turn{instance: i}, order: order, done: done}
-	c.future = i.awaitFuture(c.call)
+	c := &callback[T]{turn: turn{instance: i, order: order}, done: done}
 	c.awaited.Store(1)
 	if order != nil {
 		c.follow(i.lastTurns[order])
 		i.lastTurns[order] = &c.turn
 	}
+	if c.wakeUp == nil {
+		c.wakeUp = i.newWakeUp()
+	}
+	c.wakeUp.add(i.ctx, c.call)
 	return c.finish
 }
 
 // A callback is a function with the outcome that it will get.
 type callback[T any] struct {
 	turn
-	order  *Order
 	done   func(T, error)
 	result T
 	err    error
@@ -51,45 +50,63 @@ type callback[T any] struct {
 
 func (c *callback[T]) finish(result T, err error) {
 	c.result, c.err = result, err
-	c.release()
+	if i := c.instance; c.release() && i.life.Err() == nil {
+		async.AfterSent(i.system, i.watcher, c.wakeUp.process, c.wakeUp.complete)
+	}
 }
 
 func (c *callback[T]) call(any, error) {
-	if last := c.instance.lastTurns; last[c.order] == &c.turn {
-		delete(last, c.order)
+	i := c.instance
+	if !i.isAlive() {
+		return
 	}
-	if c.instance.isAlive() {
-		c.done(c.result, c.err)
+	if isEarly := c.awaited.Add(1) > 1; isEarly {
+		c.wakeUp = i.newWakeUp()
+		c.wakeUp.add(i.ctx, c.call)
+		c.releaseInTurn()
+		return
 	}
+	if c.next != nil {
+		c.next.releaseInTurn()
+	} else if c.order != nil {
+		delete(i.lastTurns, c.order)
+	}
+	c.done(c.result, c.err)
 }
 
-// A turn of an actor waits for an outcome, and maybe for an earlier turn to be scheduled.
+// A turn of an actor waits for an outcome, and maybe for an earlier turn of its series.
 type turn struct {
 	instance *Instance
-	future   continuation
+	order    *Order
 	// awaited counts the calls of release that are still to come.
 	awaited atomic.Int32
-	// next is the turn that follows this one, or nil. It is this turn itself once that is
-	// scheduled.
-	next atomic.Pointer[turn]
+	// wakeUp changes only in the actor's turns, while these hold a count of awaited.
+	wakeUp *wakeUp
+	// next follows this turn in its series. The actor's turns own it.
+	next *turn
 }
 
-// follow has a new turn wait for an earlier one, unless that is nil or scheduled.
+// follow has a new turn wait for an earlier one, unless that is nil. If possible, they share their
+// wake-up.
 func (t *turn) follow(earlier *turn) {
+	if earlier == nil {
+		return
+	}
 	t.awaited.Add(1)
-	if earlier == nil || !earlier.next.CompareAndSwap(nil, t) {
-		t.awaited.Add(-1)
+	earlier.next = t
+	if earlier.wakeUp.hasRoom() {
+		t.wakeUp = earlier.wakeUp
 	}
 }
 
-// release schedules the turn if it waits for nothing else, and then the turns that follow it.
-func (t *turn) release() {
-	for t != nil && t.awaited.Add(-1) == 0 {
-		if i := t.instance; i.life.Err() == nil {
-			async.AfterSent(i.system, i.watcher, t.future.process, t.future.complete)
-		} else { // the turn could become a dead letter in the application's log
-			i.system.ProcessRegistry.Remove(t.future.pid)
-		}
-		t = t.next.Swap(t)
+// release ends one wait of the turn, and reports whether the caller must complete its wake-up.
+func (t *turn) release() bool {
+	return t.awaited.Add(-1) == 0 && t.wakeUp.isClaimed.CompareAndSwap(false, true)
+}
+
+// releaseInTurn needs no other goroutine, because no dispatcher starts a turn within a turn.
+func (t *turn) releaseInTurn() {
+	if t.release() {
+		t.wakeUp.complete()
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -70,6 +71,88 @@ func finishInOrder(t *testing.T, order []int, burst int, d actor.Dispatcher) (go
 		_ = system.Root.StopFuture(pid).Wait()
 	})
 	return got
+}
+
+func TestCallbacksOfASeriesHaveTheirMessagesAndTheOrderOfTheirRequests(t *testing.T) {
+	const count = 5 * wakeUpTurnsMax
+	ascending := slices.Sorted(slices.Values(rand.Perm(count)))
+	for name, dispatcher := range map[string]actor.Dispatcher{
+		"default":      actor.NewDefaultDispatcher(300),
+		"synchronized": actor.NewSynchronizedDispatcher(300),
+	} {
+		for _, order := range [][]int{ascending, rand.Perm(count)} {
+			for _, burst := range []int{1, 7, count} {
+				if got := finishSeries(t, order, burst, dispatcher); !slices.Equal(got, ascending) {
+					t.Errorf("%s dispatcher, outcomes %v in bursts of %d: got %v, want %v",
+						name, order, burst, got, ascending)
+				}
+			}
+		}
+	}
+}
+
+// finishSeries is finishInOrder for a series. After each burst of outcomes, the callbacks before
+// the first missing outcome must have been called, and no others.
+func finishSeries(t *testing.T, order []int, burst int, d actor.Dispatcher) (got []int) {
+	bubbletest.Run(t, func(t *testing.T) {
+		system, series := newSilentSystem(t), new(Order)
+		var finishers []func(int, error)
+		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(int); !ok {
+				return
+			}
+			finishers = append(finishers, OrderedCallback(ctx, series, func(n int, _ error) {
+				if got = append(got, n); ctx.Message() != n {
+					t.Errorf("callback %d has the message %v", n, ctx.Message())
+				}
+			}))
+		}, actor.WithDispatcher(d)))
+		for n := range order {
+			system.Root.Send(pid, n)
+		}
+		synctest.Wait()
+		for i, n := range order {
+			if finishers[n](n, nil); (i+1)%burst != 0 {
+				continue
+			}
+			due := slices.Min(append(slices.Clone(order[i+1:]), len(order)))
+			if synctest.Wait(); len(got) != due {
+				t.Fatalf("got %d calls after %d outcomes, want %d", len(got), i+1, due)
+			}
+		}
+		synctest.Wait()
+		expectNoFuture(t, system)
+		_ = system.Root.StopFuture(pid).Wait()
+	})
+	return got
+}
+
+func TestCallbacksOfASeriesShareTheirFutures(t *testing.T) {
+	const count = 10 * wakeUpTurnsMax
+	bubbletest.Run(t, func(t *testing.T) {
+		system, series, called := newSilentSystem(t), new(Order), 0
+		var first uint64
+		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(*actor.Started); !ok {
+				return
+			}
+			first = atomic.LoadUint64(&system.ProcessRegistry.SequenceID)
+			finishers := make([]func(int, error), count)
+			for i := range finishers {
+				finishers[i] = OrderedCallback(ctx, series, func(int, error) { called++ })
+			}
+			for i, finish := range finishers {
+				finish(i, nil)
+			}
+		}))
+		synctest.Wait()
+		processes := atomic.LoadUint64(&system.ProcessRegistry.SequenceID) - first
+		if want := uint64(count/wakeUpTurnsMax + 1); called != count || processes != want {
+			t.Errorf("got %d calls with %d futures and watchers, want %d with %d",
+				called, processes, count, want)
+		}
+		_ = system.Root.StopFuture(pid).Wait()
+	})
 }
 
 func TestCallbacksInRandomOrderCostAConstantNumberOfAllocations(t *testing.T) {

@@ -7,6 +7,8 @@
 // Each callback therefore belongs to one instance of an actor, and ends with that instance.
 //
 // A callback should see the message, and the sender, of the turn that has asked for it. Only
-// ReenterAfter can restore these, and it needs a future. A future that several callbacks share
-// would wake callbacks whose outcomes are not due, so each callback has a future of its own.
+// ReenterAfter can restore these, and it needs a future, which costs more than the rest of a
+// callback. The results of a series of commands arrive in order and in runs, so their callbacks
+// share a future. It wakes them all when the first outcome is there. A callback whose outcome is
+// still missing then waits again, for a future of its own.
 package reenter

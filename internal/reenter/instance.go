@@ -43,33 +43,19 @@ func Of(ctx actor.Context) *Instance {
 // Life returns a context that ends with the instance.
 func (i *Instance) Life() context.Context { return i.life }
 
-// A continuation is a future that leads to a turn.
-type continuation struct {
-	pid     *actor.PID
-	process actor.Process
-}
-
-// complete may run the turn on the caller's goroutine, depending on the actor's dispatcher.
-func (c continuation) complete() { c.process.Stop(c.pid) }
-
-func (i *Instance) await(then func()) continuation { return i.awaitFuture(i.whileAlive(then)) }
-
-// awaitFuture is await for a function that checks itself whether the instance lives.
-func (i *Instance) awaitFuture(turn func(any, error)) continuation {
-	future := actor.NewFuture(i.system, -1)
-	i.ctx.ReenterAfter(future, turn)
-	process, _ := i.system.ProcessRegistry.GetLocal(future.PID().Id)
-	return continuation{future.PID(), process}
+// await returns a wake-up that has then called.
+func (i *Instance) await(then func()) *wakeUp {
+	w := i.newWakeUp()
+	w.add(i.ctx, i.whileAlive(then))
+	return w
 }
 
 // repeater returns a function that has then called in a further turn, before the messages in the
 // mailbox. It costs less than await, because it uses one complete future again and again.
 func (i *Instance) repeater(then func()) func() {
-	future := actor.NewFuture(i.system, -1)
-	process, _ := i.system.ProcessRegistry.GetLocal(future.PID().Id)
-	process.Stop(future.PID())
-	turn := i.whileAlive(then)
-	return func() { i.ctx.ReenterAfter(future, turn) }
+	w, turn := i.newWakeUp(), i.whileAlive(then)
+	w.complete()
+	return func() { i.ctx.ReenterAfter(w.future, turn) }
 }
 
 func (i *Instance) whileAlive(then func()) func(any, error) {

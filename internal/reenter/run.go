@@ -36,12 +36,10 @@ func (r *run) count() bool {
 // pauseRun gives the mailbox its chance.
 func (i *Instance) pauseRun() {
 	i.run.isPaused = true
-	c := i.await(i.resumeRun)
+	w := i.await(i.resumeRun)
 	go func() {
 		if i.life.Err() == nil {
-			c.complete()
-		} else {
-			i.system.ProcessRegistry.Remove(c.pid)
+			w.complete()
 		}
 	}()
 }

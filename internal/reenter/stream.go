@@ -28,8 +28,8 @@ type Stream struct {
 
 	waiting             []any
 	waitingBytes, limit int
-	// idle is the continuation for the next message, while the actor has none to handle.
-	idle continuation
+	// idle is the wake-up for the next message, while the actor has none to handle.
+	idle *wakeUp
 
 	// The actor's turns own the rest.
 
@@ -45,7 +45,6 @@ type Stream struct {
 func (i *Instance) Stream(ctx context.Context) *Stream {
 	s := &Stream{instance: i, ctx: ctx, taken: make(chan struct{}, 1)}
 	s.idle, s.continueRun = i.await(s.beginRun), i.repeater(s.deliver)
-	context.AfterFunc(ctx, s.disarm)
 	return s
 }
 
@@ -55,9 +54,9 @@ func (s *Stream) Send(message any, bytes int) bool {
 	s.mu.Lock()
 	s.waiting, s.waitingBytes = append(s.waiting, message), s.waitingBytes+bytes
 	idle, isFull := s.idle, s.waitingBytes >= s.limit
-	s.idle = continuation{}
+	s.idle = nil
 	s.mu.Unlock()
-	if idle.pid != nil {
+	if idle != nil {
 		s.resume(idle)
 	}
 	if isFull {
@@ -67,7 +66,7 @@ func (s *Stream) Send(message any, bytes int) bool {
 }
 
 // Flush waits until the actor has handled all messages, or the stream ends.
-func (s *Stream) Flush() { s.wait(func() bool { return s.idle.pid != nil }) }
+func (s *Stream) Flush() { s.wait(func() bool { return s.idle != nil }) }
 
 func (s *Stream) wait(isDone func() bool) {
 	for s.ctx.Err() == nil {
@@ -84,23 +83,10 @@ func (s *Stream) wait(isDone func() bool) {
 	}
 }
 
-// resume leads to the turn of a continuation, unless the stream has ended.
-func (s *Stream) resume(c continuation) {
+// resume leads to the turn of a wake-up, unless the stream has ended.
+func (s *Stream) resume(w *wakeUp) {
 	if s.ctx.Err() == nil {
-		c.complete()
-	} else {
-		s.instance.ctx.ActorSystem().ProcessRegistry.Remove(c.pid)
-	}
-}
-
-// disarm removes a continuation that is not needed any more from the actor system.
-func (s *Stream) disarm() {
-	s.mu.Lock()
-	idle := s.idle
-	s.idle = continuation{}
-	s.mu.Unlock()
-	if idle.pid != nil {
-		s.resume(idle)
+		w.complete()
 	}
 }
 
@@ -152,8 +138,8 @@ func (s *Stream) proceed(hasPanicked bool) {
 	}
 	switch {
 	case hasPanicked:
-		c := i.await(s.beginRun)
-		go func() { s.awaitSupervisor(); s.resume(c) }()
+		w := i.await(s.beginRun)
+		go func() { s.awaitSupervisor(); s.resume(w) }()
 	case !s.hasNext():
 	case i.run.isPaused:
 		i.run.paused = append(i.run.paused, s)
@@ -167,11 +153,7 @@ func (s *Stream) hasNext() bool {
 	if s.ctx.Err() == nil && s.next == len(s.batch) {
 		s.takeBatch()
 	}
-	if s.ctx.Err() != nil {
-		s.disarm()
-		return false
-	}
-	return len(s.batch) > 0
+	return s.ctx.Err() == nil && len(s.batch) > 0
 }
 
 func (s *Stream) takeBatch() {
