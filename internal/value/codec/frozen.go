@@ -108,8 +108,12 @@ func (f *frozen) encode(w io.Writer) (err error) {
 	return e.flushTo(w)
 }
 
-// verify encodes and decodes each entry, and compares the result with the original.
+// verify encodes and decodes each entry, and compares the result with the original, unless the
+// types make that needless.
 func (f *frozen) verify(progress io.Writer) (err error) {
+	if f.plan.hasLosslessEntries() {
+		return nil
+	}
 	c, checkedBytes := f.newEntryCodec(f.name), 0
 	defer c.release()
 	f.view.Entries(func(key, value reflect.Value) bool {

@@ -525,10 +525,11 @@ func TestVerifyLeavesNoGarbageForStringsAndBytes(t *testing.T) {
 	type entry struct {
 		Name  string
 		Value []byte
+		Count int `json:",string"` // without it, the type would need no check
 	}
 	var s table[string, entry]
 	for i := range 10_000 {
-		s.set(fmt.Sprintf("key-%05d", i), entry{"name", []byte("value")})
+		s.set(fmt.Sprintf("key-%05d", i), entry{"name", []byte("value"), 0})
 	}
 	m, err := capture(&s, nil)
 	must(t, err)
@@ -539,9 +540,9 @@ func TestVerifyLeavesNoGarbageForStringsAndBytes(t *testing.T) {
 }
 
 func TestVerifyCanBePausedAndEndedBetweenEntries(t *testing.T) {
-	var s table[int, string]
+	var s table[int, folded]
 	for i := range 1000 {
-		s.set(i, strings.Repeat("x", 1000))
+		s.set(i, folded(strings.Repeat("x", 1000)))
 	}
 	m, err := capture(&s, nil)
 	must(t, err)

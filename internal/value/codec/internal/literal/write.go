@@ -2,6 +2,7 @@ package literal
 
 import (
 	"encoding/base64"
+	"encoding/binary"
 	"math"
 	"strconv"
 	"unicode/utf8"
@@ -35,11 +36,22 @@ func escapeAt[S string | []byte](s S, i int) (escape string, size int) {
 	return "", 1
 }
 
+// needNoEscape reports whether eight bytes are ASCII without a replacement. It works as arePlain
+// does. The characters < and > differ in one bit.
+func needNoEscape(bytes uint64) bool {
+	const ones = 0x0101010101010101
+	angles, ampersands := ((bytes|2*ones)^'>'*ones)-ones, (bytes^'&'*ones)-ones
+	return arePlain(bytes) && (angles|ampersands)&(0x80*ones) == 0
+}
+
 // AppendString appends valid UTF-8 as a string.
 func AppendString(b []byte, s string) []byte {
 	b = append(b, '"')
-	start := 0
-	for i := 0; i < len(s); i++ {
+	start, i := 0, 0
+	for i+8 <= len(s) && needNoEscape(binary.LittleEndian.Uint64([]byte(s[i:i+8]))) {
+		i += 8
+	}
+	for ; i < len(s); i++ {
 		if c := s[i]; c < utf8.RuneSelf && escapes[c] == "" {
 			continue
 		}

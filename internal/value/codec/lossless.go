@@ -1,0 +1,41 @@
+package codec
+
+import (
+	"reflect"
+	"slices"
+)
+
+// Reading the entries of a Map back takes three times as long as encoding them. Most types need no
+// such check: numbers, strings and bytes have an extended form for each value that JSON lacks.
+
+// hasLosslessEntries reports whether the types of a collection guarantee that a snapshot restores
+// each entry.
+func (p *plan) hasLosslessEntries() bool {
+	return !p.isRecursive && !mayShare(p.elem, map[*plan]bool{}, false) &&
+		p.key.isLosslessKey() && p.elem.isLossless()
+}
+
+func (p *plan) isLosslessKey() bool { return p.isLossless() && p.isBare && !isFloat(p.kind) }
+
+// isLossless reports whether a type that is not recursive has no method, time, message, Map or
+// unusual field at any depth.
+func (p *plan) isLossless() bool {
+	switch {
+	case p.isOwn || !p.isOpen || p.form != formKind && p.form != formBytes:
+		return false
+	case p.kind == reflect.Struct:
+		return len(p.fields) == p.t.NumField() && !slices.ContainsFunc(p.fields, field.mayLose)
+	case p.kind == reflect.Map:
+		return p.key.isLosslessKey() && p.elem.isLossless()
+	case p.elem != nil:
+		return p.elem.isLossless()
+	}
+	return p.isBare
+}
+
+// mayLose reports whether a field is unusual, or has a type that is not lossless.
+func (f field) mayLose() bool {
+	// A struct or an array counts as zero although it has a -0.
+	hidesSign := f.omitsZero && (f.plan.kind == reflect.Struct || f.plan.kind == reflect.Array)
+	return len(f.index) > 1 || f.isQuoted || f.hasTwin || hidesSign || !f.plan.isLossless()
+}

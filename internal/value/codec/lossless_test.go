@@ -1,0 +1,76 @@
+package codec
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
+	"pgregory.net/rapid"
+
+	"example.com/raftactor/internal/sampletest"
+)
+
+func TestOnlyPlainTypesAreLossless(t *testing.T) {
+	type Point struct{ X, Y float64 }
+	type account struct {
+		Owner  string `json:"owner,omitempty"`
+		Tags   []string
+		Limits map[string]int
+		Home   *Point
+		Photo  []byte
+	}
+	type chain struct{ Next *chain }
+	for name, c := range map[string]struct {
+		collection any
+		want       bool
+	}{
+		"strings":        {map[string]string{}, true},
+		"structs":        {map[int]account{}, true},
+		"pointers":       {map[int]*account{}, true},
+		"float keys":     {map[float64]int{}, false},
+		"own keys":       {map[folded]int{}, false},
+		"own values":     {map[int][]folded{}, false},
+		"times":          {map[int]struct{ At time.Time }{}, false},
+		"raw JSON":       {map[int]json.RawMessage{}, false},
+		"messages":       {map[int]*wrapperspb.StringValue{}, false},
+		"interfaces":     {map[int]any{}, false},
+		"chains":         {map[int]chain{}, false},
+		"shared values":  {map[int][]*Point{}, false},
+		"hidden fields":  {map[int]struct{ A, b int }{}, false},
+		"embedded types": {map[int]struct{ Point }{}, false},
+		"omitted structs": {map[int]struct {
+			At Point `json:",omitzero"`
+		}{}, false},
+	} {
+		if got := planOf(reflect.TypeOf(c.collection)).hasLosslessEntries(); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestLosslessEntriesPassTheCheckThatTheySkip(t *testing.T) {
+	type entry struct{ key, value reflect.Value }
+	entries := rapid.Custom(func(t *rapid.T) entry {
+		g := generator{T: t, isWild: true}
+		return entry{g.valueOf(pick(g, keyTypes...)).Elem(), g.valueOf(g.anyType(3)).Elem()}
+	})
+	checked := 0
+	for round := range sampletest.Rounds(t, 20000) {
+		e := entries.Example(round)
+		p := planOf(reflect.MapOf(e.key.Type(), e.value.Type()))
+		if !p.hasLosslessEntries() {
+			continue
+		}
+		checked++
+		c := (&frozen{plan: p, mode: modeState}).newEntryCodec("")
+		must(t, c.encode(e.key, e.value))
+		if err := c.check(e.key, e.value); err != nil {
+			t.Fatalf("round %d: %#v: %#v: %v", round, e.key, e.value, err)
+		}
+	}
+	if checked == 0 {
+		t.Error("no generated type is lossless")
+	}
+}
