@@ -23,6 +23,8 @@ type testStore struct {
 	wrap func(*node.MemoryLog) node.Log
 	// slow: syncs wait for complete.
 	slow bool
+	// isCrowded: other members keep the store busy.
+	isCrowded bool
 	// loses: writes that were not synced are lost when the actor stops.
 	loses bool
 	// Errors that are returned when they are not nil.
@@ -287,4 +289,11 @@ func (l *brokenLog) Compact(meta node.SnapshotMeta, through Index) error {
 		return err
 	}
 	return l.err
+}
+
+// IsCrowded implements crowdedStorage.
+func (s *testStorage) IsCrowded() bool {
+	s.store.mu.Lock()
+	defer s.store.mu.Unlock()
+	return s.store.isCrowded
 }

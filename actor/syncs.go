@@ -16,7 +16,9 @@ type heldMessages struct {
 	// inflight are the started syncs that are not complete, in ascending order. Their number is
 	// limited by syncsMax. Later ones become one sync.
 	inflight []inflightSync
-	messages []heldMessage
+	// latestSyncTime is the time that the latest complete sync has taken.
+	latestSyncTime time.Duration
+	messages       []heldMessage
 	// onSynced reports a sync, and all before it, to the raft actor. It is safe for concurrent use.
 	onSynced func(seq uint64, err error)
 	stats    *stats.Member
@@ -63,6 +65,7 @@ func (b *heldMessages) complete(seq uint64, at time.Duration, out *peerMessages)
 	completed := 0
 	for completed < len(b.inflight) && b.inflight[completed].seq <= b.completed {
 		b.stats.RecordSync(b.inflight[completed].start, at)
+		b.latestSyncTime = at - b.inflight[completed].start
 		completed++
 	}
 	b.inflight = slices.Delete(b.inflight, 0, completed)
