@@ -6,6 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/internal/async"
 )
 
 // A gate stands between a grain's mailbox and its actor. It checks the lease before each message.
@@ -51,7 +53,7 @@ func (g *gate) isFor(pid *actor.PID) bool { return g.ctx != nil && g.ctx.Self().
 
 // InvokeUserMessage implements [actor.MessageInvoker].
 func (g *gate) InvokeUserMessage(message any) {
-	growStack(0)
+	async.GrowStack()
 	a := g.activation
 	g.backlog--
 	request, _ := message.(*actor.MessageEnvelope)
@@ -78,16 +80,6 @@ func (g *gate) InvokeUserMessage(message any) {
 	a.turnBegan.Store(int64(began))
 	g.invoker.InvokeUserMessage(message)
 	a.turnBegan.Store(0)
-}
-
-// growStack makes room for a turn while the stack has few frames. A mailbox runs on a new goroutine
-// whenever it has been empty, and the cost of a larger stack grows with the frames to be moved.
-// The index keeps the compiler from removing the array.
-//
-//go:noinline
-func growStack(index int) byte {
-	var room [2 << 10]byte
-	return room[index]
 }
 
 // checkUnqueued is receiver middleware for the messages that pass no mailbox: Proto.Actor delivers

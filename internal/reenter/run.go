@@ -1,6 +1,10 @@
 package reenter
 
-import "time"
+import (
+	"time"
+
+	"example.com/raftactor/internal/async"
+)
 
 // The turns of streams come before the messages in the actor's mailbox. So a run of turns ends
 // after runTimeMax, and the mailbox goes on. It also ends before Proto.Actor's dispatcher would put
@@ -45,6 +49,7 @@ func (i *Instance) pauseRun() {
 }
 
 func (i *Instance) resumeRun() {
+	async.GrowStack()
 	paused := i.run.paused
 	i.run = run{countedUntil: time.Now()}
 	for k := range paused { // the first has ended the last run, so now it comes last

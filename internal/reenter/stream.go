@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
 )
 
 // A sender is ahead of its actor by what that handles in leadTime, and by waitingBytesMax at most.
@@ -105,6 +107,7 @@ func (s *Stream) awaitSupervisor() {
 
 // beginRun runs in a turn of the actor, as do all methods below.
 func (s *Stream) beginRun() {
+	async.GrowStack()
 	s.instance.run.begin()
 	s.deliver()
 }
