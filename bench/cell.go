@@ -42,7 +42,7 @@ var workloads = []workload{
 	{name: "R2", kind: inProcess, reads: true, about: "one process, TCP"},
 	{name: "R3", kind: inProcesses, reads: true, about: "three processes, TCP"},
 	{name: "latency", kind: inProcesses, perSecond: 25_000, columns: latencyColumns},
-	{name: "snapshots", kind: inSnapshots, perSecond: 10_000, columns: snapshotsColumns},
+	{name: "snapshots", kind: inSnapshots, perSecond: 2000, columns: snapshotsColumns},
 	{name: "failover", kind: inFailover, columns: failoverColumns},
 	{name: "state", kind: inState, rows: stateRows},
 	{name: "kv", kind: inService, rows: kvRows},

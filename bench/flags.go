@@ -75,7 +75,7 @@ func (o *options) defineRunFlags(set *flag.FlagSet) {
 		"how long the workload groups rests before it measures idle groups, in the first round")
 	set.DurationVar(&o.turnLimit, "turn-limit", 2*time.Minute, "the time limit of a turn in the workload groups")
 	set.IntVar(&o.perSecond, "rate", 0, "writes per second in the workloads latency and snapshots "+
-		"(default: 25000 and 10000)")
+		"(default: 25000 and 2000)")
 	set.StringVar(&o.etcd, "etcd", "etcd", "the `program` of the etcd server, for the workload kv")
 	set.DurationVar(&o.limit, "limit", 0, "ends the run after this time without compiling, with fewer rounds (default: no limit)")
 	set.DurationVar(&o.duration, "duration", 3*time.Second, "how long each load is measured")
