@@ -43,20 +43,23 @@ func openWithExpiry(t *testing.T, p []*simtest.Process, expired int) []*sinkValu
 	for i := range p {
 		dir, name := t.TempDir(), fmt.Sprint("db", i+1)
 		host, _, _ := strings.Cut(p[i].Address, ":")
-		if authority.Validity = time.Hour; i == expired {
+		if authority.Validity = time.Hour; i+1 == expired {
 			authority.Validity = validity
 		}
 		check(t, authority.WriteFiles(dir, name, "raft://c/"+name, host))
 		p[i].Options.Insecure, p[i].Options.TLS = false, filepath.Join(dir, name)
 	}
-	defer time.Sleep(validity + time.Minute)
-	return openSink(t, p)
+	members := openSink(t, p)
+	time.Sleep(validity + time.Minute)
+	return members
 }
 
 func TestARefusedConnectionLeavesTheOthersOpen(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(3)
-		members := openWithExpiry(t, p, 0)
+		// No other member leads at first, and so has a connection for entries.
+		p[1].Options.Priority, p[2].Options.Priority = raftactor.NeverLeads, raftactor.NeverLeads
+		members := openWithExpiry(t, p, 1)
 		var losses atomic.Int64
 		for _, each := range p {
 			each.System.EventStream.Subscribe(func(event any) {
@@ -75,9 +78,9 @@ func TestARefusedConnectionLeavesTheOthersOpen(t *testing.T) {
 		if got := problemsOf(t, members[1]); !strings.Contains(got, "was valid until") {
 			t.Errorf("got the problems %s, want the refusal", got)
 		}
-		_, err := members[0].Propose(patient(t), "")
-		check(t, err)
-		for _, v := range members {
+		for _, v := range members { // the followers forward their first commands
+			_, err := v.Propose(patient(t), "")
+			check(t, err)
 			check(t, v.Read(patient(t), func(*int) {}))
 		}
 		if got := losses.Load(); got > 0 {
@@ -89,7 +92,7 @@ func TestARefusedConnectionLeavesTheOthersOpen(t *testing.T) {
 // The member wins its election on the old connections, and gets no new ones for its entries.
 func TestALeaderWhoseEntriesAreRefusedGivesWay(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
-		members := openWithExpiry(t, w.Processes(3), 2)
+		members := openWithExpiry(t, w.Processes(3), 3)
 		_ = members[0].TransferLeadership(patient(t), 3) // it may not last
 		time.Sleep(5 * time.Second)
 		for range 30 {

@@ -47,6 +47,12 @@ func (m *member) Send(to node.ID, address string, e *node.PeerEnvelope) {
 	m.split(e, int(p.outbound[entriesConn].queue.pieceBytes.Load()), func(
 		kind connKind, part *node.PeerEnvelope,
 	) bool {
+		// A leader whose certificate has expired lives on its old connections, and a follower may
+		// have none for entries yet. Forwarded requests need no order with other messages.
+		if len(part.Forwards) > 0 && len(part.Messages) == 0 && p.outbound[kind].isRefused() {
+			p.outbound[kind].dialNow()
+			kind = controlConn
+		}
 		isQueued, isFull := p.outbound[kind].offer(newEnvelopeItem(m, part), isUrgent(part))
 		if isQueued {
 			return true

@@ -58,6 +58,14 @@ func (o *outbound) isConnected() bool {
 	return o.conn != nil
 }
 
+// isRefused reports whether one side has refused the last attempt to connect.
+func (o *outbound) isRefused() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	_, isRefused := errors.AsType[*RefusedError](o.failure)
+	return isRefused
+}
+
 // cause returns the reason why an item was not sent.
 func (o *outbound) cause() error {
 	o.mu.Lock()
