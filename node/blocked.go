@@ -32,6 +32,43 @@ func (n *Node) recordLoss(p *progress) {
 	}
 }
 
+// recordProgress records that further entries, or further bytes of a snapshot, have reached a peer.
+func (n *Node) recordProgress(p *progress) {
+	p.losses, p.progressAt, p.hasProgressed = losses{}, n.clock, true
+}
+
+// progressedWithin reports whether a peer has made progress within so many election timeouts.
+func (n *Node) progressedWithin(p *progress, timeouts uint64) bool {
+	return p.hasProgressed && n.clock-p.progressAt < timeouts*uint64(n.cfg.ElectionTicks)
+}
+
+// awaitedVoter returns a voter that is catching up, if the next commit waits only for such voters.
+// Otherwise it returns None.
+func (n *Node) awaitedVoter() ID {
+	l := n.leaderState
+	if l == nil || l.uncommittedTicks < uint64(n.cfg.ElectionTicks) {
+		return None
+	}
+	// Entries of earlier terms are committed only together with the first one of this term.
+	next, awaited := max(n.commit+1, l.firstIndex), None
+	isOnItsWay := func(id ID) bool {
+		p := l.progress(id)
+		if id == n.id || p.match >= next {
+			return true
+		}
+		isBehind := p.snapshot != 0 || p.match+1 < next
+		if !isBehind || !n.progressedWithin(p, commitStallTimeouts) {
+			return false
+		}
+		awaited = id
+		return true
+	}
+	if !n.members.voters.hasMajority(isOnItsWay) {
+		return None
+	}
+	return awaited
+}
+
 // stepDownIfBlocked steps down if the leader's entries reach no majority, and reports that.
 func (n *Node) stepDownIfBlocked(ticks int) bool {
 	l := n.leaderState
@@ -72,6 +109,7 @@ func (n *Node) receivesEntries(id ID) bool {
 }
 
 func (n *Node) isReplicationStalled() bool {
-	return n.wasBlocked || n.leaderState != nil &&
+	isLate := n.wasBlocked || n.leaderState != nil &&
 		n.leaderState.uncommittedTicks >= commitStallTimeouts*uint64(n.cfg.ElectionTicks)
+	return isLate && n.awaitedVoter() == None
 }

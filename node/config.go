@@ -78,7 +78,7 @@ type Config struct {
 	// RetainEntries is set.
 	RetainBytes int
 	// SnapshotHoldEntries limits the number of entries that stay in the log because a member is
-	// receiving an older snapshot. Default 1048576.
+	// receiving an older snapshot, or catching up after it. Default 1048576.
 	SnapshotHoldEntries int
 }
 

@@ -23,6 +23,12 @@ func (n *Node) startSnapshot(p *progress) {
 	})
 }
 
+func (n *Node) snapshotProgressed(id ID) {
+	if p := n.leaderState.progress(id); p != nil && p.state == snapshotting {
+		n.recordProgress(p)
+	}
+}
+
 // snapshotSent continues after the snapshot, or after match if the snapshot failed. It starts with
 // a probe, since the member's reply may be lost.
 func (n *Node) snapshotSent(id ID, ok bool) {
@@ -34,6 +40,7 @@ func (n *Node) snapshotSent(id ID, ok bool) {
 	if ok {
 		next = p.snapshot + 1
 	} else {
+		p.snapshot = 0
 		n.recordLoss(p)
 	}
 	p.enter(probing, next)

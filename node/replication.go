@@ -107,13 +107,17 @@ func (n *Node) handleAppendEntriesReply(p *progress, m *AppendEntriesReply) {
 func (n *Node) onAcknowledged(p *progress, match Index) {
 	p.inflights.ackTo(match)
 	if match > p.match {
-		p.match, p.losses = match, losses{}
+		p.match = match
+		n.recordProgress(p)
 	}
 	p.next = max(p.next, p.match+1)
 	if p.state == replicating {
 		p.resume()
 	} else if p.match+1 >= n.log.FirstIndex() {
 		p.enter(replicating, 0)
+	}
+	if p.state == replicating && p.next > n.last() {
+		p.snapshot = 0 // it has caught up
 	}
 	n.advanceCommit()
 	n.replicateTo(p)

@@ -304,6 +304,45 @@ func TestReceiverHoldsCompactionBackForABoundedNumber(t *testing.T) {
 	}
 }
 
+func TestEntriesStayUntilAMemberHasCaughtUpAfterItsSnapshot(t *testing.T) {
+	for name, c := range map[string]struct {
+		idleTimeouts int
+		first        Index
+	}{"it makes progress": {3, 5}, "it hangs": {holdTimeouts, 8}} {
+		t.Run(name, func(t *testing.T) {
+			s := behind(t, Config{RetainEntries: -1})
+			s.proposes("a", "b", "c")
+			s.syncs()
+			s.gets(s.ack(3, 7))
+			pass := func(timeouts int) {
+				for range timeouts * s.cfg.ElectionTicks {
+					s.gets(s.pulse(3))
+					s.ticks(1)
+				}
+			}
+			pass(3)
+			s.does(&SnapshotSent{Peer: 2, OK: true})
+			s.gets(s.ack(2, 4))
+			pass(c.idleTimeouts)
+			s.does(&SnapshotSaved{Meta: metaAt(7, 2)})
+			equal(t, "first index", s.store.FirstIndex(), c.first)
+		})
+	}
+}
+
+func TestASnapshotThatMakesProgressIsNoStall(t *testing.T) {
+	s := behind(t, Config{})
+	s.waitsForEntries(func() {
+		s.losesConnections()
+		s.does(&SnapshotProgressed{Peer: 2})
+	})
+	equal(t, "role", s.role, Leader)
+	equal(t, "stalled", s.Status().ReplicationStalled, false)
+	equal(t, "awaited", s.Status().AwaitedVoter, 2)
+	s.waitsForEntries(func() {})
+	equal(t, "stalled without progress", s.Status().ReplicationStalled, true)
+}
+
 func TestRestartTellsTheMachineToRestoreFirst(t *testing.T) {
 	s := start(t, given{terms: []Term{1, 1, 1}, snapshot: 3, released: 1, commit: 4})
 	want(t, s.ticks(1),

@@ -50,6 +50,9 @@ type Status struct {
 	// election timeouts, or that it has stepped down because they were lost. It ends with a commit,
 	// or with another leader.
 	ReplicationStalled bool
+	// AwaitedVoter is a voter that is catching up, if this leader's next commit waits only for such
+	// voters, or None. That is no stall.
+	AwaitedVoter ID
 	// SupersededBy is the peer that has proved that the group has a [GroupID.Successor], or None.
 	// A superseded member keeps its log, but never leads, follows or votes again.
 	SupersededBy ID
@@ -102,6 +105,7 @@ func (n *Node) Status() Status {
 		return s
 	}
 	s.UncommittedBytes, s.Placed = n.leaderState.proposed.bytes, n.leaderState.isPlaced
+	s.AwaitedVoter = n.awaitedVoter()
 	n.peerStatus = n.peerStatus[:0]
 	for _, p := range n.leaderState.peers {
 		n.peerStatus = append(n.peerStatus, PeerStatus{
