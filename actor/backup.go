@@ -47,7 +47,7 @@ func (b *backups) readSnapshot(m *ReadSnapshot) (reply any) {
 	latest := b.publishedStatus.latestSnapshot()
 	index := cmp.Or(Index(m.Index), latest.Index)
 	storage := damageReportingStorage{b.storage, b.mailbox}
-	meta, size, data, err := b.readers.Read(storage, latest, index, m.Offset)
+	meta, size, data, err := b.readers.Read(storage, latest, index, m.Offset, m.PartBytes)
 	switch {
 	case err != nil && b.publishedStatus.latestSnapshot().Index != latest.Index:
 		return b.readSnapshot(m) // a newer one has just replaced it

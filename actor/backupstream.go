@@ -8,11 +8,15 @@ import (
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/transfer"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 
 // streamIndex is the index in a ReadSnapshot that asks for a stream. Its tag identifies the stream.
 const streamIndex = math.MaxUint64
+
+// streamEnd is the offset with which a client ends its stream.
+const streamEnd = math.MaxInt64
 
 // backupStreams serves backups while the disk has no room for a snapshot. The machine writes its
 // next snapshot to the client instead, for one client at a time. It is safe for concurrent use.
@@ -31,10 +35,16 @@ var errStreamBusy = errors.New("the member is busy with another snapshot")
 
 // read returns the reply to a request for a part of a stream. It waits for the machine.
 func (b *backupStreams) read(m *ReadSnapshot) (reply any) {
-	var part transfer.Part
-	stream, err := b.streamFor(m)
+	var meta node.SnapshotMeta
+	var part stream.Part
+	s, err := b.streamFor(m)
 	if err == nil {
-		part, err = stream.Read(m.Offset)
+		if m.Offset == streamEnd {
+			s.Release()
+		}
+		meta, part, err = s.Read(stream.Request{
+			Offset: m.Offset, Bytes: m.PartBytes, Done: m.DoneOffset,
+		})
 	}
 	if errors.Is(err, errStreamBusy) {
 		return reject.WithTag(reject.Overloaded(err.Error()), m.Tag)
@@ -43,15 +53,15 @@ func (b *backupStreams) read(m *ReadSnapshot) (reply any) {
 		rejected := reject.New(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED, "%v", err)
 		return reject.WithTag(rejected, m.Tag)
 	}
-	size := part.End()
+	size := m.Offset + int64(len(part.Data))
 	if !part.IsLast {
 		size++ // at least
 	}
 	return &SnapshotPart{
-		Index: uint64(part.Meta.Index), Term: uint64(part.Meta.Term), TimeUnixNano: part.Meta.Time,
-		Configuration:      part.Meta.Configuration.Encode(),
-		ConfigurationIndex: uint64(part.Meta.ConfigurationIndex),
-		Size:               size, Offset: part.Offset, Data: part.Data, Tag: m.Tag,
+		Index: uint64(meta.Index), Term: uint64(meta.Term), TimeUnixNano: meta.Time,
+		Configuration:      meta.Configuration.Encode(),
+		ConfigurationIndex: uint64(meta.ConfigurationIndex),
+		Size:               size, Offset: m.Offset, Data: part.Data, Tag: m.Tag,
 	}
 }
 

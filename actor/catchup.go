@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -108,8 +109,12 @@ func (c *catchUp) update(s *node.Status, applied Index) {
 // problemsOf returns the problem of a member that has a leader, and has not caught up. It is safe
 // for concurrent use.
 func (c *catchUp) problemsOf(s *Status) []*Problem {
+	incoming := raftstatus.TransferTo(s, s.Id)
 	switch target := c.target.Load(); {
 	case s.Leader == 0:
+	case incoming != nil:
+		return []*Problem{newProblem(Problem_CATCHING_UP, 0,
+			"catching up: this member has %s", raftstatus.DescribeTransfer(incoming))}
 	case c.lacksRoomIn.Load() == s.Term:
 		return []*Problem{newProblem(Problem_CATCHING_UP, 0,
 			"catching up: the disk has no room for the leader's latest entries")}

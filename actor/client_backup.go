@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,10 +10,12 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/transfer"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 
@@ -25,90 +28,112 @@ func (c *Client) TakeSnapshot(ctx context.Context, member *actor.PID) (Index, er
 // OpenSnapshot takes a snapshot of an up-to-date member, and returns its data. A pause of a
 // minute between two reads is an error. The metadata and the data are a complete backup of the
 // group, which package persist can write to a file. If the member's disk has no room for a
-// snapshot, the data comes directly from its machine.
+// snapshot, the data comes directly from its machine. The data continues after an outage of up to
+// 30 seconds. To abandon it, cancel ctx.
 func (c *Client) OpenSnapshot(
 	ctx context.Context, member *actor.PID,
 ) (meta node.SnapshotMeta, data io.Reader, err error) {
 	if _, err := c.Ready(ctx, member); err != nil {
 		return meta, nil, err
 	}
-	s := &snapshotStream{ctx: ctx, client: c, member: member}
-	if err := s.open(); err != nil {
+	s := &snapshotDownload{client: c, member: member}
+	first, err := s.open(ctx)
+	if err != nil {
 		return meta, nil, err
 	}
-	configuration, err := node.DecodeConfiguration(s.part.Configuration)
+	configuration, err := node.DecodeConfiguration(first.Configuration)
+	if data = bytes.NewReader(first.Data); !isLastPart(first) {
+		s.index, data = first.Index, s
+		s.parts = stream.NewReader(ctx, s.streamConfig(first.Data))
+	}
 	return node.SnapshotMeta{
-		Index: Index(s.part.Index), Term: Term(s.part.Term), Time: s.part.TimeUnixNano,
-		Configuration: configuration, ConfigurationIndex: Index(s.part.ConfigurationIndex),
-	}, s, err
+		Index: Index(first.Index), Term: Term(first.Term), Time: first.TimeUnixNano,
+		Configuration: configuration, ConfigurationIndex: Index(first.ConfigurationIndex),
+	}, data, err
 }
 
-// A snapshotStream reads a member's snapshot.
-type snapshotStream struct {
-	ctx    context.Context
+// backupOutageMin is the time for which a backup waits for a member that it cannot reach. Its
+// caller has written the earlier parts, so it cannot continue at another member.
+const backupOutageMin = 30 * time.Second
+
+// A snapshotDownload reads a member's snapshot.
+type snapshotDownload struct {
 	client *Client
 	member *actor.PID
-	part   *SnapshotPart
-	read   int // the bytes of the part that were read
-	// streamID is zero, unless the snapshot has no file.
-	streamID uint64
-	// took is the time that the part has taken to arrive.
-	took time.Duration
+	// index is zero before the first part. streamID is zero, unless the snapshot has no file.
+	index, streamID uint64
+	parts           *stream.Reader
 }
 
-// open has the member take a snapshot, and requests the first part.
-func (s *snapshotStream) open() error {
+// open has the member take a snapshot, and returns the first part.
+func (s *snapshotDownload) open(ctx context.Context) (*SnapshotPart, error) {
+	c := s.client
 	for {
-		_, err := s.client.TakeSnapshot(s.ctx, s.member)
+		_, err := c.TakeSnapshot(ctx, s.member)
 		if s.streamID = 0; errors.Is(err, ErrNoSpace) {
 			s.streamID = rand.Uint64() | 1
 		} else if err != nil {
-			return err
+			return nil, err
 		}
-		err = s.fetch()
-		if s.streamID == 0 || !errors.Is(err, ErrOverloaded) ||
-			async.Sleep(s.ctx, pauseTicksMax*clientTick) != nil {
-			return err
+		request := s.newRequest(stream.Request{Bytes: stream.FirstPartBytes})
+		reply, err := requestInline(ctx, c.system, s.member, request, c.closed)
+		if first, ok := reply.(*SnapshotPart); ok && first.Offset == 0 {
+			return first, nil
+		} else if err == nil {
+			err = fmt.Errorf("unexpected reply %T", reply)
+		}
+		if s.streamID != 0 {
+			async.Post(c.system, s.member, s.newRequest(stream.Request{Offset: streamEnd}))
+		}
+		if !errors.Is(err, ErrOverloaded) || async.Sleep(ctx, pauseTicksMax*clientTick) != nil {
+			return nil, s.failure(err)
 		}
 	}
 }
 
-// fetch requests the next part.
-func (s *snapshotStream) fetch() error {
-	request := &ReadSnapshot{}
-	if s.part != nil {
-		request.Index, request.Offset = s.part.Index, s.part.Offset+int64(len(s.part.Data))
+func (s *snapshotDownload) newRequest(r stream.Request) proto.Message {
+	m := &ReadSnapshot{Index: s.index, Offset: r.Offset, PartBytes: r.Bytes, DoneOffset: r.Done}
+	if s.streamID != 0 {
+		m.Index, m.Tag = streamIndex, s.streamID
+	}
+	return m
+}
+
+func (s *snapshotDownload) streamConfig(first []byte) stream.Config {
+	cfg := stream.Config{
+		System: s.client.system, Member: s.member, Closed: s.client.closed,
+		First: first, IsOlder: len(first) != stream.FirstPartBytes, OutageMin: backupOutageMin,
+		Encode: s.newRequest,
+		Decode: func(reply any) (stream.Part, error) {
+			part, ok := reply.(*SnapshotPart)
+			if !ok {
+				return stream.Part{}, fmt.Errorf("unexpected reply %T", reply)
+			}
+			return stream.Part{Data: part.Data, IsLast: isLastPart(part)}, nil
+		},
 	}
 	if s.streamID != 0 {
-		request.Index, request.Tag = streamIndex, s.streamID
+		cfg.End = s.newRequest(stream.Request{Offset: streamEnd})
+	} else if async.IsLocal(cfg.System, s.member) {
+		cfg.Recycle = transfer.Recycle
 	}
-	start := time.Now()
-	reply, err := requestInline(s.ctx, s.client.system, s.member, request, s.took, s.client.closed)
-	if err != nil {
-		return fmt.Errorf("raft: reading a snapshot of %s: %w", s.member.Id, err)
-	}
-	part, ok := reply.(*SnapshotPart)
-	if !ok || part.Offset != request.Offset {
-		return fmt.Errorf("raft: reading a snapshot of %s: unexpected reply %T", s.member.Id, reply)
-	}
-	if async.IsLocal(s.client.system, s.member) {
-		transfer.Recycle(s.part.GetData())
-	}
-	s.part, s.read, s.took = part, 0, time.Since(start)
-	return nil
+	return cfg
 }
 
+func isLastPart(p *SnapshotPart) bool { return p.Offset+int64(len(p.Data)) >= p.Size }
+
 // Read implements [io.Reader].
-func (s *snapshotStream) Read(p []byte) (int, error) {
-	if s.read == len(s.part.Data) {
-		if s.part.Offset+int64(len(s.part.Data)) >= s.part.Size {
-			return 0, io.EOF
-		}
-		if err := s.fetch(); err != nil {
-			return 0, err
-		}
+func (s *snapshotDownload) Read(p []byte) (int, error) {
+	n, err := s.parts.Read(p)
+	if err == nil || err == io.EOF {
+		return n, err
 	}
-	n := copy(p, s.part.Data[s.read:])
-	s.read += n
-	return n, nil
+	if errors.Is(err, stream.ErrClosed) {
+		err = ErrClosed
+	}
+	return n, s.failure(err)
+}
+
+func (s *snapshotDownload) failure(err error) error {
+	return fmt.Errorf("raft: reading a snapshot of %s: %w", s.member.Id, err)
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
-	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -45,7 +44,7 @@ func (o *clientRequest) localDestination() *destination {
 	c := o.inflight.client
 	own, route := c.ownMember(), c.route.Load()
 	switch last := o.lastRejection.Load().GetCode(); {
-	case extension.IsContinuation(o.ctx), own == nil && last == Code_NOT_LEADER:
+	case own == nil && last == Code_NOT_LEADER:
 		return route
 	case own == nil, last == Code_STOPPED:
 		return c.runningMember(route)

@@ -25,6 +25,7 @@ const (
 // A lateAttempt is an attempt that is still open, although another one follows it. It is immutable.
 type lateAttempt struct {
 	request *request.Request
+	to      *destination
 	sentAt  int64 // by the worker's clock
 	earlier *lateAttempt
 }
@@ -85,7 +86,7 @@ func (o *clientRequest) overdueAt(attempt *request.Request) int64 {
 func (o *clientRequest) keepOpen(attempt *request.Request) bool {
 	earlier := o.late.Load()
 	return earlier != settled &&
-		o.late.CompareAndSwap(earlier, &lateAttempt{attempt, o.time.Load(), earlier})
+		o.late.CompareAndSwap(earlier, &lateAttempt{attempt, o.to, o.time.Load(), earlier})
 }
 
 // cancelAttempts has the members drop the attempt in flight, and the late ones.

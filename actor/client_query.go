@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/extension"
 )
 
 // Query asks the machine of a member. The answer includes all commands that were acknowledged to
@@ -24,4 +25,21 @@ func (c *Client) QueryLocal(ctx context.Context, payload []byte, minIndex Index)
 		first:    request.Request{Kind: request.Query, AllowStale: true, MinIndex: minIndex},
 		inflight: &c.queries, ctx: ctx, payload: bytes.Clone(payload),
 	}, nil)
+}
+
+// recordOrigin records the member that has answered a query, if its caller wants to know.
+func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt) {
+	origin := extension.OriginOf(o.ctx)
+	if origin == nil {
+		return
+	}
+	for late != nil && late.request != attempt {
+		late = late.earlier
+	}
+	c := o.inflight.client
+	if origin.System, origin.Closed = c.system, c.closed; late != nil {
+		origin.Member = late.to.pid
+	} else {
+		origin.Member = o.to.pid
+	}
 }

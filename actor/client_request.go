@@ -163,6 +163,9 @@ func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
 		return
 	}
 	o.recordReplyTime(attempt, late)
+	if attempt.Kind == request.Query {
+		o.recordOrigin(attempt, late)
+	}
 	if late != nil {
 		o.cancelAttempts(late)
 	}

@@ -30,7 +30,7 @@ func requestStatus(
 	ctx context.Context, system *actor.ActorSystem, member *actor.PID, request *GetStatus,
 	closed <-chan struct{},
 ) (*Status, error) {
-	reply, err := requestInline(ctx, system, member, request, 0, closed)
+	reply, err := requestInline(ctx, system, member, request, closed)
 	if err != nil {
 		return nil, err
 	}
@@ -42,11 +42,10 @@ func requestStatus(
 }
 
 // requestInline sends a request that a member answers without a turn, and returns the reply. It
-// repeats the request, because messages can be lost. usual is the time that the last such reply has
-// taken, or zero.
+// repeats the request, because messages can be lost.
 func requestInline(
 	ctx context.Context, system *actor.ActorSystem, member *actor.PID, request any,
-	usual time.Duration, closed <-chan struct{},
+	closed <-chan struct{},
 ) (any, error) {
 	sender, replies, remove := async.NewInbox(system, "status", 1)
 	defer remove()
@@ -61,7 +60,7 @@ func requestInline(
 				return nil, reject.Undelivered(member, m.Target).Err()
 			}
 			return reply, nil
-		case <-time.After(patience(lateCount, usual)):
+		case <-time.After(patience(lateCount, 0)):
 		case <-closed:
 			return nil, ErrClosed
 		case <-ctx.Done():

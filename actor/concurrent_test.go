@@ -207,7 +207,7 @@ func TestSubscribersOfARealGroupMissNothing(t *testing.T) {
 	leader := g.leader()
 	c := g.client(leader)
 	ctx := within(t, hangTimeout)
-	var streams []*stream
+	var streams []*commandStream
 	for k := range 300 {
 		if _, err := c.Propose(ctx, []byte("x")); err != nil {
 			t.Fatal(err)

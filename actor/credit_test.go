@@ -79,25 +79,25 @@ func TestCreditIsOfOneSubscription(t *testing.T) {
 
 // No order of Subscribe and grants, of those that a sender can bring about, loses one: there may be no other.
 func TestAGrantMayFollowItsSubscribeAtOnce(t *testing.T) {
-	ask := func(f *fixture) *stream {
+	ask := func(f *fixture) *commandStream {
 		s := newStream(f, f.ask(1, &Subscribe{FromIndex: 1, Credit: 1}))
 		s.credit = 1
 		return s
 	}
-	for name, schedule := range map[string]func(*fixture) *stream{
-		"both are posted to a running member": func(f *fixture) *stream {
+	for name, schedule := range map[string]func(*fixture) *commandStream{
+		"both are posted to a running member": func(f *fixture) *commandStream {
 			s := ask(f)
 			s.grant(f, 1, 100)
 			return s
 		},
-		"both are posted before the member starts": func(f *fixture) *stream {
+		"both are posted before the member starts": func(f *fixture) *commandStream {
 			f.stop(1)
 			f.restartUnsettled(1)
 			s := ask(f)
 			s.grant(f, 1, 100)
 			return s
 		},
-		"the member starts in between": func(f *fixture) *stream {
+		"the member starts in between": func(f *fixture) *commandStream {
 			f.stop(1)
 			f.restartUnsettled(1)
 			s := ask(f)
@@ -105,7 +105,7 @@ func TestAGrantMayFollowItsSubscribeAtOnce(t *testing.T) {
 			s.grant(f, 1, 100)
 			return s
 		},
-		"the subscriber has an earlier subscription": func(f *fixture) *stream {
+		"the subscriber has an earlier subscription": func(f *fixture) *commandStream {
 			s := f.subscribe(1, 1)
 			f.system.Root.RequestWithCustomSender(f.pids[1], &Subscribe{FromIndex: 1, Credit: 1}, s.in.pid)
 			s = newStream(f, s.in)

@@ -207,6 +207,20 @@ func (c Config) lateLeaderProblems(s *Status, commitDelay, leaderDelay time.Dura
 	return nil
 }
 
+// awaitedVoterProblems returns the problem of a leader whose commands wait for a voter that is
+// catching up. The voter makes progress, so there is nothing to repair.
+func (c Config) awaitedVoterProblems(s *Status, voter ID, commitDelay time.Duration) []*Problem {
+	if commitDelay/commitStallTimeouts < c.ElectionTimeout {
+		return nil
+	}
+	progress := fmt.Sprintf("it lacks %d entries", raftstatus.Member(s, uint64(voter)).GetLag())
+	if t := raftstatus.TransferTo(s, uint64(voter)); t != nil {
+		progress = "it has " + raftstatus.DescribeTransfer(t)
+	}
+	return []*Problem{newProblem(Problem_CATCHING_UP, uint64(voter),
+		"commands wait until member %d has caught up: %s", voter, progress)}
+}
+
 // A delayReporter is the transport of package raftremote.
 type delayReporter interface {
 	// Delay returns the time for which the messages of a group wait before they leave for an address.

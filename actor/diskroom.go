@@ -351,11 +351,11 @@ func (d *diskRoom) rejectRead(c *request.Request, index Index) *Rejected {
 	return reject.ForNow(Code_NOT_LEADER, Outcome_NOT_APPLIED, format, d.cfg.ID, noSpaceRemedy)
 }
 
-// allowsChunk drops the start of a snapshot that has not fit, until there is more room. Otherwise
-// the leader would send it again after each heartbeat.
-func (d *diskRoom) allowsChunk(chunk *node.SnapshotChunk) bool {
+// allowsSnapshot drops the offer of a snapshot that has not fit, until there is more room.
+// Otherwise the leader would send it again after each heartbeat.
+func (d *diskRoom) allowsSnapshot(chunk *node.SnapshotChunk) bool {
 	storage, isLimited := d.storage.(limitedStorage)
-	if !isLimited || chunk.Offset > 0 || chunk.Snapshot == nil {
+	if !isLimited {
 		return true
 	}
 	_, d.roomBeforeSnapshot = storage.Room()

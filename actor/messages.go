@@ -93,6 +93,10 @@ type Status = raftpb.Status
 // its fields.
 type Latency = raftpb.Latency
 
+// SnapshotTransfer is the progress of a snapshot between two members. [raftpb.SnapshotTransfer]
+// has its fields.
+type SnapshotTransfer = raftpb.SnapshotTransfer
+
 // SavedSnapshot is a snapshot that a member has taken since its start. [raftpb.SavedSnapshot]
 // has its fields.
 type SavedSnapshot = raftpb.SavedSnapshot

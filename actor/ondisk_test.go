@@ -7,7 +7,7 @@ func readerOf(id ID) string { return Name("g", id) + "/reader" }
 
 // newForgetful is a member alone with 20 commands, of whose entries it has the last few in memory, and with a
 // subscriber whose place is on the disk: the reader has been asked, and has no turn.
-func newForgetful(t *testing.T) (*fixture, *stream) {
+func newForgetful(t *testing.T) (*fixture, *commandStream) {
 	f := newFixture(t, 1)
 	f.configure = func(c *Config) { c.RetainEntries = -1 }
 	forgetful(f, 20)

@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"math"
+
 	"example.com/raftactor/node"
 )
 
@@ -62,4 +64,19 @@ func (o *outbox) sendTo(peer ID, address string, e *node.PeerEnvelope) {
 		traceEnvelope(o.logger, "sent", e)
 	}
 	o.link.Send(peer, address, e)
+}
+
+// A queuedLink is a link with a queue, as that of package raftremote is.
+type queuedLink interface {
+	// ChunkRoom returns the size of the largest chunk that the queue to a member takes now, or zero.
+	ChunkRoom(to ID, address string) int
+}
+
+// chunkRoom returns the size of the largest chunk that the link takes now, or zero. It is safe for
+// concurrent use.
+func (o *outbox) chunkRoom(peer ID, address string) int {
+	if link, ok := o.link.(queuedLink); ok {
+		return link.ChunkRoom(peer, address)
+	}
+	return math.MaxInt
 }

@@ -18,7 +18,7 @@ func TestThousandsOfSubscribersEachGetEverything(t *testing.T) {
 	f.spawnFounders()
 	f.elect()
 	f.apply(1, letters(10)...)
-	var all []*stream
+	var all []*commandStream
 	for i := range uint64(5000) {
 		s := newStream(t, f.ask(1, &Subscribe{FromIndex: 1, Credit: 1 + i%40}))
 		s.credit = 1 + i%40
@@ -163,7 +163,7 @@ func TestWhatIsTooMuchForOneTurnIsGivenInSeveral(t *testing.T) {
 	f.elect()
 	f.applyMany(1, commands)
 	most, total := 0, 0
-	var all []*stream
+	var all []*commandStream
 	for range subscribers {
 		s := newStream(t, f.ask(1, &Subscribe{FromIndex: 1, Credit: commands}))
 		s.credit = commands
@@ -248,7 +248,7 @@ func TestACompactionPastASubscriberWithoutCreditIsNoGap(t *testing.T) {
 func TestAStreamGoesOnWhereItEnded(t *testing.T) {
 	f, leader := newGroup(t)
 	f.apply(leader, letters(6)...)
-	streams := []*stream{f.subscribe(leader, 1), f.subscribeFor(leader, 1, 2)}
+	streams := []*commandStream{f.subscribe(leader, 1), f.subscribeFor(leader, 1, 2)}
 	f.stop(leader)
 	f.until("a new leader", func() bool { return f.leader() != 0 })
 	f.apply(f.leader(), "g")

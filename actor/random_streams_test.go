@@ -11,7 +11,7 @@ import (
 
 // randomStream is a stream of a schedule.
 type randomStream struct {
-	*stream
+	*commandStream
 	member ID
 	// after is the stream that this one goes on with, or nil.
 	after *randomStream
@@ -31,7 +31,7 @@ func (r *randomStream) isDead() bool {
 
 func (s *schedule) subscribeAt(id ID, from uint64, after *randomStream) {
 	credit := 1 + s.rng.Uint64N(5)
-	r := &randomStream{stream: newStream(s.TB, s.ask(id, &Subscribe{FromIndex: from, Credit: credit})), member: id, after: after}
+	r := &randomStream{commandStream: newStream(s.TB, s.ask(id, &Subscribe{FromIndex: from, Credit: credit})), member: id, after: after}
 	r.credit = credit
 	s.streams = append(s.streams, r)
 }

@@ -73,7 +73,7 @@ func TestASnapshotOfAnySizeArrives(t *testing.T) {
 	sampletest.SkipIfShort(t)
 	for name, bytes := range map[string]int{
 		"no byte": 0, "one byte more than nothing": 1, "a chunk but for a byte": transfer.ChunkBytes - 1, "a chunk": transfer.ChunkBytes,
-		"a chunk and a byte": transfer.ChunkBytes + 1, "the window": transfer.InflightMax * transfer.ChunkBytes, "five megabytes": 5 << 20,
+		"a chunk and a byte": transfer.ChunkBytes + 1, "eight chunks": 8 * transfer.ChunkBytes, "five megabytes": 5 << 20,
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLag(t, bytes)
@@ -360,14 +360,36 @@ func TestASnapshotArrivesThroughASlowLink(t *testing.T) {
 		return nil
 	}
 	l.network.heal()
-	for range 2 * chunks {
-		if l.pass(ticksPerChunk); len(queue) > 0 {
+	credit := 0
+	for range chunks * ticksPerChunk * 11 / 10 {
+		l.pass(1)
+		credit += transfer.ChunkBytes / ticksPerChunk
+		for len(queue) > 0 && len(queue[0].Chunk.Data) <= credit {
 			l.system.Root.Send(l.pids[l.late], queue[0])
-			queue = queue[1:]
+			credit, queue = credit-len(queue[0].Chunk.Data), queue[1:]
 		}
 	}
 	if len(events[*SnapshotRestored](l.fixture)) == 0 {
-		t.Errorf("no snapshot after twice its time; %d chunks wait", len(queue))
+		t.Errorf("no snapshot after 1.1 times its time; %d chunks wait", len(queue))
+	}
+}
+
+func TestAnOlderReceiverGetsFewChunksAtATime(t *testing.T) {
+	l := newLag(t, 8<<20)
+	var ends []int64
+	most := 0
+	l.network.fault = func(e *node.PeerEnvelope) []*node.PeerEnvelope {
+		if c := e.Chunk; c != nil && len(c.Data) > 0 {
+			ends = append(ends, c.Offset+int64(len(c.Data)))
+			most = max(most, len(ends))
+		} else if e.Ack != nil {
+			e.Ack.ChunksMax = 0
+			ends = slices.DeleteFunc(ends, func(end int64) bool { return end <= e.Ack.Received })
+		}
+		return []*node.PeerEnvelope{e}
+	}
+	if l.comesUp(); most > 8 {
+		t.Errorf("got %d chunks in flight, want at most 8", most)
 	}
 }
 

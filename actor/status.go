@@ -20,6 +20,7 @@ type publishedStatus struct {
 	ticks     *tickCounter
 	history   *history
 	fitness   *fitness
+	transfers *snapshotTransfers
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -140,7 +141,7 @@ func (p *publishedStatus) ownStatus() *Status {
 		Queues:    &Queues{UncommittedBytes: uint64(now.UncommittedBytes)},
 		Problems:  p.problems.all(), LeaderSinceUnixMs: p.leaderSince,
 		Priority: new(int32(p.cfg.Priority)), UnfitReason: p.fitness.unfitCause(),
-		Placed: now.Placed,
+		Placed: now.Placed, Transfers: p.transfers.progress(),
 	}
 	if applied < now.Applied { // the node learns of the machine's progress a tick later
 		s.Queues.UnappliedBytes = uint64(now.UnappliedBytes)
@@ -167,6 +168,11 @@ func (p *publishedStatus) ownStatus() *Status {
 	s.Problems = append(s.Problems, p.cfg.lateMachineProblems(s, milliseconds(delay*tickMs))...)
 	commitDelay := milliseconds(p.uncommitted.delay(clock) * tickMs)
 	leaderDelay := milliseconds(int64(now.LeaderDelayTicks) * tickMs)
+	if now.AwaitedVoter != node.None {
+		awaited := p.cfg.awaitedVoterProblems(s, now.AwaitedVoter, commitDelay)
+		s.Problems = append(s.Problems, awaited...)
+		commitDelay = 0
+	}
 	s.Problems = append(s.Problems, p.cfg.lateLeaderProblems(s, commitDelay, leaderDelay)...)
 	return s
 }

@@ -12,7 +12,7 @@ func TestSubscribersMax(t *testing.T) {
 	f.configure = func(c *Config) { c.SubscribersMax = 3 }
 	f.spawnFounders()
 	f.elect()
-	var all []*stream
+	var all []*commandStream
 	for range 3 {
 		all = append(all, f.subscribe(1, 1))
 	}
@@ -177,7 +177,7 @@ func TestFromNowOnIsFromWhenItWasAsked(t *testing.T) {
 }
 
 // newStreamFrom is a stream that begins in the middle of commands.
-func newStreamFrom(tb testing.TB, in *inbox) *stream {
+func newStreamFrom(tb testing.TB, in *inbox) *commandStream {
 	s := newStream(tb, in)
 	if got := in.all(); len(got) > 0 {
 		if m, ok := got[0].(*SubscriptionStarted); ok {

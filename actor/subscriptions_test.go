@@ -12,7 +12,7 @@ import (
 
 // A stream checks the messages to a subscriber: the stream has a start, there is no gap, there are
 // no more messages than it has granted, and no message follows the end.
-type stream struct {
+type commandStream struct {
 	testing.TB
 	in *inbox
 	// credit is the granted number of messages.
@@ -24,12 +24,12 @@ type stream struct {
 	ended    *SubscriptionEnded
 }
 
-func newStream(tb testing.TB, in *inbox) *stream {
-	return &stream{TB: tb, in: in, credit: subscribe.CreditDefault}
+func newStream(tb testing.TB, in *inbox) *commandStream {
+	return &commandStream{TB: tb, in: in, credit: subscribe.CreditDefault}
 }
 
 // take looks at what has arrived since.
-func (s *stream) take() {
+func (s *commandStream) take() {
 	s.Helper()
 	for _, m := range s.in.take() {
 		if s.ended != nil {
@@ -58,13 +58,13 @@ func (s *stream) take() {
 	}
 }
 
-func (f *fixture) subscribe(id ID, from uint64) *stream {
+func (f *fixture) subscribe(id ID, from uint64) *commandStream {
 	f.Helper()
 	return f.subscribeFor(id, from, subscribe.CreditDefault)
 }
 
 // subscribeFor subscribes with a credit.
-func (f *fixture) subscribeFor(id ID, from, credit uint64) *stream {
+func (f *fixture) subscribeFor(id ID, from, credit uint64) *commandStream {
 	f.Helper()
 	s := newStream(f, f.ask(id, &Subscribe{FromIndex: from, Credit: credit}))
 	s.credit = credit
@@ -74,12 +74,12 @@ func (f *fixture) subscribeFor(id ID, from, credit uint64) *stream {
 }
 
 // grant grants credit up to a number.
-func (s *stream) grant(f *fixture, id ID, upTo uint64) {
+func (s *commandStream) grant(f *fixture, id ID, upTo uint64) {
 	s.credit = max(s.credit, upTo)
 	f.system.Root.Send(f.pids[id], &GrantCredit{Subscriber: s.in.pid, UpTo: upTo})
 }
 
-func (s *stream) expect(commands ...string) {
+func (s *commandStream) expect(commands ...string) {
 	s.Helper()
 	s.take()
 	if !slices.Equal(s.commands, commands) {
@@ -87,7 +87,7 @@ func (s *stream) expect(commands ...string) {
 	}
 }
 
-func (s *stream) expectEnd(reason SubscriptionEnded_Reason, resume uint64) {
+func (s *commandStream) expectEnd(reason SubscriptionEnded_Reason, resume uint64) {
 	s.Helper()
 	s.take()
 	if s.ended == nil || s.ended.Reason != reason || s.ended.ResumeIndex != resume {

@@ -12,7 +12,7 @@ import (
 )
 
 // subscribeAway subscribes in the fixture's own system.
-func (f *fixture) subscribeAway(id ID, m *Subscribe) *stream {
+func (f *fixture) subscribeAway(id ID, m *Subscribe) *commandStream {
 	f.Helper()
 	in := newInbox(f.system)
 	s := newStream(f, in)
@@ -26,7 +26,7 @@ func (f *fixture) subscribeAway(id ID, m *Subscribe) *stream {
 }
 
 // grantAway grants from there.
-func (s *stream) grantAway(f *fixture, id ID, m *GrantCredit) {
+func (s *commandStream) grantAway(f *fixture, id ID, m *GrantCredit) {
 	s.credit = max(s.credit, m.UpTo)
 	m.Subscriber = s.in.pid
 	f.system.Root.Send(f.pid(id), m)

@@ -1,20 +1,22 @@
 package raft
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"sync/atomic"
 
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/actor/internal/transfer"
-	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 )
 
 // receiversMax limits the receivers of snapshots, including the stopped ones whose storage hangs.
 const receiversMax = 2
 
-var transferRoutes = persystem.NewSlot[transfer.Routes](nil)
+// retryDelayTicksMax limits the wait before a snapshot is sent again to a member that has failed to
+// store it.
+const retryDelayTicksMax = 200
 
 // snapshotTransfers are the transfers of a member: at most one to each peer, and one from a peer.
 // Owned by the raft actor.
@@ -35,27 +37,37 @@ type snapshotTransfers struct {
 	// lastID numbers the senders. It starts at a random number, so that a peer does not confuse
 	// them with those before a restart.
 	lastID uint64
+	// retryDelays are the waits of the next senders, in ticks. They double with each failure.
+	retryDelays map[ID]int
+	// published has the senders and the receiver. Any goroutine reads it.
+	published atomic.Pointer[[]*transfer.Transfer]
 }
 
-// sendSnapshot starts to send a snapshot, and ends an earlier attempt.
+// sendSnapshot starts to send a snapshot, and ends an earlier attempt. After another election of
+// this member, an attempt with the same snapshot continues instead.
 func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	if old := s.senders[a.To]; old != nil {
+		if old.Index == a.Message.Meta.Index && old.Bytes.Load() > 0 {
+			return
+		}
 		s.children.ctx.Stop(old.PID)
 	}
+	if s.senders == nil {
+		s.senders, s.retryDelays = map[ID]*transfer.Transfer{}, map[ID]int{}
+	}
 	s.lastID++
-	address := s.addresses.addressOf(a.To)
-	t := &transfer.Transfer{Peer: a.To, ID: s.lastID}
 	snapshot := node.Clone(a.Message).(*node.InstallSnapshot)
+	t := &transfer.Transfer{Peer: a.To, ID: s.lastID, Index: snapshot.Meta.Index}
+	t.Address.Store(new(s.addresses.addressOf(a.To)))
 	t.PID = s.children.spawnTransfer(&transfer.Sender{
 		Transfer: t, Owner: s.self, Snapshot: snapshot,
-		Storage: damageReportingStorage{s.storage, s.mailbox},
-		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
-		Address: address, Routes: transferRoutes.Of(s.system),
+		Storage:    damageReportingStorage{s.storage, s.mailbox},
+		Send:       func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, *t.Address.Load(), e) },
+		Room:       func() int { return s.outbox.chunkRoom(t.Peer, *t.Address.Load()) },
+		DelayTicks: s.retryDelays[a.To], TickInterval: s.cfg.TickInterval,
 	})
-	if s.senders == nil {
-		s.senders = map[ID]*transfer.Transfer{}
-	}
 	s.senders[a.To] = t
+	s.publish()
 	s.logger.Info("sending a snapshot", "to", uint64(a.To), "index", uint64(snapshot.Meta.Index))
 }
 
@@ -66,6 +78,12 @@ func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
 		return
 	}
 	delete(s.senders, peer)
+	s.publish()
+	if errors.Is(m.Err, transfer.ErrEnded) {
+		s.retryDelays[peer] = min(2*s.retryDelays[peer]+1, retryDelayTicksMax)
+	} else {
+		delete(s.retryDelays, peer)
+	}
 	if m.Err != nil {
 		s.logger.Warn("sending a snapshot failed", "to", uint64(peer), "error", m.Err)
 	} else {
@@ -76,8 +94,14 @@ func (s *snapshotTransfers) snapshotSent(m *transfer.Sent) {
 
 // onAck delivers an acknowledgement to its sender.
 func (s *snapshotTransfers) onAck(e *node.PeerEnvelope) {
-	if t := s.senders[e.From]; t != nil && t.ID == e.Ack.Transfer {
-		t.Deliver(s.system, e.Ack)
+	t := s.senders[e.From]
+	if t == nil || t.ID != e.Ack.Transfer {
+		return
+	}
+	t.Deliver(s.system, e.Ack)
+	if e.Ack.Received > t.Bytes.Load() && !e.Ack.Failed {
+		t.Bytes.Store(e.Ack.Received)
+		s.step(&node.SnapshotProgressed{Peer: t.Peer})
 	}
 }
 
@@ -87,10 +111,17 @@ func (s *snapshotTransfers) tick() {
 		return
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.senders)) { // including removed members
+		s.senders[id].Address.Store(new(s.addresses.addressOf(id)))
 		s.senders[id].Deliver(s.system, transfer.Tick{})
 	}
-	if s.receiver != nil {
-		s.receiver.Deliver(s.system, transfer.Tick{})
+	switch t := s.receiver; {
+	case t == nil:
+	case t.Index <= s.node.Status().Commit: // another leader has sent the entries
+		s.children.ctx.Stop(t.PID)
+		t.IsDone, s.receiver = true, nil
+		s.publish()
+	default:
+		t.Deliver(s.system, transfer.Tick{})
 	}
 }
 
@@ -105,8 +136,8 @@ func (s *snapshotTransfers) onChunk(e *node.PeerEnvelope) {
 		return
 	}
 	if !s.receiver.Matches(e) && c.Offset == 0 {
-		if s.running.Load() >= receiversMax {
-			return // the storage hangs; the sender repeats the chunk
+		if s.running.Load() >= receiversMax || !s.diskRoom.allowsSnapshot(c) {
+			return // the storage hangs or is full; the sender repeats its offer
 		}
 		for _, a := range s.step(&node.Receive{Message: node.Clone(c.Snapshot)}) {
 			if _, ok := a.(*node.AcceptSnapshot); ok {
@@ -135,15 +166,20 @@ func (s *snapshotTransfers) receiveSnapshot(first *node.PeerEnvelope) {
 		s.children.ctx.Stop(s.receiver.PID)
 	}
 	s.running.Add(1)
-	t := &transfer.Transfer{Peer: first.From, ID: first.Chunk.Transfer}
 	snapshot := node.Clone(first.Chunk.Snapshot).(*node.InstallSnapshot)
+	t := &transfer.Transfer{
+		Peer: first.From, ID: first.Chunk.Transfer, Index: snapshot.Meta.Index, IsIncoming: true,
+	}
+	t.Size.Store(first.Chunk.Size)
+	chunksMax := min(max(s.cfg.PeerBytesMax/2/transfer.ChunkBytes, 1), transfer.InflightMax)
 	address := s.addresses.addressOf(t.Peer)
 	t.PID = s.children.spawnTransfer(&transfer.Receiver{
 		Transfer: t, Storage: s.storage, Owner: s.self, Snapshot: snapshot,
 		Send:    func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, address, e) },
-		Running: &s.running,
+		Running: &s.running, ChunksMax: uint32(chunksMax),
 	})
 	s.receiver, s.newest = t, t
+	s.publish()
 	s.logger.Info("receiving a snapshot", "from", uint64(t.Peer), "index",
 		uint64(snapshot.Meta.Index))
 }
@@ -154,6 +190,7 @@ func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 	t.IsDone = m.Err == nil
 	if s.receiver == t {
 		s.receiver = nil
+		s.publish()
 	}
 	if m.Err != nil {
 		s.logger.Warn("receiving a snapshot failed", "from", uint64(t.Peer), "error", m.Err)
@@ -168,4 +205,34 @@ func (s *snapshotTransfers) snapshotReceived(m *transfer.Received) {
 			Transfer: t.ID, Received: m.Bytes, Done: m.Err == nil, Failed: m.Err != nil,
 		}})
 	}
+}
+
+func (s *snapshotTransfers) publish() {
+	var all []*transfer.Transfer
+	for _, id := range slices.Sorted(maps.Keys(s.senders)) {
+		all = append(all, s.senders[id])
+	}
+	if s.receiver != nil {
+		all = append(all, s.receiver)
+	}
+	s.published.Store(&all)
+}
+
+// progress returns Status.Transfers. It is safe for concurrent use.
+func (s *snapshotTransfers) progress() (all []*SnapshotTransfer) {
+	published := s.published.Load()
+	if published == nil {
+		return nil
+	}
+	for _, t := range *published {
+		from, to := s.cfg.ID, t.Peer
+		if t.IsIncoming {
+			from, to = to, from
+		}
+		all = append(all, &SnapshotTransfer{
+			From: uint64(from), To: uint64(to), Index: uint64(t.Index),
+			ReceivedBytes: t.Bytes.Load(), TotalBytes: t.Size.Load(),
+		})
+	}
+	return all
 }

@@ -59,7 +59,8 @@ type ForwardedRequest interface {
 	TooLarge()
 }
 
-// SnapshotChunk is a part of a snapshot.
+// SnapshotChunk is a part of a snapshot. One without data at offset 0 only offers the snapshot, or
+// asks how much of it has arrived.
 type SnapshotChunk struct {
 	// Snapshot is the leader's offer of the snapshot. The receiver ignores its handle.
 	Snapshot *InstallSnapshot
@@ -119,6 +120,8 @@ type SnapshotAck struct {
 	Done bool
 	// Failed reports that the receiver has stopped the transfer.
 	Failed bool
+	// ChunksMax is the number of chunks in flight for which the receiver has room. Zero means 8.
+	ChunksMax uint32
 }
 
 // IgnoreDeadLetterLogging keeps the reply out of Proto.Actor's logs.

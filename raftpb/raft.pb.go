@@ -555,7 +555,8 @@ const (
 	// This member has a newer version than other members. Commands that need it are rejected.
 	Problem_UPGRADING Problem_Kind = 21
 	// The member has not reached the leader's commit index since its start, or since it was cut
-	// off, or has lacked committed entries for 3/4 of Config.RequestTimeout.
+	// off, or has lacked committed entries for 3/4 of Config.RequestTimeout. With member: this
+	// leader's commands wait for that voter, which is catching up.
 	Problem_CATCHING_UP Problem_Kind = 22
 	// The member is meant to vote, and does not yet. Do not stop another member.
 	Problem_AWAITING_VOTE Problem_Kind = 23
@@ -727,7 +728,7 @@ func (x MemberInfo_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MemberInfo_State.Descriptor instead.
 func (MemberInfo_State) EnumDescriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{28, 0}
+	return file_actor_raft_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type MemberInfo_Contact int32
@@ -779,7 +780,7 @@ func (x MemberInfo_Contact) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MemberInfo_Contact.Descriptor instead.
 func (MemberInfo_Contact) EnumDescriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{28, 1}
+	return file_actor_raft_proto_rawDescGZIP(), []int{29, 1}
 }
 
 type Rejected_Reason int32
@@ -838,7 +839,7 @@ func (x Rejected_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Rejected_Reason.Descriptor instead.
 func (Rejected_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{30, 0}
+	return file_actor_raft_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Failure_Kind int32
@@ -894,7 +895,7 @@ func (x Failure_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Kind.Descriptor instead.
 func (Failure_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{31, 0}
+	return file_actor_raft_proto_rawDescGZIP(), []int{32, 0}
 }
 
 // Propose applies a command to the machines of all members. The reply is Proposed.
@@ -2376,9 +2377,13 @@ func (x *SnapshotTaken) GetTag() uint64 {
 type ReadSnapshot struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The index of the snapshot. 0: the latest one.
-	Index         uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Offset        int64  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
-	Tag           uint64 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
+	Index  uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Offset int64  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Tag    uint64 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
+	// The size of the part, at most 1 MiB. 0: the member chooses it, as older releases always do.
+	PartBytes int64 `protobuf:"varint,4,opt,name=part_bytes,json=partBytes,proto3" json:"part_bytes,omitempty"`
+	// With part_bytes: the sender needs no bytes before this offset any more.
+	DoneOffset    int64 `protobuf:"varint,5,opt,name=done_offset,json=doneOffset,proto3" json:"done_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2430,6 +2435,20 @@ func (x *ReadSnapshot) GetOffset() int64 {
 func (x *ReadSnapshot) GetTag() uint64 {
 	if x != nil {
 		return x.Tag
+	}
+	return 0
+}
+
+func (x *ReadSnapshot) GetPartBytes() int64 {
+	if x != nil {
+		return x.PartBytes
+	}
+	return 0
+}
+
+func (x *ReadSnapshot) GetDoneOffset() int64 {
+	if x != nil {
+		return x.DoneOffset
 	}
 	return 0
 }
@@ -2665,6 +2684,8 @@ type Status struct {
 	// A member of the group runs release 0.4 or an earlier one, so the order of one sender's commands
 	// is not guaranteed yet. Unset from such a member itself.
 	Unordered bool `protobuf:"varint,71,opt,name=unordered,proto3" json:"unordered,omitempty"`
+	// The snapshots that this member is sending or receiving.
+	Transfers []*SnapshotTransfer `protobuf:"bytes,72,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -2956,6 +2977,13 @@ func (x *Status) GetUnordered() bool {
 		return x.Unordered
 	}
 	return false
+}
+
+func (x *Status) GetTransfers() []*SnapshotTransfer {
+	if x != nil {
+		return x.Transfers
+	}
+	return nil
 }
 
 func (x *Status) GetProposalLatency() *Latency {
@@ -3270,6 +3298,85 @@ func (x *Problem) GetAwaitedImport() *Problem_AwaitedImport {
 	return nil
 }
 
+// SnapshotTransfer is the progress of a snapshot between two members.
+type SnapshotTransfer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	From  uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	To    uint64                 `protobuf:"varint,2,opt,name=to,proto3" json:"to,omitempty"`
+	// The index of the snapshot.
+	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	// The bytes that the receiver has written, and the size of the snapshot.
+	ReceivedBytes int64 `protobuf:"varint,4,opt,name=received_bytes,json=receivedBytes,proto3" json:"received_bytes,omitempty"`
+	TotalBytes    int64 `protobuf:"varint,5,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SnapshotTransfer) Reset() {
+	*x = SnapshotTransfer{}
+	mi := &file_actor_raft_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SnapshotTransfer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SnapshotTransfer) ProtoMessage() {}
+
+func (x *SnapshotTransfer) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_raft_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SnapshotTransfer.ProtoReflect.Descriptor instead.
+func (*SnapshotTransfer) Descriptor() ([]byte, []int) {
+	return file_actor_raft_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *SnapshotTransfer) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *SnapshotTransfer) GetTo() uint64 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
+func (x *SnapshotTransfer) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *SnapshotTransfer) GetReceivedBytes() int64 {
+	if x != nil {
+		return x.ReceivedBytes
+	}
+	return 0
+}
+
+func (x *SnapshotTransfer) GetTotalBytes() int64 {
+	if x != nil {
+		return x.TotalBytes
+	}
+	return 0
+}
+
 // MemberInfo is a member of the current configuration.
 type MemberInfo struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -3310,7 +3417,7 @@ type MemberInfo struct {
 
 func (x *MemberInfo) Reset() {
 	*x = MemberInfo{}
-	mi := &file_actor_raft_proto_msgTypes[28]
+	mi := &file_actor_raft_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +3429,7 @@ func (x *MemberInfo) String() string {
 func (*MemberInfo) ProtoMessage() {}
 
 func (x *MemberInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_raft_proto_msgTypes[28]
+	mi := &file_actor_raft_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +3442,7 @@ func (x *MemberInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberInfo.ProtoReflect.Descriptor instead.
 func (*MemberInfo) Descriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{28}
+	return file_actor_raft_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MemberInfo) GetId() uint64 {
@@ -3494,7 +3601,7 @@ type Queues struct {
 
 func (x *Queues) Reset() {
 	*x = Queues{}
-	mi := &file_actor_raft_proto_msgTypes[29]
+	mi := &file_actor_raft_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3506,7 +3613,7 @@ func (x *Queues) String() string {
 func (*Queues) ProtoMessage() {}
 
 func (x *Queues) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_raft_proto_msgTypes[29]
+	mi := &file_actor_raft_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3519,7 +3626,7 @@ func (x *Queues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Queues.ProtoReflect.Descriptor instead.
 func (*Queues) Descriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{29}
+	return file_actor_raft_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Queues) GetRequests() uint64 {
@@ -3636,7 +3743,7 @@ type Rejected struct {
 
 func (x *Rejected) Reset() {
 	*x = Rejected{}
-	mi := &file_actor_raft_proto_msgTypes[30]
+	mi := &file_actor_raft_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3648,7 +3755,7 @@ func (x *Rejected) String() string {
 func (*Rejected) ProtoMessage() {}
 
 func (x *Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_raft_proto_msgTypes[30]
+	mi := &file_actor_raft_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3661,7 +3768,7 @@ func (x *Rejected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rejected.ProtoReflect.Descriptor instead.
 func (*Rejected) Descriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{30}
+	return file_actor_raft_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Rejected) GetCode() Code {
@@ -3743,7 +3850,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_actor_raft_proto_msgTypes[31]
+	mi := &file_actor_raft_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3755,7 +3862,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_raft_proto_msgTypes[31]
+	mi := &file_actor_raft_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3768,7 +3875,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_actor_raft_proto_rawDescGZIP(), []int{31}
+	return file_actor_raft_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Failure) GetKind() Failure_Kind {
@@ -3810,7 +3917,7 @@ type Event_LeaderChange struct {
 
 func (x *Event_LeaderChange) Reset() {
 	*x = Event_LeaderChange{}
-	mi := &file_actor_raft_proto_msgTypes[32]
+	mi := &file_actor_raft_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3929,7 @@ func (x *Event_LeaderChange) String() string {
 func (*Event_LeaderChange) ProtoMessage() {}
 
 func (x *Event_LeaderChange) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_raft_proto_msgTypes[32]
+	mi := &file_actor_raft_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3864,7 +3971,7 @@ type Problem_AwaitedImport struct {
 
 func (x *Problem_AwaitedImport) Reset() {
 	*x = Problem_AwaitedImport{}
-	mi := &file_actor_raft_proto_msgTypes[33]
+	mi := &file_actor_raft_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3876,7 +3983,7 @@ func (x *Problem_AwaitedImport) String() string {
 func (*Problem_AwaitedImport) ProtoMessage() {}
 
 func (x *Problem_AwaitedImport) ProtoReflect() protoreflect.Message {
-	mi := &file_actor_raft_proto_msgTypes[33]
+	mi := &file_actor_raft_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4055,11 +4162,15 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\x02 \x01(\x04R\x03tag\"7\n" +
 	"\rSnapshotTaken\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"N\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\x8e\x01\n" +
 	"\fReadSnapshot\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x10\n" +
-	"\x03tag\x18\x03 \x01(\x04R\x03tag\"\x87\x02\n" +
+	"\x03tag\x18\x03 \x01(\x04R\x03tag\x12\x1d\n" +
+	"\n" +
+	"part_bytes\x18\x04 \x01(\x03R\tpartBytes\x12\x1f\n" +
+	"\vdone_offset\x18\x05 \x01(\x03R\n" +
+	"doneOffset\"\x87\x02\n" +
 	"\fSnapshotPart\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12$\n" +
@@ -4072,7 +4183,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xa2\f\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xe0\f\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4115,7 +4226,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bpriority\x18< \x01(\x11H\x01R\bpriority\x88\x01\x01\x12!\n" +
 	"\funfit_reason\x18= \x01(\tR\vunfitReason\x12\x16\n" +
 	"\x06placed\x18F \x01(\bR\x06placed\x12\x1c\n" +
-	"\tunordered\x18G \x01(\bR\tunordered\x12@\n" +
+	"\tunordered\x18G \x01(\bR\tunordered\x12<\n" +
+	"\ttransfers\x18H \x03(\v2\x1e.raftactor.v1.SnapshotTransferR\ttransfers\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +
@@ -4193,7 +4305,14 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +
-	"\aDRAINED\x102\"\x83\x06\n" +
+	"\aDRAINED\x102\"\x94\x01\n" +
+	"\x10SnapshotTransfer\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12%\n" +
+	"\x0ereceived_bytes\x18\x04 \x01(\x03R\rreceivedBytes\x12\x1f\n" +
+	"\vtotal_bytes\x18\x05 \x01(\x03R\n" +
+	"totalBytes\"\x83\x06\n" +
 	"\n" +
 	"MemberInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -4319,7 +4438,7 @@ func file_actor_raft_proto_rawDescGZIP() []byte {
 }
 
 var file_actor_raft_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_actor_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_actor_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actor_raft_proto_goTypes = []any{
 	(Consistency)(0),                // 0: raftactor.v1.Consistency
 	(Code)(0),                       // 1: raftactor.v1.Code
@@ -4361,48 +4480,50 @@ var file_actor_raft_proto_goTypes = []any{
 	(*SavedSnapshot)(nil),           // 37: raftactor.v1.SavedSnapshot
 	(*Event)(nil),                   // 38: raftactor.v1.Event
 	(*Problem)(nil),                 // 39: raftactor.v1.Problem
-	(*MemberInfo)(nil),              // 40: raftactor.v1.MemberInfo
-	(*Queues)(nil),                  // 41: raftactor.v1.Queues
-	(*Rejected)(nil),                // 42: raftactor.v1.Rejected
-	(*Failure)(nil),                 // 43: raftactor.v1.Failure
-	(*Event_LeaderChange)(nil),      // 44: raftactor.v1.Event.LeaderChange
-	(*Problem_AwaitedImport)(nil),   // 45: raftactor.v1.Problem.AwaitedImport
-	(*actor.PID)(nil),               // 46: actor.PID
+	(*SnapshotTransfer)(nil),        // 40: raftactor.v1.SnapshotTransfer
+	(*MemberInfo)(nil),              // 41: raftactor.v1.MemberInfo
+	(*Queues)(nil),                  // 42: raftactor.v1.Queues
+	(*Rejected)(nil),                // 43: raftactor.v1.Rejected
+	(*Failure)(nil),                 // 44: raftactor.v1.Failure
+	(*Event_LeaderChange)(nil),      // 45: raftactor.v1.Event.LeaderChange
+	(*Problem_AwaitedImport)(nil),   // 46: raftactor.v1.Problem.AwaitedImport
+	(*actor.PID)(nil),               // 47: actor.PID
 }
 var file_actor_raft_proto_depIdxs = []int32{
 	0,  // 0: raftactor.v1.Query.consistency:type_name -> raftactor.v1.Consistency
-	46, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID
-	46, // 2: raftactor.v1.GrantCredit.subscriber:type_name -> actor.PID
+	47, // 1: raftactor.v1.Subscribe.subscriber:type_name -> actor.PID
+	47, // 2: raftactor.v1.GrantCredit.subscriber:type_name -> actor.PID
 	3,  // 3: raftactor.v1.SubscriptionEnded.reason:type_name -> raftactor.v1.SubscriptionEnded.Reason
-	46, // 4: raftactor.v1.Unsubscribe.subscriber:type_name -> actor.PID
+	47, // 4: raftactor.v1.Unsubscribe.subscriber:type_name -> actor.PID
 	4,  // 5: raftactor.v1.ChangeMembers.change:type_name -> raftactor.v1.ChangeMembers.Change
 	5,  // 6: raftactor.v1.TransferLeadership.purpose:type_name -> raftactor.v1.TransferLeadership.Purpose
 	6,  // 7: raftactor.v1.Status.role:type_name -> raftactor.v1.Status.Role
-	40, // 8: raftactor.v1.Status.members:type_name -> raftactor.v1.MemberInfo
-	41, // 9: raftactor.v1.Status.queues:type_name -> raftactor.v1.Queues
+	41, // 8: raftactor.v1.Status.members:type_name -> raftactor.v1.MemberInfo
+	42, // 9: raftactor.v1.Status.queues:type_name -> raftactor.v1.Queues
 	39, // 10: raftactor.v1.Status.problems:type_name -> raftactor.v1.Problem
-	36, // 11: raftactor.v1.Status.proposal_latency:type_name -> raftactor.v1.Latency
-	36, // 12: raftactor.v1.Status.sync_latency:type_name -> raftactor.v1.Latency
-	37, // 13: raftactor.v1.Status.snapshot:type_name -> raftactor.v1.SavedSnapshot
-	38, // 14: raftactor.v1.Status.events:type_name -> raftactor.v1.Event
-	44, // 15: raftactor.v1.Event.leader_change:type_name -> raftactor.v1.Event.LeaderChange
-	7,  // 16: raftactor.v1.Problem.kind:type_name -> raftactor.v1.Problem.Kind
-	7,  // 17: raftactor.v1.Problem.cause:type_name -> raftactor.v1.Problem.Kind
-	45, // 18: raftactor.v1.Problem.awaited_import:type_name -> raftactor.v1.Problem.AwaitedImport
-	8,  // 19: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
-	9,  // 20: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
-	1,  // 21: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
-	2,  // 22: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
-	46, // 23: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
-	10, // 24: raftactor.v1.Rejected.reason:type_name -> raftactor.v1.Rejected.Reason
-	43, // 25: raftactor.v1.Rejected.failure:type_name -> raftactor.v1.Failure
-	11, // 26: raftactor.v1.Failure.kind:type_name -> raftactor.v1.Failure.Kind
-	40, // 27: raftactor.v1.Problem.AwaitedImport.founders:type_name -> raftactor.v1.MemberInfo
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	40, // 11: raftactor.v1.Status.transfers:type_name -> raftactor.v1.SnapshotTransfer
+	36, // 12: raftactor.v1.Status.proposal_latency:type_name -> raftactor.v1.Latency
+	36, // 13: raftactor.v1.Status.sync_latency:type_name -> raftactor.v1.Latency
+	37, // 14: raftactor.v1.Status.snapshot:type_name -> raftactor.v1.SavedSnapshot
+	38, // 15: raftactor.v1.Status.events:type_name -> raftactor.v1.Event
+	45, // 16: raftactor.v1.Event.leader_change:type_name -> raftactor.v1.Event.LeaderChange
+	7,  // 17: raftactor.v1.Problem.kind:type_name -> raftactor.v1.Problem.Kind
+	7,  // 18: raftactor.v1.Problem.cause:type_name -> raftactor.v1.Problem.Kind
+	46, // 19: raftactor.v1.Problem.awaited_import:type_name -> raftactor.v1.Problem.AwaitedImport
+	8,  // 20: raftactor.v1.MemberInfo.state:type_name -> raftactor.v1.MemberInfo.State
+	9,  // 21: raftactor.v1.MemberInfo.contact:type_name -> raftactor.v1.MemberInfo.Contact
+	1,  // 22: raftactor.v1.Rejected.code:type_name -> raftactor.v1.Code
+	2,  // 23: raftactor.v1.Rejected.outcome:type_name -> raftactor.v1.Outcome
+	47, // 24: raftactor.v1.Rejected.leader_pid:type_name -> actor.PID
+	10, // 25: raftactor.v1.Rejected.reason:type_name -> raftactor.v1.Rejected.Reason
+	44, // 26: raftactor.v1.Rejected.failure:type_name -> raftactor.v1.Failure
+	11, // 27: raftactor.v1.Failure.kind:type_name -> raftactor.v1.Failure.Kind
+	41, // 28: raftactor.v1.Problem.AwaitedImport.founders:type_name -> raftactor.v1.MemberInfo
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_actor_raft_proto_init() }
@@ -4419,7 +4540,7 @@ func file_actor_raft_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actor_raft_proto_rawDesc), len(file_actor_raft_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -50,7 +50,11 @@ function lastContact(m, { leader, time_unix_ms: now }) {
 	return leader && leader !== m.id ? duration(m.leader_view.last_contact_ms) : '–';
 }
 
-function snapshot({ snapshot: saved, snapshot_index: index }, now) {
+function snapshot({ id, snapshot: saved, snapshot_index: index, transfers }, now) {
+	const incoming = transfers?.find((t) => t.to === id);
+	if (incoming) {
+		return ['arriving', `${bytes(incoming.received_bytes)} of ${bytes(incoming.total_bytes)}`];
+	}
 	const age = saved && Math.max(0, now - saved.time_unix_ms); // the clocks may differ
 	if (saved) return [`${duration(age)} ago`, bytes(saved.bytes)];
 	return Number(index) ? [`at ${count(index)}`] : ['none'];

@@ -235,7 +235,7 @@ func TestAFullFollowerIsNotSentItsBacklogAgainAndAgain(t *testing.T) {
 		bytesMax int64 // in a second
 	}{
 		"entries":  {raft.Limits{}, 10 << 10},
-		"snapshot": {raft.Limits{SnapshotEntries: 2, RetainEntries: 1}, 1 << 20},
+		"snapshot": {raft.Limits{SnapshotEntries: 2, RetainEntries: 1}, 10 << 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {

@@ -132,6 +132,12 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 			if note := leadingNote(g.Answers[id]); note != "" {
 				out.line("member %d %s", id, note)
 			}
+			for _, t := range g.Answers[id].GetTransfers() {
+				if t.From == id {
+					progress := raftstatus.DescribeTransfer(t)
+					out.line("member %d has sent %s to member %d", id, progress, t.To)
+				}
+			}
 		}
 		answers := slices.Collect(maps.Values(g.Answers)) // an older leader does not know the field
 		if slices.ContainsFunc(answers, (*raft.Status).GetUnordered) {

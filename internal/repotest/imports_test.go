@@ -27,7 +27,7 @@ var imports = map[string]string{
 	"cmd":                "internal/raftctl",
 	"internal/raftctl":   "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":     "internal/locks internal/persystem protoactor protobuf hclog",
-	"internal/extension": "actor/machine node",
+	"internal/extension": "actor/machine node protoactor",
 	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging " +
 		"internal/raftstatus internal/verdict protoactor protobuf hclog",
 	"internal/member":      "actor raftpb persist node internal protoactor protobuf hclog",
@@ -44,6 +44,7 @@ var imports = map[string]string{
 	"internal/printable":   "",
 	"internal/raftstatus":  "raftpb",
 	"internal/reenter":     "internal/async internal/persystem protoactor",
+	"internal/stream":      "raftpb node internal/async protoactor protobuf",
 	"internal/persystem":   "timer internal/keeper protoactor",
 	"internal/simtest":     ". timer remote/certs internal/bubbletest internal/disk internal/persystem",
 	"internal/bubbletest":  "",
@@ -68,7 +69,7 @@ var imports = map[string]string{
 	"internal/value/codec":   "protobuf",
 	"internal/value/feed":    "actor/machine internal/extension",
 	"internal/value/ordered": "internal/value/codec btree",
-	"internal/value/paging":  "",
+	"internal/value/paging":  "raftpb internal/extension internal/stream protobuf",
 	"internal/value/result":  "",
 	"internal/value/state":   "internal/locks internal/value/codec internal/value/ordered",
 

@@ -169,7 +169,7 @@ func (r *remote) askLocally(
 	read func(*paging.Reader), readOld func(raft.Result),
 ) (index raft.Index, err error) {
 	client := r.group.Client()
-	begin := func() (raft.Result, error) {
+	begin := func(ctx context.Context) (raft.Result, error) {
 		first, err := client.QueryLocal(ctx, append([]byte(requestLocal), request...), minIndex)
 		if lacksLocalReads(first, err) {
 			first, err = client.Query(ctx, request)
@@ -179,7 +179,7 @@ func (r *remote) askLocally(
 		}
 		return first, err
 	}
-	if err = readPages(ctx, client, begin, read, readOld); err != nil {
+	if err = readPages(ctx, begin, read, readOld); err != nil {
 		return 0, localFailure(minIndex, err)
 	}
 	return index, nil

@@ -65,17 +65,24 @@ func (r *reader) ask(
 	ctx context.Context, client *raft.Client, request []byte,
 	read func(*paging.Reader), readOld func(raft.Result),
 ) error {
-	begin := func() (raft.Result, error) { return client.Query(ctx, request) }
-	return readPages(extension.Continuation(ctx), client, begin, read, readOld)
+	begin := func(ctx context.Context) (raft.Result, error) { return client.Query(ctx, request) }
+	return readPages(ctx, begin, read, readOld)
 }
 
-// readPages is [reader.ask] with any request for the first page.
+// The timeout of a page's request begins at a client's patience with a query, so that a read soon
+// leaves a member that hangs. It grows, because all members may be slow.
+const pageTimeoutMin, pageTimeoutMax = 2 * time.Second, 30 * time.Second
+
+// readPages is [reader.ask] with any query for the first page.
 func readPages(
-	ctx context.Context, client *raft.Client, begin func() (raft.Result, error),
+	ctx context.Context, begin func(context.Context) (raft.Result, error),
 	read func(*paging.Reader), readOld func(raft.Result),
 ) error {
+	timeout := pageTimeoutMin
 	for pause := time.Millisecond; ; pause = min(2*pause, time.Second) {
-		first, err := begin()
+		var origin extension.Origin
+		start := time.Now()
+		first, err := begin(extension.WithOrigin(ctx, &origin))
 		if err != nil {
 			return err
 		}
@@ -83,14 +90,13 @@ func readPages(
 			readOld(first)
 			return nil
 		}
-		pages := paging.NewReader(first.Data, func(request []byte) ([]byte, error) {
-			page, err := client.QueryLocal(ctx, request, 0)
-			return page.Data, err
-		})
+		timeout = max(timeout, 2*time.Since(start))
+		pages := paging.NewReader(ctx, first.Data, origin, timeout)
 		read(pages)
-		if pages.Discard(); !errors.Is(pages.Err(), paging.ErrLost) {
+		if pages.Close(); !errors.Is(pages.Err(), paging.ErrLost) {
 			return pages.Err()
 		}
+		timeout = min(2*timeout, pageTimeoutMax)
 		_ = async.Sleep(ctx, pause)
 	}
 }

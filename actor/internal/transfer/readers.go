@@ -1,23 +1,24 @@
 package transfer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 
 const (
-	// partBytes is the size of a part of a snapshot.
-	partBytes = 1 << 20
 	// readersMax limits the open snapshots. Another one replaces the least recently used.
 	readersMax = 16
 	// readTimeout is the time for which a snapshot stays open after a request.
-	readTimeout = time.Minute
+	readTimeout = stream.IdleMax
 )
 
 // Readers are the snapshots that clients are reading. They are safe for concurrent use.
@@ -33,9 +34,9 @@ type openSnapshot struct {
 }
 
 // Read returns a part of the snapshot at index, and its size. A snapshot that clients are reading
-// stays readable when there is a newer one.
+// stays readable when there is a newer one. With zero bytes, the part is as large as possible.
 func (r *Readers) Read(
-	storage node.Storage, latest node.SnapshotMeta, index node.Index, offset int64,
+	storage node.Storage, latest node.SnapshotMeta, index node.Index, offset, bytes int64,
 ) (meta node.SnapshotMeta, size int64, data []byte, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,10 +59,13 @@ func (r *Readers) Read(
 		r.open[0].expiry.Reset(0)
 		r.open = r.open[1:]
 	}
-	if offset < 0 || offset > s.Size() {
+	if offset > s.Size() && bytes > 0 { // a reader requests parts ahead
+		return s.meta, s.Size(), nil, nil
+	}
+	if offset < 0 || offset > s.Size() || bytes < 0 {
 		return meta, 0, nil, fmt.Errorf("offset %d in a snapshot of %d bytes", offset, s.Size())
 	}
-	data = newPart(min(partBytes, s.Size()-offset))
+	data = newPart(min(cmp.Or(bytes, math.MaxInt64), stream.RequestBytesMax, s.Size()-offset))
 	if _, err := s.ReadAt(data, offset); err != nil && !errors.Is(err, io.EOF) {
 		return meta, 0, nil, fmt.Errorf("reading the snapshot at %d: %w", index, err)
 	}
@@ -70,19 +74,19 @@ func (r *Readers) Read(
 
 // parts has the memory of full parts. As garbage, they raise the peak of a backup from 1.0 to 1.55
 // times the memory at rest.
-var parts = sync.Pool{New: func() any { return new([partBytes]byte) }}
+var parts = sync.Pool{New: func() any { return new([stream.PartBytesMax]byte) }}
 
 func newPart(size int64) []byte {
-	if size < partBytes {
+	if size != stream.PartBytesMax {
 		return make([]byte, size)
 	}
-	return parts.Get().(*[partBytes]byte)[:]
+	return parts.Get().(*[stream.PartBytesMax]byte)[:]
 }
 
 // Recycle reuses the data that [Readers.Read] has returned. The caller has the only reference.
 func Recycle(data []byte) {
-	if len(data) == partBytes {
-		parts.Put((*[partBytes]byte)(data))
+	if len(data) == stream.PartBytesMax {
+		parts.Put((*[stream.PartBytesMax]byte)(data))
 	}
 }
 

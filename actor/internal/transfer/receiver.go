@@ -22,11 +22,13 @@ type Receiver struct {
 	Send func(*node.PeerEnvelope)
 	// Running counts the receivers that have not stopped.
 	Running *atomic.Int64
+	// ChunksMax is the number of chunks that the sender may have in flight.
+	ChunksMax uint32
 
-	writer             node.SnapshotWriter
-	received           int64
-	checksum           uint32
-	ticksWithoutChunks int
+	writer   node.SnapshotWriter
+	received int64
+	checksum uint32
+	clock    clock
 }
 
 // Receive handles chunks and ticks. Proto.Actor calls it.
@@ -41,11 +43,10 @@ func (r *Receiver) Receive(ctx actor.Context) {
 		r.writer = writer
 	case *node.SnapshotChunk:
 		r.Transfer.waiting.Add(-1)
-		r.ticksWithoutChunks = 0
 		r.onChunk(ctx, m)
 	case Tick:
 		r.Transfer.waiting.Add(-1)
-		if r.ticksWithoutChunks++; r.ticksWithoutChunks >= TimeoutTicks {
+		if r.clock.now++; r.clock.hasTimedOut() {
 			r.end(ctx, nil, errTimeout)
 		}
 	case *actor.Stopping:
@@ -69,6 +70,8 @@ func (r *Receiver) onChunk(ctx actor.Context, c *node.SnapshotChunk) {
 	}
 	r.checksum = crc32.Update(r.checksum, castagnoli, c.Data)
 	r.received += int64(len(c.Data))
+	r.Transfer.Bytes.Store(r.received)
+	r.clock.onProgress()
 	switch {
 	case !isLast(c):
 		r.acknowledge()
@@ -82,8 +85,7 @@ func (r *Receiver) onChunk(ctx actor.Context, c *node.SnapshotChunk) {
 
 func (r *Receiver) acknowledge() {
 	r.Send(&node.PeerEnvelope{Ack: &node.SnapshotAck{
-		Transfer: r.Transfer.ID,
-		Received: r.received,
+		Transfer: r.Transfer.ID, Received: r.received, ChunksMax: r.ChunksMax,
 	}})
 }
 

@@ -1,13 +1,16 @@
 package transfer
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 
@@ -17,40 +20,45 @@ type Sender struct {
 	Storage  node.Storage
 	Owner    *actor.PID
 	Snapshot *node.InstallSnapshot
-	// Send sends an envelope to the peer. It is safe for concurrent use.
+	// Send sends an envelope to the peer. Room returns the size of the largest chunk that the link
+	// takes now, or zero. Both are safe for concurrent use.
 	Send func(*node.PeerEnvelope)
-	// Address is the peer's. Routes counts the senders that share the way there.
-	Address string
-	Routes  *Routes
+	Room func() int
+	// DelayTicks is the time before the first offer.
+	DelayTicks   int
+	TickInterval time.Duration
 
 	reader node.SnapshotReader
 	// These are offsets: up to sent, chunks were sent; up to acked, they were acknowledged; up to
 	// checksummed, they are in checksum.
 	sent, acked, checksummed int64
 	checksum                 uint32
-	// ends are those of the chunks that are not acknowledged. A chunk that is sent again keeps its
-	// bounds, because the receiver may get either copy.
-	ends []int64
 	// isComplete: the last chunk was sent, and nothing was lost since.
-	isComplete       bool
-	ticksWithoutAcks int
-	// resendDelay is added to resendTicks. It grows with each resend, because the chunks may only
-	// be late, and their copies make a slow link slower.
-	resendDelay int
+	isComplete bool
+
+	inflights []inflight
+	// inflightMax is the receiver's limit. It is zero until the receiver has accepted the offer.
+	inflightMax int
+	window      stream.Window
+	// offers has the value of sent at each offer that has no reply yet, the oldest first.
+	offers []int64
+
+	clock clock
+	// offerAt is the time of the next offer, unless an acknowledgement arrives before.
+	offerAt int
+}
+
+// An inflight is a chunk that is not acknowledged.
+type inflight struct {
+	end    int64
+	sentAt int
 }
 
 // Receive handles acknowledgements and ticks. Proto.Actor calls it.
 func (s *Sender) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		s.Routes.add(s.Address, 1)
-		reader, err := s.Storage.OpenSnapshot(s.Snapshot.Meta)
-		if err != nil {
-			s.end(ctx, fmt.Errorf("opening it: %w", err))
-			return
-		}
-		s.reader = reader
-		s.sendChunks(ctx)
+		s.start(ctx)
 	case *node.SnapshotAck:
 		s.Transfer.waiting.Add(-1)
 		s.onAck(ctx, m)
@@ -58,68 +66,109 @@ func (s *Sender) Receive(ctx actor.Context) {
 		s.Transfer.waiting.Add(-1)
 		s.onTick(ctx)
 	case *actor.Stopping:
-		s.Routes.add(s.Address, -1)
 		if s.reader != nil {
 			s.reader.Close()
 		}
 	}
 }
 
-func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
-	s.ticksWithoutAcks = 0
-	switch {
-	case m.Done:
-		s.end(ctx, nil)
-	case m.Failed:
-		s.end(ctx, errEnded)
-	case m.Received > s.acked && m.Received <= s.reader.Size():
-		s.acked = m.Received
-		s.sent = max(s.sent, s.acked)
-		s.ends = slices.DeleteFunc(s.ends, func(end int64) bool { return end <= s.acked })
-		s.sendChunks(ctx)
+func (s *Sender) start(ctx actor.Context) {
+	reader, err := s.Storage.OpenSnapshot(s.Snapshot.Meta)
+	if err != nil {
+		s.end(ctx, fmt.Errorf("opening it: %w", err))
+		return
 	}
+	s.reader, s.window, s.clock.now = reader, stream.NewWindow(firstWindowBytes), -s.DelayTicks
+	s.Transfer.Size.Store(reader.Size())
+	s.offerIfDue()
 }
 
 func (s *Sender) onTick(ctx actor.Context) {
-	s.ticksWithoutAcks++
-	switch {
-	case s.ticksWithoutAcks >= TimeoutTicks:
+	if s.clock.now++; s.clock.hasTimedOut() {
 		s.end(ctx, errTimeout)
-	case s.ticksWithoutAcks%(resendTicks+s.resendDelay) == 0:
-		s.resendDelay = min(s.resendDelay+4*resendTicks, TimeoutTicks-2*resendTicks)
-		s.sent, s.isComplete = s.acked, false
-		s.sendChunks(ctx)
+		return
 	}
+	s.offerIfDue()
+	s.sendChunks(ctx) // the link may have room again
 }
 
-// sendChunks sends as many chunks as may be in flight. An empty snapshot has one chunk, too.
+func (s *Sender) offerIfDue() {
+	if s.clock.now < s.offerAt {
+		return
+	}
+	s.offerAt, s.offers = s.clock.now+offerTicks, append(s.offers, s.sent)
+	s.Send(&node.PeerEnvelope{Chunk: s.newChunk(0, nil)})
+}
+
+func (s *Sender) onAck(ctx actor.Context, m *node.SnapshotAck) {
+	s.offerAt = s.clock.now + offerTicks
+	switch {
+	case m.Done:
+		s.end(ctx, nil)
+		return
+	case m.Failed:
+		s.end(ctx, ErrEnded)
+		return
+	case s.inflightMax == 0:
+		s.inflightMax = min(cmp.Or(int(m.ChunksMax), olderInflightMax), InflightMax)
+		s.offers = nil
+		s.clock.onProgress()
+	case m.Received > s.acked && m.Received <= s.reader.Size():
+		s.onProgress(m.Received)
+	case len(s.offers) == 0 || m.Received > 0 && m.Received != s.acked: // it is outdated
+	case m.Received < s.acked:
+		s.end(ctx, errForgotten)
+		return
+	case s.offers[0] == s.acked:
+		s.offers = s.offers[1:]
+	default: // an offer has arrived without the chunks before it
+		s.sent, s.isComplete, s.inflights, s.offers = s.acked, false, nil, nil
+	}
+	s.sendChunks(ctx)
+}
+
+func (s *Sender) onProgress(received int64) {
+	for len(s.inflights) > 0 && s.inflights[0].end <= received {
+		first := s.inflights[0]
+		took := time.Duration(s.clock.now-first.sentAt) * s.TickInterval
+		s.window.OnConsumed(first.end-s.acked, took)
+		s.acked, s.inflights = first.end, s.inflights[1:]
+	}
+	s.acked, s.sent = received, max(s.sent, received)
+	s.offers = slices.DeleteFunc(s.offers, func(sent int64) bool { return sent < received })
+	s.clock.onProgress()
+}
+
+// sendChunks sends as many chunks as the receiver, the window and the link allow.
 func (s *Sender) sendChunks(ctx actor.Context) {
-	size := s.reader.Size()
-	for !s.isComplete {
-		k, _ := slices.BinarySearch(s.ends, s.sent+1)
-		if k == InflightMax {
+	for !s.isComplete && len(s.inflights) < s.inflightMax && s.sent-s.acked < s.window.Bytes() {
+		room := int64(s.Room())
+		if room == 0 {
 			return
 		}
-		if k == len(s.ends) {
-			s.ends = append(s.ends, min(s.sent+s.Routes.chunkBytes(s.Address), size))
-		}
-		data := make([]byte, s.ends[k]-s.sent)
+		data := make([]byte, min(s.window.PartBytes(), room, s.reader.Size()-s.sent))
 		if _, err := s.reader.ReadAt(data, s.sent); err != nil && err != io.EOF {
 			s.end(ctx, fmt.Errorf("reading it: %w", err))
 			return
 		}
-		if s.sent == s.checksummed {
-			s.checksum = crc32.Update(s.checksum, castagnoli, data)
-			s.checksummed += int64(len(data))
-		}
-		chunk := &node.SnapshotChunk{
-			Snapshot: s.Snapshot, Transfer: s.Transfer.ID, Offset: s.sent, Size: size, Data: data,
-		}
+		chunk := s.newChunk(s.sent, data)
 		s.sent += int64(len(data))
+		if s.checksummed >= chunk.Offset && s.checksummed < s.sent {
+			s.checksum = crc32.Update(s.checksum, castagnoli, data[s.checksummed-chunk.Offset:])
+			s.checksummed = s.sent
+		}
 		if isLast(chunk) {
 			chunk.Checksum, s.isComplete = s.checksum, true
 		}
+		s.inflights = append(s.inflights, inflight{end: s.sent, sentAt: s.clock.now})
 		s.Send(&node.PeerEnvelope{Chunk: chunk})
+	}
+}
+
+func (s *Sender) newChunk(offset int64, data []byte) *node.SnapshotChunk {
+	return &node.SnapshotChunk{
+		Snapshot: s.Snapshot, Transfer: s.Transfer.ID, Offset: offset, Size: s.reader.Size(),
+		Data: data,
 	}
 }
 

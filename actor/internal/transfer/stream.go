@@ -1,17 +1,20 @@
 package transfer
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/raftactor/internal/locks"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 
-// streamPartBytes is the size of a part of a stream. [Recycle] ignores parts of this size.
-const streamPartBytes = partBytes / 2
+// blockBytes is the size in which a stream's writer passes its data on. It is also that of a part
+// for a client of release 0.4.
+const blockBytes = 512 << 10
 
 // ErrStreamed is the error of a stream's writer, also after the last part: no snapshot was saved.
 var ErrStreamed = errors.New("the snapshot was sent to a client, and not saved")
@@ -19,53 +22,49 @@ var ErrStreamed = errors.New("the snapshot was sent to a client, and not saved")
 var errStreamEnded = errors.New("the snapshot has ended early: start again")
 
 // A Stream passes a snapshot from the machine to one client, without a file. It serves a backup if
-// the disk has no room for a snapshot. One goroutine writes it, and any may call Read and End.
+// the disk has no room for a snapshot. One goroutine writes it, and any may call its other methods.
 type Stream struct {
 	// ID is the client's number for the stream.
 	ID uint64
 
-	parts  chan Part
+	blocks chan stream.Part
 	ending sync.Once
 	ended  chan struct{} // closed by End
 	err    error         // set before ended is closed
 
-	// next is the part that is being filled. Owned by the writer.
-	next Part
+	// meta is set before the first block. next is the block that is being filled, and is owned by
+	// the writer.
+	meta node.SnapshotMeta
+	next stream.Part
+	// isAwaited: the client lacks parts of a snapshot that is complete.
+	isAwaited atomic.Bool
 
 	mu locks.Mutex
-	// last is the part that was read last, for a repeated request. Guarded by mu.
-	last Part
+	// source is nil after Release. Guarded by mu.
+	source *stream.Source
+	idle   *time.Timer
 }
-
-// A Part is a part of a [Stream].
-type Part struct {
-	Meta   node.SnapshotMeta
-	Offset int64
-	Data   []byte
-	IsLast bool
-}
-
-// End returns the offset after the part.
-func (p Part) End() int64 { return p.Offset + int64(len(p.Data)) }
 
 // NewStream returns a stream that waits for its writer.
 func NewStream(id uint64) *Stream {
-	return &Stream{ID: id, parts: make(chan Part), ended: make(chan struct{})}
+	s := &Stream{ID: id, blocks: make(chan stream.Part), ended: make(chan struct{})}
+	s.source = &stream.Source{Next: s.receive}
+	return s
 }
 
 // Begin returns the writer of the stream.
 func (s *Stream) Begin(meta node.SnapshotMeta) node.SnapshotWriter {
-	s.next.Meta = meta
+	s.meta = meta
 	return s
 }
 
 // Write implements [node.SnapshotWriter]. It waits for the client.
 func (s *Stream) Write(p []byte) (written int, err error) {
 	for written < len(p) {
-		if len(s.next.Data) == streamPartBytes && !s.send() {
+		if len(s.next.Data) == blockBytes && !s.send() {
 			return written, ErrStreamed
 		}
-		n := min(len(p)-written, streamPartBytes-len(s.next.Data))
+		n := min(len(p)-written, blockBytes-len(s.next.Data))
 		s.next.Data = append(s.next.Data, p[written:written+n]...)
 		written += n
 	}
@@ -75,18 +74,21 @@ func (s *Stream) Write(p []byte) (written int, err error) {
 // Commit implements [node.SnapshotWriter].
 func (s *Stream) Commit() (handle any, err error) {
 	s.next.IsLast = true
-	s.send()
+	s.isAwaited.Store(true)
+	if !s.send() {
+		s.isAwaited.Store(false)
+	}
 	return nil, ErrStreamed
 }
 
 // Abort implements [node.SnapshotWriter].
 func (s *Stream) Abort() { s.End(errStreamEnded) }
 
-// send reports whether the client has taken the next part.
+// send reports whether the client has taken the next block.
 func (s *Stream) send() bool {
 	select {
-	case s.parts <- s.next:
-		s.next = Part{Meta: s.next.Meta, Offset: s.next.End()}
+	case s.blocks <- s.next:
+		s.next = stream.Part{}
 		return true
 	case <-time.After(readTimeout):
 		s.Abort()
@@ -103,30 +105,59 @@ func (s *Stream) End(reason error) {
 	})
 }
 
-// HasEnded reports whether the stream has no further parts.
+// Release ends the stream, and frees its memory.
+func (s *Stream) Release() {
+	s.Abort()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.source = nil
+	s.isAwaited.Store(false)
+	if s.idle != nil {
+		s.idle.Stop()
+	}
+}
+
+// HasEnded reports whether the stream has no further parts for its client.
 func (s *Stream) HasEnded() bool {
 	select {
 	case <-s.ended:
-		return true
+		return !s.isAwaited.Load()
 	default:
 		return false
 	}
 }
 
-// Read waits for the next part, or returns the last one again.
-func (s *Stream) Read(offset int64) (Part, error) {
+// Read waits for a part. A request for zero bytes gets a whole block.
+func (s *Stream) Read(r stream.Request) (meta node.SnapshotMeta, part stream.Part, err error) {
+	if r.Bytes == 0 {
+		r.Done = r.Offset
+	}
+	r.Bytes = min(cmp.Or(r.Bytes, blockBytes), stream.RequestBytesMax)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case offset == s.last.Offset && s.last.Data != nil:
-		return s.last, nil
-	case offset != s.last.End():
-		return Part{}, fmt.Errorf("offset %d in a stream that is at %d", offset, s.last.End())
+	if s.source == nil {
+		return meta, part, errStreamEnded
 	}
+	if s.idle != nil {
+		s.idle.Stop()
+	}
+	part, err = s.source.Append(nil, r)
+	s.idle = time.AfterFunc(readTimeout, s.Release)
+	if err != nil {
+		return meta, part, err
+	}
+	if part.IsLast && r.Done == r.Offset {
+		s.isAwaited.Store(false)
+	}
+	return s.meta, part, nil
+}
+
+// receive waits for the next block.
+func (s *Stream) receive() (stream.Part, error) {
 	select {
-	case s.last = <-s.parts:
-		return s.last, nil
+	case block := <-s.blocks:
+		return block, nil
 	case <-s.ended:
-		return Part{}, s.err
+		return stream.Part{}, s.err
 	}
 }

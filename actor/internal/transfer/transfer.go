@@ -8,25 +8,34 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/node"
 )
 
 const (
-	// ChunkBytes is the size of a chunk. The transfers to one address divide it among them,
-	// down to chunkBytesMin.
-	ChunkBytes, chunkBytesMin = 256 << 10, 4 << 10
-	// InflightMax limits the chunks that are not acknowledged.
-	InflightMax = 8
+	// ChunkBytes limits the size of a chunk.
+	ChunkBytes = stream.PartBytesMax
+	// InflightMax limits the chunks that are not acknowledged. A receiver of release 0.4 or an
+	// earlier one drops chunks when many wait, and gets olderInflightMax.
+	InflightMax, olderInflightMax = stream.WindowBytesMax / ChunkBytes, 8
 	// WaitingMax limits the messages that wait for a sender or a receiver whose storage hangs.
 	WaitingMax = 2 * InflightMax
-	// TimeoutTicks is the time without progress after which a transfer fails.
-	TimeoutTicks = 100
-	resendTicks  = 10
+	// firstWindowBytes is small, because the transfers of many groups may begin on one slow link.
+	firstWindowBytes = 64 << 10
+
+	// TimeoutTicks is the time without progress after which a new transfer fails. One that has run
+	// for some time waits outageFactor times as long as that, up to outageTicksMax.
+	TimeoutTicks                 = 100
+	outageFactor, outageTicksMax = 10, 12_000
+	// offerTicks is the silence after which a sender repeats its offer.
+	offerTicks = 10
 )
 
 var (
-	errEnded   = errors.New("the other member has ended the transfer")
-	errTimeout = errors.New("timed out")
+	// ErrEnded is the error of a sender whose receiver has failed.
+	ErrEnded     = errors.New("the other member has ended the transfer")
+	errForgotten = errors.New("the other member has lost the chunks that it had received")
+	errTimeout   = errors.New("timed out")
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -35,6 +44,13 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type Transfer struct {
 	Peer node.ID
 	ID   uint64
+	// Index is that of the snapshot. IsIncoming: this member receives it.
+	Index      node.Index
+	IsIncoming bool
+	// Size is that of the snapshot, and Bytes the part that the receiver has written.
+	Size, Bytes atomic.Int64
+	// Address is that of a sender's peer, which may move during an outage.
+	Address atomic.Pointer[string]
 	// PID is the sender or the receiver.
 	PID *actor.PID
 	// IsDone: the received snapshot is durable. Owned by the raft actor.
@@ -55,6 +71,15 @@ func (t *Transfer) Deliver(system *actor.ActorSystem, message any) {
 // Matches reports whether a chunk belongs to the transfer, which may be nil.
 func (t *Transfer) Matches(e *node.PeerEnvelope) bool {
 	return t != nil && t.Peer == e.From && t.ID == e.Chunk.Transfer
+}
+
+// A clock counts the ticks since the start of a sender or a receiver.
+type clock struct{ now, progressAt int }
+
+func (c *clock) onProgress() { c.progressAt = c.now }
+
+func (c *clock) hasTimedOut() bool {
+	return c.now-c.progressAt >= min(max(outageFactor*c.progressAt, TimeoutTicks), outageTicksMax)
 }
 
 // A Tick reports that one tick has passed.

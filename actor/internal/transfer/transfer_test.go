@@ -30,8 +30,12 @@ func TestFewMessagesWaitForATransferThatHangs(t *testing.T) {
 		message any
 		child   func(*Transfer) actor.Actor
 	}{
-		"acknowledgements": {&node.SnapshotAck{}, func(t *Transfer) actor.Actor { return &Sender{Transfer: t, reader: emptySnapshot{}} }},
-		"ticks":            {Tick{}, func(t *Transfer) actor.Actor { return &Sender{Transfer: t} }},
+		"acknowledgements": {&node.SnapshotAck{}, func(t *Transfer) actor.Actor {
+			return &Sender{Transfer: t, isComplete: true}
+		}},
+		"ticks": {Tick{}, func(t *Transfer) actor.Actor {
+			return &Sender{Transfer: t, offerAt: offerTicks}
+		}},
 		"chunks": {chunk, func(t *Transfer) actor.Actor {
 			return &Receiver{Transfer: t, received: 1, Send: func(*node.PeerEnvelope) {}}
 		}},
@@ -56,7 +60,3 @@ func TestFewMessagesWaitForATransferThatHangs(t *testing.T) {
 		})
 	}
 }
-
-type emptySnapshot struct{ node.SnapshotReader }
-
-func (emptySnapshot) Size() int64 { return 0 }

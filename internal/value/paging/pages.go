@@ -5,12 +5,14 @@ import (
 	"errors"
 	"io"
 	"iter"
+
+	"example.com/raftactor/internal/stream"
 )
 
 // Tag begins all requests and pages.
 const Tag = "\x00value\x00\x01"
 
-// RequestPage begins the request of a page.
+// RequestPage begins the requests for a transfer that has begun.
 const RequestPage = Tag + "p"
 
 // The kinds of pages.
@@ -23,7 +25,8 @@ const (
 
 const (
 	headerBytes = len(Tag) + 1 + 8
-	pageBytes   = 1 << 20
+	// blockBytes is the size in which an answer is produced, and that of a page in 0.3 and 0.4.
+	blockBytes = stream.RequestBytesMax
 )
 
 func newPage(kind byte, transfer uint64, dataBytes int) []byte {
@@ -31,37 +34,43 @@ func newPage(kind byte, transfer uint64, dataBytes int) []byte {
 	return binary.BigEndian.AppendUint64(page, transfer)
 }
 
-// pages yields what write writes, in pages. The last element is the last page, or an error.
-func pages(transfer uint64, write func(io.Writer) error) iter.Seq2[[]byte, error] {
-	return func(yield func([]byte, error) bool) {
-		w := &pageWriter{transfer: transfer, page: newPage(kindMore, transfer, 0), yield: yield}
+func newRequest(numbers ...uint64) []byte {
+	request := []byte(RequestPage)
+	for _, number := range numbers {
+		request = binary.BigEndian.AppendUint64(request, number)
+	}
+	return request
+}
+
+// blocks yields what write writes. The last element is the last block, or an error.
+func blocks(write func(io.Writer) error) iter.Seq2[stream.Part, error] {
+	return func(yield func(stream.Part, error) bool) {
+		w := &blockWriter{yield: yield}
 		if err := write(w); !w.isStopped {
-			w.page[len(Tag)] = kindLast
-			yield(w.page, err)
+			yield(stream.Part{Data: w.block, IsLast: true}, err)
 		}
 	}
 }
 
-// A pageWriter yields a full page when more data follows.
-type pageWriter struct {
-	transfer  uint64
-	page      []byte
-	yield     func([]byte, error) bool
+// A blockWriter yields a full block when more data follows.
+type blockWriter struct {
+	block     []byte
+	yield     func(stream.Part, error) bool
 	isStopped bool
 }
 
 var errStopped = errors.New("the transfer has ended")
 
-func (w *pageWriter) Write(data []byte) (written int, err error) {
+func (w *blockWriter) Write(data []byte) (written int, err error) {
 	for written < len(data) && !w.isStopped {
-		room := headerBytes + pageBytes - len(w.page)
+		room := blockBytes - len(w.block)
 		if room == 0 {
-			w.isStopped = !w.yield(w.page, nil)
-			w.page = newPage(kindMore, w.transfer, pageBytes)
+			w.isStopped = !w.yield(stream.Part{Data: w.block}, nil)
+			w.block = make([]byte, 0, blockBytes)
 			continue
 		}
 		part := data[written:min(written+room, len(data))]
-		w.page = append(w.page, part...)
+		w.block = append(w.block, part...)
 		written += len(part)
 	}
 	if w.isStopped {

@@ -2,12 +2,21 @@ package paging
 
 import (
 	"bytes"
+	"context"
+	"encoding/binary"
 	"errors"
 	"io"
+	"log/slog"
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/bubbletest"
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/stream"
+	"example.com/raftactor/raftpb"
 )
 
 func answer(size int) []byte {
@@ -18,31 +27,79 @@ func answer(size int) []byte {
 	return data
 }
 
-func TestAnswersOfAnySizeArriveWhenRequestsAreRepeated(t *testing.T) {
-	for _, size := range []int{0, 1, pageBytes, pageBytes + 1, 3 * pageBytes, 3*pageBytes + 7} {
-		var s Sender
-		first, err := s.Send(answer(size))
+var sizes = []int{
+	0, 1, stream.FirstPartBytes, stream.FirstPartBytes + 1, blockBytes, blockBytes + 1,
+	3 * blockBytes, 3*blockBytes + 7,
+}
+
+// readFrom returns the reader of an answer from a member whose machine has this function.
+func readFrom(first []byte, page func(request []byte) ([]byte, error)) *Reader {
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler)
+	}))
+	member, _ := async.Callback(func(message any, sender *actor.PID) {
+		result, err := page(message.(*raftpb.Query).Payload)
 		if err != nil {
-			t.Fatal(err)
+			async.Post(system, sender, &raftpb.Rejected{Code: raftpb.Code_QUERY_FAILED})
+		} else if sender != nil {
+			async.Post(system, sender, &raftpb.Answer{Result: result})
 		}
-		got, err := NewReader(first, func(request []byte) ([]byte, error) {
-			page, err := s.Page(request)
-			if page[len(Tag)] == kindMore { // the reply is lost
-				return s.Page(request)
+	}).Register(system, "member")
+	origin := extension.Origin{System: system, Member: member}
+	return NewReader(context.Background(), first, origin, time.Second)
+}
+
+func TestAnswersOfAnySizeArrive(t *testing.T) {
+	for _, size := range sizes {
+		var s Sender
+		first, _ := s.Send(answer(size))
+		got, err := readFrom(first, s.Page).ReadAll()
+		isIdle := len(s.transfers)+s.large+s.smallBytes == 0
+		if err != nil || !bytes.Equal(got, answer(size)) || !isIdle {
+			t.Errorf("size %d: got %d bytes, %v; idle: %v", size, len(got), err, isIdle)
+		}
+	}
+}
+
+func TestAnOlderClientGetsAnswersWhenItRepeatsRequests(t *testing.T) {
+	for _, size := range sizes {
+		var s Sender
+		page, _ := s.Send(answer(size))
+		id, got := binary.BigEndian.Uint64(page[len(Tag)+1:]), page[headerBytes:]
+		for number := uint64(1); page[len(Tag)] == kindMore; number++ {
+			if page, _ = s.Page(newRequest(id, number)); page[len(Tag)] == kindMore { // it is lost
+				page, _ = s.Page(newRequest(id, number))
 			}
-			return page, err
-		}).ReadAll()
-		if err != nil || !bytes.Equal(got, answer(size)) || len(s.transfers) > 0 {
-			t.Errorf("size %d: got %d bytes, %v, and %d open transfers", size, len(got), err, len(s.transfers))
+			got = append(got, page[headerBytes:]...)
 		}
+		if !bytes.Equal(got, answer(size)) || len(s.transfers) > 0 {
+			t.Errorf("size %d: got %d bytes, and %d transfers", size, len(got), len(s.transfers))
+		}
+	}
+}
+
+func TestAnOlderMemberIsAskedForOnePageAfterTheOther(t *testing.T) {
+	want, number := answer(2*blockBytes+7), uint64(0)
+	got, err := readFrom(append(newPage(kindMore, 9, 0), want[:blockBytes]...),
+		func(request []byte) ([]byte, error) {
+			if number++; !bytes.Equal(request, newRequest(9, number)) {
+				t.Errorf("got the request %q, want that of page %d", request, number)
+			}
+			if number == 1 {
+				return append(newPage(kindMore, 9, 0), want[blockBytes:2*blockBytes]...), nil
+			}
+			return append(newPage(kindLast, 9, 0), want[2*blockBytes:]...), nil
+		}).ReadAll()
+	if err != nil || !bytes.Equal(got, want) {
+		t.Errorf("got %d bytes and %v, want %d", len(got), err, len(want))
 	}
 }
 
 func TestAnotherMemberHasNoPages(t *testing.T) {
 	var s, other Sender
 	defer s.Close()
-	first, _ := s.Send(answer(2 * pageBytes))
-	r := NewReader(first, other.Page)
+	first, _ := s.Send(answer(2 * blockBytes))
+	r := readFrom(first, other.Page)
 	if _, err := r.ReadAll(); !errors.Is(err, ErrLost) || !errors.Is(r.Err(), ErrLost) {
 		t.Errorf("got %v and %v, want %v", err, r.Err(), ErrLost)
 	}
@@ -50,54 +107,65 @@ func TestAnotherMemberHasNoPages(t *testing.T) {
 
 func TestAFailedWriteIsNoShortAnswer(t *testing.T) {
 	var s Sender
-	failure, done := errors.New("failure"), 0
+	done := 0
 	first, _ := s.Stream(func(w io.Writer) error {
-		_, _ = w.Write(answer(pageBytes + 1))
-		return failure
+		_, _ = w.Write(answer(blockBytes + 1))
+		return errors.New("failure")
 	}, func() { done++ })
-	if _, err := NewReader(first, s.Page).ReadAll(); !errors.Is(err, failure) || done != 1 {
-		t.Errorf("got %v and %d calls of done, want %v and 1", err, done, failure)
+	_, err := readFrom(first, s.Page).ReadAll()
+	if !errors.Is(err, raftpb.ErrQueryFailed) || errors.Is(err, ErrLost) || done != 1 {
+		t.Errorf("got %v and %d calls of done, want a failed query and 1", err, done)
 	}
 }
 
 func TestAbandonedTransfersAreLimitedAndEnd(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		var s Sender
-		data, open := answer(pageBytes+1), make(chan bool, transfersMax+1)
+		data, open := answer(blockBytes+1), make(chan bool, largeMax+1)
+		var ids []uint64
 		start := func() error {
 			open <- true
 			first, _ := s.Stream(func(w io.Writer) error { _, err := w.Write(data); return err },
 				func() { <-open })
-			return NewReader(first, nil).Err()
+			ids = append(ids, binary.BigEndian.Uint64(first[len(Tag)+1:]))
+			_, err := decodePage(first)
+			return err
 		}
-		for range transfersMax {
-			if err := start(); err != nil {
-				t.Fatal(err)
+		expect := func(when string, want error, transfers int) {
+			if err := start(); !errors.Is(err, want) || len(open) != transfers {
+				t.Errorf("%s: got %v and %d transfers, want %v and %d",
+					when, err, len(open), want, transfers)
 			}
 		}
-		if err := start(); !errors.Is(err, ErrLost) {
-			t.Errorf("above the limit: got %v, want %v", err, ErrLost)
+		for k := range largeMax {
+			expect("below the limit", nil, k+1)
+			time.Sleep(time.Millisecond)
 		}
+		expect("above the limit", ErrLost, largeMax)
+		time.Sleep(graceMin)
+		expect("after the grace", nil, largeMax)
+		_, _ = s.Page(newRequest(ids[0], 1))
+		expect("after a slow reader was evicted", ErrLost, largeMax)
 		time.Sleep(idleMax + time.Second)
-		if err := start(); err != nil || len(open) != 1 {
-			t.Errorf("later: got %v and %d transfers, want only a new one", err, len(open))
-		}
+		expect("later", nil, 1)
 		if s.Close(); len(open) != 0 {
 			t.Error("a transfer has outlived Close")
 		}
 	})
 }
 
-func FuzzPagesAndRequests(f *testing.F) {
-	f.Add([]byte("\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00"))
-	f.Fuzz(func(t *testing.T, data []byte) {
+func FuzzRequests(f *testing.F) {
+	f.Add(newRequest(1)[len(RequestPage):])
+	f.Add(newRequest(1<<63, 1, 1<<62)[len(RequestPage):])
+	data := answer(2 * stream.FirstPartBytes)
+	f.Fuzz(func(t *testing.T, numbers []byte) {
 		var s Sender
-		page, err := s.Page(append([]byte(RequestPage), data...))
-		if err == nil && !errors.Is(NewReader(page, nil).Err(), ErrLost) {
-			t.Errorf("got the page %q of no transfer", page)
-		}
-		if got, _ := NewReader(append([]byte(Tag), data...), s.Page).ReadAll(); len(got) > len(data) {
-			t.Errorf("got %q", got)
+		defer s.Close()
+		first, _ := s.Send(data)
+		id := binary.BigEndian.Uint64(first[len(Tag)+1:])
+		page, err := s.Page(append(newRequest(id), numbers...))
+		if part, _ := decodePage(page); err == nil && !bytes.Contains(data, part.Data) {
+			t.Errorf("got the page %q", page)
 		}
 	})
 }

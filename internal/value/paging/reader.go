@@ -2,13 +2,22 @@ package paging
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/stream"
+	"example.com/raftactor/raftpb"
 )
 
-// ErrLost reports that the next page is not available: another member has answered, or this one is
-// busy. Ask for the answer again.
+// ErrLost reports that the next page is not available: the member is busy or gone, or the caller
+// has given up. Ask for the answer again.
 var ErrLost = errors.New("the member has not continued its answer")
 
 // IsPage reports whether a reply is a page.
@@ -18,38 +27,79 @@ func IsPage(reply []byte) bool {
 
 // A Reader reads an answer.
 type Reader struct {
-	// query sends the request of a page.
-	query func(request []byte) ([]byte, error)
-
-	data             []byte
-	transfer, number uint64
+	// Either data is the rest of the answer, or pages has it.
+	data    []byte
+	pages   *stream.Reader
+	isOlder bool
 	// err follows the data.
 	err error
 }
 
-// NewReader returns the answer that begins with a page.
-func NewReader(first []byte, query func(request []byte) ([]byte, error)) *Reader {
-	r := &Reader{query: query}
-	r.accept(first)
-	return r
+// NewReader returns the answer that begins with a page from origin. A request for a further page
+// waits at that member for timeout at most. The caller closes the reader.
+func NewReader(
+	ctx context.Context, first []byte, origin extension.Origin, timeout time.Duration,
+) *Reader {
+	part, err := decodePage(first)
+	if err != nil {
+		return &Reader{err: err}
+	}
+	if part.IsLast {
+		return &Reader{data: part.Data, err: io.EOF}
+	}
+	id, isOlder := binary.BigEndian.Uint64(first[len(Tag)+1:]), len(part.Data) == blockBytes
+	newQuery := func(numbers ...uint64) *raftpb.Query {
+		return &raftpb.Query{
+			Payload: newRequest(numbers...), Consistency: raftpb.Consistency_LOCAL,
+			TimeoutMs: timeout.Milliseconds(),
+		}
+	}
+	cfg := stream.Config{
+		System: origin.System, Member: origin.Member, Closed: origin.Closed,
+		First: part.Data, IsOlder: isOlder,
+		Encode: func(r stream.Request) proto.Message {
+			if isOlder {
+				return newQuery(id, uint64(r.Offset/blockBytes))
+			}
+			return newQuery(id, uint64(r.Offset), uint64(r.Bytes), uint64(r.Done))
+		},
+		Decode: func(reply any) (stream.Part, error) {
+			answer, _ := reply.(*raftpb.Answer)
+			return decodePage(answer.GetResult())
+		},
+	}
+	if !isOlder {
+		cfg.End = newQuery(id)
+	}
+	return &Reader{pages: stream.NewReader(ctx, cfg), isOlder: isOlder}
+}
+
+func decodePage(page []byte) (stream.Part, error) {
+	if !IsPage(page) || page[len(Tag)] > kindMore {
+		return stream.Part{}, ErrLost
+	}
+	return stream.Part{Data: page[headerBytes:], IsLast: page[len(Tag)] == kindLast}, nil
 }
 
 // Read implements [io.Reader].
-func (r *Reader) Read(p []byte) (int, error) {
-	for len(r.data) == 0 {
-		if r.err != nil {
-			return 0, r.err
-		}
-		r.number++
-		request := binary.BigEndian.AppendUint64([]byte(RequestPage), r.transfer)
-		var page []byte
-		if page, r.err = r.query(binary.BigEndian.AppendUint64(request, r.number)); r.err == nil {
-			r.accept(page)
-		}
+func (r *Reader) Read(p []byte) (n int, err error) {
+	if len(r.data) > 0 {
+		n = copy(p, r.data)
+		r.data = r.data[n:]
+		return n, nil
 	}
-	n := copy(p, r.data)
-	r.data = r.data[n:]
-	return n, nil
+	if r.err == nil {
+		n, r.err = r.pages.Read(p)
+	}
+	if r.err != nil && r.err != io.EOF && !errors.Is(r.err, ErrLost) && !isFinal(r.err) {
+		r.err = fmt.Errorf("%w: %w", ErrLost, r.err)
+	}
+	return n, r.err
+}
+
+// isFinal reports whether another attempt would end with the same error.
+func isFinal(err error) bool {
+	return errors.Is(err, raftpb.ErrQueryFailed) || errors.Is(err, raftpb.ErrTooLarge)
 }
 
 // ReadAll returns the rest of the answer, which the caller must not change.
@@ -60,10 +110,13 @@ func (r *Reader) ReadAll() ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// Discard reads the rest of the answer, so that its transfer ends.
-func (r *Reader) Discard() {
-	if r.err == nil {
+// Close ends the transfer. At a member of 0.3 or 0.4, only its last page does that.
+func (r *Reader) Close() {
+	if r.isOlder {
 		_, _ = io.Copy(io.Discard, r)
+	}
+	if r.pages != nil {
+		r.pages.Close()
 	}
 }
 
@@ -73,15 +126,4 @@ func (r *Reader) Err() error {
 		return nil
 	}
 	return r.err
-}
-
-func (r *Reader) accept(page []byte) {
-	if !IsPage(page) || page[len(Tag)] > kindMore {
-		r.err = ErrLost
-		return
-	}
-	r.transfer, r.data = binary.BigEndian.Uint64(page[len(Tag)+1:]), page[headerBytes:]
-	if page[len(Tag)] == kindLast {
-		r.err = io.EOF
-	}
 }

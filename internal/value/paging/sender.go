@@ -10,82 +10,123 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"example.com/raftactor/internal/stream"
 )
 
 const (
-	// transfersMax limits the answers that are being sent. Each keeps a page in memory.
-	transfersMax = 32
+	// largeMax limits the transfers of more than one block, because each may keep a state alive.
+	largeMax = 32
+	// smallBytesMax limits the memory of the others. Beyond it, such an answer is a single page.
+	smallBytesMax = 64 << 20
 	// idleMax is the time after which the receiver of a transfer counts as gone.
 	idleMax = 30 * time.Second
+	// graceMin is that time while other readers wait. A reader cannot end its transfer if its
+	// process is killed, or if it gives up before the first page.
+	graceMin = 2 * time.Second
 )
 
 // A Sender has the transfers of a member. The zero value is ready, and safe for concurrent use.
 type Sender struct {
-	mu        sync.Mutex
-	transfers map[uint64]*transfer // guarded by mu
-	isClosed  bool                 // guarded by mu
+	mu sync.Mutex
+	// Guarded by mu.
+
+	transfers         map[uint64]*transfer
+	large, smallBytes int
+	// evictionErrors counts the evicted transfers whose reader was only slow. Each one doubles the
+	// grace, until no transfer is left.
+	evictionErrors int
+	isClosed       bool
 }
 
 // A transfer is an answer that is written as fast as its pages are requested.
 type transfer struct {
 	id uint64
+	// smallBytes is the size of an answer that has one block, or zero.
+	smallBytes int
 
-	mu   sync.Mutex
-	next func() ([]byte, error, bool)
-	stop func()
-	idle *time.Timer
-	// page is kept for a repeated request, and number is its number.
-	page   []byte
-	number uint64
+	// usedAt is the time of the last request. isEvicted: the transfer does not count any more, and
+	// only waits for a request that shows the eviction to be an error. Guarded by the sender's mu.
+	usedAt    time.Time
+	isEvicted bool
+
+	mu sync.Mutex
+	// source is nil after the end.
+	source *stream.Source
+	stop   func()
+	idle   *time.Timer
 }
 
 // Send returns the first page of an answer.
 func (s *Sender) Send(answer []byte) ([]byte, error) {
-	if len(answer) <= pageBytes {
-		return append(newPage(kindLast, 0, len(answer)), answer...), nil
+	if len(answer) > blockBytes {
+		return s.Stream(func(w io.Writer) error { _, err := w.Write(answer); return err }, func() {})
 	}
-	return s.Stream(func(w io.Writer) error { _, err := w.Write(answer); return err }, func() {})
+	if len(answer) > stream.FirstPartBytes {
+		t := &transfer{smallBytes: len(answer)}
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if s.add(t) {
+			block := stream.Part{Data: answer, IsLast: true}
+			s.begin(t, func() (stream.Part, error) { return block, nil }, func() {})
+			return s.serve(t, stream.Request{Bytes: stream.FirstPartBytes})
+		}
+	}
+	return append(newPage(kindLast, 0, len(answer)), answer...), nil
 }
 
 // Stream returns the first page of what write writes. It calls done when write is not needed any
 // more.
 func (s *Sender) Stream(write func(io.Writer) error, done func()) ([]byte, error) {
-	t := &transfer{id: rand.Uint64()}
+	s.evictIfFull()
+	t := &transfer{}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !s.add(t) {
 		done()
 		return newPage(kindLost, 0, 0), nil
 	}
-	next, stop := iter.Pull2(pages(t.id, write))
-	t.next, t.stop = next, sync.OnceFunc(func() { stop(); done() })
-	t.idle = time.AfterFunc(idleMax, func() { s.abort(t) })
-	return s.advance(t)
+	pull, stop := iter.Pull2(blocks(write))
+	var whole []byte // if the answer has one block
+	isFirst := true
+	s.begin(t, func() (stream.Part, error) {
+		block, err, _ := pull()
+		if isFirst && block.IsLast {
+			whole = block.Data
+		}
+		isFirst = false
+		return block, err
+	}, func() { stop(); done() })
+	page, err := s.serve(t, stream.Request{Bytes: stream.FirstPartBytes})
+	if err == nil && len(whole) > stream.FirstPartBytes {
+		s.end(t)
+		return s.Send(whole)
+	}
+	return page, err
 }
 
 // Page answers a request that begins with [RequestPage].
 func (s *Sender) Page(request []byte) ([]byte, error) {
 	numbers := request[len(RequestPage):]
-	if len(numbers) != 16 {
+	if size := len(numbers); size != 8 && size != 16 && size != 32 {
 		return nil, errors.New("invalid request of a page")
 	}
-	s.mu.Lock()
-	t := s.transfers[binary.BigEndian.Uint64(numbers)]
-	s.mu.Unlock()
+	number := func(k int) int64 { return int64(binary.BigEndian.Uint64(numbers[8*k:])) }
+	t := s.use(uint64(number(0)))
 	if t == nil {
 		return newPage(kindLost, 0, 0), nil
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch number := binary.BigEndian.Uint64(numbers[8:]); {
-	case t.page != nil && number == t.number:
-		return t.page, nil
-	case t.page != nil && number == t.number+1:
-		t.number++
-		return s.advance(t)
-	default:
+	switch {
+	case len(numbers) == 8 || t.source == nil:
+		s.end(t)
 		return newPage(kindLost, 0, 0), nil
+	case len(numbers) == 16:
+		offset := stream.FirstPartBytes + (number(1)-1)*blockBytes
+		return s.serve(t, stream.Request{Offset: offset, Bytes: blockBytes, Done: offset})
 	}
+	return s.serve(t, stream.Request{Offset: number(1), Bytes: number(2), Done: number(3)})
 }
 
 // Close ends all transfers.
@@ -99,33 +140,100 @@ func (s *Sender) Close() {
 	}
 }
 
+// add gives a transfer its id, and reports whether there is room for it.
 func (s *Sender) add(t *transfer) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isClosed || len(s.transfers) >= transfersMax {
+	switch {
+	case s.isClosed:
+		return false
+	case t.smallBytes == 0 && s.large < largeMax:
+		s.large++
+	case t.smallBytes > 0 && s.smallBytes+t.smallBytes <= smallBytesMax:
+		s.smallBytes += t.smallBytes
+	default:
 		return false
 	}
-	if s.transfers == nil {
-		s.transfers = map[uint64]*transfer{}
+	if len(s.transfers) == 0 {
+		s.transfers, s.evictionErrors = map[uint64]*transfer{}, 0
 	}
+	t.id, t.usedAt = rand.Uint64(), time.Now()
 	s.transfers[t.id] = t
 	return true
 }
 
-// advance returns the next page. It is called with the transfer's lock, as is end.
-func (s *Sender) advance(t *transfer) ([]byte, error) {
-	t.page = nil
+// use returns the transfer of a request, or nil.
+func (s *Sender) use(id uint64) *transfer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.transfers[id]
+	if t != nil {
+		if t.isEvicted && time.Since(t.usedAt) >= s.grace() {
+			s.evictionErrors++
+		}
+		t.usedAt = time.Now()
+	}
+	return t
+}
+
+// grace is called with mu held.
+func (s *Sender) grace() time.Duration { return graceMin << s.evictionErrors }
+
+// evictIfFull makes room for a large transfer, if the reader of another one seems to be gone.
+func (s *Sender) evictIfFull() {
+	if t := s.takeEvictable(); t != nil {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.release()
+	}
+}
+
+func (s *Sender) takeEvictable() (oldest *transfer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.large < largeMax {
+		return nil
+	}
+	for _, t := range s.transfers {
+		if t.smallBytes == 0 && !t.isEvicted && (oldest == nil || t.usedAt.Before(oldest.usedAt)) {
+			oldest = t
+		}
+	}
+	if time.Since(oldest.usedAt) < s.grace() {
+		return nil
+	}
+	oldest.isEvicted = true
+	s.large--
+	return oldest
+}
+
+// begin is called with the transfer's lock, as are serve, end and release.
+func (s *Sender) begin(t *transfer, next func() (stream.Part, error), stop func()) {
+	t.source, t.stop = &stream.Source{Next: next}, stop
+	t.idle = time.AfterFunc(idleMax, func() { s.abort(t) })
+}
+
+// serve returns a page. The last one ends the transfer, unless the reader still lacks others.
+func (s *Sender) serve(t *transfer, r stream.Request) ([]byte, error) {
+	continues := false
 	defer func() {
-		if t.page == nil { // also after a panic of write
+		if !continues { // also after a panic of write
 			s.end(t)
 		}
 	}()
-	page, err, _ := t.next()
-	if err == nil && page[len(Tag)] == kindMore {
-		t.page = page
-		t.idle.Reset(idleMax)
+	page, err := t.source.Append(newPage(kindMore, t.id, 0), r)
+	switch {
+	case errors.Is(err, stream.ErrOutOfRange): // a late copy of a request
+		continues = true
+		return newPage(kindLost, 0, 0), nil
+	case err != nil:
+		return nil, err
+	case page.IsLast:
+		page.Data[len(Tag)] = kindLast
 	}
-	return page, err
+	continues = !page.IsLast || r.Done < r.Offset
+	t.idle.Reset(idleMax)
+	return page.Data, nil
 }
 
 func (s *Sender) abort(t *transfer) {
@@ -135,10 +243,22 @@ func (s *Sender) abort(t *transfer) {
 }
 
 func (s *Sender) end(t *transfer) {
-	t.page = nil
 	t.idle.Stop()
-	t.stop()
+	t.release()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.transfers[t.id] != t {
+		return
+	}
 	delete(s.transfers, t.id)
+	if s.smallBytes -= t.smallBytes; t.smallBytes == 0 && !t.isEvicted {
+		s.large--
+	}
+}
+
+func (t *transfer) release() {
+	if stop := t.stop; t.source != nil {
+		t.source, t.stop = nil, nil
+		stop()
+	}
 }

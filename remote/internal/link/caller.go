@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/locks"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/raftpb"
 )
 
@@ -27,7 +28,9 @@ type caller struct {
 	mu sync.Mutex
 	// watchers are the actors here that watch one of the other system. Guarded by mu.
 	watchers map[watch]*actor.PID
-	closed   bool // guarded by mu
+	// readers are the streams with requests or replies that wait, by their names. Guarded by mu.
+	readers map[string]*heldReader
+	closed  bool // guarded by mu
 }
 
 func (t *Transport) addCaller(c *conn) *caller {
@@ -35,7 +38,7 @@ func (t *Transport) addCaller(c *conn) *caller {
 	defer t.mu.Unlock()
 	r := &caller{
 		conn: c, address: fmt.Sprint(callerPrefix, t.router.callerCount.Add(1)),
-		watchers: map[watch]*actor.PID{},
+		watchers: map[watch]*actor.PID{}, readers: map[string]*heldReader{},
 	}
 	t.callers[r.address] = r
 	return r
@@ -154,8 +157,13 @@ func (r *caller) request(to MemberName, name string, process actor.Process, m *a
 		err = t.authorizeForMember(r.conn.identity, Request{to.Group, to.ID, request})
 	}
 	if err == nil {
-		process.SendUserMessage(t.localPID(name, 0),
-			&actor.MessageEnvelope{Message: request, Sender: sender})
+		pid := t.localPID(name, 0)
+		envelope := &actor.MessageEnvelope{Message: request, Sender: sender}
+		if stream.IsReader(m.from) {
+			r.deliverWhenRoom(m, func() { process.SendUserMessage(pid, envelope) })
+		} else {
+			process.SendUserMessage(pid, envelope)
+		}
 		return
 	}
 	t.metrics.drop(dropNotAuthorized, 1)

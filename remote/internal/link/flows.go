@@ -120,7 +120,8 @@ func (fs *flows) replaceChunks(f *flow, e *node.PeerEnvelope) (isWaiting bool) {
 		switch old := f.items[k].envelope; {
 		case old == nil || old.Chunk == nil || old.To != e.To:
 		case old.Chunk.Transfer == e.Chunk.Transfer:
-			isWaiting = isWaiting || old.Chunk.Offset == e.Chunk.Offset
+			isWaiting = isWaiting ||
+				old.Chunk.Offset == e.Chunk.Offset && len(old.Chunk.Data) == len(e.Chunk.Data)
 		case k >= first:
 			f.bytes, fs.bytes = f.bytes-f.items[k].bytes, fs.bytes-f.items[k].bytes
 			f.items = slices.Delete(f.items, k, k+1)

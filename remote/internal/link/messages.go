@@ -194,6 +194,7 @@ func (c *coder) ack(a *node.SnapshotAck) {
 	c.size(&a.Received)
 	c.bool(&a.Done)
 	c.bool(&a.Failed)
+	uvarint(c, &a.ChunksMax)
 }
 
 func (c *coder) checksum(s *node.ResultChecksum) {

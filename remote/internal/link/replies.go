@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/stream"
 	"example.com/raftactor/raftpb"
 )
 
@@ -19,6 +20,9 @@ func (r *caller) reply(m *actorMessage) { r.put(m.item()) }
 func (r *caller) put(i item) {
 	if !r.conn.queue.put(i, true) {
 		r.conn.close(errFull)
+	}
+	if stream.IsReader(i.message.to) {
+		r.onReaderReply(i.message.to)
 	}
 }
 

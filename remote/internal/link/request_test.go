@@ -11,7 +11,7 @@ import (
 func TestEveryMessageIsClassified(t *testing.T) {
 	noRequests := strings.Fields(`Proposed SessionOpened Answer IsReady SubscriptionStarted Applied
 		SubscriptionEnded MembersChanged LeadershipTransferred SnapshotTaken SnapshotPart Status
-		Latency SavedSnapshot Event Problem MemberInfo Queues Rejected Failure`)
+		Latency SavedSnapshot SnapshotTransfer Event Problem MemberInfo Queues Rejected Failure`)
 	ofClients := strings.Fields(`Propose OpenSession Query AwaitReady Subscribe GrantCredit
 		Unsubscribe GetStatus`)
 	all := (&raftpb.Propose{}).ProtoReflect().Descriptor().ParentFile().Messages()

@@ -75,6 +75,8 @@ type Transport struct {
 	running sync.WaitGroup
 	// laggingTicks is the number of ticks for which this process still counts as short of CPU.
 	laggingTicks atomic.Int64
+	// readers counts the heldReaders of all callers.
+	readers atomic.Int64
 	// spawning is held for reading while a goroutine is started, so that there are none after
 	// Close. It is taken after all other locks.
 	spawning sync.RWMutex

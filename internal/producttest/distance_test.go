@@ -1,0 +1,241 @@
+package producttest
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/simtest"
+)
+
+// setText replaces the state by a text of so many bytes. Its commands stay small.
+func setText(state *string, size int) (int, error) {
+	*state = strings.Repeat("x", size)
+	return size, nil
+}
+
+type sizedValue = raftactor.Value[string, int, int]
+
+// openSized opens a group of one member, whose only copy of a large state is its snapshot.
+func openSized(t *testing.T, p *simtest.Process, size int) *sizedValue {
+	t.Helper()
+	p.Options.Limits.RetainEntries = -1
+	v, err := raftactor.Open(p.System, "text", p.Options, setText)
+	must(t, err)
+	t.Cleanup(func() { v.Close(context.Background()) })
+	_, err = v.Propose(patient(t), size)
+	must(t, err)
+	must(t, v.Snapshot(patient(t)))
+	return v
+}
+
+func connectSized(t *testing.T, p, member *simtest.Process) *sizedValue {
+	t.Helper()
+	options := raftactor.Options{Insecure: true, Logger: p.Options.Logger}
+	v, err := raftactor.Connect(p.System, "text", member.Address, options, setText)
+	must(t, err)
+	t.Cleanup(func() { v.Close(context.Background()) })
+	return v
+}
+
+func readSized(ctx context.Context, v *sizedValue, want int) error {
+	got := 0
+	err := v.Read(ctx, func(state *string) { got = len(*state) })
+	if err == nil && got != want {
+		return fmt.Errorf("got a state of %d bytes, want %d", got, want)
+	}
+	return err
+}
+
+// A transferKind moves the state of a member to another process.
+type transferKind func(t *testing.T, member, to *simtest.Process, size int)
+
+var transferKinds = map[string]transferKind{
+	"snapshot": func(t *testing.T, member, to *simtest.Process, size int) {
+		options := to.Options
+		options.Founders, options.ID, options.Join, options.Learner = "", 0, member.Address, true
+		v, err := raftactor.Open(to.System, "text", options, setText)
+		must(t, err)
+		t.Cleanup(func() { v.Close(context.Background()) })
+		eventually(t, "the snapshot has arrived", func() bool {
+			return statusOf(t, v).SnapshotIndex > 0
+		})
+		must(t, readSized(patient(t), v, size))
+	},
+	"read": func(t *testing.T, member, to *simtest.Process, size int) {
+		must(t, readSized(patient(t), connectSized(t, to, member), size))
+	},
+	"backup": func(t *testing.T, member, to *simtest.Process, size int) {
+		var backup bytes.Buffer
+		if must(t, connectSized(t, to, member).Backup(patient(t), &backup)); backup.Len() < size {
+			t.Errorf("got a backup of %d bytes, want at least %d", backup.Len(), size)
+		}
+	},
+	"backup without room": func(t *testing.T, member, to *simtest.Process, size int) {
+		v := connectSized(t, to, member)
+		_, err := v.Propose(patient(t), size) // so that the snapshot is outdated
+		must(t, err)
+		member.Disk.Fill(int64(size / 2))
+		must(t, v.Backup(patient(t), io.Discard))
+	},
+}
+
+func TestTransfersHaveNoFixedAmountForEachRoundTrip(t *testing.T) {
+	const size, roundTrip = 24 << 20, 300 * time.Millisecond
+	for name, transfer := range transferKinds {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				member, far := w.Process(), w.Process()
+				openSized(t, member, size)
+				far.SetLink(simtest.Link{Delay: roundTrip / 2})
+				ctx, cancel := context.WithCancel(t.Context())
+				var peak int64
+				var meter sync.WaitGroup
+				meter.Go(func() {
+					for ctx.Err() == nil {
+						before := w.SentBytes()
+						time.Sleep(roundTrip)
+						peak = max(peak, w.SentBytes()-before)
+					}
+				})
+				defer meter.Wait()
+				defer cancel()
+				transfer(t, member, far, size)
+				cancel()
+				if meter.Wait(); peak < 3<<20 {
+					t.Errorf("got at most %d KiB in a round trip, want 3 MiB", peak>>10)
+				}
+			})
+		})
+	}
+}
+
+func TestTransfersSendEachByteOnce(t *testing.T) {
+	const size = 2 << 20
+	for route, c := range map[string]struct {
+		bytesPerSecond int
+		outage         time.Duration
+	}{
+		"slow":   {bytesPerSecond: 48 << 10},
+		"outage": {bytesPerSecond: 128 << 10, outage: 8 * time.Second},
+	} {
+		for name, transfer := range transferKinds {
+			t.Run(route+"/"+name, func(t *testing.T) {
+				simtest.Run(t, func(t *testing.T, w *simtest.World) {
+					member, far := w.Process(), w.Process()
+					openSized(t, member, size)
+					far.SetLink(simtest.Link{BytesPerSecond: c.bytesPerSecond})
+					if c.outage > 0 {
+						time.AfterFunc(13*time.Second, far.Silence)
+						time.AfterFunc(13*time.Second+c.outage, far.Heal)
+					}
+					before := w.SentBytes()
+					transfer(t, member, far, size)
+					if sent := w.SentBytes() - before; sent > size*5/4 {
+						t.Errorf("got %d KiB on the link for a state of %d", sent>>10, size>>10)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestManyReadersShareANarrowLink(t *testing.T) {
+	const bytesPerSecond = 2 << 20
+	for name, c := range map[string]struct{ readers, size int }{
+		"few large":             {8, 3 << 20},
+		"many of one block":     {40, 600 << 10},
+		"more than have a slot": {36, 1100 << 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				member, far := w.Process(), w.Process()
+				openSized(t, member, c.size)
+				v := connectSized(t, far, member)
+				far.SetLink(simtest.Link{BytesPerSecond: bytesPerSecond})
+				ideal := time.Duration(c.readers*c.size) * time.Second / bytesPerSecond
+				ctx := timeout(t, ideal*5/4)
+				var readers sync.WaitGroup
+				for range c.readers {
+					readers.Go(func() {
+						if err := readSized(ctx, v, c.size); err != nil {
+							t.Errorf("the link needs %v for all: %v", ideal, err)
+						}
+					})
+				}
+				readers.Wait()
+			})
+		})
+	}
+}
+
+func TestAbandonedReadsBlockNoOtherClient(t *testing.T) {
+	const size = 3 << 20
+	for name, c := range map[string]struct {
+		isKilled bool
+		waitMax  time.Duration
+	}{"canceled": {false, 200 * time.Millisecond}, "killed": {true, 4 * time.Second}} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				member, far := w.Process(), w.Process()
+				openSized(t, member, size)
+				hasty, other := connectSized(t, far, member), connectSized(t, w.Process(), member)
+				far.SetLink(simtest.Link{BytesPerSecond: 2 << 20})
+				ctx, cancel := context.WithCancel(t.Context())
+				var readers sync.WaitGroup
+				for range 40 {
+					readers.Go(func() { _ = readSized(ctx, hasty, size) })
+				}
+				if time.Sleep(1500 * time.Millisecond); c.isKilled {
+					far.Kill()
+				}
+				cancel()
+				readers.Wait()
+				must(t, readSized(timeout(t, c.waitMax), other, size))
+			})
+		})
+	}
+}
+
+func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
+	const size = 2 << 20
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		var values []*sizedValue
+		for _, p := range slices.Backward(w.Processes(3)) { // the first one waits for the others
+			p.SetLink(simtest.Link{BytesPerSecond: size / 12})
+			p.Options.Import = raftactor.NewImport(func(state *string) (raft.Index, error) {
+				_, err := setText(state, size)
+				return 9, err
+			})
+			v, err := raftactor.Open(p.System, "text", p.Options, setText)
+			must(t, err)
+			t.Cleanup(func() { v.Close(context.Background()) })
+			values = append(values, v)
+		}
+		progress := map[string]bool{}
+		eventually(t, "the group works", func() bool {
+			for _, v := range values {
+				s := statusOf(t, v)
+				if raftstatus.Has(s, raft.Problem_REPLICATION_STALLED) {
+					t.Fatalf("member %d reports %v", s.Id, s.Problems)
+				}
+				if to := raftstatus.TransferTo(s, 2); to != nil {
+					progress[fmt.Sprint(s.Id, ":", 2*to.ReceivedBytes/(to.TotalBytes+1))] = true
+				}
+			}
+			return values[2].Health(t.Context()) == nil
+		})
+		if len(progress) != 4 {
+			t.Errorf("got %v, want both halves of the transfer at both members", progress)
+		}
+	})
+}

@@ -1,0 +1,57 @@
+package stream
+
+import "time"
+
+const (
+	// PartBytesMax limits a part, and WindowBytesMax the parts in flight.
+	PartBytesMax, WindowBytesMax = 256 << 10, 32 << 20
+	windowBytesMin               = 32 << 10
+	// partsPerWindow makes parts small on a slow route, so that each stream shows progress often.
+	partsPerWindow = 8
+
+	// A part is late after lateRoundTrips of the shortest one, and some slack. That leaves TCP the
+	// time for its retransmissions.
+	lateRoundTrips = 4
+	// A window below smallWindowBytes costs little memory. It has more slack, so that it does not
+	// give way to all other traffic.
+	smallWindowBytes             = 2 << 20
+	smallWindowSlack, largeSlack = time.Second, 200 * time.Millisecond
+)
+
+// A Window limits the bytes of a stream that have not reached their consumer. It doubles in each
+// round trip until parts begin to wait: for the link, or for the consumer. So it is several times
+// as large as the route needs, and a slow stream takes little memory.
+type Window struct {
+	bytes int64
+	// shortest is the lowest time that a part has taken, if hasArrived.
+	shortest   time.Duration
+	hasArrived bool
+}
+
+// NewWindow returns a window that begins with a size.
+func NewWindow(bytes int64) Window { return Window{bytes: bytes} }
+
+// Bytes returns the size of the window.
+func (w *Window) Bytes() int64 { return w.bytes }
+
+// PartBytes returns the size of the next part.
+func (w *Window) PartBytes() int64 { return min(w.bytes/partsPerWindow, PartBytesMax) }
+
+// OnConsumed records the time that a part has taken, from its start to its consumer.
+func (w *Window) OnConsumed(bytes int64, took time.Duration) {
+	if !w.hasArrived || took < w.shortest {
+		w.shortest, w.hasArrived = took, true
+	}
+	slack := largeSlack
+	if w.bytes < smallWindowBytes {
+		slack = smallWindowSlack
+	}
+	if took > lateRoundTrips*w.shortest+slack {
+		w.Shrink(bytes / 2)
+	} else {
+		w.bytes = min(w.bytes+bytes, WindowBytesMax)
+	}
+}
+
+// Shrink makes the window smaller.
+func (w *Window) Shrink(bytes int64) { w.bytes = max(w.bytes-bytes, windowBytesMin) }
