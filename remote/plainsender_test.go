@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -205,6 +206,30 @@ func TestASenderIsServedWhileItCanBeDialed(t *testing.T) {
 }
 
 // The member verifies the sender's certificate as that of a server when it dials for a reply.
+func TestALargeStateIsReadAtEachPort(t *testing.T) {
+	atEachPort(t, func(t *testing.T, s *actor.ActorSystem, r *raftremote.Remote) {
+		const size = 12 << 20 // three times the largest frame of remoting
+		setSize := func(state *string, size int) (int, error) {
+			*state = strings.Repeat("x", size)
+			return size, nil
+		}
+		v, err := raftactor.Open(s, "g", raftactor.Options{Remote: r}, setSize)
+		check(t, err)
+		defer v.Close(patient(t))
+		_, err = v.Propose(patient(t), size)
+		check(t, err)
+		far, err := raftactor.Connect(startRemoting(t, newSystem()), "g", s.Address(),
+			raftactor.Options{Insecure: true}, setSize)
+		check(t, err)
+		defer far.Close(patient(t))
+		check(t, far.Read(patient(t), func(state *string) {
+			if len(*state) != size {
+				t.Errorf("got %d bytes, want %d", len(*state), size)
+			}
+		}))
+	})
+}
+
 func TestAPlainSenderNeedsACertificateForItsHost(t *testing.T) {
 	if !proctest.IsAlone(t) {
 		return
