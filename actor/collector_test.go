@@ -1,6 +1,10 @@
 package raft
 
-import "testing"
+import (
+	"testing"
+
+	"example.com/raftactor/node"
+)
 
 // newQuickGroup returns a group whose writes count as quick, although they wait for the test.
 func newQuickGroup(t *testing.T) (f *fixture, leader ID) {
@@ -96,5 +100,20 @@ func TestCollectedCommandsFollowATransferInOrder(t *testing.T) {
 	f.expectInOrder(asked...)
 	if got := f.leader(); got != successor {
 		t.Errorf("got the leader %d, want %d", got, successor)
+	}
+}
+
+func TestOnlyAMajorityOfVotersCountsAsNear(t *testing.T) {
+	const term, round, noVoter = 1, 7, 9
+	f := newFixture(t, 1, 2, 3, 4, 5)
+	f.configure = func(c *Config) { c.isQuick = true }
+	c := &f.spawnMember(1).collector
+	f.settle()
+	c.onSend(&node.Heartbeat{Header: node.Header{Term: term}, Round: round})
+	for _, from := range []ID{noVoter, 2, 3} {
+		c.onMessage(&node.HeartbeatReply{Header: node.Header{From: from, Term: term}, Round: round})
+		if got, want := c.clock < c.nearUntil, from == 3; got != want {
+			t.Errorf("near after the reply of member %d: got %v, want %v", from, got, want)
+		}
 	}
 }

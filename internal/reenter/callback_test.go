@@ -127,6 +127,50 @@ func finishSeries(t *testing.T, order []int, burst int, d actor.Dispatcher) (got
 	return got
 }
 
+func TestASeriesGoesOnAfterCallbacksThatAskAgainAndPanic(t *testing.T) {
+	const ahead, count = 5, 3 * wakeUpTurnsMax
+	resume := actor.NewOneForOneStrategy(0, 0, func(any) actor.Directive {
+		return actor.ResumeDirective
+	})
+	for name, dispatcher := range map[string]actor.Dispatcher{
+		"default":      actor.NewDefaultDispatcher(300),
+		"synchronized": actor.NewSynchronizedDispatcher(300),
+	} {
+		bubbletest.Run(t, func(t *testing.T) {
+			system, series := newSilentSystem(t), new(Order)
+			var finishers []func(int, error)
+			var got []int
+			var ask func(ctx actor.Context)
+			ask = func(ctx actor.Context) {
+				finishers = append(finishers, OrderedCallback(ctx, series, func(n int, _ error) {
+					got = append(got, n)
+					ask(ctx)
+					panic("on purpose")
+				}))
+			}
+			child := actor.PropsFromFunc(func(ctx actor.Context) {
+				for len(finishers) < ahead {
+					ask(ctx)
+				}
+			}, actor.WithDispatcher(dispatcher))
+			parent := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+				if _, ok := ctx.Message().(*actor.Started); ok {
+					ctx.Spawn(child)
+				}
+			}, actor.WithSupervisor(resume)))
+			synctest.Wait()
+			for n := 0; n < min(count, len(finishers)); n++ {
+				finishers[n](n, nil)
+				synctest.Wait()
+			}
+			if len(got) != count || !slices.IsSorted(got) {
+				t.Errorf("%s dispatcher: got %v, want the numbers below %d", name, got, count)
+			}
+			_ = system.Root.StopFuture(parent).Wait()
+		})
+	}
+}
+
 func TestCallbacksOfASeriesShareTheirFutures(t *testing.T) {
 	const count = 10 * wakeUpTurnsMax
 	bubbletest.Run(t, func(t *testing.T) {

@@ -22,6 +22,10 @@ func TestOnlyPlainTypesAreLossless(t *testing.T) {
 		Photo  []byte
 	}
 	type chain struct{ Next *chain }
+	type renamed struct {
+		Old int
+		New int `json:"Old"`
+	}
 	for name, c := range map[string]struct {
 		collection any
 		want       bool
@@ -39,6 +43,7 @@ func TestOnlyPlainTypesAreLossless(t *testing.T) {
 		"chains":         {map[int]chain{}, false},
 		"shared values":  {map[int][]*Point{}, false},
 		"hidden fields":  {map[int]struct{ A, b int }{}, false},
+		"equal names":    {map[int]renamed{}, false},
 		"embedded types": {map[int]struct{ Point }{}, false},
 		"omitted structs": {map[int]struct {
 			At Point `json:",omitzero"`
