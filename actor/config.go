@@ -66,8 +66,8 @@ type Config struct {
 	checksumEntries Index
 	// wallClock is the member's clock under the scheduler, in nanoseconds since 1970.
 	wallClock func() int64
-	// isQuick: under the scheduler, all writes and round trips count as quick.
-	isQuick bool
+	// isDiskQuick: under the scheduler, all writes count as quick.
+	isDiskQuick bool
 	// scheduler runs the member's actors in tests.
 	scheduler *mailbox.Scheduler
 }

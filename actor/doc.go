@@ -69,8 +69,8 @@
 //
 // A sync and a message to each peer cost too much to spend them on a single proposal. The raft
 // actor therefore handles all messages that have arrived in one turn (turn.go). Under load, one
-// sync and one message per peer serve many proposals. While a batch is under way, a leader may also
-// keep the proposals of several turns for the next one (collector.go).
+// sync and one message per peer serve many proposals. While its disk writes a batch, a leader also
+// keeps the proposals of several turns for the next one (collect.go).
 //
 // Each actor system has its own timer (systemtimer.go). A timer for the whole process would cross
 // the bubbles of testing/synctest, in which tests run actor systems in fake time.

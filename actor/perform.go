@@ -30,7 +30,6 @@ func (r *raftActor) perform(actions []node.Action) {
 			m := node.Clone(a.Message)
 			r.time.stamp(m)
 			r.orderSupport.stamp(m)
-			r.collector.onSend(m)
 			if afterSeq > r.held.completed {
 				r.held.add(afterSeq, m)
 			} else {

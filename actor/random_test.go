@@ -160,7 +160,7 @@ func (s *schedule) draw() {
 			c.wallClock = func() int64 { return int64(s.clock.Now() + fiftyYears) }
 		}
 		c.RetainEntries, c.SnapshotEntries, c.UnappliedBytesMax = retain, entries, unapplied
-		c.isQuick = c.ID%2 == 1
+		c.isDiskQuick = c.ID%2 == 1
 	}
 	s.scheduler.Trace = func(self *actor.PID, message any) {
 		s.turns++

@@ -23,8 +23,6 @@ type testStore struct {
 	wrap func(*node.MemoryLog) node.Log
 	// slow: syncs wait for complete.
 	slow bool
-	// isCrowded: other members keep the store busy.
-	isCrowded bool
 	// loses: writes that were not synced are lost when the actor stops.
 	loses bool
 	// Errors that are returned when they are not nil.
@@ -291,9 +289,5 @@ func (l *brokenLog) Compact(meta node.SnapshotMeta, through Index) error {
 	return l.err
 }
 
-// IsCrowded implements crowdedStorage.
-func (s *testStorage) IsCrowded() bool {
-	s.store.mu.Lock()
-	defer s.store.mu.Unlock()
-	return s.store.isCrowded
-}
+// WritesAlone implements batchingStorage.
+func (*testStorage) WritesAlone() bool { return true }

@@ -13,18 +13,19 @@ import (
 )
 
 // A leader collects commands for its next batch only while they would have to wait anyway. A
-// command waits for a round trip and its own write, and for at most two earlier ones.
+// command waits for a round trip, for its own write, and for a part of an earlier one.
 func TestCollectingCommandsAddsNoLatency(t *testing.T) {
-	const ms, writeTime = time.Millisecond, time.Millisecond
+	const ms = time.Millisecond
 	for name, c := range map[string]struct {
-		groups                     int
-		roundTrip, leaderWriteTime time.Duration
+		groups                                int
+		roundTrip, writeTime, leaderWriteTime time.Duration
 	}{
-		"nearby":                     {1, 0, writeTime},
-		"distant":                    {1, 30 * ms, writeTime},
-		"distant, many groups":       {10, 30 * ms, writeTime},
-		"distant, slow leader":       {1, 30 * ms, 20 * ms},
-		"many groups, slower leader": {10, 30 * ms, 200 * ms},
+		"nearby":                    {1, 0, ms, ms},
+		"nearby, many groups":       {10, 0, ms, ms},
+		"many groups, slower disks": {10, 0, 4 * ms, 4 * ms},
+		"distant":                   {1, 30 * ms, ms, ms},
+		"distant, many groups":      {10, 30 * ms, ms, ms},
+		"distant, slow leader":      {1, 30 * ms, ms, 20 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
@@ -38,16 +39,55 @@ func TestCollectingCommandsAddsNoLatency(t *testing.T) {
 				}
 				p[0].SetLink(simtest.Link{Delay: c.roundTrip / 2})
 				p[0].Disk.SetSyncTime(c.leaderWriteTime)
-				p[1].Disk.SetSyncTime(writeTime)
-				p[2].Disk.SetSyncTime(writeTime)
-				time.Sleep(time.Minute)         // until the leaders forget that they were near
-				meanLatency(t, leaders, 300*ms) // and until they know their disks
-				got, want := meanLatency(t, leaders, 300*ms), c.roundTrip+3*writeTime
+				p[1].Disk.SetSyncTime(c.writeTime)
+				p[2].Disk.SetSyncTime(c.writeTime)
+				meanLatency(t, leaders, 100*ms) // until the leaders know their disks
+				got, want := meanLatency(t, leaders, 300*ms), c.roundTrip+c.writeTime*9/4
 				if t.Logf("mean latency: %v", got); got > want {
 					t.Errorf("got a mean latency of %v, want at most %v", got, want)
 				}
 			})
 		})
+	}
+}
+
+func TestCommandsAreNotCollectedForADiskThatBeginsToHang(t *testing.T) {
+	const roundTrip = 200 * time.Millisecond
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		leader := openSum(t, p...)[0]
+		time.Sleep(10 * time.Millisecond) // until no write is in progress
+		p[0].SetLink(simtest.Link{Delay: roundTrip / 2})
+		p[0].Disk.SetSyncTime(time.Minute)
+		defer p[0].Disk.Heal()
+		leader.Submit(patient(t), 1)
+		time.Sleep(roundTrip / 10)
+		start := time.Now()
+		add(t, leader, 1)
+		if got, want := time.Since(start), roundTrip+time.Millisecond; got > want {
+			t.Errorf("got a latency of %v, want at most %v", got, want)
+		}
+	})
+}
+
+func TestALeaderThatWritesAloneSendsFewerBytes(t *testing.T) {
+	bytesWith := func(writeTime time.Duration) (bytes int64) {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			p := w.Processes(3)
+			leader := openSum(t, p...)[0]
+			for _, each := range p {
+				each.Disk.SetSyncTime(writeTime)
+			}
+			before := w.SentBytes()
+			meanLatency(t, []*sumValue{leader}, 200*time.Millisecond)
+			bytes = w.SentBytes() - before
+		})
+		return bytes
+	}
+	// A slower disk alone would only save acknowledgements.
+	quick, slow := bytesWith(1500*time.Microsecond), bytesWith(3*time.Millisecond)
+	if quick > slow*3/4 {
+		t.Errorf("got %d bytes while collecting, and %d without", quick, slow)
 	}
 }
 

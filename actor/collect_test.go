@@ -1,18 +1,13 @@
 package raft
 
-import (
-	"testing"
-
-	"example.com/raftactor/node"
-)
+import "testing"
 
 // newQuickGroup returns a group whose writes count as quick, although they wait for the test.
 func newQuickGroup(t *testing.T) (f *fixture, leader ID) {
 	f = newFixture(t, 1, 2, 3)
-	f.configure = func(c *Config) { c.isQuick = true }
+	f.configure = func(c *Config) { c.isDiskQuick = true }
 	f.spawnFounders()
 	leader = f.elect()
-	f.pass(20) // for a round of heartbeats
 	for _, m := range f.founders {
 		f.store(m.ID).slow = true
 	}
@@ -65,19 +60,6 @@ func TestCollectedCommandsDoNotWaitForTheLeadersDiskAfterACommit(t *testing.T) {
 	f.expectInOrder(asked...)
 }
 
-func TestALeaderInACrowdedStoreCollectsCommandsUntilTheCommit(t *testing.T) {
-	f, leader := newQuickGroup(t)
-	f.store(leader).isCrowded = true
-	f.finishWrites(leader)
-	asked := f.proposeInTurns(leader, "a", "b", "c")
-	f.expectUncommitted(leader, 1)
-	f.store(f.others(leader)[0]).complete(1)
-	f.settle()
-	f.expectUncommitted(leader, 2)
-	f.finishWrites(1, 2, 3)
-	f.expectInOrder(asked...)
-}
-
 func TestACollectedCommandThatTimesOutIsNotApplied(t *testing.T) {
 	f, leader := newQuickGroup(t)
 	first := f.proposeInTurns(leader, "a")
@@ -100,20 +82,5 @@ func TestCollectedCommandsFollowATransferInOrder(t *testing.T) {
 	f.expectInOrder(asked...)
 	if got := f.leader(); got != successor {
 		t.Errorf("got the leader %d, want %d", got, successor)
-	}
-}
-
-func TestOnlyAMajorityOfVotersCountsAsNear(t *testing.T) {
-	const term, round, noVoter = 1, 7, 9
-	f := newFixture(t, 1, 2, 3, 4, 5)
-	f.configure = func(c *Config) { c.isQuick = true }
-	c := &f.spawnMember(1).collector
-	f.settle()
-	c.onSend(&node.Heartbeat{Header: node.Header{Term: term}, Round: round})
-	for _, from := range []ID{noVoter, 2, 3} {
-		c.onMessage(&node.HeartbeatReply{Header: node.Header{From: from, Term: term}, Round: round})
-		if got, want := c.clock < c.nearUntil, from == 3; got != want {
-			t.Errorf("near after the reply of member %d: got %v, want %v", from, got, want)
-		}
 	}
 }
