@@ -9,8 +9,9 @@ import (
 
 // Each batch costs all members a frame, a write and several turns, however few commands it has. So
 // a leader keeps new commands while its disk writes an uncommitted batch. The followers' disks
-// write that batch, too, so the commands would have to wait anyway. They wait among the held
-// requests, which keeps their order, fences and timeouts.
+// write that batch, too, so the commands would mostly have to wait anyway. At worst they lose the
+// time of one write. They wait among the held requests, which keeps their order, fences and
+// timeouts.
 //
 // Beside other busy groups, a leader does not collect: its batch would just miss their next write.
 // Collecting until the commit would save CPU there. But it doubles the latency where the CPU is

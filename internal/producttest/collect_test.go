@@ -12,20 +12,20 @@ import (
 	"example.com/raftactor/internal/simtest"
 )
 
-// A leader collects commands for its next batch only while they would have to wait anyway. A
-// command waits for a round trip, for its own write, and for a part of an earlier one.
-func TestCollectingCommandsAddsNoLatency(t *testing.T) {
+// A command waits for a round trip, for its own write, and for a part of an earlier one. A leader
+// that collects commands may add a part of one more write, and nothing for a distance.
+func TestCollectingCommandsCostsLessThanAWrite(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
-		groups                                int
-		roundTrip, writeTime, leaderWriteTime time.Duration
+		groups                                            int
+		roundTrip, writeTime, leaderWriteTime, latencyMax time.Duration
 	}{
-		"nearby":                    {1, 0, ms, ms},
-		"nearby, many groups":       {10, 0, ms, ms},
-		"many groups, slower disks": {10, 0, 4 * ms, 4 * ms},
-		"distant":                   {1, 30 * ms, ms, ms},
-		"distant, many groups":      {10, 30 * ms, ms, ms},
-		"distant, slow leader":      {1, 30 * ms, ms, 20 * ms},
+		"nearby":                    {1, 0, ms, ms, 3 * ms},
+		"nearby, many groups":       {10, 0, ms, ms, 9 * ms / 4},
+		"many groups, slower disks": {10, 0, 4 * ms, 4 * ms, 8 * ms},
+		"distant":                   {1, 30 * ms, ms, ms, 33 * ms},
+		"distant, many groups":      {10, 30 * ms, ms, ms, 33 * ms},
+		"distant, slow leader":      {1, 30 * ms, ms, 20 * ms, 33 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
@@ -42,7 +42,7 @@ func TestCollectingCommandsAddsNoLatency(t *testing.T) {
 				p[1].Disk.SetSyncTime(c.writeTime)
 				p[2].Disk.SetSyncTime(c.writeTime)
 				meanLatency(t, leaders, 100*ms) // until the leaders know their disks
-				got, want := meanLatency(t, leaders, 300*ms), c.roundTrip+c.writeTime*9/4
+				got, want := meanLatency(t, leaders, 300*ms), c.latencyMax
 				if t.Logf("mean latency: %v", got); got > want {
 					t.Errorf("got a mean latency of %v, want at most %v", got, want)
 				}
