@@ -5,7 +5,8 @@ import "example.com/raftactor/internal/async"
 // mailboxThroughput is Proto.Actor's default.
 const mailboxThroughput = 300
 
-// A dispatcher is the [actor.Dispatcher] of all activations. Its goroutines grow their stacks first.
+// A dispatcher is the [actor.Dispatcher] of all activations. Its goroutines grow their stacks
+// first.
 type dispatcher struct{}
 
 // Schedule implements [actor.Dispatcher].
