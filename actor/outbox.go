@@ -68,7 +68,8 @@ func (o *outbox) sendTo(peer ID, address string, e *node.PeerEnvelope) {
 
 // A queuedLink is a link with a queue, as that of package raftremote is.
 type queuedLink interface {
-	// ChunkRoom returns the size of the largest chunk that the queue to a member takes now, or zero.
+	// ChunkRoom returns the size of the largest chunk that the queue to a member takes now, or
+	// zero.
 	ChunkRoom(to ID, address string) int
 }
 

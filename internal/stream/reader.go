@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// FirstPartBytes is the size of a stream's first part. That is the reply to an ordinary request,
-	// which a client repeats when it is late.
+	// FirstPartBytes is the size of a stream's first part. That is the reply to an ordinary
+	// request, which a client repeats when it is late.
 	FirstPartBytes   = 64 << 10
 	firstWindowBytes = partsPerWindow * FirstPartBytes
 	// InflightMax limits the requests of a reader. Within one process, a few are enough.
@@ -42,8 +42,8 @@ type Config struct {
 	Closed <-chan struct{}
 	// First is the first part.
 	First []byte
-	// IsOlder reports that the member runs release 0.4 or an earlier one. It serves one request at a
-	// time, with the size of First.
+	// IsOlder reports that the member runs release 0.4 or an earlier one. It serves one request at
+	// a time, with the size of First.
 	IsOlder bool
 	// OutageMin is the time for which the reader waits for a member that it cannot reach. It waits
 	// at least as long as it has read, since a new start would cost that time.
@@ -104,7 +104,8 @@ func NewReader(ctx context.Context, cfg Config) *Reader {
 	now, first := time.Now(), int64(len(cfg.First))
 	r := &Reader{
 		cfg: cfg, inbox: make(inbox, 4*InflightMax), unread: cfg.First,
-		done: first, requested: first, inflightMax: InflightMax, window: NewWindow(firstWindowBytes),
+		done: first, requested: first, inflightMax: InflightMax,
+		window:    NewWindow(firstWindowBytes),
 		startedAt: now, progressAt: now, probeAt: now.Add(probeInterval),
 	}
 	if cfg.IsOlder {
@@ -187,7 +188,8 @@ func (r *Reader) sendRequests() {
 		}
 		r.lastID++
 		r.inflights = append(r.inflights, &inflight{
-			Request: Request{Offset: r.requested, Bytes: bytes}, id: r.lastID, startedAt: time.Now(),
+			Request: Request{Offset: r.requested, Bytes: bytes},
+			id:      r.lastID, startedAt: time.Now(),
 		})
 		r.requested += bytes
 	}
