@@ -21,6 +21,10 @@ import (
 // be the only slow one.
 const collectingWriteMax = 2 * time.Millisecond
 
+// collectedMax is the number of commands that are worth a batch of their own. Callers that wait for
+// their results send their next commands in bursts, and would only lose time.
+const collectedMax = 8
+
 // A batchingStorage writes the records of its members in batches, as that of package persist does.
 type batchingStorage interface {
 	// WritesAlone reports whether the latest batch had the records of only one member.
@@ -34,6 +38,14 @@ func (d *dispatcher) beginTurn() {
 	storage, isBatching := d.storage.(batchingStorage)
 	d.isCollecting = d.node.Role() == node.Leader && isWriting && isBatching &&
 		storage.WritesAlone() && d.isDiskQuick()
+}
+
+// releaseCollected dispatches the collected commands if there are enough.
+func (d *dispatcher) releaseCollected() {
+	if d.isCollecting && len(d.waiting.held) >= collectedMax {
+		d.isCollecting = false
+		d.dispatchWaiting()
+	}
 }
 
 // isDiskQuick ignores the real time under a test's scheduler, whose runs must be repeatable.

@@ -1,6 +1,9 @@
 package raft
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 // newQuickGroup returns a group whose writes count as quick, although they wait for the test.
 func newQuickGroup(t *testing.T) (f *fixture, leader ID) {
@@ -49,6 +52,16 @@ func TestALeaderCollectsCommandsWhileItWrites(t *testing.T) {
 	if got := f.store(leader).waiting(); got != 1 {
 		t.Errorf("got %d syncs for the collected commands, want 1", got)
 	}
+	f.finishWrites(1, 2, 3)
+	f.expectInOrder(asked...)
+}
+
+func TestEnoughCollectedCommandsDoNotWaitForTheWrite(t *testing.T) {
+	f, leader := newQuickGroup(t)
+	asked := f.proposeInTurns(leader, slices.Repeat([]string{"a"}, collectedMax)...)
+	f.expectUncommitted(leader, 1)
+	asked = append(asked, f.proposeInTurns(leader, "b", "c")...)
+	f.expectUncommitted(leader, 1+collectedMax)
 	f.finishWrites(1, 2, 3)
 	f.expectInOrder(asked...)
 }
