@@ -15,9 +15,9 @@ import (
 // "raftactor", such as RAFTACTOR_KV_SERVICE_HOST and RAFTACTOR_KV_PORT_7001_TCP.
 var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)`)
 
-// OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_ID,
-// RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN, RAFTACTOR_SKIP,
-// RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and
+// OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_HEAL,
+// RAFTACTOR_ID, RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN,
+// RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and
 // RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. An unknown
 // variable with this prefix is an error. Spaces and quotes around a value are ignored.
 func OptionsFromEnv() (o Options, err error) {
@@ -35,6 +35,8 @@ func OptionsFromEnv() (o Options, err error) {
 			if _, missing := os.Stat(raw); missing == nil { // it has the data
 				o.Dir = raw
 			}
+		case "HEAL":
+			o.Heal, err = strconv.ParseBool(value)
 		case "ID":
 			o.ID, err = strconv.ParseUint(value, 10, 64)
 		case "FOUNDERS":

@@ -57,7 +57,7 @@ func (o Options) open(
 	if err := errors.Join(err, faults, checkName(system, name)); err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
-	h, err := o.openHost(system, o.address(members))
+	h, err := o.openHost(system, o.address(members), o.healingCheck(system, name, members))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
@@ -136,7 +136,7 @@ func (p *program) openLocal(
 		if o.ID = uint64(m.ID); dir != "" {
 			o.Dir = filepath.Join(dir, strconv.FormatUint(o.ID, 10))
 		}
-		h, err := o.openHost(system, "")
+		h, err := o.openHost(system, "", nil)
 		if err == nil {
 			h.Transport = transport
 			var own *member.Member
@@ -193,10 +193,24 @@ func (p *program) connect(
 	return untypedValue{clientHandle(g, h), core}, nil
 }
 
-// openHost opens the host of a member, whose address may be empty.
-func (o Options) openHost(system *actor.ActorSystem, address string) (*host.Host, error) {
+// openHost opens the host of a member. The address and the check are optional.
+func (o Options) openHost(
+	system *actor.ActorSystem, address string, mayHeal host.HealingCheck,
+) (*host.Host, error) {
 	return o.openHostWith(system, host.Config{
-		Dir: o.Dir, Store: o.Store, Address: address, Listen: o.Listen,
+		Dir: o.Dir, Store: o.Store, MayHeal: mayHeal, Address: address, Listen: o.Listen,
+	})
+}
+
+// healingCheck returns nil unless the options ask for healing.
+func (o Options) healingCheck(
+	system *actor.ActorSystem, name string, founders []raft.Member,
+) host.HealingCheck {
+	if !o.Heal {
+		return nil
+	}
+	return member.HealingCheck(system, member.Config{
+		Name: name, Founders: founders, Join: o.Join, Address: o.address(founders),
 	})
 }
 

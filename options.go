@@ -17,6 +17,11 @@ type Options struct {
 	// Dir is the directory of the member's data, which survives restarts. Groups in one actor
 	// system can share it. Empty: the data is in memory.
 	Dir string
+	// Heal lets a process whose Dir is damaged repair it at the start, and get its data from the
+	// other processes. That happens only if each affected group has a working majority without this
+	// member. The former files stay in Dir, and the problem REPAIRED names them. Each start then
+	// reads all files once more. Of the groups that share a Dir, the first one decides.
+	Heal bool
 
 	// ID is the number of this member. Default: that of the founder at Address, or with Join that
 	// of a restored Dir or one that the group gives, or 1.

@@ -26,6 +26,9 @@ func (o Options) members() (members []raft.Member, err error) {
 	if o.Dir != "" && o.Store != nil {
 		faults = append(faults, errors.New("set Dir or Store, not both"))
 	}
+	if o.Heal && o.Store != nil {
+		faults = append(faults, errors.New("an open Store cannot heal: set Dir instead, or no Heal"))
+	}
 	if o.Priority < NeverLeads || o.Priority > priorityMax {
 		faults = append(faults, fmt.Errorf("the Priority is %d: want 0 to %d, or NeverLeads",
 			o.Priority, priorityMax))

@@ -131,6 +131,7 @@ const (
 	Problem_CATCHING_UP          = raftpb.Problem_CATCHING_UP
 	Problem_AWAITING_VOTE        = raftpb.Problem_AWAITING_VOTE
 	Problem_CLOCK_SKEW           = raftpb.Problem_CLOCK_SKEW
+	Problem_REPAIRED             = raftpb.Problem_REPAIRED
 	Problem_SKIPPING             = raftpb.Problem_SKIPPING
 	Problem_DRAINED              = raftpb.Problem_DRAINED
 )

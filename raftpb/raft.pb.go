@@ -571,6 +571,8 @@ const (
 	Problem_DISK_NEARLY_FULL Problem_Kind = 30
 	// The store has too little room for commands, so the member refuses them with NO_SPACE.
 	Problem_DISK_FULL Problem_Kind = 31
+	// The member's store heals itself, and its directory has the former files of a repair.
+	Problem_REPAIRED Problem_Kind = 32
 	// This member's clock and the time of the group's commands are far apart.
 	Problem_CLOCK_SKEW Problem_Kind = 40
 	// The member skips an index that its log still has, or has not reached.
@@ -610,6 +612,7 @@ var (
 		25: "REPLICATION_STALLED",
 		30: "DISK_NEARLY_FULL",
 		31: "DISK_FULL",
+		32: "REPAIRED",
 		40: "CLOCK_SKEW",
 		41: "SKIPPING",
 		50: "DRAINED",
@@ -643,6 +646,7 @@ var (
 		"REPLICATION_STALLED":  25,
 		"DISK_NEARLY_FULL":     30,
 		"DISK_FULL":            31,
+		"REPAIRED":             32,
 		"CLOCK_SKEW":           40,
 		"SKIPPING":             41,
 		"DRAINED":              50,
@@ -4259,7 +4263,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\rleader_change\x18\x05 \x01(\v2 .raftactor.v1.Event.LeaderChangeR\fleaderChange\x1a:\n" +
 	"\fLeaderChange\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\x04R\x06leader\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\x80\a\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\x8e\a\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
@@ -4269,7 +4273,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0eawaited_import\x18\x04 \x01(\v2#.raftactor.v1.Problem.AwaitedImportR\rawaitedImport\x1a_\n" +
 	"\rAwaitedImport\x124\n" +
 	"\bfounders\x18\x01 \x03(\v2\x18.raftactor.v1.MemberInfoR\bfounders\x12\x18\n" +
-	"\arunning\x18\x02 \x01(\bR\arunning\"\xb5\x04\n" +
+	"\arunning\x18\x02 \x01(\bR\arunning\"\xc3\x04\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -4301,7 +4305,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"SUPERSEDED\x10\x18\x12\x17\n" +
 	"\x13REPLICATION_STALLED\x10\x19\x12\x14\n" +
 	"\x10DISK_NEARLY_FULL\x10\x1e\x12\r\n" +
-	"\tDISK_FULL\x10\x1f\x12\x0e\n" +
+	"\tDISK_FULL\x10\x1f\x12\f\n" +
+	"\bREPAIRED\x10 \x12\x0e\n" +
 	"\n" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +

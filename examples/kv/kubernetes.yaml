@@ -117,6 +117,9 @@ spec:
               value: :7001
             - name: RAFTACTOR_DIR
               value: /data/kv
+            # A pod with a damaged volume gets its data from the others, if they have a majority.
+            - name: RAFTACTOR_HEAL
+              value: "true"
             - name: RAFTACTOR_TLS
               value: /certs/$(POD_NAME).kv
             # Below the memory limit, so that Go collects garbage before the kernel ends the pod.

@@ -25,6 +25,8 @@ type Config struct {
 	// Dir is the directory of the store, unless Store is set. Without both, the data is in memory.
 	Dir   string
 	Store raft.Store
+	// MayHeal is nil unless a damaged store in Dir repairs itself. The connections are open by then.
+	MayHeal HealingCheck
 	// Address is that of the member. Without one, only a client gets connections.
 	Address, Listen string
 	IsClient        bool
@@ -42,8 +44,9 @@ type Host struct {
 	Store     raft.Store
 	Transport raft.Transport
 	own       *persist.Store // that of Config.Dir, or nil
-	// formerStores is set with own.
+	// formerStores and kept are set with own. The latter may be nil.
 	formerStores func() []formerStore
+	kept         *keptFiles
 
 	// lock is the lock file of a durable store, as Open has found it.
 	lock       fs.FileInfo
@@ -74,11 +77,12 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		}
 	}
 	if cfg.Dir != "" {
-		store, err := acquireStore(system, cfg.Dir, cfg.Logger)
+		store, err := acquireStore(system, cfg)
 		if err != nil {
 			return nil, errors.Join(err, h.Close(context.Background()))
 		}
 		h.Store, h.own, h.formerStores = store.store, store.store, store.formerStores
+		h.kept = store.kept
 		h.onClose(func(context.Context) error { return store.release() })
 		if t, ok := h.Transport.(interface{ Cluster() string }); ok && t.Cluster() != "" {
 			if err := h.own.BindCluster(t.Cluster()); err != nil {

@@ -1,12 +1,12 @@
 package host
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/logging"
@@ -27,6 +27,8 @@ type sharedStore struct {
 	logger *logging.Queue // guarded by mu
 	// formerStores reads them once for all groups. It is set with store.
 	formerStores func() []formerStore
+	// kept is set with store, and is nil unless that heals itself.
+	kept *keptFiles
 }
 
 // stores are the shared ones of an actor system.
@@ -39,31 +41,46 @@ var sharedStores = persystem.NewSlot(func(*actor.ActorSystem) *stores {
 	return &stores{byDir: map[string]*sharedStore{}}
 })
 
-// acquireStore returns the open store of a directory. The caller releases it once.
-func acquireStore(system *actor.ActorSystem, dir string, to hclog.Logger) (*sharedStore, error) {
-	absolute, err := filepath.Abs(dir)
+// acquireStore returns the open store of cfg.Dir. The caller releases it once.
+func acquireStore(system *actor.ActorSystem, cfg Config) (*sharedStore, error) {
+	absolute, err := filepath.Abs(cfg.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("finding the Dir %q: %w", dir, err)
+		return nil, fmt.Errorf("finding the Dir %q: %w", cfg.Dir, err)
 	}
 	s := sharedStores.Of(system).hold(withoutLinks(absolute))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.users == 0 {
-		if err := checkSpelling(dir); err != nil {
+		if err := s.open(system, cfg); err != nil {
 			s.unhold()
 			return nil, err
 		}
-		s.logger = logging.NewQueue(to, system)
-		defer s.logger.Flush()
-		o := persist.Options{Logger: s.logger, SegmentBytes: persystem.EdgesOf(system).SegmentBytes}
-		if s.store, err = persist.Open(dir, o); err != nil {
-			s.unhold()
-			return nil, err
-		}
-		s.formerStores = sync.OnceValue(func() []formerStore { return readFormerStores(dir) })
 	}
 	s.users++
 	return s, nil
+}
+
+// open opens the store for its first user, who holds mu.
+func (s *sharedStore) open(system *actor.ActorSystem, cfg Config) (err error) {
+	if err := checkSpelling(cfg.Dir); err != nil {
+		return err
+	}
+	s.logger = logging.NewQueue(cfg.Logger, system)
+	defer s.logger.Flush()
+	// A damaged snapshot that stays fails only its own member, so the store is opened all the same.
+	var unhealed error
+	if cfg.MayHeal != nil {
+		unhealed = heal(cfg.Dir, cfg.MayHeal, s.logger)
+	}
+	o := persist.Options{Logger: s.logger, SegmentBytes: persystem.EdgesOf(system).SegmentBytes}
+	if s.store, err = persist.Open(cfg.Dir, o); err != nil {
+		return errors.Join(unhealed, err)
+	}
+	s.formerStores = sync.OnceValue(func() []formerStore { return readFormerStores(cfg.Dir) })
+	if cfg.MayHeal != nil {
+		s.kept = watchKeptFiles(cfg.Dir)
+	}
+	return nil
 }
 
 func (s *sharedStore) release() error {
@@ -73,6 +90,10 @@ func (s *sharedStore) release() error {
 	s.users--
 	if s.users > 0 {
 		return nil
+	}
+	if s.kept != nil {
+		s.kept.stop()
+		s.kept = nil
 	}
 	defer s.logger.Flush()
 	return s.store.Close()

@@ -23,6 +23,15 @@
 // group with older data. It looks for such a rival both before and after its start (rivals.go). Of
 // two rivals that start at the same time, at least one thus sees the other.
 //
+// # Healing
+//
+// A store with damage does not open, because its members may have lost votes and acknowledged
+// entries. A repair turns them into empty members with new incarnations, which their groups replace
+// like any emptied member. But a damaged log may be the best copy that is left, and then a salvage
+// needs it. An automatic repair therefore happens only if the leader of each affected group
+// confirms a read without this process (heal.go). The store is shared, so one group without a
+// majority prevents the repair for all.
+//
 // # The end of a member
 //
 // A member is starting, running, failed, erasing or gone. One function changes its phase, and keeps

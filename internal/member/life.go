@@ -148,6 +148,9 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		problems = append(problems,
 			&raft.Problem{Kind: raft.Problem_GROUP_CONFLICT, Detail: *detail})
 	}
+	if problem := l.member.keptFilesProblem(); problem != nil {
+		problems = append(problems, problem)
+	}
 	if l.member.shared.isDrained.Load() {
 		problems = append(problems, &raft.Problem{
 			Kind:   raft.Problem_DRAINED,
