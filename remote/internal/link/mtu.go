@@ -56,6 +56,14 @@ func (c *conn) hasDelivered(bytes int) bool {
 	return f.bytes >= bytes && time.Since(f.writtenAt) > arrivalTimeouts*timeout
 }
 
+// disproves reports whether the connection has delivered what stalled, since the first stall.
+func (c *conn) disproves(s stalls) bool {
+	if s.bytes == 0 {
+		return c.openedAt.After(s.first)
+	}
+	return c.largestFrame().writtenAt.After(s.first) && c.hasDelivered(s.bytes)
+}
+
 // countStall records the end of a connection, or a failed attempt if c is nil.
 func (o *outbound) countStall(c *conn, reason error) {
 	isStall, bytes := errors.Is(reason, errHandshakeTimeout), 0
@@ -72,7 +80,7 @@ func (o *outbound) countStall(c *conn, reason error) {
 		o.stalls = stalls{}
 		return
 	}
-	if !o.stallsPersistLocked(c) {
+	if !o.stallsPersistLocked() || c != nil && c.disproves(o.stalls) {
 		o.stalls = stalls{first: now}
 	}
 	o.stalls.count, o.stalls.last, o.stalls.bytes = o.stalls.count+1, now, bytes
@@ -82,20 +90,25 @@ func (o *outbound) countStall(c *conn, reason error) {
 	}
 }
 
-// stallsPersistLocked reports whether the stalls are recent, the connection c has not disproved
-// them, and they were no outage. It is called with the mutexes of the transport and the outbound.
-func (o *outbound) stallsPersistLocked(c *conn) bool {
+// stallsPersistLocked reports whether the stalls are recent, no connection has disproved them, and
+// they were no outage. The stalled kind of connection may not be needed again, so all connections
+// with the peer count. It is called with the mutexes of the transport and the outbound.
+func (o *outbound) stallsPersistLocked() bool {
 	t := o.peer.t
-	if time.Since(o.stalls.last) > stallAgeTimeouts*t.cfg.PeerTimeout ||
-		c != nil && c.hasDelivered(o.stalls.bytes) {
+	if time.Since(o.stalls.last) > stallAgeTimeouts*t.cfg.PeerTimeout {
 		return false
 	}
-	for other := range t.conns {
-		if other.peer == o.peer && other.openedAt.Before(o.stalls.first) {
-			return true
+	hasSurvivor := false
+	for c := range t.conns {
+		if c.peer != o.peer {
+			continue
 		}
+		if c.disproves(o.stalls) {
+			return false
+		}
+		hasSurvivor = hasSurvivor || c.openedAt.Before(o.stalls.first)
 	}
-	return false
+	return hasSurvivor
 }
 
 // describeStalls returns the problem of a peer whose route loses large packets, or "". It is called
@@ -104,7 +117,7 @@ func (p *peer) describeStalls() string {
 	for kind := range p.outbound {
 		o := &p.outbound[kind]
 		o.mu.Lock()
-		isReported := o.stalls.count >= stallsMin && o.stallsPersistLocked(o.conn)
+		isReported := o.stalls.count >= stallsMin && o.stallsPersistLocked()
 		o.mu.Unlock()
 		if isReported {
 			return fmt.Sprintf("small messages reach %s, but one connection after the other "+
