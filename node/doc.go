@@ -87,6 +87,14 @@
 //   - a copy that forms a majority with members that have seen none of its later starts,
 //   - a copy that is started more often than the original was, before it meets a peer.
 //
+// # The model
+//
+// The founding, incarnations and the treatment of damaged logs go beyond the dissertation, so its
+// proof does not cover them. model/storages.pml describes these rules for the model checker Spin,
+// which visits every state of three members with short logs. Each rule has a switch, and without
+// the rule, the checker finds a lost command or a second group. The script .ci/model runs both
+// kinds of check. Change the model together with these rules.
+//
 // # Recovered and restored groups
 //
 // [Recover] appends a configuration with one voter and a new group id to a log. That log still
