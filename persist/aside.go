@@ -76,7 +76,7 @@ func setAside(fs vfs.FS, dir string, moved []string, isRepair bool) (aside strin
 	return aside, nil
 }
 
-// storeFiles returns the names of the segments and snapshots in a directory, in order.
+// storeFiles returns the names of a directory's end file, segments and snapshots, in order.
 func storeFiles(fs vfs.FS, dir string) ([]string, error) {
 	names, err := fs.ReadDir(dir)
 	if err != nil {
@@ -85,7 +85,7 @@ func storeFiles(fs vfs.FS, dir string) ([]string, error) {
 	hasSnapshots := slices.Contains(names, snapshotsDir)
 	files := slices.DeleteFunc(names, func(name string) bool {
 		_, isSegment := format.ParseSegmentName(name)
-		return !isSegment
+		return !isSegment && name != format.EndName
 	})
 	if !hasSnapshots {
 		return files, nil

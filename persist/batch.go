@@ -12,6 +12,8 @@ import (
 type writeBatch struct {
 	recordBuffer
 	waiters []waiter
+	// isWatermark: the batch has nothing that a member has promised, so its loss is no damage.
+	isWatermark bool
 }
 
 // A waiter is a member that has records in a batch, or waits for those in an earlier one.
@@ -24,7 +26,9 @@ type waiter struct {
 	done func(uint64, error)
 }
 
-var writeBatches = sync.Pool{New: func() any { return &writeBatch{*newRecordBuffer(), nil} }}
+var writeBatches = sync.Pool{New: func() any {
+	return &writeBatch{recordBuffer: *newRecordBuffer()}
+}}
 
 func newWriteBatch() *writeBatch { return writeBatches.Get().(*writeBatch) }
 
@@ -32,6 +36,7 @@ func newWriteBatch() *writeBatch { return writeBatches.Get().(*writeBatch) }
 func (b *writeBatch) free() {
 	clear(b.waiters)
 	b.buffer, b.count, b.waiters = b.buffer[:format.BatchHeaderBytes], 0, b.waiters[:0]
+	b.isWatermark = false
 	writeBatches.Put(b)
 }
 

@@ -132,11 +132,11 @@ func TestTheCommitIndexIsWrittenWhenAMemberIsClosed(t *testing.T) {
 	must(t, s.Close())
 }
 
-// syncsOf returns what has something in it for each sync from now on.
+// syncsOf returns what has something in it for each sync of the log from now on.
 func syncsOf(disk *simfs.FS) <-chan struct{} {
 	synced := make(chan struct{}, 100)
 	disk.OnOperation(func(op simfs.Op) {
-		if op.Kind == simfs.Sync && op.Done {
+		if op.Kind == simfs.Sync && op.Done && isSegmentPath(op.Name) {
 			synced <- struct{}{}
 		}
 	})

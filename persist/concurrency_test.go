@@ -191,7 +191,7 @@ func busy(s *Store, m *twin, seed uint64) error {
 	return m.storage.Close()
 }
 
-// A gate stops the operations of a kind, each until it is let through.
+// A gate stops the operations of a kind on segments, each until it is let through.
 type gate struct {
 	kind    simfs.Kind
 	arrived chan struct{}
@@ -201,7 +201,7 @@ type gate struct {
 func newGate(disk *simfs.FS, kind simfs.Kind) *gate {
 	g := &gate{kind: kind, arrived: make(chan struct{}), let: make(chan struct{})}
 	disk.OnOperation(func(op simfs.Op) {
-		if op.Kind == g.kind && !op.Done {
+		if op.Kind == g.kind && !op.Done && isSegmentPath(op.Name) {
 			g.arrived <- struct{}{}
 			<-g.let
 		}

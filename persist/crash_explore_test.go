@@ -305,13 +305,10 @@ func (x *explorer) lose(image *simfs.FS, p *crashPoint, start node.Start, after 
 }
 
 // loseNewest has the file of the newest segment vanish, after a kill or a power loss: the store
-// must not open. Only one that has neither another segment nor a snapshot looks like a new one.
+// must not open. After a power loss, one with neither another segment nor a snapshot may look new.
 func (x *explorer) loseNewest(image *simfs.FS, p *crashPoint, s *Store) {
-	if len(s.wal.segments) == 1 && len(s.snapshotNames()) == 0 {
-		return
-	}
 	lost := image.Kill()
-	if x.rng.IntN(2) == 0 {
+	if x.rng.IntN(2) == 0 && (len(s.wal.segments) > 1 || len(s.snapshotNames()) > 0) {
 		lost = image.CrashOutcomes().Sample(x.rng)
 	}
 	newest := s.wal.segment.name
@@ -325,7 +322,7 @@ func (x *explorer) loseNewest(image *simfs.FS, p *crashPoint, s *Store) {
 
 // tidy checks that there are no unused files.
 func (x *explorer) tidy(image *simfs.FS, p *crashPoint, s *Store) {
-	needed := map[string]bool{"LOCK": true}
+	needed := map[string]bool{"LOCK": true, format.EndName: true}
 	for _, g := range s.wal.segments {
 		needed[g.name] = true
 	}

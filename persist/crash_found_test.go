@@ -62,9 +62,9 @@ func TestANewMemberIsNotInTheOpeningBatchBeforeItsRecord(t *testing.T) {
 		syncNow(t, s, m)
 	}
 	images := beforeWrites(disk, func() { mustMember(t, s, "g", 2) })
-	s = mustOpen(t, storeDir, quietOn(images[len(images)-1]))
+	s = mustOpen(t, storeDir, quietOn(images[len(images)-2])) // the last one is that of the end file
 	if names := s.Members(); len(names) != 1 {
-		t.Errorf("got members %v before the last write, want only g/1", names)
+		t.Errorf("got members %v before the last batch, want only g/1", names)
 	}
 }
 

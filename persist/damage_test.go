@@ -27,13 +27,12 @@ type verdict int
 const (
 	refused  verdict = iota // Open reports the damage, and has changed nothing
 	reported                // reading reports the damage
-	dropped                 // the newest batch, which nothing vouches for, is reported as dropped
 	harmless                // all that was durable is there
 	verdicts
 )
 
 func (v verdict) String() string {
-	return [...]string{"refused", "reported", "dropped", "harmless"}[v]
+	return [...]string{"refused", "reported", "harmless"}[v]
 }
 
 // damageDone is one way in which a file has been damaged: a bit that has been flipped, or a sector
@@ -173,7 +172,6 @@ func (sp *specimen) outcome(disk *simfs.FS, d damageDone) (verdict, error) {
 		return refused, sp.names(err, d)
 	}
 	all, err := readStore(s)
-	tail := s.Recovery().TailDropped
 	if err := errors.Join(s.Close()); err != nil {
 		return 0, err
 	}
@@ -183,14 +181,7 @@ func (sp *specimen) outcome(disk *simfs.FS, d damageDone) (verdict, error) {
 	case equalStores(all, sp.want):
 		return harmless, nil
 	}
-	p := sp.at(d.file, d.offset)
-	if !equalStores(all, sp.without) || p == nil || !p.last {
-		return 0, errors.New("data is lost or altered without an error")
-	}
-	if tail == nil || tail.File != d.file || tail.Offset != p.start || tail.Bytes <= 0 {
-		return 0, fmt.Errorf("the newest batch is gone, and the report is %+v", tail)
-	}
-	return dropped, nil
+	return 0, errors.New("data is lost or altered without an error")
 }
 
 // changes counts what has been done to a file system.
@@ -316,14 +307,10 @@ func (sp *specimen) expected(d damageDone) []verdict {
 		return []verdict{refused} // Open reads header and footer
 	case inSnapshot:
 		return []verdict{reported}
-	case !touched.last:
-		return []verdict{refused}
-	case sp.orderly:
+	case touched.last && sp.orderly:
 		return []verdict{harmless, refused} // it is there to vouch for the one before
-	case d.restarted:
-		return []verdict{dropped}
 	default:
-		return []verdict{dropped, refused}
+		return []verdict{refused}
 	}
 }
 
@@ -355,7 +342,7 @@ func TestDamageIsNeverSilent(t *testing.T) {
 			}
 			total := sp.tryAll(t, cases)
 			t.Logf("of %d cases: %s", len(cases), counted(total))
-			want := map[verdict]bool{refused: true, harmless: true, reported: orderly || *allBits, dropped: !orderly}
+			want := map[verdict]bool{refused: true, harmless: true, reported: orderly || *allBits}
 			for v, n := range total {
 				if n > 0 != want[verdict(v)] {
 					t.Errorf("%d times it was %v", n, verdict(v))

@@ -155,9 +155,6 @@ func TestTheLossOfTheNewestSegmentIsRefused(t *testing.T) {
 			write(t, disk, name, other.Content(newestSegment(t, other)))
 		},
 	}
-	all := pasts
-	defer func() { pasts = all }()
-	pasts = all[1:] // nothing is left of a store that has lost its only segment, and has no snapshot
 	inEachLife(t, lost)
 }
 

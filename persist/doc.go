@@ -11,9 +11,10 @@
 // # Promises
 //
 // Acknowledged writes survive the end of the process at any instruction, and the loss of power.
-// Other writes are complete or absent, in order. Damaged data is never returned. A failed write of
-// the log is final: the store rejects all writes, and every member fails, until the store is opened
-// again. A failed snapshot affects nothing else.
+// Other writes are complete or absent, in order. Damaged data is never returned, and a log that has
+// lost its end does not open; FORMAT.md lists the exceptions, which need a second fault. A failed
+// write of the log is final: the store rejects all writes, and every member fails, until the store
+// is opened again. A failed snapshot affects nothing else.
 //
 // # Errors of Open
 //
@@ -26,6 +27,7 @@
 // # On disk
 //
 //	DIR/LOCK                  locked by the store that uses the directory
+//	DIR/0000000000000000.end  how far the log is durable
 //	DIR/0000000000000001.wal  segments of the log
 //	DIR/*.spare               files that become segments
 //	DIR/snapshots/*.snap      snapshots
@@ -54,6 +56,19 @@
 // A crash may interrupt the migration of a store from an older layout. The migration writes the
 // whole log into one new segment, verifies that segment, and then renames it (migration.go). A
 // crash thus leaves either the old log or the new one.
+//
+// # The end of the log
+//
+// Damage to the newest batches can look like a write that a crash has torn. A member that dropped
+// them would vote without entries that it has acknowledged, and one bad disk could then lose
+// committed commands. So the store records its durable end in a second file (endfile.go), and
+// refuses a log that is shorter, or whose end file is lost.
+//
+// A second sync for each write would double its latency. The store therefore only writes the
+// record before it acknowledges a batch, and syncs the file once a second. After a power loss, the
+// record may be that much older, and damage to the batches of that second goes unnoticed. Doubting
+// every log after a power loss would close that window, but then no member could vote after a power
+// failure of the whole group.
 //
 // # Snapshots and room
 //

@@ -74,7 +74,7 @@ func TestFormatDocumentNamesTheLayoutOfTheHeaders(t *testing.T) {
 	h := format.SegmentHeader{
 		StoreID: 0x0102030405060708, Segment: 0x1112131415161718, Salt: 0x2122232425262728, Predecessor: 0x3132333435363738,
 		End: format.Position{Sequence: 0x4142434445464748, Chain: 0x51525354}, BootID: replaytest.Running,
-		Bytes: 0x6162636465666768,
+		Bytes: 0x6162636465666768, HasEndFile: true,
 	}
 	encoded := h.Append(nil)
 	expectLayout(t, tableRows(t, "Segment"), encoded, map[string]any{
@@ -110,6 +110,19 @@ func TestFormatDocumentNamesTheLayoutOfTheHeaders(t *testing.T) {
 		}
 	}
 	if format.BatchHeaderBytes != 64 || format.BlockBytes != 4096 || replay.SectorBytes != 512 {
+		t.Error("lengths have changed")
+	}
+}
+
+func TestFormatDocumentNamesTheLayoutOfTheEndFile(t *testing.T) {
+	end := format.End{StoreID: 0x0102030405060708, Segment: 0x1112131415161718, Sequence: 0x2122232425262728}
+	record := make([]byte, 40)
+	end.Put(record)
+	expectLayout(t, tableRows(t, "The end file"), record, map[string]any{
+		"magic": []byte("raftdur\n"), "version": uint32(format.Version), "store id": end.StoreID,
+		"number of the segment": end.Segment, "sequence": end.Sequence, "checksum": format.Checksum(record[:36]),
+	})
+	if format.EndFileBytes != 8192 || format.EndOffset != 4096 || format.EndCopyBytes != replay.SectorBytes {
 		t.Error("lengths have changed")
 	}
 }
@@ -155,7 +168,7 @@ func TestFormatDocumentNamesTheVersionAndTheFiles(t *testing.T) {
 	if want := fmt.Sprintf("# The format of a store, version %d\n", format.Version); !strings.HasPrefix(string(text), want) {
 		t.Errorf("it does not begin with %q", want)
 	}
-	for _, name := range []string{lockName, format.SegmentSuffix, spareSuffix, spareTemporarySuffix, snapshotsDir + "/", goldenDir} {
+	for _, name := range []string{lockName, format.EndName, format.SegmentSuffix, spareSuffix, spareTemporarySuffix, snapshotsDir + "/", goldenDir} {
 		if !regexp.MustCompile("`[^`]*" + regexp.QuoteMeta(name) + "`").Match(text) {
 			t.Errorf("%s is not named", name)
 		}

@@ -1,6 +1,8 @@
 package persist
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -176,6 +178,36 @@ func TestTheGoldenStoreOfVersion1IsRead(t *testing.T) {
 	must(t, g.Close())
 	must(t, h.Close())
 	must(t, s.Close())
+}
+
+func TestTheGoldenStoreOfVersion2IsRead(t *testing.T) {
+	const golden = "testdata/golden-v2"
+	want, err := os.ReadFile(golden + ".txt")
+	must(t, err)
+	if got := describe(t, golden); got != string(want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(golden)))
+	s := mustOpen(t, dir, quiet())
+	g := mustMember(t, s, "g", 1)
+	if got, want := g.Log().HardState(), (node.HardState{Term: 3, Vote: 2, VoteIncarnation: goldenH}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if got := len(readAll(t, g)); got != 7 {
+		t.Errorf("got %d entries, want 7", got)
+	}
+	must(t, errors.Join(g.Close(), s.Close()))
+
+	dir = t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(golden)))
+	newest := filepath.Join(dir, format.SegmentName(5))
+	content, err := os.ReadFile(newest)
+	must(t, err)
+	clear(content[bytes.LastIndex(content, []byte("RBAT")):]) // the vote
+	must(t, os.WriteFile(newest, content, 0o600))
+	_, err = Open(dir, quiet())
+	isDamage(t, err, format.SegmentName(5))
 }
 
 // What writes the format today writes the same bytes.

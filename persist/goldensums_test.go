@@ -36,6 +36,12 @@ d579d9026ec3d9792010dcf826a725ac testdata/4b782e1/version1.snap
 3a8863ba435e4c6e8b107fb6cc222b22 testdata/golden-v1/0000000000000004.wal
 a9e0ef91b2876d55021654ebf3bb4d91
 	testdata/golden-v1/snapshots/h-2-b2b2b2b2b2b2b2b2-10-0000000000001234.snap
+a3a63c2595eb0061cecaad27cec1115d testdata/golden-v2.txt
+f30f05e4b77c3ec96d2ee9ed0f312249 testdata/golden-v2/0000000000000000.end
+e06f34437ca9c2acb011509db3f6d8b0 testdata/golden-v2/0000000000000003.wal
+0e1e20d0d66561fbf0faf2cdf70eea82 testdata/golden-v2/0000000000000005.wal
+a9e0ef91b2876d55021654ebf3bb4d91
+	testdata/golden-v2/snapshots/h-2-b2b2b2b2b2b2b2b2-10-0000000000001234.snap
 `
 
 func TestGoldenFilesNeverChange(t *testing.T) {

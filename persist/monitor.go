@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/snapshot"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -100,8 +101,8 @@ func (m *monitor) check() {
 	s.retrySnapshots()
 }
 
-// checkOpenFiles returns an error if the lock or a segment has lost its name, or if a segment
-// has lost its end.
+// checkOpenFiles returns an error if the lock, the end file or a segment has lost its name, or if a
+// segment has lost its end.
 func (m *monitor) checkOpenFiles() error {
 	for _, g := range *m.store.wal.published.Load() {
 		if err := m.checkSegment(g); err != nil {
@@ -110,6 +111,9 @@ func (m *monitor) checkOpenFiles() error {
 	}
 	if m.volume.HasLostName(m.store.lock, filepath.Join(m.dir, lockName)) {
 		return lostFileError(lockName)
+	}
+	if m.volume.HasLostName(m.store.endFile.file, filepath.Join(m.dir, format.EndName)) {
+		return lostFileError(format.EndName)
 	}
 	return nil
 }

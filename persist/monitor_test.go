@@ -33,6 +33,7 @@ func TestAStoreFailsWhenItLosesAFile(t *testing.T) {
 		"an old segment":     remove(format.SegmentName(1)),
 		"the newest segment": remove(format.SegmentName(2)),
 		"the lock":           remove(lockName),
+		"the end file":       remove(format.EndName),
 		"all snapshots":      remove(snapshotsDir),
 		"a snapshot":         remove(snapshotsDir + "/*"),
 	} {

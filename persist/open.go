@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -16,8 +15,6 @@ import (
 const (
 	lockName     = "LOCK"
 	snapshotsDir = "snapshots"
-	// lostLog is the file in the [DamageError] for a store without segments.
-	lostLog = "*" + format.SegmentSuffix
 )
 
 // Open opens the store in a directory, and creates it if there is none. It returns when everything
@@ -28,8 +25,8 @@ const (
 // Other files in the directory stay as they are. If a file of the open store is deleted, moved or
 // replaced, or a file of its log is truncated, the store fails after about a second.
 //
-// Open migrates a store of commit 4b782e1. That needs room for a copy of the log, and is safe
-// against a crash at any point. Afterwards, that commit cannot read the store.
+// Open migrates a store of an earlier release, which cannot read the store afterwards. That is safe
+// against a crash at any point. A store of commit 4b782e1 needs room for a copy of the log.
 func Open(dir string, opts Options) (*Store, error) {
 	s, err := open(dir, opts)
 	if err != nil {
@@ -37,6 +34,7 @@ func Open(dir string, opts Options) (*Store, error) {
 	}
 	if !s.opts.synchronous {
 		go s.run()
+		s.endFile.syncer.Go(s.keepEndFileSynced)
 		s.prepareSpare(segmentBytesMin) // for the next segment or the next opening
 		if s.monitor != nil {
 			s.background.start(s.monitor.run)
@@ -90,7 +88,7 @@ func open(dir string, opts Options) (*Store, error) {
 	}
 	if err := s.recover(); err != nil {
 		s.background.stop()
-		return nil, errors.Join(err, s.wal.close(), s.lock.Close())
+		return nil, errors.Join(err, s.wal.close(), s.endFile.close(), s.lock.Close())
 	}
 	s.logRoom.restBytes.Store(s.wal.restBytes())
 	s.monitor = newMonitor(s)

@@ -24,7 +24,7 @@ type Recovery struct {
 	// Took is the duration.
 	Took time.Duration
 	// TailDropped is the dropped end of the log, or nil. It was not acknowledged, unless the disk
-	// has damaged the newest batch during a power loss.
+	// has damaged a batch of the last second before a power loss.
 	TailDropped *TailInfo
 }
 
@@ -186,6 +186,9 @@ func (s *Store) startSegment(log *replay.Log, opening *recordBuffer) error {
 	if err != nil {
 		return fmt.Errorf("persist: preparing a segment in %s: %w", s.dir, err)
 	}
+	if err := s.openEndFile(log.EndFile); err != nil {
+		return err
+	}
 	before := tip{position: log.Durable}
 	if d := log.DurableSegment; d != nil {
 		before.segment, before.salt, before.offset = w.written.Load(), d.Header.Salt, log.DurableEnd
@@ -194,6 +197,9 @@ func (s *Store) startSegment(log *replay.Log, opening *recordBuffer) error {
 		return err
 	}
 	if err := w.write(opening); err != nil {
+		return err
+	}
+	if err := s.recordEnd(); err != nil {
 		return err
 	}
 	s.start = node.NewStart(uint32(w.segment.number), uint32(w.salt))

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/persist/internal/format"
+	"example.com/raftactor/persist/internal/replay"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -34,8 +35,8 @@ func (p *RepairPlan) IsNeeded() bool { return !p.Found.OK() }
 // A segment of the log begins with the state of all members. So if a segment is damaged, the store
 // continues without this and all older ones. Members that need entries in them are deleted, and
 // those with a damaged snapshot, too. They start again from nothing, as new incarnations. If the
-// newest segment is damaged, that applies to all members: any of them may have voted or
-// acknowledged something that is lost.
+// newest segment or the record of the log's end is damaged, that applies to all members: any of
+// them may have voted or acknowledged something that is lost.
 func Repair(dir string, confirm func(*RepairPlan) bool) (aside string, err error) {
 	// The segment is small, because the disk may be almost full.
 	opts := Options{Logger: hclog.NewNullLogger(), SegmentBytes: 1 << 20}
@@ -137,9 +138,10 @@ func damagedFiles(found *Inspection, files []string) (damaged []string, err erro
 	}
 	for _, name := range names {
 		number, isSegment := format.ParseSegmentName(name)
+		isWholeLog := name == replay.LostLog || name == format.EndName
 		for _, file := range files {
 			other, isOther := format.ParseSegmentName(file)
-			if name == file || name == lostLog || isSegment && isOther && other <= number {
+			if name == file || isWholeLog || isSegment && isOther && other <= number {
 				damaged = append(damaged, file)
 			}
 		}

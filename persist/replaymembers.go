@@ -139,7 +139,7 @@ func (m *recoveredMembers) faults(log *replay.Log, snapshots *snapshot.Dir, all 
 			faults = append(faults, err)
 		} else if slices.ContainsFunc(names, snapshot.IsComplete) && len(faults) == 0 {
 			faults = append(faults, &replay.Damage{
-				File: lostLog, Detail: "there are snapshots, but no log",
+				File: replay.LostLog, Detail: "there are snapshots, but no log",
 			})
 		}
 	}

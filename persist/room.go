@@ -94,7 +94,8 @@ func hasRoomForSegments(fs vfs.FS, dir string, size int64) bool {
 	bytes := min(space.FreeBytes, freeBytesMax)
 	names, _ := volume.ReadDir(dir) // the recovery reports an error
 	for _, name := range names {
-		if _, isSegment := format.ParseSegmentName(name); isSegment || isScratchName(name) {
+		_, isSegment := format.ParseSegmentName(name)
+		if isSegment || isScratchName(name) || name == format.EndName {
 			bytes += fileBytes(fs, filepath.Join(dir, name))
 		}
 	}

@@ -178,9 +178,9 @@ func makeSnapshot(t testing.TB, m node.Storage, index node.Index, term node.Term
 type specimen struct {
 	dir  string
 	disk *simfs.FS
-	// want is the durable content, and without the content without the newest batch.
-	want, without map[MemberName]*contents
-	orderly       bool
+	// want is the durable content.
+	want    map[MemberName]*contents
+	orderly bool
 	// parts are what the files consist of, and newest is the file of the newest segment.
 	parts  map[string][]part
 	newest string
@@ -214,7 +214,6 @@ func newSpecimenOn(t testing.TB, disk *simfs.FS, orderly bool, seed uint64) *spe
 	must(t, err)
 	must(t, s.BindCluster("a cluster"))
 	members := fill(t, s)
-	sp.without = sp.read(t, sp.disk.Kill())
 	appendSome(t, members[0], 9, 4, 700, node.EntryCommand)
 	must(t, members[1].Log().SetHardState(node.HardState{Term: 9, Vote: 3, VoteIncarnation: 1 << 60}))
 	members[1].Log().SetCommit(9)

@@ -87,7 +87,7 @@ func (w *wal) begin(predecessor tip, room int64) error {
 	w.tip = tip{g, w.random(), format.BlockBytes, predecessor.position}
 	header := format.SegmentHeader{
 		StoreID: w.storeID, Segment: g.number, Salt: w.salt, End: predecessor.position,
-		BootID: w.fs.BootID(), Bytes: uint64(g.size),
+		BootID: w.fs.BootID(), Bytes: uint64(g.size), HasEndFile: true,
 	}
 	if predecessor.segment != nil {
 		header.Predecessor = predecessor.segment.number

@@ -296,6 +296,9 @@ func (w *workload) commit() {
 		w.plant.beforeCommit(w.store)
 		for w.store.writeNext() {
 		}
+		if w.steps%4 != 0 { // sometimes the end file stays unsynced for several steps
+			w.store.syncEndFile()
+		}
 		w.must(w.store.failure())
 		w.durable = w.handed
 	})

@@ -52,11 +52,13 @@ func (s *Store) isEnding() bool {
 	return s.closing || s.failure() != nil
 }
 
-// end writes the remaining batches and a watermark. Later records are rejected.
+// end writes the remaining batches and a watermark, and syncs the end file. Later records are
+// rejected.
 func (s *Store) end() {
 	for s.writeNext() {
 	}
 	s.writeWatermark()
+	s.syncEndFile()
 	closed := ErrClosed
 	s.queue.mu.Lock() // no batch is submitted after this
 	s.failed.CompareAndSwap(nil, &closed)
@@ -107,8 +109,13 @@ func (s *Store) write(b *writeBatch) error {
 	if err := w.write(&b.recordBuffer); err != nil {
 		return err
 	}
+	if !b.isWatermark {
+		if err := s.recordEnd(); err != nil {
+			return err
+		}
+	}
 	s.logRoom.restBytes.Store(w.restBytes())
-	s.watermarkWritten = false
+	s.watermarkWritten = b.isWatermark
 	if !s.nextPrepared {
 		s.prepareNext()
 	}
@@ -119,6 +126,7 @@ func (s *Store) write(b *writeBatch) error {
 // the batch before it is durable, so that recovery has no doubt about the end of the log.
 func (s *Store) writeWatermark() {
 	b := newWriteBatch()
+	b.isWatermark = true
 	var members []*member
 	if s.hasCommits.Swap(false) {
 		members = s.sortedMembers()
@@ -143,7 +151,6 @@ func (s *Store) writeWatermark() {
 	if err := s.write(b); err != nil {
 		s.fail(err)
 	}
-	s.watermarkWritten = true
 }
 
 // rotate begins a new segment, with room for a batch of so many bytes.

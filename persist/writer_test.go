@@ -252,7 +252,7 @@ func TestSegmentsAreUsedAgain(t *testing.T) {
 		t.Errorf("%d files were made, though there were spares", n)
 	}
 	batches := int(s.wal.position.Sequence - sequence)
-	if n := disk.Operations(simfs.Write) - written; n != batches+2*sparesMax {
+	if n := disk.Operations(simfs.Write) - written; n != 2*batches+sparesMax { // an opening batch has no record in the end file
 		t.Errorf("%d writes for %d batches, and %d headers and ends: what a segment held need not be written over", n, batches, sparesMax)
 	}
 }

@@ -71,13 +71,30 @@ func writeStoreOfOther(t *testing.T) string {
 
 func TestARepairThatWasKilledAfterItsLastMoveIsRepeated(t *testing.T) {
 	dir := repairedLog(t, "2a 3a+", "3a")
-	segments, _ := filepath.Glob(filepath.Join(dir, "*.wal"))
-	for _, segment := range segments {
-		must(t, os.Remove(segment))
-	}
+	removeFiles(t, dir, "*.wal", "*.end")
 	expectOutput(t, exitFailed, "with --yes", "wal", "repair", dir)
 	expectOutput(t, exitOK, filepath.Join(dir, "old-1"), "wal", "repair", dir, "--yes")
 	expectOutput(t, exitFailed, "salvage them", "recover", "--all", dir)
+}
+
+func TestAStoreThatHasLostItsLogOrItsEndFileIsRepaired(t *testing.T) {
+	for pattern, want := range map[string]string{"*.wal": "there is no log", "*.end": "is missing"} {
+		dir := repairedLog(t, "2a 3a+", "3a")
+		removeFiles(t, dir, pattern)
+		expectOutput(t, exitFailed, want, "wal", "verify", dir)
+		expectOutput(t, exitOK, filepath.Join(dir, "old-2"), "wal", "repair", dir, "--yes")
+		expectOutput(t, exitOK, "not damaged", "wal", "repair", dir)
+	}
+}
+
+func removeFiles(t *testing.T, dir string, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		names, _ := filepath.Glob(filepath.Join(dir, pattern))
+		for _, name := range names {
+			must(t, os.Remove(name))
+		}
+	}
 }
 
 func TestARecoveryReportsEntriesWhoseGroupHasLostItsName(t *testing.T) {

@@ -11,11 +11,15 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// HasStore reports whether a directory has segments or snapshots.
+// HasStore reports whether a directory has segments or snapshots, or the record of a lost log.
 func HasStore(dir string) bool {
 	segments, _ := filepath.Glob(filepath.Join(Escape(dir), "*.wal")) // the patterns are valid
 	snapshots, _ := filepath.Glob(filepath.Join(Escape(dir), "snapshots", "*.snap"))
-	return len(segments)+len(snapshots) > 0
+	if len(segments)+len(snapshots) > 0 {
+		return true
+	}
+	found, err := persist.Inspect(dir)
+	return err == nil && len(found.Damage) > 0
 }
 
 // WithFormerFiles adds the former files of repaired directories, which may have the only copy of

@@ -139,7 +139,7 @@ func withNewStore(dir string, change func() error) error {
 	after, _ := filepath.Glob(all)
 	for _, name := range after {
 		isOurs := slices.Contains([]string{"LOCK", "snapshots"}, filepath.Base(name)) ||
-			slices.Contains([]string{".wal", ".spare", ".tmp"}, filepath.Ext(name))
+			slices.Contains([]string{".wal", ".end", ".spare", ".tmp"}, filepath.Ext(name))
 		if isOurs && !slices.Contains(before, name) {
 			_ = os.RemoveAll(name)
 		}

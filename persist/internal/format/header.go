@@ -8,8 +8,11 @@ import (
 	"strings"
 )
 
-// Version of the layout.
-const Version = 1
+// Version of the layout. It differs from versionWithoutEndFile only in that the store has an end
+// file.
+const Version = 2
+
+const versionWithoutEndFile = 1
 
 // BlockBytes is the unit of writing. The header of a segment and each batch begin at a multiple of
 // it, so that a write never touches durable data.
@@ -59,13 +62,19 @@ type SegmentHeader struct {
 	BootID string
 	// Bytes is the length of the file while the segment is the newest one.
 	Bytes uint64
+	// HasEndFile reports whether the end file records the batches of this segment. Otherwise the
+	// segment has version 1.
+	HasEndFile bool
 }
 
 // Append appends the header to b.
 func (h *SegmentHeader) Append(b []byte) []byte {
-	start := len(b)
+	start, version := len(b), uint32(versionWithoutEndFile)
+	if h.HasEndFile {
+		version = Version
+	}
 	b = append(b, segmentMagic...)
-	b = binary.LittleEndian.AppendUint32(b, Version)
+	b = binary.LittleEndian.AppendUint32(b, version)
 	b = binary.LittleEndian.AppendUint32(b, h.End.Chain)
 	for _, n := range [...]uint64{h.StoreID, h.Segment, h.Salt, h.Predecessor, h.End.Sequence} {
 		b = binary.LittleEndian.AppendUint64(b, n)
@@ -87,15 +96,16 @@ func ParseSegmentHeader(b []byte) (SegmentHeader, error) {
 	if Checksum(b[:SegmentHeaderBytes-4]) != binary.LittleEndian.Uint32(b[SegmentHeaderBytes-4:]) {
 		return SegmentHeader{}, ErrChecksum
 	}
-	if v := binary.LittleEndian.Uint32(b[8:]); v != Version {
-		return SegmentHeader{}, fmt.Errorf("%w: version %d, want %d", ErrVersion, v, Version)
+	version := binary.LittleEndian.Uint32(b[8:])
+	if version != Version && version != versionWithoutEndFile {
+		return SegmentHeader{}, fmt.Errorf("%w: version %d, want %d", ErrVersion, version, Version)
 	}
 	number := func(offset int) uint64 { return binary.LittleEndian.Uint64(b[offset:]) }
 	return SegmentHeader{
 		StoreID: number(16), Segment: number(24), Salt: number(32), Predecessor: number(40),
 		End:    Position{number(48), binary.LittleEndian.Uint32(b[12:])},
 		BootID: strings.TrimRight(string(b[56:56+bootIDMax]), "\x00"),
-		Bytes:  number(56 + bootIDMax),
+		Bytes:  number(56 + bootIDMax), HasEndFile: version == Version,
 	}, nil
 }
 

@@ -29,6 +29,8 @@ type Log struct {
 	Durable        format.Position
 	DurableSegment *Segment
 	DurableEnd     int64
+	// EndFile is nil if the log has none: it is empty, or its newest segment has version 1.
+	EndFile *EndFile
 	// Tail is the dropped end of the log, or nil.
 	Tail *Tail
 	// Batches and Bytes count the batches and bytes that were read.
@@ -85,6 +87,7 @@ type reader struct {
 // end of its predecessor. Until the first batch is whole, the predecessor is the newest segment.
 func Read(fs vfs.FS, dir string, visit func(*Batch) error) (*Log, error) {
 	r := &reader{fs: fs, bootID: fs.BootID(), log: &Log{Dir: dir}}
+	ends := r.readEnd()
 	if err := r.readHeaders(); err != nil {
 		return nil, err
 	}
@@ -102,6 +105,12 @@ func Read(fs vfs.FS, dir string, visit func(*Batch) error) (*Log, error) {
 		if err := r.scan(&run); err != nil && !r.addFault(err) {
 			return nil, err
 		}
+	}
+	if len(r.log.Faults) > 0 { // the log may not have been read to its end
+		return r.log, nil
+	}
+	if err := r.checkEnd(ends); err != nil && !r.addFault(err) {
+		return nil, err
 	}
 	return r.log, nil
 }

@@ -233,7 +233,7 @@ func TestANewerVersionOfASegmentIsNoDamage(t *testing.T) {
 	if !errors.Is(o.err, format.ErrVersion) || isDamage(o.err) {
 		t.Errorf("got %v", o.err)
 	}
-	if !strings.Contains(o.err.Error(), format.SegmentName(3)) || !strings.Contains(o.err.Error(), "version 2") {
+	if !strings.Contains(o.err.Error(), format.SegmentName(3)) || !strings.Contains(o.err.Error(), "version 3") {
 		t.Errorf("got %v", o.err)
 	}
 }

@@ -51,7 +51,7 @@ func (r *reader) scan(s *scan) error {
 			return err
 		}
 		if number := b.successor(); number != 0 {
-			return r.successorDamage(g, number)
+			return r.segmentDamage(number, g.Name+" names the segment as its successor")
 		}
 		b.Durable = b.Durable || b.Header.Sequence <= s.durable
 		if err := s.onBatch(&b); err != nil {
@@ -68,8 +68,8 @@ func (r *reader) scan(s *scan) error {
 	}
 }
 
-// successorDamage reports that the named successor of a segment is not in effect. It was once.
-func (r *reader) successorDamage(s *Segment, number uint64) error {
+// segmentDamage reports that a segment is not in effect, with the evidence that it was once.
+func (r *reader) segmentDamage(number uint64, evidence string) error {
 	i := r.find(number)
 	if i >= 0 && r.all[i].headerErr != nil {
 		return r.all[i].headerDamage()
@@ -78,6 +78,5 @@ func (r *reader) successorDamage(s *Segment, number uint64) error {
 	if i >= 0 {
 		offset, fault = format.BlockBytes, "the opening batch is not valid"
 	}
-	return damaged(format.SegmentName(number), offset,
-		"%s, and %s names the segment as its successor", fault, s.Name)
+	return damaged(format.SegmentName(number), offset, "%s, and %s", fault, evidence)
 }
