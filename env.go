@@ -1,6 +1,7 @@
 package raftactor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/printable"
 )
 
 // serviceVariable matches the variables that Kubernetes sets for a Service whose name starts with
@@ -18,8 +20,10 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 // OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_HEAL,
 // RAFTACTOR_ID, RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN,
 // RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and
-// RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. An unknown
-// variable with this prefix is an error. Spaces and quotes around a value are ignored.
+// RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. PeerTimeout,
+// QueueBytesMax and each of the Limits have such a variable, too: RAFTACTOR_ELECTION_TIMEOUT=2s, or
+// RAFTACTOR_COMMAND_BYTES_MAX=4MiB. An unknown variable with this prefix is an error. Spaces and
+// quotes around a value are ignored.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -34,6 +38,9 @@ func OptionsFromEnv() (o Options, err error) {
 			o.Dir = value
 			if _, missing := os.Stat(raw); missing == nil { // it has the data
 				o.Dir = raw
+			}
+			if !host.HasFiles(o.Dir) {
+				err = checkFileSyntax(value)
 			}
 		case "HEAL":
 			o.Heal, err = strconv.ParseBool(value)
@@ -73,10 +80,11 @@ func OptionsFromEnv() (o Options, err error) {
 		case "INSECURE":
 			o.Insecure, err = strconv.ParseBool(value)
 		default:
-			err = errors.New("unknown variable")
+			err = o.setLimit(strings.TrimPrefix(name, prefix), value)
 		}
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s=%s: %w", name, value, err))
+			err = cmp.Or(checkFileSyntax(value), err)
+			faults = append(faults, fmt.Errorf("%s=%s: %w", name, printable.Line(value), err))
 			err = nil
 		}
 	}
@@ -84,6 +92,23 @@ func OptionsFromEnv() (o Options, err error) {
 		return Options{}, fmt.Errorf("raftactor: invalid environment: %w", errors.Join(faults...))
 	}
 	return o, nil
+}
+
+// trailingComment matches what a shell would drop as a comment.
+var trailingComment = regexp.MustCompile(`[ \t]#`)
+
+// checkFileSyntax returns an error if a value has more of a file of variables than it should.
+// Docker's --env-file, for example, takes all of a line up to its line feed.
+func checkFileSyntax(value string) error {
+	switch {
+	case strings.Contains(value, "\r"):
+		return errors.New("the value has a carriage return: save the file of variables with line " +
+			"feeds")
+	case trailingComment.MatchString(value):
+		return errors.New("the value has a comment: put that on a line of its own in the file of " +
+			"variables")
+	}
+	return nil
 }
 
 func parsePriority(value string) (int, error) {

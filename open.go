@@ -158,8 +158,8 @@ func (p *program) openLocal(
 // Connect returns a value of a group without a member in this process. members is the address of
 // one of its members, or of several, separated by commas. The client finds the others. Read and
 // Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
-// Version, Codec, Strict, TimeZones, Remote, Limits and Logger apply, and this process needs no
-// port.
+// Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, Limits and Logger apply,
+// and this process needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
@@ -221,6 +221,7 @@ func (o Options) openClientHost(system *actor.ActorSystem) (*host.Host, error) {
 
 func (o Options) openHostWith(system *actor.ActorSystem, cfg host.Config) (*host.Host, error) {
 	cfg.TLS, cfg.Insecure, cfg.Remote = o.tls(), o.Insecure, o.Remote
+	cfg.PeerTimeout, cfg.QueueBytesMax = o.PeerTimeout, o.QueueBytesMax
 	cfg.CommandBytesMax, cfg.Logger = o.Limits.CommandBytesMax, o.Logger
 	return host.Open(system, cfg)
 }

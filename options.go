@@ -1,6 +1,8 @@
 package raftactor
 
 import (
+	"time"
+
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
@@ -90,6 +92,11 @@ type Options struct {
 	// Remote connects the actor system already, so that Listen, TLS and Insecure are empty. Close
 	// does not stop it.
 	Remote *raftremote.Remote
+	// PeerTimeout is the silence after which another process counts as unreachable. QueueBytesMax
+	// limits the messages that wait for one connection. Defaults 1 s and 16 MiB. A Remote has its
+	// own settings: see [raftremote.Config].
+	PeerTimeout   time.Duration
+	QueueBytesMax int
 	// Limits are times and sizes that few programs change. They are the same on all members.
 	Limits raft.Limits
 	// Logger gets the log records. Default: the actor system's logger. A shared store or connection

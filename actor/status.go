@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -133,6 +134,7 @@ func (p *publishedStatus) ownStatus() *Status {
 		Role: Status_Role(now.Role), Term: uint64(now.Term), Leader: uint64(now.Leader),
 		TransferTarget: uint64(now.TransferTarget), GroupId: p.groupHash,
 		Version: p.cfg.Version, GroupVersion: now.ReachedVersion,
+		Release:         raftstatus.Release,
 		RequiredVersion: new(now.Configuration.Version),
 		FirstIndex:      uint64(now.FirstIndex), LastIndex: uint64(now.LastIndex),
 		SnapshotIndex: uint64(now.Snapshot), MembersIndex: uint64(now.ConfigurationIndex),

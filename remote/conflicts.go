@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -42,7 +43,17 @@ func (c Config) checkHonours(want Config) error {
 		listen = fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+
 			"value for all its members", c.Listen, want.Listen)
 	}
-	return errors.Join(listen, c.checkCommandBytes(want), c.checkSameTrust(want))
+	return errors.Join(listen, c.checkCommandBytes(want), c.checkSameTrust(want),
+		checkSame("PeerTimeout", cmp.Or(c.PeerTimeout, defaultPeerTimeout), want.PeerTimeout),
+		checkSame("QueueBytesMax", cmp.Or(c.QueueBytesMax, defaultQueueBytesMax), want.QueueBytesMax))
+}
+
+func checkSame[T int | time.Duration](name string, inUse, wanted T) error {
+	if wanted == 0 || wanted == inUse {
+		return nil
+	}
+	return fmt.Errorf("%s is %v, but %v for the connections of this actor system: use one value "+
+		"for all its groups", name, wanted, inUse)
 }
 
 func (c Config) checkCommandBytes(want Config) error {

@@ -112,6 +112,8 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 		}
 		cfg = other.cfg
 		cfg.Logger = cmp.Or(want.Logger, cfg.Logger)
+		cfg.PeerTimeout = cmp.Or(want.PeerTimeout, cfg.PeerTimeout)
+		cfg.QueueBytesMax = cmp.Or(want.QueueBytesMax, cfg.QueueBytesMax)
 	}
 	cfg.Listen, cfg.Advertise = cmp.Or(want.Listen, want.Advertise), want.Advertise
 	cfg.CommandBytesMax = max(cfg.CommandBytesMax, want.CommandBytesMax, link.CommandBytesMin)

@@ -45,6 +45,11 @@ function priority({ status, leader_view }) {
 	return value ? `priority\u00a0${value}` : '';
 }
 
+// release returns a member's release of raftactor. Up to 0.4, a status does not name it.
+function release({ status }) {
+	return status ? `release\u00a0${status.release || '0.4 or earlier'}` : '';
+}
+
 function lastContact(m, { leader, time_unix_ms: now }) {
 	if (!m.is_answering) return m.answered_unix_ms ? duration(now - m.answered_unix_ms) : '–';
 	return leader && leader !== m.id ? duration(m.leader_view.last_contact_ms) : '–';
@@ -94,7 +99,7 @@ function showMembers(status) {
 		}
 		const [name, roleCell, ...cells] = row.cells;
 		const place = m.id === status.self ? 'this process' : '';
-		const notes = [m.leader_view.address, place, priority(m)];
+		const notes = [m.leader_view.address, place, priority(m), release(m)];
 		put(name.lastChild, notes.filter(Boolean).join(', '));
 		put(roleCell.firstChild, role(m));
 		put(roleCell.lastChild, roleDetail(m, status));

@@ -35,6 +35,8 @@ type Config struct {
 	// Remote has the connections, or is nil. The host does not stop it.
 	Remote          *raftremote.Remote
 	CommandBytesMax int
+	QueueBytesMax   int
+	PeerTimeout     time.Duration
 	// Logger gets the records of the store and the connections, if this host opens them.
 	Logger hclog.Logger
 }
@@ -131,6 +133,7 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 		Listen: cfg.Listen, Advertise: cfg.Address, TLS: certificates,
 		Insecure:        cfg.Insecure && unreadable == nil,
 		CommandBytesMax: cfg.CommandBytesMax, Logger: cfg.Logger,
+		PeerTimeout: cfg.PeerTimeout, QueueBytesMax: cfg.QueueBytesMax,
 	})
 	if err != nil {
 		return cmp.Or(unreadable, err)

@@ -10,11 +10,11 @@ import (
 // checkSpelling returns an error if a directory is empty, and one with data differs from it only in
 // stray characters. A member would start without that data.
 func checkSpelling(dir string) error {
-	if hasFiles(dir) {
+	if HasFiles(dir) {
 		return nil
 	}
 	twins := spellings(filepath.Clean(Trim(dir)))
-	if k := slices.IndexFunc(twins, hasFiles); k >= 0 && twins[k] != filepath.Clean(dir) {
+	if k := slices.IndexFunc(twins, HasFiles); k >= 0 && twins[k] != filepath.Clean(dir) {
 		return fmt.Errorf("the Dir %q is empty, and %q has data: correct the Dir, or rename the "+
 			"directory", dir, twins[k])
 	}
@@ -40,7 +40,8 @@ func spellings(path string) (paths []string) {
 	return paths
 }
 
-func hasFiles(dir string) bool {
+// HasFiles reports whether a directory has more than a new volume.
+func HasFiles(dir string) bool {
 	entries, _ := os.ReadDir(dir) // the store reports an error
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != "lost+found" })
 }

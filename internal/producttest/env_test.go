@@ -1,10 +1,19 @@
 package producttest
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/simtest"
 )
 
 // The environment configures a member. A misspelt variable is an error.
@@ -22,4 +31,81 @@ func TestOptionsFromEnv(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "RAFTACTOR_ID=two") || !strings.Contains(err.Error(), "RAFTACTOR_PEERS=db1: unknown") {
 		t.Errorf("got %v, want both errors", err)
 	}
+}
+
+func TestEachLimitHasAVariable(t *testing.T) {
+	var want raftactor.Options
+	limits, words := reflect.ValueOf(&want.Limits).Elem(), regexp.MustCompile(`[A-Z][a-z]*`)
+	for k := range limits.NumField() {
+		field := limits.Field(k)
+		field.SetInt(int64(k + 1))
+		name := strings.Join(words.FindAllString(limits.Type().Field(k).Name, -1), "_")
+		t.Setenv("RAFTACTOR_"+strings.ToUpper(name), fmt.Sprint(field))
+	}
+	if got, err := raftactor.OptionsFromEnv(); got != want || err != nil {
+		t.Errorf("got %+v, %v, want %+v", got.Limits, err, want.Limits)
+	}
+}
+
+func TestLimitsInVariablesHaveUnits(t *testing.T) {
+	t.Setenv("RAFTACTOR_PEER_TIMEOUT", "1.5s")
+	t.Setenv("RAFTACTOR_QUEUE_BYTES_MAX", "32 MiB")
+	t.Setenv("RAFTACTOR_SNAPSHOT_ENTRIES", "unlimited")
+	want := raftactor.Options{PeerTimeout: 1500 * time.Millisecond, QueueBytesMax: 32 << 20}
+	want.Limits.SnapshotEntries = raft.Unlimited
+	if got, err := raftactor.OptionsFromEnv(); got != want || err != nil {
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
+	}
+}
+
+func TestAWrongVariableHasItsCause(t *testing.T) {
+	for variable, want := range map[string]string{
+		"RAFTACTOR_ELECTION_TIMEOUT=500":          "with its unit",
+		"RAFTACTOR_COMMAND_BYTES_MAX=4MB":         "such as 512KiB",
+		"RAFTACTOR_RETAIN_BYTES=9999999999999GiB": "such as 512KiB",
+		"RAFTACTOR_PENDING_MAX=1KiB":              "a whole number",
+		"RAFTACTOR_DIR=data # the volume":         "has a comment",
+		"RAFTACTOR_DIR=\"data\"\t#the volume":     "has a comment",
+		"RAFTACTOR_DIR=data\rRAFTACTOR_ID=1\r":    "has a carriage return",
+		"RAFTACTOR_ID=1 # the first":              "has a comment",
+	} {
+		t.Run(variable, func(t *testing.T) {
+			name, value, _ := strings.Cut(variable, "=")
+			t.Setenv(name, value)
+			_, err := raftactor.OptionsFromEnv()
+			expectText(t, err, want)
+		})
+	}
+}
+
+func TestAnOddDirWithDataStaysInUse(t *testing.T) {
+	for _, name := range []string{"data # 1", "data\rmore"} {
+		dir := filepath.Join(t.TempDir(), name)
+		must(t, os.MkdirAll(filepath.Join(dir, "snapshots"), 0o700))
+		t.Setenv("RAFTACTOR_DIR", dir)
+		if got, err := raftactor.OptionsFromEnv(); got.Dir != dir || err != nil {
+			t.Errorf("got %q, %v, want %q", got.Dir, err, dir)
+		}
+	}
+}
+
+func TestPeerTimeoutLetsMembersConnectOverASlowNetwork(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(2)
+		for _, each := range p {
+			each.Options.PeerTimeout, each.Options.Limits.ElectionTimeout = 12*time.Second, 6*time.Second
+		}
+		p[0].SetLink(simtest.Link{Delay: 1200 * time.Millisecond})
+		values := openSumsAt(t, "sum", p...)
+		time.Sleep(2 * time.Minute)
+		add(t, values[0], 1)
+		if got := statusOf(t, values[0]).Release; got != raftstatus.Release {
+			t.Errorf("got the release %q, want %q", got, raftstatus.Release)
+		}
+
+		logs := logTo(p[0])
+		p[0].Options.PeerTimeout = time.Second
+		openSumsAt(t, "later", p[0])
+		expectRecord(t, logs, "PeerTimeout is 1s, but 12s for the connections")
+	})
 }

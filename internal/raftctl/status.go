@@ -125,6 +125,7 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 		out.line("%s %s", v.Title, v.Reason)
 		adviseSkip(out, c.Group, v)
 		out.table(memberTable(g))
+		out.line("releases of raftactor: %s", releases(g))
 		for _, p := range v.Problems {
 			out.line("member %d: %s: %s", p.Member, p.Kind, p.Detail)
 		}
@@ -149,6 +150,20 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 		return errReported
 	}
 	return nil
+}
+
+// releases lists each release with the IDs of the members that run it.
+func releases(g *verdict.Group) string {
+	members := map[string][]string{}
+	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+		release := raftstatus.ReleaseOf(g.Answers[id])
+		members[release] = append(members[release], fmt.Sprint(id))
+	}
+	var all []string
+	for _, release := range slices.Sorted(maps.Keys(members)) {
+		all = append(all, fmt.Sprintf("%s (%s)", release, strings.Join(members[release], ", ")))
+	}
+	return strings.Join(all, ", ")
 }
 
 // explainSilence notes the known causes for which members have not answered. The verdict already

@@ -50,6 +50,7 @@ ID ADDRESS ROLE     VERSION TERM LAST APPLIED SYNC P99 PROBLEMS
 1  db1     follower 0       0    0    0       0s
 2  db2     no reply -       -    -    -       -
 3  db3     follower 7       0    0    0       0s       UPGRADING
+releases of raftactor: 0.3 or earlier (1, 3)
 member 3: UPGRADING: details
 `
 		got := ""
