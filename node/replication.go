@@ -116,7 +116,7 @@ func (n *Node) onAcknowledged(p *progress, match Index) {
 	} else if p.match+1 >= n.log.FirstIndex() {
 		p.enter(replicating, 0)
 	}
-	if p.state == replicating && p.next > n.last() {
+	if p.match >= n.commit {
 		p.snapshot = 0 // it has caught up
 	}
 	n.advanceCommit()

@@ -330,6 +330,19 @@ func TestEntriesStayUntilAMemberHasCaughtUpAfterItsSnapshot(t *testing.T) {
 	}
 }
 
+// All entries may be in flight for seconds, and the link can still drop them.
+func TestEntriesStayUntilTheyAreAcknowledgedAfterASnapshot(t *testing.T) {
+	s := behind(t, Config{RetainEntries: -1})
+	s.proposes("a", "b", "c")
+	s.syncs()
+	s.gets(s.ack(3, 7))
+	s.does(&SnapshotSent{Peer: 2, OK: true})
+	s.gets(s.ack(2, 4))
+	s.gets(s.ack(2, 5))
+	s.does(&SnapshotSaved{Meta: metaAt(7, 2)})
+	equal(t, "first index", s.store.FirstIndex(), 6)
+}
+
 func TestASnapshotThatMakesProgressIsNoStall(t *testing.T) {
 	s := behind(t, Config{})
 	s.waitsForEntries(func() {
