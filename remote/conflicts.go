@@ -65,10 +65,12 @@ func (c Config) checkCommandBytes(want Config) error {
 }
 
 // tolerate logs a conflict, which may be nil, between the settings of a further user and those in
-// use. The first release has ignored such settings. But it had no patterns, so with those the
-// conflict is returned.
-func tolerate(system *actor.ActorSystem, want Config, conflict error) error {
-	if conflict == nil || want.TLS != nil && want.TLS.accepted() != new(TLS).accepted() {
+// use. The first release has ignored such settings. It returns the conflict if the user has
+// patterns, which that release did not have, or if a member would be served without its guard.
+func (c Config) tolerate(system *actor.ActorSystem, want Config, conflict error) error {
+	hasPatterns := want.TLS != nil && want.TLS.accepted() != new(TLS).accepted()
+	isUnguarded := want.TLS != nil && want.Advertise != "" && !want.TLS.isEnforcedBy(c.TLS)
+	if conflict == nil || hasPatterns || isUnguarded {
 		return conflict
 	}
 	logger := logging.NewQueue(want.Logger, system)
@@ -133,4 +135,15 @@ func (t *TLS) isSame(other *TLS) bool {
 	a, b := t.current(), other.current()
 	return a.Authorities.Equal(b.Authorities) &&
 		slices.EqualFunc(a.Certificate.Certificate, b.Certificate.Certificate, bytes.Equal)
+}
+
+// isEnforcedBy reports whether connections with other certificates, which may be nil, check their
+// peers against the same authorities and the same cluster as t would.
+func (t *TLS) isEnforcedBy(used *TLS) bool {
+	if used == nil {
+		return false
+	}
+	a, b := t.current(), used.current()
+	return t.isSame(used) ||
+		a.Authorities.Equal(b.Authorities) && t.identity().Cluster == used.identity().Cluster
 }

@@ -55,8 +55,10 @@
 // All members and clients of an actor system share its connections, but each raftactor.Open or
 // raftactor.Connect brings settings of its own. The first call decides. Release 0.2 ignored the
 // settings of later calls, and programs that rely on this must still start. A conflict is therefore
-// only a warning, unless the later call has patterns for the names in certificates, which 0.2 did
-// not have (conflicts.go).
+// only a warning, with two exceptions (conflicts.go). It is an error if the later call has patterns
+// for the names in certificates, which 0.2 did not have. And a member that asks for TLS never gets
+// connections without it, or with other authorities or another cluster: peers that its options
+// exclude could then change its state.
 //
 // A CA's name constraints limit the names that it may certify. Go checks each name only against the
 // constraints of its own type, and never checks the subject. But a pattern matches the text of any

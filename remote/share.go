@@ -94,7 +94,7 @@ func (r *Remote) checkUser(system *actor.ActorSystem, want Config, isLenient boo
 	}
 	conflict := r.cfg.checkHonours(want)
 	if isLenient {
-		return tolerate(system, want, conflict)
+		return r.cfg.tolerate(system, want, conflict)
 	}
 	return conflict
 }
@@ -105,7 +105,7 @@ func (all *remotes) startShared(system *actor.ActorSystem, want Config, other *r
 	if other != nil {
 		conflict := other.cfg.checkSameTrust(want)
 		if other.hasMemberTrust {
-			conflict = tolerate(system, want, conflict)
+			conflict = other.cfg.tolerate(system, want, conflict)
 		}
 		if conflict != nil {
 			return conflict

@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/internal/proctest"
 	"example.com/raftactor/internal/simtest"
 	raftremote "example.com/raftactor/remote"
+	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/proxytest"
 )
 
@@ -101,7 +102,7 @@ func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
 		opens, connects bool
 		words           []string
 	}{
-		"TLS":         {insecure, options{TLS: one}, true, true, []string{"Insecure", one}},
+		"TLS":         {insecure, options{TLS: one}, false, true, []string{"Insecure", one}},
 		"Insecure":    {options{TLS: one}, insecure, true, true, []string{"Insecure", one}},
 		"certificate": {options{TLS: one}, options{TLS: two}, true, true, []string{one, two}},
 		"Listen": {
@@ -142,6 +143,39 @@ func TestFurtherOptionsForTheConnectionsAreOnlyLogged(t *testing.T) {
 				check(t, first.Close(patient(t)))
 				logging(func(o options) { openSum(t, s, "h", o) })
 			}
+		})
+	}
+}
+
+func TestAMemberGetsNoConnectionsThatAdmitMoreThanItsTLS(t *testing.T) {
+	t.Parallel()
+	one, _ := twoCertificates(t)
+	foreign, _ := twoCertificates(t)
+	authority, err := certs.OpenAuthority(filepath.Dir(one))
+	check(t, err)
+	check(t, authority.WriteFiles(filepath.Dir(one), "far", "raft://other/far", "127.0.0.1"))
+	type options = raftactor.Options
+	insecure, secure := options{Insecure: true}, options{TLS: one}
+	for name, c := range map[string]struct{ first, second options }{
+		"Insecure":          {insecure, secure},
+		"single files":      {insecure, options{TLSCert: one + ".crt", TLSKey: one + ".key"}},
+		"another authority": {secure, options{TLS: foreign}},
+		"another cluster":   {secure, options{TLS: filepath.Join(filepath.Dir(one), "far")}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, address := newSystem(), proxytest.FreeAddress(t)
+			c.first.Address, c.second.Address = address, address
+			first := openSum(t, s, "g", c.first)
+			_, err := raftactor.Open(s, "h", c.second, addTo)
+			wantWords(t, err, "another actor system", cmp.Or(c.second.TLS, c.second.TLSCert))
+			_, err = raftactor.OpenMachine(s, "h", c.second, func() raft.Machine { return nil })
+			wantWords(t, err, "another actor system")
+
+			connectSum(t, s, address, options{}) // it keeps the settings of the first member
+			check(t, first.Close(patient(t)))
+			_, err = raftactor.Open(s, "h", c.second, addTo)
+			wantWords(t, err, "another actor system")
 		})
 	}
 }
