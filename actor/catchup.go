@@ -91,6 +91,9 @@ func (c *catchUp) onMessage(message node.Message) {
 // member has fallen behind.
 func (c *catchUp) update(s *node.Status, applied Index) {
 	c.group = s.Group
+	if s.ContradictedBy != node.None { // no read index arrives until that ends
+		c.restart()
+	}
 	c.missing.update(s.Commit, c.leaderCommit, c.clock)
 	if c.cfg.isTooLate(time.Duration(c.missing.delay(c.clock)) * c.cfg.TickInterval) {
 		if c.isDone {

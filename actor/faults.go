@@ -26,6 +26,8 @@ type peerFault struct {
 	address string
 	// isUndecided is set with an address while this member has no group, so that may be its own.
 	isUndecided bool
+	// isContradicted is set if the peer leads, and lacks entries that this member has committed.
+	isContradicted bool
 }
 
 // faultInterval is the time between two reports of the same fault, and the time after which a
@@ -41,17 +43,27 @@ const namesakeSilence = 3 * idleHeartbeatInterval
 
 // reportFault reports an invalid message from a peer.
 func (f *peerFaults) reportFault(a *node.ProtocolViolation) {
-	f.report(peerFault{peer: a.Peer, fault: a.Kind}, a.Detail)
+	key := peerFault{peer: a.Peer, fault: a.Kind}
+	key.isContradicted = a.Kind == node.ConflictingEntry && f.isContradicted()
+	f.report(key, a.Detail)
+}
+
+func (f *peerFaults) isContradicted() bool {
+	return f.node.Status().ContradictedBy != node.None
 }
 
 // reportNamesake reports a member of another group.
 func (f *peerFaults) reportNamesake(n namesakeHeard) {
-	key := peerFault{n.id, node.OtherGroup, n.address, f.node.Status().Group == 0}
+	key := namesakeFault(n.id, n.address, f.node.Status().Group == 0)
 	whose := "another group of this name"
 	if key.isUndecided {
 		whose = "a group that this member's options do not name"
 	}
 	f.report(key, "it runs at "+n.address+", in "+whose+", and this member ignores its messages")
+}
+
+func namesakeFault(peer ID, address string, isUndecided bool) peerFault {
+	return peerFault{peer: peer, fault: node.OtherGroup, address: address, isUndecided: isUndecided}
 }
 
 // report reports a fault. It also publishes an event if the peer belongs to another group,
@@ -92,6 +104,9 @@ func (f *peerFaults) report(key peerFault, detail string) {
 	case key.fault == node.CopiedStorage:
 		remedy = "it leads with an old copy of its directory, and may lack committed entries: " +
 			"stop this member now, and keep the directory, before it follows that leader"
+	case key.isContradicted:
+		remedy = "it leads without entries that this member has committed, so this member serves " +
+			"no requests: keep the directory, which may have the only copy of them"
 	case key.fault == node.ConflictingEntry:
 		remedy = "committed entries were lost elsewhere, by members with emptied or old " +
 			"directories: keep the directory of the member that has them"
@@ -109,19 +124,23 @@ func (f *peerFaults) onMessage(m node.Message, address string) {
 	h := m.Head()
 	if len(f.conflicts) > 0 && h.Group == f.node.Status().Group {
 		f.endConflict(peerFault{peer: h.From, fault: node.OtherGroup})
-		f.endConflict(peerFault{h.From, node.OtherGroup, address, false})
-		f.endConflict(peerFault{h.From, node.OtherGroup, address, true})
+		f.endConflict(namesakeFault(h.From, address, false))
+		f.endConflict(namesakeFault(h.From, address, true))
 	}
 }
 
-// tick ends the conflicts with peers that have fallen silent.
+// tick ends the conflicts with peers that have fallen silent. A contradiction outlasts a silence.
 func (f *peerFaults) tick() {
 	for key, last := range f.conflicts {
 		silence := faultInterval
 		if key.address != "" {
 			silence = namesakeSilence
 		}
-		if f.clock-last >= int64(f.cfg.ticks(silence)) {
+		isOver := f.clock-last >= int64(f.cfg.ticks(silence))
+		if key.isContradicted {
+			isOver = !f.isContradicted()
+		}
+		if isOver {
 			f.endConflict(key)
 		}
 	}

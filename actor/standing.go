@@ -45,7 +45,8 @@ func (s *standing) update(now *node.Status) {
 	s.problems.report(Problem_REPLICATION_STALLED, 0, detail)
 }
 
-// updateExclusion ends the streams of a member that has belonged to the group, and no longer does.
+// updateExclusion ends the streams of a member that has belonged to the group, and no longer does,
+// or that cannot follow its leader.
 func (s *standing) updateExclusion(now *node.Status) {
 	kind := Problem_KIND_UNSPECIFIED
 	switch {
@@ -53,6 +54,8 @@ func (s *standing) updateExclusion(now *node.Status) {
 		kind = Problem_SUPERSEDED
 	case s.removalDetector.reported && (now.LastIndex > 1 || s.removalDetector.hasJoined):
 		kind = Problem_REMOVED
+	case now.ContradictedBy != node.None:
+		kind = Problem_GROUP_CONFLICT
 	}
 	if kind != s.exclusion.GetKind() {
 		s.exclusion = s.problems.find(kind)

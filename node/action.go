@@ -111,8 +111,8 @@ type TransferEnded struct {
 }
 
 // ProtocolViolation reports a message that no correct member sends, or that contradicts a committed
-// entry. The node has ignored it. An operator must find the cause: the peer is faulty, or another
-// member pretends to be this peer.
+// entry. The node has ignored it, except for [Status.ContradictedBy]. An operator must find the
+// cause: the peer is faulty, another member pretends to be this peer, or the group has lost data.
 type ProtocolViolation struct {
 	Peer   ID
 	Kind   Violation

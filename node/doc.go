@@ -87,6 +87,21 @@
 //   - a copy that forms a majority with members that have seen none of its later starts,
 //   - a copy that is started more often than the original was, before it meets a peer.
 //
+// # Shortened logs
+//
+// A log that has lost its end has forgotten votes and acknowledgements, too. If its member voted, a
+// candidate without these entries could win. The node cannot notice that by itself, so it relies on
+// the store: package persist records its durable end in a second place, and does not open a log
+// that is shorter. After a repair, the member has a new incarnation, which votes only when it has
+// caught up. For a loss that the store misses, one rule remains: a member renews its incarnation if
+// a leader knows of an acknowledgement beyond its log.
+//
+// If a leader without committed entries is elected all the same, a member that has them is
+// contradicted (conflict.go). It notices that in the leader's entries, or at the latest in the
+// index of a read. It then fails all reads, keeps its data, and answers each heartbeat with a
+// report of the conflict, so that the leader reports it, too. The majority keeps serving: one wrong
+// member must not stop a group.
+//
 // # The model
 //
 // The founding, incarnations and the treatment of damaged logs go beyond the dissertation, so its

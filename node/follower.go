@@ -9,6 +9,9 @@ func (n *Node) handleAppendEntries(m *AppendEntries) {
 			return
 		}
 	}
+	if n.isContradicted() && m.PrevIndex+Index(len(m.Entries)) >= n.commit {
+		n.contradiction = contradiction{} // the logs match up to the commit index
+	}
 	match := max(n.commit, m.PrevIndex+Index(len(m.Entries)))
 	if m.PrevIndex+Index(len(m.Entries)) > n.commit {
 		n.appendFrom(m.Entries)
@@ -65,6 +68,9 @@ func (n *Node) handleHeartbeat(m *Heartbeat) {
 	n.reachedVersion = m.Version
 	n.announceStart(&m.Header)
 	n.leaderIncarnation, n.leaderDelayTicks = m.FromIncarnation, m.DelayTicks
+	if n.isContradicted() {
+		n.reportContradiction(m)
+	}
 	n.sendHeartbeatReply(n.replyTo(m), m.Round)
 }
 

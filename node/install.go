@@ -73,7 +73,7 @@ func (n *Node) snapshotReceived(m *InstallSnapshot, handle any) {
 		n.reportViolation(m, MalformedMessage, "%s", detail)
 		return
 	}
-	if n.isSuperseded() || n.conflictsWithLeader(m) {
+	if n.isSuperseded() || n.conflictsWithLeader(m) || n.isContradicted() {
 		return
 	}
 	if m.Term > n.hardState.Term {

@@ -144,19 +144,17 @@ func forgeSecondLeader(m *nodetest.Member, f *node.AppendEntries) bool {
 	return m.Node().Leader() != node.None && f.Term == m.Node().Term()
 }
 
-// forgeConflict claims another term for an entry that is committed at the receiver.
+// forgeConflict claims another term for an entry that is committed at the receiver. The claim is of
+// a later term, because that of the receiver's own leader has an effect.
 func forgeConflict(m *nodetest.Member, f *node.AppendEntries) bool {
 	commit := m.Node().Status().Commit
 	term, err := m.Log().Term(commit)
 	if err != nil || commit == 0 {
 		return false
 	}
-	f.Term = max(f.Term, m.Node().Term())
+	f.Term = max(f.Term, m.Node().Term()+1)
 	f.PrevIndex, f.PrevTerm, f.Entries = commit, term+1, nil
-	if term+1 > f.Term {
-		f.PrevTerm = term - 1
-	}
-	return f.PrevTerm > 0
+	return true
 }
 
 func forgeSnapshot(r *prng, meta *node.SnapshotMeta, term node.Term) {

@@ -24,7 +24,7 @@ type read struct {
 	id uint64
 	// round is the leader's heartbeat round, or the follower's request.
 	round uint64
-	// index is the leader's commit index at the start of the round.
+	// index is this member's commit index at the start of the round.
 	index Index
 }
 
@@ -43,7 +43,7 @@ func (r *reads) isConfirmed(round uint64) bool {
 
 func (n *Node) readIndex(id uint64) {
 	switch {
-	case n.leader == None:
+	case n.leader == None, n.isContradicted():
 		emit(n, ReadFailed{ID: id, Err: n.notLeader()})
 	case n.reads.queue.count >= n.cfg.ReadsMax:
 		emit(n, ReadFailed{ID: id, Err: ErrOverloaded})
@@ -101,7 +101,7 @@ func (n *Node) canServeReads() bool { return n.commit >= n.leaderState.firstInde
 // requestReads sends the leader one request for all waiting reads.
 func (n *Node) requestReads() {
 	n.reads.request++
-	n.reads.startRound(n.reads.request, 0)
+	n.reads.startRound(n.reads.request, n.commit)
 	n.reads.sinceRequest = 0
 	send(n, ReadIndexRequest{Header: n.header(n.leader, 0), Batch: n.reads.request})
 }
@@ -157,7 +157,7 @@ func (n *Node) confirmReads() {
 }
 
 func (n *Node) handleReadIndexReply(m *ReadIndexReply) {
-	if m.From != n.leader || m.Batch > n.reads.request {
+	if m.From != n.leader || m.Batch > n.reads.request || n.conflictsWithReadIndex(m) {
 		return
 	}
 	// Heartbeats commit only what this member has acknowledged, which would wait for its disk.

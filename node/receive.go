@@ -32,7 +32,8 @@ func (n *Node) receive(m Message) {
 			n.handleHeartbeatReply(p, m)
 		}
 	case *InstallSnapshot:
-		if !n.answerIfCovered(m) {
+		// The snapshot would replace entries that only this member may have.
+		if !n.isContradicted() && !n.answerIfCovered(m) {
 			emit(n, AcceptSnapshot{Message: m})
 		}
 	case *InstallSnapshotReply:
@@ -134,8 +135,7 @@ func (n *Node) follower(m Message, match, commit Index, round uint64) *progress 
 	case n.role != Leader:
 		return nil
 	case commit > last:
-		n.reportViolation(m, ConflictingEntry,
-			"has committed index %d, but the leader's log ends at %d", commit, last)
+		n.onCommitBeyondLog(m, commit)
 		return nil
 	case match > last || round > n.leaderState.round:
 		n.reportViolation(m, InvalidMatch,
@@ -237,18 +237,4 @@ func (n *Node) conflictsWithLeader(m Message) bool {
 		return n.conflictsAt(m, m.Meta.Index, m.Meta.Term)
 	}
 	return false
-}
-
-// conflictsAt reports whether entry i is committed with another term than a message contains.
-func (n *Node) conflictsAt(m Message, i Index, claimed Term) bool {
-	if i > n.commit {
-		return false
-	}
-	term, ok := n.term(i)
-	if !ok || term == claimed {
-		return false
-	}
-	n.reportViolation(m, ConflictingEntry,
-		"has term %d at index %d, which is committed with term %d", claimed, i, term)
-	return true
 }

@@ -58,20 +58,11 @@ func TestClaimsThatContradictAreRefused(t *testing.T) {
 		"a term that no elections can have led to": {follower, func(s *subject) Message {
 			return &Heartbeat{Header: s.from(3, 2+termJumpMax+1)}
 		}, MalformedMessage},
-		"another term in front": {follower, func(s *subject) Message {
-			return s.append(2, 2, command(3, 1, ""), 0)
-		}, ConflictingEntry},
 		"another term in front, in a later term": {follower, func(s *subject) Message {
 			return s.append(3, 9, command(2, 2, ""), 0, command(3, 2, "c3"))
 		}, ConflictingEntry},
-		"another entry": {follower, func(s *subject) Message {
-			return s.append(2, 2, command(1, 1, ""), 0, command(2, 2, "x"), command(3, 2, "y"))
-		}, ConflictingEntry},
 		"another entry, in a later term": {follower, func(s *subject) Message {
 			return s.append(3, 9, command(2, 1, ""), 0, command(3, 9, "x"))
-		}, ConflictingEntry},
-		"another snapshot": {follower, func(s *subject) Message {
-			return s.offer(2, 2, metaAt(2, 2))
 		}, ConflictingEntry},
 		"another snapshot, in a later term": {follower, func(s *subject) Message {
 			return s.offer(3, 9, metaAt(3, 5))

@@ -92,6 +92,10 @@ func (n *Node) handleAppendEntriesReply(p *progress, m *AppendEntriesReply) {
 		n.onAcknowledged(p, m.Match)
 		return
 	}
+	if m.Rejected == 0 && m.Commit > 0 {
+		n.onContradicted(p, m)
+		return
+	}
 	late := m.Rejected <= p.match || m.Rejected >= p.next ||
 		(p.state == probing && m.Rejected+1 != p.next)
 	if !late && p.state != snapshotting {

@@ -188,9 +188,9 @@ func TestSnapshotThatContradictsWhatIsCommittedIsRefused(t *testing.T) {
 	s := follower2(t)
 	s.gets(s.append(1, 2, c3, 3))
 	before := s.state()
-	want(t, s.gets(s.offer(1, 2, metaAt(3, 1))),
+	want(t, s.gets(s.offer(1, 3, metaAt(3, 1))),
 		"fault of 1: conflict with committed entries: has term 1 at index 3, which is committed with term 2")
-	wantSome(t, s.does(&SnapshotReceived{Message: s.offer(1, 2, metaAt(3, 1))}), "fault of 1: conflict")
+	wantSome(t, s.does(&SnapshotReceived{Message: s.offer(1, 3, metaAt(3, 1))}), "fault of 1: conflict")
 	bad := s.offer(1, 2, SnapshotMeta{Index: 9, Term: 2})
 	wantSome(t, s.does(&SnapshotReceived{Message: bad}), "fault of 1: invalid message")
 	equal(t, "state", s.state(), before)

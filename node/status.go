@@ -56,6 +56,10 @@ type Status struct {
 	// SupersededBy is the peer that has proved that the group has a [GroupID.Successor], or None.
 	// A superseded member keeps its log, but never leads, follows or votes again.
 	SupersededBy ID
+	// ContradictedBy is the leader whose log lacks entries that this member has committed, or None.
+	// Such a member keeps its log, accepts no snapshot, and fails each [ReadIndex], until it leads,
+	// or the log of a leader matches its committed entries.
+	ContradictedBy ID
 }
 
 // PeerStatus is the leader's view of another member.
@@ -96,6 +100,7 @@ func (n *Node) Status() Status {
 		UnappliedBytes: n.machine.bytes, Group: n.group, ReachedVersion: n.ReachedVersion(),
 		ReplicationStalled: n.isReplicationStalled(), SupersededBy: n.superseded.by,
 		LeaderDelayTicks: n.leaderDelayTicks, ConfigurationIndex: n.members.newest.index,
+		ContradictedBy: n.contradiction.by,
 	}
 	if n.disk.pending.count > 0 {
 		oldest := n.disk.pending.at(0)

@@ -51,8 +51,11 @@ func (m *Member) setExclusion(p *raft.Problem) {
 	}
 	if b.exclusion = nil; p != nil {
 		b.begin(m.Running())
-		end := b.end
-		b.exclusion = time.AfterFunc(exclusionDelay, func() {
+		end, delay := b.end, exclusionDelay
+		if p.Kind == raft.Problem_GROUP_CONFLICT { // local reads must end at once
+			delay = 0
+		}
+		b.exclusion = time.AfterFunc(delay, func() {
 			end(&raft.UnhealthyError{Member: m.PID(), Problems: []*raft.Problem{p}})
 		})
 	}

@@ -1,0 +1,93 @@
+package node
+
+import "fmt"
+
+// A group that has lost committed entries can elect a leader without them. A member that still has
+// them can then never follow, and its state differs from the group's for good. It must not answer
+// reads from that state, and both sides must report the conflict, although often only one of them
+// sees the evidence.
+
+// A contradiction is the reason why a follower's committed entries are not those of its leader. The
+// zero value is none.
+type contradiction struct {
+	by     ID
+	detail string
+}
+
+func (n *Node) isContradicted() bool { return n.contradiction.by != None }
+
+// conflictsAt reports whether entry i is committed with another term than a message contains.
+func (n *Node) conflictsAt(m Message, i Index, claimed Term) bool {
+	if i > n.commit {
+		return false
+	}
+	// Terms never decrease, so the oldest known one is a limit for the compacted entries.
+	known := max(i, n.log.FirstIndex()-1)
+	term, ok := n.term(known)
+	switch {
+	case !ok, claimed == term, known > i && claimed < term:
+		return false
+	case known > i:
+		n.contradict(m, "has term %d at index %d, but index %d is committed with term %d",
+			claimed, i, known, term)
+	default:
+		n.contradict(m, "has term %d at index %d, which is committed with term %d",
+			claimed, i, term)
+	}
+	return true
+}
+
+// conflictsWithReadIndex reports whether the leader's commit index shows that it lacks committed
+// entries. That index is never below an earlier commit, and its entry has the leader's term.
+func (n *Node) conflictsWithReadIndex(m *ReadIndexReply) bool {
+	if !n.reads.isConfirmed(m.Batch) {
+		return false
+	}
+	if m.Index < n.reads.queue.at(0).index {
+		n.contradict(m, "has the commit index %d, but index %d was committed before",
+			m.Index, n.reads.queue.at(0).index)
+		return true
+	}
+	return n.conflictsAt(m, m.Index, m.Term)
+}
+
+// contradict reports a message that contradicts the committed entries. If it comes from the
+// member's own leader, the member serves no reads until a leader's log matches these entries.
+func (n *Node) contradict(m Message, format string, args ...any) {
+	h, detail := m.Head(), fmt.Sprintf(format, args...)
+	if h.From != n.leader || h.Term != n.hardState.Term {
+		n.reportViolation(m, ConflictingEntry, "%s", detail)
+		return
+	}
+	n.contradiction = contradiction{by: h.From, detail: detail}
+	n.failReads()
+	n.reportContradiction(m)
+}
+
+// reportContradiction reports the contradiction to the driver and to the leader. The reply rejects
+// index 0, at which all logs match. An older leader ignores it as late.
+func (n *Node) reportContradiction(m Message) {
+	n.reportViolation(m, ConflictingEntry, "%s", n.contradiction.detail)
+	send(n, AppendEntriesReply{Header: n.replyTo(m), Commit: n.commit})
+}
+
+// onContradicted handles that reply on the leader. The next probe ends the contradiction if the
+// logs match after all.
+func (n *Node) onContradicted(p *progress, m *AppendEntriesReply) {
+	n.reportViolation(m, ConflictingEntry, "has committed other entries than the leader, up to "+
+		"index %d, and serves no reads", m.Commit)
+	if p.state == replicating {
+		p.enter(probing, p.next)
+		p.paused = true
+	}
+}
+
+// onCommitBeyondLog handles a reply of a follower that has committed more than the leader's log
+// contains. The leader sends such a follower no entries, so it shows it the end of its log.
+func (n *Node) onCommitBeyondLog(m Message, commit Index) {
+	n.reportViolation(m, ConflictingEntry,
+		"has committed index %d, but the leader's log ends at %d", commit, n.last())
+	if _, ok := m.(*HeartbeatReply); ok { // any other reply may be the answer to this message
+		send(n, AppendEntries{Header: n.replyTo(m), PrevIndex: n.last(), PrevTerm: n.lastTerm()})
+	}
+}
