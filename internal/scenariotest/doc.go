@@ -4,6 +4,7 @@
 //	go test ./internal/scenariotest -seeds 8              # the seeds of .ci/run
 //	go test ./internal/scenariotest -for 10m -timeout 0   # random ones
 //	go test ./internal/scenariotest -seed 7 -v -count 10  # one, with its schedule
+//	go test ./internal/scenariotest -run Damaged -seeds 200
 //
 // A seed chooses three to five programs with TLS, each with a member of every group, and a client.
 // With an even seed, one program has a higher priority, and one never leads. With every second pair
@@ -11,6 +12,10 @@
 // subscribe. The run is a series of episodes:
 //
 //	healthy ──> faults and operations, in any order ──> checks ──> repair ──> checks
+//
+// The last episode damages the files of one program: they are flipped, zeroed, overwritten, cut or
+// missing, after a stop or a kill. Then only that program and those that lack the latest commands
+// run, and could elect a leader. TestOneDamagedDiskLosesNothing plays this episode alone.
 //
 // A seed repeats the faults and the operations, but not the order of goroutines, so a failure may
 // need several runs. It prints the seed, the schedule and the latest log records of the members.

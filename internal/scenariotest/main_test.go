@@ -34,19 +34,31 @@ func TestMain(m *testing.M) {
 }
 
 func TestTheProductKeepsItsPromises(t *testing.T) {
-	for seed := range seeds() {
+	runSeeds(t, *seedCount, func(s *scenario) { s.run(episodeCount) })
+}
+
+// A seed has only the episode with damage, and fewer groups, so that many seeds take little time.
+func TestOneDamagedDiskLosesNothing(t *testing.T) {
+	runSeeds(t, max(*seedCount, 2), func(s *scenario) {
+		s.groups = s.groups[:1+s.seed/2%2]
+		s.run(0)
+	})
+}
+
+func runSeeds(t *testing.T, count uint64, run func(*scenario)) {
+	for seed := range seeds(count) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			if *runTime == 0 {
 				t.Parallel()
 			}
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				newScenario(t, w, seed).run()
+				run(newScenario(t, w, seed))
 			})
 		})
 	}
 }
 
-func seeds() iter.Seq[uint64] {
+func seeds(count uint64) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		switch {
 		case *onlySeed != 0:
@@ -55,7 +67,7 @@ func seeds() iter.Seq[uint64] {
 			for start := time.Now(); time.Since(start) < *runTime && yield(1+rand.Uint64N(1e9)); {
 			}
 		default:
-			for seed := uint64(1); seed <= *seedCount && yield(seed); seed++ {
+			for seed := uint64(1); seed <= count && yield(seed); seed++ {
 			}
 		}
 	}

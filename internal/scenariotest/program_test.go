@@ -2,6 +2,7 @@ package scenariotest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/historytest"
 	"example.com/raftactor/internal/simtest"
+	"example.com/raftactor/persist"
 )
 
 // A group is one life of a name: after a deletion, another one follows.
@@ -48,6 +50,8 @@ type program struct {
 	id       uint64 // zero for the client
 	// frozenUntil is the end of the last freeze, in nanoseconds since 1970.
 	frozenUntil atomic.Int64
+	// isDamaged: the scenario has harmed its files. hasMetDamage: a group has not opened for that.
+	isDamaged, hasMetDamage atomic.Bool
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -108,7 +112,7 @@ func (p *program) start(groups []*group) {
 		return
 	}
 	stored, err := raftactor.StoredGroups(r.system, p.Options)
-	if err != nil {
+	if err != nil && !(p.isDamaged.Load() && errors.Is(err, persist.ErrDamaged)) {
 		p.scenario.report("listing the groups of %v: %v", p, err)
 	}
 	inParallel(groups, func(g *group) {
@@ -157,6 +161,9 @@ func (p *program) open(g *group) {
 	}
 	if err != nil { // a fault may be the cause, and the repair tries again
 		p.scenario.logf("opening %v: %v", r, err)
+		if errors.Is(err, persist.ErrDamaged) {
+			p.hasMetDamage.Store(true)
+		}
 		return
 	}
 	r.streams = startStreams(r)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -82,18 +83,22 @@ func (s *scenario) addresses() string {
 	return strings.Join(all, ",")
 }
 
-func (s *scenario) run() {
+// run plays some episodes with any faults, and a last one with damage.
+func (s *scenario) run(episodes int) {
 	s.episode = newEpisode(s)
 	defer s.finish()
 	s.logf("%d programs with members at %s, and %d groups", len(s.members), s.addresses(),
 		len(s.groups))
 	s.repair()
-	for range episodeCount {
+	for range episodes {
 		s.checkRecovery()
 		s.episode = newEpisode(s)
 		s.play()
 		s.repair()
 	}
+	s.checkRecovery()
+	s.episode = newEpisode(s)
+	s.playDamage()
 	s.checkRecovery()
 }
 
@@ -154,8 +159,8 @@ func (s *scenario) finish() {
 		s.checkHistory(g)
 	}
 	if s.t.Failed() || *onlySeed != 0 {
-		s.t.Logf("repeat: go test ./internal/scenariotest -seed %d -count 10\n%s", s.seed,
-			strings.Join(s.schedule, "\n"))
+		s.t.Logf("repeat: go test ./internal/scenariotest -run %s -seed %d -count 10\n%s",
+			path.Dir(s.t.Name()), s.seed, strings.Join(s.schedule, "\n"))
 	}
 }
 
