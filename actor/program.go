@@ -7,6 +7,8 @@ import (
 	"os"
 	"runtime/debug"
 	"sync"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 // program identifies the version of this program. The build ID is at the start of an executable
@@ -14,7 +16,7 @@ import (
 var program = sync.OnceValue(func() uint32 {
 	start := make([]byte, 32<<10)
 	if path, err := os.Executable(); err == nil {
-		if f, err := os.Open(path); err == nil {
+		if f, err := descriptors.Open(os.Open, path); err == nil {
 			_, _ = io.ReadFull(f, start) // the build information remains if this fails
 			_ = f.Close()
 		}

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 // The notes of a process are small files beside its store, for what its log cannot tell it after a
@@ -47,7 +49,7 @@ func (n notes) write(which note, text string) {
 	if n.prefix == "" {
 		return
 	}
-	if err := os.WriteFile(n.prefix+string(which), []byte(text), 0o600); err != nil {
+	if err := descriptors.WriteFile(n.prefix+string(which), []byte(text), 0o600); err != nil {
 		n.logger.Warn("the next start will lack a note", "error", err)
 	}
 }
@@ -57,7 +59,7 @@ func (n notes) read(which note) string {
 	if n.prefix == "" {
 		return ""
 	}
-	text, _ := os.ReadFile(n.prefix + string(which))
+	text, _ := descriptors.ReadFile(n.prefix + string(which))
 	return string(text)
 }
 

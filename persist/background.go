@@ -3,6 +3,8 @@ package persist
 import (
 	"fmt"
 	"sync"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 // background runs slow operations on files beside the writer.
@@ -55,7 +57,7 @@ func (s *Store) prepareSpare(bytes int64) {
 			s.logger.Warn("no room for the next segment of the log", "dir", s.dir, "error", err)
 			return
 		}
-		if err != nil {
+		if err != nil && !descriptors.AreLacking(err) { // only the end of the store ends that wait
 			s.fail(fmt.Errorf("persist: preparing the next segment: %w", err))
 		}
 	})

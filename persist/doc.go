@@ -49,6 +49,9 @@
 // nothing about the earlier data. A failed write or sync of the log is therefore final. Only the
 // next [Open] finds out what the disk has.
 //
+// A file that cannot be opened for lack of a descriptor raises no such doubt. The store waits until
+// one is free, without a limit, and its members see a disk that hangs (descriptors.go).
+//
 // After the end of a process, the last batch of the log may be readable although it exists only in
 // the page cache. Recovery therefore never continues in the old segment. It starts a new segment,
 // and writes the unproven records again (recovery.go).

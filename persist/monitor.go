@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/descriptors"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/snapshot"
 	"example.com/raftactor/persist/internal/vfs"
@@ -191,7 +192,10 @@ func (m *monitor) measureRoom() *room {
 		segmentBytes: m.store.opts.SegmentBytes, snapshots: *m.snapshots.Load(),
 		snapshotBytes: m.store.logRoom.snapshotBytes.Load(),
 	}
-	names, _ := m.volume.ReadDir(m.dir) // without spares, the estimate is on the safe side
+	names, err := m.volume.ReadDir(m.dir) // without spares, the estimate is on the safe side
+	if descriptors.AreLacking(err) {
+		r.spareBytes = m.store.room.Load().spareBytes
+	}
 	for _, name := range names {
 		if isScratchName(name) {
 			r.spareBytes += m.size(filepath.Join(m.dir, name))

@@ -23,7 +23,8 @@ const (
 // nothing in the directory has been changed.
 //
 // Other files in the directory stay as they are. If a file of the open store is deleted, moved or
-// replaced, or a file of its log is truncated, the store fails after about a second.
+// replaced, or a file of its log is truncated, the store fails after about a second. If the process
+// has no free file descriptor, the open store waits for one.
 //
 // Open migrates a store of an earlier release, which cannot read the store afterwards. That is safe
 // against a crash at any point. A store of commit 4b782e1 needs room for a copy of the log.
@@ -60,6 +61,8 @@ func open(dir string, opts Options) (*Store, error) {
 		opts.fs = vfs.Of(dir)
 	}
 	opts = opts.withDefaults()
+	patient, beginPatience := withPatience(opts.fs)
+	opts.fs = patient
 	dir = filepath.Clean(dir)
 	err := opts.fs.MkdirAll(dir)
 	opts.SegmentBytes = fitSegmentBytes(opts.fs, dir, wantedBytes)
@@ -90,6 +93,7 @@ func open(dir string, opts Options) (*Store, error) {
 		s.background.stop()
 		return nil, errors.Join(err, s.wal.close(), s.endFile.close(), s.lock.Close())
 	}
+	beginPatience(s)
 	s.logRoom.restBytes.Store(s.wal.restBytes())
 	s.monitor = newMonitor(s)
 	if s.monitor != nil {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 // A FailureFile is the path of a file that implements [FailureNotes]. It needs no sync: without
@@ -14,7 +16,7 @@ type FailureFile string
 
 // Load implements [FailureNotes].
 func (f FailureFile) Load() (failures []Position, err error) {
-	data, err := os.ReadFile(string(f))
+	data, err := descriptors.ReadFile(string(f))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
@@ -35,5 +37,5 @@ func (f FailureFile) Save(failures []Position) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(string(f), data, 0o600)
+	return descriptors.WriteFile(string(f), data, 0o600)
 }

@@ -19,6 +19,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 // Unique returns a name that differs from those of all other groups in more than case. No group has
@@ -71,7 +73,7 @@ func ignoresCase(dir fs.FS, name string) bool {
 
 // list is [fs.ReadDir] without the sorting: there may be a file for each of thousands of groups.
 func list(dir fs.FS) ([]fs.DirEntry, error) {
-	file, err := dir.Open(".")
+	file, err := descriptors.Open(dir.Open, ".")
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 const idSuffix = ".member"
@@ -21,7 +23,10 @@ func RemoveID(dir, group string) error {
 			continue
 		}
 		file := filepath.Join(dir, name)
-		text, _ := os.ReadFile(file) // a member cannot get an ID from it either
+		text, err := descriptors.ReadFile(file)
+		if descriptors.AreLacking(err) { // after other errors, a member gets no ID from it either
+			return err
+		}
 		if _, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err != nil {
 			continue
 		}

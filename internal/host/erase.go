@@ -14,6 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/descriptors"
 	"example.com/raftactor/internal/groupfile"
 	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/logging"
@@ -75,12 +76,13 @@ func (h *Host) TryBury(group string) error {
 	return nil
 }
 
-// withRoom repeats a small write into the directory of a durable store if the store can make room.
+// withRoom repeats a small write into the directory of a durable store if the store can make room,
+// or if the write has lacked a file descriptor.
 func (h *Host) withRoom(write func() error) error {
-	err := write()
+	err := descriptors.Retry(write)
 	isFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 	if isFull && h.Store.(*persist.Store).MakeRoom() {
-		return write()
+		return descriptors.Retry(write)
 	}
 	return err
 }

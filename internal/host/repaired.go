@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/internal/descriptors"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -45,7 +46,10 @@ type formerStore struct {
 }
 
 func readFormerStores(dir string) (all []formerStore) {
-	entries, _ := os.ReadDir(dir) // the store reports a directory that it cannot read
+	entries, err := descriptors.Open(os.ReadDir, dir) // the store reports other errors
+	if descriptors.AreLacking(err) {
+		return []formerStore{{dir: dir, lacksNames: true}}
+	}
 	for _, e := range entries {
 		if e.IsDir() && strings.HasPrefix(e.Name(), "old-") {
 			all = append(all, readFormerStore(filepath.Join(dir, e.Name())))

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"time"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/descriptors"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/raftstatus"
 )
@@ -26,7 +26,11 @@ const (
 // join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
 func (m *Member) join(cfg Config) (raft.ID, error) {
 	// A crash may leave the file empty. Then the group knows the ID by the address.
-	if text, _ := os.ReadFile(m.idFile); len(text) > 0 {
+	text, err := descriptors.ReadFile(m.idFile)
+	if descriptors.AreLacking(err) {
+		return 0, err
+	}
+	if len(text) > 0 {
 		number, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 		if err != nil {
 			return 0, fmt.Errorf("%s contains %q, want the number of this member", m.idFile, text)
@@ -70,11 +74,11 @@ func (m *Member) keepID(id raft.ID) error {
 	if m.idFile == "" || containsID(m.idFile, id) {
 		return nil
 	}
-	return os.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
+	return descriptors.WriteFile(m.idFile, fmt.Appendln(nil, uint64(id)), 0o600)
 }
 
 func containsID(file string, id raft.ID) bool {
-	text, _ := os.ReadFile(file)
+	text, _ := descriptors.ReadFile(file)
 	return strings.TrimSpace(string(text)) == fmt.Sprint(uint64(id))
 }
 

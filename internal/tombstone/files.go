@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 
+	"example.com/raftactor/internal/descriptors"
 	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/internal/groupfile"
 	"example.com/raftactor/internal/locks"
@@ -136,7 +137,7 @@ func readText(file string) (string, error) {
 	if !exists {
 		return "", nil
 	}
-	f, err := os.Open(file)
+	f, err := descriptors.Open(os.Open, file)
 	if err != nil {
 		return "", err
 	}
@@ -160,7 +161,7 @@ func isOfProgram(subdir string) bool {
 	if info, err := os.Stat(subdir); err != nil || !info.IsDir() {
 		return true
 	}
-	d, err := os.Open(subdir)
+	d, err := descriptors.Open(os.Open, subdir)
 	if err != nil {
 		return true
 	}

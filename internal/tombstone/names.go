@@ -5,13 +5,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 // Names returns the names that may have tombstones in the directory of a store, in order. Some may
 // be files of the program, for which [Read] returns none.
 func Names(dir string) (names []string) {
 	for _, subdir := range []string{Subdir, FallbackSubdir} {
-		entries, _ := os.ReadDir(filepath.Join(dir, subdir)) // it is missing, or the program's
+		// After an error, the directory is missing, or the program's.
+		entries, _ := descriptors.Open(os.ReadDir, filepath.Join(dir, subdir))
 		for _, e := range entries {
 			name, _, _ := strings.Cut(e.Name(), "+") // as from groupfile.Unique
 			names = append(names, name)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"example.com/raftactor/internal/descriptors"
 )
 
 // localLayout has ten digits after the point. That marks a time of a state in time.Local. An older
@@ -169,7 +171,7 @@ func loadZone(name string) (*time.Location, error) {
 	if zone, ok := zones.Load(name); ok {
 		return zone.(*time.Location), nil
 	}
-	loaded, err := time.LoadLocation(name)
+	loaded, err := descriptors.Open(time.LoadLocation, name)
 	if err != nil {
 		return nil, fmt.Errorf(`%w: import _ "time/tzdata"`, err)
 	}

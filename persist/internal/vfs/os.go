@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -114,13 +115,19 @@ type lockedFile struct{ *os.File }
 // Close ends the lock. Closing alone would not: a child process shares it between fork and exec.
 func (f lockedFile) Close() error { return errors.Join(unlock(f.File), f.File.Close()) }
 
+// bootID is kept once it was read, because a later read may find no free file descriptor.
+var bootID atomic.Pointer[string]
+
 // BootID implements [FS].
 func (OS) BootID() string {
-	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return ""
+	if bootID.Load() == nil {
+		id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+		if err != nil {
+			return ""
+		}
+		bootID.Store(new(strings.TrimSpace(string(id))))
 	}
-	return strings.TrimSpace(string(id))
+	return *bootID.Load()
 }
 
 type osFile struct{ *os.File }

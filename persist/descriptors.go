@@ -1,0 +1,74 @@
+package persist
+
+import (
+	"sync/atomic"
+	"time"
+
+	"example.com/raftactor/internal/descriptors"
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// A patientVolume waits for a free file descriptor for as long as its store runs. Unlike a failed
+// write, a failed open leaves no doubt about the content of the disk, so it need not be final. To
+// the members, the wait looks like a disk that hangs.
+//
+// ReadDir does not wait: only the monitor needs it in a running store, and asks again.
+type patientVolume struct {
+	vfs.Volume
+	// store is nil during the recovery, which returns the error to the caller of Open.
+	store atomic.Pointer[Store]
+	// warnedAt is the time of the last warning, or nil.
+	warnedAt atomic.Pointer[time.Time]
+}
+
+// descriptorWarningInterval is the time between two warnings.
+const descriptorWarningInterval = time.Minute
+
+// withPatience returns a file system that waits for descriptors after begin has been called. One
+// that no other code uses stays as it is.
+func withPatience(fs vfs.FS) (_ vfs.FS, begin func(*Store)) {
+	volume, isShared := fs.(vfs.Volume)
+	if !isShared {
+		return fs, func(*Store) {}
+	}
+	v := &patientVolume{Volume: volume}
+	return v, v.store.Store
+}
+
+func (v *patientVolume) Create(name string) (vfs.File, error) {
+	return v.open(v.Volume.Create, name)
+}
+
+func (v *patientVolume) OpenWritable(name string) (vfs.File, error) {
+	return v.open(v.Volume.OpenWritable, name)
+}
+
+func (v *patientVolume) Open(name string) (vfs.File, error) { return v.open(v.Volume.Open, name) }
+
+func (v *patientVolume) SyncDir(dir string) error {
+	return descriptors.RetryWhile(v.mayWait, func() error { return v.Volume.SyncDir(dir) })
+}
+
+func (v *patientVolume) open(
+	open func(string) (vfs.File, error), name string,
+) (file vfs.File, err error) {
+	err = descriptors.RetryWhile(v.mayWait, func() (err error) {
+		file, err = open(name)
+		return err
+	})
+	return file, err
+}
+
+// mayWait reports whether the store runs, and logs that it waits.
+func (v *patientVolume) mayWait() bool {
+	s := v.store.Load()
+	if s == nil || s.isEnding() {
+		return false
+	}
+	last := v.warnedAt.Load()
+	isDue := last == nil || time.Since(*last) > descriptorWarningInterval
+	if isDue && v.warnedAt.CompareAndSwap(last, new(time.Now())) {
+		s.logger.Warn("too many open files: the store waits for a free descriptor", "dir", s.dir)
+	}
+	return true
+}
