@@ -45,6 +45,22 @@ func TestARollingReplacementKeepsAllData(t *testing.T) {
 	}
 }
 
+func TestTheLossOfAReplacementCostsNoMajority(t *testing.T) {
+	for _, life := range []time.Duration{time.Second, 3 * time.Second, 30 * time.Second} {
+		t.Run(life.String(), func(t *testing.T) {
+			simulateNewDurable(t, func(e *estate) {
+				e.fill()
+				e.crash(e.machines[2])
+				replacement := e.add(e.up()...)
+				time.Sleep(life)
+				e.crash(replacement)
+				time.Sleep(time.Minute)
+				e.expectFilled()
+			})
+		})
+	}
+}
+
 // Kubernetes starts the next process while the last one still stops.
 func TestANewProcessDoesNotCountOnOneThatStops(t *testing.T) {
 	simulateDurable(t, func(e *estate) {

@@ -22,7 +22,7 @@ func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status
 		})
 		isGone := !hasLease && (hasLeft || s.silent.elapsed(m.Id) > s.options.Lease)
 		isPreferred := chosen == nil || m.Contact == raft.MemberInfo_UNREACHABLE
-		if isGone && isPreferred && isDispensable(status, m) {
+		if isGone && isPreferred && (isDispensable(status, m) || s.hasReplacement(ctx, status)) {
 			chosen = m
 		}
 	}
@@ -35,10 +35,24 @@ func (s *steward) removeMember(ctx context.Context, v *view, status *raft.Status
 }
 
 // isDispensable reports whether the group survives as many further failures without a member that
-// is gone. The third voter stays until there is a fourth, because it may return.
+// is gone. The third voter stays until it has a replacement, because it may return.
 func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
 	voters := len(raftstatus.Voters(status))
 	return !m.Voter || voters == 2 || voters > 3
+}
+
+// hasReplacement reports whether a learner is up to date, and waits for a vote. It takes none beside
+// a voter that is gone.
+func (s *steward) hasReplacement(ctx context.Context, status *raft.Status) bool {
+	ctx, cancel := context.WithTimeout(ctx, s.options.electionTimeout())
+	defer cancel()
+	return slices.ContainsFunc(status.Members, func(m *raft.MemberInfo) bool {
+		if m.Voter || !raftstatus.IsUpToDate(status, m) {
+			return false
+		}
+		own, _ := s.group.MemberStatus(ctx, m.Id) // without a status, it is no replacement
+		return raftstatus.Has(own, raft.Problem_AWAITING_VOTE)
+	})
 }
 
 // checkVoters returns an error while the group counts on a voter that does not answer, and that its

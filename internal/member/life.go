@@ -307,6 +307,11 @@ func (l *life) take(ctx context.Context, s situation) error {
 			return err
 		}
 	}
+	if next == promote {
+		if err := m.checkVoteIsSafe(ctx, s.own); err != nil {
+			return err
+		}
+	}
 	if s.leader != nil { // the member cannot forward the request
 		client = m.NewClient(m.Peer(s.leader, s.leader.Id))
 		defer client.Close()

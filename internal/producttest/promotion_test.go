@@ -1,10 +1,12 @@
 package producttest
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -50,4 +52,56 @@ func TestASickMemberGetsNoVoteThatTheMajorityWouldNeed(t *testing.T) {
 			})
 		})
 	}
+}
+
+// With a fourth voter beside a lost one, the majority would need the joiner.
+func TestAJoinerGetsNoVoteBesideALostVoter(t *testing.T) {
+	losses := map[string]func(*testing.T, *simtest.Process, *sumValue){
+		"closed": func(t *testing.T, _ *simtest.Process, v *sumValue) { closeSums(t, v) },
+		"silent": func(_ *testing.T, p *simtest.Process, _ *sumValue) { p.Silence() },
+		"disk hangs": func(_ *testing.T, p *simtest.Process, _ *sumValue) {
+			p.Disk.SetSyncTime(simtest.Forever)
+		},
+	}
+	for name, lose := range losses {
+		for _, isRemoved := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", removed: ", isRemoved), func(t *testing.T) {
+				simtest.Run(t, func(t *testing.T, w *simtest.World) {
+					p, joining := w.Processes(3), w.Process()
+					members := openSum(t, p...)
+					time.Sleep(time.Minute) // the leader pauses, so it notices a loss late
+					lose(t, p[2], members[2])
+					defer p[2].Disk.Heal()
+					joining.Options.Join = p[0].Address
+					joiner := openSumIn(t, joining, addUp)
+					time.Sleep(30 * time.Second)
+					expectProblemWith(t, joiner, raft.Problem_AWAITING_VOTE, "voter 3")
+					closeSums(t, joiner)
+					add(t, members[1], 1)
+
+					joiner = reopenSum(t, joining)
+					if isRemoved {
+						must(t, members[0].Remove(patient(t), 3))
+					} else {
+						p[2].Heal()
+						p[2].Disk.Heal()
+						closeSums(t, members[2])
+						reopenSum(t, p[2])
+					}
+					eventually(t, "the joiner votes", func() bool { return isVoter(statusOf(t, joiner)) })
+				})
+			})
+		}
+	}
+}
+
+// A fifth voter leaves the majority as it is.
+func TestAJoinerGetsAVoteThatTheMajorityDoesNotNeed(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, joining := w.Processes(4), w.Process()
+		closeSums(t, openSum(t, p...)[3])
+		joining.Options.Join = p[0].Address
+		joiner := openSumIn(t, joining, addUp)
+		eventually(t, "the joiner votes", func() bool { return isVoter(statusOf(t, joiner)) })
+	})
 }

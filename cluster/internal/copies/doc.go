@@ -6,7 +6,8 @@
 // without a coordinator (keeper.go):
 //
 //  1. A holder without a member joins the partition, and becomes a voter when it has caught up.
-//  2. The partition's leader removes a member that is no holder, if three good voters remain.
+//  2. The partition's leader removes a member that is no holder, if three good copies remain. If
+//     that member is away, this comes before the vote of the new holder.
 //  3. The removed member deletes its data.
 //
 // A deployment discards the directory of each process that it stops, and goes on when the next new

@@ -243,7 +243,8 @@ func addressOf(m *raft.MemberInfo, status *raft.Status) string {
 }
 
 // spareIn returns a member that a leader should remove, or zero. A voter goes only if enough others
-// are good.
+// are good. In place of a voter that is not good, a new holder counts even without a vote: it takes
+// none beside such a voter.
 func spareIn(status *raft.Status, v View, p Partition) uint64 {
 	if status.Role != raft.Status_LEADER || len(p.Holders) == 0 {
 		return 0
@@ -252,6 +253,9 @@ func spareIn(status *raft.Status, v View, p Partition) uint64 {
 	for _, spare := range status.Members {
 		address := addressOf(spare, status)
 		good := raftstatus.Rank(status, nil).Without(spare.Id).Tally().Copies
+		if good == wanted-1 && !raftstatus.IsUpToDate(status, spare) && hasNewHolder(status, p) {
+			good++
+		}
 		mayGo := !spare.Voter || good >= wanted || good == 1 && v.mayLeaveAlone(p, address)
 		// Beside three good voters, one that is away only raises the majority.
 		isBurden := spare.Voter && !raftstatus.IsCopy(status, spare) && !v.isRunning(address)
@@ -260,6 +264,13 @@ func spareIn(status *raft.Status, v View, p Partition) uint64 {
 		}
 	}
 	return 0
+}
+
+// hasNewHolder reports whether a holder is up to date, and has no vote yet.
+func hasNewHolder(leader *raft.Status, p Partition) bool {
+	return slices.ContainsFunc(leader.Members, func(m *raft.MemberInfo) bool {
+		return !m.Voter && slices.Contains(p.Holders, m.Address) && raftstatus.IsUpToDate(leader, m)
+	})
 }
 
 // isLeftBehind reports whether the partition has removed a member that cannot learn of it, because
