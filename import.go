@@ -3,7 +3,9 @@ package raftactor
 import (
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
+	"runtime/debug"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/value"
@@ -27,8 +29,9 @@ type Import struct {
 //
 // Only the founder with the lowest ID calls load, within Open, and only if no founder has the group
 // yet. To learn that, it waits up to a minute for the other founders. It stores the state as the
-// group's first snapshot, which all other members receive. After an error or a crash before that
-// snapshot is on disk, the next Open calls load again. So keep the old data until the group runs.
+// group's first snapshot, which all other members receive, and keeps that snapshot only if a trial
+// restores it. After an error or a crash before that, the next Open calls load again. So keep the
+// old data until the group runs.
 func NewImport[T any](load func(into T) (raft.Index, error)) *Import {
 	i := &Import{target: reflect.TypeFor[T]()}
 	if load != nil {
@@ -64,6 +67,8 @@ type source struct {
 	newMachine func() raft.Machine
 	// load is nil without an import.
 	load func() (raft.View, raft.Index, error)
+	// check restores the snapshot of load as a trial. It is nil if the view checks itself.
+	check func(snapshot io.Reader) error
 }
 
 // valueSource returns the source of a value. The import may be nil.
@@ -71,7 +76,7 @@ func valueSource(m *value.Machine, i *Import) source {
 	if i == nil {
 		return source{newMachine: m.NewMachine}
 	}
-	return source{m.NewMachine, func() (view raft.View, index raft.Index, err error) {
+	return source{newMachine: m.NewMachine, load: func() (view raft.View, index raft.Index, err error) {
 		view, err = m.ViewOfNew(func(state any) error {
 			index, err = i.load(state)
 			return err
@@ -86,10 +91,11 @@ func machineSource(newMachine func() raft.Machine, i *Import) source {
 		return source{newMachine: newMachine}
 	}
 	m := &importedMachine{Import: i, newMachine: newMachine}
-	return source{m.next, m.fill}
+	return source{m.next, m.fill, m.check}
 }
 
-// An importedMachine fills the program's own machine. fill is called before next, if at all.
+// An importedMachine fills the program's own machine. fill and check are called before next, if at
+// all.
 type importedMachine struct {
 	*Import
 	newMachine func() raft.Machine
@@ -124,4 +130,22 @@ func (m *importedMachine) fill() (raft.View, raft.Index, error) {
 		err = errors.New("the machine's Snapshot has returned no view")
 	}
 	return view, index, err
+}
+
+// check restores the snapshot into a new machine, as the other members will. A durable machine
+// replaces its own state instead.
+func (m *importedMachine) check(snapshot io.Reader) (err error) {
+	defer func() {
+		if reason := recover(); reason != nil {
+			err = fmt.Errorf("Restore panicked: %v\n%s", reason, debug.Stack())
+		}
+		if err != nil {
+			err = fmt.Errorf("the machine cannot restore its own snapshot, so nothing is "+
+				"imported: correct its Snapshot or Restore: %w", err)
+		}
+	}()
+	if m.durable != nil {
+		return m.durable.Restore(snapshot)
+	}
+	return m.newMachine().Restore(snapshot)
 }

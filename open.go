@@ -84,6 +84,7 @@ func (o Options) spawn(
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 		Skip: skip.named, Priority: o.Priority, Import: machines.load,
+		CheckImport: machines.check,
 	}, skip.onTrial(machines.newMachine, failureNotes(o.Dir, name)))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)

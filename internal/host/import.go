@@ -21,6 +21,8 @@ type FirstState struct {
 	Voters []node.Member
 	// Data is the machine's part of the snapshot.
 	Data io.WriterTo
+	// Check is called when Data is stored, and returns an error unless it restores. It may be nil.
+	Check func(io.Reader) error
 }
 
 // Import gives a member without data the snapshot of a new group, and returns what the store then
@@ -59,6 +61,10 @@ func (f FirstState) install(storage node.Storage, id node.ID) error {
 	if meta.Handle, err = f.write(storage, meta); err != nil {
 		return err
 	}
+	if err := f.check(storage, meta); err != nil {
+		storage.DropSnapshot(meta.Handle)
+		return err
+	}
 	state := log.HardState()
 	state.Term = max(state.Term, meta.Term)
 	// The snapshot comes last, because a crash may lose the last writes.
@@ -83,4 +89,18 @@ func (f FirstState) write(storage node.Storage, meta node.SnapshotMeta) (handle 
 		return nil, err
 	}
 	return w.Commit()
+}
+
+// check reads the snapshot back. Once the log refers to it, the import is never repeated.
+func (f FirstState) check(storage node.Storage, meta node.SnapshotMeta) error {
+	if f.Check == nil {
+		return nil
+	}
+	r, err := storage.OpenSnapshot(meta)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	start := int64(len(keeper.EmptySessions))
+	return f.Check(io.NewSectionReader(r, start, r.Size()-start))
 }

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -158,16 +160,22 @@ func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, error
 	if err != nil {
 		return host.Stored{}, err
 	}
-	defer view.Release()
+	release := sync.OnceFunc(view.Release)
+	defer release()
 	if index > importIndexMax {
 		return host.Stored{}, fmt.Errorf("the index is %d, want at most %d", index,
 			uint64(importIndexMax))
 	}
 	// The indices up to 2 would look like those of a founding that has not ended.
 	index = max(index, 2)
-	stored, err := m.host.Import(m.Name(), m.id, host.FirstState{
-		Index: index, Version: cfg.Version, Voters: voters, Data: view,
-	})
+	first := host.FirstState{Index: index, Version: cfg.Version, Voters: voters, Data: view}
+	if cfg.CheckImport != nil {
+		first.Check = func(snapshot io.Reader) error {
+			release() // the Restore of a durable machine may wait for its open views
+			return cfg.CheckImport(snapshot)
+		}
+	}
+	stored, err := m.host.Import(m.Name(), m.id, first)
 	if err == nil {
 		m.Logger().Info("imported the data of the group", "index", uint64(index))
 	}

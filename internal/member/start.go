@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"errors"
+	"io"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/hashicorp/go-hclog"
@@ -29,6 +30,8 @@ type Config struct {
 	// Import returns the state with which a new group begins, and the index that its commands
 	// follow. If it is nil, a new group is empty.
 	Import func() (raft.View, raft.Index, error)
+	// CheckImport returns an error unless the snapshot of Import restores. It may be nil.
+	CheckImport func(snapshot io.Reader) error
 }
 
 // Start starts a member, which closes the host in the end, or after an error.

@@ -2,8 +2,10 @@ package producttest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 
@@ -64,7 +66,7 @@ func TestAllMembersGetTheImportOfAnOwnMachine(t *testing.T) {
 			raftactor.NewImport(func(m *census) (raft.Index, error) {
 				m.count = 1000
 				return oldIndex, nil
-			}), 4,
+			}), 5, // one for the import, and one for its trial
 		},
 		"durable": {
 			func() raft.Machine { return new(storedCensus) },
@@ -105,6 +107,73 @@ func TestAllMembersGetTheImportOfAnOwnMachine(t *testing.T) {
 				}
 				if got := machines.Load(); got != c.wantMachines {
 					t.Errorf("got %d machines, want %d", got, c.wantMachines)
+				}
+			})
+		})
+	}
+}
+
+// A flawedCensus is a machine whose first version cannot restore its own snapshot.
+type flawedCensus struct {
+	storedCensus
+	flaw func() error
+}
+
+func (m *flawedCensus) Restore(r io.Reader) error {
+	if m.flaw != nil {
+		return m.flaw()
+	}
+	return m.storedCensus.Restore(r)
+}
+
+func TestAnImportThatDoesNotRestoreIsRepeated(t *testing.T) {
+	type volatile struct{ raft.Machine } // it hides AppliedIndex
+	for name, c := range map[string]struct {
+		flaw      func() error
+		founders  int
+		isDurable bool
+	}{
+		"an error":          {func() error { return errors.New("flawed") }, 1, false},
+		"a panic":           {func() error { panic("flawed") }, 1, false},
+		"three founders":    {func() error { return errors.New("flawed") }, 3, false},
+		"a durable machine": {func() error { return errors.New("flawed") }, 3, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				open := func(p *simtest.Process, flaw func() error) (*raftactor.Member, error) {
+					var latest *flawedCensus
+					p.Options.Import = raftactor.NewImport(func(raft.Machine) (raft.Index, error) {
+						latest.count, latest.index = 1000, oldIndex
+						return oldIndex, nil
+					})
+					m, err := raftactor.OpenMachine(p.System, "census", p.Options, func() raft.Machine {
+						if latest = (&flawedCensus{flaw: flaw}); c.isDurable {
+							return latest
+						}
+						return &volatile{latest}
+					})
+					if err == nil {
+						t.Cleanup(func() { m.Close(context.Background()) })
+					}
+					return m, err
+				}
+				p := w.Processes(c.founders)
+				for _, other := range p[1:] {
+					_, err := open(other, nil)
+					must(t, err)
+				}
+				_, err := open(p[0], c.flaw)
+				expectText(t, err, "flawed")
+				files, _ := filepath.Glob(filepath.Join(p[0].Options.Dir, "snapshots", "*"))
+				if len(files) > 0 {
+					t.Errorf("got the files %v, want none", files)
+				}
+
+				m, err := open(p[0], nil)
+				must(t, err)
+				result, err := m.Client().Query(patient(t), nil)
+				if err != nil || string(result.Data) != "1000" {
+					t.Errorf("got %s, %v, want 1000", result.Data, err)
 				}
 			})
 		})
