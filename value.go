@@ -55,10 +55,11 @@ func (p *program) memberValue(own *member.Member, m *value.Machine) untypedValue
 // valueConfig returns the configuration of a value with valid options.
 func (o Options) valueConfig(system *actor.ActorSystem, name string, p *program) value.Config {
 	zones, _ := o.TimeZones.parse()
+	skip, _ := parseSkip(o.Skip, name)
 	return value.Config{
 		Program: p, Command: p.command, Result: p.result, EncodedPart: encodedPart,
 		Codec: o.Codec, Zones: zones, IsStrict: o.Strict, Version: o.Version,
-		AskTimeout: o.askTimeout(),
+		AskTimeout: o.askTimeout(), HasSkip: len(skip.named)+len(skip.bare) > 0,
 		Logger: func() hclog.Logger {
 			return logging.NewQueue(o.Logger, system).With("group", name)
 		},

@@ -151,6 +151,9 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	if problem := l.member.keptFilesProblem(); problem != nil {
 		problems = append(problems, problem)
 	}
+	if problem := l.member.heldAlarm.Load(); problem != nil {
+		problems = append(problems, problem)
+	}
 	if l.member.shared.isDrained.Load() {
 		problems = append(problems, &raft.Problem{
 			Kind:   raft.Problem_DRAINED,

@@ -2,6 +2,7 @@ package member
 
 import (
 	"cmp"
+	"strings"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -49,6 +50,8 @@ type Member struct {
 	leadership leadership
 	reads      sharedReads
 	belonging  belonging
+	// heldAlarm is the problem of [Member.SetHeldAlarm], or nil.
+	heldAlarm atomic.Pointer[raft.Problem]
 
 	// shared is the member's process. The rest is for its balancer.
 	shared    *process
@@ -77,6 +80,17 @@ func (m *Member) PID() *actor.PID {
 
 // HasLog reports whether the member runs, and has an entry or a snapshot.
 func (m *Member) HasLog() bool { return m.ownStatus().GetLastIndex() > 0 }
+
+// SetHeldAlarm reports why an alarm is held back, as a problem that keeps the operator from removing
+// a skip. An empty text ends the problem.
+func (m *Member) SetHeldAlarm(detail string) {
+	if detail == "" {
+		m.heldAlarm.Store(nil)
+		return
+	}
+	detail = strings.ToValidUTF8(detail, "\uFFFD")
+	m.heldAlarm.Store(&raft.Problem{Kind: raft.Problem_SKIPPING, Detail: detail})
+}
 
 // updateFitness makes the raft actor ask for [life.Reluctance], which an idle one would do late.
 func (m *Member) updateFitness() {

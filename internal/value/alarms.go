@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
@@ -33,6 +34,10 @@ type alarm struct {
 	encoded []byte
 }
 
+func (a alarm) equals(b alarm) bool {
+	return a.at.Equal(b.at) && bytes.Equal(a.encoded, b.encoded)
+}
+
 // alarms proposes the alarms of a value during one leadership.
 type alarms struct {
 	earliest AlarmFunc
@@ -40,9 +45,11 @@ type alarms struct {
 	group    *group.Group
 	watcher  *state.Watcher
 	logger   hclog.Logger
+	trials   alarmTrials
 
-	// groupTime was the group's time at checked.
-	groupTime, checked time.Time
+	// status is the member's status at checked, or nil.
+	status  *raft.Status
+	checked time.Time
 	// last is the alarm that was last proposed, and pause the time before it is repeated.
 	last  alarm
 	pause time.Duration
@@ -62,9 +69,11 @@ func (m *Machine) RaiseAlarms(own *member.Member, earliest AlarmFunc) {
 			earliest: earliest, encoding: m.encoding, group: own.Group,
 			watcher: m.state.NewWatcher(), logger: own.Logger(),
 		}
+		a.trials = alarmTrials{machine: m, member: own, logger: a.logger}
 		for leading.Err() == nil {
 			a.run(leading)
 		}
+		a.trials.release()
 		a.watcher.Close()
 	}
 }
@@ -87,16 +96,22 @@ func (a *alarms) run(ctx context.Context) {
 func (a *alarms) step(ctx context.Context) {
 	next, err := a.next()
 	if a.report(err); next.encoded == nil {
+		a.trials.release()
 		_ = a.watcher.Wait(ctx)
 		return
 	}
 	if wait := next.at.Sub(a.now(ctx)); wait > 0 {
+		a.trials.release()
 		due, cancel := context.WithTimeout(ctx, min(wait, alarmWaitMax))
 		defer cancel()
 		_ = a.watcher.Wait(due)
 		return
 	}
-	if !next.at.Equal(a.last.at) || !bytes.Equal(next.encoded, a.last.encoded) {
+	if a.trials.machine.cfg.HasSkip && !a.trials.allows(ctx, next, a.commandOf(ctx, next)) {
+		_ = async.Sleep(ctx, clockCheck) // a correction need not change what Alarm reads
+		return
+	}
+	if !next.equals(a.last) {
 		a.last, a.pause, a.failure = next, 0, ""
 	}
 	_, err = a.group.Client().Propose(ctx, next.encoded)
@@ -129,12 +144,23 @@ func (a *alarms) next() (next alarm, err error) {
 
 // now returns a time that the next command will have at least. It may differ from this clock.
 func (a *alarms) now(ctx context.Context) time.Time {
-	if time.Since(a.checked) > clockCheck {
+	if time.Since(a.checked) >= clockCheck {
 		if status, err := a.group.Status(ctx); err == nil {
-			a.groupTime, a.checked = time.Unix(0, status.TimeUnixNano), time.Now()
+			a.status, a.checked = status, time.Now()
 		}
 	}
-	return a.groupTime.Add(time.Since(a.checked))
+	if a.status == nil {
+		return time.Time{}
+	}
+	return time.Unix(0, a.status.TimeUnixNano).Add(time.Since(a.checked))
+}
+
+// commandOf returns about the command that the machine would get for an alarm that is due.
+func (a *alarms) commandOf(ctx context.Context, due alarm) raft.Command {
+	return raft.Command{
+		Index: raft.Index(a.status.GetAppliedIndex() + 1), Term: raft.Term(a.status.GetTerm()),
+		Time: a.now(ctx).UTC(), Version: a.status.GetGroupVersion(), Data: due.encoded,
+	}
 }
 
 // report logs a failure, unless it is the same as before.

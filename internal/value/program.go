@@ -35,6 +35,8 @@ type Config struct {
 	IsStrict bool
 	// Version is that of the apply function.
 	Version uint32
+	// HasSkip reports that Options.Skip has an index that may be of this group.
+	HasSkip bool
 	// AskTimeout limits the requests of actors.
 	AskTimeout time.Duration
 	// Logger returns a logger that never blocks. Most values never need one.

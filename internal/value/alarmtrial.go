@@ -1,0 +1,127 @@
+package value
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/member"
+	"example.com/raftactor/internal/value/feed"
+	"example.com/raftactor/internal/value/state"
+)
+
+// A skipped command leaves the state as it is. If an alarm has caused the command, the state still
+// asks for it, and the next leader would stop all members again at a new index.
+//
+// The members cannot remember that alarm, because a snapshot may have replaced the command, and has
+// no place for it. Instead, while a skip is set, the leader first applies each alarm to a copy of the
+// state. It holds back an alarm that fails there. That ends by itself when the program or the state
+// is corrected.
+
+// trialPauseFactor is the time between two trials in relation to their cost. A large state with many
+// alarms thus gets only some of them tried: the first one, and any that has failed before.
+const trialPauseFactor = 20
+
+// alarmTrials are the trials of one leadership.
+type alarmTrials struct {
+	machine *Machine
+	member  *member.Member
+	logger  hclog.Logger
+
+	// pausedUntil is the end of the pause after the last trial.
+	pausedUntil time.Time
+	// failed is the last alarm that has failed. failedAt is the index that its command had, or zero
+	// if another has passed since.
+	failed   alarm
+	failedAt raft.Index
+	isHeld   bool
+}
+
+// allows reports whether an alarm that is due may be proposed. c is the command that it would be.
+func (t *alarmTrials) allows(ctx context.Context, due alarm, c raft.Command) bool {
+	isInPause, hasFailed := time.Now().Before(t.pausedUntil), due.equals(t.failed)
+	switch {
+	case t.failedAt != 0 && isInPause, hasFailed && (isInPause || c.Index == t.failedAt):
+		return false
+	case isInPause:
+		return true
+	}
+	start := time.Now()
+	err := t.try(ctx, c)
+	t.pausedUntil = time.Now().Add(trialPauseFactor * time.Since(start))
+	if err == nil {
+		t.failedAt = 0
+		t.release()
+		return true
+	}
+	if ctx.Err() == nil {
+		t.hold(due, c.Index, err)
+	}
+	return false
+}
+
+func (t *alarmTrials) hold(due alarm, index raft.Index, err error) {
+	if !t.isHeld {
+		t.logger.Error("holding back an alarm whose command fails", "error", err)
+	}
+	t.failed, t.failedAt, t.isHeld = due, index, true
+	cause, _, _ := strings.Cut(err.Error(), "\n")
+	t.member.SetHeldAlarm(fmt.Sprintf("the command of the alarm for %v fails, so the leader holds "+
+		"it back, with all later alarms: keep the Skip setting until the program or the state is "+
+		"corrected: %s", due.at.UTC(), cause))
+}
+
+// release ends the report of an alarm that is held back.
+func (t *alarmTrials) release() {
+	if t.isHeld {
+		t.isHeld = false
+		t.member.SetHeldAlarm("")
+	}
+}
+
+// try returns the failure of a command in a copy of the state, or the error of ctx.
+func (t *alarmTrials) try(ctx context.Context, c raft.Command) error {
+	ended := make(chan error, 1)
+	go func() { // the command may hang
+		err := async.ErrGoexit
+		defer func() { ended <- err }()
+		var copied *Machine
+		if copied, err = t.machine.copied(); err != nil {
+			t.logger.Warn("proposing an alarm without a trial", "error", err)
+			err = nil
+			return
+		}
+		err = async.ErrGoexit
+		_, err = copied.Apply(c)
+	}()
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// copied returns a machine with a copy of the state, as a snapshot makes one.
+func (m *Machine) copied() (_ *Machine, err error) {
+	defer recoverAs(&err, "copying the state")
+	captured, err := m.capture()
+	if err != nil {
+		return nil, err
+	}
+	defer captured.Release()
+	var data bytes.Buffer
+	if _, err := captured.WriteTo(&data); err != nil {
+		return nil, err
+	}
+	copied := &Machine{
+		definition: m.definition, state: state.New(m.cfg.Program.NewState()), feed: feed.New(0),
+	}
+	return copied, copied.Restore(&data)
+}
