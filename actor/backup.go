@@ -41,6 +41,10 @@ func (b *backups) startSnapshotRead(m *ReadSnapshot, sender *actor.PID) {
 }
 
 func (b *backups) readSnapshot(m *ReadSnapshot) (reply any) {
+	if b.isOutvoted.Load() {
+		return reject.WithTag(reject.New(Code_FAILED_PRECONDITION, Outcome_NOT_APPLIED,
+			"this member has another state than a majority of the voters: back up another"), m.Tag)
+	}
 	if m.Index == streamIndex {
 		return b.streams.read(m)
 	}

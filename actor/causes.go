@@ -24,6 +24,7 @@ var knownEffects = []struct {
 	{Problem_DISK_NEARLY_FULL, []Problem_Kind{Problem_DISK_FULL}},
 	{Problem_STORAGE_STALLED, []Problem_Kind{Problem_DISK_FULL}},
 	{Problem_SNAPSHOT_FAILED, nil}, // it can also fill the disk, so its reporter names the cause
+	{Problem_DIVERGED, nil},        // an outvoted member need not name a peer with other results
 	{Problem_REPLICATION_STALLED, holdUpsAnd()},
 	{Problem_CATCHING_UP, holdUpsAnd(Problem_MACHINE_STALLED, Problem_REPLICATION_STALLED)},
 	{Problem_MACHINE_BEHIND, holdUpsAnd(Problem_MACHINE_STALLED, Problem_CATCHING_UP)},

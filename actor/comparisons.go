@@ -30,7 +30,7 @@ const (
 
 // comparisons compares this member's state, and the commands that it has skipped, with those of the
 // others. A member sends each value that it finds to all. They reply with their own for the index,
-// which they look for if they have not passed it. A difference stops no member.
+// which they look for if they have not passed it. outvoted.go has the consequences of a difference.
 type comparisons struct {
 	*core
 	outbox *outbox
@@ -42,8 +42,8 @@ type comparisons struct {
 	early       []peerValue
 	differences []peerValue
 	repeatAt    int64 // in ticks
-	// isOutvoted: a majority of the voters agrees on another state than this member has.
-	isOutvoted bool
+	// judgedAt is the newest index at which a majority of the voters has agreed on a state.
+	judgedAt Index
 	// reported has the problem. It is apart from that of different results, which may end sooner.
 	reported reportedProblems
 
@@ -119,6 +119,7 @@ func (c *comparisons) repeat() {
 		}
 	}
 	c.resolve(func(d peerValue) bool { return !c.isMember(d.peer, d.incarnation) })
+	c.reviewVerdict()
 	for _, d := range c.differences { // a member that has restarted without Skip sends no value
 		if own := c.find(d.Comparison); own != nil && d.Subject == node.SubjectSkipped {
 			c.send(d.peer, own, false)
@@ -168,7 +169,9 @@ func (c *comparisons) onPeer(from ID, m *node.ResultChecksum) {
 	v := peerValue{m.Comparison, from, m.Incarnation}
 	switch own := c.find(v.Comparison); {
 	case v.Subject == node.SubjectState && m.Program != c.program():
-		c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
+		if !c.isOutvoted.Load() { // the upgrade of the others does not correct this member
+			c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
+		}
 	case own != nil:
 		c.compare(own, v)
 	default:
@@ -201,24 +204,7 @@ func (c *comparisons) compare(own *ownValue, v peerValue) {
 			Group: c.cfg.Group, Member: c.cfg.ID, Peer: v.peer, First: v.Index, Last: v.Index,
 		})
 	}
-	if !c.isOutvoted && c.isMajority(own.differing, func(d peerValue) bool {
-		return d.Value == v.Value
-	}) {
-		c.isOutvoted = true
-		c.report()
-	}
-}
-
-// isMajority reports whether the states among the values that pass a test come from a majority of
-// the voters.
-func (c *comparisons) isMajority(values []peerValue, passes func(peerValue) bool) bool {
-	members, voters := c.node.Configuration(), 0
-	for _, v := range values {
-		if v.Subject == node.SubjectState && members.IsVoter(v.peer) && passes(v) {
-			voters++
-		}
-	}
-	return voters > members.VoterCount()/2
+	c.judge(own)
 }
 
 // resolve drops the differences that have ended.
@@ -232,13 +218,14 @@ func (c *comparisons) resolve(hasEnded func(peerValue) bool) {
 // report updates the problem. It names no peer if a majority has another state, and otherwise
 // the first peer that differs.
 func (c *comparisons) report() {
-	c.isOutvoted = c.isOutvoted && c.isMajority(c.differences, func(peerValue) bool { return true })
 	switch {
 	case len(c.differences) == 0:
+		c.isOutvoted.Store(false)
 		c.reported.resolve(Problem_DIVERGED)
-	case c.isOutvoted:
+	case c.isOutvoted.Load():
 		c.reported.report(Problem_DIVERGED, 0, "a majority of the voters has another state than "+
-			"this member, which is therefore not ready; %s", c.differences[0].difference())
+			"this member, which therefore serves no reads and does not lead; %s",
+			c.differences[0].difference())
 	default:
 		d := c.differences[0]
 		c.reported.report(Problem_DIVERGED, uint64(d.peer), "%s", d.difference())

@@ -2,6 +2,7 @@ package raft
 
 import (
 	"math/rand/v2"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -31,6 +32,8 @@ type core struct {
 	// failure is the reason why the member has failed, or nil.
 	failure error
 	stopped bool
+	// isOutvoted: a majority of the voters has another state (outvoted.go). Any goroutine reads it.
+	isOutvoted atomic.Bool
 
 	// events and logger outlive the raft actor, because they report how it ended.
 	events   *async.Queue[any]

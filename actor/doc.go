@@ -114,6 +114,9 @@
 // A member whose fault comes and goes looks healthy in between, and each try as the leader would
 // cost two elections. Stalls, freezes and outages therefore put it on probation (probation.go).
 //
+// A member whose state a majority contradicts is unfit, too. It keeps its vote, because its log is
+// right, but lets its state reach no client and no other member (outvoted.go).
+//
 // A disk that is only slow needs no rule. The machine gets an entry as soon as a majority has
 // stored it, whether or not this member has. After a crash, the member gets the entry again from
 // its leader. That would leave a durable machine ahead of its log, so such a machine waits for the

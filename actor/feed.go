@@ -63,6 +63,7 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
 			LastIndex: lastIndex, History: f.history, ChildProps: f.cfg.criticalChildProps,
 			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
+			IsOutvoted: &f.isOutvoted,
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)

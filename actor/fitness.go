@@ -37,13 +37,12 @@ const (
 // others, in elections and transfers. The balancer of the process reads it from the status.
 type fitness struct {
 	*core
-	step        func(node.Event) []node.Action
-	catchUp     *catchUp
-	held        *heldMessages
-	feed        *applierFeed
-	addresses   *addressBook
-	ticks       *tickCounter
-	comparisons *comparisons
+	step      func(node.Event) []node.Action
+	catchUp   *catchUp
+	held      *heldMessages
+	feed      *applierFeed
+	addresses *addressBook
+	ticks     *tickCounter
 
 	// now counts the ticks without those in which the process was suspended or short of CPU. All
 	// times below are on this clock, so a busy host makes no member unfit.
@@ -96,7 +95,7 @@ func (f *fitness) update(s *node.Status, applied Index) (hasActions bool) {
 	now := node.Fitness{
 		Condition: condition, DiskStalled: stallsDisk(cause), Priority: int16(f.cfg.Priority),
 		DelayTicks:   uint32(min(f.comparableDelay(cause, isLeader), math.MaxUint32)),
-		Disconnected: f.addresses.disconnected, Diverged: cause == causeDiverged,
+		Disconnected: f.addresses.disconnected, Diverged: f.isOutvoted.Load(),
 	}
 	if now != f.reported {
 		f.reported = now
@@ -121,7 +120,7 @@ func (f *fitness) judge(machine, disk int64) (node.Condition, string) {
 		return node.ConditionStalled, causeMachineStalled
 	case isDiskFull(f.storage):
 		return node.ConditionStalled, causeDiskFull
-	case f.comparisons.isOutvoted:
+	case f.isOutvoted.Load():
 		return node.ConditionStalled, causeDiverged
 	case disk > (diskLimit-1)/2:
 		return node.ConditionSlow, causeDiskSlow

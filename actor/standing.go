@@ -13,9 +13,10 @@ type standing struct {
 	hub             *subscribe.Hub
 	feed            *applierFeed
 	removalDetector *removalDetector
+	comparisons     *comparisons
 
 	isSuperseded, isReplicationStalled bool
-	// exclusion is the problem because of which the member gets no more commands, or nil.
+	// exclusion is the problem because of which the member serves no streams, or nil.
 	exclusion *Problem
 }
 
@@ -46,9 +47,9 @@ func (s *standing) update(now *node.Status) {
 }
 
 // updateExclusion ends the streams of a member that has belonged to the group, and no longer does,
-// or that cannot follow its leader.
+// that cannot follow its leader, or that is outvoted.
 func (s *standing) updateExclusion(now *node.Status) {
-	kind := Problem_KIND_UNSPECIFIED
+	kind, problems := Problem_KIND_UNSPECIFIED, &s.problems
 	switch {
 	case s.isSuperseded:
 		kind = Problem_SUPERSEDED
@@ -56,9 +57,11 @@ func (s *standing) updateExclusion(now *node.Status) {
 		kind = Problem_REMOVED
 	case now.ContradictedBy != node.None:
 		kind = Problem_GROUP_CONFLICT
+	case s.isOutvoted.Load():
+		kind, problems = Problem_DIVERGED, &s.comparisons.reported
 	}
 	if kind != s.exclusion.GetKind() {
-		s.exclusion = s.problems.find(kind)
+		s.exclusion = problems.find(kind)
 		s.hub.SetExclusion(s.exclusion.GetDetail())
 		s.notify(keeper.Excluded{Problem: s.exclusion})
 		if s.exclusion != nil {

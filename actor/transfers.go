@@ -62,13 +62,21 @@ func (s *snapshotTransfers) sendSnapshot(a *node.SendSnapshot) {
 	t.PID = s.children.spawnTransfer(&transfer.Sender{
 		Transfer: t, Owner: s.self, Snapshot: snapshot,
 		Storage:    damageReportingStorage{s.storage, s.mailbox},
-		Send:       func(e *node.PeerEnvelope) { s.outbox.sendTo(t.Peer, *t.Address.Load(), e) },
+		Send:       func(e *node.PeerEnvelope) { s.sendChunk(t, e) },
 		Room:       func() int { return s.outbox.chunkRoom(t.Peer, *t.Address.Load()) },
 		DelayTicks: s.retryDelays[a.To], TickInterval: s.cfg.TickInterval,
 	})
 	s.senders[a.To] = t
 	s.publish()
 	s.logger.Info("sending a snapshot", "to", uint64(a.To), "index", uint64(snapshot.Meta.Index))
+}
+
+// sendChunk drops the chunks of an outvoted member, so that its transfers fail as on a broken link,
+// also those that have begun. It is safe for concurrent use.
+func (s *snapshotTransfers) sendChunk(t *transfer.Transfer, e *node.PeerEnvelope) {
+	if !s.isOutvoted.Load() {
+		s.outbox.sendTo(t.Peer, *t.Address.Load(), e)
+	}
 }
 
 // snapshotSent handles the end of a sender, unless another one has replaced it.

@@ -9,6 +9,7 @@ const speedupMin = 3
 //
 //  1. A stalled leader gives way to any voter that is three times as fast. The comparison is
 //     relative: if a command or all disks are slow for every member, another leader gains nothing.
+//     A leader with a wrong state gives way to any voter that is not stalled.
 //  2. Otherwise the better rank wins, unless an operator has placed the leader. A priority is no
 //     reason to give way to a voter that is three times as slow, but [NeverLeads] is.
 //
@@ -16,6 +17,9 @@ const speedupMin = 3
 // in a moment, and a leader that has to leave requests its transfer.
 func leadsBetter(voter, leader Fitness, isPlaced bool) bool {
 	voterDelay, leaderDelay := uint64(voter.DelayTicks), uint64(leader.DelayTicks)
+	if leader.Diverged {
+		return voter.Condition < ConditionStalled
+	}
 	if leader.Condition >= ConditionStalled {
 		return speedupMin*voterDelay <= leaderDelay
 	}

@@ -196,3 +196,10 @@ func TestALeaderWithAStalledDiskGivesWayToAVoterThatNeverLeads(t *testing.T) {
 	}
 	t.Errorf("no transfer to member 3; the disk is stalled: %v", s.isDiskStalled())
 }
+
+func TestADivergedLeaderGivesWayToAnyVoterThatIsNotStalled(t *testing.T) {
+	leader := Fitness{Condition: ConditionStalled, DelayTicks: 20, Diverged: true}
+	slow := Fitness{Condition: ConditionSlow, DelayTicks: 15}
+	equal(t, "a slow voter", leadsBetter(slow, leader, true), true)
+	equal(t, "a stalled voter", leadsBetter(Fitness{Condition: ConditionStalled}, leader, true), false)
+}

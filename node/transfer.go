@@ -124,9 +124,10 @@ func (n *Node) mayHaveLog(id ID) bool {
 // handleTimeoutNow asks the leader to confirm the transfer, because the message may be old: it must
 // not depose a healthy leader. After the confirmation, the member campaigns. A member that does not
 // vote, or whose log differs from the leader's, ignores the message. So does one that never leads,
-// unless the leader insists.
+// unless the leader insists, and one with a wrong state.
 func (n *Node) handleTimeoutNow(m *TimeoutNow) {
 	if m.LastIndex == n.last() && n.members.voters.contains(n.id) && n.mayCampaign() &&
+		!n.reportedFitness.Diverged &&
 		(!n.reportedFitness.neverLeads() || m.Transfer&transferInsists != 0) {
 		n.election.round, n.election.confirmationSent = m.Transfer, n.clock
 		n.sendPreVote(m.From)

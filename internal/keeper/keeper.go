@@ -72,8 +72,8 @@ type Halted struct {
 	MeterFailure func()
 }
 
-// Excluded reports that the member gets no more commands, because of a problem. If that is nil, the
-// member belongs to its group again.
+// Excluded reports that the member gets no more commands, or must not show its state, because of a
+// problem. If that is nil, the member serves again.
 type Excluded struct{ Problem *raftpb.Problem }
 
 // Stopped is the last event. Watchers get Self in Terminated, and the keeper may change its address.

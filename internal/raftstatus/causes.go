@@ -34,6 +34,8 @@ func isCausedBy(p *raftpb.Problem, other *raftpb.Status) bool {
 	switch p.Kind {
 	case raftpb.Problem_DISK_FULL: // a follower names its leader, whichever disks are full
 		return p.Member != 0 && HasFullDisk(other)
+	case raftpb.Problem_DIVERGED:
+		return p.Member == other.GetId() && IsOutvoted(other)
 	case raftpb.Problem_MACHINE_BEHIND:
 		return p.Member != 0 && p.Member == other.GetId() && Has(other,
 			raftpb.Problem_MACHINE_BEHIND, raftpb.Problem_MACHINE_STALLED,

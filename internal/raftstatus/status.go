@@ -34,6 +34,9 @@ func makesUnready(p *raftpb.Problem) bool {
 	return isOutvoted(p)
 }
 
+// IsOutvoted reports whether a majority has another state than a member. The status may be nil.
+func IsOutvoted(s *raftpb.Status) bool { return slices.ContainsFunc(s.GetProblems(), isOutvoted) }
+
 // isOutvoted reports whether a majority has another state than the member with this problem. Any
 // other difference names the peer, and does not show which state is right.
 func isOutvoted(p *raftpb.Problem) bool {

@@ -1,10 +1,6 @@
 package raftstatus
 
-import (
-	"slices"
-
-	"example.com/raftactor/raftpb"
-)
+import "example.com/raftactor/raftpb"
 
 // A Fault is the reason why a member does not work. All that count voters or choose among members
 // do so by [FaultOf], so that their results agree.
@@ -65,8 +61,7 @@ func FaultOf(view *raftpb.Status, m *raftpb.MemberInfo, own *raftpb.Status) Faul
 		return NeedsSnapshot
 	case m.LogBehind, isCatchingUp(view, m, own):
 		return LogBehind
-	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED),
-		slices.ContainsFunc(own.GetProblems(), isOutvoted):
+	case m.MachineStalled, Has(own, raftpb.Problem_MACHINE_STALLED), IsOutvoted(own):
 		return MachineStalled
 	case m.Distant:
 		return Distant

@@ -42,11 +42,23 @@ func (l *local) catchUp(ctx context.Context) (view, error) {
 
 // ready waits until the member has applied all acknowledged commands.
 func (l *local) ready(ctx context.Context) (present view, err error) {
+	if err := l.checkState(); err != nil {
+		return view{}, fmt.Errorf("raftactor: reading: %w", err)
+	}
 	if present.Index, err = l.member.Ready(ctx); err != nil {
 		return view{}, l.member.Explain(err)
 	}
 	present.live = l.machine.state
 	return present, nil
+}
+
+// checkState fails a read of an outvoted member at once. The member would reject its request, but
+// the client would repeat that until the end of its context.
+func (l *local) checkState() error {
+	if err := l.member.CheckState(); err != nil {
+		return fmt.Errorf("%w: %w", raft.ErrNotApplied, err)
+	}
+	return nil
 }
 
 func (l *local) answer(ctx context.Context, c *call) ([]byte, error) {
@@ -87,7 +99,27 @@ func (l *local) whileReachable(ctx context.Context, ask func(context.Context) er
 	return l.whileBelonging(ctx, ask)
 }
 
-// whileBelonging runs a stream until the member gets no more commands, and returns that cause.
+// whileCorrect ends a stream when the member is outvoted. Its copy of the state may have come from
+// that member, and this process's apply function may be the cause.
+func (l *local) whileCorrect(ctx context.Context, stream func(context.Context) error) error {
+	if err := l.member.CheckState(); err != nil {
+		return err
+	}
+	running, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(l.member.Belonging(), func() {
+		if err := l.member.CheckState(); err != nil {
+			cancel(err)
+		}
+	})()
+	err := stream(running)
+	if err != nil && ctx.Err() == nil && running.Err() != nil {
+		return context.Cause(running)
+	}
+	return err
+}
+
+// whileBelonging runs a stream until the member serves no more streams, and returns that cause.
 func (l *local) whileBelonging(ctx context.Context, stream func(context.Context) error) error {
 	belonging := l.member.Belonging()
 	running, cancel := context.WithCancel(ctx)

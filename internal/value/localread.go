@@ -117,6 +117,9 @@ func (l *local) localView(ctx context.Context, minIndex raft.Index) (view, error
 	isEnough := func() bool { return raft.Index(index.Load()) >= max(minIndex, 1) }
 	mustAsk := ctx.Err() != nil || l.member.Belonging().Err() != nil || !isEnough()
 	for mustAsk {
+		if err := l.checkState(); err != nil {
+			return view{}, localFailure(minIndex, err)
+		}
 		_, err := l.member.Client().QueryLocal(ctx, []byte(requestLocal), minIndex)
 		if err != nil {
 			return view{}, localFailure(minIndex, l.member.Explain(err))

@@ -33,6 +33,10 @@ func (*remote) whileReachable(ctx context.Context, ask func(context.Context) err
 	return ask(ctx)
 }
 
+func (*remote) whileCorrect(ctx context.Context, stream func(context.Context) error) error {
+	return stream(ctx)
+}
+
 func (*remote) explainEnd(err error) error { return err }
 
 func (r *remote) catchUp(ctx context.Context) (view, error) {

@@ -19,6 +19,10 @@ type Change struct {
 // Watch yields the present state, and then each command with its result. It returns nil when yield
 // has returned false.
 func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
+	return v.source.whileCorrect(ctx, func(ctx context.Context) error { return v.watch(ctx, yield) })
+}
+
+func (v *Value) watch(ctx context.Context, yield func(Change) bool) error {
 	isOutdated := false
 	for request := requestRecentState; ; request = requestState {
 		var fetched stateCopy

@@ -204,6 +204,12 @@ func (g *Group) Verdict() Verdict {
 		v.Title = "The group works, " + tolerance(v.spare, v.spare < tally.Voters-tally.Needed())
 		v.Level, v.Reason = g.working(lost, silent, v.Problems)
 	}
+	isComplete := v.Works && len(lost)+len(silent) == 0
+	if outvoted := g.explainOutvoted(isComplete); outvoted != "" && isComplete && !g.isOutside() {
+		v.Reason = outvoted
+	} else if outvoted != "" {
+		v.Reason += " " + outvoted
+	}
 	return v
 }
 
@@ -272,6 +278,8 @@ func (g *Group) working(
 	switch members, failures, unconfirmed := len(g.Best.Members), g.failures(), g.unconfirmed(); {
 	case g.isOutside():
 		return warning, fmt.Sprintf("Member %d, which was asked, is not in the group.", g.Own.Id)
+	case len(failures) > 0 && failures[0].Kind == raftpb.Failure_DIVERGED:
+		return warning, describeFailures(failures) + ": " + withAdvice(failures[0].Failure)
 	case len(failures) > 0:
 		return warning, fmt.Sprintf("%s: %s.", describeFailures(failures), failures[0].Cause)
 	case len(unconfirmed) > 1 && len(unconfirmed) == len(silent):
@@ -293,6 +301,8 @@ func (g *Group) working(
 		return warning, g.describeLinks()
 	case len(problems) == 1 && problems[0].Kind == raft.Problem_DRAINED.String():
 		return warning, fmt.Sprintf("The process of member %d is drained.", problems[0].Member)
+	case len(problems) > 0 && problems[0].Kind == raft.Problem_DIVERGED.String():
+		return warning, "Some members differ in their states or results: read their problems."
 	case len(problems) > 0:
 		return warning, fmt.Sprintf("Member %d reports a problem.", problems[0].Member)
 	case members == 1:

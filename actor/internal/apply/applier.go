@@ -44,6 +44,8 @@ type Config struct {
 	Skips *Skips
 	// IsLeader reports whether the member leads. Written by the raft actor.
 	IsLeader *atomic.Bool
+	// IsOutvoted reports whether a majority has another state. Written by the raft actor.
+	IsOutvoted *atomic.Bool
 	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
 	IsSnapshotAwaited *atomic.Bool
 	// FinishedCount counts the items of [Work] that the applier has done.

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"log/slog"
+	"sync/atomic"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -28,7 +29,7 @@ func (acceptingMachine) Apply(machine.Command) ([]byte, error) { return nil, nil
 func newApplier() *applier {
 	a := New(Config{
 		Hub: new(subscribe.Hub), Stats: new(stats.Member), UnappliedBytesMax: 1 << 20,
-		ChecksumEntries: 4096,
+		ChecksumEntries: 4096, IsOutvoted: new(atomic.Bool),
 	}).(*applier)
 	a.machine = acceptingMachine{}
 	return a

@@ -3,6 +3,7 @@ package apply
 import (
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"example.com/raftactor/actor/internal/request"
@@ -16,7 +17,8 @@ import (
 // superseded.
 func TestOnlyTheTermThatIsSupersededIsAnswered(t *testing.T) {
 	system := quietSystem()
-	a := &applier{Config: Config{System: system, Stats: &stats.Member{}}, applied: 4}
+	cfg := Config{System: system, Stats: &stats.Member{}, IsOutvoted: new(atomic.Bool)}
+	a := &applier{Config: cfg, applied: 4}
 	before := []*request.Request{{Index: 5, Term: 3}, {Index: 6, Term: 3}}
 	since := []*request.Request{{Index: 5, Term: 4}, {Index: 6, Term: 4}}
 	for _, c := range slices.Concat(before, since) {
@@ -73,7 +75,7 @@ func TestTheApplierAnswersEachRequestOnce(t *testing.T) {
 		a := &applier{
 			Config: Config{
 				System: system, Stats: &stats.Member{}, Hub: &subscribe.Hub{},
-				UnappliedBytesMax: 1 << 30,
+				UnappliedBytesMax: 1 << 30, IsOutvoted: new(atomic.Bool),
 			},
 			results: blockChecksum{entries: 1 << 20},
 		}
@@ -163,5 +165,19 @@ func TestSettledRunsAreForgotten(t *testing.T) {
 	}
 	if len(a.awaited) > 0 {
 		t.Errorf("%d requests wait though all are answered", len(a.awaited))
+	}
+}
+
+func TestAnOutvotedMemberReturnsNoResultToAnEarlierRequest(t *testing.T) {
+	a := newApplier()
+	a.IsOutvoted.Store(true)
+	for kind, want := range map[request.Kind]raftpb.Outcome{
+		request.Propose: raftpb.Outcome_UNKNOWN, request.Query: raftpb.Outcome_NOT_APPLIED,
+	} {
+		o := &outcomes{}
+		a.complete(&request.Request{Kind: kind, Responder: o}, request.Reply{Result: []byte("x")})
+		if got := o.replies[0]; got.Result != nil || got.Rejected.GetOutcome() != want {
+			t.Errorf("kind %d: got %+v, want a rejection with %v", kind, got, want)
+		}
 	}
 }

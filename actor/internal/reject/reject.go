@@ -49,6 +49,12 @@ func Stopped(outcome raftpb.Outcome) *raftpb.Rejected {
 	return New(raftpb.Code_STOPPED, outcome, "the member has stopped; ask another one")
 }
 
+// Outvoted returns the rejection by a member whose state a majority contradicts.
+func Outvoted(outcome raftpb.Outcome) *raftpb.Rejected {
+	return ForNow(raftpb.Code_NOT_LEADER, outcome,
+		"this member has another state than a majority of the voters; ask another member")
+}
+
 // TimedOut returns the rejection of a request whose deadline has passed.
 func TimedOut(outcome raftpb.Outcome) *raftpb.Rejected {
 	if outcome == raftpb.Outcome_UNKNOWN {
