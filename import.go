@@ -76,13 +76,14 @@ func valueSource(m *value.Machine, i *Import) source {
 	if i == nil {
 		return source{newMachine: m.NewMachine}
 	}
-	return source{newMachine: m.NewMachine, load: func() (view raft.View, index raft.Index, err error) {
+	load := func() (view raft.View, index raft.Index, err error) {
 		view, err = m.ViewOfNew(func(state any) error {
 			index, err = i.load(state)
 			return err
 		})
 		return view, index, err
-	}}
+	}
+	return source{newMachine: m.NewMachine, load: load}
 }
 
 // machineSource returns the source of the program's own machine. The import may be nil.

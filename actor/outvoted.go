@@ -14,8 +14,8 @@ import (
 //   - It answers no query, and returns no result of its own machine (dispatch.go, the applier). It
 //     still forwards commands, because their results come from the leader.
 //   - Its streams end (standing.go), and it sends neither snapshots nor backups.
-//   - It campaigns after all others. If only it has the newest entries, it has to win. It then takes
-//     no command, and hands over as soon as another voter has those entries.
+//   - It campaigns after all others. If only it has the newest entries, it has to win. It then
+//     takes no command, and hands over as soon as another voter has those entries.
 //
 // The verdict has to outlast the majority that gave it. Otherwise the replacement of one correct
 // voter would end it, and the new voter might get this member's snapshot.

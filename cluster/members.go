@@ -41,8 +41,8 @@ func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
 	return !m.Voter || voters == 2 || voters > 3
 }
 
-// hasReplacement reports whether a learner is up to date, and waits for a vote. It takes none beside
-// a voter that is gone.
+// hasReplacement reports whether a learner is up to date, and waits for a vote. It takes none
+// beside a voter that is gone.
 func (s *steward) hasReplacement(ctx context.Context, status *raft.Status) bool {
 	ctx, cancel := context.WithTimeout(ctx, s.options.electionTimeout())
 	defer cancel()

@@ -16,9 +16,9 @@ type Fitness struct {
 	// DiskStalled reports that the cause of [ConditionStalled] is a disk that hangs or is full, so
 	// that the member stores no commands. Otherwise the cause is its machine.
 	DiskStalled bool
-	// Diverged reports that a cause of [ConditionStalled] is a machine with a wrong state. The member
-	// then campaigns after all others, and accepts no transfer. As the leader, it gives way to any
-	// voter that is not stalled, and waits for no successor to get ahead of it.
+	// Diverged reports that a cause of [ConditionStalled] is a machine with a wrong state. The
+	// member then campaigns after all others, and accepts no transfer. As the leader, it gives way
+	// to any voter that is not stalled, and waits for no successor to get ahead of it.
 	Diverged bool
 	// Disconnected has bit k set if there is no connection to Members[k] of this member's newest
 	// configuration. Followers exchange no messages, so only the transport knows whether they could

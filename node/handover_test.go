@@ -201,5 +201,6 @@ func TestADivergedLeaderGivesWayToAnyVoterThatIsNotStalled(t *testing.T) {
 	leader := Fitness{Condition: ConditionStalled, DelayTicks: 20, Diverged: true}
 	slow := Fitness{Condition: ConditionSlow, DelayTicks: 15}
 	equal(t, "a slow voter", leadsBetter(slow, leader, true), true)
-	equal(t, "a stalled voter", leadsBetter(Fitness{Condition: ConditionStalled}, leader, true), false)
+	stalled := Fitness{Condition: ConditionStalled}
+	equal(t, "a stalled voter", leadsBetter(stalled, leader, true), false)
 }

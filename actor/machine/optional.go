@@ -4,7 +4,8 @@ import "example.com/raftactor/node"
 
 // A StateHasher is a [Machine] whose members compare their states. They report a difference as the
 // problem DIVERGED. A member whose state differs from that of a majority neither leads nor answers
-// queries, and all others continue. Only members with the same executable and Config.Version compare.
+// queries, and all others continue. Only members with the same executable and Config.Version
+// compare.
 type StateHasher interface {
 	// HashState captures the state, like Snapshot: no command is applied meanwhile. The member
 	// calls sum exactly once, on another goroutine, while it applies later commands. Equal states

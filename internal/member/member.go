@@ -81,8 +81,8 @@ func (m *Member) PID() *actor.PID {
 // HasLog reports whether the member runs, and has an entry or a snapshot.
 func (m *Member) HasLog() bool { return m.ownStatus().GetLastIndex() > 0 }
 
-// SetHeldAlarm reports why an alarm is held back, as a problem that keeps the operator from removing
-// a skip. An empty text ends the problem.
+// SetHeldAlarm reports why an alarm is held back, as a problem that keeps the operator from
+// removing a skip. An empty text ends the problem.
 func (m *Member) SetHeldAlarm(detail string) {
 	if detail == "" {
 		m.heldAlarm.Store(nil)

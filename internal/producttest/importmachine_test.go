@@ -146,12 +146,14 @@ func TestAnImportThatDoesNotRestoreIsRepeated(t *testing.T) {
 						latest.count, latest.index = 1000, oldIndex
 						return oldIndex, nil
 					})
-					m, err := raftactor.OpenMachine(p.System, "census", p.Options, func() raft.Machine {
-						if latest = (&flawedCensus{flaw: flaw}); c.isDurable {
+					newMachine := func() raft.Machine {
+						latest = &flawedCensus{flaw: flaw}
+						if c.isDurable {
 							return latest
 						}
 						return &volatile{latest}
-					})
+					}
+					m, err := raftactor.OpenMachine(p.System, "census", p.Options, newMachine)
 					if err == nil {
 						t.Cleanup(func() { m.Close(context.Background()) })
 					}

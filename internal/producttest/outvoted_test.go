@@ -19,8 +19,8 @@ import (
 
 func addThousandfold(total *int, n int) (int, error) { return addUp(total, 1000*n) }
 
-// openWithWrong opens the group "sum", in which some members apply commands wrongly. Member 1 leads,
-// and the total is still 0.
+// openWithWrong opens the group "sum", in which some members apply commands wrongly. Member 1
+// leads, and the total is still 0.
 func openWithWrong(t *testing.T, p []*simtest.Process, wrong ...int) (values []*sumValue) {
 	p[0].Options.Priority = 1
 	for k, one := range p {
@@ -39,6 +39,16 @@ func openWithWrong(t *testing.T, p []*simtest.Process, wrong ...int) (values []*
 func drift(t *testing.T, v *sumValue) {
 	add(t, v, 1)
 	time.Sleep(30 * time.Second)
+}
+
+func expectReads(t *testing.T, want int, values ...*sumValue) {
+	t.Helper()
+	for k, v := range values {
+		got := 0
+		if err := v.Read(patient(t), func(total *int) { got = *total }); err != nil || got != want {
+			t.Errorf("value %d: got %d, %v, want %d", k, got, err, want)
+		}
+	}
 }
 
 func isDivergence(err error) bool {
@@ -64,14 +74,16 @@ func expectNoService(t *testing.T, v *sumValue) {
 	}
 }
 
-func verdictOf(t *testing.T, v *sumValue) (verdict struct {
+// A pageVerdict is the verdict of a status page.
+type pageVerdict struct {
 	Reason   string
 	Problems []struct{ Member int }
-},
-) {
+}
+
+func verdictOf(t *testing.T, v *sumValue) (verdict pageVerdict) {
 	w := httptest.NewRecorder()
 	admin.Handler(admin.Options{}, v).ServeHTTP(w, httptest.NewRequest("GET", "/status", nil))
-	must(t, json.Unmarshal(w.Body.Bytes(), &struct{ Verdict any }{&verdict}))
+	must(t, json.Unmarshal(w.Body.Bytes(), &struct{ Verdict *pageVerdict }{&verdict}))
 	return verdict
 }
 
@@ -109,18 +121,18 @@ func TestAnOutvotedMemberServesNothing(t *testing.T) {
 				if got := add(t, wrong, 1); got != 2 {
 					t.Errorf("got the result %d through the wrong member, want 2", got)
 				}
-				expectSums(t, 2, client, connectSum(t, w, p[k]))
+				expectReads(t, 2, client, connectSum(t, w, p[k]))
 				expectLocalTotal(t, connectSum(t, w, p[k], p[1]), 0, 2)
-				eventually(t, "a client sees 2", func() bool { return remoteWatch.total.Load() == 2 })
+				eventually(t, "it watches", func() bool { return remoteWatch.total.Load() == 2 })
 				var backup bytes.Buffer
 				must(t, wrong.Backup(patient(t), &backup))
 				if bytes.Contains(backup.Bytes(), []byte("2000")) {
 					t.Error("the backup has the wrong state")
 				}
-				verdict := verdictOf(t, values[1])
-				if !strings.HasPrefix(verdict.Reason, c.reason) || len(verdict.Problems) != len(c.wrong) ||
-					!strings.Contains(verdict.Reason, "empty directory") {
-					t.Errorf("got %+v, want %q with the remedy, and no correct member", verdict, c.reason)
+				got := verdictOf(t, values[1])
+				if !strings.HasPrefix(got.Reason, c.reason) || len(got.Problems) != len(c.wrong) ||
+					!strings.Contains(got.Reason, "empty directory") {
+					t.Errorf("got %+v, want %q, the remedy, and no correct member", got, c.reason)
 				}
 
 				closeSums(t, wrong)
@@ -183,7 +195,7 @@ func TestAnOutvotedMemberOnlyPassesItsLogOn(t *testing.T) {
 				}
 				values[0] = reopenSum(t, p[0])
 				time.Sleep(30 * time.Second)
-				expectSums(t, 2, values[:2]...)
+				expectReads(t, 2, values[:2]...)
 				expectNoService(t, values[2])
 			})
 		})
@@ -194,8 +206,8 @@ func TestWithoutAMajorityForOneStateAllMembersServe(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		values := openWithWrong(t, w.Processes(4), 0, 1)
 		drift(t, values[0])
-		expectSums(t, 1000, values[:2]...)
-		expectSums(t, 1, values[2:]...)
+		expectReads(t, 1000, values[:2]...)
+		expectReads(t, 1, values[2:]...)
 		if got := verdictOf(t, values[0]).Reason; !strings.Contains(got, "differ") {
 			t.Errorf("got %q, want the difference", got)
 		}

@@ -88,7 +88,7 @@ func TestAJoinerGetsNoVoteBesideALostVoter(t *testing.T) {
 						closeSums(t, members[2])
 						reopenSum(t, p[2])
 					}
-					eventually(t, "the joiner votes", func() bool { return isVoter(statusOf(t, joiner)) })
+					eventually(t, "it votes", func() bool { return isVoter(statusOf(t, joiner)) })
 				})
 			})
 		}

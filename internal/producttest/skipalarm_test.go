@@ -114,7 +114,8 @@ func withSkippedAlarm(t *testing.T, test func(g *eggGroup, skip string)) {
 				for _, v := range g.values {
 					failures += fmt.Sprint(v.Err())
 				}
-				advice := regexp.MustCompile(`RAFTACTOR_SKIP=(eggs:(\d+)) `).FindStringSubmatch(failures)
+				setting := regexp.MustCompile(`RAFTACTOR_SKIP=(eggs:(\d+)) `)
+				advice := setting.FindStringSubmatch(failures)
 				if advice == nil {
 					t.Fatalf("got %s, want a setting in it", failures)
 				}

@@ -115,9 +115,9 @@ func IsCopy(leader *raftpb.Status, m *raftpb.MemberInfo) bool {
 	return isCopy(m, FaultOf(leader, m, nil))
 }
 
-// IsUpToDate reports whether a voter or a learner stores the log of a leader, and has the last change
-// of the members. A leader notices a loss late, but a member that was lost before that change lacks
-// its entry.
+// IsUpToDate reports whether a voter or a learner stores the log of a leader, and has the last
+// change of the members. A leader notices a loss late, but a member that was lost before that
+// change lacks its entry.
 func IsUpToDate(leader *raftpb.Status, m *raftpb.MemberInfo) bool {
 	return FaultOf(leader, m, nil).Stores() && m.MatchIndex >= leader.MembersIndex
 }

@@ -20,12 +20,12 @@ import (
 // asks for it, and the next leader would stop all members again at a new index.
 //
 // The members cannot remember that alarm, because a snapshot may have replaced the command, and has
-// no place for it. Instead, while a skip is set, the leader first applies each alarm to a copy of the
-// state. It holds back an alarm that fails there. That ends by itself when the program or the state
-// is corrected.
+// no place for it. Instead, while a skip is set, the leader first applies each alarm to a copy of
+// the state. It holds back an alarm that fails there. That ends by itself when the program or the
+// state is corrected.
 
-// trialPauseFactor is the time between two trials in relation to their cost. A large state with many
-// alarms thus gets only some of them tried: the first one, and any that has failed before.
+// trialPauseFactor is the time between two trials in relation to their cost. A large state with
+// many alarms thus gets only some of them tried: the first one, and any that has failed before.
 const trialPauseFactor = 20
 
 // alarmTrials are the trials of one leadership.

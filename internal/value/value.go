@@ -42,7 +42,8 @@ type source interface {
 	watch(ctx context.Context, c *call, yield func(whole []byte) bool) error
 	// whileReachable calls a function until it returns, or no member is left that it could ask.
 	whileReachable(ctx context.Context, ask func(context.Context) error) error
-	// whileCorrect calls a function until it returns, or this process is found to have a wrong state.
+	// whileCorrect calls a function until it returns, or this process is found to have a wrong
+	// state.
 	whileCorrect(ctx context.Context, stream func(context.Context) error) error
 	// explainEnd returns the error with which a stream of commands ends for the caller.
 	explainEnd(error) error

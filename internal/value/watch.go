@@ -19,7 +19,8 @@ type Change struct {
 // Watch yields the present state, and then each command with its result. It returns nil when yield
 // has returned false.
 func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
-	return v.source.whileCorrect(ctx, func(ctx context.Context) error { return v.watch(ctx, yield) })
+	watch := func(ctx context.Context) error { return v.watch(ctx, yield) }
+	return v.source.whileCorrect(ctx, watch)
 }
 
 func (v *Value) watch(ctx context.Context, yield func(Change) bool) error {

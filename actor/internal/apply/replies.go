@@ -89,8 +89,8 @@ func (a *applier) resolve(r request.Reply, matches func(*request.Request) bool) 
 	})
 }
 
-// complete releases a request and replies to it. The member may have been outvoted since it accepted
-// the request. A client then gets the result of a command from the next leader.
+// complete releases a request and replies to it. The member may have been outvoted since it
+// accepted the request. A client then gets the result of a command from the next leader.
 func (a *applier) complete(c *request.Request, r request.Reply) {
 	isOfMachine := c.Kind == request.Propose || !c.IsWrite()
 	if a.IsOutvoted.Load() && isOfMachine && r.Rejected.GetCode() != raftpb.Code_SUPERSEDED {
