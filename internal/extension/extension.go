@@ -42,6 +42,15 @@ type SlowQuerier interface {
 	StartQuery(payload []byte, applied node.Index) (answer func(context.Context) ([]byte, error))
 }
 
+// A Pager is a [machine.CommandChecker] that sends large answers in pages. Its methods are safe for
+// concurrent use, also during Apply.
+type Pager interface {
+	// IsPageRequest reports whether a query asks for a further page of an answer.
+	IsPageRequest(payload []byte) bool
+	// Page answers such a query, in place of Query.
+	Page(payload []byte) ([]byte, error)
+}
+
 // A LocalReader is a [machine.CommandChecker] with queries that must not see a state from before
 // the member has replayed its log. The raft actor calls the methods, also during Apply.
 type LocalReader interface {

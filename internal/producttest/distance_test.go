@@ -206,6 +206,38 @@ func TestAbandonedReadsBlockNoOtherClient(t *testing.T) {
 	}
 }
 
+func TestOnlyTheFirstPageOfAReadWaitsForTheApplyFunction(t *testing.T) {
+	const applyTime = time.Second
+	for _, size := range []int{900 << 10, 3 << 20} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			member := w.Process()
+			v, err := raftactor.Open(member.System, "text", member.Options,
+				func(state *string, size int) (int, error) {
+					if time.Sleep(applyTime); size == 0 {
+						return 0, nil
+					}
+					return setText(state, size)
+				})
+			must(t, err)
+			t.Cleanup(func() { v.Close(context.Background()) })
+			_, err = v.Propose(patient(t), size)
+			must(t, err)
+			client := connectSized(t, w.Process(), member)
+			ctx, cancel := context.WithCancel(t.Context())
+			var writer sync.WaitGroup
+			defer writer.Wait()
+			defer cancel()
+			writer.Go(func() {
+				for ctx.Err() == nil {
+					_, _ = v.Propose(ctx, 0)
+				}
+			})
+			time.Sleep(applyTime / 2)
+			must(t, readSized(timeout(t, applyTime), client, size))
+		})
+	}
+}
+
 func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
 	const size = 2 << 20
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {

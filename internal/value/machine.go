@@ -44,6 +44,7 @@ var (
 	_ raft.StateHasher         = (*Machine)(nil)
 	_ extension.HistoryReader  = (*Machine)(nil)
 	_ extension.LocalReader    = (*Machine)(nil)
+	_ extension.Pager          = (*Machine)(nil)
 	_ extension.SlowQuerier    = (*Machine)(nil)
 	_ extension.ResultSplitter = (*Machine)(nil)
 )

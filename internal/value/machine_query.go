@@ -113,10 +113,15 @@ func (m *Machine) wholeImage() ([]byte, error) {
 	return whole.Bytes(), err
 }
 
+// IsPageRequest implements [extension.Pager].
+func (*Machine) IsPageRequest(payload []byte) bool { return hasPrefix(payload, paging.RequestPage) }
+
+// Page implements [extension.Pager].
+func (m *Machine) Page(payload []byte) ([]byte, error) { return m.pages.Page(payload) }
+
 // IsSlow implements [extension.SlowQuerier].
 func (m *Machine) IsSlow(payload []byte) bool {
-	return hasPrefix(payload, paging.RequestPage) ||
-		hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
+	return hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
 		m.IsLocalRead(payload) && !isLocalAnswer(payload) ||
 		isChange(payload) && !m.isAmbiguous(callIn(payload))
 }
@@ -132,13 +137,11 @@ func (m *Machine) StartQuery(
 		return m.startLocalRead(payload, applied)
 	case hasPrefix(payload, requestRecentState):
 		return m.startState(0, applied)
-	case hasPrefix(payload, requestChange):
+	default: // requestChange
 		rest := payload[len(requestChange):]
 		return func(ctx context.Context) ([]byte, error) {
 			return m.awaitChange(ctx, binary.BigEndian.Uint64(rest), rest[8:])
 		}
-	default:
-		return func(context.Context) ([]byte, error) { return m.pages.Page(payload) }
 	}
 }
 

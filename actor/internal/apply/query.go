@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/raftpb"
 )
 
@@ -54,9 +55,14 @@ func (a *applier) query(call func() ([]byte, error)) (result []byte, rejected *r
 	if err == nil {
 		return result, nil
 	}
+	return nil, FailedQuery(a.Logger, err)
+}
+
+// FailedQuery returns the rejection of a query for an error of [CallMachine]. It logs a panic.
+func FailedQuery(logger *async.Logger, err error) *raftpb.Rejected {
 	var panicked *MachinePanic
 	if errors.As(err, &panicked) {
-		a.Logger.Error("query panicked", "panic", panicked.value, "stack", panicked.Stack)
+		logger.Error("query panicked", "panic", panicked.value, "stack", panicked.Stack)
 	}
-	return nil, reject.New(raftpb.Code_QUERY_FAILED, raftpb.Outcome_NOT_APPLIED, "%v", err)
+	return reject.New(raftpb.Code_QUERY_FAILED, raftpb.Outcome_NOT_APPLIED, "%v", err)
 }
