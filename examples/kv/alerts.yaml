@@ -62,7 +62,9 @@ groups:
           severity: critical
         annotations:
           summary: The leader of the group {{ $labels.group }} has been catching up for ten minutes.
-          description: Its apply function is too slow for its log. "raftctl status" shows the progress.
+          description: >-
+            It has a long log to apply, or it waits for a voter that is catching up.
+            "raftctl status" shows the progress.
 
       - alert: RaftMemberFailed
         expr: raftactor_problem{kind="STOPPED"}

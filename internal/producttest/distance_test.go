@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -268,6 +269,44 @@ func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
 		})
 		if len(progress) != 4 {
 			t.Errorf("got %v, want both halves of the transfer at both members", progress)
+		}
+	})
+}
+
+// leaveBehind opens the group "text", whose last member begins to receive a snapshot that takes
+// 15 s. The first member leads.
+func leaveBehind(t *testing.T, p []*simtest.Process) (values []*textValue) {
+	t.Helper()
+	const size = 900 << 10
+	for _, each := range p {
+		each.Options.Limits.RetainEntries = -1
+	}
+	values, last := openText(t, "text", p...), len(p)-1
+	must(t, values[last].Read(patient(t), func(*string) {}))
+	must(t, values[last].Close(patient(t)))
+	_, err := values[0].Propose(patient(t), strings.Repeat("x", size))
+	must(t, err)
+	must(t, values[0].Snapshot(patient(t)))
+	p[last].SetLink(simtest.Link{BytesPerSecond: size / 15})
+	values[last] = reopenText(t, "text", p[last])[0]
+	eventually(t, "the snapshot is on its way", func() bool {
+		return raftstatus.TransferTo(statusOf(t, values[0]), uint64(last+1)).GetReceivedBytes() > 0
+	})
+	return values
+}
+
+func TestAGroupThatAwaitsASnapshotLeavesItsProcessesToTheOtherGroups(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		other := openSum(t, p...)
+		values := leaveBehind(t, p)
+		p[1].Kill()
+		if _, err := values[0].Propose(timeout(t, 6*time.Second), "x"); err == nil {
+			t.Fatal("got a commit without a majority")
+		}
+		add(t, other[0], 1)
+		if got := readiness(p[0]); got != http.StatusOK {
+			t.Errorf("got %d from /readyz beside %v", got, statusOf(t, values[0]).Problems)
 		}
 	})
 }

@@ -41,7 +41,7 @@ func isCausedBy(p *raftpb.Problem, other *raftpb.Status) bool {
 			raftpb.Problem_MACHINE_BEHIND, raftpb.Problem_MACHINE_STALLED,
 			raftpb.Problem_STORAGE_STALLED)
 	case raftpb.Problem_REPLICATION_STALLED: // with a member, it is about the link to the leader
-		return p.Member == 0 && Has(other, raftpb.Problem_STORAGE_STALLED)
+		return p.Member == 0 && (Has(other, raftpb.Problem_STORAGE_STALLED) || AwaitsVoter(other))
 	}
 	return false
 }

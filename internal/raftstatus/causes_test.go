@@ -18,6 +18,7 @@ func TestAReportOmitsAnEffectOnlyBesideItsCause(t *testing.T) {
 		thirdBehind   = &raftpb.Problem{Kind: raftpb.Problem_MACHINE_BEHIND, Member: 3}
 		noCommits     = &raftpb.Problem{Kind: raftpb.Problem_REPLICATION_STALLED}
 		narrowLink    = &raftpb.Problem{Kind: raftpb.Problem_REPLICATION_STALLED, Member: 2}
+		awaitsVoter   = &raftpb.Problem{Kind: raftpb.Problem_CATCHING_UP, Member: 3}
 		stalled       = &raftpb.Problem{Kind: raftpb.Problem_STORAGE_STALLED}
 	)
 	for name, c := range map[string]struct{ own, ofMember2, want problems }{
@@ -32,6 +33,10 @@ func TestAReportOmitsAnEffectOnlyBesideItsCause(t *testing.T) {
 		},
 		"two slow machines":            {problems{behind}, problems{behind}, problems{behind}},
 		"commits that wait for a disk": {problems{noCommits}, problems{stalled}, nil},
+		"commits that wait for a copy": {problems{noCommits}, problems{awaitsVoter}, nil},
+		"commits beside a late member": {
+			problems{noCommits}, problems{catchingUp}, problems{noCommits},
+		},
 		"a narrow link beside a disk": {
 			problems{narrowLink}, problems{stalled}, problems{narrowLink},
 		},

@@ -2,6 +2,7 @@ package raftstatus
 
 import (
 	"fmt"
+	"slices"
 
 	"example.com/raftactor/raftpb"
 )
@@ -20,4 +21,12 @@ func TransferTo(s *raftpb.Status, id uint64) *raftpb.SnapshotTransfer {
 func DescribeTransfer(t *raftpb.SnapshotTransfer) string {
 	return fmt.Sprintf("%.1f of %.1f MiB of a snapshot", float64(t.ReceivedBytes)/(1<<20),
 		float64(t.TotalBytes)/(1<<20))
+}
+
+// AwaitsVoter reports whether a status, which may be nil, is that of a leader whose commands wait
+// for a voter that is catching up.
+func AwaitsVoter(s *raftpb.Status) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *raftpb.Problem) bool {
+		return p.Kind == raftpb.Problem_CATCHING_UP && p.Member != 0
+	})
 }

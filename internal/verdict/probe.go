@@ -77,6 +77,9 @@ func (g *Group) servesElsewhere() bool {
 
 // canElect reports whether an election is about to make a majority of the voters ready.
 func (g *Group) canElect() bool {
+	if raftstatus.AwaitsVoter(g.Leader) { // that may take hours
+		return false
+	}
 	voters, electing := raftstatus.Voters(g.Best), 0
 	for _, m := range voters {
 		s := g.Answers[m.Id]
@@ -93,7 +96,7 @@ func (g *Group) isOfLeader(p *raft.Problem) bool {
 	case raft.Problem_MACHINE_BEHIND:
 		return p.Member != 0
 	case raft.Problem_REPLICATION_STALLED:
-		return raftstatus.Has(g.Leader, p.Kind)
+		return raftstatus.Has(g.Leader, p.Kind) || raftstatus.AwaitsVoter(g.Leader)
 	}
 	return false
 }
