@@ -118,9 +118,15 @@ func (s *snapshotTransfers) tick() {
 	if !s.isBusy() {
 		return
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.senders)) { // including removed members
-		s.senders[id].Address.Store(new(s.addresses.addressOf(id)))
-		s.senders[id].Deliver(s.system, transfer.Tick{})
+	for _, id := range slices.Sorted(maps.Keys(s.senders)) {
+		if t := s.senders[id]; s.isRemoved(id) {
+			s.children.ctx.Stop(t.PID)
+			delete(s.senders, id)
+			s.publish()
+		} else {
+			t.Address.Store(new(s.addresses.addressOf(id)))
+			t.Deliver(s.system, transfer.Tick{})
+		}
 	}
 	switch t := s.receiver; {
 	case t == nil:
@@ -131,6 +137,13 @@ func (s *snapshotTransfers) tick() {
 	default:
 		t.Deliver(s.system, transfer.Tick{})
 	}
+}
+
+// isRemoved reports whether the group has removed a member, and the node no longer sends to it.
+func (s *snapshotTransfers) isRemoved(id ID) bool {
+	_, isMember := s.node.Configuration().Member(id)
+	isPeer := func(p node.PeerStatus) bool { return p.ID == id }
+	return !isMember && !slices.ContainsFunc(s.node.Status().Peers, isPeer)
 }
 
 // isBusy reports whether a transfer is running.

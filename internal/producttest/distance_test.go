@@ -310,3 +310,14 @@ func TestAGroupThatAwaitsASnapshotLeavesItsProcessesToTheOtherGroups(t *testing.
 		}
 	})
 }
+
+func TestARemovedMemberGetsNoMoreOfItsSnapshot(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		values := leaveBehind(t, w.Processes(3))
+		must(t, values[0].Remove(patient(t), 3))
+		time.Sleep(5 * time.Second)
+		if got := statusOf(t, values[0]).Transfers; len(got) > 0 {
+			t.Errorf("got the transfers %v, want none", got)
+		}
+	})
+}
