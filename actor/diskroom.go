@@ -351,8 +351,9 @@ func (d *diskRoom) rejectRead(c *request.Request, index Index) *Rejected {
 	return reject.ForNow(Code_NOT_LEADER, Outcome_NOT_APPLIED, format, d.cfg.ID, noSpaceRemedy)
 }
 
-// allowsSnapshot drops the offer of a snapshot that has not fit, until there is more room.
-// Otherwise the leader would send it again after each heartbeat.
+// allowsSnapshot drops the offer of a snapshot that has not fit, until there is more room. Later
+// snapshots are tried only if they may fit. Otherwise the leader would fill the disk again and
+// again. The first attempt is made in any case, because a file system may compress.
 func (d *diskRoom) allowsSnapshot(chunk *node.SnapshotChunk) bool {
 	storage, isLimited := d.storage.(limitedStorage)
 	if !isLimited {
@@ -360,8 +361,10 @@ func (d *diskRoom) allowsSnapshot(chunk *node.SnapshotChunk) bool {
 	}
 	_, d.roomBeforeSnapshot = storage.Room()
 	d.snapshotBytes = chunk.Size
-	return d.shortage.bytes <= d.roomBeforeSnapshot ||
-		d.shortage.snapshot != chunk.Snapshot.Meta.Index
+	if d.shortage.snapshot == 0 || d.shortage.bytes <= d.roomBeforeSnapshot {
+		return true
+	}
+	return d.shortage.snapshot != chunk.Snapshot.Meta.Index && chunk.Size <= d.roomBeforeSnapshot
 }
 
 // onSnapshotFailed handles a snapshot that this member could not receive.

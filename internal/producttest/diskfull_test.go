@@ -266,6 +266,39 @@ func TestAFullFollowerIsNotSentItsBacklogAgainAndAgain(t *testing.T) {
 	}
 }
 
+func TestAFullFollowerIsNotSentEachNewSnapshot(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := withVolumes(w, 0, 0, volumeBytes)
+		processes[0].Options.Limits.RetainEntries = -1
+		values := openText(t, "text", processes...)
+		expectTextBytes(t, 0, values...)
+		processes[2].Silence()
+		size := 0
+		grow := func(bytes int) {
+			_, err := values[0].Propose(patient(t), strings.Repeat("x", bytes))
+			must(t, err)
+			must(t, values[0].Snapshot(patient(t)))
+			size += bytes
+			time.Sleep(10 * time.Second)
+		}
+		for range 3 {
+			grow(volumeBytes / 3)
+		}
+		processes[2].Heal()
+		grow(1)
+		before := w.SentBytes()
+		for range 3 {
+			grow(1)
+		}
+		if got := w.SentBytes() - before; got > volumeBytes/4 {
+			t.Errorf("got %d KiB on the links for three small commands", got>>10)
+		}
+		processes[2].Disk.Heal()
+		time.Sleep(2 * time.Second)
+		expectTextBytes(t, size, values[2])
+	})
+}
+
 // Another program fills the disks of the followers. The leader may not know that yet.
 func TestACommandThatNoMajorityCanStoreBlocksNothing(t *testing.T) {
 	for name, c := range map[string]struct {
