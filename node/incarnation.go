@@ -32,13 +32,19 @@ func (n *Node) checkIncarnation(m Message) bool {
 }
 
 // forgetSilentLearner forgets the incarnation of a learner that does not reply, if the
-// configuration does not name it: the learner may have a new one.
+// configuration does not name it: the learner may have a new one. Its snapshot and the entries
+// after that stay, because the silence may only be an outage. A new incarnation rejects them.
 func (n *Node) forgetSilentLearner(p *progress) {
 	if p.incarnation == 0 || n.isActive(p) {
 		return
 	}
 	if m, ok := n.members.newest.configuration.Member(p.id); ok && m.Incarnation == 0 {
+		old := *p
 		*p = *n.newPeer(p.id)
+		p.snapshot, p.progressAt, p.hasProgressed = old.snapshot, old.progressAt, old.hasProgressed
+		if old.state == snapshotting {
+			p.enter(snapshotting, old.next)
+		}
 	}
 }
 

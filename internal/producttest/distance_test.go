@@ -321,3 +321,37 @@ func TestARemovedMemberGetsNoMoreOfItsSnapshot(t *testing.T) {
 		}
 	})
 }
+
+// joinSlowly has a process join the group "text", whose snapshot then takes 20 s to arrive.
+func joinSlowly(t *testing.T, p, leader *simtest.Process, v *textValue) (joiner *textValue) {
+	t.Helper()
+	const size = 900 << 10
+	_, err := v.Propose(patient(t), strings.Repeat("x", size))
+	must(t, err)
+	must(t, v.Snapshot(patient(t)))
+	p.Options.Join = leader.Address
+	p.SetLink(simtest.Link{BytesPerSecond: size / 20})
+	joiner = reopenText(t, "text", p)[0]
+	time.Sleep(10 * time.Second)
+	return joiner
+}
+
+func TestAJoiningMemberKeepsItsSnapshotAndTheLaterEntriesInAnOutage(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		leader, far := w.Process(), w.Process()
+		leader.Options.Limits.RetainEntries = -1
+		v := openText(t, "text", leader)[0]
+		joiner := joinSlowly(t, far, leader, v)
+		before := w.SentBytes()
+		far.Silence()
+		time.Sleep(3 * time.Second)
+		_, err := v.Propose(patient(t), "y")
+		must(t, err)
+		must(t, v.Snapshot(patient(t)))
+		far.Heal()
+		must(t, joiner.Read(patient(t), func(*string) {}))
+		if sent := w.SentBytes() - before; sent > 800<<10 {
+			t.Errorf("got %d KiB on the link for the second half of 900", sent>>10)
+		}
+	})
+}
