@@ -214,6 +214,7 @@ func (d *Deletion) step(ctx context.Context) (isDone bool, err error) {
 		return false, err
 	}
 	if next := d.nextToRemove(ctx, leader); next != nil {
+		d.identify(ctx, next)
 		return false, d.remove(ctx, to, next.Id)
 	}
 	err = d.deleteDecisive(ctx, leader, true) // others may have joined meanwhile

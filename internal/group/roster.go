@@ -40,6 +40,18 @@ func (r *roster) record(s *raft.Status) {
 	}
 }
 
+// identify records the incarnation of a member that has stored nothing for the leader yet, such as
+// one that waits for its first snapshot. It lacks the group's id, so it finds no tombstone, and
+// after the end of the own member it would look like a member of a new group.
+func (r *roster) identify(ctx context.Context, m *raft.MemberInfo) {
+	if m.Incarnation != 0 || m.MatchIndex != 0 || m.Contact != raft.MemberInfo_REACHABLE {
+		return
+	}
+	if reply := r.statuses(ctx, []*raft.MemberInfo{m})[0]; reply.Err == nil {
+		r.record(reply.Status)
+	}
+}
+
 // statuses returns the reply of each of these members.
 func (r *roster) statuses(ctx context.Context, members []*raft.MemberInfo) []Reply {
 	return Survey{Ask: r.ask(StepTimeout)}.Each(ctx, r.pids(members))

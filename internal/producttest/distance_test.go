@@ -3,6 +3,7 @@ package producttest
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -352,6 +353,21 @@ func TestAJoiningMemberKeepsItsSnapshotAndTheLaterEntriesInAnOutage(t *testing.T
 		must(t, joiner.Read(patient(t), func(*string) {}))
 		if sent := w.SentBytes() - before; sent > 800<<10 {
 			t.Errorf("got %d KiB on the link for the second half of 900", sent>>10)
+		}
+	})
+}
+
+// Such a member has neither the group's id nor an incarnation in the list of members.
+func TestADeletionEndsAMemberThatWaitsForItsFirstSnapshot(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		leader, far := w.Process(), w.Process()
+		leader.Options.Limits.RetainEntries = -1
+		v := openText(t, "text", leader)[0]
+		joiner := joinSlowly(t, far, leader, v)
+		must(t, v.Delete(patient(t)))
+		if time.Sleep(5 * time.Second); !errors.Is(joiner.Err(), raftactor.ErrDeleted) {
+			t.Errorf("got %v and the problems %v, want %v", joiner.Err(),
+				statusOf(t, joiner).Problems, raftactor.ErrDeleted)
 		}
 	})
 }
