@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"errors"
+	"slices"
 )
 
 // A leader whose machine or disk hangs still sends heartbeats, so no follower would replace it.
@@ -91,11 +92,20 @@ func (n *Node) objectionTo(p *progress, purpose TransferPurpose) error {
 		return ErrOutranked
 	case purpose == TransferBalances && !n.reachesAllPeers(p):
 		return errors.New("it reaches fewer members than the leader")
+	case purpose == TransferBalances && slices.ContainsFunc(n.leaderState.peers, n.needsThisLeader):
+		return errors.New("another leader would send a member its snapshot again")
 	case purpose == TransferBalances && n.isDistant(p.id),
 		purpose == TransferYields && n.isDistant(p.id) && !n.hasDistantMajority():
 		return errors.New("its replies are too late for an election")
 	}
 	return nil
+}
+
+// needsThisLeader reports whether a member is catching up by a snapshot, and does not follow
+// closely yet. Another leader has another snapshot, and may lack the entries after this one.
+func (n *Node) needsThisLeader(p *progress) bool {
+	return n.isCatchingUpBySnapshot(p) &&
+		(p.state == snapshotting || p.match < n.leaderState.ends[0])
 }
 
 // recordHandOver records the outcome of a transfer that this member has begun by itself.

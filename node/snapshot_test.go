@@ -343,6 +343,39 @@ func TestEntriesStayUntilTheyAreAcknowledgedAfterASnapshot(t *testing.T) {
 	equal(t, "first index", s.store.FirstIndex(), 6)
 }
 
+func TestBalancingWaitsUntilAMemberHasCaughtUpAfterItsSnapshot(t *testing.T) {
+	for name, c := range map[string]struct {
+		purpose TransferPurpose
+		matches []Index
+		want    ID
+	}{
+		"during the snapshot": {TransferBalances, nil, None},
+		"after it":            {TransferBalances, []Index{4}, 3},
+		"a drain":             {TransferYields, nil, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := behind(t, Config{})
+			s.does(&SnapshotProgressed{Peer: 2})
+			for _, match := range c.matches {
+				s.gets(s.ack(2, match))
+			}
+			s.does(&TransferLeadership{Target: 3, Purpose: c.purpose})
+			equal(t, "target", s.transfer.target, c.want)
+		})
+	}
+}
+
+// A distant member of a busy group never has the latest committed entry.
+func TestBalancingDoesNotWaitForAMemberThatFollowsClosely(t *testing.T) {
+	s := behind(t, Config{})
+	s.proposes("a", "b", "c")
+	s.syncs()
+	s.gets(s.ack(3, 7))
+	s.gets(s.ack(2, 6))
+	s.does(&TransferLeadership{Target: 3, Purpose: TransferBalances})
+	equal(t, "target", s.transfer.target, 3)
+}
+
 func TestASnapshotThatMakesProgressIsNoStall(t *testing.T) {
 	s := behind(t, Config{})
 	s.waitsForEntries(func() {
