@@ -114,7 +114,7 @@ func (c *catchUp) update(s *node.Status, applied Index) {
 func (c *catchUp) problemsOf(s *Status) []*Problem {
 	incoming := raftstatus.TransferTo(s, s.Id)
 	switch target := c.target.Load(); {
-	case s.Leader == 0:
+	case s.Leader == 0, raftstatus.AwaitsVoter(s): // the status has a more precise problem
 	case incoming != nil:
 		return []*Problem{newProblem(Problem_CATCHING_UP, 0,
 			"catching up: this member has %s", raftstatus.DescribeTransfer(incoming))}

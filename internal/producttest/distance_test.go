@@ -262,6 +262,10 @@ func TestALongImportShowsItsProgressAndNoStall(t *testing.T) {
 				if raftstatus.Has(s, raft.Problem_REPLICATION_STALLED) {
 					t.Fatalf("member %d reports %v", s.Id, s.Problems)
 				}
+				if shown := raftstatus.Causes(s.Problems); raftstatus.AwaitsVoter(s) &&
+					!strings.Contains(fmt.Sprint(shown), "of a snapshot") {
+					t.Fatalf("a report on the leader shows %v, want the progress", shown)
+				}
 				if to := raftstatus.TransferTo(s, 2); to != nil {
 					progress[fmt.Sprint(s.Id, ":", 2*to.ReceivedBytes/(to.TotalBytes+1))] = true
 				}
