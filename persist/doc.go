@@ -12,9 +12,9 @@
 //
 // Acknowledged writes survive the end of the process at any instruction, and the loss of power.
 // Other writes are complete or absent, in order. Damaged data is never returned, and a log that has
-// lost its end does not open; FORMAT.md lists the exceptions, which need a second fault. A failed
-// write of the log is final: the store rejects all writes, and every member fails, until the store
-// is opened again. A failed snapshot affects nothing else.
+// lost its end does not open; FORMAT.md lists the four exceptions. A failed write of the log is
+// final: the store rejects all writes, and every member fails, until the store is opened again. A
+// failed snapshot affects nothing else.
 //
 // # Errors of Open
 //

@@ -4,7 +4,7 @@
 //	go test ./internal/scenariotest -seeds 8              # the seeds of .ci/run
 //	go test ./internal/scenariotest -for 10m -timeout 0   # random ones
 //	go test ./internal/scenariotest -seed 7 -v -count 10  # one, with its schedule
-//	go test ./internal/scenariotest -run Damaged -seeds 200
+//	go test ./internal/scenariotest -run Damaged -seeds 200 -timeout 0
 //
 // A seed chooses three to five programs with TLS, each with a member of every group, and a client.
 // With an even seed, one program has a higher priority, and one never leads. With every second pair
