@@ -3,6 +3,7 @@ package raftremote
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -89,6 +90,10 @@ func (c Config) Validate() error {
 	if c.PeerTimeout > 0 && c.PeerTimeout < time.Millisecond {
 		faults = append(faults, fmt.Errorf("PeerTimeout is %v, want 1ms or more: is a unit such "+
 			"as time.Second missing?", c.PeerTimeout))
+	}
+	if c.PeerTimeout > math.MaxInt64/2 { // the handshake has twice the time
+		faults = append(faults, errors.New("PeerTimeout cannot be unlimited, because a broken "+
+			"connection would never be replaced: set a time such as 10s"))
 	}
 	if len(c.System) > nameBytesMax || len(c.ClusterID) > nameBytesMax {
 		faults = append(faults, fmt.Errorf("names in System and ClusterID have at most %d bytes",

@@ -2,6 +2,7 @@ package raftremote_test
 
 import (
 	"errors"
+	"math"
 	"net"
 	"path/filepath"
 	"strings"
@@ -27,6 +28,7 @@ func TestConfigurationErrors(t *testing.T) {
 		want   string
 	}{
 		"no unit":               {raftremote.Config{Insecure: true, PeerTimeout: 3}, "time.Second missing"},
+		"unlimited":             {raftremote.Config{Insecure: true, PeerTimeout: math.MaxInt64}, "cannot be unlimited"},
 		"no security":           {raftremote.Config{Listen: "127.0.0.1:0"}, "set TLS"},
 		"both":                  {raftremote.Config{TLS: member, Insecure: true}, "choose one"},
 		"no port":               {raftremote.Config{Listen: "127.0.0.1", Insecure: true}, "want HOST:PORT"},
