@@ -89,6 +89,22 @@ func TestAnOddDirWithDataStaysInUse(t *testing.T) {
 	}
 }
 
+func TestAHugeCommandBytesMaxCarriesLargeCommands(t *testing.T) {
+	for _, limit := range []string{"unlimited", "4GiB"} {
+		t.Run(limit, func(t *testing.T) {
+			t.Setenv("RAFTACTOR_COMMAND_BYTES_MAX", limit)
+			o, err := raftactor.OptionsFromEnv()
+			must(t, err)
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(2)
+				p[0].Options.Limits, p[1].Options.Limits = o.Limits, o.Limits
+				_, err := openSink(t, "sink", p)[0].Propose(patient(t), strings.Repeat("x", 5<<20))
+				must(t, err)
+			})
+		})
+	}
+}
+
 func TestPeerTimeoutLetsMembersConnectOverASlowNetwork(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(2)

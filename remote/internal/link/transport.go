@@ -5,6 +5,7 @@ import (
 	crand "crypto/rand"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -128,8 +129,10 @@ func New(cfg Config) *Transport {
 // CommandBytesMin is the size of the commands that each transport carries.
 const CommandBytesMin = FrameBytesMin - 1<<20
 
+// frameBytesMax fits the 32 bits of a hello, and any int, also if commands are unlimited.
 func (t *Transport) frameBytesMax() int {
-	return max(FrameBytesMin, t.cfg.CommandBytesMax+1<<20)
+	const commandBytesMax = math.MaxInt32 - 1<<20
+	return max(FrameBytesMin, min(t.cfg.CommandBytesMax, commandBytesMax)+1<<20)
 }
 
 // spawn runs a function on a goroutine that Close waits for. It returns false after Close.
