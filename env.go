@@ -63,9 +63,9 @@ func OptionsFromEnv() (o Options, err error) {
 		case "TLS_CA":
 			o.TLSCA = value
 		case "TLS_MEMBERS":
-			o.TLSMembers = value
+			o.TLSMembers = withoutComments(value)
 		case "TLS_CLIENTS":
-			o.TLSClients = value
+			o.TLSClients = withoutComments(value)
 		case "TLS_CLUSTER":
 			o.TLSCluster = value
 		case "TLS_SHARED":
@@ -94,8 +94,12 @@ func OptionsFromEnv() (o Options, err error) {
 	return o, nil
 }
 
-// trailingComment matches what a shell would drop as a comment.
-var trailingComment = regexp.MustCompile(`[ \t]#`)
+// comment matches what a shell would drop as a comment, also at the start of a trimmed value.
+var comment = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
+
+// withoutComments returns a list of patterns without its comments. Spaces separate the patterns, so
+// each word of a comment would otherwise admit certificates.
+func withoutComments(list string) string { return host.Trim(comment.ReplaceAllString(list, "")) }
 
 // checkFileSyntax returns an error if a value has more of a file of variables than it should.
 // Docker's --env-file, for example, takes all of a line up to its line feed.
@@ -104,7 +108,7 @@ func checkFileSyntax(value string) error {
 	case strings.Contains(value, "\r"):
 		return errors.New("the value has a carriage return: save the file of variables with line " +
 			"feeds")
-	case trailingComment.MatchString(value):
+	case comment.MatchString(value):
 		return errors.New("the value has a comment: put that on a line of its own in the file of " +
 			"variables")
 	}

@@ -66,6 +66,7 @@ func TestAWrongVariableHasItsCause(t *testing.T) {
 		"RAFTACTOR_PENDING_MAX=1KiB":              "a whole number",
 		"RAFTACTOR_DIR=data # the volume":         "has a comment",
 		"RAFTACTOR_DIR=\"data\"\t#the volume":     "has a comment",
+		"RAFTACTOR_DIR= # in memory":              "has a comment",
 		"RAFTACTOR_DIR=data\rRAFTACTOR_ID=1\r":    "has a carriage return",
 		"RAFTACTOR_ID=1 # the first":              "has a comment",
 	} {
@@ -75,6 +76,16 @@ func TestAWrongVariableHasItsCause(t *testing.T) {
 			_, err := raftactor.OptionsFromEnv()
 			expectText(t, err, want)
 		})
+	}
+}
+
+func TestTheWordsOfACommentAreNoPatterns(t *testing.T) {
+	t.Setenv("RAFTACTOR_TLS_MEMBERS", `"db-*" # but not web-*`)
+	t.Setenv("RAFTACTOR_TLS_CLIENTS", "# formerly *\nshop\t#and admin\nurn:app#1")
+	want := raftactor.Options{TLSMembers: "db-*", TLSClients: "shop\nurn:app#1"}
+	if got, err := raftactor.OptionsFromEnv(); got != want || err != nil {
+		t.Errorf("got %q and %q, %v, want %q and %q", got.TLSMembers, got.TLSClients, err,
+			want.TLSMembers, want.TLSClients)
 	}
 }
 
