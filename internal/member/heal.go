@@ -41,13 +41,21 @@ func HealingCheck(system *actor.ActorSystem, cfg Config) host.HealingCheck {
 		defer fail(nil)
 		parallel.Each(len(lost), majorityChecksMax, func(k int) {
 			if err := awaitMajority(ctx, system, cfg, lost[k]); err != nil {
-				fail(fmt.Errorf("the group %q has no working majority without this member (%v): "+
-					"start its other members, and then this one again; if they are lost or "+
-					"damaged, too, see raftctl recover --into", lost[k].Group, err))
+				fail(fmt.Errorf("the group %q has no working majority without this member (%v): %s",
+					lost[k].Group, err, remedyFor(lost[k])))
 			}
 		})
 		return context.Cause(ctx)
 	}
+}
+
+// remedyFor returns the advice for a lost member whose group has shown no majority.
+func remedyFor(lost persist.MemberInfo) string {
+	if c := lost.Configuration; c.IsVoter(lost.ID) && c.VoterCount() < 3 {
+		return "a group with fewer than three voters cannot heal: see raftctl recover --into"
+	}
+	return "start its other members, and then this one again; if they are lost or damaged, too, " +
+		"see raftctl recover --into"
 }
 
 // awaitMajority waits until the group of a lost member has a majority.

@@ -181,6 +181,24 @@ func TestHealingTouchesNothingWithoutAMajority(t *testing.T) {
 	}
 }
 
+func TestASmallGroupGetsNoAdviceToStartOtherMembers(t *testing.T) {
+	for name, voters := range map[string]int{"one voter": 1, "two voters": 2} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(voters)
+				values := openSum(t, p...)
+				add(t, values[0], 7000)
+				closeSums(t, values[0])
+				damageFile(t, p[0].Options.Dir, "*.wal", flipAt("7000"))
+				p[0].Restart()
+				p[0].Options.Heal = true
+				_, err := raftactor.Open(p[0].System, "sum", p[0].Options, addUp)
+				expectText(t, err, "fewer than three voters cannot heal")
+			})
+		})
+	}
+}
+
 func TestHealingTrustsNoNamesake(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p, values := healingSums(t, w)
