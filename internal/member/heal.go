@@ -113,6 +113,7 @@ func (m *Member) keptFilesProblem() *raft.Problem {
 		return nil
 	}
 	detail := fmt.Sprintf("the store was damaged, and its former files are kept in %s: check the "+
-		"disk, and delete them when all groups of this process are ready", strings.Join(dirs, ", "))
+		"disk, and when all groups of this process are ready, delete them and the file %q in Dir",
+		strings.Join(dirs, ", "), persist.RepairedFile)
 	return &raft.Problem{Kind: raft.Problem_REPAIRED, Detail: strings.ToValidUTF8(detail, "\uFFFD")}
 }

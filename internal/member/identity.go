@@ -27,6 +27,7 @@ func (m *Member) identify(cfg Config, stored host.Stored) (founders []raft.Membe
 	case host.IsRepaired(cfg.Dir): // others may have its data
 		if !stored.HasData() {
 			m.formerFiles = m.host.FormerFilesOf(m.Name(), m.tombstones)
+			m.mayBeNew = m.formerFiles == ""
 		}
 		return nil, nil
 	case m.hasLeftBefore() && !stored.HasData(): // the group runs without it

@@ -125,6 +125,10 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		if failure := l.failure.Load(); failure != nil {
 			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
 		}
+		if l.member.mayBeNew && own.LastIndex == 0 && own.Leader == 0 {
+			detail += fmt.Sprintf("; a repaired store founds no group: if this group is new, "+
+				"delete the file %q in Dir, and restart this member", persist.RepairedFile)
+		}
 		problems = append(problems, &raft.Problem{Kind: raft.Problem_AWAITING_VOTE, Detail: detail})
 	}
 	if l.staysOutside() && own.LastIndex == 0 {

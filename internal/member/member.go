@@ -41,6 +41,8 @@ type Member struct {
 	// formerFiles is the directory in which a repair may have left the data of this member, which
 	// has started without any, or empty.
 	formerFiles string
+	// mayBeNew: only the mark of a repair has kept this founder from founding its group.
+	mayBeNew bool
 	// awaited is nil unless this member has started as an empty founder with Config.Import.
 	awaited *awaitedImport
 	// tombstones are those of earlier members with this name. They do not change after the start.

@@ -106,6 +106,26 @@ func TestADamagedMemberHealsItself(t *testing.T) {
 	}
 }
 
+func TestAHealedProcessNamesWhatKeepsItFromFoundingAGroup(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, values := healingSums(t, w)
+		closeSums(t, values[0])
+		dir, advice := p[0].Options.Dir, `the file "repaired" in Dir`
+		damageFile(t, dir, "*.wal", flipAt("7000"))
+		healed := reopenSum(t, p[0])
+		awaitVote(t, healed)
+		expectProblemWith(t, healed, raft.Problem_REPAIRED, advice)
+
+		must(t, os.RemoveAll(filepath.Join(dir, "old-1")))
+		p[0].Options.Founders, p[0].Options.Address = "", p[0].Address
+		waiting := openSumsAt(t, "new", p[0])[0]
+		expectProblemWith(t, waiting, raft.Problem_AWAITING_VOTE, advice)
+		closeSums(t, waiting)
+		must(t, os.Remove(filepath.Join(dir, persist.RepairedFile)))
+		add(t, openSumsAt(t, "new", p[0])[0], 1)
+	})
+}
+
 func TestHealingWaitsForMembersThatStartLater(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p, values := healingSums(t, w)
