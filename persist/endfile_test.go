@@ -262,3 +262,43 @@ func TestAnEndFileBesideALogOfVersion1IsReplaced(t *testing.T) {
 		})
 	}
 }
+
+// withoutBootID is a machine that cannot tell whether it has been restarted.
+type withoutBootID struct{ *simfs.FS }
+
+func (withoutBootID) BootID() string { return "" }
+
+func TestAPowerLossMayTearTheEndOnAMachineWithoutABootID(t *testing.T) {
+	disk := simfs.New()
+	opts := onDisk(disk, 1)
+	opts.fs = withoutBootID{disk}
+	acknowledge(t, mustOpen(t, storeDir, opts), 1)
+	opts.fs = withoutBootID{disk.PowerLoss(simfs.Everything(simfs.Garbage))}
+	mustOpen(t, storeDir, opts)
+}
+
+func TestTheNewerCopyOfTheEndCounts(t *testing.T) {
+	for _, stale := range []int{format.EndOffset, format.EndOffset + format.EndCopyBytes} {
+		disk := simfs.New()
+		s, _ := voted(t, disk)
+		older, last := disk.Content(endPath), s.wal.offset
+		must(t, s.BindCluster("later"))
+		disk = disk.Kill()
+		content := disk.Content(endPath)
+		copy(content[stale:], older[stale:][:format.EndCopyBytes])
+		write(t, disk, endPath, content)
+		harms["zeroed"](t, disk, newestSegment(t, disk), last)
+		isRefused(t, disk)
+	}
+}
+
+func TestTheBatchAfterAWatermarkIsRecorded(t *testing.T) {
+	disk := simfs.New()
+	s, _ := voted(t, disk)
+	s.writeWatermark()
+	last := s.wal.offset
+	must(t, s.BindCluster("later"))
+	disk = disk.Kill()
+	harms["zeroed"](t, disk, newestSegment(t, disk), last)
+	isRefused(t, disk)
+}

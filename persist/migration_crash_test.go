@@ -14,10 +14,9 @@ import (
 	"example.com/raftactor/persist/internal/vfs"
 )
 
-// crashesOfOpen opens the store. It returns the disks that a kill during each write leaves, and a
-// kill or so many power losses after each operation.
-func crashesOfOpen(t *testing.T, disk *simfs.FS, powerLosses int) (images []*simfs.FS) {
-	t.Helper()
+// crashesOf runs a function. It returns the disks that a kill during each write leaves, and a kill
+// or so many power losses after each operation.
+func crashesOf(disk *simfs.FS, powerLosses int, run func()) (images []*simfs.FS) {
 	random := rand.New(rand.NewPCG(1, 2))
 	disk.OnOperation(func(op simfs.Op) {
 		if op.Done {
@@ -27,8 +26,17 @@ func crashesOfOpen(t *testing.T, disk *simfs.FS, powerLosses int) (images []*sim
 			images = append(images, disk.KillDuring(op, random.IntN(len(op.Data))))
 		}
 	})
-	s := mustOpen(t, earlyDir, migrationOptions(disk))
-	disk.OnOperation(nil)
+	defer disk.OnOperation(nil)
+	run()
+	return images
+}
+
+func crashesOfOpen(t *testing.T, disk *simfs.FS, powerLosses int) []*simfs.FS {
+	t.Helper()
+	var s *Store
+	images := crashesOf(disk, powerLosses, func() {
+		s = mustOpen(t, earlyDir, migrationOptions(disk))
+	})
 	must(t, s.Close())
 	return images
 }
