@@ -68,6 +68,16 @@ func TestAReadIndexMayBeBelowALaterCommit(t *testing.T) {
 	want(t, s.gets(s.confirm(5)), "read 1 ready at 5")
 }
 
+func TestALateReadIndexContradictsNoLaterRead(t *testing.T) {
+	s := holder(t, given{})
+	s.does(&ReadIndex{ID: 1})
+	late := s.confirm(5)
+	s.gets(late)
+	s.gets(s.append(1, 3, empty(4, 2), 6, empty(5, 3), empty(6, 3)))
+	s.does(&ReadIndex{ID: 2})
+	want(t, s.gets(late))
+}
+
 func TestAContradictedMemberKeepsItsEntries(t *testing.T) {
 	s := holder(t, given{})
 	s.gets(s.append(1, 3, empty(3, 3), 3))

@@ -204,3 +204,19 @@ func TestADivergedLeaderGivesWayToAnyVoterThatIsNotStalled(t *testing.T) {
 	stalled := Fitness{Condition: ConditionStalled}
 	equal(t, "a stalled voter", leadsBetter(stalled, leader, true), false)
 }
+
+func TestADivergedMemberIgnoresEvenATransferThatInsists(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.does(&Fitness{Condition: ConditionStalled, Diverged: true})
+	request := &TimeoutNow{Header: s.from(1, 2), Transfer: 1 | transferInsists, LastIndex: s.last()}
+	want(t, s.gets(request))
+}
+
+func TestADivergedMemberCampaignsAfterAllOthers(t *testing.T) {
+	s := start(t, given{id: 2}).follows(1, 2)
+	s.does(&Fitness{Condition: ConditionStalled, Diverged: true})
+	s.ticks(2*s.cfg.ElectionTicks - 1)
+	equal(t, "role after the longest timeout of others", s.role, Follower)
+	s.ticks(s.cfg.ElectionTicks + 1)
+	equal(t, "role", s.role, PreCandidate)
+}

@@ -343,6 +343,17 @@ func TestEntriesStayUntilTheyAreAcknowledgedAfterASnapshot(t *testing.T) {
 	equal(t, "first index", s.store.FirstIndex(), 6)
 }
 
+func TestAMemberThatHasCaughtUpHoldsNoEntriesBack(t *testing.T) {
+	s := behind(t, Config{RetainEntries: -1})
+	s.does(&SnapshotSent{Peer: 2, OK: true})
+	s.gets(s.ack(2, 4))
+	s.proposes("a", "b", "c")
+	s.syncs()
+	s.gets(s.ack(3, 7))
+	s.does(&SnapshotSaved{Meta: metaAt(7, 2)})
+	equal(t, "first index", s.store.FirstIndex(), 8)
+}
+
 func TestBalancingWaitsUntilAMemberHasCaughtUpAfterItsSnapshot(t *testing.T) {
 	for name, c := range map[string]struct {
 		purpose TransferPurpose
