@@ -170,6 +170,12 @@ func TestHealingTouchesNothingWithoutAMajority(t *testing.T) {
 			reopenSum(t, p[1])
 			return `"sum"`
 		},
+		"the log names no group": func(t *testing.T, p []*simtest.Process, values []*sumValue) string {
+			closeSums(t, values[1], values[2])
+			must(t, os.RemoveAll(filepath.Join(p[2].Options.Dir, "snapshots")))
+			damageFile(t, p[2].Options.Dir, "*.wal", flipAt("raftwal"))
+			return `"sum"`
+		},
 		"another group is alone": func(t *testing.T, p []*simtest.Process, _ []*sumValue) string {
 			o := p[2].Options
 			o.ID, o.Founders = 0, ""
