@@ -83,6 +83,21 @@ func TestSalvageOfThreeDamagedLogs(t *testing.T) {
 	})
 }
 
+// No other member has the data, so the loss of one small file must not be that of the group.
+func TestSalvageNeedsNoEndFile(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		dir, into := t.TempDir(), t.TempDir()
+		lone := openList(t, raftactor.Options{Dir: dir, Address: freeAddress(t)})
+		propose(t, lone, "kept")
+		must(t, lone.Close(t.Context()))
+		must(t, os.Remove(filepath.Join(dir, "0000000000000000.end")))
+		expectOutput(t, exitFailed, "--into", "recover", dir, "-group", "list")
+		expectOutput(t, exitOK, "Member 1 in", "recover", dir, "-group", "list",
+			"-into", into, "-yes")
+		expectList(t, openList(t, raftactor.Options{Dir: into, Address: freeAddress(t)}), "kept")
+	})
+}
+
 // The log of a restored group has no entry before the first one of a new term.
 func TestSalvageContinuesASnapshot(t *testing.T) {
 	simulate(t, func(t *testing.T) {
