@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -27,7 +28,8 @@ func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
 		"no template":       {Config{Join: "a,b"}, grown, false},
 		"not yet a member":  {Config{Founders: founders, Join: "a,b"}, statusWith(nil, 2), false},
 	} {
-		problems := (&life{cfg: c.cfg, member: &Member{shared: new(process)}}).Problems(c.own)
+		member := &Member{host: new(host.Host), shared: new(process)}
+		problems := (&life{cfg: c.cfg, member: member}).Problems(c.own)
 		got := raftstatus.Has(&raft.Status{Problems: problems}, raft.Problem_LONE_FOUNDER)
 		if got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
