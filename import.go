@@ -138,7 +138,7 @@ func (m *importedMachine) fill() (raft.View, raft.Index, error) {
 func (m *importedMachine) check(snapshot io.Reader) (err error) {
 	defer func() {
 		if reason := recover(); reason != nil {
-			err = fmt.Errorf("Restore panicked: %v\n%s", reason, debug.Stack())
+			err = fmt.Errorf("panic in Restore: %v\n%s", reason, debug.Stack())
 		}
 		if err != nil {
 			err = fmt.Errorf("the machine cannot restore its own snapshot, so nothing is "+
