@@ -19,8 +19,8 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 
 // OptionsFromEnv returns the options in the environment: RAFTACTOR_DIR, RAFTACTOR_HEAL,
 // RAFTACTOR_ID, RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN,
-// RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS and
-// RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. PeerTimeout,
+// RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS
+// and RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. PeerTimeout,
 // QueueBytesMax and each of the Limits have such a variable, too: RAFTACTOR_ELECTION_TIMEOUT=2s, or
 // RAFTACTOR_COMMAND_BYTES_MAX=4MiB. An unknown variable with this prefix is an error. Spaces and
 // quotes around a value are ignored.

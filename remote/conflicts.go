@@ -43,9 +43,10 @@ func (c Config) checkHonours(want Config) error {
 		listen = fmt.Errorf("this actor system listens on %q already, but Listen is %q: use one "+
 			"value for all its members", c.Listen, want.Listen)
 	}
+	queueBytesMax := cmp.Or(c.QueueBytesMax, defaultQueueBytesMax)
 	return errors.Join(listen, c.checkCommandBytes(want), c.checkSameTrust(want),
 		checkSame("PeerTimeout", cmp.Or(c.PeerTimeout, defaultPeerTimeout), want.PeerTimeout),
-		checkSame("QueueBytesMax", cmp.Or(c.QueueBytesMax, defaultQueueBytesMax), want.QueueBytesMax))
+		checkSame("QueueBytesMax", queueBytesMax, want.QueueBytesMax))
 }
 
 func checkSame[T int | time.Duration](name string, inUse, wanted T) error {

@@ -47,20 +47,29 @@ func heal(dir string, check HealingCheck, logger hclog.Logger) error {
 }
 
 func checkPlan(plan *persist.RepairPlan, check HealingCheck) error {
-	members, err := rescue.Members(plan.Found)
-	if err != nil {
-		return err
-	}
 	var lost []persist.MemberInfo
 	var kept []string
-	for _, m := range members {
+	for _, m := range readableMembers(plan.Found) {
 		if slices.Contains(plan.Kept, m.MemberName) {
 			kept = append(kept, m.Group)
-		} else if rescue.HasEntries(m.MemberInfo) {
-			lost = append(lost, m.MemberInfo)
+		} else if rescue.HasEntries(m) {
+			lost = append(lost, m)
 		}
 	}
 	return check(lost, kept)
+}
+
+// readableMembers returns the members in all intact records of a damaged store. An unreadable
+// sector ends that search, and leaves the members that the inspection has found before it.
+func readableMembers(found *persist.Inspection) (members []persist.MemberInfo) {
+	survivors, err := rescue.Members(found)
+	if err != nil {
+		return found.Members
+	}
+	for _, s := range survivors {
+		members = append(members, s.MemberInfo)
+	}
+	return members
 }
 
 // describeDamage returns the first fault of a damaged store, without the advice to repair it.
