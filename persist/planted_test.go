@@ -34,12 +34,14 @@ type mistake struct {
 var (
 	loss    = []string{checkWorld, checkTail, checkOpen, checkStart}
 	refusal = []string{checkOpen}
+	// A late sync also loses the record by which a segment names its successor.
+	lateness = append([]string{checkLost}, loss...)
 )
 
 var mistakes = map[string]*mistake{
 	"no directory sync":            {wrap: withoutDirectorySync, caught: loss},
 	"no header sync":               {wrap: withoutHeaderSync, caught: refusal},
-	"acknowledge before sync":      {wrap: withLateSync, caught: loss},
+	"acknowledge before sync":      {wrap: withLateSync, caught: lateness},
 	"retry after a failed sync":    {wrap: withRetry, caught: loss, drive: syncsFailInARow},
 	"no payload checksum":          {wrap: withoutPayloadChecksum, caught: refusal},
 	"no record checksum":           {wrap: withoutRecordChecksum, caught: []string{checkRead}, drive: servesAltered},
