@@ -22,8 +22,9 @@ func (o *Options) setLimit(name, value string) (err error) {
 	numbers := map[string]*int{
 		"COMMAND_BYTES_MAX": &l.CommandBytesMax, "QUEUE_BYTES_MAX": &o.QueueBytesMax,
 		"SESSIONS_MAX": &l.SessionsMax, "SESSION_BYTES_MAX": &l.SessionBytesMax,
-		"UNCOMMITTED_BYTES_MAX": &l.UncommittedBytesMax, "UNAPPLIED_BYTES_MAX": &l.UnappliedBytesMax,
-		"REQUESTS_MAX": &l.RequestsMax, "REQUEST_BYTES_MAX": &l.RequestBytesMax,
+		"UNCOMMITTED_BYTES_MAX": &l.UncommittedBytesMax,
+		"UNAPPLIED_BYTES_MAX":   &l.UnappliedBytesMax,
+		"REQUESTS_MAX":          &l.RequestsMax, "REQUEST_BYTES_MAX": &l.RequestBytesMax,
 		"PENDING_MAX": &l.PendingMax, "PENDING_BYTES_MAX": &l.PendingBytesMax,
 		"SUBSCRIBERS_MAX": &l.SubscribersMax, "PEER_BYTES_MAX": &l.PeerBytesMax,
 		"SNAPSHOT_ENTRIES": &l.SnapshotEntries, "SNAPSHOT_BYTES": &l.SnapshotBytes,

@@ -25,7 +25,7 @@ type Config struct {
 	// Dir is the directory of the store, unless Store is set. Without both, the data is in memory.
 	Dir   string
 	Store raft.Store
-	// MayHeal is nil unless a damaged store in Dir repairs itself. The connections are open by then.
+	// MayHeal is nil unless a damaged store in Dir repairs itself. It may use the connections.
 	MayHeal HealingCheck
 	// Address is that of the member. Without one, only a client gets connections.
 	Address, Listen string
