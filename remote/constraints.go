@@ -30,6 +30,10 @@ func isPermitted(chains [][]*x509.Certificate, pattern, name string) bool {
 	})
 }
 
+// permits reports whether an authority may certify a name. The form of the pattern decides which
+// constraints apply: those on IP addresses for 10.0.0.* or fd00:1:*, on URIs for spiffe://db/* or
+// urn:db:*, and on email addresses for db@example.com. None apply to other text with a space, a
+// colon or a slash. Any other pattern is for DNS names.
 func permits(ca *x509.Certificate, pattern, name string) bool {
 	name = strings.TrimRight(strings.ToLower(name), ".") // a final dot names the same host
 	literal := strings.ToLower(wildcard.ReplaceAllString(pattern, ""))

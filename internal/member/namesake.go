@@ -68,7 +68,15 @@ type evidence struct {
 
 // classify returns the standing of a stranger. The contacts may be down, and then the stranger must
 // not take the place of their group. But they may also have left the group for good, and then only
-// a stranger can bring back a member that has lost its data.
+// a stranger can bring back a member that has lost its data. The first of these rules applies:
+//
+//   - The stranger's group is foreign if it does not list the member. So it is if it has the ID of
+//     a founder at another address, unless it was founded with the member's Founders.
+//   - It is accepted if it has all other founders or, if there are none, all contacts.
+//   - It is foreign if another group has answered at a contact since the start. So it is if the
+//     member has only Join and no repaired store, and the group lists an earlier directory of it.
+//   - It is ambiguous if it lacks a founder that does not seem to have left it.
+//   - Otherwise it is accepted when no contact has answered for the member's patience.
 func (o options) classify(e evidence) standing {
 	listed := raftstatus.Member(e.stranger, e.own.Id)
 	switch {

@@ -1,5 +1,5 @@
 // Package codec is the default encoding of states, commands and results: protobuf for messages, and
-// JSON for other values. docs/encoding.md specifies the format.
+// JSON for other values. FORMAT.md specifies the bytes.
 //
 // The package has its own encoder and decoder. They write and read ordinary values as encoding/json
 // of Go 1.26 does, whichever Go builds them. Unlike that package, they stream, name the path of a
