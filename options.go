@@ -85,7 +85,7 @@ type Options struct {
 	// member does not restore a snapshot of which UnmarshalJSON drops a part, and Open refuses a
 	// method Alarm that is not that of an [Alarmer].
 	Strict bool
-	// TimeZones is for a group that an earlier release has begun outside UTC. It is the same on all
+	// TimeZones is for a group that release 0.2 or 0.3 has begun outside UTC. It is the same on all
 	// members and clients, for as long as the group exists. Default: LocalZones in such a group.
 	TimeZones TimeZones
 	// Store is an open store to use instead of Dir. Close does not close it.

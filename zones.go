@@ -7,15 +7,15 @@ import (
 )
 
 // TimeZones says which zone a time in a command gets if its offset is that of the process. It
-// matters only outside UTC, and only for a group that the release 22dacac or 065d517 has begun:
+// matters only outside UTC, and only for a group that release 0.2 or 0.3 has begun:
 // those decode such a time differently, and their data looks alike. docs/upgrading.md has the step.
 type TimeZones string
 
 const (
-	// LocalZones is time.Local, as in 22dacac and in encoding/json. All members need the same zone.
+	// LocalZones is time.Local, as in 0.2 and in encoding/json. All members need the same zone.
 	// A group that begins with this choice keeps it.
 	LocalZones TimeZones = "local"
-	// FixedZones is a zone with only that offset, as in 065d517 and in each new group.
+	// FixedZones is a zone with only that offset, as in 0.3 and in each new group.
 	FixedZones TimeZones = "fixed"
 )
 

@@ -26,8 +26,8 @@ const (
 // replaced, or a file of its log is truncated, the store fails after about a second. If the process
 // has no free file descriptor, the open store waits for one.
 //
-// Open migrates a store of an earlier release, which cannot read the store afterwards. That is safe
-// against a crash at any point. A store of commit 4b782e1 needs room for a copy of the log.
+// Open migrates a store of release 0.4 or earlier, which cannot read the store afterwards. That is
+// safe against a crash at any point. A store of release 0.1 needs room for a copy of the log.
 func Open(dir string, opts Options) (*Store, error) {
 	s, err := open(dir, opts)
 	if err != nil {

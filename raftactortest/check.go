@@ -46,7 +46,7 @@ var strict = codec.Settings{IsStrict: true}
 //   - A command that is applied while a snapshot is being written changes that snapshot, or has
 //     another effect than at other times.
 //   - A result has a nil protobuf message that its caller would get as an empty one. With Strict,
-//     that includes a result that is nil as a whole, which only earlier releases get wrong.
+//     that includes a result that is nil as a whole, which releases up to 0.4 get wrong.
 //   - The command of a [raftactor.Alarmer] does not end its alarm.
 //
 // An error of apply is a result like any other. The commands are one second apart in

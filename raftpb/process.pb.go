@@ -80,7 +80,7 @@ type GroupList struct {
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// The system takes no leaderships.
 	Draining bool `protobuf:"varint,3,opt,name=draining,proto3" json:"draining,omitempty"`
-	// One for each name. A system of 065d517 sends none, and lists no group whose member has failed.
+	// One for each name. A system of 0.3 sends none, and lists no group whose member has failed.
 	Groups        []*ListedGroup `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1678,7 +1678,7 @@ type SubscriptionStarted struct {
 	// The first Applied has a higher index than this, and has it as its previous_index.
 	PreviousIndex uint64 `protobuf:"varint,1,opt,name=previous_index,json=previousIndex,proto3" json:"previous_index,omitempty"`
 	// As in Status. After a restore or a recovery, the group has another id, and its indices mean
-	// other commands: get its state again. Unset from members of older releases.
+	// other commands: get its state again. Unset in release 0.2.
 	GroupId       *uint64 `protobuf:"fixed64,2,opt,name=group_id,json=groupId,proto3,oneof" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1744,7 +1744,7 @@ type Applied struct {
 	TimeUnixNano int64 `protobuf:"varint,6,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// As in SubscriptionStarted.
 	GroupId uint64 `protobuf:"fixed64,7,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	// The group's version at this index, as in Command.Version. 0 from members of older releases.
+	// The group's version at this index, as in Command.Version. 0 in release 0.2.
 	Version       uint32 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2384,7 +2384,7 @@ type ReadSnapshot struct {
 	Index  uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Offset int64  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	Tag    uint64 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`
-	// The size of the part, at most 1 MiB. 0: the member chooses it, as older releases always do.
+	// The size of the part, at most 1 MiB. 0: the member chooses it, as always up to release 0.4.
 	PartBytes int64 `protobuf:"varint,4,opt,name=part_bytes,json=partBytes,proto3" json:"part_bytes,omitempty"`
 	// With part_bytes: the sender needs no bytes before this offset any more.
 	DoneOffset    int64 `protobuf:"varint,5,opt,name=done_offset,json=doneOffset,proto3" json:"done_offset,omitempty"`
@@ -2638,7 +2638,7 @@ type Status struct {
 	// The last index that the machine has applied.
 	AppliedIndex uint64        `protobuf:"varint,10,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	Members      []*MemberInfo `protobuf:"bytes,11,rep,name=members,proto3" json:"members,omitempty"`
-	// The index of the entry with these members. 0 in older releases.
+	// The index of the entry with these members. 0 up to release 0.3.
 	MembersIndex uint64 `protobuf:"varint,62,opt,name=members_index,json=membersIndex,proto3" json:"members_index,omitempty"`
 	// The incarnation of the member's storage. An empty storage begins with a new one.
 	Incarnation uint64 `protobuf:"fixed64,12,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
@@ -2672,13 +2672,13 @@ type Status struct {
 	Version      uint32 `protobuf:"varint,29,opt,name=version,proto3" json:"version,omitempty"`
 	GroupVersion uint32 `protobuf:"varint,30,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"`
 	// The highest version that a command has needed. Members of older versions fail. Unset from
-	// members of older releases, for which it is group_version.
+	// members of release 0.2, for which it is group_version.
 	RequiredVersion *uint32 `protobuf:"varint,50,opt,name=required_version,json=requiredVersion,proto3,oneof" json:"required_version,omitempty"`
 	// The time that a command would get now, as far as this member knows: see Command.Time.
 	TimeUnixNano int64 `protobuf:"varint,51,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// Distinguishes groups of the same name, for example after a recovery. 0: not known yet.
 	GroupId uint64 `protobuf:"fixed64,31,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	// As in Config.Priority: -1 never leads. Unset from members of older releases, for which it is 0.
+	// As in Config.Priority: -1 never leads. Unset up to release 0.3, for which it is 0.
 	Priority *int32 `protobuf:"zigzag32,60,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	// The cause for which the member is unfit to lead, for people. Empty: it is fit.
 	UnfitReason string `protobuf:"bytes,61,opt,name=unfit_reason,json=unfitReason,proto3" json:"unfit_reason,omitempty"`

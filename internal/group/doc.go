@@ -24,9 +24,10 @@
 // # Removing a voter
 //
 // A leader of release 0.2 or 0.3 removes a voter without a roll call, and may not have noticed that
-// another voter is lost. With such a leader, the caller asks the remaining voters itself
-// (older.go). But the caller may not reach all members that the leader reaches. It therefore
-// never rejects the removal, and only delays it, which gives the leader time to notice a loss.
+// another voter is lost. So before each removal, whatever the leader's release, the caller asks the
+// remaining voters itself (older.go). But the caller may not reach all members that the leader
+// reaches. It therefore never rejects the removal, and only delays it, which gives the leader time
+// to notice a loss.
 //
 // # Surveys
 //

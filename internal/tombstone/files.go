@@ -17,7 +17,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// A store has a file for each name with tombstones, in one of two directories. 065d517 knows only
+// A store has a file for each name with tombstones, in one of two directories. 0.3 knows only
 // Subdir. But programs that are older than the tombstones may have their own files there, and the
 // names of two groups may differ only in case. So FallbackSubdir has the files that find no place
 // in Subdir, under unique names.

@@ -42,7 +42,7 @@ func (s Settings) MarshalCommand(v any) ([]byte, error) { return s.marshal(nil, 
 
 // UnmarshalCommand is Default.Unmarshal for a command of a group with an origin.
 func (s Settings) UnmarshalCommand(data []byte, v any, o Origin) error {
-	if s.isLocal(o) && isOf065d517(data) {
+	if s.isLocal(o) && isOfRelease03(data) {
 		s.Zones = ZonesFixed
 	}
 	return unmarshal(data, v, s.withZones(storedRules, o))

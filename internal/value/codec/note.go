@@ -7,7 +7,7 @@ import (
 )
 
 // A note follows a value of a state, and has what its JSON leaves out. It is written in white
-// space. So a member of 22dacac restores the state as it would from its own snapshot, and does not
+// space. So a member of 0.2 restores the state as it would from its own snapshot, and does not
 // stop.
 //
 // A note is its opener, a space (0) or a tab (1) for each bit of its text, and a line feed.

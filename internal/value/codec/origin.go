@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The releases disagree about a time whose offset is that of the process. 22dacac puts it into
-// time.Local, as package json does, and 065d517 into a fixed zone. Their data looks alike, and an
+// The releases disagree about a time whose offset is that of the process. 0.2 puts it into
+// time.Local, as package json does, and 0.3 into a fixed zone. Their data looks alike, and an
 // apply function that adds a month has different effects.
 //
 // So the decision belongs to the group, and never changes. A group that began after those releases
@@ -83,9 +83,9 @@ func (o Origin) After(command []byte) Origin {
 	return OriginOld
 }
 
-// isOf065d517 reports whether a command shows that this release has written it: it has the tab of a
-// mark, but no stamp. Indented JSON of another encoder has lines.
-func isOf065d517(command []byte) bool {
+// isOfRelease03 reports whether a command shows that release 0.3 has written it: it has the tab of
+// a mark, but no stamp. Indented JSON of another encoder has lines.
+func isOfRelease03(command []byte) bool {
 	return bytes.IndexByte(command, mark) >= 0 && bytes.IndexByte(command, stampOfLocal) < 0 &&
 		command[len(command)-1] != stampOfNew
 }

@@ -141,7 +141,7 @@ func Split(whole []byte) (result, detail []byte) {
 
 // Matches reports whether an error with a text and a detail was target, has wrapped it, or has its
 // text between colons. Callers judge a request by the errors of a context, so a text stands for
-// these only without a detail, as from members of 22dacac.
+// these only without a detail, as from members of release 0.2.
 func Matches(text, detail string, target error) bool {
 	wanted := target.Error()
 	isContext := target == context.Canceled || target == context.DeadlineExceeded

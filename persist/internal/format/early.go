@@ -8,7 +8,7 @@ import (
 	"example.com/raftactor/node"
 )
 
-// The early layout is that of commit 4b782e1. It has the version number, the segments and the
+// The early layout is that of release 0.1. It has the version number, the segments and the
 // batches of the current layout, but other bodies in some records. It is only read.
 
 // Lengths in the early layout.
