@@ -54,11 +54,20 @@ func (w *writer) write() error {
 		w.pace.onWritten(len(f.data), begun)
 		if len(w.items) > 0 && w.items[0].sender != lastSender {
 			lastSender = w.items[0].sender
-			runtime.Gosched() // other groups have their turns, and fill the next frame
+			w.awaitOtherGroups()
 		}
 		if cap(f.data) > w.frames.keptBytesMax {
 			f.data = nil
 		}
+	}
+}
+
+// awaitOtherGroups lets other groups have their turns, so that they fill the next frame. If that is
+// full already, the writer must go on. Thousands of members may wait for a CPU, and they would add
+// more to the queue in their turns than one frame takes from it.
+func (w *writer) awaitOtherGroups() {
+	if w.queue.size() < w.pace.stepBytes {
+		runtime.Gosched()
 	}
 }
 
