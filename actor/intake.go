@@ -5,6 +5,7 @@ import (
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
 )
 
@@ -23,21 +24,22 @@ type intake struct {
 
 func (in *intake) handleRequests() {
 	for len(in.unprocessed) > 0 {
-		_, message, sender := actor.UnwrapEnvelope(in.unprocessed[0])
+		posted := in.unprocessed[0]
 		in.unprocessed = in.unprocessed[1:]
-		in.handleRequest(message, sender)
+		in.handleRequest(posted)
 	}
 }
 
-// handleRequest admits and dispatches a request, or rejects it.
-func (in *intake) handleRequest(message any, sender *actor.PID) {
+// handleRequest admits and dispatches a request, or rejects it. It may have an envelope.
+func (in *intake) handleRequest(posted any) {
+	_, message, sender := actor.UnwrapEnvelope(posted)
 	if in.inline.handle(message, sender) {
 		return // it arrived before Intercept was set
 	}
 	if _, ok := message.(*GrantCredit); ok {
 		return // the subscription has ended
 	}
-	c := in.decodeRequest(message, sender)
+	c := in.decodeRequest(message, sender, async.HeadersOf(posted))
 	if c == nil || c.Answered.Load() {
 		return // its client has canceled it
 	}
@@ -66,7 +68,9 @@ func (in *intake) handleRequest(message any, sender *actor.PID) {
 }
 
 // decodeRequest decodes a request. It replies to an invalid one, and returns nil.
-func (in *intake) decodeRequest(message any, sender *actor.PID) *request.Request {
+func (in *intake) decodeRequest(
+	message any, sender *actor.PID, headers map[string]string,
+) *request.Request {
 	c, rejected := request.Decode(message, sender)
 	if f, ok := message.(*request.Forward); ok && rejected != nil {
 		in.stats.RecordRejected(rejected.Code)
@@ -77,13 +81,15 @@ func (in *intake) decodeRequest(message any, sender *actor.PID) *request.Request
 		if _, isRequest := message.(interface{ GetTimeoutMs() int64 }); isRequest && sender == nil {
 			in.sendDeadLetter(message)
 		}
-		in.rejectSender(sender, rejected)
+		in.stats.RecordRejected(rejected.Code)
+		async.Send(in.system, sender, async.WithHeaders(rejected, headers))
 		return nil
 	}
 	if c == nil {
 		return nil
 	}
 	c.RecordReceived(&in.stats)
+	c.EchoHeaders(in.system, headers)
 	if c.Sender == nil && c.Responder == nil {
 		c.Responder = (*nilSender)(in.core)
 	}

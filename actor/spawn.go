@@ -111,10 +111,11 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 		DeadLetter: func(system *actor.ActorSystem, self *actor.PID, message any) {
 			async.SendDeadLetter(system, actor.NewPID(async.Address(system), self.Id), message)
 		},
-		Reply:        async.Send,
-		Dropped:      func(any) { r.stats.Count(stats.PeerDropped) },
-		PeerBytesMax: r.cfg.PeerBytesMax,
-		RequestsMax:  r.cfg.RequestsMax, RequestBytesMax: r.cfg.RequestBytesMax,
+		Reply:         async.Send,
+		EchoesHeaders: true,
+		Dropped:       func(any) { r.stats.Count(stats.PeerDropped) },
+		PeerBytesMax:  r.cfg.PeerBytesMax,
+		RequestsMax:   r.cfg.RequestsMax, RequestBytesMax: r.cfg.RequestBytesMax,
 	}
 	if r.cfg.scheduler != nil {
 		return r.cfg.scheduler.New(options)

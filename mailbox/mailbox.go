@@ -199,6 +199,10 @@ func (m *Mailbox) reject(lane Lane, posted any, stopped bool, owner owner) {
 			m.deadLetter(owner, posted)
 		} else if reply != nil && owner != nil {
 			defer func() { _ = recover() }() // some processes panic on any message
+			header := actor.UnwrapEnvelopeHeader(posted)
+			if m.options.EchoesHeaders && header != nil && header.Length() > 0 {
+				reply = &actor.MessageEnvelope{Header: header.ToMap(), Message: reply}
+			}
 			m.options.Reply(owner.ActorSystem(), sender, reply)
 		}
 	}

@@ -70,6 +70,24 @@ func TestFullRequestLaneAnswersTheSenderAtOnce(t *testing.T) {
 	}
 }
 
+func TestTheReplyOfAFullLaneMayEchoHeaders(t *testing.T) {
+	for _, echoes := range []bool{false, true} {
+		var got any
+		f := newFixture(t, mailbox.Options{
+			RequestsMax: 1, EchoesHeaders: echoes, Overloaded: func(any) any { return "overloaded" },
+			Reply: func(_ *actor.ActorSystem, _ *actor.PID, reply any) { got = reply },
+		})
+		f.post(request("r1"), &actor.MessageEnvelope{
+			Header: map[string]string{"trace": "1"}, Message: request("r2"), Sender: f.pid,
+		})
+		header, reply, _ := actor.UnwrapEnvelope(got)
+		if hasHeader := header != nil && header.Get("trace") == "1"; hasHeader != echoes ||
+			reply != "overloaded" {
+			t.Errorf("with EchoesHeaders %v, got %v", echoes, got)
+		}
+	}
+}
+
 // A touchy process panics when it is sent anything, as Proto.Actor's guardians do.
 type touchy struct{}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/raftpb"
 	"example.com/raftactor/remote/internal/link"
 )
@@ -41,7 +42,8 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 		err = f.checkReplyPath(request, sender)
 	}
 	if err != nil && hasAddress(sender) {
-		f.running.send(sender, rejectionOf(request, err)) // remoting may still connect
+		reply := async.WithHeaders(rejectionOf(request, err), e.MessageHeader.GetHeaderData())
+		f.running.send(sender, reply) // remoting may still connect
 	}
 	return err
 }

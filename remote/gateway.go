@@ -90,7 +90,9 @@ func (g *gateway) deliver(b *remote.MessageBatch, e *remote.MessageEnvelope) {
 	}
 	name, isForHub := strings.CutSuffix(targetOf(b, e).Id, link.HubSuffix)
 	if !isForHub {
-		message = &actor.MessageEnvelope{Message: message, Sender: senderOf(b, e)}
+		message = &actor.MessageEnvelope{
+			Header: e.MessageHeader.GetHeaderData(), Message: message, Sender: senderOf(b, e),
+		}
 	}
 	async.Post(g.running.system, g.running.system.NewLocalPID(name), message)
 }

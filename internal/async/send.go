@@ -37,6 +37,23 @@ func Send(system *actor.ActorSystem, to *actor.PID, message any) {
 	}
 }
 
+// WithHeaders returns a reply in an envelope with the headers of its request, which it keeps. Without
+// headers, it returns the reply itself.
+func WithHeaders(reply any, headers map[string]string) any {
+	if len(headers) == 0 {
+		return reply
+	}
+	return &actor.MessageEnvelope{Header: headers, Message: reply}
+}
+
+// HeadersOf returns the headers of a message that may have an envelope, without copying them.
+func HeadersOf(posted any) map[string]string {
+	if envelope, ok := posted.(*actor.MessageEnvelope); ok {
+		return envelope.Header
+	}
+	return nil
+}
+
 // SendToSubscriber sends a message to the process of a subscriber. Its credit limits the messages,
 // and none is dropped.
 func SendToSubscriber(system *actor.ActorSystem, to *actor.PID, process actor.Process,

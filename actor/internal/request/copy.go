@@ -2,6 +2,7 @@ package request
 
 import (
 	"bytes"
+	"maps"
 	"reflect"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -48,10 +49,11 @@ func Copy(posted any) any {
 	return posted
 }
 
-// envelop returns the copy of a request in an envelope like the original one.
+// envelop returns the copy of a request in an envelope like the original one. The headers become
+// those of the reply, whose middleware may change them.
 func envelop(e *actor.MessageEnvelope, posted, message any) *actor.MessageEnvelope {
 	if original, ok := posted.(*actor.MessageEnvelope); ok {
-		e.Header, e.Sender = original.Header, original.Sender
+		e.Header, e.Sender = maps.Clone(original.Header), original.Sender
 	}
 	e.Message = message
 	return e

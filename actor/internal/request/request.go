@@ -105,6 +105,23 @@ type Responder interface {
 	OnReply(c *Request, r Reply)
 }
 
+// EchoHeaders has the reply to the sender carry headers, which the request keeps. Few requests have
+// any, so they take no field.
+func (c *Request) EchoHeaders(system *actor.ActorSystem, headers map[string]string) {
+	if len(headers) > 0 && c.Sender != nil {
+		c.Responder = &headerEcho{system, headers}
+	}
+}
+
+type headerEcho struct {
+	system  *actor.ActorSystem
+	headers map[string]string
+}
+
+func (e *headerEcho) OnReply(c *Request, r Reply) {
+	async.Send(e.system, c.Sender, async.WithHeaders(c.replyMessage(r), e.headers))
+}
+
 // A Reply is a result or a rejection. For an opened session, Index is its id.
 type Reply struct {
 	Index    node.Index

@@ -11,6 +11,8 @@ type actorMessage struct {
 	// name is the full name of the protobuf message, and data the encoded message.
 	name string
 	data []byte
+	// headers are those of a request's envelope, which its reply repeats.
+	headers headers
 	// posted is the original on the side of the sender, in case remoting has to carry it.
 	posted any
 }
@@ -33,6 +35,9 @@ func (c *coder) actorMessage(m *actorMessage) {
 	uvarint(c, &m.requestID)
 	c.string(&m.name)
 	c.bytes(&m.data)
+	if c.decodes || len(m.headers) > 0 {
+		c.bytes((*[]byte)(&m.headers))
+	}
 	if max(len(m.to), len(m.from), len(m.name)) > nameBytesMax {
 		c.fail()
 	}
@@ -42,5 +47,6 @@ func (c *coder) actorMessage(m *actorMessage) {
 const nameBytesMax = 1 << 10
 
 func (m *actorMessage) item() item {
-	return item{message: m, bytes: itemBytes + len(m.to) + len(m.from) + len(m.data)}
+	bytes := itemBytes + len(m.to) + len(m.from) + len(m.data) + len(m.headers)
+	return item{message: m, bytes: bytes}
 }

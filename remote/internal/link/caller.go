@@ -158,7 +158,9 @@ func (r *caller) request(to MemberName, name string, process actor.Process, m *a
 	}
 	if err == nil {
 		pid := t.localPID(name, 0)
-		envelope := &actor.MessageEnvelope{Message: request, Sender: sender}
+		envelope := &actor.MessageEnvelope{
+			Header: m.headers.decode(), Message: request, Sender: sender,
+		}
 		if stream.IsReader(m.from) {
 			r.deliverWhenRoom(m, func() { process.SendUserMessage(pid, envelope) })
 		} else {
@@ -168,7 +170,7 @@ func (r *caller) request(to MemberName, name string, process actor.Process, m *a
 	}
 	t.metrics.drop(dropNotAuthorized, 1)
 	if sender != nil {
-		r.SendUserMessage(sender, Deny(request, err))
+		r.SendUserMessage(sender, async.WithHeaders(Deny(request, err), m.headers.decode()))
 	}
 }
 

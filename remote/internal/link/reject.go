@@ -68,7 +68,7 @@ func (c *conn) rejectTooLarge(f *coder, i *item, size int) {
 		c.peer.deliverReply(i.message.from, i.message.requestID, NewRejected(request,
 			raftpb.Code_TOO_LARGE, raftpb.Outcome_NOT_APPLIED,
 			fmt.Sprintf("the request has %d bytes, and the other system accepts %d",
-				len(i.message.data), c.itemBytesMax())))
+				len(i.message.data), c.itemBytesMax())), i.message.headers)
 	case i.message != nil && c.isDialed:
 		c.peer.undelivered(i.message)
 	case i.envelope != nil:

@@ -32,6 +32,7 @@ func (r remoteActor) SendUserMessage(pid *actor.PID, posted any) {
 	}
 	m := &actorMessage{
 		to: pid.Id, from: p.t.senderName(from), requestID: from.GetRequestId(), posted: posted,
+		headers: encodeHeaders(async.HeadersOf(posted)),
 	}
 	if err := m.encode(request); err != nil {
 		p.undelivered(m)
@@ -128,6 +129,6 @@ func (c *conn) receiveReply(m *actorMessage) {
 		if err != nil {
 			message = lostReply(message, raftpb.Code_INVALID, "decoding the reply: %v", err)
 		}
-		p.deliverReply(m.to, m.requestID, message)
+		p.deliverReply(m.to, m.requestID, message, m.headers)
 	}
 }

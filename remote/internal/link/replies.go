@@ -43,7 +43,9 @@ func (r *caller) SendUserMessage(pid *actor.PID, posted any) {
 		message = r.conn.replyTooLarge(message, size)
 		size = proto.Size(message)
 	}
-	i := (&actorMessage{to: pid.Id, requestID: pid.RequestId}).item()
+	i := (&actorMessage{
+		to: pid.Id, requestID: pid.RequestId, headers: encodeHeaders(async.HeadersOf(posted)),
+	}).item()
 	i.reply, i.bytes = message, i.bytes+size
 	r.put(i)
 }

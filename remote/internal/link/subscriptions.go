@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/raftpb"
 )
 
@@ -97,7 +98,7 @@ func (p *peer) takeReceivers(name string, requestID uint32) []*actor.PID {
 }
 
 // deliverReply sends a message of a member to the actors that wait for it.
-func (p *peer) deliverReply(name string, requestID uint32, message proto.Message) {
+func (p *peer) deliverReply(name string, requestID uint32, message proto.Message, h headers) {
 	var receivers []*actor.PID
 	var unsubscribe *actorMessage
 	isKnown := p.withSubscription(name, requestID, func(s *subscription) {
@@ -109,13 +110,13 @@ func (p *peer) deliverReply(name string, requestID uint32, message proto.Message
 		}
 	})
 	if !isKnown {
-		p.t.cfg.Send(p.t.localPID(name, requestID), message)
+		p.t.cfg.Send(p.t.localPID(name, requestID), async.WithHeaders(message, h.decode()))
 	}
 	if unsubscribe != nil { // before the subscriber can subscribe again
 		p.send(unsubscribe)
 	}
 	for _, to := range receivers {
-		p.t.cfg.Send(to, message)
+		p.t.cfg.Send(to, async.WithHeaders(message, h.decode()))
 	}
 }
 
