@@ -28,6 +28,7 @@ func (o *Options) setLimit(name, value string) (err error) {
 		"PENDING_MAX": &l.PendingMax, "PENDING_BYTES_MAX": &l.PendingBytesMax,
 		"SUBSCRIBERS_MAX": &l.SubscribersMax, "PEER_BYTES_MAX": &l.PeerBytesMax,
 		"SNAPSHOT_ENTRIES": &l.SnapshotEntries, "SNAPSHOT_BYTES": &l.SnapshotBytes,
+		"IN_FLIGHT_MAX": &o.InFlightMax, "IN_FLIGHT_BYTES_MAX": &o.InFlightBytesMax,
 		"RETAIN_ENTRIES": &l.RetainEntries, "RETAIN_BYTES": &l.RetainBytes,
 	}
 	switch {

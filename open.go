@@ -84,7 +84,7 @@ func (o Options) spawn(
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 		Skip: skip.named, Priority: o.Priority, Import: machines.load,
-		CheckImport: machines.check,
+		CheckImport: machines.check, InFlight: o.inFlight(),
 	}, skip.onTrial(machines.newMachine, failureNotes(o.Dir, name)))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
@@ -159,8 +159,8 @@ func (p *program) openLocal(
 // Connect returns a value of a group without a member in this process. members is the address of
 // one of its members, or of several, separated by commas. The client finds the others. Read and
 // Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
-// Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, Limits and Logger apply,
-// and this process needs no port.
+// Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, InFlightMax,
+// InFlightBytesMax, Limits and Logger apply, and this process needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
@@ -174,7 +174,7 @@ func Connect[S, C, R any](
 func (p *program) connect(
 	system *actor.ActorSystem, name, members string, o Options,
 ) (untypedValue, error) {
-	err := errors.Join(p.check(o), checkAddresses(members))
+	err := errors.Join(p.check(o), checkAddresses(members), o.checkInFlight())
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
 		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
@@ -189,6 +189,7 @@ func (p *program) connect(
 	}
 	g := group.Connect(system, group.Config{
 		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,
+		InFlight: o.inFlight(),
 	})
 	core := value.Connect(g.Group, o.valueConfig(system, name, p))
 	return untypedValue{clientHandle(g, h), core}, nil

@@ -98,6 +98,9 @@ type Options struct {
 	// own settings: see [raftremote.Config].
 	PeerTimeout   time.Duration
 	QueueBytesMax int
+	// InFlightMax and InFlightBytesMax limit the commands that this value or member has sent, and
+	// that have no result yet: see [raft.ClientConfig]. Defaults 4,096 and 64 MiB.
+	InFlightMax, InFlightBytesMax int
 	// Limits are times and sizes that few programs change. They are the same on all members.
 	Limits raft.Limits
 	// Logger gets the log records. Default: the actor system's logger. A shared store or connection

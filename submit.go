@@ -8,7 +8,7 @@ import (
 )
 
 // Submit is [Value.Propose] without the wait for the result, so that one goroutine can have many
-// commands in flight. It waits only while the value has 4,096 commands or 64 MiB in flight, or a
+// commands in flight. It waits only at Options.InFlightMax or InFlightBytesMax, or while a
 // [Value.Subscribe] is beginning. The caller may change the command as soon as Submit has returned.
 //
 // ctx applies until the command has its outcome, which follows within about 10 ms when ctx is done.

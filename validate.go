@@ -3,6 +3,7 @@ package raftactor
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"os"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/group"
 )
 
 // priorityMax is the highest priority, as in package raft.
@@ -19,7 +21,7 @@ const priorityMax = 1000
 func (o Options) members() (members []raft.Member, err error) {
 	_, err = o.tls().Load()
 	_, invalidSkip := parseSkip(o.Skip, "")
-	faults := []error{o.checkNetwork(), err, invalidSkip, o.checkImport()}
+	faults := []error{o.checkNetwork(), err, invalidSkip, o.checkImport(), o.checkInFlight()}
 	if info, err := os.Stat(o.Dir); err == nil && !info.IsDir() {
 		faults = append(faults, fmt.Errorf("the Dir %q is not a directory", o.Dir))
 	}
@@ -48,6 +50,21 @@ func (o Options) members() (members []raft.Member, err error) {
 		return members, errors.Join(append(faults, o.checkJoiner())...)
 	}
 	return members, errors.Join(append(faults, o.checkFounder(members))...)
+}
+
+func (o Options) inFlight() group.InFlight {
+	return group.InFlight{CountMax: o.InFlightMax, BytesMax: o.InFlightBytesMax}
+}
+
+func (o Options) checkInFlight() (err error) {
+	if o.InFlightMax < 0 || o.InFlightMax > math.MaxUint16 {
+		err = fmt.Errorf("InFlightMax is %d, want 0 (default) to %d", o.InFlightMax, math.MaxUint16)
+	}
+	if o.InFlightBytesMax < 0 {
+		err = errors.Join(err,
+			fmt.Errorf("InFlightBytesMax is %d, want 0 (default) or more", o.InFlightBytesMax))
+	}
+	return err
 }
 
 func (o Options) checkJoiner() (err error) {

@@ -62,8 +62,8 @@ func (f *inflightRequests) acquire(o *clientRequest, wait bool) error {
 		return nil
 	case !wait:
 		f.mu.Unlock()
-		return fmt.Errorf("%w: ClientConfig.InFlightMax or InFlightBytesMax reached (%d commands, "+
-			"%d bytes): wait for earlier results", ErrOverloaded, f.countMax, f.bytesMax)
+		return fmt.Errorf("%w: InFlightMax or InFlightBytesMax reached (%d commands, %d bytes): "+
+			"wait for earlier results", ErrOverloaded, f.countMax, f.bytesMax)
 	}
 	a := &admission{request: o, admitted: make(chan struct{})}
 	f.waiting = append(f.waiting, a)

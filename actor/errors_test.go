@@ -31,7 +31,7 @@ func TestAClientWithoutRoomSaysSo(t *testing.T) {
 	if !errors.Is(err, ErrOverloaded) || !errors.Is(err, ErrNotApplied) {
 		t.Errorf("got %v", err)
 	}
-	want := "raft: proposing: raft: not applied: raft: OVERLOADED: ClientConfig.InFlightMax or " +
+	want := "raft: proposing: raft: not applied: raft: OVERLOADED: InFlightMax or " +
 		"InFlightBytesMax reached (1 commands, 67108864 bytes): wait for earlier results"
 	if err.Error() != want {
 		t.Errorf("got  %q\nwant %q", err, want)

@@ -22,9 +22,14 @@ type Config struct {
 	Contacts []string
 	// Version is that of this program's commands.
 	Version uint32
+	// InFlight limits the clients that propose the program's commands.
+	InFlight InFlight
 	// Logger may be nil.
 	Logger hclog.Logger
 }
+
+// InFlight has valid limits for [raft.ClientConfig].
+type InFlight struct{ CountMax, BytesMax int }
 
 // A Group is the way to the members of a group. It has what an [Outsider] and a member in this
 // process do alike. All methods are safe for concurrent use.
@@ -79,7 +84,10 @@ func (g *Group) Client() *raft.Client { return g.client }
 
 // NewClient returns a client of at least one member, whose commands have this program's version.
 func (g *Group) NewClient(members ...*actor.PID) *raft.Client {
-	cfg := raft.ClientConfig{Members: members, Version: &g.cfg.Version}
+	cfg := raft.ClientConfig{
+		Members: members, Version: &g.cfg.Version,
+		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
+	}
 	client, _ := raft.NewClientWithConfig(g.system, cfg) // the configuration is valid
 	return client
 }
@@ -88,6 +96,7 @@ func (g *Group) NewClient(members ...*actor.PID) *raft.Client {
 func (g *Group) NewFencedClient(term raft.Term) *raft.Client {
 	client, _ := raft.NewClientWithConfig(g.system, raft.ClientConfig{ // the configuration is valid
 		Members: g.entries, Term: term, Version: &g.cfg.Version, Logger: g.cfg.Logger,
+		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
 	})
 	return client
 }

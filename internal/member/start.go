@@ -26,6 +26,7 @@ type Config struct {
 	Version       uint32
 	Skip          []raft.Index
 	Limits        raft.Limits
+	InFlight      group.InFlight
 	Logger        hclog.Logger
 	// Import returns the state with which a new group begins, and the index that its commands
 	// follow. If it is nil, a new group is empty.
@@ -58,6 +59,7 @@ func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 func (cfg Config) group() group.Config {
 	return group.Config{
 		Name: cfg.Name, Contacts: cfg.contacts(), Version: cfg.Version, Logger: cfg.Logger,
+		InFlight: cfg.InFlight,
 	}
 }
 

@@ -136,3 +136,38 @@ func TestPeerTimeoutLetsMembersConnectOverASlowNetwork(t *testing.T) {
 		expectRecord(t, logs, "PeerTimeout is 1s, but 12s for the connections")
 	})
 }
+
+func TestVariablesLimitTheCommandsInFlight(t *testing.T) {
+	t.Setenv("RAFTACTOR_INSECURE", "true")
+	t.Setenv("RAFTACTOR_IN_FLIGHT_MAX", "2")
+	t.Setenv("RAFTACTOR_IN_FLIGHT_BYTES_MAX", "1KiB")
+	limited, err := raftactor.OptionsFromEnv()
+	must(t, err)
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, o := w.Process(), limited
+		o.Address, o.Dir = p.Address, p.Options.Dir
+		member := closing(t)(raftactor.Open(p.System, "sum", o, addUp))
+		client := closing(t)(raftactor.Connect(w.System(), "sum", p.Address, limited, addUp))
+		add(t, client, 1)
+		p.Disk.SetSyncTime(time.Second)
+		for _, v := range []*sumValue{member, client} {
+			start := time.Now()
+			for k := range 3 {
+				v.Submit(t.Context(), 1)
+				if hasWaited := time.Since(start) >= time.Second; hasWaited != (k == 2) {
+					t.Errorf("command %d is in flight after %v, want only the third to wait", k+1,
+						time.Since(start))
+				}
+			}
+			add(t, v, 1)
+		}
+		p.Disk.Heal()
+
+		limited.InFlightMax = 1 << 16
+		_, err := raftactor.Open(w.System(), "sum", limited, addUp)
+		expectText(t, err, "InFlightMax is 65536")
+		limited.InFlightBytesMax = -1
+		_, err = raftactor.Connect(w.System(), "sum", p.Address, limited, addUp)
+		expectText(t, err, "InFlightBytesMax is -1")
+	})
+}
