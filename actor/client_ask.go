@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/tracing"
 )
 
 // askTimeout limits the time of [Client.Ask].
@@ -20,7 +21,8 @@ const askTimeout = 5 * time.Second
 // order of its calls.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
 	finish := reenter.OrderedCallback(ctx, &c.asks, done)
-	err := c.TryProposeAsync(c.askTimeout.Context(), command, finish)
+	timeout := tracing.WithHeaders(c.askTimeout.Context(), ctx.MessageHeader())
+	err := c.TryProposeAsync(timeout, command, finish)
 	if err != nil && finish != nil {
 		finish(Result{}, err)
 	}

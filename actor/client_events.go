@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -23,10 +24,12 @@ type clientEvents struct {
 	// Guarded by mu. The subscriptions exist while there are clients that are not closed.
 	clients         int
 	events, notices *eventstream.Subscription
+	// traced has the clients that have had a request within a trace, by their groups.
+	traced map[string][]*Client
 }
 
 var sharedClientEvents = persystem.NewSlot(func(system *actor.ActorSystem) *clientEvents {
-	return &clientEvents{system: system}
+	return &clientEvents{system: system, traced: map[string][]*Client{}}
 })
 
 func (c *Client) subscribeToEvents() *clientEvents {
@@ -44,18 +47,53 @@ func (c *Client) unsubscribeFromEvents() {
 	e := sharedClientEvents.Of(c.system)
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if c.isTraced.Swap(true) { // a later request must not add the client
+		group := groupOf(c.members[0])
+		others := slices.DeleteFunc(e.traced[group], func(other *Client) bool { return other == c })
+		if e.traced[group] = others; len(others) == 0 {
+			delete(e.traced, group)
+		}
+	}
 	if e.clients--; e.clients == 0 {
 		c.system.EventStream.Unsubscribe(e.events)
 		async.Notices(c.system).Unsubscribe(e.notices)
 	}
 }
 
-// onEvent rejects attempts that get no reply: the actor or its system is gone.
+// followLeaderChanges has the client learn of each new leader of the members in its system. Such a
+// member holds a request during an election, so the client would notice nothing of it.
+func (c *Client) followLeaderChanges() {
+	if c.isTraced.Load() {
+		return
+	}
+	e := sharedClientEvents.Of(c.system)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !c.isTraced.Swap(true) {
+		group := groupOf(c.members[0])
+		e.traced[group] = append(e.traced[group], c)
+	}
+}
+
+func (e *clientEvents) onLeaderChanged(event *LeaderChanged) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, c := range e.traced[event.Group] {
+		c.leaders.record(event.Term, event.Leader)
+	}
+}
+
+// onEvent rejects attempts that get no reply, because the actor or its system is gone. It also
+// records new leaders.
 func (e *clientEvents) onEvent(event any) {
 	switch event := event.(type) {
 	case *actor.DeadLetterEvent:
 		if undelivered, ok := event.Message.(*request.Request); ok {
 			undelivered.Reject(e.system, reject.Undelivered(event.PID, nil))
+		}
+	case *LeaderChanged:
+		if event.Leader != node.None {
+			e.onLeaderChanged(event)
 		}
 	case *node.AddressUnreachable:
 		for _, r := range e.awaited.all() {

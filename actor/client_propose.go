@@ -95,5 +95,14 @@ func (c *Client) proposeAsync(
 		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: ctx,
 		callback: done, isOrdered: true,
 	}
-	return c.start(o, command, wait)
+	t := c.beginTrace(o)
+	if t == nil {
+		return c.start(o, command, wait)
+	}
+	o.callback = t.endBefore(done)
+	err := c.start(o, command, wait)
+	if err != nil {
+		t.end(Result{}, err)
+	}
+	return err
 }

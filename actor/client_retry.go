@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/tracing"
 )
 
 // sendDue makes the attempts that are due, and opens a session if a command needs one.
@@ -77,11 +78,15 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *Rejected) {
 	}
 	switch {
 	case rejected.Code == Code_DEADLINE && !o.isIdempotent() && o.isAboutToExpire():
-		// The context ends the request, so that its caller finds the context done.
+		return // the context ends the request, so that its caller finds the context done
 	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
 		o == w.sessionRequest && !w.client.proposals.awaitsSession(),
 		w.holdsUpOthers(o, rejected.Code):
 		w.end(o, nil)
+		return
+	}
+	tracing.Of(o.ctx).RecordRetry(rejected.Code)
+	switch {
 	case o.first.Kind == request.Propose && o.inflight.takeBack(o, rejected.Code):
 		w.retry(o)
 	case retryNow:

@@ -53,6 +53,7 @@ var imports = map[string]string{
 	"internal/matrixtest":  "",
 	"internal/proctest":    "",
 	"internal/sampletest":  "timer/timertest",
+	"internal/tracing":     "raftpb node protoactor otel",
 	"internal/tombstone": "node internal/descriptors internal/disk internal/groupfile " +
 		"internal/locks",
 	"internal/verdict": "actor raftpb internal/keeper internal/raftstatus",
@@ -67,7 +68,7 @@ var imports = map[string]string{
 	"internal/rescue": "persist node internal/groupfile internal/parallel internal/tombstone hclog",
 
 	"internal/value": "actor internal/async internal/extension internal/group internal/member " +
-		"internal/locks internal/raftstatus internal/reenter protoactor hclog",
+		"internal/locks internal/raftstatus internal/reenter internal/tracing protoactor hclog",
 	"internal/value/codec":   "internal/descriptors protobuf",
 	"internal/value/feed":    "actor/machine internal/extension",
 	"internal/value/ordered": "internal/value/codec btree",

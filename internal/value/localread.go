@@ -12,7 +12,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
-	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/paging"
 )
 
@@ -20,6 +20,8 @@ import (
 func (v *Value) ReadLocal(
 	ctx context.Context, minIndex raft.Index, see func(state any),
 ) (index raft.Index, err error) {
+	ctx, span := tracing.Begin(ctx, tracing.ReadLocal, v.group.Name(), "")
+	defer func() { span.End(index, err) }()
 	for index == 0 && err == nil {
 		var present view
 		if present, err = v.source.localView(ctx, minIndex); err != nil {
@@ -45,7 +47,8 @@ func (v *Value) askReadLocal(
 	ctx actor.Context, deadline time.Time, minIndex raft.Index, see func(any, raft.Index, error),
 ) {
 	var present view // set before finish is called
-	timeout, cancel := context.WithDeadline(reenter.Of(ctx).Life(), deadline)
+	timeout, cancel := askContext(ctx, deadline)
+	timeout, span := tracing.Begin(timeout, tracing.ReadLocal, v.group.Name(), "")
 	finish := v.seeLater(ctx, firstStateWait, func(state any, err error) {
 		if err != nil {
 			see(nil, 0, err)
@@ -59,6 +62,7 @@ func (v *Value) askReadLocal(
 		defer cancel()
 		err := async.ErrGoexit // in the codec
 		defer func() { finish(present, err) }()
+		defer func() { span.End(present.localIndex(), err) }()
 		present, err = v.source.localView(timeout, minIndex)
 	}()
 }
@@ -94,7 +98,9 @@ func (q *Query) AskLocal(
 
 func (q *Query) getLocal(
 	ctx context.Context, v *Value, c *call, minIndex raft.Index,
-) (raft.Result, error) {
+) (reply raft.Result, err error) {
+	ctx, span := tracing.Begin(ctx, tracing.QueryLocal, v.group.Name(), q.name)
+	defer func() { span.End(reply.Index, err) }()
 	whole, index, err := v.source.localAnswer(ctx, c, minIndex)
 	if err == nil && len(whole) == 0 {
 		whole, err = c.answer(func(see func(state any)) (err error) {
@@ -105,7 +111,7 @@ func (q *Query) getLocal(
 	if err != nil {
 		return raft.Result{}, q.failure(err)
 	}
-	reply := replyOf(whole)
+	reply = replyOf(whole)
 	reply.Index = index
 	return reply, nil
 }

@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/tracing"
 )
 
 // A Proposer sends encoded commands, for goroutines and for actors. It is safe for concurrent use.
@@ -54,7 +55,8 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, er
 func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
-	finish, timeout := reenter.OrderedCallback(ctx, &p.asks, done), p.askTimeout.Context()
+	finish := reenter.OrderedCallback(ctx, &p.asks, done)
+	timeout := tracing.WithHeaders(p.askTimeout.Context(), ctx.MessageHeader())
 	switch {
 	case failure != nil:
 		if finish != nil {

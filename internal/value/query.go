@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/codec"
 )
 
@@ -70,7 +72,7 @@ func (q *Query) ask(
 		finish(raft.Result{}, q.failure(err))
 		return
 	}
-	timeout, cancel := context.WithTimeout(reenter.Of(ctx).Life(), v.cfg.AskTimeout)
+	timeout, cancel := askContext(ctx, time.Now().Add(v.cfg.AskTimeout))
 	go func() {
 		defer cancel()
 		result, err := raft.Result{}, async.ErrGoexit
@@ -85,7 +87,9 @@ func (q *Query) Watch(
 ) error {
 	c, err := q.newCall(v.encoding, argument)
 	if err == nil {
-		err = v.source.watch(ctx, c, func(whole []byte) bool { return yield(replyOf(whole)) })
+		err = v.source.watch(tracing.Without(ctx), c, func(whole []byte) bool {
+			return yield(replyOf(whole))
+		})
 	}
 	if err != nil {
 		return q.failure(err)
@@ -93,7 +97,9 @@ func (q *Query) Watch(
 	return nil
 }
 
-func (q *Query) get(ctx context.Context, v *Value, c *call) (raft.Result, error) {
+func (q *Query) get(ctx context.Context, v *Value, c *call) (_ raft.Result, err error) {
+	ctx, span := tracing.Begin(ctx, tracing.Query, v.group.Name(), q.name)
+	defer func() { span.End(0, err) }()
 	whole, err := v.source.answer(ctx, c)
 	if err != nil {
 		return raft.Result{}, q.failure(err)

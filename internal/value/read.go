@@ -11,6 +11,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/reenter"
+	"example.com/raftactor/internal/tracing"
 	"example.com/raftactor/internal/value/state"
 )
 
@@ -42,23 +43,33 @@ func (v view) show(ctx context.Context, see func(state any)) error {
 }
 
 // Read calls see with a state that has all acknowledged commands.
-func (v *Value) Read(ctx context.Context, see func(state any)) error {
-	present, err := v.source.catchUp(ctx)
-	if err != nil {
+func (v *Value) Read(ctx context.Context, see func(state any)) (err error) {
+	var present view
+	ctx, span := tracing.Begin(ctx, tracing.Read, v.group.Name(), "")
+	defer func() { span.End(present.Index, err) }()
+	if present, err = v.source.catchUp(ctx); err != nil {
 		return err
 	}
 	return present.show(ctx, see)
 }
 
+// askContext returns the context for a read of an actor. It is in the trace of the actor's message.
+func askContext(ctx actor.Context, deadline time.Time) (context.Context, context.CancelFunc) {
+	traced := tracing.WithHeaders(reenter.Of(ctx).Life(), ctx.MessageHeader())
+	return context.WithDeadline(traced, deadline)
+}
+
 // AskRead is Read for actors. It returns at once, and has see called in a later turn: with the
 // state, or with nil and an error.
 func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
-	timeout, cancel := context.WithTimeout(reenter.Of(ctx).Life(), v.cfg.AskTimeout)
+	timeout, cancel := askContext(ctx, time.Now().Add(v.cfg.AskTimeout))
+	timeout, span := tracing.Begin(timeout, tracing.Read, v.group.Name(), "")
 	finish := v.seeLater(ctx, firstStateWait, see)
 	go func() {
 		defer cancel()
 		present, err := view{}, async.ErrGoexit // in the codec
 		defer func() { finish(present, err) }()
+		defer func() { span.End(present.Index, err) }()
 		present, err = v.source.catchUp(timeout)
 	}()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/tracing"
 )
 
 // A Change is a raftactor.Change without its types. State and Command are pointers. Command and
@@ -20,7 +21,7 @@ type Change struct {
 // has returned false.
 func (v *Value) Watch(ctx context.Context, yield func(Change) bool) error {
 	watch := func(ctx context.Context) error { return v.watch(ctx, yield) }
-	return v.source.whileCorrect(ctx, watch)
+	return v.source.whileCorrect(tracing.Without(ctx), watch)
 }
 
 func (v *Value) watch(ctx context.Context, yield func(Change) bool) error {

@@ -1,0 +1,101 @@
+package raft
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/tracing"
+)
+
+// A requestTrace is a request that runs within a trace.
+type requestTrace struct {
+	// span gets the events. Unless isOwn, it is that of a larger operation, or nil.
+	span  *tracing.Request
+	isOwn bool
+	// leader is the last one that the client knew when the request began.
+	leader *knownLeader
+}
+
+// beginTrace returns nil for a request outside of a trace. It changes the request's context.
+func (c *Client) beginTrace(o *clientRequest) *requestTrace {
+	if !tracing.IsTraced(o.ctx) || len(c.members) == 0 {
+		return nil
+	}
+	t := &requestTrace{leader: c.leaders.last.Load()}
+	if operation := o.operation(); operation != "" {
+		o.ctx, t.span = tracing.Begin(o.ctx, operation, groupOf(c.members[0]), "")
+	}
+	if t.isOwn = t.span != nil; !t.isOwn {
+		t.span = tracing.Of(o.ctx)
+	}
+	c.followLeaderChanges()
+	return t
+}
+
+// operation returns "" for a request that gets no span of its own.
+func (o *clientRequest) operation() tracing.Operation {
+	switch {
+	case o.first.Kind == request.Propose:
+		return tracing.Propose
+	case o.first.Kind != request.Query:
+		return ""
+	case o.first.AllowStale:
+		return tracing.QueryLocal
+	}
+	return tracing.Query
+}
+
+// end records the leaders since the start of the request, and its outcome.
+func (t *requestTrace) end(r Result, err error) {
+	for l := t.leader.next.Load(); l != nil; l = l.next.Load() {
+		t.span.RecordLeader(l.since, l.term, l.id)
+	}
+	if t.isOwn {
+		t.span.End(r.Index, err)
+	}
+}
+
+// endBefore returns a callback that ends the trace, and then calls done, unless that is nil.
+func (t *requestTrace) endBefore(done func(Result, error)) func(Result, error) {
+	return func(r Result, err error) {
+		t.end(r, err)
+		if done != nil {
+			done(r, err)
+		}
+	}
+}
+
+// A leaderHistory lists the leaders of which a client has learned. The client keeps only the last
+// one. A traced request keeps the one of its start, and thereby all later ones, so a change of the
+// leader need not visit the requests. It is safe for concurrent use.
+type leaderHistory struct {
+	mu   sync.Mutex // guards changes
+	last atomic.Pointer[knownLeader]
+}
+
+// A knownLeader is constant, except for next. id is zero if only the term is known.
+type knownLeader struct {
+	term  Term
+	id    ID
+	since time.Time
+	next  atomic.Pointer[knownLeader]
+}
+
+// record records that a term has a leader. The client's first leader is no change.
+func (h *leaderHistory) record(term Term, id ID) {
+	if term <= h.last.Load().term {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	former, leader := h.last.Load(), &knownLeader{term: term, id: id, since: time.Now()}
+	if term <= former.term {
+		return
+	}
+	if former.term != 0 {
+		former.next.Store(leader)
+	}
+	h.last.Store(leader)
+}

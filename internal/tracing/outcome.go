@@ -1,0 +1,75 @@
+package tracing
+
+import (
+	"context"
+	"errors"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
+	"go.opentelemetry.io/otel/trace"
+
+	"example.com/raftactor/raftpb"
+)
+
+// System is the name of the library in the attributes of the semantic conventions.
+const System = "raftactor"
+
+// The attributes for which the semantic conventions have no name.
+const (
+	GroupKey   = attribute.Key("raft.group")
+	outcomeKey = attribute.Key("raft.outcome")
+	indexKey   = attribute.Key("raft.index")
+	termKey    = attribute.Key("raft.term")
+	leaderKey  = attribute.Key("raft.leader")
+	causeKey   = attribute.Key("raft.cause")
+)
+
+// The names of events.
+const (
+	retryEvent        = "raft.retry"
+	LeaderChangeEvent = "raft.leader_change"
+)
+
+// An Outcome says whether a request has had its effect.
+type Outcome string
+
+// The outcomes.
+const (
+	OK         Outcome = "ok"
+	NotApplied Outcome = "not_applied"
+	Unknown    Outcome = "unknown"
+)
+
+// End ends a span with its outcome. Any other than OK is an error of the type errorType.
+func End(span trace.Span, outcome Outcome, errorType string) {
+	span.SetAttributes(outcomeKey.String(string(outcome)))
+	if outcome != OK {
+		span.SetAttributes(semconv.ErrorTypeKey.String(errorType))
+		span.SetStatus(codes.Error, "")
+	}
+	span.End()
+}
+
+// RecordRetry records that a request is sent again. cause is a constant, such as a code.
+func RecordRetry(span trace.Span, cause string) {
+	span.AddEvent(retryEvent, trace.WithAttributes(causeKey.String(cause)))
+}
+
+// TypeOf returns the class of an error, without any of its text.
+func TypeOf(err error) string {
+	switch {
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, actor.ErrTimeout):
+		return "timeout"
+	case errors.Is(err, context.Canceled):
+		return "canceled"
+	}
+	if rejected, ok := errors.AsType[*raftpb.RejectedError](err); ok {
+		return rejected.Code.String()
+	}
+	if errors.Is(err, raftpb.ErrOverloaded) { // in the client
+		return raftpb.Code_OVERLOADED.String()
+	}
+	return semconv.ErrorTypeOther.Value.AsString()
+}
