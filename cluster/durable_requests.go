@@ -17,7 +17,8 @@ func (r *request) beginDurable() (err error) {
 		return r.fail(ErrNotDelivered, errNoPID)
 	}
 	r.stopTimeout()
-	r.call, err = r.provider.durable.Begin(r.from, r.kind, r.identity, r.message, r.deadline-now())
+	r.call, err = r.provider.durable.Begin(r.parent, r.from, r.kind, r.identity, r.message,
+		r.deadline-now())
 	if err != nil {
 		return r.fail(ErrNotDelivered, err)
 	}

@@ -95,7 +95,11 @@ func (c clusterContext[F]) RequestFuture(
 func (c clusterContext[F]) config(options []cluster.GrainCallOption) *cluster.GrainCallConfig {
 	config := cluster.NewGrainCallOptions(c.cluster)
 	for _, option := range options {
+		_, parent := splitSender(config.Context)
 		option(config)
+		if _, next := splitSender(config.Context); next == nil && parent != nil {
+			WithTrace(parent)(config) // cluster.WithContext has replaced the sender
+		}
 	}
 	return config
 }

@@ -111,6 +111,9 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.durable = durable.NewService(c, durable.Config{
 		Kinds: p.options.Durable, Partitions: p.options.Partitions,
 		Patience: p.options.DrainTimeout, Logger: p.logger, MemoryLimit: durable.LimitMemory,
+		GroupName: func(partition, count int) string {
+			return copies.GroupName(c.Config.Name, partition, count)
+		},
 	})
 	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections, isLed: p.isLed}
 	return newClusterContext(p, actor.NewFuture)

@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -54,6 +55,8 @@ type request struct {
 	from            actor.SenderContext
 	began, deadline instant
 	backoff         time.Duration
+	// parent is the context of [WithTrace], or nil.
+	parent context.Context
 	// timeout is nil until send knows that the grain is not durable: such a call has its own timer.
 	timeout *time.Timer
 
@@ -76,9 +79,10 @@ func (p *Provider) newRequest(
 	kind, identity string, message any, config *cluster.GrainCallConfig,
 ) *request {
 	began := now()
+	from, parent := splitSender(config.Context)
 	return &request{
 		provider: p, router: p.router, kind: kind, identity: identity, message: message,
-		from: config.Context, began: began, deadline: began + min(config.Timeout, forever),
+		from: from, parent: parent, began: began, deadline: began + min(config.Timeout, forever),
 		backoff: backoffMin, cause: errRejected,
 	}
 }

@@ -111,7 +111,7 @@ func (a *arrival) checkPartition(ctx context.Context, v View, k, needed int) err
 	}
 	ctx, cancel := context.WithTimeout(ctx, idlePause)
 	defer cancel()
-	member := raft.Name(groupName(a.Name, k, len(v.Partitions)), 0)
+	member := raft.Name(GroupName(a.Name, k, len(v.Partitions)), 0)
 	for _, address := range partition.Voters {
 		status, err := a.client.Status(ctx, actor.NewPID(address, member))
 		if err != nil || !raftstatus.IsReady(status) || status.GroupId != partition.GroupID ||

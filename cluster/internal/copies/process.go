@@ -75,8 +75,9 @@ type Process struct {
 // group. "raftctl backup --all" recognizes partitions by it.
 const groupInfix = ".durable."
 
-// groupName has the count, because that decides the partition of each grain.
-func groupName(cluster string, partition, count int) string {
+// GroupName returns the name of the group of a partition. It has the count, because that decides
+// the partition of each grain.
+func GroupName(cluster string, partition, count int) string {
 	return fmt.Sprintf("%s%s%d-of-%d", cluster, groupInfix, partition, count)
 }
 
@@ -103,7 +104,7 @@ func New(c Config) (*Process, error) {
 	}
 	for k := range c.Site.Partitions {
 		p.keepers = append(p.keepers, &keeper{
-			Process: p, partition: k, group: groupName(c.Name, k, c.Site.Partitions),
+			Process: p, partition: k, group: GroupName(c.Name, k, c.Site.Partitions),
 		})
 	}
 	if p.IsNew = p.IsNew || !p.Site.HasSeenData; p.IsNew {

@@ -20,7 +20,7 @@ func (p *Process) storedGroups() (groups []string, err error) {
 		return raftactor.StoredGroups(p.System, p.Options)
 	}
 	for k := range p.Site.Partitions {
-		group := groupName(p.Name, k, p.Site.Partitions)
+		group := GroupName(p.Name, k, p.Site.Partitions)
 		isStored, err := p.isStored(group)
 		if err != nil {
 			return nil, err

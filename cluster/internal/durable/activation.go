@@ -152,6 +152,7 @@ func (a *activation) work() {
 	}
 	h.mu.Unlock()
 	if t := a.turn; t != nil {
+		h.beginSpan(t)
 		a.run(func() error {
 			envelope, err := t.envelope(h.caller)
 			if err == nil && t.letter.Reminder != "" {
@@ -238,6 +239,7 @@ func (a *activation) endTurn(err error) bool {
 	case !isRunning:
 	case err == nil:
 		h.commitTurn(t)
+		h.endSpanAtCommit(t)
 		a.hasStarted, a.isIdle = true, false
 	default:
 		h.discardTurn(t, textOf(err), !a.hasWorked)
@@ -246,6 +248,9 @@ func (a *activation) endTurn(err error) bool {
 	h.countTurn(t, isRunning && err == nil)
 	h.schedule(a.grain)
 	h.mu.Unlock()
+	if err != nil || !isRunning {
+		t.endDiscardedSpan(isRunning)
+	}
 	if err != nil && isRunning {
 		a.logFailure("a turn of a durable grain is discarded", err)
 	}

@@ -119,6 +119,7 @@ func Tell(ctx actor.Context, kind, identity string, message proto.Message) {
 	}
 	letter, err := newLetter(name{kind, identity}, message)
 	a.must("Tell", err)
+	letter.Trace = encodeSpan(a.turn.span)
 	h.mu.Lock()
 	err = h.checkOutbox(letter)
 	h.mu.Unlock()

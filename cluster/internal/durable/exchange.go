@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/trace"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
@@ -37,6 +38,8 @@ type exchange struct {
 	header  map[string]string
 	// end is the time at which the exchange gives up, or zero.
 	end time.Time
+	// span is nil outside of a trace.
+	span trace.Span
 
 	id    uint64
 	inbox chan any
@@ -76,6 +79,9 @@ func (e *exchange) findRoute() bool {
 			e.route = e.routes.hosts[e.partition]
 		}
 	}
+	if e.span != nil && former.Epoch != 0 && e.route.Epoch != former.Epoch {
+		e.recordRoute()
+	}
 	return e.route != former
 }
 
@@ -83,6 +89,9 @@ func (e *exchange) findRoute() bool {
 func (e *exchange) send() {
 	if e.findRoute(); e.route.Address == "" {
 		return
+	}
+	if e.span != nil && e.attempt != e.id {
+		e.recordRetry()
 	}
 	e.attempt += attemptStep
 	request := &wire.Request{Partition: uint32(e.partition), Attempt: e.attempt}

@@ -112,7 +112,7 @@ func (a *activation) newReminder(operation, name string, message proto.Message) 
 	}
 	letter, err := newLetter(a.grain.name, message)
 	a.must(operation, err)
-	letter.Reminder = name
+	letter.Reminder, letter.Trace = name, encodeSpan(a.turn.span)
 	return letter
 }
 
@@ -196,7 +196,10 @@ func (h *host) repeat(t *turn) {
 func (h *host) successorOf(t *turn) reminder {
 	l := t.letter
 	return reminder{
-		&wire.Letter{Kind: l.Kind, Identity: l.Identity, Message: l.Message, Reminder: l.Reminder},
+		&wire.Letter{
+			Kind: l.Kind, Identity: l.Identity, Message: l.Message, Reminder: l.Reminder,
+			Trace: l.Trace,
+		},
 		nextTick(t.periodic, max(h.clock.now(), dueTimeIn(t.key))),
 	}
 }

@@ -31,6 +31,8 @@ type Call struct {
 	// deadline is that of the attempts, in the partition's time.
 	deadline uint64
 	origin   wire.Call_Origin
+	// parent has the caller's span, or is nil if the headers of the message decide.
+	parent context.Context
 }
 
 // All attempts need the headers that the caller's middleware adds. So the message first passes the
@@ -40,11 +42,13 @@ const middlewareRequestID = 1
 
 type middlewareReply struct{ message any }
 
-// Begin sends a message to a grain. from is not used after its return.
+// Begin sends a message to a grain. from is not used after its return. parent has the caller's
+// span, or is nil.
 func (s *Service) Begin(
-	from actor.SenderContext, kind, identity string, message any, timeout time.Duration,
+	parent context.Context, from actor.SenderContext, kind, identity string, message any,
+	timeout time.Duration,
 ) (*Call, error) {
-	c := &Call{to: name{kind, identity}, origin: s.originOfCall()}
+	c := &Call{to: name{kind, identity}, origin: s.originOfCall(), parent: parent}
 	e := &c.exchange
 	e.open(s, c)
 	e.end = time.Now().Add(timeout)
@@ -86,6 +90,7 @@ func (c *Call) onMiddleware(output any) (err error) {
 	envelope := actor.WrapEnvelope(output)
 	if c.letter, err = newLetter(c.to, envelope.Message); err == nil {
 		c.exchange.header = envelope.Header
+		c.beginSpan(envelope.Header)
 		c.exchange.send()
 	}
 	return err
@@ -112,8 +117,9 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 }
 
 // Await returns the grain's response. It also returns when ctx ends.
-func (c *Call) Await(ctx context.Context) (any, error) {
+func (c *Call) Await(ctx context.Context) (_ any, err error) {
 	defer c.close()
+	defer func() { c.endSpan(err) }()
 	if c.letter == nil && c.answer == nil {
 		if err := c.awaitMiddleware(ctx); err != nil {
 			return nil, err

@@ -30,6 +30,8 @@ type Config struct {
 	Logger   *slog.Logger
 	// MemoryLimit returns the bytes that the process may use, or zero.
 	MemoryLimit func() int64
+	// GroupName returns the name of the raft group of a partition, one of count.
+	GroupName func(partition, count int) string
 }
 
 // A Service has the hosts of a process, and makes its requests. It is safe for concurrent use.

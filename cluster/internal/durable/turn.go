@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
@@ -35,6 +36,8 @@ type turn struct {
 	bytes, growth int
 	// reminders are those that the turn has set or canceled since its last Delete, by their names.
 	reminders map[string]reminder
+	// span is nil outside of a trace.
+	span trace.Span
 	// failure discards the turn. hasDeleted: the grain has called Delete.
 	failure    error
 	hasDeleted bool
@@ -91,6 +94,7 @@ func (t *turn) envelope(caller *actor.PID) (*actor.MessageEnvelope, error) {
 		envelope.Header = maps.Clone(t.call.header)
 		envelope.Sender = &actor.PID{Address: caller.Address, Id: caller.Id, RequestId: t.number}
 	}
+	t.addSpanTo(envelope)
 	return envelope, nil
 }
 

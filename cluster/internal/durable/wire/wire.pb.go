@@ -143,7 +143,10 @@ type Letter struct {
 	// The name of a reminder. It is empty for other messages.
 	Reminder string `protobuf:"bytes,4,opt,name=reminder,proto3" json:"reminder,omitempty"`
 	// It is set after a turn with this letter was discarded.
-	Failure       *Failure `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure *Failure `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
+	// The span of the call, or of the turn that has sent the letter, in the headers of W3C's Trace
+	// Context. It is empty outside of a trace. Release 0.4 ignores it.
+	Trace         map[string]string `protobuf:"bytes,6,rep,name=trace,proto3" json:"trace,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -209,6 +212,13 @@ func (x *Letter) GetReminder() string {
 func (x *Letter) GetFailure() *Failure {
 	if x != nil {
 		return x.Failure
+	}
+	return nil
+}
+
+func (x *Letter) GetTrace() map[string]string {
+	if x != nil {
+		return x.Trace
 	}
 	return nil
 }
@@ -1133,13 +1143,18 @@ var File_cluster_internal_durable_wire_wire_proto protoreflect.FileDescriptor
 
 const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\n" +
-	"(cluster/internal/durable/wire/wire.proto\x12\x11raftactor.durable\x1a\x19google/protobuf/any.proto\"\xba\x01\n" +
+	"(cluster/internal/durable/wire/wire.proto\x12\x11raftactor.durable\x1a\x19google/protobuf/any.proto\"\xb0\x02\n" +
 	"\x06Letter\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12.\n" +
 	"\amessage\x18\x03 \x01(\v2\x14.google.protobuf.AnyR\amessage\x12\x1a\n" +
 	"\breminder\x18\x04 \x01(\tR\breminder\x124\n" +
-	"\afailure\x18\x05 \x01(\v2\x1a.raftactor.durable.FailureR\afailure\"h\n" +
+	"\afailure\x18\x05 \x01(\v2\x1a.raftactor.durable.FailureR\afailure\x12:\n" +
+	"\x05trace\x18\x06 \x03(\v2$.raftactor.durable.Letter.TraceEntryR\x05trace\x1a8\n" +
+	"\n" +
+	"TraceEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
 	"\bPeriodic\x12.\n" +
 	"\amessage\x18\x01 \x01(\v2\x14.google.protobuf.AnyR\amessage\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\x04R\x05start\x12\x16\n" +
@@ -1230,7 +1245,7 @@ func file_cluster_internal_durable_wire_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_internal_durable_wire_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_cluster_internal_durable_wire_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_cluster_internal_durable_wire_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_cluster_internal_durable_wire_wire_proto_goTypes = []any{
 	(Call_Origin)(0),   // 0: raftactor.durable.Call.Origin
 	(Reply_Refusal)(0), // 1: raftactor.durable.Reply.Refusal
@@ -1248,28 +1263,30 @@ var file_cluster_internal_durable_wire_wire_proto_goTypes = []any{
 	(*Memory)(nil),     // 13: raftactor.durable.Memory
 	(*Reply)(nil),      // 14: raftactor.durable.Reply
 	(*Outcome)(nil),    // 15: raftactor.durable.Outcome
-	(*anypb.Any)(nil),  // 16: google.protobuf.Any
+	nil,                // 16: raftactor.durable.Letter.TraceEntry
+	(*anypb.Any)(nil),  // 17: google.protobuf.Any
 }
 var file_cluster_internal_durable_wire_wire_proto_depIdxs = []int32{
-	16, // 0: raftactor.durable.Letter.message:type_name -> google.protobuf.Any
+	17, // 0: raftactor.durable.Letter.message:type_name -> google.protobuf.Any
 	4,  // 1: raftactor.durable.Letter.failure:type_name -> raftactor.durable.Failure
-	16, // 2: raftactor.durable.Periodic.message:type_name -> google.protobuf.Any
-	6,  // 3: raftactor.durable.Request.call:type_name -> raftactor.durable.Call
-	7,  // 4: raftactor.durable.Request.mail:type_name -> raftactor.durable.Mail
-	8,  // 5: raftactor.durable.Request.drop:type_name -> raftactor.durable.Drop
-	9,  // 6: raftactor.durable.Request.list:type_name -> raftactor.durable.List
-	11, // 7: raftactor.durable.Request.get_usage:type_name -> raftactor.durable.GetUsage
-	13, // 8: raftactor.durable.Request.memory:type_name -> raftactor.durable.Memory
-	2,  // 9: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
-	0,  // 10: raftactor.durable.Call.origin:type_name -> raftactor.durable.Call.Origin
-	1,  // 11: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
-	15, // 12: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
-	16, // 13: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	16, // 2: raftactor.durable.Letter.trace:type_name -> raftactor.durable.Letter.TraceEntry
+	17, // 3: raftactor.durable.Periodic.message:type_name -> google.protobuf.Any
+	6,  // 4: raftactor.durable.Request.call:type_name -> raftactor.durable.Call
+	7,  // 5: raftactor.durable.Request.mail:type_name -> raftactor.durable.Mail
+	8,  // 6: raftactor.durable.Request.drop:type_name -> raftactor.durable.Drop
+	9,  // 7: raftactor.durable.Request.list:type_name -> raftactor.durable.List
+	11, // 8: raftactor.durable.Request.get_usage:type_name -> raftactor.durable.GetUsage
+	13, // 9: raftactor.durable.Request.memory:type_name -> raftactor.durable.Memory
+	2,  // 10: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
+	0,  // 11: raftactor.durable.Call.origin:type_name -> raftactor.durable.Call.Origin
+	1,  // 12: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
+	15, // 13: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
+	17, // 14: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_cluster_internal_durable_wire_wire_proto_init() }
@@ -1291,7 +1308,7 @@ func file_cluster_internal_durable_wire_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_internal_durable_wire_wire_proto_rawDesc), len(file_cluster_internal_durable_wire_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

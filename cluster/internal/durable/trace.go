@@ -1,0 +1,177 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"maps"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/propagation"
+	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
+	"go.opentelemetry.io/otel/trace"
+
+	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/tracing"
+)
+
+// A call has a span at its caller, and each of its turns has one below that, by the conventions for
+// remote calls. A message of Tell or a reminder may run a month after its sender, and may cause
+// further ones for ever. Its turn therefore begins a new trace, with a link to the sender's turn,
+// by the conventions for messaging. The letter stores the sender's span.
+
+const (
+	identityKey = attribute.Key("raft.grain.identity")
+	reminderKey = attribute.Key("raft.grain.reminder")
+	attemptKey  = attribute.Key("raft.grain.attempt")
+	addressKey  = attribute.Key("raft.leader.address")
+)
+
+// The types of errors that only durable grains have.
+const discardedType, leaderChangeType = "discarded", "leader_change"
+
+// encodeSpan returns the trace of a letter. span may be nil.
+func encodeSpan(span trace.Span) map[string]string {
+	if span == nil || !span.SpanContext().IsSampled() {
+		return nil
+	}
+	headers := propagation.MapCarrier{}
+	propagation.TraceContext{}.Inject(trace.ContextWithSpan(context.Background(), span), headers)
+	return headers
+}
+
+// startCallSpan starts the span of a call, at its caller or at its grain.
+func startCallSpan(parent context.Context, letter *wire.Letter, kind trace.SpanKind) trace.Span {
+	method := letter.Kind + "/" + string(letter.Message.MessageName())
+	_, span := tracing.Tracer(parent).Start(parent, method, trace.WithSpanKind(kind),
+		trace.WithAttributes(semconv.RPCSystemNameKey.String(tracing.System),
+			semconv.RPCMethodKey.String(method), identityKey.String(letter.Identity)))
+	return span
+}
+
+// beginSpan starts the caller's span, if the call is within a trace.
+func (c *Call) beginSpan(headers actor.ReadonlyMessageHeader) {
+	parent := c.parent
+	if parent == nil {
+		parent = tracing.WithHeaders(context.Background(), headers)
+	}
+	if tracing.IsTraced(parent) {
+		c.exchange.span = startCallSpan(parent, c.letter, trace.SpanKindClient)
+		c.letter.Trace = encodeSpan(c.exchange.span)
+	}
+}
+
+func (c *Call) endSpan(err error) {
+	e := &c.exchange
+	if e.span == nil {
+		return
+	}
+	if count := len(e.routes.hosts); count > 0 {
+		e.span.SetAttributes(tracing.GroupKey.String(e.service.GroupName(e.partition, count)))
+	}
+	switch {
+	case err == nil:
+		tracing.End(e.span, tracing.OK, "")
+	case errors.Is(err, ErrDiscarded):
+		tracing.End(e.span, tracing.NotApplied, discardedType)
+	case errors.Is(err, ErrInDoubt):
+		tracing.End(e.span, tracing.Unknown, tracing.TypeOf(err))
+	default:
+		tracing.End(e.span, tracing.NotApplied, tracing.TypeOf(err))
+	}
+}
+
+// recordRoute records that the partition has another host, or none.
+func (e *exchange) recordRoute() {
+	e.span.AddEvent(tracing.LeaderChangeEvent,
+		trace.WithAttributes(addressKey.String(e.route.Address)))
+}
+
+// recordRetry is called before another attempt.
+func (e *exchange) recordRetry() {
+	cause := e.refusal.String()
+	if n := len(e.doubts); n > 0 && e.doubts[n-1] == e.attempt {
+		cause = "NO_REPLY"
+	}
+	tracing.RecordRetry(e.span, cause)
+}
+
+// beginSpan starts the span of a turn, if its call or letter is within a trace. The grain's
+// goroutine calls it without the lock.
+func (h *host) beginSpan(t *turn) {
+	if len(t.letter.Trace) == 0 {
+		return
+	}
+	sender := propagation.TraceContext{}.Extract(context.Background(),
+		propagation.MapCarrier(t.letter.Trace))
+	if t.call != nil {
+		t.span = startCallSpan(sender, t.letter, trace.SpanKindServer)
+	} else {
+		t.span = startLetterSpan(sender, t.letter)
+	}
+	t.span.SetAttributes(tracing.GroupKey.String(h.service.GroupName(h.partition, len(h.outboxes))))
+}
+
+func startLetterSpan(sender context.Context, letter *wire.Letter) trace.Span {
+	attributes := []attribute.KeyValue{
+		semconv.MessagingSystemKey.String(tracing.System), semconv.MessagingOperationTypeProcess,
+		semconv.MessagingOperationName("process"), semconv.MessagingDestinationName(letter.Kind),
+		identityKey.String(letter.Identity), attemptKey.Int64(int64(letter.Failure.GetCount() + 1)),
+	}
+	if letter.Reminder != "" {
+		attributes = append(attributes, reminderKey.String(letter.Reminder))
+	}
+	_, span := tracing.Tracer(sender).Start(context.Background(), "process "+letter.Kind,
+		trace.WithSpanKind(trace.SpanKindConsumer), trace.WithAttributes(attributes...),
+		trace.WithLinks(trace.LinkFromContext(sender)))
+	return span
+}
+
+// addSpanTo makes the turn's span the parent for the grain's middleware, and for its calls of Ask.
+func (t *turn) addSpanTo(envelope *actor.MessageEnvelope) {
+	if t.span == nil {
+		return
+	}
+	headers := propagation.MapCarrier{}
+	maps.Copy(headers, envelope.Header)
+	otel.GetTextMapPropagator().Inject(t.trace(), headers)
+	envelope.Header = map[string]string(headers)
+}
+
+func (t *turn) trace() context.Context {
+	if t.span == nil {
+		return context.Background()
+	}
+	return trace.ContextWithSpan(context.Background(), t.span)
+}
+
+// TraceOf returns a context with the span of the turn, if it has one.
+func TraceOf(ctx actor.Context) context.Context { return activationOf("TraceOf", ctx).turn.trace() }
+
+// endSpanAtCommit is called with mu held, after the writes of a turn.
+func (h *host) endSpanAtCommit(t *turn) {
+	span := t.span
+	if span == nil {
+		return
+	}
+	stop := context.AfterFunc(h.running, func() {
+		tracing.End(span, tracing.Unknown, leaderChangeType)
+	})
+	h.draft.afterCommit(func() {
+		if stop() {
+			tracing.End(span, tracing.OK, "")
+		}
+	})
+}
+
+// endDiscardedSpan is for a turn that has failed, or whose host no longer runs.
+func (t *turn) endDiscardedSpan(isRunning bool) {
+	switch {
+	case t.span == nil:
+	case isRunning:
+		tracing.End(t.span, tracing.NotApplied, discardedType)
+	default:
+		tracing.End(t.span, tracing.NotApplied, leaderChangeType)
+	}
+}
