@@ -18,16 +18,20 @@ import (
 	"example.com/raftactor/remote/proxytest"
 )
 
+var quiet = actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+	return slog.New(slog.DiscardHandler)
+})
+
 func TestTheDataOfHashicorpRaftMovesIn(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	want, snapshots := fillOldGroup(ctx, t, 1000)
+	want, moved := fillOldGroup(ctx, t, 1000)
 	t.Logf("hashicorp/raft has %d keys", len(want))
 	options := raftactor.Options{
 		Founders: fmt.Sprintf("1=%s,2=%s,3=%s", proxytest.FreeAddress(t), proxytest.FreeAddress(t),
 			proxytest.FreeAddress(t)),
 		Insecure: true,
-		Import:   ImportSnapshot(snapshots),
+		Import:   ImportFrom(moved),
 	}
 	dir, newest := t.TempDir(), want["key 999"].Revision
 	for _, key := range []string{"after the move", "after a restart"} {
@@ -58,9 +62,6 @@ func TestTheDataOfHashicorpRaftMovesIn(t *testing.T) {
 func openNewGroup(
 	t *testing.T, dir string, o raftactor.Options,
 ) (members []*raftactor.Value[Store, Put, uint64]) {
-	quiet := actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		return slog.New(slog.DiscardHandler)
-	})
 	for o.ID = 3; o.ID >= 1; o.ID-- {
 		o.Dir = filepath.Join(dir, fmt.Sprint(o.ID))
 		m, err := raftactor.Open(actor.NewActorSystem(quiet), "kv", o, Apply)
@@ -74,15 +75,13 @@ func openNewGroup(
 // An oldServer is a member of the group of hashicorp/raft.
 type oldServer struct {
 	*hashicorp.Raft
-	store     *OldStore
-	snapshots hashicorp.SnapshotStore
+	store *OldStore
+	dir   string
 }
 
 // fillOldGroup writes keys to a group of hashicorp/raft, and prepares its move. It returns the
-// leader's state and snapshots.
-func fillOldGroup(
-	ctx context.Context, t *testing.T, keys int,
-) (map[string]Item, hashicorp.SnapshotStore) {
+// leader's state, and the directory to import from.
+func fillOldGroup(ctx context.Context, t *testing.T, keys int) (map[string]Item, string) {
 	servers := startOldGroup(t)
 	for ctx.Err() == nil { // a busy machine may cause an election at any time
 		for _, s := range servers {
@@ -90,13 +89,14 @@ func fillOldGroup(
 				for _, other := range servers {
 					must(t, other.Shutdown().Error())
 				}
-				return s.store.Items(), s.snapshots
+				writeSummary(t, s.dir, s.store.Summary())
+				return s.store.Items(), s.dir
 			}
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 	t.Fatal("the old group has no lasting leader")
-	return nil, nil
+	return nil, ""
 }
 
 func (s oldServer) fill(keys int) error {
@@ -125,7 +125,8 @@ func startOldGroup(t *testing.T) (servers []oldServer) {
 		})
 	}
 	for k, transport := range transports {
-		snapshots, err := hashicorp.NewFileSnapshotStoreWithLogger(t.TempDir(), 1, logger)
+		dir := t.TempDir()
+		snapshots, err := hashicorp.NewFileSnapshotStoreWithLogger(dir, 1, logger)
 		must(t, err)
 		cfg, log, store := hashicorp.DefaultConfig(), hashicorp.NewInmemStore(), NewOldStore()
 		cfg.LocalID, cfg.Logger = all.Servers[k].ID, logger
@@ -133,7 +134,7 @@ func startOldGroup(t *testing.T) (servers []oldServer) {
 		r, err := hashicorp.NewRaft(cfg, store, log, log, snapshots, transport)
 		must(t, err)
 		t.Cleanup(func() { r.Shutdown().Error() })
-		servers = append(servers, oldServer{r, store, snapshots})
+		servers = append(servers, oldServer{r, store, dir})
 	}
 	return servers
 }

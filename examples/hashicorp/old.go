@@ -26,6 +26,13 @@ func (s *OldStore) Items() map[string]Item {
 	return maps.Clone(s.items)
 }
 
+// Summary returns the summary of the state.
+func (s *OldStore) Summary() Summary {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return Summarize(maps.All(s.items))
+}
+
 // Apply applies a [Put] in JSON.
 func (s *OldStore) Apply(entry *hashicorp.Log) any {
 	var p Put

@@ -1,25 +1,21 @@
 // Package kvstore is a key-value store that has moved from hashicorp/raft to raftactor.
 //
-// old.go has the state machine for hashicorp/raft, and store.go the one that replaces it. The test
-// fills a group of the first kind, and moves its data. docs/moving-in.md is the guide.
+// old.go has the state machine for hashicorp/raft, and store.go the one that replaces it. import.go
+// moves the data, and summary.go compares it. The commands oldkv and newkv are the service before
+// and after the move. docs/moving-in.md is the guide.
 package kvstore
 
-import (
-	"encoding/json"
-	"errors"
-	"fmt"
-
-	hashicorp "github.com/hashicorp/raft"
-
-	"example.com/raftactor"
-	raft "example.com/raftactor/actor"
-)
+import "example.com/raftactor"
 
 // An Item is a value with the index of the command that has set it.
 type Item struct {
 	Value    string
 	Revision uint64
 }
+
+// ValueBytesMax limits a value, so that its command stays below raftactor's default limit of 1 MiB.
+// JSON needs up to six bytes for one.
+const ValueBytesMax = 128 << 10
 
 // A Store is the replicated state. It needs no lock, and no code for snapshots.
 type Store struct{ Items raftactor.Map[string, Item] }
@@ -34,23 +30,4 @@ type Put struct {
 func Apply(s *Store, p Put) (revision uint64, err error) {
 	s.Items.Set(p.Key, Item{p.Value, p.Index})
 	return p.Index, nil
-}
-
-// ImportSnapshot returns the import of the newest snapshot of the old group.
-func ImportSnapshot(snapshots hashicorp.SnapshotStore) *raftactor.Import {
-	return raftactor.NewImport(func(store *Store) (raft.Index, error) {
-		all, err := snapshots.List() // the newest is the first
-		if err != nil {
-			return 0, fmt.Errorf("listing the old snapshots: %w", err)
-		}
-		if len(all) == 0 {
-			return 0, errors.New("the old group has no snapshot: call Snapshot on its leader")
-		}
-		meta, data, err := snapshots.Open(all[0].ID)
-		if err != nil {
-			return 0, fmt.Errorf("opening the old snapshot: %w", err)
-		}
-		defer data.Close()
-		return raft.Index(meta.Index), json.NewDecoder(data).Decode(&store.Items)
-	})
 }
