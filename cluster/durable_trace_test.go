@@ -72,14 +72,14 @@ func (e *estate) spanAfter(
 		e.Errorf("got the %v span %q below %v, want the %v span %q", s.SpanKind, s.Name,
 			s.Parent.SpanID(), kind, name)
 	}
-	want := map[attribute.Key]string{"raft.outcome": "ok"}
+	want := map[attribute.Key]string{"raftactor.outcome": "ok"}
 	maps.Copy(want, more)
 	for key, value := range want {
 		if got := attributeOf(s, key); got != value {
 			e.Errorf("%s has the %s %q, want %q", name, key, got, value)
 		}
 	}
-	if group := attributeOf(s, "raft.group"); !strings.HasSuffix(group, "-of-4") {
+	if group := attributeOf(s, "raftactor.group"); !strings.HasSuffix(group, "-of-4") {
 		e.Errorf("%s has the group %q, want that of a partition", name, group)
 	}
 	if text := fmt.Sprint(s.Attributes, s.Events, s.Status); strings.Contains(text, "s3cret") {
@@ -92,8 +92,8 @@ func (e *estate) spanAfter(
 func (e *estate) turnAfter(caller context.Context, outcome string) (call, turn tracetest.SpanStub) {
 	e.Helper()
 	want := map[attribute.Key]string{
-		"rpc.system.name": "raftactor", "rpc.method": callSpan, "raft.grain.identity": "ann",
-		"raft.outcome": outcome,
+		"rpc.system.name": "raftactor", "rpc.method": callSpan, "raftactor.grain.identity": "ann",
+		"raftactor.outcome": outcome,
 	}
 	call = e.spanAfter(trace.SpanContextFromContext(caller), callSpan, trace.SpanKindClient, want)
 	return call, e.spanAfter(call.SpanContext, callSpan, trace.SpanKindServer, want)
@@ -110,14 +110,14 @@ func TestATraceContinuesThroughAChainOfTellAndAReminder(t *testing.T) {
 			s = e.spanAfter(s.SpanContext, "process account", trace.SpanKindConsumer,
 				map[attribute.Key]string{
 					"messaging.system": "raftactor", "messaging.operation.type": "process",
-					"messaging.destination.name": "account", "raft.grain.identity": identity,
+					"messaging.destination.name": "account", "raftactor.grain.identity": identity,
 				})
 		}
 		e.crash(e.machines...)
 		time.Sleep(time.Minute)
 		e.start(e.machines...)
 		e.spanAfter(s.SpanContext, "process account", trace.SpanKindConsumer,
-			map[attribute.Key]string{"raft.grain.reminder": "fee", "raft.grain.attempt": "1"})
+			map[attribute.Key]string{"raftactor.grain.reminder": "fee", "raftactor.grain.attempt": "1"})
 	})
 }
 
@@ -205,7 +205,7 @@ func TestTheFailoverOfAGrainIsInTheSpanOfItsCall(t *testing.T) {
 			e.Fatal(err)
 		}
 		call, _ := e.turnAfter(ctx, "ok")
-		for _, name := range []string{"raft.retry", "raft.leader_change"} {
+		for _, name := range []string{"raftactor.retry", "raftactor.leader_change"} {
 			if !slices.ContainsFunc(call.Events, func(e sdk.Event) bool { return e.Name == name }) {
 				e.Errorf("got the events %v, want %s", call.Events, name)
 			}

@@ -114,7 +114,7 @@ func (f *fixture) takeSpan(name, outcome string) tracetest.SpanStub {
 	operation, _, _ := strings.Cut(name, " ")
 	for key, want := range map[attribute.Key]string{
 		"db.system.name": "raftactor", "db.namespace": "notes", "db.operation.name": operation,
-		"raft.group": "notes", "raft.outcome": outcome,
+		"raftactor.group": "notes", "raftactor.outcome": outcome,
 	} {
 		if got := valueOf(s.Attributes, key); got != want {
 			f.Errorf("%s has the %s %q, want %q", name, key, got, want)

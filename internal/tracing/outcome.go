@@ -18,18 +18,18 @@ const System = "raftactor"
 
 // The attributes for which the semantic conventions have no name.
 const (
-	GroupKey   = attribute.Key("raft.group")
-	outcomeKey = attribute.Key("raft.outcome")
-	indexKey   = attribute.Key("raft.index")
-	termKey    = attribute.Key("raft.term")
-	leaderKey  = attribute.Key("raft.leader")
-	causeKey   = attribute.Key("raft.cause")
+	GroupKey   = attribute.Key("raftactor.group")
+	outcomeKey = attribute.Key("raftactor.outcome")
+	indexKey   = attribute.Key("raftactor.index")
+	termKey    = attribute.Key("raftactor.term")
+	leaderKey  = attribute.Key("raftactor.leader")
+	causeKey   = attribute.Key("raftactor.cause")
 )
 
 // The names of events.
 const (
-	retryEvent        = "raft.retry"
-	LeaderChangeEvent = "raft.leader_change"
+	retryEvent        = "raftactor.retry"
+	LeaderChangeEvent = "raftactor.leader_change"
 )
 
 // An Outcome says whether a request has had its effect.

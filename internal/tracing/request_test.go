@@ -27,7 +27,7 @@ func TestEachCallOfAGoroutineIsOneSpan(t *testing.T) {
 			_, err := v.Propose(ctx, secret)
 			f.must(err)
 			s := f.takeSpan("propose notes", "ok")
-			if got := valueOf(s.Attributes, "raft.index"); got != fmt.Sprint(v.WriteIndex()) ||
+			if got := valueOf(s.Attributes, "raftactor.index"); got != fmt.Sprint(v.WriteIndex()) ||
 				len(s.Events) > 0 || s.Status.Code != codes.Unset {
 				f.Errorf("got the index %s, %v and %v, want %d, and no events or error", got,
 					s.Events, s.Status, v.WriteIndex())
@@ -124,21 +124,21 @@ func testFailover(f *fixture, v *notes, beginFault func(*fixture)) {
 	f.must(err)
 
 	s := f.takeSpan("propose notes", "ok")
-	retries, changes := eventsOf(s, "raft.retry"), eventsOf(s, "raft.leader_change")
-	if len(retries) == 0 || valueOf(retries[0].Attributes, "raft.cause") == "" {
+	retries, changes := eventsOf(s, "raftactor.retry"), eventsOf(s, "raftactor.leader_change")
+	if len(retries) == 0 || valueOf(retries[0].Attributes, "raftactor.cause") == "" {
 		f.Errorf("got the events %v, want a retry with its cause", s.Events)
 	}
 	if len(changes) == 0 {
 		f.Fatalf("got the events %v, want a change of the leader", s.Events)
 	}
 	last := changes[len(changes)-1]
-	if valueOf(last.Attributes, "raft.term") != fmt.Sprint(status.Term) ||
+	if valueOf(last.Attributes, "raftactor.term") != fmt.Sprint(status.Term) ||
 		last.Time.Before(s.StartTime) || last.Time.After(s.EndTime) {
 		f.Errorf("got %v, want the term %d, from %v to %v", last, status.Term, s.StartTime, s.EndTime)
 	}
 	_, err = v.Propose(f.traced, secret)
 	f.must(err)
-	if s = f.takeSpan("propose notes", "ok"); len(eventsOf(s, "raft.leader_change")) > 0 {
+	if s = f.takeSpan("propose notes", "ok"); len(eventsOf(s, "raftactor.leader_change")) > 0 {
 		f.Errorf("the next request has the events %v, want no change of the leader", s.Events)
 	}
 }
@@ -151,8 +151,8 @@ func TestAReadThatWaitsForAnElectionHasTheNewLeader(t *testing.T) {
 			time.Sleep(time.Millisecond) // events are published on another goroutine
 		}))
 		s := f.takeSpan("read notes", "ok")
-		changes := eventsOf(s, "raft.leader_change")
-		if len(changes) == 0 || valueOf(changes[0].Attributes, "raft.leader") == "" {
+		changes := eventsOf(s, "raftactor.leader_change")
+		if len(changes) == 0 || valueOf(changes[0].Attributes, "raftactor.leader") == "" {
 			f.Errorf("got the events %v, want the new leader", s.Events)
 		}
 	})

@@ -22,10 +22,10 @@ import (
 // by the conventions for messaging. The letter stores the sender's span.
 
 const (
-	identityKey = attribute.Key("raft.grain.identity")
-	reminderKey = attribute.Key("raft.grain.reminder")
-	attemptKey  = attribute.Key("raft.grain.attempt")
-	addressKey  = attribute.Key("raft.leader.address")
+	identityKey = attribute.Key("raftactor.grain.identity")
+	reminderKey = attribute.Key("raftactor.grain.reminder")
+	attemptKey  = attribute.Key("raftactor.grain.attempt")
+	addressKey  = attribute.Key("raftactor.leader.address")
 )
 
 // The types of errors that only durable grains have.
