@@ -117,7 +117,9 @@ func TestATraceContinuesThroughAChainOfTellAndAReminder(t *testing.T) {
 		time.Sleep(time.Minute)
 		e.start(e.machines...)
 		e.spanAfter(s.SpanContext, "process account", trace.SpanKindConsumer,
-			map[attribute.Key]string{"raftactor.grain.reminder": "fee", "raftactor.grain.attempt": "1"})
+			map[attribute.Key]string{
+				"raftactor.grain.reminder": "fee", "raftactor.grain.attempt": "1",
+			})
 	})
 }
 

@@ -74,8 +74,9 @@ func TestTheReplyOfAFullLaneMayEchoHeaders(t *testing.T) {
 	for _, echoes := range []bool{false, true} {
 		var got any
 		f := newFixture(t, mailbox.Options{
-			RequestsMax: 1, EchoesHeaders: echoes, Overloaded: func(any) any { return "overloaded" },
-			Reply: func(_ *actor.ActorSystem, _ *actor.PID, reply any) { got = reply },
+			RequestsMax: 1, EchoesHeaders: echoes,
+			Overloaded: func(any) any { return "overloaded" },
+			Reply:      func(_ *actor.ActorSystem, _ *actor.PID, reply any) { got = reply },
 		})
 		f.post(request("r1"), &actor.MessageEnvelope{
 			Header: map[string]string{"trace": "1"}, Message: request("r2"), Sender: f.pid,

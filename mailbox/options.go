@@ -89,8 +89,8 @@ type Options struct {
 	// Reply sends the result of Overloaded. By default, the sender's own goroutine does, which
 	// blocks if the sender has a full bounded mailbox.
 	Reply func(system *actor.ActorSystem, to *actor.PID, reply any)
-	// EchoesHeaders has Reply get the result in an envelope with a copy of the request's headers, if
-	// there are any.
+	// EchoesHeaders has Reply get the result in an envelope with a copy of the request's headers,
+	// if there are any.
 	EchoesHeaders bool
 	// Dropped is called for each peer message that the mailbox drops because the lane is full.
 	Dropped func(message any)

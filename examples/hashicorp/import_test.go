@@ -16,19 +16,23 @@ import (
 	"example.com/raftactor"
 )
 
-func writeSummary(t *testing.T, dir string, s Summary) {
+func writeSummary(t testing.TB, dir string, s Summary) {
 	text, err := json.Marshal(s)
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, SummaryFile), text, 0o600))
 }
 
-func writeSnapshot(t *testing.T, dir string, index uint64, items map[string]Item) {
+func createSnapshot(t testing.TB, dir string, index uint64) hashicorp.SnapshotSink {
 	snapshots, err := hashicorp.NewFileSnapshotStore(dir, 1, io.Discard)
 	must(t, err)
 	_, transport := hashicorp.NewInmemTransport("")
 	sink, err := snapshots.Create(1, index, 1, hashicorp.Configuration{}, 1, transport)
 	must(t, err)
-	must(t, oldSnapshot(items).Persist(sink))
+	return sink
+}
+
+func writeSnapshot(t *testing.T, dir string, index uint64, items map[string]Item) {
+	must(t, oldSnapshot(items).Persist(createSnapshot(t, dir, index)))
 }
 
 func TestOnlyTheReportedDataIsImported(t *testing.T) {

@@ -139,7 +139,7 @@ func startOldGroup(t *testing.T) (servers []oldServer) {
 	return servers
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

@@ -37,7 +37,7 @@ func Send(system *actor.ActorSystem, to *actor.PID, message any) {
 	}
 }
 
-// WithHeaders returns a reply in an envelope with the headers of its request, which it keeps. Without
+// WithHeaders returns a reply in an envelope that keeps the headers of its request. Without
 // headers, it returns the reply itself.
 func WithHeaders(reply any, headers map[string]string) any {
 	if len(headers) == 0 {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -40,6 +41,9 @@ const (
 	// listeningTimeouts is the number of election timeouts in which a running group contacts an
 	// empty founder.
 	listeningTimeouts = 4
+	// largeImportBytes is the size of a snapshot from which on its state is worth a collection. A
+	// process may import thousands of small groups.
+	largeImportBytes = 32 << 20
 )
 
 // An awaitedImport is what an empty founder with Config.Import knows from its start.
@@ -73,8 +77,12 @@ func (m *Member) importOnce(cfg Config, stored host.Stored, mayFound bool) (host
 		return stored, nil
 	}
 	voters, err := m.awaitConsent(cfg)
+	var bytes int64
 	if voters != nil {
-		stored, err = m.runImport(cfg, voters)
+		stored, bytes, err = m.runImport(cfg, voters)
+	}
+	if bytes >= largeImportBytes {
+		runtime.GC() // the member's own state can then reuse the memory of the imported one
 	}
 	if err != nil {
 		return stored, fmt.Errorf("importing: %w", err)
@@ -152,23 +160,25 @@ func (m *Member) pidsOf(founders []raft.Member) (pids []*actor.PID) {
 	return pids
 }
 
-func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, error) {
+// runImport also returns the size of the snapshot.
+func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, int64, error) {
 	m.Logger().Info("importing the data of the group")
 	m.shared.imports.Store(m.Name(), m)
 	defer m.shared.imports.CompareAndDelete(m.Name(), m)
 	view, index, err := cfg.Import()
 	if err != nil {
-		return host.Stored{}, err
+		return host.Stored{}, 0, err
 	}
 	release := sync.OnceFunc(view.Release)
 	defer release()
 	if index > importIndexMax {
-		return host.Stored{}, fmt.Errorf("the index is %d, want at most %d", index,
+		return host.Stored{}, 0, fmt.Errorf("the index is %d, want at most %d", index,
 			uint64(importIndexMax))
 	}
 	// The indices up to 2 would look like those of a founding that has not ended.
 	index = max(index, 2)
-	first := host.FirstState{Index: index, Version: cfg.Version, Voters: voters, Data: view}
+	data := &measuredView{view: view}
+	first := host.FirstState{Index: index, Version: cfg.Version, Voters: voters, Data: data}
 	if cfg.CheckImport != nil {
 		first.Check = func(snapshot io.Reader) error {
 			release() // the Restore of a durable machine may wait for its open views
@@ -179,7 +189,18 @@ func (m *Member) runImport(cfg Config, voters []node.Member) (host.Stored, error
 	if err == nil {
 		m.Logger().Info("imported the data of the group", "index", uint64(index))
 	}
-	return stored, err
+	return stored, data.bytes, err
+}
+
+// A measuredView records the size of its snapshot.
+type measuredView struct {
+	view  raft.View
+	bytes int64
+}
+
+func (v *measuredView) WriteTo(w io.Writer) (_ int64, err error) {
+	v.bytes, err = v.view.WriteTo(w)
+	return v.bytes, err
 }
 
 // watchImport asks the importer's process whether the import runs, for as long as this founder is

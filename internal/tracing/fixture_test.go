@@ -106,10 +106,10 @@ func (f *fixture) takeSpan(name, outcome string) tracetest.SpanStub {
 	if len(spans) != 1 {
 		f.Fatalf("got %d spans, want one of the name %q: %v", len(spans), name, spans)
 	}
-	s, caller := spans[0], trace.SpanContextFromContext(f.traced)
-	if s.Name != name || s.SpanKind != trace.SpanKindClient || s.Parent.SpanID() != caller.SpanID() {
-		f.Errorf("got the %v span %q below %v, want the client span %q below %v", s.SpanKind, s.Name,
-			s.Parent.SpanID(), name, caller.SpanID())
+	s, caller := spans[0], trace.SpanContextFromContext(f.traced).SpanID()
+	if s.Name != name || s.SpanKind != trace.SpanKindClient || s.Parent.SpanID() != caller {
+		f.Errorf("got the %v span %q below %v, want the client span %q below %v", s.SpanKind,
+			s.Name, s.Parent.SpanID(), name, caller)
 	}
 	operation, _, _ := strings.Cut(name, " ")
 	for key, want := range map[attribute.Key]string{
@@ -137,5 +137,6 @@ func valueOf(attributes []attribute.KeyValue, key attribute.Key) string {
 }
 
 func eventsOf(s tracetest.SpanStub, name string) []sdk.Event {
-	return slices.DeleteFunc(slices.Clone(s.Events), func(e sdk.Event) bool { return e.Name != name })
+	isOther := func(e sdk.Event) bool { return e.Name != name }
+	return slices.DeleteFunc(slices.Clone(s.Events), isOther)
 }

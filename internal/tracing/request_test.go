@@ -134,7 +134,8 @@ func testFailover(f *fixture, v *notes, beginFault func(*fixture)) {
 	last := changes[len(changes)-1]
 	if valueOf(last.Attributes, "raftactor.term") != fmt.Sprint(status.Term) ||
 		last.Time.Before(s.StartTime) || last.Time.After(s.EndTime) {
-		f.Errorf("got %v, want the term %d, from %v to %v", last, status.Term, s.StartTime, s.EndTime)
+		f.Errorf("got %v, want the term %d, from %v to %v", last, status.Term, s.StartTime,
+			s.EndTime)
 	}
 	_, err = v.Propose(f.traced, secret)
 	f.must(err)
@@ -165,8 +166,8 @@ func TestAFailureHasItsOutcomeAndItsType(t *testing.T) {
 			s := f.takeSpan(name, outcome)
 			if got := valueOf(s.Attributes, "error.type"); got != errorType ||
 				s.Status.Code != codes.Error || !errors.Is(err, want) {
-				f.Errorf("got the type %q, %v and %v, want %q and %v", got, s.Status, err, errorType,
-					want)
+				f.Errorf("got the type %q, %v and %v, want %q and %v", got, s.Status, err,
+					errorType, want)
 			}
 		}
 		soon := func() context.Context {
