@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -42,7 +41,7 @@ func (c *backupCommand) backUpAll(out *printer, p *processes) error {
 	if err := checkNewDirectory(name); err != nil {
 		return err
 	}
-	groups, err := p.surveyAfterElections(out)
+	groups, err := p.surveyWhile(out, surveyed.isElecting)
 	if err != nil {
 		return err
 	}
@@ -72,18 +71,6 @@ func checkNewDirectory(name string) error {
 		return fmt.Errorf("%s exists: choose a new directory", name)
 	}
 	return nil
-}
-
-// surveyAfterElections repeats the survey until no group is electing a leader, or until the timeout
-// has passed.
-func (p *processes) surveyAfterElections(out *printer) ([]surveyed, error) {
-	deadline := time.Now().Add(p.Timeout)
-	groups, err := p.survey(out)
-	for slices.ContainsFunc(groups, surveyed.isElecting) && time.Now().Before(deadline) {
-		time.Sleep(waitPause)
-		groups, err = p.survey(out)
-	}
-	return groups, err
 }
 
 // beginBackup creates a temporary directory beside name. It writes the list at once, so that

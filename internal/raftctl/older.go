@@ -51,10 +51,10 @@ func hangingCandidates(g *verdict.Group) (addresses []string) {
 	return addresses
 }
 
-// warnOfOlderProcesses names each address in the results of hangingCandidates once.
-func warnOfOlderProcesses(out *printer, hanging []string) {
+// addOlderProcesses names each address in the results of hangingCandidates once.
+func (w *stopWarnings) addOlderProcesses(hanging []string) {
 	for _, address := range slices.Compact(slices.Sorted(slices.Values(hanging))) {
-		out.note("drain or restart %s now: it runs an older release, which takes and keeps "+
+		w.add("drain or restart %s now: it runs an older release, which takes and keeps "+
 			"leaderships although a machine there is stalled", address)
 	}
 }

@@ -26,15 +26,20 @@ func (c oneProcess) use(do func(ctx context.Context, p *processes, address strin
 		if len(p.At) != 1 {
 			return fmt.Errorf("--at has %d addresses, want that of one process", len(p.At))
 		}
-		// Wait longer than the process does, so that its reason for a timeout arrives.
-		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout+p.patience())
+		ctx, cancel := p.processContext()
 		defer cancel()
 		return do(ctx, p, p.At[0])
 	})
 }
 
+// processContext lasts longer than the process waits, so that its reason for a timeout arrives.
+func (c connection) processContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), c.Timeout+c.patience())
+}
+
 type drainCommand struct {
 	oneProcess `embed:""`
+	Wait       bool `help:"Wait until all groups can do without the process, or fail at --timeout."`
 }
 
 // Help implements [kong.HelpProvider].
@@ -46,27 +51,51 @@ func (*drainCommand) Help() string {
 }
 
 func (c *drainCommand) Run(out *printer) error {
-	return c.use(func(ctx context.Context, p *processes, address string) error {
-		led, _ := p.leadersAt(address, p.patience()/2) // it must not hold up the drain
-		err := group.DrainAt(ctx, p.system, address, p.Timeout)
-		p.warnBeforeStop(out, address, distantVoters(led))
+	return c.use(func(_ context.Context, p *processes, address string) error {
+		deadline, noteReason := time.Now().Add(p.Timeout), out.waitNotes()
+		warnings, err := p.drain(address)
+		for c.Wait && cmp.Or(err, warnings.obstacle) != nil && time.Now().Before(deadline) {
+			noteReason(cmp.Or(err, warnings.obstacle))
+			time.Sleep(waitPause)
+			warnings, err = newProcesses(p.connection, p.system).drain(address)
+		}
+		for _, warning := range warnings.all {
+			out.note("%s", warning)
+		}
 		if err != nil {
 			return err
 		}
-		// The warnings may have taken seconds, in which a sick successor gives the leadership back.
-		if led, err = p.leadersAt(address, p.Timeout); err != nil {
-			return fmt.Errorf("%s is drained, but has not said whether it leads again; repeat "+
-				"the drain with a longer --timeout: %w", address, err)
-		}
-		if len(led) > 0 {
-			return fmt.Errorf("%s is drained, but leads %s again (%s): check the other members "+
-				"with status --all, and repeat the drain", address, count(len(led), "group"),
-				firstNames(slices.Sorted(maps.Keys(led))))
+		if c.Wait && warnings.obstacle != nil {
+			return fmt.Errorf("%s is drained, but may not stop after --timeout %v: repair the "+
+				"other members, or resume it", address, p.Timeout)
 		}
 		out.line("%s leads no group, and asks for no leadership until it is resumed or restarted.",
 			address)
 		return nil
 	})
+}
+
+// drain drains the process at an address once. The warnings are valid with an error, too.
+func (p *processes) drain(address string) (stopWarnings, error) {
+	ctx, cancel := p.processContext()
+	defer cancel()
+	led, _ := p.leadersAt(address, p.patience()/2) // it must not hold up the drain
+	err := group.DrainAt(ctx, p.system, address, p.Timeout)
+	warnings := p.warnBeforeStop(address, distantVoters(led))
+	if err != nil {
+		return warnings, err
+	}
+	// The warnings may have taken seconds, in which a sick successor gives the leadership back.
+	if led, err = p.leadersAt(address, p.Timeout); err != nil {
+		return warnings, fmt.Errorf("%s is drained, but has not said whether it leads again; "+
+			"repeat the drain with a longer --timeout: %w", address, err)
+	}
+	if len(led) > 0 {
+		return warnings, fmt.Errorf("%s is drained, but leads %s again (%s): check the other "+
+			"members with status --all, and repeat the drain", address, count(len(led), "group"),
+			firstNames(slices.Sorted(maps.Keys(led))))
+	}
+	return warnings, nil
 }
 
 // leadersAt returns the statuses of the leaders at an address, by group. With an error, some may be
@@ -104,11 +133,12 @@ func (c *resumeCommand) Run(*printer) error {
 type removeProcessCommand struct {
 	connection `embed:""`
 	Address    string `arg:"" help:"Address of the process, as in the status. It may be down."`
+	IfPresent  bool   `help:"Also succeed if no group has a member there."`
 }
 
 func (c *removeProcessCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
-		groups, err := p.survey(out)
+		groups, err := p.surveyWhile(out, surveyed.maySoonHaveLeader)
 		if err != nil {
 			return err
 		}
@@ -126,6 +156,10 @@ func (c *removeProcessCommand) Run(out *printer) error {
 		if len(doubtful) > 0 {
 			out.note("%s is not in %s with a silent member, which may be that process at a former "+
 				"address: %s", c.Address, count(len(doubtful), "group"), firstNames(doubtful))
+		}
+		if len(groups) == 0 && c.IfPresent {
+			out.line("No group has a member at %s.", c.Address)
+			return nil
 		}
 		if len(groups) == 0 {
 			return fmt.Errorf("no group has a member at %s; the known processes are %s", c.Address,

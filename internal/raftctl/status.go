@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,11 +24,17 @@ type statusCommand struct {
 	connection `embed:""`
 	selection  `embed:""`
 	JSON       bool `help:"Print each member's status as a line of JSON, with the verdict."`
-	Wait       bool `help:"Wait until all members are ready, for the time of --timeout."`
+	goal       `embed:""`
+	Except     []string `placeholder:"G" help:"With --all: these groups need not work."`
 }
 
-// waitPause is the time between two checks of --wait.
-const waitPause = 200 * time.Millisecond
+// Validate checks the flags. The parser calls it.
+func (c *statusCommand) Validate() error {
+	if len(c.Except) > 0 && !c.All {
+		return errors.New("--except needs --all")
+	}
+	return cmp.Or(c.connection.Validate(), c.prepare())
+}
 
 // noticeTime is the time in which a leader notices a loss, with the default timeouts.
 const noticeTime = 3 * time.Second
@@ -50,12 +57,13 @@ func (c *statusCommand) Run(out *printer) error {
 
 // print is Run for one group.
 func (c *statusCommand) print(out *printer, client *groupClient) error {
-	return c.await(client.Timeout, func(ctx context.Context) statusReport {
+	return c.await(out, client.Timeout, func(ctx context.Context) statusReport {
 		g, err := client.statuses(ctx)
 		if err != nil {
 			return c.reportFailure(out, err)
 		}
-		r := statusReport{groups: []surveyed{{name: c.Group, Group: g}}, unready: g.CheckReady()}
+		one := surveyed{name: c.Group, Group: g}
+		r := statusReport{groups: []surveyed{one}, unready: c.check(one, client.At)}
 		r.describe = func() error {
 			if c.Wait && r.unready == nil {
 				client.warnOfOutsiders(out, g)
@@ -68,7 +76,9 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 
 // await asks the groups until their report is final, and prints it. It returns an error unless they
 // work and, with --wait, all members are ready.
-func (c *statusCommand) await(timeout time.Duration, ask func(context.Context) statusReport) error {
+func (c *statusCommand) await(
+	out *printer, timeout time.Duration, ask func(context.Context) statusReport,
+) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	start := time.Now()
@@ -80,7 +90,9 @@ func (c *statusCommand) await(timeout time.Duration, ask func(context.Context) s
 		}
 		return r.describe()
 	}
+	noteReason := out.waitNotes()
 	for r.unready != nil && async.Sleep(ctx, waitPause) == nil {
+		noteReason(r.unready)
 		// A report that the timeout cuts short would blame members that are well.
 		if next := ask(ctx); next.unready == nil || ctx.Err() == nil {
 			r = next

@@ -100,7 +100,7 @@ func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 				}
 				return status(ctx, member)
 			}
-			err := (&statusCommand{Wait: true}).print(&printer{}, client)
+			err := (&statusCommand{goal: goal{Wait: true}}).print(&printer{}, client)
 			if got := fmt.Sprint(time.Since(start), err); got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}

@@ -24,7 +24,7 @@ type statusLine struct {
 
 // printAll is Run for all groups.
 func (c *statusCommand) printAll(out *printer, first *processes) error {
-	return c.await(first.Timeout, func(context.Context) statusReport {
+	return c.await(out, first.Timeout, func(context.Context) statusReport {
 		p := newProcesses(first.connection, first.system) // asks all processes again
 		groups, err := p.survey(out)
 		if err != nil {
@@ -32,7 +32,8 @@ func (c *statusCommand) printAll(out *printer, first *processes) error {
 		}
 		r := statusReport{groups: groups}
 		if c.Wait {
-			r.unready = cmp.Or(checkAllReady(groups), p.checkReached(groups), p.checkOpened())
+			counted := slices.DeleteFunc(slices.Clone(groups), c.isExcepted)
+			r.unready = cmp.Or(c.checkAll(counted, p.At), p.checkReached(groups), p.checkOpened())
 		}
 		r.describe = func() error {
 			err := c.describeAll(out, p, groups)
@@ -45,21 +46,9 @@ func (c *statusCommand) printAll(out *printer, first *processes) error {
 	})
 }
 
-// checkAllReady returns the error of the first group that is not ready.
-func checkAllReady(groups []surveyed) error {
-	for _, g := range groups {
-		err := g.err
-		if err == nil {
-			err = g.CheckReady()
-		}
-		if err != nil {
-			return fmt.Errorf("group %q: %w", g.name, err)
-		}
-	}
-	return nil
-}
+func (c *statusCommand) isExcepted(g surveyed) bool { return slices.Contains(c.Except, g.name) }
 
-// describeAll returns an error unless all groups are known, and work.
+// describeAll returns an error unless all groups are known, and those that count work.
 func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveyed) error {
 	all, verdicts := make([]statusLine, len(groups)), make([]verdict.Verdict, len(groups))
 	for k, g := range groups {
@@ -79,7 +68,8 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 		out.line("")
 		out.table(groupTable(all))
 	}
-	if !overall.Works {
+	fails := func(g statusLine) bool { return !g.verdict.Works && !c.isExcepted(g.surveyed) }
+	if slices.ContainsFunc(all, fails) {
 		return errReported
 	}
 	return p.checkReached(groups)

@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,12 +15,28 @@ import (
 // namedGroupsMax limits the names in a warning.
 const namedGroupsMax = 20
 
+// stopWarnings has the reasons against the stop of a process.
+type stopWarnings struct {
+	all []string
+	// obstacle is the first warning that a group needs the process, or may need it. Otherwise nil.
+	obstacle error
+}
+
+func (w *stopWarnings) add(format string, args ...any) {
+	w.all = append(w.all, fmt.Sprintf(format, args...))
+}
+
+func (w *stopWarnings) addObstacle(format string, args ...any) {
+	w.add(format, args...)
+	w.obstacle = cmp.Or(w.obstacle, fmt.Errorf(format, args...))
+}
+
 // warnBeforeStop names the groups that would not work without the process at an address, and those
 // whose member there may not start again. distant is the result of distantVoters before the drain.
-func (p *processes) warnBeforeStop(out *printer, address string, distant map[string][]uint64) {
+func (p *processes) warnBeforeStop(address string, distant map[string][]uint64) (w stopWarnings) {
 	list, err := p.list(address)
 	if err != nil {
-		return // the drain has failed for the same reason
+		return stopWarnings{obstacle: err} // the drain has failed for the same reason
 	}
 	hasFailed := func(k int) bool { return list.Groups[k].Failure != "" }
 	checks := make([]stopCheck, len(list.Names))
@@ -45,20 +62,21 @@ func (p *processes) warnBeforeStop(out *printer, address string, distant map[str
 		}
 	}
 	for _, lack := range slices.Sorted(maps.Keys(needing)) {
-		out.note("do not stop %s yet: without it, %s would have %s: %s", address,
+		w.addObstacle("do not stop %s yet: without it, %s would have %s: %s", address,
 			count(len(needing[lack]), "group"), lack, firstNames(needing[lack]))
 	}
-	warnOfOlderProcesses(out, hanging)
-	warnOfNextStart(out, address, members)
+	w.addOlderProcesses(hanging)
+	w.addNextStart(address, members)
 	if len(unknown) > 0 {
-		out.note("it is unknown whether %s can do without %s, because too few members answer "+
-			"raftctl, or store and apply commands in time: %s", count(len(unknown), "group"),
+		w.addObstacle("it is unknown whether %s can do without %s, because too few members "+
+			"answer raftctl, or store and apply commands in time: %s", count(len(unknown), "group"),
 			address, firstNames(unknown))
 	}
+	return w
 }
 
-// warnOfNextStart names the members at an address that may not start again.
-func warnOfNextStart(out *printer, address string, members []*raftpb.Status) {
+// addNextStart names the members at an address that may not start again.
+func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 	warn := func(problem raftpb.Problem_Kind, obstacle string) {
 		var names []string
 		for _, s := range members {
@@ -67,7 +85,7 @@ func warnOfNextStart(out *printer, address string, members []*raftpb.Status) {
 			}
 		}
 		if len(names) > 0 {
-			out.note("read the problem %v of %s before you stop %s, because a member with %s "+
+			w.add("read the problem %v of %s before you stop %s, because a member with %s "+
 				"would not start again: %s", problem, count(len(names), "group"), address, obstacle,
 				firstNames(names))
 		}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -69,6 +70,17 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 	}
 }
 
+// surveyWhile repeats the survey while a group is in some state, for the time of --timeout.
+func (p *processes) surveyWhile(out *printer, isIn func(surveyed) bool) ([]surveyed, error) {
+	deadline := time.Now().Add(p.Timeout)
+	groups, err := p.survey(out)
+	for slices.ContainsFunc(groups, isIn) && time.Now().Before(deadline) {
+		time.Sleep(waitPause)
+		groups, err = p.survey(out)
+	}
+	return groups, err
+}
+
 // failureOf returns an error if one of some processes has listed its member of a group as failed.
 func (p *processes) failureOf(name string, at []string) error {
 	for _, address := range at {
@@ -121,6 +133,16 @@ func (g surveyed) Verdict() verdict.Verdict {
 func (g surveyed) mayBeOutdated() bool { return g.err == nil && g.MayBeOutdated() }
 
 func (g surveyed) isElecting() bool { return g.err == nil && g.IsElecting() }
+
+// maySoonHaveLeader also holds while the members have yet to notice the loss of their leader.
+func (g surveyed) maySoonHaveLeader() bool {
+	if g.err != nil || g.Leader != nil {
+		return false
+	}
+	isFollowing := func(s *raft.Status) bool { return s.Leader != 0 }
+	answers := slices.Collect(maps.Values(g.Answers))
+	return g.IsElecting() || slices.ContainsFunc(answers, isFollowing)
+}
 
 // answering returns the addresses of the members that have answered, the leader's first.
 func (g surveyed) answering() (addresses []string) {

@@ -1,0 +1,114 @@
+package raftctl
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/verdict"
+	"example.com/raftactor/raftpb"
+)
+
+const (
+	// waitPause is the time between two checks of --wait.
+	waitPause = 200 * time.Millisecond
+	// waitNotePause is the time between two notes of the reason for which a command waits.
+	waitNotePause = 15 * time.Second
+	// partitionCopies is the number of voters that the module cluster gives a partition.
+	partitionCopies = 3
+)
+
+// A goal has the flags that say what status waits for. Ready members are not the end of each
+// procedure: a group is also ready before a new process has asked to join, or with a full disk.
+type goal struct {
+	Wait    bool     `help:"Wait until all members are ready, for the time of --timeout."`
+	Joined  bool     `help:"Also wait until each process in --at is a member of each group."`
+	Without []string `placeholder:"PROBLEM" help:"Also wait until no member has these problems."`
+}
+
+// prepare checks the flags, and lets each of them imply --wait.
+func (w *goal) prepare() error {
+	for _, name := range w.Without {
+		if raftpb.Problem_Kind_value[name] == 0 {
+			return fmt.Errorf("--without has the unknown problem %q, want one such as DISK_FULL",
+				name)
+		}
+	}
+	w.Wait = w.Wait || w.Joined || len(w.Without) > 0
+	return nil
+}
+
+// checkAll returns the error of the first group that has not reached the goal.
+func (w goal) checkAll(groups []surveyed, at []string) error {
+	for _, g := range groups {
+		if err := w.check(g, at); err != nil {
+			return fmt.Errorf("group %q: %w", g.name, err)
+		}
+	}
+	if _, missing := partitionsIn(groups); w.Joined {
+		return missing
+	}
+	return nil
+}
+
+// check returns the reason for which a group has not reached the goal, or nil.
+func (w goal) check(g surveyed, at []string) error {
+	if g.err != nil {
+		return g.err
+	}
+	if err := g.CheckReady(); err != nil {
+		return err
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
+		for _, p := range g.Answers[id].Problems {
+			if slices.Contains(w.Without, p.Kind.String()) {
+				return fmt.Errorf("member %d reports %v: %s", id, p.Kind, p.Detail)
+			}
+		}
+	}
+	if w.Joined {
+		return checkJoined(g, at)
+	}
+	return nil
+}
+
+// checkJoined returns an error if a group lacks one of some processes. A partition of durable
+// grains chooses its own processes, so it only needs its number of copies.
+func checkJoined(g surveyed, at []string) error {
+	if partitionName.MatchString(g.name) {
+		got, want := len(raftstatus.Voters(g.Best)), min(partitionCopies, len(at))
+		if got < want {
+			return fmt.Errorf("it has %d of %d copies", got, want)
+		}
+		return nil
+	}
+	isOutside := func(address string) bool { return !hasMemberAt(g.Group, address) }
+	if k := slices.IndexFunc(at, isOutside); k >= 0 {
+		return fmt.Errorf("no member has the address %s", at[k])
+	}
+	return nil
+}
+
+// hasMemberAt reports whether one of a group's members has answered from an address.
+func hasMemberAt(g *verdict.Group, address string) bool {
+	return slices.ContainsFunc(g.Best.Members, func(m *raft.MemberInfo) bool {
+		return g.Answers[m.Id].GetAddress() == address
+	})
+}
+
+// waitNotes returns a function that takes the reason for which a command still waits, and notes it
+// now and then.
+func (p *printer) waitNotes() func(reason error) {
+	noted := time.Now()
+	return func(reason error) {
+		if time.Since(noted) >= waitNotePause {
+			noted = time.Now()
+			first, _, _ := strings.Cut(reason.Error(), "\n")
+			p.note("still waiting: %s", first)
+		}
+	}
+}
