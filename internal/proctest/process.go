@@ -73,6 +73,9 @@ func (p *Process) Pause() { _ = p.process.Signal(syscall.SIGSTOP) }
 // Resume ends a pause.
 func (p *Process) Resume() { _ = p.process.Signal(syscall.SIGCONT) }
 
+// Terminate asks the process to end, as a service manager does. It does not wait.
+func (p *Process) Terminate() { _ = p.process.Signal(syscall.SIGTERM) }
+
 // Kill ends the process as kill -9 does, and waits for that.
 func (p *Process) Kill() {
 	_ = p.process.Kill()

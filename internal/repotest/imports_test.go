@@ -65,6 +65,8 @@ var imports = map[string]string{
 	"remote":           "raftpb node internal protoactor remoting protobuf hclog otel unix",
 	"timer":            "",
 
+	"internal/proceduretest": "internal/proctest",
+
 	"internal/rescue": "persist node internal/groupfile internal/parallel internal/tombstone hclog",
 
 	"internal/value": "actor internal/async internal/extension internal/group internal/member " +
