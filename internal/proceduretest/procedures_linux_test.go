@@ -58,7 +58,7 @@ var procedures = map[string]procedure{
 	"skip":        {run: skip, modes: []string{one, many}}, // a grain's panic stops no member
 }
 
-// otherBlocks are parts of the procedures, except for move-in, which examples/hashicorp runs.
+// otherBlocks are parts of the procedures, except for that of TestMovingIn.
 var otherBlocks = []string{"shell", "unit", "found", "backup", "move-in"}
 
 // A drill is one run of a procedure.
