@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/copies"
 )
 
 // fill gives each of some accounts the balance of its number.
@@ -243,5 +244,24 @@ func TestAPartitionThatWasFoundedTwiceGetsNoCallsUntilOneIsSetAside(t *testing.T
 		e.start(founder)
 		e.awaitCopies(4, 4, 4)
 		e.expectFilled()
+	})
+}
+
+// A leader that founds a partition may report it with a status from just before the founding, which
+// lacks the group's ID. No new process becomes ready while the catalog has such a report.
+func TestALeaderCorrectsAReportWithoutTheIDOfItsGroup(t *testing.T) {
+	simulateDurable(t, func(e *estate) {
+		catalog := catalogOf{e.running()[0].provider}
+		report := catalog.View().Partitions[0].Report
+		want := report.GroupID
+		report.GroupID = 0
+		change := &copies.ReportChange{Partitions: durableOptions.Partitions, Report: report}
+		if err := catalog.Propose(e.Context(), copies.Change{Report: change}); err != nil {
+			e.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		if got := catalog.View().Partitions[0].GroupID; got != want {
+			e.Errorf("got the ID %d, want %d", got, want)
+		}
 	})
 }

@@ -195,10 +195,13 @@ func (k *keeper) report(ctx context.Context, v View, p Partition, status *raft.S
 	if change.IsRival {
 		known = p.Rival
 	}
+	// The status may be older than the host, and lack the ID of a group that has just been founded.
+	isCurrent := known.GroupID == change.GroupID && slices.Equal(known.Voters, change.Voters) &&
+		known.Host.Equal(host)
 	switch isOwn := known.System == k.Site.System; {
 	case !isHosted && isOwn:
 		change.Report, change.HasEnded = known, true
-	case !isHosted, isOwn && slices.Equal(known.Voters, change.Voters) && known.Host.Equal(host):
+	case !isHosted, isOwn && isCurrent:
 		return nil
 	}
 	return k.propose(ctx, Change{Report: change})
