@@ -13,6 +13,7 @@ import (
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 )
 
 // ErrCompacted matches every [*CompactedError].
@@ -383,17 +384,23 @@ func (s *appliedStream) receive(
 	}
 	start, timer := time.Now(), time.NewTimer(timeout)
 	defer timer.Stop()
-	select {
-	case message := <-s.messages:
-		return message, 0, nil
-	case choice := <-s.choices:
-		return choice, time.Since(start), nil
-	case <-timer.C:
-		return nil, 0, nil
-	case <-ctx.Done():
-		return nil, 0, ctx.Err()
-	case <-s.client.closed:
-		return nil, 0, ErrClosed
+	for {
+		select {
+		case message := <-s.messages:
+			return message, 0, nil
+		case choice := <-s.choices:
+			return choice, time.Since(start), nil
+		case <-timer.C:
+			skipped := persystem.IdleGate(s.client.system).Stretch(0)
+			if skipped == 0 {
+				return nil, 0, nil
+			}
+			timer.Reset(skipped) // silence is no fault while a simulation skips time
+		case <-ctx.Done():
+			return nil, 0, ctx.Err()
+		case <-s.client.closed:
+			return nil, 0, ErrClosed
+		}
 	}
 }
 

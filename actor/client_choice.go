@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 )
 
 // Commands follow the leader, which is fit if any member is. Streams and reads stay with a member,
@@ -60,6 +61,7 @@ func (c *Client) chooseMembers(
 	ctx context.Context, present *actor.PID, choices chan<- memberChoice,
 ) {
 	for async.Sleep(ctx, memberCheckInterval) == nil {
+		persystem.IdleGate(c.system).Hold()
 		choice, isReady := c.chooseMember(ctx, present)
 		if !isReady {
 			c.worker.post(membersNeeded{})

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/internal/idle"
 	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 )
@@ -37,6 +38,9 @@ type commandTime struct {
 	// peers have the clocks of the other members, as far as they have replied to this one.
 	peers []clockReading
 	votes []int64 // reused
+	// idle is nil outside of a simulation. The readings have made up for its time up to skipped.
+	idle    *idle.Gate
+	skipped time.Duration
 	// isKnown reports whether offset has the time of the leader or of a majority.
 	isKnown bool
 
@@ -58,6 +62,13 @@ func (r clockReading) advanced(monotonic int64) int64 {
 	return r.time + elapsed - elapsed/slewDivisor
 }
 
+// add corrects a reading that has a time.
+func (r *clockReading) add(nanoseconds int64) {
+	if r.time != 0 {
+		r.time += nanoseconds
+	}
+}
+
 // clocks returns this member's clock and the monotonic one. Under a test's scheduler, they count
 // ticks.
 func (t *commandTime) clocks() (wall, monotonic int64) {
@@ -72,8 +83,25 @@ func (t *commandTime) clocks() (wall, monotonic int64) {
 	return t.cfg.wallClock(), monotonic
 }
 
+// undoSlew keeps the readings from falling behind in the time that a simulation has skipped, which
+// has had no heartbeats to renew them.
+func (t *commandTime) undoSlew() {
+	skipped := t.idle.Skipped()
+	if skipped == t.skipped {
+		return
+	}
+	slew := int64(skipped-t.skipped) / slewDivisor
+	t.skipped = skipped
+	t.log.add(slew)
+	t.leader.add(slew)
+	for k := range t.peers {
+		t.peers[k].add(slew)
+	}
+}
+
 // now returns the time that a command would get, and publishes it.
 func (t *commandTime) now() int64 {
+	t.undoSlew()
 	wall, monotonic := t.clocks()
 	if last := t.storage.Log().Time(); last > t.log.advanced(monotonic) {
 		t.log = clockReading{time: last, at: monotonic}
@@ -144,6 +172,7 @@ func (t *commandTime) stamp(m node.Message) {
 
 // onMessage records the time in a message that the node has handled.
 func (t *commandTime) onMessage(m node.Message) {
+	t.undoSlew()
 	switch m := m.(type) {
 	case *node.Heartbeat:
 		if m.Round > 0 && m.From == t.node.Leader() && m.Term == t.node.Term() {

@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 )
 
@@ -63,13 +64,28 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
 			LastIndex: lastIndex, History: f.history, ChildProps: f.cfg.criticalChildProps,
 			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
-			IsOutvoted: &f.isOutvoted,
+			IsOutvoted: &f.isOutvoted, OnApplied: f.witness(),
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)
 	f.logReader = children.spawnChild("reader", func() actor.Actor {
 		return &logread.Reader{Storage: f.storage, Member: f.self}
 	})
+}
+
+// witness returns the function that passes results to a simulation, or nil.
+func (f *applierFeed) witness() func(Command, []byte) {
+	onApplied := persystem.EdgesOf(f.system).OnApplied
+	if onApplied == nil {
+		return nil
+	}
+	return func(c Command, result []byte) {
+		onApplied(persystem.Applied{
+			Group: f.cfg.Group, Version: f.cfg.Version,
+			Index: uint64(c.Index), Term: uint64(c.Term), TimeUnixNano: c.Time.UnixNano(),
+			Command: c.Data, Result: result,
+		})
+	}
 }
 
 // flush sends the work to the applier.

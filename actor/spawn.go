@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/mailbox"
 )
 
@@ -95,7 +96,7 @@ func (r *raftActor) props() *actor.Props {
 func (r *raftActor) spawnSelf(
 	system *actor.ActorSystem, _ string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {
-	r.system = system
+	r.system, r.time.idle = system, persystem.IdleGate(system)
 	if r.cfg.scheduler == nil {
 		async.Start(system) // the mailbox may reject requests before the first turn
 	}

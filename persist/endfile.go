@@ -131,6 +131,7 @@ func (s *Store) keepEndFileSynced() {
 	for {
 		select {
 		case <-ticker.C:
+			s.opts.idle.Hold()
 			s.syncEndFile()
 		case <-s.done:
 			return

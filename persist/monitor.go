@@ -65,6 +65,7 @@ func (m *monitor) run() {
 	for {
 		select {
 		case <-ticker.C:
+			m.store.opts.idle.Hold()
 			m.check()
 		case <-m.store.done:
 			return

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -58,7 +59,7 @@ func open(dir string, opts Options) (*Store, error) {
 	}
 	wantedBytes := opts.SegmentBytes
 	if opts.fs == nil {
-		opts.fs = vfs.Of(dir)
+		opts.fs, opts.idle = vfs.Of(dir), disk.IdleGate(dir)
 	}
 	opts = opts.withDefaults()
 	patient, beginPatience := withPatience(opts.fs)

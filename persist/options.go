@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/idle"
 	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -39,6 +40,8 @@ type Options struct {
 	copyBytes int
 	fs        vfs.FS
 	random    func() uint64
+	// idle is nil outside of a simulation.
+	idle *idle.Gate
 	// synchronous: there are no goroutines. Tests write batch by batch.
 	synchronous bool
 	// repair: members with damaged data are deleted.

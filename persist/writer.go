@@ -37,7 +37,7 @@ func (s *Store) run() {
 		}
 		for s.writeNext() {
 		}
-		idle.Reset(idleTime)
+		idle.Reset(s.opts.idle.Stretch(idleTime))
 		if s.isEnding() {
 			s.end()
 			return

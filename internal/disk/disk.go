@@ -5,6 +5,8 @@ package disk
 import (
 	"path/filepath"
 	"sync"
+
+	"example.com/raftactor/internal/idle"
 )
 
 // A Disk decides how long the operations of a store take, and whether they fail. It is safe for
@@ -36,6 +38,14 @@ func Below(dir string) Disk {
 		if d, ok := mounts.Load(dir); ok {
 			return d.(Disk)
 		}
+	}
+	return nil
+}
+
+// IdleGate returns the gate of the simulated process whose disk has a directory, or nil.
+func IdleGate(dir string) *idle.Gate {
+	if d, ok := Below(dir).(interface{ IdleGate() *idle.Gate }); ok {
+		return d.IdleGate()
 	}
 	return nil
 }

@@ -12,8 +12,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/internal/locks"
 	"example.com/raftactor/internal/logging"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -71,6 +73,11 @@ type sharer interface {
 
 // Open opens the connections and the store. After an error, nothing is left open.
 func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
+	// The member would open a real port, and waiting for that would stop the test's fake time.
+	if disk.IdleGate(cfg.Dir) != nil && persystem.IdleGate(system) == nil {
+		return nil, errors.New("the options are those of a process of raftactortest, but the " +
+			"actor system is not: use the one that the test passes to the program")
+	}
 	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport()}
 	h.tombstones = sharedTombstones.Of(system)
 	if cfg.Remote != nil || cfg.Address != "" || cfg.IsClient {

@@ -89,6 +89,7 @@ func (p *deletionProbe) awaitTurn() *raft.Status {
 }
 
 func (p *deletionProbe) check() {
+	p.member.IdleGate().Hold()
 	m, own := p.member, p.awaitTurn()
 	if own == nil {
 		return

@@ -267,6 +267,7 @@ func (l *life) run(ctx context.Context) {
 		select {
 		case <-l.woken:
 		case <-time.After(pause):
+			l.member.IdleGate().Hold()
 		case <-ctx.Done():
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/idle"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/tombstone"
 	"example.com/raftactor/node"
 )
@@ -103,3 +105,6 @@ func (m *Member) updateFitness() {
 
 // Logger returns a logger for the member that never blocks.
 func (m *Member) Logger() hclog.Logger { return m.NewLogger().With("member", uint64(m.id)) }
+
+// IdleGate returns the gate of the simulation in which the member runs, or nil.
+func (m *Member) IdleGate() *idle.Gate { return persystem.IdleGate(m.system) }

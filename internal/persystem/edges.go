@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/idle"
 	"example.com/raftactor/timer"
 )
 
@@ -22,6 +23,20 @@ type Edges struct {
 	// ClockError is what the machine's wall clock is ahead, in nanoseconds. It may change at any
 	// time.
 	ClockError atomic.Int64
+	// Idle holds the periodic loops while the simulation skips time.
+	Idle *idle.Gate
+	// OnApplied gets each command that a machine has applied. It must not keep the bytes.
+	OnApplied func(Applied)
+}
+
+// Applied describes a command with its result at one member.
+type Applied struct {
+	Group string
+	// Version is that of the member's program.
+	Version         uint32
+	Index, Term     uint64
+	TimeUnixNano    int64
+	Command, Result []byte
 }
 
 var edges = NewSlot[Edges](nil)
@@ -36,3 +51,6 @@ func ClockError(system *actor.ActorSystem) int64 {
 	}
 	return 0
 }
+
+// IdleGate returns [Edges].Idle.
+func IdleGate(system *actor.ActorSystem) *idle.Gate { return EdgesOf(system).Idle }

@@ -38,7 +38,8 @@ var imports = map[string]string{
 	"internal/keeper":      "raftpb node protoactor",
 	"internal/lag":         "",
 	"internal/locks":       "",
-	"internal/disk":        "",
+	"internal/disk":        "internal/idle",
+	"internal/idle":        "",
 	"internal/logging":     "internal/async protoactor hclog",
 	"internal/outsidetest": "actor persist remote",
 	"internal/parallel":    "",
@@ -46,8 +47,8 @@ var imports = map[string]string{
 	"internal/raftstatus":  "raftpb",
 	"internal/reenter":     "internal/async internal/persystem protoactor",
 	"internal/stream":      "raftpb node internal/async protoactor protobuf",
-	"internal/persystem":   "timer internal/keeper protoactor",
-	"internal/simtest":     ". timer remote/certs internal/bubbletest internal/disk internal/persystem",
+	"internal/persystem":   "timer internal/idle internal/keeper protoactor",
+	"internal/simtest":     ". timer remote/certs internal",
 	"internal/bubbletest":  "",
 	"internal/repotest":    "",
 	"internal/matrixtest":  "",
@@ -59,18 +60,20 @@ var imports = map[string]string{
 	"internal/verdict": "actor raftpb internal/keeper internal/raftstatus",
 	"mailbox":          "protoactor",
 	"node":             "",
-	"persist":          "node internal/descriptors internal/disk internal/locks hclog",
-	"raftactortest":    ". actor internal/value/codec",
-	"raftpb":           "node protoactor protobuf",
-	"remote":           "raftpb node internal protoactor remoting protobuf hclog otel unix",
-	"timer":            "",
+	"persist": "node internal/descriptors internal/disk internal/idle internal/locks " +
+		"hclog",
+	"raftactortest": ". actor internal",
+	"raftpb":        "node protoactor protobuf",
+	"remote":        "raftpb node internal protoactor remoting protobuf hclog otel unix",
+	"timer":         "",
 
 	"internal/proceduretest": "internal/proctest",
 
 	"internal/rescue": "persist node internal/groupfile internal/parallel internal/tombstone hclog",
 
 	"internal/value": "actor internal/async internal/extension internal/group internal/member " +
-		"internal/locks internal/raftstatus internal/reenter internal/tracing protoactor hclog",
+		"internal/idle internal/locks internal/raftstatus internal/reenter internal/tracing " +
+		"protoactor hclog",
 	"internal/value/codec":   "internal/descriptors protobuf",
 	"internal/value/feed":    "actor/machine internal/extension",
 	"internal/value/ordered": "internal/value/codec btree",
@@ -93,7 +96,7 @@ var imports = map[string]string{
 	"actor/internal/apply": "actor/internal/logread actor/internal/process " +
 		"actor/internal/reject actor/internal/request actor/internal/session actor/internal/stats " +
 		"actor/internal/subscribe actor/machine raftpb node internal/async internal/extension " +
-		"internal/keeper protoactor",
+		"internal/keeper internal/persystem protoactor",
 }
 
 const protoActor = "github.com/asynkron/protoactor-go/"

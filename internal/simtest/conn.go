@@ -69,6 +69,7 @@ func (n *network) connect(caller *run, l *listener) (client, server *conn) {
 
 // send is called with the lock.
 func (c *conn) send(data []byte) {
+	c.network.idle.Open()
 	p := c.out
 	departure, arrival := c.network.transmit(c.route, len(data))
 	p.packets = append(p.packets, packet{bytes.Clone(data), departure, arrival})

@@ -6,8 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
+
+	"example.com/raftactor/internal/idle"
 )
 
 // Forever is the time of a sync on a disk that hangs.
@@ -19,7 +22,8 @@ const diskBytes = 1 << 40
 // A Disk is that of a [Process]. At first it is large, and its syncs take no time. It is safe for
 // concurrent use.
 type Disk struct {
-	dir string
+	dir       string
+	syncCount atomic.Int64
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -82,7 +86,11 @@ type mount struct {
 	disk *Disk
 	// killed is closed when that run is killed.
 	killed <-chan struct{}
+	idle   *idle.Gate
 }
+
+// IdleGate is for [disk.IdleGate].
+func (m mount) IdleGate() *idle.Gate { return m.idle }
 
 func (m mount) Change(growthBytes int64) error {
 	if isClosed(m.killed) {
@@ -104,6 +112,8 @@ func (m mount) Rename(oldPath, newPath string) error {
 }
 
 func (m mount) Sync() error {
+	m.idle.Open()
+	m.disk.syncCount.Add(1)
 	for start := time.Now(); !isClosed(m.killed); {
 		m.disk.mu.Lock()
 		left, changed := m.disk.syncTime-time.Since(start), m.disk.changed

@@ -11,11 +11,15 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"example.com/raftactor/internal/idle"
 )
 
 // A network connects hosts as TCP does. One lock guards it and all its connections: tests are
 // small, and a change of a route concerns many of them.
 type network struct {
+	idle *idle.Gate
+
 	mu sync.Mutex
 	// Guarded by mu.
 	listeners map[netip.AddrPort]*listener
@@ -37,11 +41,11 @@ type route struct{ a, b string }
 // anyHost is the second host of the routes of a silent one.
 const anyHost = "*"
 
-func newNetwork() *network {
+func newNetwork(gate *idle.Gate) *network {
 	return &network{
 		listeners: map[netip.AddrPort]*listener{}, blocked: map[route]bool{},
 		conns: map[*conn]bool{}, links: map[string]Link{}, busyUntil: map[route]time.Time{},
-		healed: make(chan struct{}), random: rand.New(rand.NewPCG(1, 2)),
+		healed: make(chan struct{}), random: rand.New(rand.NewPCG(1, 2)), idle: gate,
 	}
 }
 

@@ -44,14 +44,15 @@ type run struct {
 // Restart gives the process a new actor system. Close its members first.
 func (p *Process) Restart(options ...actor.ConfigOption) {
 	n, r := p.world.network, &run{host: p.host, killed: make(chan struct{})}
-	p.System, p.run = p.world.newSystem(p.host, options), r
-	disk.Mount(p.Disk.dir, mount{p.Disk, r.killed})
+	p.System, p.run = p.world.newSystem(r, options), r
+	disk.Mount(p.Disk.dir, mount{p.Disk, r.killed, p.world.idle})
 	edges := persystem.EdgesOf(p.System)
 	edges.Listen = func(address string) (net.Listener, error) { return n.listen(r, address) }
 	edges.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		return n.dial(ctx, r, address)
 	}
-	edges.Timer = freezableTimer{timer.NewReal(), &p.isFrozen}
+	edges.Timer = freezableTimer{timer.NewReal(), &p.isFrozen, p.world}
+	edges.Idle = p.world.idle
 	edges.SegmentBytes = segmentBytes
 	edges.ClockError.Store(int64(p.clockError))
 }
@@ -95,15 +96,30 @@ func (p *Process) SetClockError(e time.Duration) {
 	persystem.EdgesOf(p.System).ClockError.Store(int64(e))
 }
 
-// A freezableTimer withholds its ticks while its process is frozen.
+// Reaches reports whether traffic passes between two processes.
+func (p *Process) Reaches(other *Process) bool {
+	n := p.world.network
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return !n.isBlocked(route{p.host, other.host})
+}
+
+// A freezableTimer withholds its ticks while its process is frozen. It drops those of skipped time,
+// so the members notice nothing of it.
 type freezableTimer struct {
 	source   timer.Source
 	isFrozen *atomic.Bool
+	world    *World
 }
 
 func (t freezableTimer) Subscribe(interval time.Duration, tick func(int)) *timer.Subscription {
 	withheld := 0
 	return t.source.Subscribe(interval, func(elapsed int) {
+		if gate := t.world.idle; gate != nil {
+			t.world.ticks.Add(1)
+			gate.Hold()
+			elapsed = 1 // in fake time, only Hold makes the source miss ticks
+		}
 		withheld += elapsed
 		if !t.isFrozen.Load() {
 			tick(withheld)

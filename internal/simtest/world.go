@@ -21,8 +21,10 @@ import (
 	"log/slog"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,6 +32,7 @@ import (
 
 	"example.com/raftactor/internal/bubbletest"
 	"example.com/raftactor/internal/disk"
+	"example.com/raftactor/internal/idle"
 )
 
 // A World has the processes and the network of one test. It is safe for concurrent use.
@@ -37,6 +40,13 @@ type World struct {
 	t       *testing.T
 	network *network
 	logs    logs
+	report  Report
+	// idle is nil unless the world can skip time.
+	idle  *idle.Gate
+	ticks atomic.Int64
+	// watchdog ends the test at the deadline. Both belong to the test's goroutine.
+	watchdog *time.Timer
+	deadline time.Time
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -54,18 +64,38 @@ const durationMax = 3 * time.Hour
 func Run(t *testing.T, test func(*testing.T, *World)) {
 	t.Helper()
 	collectLessOften()
+	simulate(t, nil, func(records []string) string {
+		return "the latest log records:\n" + strings.Join(records, "")
+	}, test)
+}
+
+// A Report describes a test that has failed, given the latest log records.
+type Report func(records []string) string
+
+// RunForUser is [Run] for package raftactortest. It leaves the garbage collector alone, and its
+// world can [World.Skip] time.
+func RunForUser(t *testing.T, report Report, test func(*testing.T, *World)) {
+	t.Helper()
+	simulate(t, new(idle.Gate), report, test)
+}
+
+func simulate(t *testing.T, gate *idle.Gate, report Report, test func(*testing.T, *World)) {
+	t.Helper()
 	bubbletest.Run(t, func(t *testing.T) {
-		w := &World{t: t, network: newNetwork(), logs: logs{t: t}}
+		t.Helper()
+		w := &World{t: t, network: newNetwork(gate), logs: logs{t: t}, report: report, idle: gate}
 		w.newDisk(filepath.Dir(t.TempDir())) // for all directories that the test makes
-		watchdog := time.AfterFunc(durationMax, func() {
-			panic(fmt.Sprintf("%s has taken %v of fake time; the latest log records:\n%s", t.Name(),
-				durationMax, w.logs.String()))
+		w.deadline = time.Now().Add(durationMax)
+		w.watchdog = time.AfterFunc(durationMax, func() {
+			panic(fmt.Sprintf("%s has taken %v of fake time: it waits for ever, or sleeps where "+
+				"it should skip the time, as Fleet.Pass does; %s", t.Name(), durationMax,
+				report(w.logs.latest())))
 		})
 		worlds.Store(t, w)
 		t.Cleanup(func() {
 			worlds.Delete(t)
 			w.close()
-			watchdog.Stop()
+			w.watchdog.Stop()
 		})
 		test(t, w)
 	})
@@ -86,7 +116,7 @@ func Of(t testing.TB) *World {
 
 func (w *World) close() {
 	if w.t.Failed() {
-		w.t.Logf("the latest log records:\n%s", w.logs.String())
+		fmt.Fprintln(w.t.Output(), strings.TrimSpace(w.report(w.logs.latest())))
 	}
 	w.network.healAll()
 	w.mu.Lock()
@@ -149,9 +179,9 @@ func (w *World) System() *actor.ActorSystem { return w.Process().System }
 func (w *World) Address() string { return w.network.floatingAddress().String() }
 
 // newSystem returns an actor system whose records have the name of its host.
-func (w *World) newSystem(host string, options []actor.ConfigOption) *actor.ActorSystem {
+func (w *World) newSystem(r *run, options []actor.ConfigOption) *actor.ActorSystem {
 	logger := actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		return slog.New(slog.NewTextHandler(&w.logs, nil)).With("host", host)
+		return slog.New(slog.NewTextHandler(runLog{&w.logs, r.killed}, nil)).With("host", r.host)
 	})
 	system := actor.NewActorSystem(append([]actor.ConfigOption{logger}, options...)...)
 	w.mu.Lock()
@@ -180,8 +210,21 @@ func (l *logs) Write(record []byte) (int, error) {
 	return len(record), nil
 }
 
-func (l *logs) String() string {
+func (l *logs) latest() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return strings.Join(l.records, "")
+	return slices.Clone(l.records)
+}
+
+// A runLog drops the records of a process that was killed, which a real one could not write.
+type runLog struct {
+	logs   *logs
+	killed <-chan struct{}
+}
+
+func (l runLog) Write(record []byte) (int, error) {
+	if isClosed(l.killed) {
+		return len(record), nil
+	}
+	return l.logs.Write(record)
 }

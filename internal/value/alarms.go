@@ -12,6 +12,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/idle"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/value/state"
 )
@@ -46,6 +47,7 @@ type alarms struct {
 	watcher  *state.Watcher
 	logger   hclog.Logger
 	trials   alarmTrials
+	idle     *idle.Gate
 
 	// status is the member's status at checked, or nil.
 	status  *raft.Status
@@ -67,7 +69,7 @@ func (m *Machine) RaiseAlarms(own *member.Member, earliest AlarmFunc) {
 		}
 		a := alarms{
 			earliest: earliest, encoding: m.encoding, group: own.Group,
-			watcher: m.state.NewWatcher(), logger: own.Logger(),
+			watcher: m.state.NewWatcher(), logger: own.Logger(), idle: own.IdleGate(),
 		}
 		a.trials = alarmTrials{machine: m, member: own, logger: a.logger}
 		for leading.Err() == nil {
@@ -102,7 +104,7 @@ func (a *alarms) step(ctx context.Context) {
 	}
 	if wait := next.at.Sub(a.now(ctx)); wait > 0 {
 		a.trials.release()
-		due, cancel := context.WithTimeout(ctx, min(wait, alarmWaitMax))
+		due, cancel := context.WithTimeout(ctx, min(wait, a.idle.Stretch(alarmWaitMax)))
 		defer cancel()
 		_ = a.watcher.Wait(due)
 		return

@@ -54,6 +54,8 @@ type Config struct {
 	LastIndex node.Index
 	// History is for a machine that reads it.
 	History extension.History
+	// OnApplied is nil outside of a simulation, which compares the result of each command.
+	OnApplied func(c machine.Command, result []byte)
 	// ChildProps returns the props of a child whose panic is reported to owner.
 	ChildProps func(owner *actor.PID, producer actor.Producer) *actor.Props
 }

@@ -217,6 +217,9 @@ func (a *applier) finish(e *node.Entry, s *step) {
 			a.ctx.Send(a.Member, block)
 		}
 	}
+	if a.OnApplied != nil && s.kind == stepApply {
+		a.OnApplied(s.command, s.reply.PlainResult())
+	}
 	a.setApplied(e.Index)
 	if len(a.awaited) > 0 {
 		a.answer(e, s.reply)

@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/raftpb"
 )
 
@@ -69,6 +70,9 @@ func (a *applier) startSlowQuery(c *request.Request) bool {
 		defer func() { a.complete(c, r) }()
 		r.Rejected = exited
 		r.Result, r.Rejected = a.query(func() ([]byte, error) { return answer(ctx) })
+		if ctx.Err() != nil { // the watcher would ask again at once
+			persystem.IdleGate(a.System).Hold()
+		}
 	}()
 	return true
 }

@@ -115,6 +115,7 @@ func (o *outbound) run() {
 		}
 		select {
 		case <-time.After(wait):
+			persystem.IdleGate(o.peer.t.cfg.Actors).Hold()
 			o.queue.reopen()
 		case <-o.returned:
 			o.queue.reopen()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/lag"
+	"example.com/raftactor/internal/persystem"
 )
 
 // ticksPerTimeout is the number of ticks in PeerTimeout.
@@ -34,9 +35,11 @@ func (t *Transport) tick() {
 	ticker := time.NewTicker(t.cfg.PeerTimeout / ticksPerTimeout)
 	defer ticker.Stop()
 	var gauge lag.Gauge
+	gate := persystem.IdleGate(t.cfg.Actors)
 	for {
 		select {
 		case <-ticker.C:
+			gate.Hold()
 		case <-t.ctx.Done():
 			return
 		}
