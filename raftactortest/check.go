@@ -1,15 +1,3 @@
-// Package raftactortest tests the apply function of a value, without a group.
-//
-//	func TestTransfers(t *testing.T) {
-//		err := raftactortest.Check(raftactor.Options{}, transfer,
-//			Transfer{"ann", "bob", 30}, Transfer{"bob", "eve", 1000})
-//		if err != nil {
-//			t.Fatal(err)
-//		}
-//	}
-//
-// Generated commands find more, for example those of testing/quick or pgregory.net/rapid. To test
-// leases and alarms in a real group with a fake clock, open the value within testing/synctest.
 package raftactortest
 
 import (

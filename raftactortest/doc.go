@@ -1,0 +1,41 @@
+// Package raftactortest tests programs that use raftactor. docs/testing.md is the guide.
+//
+// [Run] starts several processes of a program in fake time, on a network in memory. The test kills
+// them, cuts them off, upgrades them, and lets days pass:
+//
+//	func open(_ context.Context, s *actor.ActorSystem, o raftactor.Options) (*Bank, error) {
+//		return raftactor.Open(s, "bank", o, transfer)
+//	}
+//
+//	func TestFailover(t *testing.T) {
+//		raftactortest.Run(t, 3, open, func(t *testing.T, f *raftactortest.Fleet[*Bank]) {
+//			f.Leader("bank").Kill()
+//			_, err := f.Leader("bank").App().Propose(t.Context(), Transfer{"ann", "bob", 30})
+//			...
+//		})
+//	}
+//
+// [Explore] runs a workload under random faults. Both fail if members diverge. [Check] tests an
+// apply function alone, without a group. For grains, the module cluster adds raftclustertest.
+//
+// # Fake time
+//
+// The test and its processes run in a bubble of testing/synctest, whose clock advances when all
+// its goroutines wait. So timeouts are exact, and a busy machine changes none. A goroutine that
+// waits for a real socket or for a sync.Mutex stops that clock. Replace other services by fakes in
+// memory, and hold no sync.Mutex during a call that takes time.
+//
+// # Design
+//
+// The processes are those of the simulation in which raftactor tests itself. They have real stores,
+// and the real protocol on their connections. A [Program] has no type of this package in its
+// signature, so that the function that a test starts can be the one that main calls.
+//
+// Members compare their results only once in thousands of commands, which few tests reach. So a
+// fleet compares the result of each command itself (witness.go). It leaves the comparison of states
+// to the members, and gives them the time for it.
+//
+// A rolling upgrade that changes the effect of old commands leaves no trace if all members apply
+// their whole logs again, because they then agree on the changed state. In production, some member
+// restores a snapshot instead. So the last process of an upgrade saves one first.
+package raftactortest

@@ -1,0 +1,123 @@
+package raftactortest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+// seedsVariable replaces the seeds of Explore. A flag could collide with one of the user's, and
+// "go test ./..." would fail in the packages that lack it.
+const seedsVariable = "RAFTACTORTEST_SEEDS"
+
+// A Scenario is a program with its workload and its check, for [Explore].
+type Scenario[A any] struct {
+	// Processes is their number. Default 3.
+	Processes int
+	Program   Program[A]
+	// Upgrade, unless it is nil, replaces the program in one process after the other, between the
+	// faults.
+	Upgrade Program[A]
+	// Work makes one request, or a few. Each process that runs has a goroutine that calls it again
+	// and again, so it must be safe for concurrent use. ctx ends after 10 s, or with the process.
+	// The seed determines the random numbers.
+	//
+	// Requests fail under faults, so an error fails the test only if no call at all has succeeded.
+	// For a wrong answer, Work calls t.Error.
+	Work func(ctx context.Context, app A, random *rand.Rand) error
+	// Check, unless it is nil, runs when the faults and the work have ended, and all processes have
+	// been ready for 20 s.
+	Check func(f *Fleet[A])
+}
+
+// Explore runs a scenario under random faults, in a subtest for each seed from 1 to seeds, until
+// one fails. Processes are killed, stopped, cut off and wiped, and their disks and links become
+// slow. Explore calls scenario for each seed, in fake time, so that each run has its own variables
+// and fakes. A run fails as one of [Run] does, and then prints its seed and its schedule.
+//
+// The environment variable RAFTACTORTEST_SEEDS replaces the seeds by one, as in "7", or by a range,
+// as in "1-1000". A seed repeats the faults and the random numbers of the work. It repeats neither
+// the order of goroutines nor the timeouts of elections, so a failure may need several attempts.
+func Explore[A any](t *testing.T, seeds int, scenario func(t *testing.T) Scenario[A]) {
+	t.Helper()
+	first, last, err := chooseSeeds(seeds, os.Getenv(seedsVariable))
+	if err != nil {
+		t.Fatalf("raftactortest: %v", err)
+	}
+	refuseNesting(t)
+	for seed := first; ; seed++ {
+		advice := fmt.Sprintf("seed %d has failed; to repeat it: %s=%[1]d go test -run '%[3]s' "+
+			"-count 10", seed, seedsVariable, patternOf(t.Name()))
+		hasPassed := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Helper()
+			simulate(t, advice, func(t *testing.T, w *simtest.World, j *journal) {
+				t.Helper()
+				scenario(t).run(t, w, j, seed)
+			})
+		})
+		if !hasPassed || seed == last {
+			return
+		}
+	}
+}
+
+// chooseSeeds returns the range in the variable's text, and otherwise that of the test.
+func chooseSeeds(count int, text string) (first, last uint64, err error) {
+	if count < 1 {
+		return 0, 0, fmt.Errorf("the number of seeds is %d, want at least 1", count)
+	}
+	if text == "" {
+		return 1, uint64(count), nil
+	}
+	from, to, isRange := strings.Cut(text, "-")
+	if !isRange {
+		to = from
+	}
+	first, errFirst := strconv.ParseUint(from, 10, 64)
+	last, errLast := strconv.ParseUint(to, 10, 64)
+	if errFirst != nil || errLast != nil || first > last {
+		return 0, 0, fmt.Errorf(`%s is %q, want a seed or a range, such as "7" or "1-1000"`,
+			seedsVariable, text)
+	}
+	return first, last, nil
+}
+
+// patternOf returns the argument of -run for a test, for use within single quotes of a shell.
+func patternOf(name string) string {
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
+	return strings.ReplaceAll(pattern, "'", ".")
+}
+
+func (s Scenario[A]) run(t *testing.T, w *simtest.World, j *journal, seed uint64) {
+	t.Helper()
+	if s.Work == nil {
+		t.Fatal("raftactortest: Scenario.Work is required")
+	}
+	f := startFleet(t, w, j, cmp.Or(s.Processes, 3), s.Program)
+	load := newWorkload(f, s.Work, seed)
+	defer load.finish()
+	d := &disturber[A]{Fleet: f, random: rand.New(rand.NewPCG(seed, 0)), next: s.Upgrade}
+	d.run()
+	f.AwaitReady()
+	d.pause(calmMax) // the work also meets the processes as the faults have left them
+	load.finish()
+	if err := load.failure(); err != nil {
+		t.Fatalf("raftactortest: %v", err)
+	}
+	j.add("end the work")
+	f.witness.takeNews()
+	time.Sleep(comparisonTime)
+	f.AwaitReady()
+	if s.Check != nil && !t.Failed() {
+		s.Check(f)
+	}
+}

@@ -1,0 +1,297 @@
+package raftactortest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/simtest"
+)
+
+const (
+	// patience limits each wait for the processes, in fake time.
+	patience  = 2 * time.Minute
+	pollPause = 20 * time.Millisecond
+	// comparisonTime is enough for idle members to catch up, and to compare their states.
+	comparisonTime = 20 * time.Second
+)
+
+// A Program starts one process of an application, and returns what a test needs to use it: often
+// just the [raftactor.Value]. It opens its groups in the given actor system. The options have ID,
+// Founders or Join, Address, Dir and Insecure, and the program adds its own, such as Version.
+//
+// ctx ends when the process is stopped or killed. The goroutines of the process must end then, or
+// in the method Close of A, which may take a context, and may return an error. The fleet closes the
+// remaining members, and stops the remaining actors.
+type Program[A any] func(
+	ctx context.Context, system *actor.ActorSystem, o raftactor.Options,
+) (A, error)
+
+// A Fleet has the processes of a test. Its methods and those of its processes fail the test after
+// an error, so they belong to the test's goroutine.
+type Fleet[A any] struct {
+	t         *testing.T
+	world     *simtest.World
+	processes []*Process[A]
+	journal   *journal
+	witness   *witness
+}
+
+// Run starts so many processes of a program, which found their groups together. When they are
+// ready, it calls test in fake time. test must use the t that it gets, and cannot call t.Run or
+// t.Parallel: call those before Run.
+//
+// The test also fails if members have diverged, or if it ends while a process runs with a member
+// that has failed. After a failure, Run prints what has happened to the processes, and their last
+// warnings. With -v, it prints more of their logs.
+func Run[A any](
+	t *testing.T, processes int, program Program[A], test func(t *testing.T, f *Fleet[A]),
+) {
+	t.Helper()
+	simulate(t, "", func(t *testing.T, w *simtest.World, j *journal) {
+		t.Helper()
+		test(t, startFleet(t, w, j, processes, program))
+	})
+}
+
+func startFleet[A any](
+	t *testing.T, w *simtest.World, j *journal, count int, program Program[A],
+) *Fleet[A] {
+	t.Helper()
+	if count < 1 {
+		t.Fatalf("raftactortest: the number of processes is %d, want at least 1", count)
+	}
+	f := &Fleet[A]{t: t, world: w, journal: j, witness: newWitness(t, j)}
+	t.Cleanup(f.close)
+	for _, machine := range w.Processes(count) {
+		f.add(machine, program)
+	}
+	for _, p := range f.processes {
+		p.launch()
+	}
+	f.AwaitReady()
+	f.checkFounding()
+	return f
+}
+
+func (f *Fleet[A]) add(machine *simtest.Process, program Program[A]) *Process[A] {
+	f.t.Helper()
+	p := &Process[A]{fleet: f, number: len(f.processes) + 1, machine: machine}
+	p.setProgram(program)
+	f.processes = append(f.processes, p)
+	return p
+}
+
+// checkFounding fails the test if the program has ignored its options. Each process would then
+// have a group of its own, and no fault would have any effect.
+func (f *Fleet[A]) checkFounding() {
+	f.t.Helper()
+	statuses := f.processes[0].current().statuses()
+	isShared := func(s *raft.Status) bool { return len(s.Members) > 1 }
+	if len(f.processes) > 1 && len(statuses) > 0 && !slices.ContainsFunc(statuses, isShared) {
+		f.t.Fatalf("raftactortest: process 1 is the only member of the group %q: open it with "+
+			"the options that the program gets", statuses[0].Group)
+	}
+}
+
+// Process returns the process with a number, from 1 on. That of a founder is also its Options.ID.
+func (f *Fleet[A]) Process(number int) *Process[A] {
+	f.t.Helper()
+	if count := len(f.processes); number < 1 || number > count {
+		f.t.Fatalf("raftactortest: no process %d: the numbers are 1 to %d", number, count)
+	}
+	return f.processes[number-1]
+}
+
+// Processes returns all processes in the order of their numbers, also those that are down.
+func (f *Fleet[A]) Processes() []*Process[A] { return slices.Clone(f.processes) }
+
+func (f *Fleet[A]) running() []*Process[A] {
+	return slices.DeleteFunc(f.Processes(), func(p *Process[A]) bool { return p.current() == nil })
+}
+
+// Add starts a new process. Its options have the addresses of the others in Join, which also suit
+// [raftactor.Connect].
+func (f *Fleet[A]) Add(program Program[A]) *Process[A] {
+	f.t.Helper()
+	var addresses []string
+	for _, p := range f.processes {
+		addresses = append(addresses, p.machine.Address)
+	}
+	machine := f.world.Process()
+	machine.Options.Join = strings.Join(addresses, ",")
+	p := f.add(machine, program)
+	p.Start()
+	return p
+}
+
+// Leader waits until a group has a leader that reaches a majority, and returns its process.
+func (f *Fleet[A]) Leader(group string) (leader *Process[A]) {
+	f.t.Helper()
+	f.await(fmt.Sprintf("a leader of the group %q", group), func() (err error) {
+		leader, err = f.findLeader(group)
+		return err
+	})
+	return leader
+}
+
+func (f *Fleet[A]) findLeader(group string) (*Process[A], error) {
+	statuses := map[*Process[A]]*raft.Status{}
+	for _, p := range f.running() {
+		if s := p.current().status(group); s != nil {
+			statuses[p] = s
+		}
+	}
+	if len(statuses) == 0 {
+		return nil, fmt.Errorf("no process has a member of it; the groups are %q", f.groups())
+	}
+	for p, own := range statuses {
+		followers := 0 // with the leader itself
+		for other, s := range statuses {
+			if s.Term == own.Term && s.Leader == own.Id && p.machine.Reaches(other.machine) &&
+				raftstatus.Member(own, s.Id).GetVoter() {
+				followers++
+			}
+		}
+		if own.Role == raft.Status_LEADER && followers > len(raftstatus.Voters(own))/2 {
+			return p, nil
+		}
+	}
+	return nil, errors.New("a majority of its voters must run, and reach each other")
+}
+
+// groups returns the names of the groups with a member in a process that runs, in order.
+func (f *Fleet[A]) groups() (names []string) {
+	for _, p := range f.running() {
+		names = append(names, raftactor.Groups(p.current().system)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// AwaitReady waits until all processes that run are ready, as a deployment does before it stops the
+// next one: each member has a leader, has caught up, and votes if it is meant to.
+func (f *Fleet[A]) AwaitReady() {
+	f.t.Helper()
+	f.await("the processes to be ready", func() error {
+		f.t.Helper()
+		if !f.checkProcesses() {
+			f.t.FailNow()
+		}
+		for _, p := range f.running() {
+			if err := p.current().ready(); err != nil {
+				return fmt.Errorf("%v: %w", p, err)
+			}
+		}
+		for _, group := range f.groups() { // a member notices the loss of its majority late
+			if _, err := f.findLeader(group); err != nil {
+				return fmt.Errorf("the group %q has no leader: %w", group, err)
+			}
+		}
+		return nil
+	})
+}
+
+// Upgrade gives all processes another program, in a rolling upgrade. It stops and starts one at a
+// time, and waits until all are ready. The last process first saves a snapshot, so that the members
+// diverge if the new program changes the effect of old commands.
+func (f *Fleet[A]) Upgrade(program Program[A]) {
+	f.t.Helper()
+	for _, p := range f.processes {
+		f.upgrade(p, program)
+	}
+}
+
+func (f *Fleet[A]) upgrade(p *Process[A], program Program[A]) {
+	f.t.Helper()
+	if p.current() == nil {
+		f.t.Fatalf("raftactortest: upgrading %v: it is down: call Start first", p)
+	}
+	f.AwaitReady()
+	// A single process has no other to compare with. The test sees what its log leads to now.
+	if p.number == len(f.processes) && p.number > 1 {
+		p.snapshot()
+	}
+	p.Stop()
+	p.Install(program)
+	p.Start()
+	f.AwaitReady()
+}
+
+// Pass lets time pass, as time.Sleep does, but a month takes about as little real time as a minute.
+// Alarms, reminders and the program's own timers come at their times, and time.Now moves on. While
+// no process sends or writes anything, they all skip their heartbeats and renewals.
+func (f *Fleet[A]) Pass(d time.Duration) {
+	f.t.Helper()
+	if d < 0 {
+		f.t.Fatalf("raftactortest: cannot pass %v: time does not go back", d)
+	}
+	f.journal.add("let %v pass", d)
+	f.world.Skip(d)
+}
+
+// await polls until check returns nil.
+func (f *Fleet[A]) await(what string, check func() error) {
+	f.t.Helper()
+	for start := time.Now(); ; time.Sleep(max(pollPause, time.Since(start)/10)) {
+		err := check()
+		if err == nil {
+			return
+		}
+		if f.witness.hasFound() { // a member that has diverged is not ready
+			f.t.FailNow()
+		}
+		if time.Since(start) > patience {
+			f.t.Fatalf("raftactortest: waited %v for %s: %v", patience, what, err)
+		}
+	}
+}
+
+// checkProcesses fails the test for each process whose program or member has failed. It reports
+// whether there is none.
+func (f *Fleet[A]) checkProcesses() bool {
+	f.t.Helper()
+	isSound := true
+	for _, p := range f.running() {
+		if err := p.current().failure(); err != nil {
+			if isSound = false; !p.current().isReported.Swap(true) {
+				f.t.Errorf("raftactortest: %v: %v", p, err)
+			}
+		}
+	}
+	return isSound
+}
+
+// compareStates ends all cuts, and gives the members the time to compare their states.
+func (f *Fleet[A]) compareStates() {
+	for _, p := range f.processes {
+		p.machine.Heal()
+	}
+	if len(f.running()) > 1 && f.witness.takeNews() && !f.witness.hasFound() {
+		time.Sleep(comparisonTime)
+	}
+}
+
+// close makes the last checks, and ends all processes.
+func (f *Fleet[A]) close() {
+	f.t.Helper()
+	f.compareStates()
+	f.checkProcesses()
+	for _, p := range f.running() {
+		p.end(true)
+	}
+	for _, p := range f.processes {
+		if err := p.awaitEnd(); err != nil {
+			f.t.Error(err)
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package raftactortest
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/raftactor/internal/simtest"
+)
+
+const (
+	// warningsMax limits the log records that a failure shows without -v.
+	warningsMax = 20
+	// stacksMax limits the goroutines that a failure shows.
+	stacksMax = 5
+	// standstill is the real time after which fake time that does not advance is reported.
+	standstill = 30 * time.Second
+)
+
+// simulate runs a test in a world of its own. The advice ends the report of a failure.
+func simulate(t *testing.T, advice string, test func(*testing.T, *simtest.World, *journal)) {
+	t.Helper()
+	refuseNesting(t)
+	j := &journal{advice: advice}
+	var bubble string
+	defer func() {
+		t.Helper()
+		switch reason := recover(); {
+		case reason == nil:
+		case strings.Contains(fmt.Sprint(reason), "blocked goroutines remain"):
+			t.Fatalf("raftactortest: goroutines remain after the test: end them with the context "+
+				"of their program or in its Close, and close each value of Connect\n%s\n%s",
+				stacksIn(bubble), advice)
+		default:
+			panic(reason)
+		}
+	}()
+	var world atomic.Pointer[simtest.World]
+	defer watchClock(t.Name(), &world)()
+	simtest.RunForUser(t, j.report, func(t *testing.T, w *simtest.World) {
+		t.Helper()
+		world.Store(w)
+		j.begin()
+		bubble = ownBubble()
+		test(t, w, j)
+	})
+}
+
+func refuseNesting(t *testing.T) {
+	t.Helper()
+	if simtest.Of(t) != nil {
+		t.Fatal("raftactortest: this test has a fleet already: use Fleet.Add for more processes")
+	}
+}
+
+// watchClock explains a test whose fake time stands still, which would otherwise hang without a
+// word. It fails no test, because the cause may be a debugger. Call it outside of the bubble.
+func watchClock(test string, world *atomic.Pointer[simtest.World]) (stop func()) {
+	done := make(chan struct{})
+	go func() {
+		for before := int64(0); !awaitClosed(done, standstill); {
+			var ticks int64
+			if w := world.Load(); w != nil {
+				ticks = w.Ticks()
+			}
+			if ticks == before {
+				fmt.Fprintf(os.Stderr, "raftactortest: %s: fake time has stood still for %v: a "+
+					"goroutine waits for a real socket, for a sync.Mutex, or for a channel that "+
+					"was made outside of the test, or it never waits\n", test, standstill)
+				return
+			}
+			before = ticks
+		}
+	}()
+	return func() { close(done) }
+}
+
+// bubbleName is how the first line of a goroutine's stack ends.
+var bubbleName = regexp.MustCompile(`synctest bubble \d+\b`)
+
+func ownBubble() string {
+	line := make([]byte, 200)
+	return bubbleName.FindString(string(line[:runtime.Stack(line, false)]))
+}
+
+// stacksIn returns the stacks of the first goroutines in a bubble.
+func stacksIn(bubble string) string {
+	dump := make([]byte, 4<<20)
+	stacks := strings.Split(string(dump[:runtime.Stack(dump, true)]), "\n\n")
+	stacks = slices.DeleteFunc(stacks, func(stack string) bool {
+		return bubbleName.FindString(stack) != bubble
+	})
+	return strings.Join(stacks[:min(len(stacks), stacksMax)], "\n\n")
+}
+
+// A journal records what a test does to its processes. It is safe for concurrent use.
+type journal struct {
+	advice string
+
+	mu sync.Mutex
+	// Guarded by mu.
+	start time.Time
+	lines []string
+}
+
+func (j *journal) begin() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.start = time.Now()
+}
+
+func (j *journal) add(format string, args ...any) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	at := time.Since(j.start).Round(time.Millisecond)
+	j.lines = append(j.lines, fmt.Sprintf("%12v  %s\n", at, fmt.Sprintf(format, args...)))
+}
+
+// report is a [simtest.Report]. The schedule and the advice come last, where a reader begins.
+func (j *journal) report(records []string) string {
+	if !testing.Verbose() {
+		records = slices.DeleteFunc(records, func(record string) bool {
+			return strings.Contains(record, " level=INFO ")
+		})
+		records = records[max(0, len(records)-warningsMax):]
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	var text string
+	if len(records) > 0 {
+		text = "the last log records (process N is the host 127.1.0.N):\n" +
+			strings.Join(records, "")
+	}
+	if len(j.lines) > 0 {
+		text += "the schedule:\n" + strings.Join(j.lines, "")
+	}
+	return text + j.advice
+}

@@ -1,0 +1,135 @@
+package raftactortest
+
+import (
+	"fmt"
+	"hash/maphash"
+	"strconv"
+	"sync"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/persystem"
+)
+
+// quotedBytesMax limits a command or a result in the text of a failure.
+const quotedBytesMax = 200
+
+// A witness fails the test at the first sign that members have diverged. It is safe for concurrent
+// use.
+type witness struct {
+	t       *testing.T
+	journal *journal
+	seed    maphash.Seed
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	results map[application]result
+	// hasNews: a member has applied a command since the last call of takeNews.
+	hasNews    bool
+	isDiverged bool
+}
+
+// An application identifies a command, and the version of the program that applies it. Another
+// version may add a field to the result. The term and the time distinguish the commands of a group
+// that was founded again.
+type application struct {
+	group        string
+	version      uint32
+	index, term  uint64
+	timeUnixNano int64
+}
+
+// A result is the first one that any member has had for a command.
+type result struct {
+	process string
+	hash    uint64
+	// start has the first bytes.
+	start string
+}
+
+func newWitness(t *testing.T, j *journal) *witness {
+	return &witness{t: t, journal: j, seed: maphash.MakeSeed(), results: map[application]result{}}
+}
+
+// watch follows the members that a process will have in an actor system.
+func (w *witness) watch(system *actor.ActorSystem, process string) {
+	w.mu.Lock()
+	w.hasNews = true // a snapshot may restore another state
+	w.mu.Unlock()
+	persystem.EdgesOf(system).OnApplied = func(a persystem.Applied) { w.onApplied(process, a) }
+	system.EventStream.Subscribe(func(event any) {
+		// An event for several indices is about results, which onApplied has compared.
+		if d, ok := event.(*raft.Diverged); ok && d.First == d.Last {
+			w.onDiverged(process, d)
+		}
+	})
+}
+
+func (w *witness) onApplied(process string, a persystem.Applied) {
+	key := application{a.Group, a.Version, a.Index, a.Term, a.TimeUnixNano}
+	own := result{process, maphash.Bytes(w.seed, a.Result), startOf(a.Result)}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hasNews = true
+	first, isKnown := w.results[key]
+	if !isKnown {
+		w.results[key] = own
+	} else if first.hash != own.hash {
+		w.fail(a.Group, fmt.Sprintf("the command at index %d has different results: the apply "+
+			"function is not deterministic, an upgrade has changed the effect of old commands, or "+
+			"it needs a higher Options.Version\ncommand: %s\nresult in %s: %s\nresult in %s: %s",
+			a.Index, quote(startOf(a.Command)), first.process, quote(first.start), process,
+			quote(own.start)))
+	}
+}
+
+func (w *witness) onDiverged(process string, d *raft.Diverged) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.fail(d.Group, fmt.Sprintf("member %d, in %s, has another state than member %d at index %d: "+
+		"the apply function is not deterministic, an upgrade has changed the effect of old "+
+		"commands, or a snapshot restores another state", d.Member, process, d.Peer, d.First))
+}
+
+// fail reports only the first difference, from which the others follow. The caller holds mu.
+func (w *witness) fail(group, detail string) {
+	if !w.isDiverged {
+		w.isDiverged = true
+		w.journal.add("the members of the group %q are found to differ", group)
+		w.t.Errorf("raftactortest: the members of the group %q have diverged: %s", group, detail)
+	}
+}
+
+// hasFound reports whether members have diverged.
+func (w *witness) hasFound() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.isDiverged
+}
+
+// takeNews reports whether a state may have changed since the last call.
+func (w *witness) takeNews() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	hadNews := w.hasNews
+	w.hasNews = false
+	return hadNews
+}
+
+func startOf(data []byte) string {
+	if len(data) > quotedBytesMax {
+		return string(data[:quotedBytesMax]) + "..."
+	}
+	return string(data)
+}
+
+// quote leaves JSON readable, and escapes the bytes of other encodings.
+func quote(text string) string {
+	if strconv.CanBackquote(text) {
+		return text
+	}
+	return strconv.Quote(text)
+}
