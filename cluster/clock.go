@@ -4,6 +4,8 @@ import (
 	"context"
 	"math"
 	"time"
+
+	"example.com/raftactor/internal/idle"
 )
 
 const (
@@ -18,14 +20,19 @@ const (
 // An instant is a reading of the monotonic clock. It is above zero.
 type instant = time.Duration
 
-var origin = time.Now().Add(-time.Nanosecond)
+// originInstant is so high that instants are also above zero in the fake time of tests, which
+// begins in the year 2000.
+const originInstant = 100 * 365 * 24 * time.Hour
 
-func now() instant { return time.Since(origin) }
+var origin = time.Now()
+
+func now() instant { return originInstant + time.Since(origin) }
 
 // wait returns after a time, or when wake is ready. It reports whether ctx still lasts.
 func wait(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 	select {
 	case <-time.After(d):
+		idle.FromContext(ctx).Hold()
 	case <-wake:
 	case <-ctx.Done():
 	}

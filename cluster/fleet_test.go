@@ -35,7 +35,6 @@ var showsLogs = flag.Bool("logs", false, "print the log records of all systems")
 // TestMain lets all tests wait together: Proto.Cluster sleeps at each start and stop.
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "8")
-	origin = origin.Add(-100 * 365 * 24 * time.Hour) // fake time begins in 2000, and must be later
 	// The first use of signals, as by raftctl, must not be in fake time.
 	_, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	stop()

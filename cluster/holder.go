@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"sync/atomic"
+
+	"example.com/raftactor/internal/idle"
 )
 
 // renewalsPerLease lets a lease outlast an outage of seven eighths of its duration.
@@ -50,12 +52,12 @@ func (h *holder) run(ctx context.Context) {
 
 // hold renews a lease. No message starts under it after hold has returned.
 func (h *holder) hold(ctx context.Context, id epoch) {
-	duration := h.applicant.Duration
+	duration, gate := h.applicant.Duration, idle.FromContext(ctx)
 	var held *lease // nil until the first read
 	defer func() { held.end() }()
 	for ctx.Err() == nil && (held == nil || held.isValid()) {
 		replaced := h.router.current().replaced
-		until := now() + duration - duration/100 // the leader's clock may be faster
+		until := leaseTime(gate) + duration - duration/100 // the leader's clock may be faster
 		own, err := h.read(ctx, id)
 		switch {
 		case err != nil:
@@ -71,6 +73,7 @@ func (h *holder) hold(ctx context.Context, id epoch) {
 			continue
 		case held == nil:
 			held = newLease(id, until)
+			held.idle = gate
 			h.host.setLease(held)
 			h.logger.Info("this process has a lease", "lease", id)
 		default:

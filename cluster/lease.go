@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/internal/idle"
 )
 
 // A lease is this process's right to start messages in its shards. Its end is final: a grain that
@@ -11,6 +13,9 @@ type lease struct {
 	id epoch
 	// until is an instant, or zero after the end.
 	until atomic.Int64
+	// idle is nil outside of a simulation. The lease is not renewed in the time that a simulation
+	// skips, and so does not age in it.
+	idle *idle.Gate
 }
 
 func newLease(id epoch, until instant) *lease {
@@ -19,13 +24,16 @@ func newLease(id epoch, until instant) *lease {
 	return l
 }
 
+// leaseTime is the clock of leases.
+func leaseTime(gate *idle.Gate) instant { return now() - gate.Skipped() }
+
 // isValid reports whether the lease lasts, and otherwise ends it. A nil lease has ended.
 func (l *lease) isValid() bool { return l.remaining() > 0 }
 
 func (l *lease) remaining() time.Duration {
 	for l != nil {
 		until := l.until.Load()
-		if left := instant(until) - now(); left > 0 {
+		if left := instant(until) - leaseTime(l.idle); left > 0 {
 			return left
 		}
 		if l.until.CompareAndSwap(until, 0) {
@@ -37,7 +45,7 @@ func (l *lease) remaining() time.Duration {
 
 // extend has no effect on a lease that has ended.
 func (l *lease) extend(until instant) {
-	if old := l.until.Load(); now() < instant(old) {
+	if old := l.until.Load(); leaseTime(l.idle) < instant(old) {
 		l.until.CompareAndSwap(old, int64(until))
 	}
 }

@@ -115,7 +115,10 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 			return copies.GroupName(c.Config.Name, partition, count)
 		},
 	})
-	p.reach = &reach{router: p.router, host: p.host, accepts: acceptsConnections, isLed: p.isLed}
+	p.reach = &reach{
+		router: p.router, host: p.host, accepts: p.router.acceptsConnections, isLed: p.isLed,
+	}
+	p.adaptToKit()
 	return newClusterContext(p, actor.NewFuture)
 }
 

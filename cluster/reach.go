@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/persystem"
 )
 
 const (
@@ -38,9 +40,25 @@ type reach struct {
 	misses atomic.Int64
 }
 
-func acceptsConnections(address string) bool {
-	conn, err := net.DialTimeout("tcp", address, probeTimeout)
-	return err == nil && conn.Close() == nil
+// knock connects to an address, and closes the connection.
+func (r *router) knock(ctx context.Context, address string, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	dial := persystem.EdgesOf(r.system).Dial
+	if dial == nil {
+		dial = func(ctx context.Context, address string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+	}
+	conn, err := dial(ctx, address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+func (r *router) acceptsConnections(address string) bool {
+	return r.knock(context.Background(), address, probeTimeout) == nil
 }
 
 func (r *reach) isCutOff() bool { return r.misses.Load() >= missesMax }

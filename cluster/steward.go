@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"syscall"
 
 	raft "example.com/raftactor/actor"
@@ -89,7 +88,7 @@ func (s *steward) dueCommand(
 	case p.Suspicion != 0:
 		c.Op, c.Suspicion = opExpire, p.Suspicion
 		isDue = v.suspicions.elapsed(p.Suspicion) > duration ||
-			s.options.TakeOverWhenRefused && hasExited(ctx, v, p)
+			s.options.TakeOverWhenRefused && s.hasExited(ctx, v, p)
 	case member == nil || member.Contact == raft.MemberInfo_UNREACHABLE:
 		c.Op, isDue = opSuspect, true
 	default: // a member that answers but gets no entries cannot renew its lease
@@ -104,13 +103,7 @@ func (s *steward) dueCommand(
 }
 
 // hasExited reports whether a process's port is closed, or belongs to a newer process.
-func hasExited(ctx context.Context, v *view, p process) bool {
-	if v.isReplaced(p) {
-		return true
-	}
-	conn, err := (&net.Dialer{Timeout: tick}).DialContext(ctx, "tcp", p.Applicant.Address)
-	if err == nil {
-		_ = conn.Close()
-	}
-	return errors.Is(err, syscall.ECONNREFUSED)
+func (s *steward) hasExited(ctx context.Context, v *view, p process) bool {
+	return v.isReplaced(p) ||
+		errors.Is(s.router.knock(ctx, p.Applicant.Address, tick), syscall.ECONNREFUSED)
 }

@@ -52,7 +52,8 @@ func demonstrate() error {
 	if err := members.start(ctx, 3); err != nil {
 		return err
 	}
-	c, provider, err := newCluster(raftactor.Options{Founders: members.founders(), Insecure: true})
+	options := raftactor.Options{Founders: members.founders(), Insecure: true}
+	c, provider, err := newCluster(quietSystem(), options)
 	if err != nil {
 		return err
 	}

@@ -15,13 +15,15 @@ import (
 	"example.com/raftactor/cluster/example/durable/bank"
 )
 
+var accountKind = bank.NewAccountKind(func() bank.Account { return &account{} }, time.Minute)
+
 // serve runs a member until the standard input ends.
 func serve() error {
 	options, err := raftactor.OptionsFromEnv()
 	if err != nil {
 		return err
 	}
-	c, _, err := newCluster(options)
+	c, _, err := newCluster(quietSystem(), options)
 	if err != nil {
 		return err
 	}
@@ -31,7 +33,9 @@ func serve() error {
 	return err
 }
 
-func newCluster(options raftactor.Options) (*cluster.Cluster, *raftcluster.Provider, error) {
+func newCluster(
+	system *actor.ActorSystem, options raftactor.Options,
+) (*cluster.Cluster, *raftcluster.Provider, error) {
 	if err := raftcluster.CheckState[bank.Statement](); err != nil {
 		return nil, nil, err
 	}
@@ -41,11 +45,15 @@ func newCluster(options raftactor.Options) (*cluster.Cluster, *raftcluster.Provi
 	if err != nil {
 		return nil, nil, err
 	}
-	accounts := bank.NewAccountKind(func() bank.Account { return &account{} }, time.Minute)
 	config := cluster.Configure("bank", nil, nil, remote.Configure("127.0.0.1", 0),
-		cluster.WithKinds(accounts), cluster.WithRequestTimeout(30*time.Second), provider.Configure)
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		return slog.New(slog.DiscardHandler) // logs would hide the output
-	}))
+		cluster.WithKinds(accountKind), cluster.WithRequestTimeout(30*time.Second),
+		provider.Configure)
 	return cluster.New(system, config), provider, nil
+}
+
+// quietSystem has no log, which would hide the output.
+func quietSystem() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(slog.DiscardHandler)
+	}))
 }

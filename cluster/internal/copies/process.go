@@ -16,6 +16,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/internal/idle"
 )
 
 const (
@@ -230,6 +231,7 @@ func (p *Process) CheckReady() error {
 func wait(ctx context.Context, pause time.Duration, first, second <-chan struct{}) {
 	select {
 	case <-time.After(pause):
+		idle.FromContext(ctx).Hold()
 	case <-first:
 	case <-second:
 	case <-ctx.Done():

@@ -90,7 +90,7 @@ func (h *host) admit(l *lane) {
 
 // admitAll fills the places of all lanes. It returns the time after which it may find further ones.
 func (h *host) admitAll() (pause time.Duration) {
-	pause = idlePause
+	pause = h.service.idle.Stretch(idlePause)
 	for _, l := range h.lanes.byKind {
 		if len(l.line) > 0 {
 			h.markSlowGrains()

@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/idle"
 )
 
 // Each copy of a partition is in memory, and a process that runs out of memory dies again at each
@@ -108,6 +109,7 @@ func (s *Service) WatchMemory(ctx context.Context) {
 		}
 		select {
 		case <-ticker.C:
+			idle.FromContext(ctx).Hold()
 		case <-ctx.Done():
 		}
 	}

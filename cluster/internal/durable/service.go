@@ -15,6 +15,8 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/idle"
+	"example.com/raftactor/internal/persystem"
 )
 
 // serviceName is the ID of the PID that gets the requests for the partitions of a process.
@@ -55,6 +57,8 @@ type Service struct {
 	yieldingHosts atomic.Int64
 	// memoryLimit is the last result of MemoryLimit.
 	memoryLimit atomic.Int64
+	// idle is nil outside of a simulation.
+	idle *idle.Gate
 }
 
 // A kind is what a process knows of one of its durable kinds.
@@ -106,7 +110,7 @@ type routes struct {
 // NewService returns a service that answers requests at once.
 func NewService(c *cluster.Cluster, config Config) *Service {
 	s := &Service{
-		Config: config, cluster: c, system: c.ActorSystem,
+		Config: config, cluster: c, system: c.ActorSystem, idle: persystem.IdleGate(c.ActorSystem),
 		root:  actor.NewRootContext(c.ActorSystem, nil),
 		slots: make([]slot, config.Partitions), kinds: map[string]*kind{},
 	}

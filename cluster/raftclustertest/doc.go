@@ -1,0 +1,23 @@
+// Package raftclustertest runs grains in the processes of package raftactortest: in fake time, with
+// faults, and without a port. docs/testing.md is the guide.
+//
+//	program := raftclustertest.Durable(accounts)
+//	raftactortest.Run(t, 1, program, func(t *testing.T, f *raftactortest.Fleet[*cluster.Cluster]) {
+//		account := bank.GetAccountGrainClient(f.Process(1).App(), "ann")
+//		...
+//		f.Pass(30 * 24 * time.Hour) // the reminders arrive
+//		...
+//	})
+//
+// A program with its own options or configuration calls [Start] in place of StartMember.
+//
+// # Design
+//
+// Proto.Actor's remoting listens on a real port, and has no option for another listener. So this
+// package replaces it (remoting.go). The messages are encoded as remoting encodes them, and travel
+// on the simulated network, where the cuts and kills of the test meet them. The provider, its
+// groups and its stores are the real ones.
+//
+// Gossip is local to each process, because its loop could not rest while a test lets a month pass.
+// The provider does not use it.
+package raftclustertest
