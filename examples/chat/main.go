@@ -28,9 +28,8 @@ const closeTimeout = 5 * time.Second
 func main() {
 	o, name, isPipe, err := parse(os.Args[1:])
 	exitAfter(err, 2)
-	o.Limits.RequestTimeout = 24 * time.Hour // a line waits until there is a majority
 	system := newSystem()
-	c, err := raftactor.Open(system, "chat", o, say)
+	c, err := open(system, o)
 	exitAfter(err, 2) // a flag does not fit the others, this machine or the group
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -39,6 +38,12 @@ func main() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	exitAfter(errors.Join(err, c.Close(ctx)), 1)
+}
+
+// open starts this process's member of the chat.
+func open(system *actor.ActorSystem, o raftactor.Options) (*chat, error) {
+	o.Limits.RequestTimeout = 24 * time.Hour // a line waits until there is a majority
+	return raftactor.Open(system, "chat", o, say)
 }
 
 // exitAfter ends the process if there is an error.

@@ -61,7 +61,6 @@ func run(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	options.Version = version
 	exporter, err := prometheus.New()
 	if err != nil {
 		return err
@@ -69,11 +68,11 @@ func run(ctx context.Context, address string) error {
 	meters := metric.NewMeterProvider(metric.WithReader(exporter))
 	system := actor.NewActorSystem(actor.WithMetricProviders(meters), actor.WithLoggerFactory(
 		func(*actor.ActorSystem) *slog.Logger { return slog.Default() }))
-	kv, err := raftactor.Open(system, "kv", options, apply)
+	routes, err := open(ctx, system, options)
 	if err != nil {
 		return err
 	}
-	routes := &api{kv, &changes{system: system, kv: kv}, ctx}
+	kv := routes.kv
 	server := &http.Server{
 		Addr: address, Handler: routes.handler(), IdleTimeout: time.Minute,
 		ReadTimeout: ioTimeout, WriteTimeout: requestTimeout + 2*ioTimeout, // both from the start
@@ -97,4 +96,14 @@ func run(ctx context.Context, address string) error {
 		err = errors.Join(err, failure)
 	}
 	return err
+}
+
+// open starts the member. It has the form of a raftactortest.Program, so that tests start it, too.
+func open(ctx context.Context, system *actor.ActorSystem, o raftactor.Options) (*api, error) {
+	o.Version = version
+	kv, err := raftactor.Open(system, "kv", o, apply)
+	if err != nil {
+		return nil, err
+	}
+	return &api{kv, &changes{system: system, kv: kv}, ctx}, nil
 }
