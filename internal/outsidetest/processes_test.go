@@ -1,7 +1,6 @@
 package outsidetest
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -21,25 +20,37 @@ import (
 
 var version = flag.String("protoactor", "", "the version of protoactor-go; default: the pinned one")
 
+const module = "example.com/raftactor"
+
 // build builds the program in a module of its own.
 func build(t *testing.T) string {
 	dir := t.TempDir()
-	root, err := filepath.Abs("../..")
-	if err := errors.Join(err, os.CopyFS(dir, os.DirFS("program"))); err != nil {
+	if err := os.CopyFS(dir, os.DirFS("program")); err != nil {
 		t.Fatal(err)
 	}
-	const module = "example.com/raftactor"
-	edit := []string{
-		"go", "mod", "edit", "-require=" + module + "@v0.0.0", "-replace=" + module + "=" + root,
+	inModule(t, dir, []string{""}, "go", "build", "-mod=mod")
+	return filepath.Join(dir, "program")
+}
+
+// inModule makes a directory a module, and runs a command there. The module requires those of the
+// checkout in these subdirectories, of which the last has the sums of all dependencies.
+func inModule(t *testing.T, dir string, required []string, command ...string) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	edit := []string{"go", "mod", "edit"}
+	for _, sub := range required {
+		edit = append(edit, "-require="+module+sub+"@v0.0.0", "-replace="+module+sub+"="+root+sub)
 	}
 	if *version != "" {
 		edit = append(edit, "-require=github.com/asynkron/protoactor-go@"+*version)
 	}
 	for _, args := range [][]string{
 		{"go", "mod", "init", "program"},
-		{"cp", filepath.Join(root, "go.sum"), "."},
+		{"cp", filepath.Join(root, required[len(required)-1], "go.sum"), "."},
 		edit,
-		{"go", "build", "-mod=mod"},
+		command,
 	} {
 		cmd := exec.Command(args[0], args[1:]...)
 		cmd.Dir = dir
@@ -47,7 +58,6 @@ func build(t *testing.T) string {
 			t.Fatalf("%v: %v\n%s", args, err, out)
 		}
 	}
-	return filepath.Join(dir, "program")
 }
 
 // A cluster is a number of processes of the program.

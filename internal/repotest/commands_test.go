@@ -25,6 +25,7 @@ var runners = map[string]string{
 	`go -C examples/bolt run `:               "check_bolt in .ci/run",
 	`^go -C examples/hashicorp test -v$`:     "check_hashicorp in .ci/run",
 	`^go -C cluster test .* -timeout 0`:      "check_cluster in .ci/run, in their short form",
+	`^RAFTACTORTEST_SEEDS=\S+ go test `:      "TestAFailureNamesTheCommandThatRepeatsItsFaults",
 	`^RAFTACTOR_TLS_[A-Z]+=\S+$`:             "none: they are settings",
 }
 
