@@ -206,7 +206,7 @@ func TestTheFailoverOfAGrainIsInTheSpanOfItsCall(t *testing.T) {
 		if _, err := caller.call("ann", "add 1", WithTrace(ctx)); err != nil {
 			e.Fatal(err)
 		}
-		call, _ := e.turnAfter(ctx, "ok")
+		call := e.spanAfter(trace.SpanContextFromContext(ctx), callSpan, trace.SpanKindClient, nil)
 		for _, name := range []string{"raftactor.retry", "raftactor.leader_change"} {
 			if !slices.ContainsFunc(call.Events, func(e sdk.Event) bool { return e.Name == name }) {
 				e.Errorf("got the events %v, want %s", call.Events, name)

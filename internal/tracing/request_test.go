@@ -16,7 +16,6 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
-	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 )
 
@@ -112,9 +111,7 @@ func TestAFailoverIsInTheSpan(t *testing.T) {
 }
 
 func testFailover(f *fixture, v *notes, beginFault func(*fixture)) {
-	for _, p := range f.processes[1:] { // the fault finds the command in flight
-		p.Disk.SetSyncTime(50 * time.Millisecond)
-	}
+	f.processes[0].Cut(f.processes[1:]...) // so only the next leader can commit the command
 	proposal := v.Submit(f.traced, secret)
 	time.Sleep(10 * time.Millisecond)
 	beginFault(f)
@@ -210,15 +207,13 @@ func TestLoopsAndRequestsOutsideOfATraceMakeNoSpans(t *testing.T) {
 }
 
 func TestASpanComesFromTheProviderOfItsParent(t *testing.T) {
-	own := tracetest.NewInMemoryExporter()
-	provider := sdk.NewTracerProvider(sdk.WithSyncer(own))
-	ctx, _ := provider.Tracer("test").Start(t.Context(), "caller")
-	v, err := raftactor.Open(actor.NewActorSystem(), "notes", raftactor.Options{}, addNote)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.Close(t.Context())
-	if _, err := v.Propose(ctx, secret); err != nil || len(own.GetSpans()) != 1 {
-		t.Errorf("got %v and the spans %v, want one span", err, own.GetSpans())
-	}
+	simulate(t, func(f *fixture) {
+		own := tracetest.NewInMemoryExporter()
+		ctx, _ := sdk.NewTracerProvider(sdk.WithSyncer(own)).Tracer("test").Start(f.Context(), "a")
+		_, err := f.members[0].Propose(ctx, secret)
+		f.must(err)
+		if got, global := len(own.GetSpans()), len(f.exporter.GetSpans()); got != 1 || global != 0 {
+			f.Errorf("got %d spans, and %d of the global provider, want 1 and 0", got, global)
+		}
+	})
 }
