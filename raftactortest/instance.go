@@ -44,6 +44,9 @@ func startInstance[A any](
 ) *instance[A] {
 	in := &instance[A]{system: system, started: make(chan struct{}), closed: make(chan struct{})}
 	in.ctx, in.cancel = context.WithCancel(context.Background())
+	// The first look at the members reads the system's address, which the program's Open sets
+	// without a lock.
+	in.members()
 	go func() {
 		defer close(in.started)
 		in.err = errors.New("it has ended its goroutine, as t.Fatal does")
