@@ -178,7 +178,8 @@ func (p *program) connect(
 	if o.Dir != "" || o.Store != nil || o.ID != 0 || o.Founders != "" || o.Join != "" ||
 		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
-			"Insecure, Version, Codec, Strict, TimeZones, Remote, Limits and Logger"))
+			"Insecure, Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, "+
+			"InFlightMax, InFlightBytesMax, Limits and Logger"))
 	}
 	var h *host.Host
 	if err == nil {
