@@ -54,14 +54,14 @@ func Explore[A any](t *testing.T, seeds int, scenario func(t *testing.T) Scenari
 		t.Fatalf("raftactortest: %v", err)
 	}
 	refuseNesting(t)
+	at := callersPlace()
 	for seed := first; ; seed++ {
 		advice := fmt.Sprintf("seed %d has failed; to repeat it: %s=%[1]d go test -run '%[3]s' "+
 			"-count 10", seed, seedsVariable, patternOf(t.Name()))
 		hasPassed := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Helper()
-			simulate(t, advice, func(t *testing.T, w *simtest.World, j *journal) {
-				t.Helper()
-				scenario(t).run(t, w, j, seed)
+			simulate(t, at, advice, func(t *testing.T, w *simtest.World, j *journal) {
+				scenario(t).run(placedT{t, at}, w, j, seed)
 			})
 		})
 		if !hasPassed || seed == last {
@@ -97,13 +97,12 @@ func patternOf(name string) string {
 	return strings.ReplaceAll(pattern, "'", ".")
 }
 
-func (s Scenario[A]) run(t *testing.T, w *simtest.World, j *journal, seed uint64) {
-	t.Helper()
+func (s Scenario[A]) run(t placedT, w *simtest.World, j *journal, seed uint64) {
 	if s.Work == nil {
 		t.Fatal("raftactortest: Scenario.Work is required")
 	}
 	f := startFleet(t, w, j, cmp.Or(s.Processes, 3), s.Program)
-	load := newWorkload(f, s.Work, seed)
+	load := newWorkload(t, f, s.Work, seed)
 	defer load.finish()
 	d := &disturber[A]{Fleet: f, random: rand.New(rand.NewPCG(seed, 0)), next: s.Upgrade}
 	d.run()
@@ -118,6 +117,6 @@ func (s Scenario[A]) run(t *testing.T, w *simtest.World, j *journal, seed uint64
 	time.Sleep(comparisonTime)
 	f.AwaitReady()
 	if s.Check != nil && !t.Failed() {
-		s.Check(f)
+		f.call(t.TB, func() { s.Check(f) })
 	}
 }

@@ -56,7 +56,6 @@ func (d *disturber[A]) faults() []fault[A] {
 
 // run follows the schedule until its end, or until the test has failed.
 func (d *disturber[A]) run() {
-	d.t.Helper()
 	var upgrades []int // for each process, the number of faults before its upgrade
 	if d.next != nil {
 		for range d.processes {
@@ -71,7 +70,7 @@ func (d *disturber[A]) run() {
 		d.pause(calmMax)
 		for k, after := range upgrades {
 			if after == count {
-				d.upgrade(d.processes[k], d.next)
+				d.upgrade(d.processes[k], d.next, d.processes)
 			}
 		}
 		if !d.checkProcesses() || d.t.Failed() { // a restart would hide the failure of a member
@@ -84,7 +83,6 @@ func (d *disturber[A]) run() {
 // disturb causes one fault. It draws the same random numbers whatever the state of the processes
 // is, so that a seed always has the same faults.
 func (d *disturber[A]) disturb() {
-	d.t.Helper()
 	faults, count := d.faults(), len(d.processes)
 	chosen := faults[d.random.IntN(len(faults))]
 	target, distance := d.processes[d.random.IntN(count)], 1+d.random.IntN(max(1, count-1))

@@ -39,7 +39,8 @@ type Program[A any] func(
 // A Fleet has the processes of a test. Its methods and those of its processes fail the test after
 // an error, so they belong to the test's goroutine.
 type Fleet[A any] struct {
-	t         *testing.T
+	// t is a placedT, except while a function of the user's test runs.
+	t         testing.TB
 	world     *simtest.World
 	processes []*Process[A]
 	journal   *journal
@@ -50,23 +51,24 @@ type Fleet[A any] struct {
 // ready, it calls test in fake time. test must use the t that it gets, and cannot call t.Run or
 // t.Parallel: call those before Run.
 //
-// The test also fails if members have diverged, or if it ends while a process runs with a member
-// that has failed. After a failure, Run prints what has happened to the processes, and their last
-// warnings. With -v, it prints more of their logs.
+// The test also fails if members have diverged, if it waits for 15 minutes in which nothing
+// happens, or if it ends while a process runs with a member that has failed. After a failure, Run
+// prints what has happened to the processes, and their last warnings. With -v, it prints more of
+// their logs.
 func Run[A any](
 	t *testing.T, processes int, program Program[A], test func(t *testing.T, f *Fleet[A]),
 ) {
 	t.Helper()
-	simulate(t, "", func(t *testing.T, w *simtest.World, j *journal) {
-		t.Helper()
-		test(t, startFleet(t, w, j, processes, program))
+	at := callersPlace()
+	simulate(t, at, "", func(t *testing.T, w *simtest.World, j *journal) {
+		f := startFleet(placedT{t, at}, w, j, processes, program)
+		f.call(t, func() { test(t, f) })
 	})
 }
 
 func startFleet[A any](
-	t *testing.T, w *simtest.World, j *journal, count int, program Program[A],
+	t placedT, w *simtest.World, j *journal, count int, program Program[A],
 ) *Fleet[A] {
-	t.Helper()
 	if count < 1 {
 		t.Fatalf("raftactortest: the number of processes is %d, want at least 1", count)
 	}
@@ -94,7 +96,6 @@ func (f *Fleet[A]) add(machine *simtest.Process, program Program[A]) *Process[A]
 // checkFounding fails the test if the program has ignored its options. Each process would then
 // have a group of its own, and no fault would have any effect.
 func (f *Fleet[A]) checkFounding() {
-	f.t.Helper()
 	statuses := f.processes[0].current().statuses()
 	isShared := func(s *raft.Status) bool { return len(s.Members) > 1 }
 	if len(f.processes) > 1 && len(statuses) > 0 && !slices.ContainsFunc(statuses, isShared) {
@@ -119,8 +120,8 @@ func (f *Fleet[A]) running() []*Process[A] {
 	return slices.DeleteFunc(f.Processes(), func(p *Process[A]) bool { return p.current() == nil })
 }
 
-// Add starts a new process. Its options have the addresses of the others in Join, which also suit
-// [raftactor.Connect].
+// Add starts a new process. Its options have the addresses of the others in Join. A client passes
+// those to [raftactor.Connect], with options of its own that have Insecure.
 func (f *Fleet[A]) Add(program Program[A]) *Process[A] {
 	f.t.Helper()
 	var addresses []string
@@ -203,22 +204,26 @@ func (f *Fleet[A]) AwaitReady() {
 
 // Upgrade gives all processes another program, in a rolling upgrade. It stops and starts one at a
 // time, and waits until all are ready. The last process first saves a snapshot, so that the members
-// diverge if the new program changes the effect of old commands.
+// diverge if the new program changes the effect of old commands. A client, which is an added
+// process without a member, keeps its program: see [Process.Install].
 func (f *Fleet[A]) Upgrade(program Program[A]) {
 	f.t.Helper()
 	for _, p := range f.processes {
-		f.upgrade(p, program)
+		p.mustRun("upgrading")
+	}
+	f.AwaitReady()
+	servers := slices.DeleteFunc(f.Processes(), (*Process[A]).isClient)
+	for _, p := range servers {
+		f.upgrade(p, program, servers)
 	}
 }
 
-func (f *Fleet[A]) upgrade(p *Process[A], program Program[A]) {
+// upgrade is the step for p in an upgrade of all.
+func (f *Fleet[A]) upgrade(p *Process[A], program Program[A], all []*Process[A]) {
 	f.t.Helper()
-	if p.current() == nil {
-		f.t.Fatalf("raftactortest: upgrading %v: it is down: call Start first", p)
-	}
 	f.AwaitReady()
 	// A single process has no other to compare with. The test sees what its log leads to now.
-	if p.number == len(f.processes) && p.number > 1 {
+	if p == all[len(all)-1] && len(all) > 1 {
 		p.snapshot()
 	}
 	p.Stop()
@@ -236,6 +241,7 @@ func (f *Fleet[A]) Pass(d time.Duration) {
 		f.t.Fatalf("raftactortest: cannot pass %v: time does not go back", d)
 	}
 	f.journal.add("let %v pass", d)
+	f.journal.noteActivity(d)
 	f.world.Skip(d)
 }
 
@@ -283,7 +289,6 @@ func (f *Fleet[A]) compareStates() {
 
 // close makes the last checks, and ends all processes.
 func (f *Fleet[A]) close() {
-	f.t.Helper()
 	f.compareStates()
 	f.checkProcesses()
 	for _, p := range f.running() {

@@ -384,3 +384,27 @@ func TestWatchersRestWhileTimePasses(t *testing.T) {
 		})
 	}
 }
+
+func TestAnUpgradeLeavesAClientAlone(t *testing.T) {
+	t.Parallel()
+	raftactortest.Run(t, 1, openTotal, func(t *testing.T, f *fleet) {
+		client := f.Add(connect)
+		before := client.App()
+		f.Upgrade(programOf(2, applyChange))
+		if client.App() != before {
+			t.Error("the client has got the program of the members")
+		}
+		add(t, client, 1)
+	})
+}
+
+func TestALongSleepOrSlowProgressIsNoEndlessWait(t *testing.T) {
+	t.Parallel()
+	raftactortest.Run(t, 1, openTotal, func(t *testing.T, f *fleet) {
+		time.Sleep(16 * time.Minute)
+		for sum := range 2 {
+			add(t, f.Process(1), sum+1)
+			<-time.After(8 * time.Minute)
+		}
+	})
+}

@@ -81,7 +81,7 @@ var divergences = map[string]mistake{
 			f.Process(1).Start()
 			f.AwaitReady()
 		}),
-		`has different results.*the schedule:.*kill process 1.*start process 1`,
+		`results.*result in process 1: \d.*the schedule:.*kill process 1.*start process 1`,
 	},
 	"other states": {in(3, programOf(0, otherState), propose), `has another state than member`},
 	"other states behind a cut": {
@@ -97,6 +97,13 @@ var divergences = map[string]mistake{
 			f.Upgrade(programOf(2, otherEffect))
 		}),
 		`has another state than member.*an upgrade has changed`,
+	},
+	"such an upgrade with a client": {
+		in(3, openTotal, func(t *testing.T, f *fleet) {
+			add(t, f.Add(connect), 1)
+			f.Upgrade(programOf(2, otherEffect))
+		}),
+		`has another state than member`,
 	},
 	"such an upgrade under faults": {
 		exploring(func(_ *testing.T, s *raftactortest.Scenario[value]) {
@@ -179,6 +186,18 @@ var misuses = map[string]mistake{
 	"a long sleep": {
 		inOne(func(_ *fleet, p *process) { p.Kill(); time.Sleep(day) }), `as Fleet.Pass does`,
 	},
+	"a request without a majority": {
+		in(2, openTotal, func(t *testing.T, f *fleet) { f.Process(2).Kill(); propose(t, f) }),
+		`the test has waited for 15m.*_test.propose.*the schedule:.*kill process 2`,
+	},
+	"a wait without an end": {
+		inOne(func(*fleet, *process) { <-make(chan int) }),
+		`the test has waited for 15m.*goroutines remain`,
+	},
+	"a subtest": {
+		in(1, openTotal, func(t *testing.T, _ *fleet) { t.Run("", func(*testing.T) {}) }),
+		`raftactortest: panic: testing: t.Run called inside`,
+	},
 	"no work": {
 		exploring(func(_ *testing.T, s *raftactortest.Scenario[value]) { s.Work = nil }),
 		`Scenario.Work is required`,
@@ -235,6 +254,8 @@ func outputOf(t *testing.T, mistake, seeds string) string {
 	return string(output)
 }
 
+var placeOfFailure = regexp.MustCompile(`(\S+):\d+: raftactortest: `)
+
 func expectFailures(t *testing.T, mistakes map[string]mistake) {
 	t.Parallel()
 	for name, m := range mistakes {
@@ -243,6 +264,11 @@ func expectFailures(t *testing.T, mistakes map[string]mistake) {
 			got := outputOf(t, name, "")
 			if !regexp.MustCompile("(?s)" + m.want).MatchString(got) {
 				t.Errorf("got\n%s\nwant %s", got, m.want)
+			}
+			for _, place := range placeOfFailure.FindAllStringSubmatch(got, -1) {
+				if place[1] != "mistakes_test.go" {
+					t.Errorf("a failure is not at a line of the test:\n%s", got)
+				}
 			}
 			const remain = "goroutines remain"
 			if strings.Contains(got, remain) && !strings.Contains(m.want, remain) {

@@ -35,6 +35,11 @@ func (p *Process[A]) String() string { return fmt.Sprint("process ", p.number) }
 
 func (p *Process[A]) current() *instance[A] { return p.instance.Load() }
 
+// isClient reports whether a process that runs is no founder, and has no member.
+func (p *Process[A]) isClient() bool {
+	return p.machine.Options.Join != "" && len(p.current().members()) == 0
+}
+
 // App returns the result of the program, and waits for it if necessary. Each start has a new one.
 func (p *Process[A]) App() A {
 	t := p.fleet.t

@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"runtime"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"sync"
@@ -25,19 +26,20 @@ const (
 )
 
 // simulate runs a test in a world of its own. The advice ends the report of a failure.
-func simulate(t *testing.T, advice string, test func(*testing.T, *simtest.World, *journal)) {
+func simulate(
+	t *testing.T, at place, advice string, test func(*testing.T, *simtest.World, *journal),
+) {
 	t.Helper()
 	refuseNesting(t)
 	j := &journal{advice: advice}
 	var bubble string
 	defer func() {
-		t.Helper()
 		switch reason := recover(); {
 		case reason == nil:
 		case strings.Contains(fmt.Sprint(reason), "blocked goroutines remain"):
-			t.Fatalf("raftactortest: goroutines remain after the test: end them with the context "+
-				"of their program or in its Close, and close each value of Connect\n%s\n%s",
-				stacksIn(bubble), advice)
+			placedT{t, at}.Fatalf("raftactortest: goroutines remain after the test: end them "+
+				"with the context of their program or in its Close, and close each value of "+
+				"Connect\n%s\n%s", stacksIn(bubble), advice)
 		default:
 			panic(reason)
 		}
@@ -45,10 +47,9 @@ func simulate(t *testing.T, advice string, test func(*testing.T, *simtest.World,
 	var world atomic.Pointer[simtest.World]
 	defer watchClock(t.Name(), &world)()
 	simtest.RunForUser(t, j.report, func(t *testing.T, w *simtest.World) {
-		t.Helper()
 		world.Store(w)
 		j.begin()
-		bubble = ownBubble()
+		bubble = bubbleName.FindString(ownStack())
 		test(t, w, j)
 	})
 }
@@ -85,16 +86,21 @@ func watchClock(test string, world *atomic.Pointer[simtest.World]) (stop func())
 // bubbleName is how the first line of a goroutine's stack ends.
 var bubbleName = regexp.MustCompile(`synctest bubble \d+\b`)
 
-func ownBubble() string {
-	line := make([]byte, 200)
-	return bubbleName.FindString(string(line[:runtime.Stack(line, false)]))
+// ownStack returns the beginning of the caller's stack.
+func ownStack() string {
+	start := make([]byte, 200)
+	return string(start[:runtime.Stack(start, false)])
+}
+
+func allStacks() []string {
+	var dump strings.Builder
+	_ = pprof.Lookup("goroutine").WriteTo(&dump, 2) // a Builder does not fail
+	return strings.Split(dump.String(), "\n\n")
 }
 
 // stacksIn returns the stacks of the first goroutines in a bubble.
 func stacksIn(bubble string) string {
-	dump := make([]byte, 4<<20)
-	stacks := strings.Split(string(dump[:runtime.Stack(dump, true)]), "\n\n")
-	stacks = slices.DeleteFunc(stacks, func(stack string) bool {
+	stacks := slices.DeleteFunc(allStacks(), func(stack string) bool {
 		return bubbleName.FindString(stack) != bubble
 	})
 	return strings.Join(stacks[:min(len(stacks), stacksMax)], "\n\n")
@@ -108,6 +114,8 @@ type journal struct {
 	// Guarded by mu.
 	start time.Time
 	lines []string
+	// activeUntil is the time of the last line or applied command, or the end of a Pass.
+	activeUntil time.Time
 }
 
 func (j *journal) begin() {
@@ -117,6 +125,7 @@ func (j *journal) begin() {
 }
 
 func (j *journal) add(format string, args ...any) {
+	j.noteActivity(0)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	at := time.Since(j.start).Round(time.Millisecond)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"hash/maphash"
 	"strconv"
+	"strings"
 	"sync"
-	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -16,10 +16,13 @@ import (
 // quotedBytesMax limits a command or a result in the text of a failure.
 const quotedBytesMax = 200
 
+// okMark begins each result of a value that is no error. The text of a failure leaves it out.
+const okMark = "\x00"
+
 // A witness fails the test at the first sign that members have diverged. It is safe for concurrent
 // use.
 type witness struct {
-	t       *testing.T
+	t       placedT
 	journal *journal
 	seed    maphash.Seed
 
@@ -50,7 +53,7 @@ type result struct {
 	start string
 }
 
-func newWitness(t *testing.T, j *journal) *witness {
+func newWitness(t placedT, j *journal) *witness {
 	return &witness{t: t, journal: j, seed: maphash.MakeSeed(), results: map[application]result{}}
 }
 
@@ -71,6 +74,7 @@ func (w *witness) watch(system *actor.ActorSystem, process string) {
 func (w *witness) onApplied(process string, a persystem.Applied) {
 	key := application{a.Group, a.Version, a.Index, a.Term, a.TimeUnixNano}
 	own := result{process, maphash.Bytes(w.seed, a.Result), startOf(a.Result)}
+	w.journal.noteActivity(0)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.hasNews = true
@@ -78,6 +82,9 @@ func (w *witness) onApplied(process string, a persystem.Applied) {
 	if !isKnown {
 		w.results[key] = own
 	} else if first.hash != own.hash {
+		if strings.HasPrefix(first.start, okMark) && strings.HasPrefix(own.start, okMark) {
+			first.start, own.start = first.start[1:], own.start[1:]
+		}
 		w.fail(a.Group, fmt.Sprintf("the command at index %d has different results: the apply "+
 			"function is not deterministic, an upgrade has changed the effect of old commands, or "+
 			"it needs a higher Options.Version\ncommand: %s\nresult in %s: %s\nresult in %s: %s",

@@ -18,8 +18,8 @@ const (
 
 // A workload calls Scenario.Work in each process that runs.
 type workload[A any] struct {
-	fleet *Fleet[A]
-	work  func(context.Context, A, *rand.Rand) error
+	t    placedT
+	work func(context.Context, A, *rand.Rand) error
 	// finishing is done when no further call is to begin.
 	finishing context.Context
 	cancel    context.CancelFunc
@@ -32,9 +32,9 @@ type workload[A any] struct {
 }
 
 func newWorkload[A any](
-	f *Fleet[A], work func(context.Context, A, *rand.Rand) error, seed uint64,
+	t placedT, f *Fleet[A], work func(context.Context, A, *rand.Rand) error, seed uint64,
 ) *workload[A] {
-	w := &workload[A]{fleet: f, work: work}
+	w := &workload[A]{t: t, work: work}
 	w.finishing, w.cancel = context.WithCancel(context.Background())
 	for _, p := range f.processes {
 		w.workers.Go(func() { w.serve(p, rand.New(rand.NewPCG(seed, uint64(p.number)))) })
@@ -60,7 +60,7 @@ func (w *workload[A]) call(p *Process[A], in *instance[A], random *rand.Rand) {
 		return nil
 	})
 	if panicked != nil {
-		w.fleet.t.Errorf("raftactortest: Work in %v: %v", p, panicked)
+		w.t.Errorf("raftactortest: Work in %v: %v", p, panicked)
 		w.cancel()
 		return
 	}
@@ -71,16 +71,14 @@ func (w *workload[A]) call(p *Process[A], in *instance[A], random *rand.Rand) {
 
 // finish waits for the calls that have begun. It may be called again.
 func (w *workload[A]) finish() {
-	t := w.fleet.t
-	t.Helper()
 	w.cancel()
 	done := make(chan struct{})
 	go func() {
 		w.workers.Wait()
 		close(done)
 	}()
-	if !awaitClosed(done, patience) && !t.Failed() {
-		t.Fatalf("raftactortest: Work has not returned after %v: it must end with its context",
+	if !awaitClosed(done, patience) && !w.t.Failed() {
+		w.t.Fatalf("raftactortest: Work has not returned after %v: it must end with its context",
 			patience)
 	}
 }
