@@ -38,7 +38,7 @@ func (w *clientWorker) moveTo(member *actor.PID, stuck []*clientRequest) {
 // onResult looks for the leader after the first result of a term or of a member. The way through a
 // follower is slower. It is safe for concurrent use.
 func (w *clientWorker) onResult(term Term) {
-	w.client.leaders.record(term, 0)
+	w.client.leaders.record(term, 0, false)
 	if uint64(term) >= w.discoverTerm.Load() {
 		w.discoverTerm.Store(uint64(term) + 1)
 		w.post(membersNeeded{})
@@ -88,7 +88,7 @@ func (w *clientWorker) onStatus(s *Status) {
 		w.follow(from, gradeOf(s))
 	}
 	if s.Leader != 0 {
-		c.leaders.record(Term(s.Term), ID(s.Leader))
+		c.leaders.record(Term(s.Term), ID(s.Leader), false)
 		w.onLeaderKnown(s.Term)
 	}
 	if fromIsLocal && s.Version > s.GroupVersion {

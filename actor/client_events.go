@@ -79,7 +79,7 @@ func (e *clientEvents) onLeaderChanged(event *LeaderChanged) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, c := range e.traced[event.Group] {
-		c.leaders.record(event.Term, event.Leader)
+		c.leaders.record(event.Term, event.Leader, true)
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/internal/keeper"
-	"example.com/raftactor/internal/tracing"
 )
 
 // sendDue makes the attempts that are due, and opens a session if a command needs one.
@@ -85,7 +84,7 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *Rejected) {
 		w.end(o, nil)
 		return
 	}
-	tracing.Of(o.ctx).RecordRetry(rejected.Code)
+	w.traceRetry(o, rejected.Code)
 	switch {
 	case o.first.Kind == request.Propose && o.inflight.takeBack(o, rejected.Code):
 		w.retry(o)

@@ -50,7 +50,9 @@ func (o *clientRequest) operation() tracing.Operation {
 // end records the leaders since the start of the request, and its outcome.
 func (t *requestTrace) end(r Result, err error) {
 	for l := t.leader.next.Load(); l != nil; l = l.next.Load() {
-		t.span.RecordLeader(l.since, l.term, l.id)
+		if l.isNew {
+			t.span.RecordLeader(l.since, l.term, l.id)
+		}
 	}
 	if t.isOwn {
 		t.span.End(r.Index, err)
@@ -67,6 +69,21 @@ func (t *requestTrace) endBefore(done func(Result, error)) func(Result, error) {
 	}
 }
 
+// traceRetry records a retry in the span of its request. The opening of a session has none, so its
+// retries count for the commands that wait for it.
+func (w *clientWorker) traceRetry(o *clientRequest, cause Code) {
+	if !w.client.isTraced.Load() {
+		return
+	}
+	delayed := []*clientRequest{o}
+	if proposals := &w.client.proposals; o == w.sessionRequest {
+		delayed = proposals.matching(proposals.lacksSession)
+	}
+	for _, o := range delayed {
+		tracing.Of(o.ctx).RecordRetry(cause)
+	}
+}
+
 // A leaderHistory lists the leaders of which a client has learned. The client keeps only the last
 // one. A traced request keeps the one of its start, and thereby all later ones, so a change of the
 // leader need not visit the requests. It is safe for concurrent use.
@@ -80,22 +97,23 @@ type knownLeader struct {
 	term  Term
 	id    ID
 	since time.Time
+	// isNew is false for the first leader that a client finds, which may have led for long.
+	isNew bool
 	next  atomic.Pointer[knownLeader]
 }
 
-// record records that a term has a leader. The client's first leader is no change.
-func (h *leaderHistory) record(term Term, id ID) {
+// record records that a term has a leader. isElected reports that it has just been elected.
+func (h *leaderHistory) record(term Term, id ID, isElected bool) {
 	if term <= h.last.Load().term {
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	former, leader := h.last.Load(), &knownLeader{term: term, id: id, since: time.Now()}
-	if term <= former.term {
-		return
-	}
-	if former.term != 0 {
+	if former := h.last.Load(); term > former.term {
+		leader := &knownLeader{
+			term: term, id: id, since: time.Now(), isNew: isElected || former.term != 0,
+		}
 		former.next.Store(leader)
+		h.last.Store(leader)
 	}
-	h.last.Store(leader)
 }

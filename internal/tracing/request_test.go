@@ -141,6 +141,23 @@ func testFailover(f *fixture, v *notes, beginFault func(*fixture)) {
 	}
 }
 
+// The first command of a value waits for its session, which is another request.
+func TestTheFailoverOfAFirstProposalIsInItsSpan(t *testing.T) {
+	simulate(t, func(f *fixture) {
+		client := raft.NewClient(f.processes[1].System, f.members[1].PID())
+		defer client.Close()
+		f.processes[0].Silence()
+		_, err := client.Propose(f.traced, []byte(strconv.Quote(secret)))
+		f.must(err)
+		s := f.takeSpan("propose notes", "ok")
+		for _, name := range []string{"raftactor.retry", "raftactor.leader_change"} {
+			if len(eventsOf(s, name)) == 0 {
+				f.Errorf("got the events %v, want %s", s.Events, name)
+			}
+		}
+	})
+}
+
 // The member holds the read until there is a leader, so only its event shows the cause.
 func TestAReadThatWaitsForAnElectionHasTheNewLeader(t *testing.T) {
 	simulate(t, func(f *fixture) {
