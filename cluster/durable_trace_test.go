@@ -105,7 +105,10 @@ func TestATraceContinuesThroughAChainOfTellAndAReminder(t *testing.T) {
 		if _, err := e.client().call("ann", script, WithTrace(ctx)); err != nil {
 			e.Fatal(err)
 		}
-		_, s := e.turnAfter(ctx, "ok")
+		call, s := e.turnAfter(ctx, "ok")
+		if text := fmt.Sprint(call.Events); strings.Contains(text, "EXPIRED") {
+			e.Errorf("got the events %s, want no retry for the first call of a client", text)
+		}
 		for _, identity := range []string{"bob", "cyd", "dan"} {
 			s = e.spanAfter(s.SpanContext, "process account", trace.SpanKindConsumer,
 				map[attribute.Key]string{

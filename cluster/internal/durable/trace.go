@@ -93,6 +93,8 @@ func (e *exchange) recordRetry() {
 	cause := e.refusal.String()
 	if n := len(e.doubts); n > 0 && e.doubts[n-1] == e.attempt {
 		cause = "NO_REPLY"
+	} else if n == 0 && e.refusal == wire.Reply_EXPIRED {
+		return // the attempt has only fetched the partition's time
 	}
 	tracing.RecordRetry(e.span, cause)
 }
