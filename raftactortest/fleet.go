@@ -232,10 +232,10 @@ func (f *Fleet[A]) upgrade(p *Process[A], program Program[A], all []*Process[A])
 	f.AwaitReady()
 }
 
-// Pass lets time pass, as time.Sleep does, but a month takes about as little real time as a minute.
-// Alarms, reminders and the program's own timers come at their times, and time.Now moves on. While
-// no process sends or writes anything, they all skip their heartbeats and renewals.
-func (f *Fleet[A]) Pass(d time.Duration) {
+// Advance lets time pass, as time.Sleep does, but a month takes about as little real time as a
+// minute. Alarms, reminders and the program's own timers come at their times, and time.Now moves
+// on. While no process sends or writes anything, they all skip their heartbeats and renewals.
+func (f *Fleet[A]) Advance(d time.Duration) {
 	f.t.Helper()
 	if d < 0 {
 		f.t.Fatalf("raftactortest: cannot pass %v: time does not go back", d)

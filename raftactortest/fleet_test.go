@@ -90,14 +90,14 @@ func read(t *testing.T, p *process) (state total) {
 	return state
 }
 
-// pass is Fleet.Pass, and fails if the processes have run for more than a few minutes of the time.
+// pass is Fleet.Advance, and fails if the processes have run for more than a few minutes of it.
 // That stands for the real time, which depends on the machine.
 func pass(t *testing.T, f *fleet, d time.Duration) {
 	t.Helper()
 	const tick = 50 * time.Millisecond
 	world := simtest.Of(t)
 	before := world.Ticks()
-	f.Pass(d)
+	f.Advance(d)
 	ran := tick * time.Duration(world.Ticks()-before) / time.Duration(len(f.Processes()))
 	if ran > 3*time.Minute {
 		t.Errorf("the processes have run for %v of %v", ran, d)

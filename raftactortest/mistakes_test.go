@@ -167,7 +167,7 @@ var misuses = map[string]mistake{
 	"process 0":       {inOne(func(f *fleet, _ *process) { f.Process(0) }), `numbers are 1 to 1`},
 	"a second start":  {inOne(func(_ *fleet, p *process) { p.Start() }), `call Stop or Kill`},
 	"an early wipe":   {inOne(func(_ *fleet, p *process) { p.Wipe() }), `process 1: it runs`},
-	"a negative time": {inOne(func(f *fleet, _ *process) { f.Pass(-day) }), `does not go back`},
+	"a negative time": {inOne(func(f *fleet, _ *process) { f.Advance(-day) }), `does not go back`},
 	"the app of a killed process": {
 		inOne(func(_ *fleet, p *process) { p.Kill(); p.App() }),
 		`mistakes_test.go:\d+: raftactortest: using process 1: it is down`,
@@ -184,7 +184,7 @@ var misuses = map[string]mistake{
 		`has a fleet already`,
 	},
 	"a long sleep": {
-		inOne(func(_ *fleet, p *process) { p.Kill(); time.Sleep(day) }), `as Fleet.Pass does`,
+		inOne(func(_ *fleet, p *process) { p.Kill(); time.Sleep(day) }), `as Fleet.Advance does`,
 	},
 	"a request without a majority": {
 		in(2, openTotal, func(t *testing.T, f *fleet) { f.Process(2).Kill(); propose(t, f) }),

@@ -114,7 +114,7 @@ type journal struct {
 	// Guarded by mu.
 	start time.Time
 	lines []string
-	// activeUntil is the time of the last line or applied command, or the end of a Pass.
+	// activeUntil is the time of the last line or applied command, or the end of an Advance.
 	activeUntil time.Time
 }
 

@@ -37,7 +37,7 @@ func (f *Fleet[A]) call(t testing.TB, test func()) {
 	})
 	if stack, isStalled := f.journal.awaitStall(<-name, done); isStalled {
 		placed.Fatalf("raftactortest: the test has waited for %v of fake time in which nothing "+
-			"has happened: give its request a deadline, or let time pass with Fleet.Pass\n%s",
+			"has happened: give its request a deadline, or let time pass with Fleet.Advance\n%s",
 			stallTime, stack)
 	}
 }

@@ -1,11 +1,11 @@
 // Package raftclustertest runs grains in the processes of package raftactortest: in fake time, with
 // faults, and without a port. docs/testing.md is the guide.
 //
-//	program := raftclustertest.Durable(accounts)
-//	raftactortest.Run(t, 1, program, func(t *testing.T, f *raftactortest.Fleet[*cluster.Cluster]) {
+//	type Fleet = raftactortest.Fleet[*cluster.Cluster]
+//	raftactortest.Run(t, 1, raftclustertest.Durable(accounts), func(t *testing.T, f *Fleet) {
 //		account := bank.GetAccountGrainClient(f.Process(1).App(), "ann")
 //		...
-//		f.Pass(30 * 24 * time.Hour) // the reminders arrive
+//		f.Advance(30 * 24 * time.Hour) // the reminders arrive
 //		...
 //	})
 //

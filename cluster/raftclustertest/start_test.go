@@ -128,7 +128,7 @@ func TestRemindersArriveOnTimeWhileAMonthPasses(t *testing.T) {
 					}
 				}
 				c.disturb(f)
-				f.Pass(30 * day)
+				f.Advance(30 * day)
 				var delays []time.Duration
 				provider := raftclustertest.ProviderOf(caller)
 				for g, err := range raftcluster.Grains[rings](t.Context(), provider, "bell") {
@@ -151,7 +151,7 @@ func TestAnOrdinaryGrainKeepsItsLeaseWhileTimePasses(t *testing.T) {
 	raftactortest.Run(t, 3, member, func(t *testing.T, f *fleet) {
 		time.Sleep(time.Minute) // the shards spread
 		before := tokenOf(t, f.Process(1).App(), "ann")
-		f.Pass(day)
+		f.Advance(day)
 		for _, p := range f.Processes() {
 			problems := raftclustertest.ProviderOf(p.App()).Status(t.Context()).Problems
 			if got := tokenOf(t, p.App(), "ann"); got != before || len(problems) > 0 {
@@ -200,7 +200,7 @@ func TestAClientCallsGrains(t *testing.T) {
 		client := f.Add(ordinary(raftcluster.Options{}, raftclustertest.StartClient))
 		want := tokenOf(t, f.Process(1).App(), "ann")
 		for _, step := range []func(){
-			func() { f.Pass(day) },
+			func() { f.Advance(day) },
 			func() { client.Stop(); client.Start() },
 		} {
 			step()

@@ -66,7 +66,7 @@ func TestALineWaitsForAMajority(t *testing.T) {
 		ann := f.Process(1).App()
 		f.Process(1).Cut()
 		ann.tell(message{"Ann", "hello"})
-		f.Pass(time.Hour)
+		f.Advance(time.Hour)
 		if len(ann.outcomes) > 0 {
 			t.Fatalf("got %+v without a majority", <-ann.outcomes)
 		}

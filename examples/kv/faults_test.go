@@ -53,9 +53,9 @@ func TestAKeyExpiresAfterItsLeaderIsKilled(t *testing.T) {
 	raftactortest.Run(t, 3, open, func(t *testing.T, f *fleet) {
 		expectStatus(t, http.StatusCreated, f.Process(1).App(), "PUT", "/kv/offer?ttl=720h")
 		f.Leader("kv").Kill()
-		f.Pass(719 * time.Hour)
+		f.Advance(719 * time.Hour)
 		expectStatus(t, http.StatusOK, f.Leader("kv").App(), "GET", "/kv/offer")
-		f.Pass(time.Hour)
+		f.Advance(time.Hour)
 		expectStatus(t, http.StatusNotFound, f.Leader("kv").App(), "GET", "/kv/offer")
 	})
 }

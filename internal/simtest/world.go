@@ -88,7 +88,7 @@ func simulate(t *testing.T, gate *idle.Gate, report Report, test func(*testing.T
 		w.deadline = time.Now().Add(durationMax)
 		w.watchdog = time.AfterFunc(durationMax, func() {
 			panic(fmt.Sprintf("%s has taken %v of fake time: it waits for ever, or sleeps where "+
-				"it should skip the time, as Fleet.Pass does; %s", t.Name(), durationMax,
+				"it should skip the time, as Fleet.Advance does; %s", t.Name(), durationMax,
 				report(w.logs.latest())))
 		})
 		worlds.Store(t, w)

@@ -54,11 +54,11 @@ func TestADelayedPaymentOutlastsAKill(t *testing.T) {
 		}
 		f.Process(1).Kill()
 		f.Process(1).Start()
-		f.Pass(30*day - time.Minute)
+		f.Advance(30*day - time.Minute)
 		if got := show(t, f, "bob").Balance; got != 0 {
 			t.Errorf("bob has %d before the day, want 0", got)
 		}
-		f.Pass(2 * time.Minute)
+		f.Advance(2 * time.Minute)
 		left, paid := show(t, f, "ann").Balance, show(t, f, "bob").Balance
 		if left != 70 || paid != 30 {
 			t.Errorf("ann has %d and bob %d, want 70 and 30", left, paid)
