@@ -21,6 +21,9 @@ const (
 	joinTimeout = 10 * time.Second
 	// joinersMax limits the IDs that a new member tries.
 	joinersMax = 32
+	// reservedIDs are left to operators. A free ID differs in each group of a process, so they could
+	// hardly find one for a new founder that no group has had.
+	reservedIDs = 100
 )
 
 // join adds this member to its group, and returns its ID. A member with a directory keeps its ID.
@@ -111,7 +114,7 @@ func addSelf(
 			"upgrade the program", cfg.Version, required)
 	}
 	address := cfg.Address
-	newest := raft.ID(found.LastIndex) // so that no removed member had the next ID
+	newest := reservedIDs + raft.ID(found.LastIndex) // so that no removed member had the next ID
 	for _, peer := range found.Members {
 		switch {
 		case peer.Id == cfg.ID && peer.Address != address && !hasData:

@@ -45,6 +45,8 @@ type life struct {
 	votedAs atomic.Uint64
 	// failure is the error of the last step, or nil.
 	failure atomic.Pointer[error]
+	// namesake is the other member that has this one's ID in the leader's last status, or nil.
+	namesake atomic.Pointer[raft.MemberInfo]
 	// rivalry describes the second group that watchRivals sees, or is nil.
 	rivalry atomic.Pointer[string]
 }
@@ -124,6 +126,11 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		detail := "this member is meant to vote, and does not yet: stop no other member"
 		if failure := l.failure.Load(); failure != nil {
 			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
+		}
+		if other := l.namesake.Load(); other != nil && !s.isFollowing() {
+			detail += fmt.Sprintf("; ID %d belongs to the member at %s: start this process with "+
+				"another ID and an empty directory, or remove that member and restart this one",
+				other.Id, other.Address)
 		}
 		if l.member.mayBeNew && own.LastIndex == 0 && own.Leader == 0 {
 			detail += fmt.Sprintf("; a repaired store founds no group: if this group is new, "+
@@ -291,6 +298,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 		if raftstatus.Member(s.leader, own.Id) != nil {
 			l.hasJoined.Store(true)
 		}
+		l.namesake.Store(s.namesake())
 	}
 	return s.next(), l.take(ctx, s)
 }

@@ -73,16 +73,24 @@ func (s situation) nextByLeader() step {
 		return rest
 	}
 	hasLostStorage := !raftstatus.IsIncarnation(known, s.own)
-	hasMoved := known.Address != s.own.Address
 	switch {
-	case hasLostStorage && hasMoved: // two processes may have the same ID
+	case s.namesake() != nil: // two processes may have the same ID
 		return rest
 	case hasLostStorage: // only one process listens at an address, so the earlier one has ended
 		return replace
-	case hasMoved:
+	case known.Address != s.own.Address:
 		return move
 	}
 	return rest
+}
+
+// namesake returns the leader's member with this one's ID, if its data and its address differ.
+func (s situation) namesake() *raft.MemberInfo {
+	known := raftstatus.Member(s.leader, s.own.Id)
+	if known == nil || raftstatus.IsIncarnation(known, s.own) || known.Address == s.own.Address {
+		return nil
+	}
+	return known
 }
 
 // self returns this incarnation of the member in its own configuration, or nil.

@@ -87,10 +87,18 @@ func checkJoined(g surveyed, at []string) error {
 		return nil
 	}
 	isOutside := func(address string) bool { return !hasMemberAt(g.Group, address) }
-	if k := slices.IndexFunc(at, isOutside); k >= 0 {
-		return fmt.Errorf("no member has the address %s", at[k])
+	k := slices.IndexFunc(at, isOutside)
+	if k < 0 {
+		return nil
 	}
-	return nil
+	remedy := ""
+	for _, s := range g.Answers {
+		if s.Address == at[k] && raftstatus.Has(s, raft.Problem_REMOVED) {
+			remedy = fmt.Sprintf("; the group has removed member %d there: start that process "+
+				"with an empty directory", s.Id)
+		}
+	}
+	return fmt.Errorf("no member has the address %s%s", at[k], remedy)
 }
 
 // hasMemberAt reports whether one of a group's members has answered from an address.

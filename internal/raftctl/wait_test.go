@@ -70,6 +70,48 @@ func TestJoinedWaitsUntilAProcessIsInEachGroup(t *testing.T) {
 	})
 }
 
+// A process keeps its data after its removal, and does not join again with that.
+func TestJoinedNamesTheRemedyForARemovedProcess(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		all := simtest.Of(t).Processes(3)
+		for _, p := range all {
+			openIn(t, p, "a")
+		}
+		timed(t, exitOK, "", at(all, "status", "--all", "--joined")...)
+		timed(t, exitOK, "", at(all[:1], "process", "remove", all[2].Address)...)
+		timed(t, exitFailed, "has removed member 3 there: start that process with an empty",
+			at(all, "status", "--all", "--joined")...)
+	})
+}
+
+// A process that has joined without an ID has another one in each group, which few operators know.
+func TestAFreeIDLeavesTheSmallOnesToLaterFounders(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		founder, joiner := simtest.Of(t).Processes(1)[0], simtest.Of(t).Process()
+		joiner.Options.Join = founder.Address
+		openIn(t, founder, "idle")
+		status, err := openIn(t, joiner, "idle").Status(t.Context())
+		if must(t, err); status.Id <= 100 {
+			t.Errorf("got the ID %d, want one above 100", status.Id)
+		}
+	})
+}
+
+func TestJoinedNamesTheMemberThatHasTheIDOfANewFounder(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		old, late := simtest.Of(t).Processes(3), simtest.Of(t).Process()
+		for _, p := range old {
+			openIn(t, p, "a")
+		}
+		timed(t, exitOK, "", at(old, "status", "--all", "--joined")...)
+		late.Options.ID, late.Options.Join = 3, old[0].Address
+		late.Options.Founders = "1=" + old[0].Address + ",3=" + late.Address
+		openIn(t, late, "a")
+		timed(t, exitFailed, "ID 3 belongs to the member at "+old[2].Address,
+			"status", "--all", "--joined", "--at", late.Address, "--insecure")
+	})
+}
+
 func TestJoinedWantsThreeCopiesOfEachPartitionInAnyProcesses(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		all := simtest.Of(t).Processes(2)

@@ -14,6 +14,9 @@ import (
 // any other member that has answered and has not left: it may be about to join.
 func (g *Group) CheckReady() error {
 	if v := g.Verdict(); !v.Works {
+		if s := g.firstUnready(); s != nil && len(g.Answers) == 1 { // only it knows more
+			return fmt.Errorf("%w. %s %s", unreadyError(s), v.Title, v.Reason)
+		}
 		return errors.New(v.Title + " " + v.Reason)
 	}
 	_, lost, silent := g.count()
@@ -23,17 +26,22 @@ func (g *Group) CheckReady() error {
 	case len(silent) > 0:
 		return errors.New(strings.ToLower(strings.TrimSuffix(g.describeSilence(silent[:1]), ".")))
 	case s != nil:
-		var kinds []string
-		for _, p := range raftstatus.Causes(s.Problems) {
-			kinds = append(kinds, p.Kind.String())
-		}
-		return fmt.Errorf("member %d reports %s", s.Id, strings.Join(kinds, ", "))
+		return unreadyError(s)
 	case len(lost) > 0:
 		return fmt.Errorf("member %d cannot vote now", lost[0].Id)
 	case g.describeLinks() != "":
 		return errors.New(g.describeLinks())
 	}
 	return nil
+}
+
+// unreadyError has the causes for which a member is not ready, with their remedies.
+func unreadyError(s *raft.Status) error {
+	var causes []string
+	for _, p := range raftstatus.Causes(s.Problems) {
+		causes = append(causes, strings.TrimSuffix(p.Kind.String()+": "+p.Detail, ": "))
+	}
+	return fmt.Errorf("member %d reports %s", s.Id, strings.Join(causes, "; "))
 }
 
 // firstUnready returns the member with the lowest id that is unready and has not left, or nil.
