@@ -59,7 +59,9 @@ var procedures = map[string]procedure{
 }
 
 // otherBlocks are parts of the procedures, except for that of TestMovingIn.
-var otherBlocks = []string{"shell", "unit", "found", "backup", "move-in"}
+var otherBlocks = []string{
+	"shell", "unit", "found", "backup", "restore-start", "recover-start", "move-in",
+}
 
 // A drill is one run of a procedure.
 type drill struct {
@@ -316,13 +318,18 @@ func enlarge(d *drill) {
 }
 
 // restore keeps the writes from before the backup and after the restore, and drops a later mistake.
+// One directory is lost, and each block is repeated, as after an error.
 func restore(d *drill) {
 	backedUp := len(d.writes())
 	d.Site.Run("backup")
 	_, err := call("db1", "/append/0", "mistake")
 	d.must(err)
 	d.writeToAll()
-	justRun(d)
+	d.Kill("db3")
+	d.must(os.RemoveAll(d.Path("db3", "var/lib/app/data")))
+	for _, block := range []string{"restore", "restore", "restore-start", "restore-start"} {
+		d.Site.Run(block)
+	}
 	d.forget(backedUp, len(d.writes())) // those during the block are on either side of the restore
 	d.await("the restored list", func() error {
 		counts, err := read("db1", "0")
@@ -339,6 +346,9 @@ func recoverMajority(d *drill) {
 	d.writeToAll()
 	d.Lose("db3")
 	justRun(d)
+	d.Site.Run("recover-start")
+	d.writeToAll()
+	d.Site.Run("recover-start") // as after an error
 	d.expectRunning("db1", "db4", "db5")
 }
 
