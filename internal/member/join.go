@@ -21,8 +21,8 @@ const (
 	joinTimeout = 10 * time.Second
 	// joinersMax limits the IDs that a new member tries.
 	joinersMax = 32
-	// reservedIDs are left to operators. A free ID differs in each group of a process, so they could
-	// hardly find one for a new founder that no group has had.
+	// reservedIDs are left to operators. A free ID differs in each group of a process, so they
+	// could hardly find one for a new founder that no group has had.
 	reservedIDs = 100
 )
 

@@ -45,8 +45,8 @@ type life struct {
 	votedAs atomic.Uint64
 	// failure is the error of the last step, or nil.
 	failure atomic.Pointer[error]
-	// namesake is the other member that has this one's ID in the leader's last status, or nil.
-	namesake atomic.Pointer[raft.MemberInfo]
+	// idHolder is the other member that has this one's ID in the leader's last status, or nil.
+	idHolder atomic.Pointer[raft.MemberInfo]
 	// rivalry describes the second group that watchRivals sees, or is nil.
 	rivalry atomic.Pointer[string]
 }
@@ -127,7 +127,7 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		if failure := l.failure.Load(); failure != nil {
 			detail = strings.ToValidUTF8(fmt.Sprint(detail, "; ", *failure), "\uFFFD")
 		}
-		if other := l.namesake.Load(); other != nil && !s.isFollowing() {
+		if other := l.idHolder.Load(); other != nil && !s.isFollowing() {
 			detail += fmt.Sprintf("; ID %d belongs to the member at %s: start this process with "+
 				"another ID and an empty directory, or remove that member and restart this one",
 				other.Id, other.Address)
@@ -298,7 +298,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 		if raftstatus.Member(s.leader, own.Id) != nil {
 			l.hasJoined.Store(true)
 		}
-		l.namesake.Store(s.namesake())
+		l.idHolder.Store(s.idHolder())
 	}
 	return s.next(), l.take(ctx, s)
 }

@@ -74,7 +74,7 @@ func (s situation) nextByLeader() step {
 	}
 	hasLostStorage := !raftstatus.IsIncarnation(known, s.own)
 	switch {
-	case s.namesake() != nil: // two processes may have the same ID
+	case s.idHolder() != nil: // two processes may have the same ID
 		return rest
 	case hasLostStorage: // only one process listens at an address, so the earlier one has ended
 		return replace
@@ -84,8 +84,8 @@ func (s situation) nextByLeader() step {
 	return rest
 }
 
-// namesake returns the leader's member with this one's ID, if its data and its address differ.
-func (s situation) namesake() *raft.MemberInfo {
+// idHolder returns the leader's member with this one's ID, if its data and its address differ.
+func (s situation) idHolder() *raft.MemberInfo {
 	known := raftstatus.Member(s.leader, s.own.Id)
 	if known == nil || raftstatus.IsIncarnation(known, s.own) || known.Address == s.own.Address {
 		return nil
