@@ -401,7 +401,8 @@ func TestAnUpgradeLeavesAClientAlone(t *testing.T) {
 func TestALongSleepOrSlowProgressIsNoEndlessWait(t *testing.T) {
 	t.Parallel()
 	raftactortest.Run(t, 1, openTotal, func(t *testing.T, f *fleet) {
-		time.Sleep(16 * time.Minute)
+		time.Sleep(15 * time.Minute)
+		<-time.After(2 * time.Minute)
 		for sum := range 2 {
 			add(t, f.Process(1), sum+1)
 			<-time.After(8 * time.Minute)

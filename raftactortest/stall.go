@@ -12,6 +12,10 @@ import (
 // than all timeouts of raftactor and of the fleet.
 const stallTime = 15 * time.Minute
 
+// samplePeriod is the time between two looks at a quiet test. It is odd, so that the test's own
+// timers do not end at the same instants.
+const samplePeriod = 61003 * time.Millisecond
+
 var goroutineName = regexp.MustCompile(`^goroutine \d+ `)
 
 // call runs a function of the user's test. If that waits for ever, as a request with t.Context does
@@ -44,17 +48,19 @@ func (f *Fleet[A]) call(t testing.TB, test func()) {
 
 // awaitStall waits until a goroutine is done, or else returns the stack on which it waits in vain.
 func (j *journal) awaitStall(goroutine string, done <-chan struct{}) (stack string, ok bool) {
-	for !awaitClosed(done, stallTime-j.quietTime()) {
-		if j.quietTime() < stallTime {
+	for !awaitClosed(done, samplePeriod-min(j.quietTime(), 0)) {
+		if j.quietTime() < samplePeriod {
 			continue
 		}
 		for _, stack := range allStacks() {
-			state, isOwn := strings.CutPrefix(stack, goroutine)
-			if isOwn && !strings.HasPrefix(state, "[sleep") {
+			switch state, isOwn := strings.CutPrefix(stack, goroutine); {
+			case !isOwn:
+			case strings.HasPrefix(state, "[sleep"):
+				j.noteActivity(0)
+			case j.quietTime() >= stallTime:
 				return stack, true
 			}
 		}
-		j.noteActivity(0)
 	}
 	return "", false
 }
