@@ -21,7 +21,7 @@ const askTimeout = 5 * time.Second
 // order of its calls.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
 	finish := reenter.OrderedCallback(ctx, &c.asks, done)
-	timeout := tracing.WithHeaders(c.askTimeout.Context(), ctx.MessageHeader())
+	timeout := tracing.WithMessage(c.askTimeout.Context(), ctx)
 	err := c.TryProposeAsync(timeout, command, finish)
 	if err != nil && finish != nil {
 		finish(Result{}, err)

@@ -46,6 +46,18 @@ func WithHeaders(reply any, headers map[string]string) any {
 	return &actor.MessageEnvelope{Header: headers, Message: reply}
 }
 
+// A member keeps the headers of a request until it replies, and counts them in no other limit.
+const HeadersMax, HeadersBytesMax = 64, 8 << 10
+
+// HeadersFit reports whether the headers of a request are within the limits.
+func HeadersFit(headers map[string]string) bool {
+	bytes := 0
+	for key, value := range headers {
+		bytes += len(key) + len(value)
+	}
+	return len(headers) <= HeadersMax && bytes <= HeadersBytesMax
+}
+
 // HeadersOf returns the headers of a message that may have an envelope, without copying them.
 func HeadersOf(posted any) map[string]string {
 	if envelope, ok := posted.(*actor.MessageEnvelope); ok {

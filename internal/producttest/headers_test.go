@@ -59,9 +59,10 @@ func TestLargeHeadersStopNoRequest(t *testing.T) {
 	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
 		add(t, v, 1)
 		large := map[string]string{"baggage": strings.Repeat("x", 4<<20)}
-		reply, _ := requestWithHeaders(system, v.PID(), &raft.Propose{Command: []byte("1")}, large)
-		if _, ok := reply.(*raft.Proposed); !ok {
-			t.Errorf("got %v, want a result", reply)
+		request := &raft.Propose{Command: []byte("1")}
+		reply, got := requestWithHeaders(system, v.PID(), request, large)
+		if _, ok := reply.(*raft.Proposed); !ok || len(got) > 0 {
+			t.Errorf("got %v with %d headers, want a result without any", reply, len(got))
 		}
 	})
 }

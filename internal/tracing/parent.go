@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"go.opentelemetry.io/otel"
@@ -16,10 +17,29 @@ func IsTraced(ctx context.Context) bool {
 	return parent.SpanContext().IsSampled() || parent.IsRecording()
 }
 
+// unsetProvider is the placeholder that package otel has until the program sets a global provider.
+// It is nil if another package has done that before.
+var unsetProvider = func() trace.TracerProvider {
+	if p := otel.GetTracerProvider(); fmt.Sprintf("%T", p) == "*global.tracerProvider" {
+		return p
+	}
+	return nil
+}()
+
+// WithMessage is [WithHeaders] for the present message of an actor. Without a global provider, it
+// does not use turn, which a caller that wants no result has never needed for anything else.
+func WithMessage(ctx context.Context, turn actor.Context) context.Context {
+	if turn == nil || otel.GetTracerProvider() == unsetProvider {
+		return ctx
+	}
+	return WithHeaders(ctx, turn.MessageHeader())
+}
+
 // WithHeaders returns ctx with the span in the headers of a message, or ctx itself if they have
-// none. It uses the global propagator, as Proto.Actor's middleware does. headers may be nil.
+// none. It uses the global propagator, as Proto.Actor's middleware does. Only the global provider
+// can continue that span. headers may be nil.
 func WithHeaders(ctx context.Context, headers actor.ReadonlyMessageHeader) context.Context {
-	if headers == nil || headers.Length() == 0 {
+	if headers == nil || headers.Length() == 0 || otel.GetTracerProvider() == unsetProvider {
 		return ctx
 	}
 	return otel.GetTextMapPropagator().Extract(ctx, headerCarrier{headers})

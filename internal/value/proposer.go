@@ -56,7 +56,7 @@ func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
 	finish := reenter.OrderedCallback(ctx, &p.asks, done)
-	timeout := tracing.WithHeaders(p.askTimeout.Context(), ctx.MessageHeader())
+	timeout := tracing.WithMessage(p.askTimeout.Context(), ctx)
 	switch {
 	case failure != nil:
 		if finish != nil {

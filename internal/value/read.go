@@ -55,7 +55,7 @@ func (v *Value) Read(ctx context.Context, see func(state any)) (err error) {
 
 // askContext returns the context for a read of an actor. It is in the trace of the actor's message.
 func askContext(ctx actor.Context, deadline time.Time) (context.Context, context.CancelFunc) {
-	traced := tracing.WithHeaders(reenter.Of(ctx).Life(), ctx.MessageHeader())
+	traced := tracing.WithMessage(reenter.Of(ctx).Life(), ctx)
 	return context.WithDeadline(traced, deadline)
 }
 

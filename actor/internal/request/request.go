@@ -108,7 +108,7 @@ type Responder interface {
 // EchoHeaders has the reply to the sender carry headers, which the request keeps. Few requests have
 // any, so they take no field.
 func (c *Request) EchoHeaders(system *actor.ActorSystem, headers map[string]string) {
-	if len(headers) > 0 && c.Sender != nil {
+	if len(headers) > 0 && c.Sender != nil && async.HeadersFit(headers) {
 		c.Responder = &headerEcho{system, headers}
 	}
 }

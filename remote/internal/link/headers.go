@@ -1,23 +1,22 @@
 package link
 
-// headers are the encoded headers of an envelope: each key, followed by its value. A member keeps
-// them until it replies, so they have limits. A message whose headers exceed one travels without
-// them.
+import "example.com/raftactor/internal/async"
+
+// headers are the encoded headers of an envelope: each key, followed by its value. A message whose
+// headers exceed a limit travels without them.
 type headers []byte
 
-const headersMax, headersBytesMax = 64, 8 << 10
+// headersBytesMax leaves two bytes for each length.
+const headersBytesMax = async.HeadersBytesMax + 4*async.HeadersMax
 
 func encodeHeaders(all map[string]string) headers {
-	if len(all) == 0 || len(all) > headersMax {
+	if len(all) == 0 || !async.HeadersFit(all) {
 		return nil
 	}
 	var c coder
 	for key, value := range all {
 		c.string(&key)
 		c.string(&value)
-	}
-	if len(c.data) > headersBytesMax {
-		return nil
 	}
 	return c.data
 }
@@ -32,7 +31,7 @@ func (h headers) decode() map[string]string {
 		var key, value string
 		c.string(&key)
 		c.string(&value)
-		if all[key] = value; c.failed || len(all) > headersMax {
+		if all[key] = value; c.failed || len(all) > async.HeadersMax {
 			return nil
 		}
 	}
