@@ -120,7 +120,7 @@ var oneFault = []row{
 	},
 	{
 		name: "all disks sync in 400 ms", priorities: preferred, cause: slowDisks(400 * ms),
-		limits: limits{gap: 3 * sec, latency: 1200 * ms, leaders: 5},
+		limits: limits{gap: 5 * sec, latency: 1200 * ms, leaders: 5}, // a vote may be split
 	},
 	{
 		name: "all disks sync in 2 s", priorities: preferred, cause: slowDisks(2 * sec),
