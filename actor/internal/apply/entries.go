@@ -212,7 +212,9 @@ func (a *applier) finish(e *node.Entry, s *step) {
 			return c.Term < e.Term
 		})
 	}
-	if s.kind != stepResultLost { // a block with a gap has no checksum
+	// A block with a gap has no checksum. The result for a retry may be that of an earlier program,
+	// from a snapshot, so correct members can differ in it.
+	if s.kind != stepResultLost && s.kind != stepDuplicate {
 		if block := a.results.add(e.Index, s.reply.PlainResult()); block != nil {
 			a.ctx.Send(a.Member, block)
 		}
