@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 )
 
 var errDiffers = errors.New("the value has changed")
@@ -112,7 +110,7 @@ func (d *differ) isSameLeaf(p *plan, a, b reflect.Value) bool {
 		x, errA := blanksOf(a)
 		y, errB := blanksOf(b)
 		return errA == nil && errB == nil && (d.isLoose || slices.Equal(x, y)) &&
-			proto.Equal(messageOf(a), messageOf(b))
+			equalMessages(messageOf(a), messageOf(b))
 	case formNumber:
 		return a.String() == b.String() || d.isLoose && a.String()+b.String() == "0"
 	case formRaw:

@@ -73,7 +73,11 @@ func marshalMessage(p *plan, v reflect.Value, m mode) (x extendedMessage, err er
 	if m != modeState {
 		x.Blanks = nil
 	}
-	x.Message, err = proto.MarshalOptions{Deterministic: true}.Marshal(messageOf(v))
+	message := messageOf(v)
+	if m == modeHash {
+		message = canonicalMessage(message)
+	}
+	x.Message, err = proto.MarshalOptions{Deterministic: true}.Marshal(message)
 	return x, err
 }
 
@@ -139,7 +143,7 @@ func checkFields(m protoreflect.Message) error {
 	if !mayHaveMessages(m.Descriptor()) { // Range allocates
 		return nil
 	}
-	return checkInnerFields(m)
+	return eachInnerMessage(m, checkFields)
 }
 
 func mayHaveMessages(d protoreflect.MessageDescriptor) bool {
@@ -152,23 +156,24 @@ func mayHaveMessages(d protoreflect.MessageDescriptor) bool {
 	return d.ExtensionRanges().Len() > 0
 }
 
-func checkInnerFields(m protoreflect.Message) (err error) {
+// eachInnerMessage visits the messages in the fields of m, up to the first error.
+func eachInnerMessage(m protoreflect.Message, visit func(protoreflect.Message) error) (err error) {
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
 		case field.IsMap():
 			if field.MapValue().Message() != nil {
 				value.Map().Range(func(_ protoreflect.MapKey, value protoreflect.Value) bool {
-					err = checkFields(value.Message())
+					err = visit(value.Message())
 					return err == nil
 				})
 			}
 		case field.Message() == nil:
 		case field.IsList():
 			for i := 0; i < value.List().Len() && err == nil; i++ {
-				err = checkFields(value.List().Get(i).Message())
+				err = visit(value.List().Get(i).Message())
 			}
 		default:
-			err = checkFields(value.Message())
+			err = visit(value.Message())
 		}
 		return err == nil
 	})
