@@ -33,17 +33,26 @@ const (
 // which they look for if they have not passed it. outvoted.go has the consequences of a difference.
 type comparisons struct {
 	*core
+	step   func(node.Event) []node.Action
 	outbox *outbox
 	feed   *applierFeed
+	// onSender gets each message of a member, for the program and the incarnation in it.
+	onSender func(ID, *node.ResultChecksum)
 
-	hashesState   bool
-	states, skips []*ownValue
+	// hasHashFailed is about the last attempt.
+	hashesState, hasHashFailed bool
+	states, skips              []*ownValue
 	// early are the values of other members for which this one has none yet.
 	early       []peerValue
 	differences []peerValue
 	repeatAt    int64 // in ticks
 	// judgedAt is the newest index at which a majority of the voters has agreed on a state.
 	judgedAt Index
+	inquiry  inquiry
+	// quietUntil is the first tick for a new inquiry, and demandAt that for a leader's next demand.
+	quietUntil, demandAt int64
+	// alsoOutvoted are the members that results alone have outvoted, during this member's verdict.
+	alsoOutvoted []peerValue
 	// reported has the problem. It is apart from that of different results, which may end sooner.
 	reported reportedProblems
 
@@ -70,10 +79,16 @@ type peerValue struct {
 	node.Comparison
 	peer        ID
 	incarnation node.Incarnation
+	// isOtherProgram: the peer may encode the same state differently, so only an equal hash counts.
+	isOtherProgram bool
 }
 
-// ticksUntilDue returns the time after which there may be a pause that is worth a hash.
 func (c *comparisons) ticksUntilDue(applied Index) int64 {
+	return min(c.ticksUntilPause(applied), c.ticksUntilInquiryIsDue())
+}
+
+// ticksUntilPause returns the time after which there may be a pause that is worth a hash.
+func (c *comparisons) ticksUntilPause(applied Index) int64 {
 	switch {
 	case !c.hashesState || c.credit() < c.cost:
 		return math.MaxInt64
@@ -101,6 +116,7 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 		c.hashed, c.hashedAt, c.costMin = c.applied, c.clock, hashCostMin
 		c.feed.work.Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
 	}
+	c.advanceInquiry()
 	if c.clock >= c.repeatAt {
 		c.repeatAt = c.clock + int64(c.cfg.ticks(repeatInterval))
 		c.repeat()
@@ -122,7 +138,7 @@ func (c *comparisons) repeat() {
 	c.reviewVerdict()
 	for _, d := range c.differences { // a member that has restarted without Skip sends no value
 		if own := c.find(d.Comparison); own != nil && d.Subject == node.SubjectSkipped {
-			c.send(d.peer, own, false)
+			c.send(d.peer, own.Comparison)
 		}
 	}
 }
@@ -136,13 +152,18 @@ func (c *comparisons) credit() time.Duration {
 func (c *comparisons) onFound(m *apply.Found) {
 	if m.Subject == node.SubjectState {
 		c.hashed, c.hashedAt, c.cost = max(c.hashed, m.Index), c.clock, max(m.Cost, c.costMin)
+		c.hasHashFailed = m.Err != nil
 	}
 	if panicked, ok := errors.AsType[*apply.MachinePanic](m.Err); ok {
 		c.logger.Error("hashing the state panicked", "error", m.Err, "stack", panicked.Stack)
 	}
 	own := new(ownValue)
 	own.Subject, own.Index, own.Value = m.Subject, m.Index, m.Value
-	if m.Err != nil || c.find(own.Comparison) != nil {
+	if m.Err != nil {
+		c.advanceInquiry()
+		return
+	}
+	if c.find(own.Comparison) != nil {
 		return
 	}
 	if m.Subject == node.SubjectState {
@@ -160,18 +181,23 @@ func (c *comparisons) onFound(m *apply.Found) {
 	c.broadcast(own)
 }
 
-// onPeer handles the value of another member. Another program may encode the same state
-// differently.
+// onPeer handles the message of another member.
 func (c *comparisons) onPeer(from ID, m *node.ResultChecksum) {
 	if m.Group != c.node.Configuration().Group || !c.isMember(from, m.Incarnation) {
 		return
 	}
-	v := peerValue{m.Comparison, from, m.Incarnation}
+	c.onSender(from, m)
+	v := peerValue{Comparison: m.Comparison, peer: from, incarnation: m.Incarnation}
+	v.isOtherProgram = v.Subject == node.SubjectState && m.Program != c.program()
 	switch own := c.find(v.Comparison); {
-	case v.Subject == node.SubjectState && m.Program != c.program():
-		if !c.isOutvoted.Load() { // the upgrade of the others does not correct this member
-			c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
-		}
+	case v.Subject == node.SubjectHashRequest && v.Index == 0:
+		c.demandHashes()
+	case v.Subject == node.SubjectHashRequest:
+		c.hashOnDemand(v.Index)
+	case v.Subject == node.SubjectOutvoted:
+		c.onAlsoOutvoted(v)
+	case v.isOtherProgram && !c.isOutvoted.Load():
+		c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
 	case own != nil:
 		c.compare(own, v)
 	default:
@@ -181,14 +207,14 @@ func (c *comparisons) onPeer(from ID, m *node.ResultChecksum) {
 }
 
 func (c *comparisons) compare(own *ownValue, v peerValue) {
-	if !slices.Contains(own.answered, v.peer) {
-		own.answered = append(own.answered, v.peer)
-		if own.Value != v.Value {
-			own.differing = append(own.differing, v)
-		}
+	if v.isOtherProgram && own.Value != v.Value {
+		return
 	}
+	own.record(v)
 	if !v.IsReply {
-		c.send(v.peer, own, true)
+		reply := own.Comparison
+		reply.IsReply = true
+		c.send(v.peer, reply)
 	}
 	isSameMatter := func(d peerValue) bool {
 		return d.peer == v.peer && d.Subject == v.Subject &&
@@ -207,6 +233,19 @@ func (c *comparisons) compare(own *ownValue, v peerValue) {
 	c.judge(own)
 }
 
+// record records the answer of a peer. It replaces one from before a restart of that peer.
+func (own *ownValue) record(v peerValue) {
+	if !slices.Contains(own.answered, v.peer) {
+		own.answered = append(own.answered, v.peer)
+	}
+	own.differing = slices.DeleteFunc(own.differing, v.hasSamePeer)
+	if own.Value != v.Value {
+		own.differing = append(own.differing, v)
+	}
+}
+
+func (v peerValue) hasSamePeer(other peerValue) bool { return v.peer == other.peer }
+
 // resolve drops the differences that have ended.
 func (c *comparisons) resolve(hasEnded func(peerValue) bool) {
 	if slices.ContainsFunc(c.differences, hasEnded) {
@@ -219,13 +258,10 @@ func (c *comparisons) resolve(hasEnded func(peerValue) bool) {
 // the first peer that differs.
 func (c *comparisons) report() {
 	switch {
-	case len(c.differences) == 0:
-		c.isOutvoted.Store(false)
-		c.reported.resolve(Problem_DIVERGED)
 	case c.isOutvoted.Load():
-		c.reported.report(Problem_DIVERGED, 0, "a majority of the voters has another state than "+
-			"this member, which therefore serves no reads and does not lead; %s",
-			c.differences[0].difference())
+		c.reported.report(Problem_DIVERGED, 0, "%s", c.describeVerdict())
+	case len(c.differences) == 0:
+		c.reported.resolve(Problem_DIVERGED)
 	default:
 		d := c.differences[0]
 		c.reported.report(Problem_DIVERGED, uint64(d.peer), "%s", d.difference())
@@ -261,17 +297,18 @@ func (c *comparisons) find(v node.Comparison) *ownValue {
 func (c *comparisons) broadcast(own *ownValue) {
 	for _, m := range c.node.Configuration().Members {
 		if m.ID != c.cfg.ID && !slices.Contains(own.answered, m.ID) {
-			c.send(m.ID, own, false)
+			c.send(m.ID, own.Comparison)
 		}
 	}
 }
 
-func (c *comparisons) send(to ID, own *ownValue, isReply bool) {
+func (c *comparisons) sendToAll(v node.Comparison) { c.broadcast(&ownValue{Comparison: v}) }
+
+func (c *comparisons) send(to ID, v node.Comparison) {
 	m := &node.ResultChecksum{
 		Group: c.node.Configuration().Group, Incarnation: c.node.Status().Incarnation,
-		Program: c.program(), Comparison: own.Comparison,
+		Program: c.program(), Comparison: v,
 	}
-	m.Comparison.IsReply = isReply
 	c.outbox.send(&node.PeerEnvelope{To: to, Checksum: m})
 }
 

@@ -21,6 +21,13 @@ type hashingJournal struct {
 	err      error
 	onHash   func()
 	captures int
+	// resultSuffix changes the results, and not the state.
+	resultSuffix string
+}
+
+func (j *hashingJournal) Apply(c Command) ([]byte, error) {
+	result, err := j.journal.Apply(c)
+	return append(slices.Clip(result), j.resultSuffix...), err
 }
 
 func (j *hashingJournal) HashState() func() (uint64, error) {

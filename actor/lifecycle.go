@@ -51,6 +51,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.logger, r.reporter.recorded = newMemberLogger(r.cfg, r.system, &r.stats)
 	r.events = newPublisher(r.cfg, r.system, &r.stats, r.logger)
 	r.history.start()
+	r.comparisons.recallVerdict()
 	r.publishedStatus.update()
 	from := r.storage.Log().Snapshot().Index
 	r.stats.IsRestoring.Store(from > 0)

@@ -2,9 +2,9 @@ package raft
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
 
@@ -23,8 +23,37 @@ func diverging(t *testing.T, ids ...ID) *fixture {
 	return f
 }
 
-// TestAMemberWithOtherResultsThanTheMajorityFails: and the others go on, and report it.
-func TestAMemberWithOtherResultsThanTheMajorityFails(t *testing.T) {
+// expectOutvoted requires that exactly these members are outvoted, and that none has failed.
+func (f *fixture) expectOutvoted(want ...ID) {
+	f.Helper()
+	if failed := events[*Failed](f); len(failed) > 0 {
+		f.Fatalf("got %v, want no failure", failed)
+	}
+	for _, id := range f.others(0) {
+		if s := f.status(id); raftstatus.IsOutvoted(s) != slices.Contains(want, id) {
+			f.Fatalf("member %d: got %v, want that the members %v are outvoted", id, s.Problems, want)
+		}
+	}
+}
+
+// contradict sends a member another checksum for a block, from all other members.
+func (f *fixture) contradict(id ID, last Index, program uint32) {
+	changes := events[*MembershipChanged](f)
+	group := changes[len(changes)-1].Configuration
+	for _, m := range group.Members {
+		if m.ID == id {
+			continue
+		}
+		sum := &node.ResultChecksum{
+			Group: group.Group, Incarnation: m.Incarnation, First: last - 9, Last: last,
+			Checksum: 5, Program: program,
+		}
+		f.system.Root.Send(f.pids[id], &node.PeerEnvelope{Group: "g", From: m.ID, To: id, Checksum: sum})
+		f.settle()
+	}
+}
+
+func TestWithoutHashesOtherResultsOutvoteAMember(t *testing.T) {
 	f := diverging(t, 1, 2, 3)
 	leader := f.leader()
 	for range 20 {
@@ -32,10 +61,7 @@ func TestAMemberWithOtherResultsThanTheMajorityFails(t *testing.T) {
 		f.settle()
 	}
 	f.pass(2)
-	failed := events[*Failed](f)
-	if len(failed) != 1 || failed[0].Member != 2 || !strings.Contains(failed[0].Err.Error(), "differ from those of 2 of 3 voters") {
-		t.Fatalf("got %v, want that member 2 has failed", failed)
-	}
+	f.expectOutvoted(2)
 	for _, e := range events[*Diverged](f) {
 		if e.Member != 2 && e.Peer != 2 || e.First != 1 || e.Last != 10 {
 			t.Errorf("got %+v, want the block from 1 to 10 and member 2", e)
@@ -65,28 +91,29 @@ func TestWithoutAMajorityBothSidesReportOtherResults(t *testing.T) {
 	}
 }
 
-// TestResultsOfAnotherVersionOnlyDiffer: the first member that is upgraded must not fail.
+// TestResultsOfAnotherVersionOnlyDiffer: the first member that is upgraded keeps serving.
 func TestResultsOfAnotherVersionOnlyDiffer(t *testing.T) {
 	f := diverging(t, 1, 3, 4)
 	for range 20 {
 		f.propose(f.leader(), "a")
 		f.settle()
 	}
-	groups := events[*MembershipChanged](f)
-	group := groups[len(groups)-1].Configuration
-	for i, version := range []uint32{program() + 1, program()} {
-		last := Index(10 * (i + 1))
-		failed := len(events[*Failed](f))
-		for _, m := range group.Members[1:] {
-			f.system.Root.Send(f.pids[1], &node.PeerEnvelope{Group: "g", From: m.ID, To: 1, Checksum: &node.ResultChecksum{
-				Group: group.Group, Incarnation: m.Incarnation, First: last - 9, Last: last, Checksum: 5, Program: version,
-			}})
-			f.settle()
-		}
-		if fails := len(events[*Failed](f)) > failed; fails != (version == program()) {
-			t.Errorf("the member fails: %v; the others run the same program: %v", fails, version == program())
-		}
+	f.contradict(1, 10, program()+1)
+	f.expectOutvoted()
+	f.contradict(1, 20, program())
+	f.expectOutvoted(1)
+}
+
+func TestResultsCannotOutvoteAllMembers(t *testing.T) {
+	f := diverging(t, 1, 3, 4)
+	f.applyMany(f.leader(), 30)
+	f.pass(5)
+	for k, id := range f.others(0) {
+		f.contradict(id, Index(10*(k+1)), program())
 	}
+	f.expectOutvoted(1, 3, 4)
+	f.pass(400)
+	f.apply(f.leader(), "a")
 }
 
 // TestAMemberThatWasContradictedIsContradictedAgain: when it starts again, and applies its log again.
@@ -97,12 +124,10 @@ func TestAMemberThatWasContradictedIsContradictedAgain(t *testing.T) {
 		f.settle()
 	}
 	f.pass(40)
-	delete(f.pids, 2)
+	f.stop(2)
 	f.spawn(2, &journal{entries: []Command{{Index: 1}}})
 	f.pass(2)
-	if got := len(events[*Failed](f)); got != 2 {
-		t.Errorf("member 2 has failed %d times, want 2", got)
-	}
+	f.expectOutvoted(2)
 }
 
 // TestChecksumsOfOthersDoNotCount: of another group of that name, of another storage, and of other blocks.

@@ -37,6 +37,9 @@ type ownSnapshots struct {
 	// unadopted are the saved snapshots that cover entries that are not durable yet.
 	unadopted []*apply.SnapshotEnded
 
+	// recent are the indices of the last snapshots of an outvoted member.
+	recent []Index
+
 	// damaged is the finding about the latest snapshot, or zero.
 	damaged snapshotDamaged
 	// stalledAt is the index of the running snapshot if that has stalled, or zero.
@@ -130,11 +133,28 @@ func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
 		TimeUnixMs: time.Now().UnixMilli(),
 	})
 	s.step(&node.SnapshotSaved{Meta: m.Meta, Bytes: int64(m.Bytes)})
+	s.limitKeptLog(m.Meta.Index)
 	s.lastFailure = ""
 	s.updateProblem()
 	s.serveSnapshotRequests()
 	if s.keepSnapshot(m.Meta.Handle) {
 		s.publish(&SnapshotSaved{Group: s.cfg.Group, Member: s.cfg.ID, Index: m.Meta.Index})
+	}
+}
+
+// keptSnapshotsMax is the number of snapshots over which limitKeptLog lets a log grow.
+const keptSnapshotsMax = 8
+
+// limitKeptLog bounds the log of an outvoted member whose store does not know its room, such as one
+// in memory. Other stores request an urgent compaction themselves.
+func (s *ownSnapshots) limitKeptLog(saved Index) {
+	if !s.isOutvoted.Load() || s.storage.Stats().DiskBytes != 0 {
+		s.recent = nil
+		return
+	}
+	s.recent = appendBounded(s.recent, saved, keptSnapshotsMax)
+	if len(s.recent) == keptSnapshotsMax {
+		s.step(&node.RequestCompaction{Through: s.recent[0], Urgent: true})
 	}
 }
 

@@ -40,10 +40,14 @@ func (s *standing) update(now *node.Status) {
 		s.problems.resolve(Problem_REPLICATION_STALLED)
 		return
 	}
-	const detail = "this member's entries reach no majority, although its heartbeats do: check " +
+	detail := "this member's entries reach no majority, although its heartbeats do: check " +
 		"the MTU and the bandwidth of its network, and the disks of the others"
+	if s.isOutvoted.Load() && now.FirstIndex > 1 {
+		detail = "this member's entries reach no majority, and it sends no snapshot to a voter " +
+			"that is far behind, because it is outvoted: start a voter that has the right state"
+	}
 	s.logger.Error("replication stalled: "+detail, "stepped-down", now.Role != node.Leader)
-	s.problems.report(Problem_REPLICATION_STALLED, 0, detail)
+	s.problems.report(Problem_REPLICATION_STALLED, 0, "%s", detail)
 }
 
 // updateExclusion ends the streams of a member that has belonged to the group, and no longer does,

@@ -109,6 +109,12 @@ const (
 	SubjectState Subject = iota + 1
 	// SubjectSkipped is 0 if the machine has got the command, and 1 otherwise.
 	SubjectSkipped
+	// SubjectHashRequest has no value. It asks for the hash of the state at an index, whatever that
+	// costs. Without an index, it asks the leader to name one. Releases up to 0.5 ignore it.
+	SubjectHashRequest
+	// SubjectOutvoted has no value. It reports that results alone have outvoted the sender.
+	// Releases up to 0.5 ignore it.
+	SubjectOutvoted
 )
 
 // SnapshotAck is the reply to a chunk.

@@ -7,7 +7,7 @@ import (
 
 // A MemoLog is a [Log] that also keeps the node's memo: its knowledge about other members, which is
 // in no entry. With any other Log, a node forgets at a restart which starts of its peers it has
-// seen, and that its group was superseded.
+// seen, that its group was superseded, and that it is [Outvoted].
 type MemoLog interface {
 	// Memo returns the last memo, or nil. The caller does not modify it.
 	Memo() []byte
@@ -30,6 +30,12 @@ type memoStart struct {
 	Start       Start
 }
 
+// A memoVerdict follows the starts in the memo of an outvoted member.
+type memoVerdict struct {
+	Group   GroupID
+	Verdict Outvoted
+}
+
 // saveMemo writes the memo. Later votes and acknowledgements wait until it is durable.
 func (n *Node) saveMemo() {
 	log, ok := n.log.(MemoLog)
@@ -45,6 +51,10 @@ func (n *Node) saveMemo() {
 	header := memoHeader{n.superseded.group, n.superseded.by, n.hasJoined, uint16(len(starts))}
 	memo, _ := binary.Append(nil, binary.LittleEndian, header) // types of fixed size never fail
 	memo, _ = binary.Append(memo, binary.LittleEndian, starts)
+	if n.outvoted.Index != 0 {
+		verdict := memoVerdict{n.members.newest.configuration.Group, n.outvoted}
+		memo, _ = binary.Append(memo, binary.LittleEndian, verdict)
+	}
 	n.wrote("the memo", log.SetMemo(memo))
 }
 
@@ -64,6 +74,12 @@ func (n *Node) loadMemo() error {
 	}
 	for _, s := range starts {
 		n.starts = append(n.starts, peerStart{id: s.ID, incarnation: s.Incarnation, start: s.Start})
+	}
+	var last memoVerdict
+	rest := log.Memo()[binary.Size(header)+binary.Size(starts):]
+	if _, err := binary.Decode(rest, binary.LittleEndian, &last); err == nil &&
+		last.Group == n.members.newest.configuration.Group {
+		n.outvoted = last.Verdict
 	}
 	return nil
 }

@@ -170,23 +170,25 @@ func TestAMemberStaysOutvotedWhileOthersAreReplaced(t *testing.T) {
 
 // Only the wrong member has the newest entries, so it has to win the election.
 func TestAnOutvotedMemberOnlyPassesItsLogOn(t *testing.T) {
-	for _, needsSnapshot := range []bool{false, true} {
-		t.Run(fmt.Sprint("a snapshot is needed: ", needsSnapshot), func(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("it restarts: ", restarts), func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T, w *simtest.World) {
 				p := w.Processes(3)
 				values := openWithWrong(t, p, 2)
 				drift(t, values[0])
 				closeSums(t, values[1])
 				add(t, values[0], 1)
-				if needsSnapshot {
-					time.Sleep(time.Second)
-					must(t, values[2].Snapshot(patient(t)))
-				}
+				time.Sleep(time.Second)
+				must(t, values[2].Snapshot(patient(t)))
 				p[0].Kill()
 				_ = values[0].Close(patient(t)) // its store has failed
+				if restarts {
+					values[2] = restartSum(t, p[2], values[2], addThousandfold)
+					expectNoService(t, values[2])
+				}
 				values[1] = reopenSum(t, p[1])
 				total, err := values[1].Propose(timeout(t, 30*time.Second), 0)
-				if (err != nil) != needsSnapshot || err == nil && total != 2 {
+				if err != nil || total != 2 {
 					t.Errorf("got %d, %v", total, err)
 				}
 				if got := verdictOf(t, values[2]).Reason; !strings.Contains(got, "another state") ||
@@ -197,6 +199,68 @@ func TestAnOutvotedMemberOnlyPassesItsLogOn(t *testing.T) {
 				time.Sleep(30 * time.Second)
 				expectReads(t, 2, values[:2]...)
 				expectNoService(t, values[2])
+			})
+		})
+	}
+}
+
+func restartSum(
+	t *testing.T, p *simtest.Process, v *sumValue, apply func(*int, int) (int, error),
+) *sumValue {
+	closeSums(t, v)
+	p.Restart()
+	return openSumIn(t, p, apply)
+}
+
+// A member with its own Codec has no hashes, so results decide. A snapshot keeps its wrong state.
+func TestAVerdictOnResultsLastsUntilTheyAreCorrected(t *testing.T) {
+	for _, hasSnapshot := range []bool{false, true} {
+		t.Run(fmt.Sprint("it has a snapshot: ", hasSnapshot), func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				for _, one := range p {
+					one.Options.Codec = unhashedCodec{}
+				}
+				values, ctx := openWithWrong(t, p, 2), patient(t)
+				for range 4096 {
+					values[0].Submit(ctx, 1)
+				}
+				time.Sleep(time.Second)
+				expectNoService(t, values[2])
+				if hasSnapshot {
+					must(t, values[2].Snapshot(ctx))
+				}
+				values[2] = restartSum(t, p[2], values[2], addUp)
+				time.Sleep(10 * time.Second)
+				if hasSnapshot {
+					expectNoService(t, values[2])
+				} else {
+					expectReads(t, 4096, values...)
+				}
+			})
+		})
+	}
+}
+
+type unhashedCodec struct{}
+
+func (unhashedCodec) Marshal(v any) ([]byte, error)      { return json.Marshal(v) }
+func (unhashedCodec) Unmarshal(data []byte, v any) error { return json.Unmarshal(data, v) }
+
+func TestAVerdictEndsWhenARestartHasCorrectedTheState(t *testing.T) {
+	for name, version := range map[string]uint32{"the same program": 0, "a new program": 1} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				p := w.Processes(3)
+				values := openWithWrong(t, p, 2)
+				drift(t, values[0])
+				p[2].Options.Version = version
+				values[2] = restartSum(t, p[2], values[2], addThousandfold)
+				time.Sleep(10 * time.Second)
+				expectNoService(t, values[2])
+				values[2] = restartSum(t, p[2], values[2], addUp)
+				time.Sleep(3 * time.Second)
+				expectReads(t, 1, values...)
 			})
 		})
 	}

@@ -17,6 +17,11 @@ func (a *applier) compare(c *Compare) {
 			a.hashes.wanted = c.Index
 			a.hashIfWanted()
 		}
+	case node.SubjectHashRequest:
+		if a.hashes.demanded <= a.applied { // a member that lags must reach one of the indices
+			a.hashes.demanded = c.Index
+			a.hashIfWanted()
+		}
 	case node.SubjectSkipped:
 		if len(a.skipQuestions) < SkipMax && !slices.Contains(a.skipQuestions, c.Index) {
 			a.skipQuestions = append(a.skipQuestions, c.Index)

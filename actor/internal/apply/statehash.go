@@ -15,7 +15,7 @@ const (
 	// hashCostPerEntry is the time that a busy member spends on hashes, for each entry at most.
 	hashCostPerEntry = time.Microsecond
 	// leaderStallMax is the time for which a leader may hold up commands for a hash. If its machine
-	// needs longer, only the followers compare, for whom no proposal waits.
+	// needs longer, only the followers compare, for whom no proposal waits, until results differ.
 	leaderStallMax = 100 * time.Millisecond
 )
 
@@ -26,6 +26,8 @@ type stateHashes struct {
 	machine machine.StateHasher // or nil
 	// wanted is the index of the newest request, or zero.
 	wanted node.Index
+	// demanded is the index of a request that even a leader with a slow capture follows, or zero.
+	demanded node.Index
 	// stall is the time that the last capture of the state has taken, for a hash or a snapshot.
 	stall time.Duration
 	// last is the newest hash, or nil. The child that computes it writes both fields.
@@ -42,8 +44,10 @@ func (a *applier) nextStop() node.Index {
 		return a.applied + runEntriesMax
 	}
 	stop := (a.applied/a.ChecksumEntries + 1) * a.ChecksumEntries
-	if a.hashes.wanted > a.applied {
-		return min(stop, a.hashes.wanted)
+	for _, index := range [...]node.Index{a.hashes.wanted, a.hashes.demanded} {
+		if index > a.applied {
+			stop = min(stop, index)
+		}
 	}
 	return stop
 }
@@ -64,9 +68,16 @@ func (a *applier) hashIfDue() {
 }
 
 func (a *applier) hashIfWanted() {
-	if h := &a.hashes; h.wanted != 0 && h.wanted == a.applied && !h.isRunning.Load() {
+	h := &a.hashes
+	if a.applied == 0 || h.isRunning.Load() || a.applied != h.wanted && a.applied != h.demanded {
+		return
+	}
+	a.hash()
+	if h.wanted == a.applied {
 		h.wanted = 0
-		a.hash()
+	}
+	if h.demanded == a.applied {
+		h.demanded = 0
 	}
 }
 
@@ -82,7 +93,7 @@ func (a *applier) hash() {
 		a.ctx.Send(a.Member, &same)
 		return
 	}
-	if h.stall > leaderStallMax && a.IsLeader.Load() {
+	if h.stall > leaderStallMax && a.IsLeader.Load() && h.demanded != a.applied {
 		return
 	}
 	child := &hashActor{hashes: h, member: a.Member}
