@@ -60,7 +60,7 @@ var imports = map[string]string{
 	"internal/verdict": "actor raftpb internal/keeper internal/raftstatus",
 	"mailbox":          "protoactor",
 	"node":             "",
-	"persist": "node internal/descriptors internal/disk internal/idle internal/locks " +
+	"persist": "unix node internal/descriptors internal/disk internal/idle internal/locks " +
 		"hclog",
 	"raftactortest": ". actor internal",
 	"raftpb":        "node protoactor protobuf",
