@@ -2,6 +2,7 @@ package raftctl
 
 import (
 	"bytes"
+	"encoding/json"
 	"strconv"
 	"unicode"
 	"unicode/utf8"
@@ -53,8 +54,12 @@ func (c *dumpCommand) Run(out *printer) error {
 	return out.faults(found)
 }
 
-// readable returns a command as it is if it is text, and otherwise in quotes with escapes.
+// readable returns a command as it is if it is text, and otherwise in quotes with escapes. It omits
+// the carriage return with which the default encoding ends JSON.
 func readable(command []byte) string {
+	if json.Valid(command) {
+		command = bytes.TrimSuffix(command, []byte("\r"))
+	}
 	isHidden := func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
 	if bytes.ContainsFunc(command, isHidden) {
 		return strconv.Quote(string(command))

@@ -32,19 +32,21 @@ type Origin uint8
 const (
 	// OriginUnknown is that of a group without any command.
 	OriginUnknown Origin = iota
-	// OriginOld also stands for a group whose first command had no place for a time.
+	// OriginOld also stands for a group whose first command had no stamp for another reason.
 	OriginOld
 	OriginNew
 )
 
-// A stamp is white space after a command whose type has times. The two releases write none.
+// A stamp is white space after a command in JSON. The two releases write none, and 0.4 and 0.5 only
+// if the type has times. But a later release of the program may add the first time, when the origin
+// is decided. So every command gets a stamp.
 const stampOfNew, stampOfLocal = '\r', '\n'
 
 // metaTime is the name of the time in raftactor.Meta, which no command in the log has.
 const metaTime = "meta.time"
 
-// needsStamp reports whether the JSON of a command may have a time.
-func (p *plan) needsStamp() bool { return p.asMessage() == nil && p.encodesTimes(map[*plan]bool{}) }
+// needsStamp reports whether a command is JSON.
+func (p *plan) needsStamp() bool { return p.asMessage() == nil }
 
 func (p *plan) encodesTimes(seen map[*plan]bool) bool {
 	if !p.hasTimes || seen[p] {
@@ -57,10 +59,10 @@ func (p *plan) encodesTimes(seen map[*plan]bool) bool {
 		func(f field) bool { return f.name != metaTime && f.plan.encodesTimes(seen) })
 }
 
-// stampOf returns the stamp for a command of a type, or "" if it needs none.
+// stampOf returns the stamp for a command of a type, or "" if it is a protobuf message.
 func (s Settings) stampOf(p *plan) string {
 	switch {
-	case !p.hasTimes || !p.isStamped():
+	case p.asMessage() != nil:
 		return ""
 	case s.Zones == ZonesLocal:
 		return string(stampOfLocal)

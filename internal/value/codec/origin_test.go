@@ -54,6 +54,7 @@ func TestTimesOfCommandsKeepTheZonesOfTheirGroup(t *testing.T) {
 	first, _ := json.Marshal(command)
 	marked := []byte(strings.TrimSuffix(string(first), "}") + ",\"None\":{}\r\t}")
 	stamped, _ := Settings{}.MarshalCommand(command)
+	timeless, _ := Settings{}.MarshalCommand(new(7))
 	local, _ := Settings{Zones: ZonesLocal}.MarshalCommand(command)
 	for name, c := range map[string]struct {
 		first, command []byte
@@ -70,6 +71,8 @@ func TestTimesOfCommandsKeepTheZonesOfTheirGroup(t *testing.T) {
 		"while others confirm":       {first, append(marked, stampOfLocal), ZonesByOrigin, "LLLL", true},
 		"beside a member of 065d517": {first, stamped, ZonesFixed, "FFFF", false},
 		"a new group":                {stamped, stamped, ZonesByOrigin, "FFFF", false},
+		"its first time":             {timeless, stamped, ZonesByOrigin, "FFFF", false},
+		"the same, begun by bfb7623": {[]byte("7"), stamped, ZonesByOrigin, "LLLL", true},
 		"an old client of it":        {stamped, first, ZonesByOrigin, "FFFF", false},
 		"a later option":             {stamped, stamped, ZonesLocal, "FFFF", false},
 		"a new group that is local":  {local, local, ZonesLocal, "LLLL", false},
@@ -159,12 +162,13 @@ func TestASnapshotKeepsTheOrigin(t *testing.T) {
 }
 
 // The bytes are the format.
-func TestOnlyACommandWithAPlaceForATimeHasAStamp(t *testing.T) {
+func TestEveryCommandInJSONHasAStamp(t *testing.T) {
 	type meta struct {
 		Time time.Time `json:"meta.time,omitzero"`
 	}
 	for want, command := range map[string]any{
-		"7": new(7), "{}": &struct{ meta }{}, "null\r": new([]*day), "{}\r": &map[time.Time]int{},
+		"7\r": new(7), "{}\r": &struct{ meta }{}, "null\r": new([]*day),
+		"\b\a":               wrapperspb.Int32(7),
 		`{"At":null}` + "\r": &struct{ At *time.Time }{},
 	} {
 		if got, err := marshalCommand(command); string(got) != want || err != nil {
