@@ -18,7 +18,7 @@ type resultWindow struct {
 }
 
 const (
-	sessionBytesMaxDefault = 64 << 20
+	sessionBytesMaxDefault = session.BytesMaxDefault
 	// sessionShare is the part of the group's limit that one client plans for. The rest is for
 	// other clients, and for results that are larger than the recent ones.
 	sessionShare = 4

@@ -96,7 +96,8 @@ type Limits struct {
 	CommandBytesMax int
 	// SessionsMax and SessionBytesMax limit the number of sessions in the group and the size of
 	// their results. The group evicts the session that has not been used for the longest time. The
-	// leader's values apply whenever a session is opened. Defaults 4,096 and 64 MiB.
+	// leader's values apply whenever a session is opened, and the size of the leader's results
+	// counts. Defaults 4,096 and 64 MiB.
 	SessionsMax, SessionBytesMax int
 	// UncommittedBytesMax limits the size of a leader's entries that are not committed, or not on
 	// its own disk. Default 64 MiB.

@@ -41,6 +41,8 @@ func (r *raftActor) handleControl(message any) {
 		}
 	case *apply.Found:
 		r.comparisons.onFound(m)
+	case *apply.EvictionDue:
+		r.executor.evictions.due = m
 	case *apply.SnapshotDeferred:
 		r.snapshots.snapshotDeferred(m)
 	case *apply.TrialFailed:

@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"example.com/raftactor/actor/internal/request"
-	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/node"
 )
 
@@ -30,6 +29,7 @@ type executor struct {
 
 	rollCalls rollCalls
 	streams   commandStreams
+	evictions evictions
 }
 
 // execute starts a request that this member handles itself.
@@ -38,8 +38,7 @@ func (e *executor) execute(c *request.Request) {
 	case request.Propose, request.OpenSession:
 		command := c.Payload
 		if c.Kind == request.OpenSession {
-			command = session.EncodeOpenSession(e.random.Uint64(), e.cfg.SessionsMax,
-				e.cfg.SessionBytesMax)
+			command = e.openingEntry(e.cfg.SessionsMax)
 		}
 		if rejected := e.diskRoom.take(command, len(e.turnProposals) == 0); rejected != nil {
 			c.Reject(e.system, rejected)
@@ -74,6 +73,7 @@ func (e *executor) execute(c *request.Request) {
 
 // submitProposals passes all proposals of the turn to the node as one event.
 func (e *executor) submitProposals() {
+	e.evictIfDue()
 	if len(e.turnProposals) == 0 {
 		return
 	}
@@ -101,6 +101,9 @@ func (e *executor) passToApplier(c *request.Request, index Index, term Term) {
 func (e *executor) onRejected(a *node.Rejected) {
 	if errors.Is(a.Err, node.ErrNothingToSnapshot) {
 		return // the requests wait for the snapshot in progress
+	}
+	if e.stepRequests == nil {
+		return // an eviction has no request
 	}
 	rejected := e.rejecter.rejection(a.Err)
 	if rejected.Code == Code_OVERLOADED {
@@ -136,6 +139,9 @@ func (e *executor) transferEnded(a *node.TransferEnded) {
 
 // onAccepted passes the requests whose entries are in the log to the applier.
 func (e *executor) onAccepted(a *node.Accepted) {
+	if e.stepRequests == nil {
+		return // an eviction has no request
+	}
 	for i, c := range e.stepRequests[a.Offset:][:a.Count] {
 		e.passToApplier(c, a.First+Index(i), a.Term)
 	}

@@ -24,7 +24,7 @@ func classify(message any) (lane mailbox.Lane, bytes int) {
 		*apply.Started, apply.Progressed, *apply.Restored, *apply.SnapshotEnded,
 		*apply.SnapshotDeferred, *apply.Found, *apply.TrialFailed, snapshotDamaged, snapshotStalled,
 		*logread.Result, *subscribe.LogRequest, *request.Returned, connectivityChanged,
-		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum:
+		*transfer.Sent, *transfer.Received, *memberStatus, *node.ResultChecksum, *apply.EvictionDue:
 		return mailbox.Control, 0
 	case *request.Request:
 		return mailbox.Request, m.Bytes()

@@ -29,7 +29,7 @@ func (acceptingMachine) Apply(machine.Command) ([]byte, error) { return nil, nil
 func newApplier() *applier {
 	a := New(Config{
 		Hub: new(subscribe.Hub), Stats: new(stats.Member), UnappliedBytesMax: 1 << 20,
-		ChecksumEntries: 4096, IsOutvoted: new(atomic.Bool),
+		ChecksumEntries: 4096, IsOutvoted: new(atomic.Bool), IsLeader: new(atomic.Bool),
 	}).(*applier)
 	a.machine = acceptingMachine{}
 	return a

@@ -68,6 +68,7 @@ func (a *applier) apply(entries []node.Entry) error {
 		a.unreportedBytes = 0
 		a.ctx.Send(a.Member, Progressed{})
 	}
+	a.reportEviction()
 	a.answerSkipQuestions()
 	a.dropOutdatedFailures()
 	if !a.isAhead() {
@@ -147,7 +148,8 @@ func (a *applier) prepare(e *node.Entry, s *step) error {
 	case err != nil:
 		return err
 	case c.Kind == session.KindOpenSession:
-		s.reply.Index, s.reply.SessionBytesMax = node.Index(a.sessions.Open(&c)), c.BytesMax
+		s.reply.Index = node.Index(a.sessions.Open(&c))
+		s.reply.SessionBytesMax = a.sessions.BytesMax()
 		return nil
 	case c.Kind == session.KindSessionCommand:
 		if verdict, known := a.sessions.Check(&c.CommandID); verdict != session.Apply {

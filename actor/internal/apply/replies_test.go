@@ -76,6 +76,7 @@ func TestTheApplierAnswersEachRequestOnce(t *testing.T) {
 			Config: Config{
 				System: system, Stats: &stats.Member{}, Hub: &subscribe.Hub{},
 				UnappliedBytesMax: 1 << 30, IsOutvoted: new(atomic.Bool),
+				IsLeader: new(atomic.Bool),
 			},
 			results: blockChecksum{entries: 1 << 20},
 		}

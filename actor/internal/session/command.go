@@ -10,7 +10,7 @@ import (
 const (
 	KindCommand        byte = iota // command
 	KindSessionCommand             // session, sequence, sequence - lowest, command
-	KindOpenSession                // session, most sessions, most bytes of results
+	KindOpenSession                // session, most sessions, most bytes of results | byEntry
 )
 
 const (
@@ -62,7 +62,7 @@ func EncodeSessionCommand(id CommandID, command []byte) []byte {
 func EncodeOpenSession(session uint64, sessionsMax, bytesMax int) []byte {
 	encoded := binary.AppendUvarint([]byte{KindOpenSession}, session)
 	encoded = binary.AppendUvarint(encoded, uint64(sessionsMax))
-	return binary.AppendUvarint(encoded, uint64(bytesMax))
+	return binary.AppendUvarint(encoded, uint64(bytesMax)|byEntry)
 }
 
 // A Command is a decoded command. SessionsMax and BytesMax are set for KindOpenSession.

@@ -12,8 +12,17 @@
 // further kind of entry in package node. A program that meets a kind of a newer release stops,
 // instead of misreading the command and diverging.
 //
-// The size of the stored results normally counts for the eviction of sessions. But a member with a
-// durable machine may lack a result, and one that applies batches gets the results too late. All
-// members must still evict the same sessions. With these machines, results therefore evict no
-// session: the table drops their data instead ([Table.DropsData]).
+// A command of an evicted session has no effect. But results are not in the log, and the next
+// release of a program may compute larger or smaller ones. If their size evicted sessions, a replay
+// would lose acknowledged commands, or apply rejected attempts. So only entries evict: when the
+// results in the leader's own table exceed the limit, the leader appends an opening entry with a
+// lower limit on the number of sessions (eviction.go). No client uses the session of that entry,
+// and the next opening raises the limit again. All releases apply such an entry alike.
+//
+// Up to release 0.5, the size of results did evict sessions. The last opening entry says which rule
+// holds, so old logs keep their effect, and a leader of 0.5 brings its rule back for all members.
+//
+// A member with a durable machine may lack a result, and one that applies batches gets the results
+// late. With these machines, the data of results counts under neither rule: the table drops it
+// instead ([Table.DropsData]).
 package session

@@ -14,8 +14,8 @@ type Table struct {
 	sessions map[uint64]*list.Element // of *session
 	// byUse has the sessions. The one that has not been used for the longest time comes first.
 	byUse list.List
-	// sessionsMax and bytesMax are the limits of the newest session. bytes is the size of all
-	// results.
+	// sessionsMax and bytesMax are the limits of the newest session. bytesMax includes the bit
+	// byEntry. bytes is the size of all results.
 	sessionsMax, bytesMax, bytes uint64
 	// dataBytes is the part of bytes that the results' Data has.
 	dataBytes uint64
@@ -36,6 +36,8 @@ type session struct {
 	results []Result
 	first   int
 	bytes   uint64
+	// shedTo is a sequence below which no result has Data.
+	shedTo uint64
 }
 
 // A Result is the outcome of a command. Index 0 means that it was not applied.
@@ -109,6 +111,7 @@ func (s *session) dataBytes() uint64 {
 }
 
 // evict removes the sessions that have not been used for the longest time, until the limits hold.
+// With the bit byEntry, the limit on bytes always holds.
 func (t *Table) evict() {
 	for t.Len() > 0 && (uint64(t.Len()) > t.sessionsMax || t.countedBytes() > t.bytesMax) {
 		s := t.byUse.Remove(t.byUse.Front()).(*session)
@@ -116,7 +119,7 @@ func (t *Table) evict() {
 		t.bytes -= s.bytes
 		t.dataBytes -= s.dataBytes()
 	}
-	if t.dataBytes > t.bytesMax {
+	if t.DropsData && t.dataBytes > t.BytesMax() {
 		t.dropData()
 	}
 }
@@ -131,14 +134,19 @@ func (t *Table) countedBytes() uint64 {
 // dropData drops the results of the least recently used sessions. It makes room for many more, so
 // that it runs rarely.
 func (t *Table) dropData() {
-	for e := t.byUse.Front(); t.dataBytes > t.bytesMax/2; e = e.Next() {
+	for e := t.byUse.Front(); t.dataBytes > t.BytesMax()/2; e = e.Next() {
 		s := e.Value.(*session)
-		for i := s.first; i < len(s.results) && t.dataBytes > t.bytesMax/2; i++ {
-			if r := &s.results[i]; len(r.Data) > 0 {
-				t.setData(s, r, nil)
-				r.Term, r.Detail = TermLost, nil
-			}
+		for i := s.first; i < len(s.results) && t.dataBytes > t.BytesMax()/2; i++ {
+			t.dropResult(s, &s.results[i])
 		}
+	}
+}
+
+// dropResult keeps only the fact that a command was applied.
+func (t *Table) dropResult(s *session, r *Result) {
+	if len(r.Data) > 0 {
+		t.setData(s, r, nil)
+		r.Term, r.Detail = TermLost, nil
 	}
 }
 
@@ -195,6 +203,8 @@ func (t *Table) SetResult(id *CommandID, r Result) {
 	s.bytes += uint64(len(r.Data))
 	t.bytes += s.bytes - before
 	t.dataBytes += uint64(len(r.Data))
+	s.shedTo = min(s.shedTo, id.Sequence)
+	t.shed(s)
 	t.evict()
 }
 

@@ -150,6 +150,7 @@ func FuzzDecode(f *testing.F) {
 			again = EncodeSessionCommand(frame.CommandID, frame.Data)
 		case KindOpenSession:
 			again = EncodeOpenSession(frame.Session, int(frame.SessionsMax), int(frame.BytesMax))
+			frame.BytesMax |= byEntry
 		}
 		if got, err := Decode(again); err != nil || !reflect.DeepEqual(got, frame) {
 			t.Errorf("%x is %+v, and again %+v, %v", b, frame, got, err)
