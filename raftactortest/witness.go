@@ -86,10 +86,11 @@ func (w *witness) onApplied(process string, a persystem.Applied) {
 			first.start, own.start = first.start[1:], own.start[1:]
 		}
 		w.fail(a.Group, fmt.Sprintf("the command at index %d has different results: the apply "+
-			"function is not deterministic, an upgrade has changed the effect of old commands, or "+
-			"it needs a higher Options.Version\ncommand: %s\nresult in %s: %s\nresult in %s: %s",
-			a.Index, quote(startOf(a.Command)), first.process, quote(first.start), process,
-			quote(own.start)))
+			"function is not deterministic, the result is encoded in a random order, an upgrade "+
+			"has changed the effect of old commands, or it needs a higher Options.Version\n"+
+			"command: %s\nresult in %s: %s\nresult in %s: %s",
+			a.Index, quote(strings.TrimSuffix(startOf(a.Command), "\r")), first.process,
+			quote(first.start), process, quote(own.start)))
 	}
 }
 
