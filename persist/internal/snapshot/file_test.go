@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"example.com/raftactor/node"
@@ -27,7 +28,7 @@ func (f *memoryFile) ReadAt(p []byte, off int64) (int, error) {
 
 func (f *memoryFile) WriteAt(p []byte, off int64) (int, error) {
 	if end := int(off) + len(p); end > len(f.data) {
-		f.data = append(f.data, make([]byte, end-len(f.data))...)
+		f.data = slices.Grow(f.data, end-len(f.data))[:end]
 	}
 	return copy(f.data[off:], p), nil
 }

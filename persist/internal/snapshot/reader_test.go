@@ -371,22 +371,16 @@ func TestAFailedReadIsNotDamage(t *testing.T) {
 	}
 }
 
-// discard is a file that keeps only its size.
-type discard struct {
-	memoryFile
-	size int64
-}
+// discard is a file that keeps nothing.
+type discard struct{ memoryFile }
 
-func (d *discard) WriteAt(p []byte, off int64) (int, error) {
-	d.size = max(d.size, off+int64(len(p)))
-	return len(p), nil
-}
+func (*discard) WriteAt(p []byte, _ int64) (int, error) { return len(p), nil }
 
 // State is as long as it likes; memory is not.
 func TestStreamingTakesTheMemoryOfAChunk(t *testing.T) {
 	const total, bytesMax = 64 << 20, 1 << 20
 	piece := make([]byte, 100_000)
-	file := &discard{}
+	file := &memoryFile{make([]byte, 0, total+bytesMax)}
 	if allocated := allocatedBy(func() {
 		w, err := create(file, header())
 		mustDo(t, err)
@@ -396,7 +390,7 @@ func TestStreamingTakesTheMemoryOfAChunk(t *testing.T) {
 		}
 		commit(t, w)
 	}); allocated > bytesMax {
-		t.Errorf("writing %d bytes allocates %d", file.size, allocated)
+		t.Errorf("writing %d bytes allocates %d", total, allocated)
 	}
 	read := &memoryFile{fileOf(t, header(), make([]byte, total))}
 	if allocated := allocatedBy(func() {

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"example.com/raftactor/node"
+	"example.com/raftactor/persist/internal/format"
 	"example.com/raftactor/persist/internal/vfs"
 )
 
@@ -18,8 +19,8 @@ const syncBytesMax = 1 << 20
 
 var errEnded = errors.New("persist: the snapshot has been committed or aborted")
 
-// A writer writes a snapshot to a temporary file, which gets its name when it is durable. Only one
-// goroutine uses it at a time.
+// A writer writes a snapshot to a temporary file, which gets its name when it is durable and has
+// been read back. Only one goroutine uses it at a time.
 type writer struct {
 	dir  *Dir
 	name string // without ending
@@ -129,6 +130,7 @@ func (w *writer) Commit() (any, error) {
 	w.flush()
 	w.write(appendFooter(nil, w.salt, w.size))
 	w.do("syncing", w.file.Sync)
+	w.do("reading back", func() error { return readBack(w.file) })
 	w.do("closing", w.file.Close)
 	// After a crash the file has one of its names. The next store deletes it if no record refers to
 	// it.
@@ -148,6 +150,23 @@ func (w *writer) Commit() (any, error) {
 	}
 	w.committed, w.err = true, errEnded
 	return w.name + Suffix, nil
+}
+
+// readBack checks all checksums of a synced file, which is about to replace the log. Its error is
+// no DamageError, whose remedy is a repair: the store itself is intact.
+func readBack(file vfs.File) error {
+	vfs.DropCache(file)
+	r, err := newReader(file)
+	if err == nil {
+		err = r.verify()
+	}
+	if damage, ok := errors.AsType[*format.DamageError](err); ok {
+		err = fmt.Errorf("it is not as it was written, at offset %d: %s", damage.Offset, damage.Detail)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; the file is discarded: check the disk and the memory of this host", err)
+	}
+	return nil
 }
 
 // Abort implements [node.SnapshotWriter]. The next store deletes a file that cannot be deleted now.
