@@ -24,6 +24,7 @@ func (h *handle) Remove(ctx context.Context, id uint64) error {
 
 // Leave removes this member from the group, deletes its data, and closes it. If it is opened again
 // with Options.Join, it is a new member. Otherwise it stays removed, and founds no second group.
+// It first waits for the accepted commands, as Close does.
 //
 // If ctx ends after the removal, as beside a hanging disk, Leave returns the error of ctx, and the
 // rest continues in the background. Call it again to wait for that.
@@ -34,6 +35,7 @@ func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
 	}
+	h.group.AwaitCommands(ctx)
 	return h.member.Leave(ctx)
 }
 

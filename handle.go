@@ -89,6 +89,11 @@ func (h *handle) Err() error {
 
 // Close stops this member. The others continue: if it leads, they elect another leader at once. The
 // error is that of ctx, or of the store. If ctx ends first, the member stops in the background.
+//
+// Close first rejects new commands, and waits for the outcomes of the accepted ones, but not for
+// their callbacks. It gives them up after half of the time of ctx, or when none has been applied
+// for 5 s, and then logs their number.
 func (h *handle) Close(ctx context.Context) error {
+	h.group.FinishCommands(ctx)
 	return h.self.Close(ctx)
 }

@@ -69,12 +69,14 @@ type source struct {
 	load func() (raft.View, raft.Index, error)
 	// check restores the snapshot of load as a trial. It is nil if the view checks itself.
 	check func(snapshot io.Reader) error
+	// checker checks commands as the machines will. It is nil if only a machine can.
+	checker raft.CommandChecker
 }
 
 // valueSource returns the source of a value. The import may be nil.
 func valueSource(m *value.Machine, i *Import) source {
 	if i == nil {
-		return source{newMachine: m.NewMachine}
+		return source{checker: m, newMachine: m.NewMachine}
 	}
 	load := func() (view raft.View, index raft.Index, err error) {
 		view, err = m.ViewOfNew(func(state any) error {
@@ -83,7 +85,7 @@ func valueSource(m *value.Machine, i *Import) source {
 		})
 		return view, index, err
 	}
-	return source{newMachine: m.NewMachine, load: load}
+	return source{checker: m, newMachine: m.NewMachine, load: load}
 }
 
 // machineSource returns the source of the program's own machine. The import may be nil.
@@ -92,7 +94,7 @@ func machineSource(newMachine func() raft.Machine, i *Import) source {
 		return source{newMachine: newMachine}
 	}
 	m := &importedMachine{Import: i, newMachine: newMachine}
-	return source{m.next, m.fill, m.check}
+	return source{newMachine: m.next, load: m.fill, check: m.check}
 }
 
 // An importedMachine fills the program's own machine. fill and check are called before next, if at

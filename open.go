@@ -80,12 +80,16 @@ func (o Options) spawn(
 		o.ID = uint64(founder.ID)
 	}
 	skip, _ := parseSkip(o.Skip, name) // the options are valid
+	versions := &versionCheck{own: o.Version}
+	if machines.checker != nil { // commands may come before the member has its state machine
+		versions.use(machines.checker)
+	}
 	own, err := member.Start(system, h, member.Config{
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 		Skip: skip.named, Priority: o.Priority, Import: machines.load,
-		CheckImport: machines.check, InFlight: o.inFlight(),
-	}, skip.onTrial(machines.newMachine, failureNotes(o.Dir, name)))
+		CheckImport: machines.check, InFlight: o.inFlight(), MinVersion: o.minVersion(versions),
+	}, skip.onTrial(versions.watch(machines.newMachine), failureNotes(o.Dir, name)))
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: opening %q: %w", name, err)
 	}
@@ -160,7 +164,7 @@ func (p *program) openLocal(
 // one of its members, or of several, separated by commas. The client finds the others. Read and
 // Watch fetch the whole state, and a [Query] only its answer. Of the options, only TLS, Insecure,
 // Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, InFlightMax,
-// InFlightBytesMax, Limits and Logger apply, and this process needs no port.
+// InFlightBytesMax, OrderPerActor, Limits and Logger apply, and this process needs no port.
 func Connect[S, C, R any](
 	system *actor.ActorSystem, name, members string, o Options, apply func(*S, C) (R, error),
 ) (*Value[S, C, R], error) {
@@ -179,7 +183,7 @@ func (p *program) connect(
 		o.Address != "" || o.Listen != "" || o.Learner {
 		err = errors.Join(err, errors.New("a value without a member only has the options TLS, "+
 			"Insecure, Version, Codec, Strict, TimeZones, Remote, PeerTimeout, QueueBytesMax, "+
-			"InFlightMax, InFlightBytesMax, Limits and Logger"))
+			"InFlightMax, InFlightBytesMax, OrderPerActor, Limits and Logger"))
 	}
 	var h *host.Host
 	if err == nil {
@@ -188,11 +192,13 @@ func (p *program) connect(
 	if err != nil {
 		return untypedValue{}, fmt.Errorf("raftactor: connecting to %q: %w", name, err)
 	}
+	versions := &versionCheck{own: o.Version}
 	g := group.Connect(system, group.Config{
 		Name: name, Contacts: host.SplitList(members), Version: o.Version, Logger: o.Logger,
-		InFlight: o.inFlight(),
+		InFlight: o.inFlight(), MinVersion: o.minVersion(versions),
 	})
 	core := value.Connect(g.Group, o.valueConfig(system, name, p))
+	versions.use(core)
 	return untypedValue{clientHandle(g, h), core}, nil
 }
 

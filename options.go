@@ -73,6 +73,10 @@ type Options struct {
 	// commands. Commands of this process then wait until all members have this version, unless they
 	// are a [VersionedCommand]. Older programs can be members until a command has needed it.
 	Version uint32
+	// OrderPerActor lets a command that waits for a Version hold up only the later commands of its
+	// own actor, or those of Submit. Without it, all commands of Ask and Submit have one order, and
+	// such a command fails after a second if it holds up another one.
+	OrderPerActor bool
 	// Skip are commands at which apply fails, each as GROUP:INDEX, with commas: "bank:4711". Set it
 	// on all members, and keep it until the problem SKIPPING has ended on each. Other groups and
 	// clients ignore it. An index without a group is skipped only where its command fails.
@@ -99,7 +103,8 @@ type Options struct {
 	PeerTimeout   time.Duration
 	QueueBytesMax int
 	// InFlightMax and InFlightBytesMax limit the commands that this value or member has sent, and
-	// that have no result yet: see [raft.ClientConfig]. Defaults 4,096 and 64 MiB.
+	// that have no result yet: see [raft.ClientConfig]. Defaults 4,096 and 64 MiB. Further commands
+	// of Ask wait, up to InFlightBytesMax again. If InFlightMax is set, they fail at once instead.
 	InFlightMax, InFlightBytesMax int
 	// Limits are times and sizes that few programs change. They are the same on all members.
 	Limits raft.Limits

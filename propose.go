@@ -19,7 +19,10 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // Ask is [Value.Propose] for actors. It returns at once. done is called in a later turn of the same
 // actor, with the present message and sender in ctx. If the actor has stopped or restarted by then,
 // done is not called; the command may be applied nevertheless. The command times out after
-// Options.Limits.RequestTimeout. done may be nil.
+// Options.Limits.RequestTimeout. done may be nil. A failure that reaches no callback is logged and
+// counted. An error of the apply function is a result, and no such failure.
+//
+// A burst of commands waits for room, up to Options.InFlightBytesMax.
 //
 // The commands have the order of [Value.Submit], and the callbacks of one actor run in the order of
 // its calls.

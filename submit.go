@@ -15,6 +15,7 @@ import (
 //
 // The commands of Submit and [Value.Ask] are applied in the order of the calls, also through
 // failovers. A command that fails does not stop the later ones, and is never applied after them.
+// With Options.OrderPerActor, each actor has its own order, and so has Submit.
 func (v *Value[S, C, R]) Submit(ctx context.Context, command C) *Proposal[R] {
 	p := &Proposal[R]{decode: v.proposer.decode}
 	encoded, err := v.proposer.encode(command)

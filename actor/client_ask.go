@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/askqueue"
 	"example.com/raftactor/internal/reenter"
 	"example.com/raftactor/internal/tracing"
 )
@@ -15,15 +16,16 @@ const askTimeout = 5 * time.Second
 // Ask is [Client.Propose] for actors, with a timeout of 5 s. It returns at once. done is called in
 // a later turn of the same actor, with the present message and sender in ctx. If the actor has
 // stopped or restarted by then, done is not called; the command may be applied nevertheless.
-// done may be nil, and the caller may reuse command at once.
+// done may be nil, and the caller may reuse command at once. A failure that reaches no callback is
+// logged and counted.
+//
+// A burst of commands waits for room, up to [ClientConfig].InFlightBytesMax.
 //
 // The commands have the order of [Client.ProposeAsync], and the callbacks of one actor run in the
 // order of its calls.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(Result, error)) {
-	finish := reenter.OrderedCallback(ctx, &c.asks, done)
-	timeout := tracing.WithMessage(c.askTimeout.Context(), ctx)
-	err := c.TryProposeAsync(timeout, command, finish)
-	if err != nil && finish != nil {
-		finish(Result{}, err)
-	}
+	askqueue.Of(c).Ask(ctx.Self(), askqueue.Command[Result]{
+		Context: tracing.WithMessage(c.askTimeout.Context(), ctx), Data: command,
+		Done: reenter.OrderedCallback(ctx, &c.asks, done),
+	})
 }

@@ -57,6 +57,7 @@ func (w *clientWorker) complete(o *clientRequest) {
 	case o.done != nil:
 		o.done <- struct{}{}
 	case o.callback == nil:
+		w.client.reportFailure(Result{}, o.err)
 		o.inflight.release(o)
 	case !o.isOrdered:
 		w.call(o)

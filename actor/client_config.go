@@ -31,10 +31,12 @@ type ClientConfig struct {
 	// command.
 	Version *uint32
 	// InFlightMax limits the proposals in flight, and also the other requests. Further ones wait.
-	// Default 4,096, at most 65,535.
+	// Default 4,096, at most 65,535. If it is set, a further command of [Client.Ask] fails at once
+	// with [ErrOverloaded].
 	InFlightMax int
 	// InFlightBytesMax limits the bytes of the commands in flight, and also those of other
-	// requests. Further ones wait. A larger one is sent alone. Default 64 MiB.
+	// requests. Further ones wait. A larger one is sent alone. The commands of [Client.Ask] that
+	// wait may take as much memory again. Default 64 MiB.
 	InFlightBytesMax int
 	// Logger gets the client's log records. Default: the actor system's logger.
 	Logger hclog.Logger

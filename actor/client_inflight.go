@@ -26,6 +26,7 @@ type inflightRequests struct {
 
 	oldest, newest *clientRequest
 	next           uint64 // number
+	applied        uint64 // counts the requests that have succeeded
 	count, bytes   int
 	waiting        []*admission
 	closed         bool
@@ -56,7 +57,7 @@ func (f *inflightRequests) acquire(o *clientRequest, wait bool) error {
 	case f.closed:
 		f.mu.Unlock()
 		return ErrClosed
-	case len(f.waiting) == 0 && f.hasRoom(o):
+	case len(f.waiting) == 0 && f.hasRoom(int(o.bytes)):
 		f.admit(o)
 		f.mu.Unlock()
 		return nil
@@ -90,8 +91,8 @@ func (f *inflightRequests) cancel(a *admission, err error) error {
 }
 
 // hasRoom is called with mu held, as are the methods from here to admitWaiting.
-func (f *inflightRequests) hasRoom(o *clientRequest) bool {
-	return f.count < f.countMax && (f.count == 0 || f.bytes+int(o.bytes) <= f.bytesMax) &&
+func (f *inflightRequests) hasRoom(bytes int) bool {
+	return f.count < f.countMax && (f.count == 0 || f.bytes+bytes <= f.bytesMax) &&
 		f.hasFreeSequence()
 }
 
@@ -169,13 +170,14 @@ func (f *inflightRequests) resolve(o *clientRequest) {
 		f.queue.order.remove(o)
 	}
 	if o.err == nil {
+		f.applied++
 		f.queue.results.record(len(o.reply.Result))
 		f.obstacle = nil
 	}
 }
 
 func (f *inflightRequests) admitWaiting() {
-	for len(f.waiting) > 0 && f.hasRoom(f.waiting[0].request) {
+	for len(f.waiting) > 0 && f.hasRoom(int(f.waiting[0].request.bytes)) {
 		a := f.waiting[0]
 		f.waiting[0] = nil
 		f.waiting = f.waiting[1:]

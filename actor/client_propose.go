@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/askqueue"
 	"example.com/raftactor/internal/async"
 )
 
@@ -25,6 +26,9 @@ type Result struct {
 // Propose has the machines of all members apply a command, and returns the machine's result. The
 // command is copied.
 func (c *Client) Propose(ctx context.Context, command []byte) (Result, error) {
+	if err := askqueue.Of(c).Err(); err != nil {
+		return Result{}, err
+	}
 	o := &clientRequest{
 		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: ctx,
 	}
@@ -48,7 +52,7 @@ func (c *Client) Propose(ctx context.Context, command []byte) (Result, error) {
 // closes the client. When ctx is done, done is called within some 10 ms, even if an earlier command
 // is still in flight.
 func (c *Client) ProposeAsync(ctx context.Context, command []byte, done func(Result, error)) error {
-	return c.proposeAsync(ctx, command, done, true)
+	return askqueue.Of(c).Send(ctx, command, done, true)
 }
 
 // TryProposeAsync is ProposeAsync for callers that must not wait: if there is no room, it returns
@@ -57,7 +61,7 @@ func (c *Client) ProposeAsync(ctx context.Context, command []byte, done func(Res
 func (c *Client) TryProposeAsync(
 	ctx context.Context, command []byte, done func(Result, error),
 ) error {
-	return c.proposeAsync(ctx, command, done, false)
+	return askqueue.Of(c).Send(ctx, command, done, false)
 }
 
 // ProposeFuture is ProposeAsync for actors, which continue with ctx.ReenterAfter. The future has a
@@ -86,23 +90,4 @@ func (c *Client) ProposeFuture(ctx context.Context, command []byte) *actor.Futur
 		return pointer
 	}
 	return any(&future).(*actor.Future)
-}
-
-func (c *Client) proposeAsync(
-	ctx context.Context, command []byte, done func(Result, error), wait bool,
-) error {
-	o := &clientRequest{
-		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: ctx,
-		callback: done, isOrdered: true,
-	}
-	t := c.beginTrace(o)
-	if t == nil {
-		return c.start(o, command, wait)
-	}
-	o.callback = t.endBefore(done)
-	err := c.start(o, command, wait)
-	if err != nil {
-		t.end(Result{}, err)
-	}
-	return err
 }

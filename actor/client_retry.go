@@ -79,9 +79,11 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *Rejected) {
 	case rejected.Code == Code_DEADLINE && !o.isIdempotent() && o.isAboutToExpire():
 		return // the context ends the request, so that its caller finds the context done
 	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
-		o == w.sessionRequest && !w.client.proposals.awaitsSession(),
-		w.holdsUpOthers(o, rejected.Code):
+		o == w.sessionRequest && !w.client.proposals.awaitsSession():
 		w.end(o, nil)
+		return
+	case w.holdsUpOthers(o, rejected.Code):
+		w.end(o, errHoldsUpOthers)
 		return
 	}
 	w.traceRetry(o, rejected.Code)

@@ -59,13 +59,11 @@ func (t *requestTrace) end(r Result, err error) {
 	}
 }
 
-// endBefore returns a callback that ends the trace, and then calls done, unless that is nil.
+// endBefore returns a callback that ends the trace, and then calls done.
 func (t *requestTrace) endBefore(done func(Result, error)) func(Result, error) {
 	return func(r Result, err error) {
 		t.end(r, err)
-		if done != nil {
-			done(r, err)
-		}
+		done(r, err)
 	}
 }
 

@@ -1,6 +1,9 @@
 package raft
 
-import "time"
+import (
+	"errors"
+	"time"
+)
 
 // A command that needs a newer version waits for the upgrade of the group, which may take hours.
 // Meanwhile no later ordered command can be applied, and the session keeps all later results. So
@@ -9,6 +12,9 @@ import "time"
 // refusalTicks is the time after which commands that need a newer version are no longer expected to
 // be accepted soon. A new leader refuses them for a moment, too.
 const refusalTicks = int64(time.Second / clientTick)
+
+var errHoldsUpOthers = errors.New("the command holds up later ones: to let it wait for the " +
+	"upgrade, set Options.OrderPerActor, or give its sender a raft.Client of its own")
 
 // versionRefusals are the recent rejections of commands for their version. Owned by the worker.
 type versionRefusals struct {

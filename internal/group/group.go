@@ -24,6 +24,9 @@ type Config struct {
 	Version uint32
 	// InFlight limits the clients that propose the program's commands.
 	InFlight InFlight
+	// MinVersion returns the version that a command needs. Unless it is nil, each actor's commands
+	// have their own order.
+	MinVersion func(command []byte) uint32
 	// Logger may be nil.
 	Logger hclog.Logger
 }
@@ -46,6 +49,10 @@ type Group struct {
 
 	running context.Context
 	end     context.CancelCauseFunc
+	// accepting ends before running if the accepted commands are finished first.
+	accepting    context.Context
+	endAccepting context.CancelFunc
+	fenced       fencedClients
 	// present outlasts running after a failure.
 	present     context.Context
 	endPresence context.CancelFunc
@@ -58,6 +65,7 @@ type Group struct {
 func New(system *actor.ActorSystem, cfg Config) *Group {
 	g := &Group{system: system, cfg: cfg, contacts: MembersAt(cfg.Name, cfg.Contacts...)}
 	g.running, g.end = context.WithCancelCause(context.Background())
+	g.accepting, g.endAccepting = context.WithCancel(g.running)
 	g.present, g.endPresence = context.WithCancel(context.Background())
 	return g
 }
@@ -65,6 +73,7 @@ func New(system *actor.ActorSystem, cfg Config) *Group {
 // Enter sets the members that get the requests. Call it once.
 func (g *Group) Enter(members ...*actor.PID) {
 	g.entries, g.client = members, g.NewClient(members...)
+	g.setOrder(g.running, g.client)
 	context.AfterFunc(g.running, g.client.Close) // requests end with those of a failed member
 }
 
@@ -85,19 +94,10 @@ func (g *Group) Client() *raft.Client { return g.client }
 // NewClient returns a client of at least one member, whose commands have this program's version.
 func (g *Group) NewClient(members ...*actor.PID) *raft.Client {
 	cfg := raft.ClientConfig{
-		Members: members, Version: &g.cfg.Version,
+		Members: members, Version: &g.cfg.Version, Logger: g.cfg.Logger,
 		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
 	}
 	client, _ := raft.NewClientWithConfig(g.system, cfg) // the configuration is valid
-	return client
-}
-
-// NewFencedClient returns a client whose commands are only accepted in a term.
-func (g *Group) NewFencedClient(term raft.Term) *raft.Client {
-	client, _ := raft.NewClientWithConfig(g.system, raft.ClientConfig{ // the configuration is valid
-		Members: g.entries, Term: term, Version: &g.cfg.Version, Logger: g.cfg.Logger,
-		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
-	})
 	return client
 }
 

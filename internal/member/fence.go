@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/askqueue"
 )
 
 // A Fence proposes commands during one leadership. It is safe for concurrent use.
@@ -21,7 +24,7 @@ type Fence struct {
 }
 
 func (m *Member) newFence(leading context.Context, term raft.Term) *Fence {
-	f := &Fence{member: m, leading: leading, term: term, client: m.NewFencedClient(term)}
+	f := &Fence{member: m, leading: leading, term: term, client: m.NewFencedClient(leading, term)}
 	f.users.Add(1)
 	context.AfterFunc(leading, f.release)
 	return f
@@ -42,19 +45,23 @@ func (f *Fence) Propose(ctx context.Context, command []byte) (raft.Result, error
 	return result, f.leave(err)
 }
 
-// ProposeAsync is Propose without waiting. It calls done exactly once, maybe before it returns.
-// done may be nil.
-func (f *Fence) ProposeAsync(ctx context.Context, command []byte, done func(raft.Result, error)) {
+// Ask is [askqueue.Queue.Ask] within the leadership.
+func (f *Fence) Ask(sender *actor.PID, c askqueue.Command[raft.Result]) {
+	done := c.Done
 	if done == nil {
-		done = func(raft.Result, error) {}
+		done = f.reportFailure
 	}
 	if !f.enter() {
 		done(raft.Result{}, f.ended())
 		return
 	}
-	finish := func(result raft.Result, err error) { done(result, f.leave(err)) }
-	if err := f.client.TryProposeAsync(ctx, command, finish); err != nil {
-		finish(raft.Result{}, err)
+	c.Done = func(result raft.Result, err error) { done(result, f.leave(err)) }
+	askqueue.Of(f.client).Ask(sender, c)
+}
+
+func (f *Fence) reportFailure(_ raft.Result, err error) {
+	if err != nil {
+		askqueue.Of(f.member.Client()).Failures().Report(err)
 	}
 }
 
@@ -70,7 +77,7 @@ func (f *Fence) enter() bool {
 
 func (f *Fence) release() {
 	if f.users.Add(-1) == 0 {
-		f.client.Close()
+		f.member.CloseFencedClient(f.client)
 	}
 }
 

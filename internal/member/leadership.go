@@ -69,13 +69,13 @@ func (l *leadership) current() (context.Context, raft.Term, <-chan struct{}) {
 // returns a context that ends with the leadership, and the term. Its error is that of ctx, or
 // [raft.ErrClosed].
 func (m *Member) AwaitLeadership(ctx context.Context) (context.Context, raft.Term, error) {
-	for ctx.Err() == nil && m.Running().Err() == nil {
+	for ctx.Err() == nil && m.Accepting().Err() == nil {
 		leading, term, begun := m.leadership.current()
 		if leading == nil {
 			select {
 			case <-begun:
 			case <-ctx.Done():
-			case <-m.Running().Done():
+			case <-m.Accepting().Done():
 			}
 		} else if _, err := m.Ready(leading); err == nil {
 			return leading, term, nil

@@ -88,7 +88,7 @@ func (l *life) OnEvent(event any) {
 		l.member.admission.onRemoved()
 		l.probe.schedule()
 	case *raft.LeaderChanged:
-		l.member.leadership.update(l.member.Running(), e)
+		l.member.leadership.update(l.member.Accepting(), e)
 		if e.Leader == 0 {
 			l.probe.schedule()
 		}

@@ -28,6 +28,8 @@ type Config struct {
 	Limits        raft.Limits
 	InFlight      group.InFlight
 	Logger        hclog.Logger
+	// MinVersion is the field of [group.Config].
+	MinVersion func(command []byte) uint32
 	// Import returns the state with which a new group begins, and the index that its commands
 	// follow. If it is nil, a new group is empty.
 	Import func() (raft.View, raft.Index, error)
@@ -59,7 +61,7 @@ func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 func (cfg Config) group() group.Config {
 	return group.Config{
 		Name: cfg.Name, Contacts: cfg.contacts(), Version: cfg.Version, Logger: cfg.Logger,
-		InFlight: cfg.InFlight,
+		InFlight: cfg.InFlight, MinVersion: cfg.MinVersion,
 	}
 }
 

@@ -1,6 +1,7 @@
 package reenter
 
 import (
+	"context"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -16,7 +17,11 @@ func Callback[T any](ctx actor.Context, done func(T, error)) (finish func(T, err
 }
 
 // An Order identifies, by its address, a series of requests whose callbacks keep their order.
-type Order struct{ _ byte }
+type Order struct {
+	// OnUnhandled gets the errors whose callbacks do not run, because their instance has ended. It
+	// must not block, and may be nil.
+	OnUnhandled func(error)
+}
 
 // OrderedCallback is [Callback] for a request of a series. Its turn follows the turns of the
 // actor's earlier requests in that series, whichever has its outcome first.
@@ -46,10 +51,15 @@ type callback[T any] struct {
 	done   func(T, error)
 	result T
 	err    error
+	// handle keeps err from going to OnUnhandled. It may be nil.
+	handle func() bool
 }
 
 func (c *callback[T]) finish(result T, err error) {
 	c.result, c.err = result, err
+	if err != nil && c.order != nil && c.order.OnUnhandled != nil {
+		c.handle = context.AfterFunc(c.instance.life, func() { c.order.OnUnhandled(c.err) })
+	}
 	if i := c.instance; c.release() && i.life.Err() == nil {
 		async.AfterSent(i.system, i.watcher, c.wakeUp.process, c.wakeUp.complete)
 	}
@@ -70,6 +80,9 @@ func (c *callback[T]) call(any, error) {
 		c.next.releaseInTurn()
 	} else if c.order != nil {
 		delete(i.lastTurns, c.order)
+	}
+	if c.handle != nil {
+		c.handle()
 	}
 	c.done(c.result, c.err)
 }

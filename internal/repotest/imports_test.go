@@ -27,9 +27,10 @@ var imports = map[string]string{
 	"cmd":                "internal/raftctl",
 	"internal/raftctl":   "actor raftpb persist remote node internal protoactor protobuf hclog kong",
 	"internal/async":     "internal/locks internal/persystem protoactor protobuf hclog",
+	"internal/askqueue":  "raftpb internal/async internal/tracing protoactor otel",
 	"internal/extension": "actor/machine node internal/descriptors protoactor",
 	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging " +
-		"internal/raftstatus internal/verdict protoactor protobuf hclog",
+		"internal/askqueue internal/raftstatus internal/verdict protoactor protobuf hclog",
 	"internal/member":      "actor raftpb persist node internal protoactor protobuf hclog",
 	"internal/groupfile":   "internal/descriptors",
 	"internal/descriptors": "",
@@ -73,7 +74,7 @@ var imports = map[string]string{
 
 	"internal/value": "actor internal/async internal/extension internal/group internal/member " +
 		"internal/idle internal/locks internal/raftstatus internal/reenter internal/tracing " +
-		"protoactor hclog",
+		"internal/askqueue protoactor hclog",
 	"internal/value/codec":   "internal/descriptors protobuf",
 	"internal/value/feed":    "actor/machine internal/extension",
 	"internal/value/ordered": "internal/value/codec btree",

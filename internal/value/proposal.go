@@ -4,6 +4,7 @@ import (
 	"context"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/askqueue"
 )
 
 // A Proposal is a raftactor.Proposal without its type. Its methods are safe for concurrent use.
@@ -25,7 +26,7 @@ func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure
 		return
 	}
 	v.proposer.starts.wait(ctx)
-	if err := v.group.Client().ProposeAsync(ctx, command, p.finish); err != nil {
+	if err := askqueue.Of(v.group.Client()).Submit(ctx, command, p.finish); err != nil {
 		p.finish(raft.Result{}, err)
 	}
 }

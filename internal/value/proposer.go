@@ -2,12 +2,12 @@ package value
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/askqueue"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
@@ -27,21 +27,22 @@ type Proposer struct {
 // A route leads to the log. It is a [groupRoute] or a [member.Fence].
 type route interface {
 	Propose(ctx context.Context, command []byte) (raft.Result, error)
-	// ProposeAsync calls done exactly once, maybe before it returns. done may be nil.
-	ProposeAsync(ctx context.Context, command []byte, done func(raft.Result, error))
+	// Ask is [askqueue.Queue.Ask].
+	Ask(sender *actor.PID, c askqueue.Command[raft.Result])
 }
 
 // NewProposer returns a proposer whose commands go to any leader of a group.
 func NewProposer(g *group.Group, askTimeout time.Duration) *Proposer {
 	return &Proposer{
 		route: groupRoute{g}, askTimeout: async.NewSharedTimeout(askTimeout), starts: new(gate),
+		asks: reenter.Order{OnUnhandled: askqueue.Of(g.Client()).Failures().Report},
 	}
 }
 
 // Fenced returns a proposer whose commands are only applied within one leadership. They wait for
 // the same subscriptions as those of p.
 func (p *Proposer) Fenced(f *member.Fence) *Proposer {
-	return &Proposer{route: f, askTimeout: p.askTimeout, starts: p.starts}
+	return &Proposer{route: f, askTimeout: p.askTimeout, starts: p.starts, asks: p.asks}
 }
 
 // Propose returns the reply to a command.
@@ -56,16 +57,16 @@ func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
 	finish := reenter.OrderedCallback(ctx, &p.asks, done)
-	timeout := tracing.WithMessage(p.askTimeout.Context(), ctx)
 	switch {
-	case failure != nil:
-		if finish != nil {
-			finish(raft.Result{}, failure)
-		}
-	case p.starts.isOpen():
-		p.route.ProposeAsync(timeout, command, finish)
+	case failure == nil:
+		p.route.Ask(ctx.Self(), askqueue.Command[raft.Result]{
+			Context: tracing.WithMessage(p.askTimeout.Context(), ctx), Data: command,
+			Done: finish, After: p.starts.opened(),
+		})
+	case finish == nil:
+		p.asks.OnUnhandled(failure)
 	default:
-		p.starts.after(timeout, func() { p.route.ProposeAsync(timeout, command, finish) })
+		finish(raft.Result{}, failure)
 	}
 }
 
@@ -77,20 +78,11 @@ func (r groupRoute) Propose(ctx context.Context, command []byte) (raft.Result, e
 	return reply, r.explain(err)
 }
 
-func (r groupRoute) ProposeAsync(
-	ctx context.Context, command []byte, done func(raft.Result, error),
-) {
-	if done == nil { // a result then needs no turn of the client's worker
-		_ = r.group.Client().TryProposeAsync(ctx, command, nil)
-		return
+func (r groupRoute) Ask(sender *actor.PID, c askqueue.Command[raft.Result]) {
+	if done := c.Done; done != nil { // without one, a result needs no turn of the client's worker
+		c.Done = func(reply raft.Result, err error) { done(reply, r.explain(err)) }
 	}
-	finish := func(reply raft.Result, err error) { done(reply, r.explain(err)) }
-	if err := ctx.Err(); err != nil { // the command has spent its time at the gate
-		finish(raft.Result{}, fmt.Errorf("raftactor: proposing: %w: no leader has confirmed "+
-			"the start of a subscription: %w", raft.ErrNotApplied, err))
-	} else if err := r.group.Client().TryProposeAsync(ctx, command, finish); err != nil {
-		finish(raft.Result{}, err)
-	}
+	askqueue.Of(r.group.Client()).Ask(sender, c)
 }
 
 func (r groupRoute) explain(err error) error {

@@ -66,6 +66,9 @@ func (q *Query) ask(
 	ctx actor.Context, v *Value, argument any, done func(raft.Result, error),
 	get func(context.Context, *call) (raft.Result, error),
 ) {
+	if done == nil { // a query has no other effect
+		return
+	}
 	finish := reenter.Callback(ctx, done)
 	c, err := q.newCall(v.encoding, argument)
 	if err != nil {

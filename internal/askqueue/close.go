@@ -1,0 +1,53 @@
+package askqueue
+
+import (
+	"context"
+	"time"
+
+	"example.com/raftactor/internal/async"
+)
+
+// stallTimeout is the time without an applied command after which Await gives up. It allows for an
+// election, and for the client's first retry at another member.
+const stallTimeout = 5 * time.Second
+
+// Err returns the error of a new command once Finish has begun, and nil before.
+func (q *Queue[R]) Err() error {
+	if q.isClosed.Load() {
+		return notApplied(q.cfg.ErrClosed)
+	}
+	return nil
+}
+
+// Finish rejects all further commands, calls Await, and logs the number of commands that are left.
+func (q *Queue[R]) Finish(ctx context.Context) (left int) {
+	q.isClosed.Store(true)
+	left = q.Await(ctx)
+	q.cfg.Failures.flush(left)
+	return left
+}
+
+// Await waits for the outcomes of the commands that are accepted so far. It gives up when ctx is
+// done or the commands make no progress, and returns how many have no outcome.
+func (q *Queue[R]) Await(ctx context.Context) (left int) {
+	left, applied := q.progress()
+	goal, progressAt := applied+uint64(left), time.Now()
+	// New commands may keep an open queue from ever being empty.
+	for left > 0 && (applied < goal || q.isClosed.Load()) {
+		stalled := time.Since(progressAt)
+		if stalled >= stallTimeout || async.Sleep(ctx, time.Millisecond+stalled/16) != nil {
+			break
+		}
+		before := applied
+		if left, applied = q.progress(); applied > before {
+			progressAt = time.Now()
+		}
+	}
+	return left
+}
+
+func (q *Queue[R]) progress() (left int, applied uint64) {
+	waiting := int(q.count.Load()) // first, because commands move from here to the client
+	pending, applied := q.client.Progress()
+	return waiting + pending, applied
+}

@@ -1,0 +1,104 @@
+package askqueue
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// A batch is a part of the line. A long line grows and shrinks by batches, and is never copied.
+type batch[R any] struct {
+	commands []Command[R]
+	// sent, unless it is nil, is closed when the commands are in flight. No more join the batch.
+	sent chan struct{}
+}
+
+const batchCommandsMax = 256
+
+// push puts a reserved command at the end of the line.
+func (q *Queue[R]) push(c Command[R]) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	last := q.openBatch()
+	last.commands = append(last.commands, c)
+}
+
+// awaitLine waits until the commands that are in line have left it, or ctx is done.
+func (q *Queue[R]) awaitLine(ctx context.Context) {
+	sent := make(chan struct{})
+	q.mu.Lock()
+	q.openBatch().sent = sent
+	q.mu.Unlock()
+	select {
+	case <-sent:
+	case <-ctx.Done():
+	}
+}
+
+// openBatch returns a batch with room at the end of the line. The caller holds mu.
+func (q *Queue[R]) openBatch() *batch[R] {
+	if n := len(q.line); n > 0 {
+		if last := q.line[n-1]; last.sent == nil && len(last.commands) < batchCommandsMax {
+			return last
+		}
+	}
+	if !q.isBusy.Swap(true) {
+		go q.run()
+	}
+	q.line = append(q.line, new(batch[R]))
+	return q.line[len(q.line)-1]
+}
+
+// nextBatch takes the first batch, or returns nil when run is to end.
+func (q *Queue[R]) nextBatch() (first *batch[R]) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.line) == 0 {
+		q.line = nil
+		q.isBusy.Store(false)
+		return nil
+	}
+	first, q.line[0], q.line = q.line[0], nil, q.line[1:]
+	return first
+}
+
+// run sends the commands in line, and waits for room as any goroutine does.
+func (q *Queue[R]) run() {
+	var burstEnd time.Time // the deadline of the first command
+	for b := q.nextBatch(); b != nil; {
+		for i := range b.commands {
+			c := &b.commands[i]
+			if burstEnd.IsZero() {
+				burstEnd, _ = c.Context.Deadline()
+			}
+			q.release(c, q.sendInTurn(c, burstEnd))
+			*c = Command[R]{}
+		}
+		sent := b.sent
+		if b = q.nextBatch(); sent != nil { // in this order, so that its caller finds no line
+			close(sent)
+		}
+	}
+}
+
+var errTooLate = overloaded("commands arrive faster than the group commits them")
+
+// sendInTurn sends the first command in line. A line that outlasts burstEnd shows a lasting
+// overload. Each command would then leave it just before its deadline, and time out in flight with
+// an unknown outcome. So the commands with too little time fail here, and the others succeed.
+func (q *Queue[R]) sendInTurn(c *Command[R], burstEnd time.Time) error {
+	if c.After != nil {
+		select {
+		case <-c.After:
+		case <-c.Context.Done():
+			return notApplied(fmt.Errorf("no leader has confirmed the start of a subscription: %w",
+				c.Context.Err()))
+		}
+	}
+	deadline, hasDeadline := c.Context.Deadline()
+	if now := time.Now(); hasDeadline && now.After(burstEnd) && now.Before(deadline) &&
+		deadline.Sub(now) < q.client.Latency()*3/2 {
+		return errTooLate
+	}
+	return q.client.Send(c.Context, c.Data, c.Done, c.waitsForRoom)
+}

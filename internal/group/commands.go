@@ -1,0 +1,89 @@
+package group
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/askqueue"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// fencedClients are the open clients of leaderships.
+type fencedClients struct {
+	mu   sync.Mutex
+	open []*raft.Client // guarded by mu
+}
+
+// NewFencedClient returns a client whose commands are only accepted in the term of a leadership.
+func (g *Group) NewFencedClient(leading context.Context, term raft.Term) *raft.Client {
+	client, _ := raft.NewClientWithConfig(g.system, raft.ClientConfig{ // the configuration is valid
+		Members: g.entries, Term: term, Version: &g.cfg.Version, Logger: g.cfg.Logger,
+		InFlightMax: g.cfg.InFlight.CountMax, InFlightBytesMax: g.cfg.InFlight.BytesMax,
+	})
+	g.setOrder(leading, client)
+	g.fenced.mu.Lock()
+	defer g.fenced.mu.Unlock()
+	g.fenced.open = append(g.fenced.open, client)
+	return client
+}
+
+// CloseFencedClient closes a client of NewFencedClient. It may be called again.
+func (g *Group) CloseFencedClient(client *raft.Client) {
+	client.Close()
+	g.fenced.mu.Lock()
+	defer g.fenced.mu.Unlock()
+	g.fenced.open = slices.DeleteFunc(g.fenced.open, func(c *raft.Client) bool {
+		return c == client
+	})
+}
+
+// setOrder applies Config.MinVersion to a new client of the program's commands.
+func (g *Group) setOrder(running context.Context, client *raft.Client) {
+	if g.cfg.MinVersion == nil {
+		return
+	}
+	askqueue.Of(client).OrderPerSender(askqueue.Versions{
+		Own: g.cfg.Version, Needed: g.cfg.MinVersion, Running: running,
+		Status: func(ctx context.Context) (*raft.Status, error) {
+			ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), 2*StatusTimeout)
+			defer cancel()
+			return g.firstStatus(ctx, g.client.Members(), g.ask)
+		},
+	})
+}
+
+// Accepting returns a context that is done after FinishCommands has begun, or after End.
+func (g *Group) Accepting() context.Context { return g.accepting }
+
+// FinishCommands rejects new commands, and waits for the accepted ones while they make progress. It
+// leaves half of the time of ctx to its caller, which has yet to stop the member.
+func (g *Group) FinishCommands(ctx context.Context) {
+	ctx, cancel := withHalfTheTime(ctx)
+	defer cancel()
+	g.endAccepting()
+	var finishing sync.WaitGroup
+	g.fenced.mu.Lock()
+	for _, client := range g.fenced.open {
+		finishing.Go(func() { askqueue.Of(client).Finish(ctx) })
+	}
+	g.fenced.mu.Unlock()
+	askqueue.Of(g.client).Finish(ctx)
+	finishing.Wait()
+}
+
+// AwaitCommands is FinishCommands before a step that may fail. New commands are still accepted.
+func (g *Group) AwaitCommands(ctx context.Context) {
+	ctx, cancel := withHalfTheTime(ctx)
+	defer cancel()
+	askqueue.Of(g.client).Await(ctx)
+}
+
+func withHalfTheTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok {
+		return context.WithTimeout(ctx, time.Until(deadline)/2)
+	}
+	return context.WithCancel(ctx)
+}
