@@ -47,7 +47,7 @@ function priority({ status, leader_view }) {
 
 // release returns a member's release of raftactor. Up to 0.4, a status does not name it.
 function release({ status }) {
-	return status ? `release\u00a0${status.release || '0.4 or earlier'}` : '';
+	return status ? `release\u00a0${status.release?.replace(/-dev$/, '') || '0.4 or earlier'}` : '';
 }
 
 function lastContact(m, { leader, time_unix_ms: now }) {
