@@ -50,13 +50,11 @@ func TestNoGoroutineIsLeftAfterStop(t *testing.T) {
 			actor.WithMailbox(mailbox.New(mailbox.Options{Classify: classify})))
 		pid := system.Root.Spawn(props)
 		system.Root.Send(pid, request("r"))
-		var stopped *actor.Future
-		if i%2 == 0 {
-			stopped = system.Root.StopFuture(pid)
-		} else {
-			stopped = system.Root.PoisonFuture(pid)
+		stop := system.Root.StopFuture
+		if i%2 == 1 {
+			stop = system.Root.PoisonFuture
 		}
-		if err := stopped.Wait(); err != nil {
+		if err := stop(pid).Wait(); err != nil {
 			t.Fatal(err)
 		}
 		if err := system.Root.StopFuture(pid).Wait(); err != nil { // watch after stop
