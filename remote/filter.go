@@ -30,6 +30,8 @@ type filteredStream struct {
 	// hasWaitedInVain: a sender could not be dialed. The stream does not wait for one again,
 	// because that holds up its other messages.
 	hasWaitedInVain bool
+	// hasEarlySender: a sender was spawned before its remoting.
+	hasEarlySender bool
 }
 
 // filterStream filters the messages of a stream, and recovers panics of Proto.Actor.

@@ -38,6 +38,10 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 	if link.NeedsMember(request) {
 		err = fmt.Errorf("%s is not accepted from Proto.Actor's remoting: use a Client", name)
 	}
+	if sender != nil && !hasAddress(sender) {
+		sender, e.Sender = nil, 0
+		f.warnOfEarlySender()
+	}
 	if err == nil {
 		err = f.checkReplyPath(request, sender)
 	}
@@ -46,6 +50,18 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 		f.running.send(sender, reply) // remoting may still connect
 	}
 	return err
+}
+
+var errEarlySender = errors.New("its PID has no address: spawn the sender after its remoting " +
+	"has started")
+
+// warnOfEarlySender logs, once for the stream, that a sender counts as none. Such a sender has never
+// had a reply, so its program does not retry for the lack of one.
+func (f *filteredStream) warnOfEarlySender() {
+	if !f.hasEarlySender {
+		f.hasEarlySender = true
+		f.running.transport.Warn("a sender gets no replies", f.from, errEarlySender)
+	}
 }
 
 // checkReplyPath returns an error that matches errNoReplyPath if a request cannot be answered.

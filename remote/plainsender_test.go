@@ -162,11 +162,21 @@ func TestASenderThatCannotBeDialedHasNoEffect(t *testing.T) {
 }
 
 // The PID of such an actor has no address, so that a reply would stay in the member's system.
-func TestASenderThatIsOlderThanItsRemotingHasNoEffect(t *testing.T) {
+func TestASenderThatIsOlderThanItsRemotingCountsAsNone(t *testing.T) {
 	atEachPort(t, func(t *testing.T, s *actor.ActorSystem, r *raftremote.Remote) {
 		v, sender := openSum(t, s, "g", raftactor.Options{Remote: r}), newProbe(newSystem())
 		startRemoting(t, sender.system)
-		expectNoEffect(t, v, memberAt(r), sender)
+		sender.request(memberAt(r), &raft.Subscribe{})
+		sender.request(memberAt(r), &raft.Query{})
+		for range 3 {
+			sender.request(memberAt(r), &raft.Propose{Command: []byte("1")})
+		}
+		for ctx, total := patient(t), 0; total < 3; time.Sleep(10 * time.Millisecond) {
+			check(t, v.Read(ctx, func(state *int) { total = *state }))
+		}
+		if status, err := v.Status(patient(t)); err != nil || status.GetSubscribers() != 0 {
+			t.Errorf("got %d subscribers and %v, want none", status.GetSubscribers(), err)
+		}
 	})
 }
 
