@@ -14,6 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	sdk "go.opentelemetry.io/otel/sdk/metric"
 
+	"example.com/raftactor/cluster/internal/durable"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -69,6 +70,19 @@ func TestGrainsStopGrowingBeforeAnyCopyRunsOutOfMemory(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASoftLimitOnMemoryOnlyWarns(t *testing.T) {
+	simulateWith(t, 3, onePartition, func(e *estate) {
+		small := e.besides(e.leaderOf("ann"))
+		small.softMemoryLimit = 4 << 20
+		e.limitMemory(small, 0)
+		for k := range 20 {
+			e.call(fmt.Sprint(k), "grow 100000")
+			time.Sleep(time.Second)
+		}
+		e.client().awaitProblem(e.T, "used 60 % of its 1 MiB of room")
+	})
 }
 
 // fillRoom gives the machines 1 MiB of room, and fills it.
@@ -172,7 +186,9 @@ func TestTheStatusAndTheMetricsCountTurnsGrainsAndMessages(t *testing.T) {
 		o.Durable, o.Partitions = onePartition.Durable, 1
 		system.Config.MetricsProvider = sdk.NewMeterProvider(sdk.WithReader(reader))
 		n := configureIn(t, system, o, cluster.WithKinds(new(accountCode).kind()))
-		n.provider.durable.MemoryLimit = func() int64 { return 4 << 30 }
+		n.provider.durable.MemoryLimits = func() durable.MemoryLimits {
+			return durable.MemoryLimits{Soft: 4 << 30}
+		}
 		n.startSimulated(t, true)
 		_, _ = n.call("ann", "add 1; after 1h later add 1; after 1s due add 1; tell ann sleep 9s")
 		_, _ = n.call("bob", "grow 1000")

@@ -15,6 +15,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/admin"
+	"example.com/raftactor/cluster/internal/durable"
 	"example.com/raftactor/internal/simtest"
 )
 
@@ -43,7 +44,7 @@ type machine struct {
 	*simtest.Process
 	options Options
 	// memoryLimit is zero for none, whatever the limit of the test's process is.
-	memoryLimit int64
+	memoryLimit, softMemoryLimit int64
 	// node is nil while the machine is down.
 	node *node
 }
@@ -211,8 +212,8 @@ func (e *estate) start(machines ...*machine) {
 			kinds = append(kinds, e.account.kind())
 		}
 		n := configureIn(e.T, m.System, m.options, cluster.WithKinds(kinds...))
-		limit := m.memoryLimit
-		n.provider.durable.MemoryLimit = func() int64 { return limit }
+		limits := durable.MemoryLimits{Hard: m.memoryLimit, Soft: m.softMemoryLimit}
+		n.provider.durable.MemoryLimits = func() durable.MemoryLimits { return limits }
 		n.startSimulated(e.T, true)
 		e.setNode(m, n)
 	}

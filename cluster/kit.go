@@ -3,6 +3,7 @@ package raftcluster
 import (
 	"github.com/asynkron/protoactor-go/remote"
 
+	"example.com/raftactor/cluster/internal/durable"
 	"example.com/raftactor/internal/idle"
 	"example.com/raftactor/internal/persystem"
 )
@@ -15,7 +16,9 @@ func (p *Provider) adaptToKit() {
 	}
 	p.running = idle.NewContext(p.running, gate)
 	// All simulated processes are in one real one, whose limit is not theirs to set.
-	p.durable.MemoryLimit = func() int64 { return 0 }
+	p.durable.MemoryLimits = func() durable.MemoryLimits {
+		return durable.MemoryLimits{Hard: p.options.MemoryBytesMax}
+	}
 	// A real port would stop the fake time for ever. At this one, StartMember panics instead.
 	p.cluster.Config.RemoteConfig = remote.Configure("127.0.0.1", -1)
 }

@@ -54,6 +54,9 @@ type Options struct {
 	// ReplaceAfter is the time for which a process may be away before its copies are rebuilt in
 	// other processes. A new process takes them at once. Default 5 minutes.
 	ReplaceAfter time.Duration
+	// MemoryBytesMax is a hard limit on the memory of this process. Its copies of durable grains
+	// stop growing at a quarter of it. Default: only the limit of the operating system, on Linux.
+	MemoryBytesMax int64
 }
 
 const (
@@ -108,6 +111,10 @@ func (o Options) validate() error {
 	}
 	if o.ReplaceAfter < 0 {
 		faults = append(faults, fmt.Errorf("ReplaceAfter is %v, want a positive time", o.ReplaceAfter))
+	}
+	if o.MemoryBytesMax < 0 {
+		faults = append(faults, fmt.Errorf("MemoryBytesMax is %d, want 0 (default) or more",
+			o.MemoryBytesMax))
 	}
 	return errors.Join(faults...)
 }

@@ -110,7 +110,10 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.host = newHost(p)
 	p.durable = durable.NewService(c, durable.Config{
 		Kinds: p.options.Durable, Partitions: p.options.Partitions,
-		Patience: p.options.DrainTimeout, Logger: p.logger, MemoryLimit: durable.LimitMemory,
+		Patience: p.options.DrainTimeout, Logger: p.logger,
+		MemoryLimits: func() durable.MemoryLimits {
+			return durable.LimitMemory(p.options.MemoryBytesMax)
+		},
 		GroupName: func(partition, count int) string {
 			return copies.GroupName(c.Config.Name, partition, count)
 		},
@@ -135,7 +138,7 @@ func (p *Provider) start(c *cluster.Cluster, isMember bool) error {
 		err = p.checkDurable()
 	}
 	if err == nil && isMember && len(p.options.Durable) > 0 {
-		p.durable.MemoryLimit() // it may set the limit by which the store sizes its cache
+		p.durable.MemoryLimits() // it may set the limit by which the store sizes its cache
 	}
 	if err == nil {
 		failed := make(chan error, 1)

@@ -1,9 +1,12 @@
 package durable
 
 import (
+	"cmp"
 	"math"
+	"os"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
@@ -20,29 +23,56 @@ const (
 	activationBytes = 4 << 10
 )
 
-// LimitMemory returns the limit of Go's runtime, or zero if there is none. If only the operating
-// system has a limit, it first sets that of the runtime, which knows nothing of it.
-func LimitMemory() int64 {
-	limit, system := debug.SetMemoryLimit(-1), systemMemoryLimit()
-	if limit == math.MaxInt64 && system < math.MaxInt64 {
-		limit = system / 100 * softLimitPercent
-		debug.SetMemoryLimit(limit)
-	}
-	if limit == math.MaxInt64 {
-		return 0
-	}
-	return min(limit, system)
+// MemoryLimits are the limits of a process in bytes. Zero means none.
+type MemoryLimits struct {
+	// Hard is the memory that the process can use without being killed.
+	Hard int64
+	// Soft is the goal of the garbage collector, above which the process only gets slower.
+	Soft int64
 }
+
+// LimitMemory returns the limits of this process. option is a hard limit of the program, or zero.
+func LimitMemory(option int64) MemoryLimits {
+	setRuntimeLimit()
+	return limitsOf(systemMemoryLimit(), debug.SetMemoryLimit(-1), option)
+}
+
+// setRuntimeLimit passes the limit of the operating system to Go's runtime, which knows nothing of
+// it. A choice of the program stays, whether it comes earlier or later, and even if it is "off".
+var setRuntimeLimit = sync.OnceFunc(func() {
+	isChosen := os.Getenv("GOMEMLIMIT") != "" || debug.SetMemoryLimit(-1) < math.MaxInt64
+	if system := systemMemoryLimit(); !isChosen && system < math.MaxInt64 {
+		debug.SetMemoryLimit(system / 100 * softLimitPercent)
+	}
+})
+
+// limitsOf combines an option with the limits of the system and the runtime, for which
+// math.MaxInt64 means none.
+func limitsOf(system, runtime, option int64) (l MemoryLimits) {
+	if runtime < math.MaxInt64 {
+		l.Soft = runtime
+	}
+	if system < math.MaxInt64 { // a higher soft limit states that Go may use more of it
+		l.Hard = min(max(system/100*softLimitPercent, l.Soft), system)
+	}
+	l.Hard = lowerLimit(l.Hard, option)
+	return l
+}
+
+func (l MemoryLimits) lowest() int64 { return lowerLimit(l.Hard, l.Soft) }
+
+func lowerLimit(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // hasTooManyGrains reports whether the heap holds half of the limit, and the active grains with
 // their states may be a notable part of that.
 func (s *Service) hasTooManyGrains(m memory) bool {
-	if m.limit == 0 || s.activations.Load()*activationBytes+m.stored < m.limit/16 {
+	limit := m.lowest()
+	if limit == 0 || s.activations.Load()*activationBytes+m.stored < limit/16 {
 		return false
 	}
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
-	return live[0].Value.Uint64() > uint64(m.limit/2)
+	return live[0].Value.Uint64() > uint64(limit/2)
 }
 
 // stopIdleGrains stops the grains that have had no turn since its last call.

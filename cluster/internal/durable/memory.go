@@ -17,7 +17,8 @@ import (
 // Each copy of a partition is in memory, and a process that runs out of memory dies again at each
 // start. So the copies of a process have a share of its limit, their room. A host discards the
 // turns that would make its partition grow while the room of any copy is full. It knows the room of
-// its own process, and each other process reports when it has little left.
+// its own process, and each other process reports when it has little left. A soft limit ends no
+// process, so it leads only to the warning.
 
 const (
 	// The room is the limit divided by roomDivisor. The rest is for active grains, the newest
@@ -33,35 +34,36 @@ const (
 	queuedBytesWhenFull = 1 << 20
 )
 
-// memory compares the copies of a process with its limit, which is zero if there is none.
+// memory compares the copies of a process with its limits.
 type memory struct {
-	stored, limit int64
-	reportedAt    time.Time
+	MemoryLimits
+	stored     int64
+	reportedAt time.Time
 }
 
-func (m memory) room() int64 { return m.limit / roomDivisor }
+func (m memory) room() int64 { return m.lowest() / roomDivisor }
 
-func (m memory) isFull() bool { return m.limit > 0 && m.stored >= m.room() }
+func (m memory) isFull() bool { return m.Hard > 0 && m.stored >= m.Hard/roomDivisor }
 
-func (m memory) isShort() bool { return m.limit > 0 && m.stored >= m.room()/100*warningPercent }
+func (m memory) isShort() bool { return m.lowest() > 0 && m.stored >= m.room()/100*warningPercent }
 
 // problem returns the same text while the situation stays the same, or "" if there is room.
 func (m memory) problem(process string) string {
-	const remedy = "raise that limit, add processes, or delete grains"
-	room := fmt.Sprintf("%d MiB of room, a quarter of its limit on memory", m.room()>>20)
+	const room = "%d MiB of room, a quarter of its limit on memory"
+	const remedy = ": raise that limit, add processes, or delete grains"
 	switch {
 	case m.isFull():
-		return fmt.Sprintf("the durable grains in %s have filled its %s, so they cannot grow: %s",
-			process, room, remedy)
+		return fmt.Sprintf("the durable grains in %s have filled its "+room+
+			", so they cannot grow"+remedy, process, m.Hard/roomDivisor>>20)
 	case m.isShort():
-		return fmt.Sprintf("the durable grains in %s have used %d %% of its %s: %s",
-			process, warningPercent, room, remedy)
+		return fmt.Sprintf("the durable grains in %s have used %d %% of its "+room+remedy,
+			process, warningPercent, m.room()>>20)
 	}
 	return ""
 }
 
 func (s *Service) memory() memory {
-	m := memory{limit: s.memoryLimit.Load()}
+	m := memory{MemoryLimits: MemoryLimits{Hard: s.hardLimit.Load(), Soft: s.softLimit.Load()}}
 	for k := range s.slots {
 		if t := s.slots[k].table.Load(); t != nil {
 			m.stored += t.count().bytes
@@ -79,7 +81,7 @@ func (s *Service) Stored() (bytes, room int64) {
 
 // CheckRoom returns an error if the room of this process is full.
 func (s *Service) CheckRoom() error {
-	if s.memoryLimit.Load() == 0 {
+	if s.hardLimit.Load() == 0 {
 		return nil
 	}
 	if m := s.memory(); m.isFull() {
@@ -94,7 +96,9 @@ func (s *Service) WatchMemory(ctx context.Context) {
 	ticker := time.NewTicker(memoryPause)
 	defer ticker.Stop()
 	for former := ""; ctx.Err() == nil; {
-		s.memoryLimit.Store(s.MemoryLimit())
+		limits := s.MemoryLimits()
+		s.hardLimit.Store(limits.Hard)
+		s.softLimit.Store(limits.Soft)
 		m := s.memory()
 		problem := m.problem("this process")
 		if problem != "" && problem != former {
@@ -118,7 +122,9 @@ func (s *Service) WatchMemory(ctx context.Context) {
 func (s *Service) reportMemory(m memory) {
 	own := actor.NewPID(s.system.Address(), serviceName)
 	report := &wire.Request_Memory{
-		Memory: &wire.Memory{Address: own.Address, Stored: m.stored, Limit: m.limit},
+		Memory: &wire.Memory{
+			Address: own.Address, Stored: m.stored, Limit: m.Hard, SoftLimit: m.Soft,
+		},
 	}
 	for k, route := range s.routes.Load().hosts {
 		if route.Address != "" && k < len(s.slots) && s.slots[k].table.Load() != nil {
@@ -130,7 +136,8 @@ func (s *Service) reportMemory(m memory) {
 
 // onMemory is called with mu held, as the other methods of the host in this file are.
 func (h *host) onMemory(report *wire.Memory) {
-	h.memories[report.Address] = memory{report.Stored, report.Limit, time.Now()}
+	limits := MemoryLimits{Hard: report.Limit, Soft: report.SoftLimit}
+	h.memories[report.Address] = memory{limits, report.Stored, time.Now()}
 	// The outcomes of old calls leave only with other writes, and there may be none any more.
 	key, _ := h.draft.first(callRow, "")
 	if key != "" && numberIn(key[len(callRow):]) < h.clock.now() {

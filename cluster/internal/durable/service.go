@@ -30,8 +30,8 @@ type Config struct {
 	// Patience is the time after which a turn counts as stuck.
 	Patience time.Duration
 	Logger   *slog.Logger
-	// MemoryLimit returns the bytes that the process may use, or zero.
-	MemoryLimit func() int64
+	// MemoryLimits returns the present limits of the process.
+	MemoryLimits func() MemoryLimits
 	// GroupName returns the name of the raft group of a partition, one of count.
 	GroupName func(partition, count int) string
 }
@@ -55,8 +55,8 @@ type Service struct {
 	kinds map[string]*kind
 	// yieldingHosts counts the hosts that prepare a handover.
 	yieldingHosts atomic.Int64
-	// memoryLimit is the last result of MemoryLimit.
-	memoryLimit atomic.Int64
+	// hardLimit and softLimit are the last result of MemoryLimits.
+	hardLimit, softLimit atomic.Int64
 	// idle is nil outside of a simulation.
 	idle *idle.Gate
 }

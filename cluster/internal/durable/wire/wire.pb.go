@@ -950,9 +950,10 @@ func (x *Usage) GetDiscardedTurns() int64 {
 type Memory struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
-	// The size of all copies in the process, and its limit on memory.
+	// The size of all copies in the process, and its hard and soft limits on memory, or 0.
 	Stored        int64 `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
 	Limit         int64 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	SoftLimit     int64 `protobuf:"varint,4,opt,name=soft_limit,json=softLimit,proto3" json:"soft_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1004,6 +1005,13 @@ func (x *Memory) GetStored() int64 {
 func (x *Memory) GetLimit() int64 {
 	if x != nil {
 		return x.Limit
+	}
+	return 0
+}
+
+func (x *Memory) GetSoftLimit() int64 {
+	if x != nil {
+		return x.SoftLimit
 	}
 	return 0
 }
@@ -1211,11 +1219,13 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\vwaiting_age\x18\x04 \x01(\x03R\n" +
 	"waitingAge\x12\x14\n" +
 	"\x05turns\x18\x05 \x01(\x03R\x05turns\x12'\n" +
-	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"P\n" +
+	"\x0fdiscarded_turns\x18\x06 \x01(\x03R\x0ediscardedTurns\"o\n" +
 	"\x06Memory\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\x03R\x06stored\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\x03R\x05limit\"\x8d\x02\n" +
+	"\x05limit\x18\x03 \x01(\x03R\x05limit\x12\x1d\n" +
+	"\n" +
+	"soft_limit\x18\x04 \x01(\x03R\tsoftLimit\"\x8d\x02\n" +
 	"\x05Reply\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x04R\x04time\x12:\n" +

@@ -1,0 +1,54 @@
+package durable
+
+import (
+	"math"
+	"os"
+	"os/exec"
+	"runtime/debug"
+	"testing"
+)
+
+const unlimited = math.MaxInt64
+
+func TestOnlyTheSystemAndTheOptionGiveAHardLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		system, runtime, option int64
+		want                    MemoryLimits
+	}{
+		"none":               {unlimited, unlimited, 0, MemoryLimits{}},
+		"soft":               {unlimited, 500, 0, MemoryLimits{Soft: 500}},
+		"option":             {unlimited, 500, 600, MemoryLimits{Hard: 600, Soft: 500}},
+		"system":             {1000, unlimited, 0, MemoryLimits{Hard: 800}},
+		"low soft":           {1000, 100, 0, MemoryLimits{Hard: 800, Soft: 100}},
+		"high soft":          {1000, 900, 0, MemoryLimits{Hard: 900, Soft: 900}},
+		"both beyond system": {1000, 2000, 3000, MemoryLimits{Hard: 1000, Soft: 2000}},
+	} {
+		if got := limitsOf(c.system, c.runtime, c.option); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+// The runtime reads GOMEMLIMIT at its start, so each case runs in a child process.
+func TestTheRuntimeKeepsTheLimitOfTheProgram(t *testing.T) {
+	const childVariable = "DURABLE_TEST_CHILD"
+	wants := map[string]int64{"": 8_000_000_000, "off": 0, "1GiB": 1 << 30}
+	if os.Getenv(childVariable) == "" {
+		for setting := range wants {
+			child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+			child.Env = append(os.Environ(), childVariable+"=1", "GOMEMLIMIT="+setting)
+			if out, err := child.CombinedOutput(); err != nil {
+				t.Errorf("GOMEMLIMIT=%s: %v\n%s", setting, err, out)
+			}
+		}
+		return
+	}
+	systemMemoryLimit = func() int64 { return 10_000_000_000 }
+	if got, want := LimitMemory(0).Soft, wants[os.Getenv("GOMEMLIMIT")]; got != want {
+		t.Errorf("got the limit %d, want %d", got, want)
+	}
+	debug.SetMemoryLimit(unlimited)
+	if got := LimitMemory(0).Soft; got != 0 {
+		t.Errorf("got the limit %d after the program has removed it", got)
+	}
+}
