@@ -60,6 +60,7 @@ func (o Options) valueConfig(system *actor.ActorSystem, name string, p *program)
 		Program: p, Command: p.command, Result: p.result, EncodedPart: encodedPart,
 		Codec: o.Codec, Zones: zones, IsStrict: o.Strict, Version: o.Version,
 		AskTimeout: o.askTimeout(), HasSkip: len(skip.named)+len(skip.bare) > 0,
+		CommandBytesMax: cmp.Or(o.Limits.CommandBytesMax, 1<<20),
 		Logger: func() hclog.Logger {
 			return logging.NewQueue(o.Logger, system).With("group", name)
 		},

@@ -89,3 +89,9 @@ func Find(system *actor.ActorSystem, pid *actor.PID) (process actor.Process, exi
 	}
 	return system.ProcessRegistry.Get(pid)
 }
+
+// A LimitedProcess passes messages to actors in other systems, which limit their size.
+type LimitedProcess interface {
+	// MessageBytesMax returns the limit on the way to an actor, or zero if that is not known.
+	MessageBytesMax(*actor.PID) int
+}

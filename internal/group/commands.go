@@ -1,13 +1,16 @@
 package group
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/askqueue"
+	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/raftstatus"
 )
 
@@ -53,6 +56,32 @@ func (g *Group) setOrder(running context.Context, client *raft.Client) {
 			return g.firstStatus(ctx, g.client.Members(), g.ask)
 		},
 	})
+}
+
+// connectTimeout limits the wait of RequestBytesMax, whose caller may be an actor. Encoding a huge
+// command without a limit would take longer.
+const connectTimeout = 250 * time.Millisecond
+
+// RequestBytesMax returns the size above which no connected member accepts a request. It is
+// math.MaxInt if there is no connection.
+func (g *Group) RequestBytesMax() int {
+	if limit := g.connectionLimit(); limit != 0 {
+		return limit
+	}
+	ctx, cancel := context.WithTimeout(raftstatus.Brief(g.running), connectTimeout)
+	defer cancel()
+	_, _ = g.Status(ctx) // it connects
+	return cmp.Or(g.connectionLimit(), math.MaxInt)
+}
+
+func (g *Group) connectionLimit() (highest int) {
+	for _, member := range g.client.Members() {
+		process, _ := g.system.ProcessRegistry.Get(member)
+		if limited, ok := process.(async.LimitedProcess); ok {
+			highest = max(highest, limited.MessageBytesMax(member))
+		}
+	}
+	return highest
 }
 
 // Accepting returns a context that is done after FinishCommands has begun, or after End.

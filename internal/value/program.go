@@ -37,6 +37,8 @@ type Config struct {
 	Version uint32
 	// HasSkip reports that Options.Skip has an index that may be of this group.
 	HasSkip bool
+	// CommandBytesMax is the limit in the options, or its default.
+	CommandBytesMax int
 	// AskTimeout limits the requests of actors.
 	AskTimeout time.Duration
 	// Logger returns a logger that never blocks. Most values never need one.

@@ -29,6 +29,8 @@ type Value struct {
 type source interface {
 	// check returns an error for a command that must not be sent.
 	check(command []byte) error
+	// commandBytesMax returns a size above which a command is certainly rejected.
+	commandBytesMax() int
 	// catchUp returns a state with all commands that were acknowledged before.
 	catchUp(context.Context) (view, error)
 	// answer returns the result of a query for such a state.
@@ -86,7 +88,8 @@ func (v *Value) Results() *Cells { return v.results }
 // Encode returns a command for the proposer, and releases the cell. An error matches
 // [raft.ErrNotApplied].
 func (v *Value) Encode(command *Cell) ([]byte, error) {
-	encoded, err := v.encoding.EncodeCommand(command.target(v.encoding))
+	encoded, err := v.encoding.encodeWithin(command.target(v.encoding), v.cfg.CommandBytesMax,
+		v.source.commandBytesMax)
 	if err == nil {
 		command.Release()
 		err = v.source.check(encoded)

@@ -34,6 +34,8 @@ type Settings struct {
 	OnEdit func(error)
 	// KeepsUnknownFields keeps the unknown fields of the messages in a state, as protobuf does.
 	KeepsUnknownFields bool
+
+	limit sizeLimit
 }
 
 // MarshalCommand encodes a command. Unlike Default.Marshal, it marks zeros with a meaning, so that
@@ -89,7 +91,7 @@ func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if data, ok := marshalPlainMessage(prefix, p, v); ok {
+	if data, ok := marshalPlainMessage(prefix, p, v, s.limit); ok {
 		return data, nil
 	}
 	if data, ok := s.marshalQuickly(prefix, p, v, m); ok {
@@ -102,7 +104,7 @@ func (s Settings) marshal(prefix []byte, value any, m mode) ([]byte, error) {
 func (s Settings) marshalByPlan(prefix []byte, p *plan, v reflect.Value, m mode) ([]byte, error) {
 	e := newEncoder(m, p.name)
 	defer e.release()
-	e.isStrict, e.unmeasured = s.IsStrict, typedValue{p, v}
+	e.isStrict, e.limit, e.unmeasured = s.IsStrict, s.limit, typedValue{p, v}
 	if err := e.whole(p, v); err != nil {
 		return nil, e.wrap("encoding", err)
 	}
@@ -168,7 +170,7 @@ func (e *encoder) whole(p *plan, v reflect.Value) error {
 		if !m.IsValid() {
 			return nil
 		}
-		x, err := marshalMessage(planOf(m.Type()), m, e.mode)
+		x, err := marshalMessage(planOf(m.Type()), m, e.mode, e.limit)
 		if err != nil || x.Blanks == nil {
 			e.buf = append(e.buf, x.Message...)
 			return err

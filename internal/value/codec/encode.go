@@ -39,7 +39,8 @@ type encoder struct {
 	trail
 	mode mode
 	readBack
-	buf []byte
+	buf   []byte
+	limit sizeLimit
 
 	sink       io.Writer // if not nil, it gets the buffer whenever that has flushBytes
 	flushBytes int
@@ -135,6 +136,9 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 		e.unmeasured, err = typedValue{}, checkRepeats(whole.plan, whole.value)
 	}
 	if err == nil {
+		err = e.limit.check(len(e.buf))
+	}
+	if err == nil {
 		e.pop()
 	}
 	return err
@@ -213,16 +217,16 @@ func (e *encoder) scalar(p *plan, v reflect.Value) error {
 	return nil
 }
 
-func (e *encoder) string(s string) error {
+func (e *encoder) string(s string) (err error) {
 	switch {
 	case utf8.ValidString(s):
-		e.buf = literal.AppendString(e.buf, s)
+		e.buf, err = e.limit.appendString(e.buf, s)
 	case e.isExtended():
 		e.buf = literal.AppendBytes(append(e.buf, signScalar), []byte(s))
 	default:
 		return errInvalidUTF8
 	}
-	return nil
+	return err
 }
 
 func (e *encoder) float(f float64, bits int) error {
@@ -263,7 +267,7 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 	e.isInMap = p.kind == reflect.Map || p.kind == reflect.Interface
 	switch {
 	case p.form == formBytes || p.form == formRaw:
-		e.buf = literal.AppendBytes(e.buf, v.Bytes())
+		e.buf, err = e.limit.appendBytes(e.buf, v.Bytes())
 		e.nonZeros += min(v.Len(), 1)
 	case p.kind == reflect.Slice:
 		err = e.array(p, v)

@@ -26,6 +26,9 @@ func (e *encoder) goMap(p *plan, v reflect.Value) (err error) {
 		e.write("{}")
 		return nil
 	}
+	if err := e.limit.check(v.Len() * len(`"":0,`)); err != nil { // before the entries are copied
+		return err
+	}
 	type entry struct {
 		keyText
 		index int
@@ -153,11 +156,11 @@ func (t *trail) keepKeys() {
 	}
 }
 
-func (e *encoder) entry(p *plan, k keyText, key, value reflect.Value) error {
+func (e *encoder) entry(p *plan, k keyText, key, value reflect.Value) (err error) {
 	if k.isExtended {
 		e.write(k.text)
-	} else {
-		e.buf = literal.AppendString(e.buf, k.text)
+	} else if e.buf, err = e.limit.appendString(e.buf, k.text); err != nil {
+		return err
 	}
 	e.write(":")
 	return e.child(step{key: key}, p.elem, value)

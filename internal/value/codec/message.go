@@ -64,7 +64,7 @@ func messageFieldName(f reflect.StructField) string {
 func messageOf(v reflect.Value) proto.Message { return v.Addr().Interface().(proto.Message) }
 
 // marshalMessage returns a message as protobuf. For a state, it also returns the blanks.
-func marshalMessage(p *plan, v reflect.Value, m mode) (x extendedMessage, err error) {
+func marshalMessage(p *plan, v reflect.Value, m mode, l sizeLimit) (x extendedMessage, err error) {
 	if p.isRecursive || p.hasContainers && m == modeState {
 		if x.Blanks, err = blanksOf(v); err != nil {
 			return x, err
@@ -72,6 +72,9 @@ func marshalMessage(p *plan, v reflect.Value, m mode) (x extendedMessage, err er
 	}
 	if m != modeState {
 		x.Blanks = nil
+	}
+	if l != noLimit && l.check(proto.Size(messageOf(v))) != nil {
+		return x, ErrTooLarge
 	}
 	message := messageOf(v)
 	if m == modeHash {
@@ -94,7 +97,7 @@ func unmarshalMessage(data []byte, v reflect.Value, r rules) error {
 
 // message encodes a message within JSON.
 func (e *encoder) message(p *plan, v reflect.Value) error {
-	x, err := marshalMessage(p, v, e.mode)
+	x, err := marshalMessage(p, v, e.mode, e.limit)
 	if err != nil {
 		return err
 	}
@@ -106,7 +109,7 @@ func (e *encoder) message(p *plan, v reflect.Value) error {
 }
 
 func (e *encoder) extendedMessage(p *plan, v reflect.Value) error {
-	x, err := marshalMessage(p, v, e.mode)
+	x, err := marshalMessage(p, v, e.mode, e.limit)
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 		err = e.checkFields(p, v)
 	}
 	if err == nil {
-		e.buf, err = appendOwn(e.buf, p, v, e.isInMap)
+		e.buf, err = e.limit.appendOwn(e.buf, p, v, e.isInMap)
 	}
 	if err == nil && e.readsBack(p) {
 		err = checkOwn(p, v, e.buf[start:], differ{isLoose: e.mode == modeCommand})
@@ -153,13 +153,17 @@ func (e *encoder) checkFields(p *plan, v reflect.Value) error {
 
 // appendOwn appends what encoding/json writes for a value whose type has its own encoding.
 func appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error) {
+	return noLimit.appendOwn(b, p, v, isInMap)
+}
+
+func (l sizeLimit) appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error) {
 	switch useJSON, useText := p.marshalers(isInMap); {
 	case useJSON:
 		data, err := marshalJSON(p, v)
 		if err != nil {
 			return b, fmt.Errorf("MarshalJSON of %v: %w", p.t, err)
 		}
-		return literal.AppendCompact(b, data), nil
+		return l.appendCompact(b, data)
 	case useText:
 		text, err := marshalText(v)
 		if err == nil && !utf8.Valid(text) {
@@ -168,11 +172,11 @@ func appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error)
 		if err != nil {
 			return b, fmt.Errorf("MarshalText of %v: %w", p.t, err)
 		}
-		return literal.AppendString(b, string(text)), nil
+		return l.appendString(b, string(text))
 	}
 	e := newEncoder(modePlain, p.t.String())
 	defer e.release()
-	e.isInMap, e.unmeasured, e.omitsTwins = isInMap, typedValue{p, v}, true
+	e.isInMap, e.unmeasured, e.omitsTwins, e.limit = isInMap, typedValue{p, v}, true, l
 	if err := e.structure(p, v); err != nil {
 		return b, e.wrap("in", err)
 	}

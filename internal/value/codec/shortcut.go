@@ -18,13 +18,17 @@ func (p *plan) plainMessage() *plan {
 }
 
 // marshalPlainMessage returns the prefix and the encoding of a command or a result.
-func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value) (data []byte, ok bool) {
+func marshalPlainMessage(prefix []byte, p *plan, v reflect.Value, l sizeLimit) ([]byte, bool) {
 	if m := p.plainMessage(); m == nil || m.isRecursive || v.IsNil() {
 		return nil, false
 	}
 	message := v.Interface().(proto.Message)
 	options := proto.MarshalOptions{Deterministic: true}
-	data = append(make([]byte, 0, len(prefix)+options.Size(message)), prefix...)
+	size := options.Size(message)
+	if l.check(size) != nil {
+		return nil, false
+	}
+	data := append(make([]byte, 0, len(prefix)+size), prefix...)
 	options.UseCachedSize = true
 	data, err := options.MarshalAppend(data, message)
 	return data, err == nil

@@ -169,3 +169,18 @@ func (a routedActor) SendSystemMessage(pid *actor.PID, message any) {
 
 // Stop implements [actor.Process].
 func (a routedActor) Stop(pid *actor.PID) { a.router.route(pid).Stop(pid) }
+
+// MessageBytesMax implements [async.LimitedProcess].
+func (a routedActor) MessageBytesMax(pid *actor.PID) int {
+	remote, ok := a.router.route(pid).(remoteActor)
+	if !ok {
+		return 0
+	}
+	o := &remote.peer.outbound[clientConn]
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.conn == nil {
+		return 0
+	}
+	return o.conn.itemBytesMax()
+}

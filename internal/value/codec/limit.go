@@ -1,0 +1,69 @@
+package codec
+
+import (
+	"encoding/base64"
+	"errors"
+	"slices"
+
+	"example.com/raftactor/internal/value/codec/internal/literal"
+	"example.com/raftactor/internal/value/codec/internal/quick"
+)
+
+// ErrTooLarge reports that the encoding of a command would exceed its limit.
+var ErrTooLarge = errors.New("the encoding is too large")
+
+// MarshalCommandWithin is MarshalCommand, but gives up with [ErrTooLarge] where the encoding would
+// exceed bytesMax. JSON can take six times the bytes of a text, and a growing buffer several times
+// that again. The limit only bounds this cost: a result may still be somewhat larger.
+func (s Settings) MarshalCommandWithin(v any, bytesMax int) ([]byte, error) {
+	s.limit = sizeLimit(max(bytesMax, quick.BytesLimit))
+	return s.MarshalCommand(v)
+}
+
+// A sizeLimit is the size beyond which an encoder gives up.
+type sizeLimit int
+
+const noLimit sizeLimit = 0
+
+func (l sizeLimit) check(bytes int) error {
+	if l != noLimit && bytes > int(l) {
+		return ErrTooLarge
+	}
+	return nil
+}
+
+// grow makes room for more bytes, unless they exceed the limit.
+func (l sizeLimit) grow(b []byte, bytes int) ([]byte, error) {
+	if err := l.check(len(b) + bytes); err != nil {
+		return b, err
+	}
+	return slices.Grow(b, bytes), nil
+}
+
+// measures reports whether a text is long enough to be measured before it is written.
+func (l sizeLimit) measures(bytes int) bool { return l != noLimit && bytes > chunkBytes }
+
+func (l sizeLimit) appendString(b []byte, s string) (_ []byte, err error) {
+	if l.measures(len(s)) {
+		if b, err = l.grow(b, literal.StringBytes(s)); err != nil {
+			return b, err
+		}
+	}
+	return literal.AppendString(b, s), nil
+}
+
+func (l sizeLimit) appendCompact(b, json []byte) (_ []byte, err error) {
+	if l.measures(len(json)) {
+		if b, err = l.grow(b, literal.CompactBytes(json)); err != nil {
+			return b, err
+		}
+	}
+	return literal.AppendCompact(b, json), nil
+}
+
+func (l sizeLimit) appendBytes(b, data []byte) ([]byte, error) {
+	if err := l.check(len(b) + base64.StdEncoding.EncodedLen(len(data))); err != nil {
+		return b, err
+	}
+	return literal.AppendBytes(b, data), nil
+}

@@ -1,0 +1,39 @@
+package value
+
+import (
+	"errors"
+	"fmt"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value/codec"
+)
+
+// encodeWithin is EncodeCommand, but stops at a size that the receiver would certainly reject. It
+// calls receiverLimit only for an encoding above usualBytesMax, because a client may have to
+// connect for the answer.
+func (e *Encoding) encodeWithin(v any, usualBytesMax int, receiverLimit func() int) ([]byte, error) {
+	if e.own != nil {
+		return e.own.Marshal(v)
+	}
+	data, err := e.settings.MarshalCommandWithin(v, usualBytesMax)
+	if !errors.Is(err, codec.ErrTooLarge) {
+		return data, err
+	}
+	limit := receiverLimit()
+	if limit > usualBytesMax {
+		if data, err = e.settings.MarshalCommandWithin(v, limit); !errors.Is(err, codec.ErrTooLarge) {
+			return data, err
+		}
+	}
+	rejected := &raft.Rejected{
+		Code: raft.Code_TOO_LARGE, Outcome: raft.Outcome_NOT_APPLIED,
+		Detail: fmt.Sprintf("the encoding exceeds the limit of %d bytes: split the request, or "+
+			"raise Limits.CommandBytesMax on all members", limit),
+	}
+	return nil, rejected.Err()
+}
+
+func (l *local) commandBytesMax() int { return l.machine.cfg.CommandBytesMax }
+
+// The members may have a higher CommandBytesMax than their client.
+func (r *remote) commandBytesMax() int { return r.group.RequestBytesMax() }
