@@ -25,7 +25,7 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 // RAFTACTOR_ELECTION_TIMEOUT=2s, or RAFTACTOR_COMMAND_BYTES_MAX=4MiB. An unknown variable with this
 // prefix is an error, except for those that Kubernetes sets for a service. Spaces and quotes around
 // a value are ignored, and so is a comment after the patterns for TLS. A comment or an inner
-// carriage return in RAFTACTOR_DIR is an error, unless a directory of exactly that name has data.
+// carriage return in RAFTACTOR_DIR is an error, unless a directory of exactly that name exists.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -41,7 +41,7 @@ func OptionsFromEnv() (o Options, err error) {
 			if _, missing := os.Stat(raw); missing == nil { // it has the data
 				o.Dir = raw
 			}
-			if !host.HasFiles(o.Dir) {
+			if _, missing := os.Stat(o.Dir); missing != nil && !deliberateName.MatchString(raw) {
 				err = checkFileSyntax(value)
 			}
 		case "HEAL":
@@ -98,6 +98,10 @@ func OptionsFromEnv() (o Options, err error) {
 
 // comment matches what a shell would drop as a comment, also at the start of a trimmed value.
 var comment = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
+
+// deliberateName matches a path in which no # begins a comment: it is within quotes, or it marks a
+// number, as in "shard #2".
+var deliberateName = regexp.MustCompile(`^\s*("[^"\r]*"|'[^'\r]*'|([^#\r]|#\d)*)\s*$`)
 
 // withoutComments returns a list of patterns without its comments. Spaces separate the patterns, so
 // each word of a comment would otherwise admit certificates.

@@ -100,6 +100,19 @@ func TestAnOddDirWithDataStaysInUse(t *testing.T) {
 	}
 }
 
+func TestANewDirMayHaveANumberSign(t *testing.T) {
+	volume := filepath.Join(t.TempDir(), "disk # a")
+	must(t, os.Mkdir(volume, 0o700))
+	for value, want := range map[string]string{
+		"shard #2/data": "shard #2/data", `"a # b"`: "a # b", volume: volume,
+	} {
+		t.Setenv("RAFTACTOR_DIR", value)
+		if got, err := raftactor.OptionsFromEnv(); got.Dir != want || err != nil {
+			t.Errorf("got %q, %v, want %q", got.Dir, err, want)
+		}
+	}
+}
+
 func TestAHugeCommandBytesMaxCarriesLargeCommands(t *testing.T) {
 	for _, limit := range []string{"unlimited", "4GiB"} {
 		t.Run(limit, func(t *testing.T) {
