@@ -23,8 +23,8 @@ import (
 
 var every = flag.Bool("every", false, "run each procedure with each program that it applies to")
 
-// lastRelease is the commit from which the upgrade begins.
-const lastRelease = "3265f50"
+// The commits of the release from which the upgrade begins, and of 0.4.
+const lastRelease, release04 = "bfb7623", "3265f50"
 
 // The modes of the program.
 const one, many, grains = "one", "many", "grains"
@@ -33,6 +33,8 @@ const one, many, grains = "one", "many", "grains"
 type procedure struct {
 	// prepare runs before the founding, and may be nil. run runs under load.
 	prepare, run func(*drill)
+	// release is the commit of the program that founds the groups, or "" for today's.
+	release string
 	// isSeamless: the program refuses no write.
 	isSeamless bool
 	// modes are those that it applies to. Nil means all.
@@ -44,7 +46,8 @@ type procedure struct {
 // procedures has the name of each block as its key.
 var procedures = map[string]procedure{
 	"restart":     {run: justRun, isSeamless: true, usualMode: grains},
-	"upgrade":     {run: upgrade, isSeamless: true},
+	"upgrade":     {run: upgradeAndGoBack, release: lastRelease, isSeamless: true},
+	"back-to-0.4": {run: upgradeAndGoBack, release: release04},
 	"add":         {run: add, isSeamless: true},
 	"remove":      {run: remove, isSeamless: true},
 	"replace":     {run: replace, usualMode: many},
@@ -86,9 +89,9 @@ func TestProcedures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			program := "app"
-			if name == "upgrade" {
-				program = "released-app"
-				programs.BuildAt(t, lastRelease, program, module, pkg)
+			if p.release != "" {
+				program = "app-before-" + name
+				programs.BuildAt(t, p.release, program, module, pkg)
 			}
 			for _, mode := range p.selectedModes() {
 				t.Run(mode, func(t *testing.T) {
@@ -215,17 +218,26 @@ func (d *drill) must(err error) {
 
 func justRun(d *drill) { d.Site.Run(d.block) }
 
-func upgrade(d *drill) {
-	d.must(os.Symlink(d.programs.Path("app"), d.Path(proceduretest.Operator, "app")))
+// upgradeAndGoBack takes the way back with the block of the drill.
+func upgradeAndGoBack(d *drill) {
+	app := d.Path(proceduretest.Operator, "app")
+	d.must(os.Symlink(d.programs.Path("app"), app))
 	releases := func() string {
 		out, err := d.Shell("raftctl status --group bank --at db1:7001 | grep ^releases")
 		d.must(err)
 		return out
 	}
 	before := releases()
-	justRun(d)
+	d.Site.Run("upgrade")
 	if after := releases(); after == before || !strings.Contains(after, "(1, 2, 3)") {
 		d.Errorf("got %q after %q, want a newer release on all members", after, before)
+	}
+	d.writeToAll()
+	d.must(os.Remove(app))
+	d.must(os.Symlink(d.programs.Path("app-before-"+d.block), app))
+	justRun(d)
+	if after := releases(); after != before {
+		d.Errorf("got %q after going back, want %q", after, before)
 	}
 }
 
