@@ -32,33 +32,18 @@ func (l sizeLimit) check(bytes int) error {
 	return nil
 }
 
-// grow makes room for more bytes, unless they exceed the limit.
-func (l sizeLimit) grow(b []byte, bytes int) ([]byte, error) {
-	if err := l.check(len(b) + bytes); err != nil {
-		return b, err
-	}
-	return slices.Grow(b, bytes), nil
-}
-
 // measures reports whether a text is long enough to be measured before it is written.
 func (l sizeLimit) measures(bytes int) bool { return l != noLimit && bytes > chunkBytes }
 
-func (l sizeLimit) appendString(b []byte, s string) (_ []byte, err error) {
+func (l sizeLimit) appendString(b []byte, s string) ([]byte, error) {
 	if l.measures(len(s)) {
-		if b, err = l.grow(b, literal.StringBytes(s)); err != nil {
+		bytes := literal.StringBytes(s)
+		if err := l.check(len(b) + bytes); err != nil {
 			return b, err
 		}
+		b = slices.Grow(b, bytes)
 	}
 	return literal.AppendString(b, s), nil
-}
-
-func (l sizeLimit) appendCompact(b, json []byte) (_ []byte, err error) {
-	if l.measures(len(json)) {
-		if b, err = l.grow(b, literal.CompactBytes(json)); err != nil {
-			return b, err
-		}
-	}
-	return literal.AppendCompact(b, json), nil
 }
 
 func (l sizeLimit) appendBytes(b, data []byte) ([]byte, error) {

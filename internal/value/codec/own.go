@@ -159,11 +159,11 @@ func appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error)
 func (l sizeLimit) appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) ([]byte, error) {
 	switch useJSON, useText := p.marshalers(isInMap); {
 	case useJSON:
-		data, err := marshalJSON(p, v)
+		data, err := marshalJSON(p, v, l)
 		if err != nil {
 			return b, fmt.Errorf("MarshalJSON of %v: %w", p.t, err)
 		}
-		return l.appendCompact(b, data)
+		return literal.AppendCompact(b, data), nil
 	case useText:
 		text, err := marshalText(v)
 		if err == nil && !utf8.Valid(text) {
@@ -183,11 +183,14 @@ func (l sizeLimit) appendOwn(b []byte, p *plan, v reflect.Value, isInMap bool) (
 	return append(b, e.buf...), nil
 }
 
-func marshalJSON(p *plan, v reflect.Value) (data []byte, err error) {
+func marshalJSON(p *plan, v reflect.Value, l sizeLimit) (data []byte, err error) {
 	err = guarded(func() (err error) {
 		data, err = v.Addr().Interface().(json.Marshaler).MarshalJSON()
 		return err
 	})
+	if err == nil && l.measures(len(data)) {
+		err = l.check(literal.CompactBytes(data))
+	}
 	if err != nil {
 		return nil, err
 	}
