@@ -24,6 +24,8 @@ type keptState[S any] struct {
 	value *S
 	// zero is the encoding of the zero value, after Decode.
 	zero []byte
+	// unknown has the fields that a newer program has written.
+	unknown codec.KeptFields
 }
 
 func (*keptState[S]) Check() error {
@@ -37,7 +39,7 @@ func (*keptState[S]) Check() error {
 }
 
 func (s *keptState[S]) Encode() ([]byte, error) {
-	data, err := encodeState(s.value)
+	data, err := s.unknown.Encode(stateCodec, s.value)
 	if bytes.Equal(data, s.zero) {
 		data = nil
 	}
@@ -45,11 +47,11 @@ func (s *keptState[S]) Encode() ([]byte, error) {
 }
 
 func (s *keptState[S]) Decode(data []byte) (err error) {
-	*s.value = *new(S)
-	if s.zero, err = encodeState(s.value); err != nil {
+	*s.value, s.unknown = *new(S), codec.KeptFields{}
+	if s.zero, err = s.unknown.Encode(stateCodec, s.value); err != nil || len(data) == 0 {
 		return err
 	}
-	return decodeState(data, s.value)
+	return s.unknown.Decode(stateCodec, data, s.value)
 }
 
 func (*keptState[S]) Verify(data []byte) error { return decodeState(data, new(S)) }
@@ -58,24 +60,12 @@ func (s *keptState[S]) IsBlank() bool {
 	return isBlank(reflect.ValueOf(s.value).Elem(), blankDepthMax)
 }
 
-func encodeState[S any](state *S) ([]byte, error) {
-	image, err := stateCodec.Capture(state, codec.OriginOld, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer image.Release()
-	var data bytes.Buffer
-	_, err = image.WriteTo(&data)
-	return data.Bytes(), err
-}
-
 // decodeState sets a zero state. Empty data leaves it so.
 func decodeState[S any](data []byte, state *S) error {
 	if len(data) == 0 {
 		return nil
 	}
-	_, err := stateCodec.Decode(bytes.NewReader(data), state, false)
-	return err
+	return new(codec.KeptFields).Decode(stateCodec, data, state)
 }
 
 // blankDepthMax ends the search in a value that refers to itself.

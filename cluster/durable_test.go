@@ -142,9 +142,9 @@ func TestAStateThatTheProgramCannotLoadStays(t *testing.T) {
 		start func(actor.Context)
 		want  string
 	}{
-		"an unknown field": {func(ctx actor.Context) { Keep(ctx, &struct{ Balance int }{}) }, "Notes"},
-		"an unfit type":    {func(ctx actor.Context) { Keep(ctx, &struct{ C chan int }{}) }, "chan"},
-		"a stop":           {func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, "before its first message"},
+		"a renamed field": {func(ctx actor.Context) { Keep(ctx, &struct{ Balance, Memos int }{}) }, "Notes"},
+		"an unfit type":   {func(ctx actor.Context) { Keep(ctx, &struct{ C chan int }{}) }, "chan"},
+		"a stop":          {func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, "before its first message"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateDurable(t, func(e *estate) {

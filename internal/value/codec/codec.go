@@ -36,6 +36,9 @@ type Settings struct {
 	KeepsUnknownFields bool
 
 	limit sizeLimit
+	// finds gets the unknown fields of structs, and kept writes them. Each may be nil.
+	finds *KeptFields
+	kept  *keptWriter
 }
 
 // MarshalCommand encodes a command. Unlike Default.Marshal, it marks zeros with a meaning, so that
@@ -73,7 +76,7 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	defer d.release()
 	d.setReader(r)
 	d.linked, d.origin = linkedIn(p), OriginOld
-	d.rules.keepsUnknown = s.KeepsUnknownFields
+	d.rules.keepsUnknown, d.finds = s.KeepsUnknownFields, s.finds
 	switch {
 	case lenient:
 		d.rules.rejects = 0

@@ -50,8 +50,9 @@ type decoder struct {
 	trail
 	rules rules
 
-	isTolerant bool  // unknown fields do not end the decoding
-	tolerated  error // the first of them
+	isTolerant bool        // unknown fields do not end the decoding
+	tolerated  error       // the first of them
+	finds      *KeptFields // if not nil, it gets the unknown fields
 
 	origin    Origin // of a state
 	labelled  labelledValues
@@ -345,8 +346,12 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 		return err
 	}
 	var seen fieldSet
+	var unknown unknownFields
 	for isFirst, i := true, -1; ; isFirst = false {
 		if more, err := d.more('}', isFirst); !more {
+			if err == nil && unknown.text != nil {
+				return d.keep(p, unknown, &seen)
+			}
 			return err
 		}
 		var name []byte
@@ -354,11 +359,20 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 		if i, name, err = d.name(fields, i+1); err != nil {
 			return err
 		}
+		known, other := i, ""
 		if i >= 0 {
 			seen.add(i)
-			err = d.field(&fields[i], v)
 		} else {
-			err = d.inOtherCase(string(name), fields, &seen, v)
+			other = string(name)
+			known = d.inOtherCase(other, fields, &seen)
+		}
+		switch {
+		case known >= 0:
+			err = d.field(&fields[known], v)
+		case d.finds != nil && !p.isOwn:
+			err = d.keepUnknown(other, &unknown)
+		default:
+			err = d.unknown(other)
 		}
 		if err != nil {
 			return err
@@ -412,15 +426,15 @@ func (s *fieldSet) add(i int) {
 
 func (s *fieldSet) has(i int) bool { return i < 64*len(s) && s[i/64]&(1<<(i%64)) != 0 }
 
-// inOtherCase decodes a member whose name no field has. Like encoding/json, it takes a field with
-// that name in another case. But the member is unknown if the writer has both fields: it has marked
-// the name then, or written the other one.
-func (d *decoder) inOtherCase(name string, fields []field, seen *fieldSet, v reflect.Value) error {
+// inOtherCase returns the field for a member whose name no field has, or -1. Like encoding/json, it
+// takes a field with that name in another case. But the member is unknown if the writer has both
+// fields: it has marked the name then, or written the other one.
+func (d *decoder) inOtherCase(name string, fields []field, seen *fieldSet) int {
 	i := slices.IndexFunc(fields, func(f field) bool { return strings.EqualFold(f.name, name) })
 	if i < 0 || d.rules.hasExactNames && seen.has(i) || d.followsAll(exactMark) {
-		return d.unknown(name)
+		return -1
 	}
-	return d.field(&fields[i], v)
+	return i
 }
 
 func (d *decoder) field(f *field, outer reflect.Value) error {

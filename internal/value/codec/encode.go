@@ -47,8 +47,9 @@ type encoder struct {
 	flushed    int64 // the bytes before the buffer
 	// postpone, if not nil, is called in place of encoding a collection that has entries.
 	postpone func(*plan, Collection) error
-	linked   linked  // the collections that are not postponed
-	labels   *labels // nil unless the encoder keeps what is shared
+	linked   linked      // the collections that are not postponed
+	labels   *labels     // nil unless the encoder keeps what is shared
+	kept     *keptWriter // nil unless the state has unknown fields
 
 	preamble  string    // of a whole state
 	summaries summaries // for modeHash
@@ -287,6 +288,9 @@ func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
 }
 
 func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
+	if e.kept != nil {
+		defer e.kept.follow(v, len(e.steps))()
+	}
 	start, flushed := len(e.buf), e.flushed
 	if p.elem.kind == reflect.Pointer && p.isRecursive { // it could be an endless chain
 		err = e.child(step{index: -1}, p.elem, v.Elem())
@@ -338,6 +342,13 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 		}
 		if err := encode(step{name: f.goName}, f.plan, value); err != nil {
 			return err
+		}
+	}
+	if e.kept != nil {
+		if text := e.kept.textOf(v.Type(), e.steps); text != nil {
+			e.write(separator)
+			e.buf, separator = append(e.buf, text[len(","):]...), ","
+			e.nonZeros++
 		}
 	}
 	if e.isInMap = wasInMap; separator == "{" {

@@ -69,7 +69,10 @@ func (s Settings) Capture(state any, o Origin, found func(Collection)) (*Image, 
 func (m *Image) newEncoder() *encoder {
 	e := newEncoder(modeState, m.plan.t.String())
 	e.readBack = readBack{m.settings.IsStrict, m.settings.OnEdit, m.settings.KeepsUnknownFields}
-	if m.origin != OriginOld || m.plan.encodesTimes(map[*plan]bool{}) {
+	if e.kept = m.settings.kept; e.kept != nil {
+		e.kept.beginPass()
+	}
+	if m.origin != OriginOld || e.kept != nil || m.plan.encodesTimes(map[*plan]bool{}) {
 		e.preamble = preambles[m.origin]
 	}
 	return e

@@ -1,0 +1,105 @@
+package codec
+
+import (
+	"errors"
+	"reflect"
+	"testing"
+	"time"
+)
+
+type (
+	olderItem struct{ Count int }
+	newerItem struct {
+		Count int
+		Gift  string
+	}
+	cartOf[I any] struct {
+		Inline   I
+		Pointer  *I
+		Pointers []*I
+		ByName   map[string]I
+		List     []I
+	}
+	olderCart = cartOf[olderItem]
+	newerCart = cartOf[newerItem]
+)
+
+// throughOlder has an older program read and change a state, and returns what the newer one finds.
+func throughOlder[O, N any](state *N, change func(*O)) (*N, error) {
+	s, kept, older, again := Settings{Zones: ZonesFixed}, new(KeptFields), new(O), new(N)
+	data, err := kept.Encode(s, state)
+	if err = errors.Join(err, kept.Decode(s, data, older)); err != nil {
+		return nil, err
+	}
+	change(older)
+	for range 2 {
+		if data, err = kept.Encode(s, older); err != nil {
+			return nil, err
+		}
+	}
+	return again, kept.Decode(s, data, again)
+}
+
+func fullCart() *newerCart {
+	shared := &newerItem{2, "b"}
+	return &newerCart{
+		Inline: newerItem{1, "a"}, Pointer: shared, Pointers: []*newerItem{{3, "c"}, shared},
+		ByName: map[string]newerItem{"x": {4, "d"}, "y": {5, "e"}}, List: []newerItem{{Count: 6}},
+	}
+}
+
+func rearrange[I any](c *cartOf[I]) {
+	c.Pointer, c.Pointers = c.Pointers[0], c.Pointers[1:]
+	delete(c.ByName, "x")
+}
+
+func TestUnknownFieldsStayWithTheirStructs(t *testing.T) {
+	got, err := throughOlder(fullCart(), func(c *olderCart) {
+		rearrange(c)
+		c.Inline.Count, c.Pointer.Count, c.ByName["y"] = 10, 11, olderItem{12}
+	})
+	want := fullCart()
+	rearrange(want)
+	want.Inline.Count, want.Pointer.Count, want.ByName["y"] = 10, 11, newerItem{12, "e"}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v and %v, want %+v", got, err, want)
+	}
+}
+
+func TestUnknownFieldsKeepTheirMarksAndNotes(t *testing.T) {
+	want := &struct {
+		At    time.Time
+		Zero  *int
+		Bytes string
+	}{time.Date(2026, 1, 1, 0, 0, 0, 0, time.FixedZone("CET", 3600)), new(0), "\xff"}
+	got, err := throughOlder(want, func(*struct{}) {})
+	if err != nil || got.At.String() != want.At.String() || got.Zero == nil || got.Bytes != want.Bytes {
+		t.Errorf("got %+v and %v, want %+v", got, err, want)
+	}
+}
+
+func errorThroughOlder[O, N any](state *N, change func(*O)) error {
+	_, err := throughOlder(state, change)
+	return err
+}
+
+func TestUnknownFieldsThatCannotBeKeptAreAnError(t *testing.T) {
+	type renamed struct {
+		Count   int
+		Present string `json:",omitempty"`
+	}
+	shared := new(1)
+	for name, err := range map[string]error{
+		"in a slice": errorThroughOlder(&newerCart{List: []newerItem{{1, "a"}}}, func(*olderCart) {}),
+		"renamed":    errorThroughOlder(&newerItem{1, "a"}, func(*renamed) {}),
+		"shared":     errorThroughOlder(&struct{ A, B *int }{shared, shared}, func(*struct{ A *int }) {}),
+		"copied": errorThroughOlder(fullCart(), func(c *olderCart) {
+			c.List = append(c.List, c.ByName["x"])
+			delete(c.ByName, "x")
+		}),
+	} {
+		if !errors.Is(err, ErrUnknownField) {
+			t.Errorf("%s: got %v, want ErrUnknownField", name, err)
+		}
+	}
+}
