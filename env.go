@@ -21,7 +21,7 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 // RAFTACTOR_ID, RAFTACTOR_FOUNDERS, RAFTACTOR_JOIN, RAFTACTOR_ADDRESS, RAFTACTOR_LISTEN,
 // RAFTACTOR_SKIP, RAFTACTOR_PRIORITY (a number, or "never"), RAFTACTOR_TIME_ZONES, RAFTACTOR_TLS
 // and RAFTACTOR_INSECURE, and for TLSCert and the like RAFTACTOR_TLS_CERT and so on. PeerTimeout,
-// QueueBytesMax, InFlightMax, InFlightBytesMax and each of the Limits have such a variable, too:
+// QueueBytesMax, InFlightMax, InFlightBytesMax, HistoryBytes and all Limits have a variable, too:
 // RAFTACTOR_ELECTION_TIMEOUT=2s, or RAFTACTOR_COMMAND_BYTES_MAX=4MiB. An unknown variable with this
 // prefix is an error, except for those that Kubernetes sets for a service. Spaces and quotes around
 // a value are ignored, and so is a comment after the patterns for TLS. A comment or an inner

@@ -30,6 +30,7 @@ func (o *Options) setLimit(name, value string) (err error) {
 		"SNAPSHOT_ENTRIES": &l.SnapshotEntries, "SNAPSHOT_BYTES": &l.SnapshotBytes,
 		"IN_FLIGHT_MAX": &o.InFlightMax, "IN_FLIGHT_BYTES_MAX": &o.InFlightBytesMax,
 		"RETAIN_ENTRIES": &l.RetainEntries, "RETAIN_BYTES": &l.RetainBytes,
+		"HISTORY_BYTES": &o.HistoryBytes,
 	}
 	switch {
 	case durations[name] != nil:

@@ -106,6 +106,11 @@ type Options struct {
 	// that have no result yet: see [raft.ClientConfig]. Defaults 4,096 and 64 MiB. Further commands
 	// of Ask wait, up to InFlightBytesMax again. If InFlightMax is set, they fail at once instead.
 	InFlightMax, InFlightBytesMax int
+	// HistoryBytes is the size of the latest commands and results that the member of a value keeps
+	// in memory for [Value.SubscribeAfter], with 128 bytes more for each. Set it on all members:
+	// clients then subscribe without a copy of the state. A client ignores it. Default: a member
+	// keeps only the commands that the subscribers in its process need.
+	HistoryBytes int
 	// Limits are times and sizes that few programs change. They are the same on all members.
 	Limits raft.Limits
 	// Logger gets the log records. Default: the actor system's logger. A shared store or connection

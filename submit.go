@@ -8,8 +8,8 @@ import (
 )
 
 // Submit is [Value.Propose] without the wait for the result, so that one goroutine can have many
-// commands in flight. It waits only at Options.InFlightMax or InFlightBytesMax, or while a
-// [Value.Subscribe] is beginning. The caller may change the command as soon as Submit has returned.
+// commands in flight. It waits only at Options.InFlightMax or InFlightBytesMax, or while a client's
+// subscription fixes its start. The caller may change the command as soon as Submit has returned.
 //
 // ctx applies until the command has its outcome, which follows within about 10 ms when ctx is done.
 //

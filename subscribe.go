@@ -11,7 +11,8 @@ import (
 type Applied[C, R any] struct {
 	// Group is the name of the value.
 	Group string
-	// Index is the position in the log. It grows with each command.
+	// Index is the position in the log. It grows with each command, not always by one.
+	// [Value.SubscribeAfter] continues after it.
 	Index uint64
 	// Command and Result belong to the subscriber.
 	Command C
@@ -26,7 +27,8 @@ type SubscriptionEnded struct {
 	// Group is the name of the value.
 	Group string
 	// Err is the cause. It matches [raft.ErrCompacted] if the next command is not available any
-	// more: read the state, and subscribe again. It matches [raft.ErrClosed] if the value has ended.
+	// more: read the state, and subscribe again. If it also has a [*raft.CompactedError], that
+	// names the oldest available index. It matches [raft.ErrClosed] if the value has ended.
 	Err error
 }
 
@@ -37,17 +39,43 @@ type SubscriptionEnded struct {
 // the function of [Value.AskRead].
 //
 // The actor gets one message at a time, so a slow one holds up no other. It may fall 64 MiB behind
-// a member in this process. A value of [Connect] keeps a copy of the state for each subscription,
-// as [Value.Watch] does, and continues at another member after a failure. Outside AskRead, it begins
-// when a leader has answered, and may lack the commands of other processes until then.
+// a member in this process, or Options.HistoryBytes if that is more.
 //
-// No message follows after stop, after another Subscribe of the actor to this value, or after the
-// actor has stopped or restarted. So subscribe when the actor gets Started.
+// A value of [Connect] continues at another member after a failure. Unless the members have
+// Options.HistoryBytes, it keeps a copy of the state for each subscription, as [Value.Watch] does.
+// Outside AskRead, it begins when a leader has answered, and may lack the commands of other
+// processes until then.
+//
+// No message follows after stop, after another subscription of the actor to this value, or after
+// the actor has stopped or restarted. So subscribe when the actor gets Started, and use
+// [Value.SubscribeAfter] to miss nothing in a restart.
 func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
+	return v.core.Subscribe(ctx, v.subscriptionMessages())
+}
+
+// SubscribeAfter is [Value.Subscribe] for the commands after an index, usually that of the last
+// [Applied] that the actor has handled. With 0, it begins at the group's first command.
+//
+// When a subscription ends, this value keeps the commands that the actor has not handled for a
+// minute, so an actor that restarts needs no option. To resume later, further back or in another
+// process, set Options.HistoryBytes on all members. The commands then come from any member that
+// has them.
+//
+// If a command is not available, or the group has not reached the index, the actor gets a
+// [*SubscriptionEnded] with [raft.ErrCompacted]. In a group that was restored or recovered, an
+// earlier index may mean another command: discard it.
+func (v *Value[S, C, R]) SubscribeAfter(ctx actor.Context, index uint64) (stop func()) {
+	return v.core.SubscribeAfter(ctx, raft.Index(index), v.subscriptionMessages())
+}
+
+func (v *Value[S, C, R]) subscriptionMessages() value.Messages {
 	group, decode := v.Name(), v.proposer.decode
-	return v.core.Subscribe(ctx, func(i raft.Index, command *value.Cell, reply raft.Result) any {
-		m := &Applied[C, R]{Group: group, Index: uint64(i), Command: take[C](command)}
-		m.Result, m.Err = decode(reply, nil)
-		return m
-	}, func(err error) any { return &SubscriptionEnded{Group: group, Err: err} })
+	return value.Messages{
+		Applied: func(i raft.Index, command *value.Cell, reply raft.Result) any {
+			m := &Applied[C, R]{Group: group, Index: uint64(i), Command: take[C](command)}
+			m.Result, m.Err = decode(reply, nil)
+			return m
+		},
+		Ended: func(err error) any { return &SubscriptionEnded{Group: group, Err: err} },
+	}
 }

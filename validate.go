@@ -35,6 +35,10 @@ func (o Options) members() (members []raft.Member, err error) {
 		faults = append(faults, fmt.Errorf("the Priority is %d: want 0 to %d, or NeverLeads",
 			o.Priority, priorityMax))
 	}
+	if o.HistoryBytes < 0 {
+		faults = append(faults, fmt.Errorf("HistoryBytes is %d, want 0 (default) or more",
+			o.HistoryBytes))
+	}
 	if o.Join != "" {
 		faults = append(faults, checkAddresses(o.Join))
 	}

@@ -61,6 +61,7 @@ func (o Options) valueConfig(system *actor.ActorSystem, name string, p *program)
 		Codec: o.Codec, Zones: zones, IsStrict: o.Strict, Version: o.Version,
 		AskTimeout: o.askTimeout(), HasSkip: len(skip.named)+len(skip.bare) > 0,
 		CommandBytesMax: cmp.Or(o.Limits.CommandBytesMax, 1<<20),
+		HistoryBytes:    o.HistoryBytes,
 		Logger: func() hclog.Logger {
 			return logging.NewQueue(o.Logger, system).With("group", name)
 		},

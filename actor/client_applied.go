@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/keeper"
 	"example.com/raftactor/internal/persystem"
 )
@@ -85,7 +86,8 @@ func (c *Client) Applied(ctx context.Context, from Index) iter.Seq2[Command, err
 		if c.unusable != nil || async.IsLocal(c.system, c.members[0]) {
 			follow = c.followAlone
 		}
-		if next, err := follow(ctx, position{group, from}, yield); err != nil {
+		start := position{group, from, extension.ResultOf(ctx) != nil}
+		if next, err := follow(ctx, start, yield); err != nil {
 			err = fmt.Errorf("raft: receiving applied commands from index %d: %w", next, err)
 			yield(Command{}, err)
 		}
@@ -99,6 +101,7 @@ func (c *Client) followAlone(
 ) (next Index, err error) {
 	s := appliedStream{
 		client: c, next: from.next, group: from.group, yield: yield, timeout: appliedTimeout,
+		result: extension.ResultOf(ctx),
 	}
 	err = s.run(ctx)
 	return s.next, err
@@ -110,6 +113,8 @@ type appliedStream struct {
 	yield   func(Command, error) bool
 	timeout time.Duration
 	isEnded bool // the loop was left
+	// result gets that of each command before yield does. If it is nil, the stream has no results.
+	result *[]byte
 	// started reports whether the stream goes on after a subscription has started. It may be nil.
 	started func() bool
 
@@ -153,6 +158,8 @@ type appliedSubscription struct {
 	number, bytes         uint64
 	granted, grantedBytes uint64
 }
+
+func (s *appliedStream) position() position { return position{s.group, s.next, s.result != nil} }
 
 // run subscribes at one member after the other.
 func (s *appliedStream) run(ctx context.Context) error {
@@ -251,7 +258,7 @@ func (s *appliedStream) staysAfter(c memberChoice, member *actor.PID, silence ti
 // stream yields the commands from one member until the subscription fails. Then resume is the first
 // index in the member's log, if that is the reason. An error ends the stream.
 func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume Index, err error) {
-	subscriber, messages, unsubscribe := subscribeTo(s.client.system, member, s.next)
+	subscriber, messages, unsubscribe := subscribeTo(s.client.system, member, s.position())
 	defer unsubscribe()
 	checking, stopChecks := context.WithCancel(ctx)
 	defer stopChecks()
@@ -277,6 +284,9 @@ func (s *appliedStream) stream(ctx context.Context, member *actor.PID) (resume I
 		case *SubscriptionStarted:
 			goesOn = s.onStarted(sub, m)
 		case *Applied:
+			if s.result != nil && len(m.Result) == 0 { // a release before 0.6
+				return Index(m.Index + 1), nil
+			}
 			goesOn = s.onApplied(sub, m)
 		case nil:
 			goesOn = s.onTimeout(sub)
@@ -308,6 +318,9 @@ func (s *appliedStream) onApplied(sub *appliedSubscription, m *Applied) bool {
 	sub.number, sub.bytes = m.Number, sub.bytes+m.CreditBytes()
 	s.next, s.group = Index(m.Index+1), cmp.Or(s.group, m.GroupId)
 	s.endRound()
+	if s.result != nil {
+		*s.result = m.Result
+	}
 	s.isEnded = !s.yield(Command{
 		Index: Index(m.Index), Term: Term(m.Term), Time: time.Unix(0, m.TimeUnixNano).UTC(),
 		Data: m.Command, Version: m.Version,
@@ -347,7 +360,7 @@ func causeOfEnd(message any) (resume Index, err error) {
 
 // subscribeTo subscribes at a member, with a window of credit.
 func subscribeTo(
-	system *actor.ActorSystem, member *actor.PID, from Index,
+	system *actor.ActorSystem, member *actor.PID, from position,
 ) (subscriber *actor.PID, messages chan any, unsubscribe func()) {
 	// The inbox is full only if the member ignores its credit.
 	subscriber, messages, remove := async.NewInbox(system, "applied", creditWindow+8)
@@ -358,7 +371,8 @@ func subscribeTo(
 	}
 	process.SendSystemMessage(member, &actor.Watch{Watcher: subscriber})
 	system.Root.RequestWithCustomSender(member, &Subscribe{
-		FromIndex: uint64(from), Credit: creditWindow, CreditBytes: creditWindowBytes,
+		FromIndex: uint64(from.next), WithResults: from.withResults,
+		Credit: creditWindow, CreditBytes: creditWindowBytes,
 	}, subscriber)
 	return subscriber, messages, func() {
 		remove()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"example.com/raftactor/internal/extension"
 )
 
 // Each loop over [Client.Applied] could have a subscription of its own. But then each command would
@@ -23,6 +25,8 @@ type taps struct {
 type position struct {
 	group uint64
 	next  Index
+	// withResults distinguishes the streams of [extension.WithResult].
+	withResults bool
 }
 
 // A tap receives commands for its loops, on a goroutine of its own.
@@ -40,7 +44,7 @@ type appliedLoop struct {
 	// tap is nil while the loop has none. position then follows the last command in the queue.
 	tap      *tap
 	position position
-	queue    []Command
+	queue    []extension.Applied
 	bytes    int
 	// err follows the queue.
 	err error
@@ -55,14 +59,18 @@ func (c *Client) followShared(
 ) (next Index, err error) {
 	l := &appliedLoop{position: from, changed: make(chan struct{}, 1)}
 	defer c.taps.leave(l)
+	result := extension.ResultOf(ctx)
 	for next = from.next; ; {
 		if err := c.endOfLoop(ctx); err != nil {
 			return next, err
 		}
-		command, ok, err := c.taps.take(c, l)
+		a, ok, err := c.taps.take(c, l)
 		switch {
 		case ok:
-			if next = command.Index + 1; !yield(command, nil) {
+			if result != nil {
+				*result = a.Result
+			}
+			if next = a.Command.Index + 1; !yield(a.Command, nil) {
 				return next, nil
 			}
 		case err != nil:
@@ -89,16 +97,16 @@ func (c *Client) endOfLoop(ctx context.Context) error {
 }
 
 // take returns the next command of a loop, or its end. A loop without both gets a tap.
-func (ts *taps) take(c *Client, l *appliedLoop) (command Command, ok bool, err error) {
+func (ts *taps) take(c *Client, l *appliedLoop) (a extension.Applied, ok bool, err error) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if len(l.queue) > 0 {
-		command, l.queue[0], l.queue = l.queue[0], Command{}, l.queue[1:]
-		l.bytes -= len(command.Data)
+		a, l.queue[0], l.queue = l.queue[0], extension.Applied{}, l.queue[1:]
+		l.bytes -= len(a.Command.Data) + len(a.Result)
 		if l.tap != nil {
 			signal(l.tap.room)
 		}
-		return command, true, nil
+		return a, true, nil
 	}
 	if l.tap == nil && l.err == nil {
 		if l.tap = ts.open[l.position]; l.tap == nil {
@@ -107,7 +115,7 @@ func (ts *taps) take(c *Client, l *appliedLoop) (command Command, ok bool, err e
 		l.tap.loops = append(l.tap.loops, l)
 		signal(l.tap.room)
 	}
-	return Command{}, false, l.err
+	return a, false, l.err
 }
 
 // leave takes a loop from its tap. After the last one, it waits for the end of the subscription.
@@ -134,11 +142,17 @@ func (ts *taps) start(c *Client, from position) *tap {
 	t := &tap{room: make(chan struct{}, 1), cancel: cancel, ended: make(chan struct{})}
 	ts.moveTo(t, from)
 	s := appliedStream{client: c, next: from.next, group: from.group, timeout: appliedTimeout}
-	s.yield = func(command Command, _ error) bool { return ts.deliver(ctx, t, command, s.group) }
+	var result []byte
+	if from.withResults {
+		s.result = &result
+	}
+	s.yield = func(command Command, _ error) bool {
+		return ts.deliver(ctx, t, extension.Applied{Command: command, Result: result}, s.position())
+	}
 	s.started = func() bool {
 		ts.mu.Lock()
 		defer ts.mu.Unlock()
-		return len(t.loops) > 0 && ts.advance(t, position{s.group, s.next})
+		return len(t.loops) > 0 && ts.advance(t, s.position())
 	}
 	go func() {
 		defer close(t.ended)
@@ -149,7 +163,7 @@ func (ts *taps) start(c *Client, from position) *tap {
 }
 
 // deliver queues a command, as soon as a loop has room. It reports whether the tap goes on.
-func (ts *taps) deliver(ctx context.Context, t *tap, command Command, group uint64) bool {
+func (ts *taps) deliver(ctx context.Context, t *tap, a extension.Applied, reached position) bool {
 	ts.mu.Lock()
 	for !slices.ContainsFunc(t.loops, (*appliedLoop).hasRoom) {
 		ts.mu.Unlock()
@@ -166,11 +180,11 @@ func (ts *taps) deliver(ctx context.Context, t *tap, command Command, group uint
 			l.tap, l.position = nil, t.position
 			return true
 		}
-		l.queue, l.bytes = append(l.queue, command), l.bytes+len(command.Data)
+		l.queue, l.bytes = append(l.queue, a), l.bytes+len(a.Command.Data)+len(a.Result)
 		signal(l.changed)
 		return false
 	})
-	return ts.advance(t, position{group, command.Index + 1})
+	return ts.advance(t, reached)
 }
 
 // advance moves a tap to a position, or gives its loops to the tap that is there. It reports

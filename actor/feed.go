@@ -62,9 +62,10 @@ func (f *applierFeed) start(children *children, newMachine func() Machine) {
 			Stats: &f.stats, Logger: f.logger, RestoreIndex: &f.restoreIndex, Hub: f.hub,
 			UnappliedBytesMax: f.cfg.UnappliedBytesMax, ChecksumEntries: f.cfg.checksumEntries,
 			Group: f.cfg.Group, Skip: f.cfg.Skip, Skips: &f.skips, IsLeader: &f.isLeader,
-			LastIndex: lastIndex, History: f.history, ChildProps: f.cfg.criticalChildProps,
+			LastIndex: lastIndex, ChildProps: f.cfg.criticalChildProps,
 			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
 			IsOutvoted: &f.isOutvoted, OnApplied: f.witness(),
+			History: machineHistory{f.history, f.hub},
 		})
 	}, actor.WithDispatcher(f.runner))
 	f.applier, _ = f.system.ProcessRegistry.GetLocal(applier.Id)
@@ -137,7 +138,6 @@ func (f *applierFeed) machineApplied() Index {
 // restore has the machine restore a snapshot, and skip older ones.
 func (f *applierFeed) restore(meta node.SnapshotMeta) {
 	f.restoreIndex.Store(uint64(meta.Index))
-	f.history.onRestore(meta)
 	log := f.storage.Log()
 	m := &apply.RestoreSnapshot{Meta: meta, First: log.FirstIndex()}
 	if m.First <= meta.Index {

@@ -4,11 +4,11 @@ import (
 	"context"
 	"sync"
 
+	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/extension"
-	"example.com/raftactor/node"
 )
 
-// history implements [extension.History]. A member that starts gets old and new entries from its
+// history has the moments of a member. A member that starts gets old and new entries from its
 // leader, and only their times distinguish them. Its own wall clock may be wrong. So it learns the
 // time of commands from the leader, and counts back on its monotonic clock.
 type history struct {
@@ -25,8 +25,8 @@ type history struct {
 	mu sync.Mutex
 	// Guarded by mu. Only the raft actor writes them.
 
-	end, restored extension.Position
-	isTimed       bool
+	end     extension.Position
+	isTimed bool
 }
 
 func (h *history) start() { h.atStart = h.logEnd() }
@@ -51,18 +51,14 @@ func (h *history) update() {
 	}
 }
 
-func (h *history) onRestore(meta node.SnapshotMeta) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.restored = extension.Position{Index: meta.Index, Term: meta.Term, Time: meta.Time}
+// A machineHistory is the [extension.History] of a machine.
+type machineHistory struct {
+	*history
+	hub *subscribe.Hub
 }
 
-// Restored implements [extension.History].
-func (h *history) Restored() extension.Position {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.restored
-}
+// ShareResults implements [extension.History].
+func (h machineHistory) ShareResults(results extension.Results) { h.hub.SetResults(results) }
 
 // Start implements [extension.History].
 func (h *history) Start() extension.Moment { return &moment{history: h, end: h.atStart} }

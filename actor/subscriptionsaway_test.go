@@ -208,7 +208,7 @@ func TestASubscriptionEndsWithEitherProcess(t *testing.T) {
 	t.Run("the subscriber's", func(t *testing.T) {
 		f, leader := newScatteredGroup(t)
 		f.subscribeAway(leader, &Subscribe{})
-		_, _, unsubscribe := subscribeTo(f.system, f.pid(leader), 0)
+		_, _, unsubscribe := subscribeTo(f.system, f.pid(leader), position{})
 		f.settle()
 		if n := f.subscribersOf(leader); n != 2 {
 			t.Fatalf("there are %d subscribers", n)
@@ -222,7 +222,7 @@ func TestASubscriptionEndsWithEitherProcess(t *testing.T) {
 	})
 	t.Run("the member's", func(t *testing.T) {
 		f, leader := newScatteredGroup(t)
-		_, messages, unsubscribe := subscribeTo(f.system, f.pid(leader), 0)
+		_, messages, unsubscribe := subscribeTo(f.system, f.pid(leader), position{})
 		defer unsubscribe()
 		f.settle()
 		if m, ok := (<-messages).(*SubscriptionStarted); !ok || len(messages) > 0 {
@@ -246,7 +246,7 @@ func TestASubscriberThatIsGoneUnheardIsFound(t *testing.T) {
 	f, leader := newScatteredGroup(t)
 	here := f.subscribe(leader, 0)
 	stays := f.subscribeAway(leader, &Subscribe{})
-	_, _, unsubscribe := subscribeTo(f.system, f.pid(leader), 0)
+	_, _, unsubscribe := subscribeTo(f.system, f.pid(leader), position{})
 	f.settle()
 	f.remoting.silence("client:1")
 	unsubscribe()

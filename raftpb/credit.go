@@ -4,4 +4,6 @@ package raftpb
 const creditBytesEach = 64
 
 // CreditBytes returns the size of the command for a credit in bytes.
-func (x *Applied) CreditBytes() uint64 { return creditBytesEach + uint64(len(x.GetCommand())) }
+func (x *Applied) CreditBytes() uint64 {
+	return creditBytesEach + uint64(len(x.GetCommand())+len(x.GetResult()))
+}

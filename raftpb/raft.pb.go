@@ -1542,8 +1542,12 @@ type Subscribe struct {
 	// 1,024. A subscriber with a bounded mailbox must not grant more than its size.
 	Credit uint64 `protobuf:"varint,3,opt,name=credit,proto3" json:"credit,omitempty"`
 	// The same limit in bytes. The member sends the next Applied while the earlier ones are smaller
-	// than this; each counts the size of its command plus 64. 0 means no limit.
-	CreditBytes   uint64 `protobuf:"varint,4,opt,name=credit_bytes,json=creditBytes,proto3" json:"credit_bytes,omitempty"`
+	// than this; each counts the size of its command and result plus 64. 0 means no limit.
+	CreditBytes uint64 `protobuf:"varint,4,opt,name=credit_bytes,json=creditBytes,proto3" json:"credit_bytes,omitempty"`
+	// Asks for Applied.result. Only the member of a value with Options.HistoryBytes keeps results. At
+	// a command whose result it lacks, a member ends the subscription with the reason SNAPSHOT.
+	// Releases before 0.6 ignore the field.
+	WithResults   bool `protobuf:"varint,5,opt,name=with_results,json=withResults,proto3" json:"with_results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1604,6 +1608,13 @@ func (x *Subscribe) GetCreditBytes() uint64 {
 		return x.CreditBytes
 	}
 	return 0
+}
+
+func (x *Subscribe) GetWithResults() bool {
+	if x != nil {
+		return x.WithResults
+	}
+	return false
 }
 
 // GrantCredit continues a subscription. It has no reply. It names totals, so the next one makes up
@@ -1745,7 +1756,9 @@ type Applied struct {
 	// As in SubscriptionStarted.
 	GroupId uint64 `protobuf:"fixed64,7,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	// The group's version at this index, as in Command.Version. 0 in release 0.2.
-	Version       uint32 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint32 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
+	// With Subscribe.with_results: Proposed.result, followed by its detail. It is never empty then.
+	Result        []byte `protobuf:"bytes,9,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1834,6 +1847,13 @@ func (x *Applied) GetVersion() uint32 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Applied) GetResult() []byte {
+	if x != nil {
+		return x.Result
+	}
+	return nil
 }
 
 // SubscriptionEnded is the last message of a subscription.
@@ -4083,7 +4103,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\x02 \x01(\x04R\x03tag\"1\n" +
 	"\aIsReady\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\x91\x01\n" +
+	"\x03tag\x18\x02 \x01(\x04R\x03tag\"\xb4\x01\n" +
 	"\tSubscribe\x12*\n" +
 	"\n" +
 	"subscriber\x18\x01 \x01(\v2\n" +
@@ -4092,7 +4112,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"from_index\x18\x02 \x01(\x04R\tfromIndex\x12\x16\n" +
 	"\x06credit\x18\x03 \x01(\x04R\x06credit\x12!\n" +
-	"\fcredit_bytes\x18\x04 \x01(\x04R\vcreditBytes\"n\n" +
+	"\fcredit_bytes\x18\x04 \x01(\x04R\vcreditBytes\x12!\n" +
+	"\fwith_results\x18\x05 \x01(\bR\vwithResults\"n\n" +
 	"\vGrantCredit\x12*\n" +
 	"\n" +
 	"subscriber\x18\x01 \x01(\v2\n" +
@@ -4103,7 +4124,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x13SubscriptionStarted\x12%\n" +
 	"\x0eprevious_index\x18\x01 \x01(\x04R\rpreviousIndex\x12\x1e\n" +
 	"\bgroup_id\x18\x02 \x01(\x06H\x00R\agroupId\x88\x01\x01B\v\n" +
-	"\t_group_id\"\xe7\x01\n" +
+	"\t_group_id\"\xff\x01\n" +
 	"\aApplied\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12%\n" +
@@ -4112,7 +4133,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x06number\x18\x05 \x01(\x04R\x06number\x12$\n" +
 	"\x0etime_unix_nano\x18\x06 \x01(\x03R\ftimeUnixNano\x12\x19\n" +
 	"\bgroup_id\x18\a \x01(\x06R\agroupId\x12\x18\n" +
-	"\aversion\x18\b \x01(\rR\aversion\"\xfe\x01\n" +
+	"\aversion\x18\b \x01(\rR\aversion\x12\x16\n" +
+	"\x06result\x18\t \x01(\fR\x06result\"\xfe\x01\n" +
 	"\x11SubscriptionEnded\x12>\n" +
 	"\x06reason\x18\x01 \x01(\x0e2&.raftactor.v1.SubscriptionEnded.ReasonR\x06reason\x12!\n" +
 	"\fresume_index\x18\x02 \x01(\x04R\vresumeIndex\x12\x16\n" +

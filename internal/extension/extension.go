@@ -100,9 +100,8 @@ type History interface {
 	// Start returns the moment of the member's start, and Now the present one.
 	Start() Moment
 	Now() Moment
-	// Restored returns the last entry of the latest snapshot that the machine has to restore, or
-	// zero.
-	Restored() Position
+	// ShareResults lets the member send results to subscribers that ask for them.
+	ShareResults(Results)
 }
 
 // A Moment is a point in the life of a member.
@@ -116,4 +115,7 @@ type Moment interface {
 type HistoryReader interface {
 	// SetHistory is called before the first Apply.
 	SetHistory(History)
+	// BeforeRestore announces the last entry of a snapshot. A Restore without it only undoes a
+	// command that has failed.
+	BeforeRestore(last Position)
 }

@@ -3,6 +3,7 @@ package reenter
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -17,6 +18,13 @@ const (
 	waitingBytesMax = 256 << 10
 )
 
+// A Message is one of a stream.
+type Message struct {
+	Value any
+	// Position identifies the message for [Stream.Handled].
+	Position uint64
+}
+
 // A Stream delivers messages to an instance, each in a turn of its own. They do not wait in the
 // actor's mailbox. So they neither fill a bounded one, nor reach the next instance.
 type Stream struct {
@@ -24,11 +32,13 @@ type Stream struct {
 	ctx      context.Context
 	// taken has a token when the actor has taken the waiting messages, or has found none.
 	taken chan struct{}
+	// handled is the position of the last message of the previous batch.
+	handled atomic.Uint64
 
 	mu sync.Mutex
 	// Guarded by mu.
 
-	waiting             []any
+	waiting             []Message
 	waitingBytes, limit int
 	// idle is the wake-up for the next message, while the actor has none to handle.
 	idle *wakeUp
@@ -36,7 +46,7 @@ type Stream struct {
 	// The actor's turns own the rest.
 
 	// batch has the messages that the actor has taken at takenAt. It has handled those before next.
-	batch            []any
+	batch            []Message
 	next, batchBytes int
 	takenAt          time.Time
 	// continueRun asks for the next turn of a run.
@@ -52,7 +62,7 @@ func (i *Instance) Stream(ctx context.Context) *Stream {
 
 // Send delivers a message of about so many bytes, and waits until there is room for another one. It
 // reports whether the stream continues. One goroutine calls it, outside the actor's turns.
-func (s *Stream) Send(message any, bytes int) bool {
+func (s *Stream) Send(message Message, bytes int) bool {
 	s.mu.Lock()
 	s.waiting, s.waitingBytes = append(s.waiting, message), s.waitingBytes+bytes
 	idle, isFull := s.idle, s.waitingBytes >= s.limit
@@ -66,6 +76,9 @@ func (s *Stream) Send(message any, bytes int) bool {
 	}
 	return s.ctx.Err() == nil
 }
+
+// Handled returns the position of a recent message that the actor is done with, or zero.
+func (s *Stream) Handled() uint64 { return s.handled.Load() }
 
 // Flush waits until the actor has handled all messages, or the stream ends.
 func (s *Stream) Flush() { s.wait(func() bool { return s.idle != nil }) }
@@ -120,8 +133,8 @@ func (s *Stream) deliver() {
 		r.paused = append(r.paused, s)
 		return
 	}
-	message, hasPanicked := s.batch[s.next], true
-	s.batch[s.next] = nil
+	message, hasPanicked := s.batch[s.next].Value, true
+	s.batch[s.next].Value = nil
 	s.next++
 	defer func() { s.proceed(hasPanicked) }()
 	// A decorated context does not lead to the middleware and the receive timeout.
@@ -164,6 +177,7 @@ func (s *Stream) takeBatch() {
 	defer s.mu.Unlock()
 	now := time.Now()
 	if len(s.batch) > 0 {
+		s.handled.Store(s.batch[len(s.batch)-1].Position)
 		speed := float64(leadTime) / float64(max(1, now.Sub(s.takenAt)))
 		s.limit = int(min(waitingBytesMax, speed*float64(s.batchBytes)))
 	}

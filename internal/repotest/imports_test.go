@@ -76,7 +76,7 @@ var imports = map[string]string{
 		"internal/idle internal/locks internal/raftstatus internal/reenter internal/tracing " +
 		"internal/askqueue protoactor hclog",
 	"internal/value/codec":   "internal/descriptors protobuf",
-	"internal/value/feed":    "actor/machine internal/extension",
+	"internal/value/feed":    "node internal/extension",
 	"internal/value/ordered": "internal/value/codec btree",
 	"internal/value/paging":  "raftpb internal/extension internal/stream protobuf",
 	"internal/value/result":  "",
@@ -93,7 +93,7 @@ var imports = map[string]string{
 		"actor/internal/session actor/internal/stats raftpb node internal/async protoactor protobuf",
 	"actor/internal/subscribe": "actor/internal/process actor/internal/reject " +
 		"actor/internal/session actor/internal/stats actor/machine raftpb node internal/async " +
-		"protoactor protobuf",
+		"internal/extension protoactor protobuf",
 	"actor/internal/apply": "actor/internal/logread actor/internal/process " +
 		"actor/internal/reject actor/internal/request actor/internal/session actor/internal/stats " +
 		"actor/internal/subscribe actor/machine raftpb node internal/async internal/extension " +

@@ -121,7 +121,7 @@ func (m *Machine) copied() (_ *Machine, err error) {
 		return nil, err
 	}
 	copied := &Machine{
-		definition: m.definition, state: state.New(m.cfg.Program.NewState()), feed: feed.New(0),
+		definition: m.definition, state: state.New(m.cfg.Program.NewState()), ring: feed.New(0),
 	}
 	return copied, copied.Restore(&data)
 }

@@ -52,7 +52,11 @@
 // off.
 //
 // Subscribers of a value get the results of commands, and the log has no results. In a process with
-// a member, they therefore read a bounded feed from the machine (package feed).
+// a member, they therefore read a bounded ring of the machine (package feed). A client reads the
+// rings of the members if these keep a history (history.go), and otherwise computes the results on
+// a copy of the state (mirror.go). Both ways use Client.Applied, which finds another member after a
+// failure. The client asks only one member for its option, because a member that is down would
+// otherwise delay each subscription.
 //
 // A client whose version is lower than the group's may have an older apply function, or it may only
 // lack Options.Version. Before it yields commands of the newer version, the client applies them to

@@ -13,17 +13,16 @@ type gate struct {
 	last atomic.Pointer[chan struct{}]
 }
 
-// hold closes the gate until release, which may be called again. earlier is closed when the holds
-// before this one are released, or is nil.
-func (g *gate) hold() (earlier *chan struct{}, release func()) {
+// hold closes the gate until release, which may be called again.
+func (g *gate) hold() (release func()) {
 	own := make(chan struct{})
-	earlier = g.last.Swap(&own)
+	earlier := g.last.Swap(&own)
 	open := func() {
 		awaitRelease(context.Background(), earlier)
 		g.last.CompareAndSwap(&own, nil)
 		close(own)
 	}
-	return earlier, sync.OnceFunc(func() {
+	return sync.OnceFunc(func() {
 		if isReleased(earlier) {
 			open()
 		} else {

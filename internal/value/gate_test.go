@@ -10,9 +10,9 @@ import (
 func TestACallerAtTheGateWaitsOnlyForEarlierHolds(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		var g gate
-		_, first := g.hold()
+		first := g.hold()
 		early := g.opened()
-		_, second := g.hold()
+		second := g.hold()
 		late := g.opened()
 		first()
 		<-early

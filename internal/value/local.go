@@ -15,6 +15,8 @@ import (
 type local struct {
 	member  *member.Member
 	machine *Machine
+	// others leads to the members that may have commands which the machine lacks.
+	others *reader
 	// hasCaughtUp: the member has applied the commands from before its start.
 	hasCaughtUp atomic.Bool
 	isProbing   atomic.Bool

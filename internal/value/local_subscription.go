@@ -2,6 +2,8 @@ package value
 
 import (
 	"context"
+	"errors"
+	"math"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/extension"
@@ -11,109 +13,120 @@ import (
 // A localSubscription passes on the commands that the member in this process applies.
 type localSubscription struct {
 	source *local
-	feed   *feed.Reader
+	to     *subscriber
+	cursor *feed.Cursor
 
-	// The other fields are zero if the member had caught up, so that the start was known at once.
+	// The other fields are zero if the start was known at once.
 
 	// call is the moment of Subscribe. It is nil if the member had not started its applier.
 	call extension.Moment
-	// release lets the value's commands pass.
-	release func()
+	// own are the value's commands since then.
+	own *ownCommands
 	// caughtUp is the index at which the member had all acknowledged commands.
 	caughtUp raft.Index
 }
 
 // subscribe needs no copy of the state that the actor sees. While an actor reads, the member
-// applies nothing, so the next command in the feed follows that state.
-func (l *local) subscribe(seen *view, starts *gate) subscription {
-	s := &localSubscription{source: l, feed: l.machine.feed.NewReader()}
+// applies nothing, so the next command in the ring follows that state.
+func (l *local) subscribe(to *subscriber, seen *view, starts *starts) subscription {
+	s := &localSubscription{source: l, to: to, cursor: l.machine.ring.Open()}
 	if seen != nil || l.hasCaughtUp.Load() {
-		s.feed.Start()
 		return s.run
 	}
 	if history := l.machine.history.Load(); history != nil {
 		s.call = (*history).Now()
 	}
-	_, s.release = starts.hold()
+	s.own = starts.record()
 	return s.run
 }
 
-func (s *localSubscription) run(ctx context.Context, send sender) error {
-	defer s.feed.Close()
+func (l *local) subscribeAfter(to *subscriber, index raft.Index, _ *starts) subscription {
+	if err := l.member.CheckState(); err != nil { // the ring may have wrong results
+		return func(context.Context) error { return err }
+	}
+	return (&localSubscription{source: l, to: to, cursor: l.machine.ring.OpenAfter(index)}).run
+}
+
+func (s *localSubscription) run(ctx context.Context) error {
+	defer s.cursor.Close()
 	return s.source.whileBelonging(ctx, func(ctx context.Context) error {
-		return s.pass(ctx, send)
+		err := s.findStart(ctx)
+		for err == nil {
+			err = s.passNext(ctx)
+		}
+		return err
 	})
 }
 
-func (s *localSubscription) pass(ctx context.Context, send sender) error {
-	if s.release != nil {
-		if err := s.findStart(ctx); err != nil {
-			return err
-		}
+// findStart waits until the member has caught up, if the start of the subscription depends on that.
+func (s *localSubscription) findStart(ctx context.Context) error {
+	if _, end := s.source.machine.ring.Bounds(); s.own == nil && s.cursor.Index <= end {
+		return nil
 	}
-	for {
-		item, err := s.feed.Next(ctx)
-		if err != nil && err == ctx.Err() {
-			return err
-		} else if err != nil {
-			return &missedError{err}
-		}
-		isOld, err := s.isOld(ctx, item.Command)
+	present, err := s.source.catchUp(ctx)
+	if s.own != nil {
+		s.own.stop()
+	}
+	switch {
+	case err != nil:
+		return err
+	case s.own == nil:
+		return checkReached(s.cursor.Index, present.Index)
+	case s.call == nil:
+		s.call = (*s.source.machine.history.Load()).Start()
+	}
+	s.caughtUp = present.Index
+	return nil
+}
+
+// passNext passes at least one command or gap.
+func (s *localSubscription) passNext(ctx context.Context) error {
+	s.cursor.Release(s.to.handled())
+	next, err := s.cursor.Next(ctx)
+	if gap, ok := errors.AsType[*feed.Gap](err); ok {
+		return s.passGap(ctx, gap)
+	}
+	for k := range next {
+		isOld, err := s.skipIfOld(ctx, extension.PositionOf(next[k].Command))
 		if err == nil && !isOld {
-			err = send(item.Command, s.source.machine.loadOrigin(), item.Result)
+			err = s.to.send(&next[k], s.source.machine.loadOrigin())
 		}
 		if err != nil {
 			return err
 		}
 	}
+	return err
 }
 
-// findStart waits until the member has caught up, and checks that the feed lacks no new command.
-func (s *localSubscription) findStart(ctx context.Context) error {
-	defer s.release()
-	present, err := s.source.catchUp(ctx)
-	if err != nil {
+// passGap continues after commands that the ring lacks, if the subscriber does not need them, or
+// can get them from another member.
+func (s *localSubscription) passGap(ctx context.Context, gap *feed.Gap) error {
+	isOld, err := s.skipIfOld(ctx, gap.Position)
+	m, isStartKnown := s.source.machine, s.cursor.Index >= s.caughtUp
+	switch {
+	case err != nil || isOld:
 		return err
+	case m.cfg.HistoryBytes == 0 || !isStartKnown:
+		return missed(gap.Error(), s.cursor.Index, gap.Index)
 	}
-	s.caughtUp = present.Index
-	skipped, history := s.feed.Start(), *s.source.machine.history.Load()
-	restored := history.Restored()
-	s.release()
-	if s.call == nil {
-		s.call = history.Start()
-	}
-	if err := s.checkLost(ctx, restored, feed.ErrRestored); err != nil {
-		return err
-	}
-	return s.checkLost(ctx, skipped, feed.ErrTooSlow)
+	s.cursor.Release(math.MaxUint64) // the subscription does not return to the cursor
+	return s.source.others.followHistory(ctx, s.to, s.cursor.Index, m.loadOrigin())
 }
 
-// checkLost returns an error if the subscriber needs entries that the feed lacks. last is the
-// position of the last missing entry.
-func (s *localSubscription) checkLost(
-	ctx context.Context, last extension.Position, reason error,
-) error {
-	isOld, err := s.call.IsAfter(ctx, last)
-	if err != nil || isOld {
-		return err
-	}
-	return &missedError{reason}
-}
-
-// isOld reports whether a command precedes the subscription. The start was found some time after
-// the call of Subscribe, so the last commands before it may be new ones of other processes.
-func (s *localSubscription) isOld(ctx context.Context, c raft.Command) (bool, error) {
-	if c.Index > s.caughtUp {
+// skipIfOld skips the entries up to a position if they precede the subscription. The start was
+// found some time after the call of Subscribe, so the last commands before it may be new ones.
+func (s *localSubscription) skipIfOld(ctx context.Context, p extension.Position) (bool, error) {
+	if p.Index > s.caughtUp {
 		return false, nil
 	}
-	return s.call.IsAfter(ctx, extension.PositionOf(c))
+	if isOld, err := s.call.IsAfter(ctx, p); !isOld {
+		return false, err
+	}
+	// For an own command without a known index, its time has to suffice.
+	if first, _ := s.own.first(ctx, s.to.cfg.AskTimeout); p.Index >= first {
+		return false, nil
+	}
+	s.cursor.Index = max(s.cursor.Index, p.Index)
+	s.cursor.Release(p.Index)
+	return true, nil
 }
-
-// A missedError is the reason why a member cannot pass the next command to a subscriber.
-type missedError struct{ reason error }
-
-func (e *missedError) Error() string {
-	return e.reason.Error() + ": read the state, and subscribe again"
-}
-
-func (*missedError) Is(target error) bool { return target == raft.ErrCompacted }

@@ -180,7 +180,7 @@ func (r *remote) askLocally(
 	client := r.group.Client()
 	begin := func(ctx context.Context) (raft.Result, error) {
 		first, err := client.QueryLocal(ctx, append([]byte(requestLocal), request...), minIndex)
-		if lacksLocalReads(first, err) {
+		if isUnknownRequest(first, err) {
 			first, err = client.Query(ctx, request)
 		}
 		if index = first.Index; err == nil && index < minIndex {
@@ -194,9 +194,9 @@ func (r *remote) askLocally(
 	return index, nil
 }
 
-// lacksLocalReads reports whether the reply to a requestLocal comes from an earlier release. That
-// of 0.2 is the whole state.
-func lacksLocalReads(reply raft.Result, err error) bool {
+// isUnknownRequest reports whether a reply comes from a release that does not know the request.
+// That of 0.2 is the whole state.
+func isUnknownRequest(reply raft.Result, err error) bool {
 	if err == nil {
 		return !paging.IsPage(reply.Data)
 	}

@@ -1,6 +1,7 @@
 package value
 
 import (
+	"runtime"
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
@@ -11,9 +12,6 @@ import (
 	"example.com/raftactor/internal/value/state"
 )
 
-// backlogBytesMax limits the commands and results that wait for the subscribers of a member.
-const backlogBytesMax = 64 << 20
-
 // A Machine is the [raft.Machine] of a [Value]. Its snapshots are in machine_snapshot.go, and its
 // queries in machine_query.go.
 type Machine struct {
@@ -22,7 +20,9 @@ type Machine struct {
 	state *state.Guard
 	// origin is the codec.Origin of the state. The applier writes it, and subscriptions read it.
 	origin atomic.Uint32
-	feed   *feed.Feed // for subscribers
+	ring   *feed.Ring // for subscribers
+	// restoring is the last entry of the latest snapshot to restore. Owned by the applier.
+	restoring extension.Position
 	// history is nil until the member has started its applier.
 	history atomic.Pointer[extension.History]
 	// lastCommand is the index of the last command that was applied since the start or a restore.
@@ -54,7 +54,7 @@ func NewMachine(cfg Config) *Machine {
 	return &Machine{
 		definition: newDefinition(cfg),
 		state:      state.New(cfg.Program.NewState()),
-		feed:       feed.New(backlogBytesMax),
+		ring:       feed.New(cfg.HistoryBytes),
 	}
 }
 
@@ -68,13 +68,14 @@ func (m *Machine) NewMachine() raft.Machine { return &struct{ *Machine }{m} }
 // close frees what the machine keeps for readers.
 func (m *Machine) close() {
 	m.pages.Close()
+	m.ring.Close()
 	m.shared.drop()
 }
 
 // Apply implements [raft.Machine].
 func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 	if c.Index <= m.lastCommand {
-		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown)
+		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown, extension.Position{})
 	}
 	origin := m.loadOrigin()
 	if origin == codec.OriginUnknown {
@@ -89,6 +90,7 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 		m.isFilled.Store(true)
 	}
 	m.lastCommand = c.Index
+	shouldYield := false
 	err = m.state.Write(func(s any) (err error) {
 		defer recoverAs(&err, "apply")
 		whole = m.encoding.encodeResult(m.apply(s, command.Pointer))
@@ -96,26 +98,37 @@ func (m *Machine) Apply(c raft.Command) (whole []byte, err error) {
 		if m.localIndex.Load() != 0 {
 			m.localIndex.Store(uint64(c.Index))
 		}
-		m.feed.Append(feed.Item{Command: c, Result: whole})
+		shouldYield = m.ring.Append(extension.Applied{Command: c, Result: whole})
 		return nil
 	})
+	if shouldYield {
+		runtime.Gosched()
+	}
 	return whole, err
 }
 
-// replace replaces the state.
-func (m *Machine) replace(s any, o codec.Origin) {
+// replace replaces the state by the one at a position.
+func (m *Machine) replace(s any, o codec.Origin, at extension.Position) {
 	m.origin.Store(uint32(o))
 	m.shared.drop()
 	m.lastCommand = 0
 	m.isFilled.Store(true)
 	m.state.Replace(s, func() {
 		m.localIndex.Store(0)
-		m.feed.Skip()
+		m.ring.Skip(at)
 	})
 }
 
 // SetHistory implements [extension.HistoryReader].
-func (m *Machine) SetHistory(h extension.History) { m.history.Store(&h) }
+func (m *Machine) SetHistory(h extension.History) {
+	m.history.Store(&h)
+	if m.cfg.HistoryBytes > 0 {
+		h.ShareResults(m.ring)
+	}
+}
+
+// BeforeRestore implements [extension.HistoryReader].
+func (m *Machine) BeforeRestore(last extension.Position) { m.restoring = last }
 
 // SplitResult implements [extension.ResultSplitter].
 func (m *Machine) SplitResult(whole []byte) (_, detail []byte) { return m.encoding.split(whole) }

@@ -32,6 +32,8 @@ const (
 	// requestLocal precedes a requestState or a requestAnswer that is a local read. The member's
 	// own process sends it alone, and then reads the state directly.
 	requestLocal = paging.Tag + "l"
+	// requestHistory is answered by a historyStatus, in one page.
+	requestHistory = paging.Tag + "y"
 )
 
 // errUnknownRequest has the same text in all releases, because clients recognize it.
@@ -122,7 +124,7 @@ func (m *Machine) Page(payload []byte) ([]byte, error) { return m.pages.Page(pay
 // IsSlow implements [extension.SlowQuerier].
 func (m *Machine) IsSlow(payload []byte) bool {
 	return hasPrefix(payload, requestState) || hasPrefix(payload, requestRecentState) ||
-		m.IsLocalRead(payload) && !isLocalAnswer(payload) ||
+		m.IsLocalRead(payload) && !isLocalAnswer(payload) || string(payload) == requestHistory ||
 		isChange(payload) && !m.isAmbiguous(callIn(payload))
 }
 
@@ -137,6 +139,8 @@ func (m *Machine) StartQuery(
 		return m.startLocalRead(payload, applied)
 	case hasPrefix(payload, requestRecentState):
 		return m.startState(0, applied)
+	case string(payload) == requestHistory:
+		return m.startHistoryStatus(applied)
 	default: // requestChange
 		rest := payload[len(requestChange):]
 		return func(ctx context.Context) ([]byte, error) {

@@ -65,7 +65,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	} else if err != nil {
 		return err
 	}
-	m.replace(restored, origin)
+	m.replace(restored, origin, m.restoring)
 	return nil
 }
 

@@ -39,6 +39,8 @@ type Config struct {
 	HasSkip bool
 	// CommandBytesMax is the limit in the options, or its default.
 	CommandBytesMax int
+	// HistoryBytes is the size of the commands that a member keeps even without subscribers.
+	HistoryBytes int
 	// AskTimeout limits the requests of actors.
 	AskTimeout time.Duration
 	// Logger returns a logger that never blocks. Most values never need one.

@@ -26,8 +26,9 @@ func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure
 		return
 	}
 	v.proposer.starts.wait(ctx)
-	if err := askqueue.Of(v.group.Client()).Submit(ctx, command, p.finish); err != nil {
-		p.finish(raft.Result{}, err)
+	finish := v.proposer.tracked(p.finish)
+	if err := askqueue.Of(v.group.Client()).Submit(ctx, command, finish); err != nil {
+		finish(raft.Result{}, err)
 	}
 }
 

@@ -19,8 +19,8 @@ import (
 type Proposer struct {
 	route      route
 	askTimeout *async.SharedTimeout
-	// starts holds commands back while subscriptions look for their first index.
-	starts *gate
+	// starts are the subscriptions that must not miss the next commands.
+	starts *starts
 	asks   reenter.Order
 }
 
@@ -34,7 +34,7 @@ type route interface {
 // NewProposer returns a proposer whose commands go to any leader of a group.
 func NewProposer(g *group.Group, askTimeout time.Duration) *Proposer {
 	return &Proposer{
-		route: groupRoute{g}, askTimeout: async.NewSharedTimeout(askTimeout), starts: new(gate),
+		route: groupRoute{g}, askTimeout: async.NewSharedTimeout(askTimeout), starts: new(starts),
 		asks: reenter.Order{OnUnhandled: askqueue.Of(g.Client()).Failures().Report},
 	}
 }
@@ -48,7 +48,12 @@ func (p *Proposer) Fenced(f *member.Fence) *Proposer {
 // Propose returns the reply to a command.
 func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, error) {
 	p.starts.wait(ctx)
-	return p.route.Propose(ctx, command)
+	report := p.starts.track()
+	reply, err := p.route.Propose(ctx, command)
+	if report != nil {
+		report(reply, err)
+	}
+	return reply, err
 }
 
 // Ask returns at once, and has done called in a later turn of the actor, unless it is nil. If the
@@ -61,12 +66,29 @@ func (p *Proposer) Ask(
 	case failure == nil:
 		p.route.Ask(ctx.Self(), askqueue.Command[raft.Result]{
 			Context: tracing.WithMessage(p.askTimeout.Context(), ctx), Data: command,
-			Done: finish, After: p.starts.opened(),
+			Done: p.tracked(finish), After: p.starts.opened(),
 		})
 	case finish == nil:
 		p.asks.OnUnhandled(failure)
 	default:
 		finish(raft.Result{}, failure)
+	}
+}
+
+// tracked returns the callback for a command, which also informs the subscriptions that are
+// beginning. done may be nil.
+func (p *Proposer) tracked(done func(raft.Result, error)) func(raft.Result, error) {
+	report := p.starts.track()
+	if report == nil {
+		return done
+	}
+	return func(reply raft.Result, err error) {
+		report(reply, err)
+		if done != nil {
+			done(reply, err)
+		} else if err != nil {
+			p.asks.OnUnhandled(err)
+		}
 	}
 }
 

@@ -2,10 +2,10 @@ package value
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -18,6 +18,9 @@ type remote struct {
 	*reader
 	// pollers returns the client for requests that wait for a change.
 	pollers func() *raft.Client
+	// hasHistory: the member that was asked last has Options.HistoryBytes.
+	hasHistory atomic.Bool
+	mirrors    mirrors
 }
 
 // pollPause is the time between the requests of a watcher for which no member can wait.
@@ -119,38 +122,4 @@ func (r *remote) askByName(
 		err = failure
 	}
 	return whole, isOld, err
-}
-
-// subscribe begins with the state that the actor sees, or else with the present one.
-func (r *remote) subscribe(seen *view, starts *gate) subscription {
-	if seen != nil {
-		start, err := seen.copied(r.encoding) // the actor is still reading it
-		return func(ctx context.Context, send sender) error {
-			if err != nil {
-				return err
-			}
-			return r.follow(ctx, start, send)
-		}
-	}
-	_, release := starts.hold()
-	return func(ctx context.Context, send sender) error {
-		defer release() // the codec may panic
-		start, err := r.fetch(ctx, requestState)
-		if err != nil {
-			return err
-		}
-		release()
-		return r.follow(ctx, start, send)
-	}
-}
-
-// follow sends the commands in the group's log, with their results on a copy of the state.
-func (r *remote) follow(ctx context.Context, start stateCopy, send sender) error {
-	own := replica{stateCopy: start, reader: r.reader}
-	var failure error
-	err := own.follow(ctx, own.commands(ctx), func(c raft.Command, change Change) bool {
-		failure = send(c, own.origin, r.encoding.encodeResult(change.Result, change.Err))
-		return failure == nil
-	})
-	return cmp.Or(err, failure)
 }

@@ -9,24 +9,50 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/internal/reenter"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/feed"
 )
 
-// A subscription passes commands to send, until it or send fails. It runs exactly once.
-type subscription func(ctx context.Context, send sender) error
+// Messages make the typed messages of a subscription.
+type Messages struct {
+	// Applied releases the command.
+	Applied func(index raft.Index, command *Cell, reply raft.Result) any
+	Ended   func(error) any
+}
 
-// A sender passes a command with its encoded result to a subscriber.
-type sender func(c raft.Command, o codec.Origin, result []byte) error
+// A subscription passes commands to its subscriber until it fails. It runs exactly once.
+type subscription func(context.Context) error
 
-// messageBytes is the size of a message to a subscriber without its command and result.
-const messageBytes = 128
+// A subscriber is an instance of an actor, as its subscription's goroutine sees it.
+type subscriber struct {
+	*definition
+	// actor is the id of its PID, which a restart keeps.
+	actor string
+	// life ends with the instance or with the subscription.
+	life     context.Context
+	stream   *reenter.Stream
+	messages Messages
+}
 
 // Subscribe sends the actor a message for each command from now on, and maybe a last one with the
-// cause of the end. applied and ended make these messages. applied releases the command.
-func (v *Value) Subscribe(
-	ctx actor.Context,
-	applied func(index raft.Index, command *Cell, reply raft.Result) any, ended func(error) any,
+// cause of the end.
+func (v *Value) Subscribe(ctx actor.Context, m Messages) (stop func()) {
+	return v.subscribe(ctx, m, func(to *subscriber) subscription {
+		return v.source.subscribe(to, v.reading.Get(reenter.Of(ctx)), v.proposer.starts)
+	})
+}
+
+// SubscribeAfter is Subscribe for the commands after an index.
+func (v *Value) SubscribeAfter(ctx actor.Context, index raft.Index, m Messages) (stop func()) {
+	return v.subscribe(ctx, m, func(to *subscriber) subscription {
+		return v.source.subscribeAfter(to, index, v.proposer.starts)
+	})
+}
+
+func (v *Value) subscribe(
+	ctx actor.Context, m Messages, begin func(*subscriber) subscription,
 ) (stop func()) {
 	instance := reenter.Of(ctx)
 	if stopEarlier := v.subscribers.Get(instance); stopEarlier != nil {
@@ -35,24 +61,19 @@ func (v *Value) Subscribe(
 	life, cancel := context.WithCancel(instance.Life())
 	remove := v.subscribers.Set(instance, &cancel)
 	stream := instance.Stream(life)
-	s := v.source.subscribe(v.reading.Get(instance), v.proposer.starts)
-	send := func(c raft.Command, o codec.Origin, result []byte) error {
-		command, err := v.decodeCommand(c, o)
-		bytes := messageBytes + len(c.Data) + len(result)
-		if err == nil && !stream.Send(applied(c.Index, command, replyOf(result)), bytes) {
-			return context.Canceled
-		}
-		return err
-	}
+	s := begin(&subscriber{
+		definition: v.definition, actor: ctx.Self().Id, life: life, stream: stream, messages: m,
+	})
 	go func() {
 		defer remove()
 		defer cancel()
 		err := async.ErrGoexit
 		defer func() {
-			stream.Send(ended(fmt.Errorf("raftactor: following %q: %w", v.group.Name(), err)), 0)
+			last := m.Ended(fmt.Errorf("raftactor: following %q: %w", v.group.Name(), err))
+			stream.Send(reenter.Message{Value: last}, 0)
 			stream.Flush()
 		}()
-		err = v.run(life, s, send)
+		err = v.run(life, s)
 		if v.group.Running().Err() != nil {
 			err = errors.Join(raft.ErrClosed, v.group.Err())
 		}
@@ -61,10 +82,27 @@ func (v *Value) Subscribe(
 }
 
 // run runs a subscription, at most until the value ends.
-func (v *Value) run(life context.Context, s subscription, send sender) (err error) {
+func (v *Value) run(life context.Context, s subscription) (err error) {
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
 	defer context.AfterFunc(v.group.Running(), cancel)()
 	defer recoverAs(&err, "the codec or apply")
-	return s(ctx, send)
+	return s(ctx)
 }
+
+// send passes a command on, and waits while the actor has enough of them.
+func (s *subscriber) send(a *extension.Applied, o codec.Origin) error {
+	command, err := s.decodeCommand(a.Command, o)
+	if err != nil {
+		return err
+	}
+	index := a.Command.Index
+	message := s.messages.Applied(index, command, replyOf(a.Result))
+	if !s.stream.Send(reenter.Message{Value: message, Position: uint64(index)}, feed.Size(a)) {
+		return context.Canceled
+	}
+	return nil
+}
+
+// handled returns an index up to which the actor is done with its commands.
+func (s *subscriber) handled() raft.Index { return raft.Index(s.stream.Handled()) }

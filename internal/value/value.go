@@ -49,16 +49,18 @@ type source interface {
 	whileCorrect(ctx context.Context, stream func(context.Context) error) error
 	// explainEnd returns the error with which a stream of commands ends for the caller.
 	explainEnd(error) error
-	// subscribe fixes the start of a subscription, or holds starts closed until the subscription
-	// has found it. seen is the state that the actor is reading, or nil.
-	subscribe(seen *view, starts *gate) subscription
+	// subscribe fixes the start of a subscription, or adds it to starts until it has found one. seen
+	// is the state that the actor is reading, or nil. It runs in a turn of the actor.
+	subscribe(to *subscriber, seen *view, starts *starts) subscription
+	// subscribeAfter is subscribe for the commands after an index.
+	subscribeAfter(to *subscriber, index raft.Index, starts *starts) subscription
 }
 
 // Open returns the value of a member that runs the machine. It ends with the member.
 func Open(own *member.Member, m *Machine) *Value {
 	context.AfterFunc(own.Running(), m.close)
 	r := &reader{definition: m.definition, group: own.Group, logger: own.Logger}
-	l := &local{member: own, machine: m}
+	l := &local{member: own, machine: m, others: r}
 	m.state.OnHoldUp(l.probe)
 	return newValue(r, l)
 }
@@ -66,7 +68,9 @@ func Open(own *member.Member, m *Machine) *Value {
 // Connect returns the value of a group without a member in this process. It ends with g.
 func Connect(g *group.Group, cfg Config) *Value {
 	r := &reader{definition: newDefinition(cfg), group: g, logger: cfg.Logger}
-	return newValue(r, &remote{reader: r, pollers: sync.OnceValue(g.NewPollingClient)})
+	s := &remote{reader: r, pollers: sync.OnceValue(g.NewPollingClient)}
+	context.AfterFunc(g.Running(), s.mirrors.close)
+	return newValue(r, s)
 }
 
 func newValue(r *reader, s source) *Value {

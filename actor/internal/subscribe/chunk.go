@@ -27,7 +27,10 @@ type chunk struct {
 
 // fill sets the commands of the entries. It returns an error if an entry is invalid.
 func (c *chunk) fill(m *LogChunk) error {
-	c.lo, c.hi = m.Entries[0].Index, m.Entries[len(m.Entries)-1].Index+1
+	c.lo, c.hi = m.From+1, m.From+1
+	if n := len(m.Entries); n > 0 {
+		c.lo, c.hi = m.Entries[0].Index, m.Entries[n-1].Index+1
+	}
 	c.commands, c.copied = c.commands[:0], nil
 	suppressed := m.Suppressed
 	for i := range m.Entries {

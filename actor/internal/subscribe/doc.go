@@ -4,4 +4,7 @@
 // A queue of commands for each subscriber would either grow without a limit or hold up the machine.
 // Subscribers get their commands from the log instead, so a slow subscriber costs the machine
 // nothing.
+//
+// The log has no results. A subscription with results therefore reads those that the machine keeps,
+// and a chunk only shows it how far the machine has come (results.go).
 package subscribe

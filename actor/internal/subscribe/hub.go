@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/actor/internal/process"
 	"example.com/raftactor/actor/internal/stats"
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -57,6 +58,8 @@ type Hub struct {
 	chunk     chunk  // reused
 	// exclusion is the reason why the member gets no more commands, or "".
 	exclusion string
+	// results is nil unless the machine keeps them.
+	results extension.Results
 }
 
 // subscriberKey identifies a subscriber.
@@ -142,7 +145,11 @@ func (h *Hub) readMore() {
 	}
 	next := applied + 1
 	for e := h.ready.Front(); e != nil && next > applied; e = e.Next() {
-		next = min(next, e.Value.(*subscription).next)
+		s := e.Value.(*subscription)
+		next = min(next, s.next)
+		if h.readsResults(s) {
+			next = max(next, applied)
+		}
 	}
 	if next != h.requested {
 		h.requested = next
@@ -266,12 +273,14 @@ func (h *Hub) inOrder() []*subscription {
 // The caller holds mu.
 func (h *Hub) onCompacted(first node.Index, gap Gap) {
 	for _, s := range h.inOrder() {
-		if s.next >= first {
+		if s.next >= first || h.readsResults(s) {
 			continue
 		}
 		if process, exists := s.resolveProcess(); exists && gap.covers(s.next, first) {
 			s.start(process)
 			s.next = first
+		} else if s.withResults {
+			h.end(s, h.resultMissing(s))
 		} else {
 			h.end(s, EndOf(raftpb.SubscriptionEnded_SNAPSHOT, first))
 		}
@@ -284,9 +293,6 @@ func (h *Hub) publish(m *LogChunk) error {
 	if m.First > 0 {
 		h.onCompacted(m.First, m.Gap)
 	}
-	if len(m.Entries) == 0 {
-		return nil
-	}
 	if err := h.chunk.fill(m); err != nil {
 		return err
 	}
@@ -296,8 +302,14 @@ func (h *Hub) publish(m *LogChunk) error {
 	for e, rest := h.ready.Front(), h.ready.Len(); rest > 0 && left > 0; rest-- {
 		s := e.Value.(*subscription)
 		e = e.Next()
-		if !h.chunk.contains(s.next) {
-			continue
+		if !h.readsResults(s) {
+			if !h.chunk.contains(s.next) {
+				continue
+			}
+			if s.withResults && !h.skipToResults(s) {
+				h.end(s, h.resultMissing(s))
+				continue
+			}
 		}
 		process, exists := s.resolveProcess()
 		if !exists {
@@ -305,7 +317,11 @@ func (h *Hub) publish(m *LogChunk) error {
 			continue
 		}
 		before := s.sentBytes
-		left -= s.publish(process, &h.chunk, left)
+		if s.withResults {
+			left -= h.publishResults(s, process, h.chunk.hi-1, left)
+		} else {
+			left -= s.publish(process, &h.chunk, left)
+		}
 		if !s.isLocal && s.sentBytes/ReplayBytesMax != before/ReplayBytesMax {
 			passed := &commandsPassed{s, s.sentBytes}
 			async.AfterSent(h.system, s.subscriber, process, func() {

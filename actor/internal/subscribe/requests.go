@@ -56,7 +56,7 @@ func (h *Hub) subscribe(m *raftpb.Subscribe, subscriber, requester *actor.PID) {
 	applied := node.Index(h.Applied.Load())
 	s := &subscription{
 		system: h.system, subscriber: subscriber, next: node.Index(m.FromIndex),
-		order: h.started, requester: requester, group: h.groupID(),
+		order: h.started, requester: requester, group: h.groupID(), withResults: m.WithResults,
 	}
 	s.process, _ = process.(*actor.ActorProcess)
 	s.isLocal = s.process != nil || async.IsLocal(h.system, subscriber)

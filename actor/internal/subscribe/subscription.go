@@ -30,6 +30,8 @@ type subscription struct {
 	process *actor.ActorProcess
 	isLocal bool   // it lives in this system
 	order   uint64 // in which subscriptions began
+	// withResults is that of the Subscribe.
+	withResults bool
 	// ready is the element in the hub's list, or nil without credit.
 	ready *list.Element
 
@@ -121,11 +123,7 @@ func (s *subscription) publish(process actor.Process, c *chunk, countMax int) in
 	}
 	messages := c.messages(first, end, s.previous, number)
 	for k := range messages {
-		m := &messages[k]
-		s.send(process, m)
-		if len(m.Command) > async.RemotingFrameBytesMax-1<<10 && s.oversizedNow() == nil {
-			s.oversized = &oversizedCommand{node.Index(m.Index), len(m.Command), time.Now()}
-		}
+		s.sendApplied(process, &messages[k])
 	}
 	if end > first {
 		s.previous = c.commands[end-1].Index
@@ -134,6 +132,14 @@ func (s *subscription) publish(process actor.Process, c *chunk, countMax int) in
 		s.next = c.commands[end].Index
 	}
 	return end - first
+}
+
+func (s *subscription) sendApplied(process actor.Process, m *raftpb.Applied) {
+	size := len(m.Command) + len(m.Result)
+	if size > async.RemotingFrameBytesMax-1<<10 && s.oversizedNow() == nil {
+		s.oversized = &oversizedCommand{node.Index(m.Index), size, time.Now()}
+	}
+	s.send(process, m)
 }
 
 // oversizedNow returns a command that may just have broken the connection, or nil.

@@ -1,182 +1,237 @@
-// Package feed passes the commands that a machine has applied, with their results, to readers in
-// its process. The log cannot do that, because it has no results.
+// Package feed keeps the latest commands that a machine has applied, with their results, for
+// subscribers. The log cannot do that, because it has no results.
+//
+// A subscriber is a [Cursor] in the one [Ring] of its member. The machine evicts old commands, and
+// never waits for a cursor. Unless the program asks for a history, the ring keeps little more than
+// what its cursors still need, so a group without subscribers keeps nothing.
+//
+// An actor that restarts has no cursor for a moment. So a closed cursor lingers, and keeps its
+// commands for the actor's next instance.
 package feed
 
 import (
 	"bytes"
-	"context"
-	"errors"
-	"io"
+	"math"
+	"slices"
+	"sort"
 	"sync"
-	"sync/atomic"
 
-	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/node"
 )
 
-// Reasons why a reader has missed commands.
-var (
-	ErrTooSlow  = errors.New("the subscriber is too far behind its member")
-	ErrRestored = errors.New("the member has received a snapshot instead of the commands")
+const (
+	// backlogBytesMax is how far a cursor may fall behind, unless the history is longer.
+	backlogBytesMax = 64 << 20
+	// marginBytes stay before the slowest cursor, for a subscriber that repeats a few commands.
+	marginBytes = 256 << 10
+	// The machine yields once in yieldBytes while a cursor is more than lagBytes behind.
+	yieldBytes, lagBytes = 1 << 20, 2 << 20
+	// blockBytesMax is the size at which a block is full.
+	blockBytesMax = 64 << 10
+	// overheadBytes is the size of a command in addition to its data and its result.
+	overheadBytes = 128
 )
 
-// An Item is an applied command.
-type Item struct {
-	Command machine.Command
-	Result  []byte
+// Size returns the bytes that a command counts in all limits.
+func Size(a *extension.Applied) int { return overheadBytes + len(a.Command.Data) + len(a.Result) }
+
+// A block is the unit of eviction. Its commands never change, so cursors read them without a lock.
+type block struct {
+	commands []extension.Applied // at least one
+	// offset is the size of all earlier commands.
+	offset int64
 }
 
-// itemBytes is the size of an item in addition to its data.
-const itemBytes = 128
-
-// A link is an element of a list that all readers share. The last one is empty.
-type link struct {
-	item   Item
-	offset int64 // the size of all earlier items
-	next   *link
+func (b *block) last() extension.Position {
+	return extension.PositionOf(b.commands[len(b.commands)-1].Command)
 }
 
-// A Feed keeps items until all its readers have read them. It is safe for concurrent use, and the
-// machine never waits for a reader.
-type Feed struct {
-	bytesMax   int64
-	hasReaders atomic.Bool
+// A Ring has all commands after its floor. It is safe for concurrent use.
+type Ring struct {
+	historyBytes, blockBytes int64
 
 	mu sync.Mutex
-	// Guarded by mu, as are the links and the readers.
+	// Guarded by mu.
 
-	last *link
-	// newest is the position of the item before last.
-	newest  extension.Position
-	readers map[*Reader]struct{}
-	// changed is closed at the next change. It is nil while no reader waits.
-	changed chan struct{}
+	blocks []block
+	// floor is the last entry that the ring lacks, with the reason.
+	floor Gap
+	// end is the index of the last command or snapshot, and offset the size of all commands so far.
+	end    node.Index
+	offset int64
+	// cursors are open, or linger.
+	cursors map[*Cursor]struct{}
+	// changed is closed at the next change. It is nil while no cursor waits.
+	changed  chan struct{}
+	isClosed bool
 }
 
-// New returns a feed whose readers may be about bytesMax behind.
-func New(bytesMax int64) *Feed {
-	return &Feed{bytesMax: bytesMax, last: &link{}, readers: map[*Reader]struct{}{}}
+// A Gap is the error of a cursor that may have missed commands, up to a position.
+type Gap struct {
+	extension.Position
+	// IsSnapshot reports that the machine has never had these commands.
+	IsSnapshot bool
 }
 
-// Append adds an item, if there are readers. It copies the command.
-func (f *Feed) Append(item Item) {
-	if !f.hasReaders.Load() {
-		return
+func (g *Gap) Error() string {
+	if g.IsSnapshot {
+		return "the member has restored a snapshot instead of the commands"
 	}
-	item.Command.Data = bytes.Clone(item.Command.Data)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	l := f.last
-	f.last = &link{offset: l.offset + itemBytes + int64(len(item.Command.Data)+len(item.Result))}
-	l.item, l.next, f.newest = item, f.last, extension.PositionOf(item.Command)
-	if step := f.bytesMax / 16; l.offset/step != f.last.offset/step { // there may be many readers
-		for r := range f.readers {
-			if l.offset-r.at.offset > f.bytesMax {
-				r.miss(ErrTooSlow)
-			}
-		}
+	return "the subscriber is too far behind its member"
+}
+
+// New returns a ring that keeps the latest historyBytes even without cursors.
+func New(historyBytes int) *Ring {
+	r := &Ring{historyBytes: int64(historyBytes), blockBytes: blockBytesMax}
+	if historyBytes > 0 {
+		r.blockBytes = min(blockBytesMax, r.historyBytes/8)
 	}
-	f.wake()
-}
-
-// Skip reports that the machine has restored a snapshot.
-func (f *Feed) Skip() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for r := range f.readers {
-		r.miss(ErrRestored)
-	}
-	f.wake()
-}
-
-func (f *Feed) wake() {
-	if f.changed != nil {
-		close(f.changed)
-		f.changed = nil
-	}
-}
-
-// A Reader is a position in a feed.
-type Reader struct {
-	feed      *Feed
-	at        *link // nil after err
-	err       error
-	isStarted bool
-	// skipped is the last item that the reader has missed before its start.
-	skipped extension.Position
-}
-
-// NewReader returns a reader of the following items. Until [Reader.Start], it skips those that it
-// misses.
-func (f *Feed) NewReader() *Reader {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	r := &Reader{feed: f, at: f.last}
-	f.readers[r] = struct{}{}
-	f.hasReaders.Store(true)
 	return r
 }
 
-// Start makes a missed item an error. It returns the last one that was skipped until now, or zero.
-func (r *Reader) Start() (skipped extension.Position) {
-	r.feed.mu.Lock()
-	defer r.feed.mu.Unlock()
-	r.isStarted = true
-	return r.skipped
+// Append adds a command, and copies its data. It ignores a command that the machine applies again.
+//
+// Go's scheduler can leave a subscriber in its global queue, behind thousands of writers, while a
+// few other writers and the machine wake each other for a second. shouldYield asks the machine to
+// go to the end of that queue, too. BenchmarkSubscriberBesideWriters shows the effect.
+func (r *Ring) Append(a extension.Applied) (shouldYield bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if a.Command.Index <= r.end {
+		return false
+	}
+	r.end = a.Command.Index
+	if r.isUnused() {
+		r.floor = Gap{Position: extension.PositionOf(a.Command)}
+		return false
+	}
+	a.Command.Data = bytes.Clone(a.Command.Data)
+	if n := len(r.blocks); n == 0 || r.offset-r.blocks[n-1].offset >= r.blockBytes {
+		r.addBlock()
+	}
+	b := &r.blocks[len(r.blocks)-1]
+	b.commands = append(b.commands, a)
+	before := r.offset
+	r.offset += int64(Size(&a))
+	r.wake()
+	return before/yieldBytes != r.offset/yieldBytes && r.hasLaggard()
 }
 
-// Next returns the next item. It returns the error of ctx only if it would have to wait.
-func (r *Reader) Next(ctx context.Context) (Item, error) {
-	for {
-		item, changed, err := r.poll()
-		if changed == nil {
-			return item, err
+// Skip records that the machine has restored a snapshot.
+func (r *Ring) Skip(snapshot extension.Position) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if snapshot.Index > r.end {
+		r.blocks, r.floor, r.end = nil, Gap{snapshot, true}, snapshot.Index
+		r.wake()
+	}
+}
+
+// Bounds returns the floor, and an index after which the machine has applied no command.
+func (r *Ring) Bounds() (floor, end node.Index) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.floor.Index, r.end
+}
+
+// After implements [extension.Results].
+func (r *Ring) After(index node.Index) (next []extension.Applied, floor node.Index) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.after(index), r.floor.Index
+}
+
+// Close frees the commands as soon as the open cursors are closed.
+func (r *Ring) Close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.isClosed = true
+	for c := range r.cursors {
+		if c.expiry != nil {
+			c.expiry.Stop()
+			delete(r.cursors, c)
 		}
-		if ctx.Err() != nil {
-			return item, ctx.Err()
+	}
+	r.evict()
+}
+
+// The callers of the remaining methods hold mu.
+
+func (r *Ring) isUnused() bool { return len(r.cursors) == 0 && (r.historyBytes == 0 || r.isClosed) }
+
+// hasLaggard reports whether an open cursor is far behind, and can still catch up.
+func (r *Ring) hasLaggard() bool {
+	for c := range r.cursors {
+		isReading := c.expiry == nil && c.handled >= r.floor.Index
+		if isReading && r.offset-r.offsetOf(r.search(c.handled)) > lagBytes {
+			return true
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+	}
+	return false
+}
+
+func (r *Ring) addBlock() {
+	b := block{offset: r.offset}
+	if n := len(r.blocks); n > 0 {
+		b.commands = make([]extension.Applied, 0, len(r.blocks[n-1].commands))
+	}
+	r.evict()
+	r.blocks = append(r.blocks, b)
+}
+
+// after returns the commands that follow an index, up to the end of their block.
+func (r *Ring) after(index node.Index) []extension.Applied {
+	if index < r.floor.Index || index >= r.end {
+		return nil
+	}
+	all := r.blocks[r.search(index)].commands
+	first := sort.Search(len(all), func(k int) bool { return all[k].Command.Index > index })
+	return slices.Clip(all[first:])
+}
+
+// search returns the first block with a command after an index, or the number of blocks.
+func (r *Ring) search(index node.Index) int {
+	return sort.Search(len(r.blocks), func(k int) bool { return r.blocks[k].last().Index > index })
+}
+
+// offsetOf accepts the number of blocks for the end of the ring.
+func (r *Ring) offsetOf(block int) int64 {
+	if block == len(r.blocks) {
+		return r.offset
+	}
+	return r.blocks[block].offset
+}
+
+// evict drops the blocks that neither the history nor a cursor needs.
+func (r *Ring) evict() {
+	for needed := r.firstNeeded(); len(r.blocks) > 0 && r.offsetOf(1) <= needed; {
+		r.floor = Gap{Position: r.blocks[0].last()}
+		r.blocks[0], r.blocks = block{}, r.blocks[1:]
+	}
+}
+
+// firstNeeded returns the offset of the first byte to keep.
+func (r *Ring) firstNeeded() int64 {
+	if r.isUnused() {
+		return r.offset
+	}
+	history := r.offset - r.historyBytes
+	if len(r.cursors) == 0 {
+		return history
+	}
+	slowest := node.Index(math.MaxUint64)
+	for c := range r.cursors {
+		if c.expiry == nil || c.handled >= r.floor.Index {
+			slowest = min(slowest, c.handled)
 		}
 	}
+	return min(history, max(r.offsetOf(r.search(slowest))-marginBytes, r.offset-backlogBytesMax))
 }
 
-// poll returns an item, a channel to wait for, or an error.
-func (r *Reader) poll() (item Item, changed <-chan struct{}, err error) {
-	f := r.feed
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	switch {
-	case r.err != nil:
-		return item, nil, r.err
-	case r.at != f.last:
-		item, r.at = r.at.item, r.at.next
-		return item, nil, nil
-	case f.changed == nil:
-		f.changed = make(chan struct{})
+func (r *Ring) wake() {
+	if r.changed != nil {
+		close(r.changed)
+		r.changed = nil
 	}
-	return item, f.changed, nil
-}
-
-// Close releases the items that the reader has not read.
-func (r *Reader) Close() {
-	r.feed.mu.Lock()
-	defer r.feed.mu.Unlock()
-	r.end(io.EOF)
-}
-
-func (r *Reader) miss(err error) {
-	if r.at != r.feed.last {
-		r.skipped = r.feed.newest
-	}
-	if r.at = r.feed.last; r.isStarted {
-		r.end(err)
-	}
-}
-
-func (r *Reader) end(err error) {
-	r.at, r.err = nil, err
-	delete(r.feed.readers, r)
-	r.feed.hasReaders.Store(len(r.feed.readers) > 0)
 }

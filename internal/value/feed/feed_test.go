@@ -3,55 +3,122 @@ package feed
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/bubbletest"
+	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 )
 
-func TestOnlyTheSlowReaderEnds(t *testing.T) {
-	f := New(100 * itemBytes)
-	slow, quick := f.NewReader(), f.NewReader()
-	slow.Start()
-	quick.Start()
-	for index := range node.Index(120) {
-		f.Append(Item{Command: machine.Command{Index: index}})
-		if got, err := quick.Next(t.Context()); got.Command.Index != index || err != nil {
-			t.Fatalf("got %d, %v, want %d", got.Command.Index, err, index)
-		}
-		if index == 99 {
-			if got, err := slow.Next(t.Context()); got.Command.Index != 0 || err != nil {
-				t.Fatalf("within the limit: got %d, %v, want 0", got.Command.Index, err)
-			}
-		}
-	}
-	if _, err := slow.Next(t.Context()); !errors.Is(err, ErrTooSlow) {
-		t.Errorf("got %v, want %v", err, ErrTooSlow)
+const mebibyte = 1 << 20
+
+var largeResult = make([]byte, mebibyte-overheadBytes)
+
+// fill appends the commands from first to last, of 1 MiB each.
+func fill(r *Ring, first, last node.Index) {
+	for index := first; index <= last; index++ {
+		r.Append(extension.Applied{Command: machine.Command{Index: index}, Result: largeResult})
 	}
 }
 
-func TestASnapshotEndsStartedReaders(t *testing.T) {
-	f := New(1 << 20)
-	started, waiting := f.NewReader(), f.NewReader()
-	started.Start()
-	f.Append(Item{Command: machine.Command{Index: 1}})
-	f.Skip()
-	f.Append(Item{Command: machine.Command{Index: 9}})
-	if _, err := started.Next(t.Context()); !errors.Is(err, ErrRestored) {
-		t.Errorf("got %v, want %v", err, ErrRestored)
-	}
-	if got, err := waiting.Next(t.Context()); got.Command.Index != 9 || err != nil {
-		t.Errorf("got %d, %v, want 9", got.Command.Index, err)
+func expectFloor(t *testing.T, r *Ring, want node.Index) {
+	t.Helper()
+	if got, _ := r.Bounds(); got != want {
+		t.Errorf("got the floor %d, want %d", got, want)
 	}
 }
 
-func TestStartReturnsTheLastSkippedItem(t *testing.T) {
-	f := New(1 << 20)
-	early := f.NewReader()
-	f.Append(Item{Command: machine.Command{Index: 7}})
-	late := f.NewReader()
-	f.Skip()
-	f.Append(Item{Command: machine.Command{Index: 9}})
-	if a, b := early.Start().Index, late.Start().Index; a != 7 || b != 0 {
-		t.Errorf("got %d and %d, want 7 and 0", a, b)
+func expectNext(t *testing.T, c *Cursor, want node.Index) {
+	t.Helper()
+	if next, err := c.Next(t.Context()); err != nil {
+		t.Fatalf("got %v, want index %d", err, want)
+	} else if got := next[0].Command.Index; got != want {
+		t.Fatalf("got index %d, want %d", got, want)
+	}
+}
+
+func expectGap(t *testing.T, c *Cursor, last node.Index, isSnapshot bool) {
+	t.Helper()
+	_, err := c.Next(t.Context())
+	if gap, ok := errors.AsType[*Gap](err); !ok || gap.Index != last || gap.IsSnapshot != isSnapshot {
+		t.Errorf("got %#v, want a gap up to %d", err, last)
+	}
+}
+
+func TestARingWithoutCursorsKeepsOnlyItsHistory(t *testing.T) {
+	for history, floor := range map[int]node.Index{0: 200, 10 * mebibyte: 189, 100 * mebibyte: 99} {
+		r := New(history)
+		fill(r, 1, 200)
+		expectFloor(t, r, floor)
+		r.Close()
+		expectFloor(t, r, 200)
+	}
+}
+
+func TestOnlyTheSlowCursorHasAGap(t *testing.T) {
+	r := New(0)
+	slow, quick := r.Open(), r.Open()
+	for index := node.Index(1); index <= 70; index++ {
+		fill(r, index, index)
+		expectNext(t, quick, index)
+		quick.Release(index)
+	}
+	expectGap(t, slow, 5, false)
+}
+
+func TestCommandsStayUntilTheyAreReleased(t *testing.T) {
+	r := New(0)
+	c := r.Open()
+	for index := node.Index(1); index <= 20; index++ {
+		fill(r, index, index)
+		expectNext(t, c, index)
+	}
+	expectFloor(t, r, 0)
+	c.Release(15)
+	expectFloor(t, r, 14) // with the margin
+}
+
+func TestAClosedCursorLingers(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		r := New(0)
+		r.Open().Close()
+		time.Sleep(Linger - time.Second)
+		fill(r, 1, 10)
+		expectFloor(t, r, 0)
+		time.Sleep(2 * time.Second)
+		expectFloor(t, r, 10)
+	})
+}
+
+func TestASnapshotIsAGapOnlyForEarlierCursors(t *testing.T) {
+	r := New(0)
+	early, late := r.Open(), r.OpenAfter(8)
+	fill(r, 1, 1)
+	r.Skip(extension.Position{Index: 8})
+	fill(r, 11, 11)
+	expectGap(t, early, 8, true)
+	expectNext(t, late, 11)
+}
+
+func TestAMachineThatRebuildsItsStateRepeatsNoCommand(t *testing.T) {
+	r := New(0)
+	c := r.Open()
+	fill(r, 1, 2)
+	r.Skip(extension.Position{})
+	fill(r, 1, 3)
+	for index := range node.Index(3) {
+		expectNext(t, c, index+1)
+	}
+}
+
+func TestTheMachineYieldsOnlyToACursorThatCanCatchUp(t *testing.T) {
+	r := New(0)
+	r.Open()
+	for index := node.Index(1); index <= 70; index++ {
+		got := r.Append(extension.Applied{Command: machine.Command{Index: index}, Result: largeResult})
+		if want := 2 < index && index <= 65; got != want {
+			t.Errorf("%d MiB behind: got %v, want %v", index, got, want)
+		}
 	}
 }

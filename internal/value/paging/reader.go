@@ -25,6 +25,9 @@ func IsPage(reply []byte) bool {
 	return len(reply) >= headerBytes && bytes.HasPrefix(reply, []byte(Tag))
 }
 
+// DataOf returns the data in a page.
+func DataOf(page []byte) []byte { return page[headerBytes:] }
+
 // A Reader reads an answer.
 type Reader struct {
 	// Either data is the rest of the answer, or pages has it.
@@ -78,7 +81,7 @@ func decodePage(page []byte) (stream.Part, error) {
 	if !IsPage(page) || page[len(Tag)] > kindMore {
 		return stream.Part{}, ErrLost
 	}
-	return stream.Part{Data: page[headerBytes:], IsLast: page[len(Tag)] == kindLast}, nil
+	return stream.Part{Data: DataOf(page), IsLast: page[len(Tag)] == kindLast}, nil
 }
 
 // Read implements [io.Reader].

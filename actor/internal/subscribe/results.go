@@ -1,0 +1,97 @@
+package subscribe
+
+import (
+	"bytes"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
+)
+
+// SetResults gives the hub the results of its machine. It precedes the first chunk.
+func (h *Hub) SetResults(results extension.Results) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.results = results
+}
+
+// The callers of the remaining methods hold mu.
+
+// firstResult returns the index from which on the member can send results.
+func (h *Hub) firstResult() node.Index {
+	if h.results == nil || h.exclusion != "" { // an excluded member may have been outvoted
+		return node.Index(h.Applied.Load()) + 1
+	}
+	_, floor := h.results.After(0)
+	return floor + 1
+}
+
+// readsResults reports whether a subscription gets its next command without the log.
+func (h *Hub) readsResults(s *subscription) bool {
+	return s.withResults && h.results != nil && h.exclusion == "" && s.next >= h.firstResult()
+}
+
+// publishResults is [subscription.publish] for a subscription with results. The machine has
+// reached the index applied, at least.
+func (h *Hub) publishResults(
+	s *subscription, process actor.Process, applied node.Index, countMax int,
+) (count int) {
+	s.start(process)
+	if !h.readsResults(s) {
+		return 0
+	}
+	for group := h.groupID(); ; {
+		next, floor := h.results.After(s.next - 1)
+		if len(next) == 0 {
+			if s.next > floor {
+				s.next = max(s.next, applied+1)
+			}
+			return count
+		}
+		for k := range next {
+			if count == countMax || s.isOutOfCredit() {
+				return count
+			}
+			s.sendResult(process, &next[k], group)
+			count++
+		}
+	}
+}
+
+func (s *subscription) sendResult(process actor.Process, a *extension.Applied, group uint64) {
+	c := &a.Command
+	m := &raftpb.Applied{
+		Index: uint64(c.Index), Term: uint64(c.Term), TimeUnixNano: c.Time.UnixNano(),
+		Version: c.Version, GroupId: group, PreviousIndex: uint64(s.previous), Number: s.number + 1,
+		Command: c.Data, Result: a.Result,
+	}
+	if s.isLocal { // the machine keeps the originals
+		m.Command, m.Result = bytes.Clone(m.Command), bytes.Clone(m.Result)
+	}
+	s.number, s.sentBytes = m.Number, s.sentBytes+m.CreditBytes()
+	s.previous, s.next = c.Index, c.Index+1
+	s.sendApplied(process, m)
+}
+
+// skipToResults moves a subscription that is before the first result past the entries of the chunk
+// that are no commands. A snapshot may end with such entries. It reports whether the subscription
+// can go on.
+func (h *Hub) skipToResults(s *subscription) bool {
+	k := h.chunk.search(s.next)
+	if k == len(h.chunk.commands) {
+		s.next = h.chunk.hi
+		return true
+	}
+	s.next = h.chunk.commands[k].Index
+	return h.readsResults(s)
+}
+
+// resultMissing returns the end of a subscription whose next result the member cannot send.
+func (h *Hub) resultMissing(s *subscription) *raftpb.SubscriptionEnded {
+	if h.exclusion != "" {
+		return h.stopped(s)
+	}
+	return EndOf(raftpb.SubscriptionEnded_SNAPSHOT, max(h.firstResult(), s.next+1))
+}

@@ -1,0 +1,119 @@
+package feed
+
+import (
+	"context"
+	"time"
+
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/node"
+)
+
+// Linger is the time for which the commands of an ended subscription stay available.
+const Linger = time.Minute
+
+// A Cursor is the position of a subscriber in a ring. One goroutine owns it.
+type Cursor struct {
+	ring *Ring
+	// Index is that of the last entry that the cursor has passed. The owner may raise it.
+	Index node.Index
+
+	// Guarded by the ring's mu.
+
+	// handled is the index after which the ring keeps the commands for this cursor.
+	handled node.Index
+	// expiry is nil until the cursor is closed.
+	expiry *time.Timer
+}
+
+// Open returns a cursor for the commands that are appended from now on.
+func (r *Ring) Open() *Cursor {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.open(r.end)
+}
+
+// OpenAfter returns a cursor for the commands after an index.
+func (r *Ring) OpenAfter(index node.Index) *Cursor {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.open(index)
+}
+
+func (r *Ring) open(index node.Index) *Cursor {
+	c := &Cursor{ring: r, Index: index, handled: index}
+	if r.cursors == nil {
+		r.cursors = map[*Cursor]struct{}{}
+	}
+	r.cursors[c] = struct{}{}
+	return c
+}
+
+// Next passes at least one command, and returns them. The caller must not change them. An error is
+// a [*Gap], or that of ctx if Next would have to wait.
+func (c *Cursor) Next(ctx context.Context) ([]extension.Applied, error) {
+	for {
+		next, changed, err := c.poll()
+		if changed == nil {
+			return next, err
+		}
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// poll returns commands, a channel to wait for, or an error.
+func (c *Cursor) poll() (next []extension.Applied, changed <-chan struct{}, err error) {
+	r := c.ring
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c.Index < r.floor.Index {
+		return nil, nil, new(r.floor)
+	}
+	if next = r.after(c.Index); len(next) > 0 {
+		c.Index = next[len(next)-1].Command.Index
+		return next, nil, nil
+	}
+	if r.changed == nil {
+		r.changed = make(chan struct{})
+	}
+	return nil, r.changed, nil
+}
+
+// Release lets the ring evict the commands up to an index. Passing them is not enough: the actor
+// may crash before it has handled them.
+func (c *Cursor) Release(handled node.Index) {
+	r := c.ring
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := c.handled
+	c.handled = max(before, handled)
+	if r.search(before) < min(r.search(c.handled), len(r.blocks)-1) { // it has left a block
+		r.evict()
+	}
+}
+
+// Close ends the cursor. The commands that it has not released stay for [Linger].
+func (c *Cursor) Close() {
+	r := c.ring
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.isClosed {
+		r.remove(c)
+		return
+	}
+	c.expiry = time.AfterFunc(Linger, func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.remove(c)
+	})
+}
+
+func (r *Ring) remove(c *Cursor) {
+	delete(r.cursors, c)
+	r.evict()
+}

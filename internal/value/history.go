@@ -1,0 +1,102 @@
+package value
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/paging"
+)
+
+// A historyStatus is a member's answer to a requestHistory. It is zero for a release before 0.6.
+type historyStatus struct {
+	// Applied is the member's index. It has applied no command after LastCommand.
+	Applied, LastCommand raft.Index
+	Origin               codec.Origin
+	// IsKept reports that the member has Options.HistoryBytes.
+	IsKept bool
+}
+
+// startHistoryStatus is StartQuery for a requestHistory.
+func (m *Machine) startHistoryStatus(applied raft.Index) func(context.Context) ([]byte, error) {
+	s := historyStatus{Applied: applied, Origin: m.loadOrigin(), IsKept: m.cfg.HistoryBytes > 0}
+	_, s.LastCommand = m.ring.Bounds()
+	return func(context.Context) ([]byte, error) {
+		answer, err := binary.Append(nil, binary.BigEndian, s)
+		if err != nil {
+			return nil, err
+		}
+		return m.pages.Send(answer)
+	}
+}
+
+// decodeHistoryStatus takes the outcome of a requestHistory.
+func decodeHistoryStatus(reply raft.Result, err error) (s historyStatus, _ error) {
+	if isUnknownRequest(reply, err) {
+		return s, nil
+	} else if err != nil {
+		return s, err
+	}
+	_, err = binary.Decode(paging.DataOf(reply.Data), binary.BigEndian, &s)
+	return s, err
+}
+
+// followHistory sends the commands after an index from the ring of any member that has them. The
+// origin is that of a state with the index, at least.
+func (r *reader) followHistory(
+	ctx context.Context, to *subscriber, after raft.Index, o codec.Origin,
+) error {
+	var result []byte
+	for c, err := range r.group.Client().Applied(extension.WithResult(ctx, &result), after+1) {
+		if compacted, ok := errors.AsType[*raft.CompactedError](err); ok {
+			return &missedError{"no available member has kept the next command", compacted}
+		} else if err != nil {
+			return err
+		}
+		o = o.After(c.Data)
+		if err := to.send(&extension.Applied{Command: c, Result: result}, o); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// A missedError ends a subscription whose next command is not available.
+type missedError struct {
+	reason  string
+	indices *raft.CompactedError
+}
+
+// missed returns the error for the commands after an index, up to floor.
+func missed(reason string, after, floor raft.Index) error {
+	return &missedError{reason, &raft.CompactedError{Requested: after + 1, FirstAvailable: floor + 1}}
+}
+
+func (e *missedError) Error() string {
+	return fmt.Sprintf("%s: it needs index %d, and the oldest available one is %d: read the state, "+
+		"and subscribe again; Options.HistoryBytes lets members keep more commands",
+		e.reason, e.indices.Requested, e.indices.FirstAvailable)
+}
+
+func (e *missedError) Unwrap() error { return e.indices }
+
+// A startError ends a subscription that could otherwise begin with an unnoticed gap.
+type startError string
+
+func (e startError) Error() string { return string(e) + ": read the state, and subscribe again" }
+
+func (startError) Is(target error) bool { return target == raft.ErrCompacted }
+
+// checkReached returns an error for an index that cannot be of this group, given a read index. To
+// wait for it would skip all commands until then.
+func checkReached(index, present raft.Index) error {
+	if index <= present {
+		return nil
+	}
+	return startError(fmt.Sprintf("index %d is beyond the group's last index %d, so the group was "+
+		"restored or founded again", index, present))
+}

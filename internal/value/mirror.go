@@ -1,0 +1,162 @@
+package value
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"sync"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/value/feed"
+)
+
+// A mirror is the copy of the state on which a client's subscription computes results. It is ahead
+// of the actor, and cannot go back. So it keeps its latest results in a ring, and outlives the
+// subscription: the actor's next instance takes it over.
+type mirror struct {
+	all  *mirrors
+	ring *feed.Ring
+	// owner is the latest subscriber. Guarded by the mu of all.
+	owner *subscriber
+	// lock has a token while a subscription uses the fields below.
+	lock    chan struct{}
+	replica replica
+	// isBroken: the replica has failed, perhaps in the middle of a command.
+	isBroken bool
+}
+
+// mirrors are those of a client, oldest first. The zero value has none. They are safe for
+// concurrent use.
+type mirrors struct {
+	mu   sync.Mutex
+	list []*mirror // guarded by mu
+}
+
+// add returns a new mirror. It replaces an unused one, so that a client never has more copies of
+// the state than it has had subscriptions at once.
+func (all *mirrors) add(r *reader, start stateCopy, owner *subscriber) *mirror {
+	m := &mirror{
+		all: all, ring: feed.New(0), owner: owner, lock: make(chan struct{}, 1),
+		replica: replica{stateCopy: start, reader: r},
+	}
+	m.ring.Skip(extension.Position{Index: start.Index})
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if k := slices.IndexFunc(all.list, (*mirror).isUnused); k >= 0 {
+		all.remove(k)
+	}
+	all.list = append(all.list, m)
+	return m
+}
+
+// take returns an unused mirror that can continue after an index, or nil. It prefers the actor's
+// own, because several actors may restart at once.
+func (all *mirrors) take(after raft.Index, owner *subscriber) (found *mirror) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, m := range all.list {
+		floor, end := m.ring.Bounds()
+		fits := m.isUnused() && floor <= after && after <= end
+		if fits && (found == nil || m.owner.actor == owner.actor) {
+			found = m
+		}
+	}
+	if found != nil {
+		found.owner = owner
+	}
+	return found
+}
+
+// drop removes the mirror of a subscriber, unless another one has taken it over.
+func (all *mirrors) drop(owner *subscriber) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if k := slices.IndexFunc(all.list, func(m *mirror) bool { return m.owner == owner }); k >= 0 {
+		all.remove(k)
+	}
+}
+
+// close removes all mirrors.
+func (all *mirrors) close() {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for len(all.list) > 0 {
+		all.remove(0)
+	}
+}
+
+// remove is called with mu held, as is isUnused.
+func (all *mirrors) remove(k int) {
+	all.list[k].ring.Close()
+	all.list = slices.Delete(all.list, k, k+1)
+}
+
+func (m *mirror) isUnused() bool { return m.owner.life.Err() != nil }
+
+// follow sends the commands after an index, as soon as the previous owner has ended.
+func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (err error) {
+	cursor := m.ring.OpenAfter(after)
+	defer cursor.Close()
+	m.lock <- struct{}{}
+	defer func() {
+		if all := m.all; errors.Is(err, context.Canceled) {
+			time.AfterFunc(feed.Linger, func() { all.drop(to) })
+		} else { // also after a panic
+			m.isBroken = true
+			all.drop(to)
+		}
+		<-m.lock
+	}()
+	if m.isBroken {
+		return startError("the copy of the state has failed")
+	}
+	if after, err = m.sendKept(to, after); err != nil {
+		return err
+	}
+	var failure error
+	own := &m.replica
+	err = own.follow(ctx, m.commands(ctx, after), func(c raft.Command, change Change) bool {
+		own.Index = c.Index
+		a := extension.Applied{Command: c, Result: to.encoding.encodeResult(change.Result, change.Err)}
+		cursor.Release(to.handled())
+		m.ring.Append(a)
+		failure = to.send(&a, own.origin)
+		return failure == nil
+	})
+	return cmp.Or(err, failure)
+}
+
+// sendKept sends the commands in the ring after an index, and returns the index reached.
+func (m *mirror) sendKept(to *subscriber, after raft.Index) (raft.Index, error) {
+	for {
+		next, _ := m.ring.After(after)
+		if len(next) == 0 {
+			return after, nil
+		}
+		for k := range next {
+			if err := to.send(&next[k], m.replica.origin); err != nil {
+				return after, err
+			}
+			after = next[k].Command.Index
+		}
+	}
+}
+
+// commands returns those in the log after an index. The replica may be ahead of the index, but only
+// by entries that are no commands.
+func (m *mirror) commands(ctx context.Context, after raft.Index) iter.Seq2[raft.Command, error] {
+	return func(yield func(raft.Command, error) bool) {
+		for c, err := range m.replica.reader.group.Client().Applied(ctx, after+1) {
+			if err == nil && c.Index <= m.replica.Index {
+				err = missed("the state has the next command already", after, m.replica.Index)
+			}
+			if !yield(c, err) {
+				return
+			}
+		}
+	}
+}

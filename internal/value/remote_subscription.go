@@ -1,0 +1,160 @@
+package value
+
+import (
+	"context"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/value/paging"
+)
+
+// A client gets results from the rings of the members if these keep a history. Otherwise each
+// subscription computes them on a copy of the state, its mirror.
+
+// subscribe begins after the state that the actor sees, or else after the present one.
+func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscription {
+	if seen != nil {
+		return r.subscribeAfterState(to, seen.stateCopy)
+	}
+	own := starts.record()
+	isHeld, release := r.holdForCopy(starts)
+	return func(ctx context.Context) error {
+		defer own.stop()
+		defer release() // the codec may panic
+		status, err := r.askForHistory(ctx)
+		if err != nil {
+			return err
+		}
+		if !status.IsKept {
+			start, err := r.fetchStart(ctx, own, isHeld, release)
+			if err != nil {
+				return err
+			}
+			return r.mirrors.add(r.reader, start, to).follow(ctx, to, start.Index)
+		}
+		own.stop()
+		release()
+		after := status.Applied
+		if !isHeld {
+			if after, err = own.startAfter(ctx, after, r.cfg.AskTimeout); err != nil {
+				return err
+			}
+		}
+		return r.followHistory(ctx, to, after, status.Origin)
+	}
+}
+
+// holdForCopy holds the value's commands back, unless the members are known to keep a history.
+func (r *remote) holdForCopy(starts *starts) (isHeld bool, release func()) {
+	if r.hasHistory.Load() {
+		return false, func() {}
+	}
+	return true, starts.hold()
+}
+
+// fetchFixed returns the present state, and calls onFixed before each attempt to transfer one.
+func (r *remote) fetchFixed(ctx context.Context, onFixed func()) (stateCopy, error) {
+	return r.fetchWith(func(read func(*paging.Reader), readOld func(raft.Result)) error {
+		return r.ask(ctx, r.group.Client(), []byte(requestState), func(pages *paging.Reader) {
+			if pages.Err() == nil { // the member had room for the transfer
+				onFixed()
+			}
+			read(pages)
+		}, func(old raft.Result) {
+			onFixed()
+			readOld(old)
+		})
+	})
+}
+
+// fetchStart returns a state without any of the own commands. It releases them when a member has
+// fixed the state. If the transfer then fails, the state of the next attempt may be too late.
+func (r *remote) fetchStart(
+	ctx context.Context, own *ownCommands, isHeld bool, release func(),
+) (stateCopy, error) {
+	var wasHeld bool // until the last attempt
+	start, err := r.fetchFixed(ctx, func() {
+		wasHeld, isHeld = isHeld, false
+		release()
+	})
+	own.stop()
+	if err != nil || wasHeld || start.isPartial { // a partial state ends with errOutdated
+		return start, err
+	}
+	after, err := own.startAfter(ctx, start.Index, r.cfg.AskTimeout)
+	if err == nil && after < start.Index {
+		err = missed("a command of this value has overtaken the subscription", after, start.Index)
+	}
+	return start, err
+}
+
+// subscribeAfterState runs while the actor is still reading the state.
+func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscription {
+	index, origin := seen.Index, seen.origin
+	var start stateCopy
+	var failure error
+	if !r.hasHistory.Load() {
+		start, failure = seen.copied(r.encoding)
+	}
+	return func(ctx context.Context) error {
+		// The read may have been a local one, in a group without a leader.
+		status, err := r.recordHistory(r.group.Client().QueryLocal(ctx, []byte(requestHistory), 0))
+		switch {
+		case err != nil:
+			return err
+		case status.IsKept:
+			start = stateCopy{} // for the garbage collector
+			return r.followHistory(ctx, to, index, origin)
+		case failure != nil:
+			return failure
+		case start.state == nil:
+			return r.resume(ctx, to, index, func() {})
+		}
+		return r.mirrors.add(r.reader, start, to).follow(ctx, to, index)
+	}
+}
+
+func (r *remote) subscribeAfter(to *subscriber, index raft.Index, starts *starts) subscription {
+	if m := r.mirrors.take(index, to); m != nil {
+		return func(ctx context.Context) error { return m.follow(ctx, to, index) }
+	}
+	_, release := r.holdForCopy(starts)
+	return func(ctx context.Context) error { return r.resume(ctx, to, index, release) }
+}
+
+// resume continues after an index for which this process has no mirror. Without a history, the
+// present state serves if no command has followed the index.
+func (r *remote) resume(ctx context.Context, to *subscriber, after raft.Index, release func()) error {
+	defer release()
+	status, err := r.askForHistory(ctx)
+	if err != nil {
+		return err
+	}
+	if status.IsKept || status.LastCommand > after {
+		release()
+		if err := checkReached(after, status.Applied); err != nil {
+			return err
+		}
+		return r.followHistory(ctx, to, after, status.Origin)
+	}
+	start, err := r.fetchFixed(ctx, release)
+	if err == nil {
+		err = checkReached(after, start.Index)
+	}
+	if err != nil {
+		return err
+	}
+	return r.mirrors.add(r.reader, start, to).follow(ctx, to, after)
+}
+
+// askForHistory is a linearizable read.
+func (r *remote) askForHistory(ctx context.Context) (historyStatus, error) {
+	return r.recordHistory(r.group.Client().Query(ctx, []byte(requestHistory)))
+}
+
+func (r *remote) recordHistory(reply raft.Result, err error) (historyStatus, error) {
+	status, err := decodeHistoryStatus(reply, err)
+	if err == nil {
+		r.hasHistory.Store(status.IsKept)
+	}
+	return status, err
+}
