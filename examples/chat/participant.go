@@ -16,21 +16,32 @@ import (
 type participant struct {
 	chat *chat
 	show func(tea.Msg)
-	// shown is the number of the last line that the screen has.
+	*progress
+}
+
+// progress is what the screen has. It outlives the restarts of the participant.
+type progress struct {
+	// shown is the number of the last line, and index that of the last command, or 0.
 	shown int
+	index uint64
 }
 
 // Receive implements [actor.Actor].
 func (p *participant) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		p.follow(ctx)
+		if p.index == 0 {
+			p.follow(ctx)
+		} else {
+			p.chat.SubscribeAfter(ctx, p.index)
+		}
 	case message:
 		p.chat.Ask(ctx, m, func(number int, err error) { p.show(outcome{number, err}) })
 	case *raftactor.Applied[message, int]:
 		if m.Err == nil {
 			p.showNew([]line{{m.Result, m.Command.Name, m.Command.Text}})
 		}
+		p.index = m.Index
 	case *raftactor.SubscriptionEnded:
 		if errors.Is(m.Err, raft.ErrCompacted) { // this member was away for long
 			p.follow(ctx)
@@ -42,6 +53,7 @@ func (p *participant) Receive(ctx actor.Context) {
 
 // follow shows the lines in the room, and subscribes to the following ones.
 func (p *participant) follow(ctx actor.Context) {
+	p.index = 0
 	p.chat.AskRead(ctx, func(r *room, err error) {
 		if err != nil {
 			p.show(err)
@@ -55,7 +67,7 @@ func (p *participant) follow(ctx actor.Context) {
 // showNew shows the lines that the screen lacks.
 func (p *participant) showNew(lines []line) {
 	if k := slices.IndexFunc(lines, func(l line) bool { return l.Number > p.shown }); k >= 0 {
-		p.shown = lines[len(lines)-1].Number
 		p.show(slices.Clone(lines[k:]))
+		p.shown = lines[len(lines)-1].Number
 	}
 }

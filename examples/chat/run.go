@@ -19,8 +19,9 @@ func run(ctx context.Context, system *actor.ActorSystem, s *screen) error {
 	}
 	program := tea.NewProgram(s, options...)
 	context.AfterFunc(ctx, program.Quit)
+	shown := new(progress)
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
-		return &participant{chat: s.chat, show: program.Send}
+		return &participant{chat: s.chat, show: program.Send, progress: shown}
 	}))
 	defer system.Root.Stop(pid)
 	s.tell = func(m message) { system.Root.Send(pid, m) }
