@@ -45,9 +45,6 @@ const stampOfNew, stampOfLocal = '\r', '\n'
 // metaTime is the name of the time in raftactor.Meta, which no command in the log has.
 const metaTime = "meta.time"
 
-// needsStamp reports whether a command is JSON.
-func (p *plan) needsStamp() bool { return p.asMessage() == nil }
-
 func (p *plan) encodesTimes(seen map[*plan]bool) bool {
 	if !p.hasTimes || seen[p] {
 		return false

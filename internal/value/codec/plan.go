@@ -58,8 +58,6 @@ type plan struct {
 	layout func() *quick.Layout
 	// isFlatMessage returns the result of hasNoInnerMessages.
 	isFlatMessage func() bool
-	// isStamped returns the result of needsStamp.
-	isStamped func() bool
 	// nestsItself returns the result of that function for t.
 	nestsItself func() bool
 	ordering    atomic.Uint32
@@ -102,7 +100,7 @@ func (made planner) plan(t reflect.Type) *plan {
 	}
 	p := &plan{t: t, name: t.String(), kind: t.Kind(), form: formOf(t), methods: methodsOf(t)}
 	made[t] = p
-	p.ownZero, p.isStamped = sync.OnceValue(p.encodeOwnZero), sync.OnceValue(p.needsStamp)
+	p.ownZero = sync.OnceValue(p.encodeOwnZero)
 	p.layout, p.isFlatMessage = sync.OnceValue(p.wholeLayout), sync.OnceValue(p.hasNoInnerMessages)
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
 	p.isOwn = p.marshals() || p.unmarshals()
