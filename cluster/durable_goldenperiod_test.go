@@ -73,7 +73,7 @@ func TestTheGoldenPeriodicRemindersKeepTheirBeat(t *testing.T) {
 		} {
 			reply, err := n.Request(identity, "Metronome", &emptypb.Empty{})
 			if got, _ := reply.(*wrapperspb.StringValue); err != nil || got.GetValue() != want {
-				t.Errorf("%s: got the ticks %s and %v, want %s", identity, got.GetValue(), err, want)
+				t.Errorf("%s: got ticks %s and %v, want %s", identity, got.GetValue(), err, want)
 			}
 		}
 	})

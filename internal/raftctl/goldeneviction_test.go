@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -50,15 +51,8 @@ func TestTheGoldenLogWithAnEvictionKeepsItsEffect(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		o := raftactor.Options{Dir: unpackGolden(t, "bfb7623/evicted.zip", "store")}
 		expectOutput(t, exitOK, "sound", "wal", "verify", o.Dir)
-		attempts := 0
-		_, err := persist.Dump(o.Dir, func(r *persist.RecordInfo) error {
-			if r.Entry.Kind == node.EntryCommand {
-				attempts += strings.Count(string(r.Entry.Data), "ReceiptBytes")
-			}
-			return nil
-		})
-		if err != nil || attempts <= goldenSales {
-			t.Fatalf("got %d attempts and %v, want more than %d", attempts, err, goldenSales)
+		if attempts := countEntries(t, o.Dir, "ReceiptBytes"); attempts <= goldenSales {
+			t.Fatalf("got %d attempts, want more than %d", attempts, goldenSales)
 		}
 		for count := goldenSales; count < goldenSales+2; count++ {
 			v := openTill(t, newSystem(), o)
@@ -68,6 +62,35 @@ func TestTheGoldenLogWithAnEvictionKeepsItsEffect(t *testing.T) {
 			must(t, v.Close(withDeadline(t)))
 		}
 	})
+}
+
+// A client may keep its session for months, so the leader does not wait for one to open another.
+func TestTheLeaderEndsTheGoldenRuleOfEvictionWithOneEntry(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		o := raftactor.Options{Dir: unpackGolden(t, "bfb7623/evicted.zip", "store")}
+		before := countEntries(t, o.Dir, "")
+		for range 2 {
+			v := openTill(t, newSystem(), o)
+			time.Sleep(time.Minute)
+			must(t, v.Close(withDeadline(t)))
+		}
+		if got := countEntries(t, o.Dir, "") - before; got != 1 {
+			t.Errorf("got %d new entries, want 1", got)
+		}
+	})
+}
+
+// countEntries counts the commands and the openings of sessions that contain a text.
+func countEntries(t *testing.T, dir, text string) (count int) {
+	t.Helper()
+	_, err := persist.Dump(dir, func(r *persist.RecordInfo) error {
+		if r.Entry.Kind == node.EntryCommand && strings.Contains(string(r.Entry.Data), text) {
+			count++
+		}
+		return nil
+	})
+	must(t, err)
+	return count
 }
 
 func TestTheGoldenBackupBeforeAnEvictionIsRestoredWhole(t *testing.T) {

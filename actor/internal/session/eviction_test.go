@@ -49,7 +49,7 @@ func TestAnEvictionKeepsTheRecentSessionsThatFit(t *testing.T) {
 			table.openByEntry(own, sessionsMax, bytesMax)
 		}
 		if _, isDue := table.Eviction(); isDue || !slices.Equal(table.ids(), c.want) {
-			t.Errorf("%s: got %v, want %v; another one is due: %v", name, table.ids(), c.want, isDue)
+			t.Errorf("%s: got %v, want %v; still due: %v", name, table.ids(), c.want, isDue)
 		}
 	}
 }

@@ -1,0 +1,107 @@
+// Till is a member for tests of groups with two releases. It builds with release 0.5, too. It takes
+// its options from the environment, and answers each line of its input with one line:
+//
+//	lead    become the leader
+//	sell    have 100 sales acknowledged in a new session, with receipts of 8,000 bytes
+//	snap    take a snapshot
+//	state   print the number of sales, the sum of their indices, and the number of sessions
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"log"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+)
+
+type totals struct{ Count, IndexSum uint64 }
+
+type sale struct {
+	raftactor.Meta
+	ReceiptBytes int
+}
+
+func (t *totals) apply(s sale) (string, error) {
+	t.Count++
+	t.IndexSum += s.Index
+	return strings.Repeat("x", s.ReceiptBytes), nil
+}
+
+type till struct {
+	*raftactor.Value[totals, sale, string]
+	options raftactor.Options
+}
+
+func main() {
+	options, err := raftactor.OptionsFromEnv()
+	if err != nil {
+		log.Fatal(err)
+	}
+	member, err := raftactor.Open(newSystem(), "till", options, (*totals).apply)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		answer, err := till{member, options}.run(lines.Text())
+		if err != nil {
+			log.Fatalf("%s: %v", lines.Text(), err)
+		}
+		fmt.Println(answer)
+	}
+}
+
+func newSystem() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.Default()
+	}))
+}
+
+func (t till) run(order string) (answer string, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	var now totals
+	if err := t.Read(ctx, func(state *totals) { now = *state }); err != nil {
+		return "", err
+	}
+	switch order {
+	case "lead":
+		return "", t.TransferLeadership(ctx, t.options.ID)
+	case "sell":
+		return "", t.sell(ctx)
+	case "snap":
+		return "", t.Snapshot(ctx)
+	}
+	status, err := t.Status(ctx)
+	return fmt.Sprint(now.Count, now.IndexSum, status.GetSessions()), err
+}
+
+// sell begins with a short receipt, so that the client sends the other sales together.
+func (t till) sell(ctx context.Context) error {
+	client, err := raftactor.Connect(newSystem(), "till", t.options.Address,
+		raftactor.Options{Insecure: true}, (*totals).apply)
+	if err != nil {
+		return err
+	}
+	defer client.Close(ctx)
+	if _, err := client.Propose(ctx, sale{}); err != nil {
+		return err
+	}
+	var sales []*raftactor.Proposal[string]
+	for range 99 {
+		sales = append(sales, client.Submit(ctx, sale{ReceiptBytes: 8000}))
+	}
+	for _, s := range sales {
+		if _, err := s.Result(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
