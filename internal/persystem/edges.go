@@ -20,6 +20,8 @@ type Edges struct {
 	Timer timer.Source
 	// SegmentBytes is the size of the log's files in the stores that package host opens.
 	SegmentBytes int64
+	// ChecksumEntries is the number of entries between two checksums of the results.
+	ChecksumEntries uint64
 	// ClockError is what the machine's wall clock is ahead, in nanoseconds. It may change at any
 	// time.
 	ClockError atomic.Int64

@@ -29,7 +29,7 @@ func (s *scenario) playDamage() {
 	if s.random.IntN(3) == 0 {
 		s.cause(pick(s, []string{"clock", "distance", "mildly slow disk"}))
 	}
-	s.acknowledge(s.random.IntN(80)) // from 64 on, there is a snapshot
+	s.acknowledge(s.random.IntN(80)) // from 64 on, there may be a snapshot
 	for _, p := range laggards {
 		s.takeDown(p)
 	}
@@ -61,6 +61,7 @@ func (s *scenario) playDamage() {
 	if heals {
 		s.deleteFormerFiles(victim)
 	}
+	s.checkRecovery()
 }
 
 // deleteFormerFiles follows the advice of a program that has healed itself.

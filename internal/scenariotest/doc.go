@@ -13,6 +13,12 @@
 //
 //	healthy ──> faults and operations, in any order ──> checks ──> repair ──> checks
 //
+// Between these episodes, the programs are deployed under load: a canary, its rollback, one program
+// after the other, or all at once. Releases differ in their results, errors, fields, versions and
+// limits, and bursts make the sessions overflow. No time of a command may be in the zone of the
+// host. A host that loses its power discards all that its store has not synced.
+// TestDeploymentsLoseNothing plays only deployments.
+//
 // The last episode damages the files of one program: they are flipped, zeroed, overwritten, cut or
 // missing, after a stop or a kill. Then only that program and those that lack the latest commands
 // run, and could elect a leader. TestOneDamagedDiskLosesNothing plays this episode alone.

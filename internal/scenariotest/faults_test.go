@@ -41,6 +41,7 @@ var faults = map[string]func(*scenario, *program){
 	"panic everywhere": func(s *scenario, _ *program) { s.poison(s.members...) },
 	"all disks slow":   (*scenario).slowAllDisks,
 	"all disks full":   (*scenario).fillAllDisks,
+	"all power off":    (*scenario).powerOffAll,
 	"flood":            (*scenario).flood,
 }
 
@@ -110,8 +111,29 @@ func (s *scenario) restart(p *program) {
 }
 
 func (s *scenario) powerOff(p *program) {
-	p.Silence()
+	p.LosePower()
 	s.kill(p)
+}
+
+func (s *scenario) powerOffAll(*program) {
+	s.cutAllPower()
+	for _, p := range s.members {
+		s.episode.victims[p] = true
+		s.kill(p)
+	}
+}
+
+// cutAllPower has all hosts lose their power at once, in the middle of syncs.
+func (s *scenario) cutAllPower() {
+	for _, p := range s.members {
+		p.Disk.SetSyncTime(s.between(time.Millisecond, 50*time.Millisecond))
+	}
+	s.startPipelines()
+	time.Sleep(s.between(5*time.Millisecond, 200*time.Millisecond))
+	s.logf("  all hosts lose their power")
+	for _, p := range s.members {
+		p.LosePower()
+	}
 }
 
 func (s *scenario) silence(p *program) {

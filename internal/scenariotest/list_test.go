@@ -2,6 +2,7 @@ package scenariotest
 
 import (
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
@@ -12,13 +13,15 @@ import (
 
 type (
 	digest = historytest.Digest
-	value  = raftactor.Value[list, command, digest]
+	value  = raftactor.Value[list, command, receipt]
 )
 
 // A list is the state of a group. Each command appends a value, of which only digests are kept.
 type list struct {
 	IsImported bool
 	Length     int
+	// Flaws counts the commands that a flawed program has applied.
+	Flaws int
 	// Recent has the digests after the last commands, by their lengths.
 	Recent raftactor.Map[int, digest]
 	// Timers are the times of alarms, by the index of the command that has set them.
@@ -33,14 +36,20 @@ type command struct {
 	// Sender names a pipeline, whose values rise, or is zero.
 	Sender    int  `json:",omitempty"`
 	IsInvalid bool `json:",omitempty"`
+	// IsRefused makes the apply function return an error, and append nothing.
+	IsRefused bool `json:",omitempty"`
+	WantsText bool `json:",omitempty"`
+	// Due is a field of later releases, and Needs is the version of its sender.
+	Due   time.Time `json:",omitzero"`
+	Needs uint32    `json:",omitzero"`
 }
 
 // MinVersion has the members refuse an invalid command: no program has that version.
 func (c command) MinVersion() uint32 {
 	if c.IsInvalid {
-		return 1
+		return math.MaxUint32
 	}
-	return 0
+	return c.Needs
 }
 
 const (

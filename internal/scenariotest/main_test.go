@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"slices"
 	"testing"
 	"time"
 
@@ -24,6 +25,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	time.Local = time.FixedZone("CET", 60*60) // in UTC, no decoded time depends on the host
 	// raftctl waits for signals. The first use starts goroutines, which must be in no simulation.
 	_, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	stop()
@@ -34,14 +36,36 @@ func TestMain(m *testing.M) {
 }
 
 func TestTheProductKeepsItsPromises(t *testing.T) {
-	runSeeds(t, *seedCount, func(s *scenario) { s.run(episodeCount) })
+	runSeeds(t, *seedCount, func(s *scenario) {
+		round := []func(){s.deploy, s.playFaults, s.endCanary, s.playFaults, s.playFaults}
+		s.run(append(slices.Repeat(round, episodeCount/3), s.playDamage)...)
+	})
+}
+
+// A seed has only deployments, and one group.
+func TestDeploymentsLoseNothing(t *testing.T) {
+	runSeeds(t, *seedCount, func(s *scenario) {
+		s.groups = s.groups[:1]
+		s.run(s.deploy, s.deploy, s.endCanary)
+	})
+}
+
+func TestANondeterminismIsFoundAfterADeployment(t *testing.T) {
+	runSeeds(t, *seedCount, func(s *scenario) {
+		s.groups = s.groups[:1]
+		s.run(func() {
+			s.rollOut()
+			s.episode.end()
+			s.plantNondeterminism()
+		})
+	})
 }
 
 // A seed has only the episode with damage, and fewer groups, so that many seeds take little time.
 func TestOneDamagedDiskLosesNothing(t *testing.T) {
 	runSeeds(t, max(*seedCount, 2), func(s *scenario) {
 		s.groups = s.groups[:1+s.seed/2%2]
-		s.run(0)
+		s.run(s.playDamage)
 	})
 }
 

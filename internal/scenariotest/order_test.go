@@ -55,7 +55,7 @@ func (r *replica) submitInOrder() {
 	r.pipeline("Submit", timeouts, func(ctx context.Context, c command, isSent func()) (digest, error) {
 		p := r.Submit(ctx, c)
 		isSent()
-		return p.Result()
+		return digestOf(p.Result())
 	})
 }
 
@@ -72,12 +72,12 @@ func (r *replica) askInOrder() {
 	ask := func(ctx context.Context, c command, isSent func()) (digest, error) {
 		outcome := make(chan func() (digest, error), 1)
 		root.Send(sender, func(turn actor.Context) {
-			r.Ask(turn, c, func(d digest, err error) {
+			r.Ask(turn, c, func(result receipt, err error) {
 				if c.Value < answered {
 					r.program.scenario.report("order: %v calls back for %d after %d", r, c.Value, answered)
 				}
 				answered = c.Value
-				outcome <- func() (digest, error) { return d, err }
+				outcome <- func() (digest, error) { return result.digest, err }
 			})
 		})
 		isSent()

@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/historytest"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/simtest"
 	"example.com/raftactor/persist"
 )
@@ -52,6 +53,10 @@ type program struct {
 	frozenUntil atomic.Int64
 	// isDamaged: the scenario has harmed its files. hasMetDamage: a group has not opened for that.
 	isDamaged, hasMetDamage atomic.Bool
+	// isFlawed: its apply function is not deterministic.
+	isFlawed atomic.Bool
+	// release is that of the next start. The test's goroutine sets it while the program is down.
+	release *release
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -64,6 +69,7 @@ type program struct {
 
 // A run is a program between a start and its end.
 type run struct {
+	release *release
 	system  *actor.ActorSystem
 	admin   http.Handler
 	metrics *metric.ManualReader
@@ -101,8 +107,9 @@ func (r *replica) hasEnded() bool {
 
 // start gives the program a new actor system, and opens its groups.
 func (p *program) start(groups []*group) {
-	r := &run{metrics: metric.NewManualReader()}
+	r := &run{release: p.release, metrics: metric.NewManualReader()}
 	p.Restart(actor.WithMetricProviders(metric.NewMeterProvider(metric.WithReader(r.metrics))))
+	persystem.EdgesOf(p.System).ChecksumEntries = checksumEntries
 	r.system, r.admin = p.System, admin.SystemHandler(admin.Options{}, p.System)
 	p.mu.Lock()
 	p.run, p.replicas = r, map[*group]*replica{}
@@ -179,18 +186,29 @@ func (r *replica) ailment() func() {
 	return r.program.ailments[r.group]
 }
 
-func (r *replica) apply(l *list, c command) (digest, error) {
+func (r *replica) apply(l *list, c command) (receipt, error) {
 	if ailment := r.ailment(); ailment != nil {
 		ailment()
 	}
 	if r.group.isImported && (!l.IsImported || c.Index <= importedRevision) {
 		r.program.scenario.report("safety: %v applies index %d without the import", r, c.Index)
 	}
+	// All programs share time.Local, so a host in another zone cannot be simulated.
+	if c.Due.Location() == time.Local || c.Time.Location() == time.Local {
+		r.program.scenario.report("safety: %v applies index %d in the zone of its host", r, c.Index)
+	}
+	if c.IsRefused {
+		return receipt{}, r.run.release.refusal()
+	}
 	result := l.apply(c)
 	if err := r.group.ledger.record(c, result); err != nil {
 		r.program.scenario.report("safety: %v applies another command: %v", r, err)
 	}
-	return result, nil
+	if r.program.isFlawed.Load() {
+		l.Flaws++
+		return receipt{digest: result, Text: "flawed"}, nil
+	}
+	return r.run.release.receipt(c, result), nil
 }
 
 // ail sets the function that a group calls before each command, or with nil removes it.

@@ -165,7 +165,9 @@ func (s *scenario) checkRecovery() {
 			}
 		}
 	})
-	s.require(s.checkAllIsWell)
+	if s.canary == nil { // otherwise the members warn of different results
+		s.require(s.checkAllIsWell)
+	}
 	if s.t.Failed() {
 		s.t.FailNow()
 	}
@@ -190,7 +192,7 @@ func (s *scenario) checkAgreement(open []*replica) {
 
 func (s *scenario) checkHealth(ctx context.Context, g *group) error {
 	for _, r := range replicasOf(g, s.all) {
-		if err := r.Health(ctx); err != nil {
+		if err := r.Health(ctx); err != nil && !s.warnsOnlyOfCanary(r) {
 			return fmt.Errorf("%v: %w", r, err)
 		}
 		status, err := r.Status(ctx)

@@ -13,15 +13,17 @@ import (
 	"time"
 
 	"example.com/raftactor"
-	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/simtest"
 )
 
 const (
+	// episodeCount is the number of episodes with faults in a seed.
 	episodeCount = 6
 	founderCount = 3
 	// electionTimeout is the default, and the unit of the promised times.
 	electionTimeout = 500 * time.Millisecond
+	// checksumEntries lets the members compare their results several times in each deployment.
+	checksumEntries = 16
 )
 
 // A scenario is the run of one seed. The test's goroutine owns its fields, and no other goroutine
@@ -39,6 +41,9 @@ type scenario struct {
 	episode      *episode
 	// turn selects the first fault of the next episode.
 	turn uint64
+	// canary is the one program with a newer release, or nil.
+	canary       *program
+	releaseCount uint32
 
 	mu       sync.Mutex
 	schedule []string // guarded by mu
@@ -63,7 +68,11 @@ func newScenario(t *testing.T, w *simtest.World, seed uint64) *scenario {
 	s.client.Options = raftactor.Options{TLS: s.client.Options.TLS}
 	for _, p := range s.members {
 		p.Options.Join = s.addresses()
-		p.Options.Limits = raft.Limits{SnapshotEntries: 64, RetainEntries: 16}
+		p.Disk.EnableCache()
+	}
+	first := s.newRelease()
+	for _, p := range s.all {
+		p.install(first)
 	}
 	if seed%2 == 0 { // not drawn, so that the schedule of a seed stays
 		s.members[seed/2%3].Options.Priority = 1
@@ -83,22 +92,25 @@ func (s *scenario) addresses() string {
 	return strings.Join(all, ",")
 }
 
-// run plays some episodes with any faults, and a last one with damage.
-func (s *scenario) run(episodes int) {
+// run founds the groups, and plays episodes. Each begins with healthy groups.
+func (s *scenario) run(episodes ...func()) {
 	s.episode = newEpisode(s)
 	defer s.finish()
 	s.logf("%d programs with members at %s, and %d groups", len(s.members), s.addresses(),
 		len(s.groups))
 	s.repair()
-	for range episodes {
-		s.checkRecovery()
-		s.episode = newEpisode(s)
-		s.play()
-		s.repair()
-	}
+	s.proposeFirstCommand(s.groups[0])
 	s.checkRecovery()
-	s.episode = newEpisode(s)
-	s.playDamage()
+	for _, play := range episodes {
+		s.episode = newEpisode(s)
+		play()
+	}
+}
+
+// playFaults is an episode with any faults and operations.
+func (s *scenario) playFaults() {
+	s.play()
+	s.repair()
 	s.checkRecovery()
 }
 

@@ -102,10 +102,10 @@ func (s *stream) watchValue(ctx context.Context) (err error) {
 			}
 			isFirst = false
 			s.onState(change.State.digest())
-		default:
-			s.onCommand(*change.Command, change.Result)
-			if got := change.State.digest(); got != change.Result {
-				s.report("has the state %v after the result %v", got, change.Result)
+		case !change.Command.IsRefused:
+			s.onCommand(*change.Command, change.Result.digest)
+			if got := change.State.digest(); got != change.Result.digest {
+				s.report("has the state %v after the result %v", got, change.Result.digest)
 			}
 		}
 	}
@@ -135,8 +135,10 @@ func (s *stream) subscribe(ctx context.Context) error {
 				s.onState(l.digest())
 				s.replica.Subscribe(c)
 			})
-		case *raftactor.Applied[command, digest]:
-			s.onCommand(m.Command, m.Result)
+		case *raftactor.Applied[command, receipt]:
+			if !m.Command.IsRefused {
+				s.onCommand(m.Command, m.Result.digest)
+			}
 		case *raftactor.SubscriptionEnded:
 			ended <- m.Err
 		}

@@ -73,17 +73,23 @@ func (r *replica) propose(ctx context.Context, paddingBytes int) error {
 	c := command{Value: int(r.group.clock.Add(1)), Padding: strings.Repeat("x", paddingBytes)}
 	if c.Value%3 == 0 {
 		return r.record(ctx, "Submit", c.Value, func() (digest, error) {
-			return r.Submit(ctx, c).Result()
+			return digestOf(r.Submit(ctx, c).Result())
 		})
 	}
-	return r.record(ctx, "Propose", c.Value, func() (digest, error) { return r.Propose(ctx, c) })
+	return r.proposeCommand(ctx, c)
+}
+
+func (r *replica) proposeCommand(ctx context.Context, c command) error {
+	return r.record(ctx, "Propose", c.Value, func() (digest, error) {
+		return digestOf(r.Propose(ctx, c))
+	})
 }
 
 // setTimer proposes a command that sets a timer.
 func (r *replica) setTimer(ctx context.Context) error {
 	last := int(r.group.clock.Add(timerEvery)) // one of these values sets a timer
 	c := command{Value: last - (last-1)%timerEvery}
-	return r.record(ctx, "Propose", c.Value, func() (digest, error) { return r.Propose(ctx, c) })
+	return r.proposeCommand(ctx, c)
 }
 
 func (r *replica) read(ctx context.Context) error {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/raftactor/internal/disk"
 	"example.com/raftactor/internal/idle"
 )
 
@@ -24,6 +25,7 @@ const diskBytes = 1 << 40
 type Disk struct {
 	dir       string
 	syncCount atomic.Int64
+	cache     atomic.Pointer[disk.Cache] // or nil
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -36,6 +38,9 @@ type Disk struct {
 }
 
 func newDisk(dir string) *Disk { return &Disk{dir: dir, changed: make(chan struct{})} }
+
+// EnableCache prepares the disk for [Process.LosePower]. Call it before the store opens.
+func (d *Disk) EnableCache() { d.cache.Store(new(disk.Cache)) }
 
 // SetSyncTime sets the time of each sync, also of those that have begun.
 func (d *Disk) SetSyncTime(syncTime time.Duration) {
@@ -91,6 +96,9 @@ type mount struct {
 
 // IdleGate is for [disk.IdleGate].
 func (m mount) IdleGate() *idle.Gate { return m.idle }
+
+// Cache is for [disk.CacheOf].
+func (m mount) Cache() *disk.Cache { return m.disk.cache.Load() }
 
 func (m mount) Change(growthBytes int64) error {
 	if isClosed(m.killed) {

@@ -38,11 +38,17 @@ type Process struct {
 type run struct {
 	host string
 	// killed is closed by Kill, with the lock of the network.
-	killed chan struct{}
+	killed       chan struct{}
+	hasLostPower bool
 }
 
 // Restart gives the process a new actor system. Close its members first.
 func (p *Process) Restart(options ...actor.ConfigOption) {
+	if p.run != nil && p.run.hasLostPower {
+		if err := p.Disk.cache.Load().Discard(); err != nil {
+			p.world.t.Errorf("discarding the unsynced changes of %s: %v", p.host, err)
+		}
+	}
 	n, r := p.world.network, &run{host: p.host, killed: make(chan struct{})}
 	p.System, p.run = p.world.newSystem(r, options), r
 	disk.Mount(p.Disk.dir, mount{p.Disk, r.killed, p.world.idle})
@@ -60,6 +66,14 @@ func (p *Process) Restart(options ...actor.ConfigOption) {
 // Kill ends the process as kill -9 does, as far as others can see: its connections are closed, and
 // it can neither make new ones nor change its store. The test still closes its members.
 func (p *Process) Kill() { p.world.network.kill(p.run) }
+
+// LosePower silences and kills the process. After Restart, its store lacks all changes that were
+// not synced. It needs [Disk.EnableCache].
+func (p *Process) LosePower() {
+	p.Silence()
+	p.Kill()
+	p.run.hasLostPower = true
+}
 
 // Silence holds all traffic from and to the process, as if its machine had lost its network.
 // Connections stay open, and attempts to connect time out.

@@ -16,6 +16,7 @@ import (
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/extension"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/node"
 )
 
@@ -160,6 +161,9 @@ func (a *applier) check(err error) {
 
 // start creates the machine.
 func (a *applier) start() error {
+	if entries := persystem.EdgesOf(a.System).ChecksumEntries; entries != 0 {
+		a.results.entries = node.Index(entries)
+	}
 	if err := a.setMachine(a.newMachine()); err != nil {
 		return err
 	}

@@ -9,7 +9,11 @@ import (
 
 // Of returns the file system of a directory: [OS], unless a simulation has mounted a disk there.
 func Of(dir string) FS {
-	if d := disk.Below(dir); d != nil {
+	d := disk.Below(dir)
+	if cache := disk.CacheOf(d); cache != nil {
+		return cached{mounted{disk: d}, cache}
+	}
+	if d != nil {
 		return mounted{disk: d}
 	}
 	return OS{}
