@@ -41,7 +41,7 @@ var (
 	// unnoticed: no command waits, although there may be one election.
 	unnoticed = limits{gap: 300 * ms, latency: 10 * ms, leaders: 1}
 	// failover: commands wait for one detection and one election, which may need further attempts.
-	failover = limits{gap: 5 * sec, latency: 400 * ms, leaders: 3}
+	failover = limits{gap: simtest.FailoverTime(4), latency: 400 * ms, leaders: 3}
 )
 
 // oneFault has the ordinary conditions.

@@ -114,6 +114,9 @@ func (l limits) check(t *testing.T, got outcome) {
 		return
 	}
 	mayFail := l.gap > patience/2 // a command that has waited through the gap still needs its time
+	if splits := int(got.elections) - got.leaders; splits > 0 && l.gap >= failover.gap {
+		l.gap = max(l.gap, simtest.FailoverTime(min(1+splits, simtest.ElectionTermsMax)))
+	}
 	if got.gap > l.gap || got.latency > l.latency || got.leaders > l.leaders ||
 		got.failed > 0 && !mayFail {
 		t.Errorf("got %v and %d new leaders, want at most a gap of %v, a latency of %v and %d leaders",

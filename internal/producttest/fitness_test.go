@@ -452,6 +452,7 @@ func TestTheErrorOfADrainCountsTheLedGroups(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newShards(t, 6)
 		s.awaitLeaders(2, 2, 2)
+		time.Sleep(simtest.ElectionTimeout) // the former leader of a group learns of its successor
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		expectError(t, raftactor.Drain(ctx, s.systems[0]), "still leads 2 of its groups")

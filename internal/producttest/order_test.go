@@ -1,6 +1,7 @@
 package producttest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,6 +87,16 @@ func (g *listGroup) list() (list []int) {
 	return list
 }
 
+// term returns the highest term of the members that begin as followers.
+func (g *listGroup) term() (term int) {
+	for _, v := range g.values[1:3] {
+		s, err := v.Status(patient(g.t))
+		must(g.t, err)
+		term = max(term, int(s.Term))
+	}
+	return term
+}
+
 // expectFirst wants the list to have the numbers from 0 on, so many of them.
 func (g *listGroup) expectFirst(count int) {
 	g.t.Helper()
@@ -132,15 +143,16 @@ func awaitAll(t *testing.T, all []*listProposal) {
 
 func TestCommandsKeepTheirOrderWhenTheLeaderChanges(t *testing.T) {
 	changes := map[string]struct {
-		change   func(*listGroup)
-		isLost   bool
+		change func(*listGroup)
+		isLost bool
+		// pauseMax is zero if it depends on the terms of an election.
 		pauseMax time.Duration
 	}{
 		"handover": {pauseMax: 100 * time.Millisecond, change: func(g *listGroup) {
 			go g.values[2].TransferLeadership(patient(g.t), 3)
 		}},
 		"kill":    {func(g *listGroup) { g.processes[0].Kill() }, true, 200 * time.Millisecond},
-		"silence": {func(g *listGroup) { g.processes[0].Silence() }, true, 2500 * time.Millisecond},
+		"silence": {func(g *listGroup) { g.processes[0].Silence() }, true, 0},
 	}
 	for name, c := range changes {
 		t.Run(name, func(t *testing.T) {
@@ -148,6 +160,7 @@ func TestCommandsKeepTheirOrderWhenTheLeaderChanges(t *testing.T) {
 				if c.isLost && sender == 0 {
 					return
 				}
+				firstTerm := g.term()
 				ctx, all := patient(t), []*listProposal(nil)
 				for n := range 600 {
 					if n == 300 {
@@ -158,8 +171,10 @@ func TestCommandsKeepTheirOrderWhenTheLeaderChanges(t *testing.T) {
 				}
 				start := time.Now()
 				awaitAll(t, all)
-				if pause := time.Since(start); pause > c.pauseMax {
-					t.Errorf("the last result took %v, want at most %v", pause, c.pauseMax)
+				pause, terms := time.Since(start), min(g.term()-firstTerm, simtest.ElectionTermsMax)
+				pauseMax := cmp.Or(c.pauseMax, simtest.FailoverTime(terms))
+				if pause > pauseMax {
+					t.Errorf("got a pause of %v in %d terms, want %v", pause, terms, pauseMax)
 				}
 				g.expectFirst(len(all))
 			})

@@ -83,8 +83,8 @@ func TestAGroupReplacesALeaderThatIsCutOff(t *testing.T) {
 	for range 9 {
 		times = append(times, failover(t))
 	}
-	if slices.Sort(times); times[len(times)/2] > 2*time.Second {
-		t.Errorf("got %v, want a median within 2 s", times)
+	if slices.Sort(times); times[len(times)/2] > FailoverTime(1) {
+		t.Errorf("got %v, want a median within %v", times, FailoverTime(1))
 	}
 }
 
