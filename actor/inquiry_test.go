@@ -114,8 +114,9 @@ func TestTheLogOfAnOutvotedMemberInMemoryIsBounded(t *testing.T) {
 
 		f.stop(leader)
 		returned := f.spawnHashing(late, "")
-		f.until("a stall", func() bool { return f.problem(wrong, Problem_REPLICATION_STALLED) != "" })
-		f.expectProblem(wrong, Problem_REPLICATION_STALLED, "start a voter that has the right state")
+		const stalled = Problem_REPLICATION_STALLED
+		f.until("a stall", func() bool { return f.problem(wrong, stalled) != "" })
+		f.expectProblem(wrong, stalled, "start a voter that has the right state")
 		if returned.restored > 0 {
 			f.Error("the outvoted member has sent its snapshot")
 		}

@@ -87,7 +87,8 @@ func (c *comparisons) reviewVerdict() {
 // reviewResults ends a verdict if the member has applied its block again after a restart, and now
 // has the results of the majority.
 func (c *comparisons) reviewResults(block *node.ResultChecksum) {
-	if v := c.node.Outvoted(); v.ByResults && v.Index == block.Last && v.Checksum == block.Checksum {
+	v := c.node.Outvoted()
+	if v.ByResults && v.Index == block.Last && v.Checksum == block.Checksum {
 		c.setVerdict(node.Outvoted{})
 	}
 }

@@ -31,7 +31,7 @@ func (f *fixture) expectOutvoted(want ...ID) {
 	}
 	for _, id := range f.others(0) {
 		if s := f.status(id); raftstatus.IsOutvoted(s) != slices.Contains(want, id) {
-			f.Fatalf("member %d: got %v, want that the members %v are outvoted", id, s.Problems, want)
+			f.Fatalf("member %d: got %v, want the members %v outvoted", id, s.Problems, want)
 		}
 	}
 }
@@ -48,7 +48,8 @@ func (f *fixture) contradict(id ID, last Index, program uint32) {
 			Group: group.Group, Incarnation: m.Incarnation, First: last - 9, Last: last,
 			Checksum: 5, Program: program,
 		}
-		f.system.Root.Send(f.pids[id], &node.PeerEnvelope{Group: "g", From: m.ID, To: id, Checksum: sum})
+		f.system.Root.Send(f.pids[id],
+			&node.PeerEnvelope{Group: "g", From: m.ID, To: id, Checksum: sum})
 		f.settle()
 	}
 }

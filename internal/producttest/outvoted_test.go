@@ -14,7 +14,10 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/admin"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/internal/rescue"
 	"example.com/raftactor/internal/simtest"
+	"example.com/raftactor/persist"
 )
 
 func addThousandfold(total *int, n int) (int, error) { return addUp(total, 1000*n) }
@@ -264,6 +267,50 @@ func TestAVerdictEndsWhenARestartHasCorrectedTheState(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTheLogOfAnOutvotedMemberDoesNotFillItsDisk(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		var values []*raftactor.Value[int, string, int]
+		for k, p := range withVolumes(w, 0, 0, volumeBytes) {
+			v, err := raftactor.Open(p.System, "text", p.Options,
+				func(n *int, _ string) (int, error) {
+					*n += k / 2
+					return 0, nil
+				})
+			must(t, err)
+			defer v.Close(patient(t))
+			values = append(values, v)
+		}
+		propose := func(text string, pause time.Duration) {
+			_, err := values[0].Propose(patient(t), text)
+			must(t, err)
+			time.Sleep(pause)
+		}
+		propose("", 30*time.Second)
+		for range 2 * volumeBytes / textBytes {
+			propose(strings.Repeat("x", textBytes), 100*time.Millisecond)
+			s, err := values[2].Status(patient(t))
+			must(t, err)
+			if !raftstatus.IsOutvoted(s) || raftstatus.Has(s, raft.Problem_DISK_FULL) {
+				t.Fatalf("got %v, want an outvoted member with room", s.Problems)
+			}
+		}
+	})
+}
+
+func TestARecoveryFromAnOutvotedMemberEndsItsVerdict(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		values := openWithWrong(t, p, 2)
+		drift(t, values[0])
+		must(t, values[2].Snapshot(patient(t)))
+		closeSums(t, values...)
+		survivor := rescue.Survivor{Dir: p[2].Options.Dir}
+		survivor.MemberName = persist.MemberName{Group: "sum", ID: 3}
+		must(t, rescue.Recover([]rescue.Survivor{survivor}, func() {}))
+		expectReads(t, 1000, reopenSum(t, p[2]))
+	})
 }
 
 func TestWithoutAMajorityForOneStateAllMembersServe(t *testing.T) {

@@ -44,11 +44,13 @@ func TestADamagedSnapshotDoesNotReplaceTheLog(t *testing.T) {
 				return &damagingCensus{dir: p.Options.Dir}
 			})
 			must(t, err)
-			if got, err := m.Client().Propose(patient(t), nil); err != nil || string(got.Data) != want {
+			got, err := m.Client().Propose(patient(t), nil)
+			if err != nil || string(got.Data) != want {
 				t.Errorf("got %s, %v, want %s", got.Data, err, want)
 			}
 			expectText(t, m.Snapshot(patient(t)), "check the disk")
-			if s, err := m.Status(patient(t)); err != nil || !reports(raft.Problem_SNAPSHOT_FAILED)(s) {
+			s, err := m.Status(patient(t))
+			if err != nil || !reports(raft.Problem_SNAPSHOT_FAILED)(s) {
 				t.Errorf("got %v, %v, want the problem SNAPSHOT_FAILED", s, err)
 			}
 			must(t, m.Close(patient(t)))

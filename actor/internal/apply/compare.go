@@ -18,7 +18,8 @@ func (a *applier) compare(c *Compare) {
 			a.hashIfWanted()
 		}
 	case node.SubjectHashRequest:
-		if a.hashes.demanded <= a.applied { // a member that lags must reach one of the indices
+		// The nearest index counts: a member that lags would never reach the newest one.
+		if a.hashes.demanded <= a.applied || c.Index < a.hashes.demanded {
 			a.hashes.demanded = c.Index
 			a.hashIfWanted()
 		}

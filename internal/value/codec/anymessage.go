@@ -9,7 +9,7 @@ import (
 )
 
 // An Any has its message as bytes, and anypb.New writes the entries of maps in a random order. So
-// two members that pack the same message have different bytes, which must not count as a difference.
+// two members that pack the same message have different bytes, although their states are equal.
 
 // anyDepthMax limits the levels of Any within Any that are unpacked. Each copies all inner ones.
 const anyDepthMax = 32

@@ -38,7 +38,8 @@ func TestTheHashOfAnAnyDependsOnlyOnItsContent(t *testing.T) {
 		}
 		for range 50 {
 			if one, same, other := hash(4), hash(4), hash(5); one != same || one == other {
-				t.Fatalf("%s: got %x and %x for one content, and %x for another", name, one, same, other)
+				t.Fatalf("%s: got %x and %x for one content, and %x for another",
+					name, one, same, other)
 			}
 		}
 	}

@@ -34,7 +34,8 @@ func TestASnapshotThatIsDamagedInWritingIsNotCommitted(t *testing.T) {
 			handle, err := w.Commit()
 			if handle != nil || err == nil || errors.Is(err, format.ErrDamaged) ||
 				!strings.Contains(err.Error(), "check the disk") {
-				t.Fatalf("damage at %d: got %v, %v, want an error about the disk", offset, handle, err)
+				t.Fatalf("damage at %d: got %v, %v, want an error about the disk",
+					offset, handle, err)
 			}
 		}
 	}

@@ -161,10 +161,11 @@ func readBack(file vfs.File) error {
 		err = r.verify()
 	}
 	if damage, ok := errors.AsType[*format.DamageError](err); ok {
-		err = fmt.Errorf("it is not as it was written, at offset %d: %s", damage.Offset, damage.Detail)
+		err = fmt.Errorf("it is not as it was written, at offset %d: %s",
+			damage.Offset, damage.Detail)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; the file is discarded: check the disk and the memory of this host", err)
+		return fmt.Errorf("%w; the file is discarded: check the disk and the memory", err)
 	}
 	return nil
 }
