@@ -1,0 +1,117 @@
+package scenariotest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+)
+
+// An export is a witness outside of its program: it outlives the actors and the processes that give
+// it the commands of a group. It requires each command once and in order, or a reported gap.
+type export struct {
+	program *program
+	group   *group
+	// index is that of the last command, or zero if the export needs the state. The actor owns it.
+	index uint64
+	// length is that of the list, as far as the export has it.
+	length        atomic.Int64
+	gaps, crashes atomic.Int64
+}
+
+func (e *export) String() string {
+	return fmt.Sprintf("the export of %v at %v", e.group, e.program)
+}
+
+// run keeps an actor at each replica that the program opens, until ctx is done.
+func (e *export) run(ctx context.Context) {
+	restarts := actor.NewOneForOneStrategy(math.MaxInt, time.Second, actor.DefaultDecider)
+	for ; ctx.Err() == nil; sleep(ctx, resumePause) {
+		r := e.program.replicaOf(e.group)
+		if r == nil || r.hasEnded() {
+			continue
+		}
+		following, end := context.WithCancel(ctx)
+		root := r.run.system.Root.Copy().WithGuardian(restarts)
+		pid := root.Spawn(actor.PropsFromProducer(func() actor.Actor { return &exporter{e, r, end} }))
+		select {
+		case <-following.Done():
+		case <-r.Done():
+		}
+		_ = root.StopFuture(pid).Wait() // the system may have shut down
+		end()
+	}
+}
+
+// An exporter is the actor of docs/actors.md. It panics before or after some commands.
+type exporter struct {
+	*export
+	replica *replica
+	end     func()
+}
+
+func (e *exporter) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		if e.index == 0 {
+			e.replica.AskRead(ctx, func(l *list, err error) { e.onState(ctx, l, err) })
+		} else {
+			e.replica.SubscribeAfter(ctx, e.index)
+		}
+	case *raftactor.Applied[command, receipt]:
+		e.mayCrash()
+		e.store(m)
+		e.mayCrash()
+	case *raftactor.SubscriptionEnded:
+		if errors.Is(m.Err, raft.ErrCompacted) {
+			e.program.scenario.logf("  %v has a gap: %v", e.export, m.Err)
+			e.index = 0
+			e.gaps.Add(1)
+		}
+		e.end()
+	}
+}
+
+func (e *exporter) onState(ctx actor.Context, l *list, err error) {
+	if err != nil {
+		e.end()
+		return
+	}
+	e.length.Store(int64(l.Length))
+	e.replica.Subscribe(ctx)
+}
+
+func (e *export) store(m *raftactor.Applied[command, receipt]) {
+	e.index = m.Index
+	if m.Err != nil {
+		return
+	}
+	want := e.group.ledger.at(int(e.length.Add(1)))
+	if got := (entry{m.Command.Meta, m.Command.appended(), m.Result.digest}); got != want {
+		e.program.scenario.report("events: %v gets %+v, want %+v", e, got, want)
+	}
+}
+
+// mayCrash panics ever more rarely, because a burst would otherwise take long.
+func (e *export) mayCrash() {
+	if e.index != 0 && rand.N(8+4*e.crashes.Load()) == 0 {
+		e.crashes.Add(1)
+		panic("the outside service is away")
+	}
+}
+
+// checkComplete returns an error if the export lacks a command that a member has applied.
+func (e *export) checkComplete(context.Context) error {
+	if got, want := int(e.length.Load()), len(e.group.ledger.values()); got < want {
+		return fmt.Errorf("events: %v stays at the length %d of %d", e, got, want)
+	}
+	return nil
+}
