@@ -29,7 +29,7 @@ type scripted struct {
 
 func newScripted(system *actor.ActorSystem, play func(attempt int, tell func(...any))) *scripted {
 	s := &scripted{system: system, play: play}
-	s.pid, _ = system.ProcessRegistry.Add(s, "scripted"+system.ProcessRegistry.NextId())
+	s.pid, _ = system.ProcessRegistry.Add(s, "scripted"+nextProcessID(system))
 	return s
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -290,7 +291,7 @@ var _ actor.Process = (*inbox)(nil)
 
 func newInbox(system *actor.ActorSystem) *inbox {
 	in := &inbox{arrived: make(chan struct{}, 1)}
-	in.pid, _ = system.ProcessRegistry.Add(in, "inbox"+system.ProcessRegistry.NextId())
+	in.pid, _ = system.ProcessRegistry.Add(in, "inbox"+nextProcessID(system))
 	return in
 }
 
@@ -515,4 +516,9 @@ func describe(message any) string {
 	default:
 		return fmt.Sprintf("%T", m)
 	}
+}
+
+// nextProcessID stands in for the registry's method, which versions of Proto.Actor spell differently.
+func nextProcessID(system *actor.ActorSystem) string {
+	return fmt.Sprint("$", atomic.AddUint64(&system.ProcessRegistry.SequenceID, 1))
 }

@@ -37,7 +37,7 @@ func (*asking) Stop(*actor.PID)                   {}
 // send sends a request, which may take its time. then is called with the reply, unless that gets lost.
 func (t *trial) send(id ID, request any, then func(reply any)) *asking {
 	a := &asking{trial: t, member: id, request: request, tag: uint64(len(t.asked) + 1), then: then}
-	a.pid, _ = t.system.ProcessRegistry.Add(a, "asking"+t.system.ProcessRegistry.NextId())
+	a.pid, _ = t.system.ProcessRegistry.Add(a, "asking"+nextProcessID(t.system))
 	t.asked = append(t.asked, a)
 	setTag(request, a.tag)
 	if t.hooks.request != nil {

@@ -37,7 +37,7 @@ func (t *trial) stepSubscriber() {
 		return
 	}
 	s := &subscriber{trial: t, next: uint64(t.rng.IntN(30))}
-	s.pid, _ = t.system.ProcessRegistry.Add(s, "subscriber"+t.system.ProcessRegistry.NextId())
+	s.pid, _ = t.system.ProcessRegistry.Add(s, "subscriber"+nextProcessID(t.system))
 	t.subscribers = append(t.subscribers, s)
 	s.subscribe(t.someone())
 }
