@@ -23,6 +23,9 @@
 // missing, after a stop or a kill. Then only that program and those that lack the latest commands
 // run, and could elect a leader. TestOneDamagedDiskLosesNothing plays this episode alone.
 //
+// TestActorsLoseNothing adds subscribers that crash and resume, bursts of Ask, and a Close under
+// load. A witness outside gets each command once and in order, or a reported gap.
+//
 // A seed repeats the faults and the operations, but not the order of goroutines, so a failure may
 // need several runs. It prints the seed, the schedule and the latest log records of the members.
 //

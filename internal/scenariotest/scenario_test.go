@@ -21,7 +21,7 @@ const (
 	episodeCount = 6
 	founderCount = 3
 	// electionTimeout is the default, and the unit of the promised times.
-	electionTimeout = 500 * time.Millisecond
+	electionTimeout = simtest.ElectionTimeout
 	// checksumEntries lets the members compare their results several times in each deployment.
 	checksumEntries = 16
 )
