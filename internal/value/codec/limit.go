@@ -17,7 +17,13 @@ var ErrTooLarge = errors.New("the encoding is too large")
 // that again. The limit only bounds this cost: a result may still be somewhat larger.
 func (s Settings) MarshalCommandWithin(v any, bytesMax int) ([]byte, error) {
 	s.limit = sizeLimit(max(bytesMax, quick.BytesLimit))
-	return s.MarshalCommand(v)
+	data, err := s.MarshalCommand(v)
+	if len(data)-1 == bytesMax { // up to 0.5, a command without times had no stamp, and was accepted
+		if p, _, _ := rootOf(v); !p.encodesTimes(map[*plan]bool{}) {
+			data = data[:len(data)-len(s.stampOf(p))]
+		}
+	}
+	return data, err
 }
 
 // A sizeLimit is the size beyond which an encoder gives up.

@@ -2,6 +2,7 @@ package codec
 
 import (
 	"bytes"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -39,7 +40,8 @@ const (
 
 // A stamp is white space after a command in JSON. The two releases write none, and 0.4 and 0.5 only
 // if the type has times. But a later release of the program may add the first time, when the origin
-// is decided. So every command gets a stamp.
+// is decided. So every command with a struct gets a stamp. A number or a text cannot get a field,
+// and programs parse its bytes without a decoder of JSON.
 const stampOfNew, stampOfLocal = '\r', '\n'
 
 // metaTime is the name of the time in raftactor.Meta, which no command in the log has.
@@ -56,15 +58,20 @@ func (p *plan) encodesTimes(seen map[*plan]bool) bool {
 		func(f field) bool { return f.name != metaTime && f.plan.encodesTimes(seen) })
 }
 
-// stampOf returns the stamp for a command of a type, or "" if it is a protobuf message.
+// stampOf returns the stamp for a command of a type, or "" if it needs none.
 func (s Settings) stampOf(p *plan) string {
 	switch {
-	case p.asMessage() != nil:
+	case p.asMessage() != nil, !p.hasTimes && !p.hasStruct():
 		return ""
 	case s.Zones == ZonesLocal:
 		return string(stampOfLocal)
 	}
 	return string(stampOfNew)
+}
+
+// hasStruct reports whether a type is a struct, or may lead to one.
+func (p *plan) hasStruct() bool {
+	return p.kind == reflect.Struct || p.isRecursive || p.elem != nil && p.elem.hasStruct()
 }
 
 // preambles are white space before a state, by its origin. They also show that each time has its

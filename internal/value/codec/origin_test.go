@@ -54,7 +54,7 @@ func TestTimesOfCommandsKeepTheZonesOfTheirGroup(t *testing.T) {
 	first, _ := json.Marshal(command)
 	marked := []byte(strings.TrimSuffix(string(first), "}") + ",\"None\":{}\r\t}")
 	stamped, _ := Settings{}.MarshalCommand(command)
-	timeless, _ := Settings{}.MarshalCommand(new(7))
+	timeless, _ := Settings{}.MarshalCommand(&struct{ N int }{7})
 	local, _ := Settings{Zones: ZonesLocal}.MarshalCommand(command)
 	for name, c := range map[string]struct {
 		first, command []byte
@@ -162,12 +162,12 @@ func TestASnapshotKeepsTheOrigin(t *testing.T) {
 }
 
 // The bytes are the format.
-func TestEveryCommandInJSONHasAStamp(t *testing.T) {
+func TestOnlyACommandWithAPlaceForATimeHasAStamp(t *testing.T) {
 	type meta struct {
 		Time time.Time `json:"meta.time,omitzero"`
 	}
 	for want, command := range map[string]any{
-		"7\r": new(7), "{}\r": &struct{ meta }{}, "null\r": new([]*day),
+		"7": new(7), "{}\r": &struct{ meta }{}, "null\r": new([]*day),
 		"\b\a":               wrapperspb.Int32(7),
 		`{"At":null}` + "\r": &struct{ At *time.Time }{},
 	} {
