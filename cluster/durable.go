@@ -68,7 +68,8 @@ type Reminder struct {
 // SetReminder is [Remind] for an instant, or with a period. An instant that is over is due at once,
 // but the ticks of a period that are over by more than a second are skipped. Setting the same
 // period again keeps the times of the ticks, if At is zero, time.Now() or one of those ticks. So a
-// grain may do that in each start.
+// grain may do that in each start. Outside of a start, time.Now() begins a period at once whose
+// first tick was more than one period away.
 func SetReminder(ctx actor.Context, r Reminder) { durable.SetReminder(ctx, durable.Reminder(r)) }
 
 // Reminders returns the reminders of this durable grain in the order of their names, with the

@@ -144,11 +144,27 @@ func TestSettingAPeriodAgainAddsNoTick(t *testing.T) {
 	}
 }
 
+func TestAPeriodThatWasToBeginLaterBeginsNow(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		b := e.newBell(stopGrain)
+		for _, delay := range []time.Duration{time.Hour, 0} {
+			e.onText("set", func(ctx actor.Context) {
+				SetReminder(ctx, Reminder{
+					Name: "r", At: time.Now().Add(delay), Period: 10 * time.Second, Message: ring,
+				})
+			})
+			e.call("ann", "set")
+		}
+		time.Sleep(15 * time.Second)
+		b.expect(e.T, 0, 10)
+	})
+}
+
 func TestAStartDoesNotReplaceAReminderThatFails(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
 		e.call("ann", "after 0s r panic")
 		n := e.running()[0]
-		n.awaitProblem(e.T, "as asked")
+		n.awaitProblem(e.T, "call SkipTick: panic: as asked")
 		e.onStart(func(ctx actor.Context) { Remind(ctx, "r", time.Hour, ring) })
 		time.Sleep(20 * time.Second) // it now waits for its next attempt
 		e.call("ann", "")

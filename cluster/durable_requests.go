@@ -43,7 +43,7 @@ func (r *request) awaitDurable() (any, error) {
 
 // DropMessage removes a message or a reminder that fails in its durable grain. id is that of a
 // [FailedMessage]. The error matches [ErrDiscarded] if the message is gone already, or its grain
-// works on it at this moment.
+// works on it at this moment. A reminder with a period ends for good: see [Provider.SkipTick].
 func (p *Provider) DropMessage(ctx context.Context, id string) error {
 	err := errUnconfigured
 	if p.cluster != nil {
@@ -51,6 +51,19 @@ func (p *Provider) DropMessage(ctx context.Context, id string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("raftcluster: dropping the message %q: %w", id, err)
+	}
+	return nil
+}
+
+// SkipTick is [Provider.DropMessage], but a reminder with a period loses only the tick that fails,
+// and goes on with its next one.
+func (p *Provider) SkipTick(ctx context.Context, id string) error {
+	err := errUnconfigured
+	if p.cluster != nil {
+		err = p.durable.Skip(ctx, id)
+	}
+	if err != nil {
+		return fmt.Errorf("raftcluster: skipping the tick %q: %w", id, err)
 	}
 	return nil
 }

@@ -36,9 +36,9 @@ type PartitionStatus struct {
 }
 
 // A FailedMessage is one of [Tell] or [Remind] at which its grain fails. It is tried again, after
-// pauses that grow to a minute. Long texts are shortened.
+// pauses that grow to a minute, or to 16 minutes if it ends its process. Long texts are shortened.
 type FailedMessage struct {
-	// ID is for [Provider.DropMessage].
+	// ID is for [Provider.DropMessage] and [Provider.SkipTick].
 	ID string
 	// Kind and Identity are those of the grain, and Type is the name of the protobuf message.
 	Kind, Identity, Type string

@@ -14,11 +14,14 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/propagation"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/cluster/example/durable/bank"
 )
 
 // exporter has the spans of all tests, because the hosts use the global provider.
@@ -216,5 +219,37 @@ func TestTheFailoverOfAGrainIsInTheSpanOfItsCall(t *testing.T) {
 			}
 		}
 		leader.Heal()
+	})
+}
+
+func TestTheSpansOfAGeneratedGrainHaveItsMethodAndItsError(t *testing.T) {
+	simulateTraced(t, func(e *estate, _ context.Context) {
+		e.account.set(func(ctx actor.Context) bool {
+			if r, _ := ctx.Message().(*cluster.GrainRequest); r.GetMethodIndex() == 1 {
+				ctx.Respond(cluster.NewGrainErrorResponse(cluster.ErrorReason_INTERNAL, "s3cret"))
+			} else if r != nil {
+				ctx.Respond(&bank.Statement{})
+			}
+			return true
+		})
+		for index, want := range map[int32]struct {
+			name, reason string
+			status       codes.Code
+		}{
+			0: {name: "account/Deposit"}, 7: {name: "account/method7"},
+			1: {"account/Transfer", "INTERNAL", codes.Error},
+		} {
+			ctx, caller := otel.Tracer("test").Start(e.Context(), "caller")
+			request := &cluster.GrainRequest{MethodIndex: index}
+			if _, err := e.running()[0].Request("ann", "account", request, WithTrace(ctx)); err != nil {
+				e.Fatal(err)
+			}
+			more := map[attribute.Key]string{"error.type": want.reason}
+			call := e.spanAfter(caller.SpanContext(), want.name, trace.SpanKindClient, more)
+			turn := e.spanAfter(call.SpanContext, want.name, trace.SpanKindServer, more)
+			if call.Status.Code != want.status || turn.Status.Code != want.status {
+				e.Errorf("%s: got %v and %v, want %v", want.name, call.Status, turn.Status, want.status)
+			}
+		}
 	})
 }

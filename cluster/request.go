@@ -21,8 +21,8 @@ var (
 	ErrNotDelivered = errors.New("not delivered")
 	// ErrUnknown means that the request may have run, or may still run, at most once.
 	ErrUnknown = errors.New("the request may have run")
-	// ErrDiscarded means that a durable grain has failed at the request, for example by a panic. Its
-	// state, messages and reminders are as before.
+	// ErrDiscarded means that a durable grain has failed at the request, for example by a panic, or
+	// is too busy for it. Its state, messages and reminders are as before.
 	ErrDiscarded = durable.ErrDiscarded
 	// ErrUnknownKind is a cause of ErrNotDelivered.
 	ErrUnknownKind = errors.New("no member has this kind")

@@ -52,10 +52,14 @@ func (v View) problemsOf(k int, p Partition) (problems []string) {
 	}
 	problems = append(problems, p.Host.Problems...)
 	for _, f := range p.Host.Failures {
+		remedy := "DropMessage"
+		if f.Reminder != "" { // it may have a period
+			remedy = "SkipTick"
+		}
 		problems = append(problems, fmt.Sprintf(
 			"the message %s for the durable grain %q of kind %q fails, and is tried again: "+
-				"correct the program, or call DropMessage: %s",
-			f.ID, f.Identity, f.Kind, f.Cause))
+				"correct the program, or call %s: %s",
+			f.ID, f.Identity, f.Kind, remedy, f.Cause))
 	}
 	return problems
 }
@@ -112,7 +116,7 @@ func (v View) settingProblems() (problems []string) {
 		if !slices.Equal(s.Kinds, kinds) {
 			problems = append(problems, fmt.Sprintf(
 				"the process at %s has the durable kinds %q, and the cluster has %q: "+
-					"the others fail in the partitions that it leads",
+					"in the partitions that it leads, the others lack their states and messages",
 				s.Address, s.Kinds, kinds))
 		}
 	}

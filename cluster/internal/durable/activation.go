@@ -56,6 +56,9 @@ func (a *activation) spawn() {
 	a.endPending()
 	s := a.host.service
 	err := guard(func() error {
+		if err := a.beginWatch(startMark); err != nil {
+			return err
+		}
 		var ok bool
 		if a.kind, ok = s.cluster.TryGetClusterKind(a.grain.kind); !ok {
 			return fmt.Errorf("the process at %s lacks this kind: give all members the same kinds",
@@ -146,14 +149,20 @@ func (a *activation) EscalateFailure(reason, _ any) { panic(reason) }
 func (a *activation) work() {
 	h := a.host
 	h.mu.Lock()
-	a.isSignaled, a.hasWorked = false, true
 	if !a.isStopping && h.running.Err() == nil {
+		if !a.hasWorked {
+			h.onStarted(a.grain)
+		}
+		a.isSignaled, a.hasWorked = false, true
 		a.turn = h.beginWork(a.grain)
 	}
 	h.mu.Unlock()
 	if t := a.turn; t != nil {
 		h.beginSpan(t)
 		a.run(func() error {
+			if err := a.beginWatch(turnMark); err != nil {
+				return err
+			}
 			envelope, err := t.envelope(h.caller)
 			if err == nil && t.letter.Reminder != "" {
 				err = a.awaitCommittedState()
@@ -194,10 +203,18 @@ func (a *activation) runOwnTurn(invoke func()) {
 func (a *activation) awaitCommittedState() error {
 	h, key := a.host, a.grain.stateKey
 	h.mu.Lock()
-	if h.draft.get(key) == h.table.get(key) {
-		h.mu.Unlock()
+	isCommitted := h.draft.get(key) == h.table.get(key)
+	h.mu.Unlock()
+	if isCommitted {
 		return nil
 	}
+	return a.awaitCommit()
+}
+
+// awaitCommit waits for the commit of all writes so far, or for the end of the host.
+func (a *activation) awaitCommit() error {
+	h := a.host
+	h.mu.Lock()
 	committed := make(chan struct{})
 	a.turn.isPending = true
 	h.draft.afterCommit(func() { close(committed) })
@@ -241,10 +258,14 @@ func (a *activation) endTurn(err error) bool {
 		h.commitTurn(t)
 		h.endSpanAtCommit(t)
 		a.hasStarted, a.isIdle = true, false
+	case a.hasWorked:
+		h.discardTurn(t, textOf(err))
+		a.grain.activation = nil
 	default:
-		h.discardTurn(t, textOf(err), !a.hasWorked)
+		h.onFailedStart(a.grain, textOf(err))
 		a.grain.activation = nil
 	}
+	h.endWatch(t.watch)
 	h.countTurn(t, isRunning && err == nil)
 	h.schedule(a.grain)
 	h.mu.Unlock()
@@ -267,7 +288,7 @@ func (a *activation) stop() {
 	a.host.mu.Lock()
 	if a.grain.activation == a {
 		if !a.hasWorked && a.host.running.Err() == nil {
-			a.host.discardTurn(&turn{grain: a.grain}, "it stops before its first message", true)
+			a.host.onFailedStart(a.grain, "it stops before its first message")
 		}
 		a.grain.activation = nil
 		a.host.schedule(a.grain)

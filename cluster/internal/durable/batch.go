@@ -154,6 +154,7 @@ func (h *host) commit(ctx context.Context, b *batch) error {
 		h.clock.setAfter(numberIn(result[numberBytes:]), sent)
 	}
 	h.draft.onCommitted(h.table)
+	h.commitTime.add(time.Since(sent))
 	h.mu.Unlock()
 	for _, f := range b.after {
 		f()

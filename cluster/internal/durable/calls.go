@@ -30,6 +30,8 @@ type call struct {
 	mustStore bool
 	// isReleased: it may have its turn although the host holds calls.
 	isReleased bool
+	// arrival is the partition's time at the first attempt that this host has got.
+	arrival uint64
 }
 
 // onCall gives a call to its grain. The caller holds mu, as for all methods of this file.
@@ -47,7 +49,9 @@ func (h *host) onCall(c *wire.Call, header map[string]string, by requester) {
 		h.reply(by, outcome, true)
 		return
 	}
-	waiting := &call{Call: c, key: key, header: header, by: by, mustStore: c.IsRepeated}
+	waiting := &call{
+		Call: c, key: key, header: header, by: by, mustStore: c.IsRepeated, arrival: h.clock.now(),
+	}
 	if h.refusesLate(waiting) {
 		return
 	}

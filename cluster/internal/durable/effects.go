@@ -77,10 +77,7 @@ func Keep(ctx actor.Context, state State) {
 // save adds the state to the turn if it has changed.
 func (a *activation) save() error {
 	if a.state == nil {
-		if a.turn.letter != nil {
-			a.host.service.warnOfNoState(a.grain.kind)
-		}
-		return nil
+		return a.checkStateless()
 	}
 	data, err := a.state.Encode()
 	if err == nil && string(data) == a.saved {
@@ -99,6 +96,20 @@ func (a *activation) save() error {
 		return fmt.Errorf("saving the state: %w", err)
 	}
 	a.write(string(data))
+	return nil
+}
+
+// checkStateless is for a grain that has not called Keep. While its kind becomes durable, an older
+// program still answers its calls, unless the answer would ignore a stored state.
+func (a *activation) checkStateless() error {
+	h := a.host
+	err := h.service.checkDurable(a.grain.kind)
+	if err != nil && h.table.get(a.grain.stateKey) != "" {
+		return err
+	}
+	if a.turn.letter != nil {
+		h.service.warnOfNoState(a.grain.kind)
+	}
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package durable
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -23,6 +22,10 @@ type grain struct {
 	admission  admission
 	// prefersLetter makes calls and letters take turns.
 	prefersLetter bool
+	// pause is nil unless the letters wait for another attempt to start the grain.
+	pause *time.Timer
+	// callTime is the duration of a call's turn.
+	callTime estimate
 }
 
 // grain returns the grain with a name. The caller gives it work, and schedules it.
@@ -43,6 +46,9 @@ func (h *host) schedule(g *grain) {
 	case a == nil && hasWork:
 		start := h.beginTurn(g)
 		start.isStart, start.isPending = true, true
+		if h.mayTakeLetter(g) {
+			start.watch = h.watchFor(h.firstLetter(g))
+		}
 		g.activation = newActivation(h, g, start)
 		go g.activation.spawn()
 	case a == nil && len(g.calls)+len(g.letters) == 0 && h.grains[g.name] == g:
@@ -76,7 +82,7 @@ func (h *host) beginWork(g *grain) *turn {
 	for k := h.nextCall(g); k >= 0; k = h.nextCall(g) {
 		c := g.calls[k]
 		g.removeCall(k)
-		if !h.refusesLate(c) {
+		if !h.refusesLate(c) && !h.sheds(g, c) {
 			t := h.beginTurn(g)
 			t.call, t.letter = c, c.Letter
 			return t
@@ -100,16 +106,15 @@ func (h *host) beginLetter(g *grain) *turn {
 	if !h.mayTakeLetter(g) {
 		return nil
 	}
-	for len(g.letters) > 0 {
-		if letter := h.letterAt(g.letters[0]); letter != nil {
-			t := h.beginTurn(g)
-			t.take(g.letters[0], letter)
-			return t
-		}
-		h.finishLetter(g) // it was replaced, canceled or dropped
+	key, letter := h.firstLetter(g)
+	if letter == nil {
+		h.release(g)
+		return nil
 	}
-	h.release(g)
-	return nil
+	t := h.beginTurn(g)
+	t.take(key, letter)
+	t.watch = h.watchFor(key, letter)
+	return t
 }
 
 // commitTurn writes all effects of a turn into one batch.
@@ -118,6 +123,7 @@ func (h *host) commitTurn(t *turn) {
 	switch {
 	case t.call != nil:
 		h.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
+		t.grain.callTime.add(time.Since(t.began))
 	case t.key != "": // first, because the turn may set this reminder again
 		h.dequeue(t.key)
 		h.repeat(t)
@@ -134,31 +140,15 @@ func (h *host) commitTurn(t *turn) {
 	}
 }
 
-// discardTurn ends a turn without its effects. After a failed start, all work of the grain fails:
-// otherwise that work would start it again at once.
-func (h *host) discardTurn(t *turn, cause string, isStart bool) {
-	g := t.grain
-	var calls []*call
-	letters := 0
+// discardTurn ends a turn without its effects.
+func (h *host) discardTurn(t *turn, cause string) {
+	h.draft.beginWrites()
 	switch {
-	case isStart:
-		cause = fmt.Sprint("the grain fails to start: ", cause)
-		calls, g.calls, letters = g.calls, nil, len(g.letters)
 	case t.call != nil:
-		calls = []*call{t.call}
+		h.finishCall(t.call, &wire.Outcome{Failure: cause}, false)
 	case t.key != "":
-		letters = 1
-	}
-	for _, c := range calls {
-		h.draft.beginWrites()
-		h.finishCall(c, &wire.Outcome{Failure: cause}, false)
-	}
-	for range letters {
-		h.draft.beginWrites()
-		h.retryLater(g.letters[0], cause)
-		h.finishLetter(g)
-	}
-	if letters > 0 {
-		h.release(g)
+		h.retryLater(t.key, cause)
+		h.finishLetter(t.grain)
+		h.release(t.grain)
 	}
 }

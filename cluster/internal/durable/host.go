@@ -27,7 +27,8 @@ type host struct {
 	// running ends with the host.
 	running context.Context
 	// caller is the sender that grains see in a call. Its RequestId is that of the turn.
-	caller *actor.PID
+	caller    *actor.PID
+	suspicion suspicion
 
 	mu    sync.Mutex // guards the fields below, and the grains
 	draft draft
@@ -44,7 +45,9 @@ type host struct {
 	// yielding is nil unless the host prepares a handover.
 	yielding *yielding
 	// memories are the last reports of the processes with little room, by their addresses.
-	memories map[string]memory
+	memories     map[string]memory
+	failedStarts map[name]failedStart
+	commitTime   estimate
 	// turnCount includes discardedCount.
 	turnCount, discardedCount int64
 }
@@ -62,6 +65,7 @@ func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadersh
 		leadership: l, client: client, running: ctx, draft: newDraft(t),
 		grains: map[name]*grain{}, turns: map[uint32]*turn{}, calls: map[string]*call{},
 		lanes: lanes{byKind: map[string]*lane{}}, memories: map[string]memory{},
+		failedStarts: map[name]failedStart{},
 	}
 	h.clock.setAfter(numberIn(string(begun.Data[numberBytes:])), sent)
 	registry := s.system.ProcessRegistry
@@ -69,6 +73,9 @@ func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadersh
 	defer registry.Remove(h.caller)
 	defer h.stopGrains()
 	defer stop()
+	if err := h.reviewCrashes(ctx); err != nil {
+		return err
+	}
 	h.finishDeletions()
 	h.openOutboxes()
 
@@ -89,6 +96,9 @@ func (h *host) stopGrains() {
 	defer h.mu.Unlock()
 	h.endYielding()
 	for _, g := range h.grains {
+		if g.pause != nil {
+			g.pause.Stop()
+		}
 		if g.activation != nil && g.activation.hasStarted {
 			g.activation.mailbox.PostSystemMessage(&actor.Stop{})
 		}
@@ -112,6 +122,8 @@ func (h *host) handle(request *wire.Request, from *actor.MessageEnvelope) {
 		h.onMail(body.Mail, by)
 	case *wire.Request_Drop:
 		h.onDrop(body.Drop, by)
+	case *wire.Request_Skip:
+		h.onSkip(body.Skip, by)
 	case *wire.Request_List:
 		h.reply(by, outcomeOf(h.page(body.List)), true)
 	case *wire.Request_GetUsage: // it answers also while no commit succeeds

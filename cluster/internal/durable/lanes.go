@@ -42,9 +42,9 @@ type lane struct {
 	admitted, slow int
 }
 
-// lineUp has a grain with letters wait for its admission, unless it has a place already.
+// lineUp has a grain with letters wait for its admission, unless it has a place, or pauses.
 func (h *host) lineUp(g *grain) {
-	if g.admission != absent {
+	if g.admission != absent || g.pause != nil {
 		return
 	}
 	l := h.lanes.byKind[g.kind]
@@ -78,8 +78,12 @@ func (h *host) admit(l *lane) {
 	for len(l.line) > 0 && l.admitted < limit && !h.draft.isBacklogged() && h.yielding == nil {
 		g := l.line[0]
 		l.line[0], l.line = nil, l.line[1:]
-		if len(g.letters) == 0 { // they have failed with a start of the grain
+		if err := h.service.checkDurable(g.kind); err != nil { // its code would use the letter up
+			h.failFirstLetter(g, textOf(err))
+		}
+		if len(g.letters) == 0 || g.pause != nil {
 			g.admission = absent
+			h.schedule(g)
 			continue
 		}
 		g.admission = admitted

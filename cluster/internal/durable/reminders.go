@@ -51,7 +51,7 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 	r := reminder{a.newReminder(operation, wanted.Name, wanted.Message), timeOf(wanted.At)}
 	if r.letter != nil && wanted.Period > 0 {
 		p := &wire.Periodic{Message: r.letter.Message, Start: r.due, Period: uint64(wanted.Period)}
-		p.Start, r.due = planTicks(p, a.reminder(wanted.Name), a.host.clock.latest())
+		p.Start, r.due = planTicks(p, a.reminder(wanted.Name), a.host.clock.latest(), a.turn.isStart)
 		r.letter.Message = outcomeOf(p).Response
 	}
 	a.replaceReminder(wanted.Name, r, func() uint64 { return r.due })
@@ -59,13 +59,17 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 
 // planTicks returns the start of a period that a grain sets, and the time of its next tick. A start
 // of zero is one period from now. A grain may set its period in each start and in each tick, so
-// that must neither add a tick nor move one.
-func planTicks(p *wire.Periodic, former reminder, now uint64) (start, due uint64) {
+// that must neither add a tick nor move one. But a period that has not begun can begin earlier.
+func planTicks(p *wire.Periodic, former reminder, now uint64, isStart bool) (start, due uint64) {
 	kept := periodicIn(former.letter)
 	isNow := p.Start <= now && now-p.Start <= uint64(presentTime)
+	isSamePeriod := kept.GetPeriod() == p.Period
+	hasSameTicks := isSamePeriod && p.Start%p.Period == kept.Start%p.Period &&
+		p.Start <= former.due && kept.Start <= nextTick(p, now)
 	switch {
-	case kept.GetPeriod() == p.Period && (p.Start == 0 || isNow ||
-		p.Start <= former.due && p.Start%p.Period == kept.Start%p.Period):
+	case isNow && !isStart && kept.GetStart() > now+kept.GetPeriod()+uint64(presentTime):
+		return p.Start, p.Start
+	case isSamePeriod && (p.Start == 0 || isNow), hasSameTicks:
 		return kept.Start, former.due
 	case p.Start == 0:
 		return now + p.Period, now + p.Period
@@ -194,13 +198,13 @@ func (h *host) repeat(t *turn) {
 
 // successorOf returns the next tick of a turn's periodic reminder. Missed ticks are skipped.
 func (h *host) successorOf(t *turn) reminder {
-	l := t.letter
-	return reminder{
-		&wire.Letter{
-			Kind: l.Kind, Identity: l.Identity, Message: l.Message, Reminder: l.Reminder,
-			Trace: l.Trace,
-		},
-		nextTick(t.periodic, max(h.clock.now(), dueTimeIn(t.key))),
+	due := nextTick(t.periodic, max(h.clock.now(), dueTimeIn(t.key)))
+	return reminder{withoutFailures(t.letter), due}
+}
+
+func withoutFailures(l *wire.Letter) *wire.Letter {
+	return &wire.Letter{
+		Kind: l.Kind, Identity: l.Identity, Message: l.Message, Reminder: l.Reminder, Trace: l.Trace,
 	}
 }
 

@@ -46,8 +46,8 @@ func (s *Service) Report(partition int) (r Report, isHosted bool) {
 		}
 		return !r.HasMoreFailures
 	})
-	r.Problems = slices.Concat(s.unfitKinds(), h.stuckGrains(), h.fullOutboxes(), h.backlogs(),
-		h.shortages())
+	r.Problems = slices.Concat(s.unfitKinds(), h.startProblems(), h.stuckGrains(), h.fullOutboxes(),
+		h.backlogs(), h.shortages())
 	return r, true
 }
 
@@ -106,7 +106,7 @@ func (h *host) backlogs() []string {
 	switch {
 	case h.table.count().queuedBytes >= backlogBytes:
 		excess = fmt.Sprintf("more than %d MiB of messages wait", backlogBytes>>20)
-	case key != "" && h.ageOf(dueTimeIn(key)) >= backlogAge:
+	case key != "" && h.ageOf(dueTimeIn(key)) >= backlogAge && h.letterAt(key).Failure == nil:
 		excess = "messages or reminders have waited for more than a minute"
 	default:
 		return nil

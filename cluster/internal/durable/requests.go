@@ -117,9 +117,9 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 }
 
 // Await returns the grain's response. It also returns when ctx ends.
-func (c *Call) Await(ctx context.Context) (_ any, err error) {
+func (c *Call) Await(ctx context.Context) (result any, err error) {
 	defer c.close()
-	defer func() { c.endSpan(err) }()
+	defer func() { c.endSpan(result, err) }()
 	if c.letter == nil && c.answer == nil {
 		if err := c.awaitMiddleware(ctx); err != nil {
 			return nil, err
@@ -198,6 +198,20 @@ func failureID(partition int, number uint64) string {
 
 // Drop removes the message with the ID of a [Failure].
 func (s *Service) Drop(ctx context.Context, id string) error {
+	drop := &wire.Drop{}
+	return s.requestDrop(ctx, id, drop, &wire.Request{Body: &wire.Request_Drop{Drop: drop}})
+}
+
+// Skip is Drop, but a reminder with a period goes on with its next tick.
+func (s *Service) Skip(ctx context.Context, id string) error {
+	skip := &wire.Drop{}
+	return s.requestDrop(ctx, id, skip, &wire.Request{Body: &wire.Request_Skip{Skip: skip}})
+}
+
+// requestDrop sets the number in the body of a request, and sends it to the partition of the ID.
+func (s *Service) requestDrop(
+	ctx context.Context, id string, body *wire.Drop, request *wire.Request,
+) error {
 	partitionText, numberText, _ := strings.Cut(id, "-")
 	partition, partitionErr := strconv.ParseUint(partitionText, 10, 16)
 	n, numberErr := strconv.ParseUint(numberText, 36, 64)
@@ -205,7 +219,7 @@ func (s *Service) Drop(ctx context.Context, id string) error {
 	if partitionErr != nil || numberErr != nil || count > 0 && int(partition) >= count {
 		return fmt.Errorf("invalid ID: use one from the status, such as %q", failureID(3, 1<<60))
 	}
-	_, err := s.request(ctx, int(partition),
-		&wire.Request{Body: &wire.Request_Drop{Drop: &wire.Drop{Number: n}}})
+	body.Number = n
+	_, err := s.request(ctx, int(partition), request)
 	return err
 }

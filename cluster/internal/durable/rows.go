@@ -12,6 +12,7 @@ import (
 // value. A number or a time has 8 bytes, big-endian, so that rows are in its order. These rows are
 // stored data: later releases must read them.
 const (
+	beganRow    = "b" // nothing: the time at which a host has last begun with letters that were due
 	callRow     = "c" // deadline, ID: the wire.Outcome of a call
 	deletedRow  = "d" // grain: "=", and the names of the reminders that its Delete spares
 	epochRow    = "e" // nothing: the index at which the present host has begun
@@ -23,6 +24,7 @@ const (
 	reminderRow = "r" // grain, name: the key of its queueRow
 	stateRow    = "s" // grain: its state
 	stampRow    = "t" // nothing: the last number of a letter
+	watchRow    = "w" // key of a queueRow: one of the marks in crashes.go
 )
 
 const numberBytes = 8

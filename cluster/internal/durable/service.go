@@ -2,6 +2,7 @@ package durable
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strconv"
@@ -55,6 +56,8 @@ type Service struct {
 	kinds map[string]*kind
 	// yieldingHosts counts the hosts that prepare a handover.
 	yieldingHosts atomic.Int64
+	// loneTurn has an element while a letter runs that has lost a turn before.
+	loneTurn chan struct{}
 	// hardLimit and softLimit are the last result of MemoryLimits.
 	hardLimit, softLimit atomic.Int64
 	// idle is nil outside of a simulation.
@@ -113,6 +116,7 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 		Config: config, cluster: c, system: c.ActorSystem, idle: persystem.IdleGate(c.ActorSystem),
 		root:  actor.NewRootContext(c.ActorSystem, nil),
 		slots: make([]slot, config.Partitions), kinds: map[string]*kind{},
+		loneTurn: make(chan struct{}, 1),
 	}
 	for _, name := range config.Kinds {
 		s.kinds[name] = &kind{}
@@ -152,6 +156,15 @@ func (s *Service) SetRoutes(kinds []string, hosts []Route) {
 // HasKind reports whether a kind is durable in this process, or in another one.
 func (s *Service) HasKind(kind string) bool {
 	return slices.Contains(s.Kinds, kind) || slices.Contains(s.routes.Load().kinds, kind)
+}
+
+// checkDurable returns an error unless a kind is durable in this process.
+func (s *Service) checkDurable(kind string) error {
+	if s.kinds[kind] != nil {
+		return nil
+	}
+	return fmt.Errorf("the process at %s lacks this kind in Options.Durable: give all members the "+
+		"same kinds", s.system.Address())
 }
 
 // Open opens this process's member of a partition, which hosts the grains whenever it leads.

@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/propagation"
@@ -43,7 +44,7 @@ func encodeSpan(span trace.Span) map[string]string {
 
 // startCallSpan starts the span of a call, at its caller or at its grain.
 func startCallSpan(parent context.Context, letter *wire.Letter, kind trace.SpanKind) trace.Span {
-	method := letter.Kind + "/" + string(letter.Message.MessageName())
+	method := letter.Kind + "/" + methodOf(letter)
 	_, span := tracing.Tracer(parent).Start(parent, method, trace.WithSpanKind(kind),
 		trace.WithAttributes(semconv.RPCSystemNameKey.String(tracing.System),
 			semconv.RPCMethodKey.String(method), identityKey.String(letter.Identity)))
@@ -62,13 +63,16 @@ func (c *Call) beginSpan(headers actor.ReadonlyMessageHeader) {
 	}
 }
 
-func (c *Call) endSpan(err error) {
+func (c *Call) endSpan(response any, err error) {
 	e := &c.exchange
 	if e.span == nil {
 		return
 	}
 	if count := len(e.routes.hosts); count > 0 {
 		e.span.SetAttributes(tracing.GroupKey.String(e.service.GroupName(e.partition, count)))
+	}
+	if failure, ok := response.(*cluster.GrainErrorResponse); ok {
+		recordError(e.span, failure)
 	}
 	switch {
 	case err == nil:
@@ -156,6 +160,10 @@ func (h *host) endSpanAtCommit(t *turn) {
 	span := t.span
 	if span == nil {
 		return
+	}
+	failure := &cluster.GrainErrorResponse{}
+	if t.response.MessageIs(failure) && t.response.UnmarshalTo(failure) == nil {
+		recordError(span, failure)
 	}
 	stop := context.AfterFunc(h.running, func() {
 		tracing.End(span, tracing.Unknown, leaderChangeType)

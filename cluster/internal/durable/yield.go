@@ -101,6 +101,7 @@ func (h *host) prepareToYield() bool {
 	if h.yielding == nil {
 		h.yielding = &yielding{lastTurn: h.lastTurn}
 		h.service.yieldingHosts.Add(1)
+		h.clearSuspicion()
 	}
 	y := h.yielding
 	if y.heldSince.IsZero() {

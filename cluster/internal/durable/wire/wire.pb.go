@@ -146,7 +146,9 @@ type Letter struct {
 	Failure *Failure `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
 	// The span of the call, or of the turn that has sent the letter, in the headers of W3C's Trace
 	// Context. It is empty outside of a trace. Release 0.4 ignores it.
-	Trace         map[string]string `protobuf:"bytes,6,rep,name=trace,proto3" json:"trace,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Trace map[string]string `protobuf:"bytes,6,rep,name=trace,proto3" json:"trace,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The watched turns with this letter in which their host has ended. Release 0.5 ignores it.
+	LostTurns     uint32 `protobuf:"varint,7,opt,name=lost_turns,json=lostTurns,proto3" json:"lost_turns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -221,6 +223,13 @@ func (x *Letter) GetTrace() map[string]string {
 		return x.Trace
 	}
 	return nil
+}
+
+func (x *Letter) GetLostTurns() uint32 {
+	if x != nil {
+		return x.LostTurns
+	}
+	return 0
 }
 
 // Periodic is the message in the Letter of a reminder with a period. Release 0.4 lacks this type,
@@ -362,6 +371,7 @@ type Request struct {
 	//	*Request_List
 	//	*Request_GetUsage
 	//	*Request_Memory
+	//	*Request_Skip
 	Body          isRequest_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -472,6 +482,15 @@ func (x *Request) GetMemory() *Memory {
 	return nil
 }
 
+func (x *Request) GetSkip() *Drop {
+	if x != nil {
+		if x, ok := x.Body.(*Request_Skip); ok {
+			return x.Skip
+		}
+	}
+	return nil
+}
+
 type isRequest_Body interface {
 	isRequest_Body()
 }
@@ -500,6 +519,11 @@ type Request_Memory struct {
 	Memory *Memory `protobuf:"bytes,8,opt,name=memory,proto3,oneof"`
 }
 
+type Request_Skip struct {
+	// It keeps the later ticks of a period. Release 0.5 answers it with a failure.
+	Skip *Drop `protobuf:"bytes,9,opt,name=skip,proto3,oneof"`
+}
+
 func (*Request_Call) isRequest_Body() {}
 
 func (*Request_Mail) isRequest_Body() {}
@@ -511,6 +535,8 @@ func (*Request_List) isRequest_Body() {}
 func (*Request_GetUsage) isRequest_Body() {}
 
 func (*Request_Memory) isRequest_Body() {}
+
+func (*Request_Skip) isRequest_Body() {}
 
 // A Call has the same id and deadline in all attempts that may run.
 type Call struct {
@@ -1151,14 +1177,16 @@ var File_cluster_internal_durable_wire_wire_proto protoreflect.FileDescriptor
 
 const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\n" +
-	"(cluster/internal/durable/wire/wire.proto\x12\x11raftactor.durable\x1a\x19google/protobuf/any.proto\"\xb0\x02\n" +
+	"(cluster/internal/durable/wire/wire.proto\x12\x11raftactor.durable\x1a\x19google/protobuf/any.proto\"\xcf\x02\n" +
 	"\x06Letter\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12.\n" +
 	"\amessage\x18\x03 \x01(\v2\x14.google.protobuf.AnyR\amessage\x12\x1a\n" +
 	"\breminder\x18\x04 \x01(\tR\breminder\x124\n" +
 	"\afailure\x18\x05 \x01(\v2\x1a.raftactor.durable.FailureR\afailure\x12:\n" +
-	"\x05trace\x18\x06 \x03(\v2$.raftactor.durable.Letter.TraceEntryR\x05trace\x1a8\n" +
+	"\x05trace\x18\x06 \x03(\v2$.raftactor.durable.Letter.TraceEntryR\x05trace\x12\x1d\n" +
+	"\n" +
+	"lost_turns\x18\a \x01(\rR\tlostTurns\x1a8\n" +
 	"\n" +
 	"TraceEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1170,7 +1198,7 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\aFailure\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xf6\x02\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xa5\x03\n" +
 	"\aRequest\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12-\n" +
@@ -1179,7 +1207,8 @@ const file_cluster_internal_durable_wire_wire_proto_rawDesc = "" +
 	"\x04drop\x18\x05 \x01(\v2\x17.raftactor.durable.DropH\x00R\x04drop\x12-\n" +
 	"\x04list\x18\x06 \x01(\v2\x17.raftactor.durable.ListH\x00R\x04list\x12:\n" +
 	"\tget_usage\x18\a \x01(\v2\x1b.raftactor.durable.GetUsageH\x00R\bgetUsage\x123\n" +
-	"\x06memory\x18\b \x01(\v2\x19.raftactor.durable.MemoryH\x00R\x06memoryB\x06\n" +
+	"\x06memory\x18\b \x01(\v2\x19.raftactor.durable.MemoryH\x00R\x06memory\x12-\n" +
+	"\x04skip\x18\t \x01(\v2\x17.raftactor.durable.DropH\x00R\x04skipB\x06\n" +
 	"\x04body\"\x80\x02\n" +
 	"\x04Call\x121\n" +
 	"\x06letter\x18\x01 \x01(\v2\x19.raftactor.durable.LetterR\x06letter\x12\x0e\n" +
@@ -1287,16 +1316,17 @@ var file_cluster_internal_durable_wire_wire_proto_depIdxs = []int32{
 	9,  // 7: raftactor.durable.Request.list:type_name -> raftactor.durable.List
 	11, // 8: raftactor.durable.Request.get_usage:type_name -> raftactor.durable.GetUsage
 	13, // 9: raftactor.durable.Request.memory:type_name -> raftactor.durable.Memory
-	2,  // 10: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
-	0,  // 11: raftactor.durable.Call.origin:type_name -> raftactor.durable.Call.Origin
-	1,  // 12: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
-	15, // 13: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
-	17, // 14: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	8,  // 10: raftactor.durable.Request.skip:type_name -> raftactor.durable.Drop
+	2,  // 11: raftactor.durable.Call.letter:type_name -> raftactor.durable.Letter
+	0,  // 12: raftactor.durable.Call.origin:type_name -> raftactor.durable.Call.Origin
+	1,  // 13: raftactor.durable.Reply.refusal:type_name -> raftactor.durable.Reply.Refusal
+	15, // 14: raftactor.durable.Reply.outcome:type_name -> raftactor.durable.Outcome
+	17, // 15: raftactor.durable.Outcome.response:type_name -> google.protobuf.Any
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_cluster_internal_durable_wire_wire_proto_init() }
@@ -1311,6 +1341,7 @@ func file_cluster_internal_durable_wire_wire_proto_init() {
 		(*Request_List)(nil),
 		(*Request_GetUsage)(nil),
 		(*Request_Memory)(nil),
+		(*Request_Skip)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -1,0 +1,185 @@
+package raftcluster
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+)
+
+// awaitFailed waits until the only partition lists one message, with a cause.
+func (e *estate) awaitFailed(cause string) (failed FailedMessage) {
+	e.Helper()
+	eventually(e.T, func() error {
+		all := e.partitions()
+		if len(all) == 0 || len(all[0].Failed) != 1 ||
+			!strings.Contains(all[0].Failed[0].Cause, cause) {
+			return fmt.Errorf("got %+v, want one message that fails with %q", all, cause)
+		}
+		failed = all[0].Failed[0]
+		return nil
+	})
+	return failed
+}
+
+func (e *estate) onStartOf(identity string, start func(actor.Context)) {
+	e.onStart(func(ctx actor.Context) {
+		if cluster.GetClusterIdentity(ctx).Identity == identity {
+			start(ctx)
+		}
+	})
+}
+
+func TestMessagesKeepTheirOrderWhileTheirGrainCannotStart(t *testing.T) {
+	for name, start := range map[string]func(actor.Context){
+		"a panic": func(actor.Context) { panic("down") },
+		"a stop":  func(ctx actor.Context) { ctx.Stop(ctx.Self()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				e.onStartOf("bob", start)
+				notes := strings.Fields("a b c d e f g")
+				for _, note := range notes {
+					e.call("ann", "tell bob note "+note)
+					time.Sleep(3 * time.Second)
+				}
+				e.crash(e.machines...)
+				e.start(e.machines...)
+				first := e.awaitFailed("fails to start")
+				if err := e.running()[0].provider.DropMessage(e.Context(), first.ID); err != nil {
+					e.Error(err)
+				}
+				time.Sleep(10 * time.Second)
+				e.account.first.Store(nil)
+				e.call("bob", "") // its start ends the pause
+				time.Sleep(time.Second)
+				e.expectAccount("bob", 0, notes[1:]...)
+				e.awaitHealth()
+			})
+		})
+	}
+}
+
+func TestTheStatusReportsAFailedStartUntilTheGrainStarts(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		const problem = `grain "bob" of kind "account" fails to start: panic: down`
+		e.onStartOf("bob", func(actor.Context) { panic("down") })
+		n := e.running()[0]
+		_, _ = n.call("bob", "")
+		n.awaitProblem(e.T, problem)
+		e.account.first.Store(nil)
+		e.call("bob", "")
+		if time.Sleep(2 * time.Second); n.hasProblem(problem) {
+			e.Error("the problem has outlasted its cause")
+		}
+	})
+}
+
+func TestAMessageThatEndsItsProcessPausesAndCanBeDropped(t *testing.T) {
+	for name, plant := range map[string]func(*estate, func(actor.Context)){
+		"in its turn":  func(e *estate, exit func(actor.Context)) { e.onText("work", exit) },
+		"in the start": func(e *estate, exit func(actor.Context)) { e.onStartOf("bob", exit) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				m, exits := e.machines[0], make(chan struct{}, 1)
+				plant(e, func(actor.Context) {
+					time.Sleep(100 * time.Millisecond)
+					exits <- struct{}{}
+					time.Sleep(time.Second)
+				})
+				expectCrashes := func(want int, quiet time.Duration) {
+					e.Helper()
+					crashes := 0
+					for ; crashes <= want && isSignaledWithin(exits, quiet); crashes++ {
+						e.crash(m)
+						e.start(m)
+					}
+					if crashes != want {
+						e.Fatalf("got %d crashes, want %d", crashes, want)
+					}
+				}
+				e.call("ann", "tell cy sleep 1s, note a; tell cy note b; tell bob work")
+				expectCrashes(4, 15*time.Second)
+				e.expectAccount("cy", 0, "a", "b")
+				e.stop(m)
+				e.start(m)
+				expectCrashes(0, 15*time.Second)
+				expectCrashes(1, 45*time.Second)
+				failed := e.awaitFailed("its process has ended")
+				if err := m.node.provider.DropMessage(e.Context(), failed.ID); err != nil {
+					e.Error(err)
+				}
+				e.awaitHealth()
+			})
+		})
+	}
+}
+
+func isSignaledWithin(signals <-chan struct{}, d time.Duration) bool {
+	select {
+	case <-signals:
+		return true
+	case <-time.After(d):
+		return false
+	}
+}
+
+func TestAnOverloadedGrainAnswersAtItsCapacity(t *testing.T) {
+	const turn = 50 * time.Millisecond
+	for name, c := range map[string]struct{ turn, interval, timeout, sync time.Duration }{
+		"1.1 times":   {turn, turn * 10 / 11, 500 * time.Millisecond, 0},
+		"1.5 times":   {turn, turn * 2 / 3, 2 * time.Second, 0},
+		"10 times":    {turn, turn / 10, 5 * time.Second, 0},
+		"long turns":  {time.Second, time.Second / 3, 2 * time.Second, 0},
+		"a slow disk": {turn, turn / 2, 2 * time.Second, 200 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				const phase = 10 * time.Second // the first one fills the line
+				e.machines[0].Disk.SetSyncTime(c.sync)
+				n := e.running()[0]
+				var calls sync.WaitGroup
+				var answers atomic.Int64
+				for amount := range int64(2) {
+					script := fmt.Sprintf("sleep %v; add %d", c.turn, amount)
+					for range phase / c.interval {
+						calls.Go(func() {
+							if _, err := n.call("ann", script, cluster.WithTimeout(c.timeout)); err == nil {
+								answers.Add(amount)
+							}
+						})
+						time.Sleep(c.interval)
+					}
+				}
+				calls.Wait()
+				answered, capacity := int(answers.Load()), int(phase/c.turn)
+				committed := e.call("ann", "").Balance
+				e.Logf("%d answers and %d commits, with room for %d", answered, committed, capacity)
+				if answered < capacity*8/10 || committed > answered+1+capacity/20 {
+					e.Error("want 0.8 of the capacity, and few commits without an answer")
+				}
+			})
+		})
+	}
+}
+
+func TestABurstThatFitsIntoItsTimeoutIsServed(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		n := e.running()[0]
+		var calls sync.WaitGroup
+		for range 98 {
+			calls.Go(func() {
+				if _, err := n.call("ann", "sleep 50ms", cluster.WithTimeout(5*time.Second)); err != nil {
+					e.Error(err)
+				}
+			})
+		}
+		calls.Wait()
+	})
+}
