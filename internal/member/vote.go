@@ -16,6 +16,9 @@ import (
 // removed.
 //
 // A lone voter has no such choice, because a group can only grow from one to three by way of two.
+//
+// Nor does a member wait under a leader of release 0.4 or earlier. In a Proto.Cluster, that leader
+// removes a lost voter only when there is a fourth, so each would wait for the other.
 
 // checkVoteIsSafe returns an error if the vote of this member would make the group depend on it.
 func (m *Member) checkVoteIsSafe(ctx context.Context, own *raft.Status) error {
@@ -27,6 +30,14 @@ func (m *Member) checkVoteIsSafe(ctx context.Context, own *raft.Status) error {
 	leader, err := m.FindLeader(ctx, own)
 	if err != nil {
 		return err
+	}
+	return checkVoteUnder(leader)
+}
+
+// checkVoteUnder is checkVoteIsSafe for the status of the leader of an odd number of voters.
+func checkVoteUnder(leader *raft.Status) error {
+	if leader.Release == "" { // 0.4 or earlier
+		return nil
 	}
 	voters, storing := raftstatus.Voters(leader), 0
 	var lost uint64
