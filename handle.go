@@ -29,6 +29,7 @@ type participant interface {
 	Health(context.Context) error
 	Remove(ctx context.Context, id uint64) error
 	Delete(context.Context) error
+	FinishCommands(context.Context)
 	Close(context.Context) error
 }
 
@@ -91,9 +92,9 @@ func (h *handle) Err() error {
 // error is that of ctx, or of the store. If ctx ends first, the member stops in the background.
 //
 // Close first rejects new commands, and waits for the outcomes of the accepted ones, but not for
-// their callbacks. It gives them up after half of the time of ctx, or when none has been applied
-// for 5 s, and then logs their number.
+// their callbacks. It gives them up after half of the time of ctx, or after 5 s without an applied
+// command or without a leader, and then logs their number.
 func (h *handle) Close(ctx context.Context) error {
-	h.group.FinishCommands(ctx)
+	h.self.FinishCommands(ctx)
 	return h.self.Close(ctx)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	raft "example.com/raftactor/actor"
 )
@@ -16,6 +17,25 @@ func (m *Member) onStopped() {
 		m.End(errors.Join(errActorStopped, m.host.Close(context.Background())))
 	}
 	close(m.stopped)
+}
+
+// outageTimeout is the time without a leader after which a closing member gives up its commands.
+const outageTimeout = 5 * time.Second
+
+// FinishCommands is the group's method, but also counts the part of an outage that precedes the
+// call. The last process to stop has no majority, and would otherwise wait anew for each group.
+func (m *Member) FinishCommands(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if since := m.leadership.leaderlessSince(); !since.IsZero() {
+		timer := time.AfterFunc(outageTimeout-time.Since(since), func() {
+			if m.leadership.leaderlessSince().Equal(since) {
+				cancel()
+			}
+		})
+		defer timer.Stop()
+	}
+	m.Group.FinishCommands(ctx)
 }
 
 // Close stops this member.

@@ -22,6 +22,14 @@ type leadership struct {
 	begun chan struct{}
 	// deposedAt is the end of the member's last leadership, or zero.
 	deposedAt time.Time
+	// leaderLostAt is the time since which the member has known no leader, or zero.
+	leaderLostAt time.Time
+}
+
+func (l *leadership) leaderlessSince() time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.leaderLostAt
 }
 
 // isRecent reports whether the member leads, or has led within some time.
@@ -40,6 +48,11 @@ func (l *leadership) update(running context.Context, e *raft.LeaderChanged) {
 	if l.isLeading() {
 		l.deposedAt = time.Now()
 		l.end()
+	}
+	if e.Leader != 0 {
+		l.leaderLostAt = time.Time{}
+	} else if l.leaderLostAt.IsZero() {
+		l.leaderLostAt = time.Now()
 	}
 	if e.Leader != e.Member {
 		return
