@@ -63,15 +63,17 @@ func (g *Group) setOrder(running context.Context, client *raft.Client) {
 const connectTimeout = 250 * time.Millisecond
 
 // RequestBytesMax returns the size above which no connected member accepts a request. It is
-// math.MaxInt if there is no connection.
+// math.MaxInt if there is no connection. It waits for a connection only once in an outage.
 func (g *Group) RequestBytesMax() int {
-	if limit := g.connectionLimit(); limit != 0 {
-		return limit
+	limit := g.connectionLimit()
+	if limit == 0 && !g.lacksLimit.Load() {
+		ctx, cancel := context.WithTimeout(raftstatus.Brief(g.running), connectTimeout)
+		defer cancel()
+		_, _ = g.Status(ctx) // it connects
+		limit = g.connectionLimit()
 	}
-	ctx, cancel := context.WithTimeout(raftstatus.Brief(g.running), connectTimeout)
-	defer cancel()
-	_, _ = g.Status(ctx) // it connects
-	return cmp.Or(g.connectionLimit(), math.MaxInt)
+	g.lacksLimit.Store(limit == 0)
+	return cmp.Or(limit, math.MaxInt)
 }
 
 func (g *Group) connectionLimit() (highest int) {

@@ -53,6 +53,8 @@ type Group struct {
 	accepting    context.Context
 	endAccepting context.CancelFunc
 	fenced       fencedClients
+	// lacksLimit: the last call of RequestBytesMax has found no connection.
+	lacksLimit atomic.Bool
 	// present outlasts running after a failure.
 	present     context.Context
 	endPresence context.CancelFunc

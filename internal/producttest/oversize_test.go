@@ -4,8 +4,10 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/simtest"
 )
 
 func TestTheEncoderStopsOnlyAboveTheLimitOfTheMembers(t *testing.T) {
@@ -20,5 +22,17 @@ func TestTheEncoderStopsOnlyAboveTheLimitOfTheMembers(t *testing.T) {
 		expectText(t, err, "the encoding exceeds")
 		_, err = v.Propose(patient(t), numbered{Padding: strings.Repeat("x", 5<<20)})
 		must(t, err)
+	})
+}
+
+func TestAClientWithoutAConnectionWaitsOnlyOnceForTheLimit(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		g := newListGroup(t, w, withLimits(raft.Limits{CommandBytesMax: 6 << 20}))
+		g.processes[3].Silence()
+		large, start := numbered{Padding: strings.Repeat("x", 1<<20)}, time.Now()
+		askInNewActor(g.processes[3].System, g.values[3].Ask, large, large, large)
+		if took := time.Since(start); took > 300*time.Millisecond {
+			t.Errorf("the actor has waited for %v", took)
+		}
 	})
 }
