@@ -11,6 +11,10 @@ import (
 // Linger is the time for which the commands of an ended subscription stay available.
 const Linger = time.Minute
 
+// Cursors that close within mergeTime linger as one. Each eviction looks at all cursors, and a
+// program may end thousands of subscriptions in a minute.
+const mergeTime = time.Second
+
 // A Cursor is the position of a subscriber in a ring. One goroutine owns it.
 type Cursor struct {
 	ring *Ring
@@ -106,6 +110,13 @@ func (c *Cursor) Close() {
 		r.remove(c)
 		return
 	}
+	if last := r.lastClosed; last != nil && time.Since(r.lastClosedAt) < mergeTime {
+		last.handled = min(last.handled, c.handled)
+		last.expiry.Reset(Linger)
+		delete(r.cursors, c)
+		return
+	}
+	r.lastClosed, r.lastClosedAt = c, time.Now()
 	c.expiry = time.AfterFunc(Linger, func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()

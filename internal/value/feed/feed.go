@@ -15,6 +15,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"time"
 
 	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
@@ -62,6 +63,9 @@ type Ring struct {
 	offset int64
 	// cursors are open, or linger.
 	cursors map[*Cursor]struct{}
+	// lastClosed is the latest cursor that has begun to linger, or nil.
+	lastClosed   *Cursor
+	lastClosedAt time.Time
 	// changed is closed at the next change. It is nil while no cursor waits.
 	changed  chan struct{}
 	isClosed bool
@@ -222,9 +226,7 @@ func (r *Ring) firstNeeded() int64 {
 	}
 	slowest := node.Index(math.MaxUint64)
 	for c := range r.cursors {
-		if c.expiry == nil || c.handled >= r.floor.Index {
-			slowest = min(slowest, c.handled)
-		}
+		slowest = min(slowest, c.handled)
 	}
 	return min(history, max(r.offsetOf(r.search(slowest))-marginBytes, r.offset-backlogBytesMax))
 }

@@ -122,3 +122,25 @@ func TestTheMachineYieldsOnlyToACursorThatCanCatchUp(t *testing.T) {
 		}
 	}
 }
+
+// Each eviction looks at all cursors, while the machine waits.
+func TestManyClosedCursorsLingerAsFew(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		r := New(0)
+		for range 2500 {
+			r.OpenAfter(8).Close()
+			time.Sleep(time.Millisecond)
+		}
+		r.OpenAfter(4).Close()
+		r.mu.Lock()
+		if got := len(r.cursors); got != 3 {
+			t.Errorf("got %d cursors, want 3", got)
+		}
+		r.mu.Unlock()
+		time.Sleep(Linger - time.Millisecond)
+		fill(r, 1, 10)
+		expectFloor(t, r, 3) // with the margin
+		time.Sleep(time.Second)
+		expectFloor(t, r, 10)
+	})
+}
