@@ -44,7 +44,8 @@ type SubscriptionEnded struct {
 // A value of [Connect] continues at another member after a failure. Unless the members have
 // Options.HistoryBytes, it keeps a copy of the state for each subscription, as [Value.Watch] does.
 // Outside AskRead, it begins when a leader has answered, and may lack the commands of other
-// processes until then.
+// processes until then. If the transfer of the state has to begin again after a command of this
+// value, the subscription ends with [raft.ErrCompacted].
 //
 // No message follows after stop, after another subscription of the actor to this value, or after
 // the actor has stopped or restarted. So subscribe when the actor gets Started, and use

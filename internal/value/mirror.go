@@ -36,14 +36,14 @@ type mirrors struct {
 	list []*mirror // guarded by mu
 }
 
-// add returns a new mirror. It replaces an unused one, so that a client never has more copies of
-// the state than it has had subscriptions at once.
-func (all *mirrors) add(r *reader, start stateCopy, owner *subscriber) *mirror {
+// add returns a new mirror for the commands after an index. It replaces an unused one, so that a
+// client never has more copies of the state than it has had subscriptions at once.
+func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *subscriber) *mirror {
 	m := &mirror{
 		all: all, ring: feed.New(0), owner: owner, lock: make(chan struct{}, 1),
 		replica: replica{stateCopy: start, reader: r},
 	}
-	m.ring.Skip(extension.Position{Index: start.Index})
+	m.ring.Skip(extension.Position{Index: after})
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if k := slices.IndexFunc(all.list, (*mirror).isUnused); k >= 0 {
@@ -53,16 +53,22 @@ func (all *mirrors) add(r *reader, start stateCopy, owner *subscriber) *mirror {
 	return m
 }
 
-// take returns an unused mirror that can continue after an index, or nil. It prefers the actor's
-// own, because several actors may restart at once.
+// take returns an unused mirror that can continue after an index, or nil. Several actors may
+// restart at once, also with new PIDs. So it prefers the actor's own, and then the one that is
+// least ahead, which leaves the others to actors with a higher index.
 func (all *mirrors) take(after raft.Index, owner *subscriber) (found *mirror) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
+	var foundEnd raft.Index
 	for _, m := range all.list {
 		floor, end := m.ring.Bounds()
 		fits := m.isUnused() && floor <= after && after <= end
-		if fits && (found == nil || m.owner.actor == owner.actor) {
+		if fits && m.owner.actor == owner.actor {
 			found = m
+			break
+		}
+		if fits && (found == nil || end < foundEnd) {
+			found, foundEnd = m, end
 		}
 	}
 	if found != nil {

@@ -29,7 +29,7 @@ func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscript
 			if err != nil {
 				return err
 			}
-			return r.mirrors.add(r.reader, start, to).follow(ctx, to, start.Index)
+			return r.followCopy(ctx, to, start.Index, start)
 		}
 		own.stop()
 		release()
@@ -109,7 +109,7 @@ func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscriptio
 		case start.state == nil:
 			return r.resume(ctx, to, index, func() {})
 		}
-		return r.mirrors.add(r.reader, start, to).follow(ctx, to, index)
+		return r.followCopy(ctx, to, index, start)
 	}
 }
 
@@ -143,7 +143,14 @@ func (r *remote) resume(ctx context.Context, to *subscriber, after raft.Index, r
 	if err != nil {
 		return err
 	}
-	return r.mirrors.add(r.reader, start, to).follow(ctx, to, after)
+	return r.followCopy(ctx, to, after, start)
+}
+
+// followCopy sends the commands after an index, with their results on a new mirror.
+func (r *remote) followCopy(
+	ctx context.Context, to *subscriber, after raft.Index, start stateCopy,
+) error {
+	return r.mirrors.add(r.reader, start, after, to).follow(ctx, to, after)
 }
 
 // askForHistory is a linearizable read.
