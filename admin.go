@@ -36,7 +36,11 @@ func (h *handle) Leave(ctx context.Context) error {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
 	}
 	h.group.AwaitCommands(ctx)
-	return h.member.Leave(ctx)
+	if err := h.member.Leave(ctx); err != nil {
+		return err
+	}
+	h.group.FinishCommands(ctx) // logs the last failures, because the process may end next
+	return nil
 }
 
 // Discard closes this member and deletes its data, as if its directory were lost. Other groups in

@@ -32,8 +32,13 @@ func (q *Queue[R]) Finish(ctx context.Context) (left int) {
 func (q *Queue[R]) Await(ctx context.Context) (left int) {
 	left, applied := q.progress()
 	goal, progressAt := applied+uint64(left), time.Now()
-	// New commands may keep an open queue from ever being empty.
-	for left > 0 && (applied < goal || q.isClosed.Load()) {
+	// New commands may keep an open queue from ever being empty, so it counts the results. Those of
+	// Propose overtake the line, so the count begins again when the present line is in flight.
+	var line <-chan struct{}
+	if q.isBusy.Load() {
+		line = q.markLine()
+	}
+	for left > 0 && (line != nil || applied < goal || q.isClosed.Load()) {
 		stalled := time.Since(progressAt)
 		if stalled >= stallTimeout || async.Sleep(ctx, time.Millisecond+stalled/16) != nil {
 			break
@@ -41,6 +46,11 @@ func (q *Queue[R]) Await(ctx context.Context) (left int) {
 		before := applied
 		if left, applied = q.progress(); applied > before {
 			progressAt = time.Now()
+		}
+		select {
+		case <-line:
+			line, goal = nil, applied+uint64(left)
+		default:
 		}
 	}
 	return left

@@ -25,14 +25,19 @@ func (q *Queue[R]) push(c Command[R]) {
 
 // awaitLine waits until the commands that are in line have left it, or ctx is done.
 func (q *Queue[R]) awaitLine(ctx context.Context) {
-	sent := make(chan struct{})
-	q.mu.Lock()
-	q.openBatch().sent = sent
-	q.mu.Unlock()
 	select {
-	case <-sent:
+	case <-q.markLine():
 	case <-ctx.Done():
 	}
+}
+
+// markLine returns a channel that is closed when the commands that are in line have left it.
+func (q *Queue[R]) markLine() <-chan struct{} {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	last := q.openBatch()
+	last.sent = make(chan struct{})
+	return last.sent
 }
 
 // openBatch returns a batch with room at the end of the line. The caller holds mu.

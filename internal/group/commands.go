@@ -92,24 +92,27 @@ func (g *Group) Accepting() context.Context { return g.accepting }
 // FinishCommands rejects new commands, and waits for the accepted ones while they make progress. It
 // leaves half of the time of ctx to its caller, which has yet to stop the member.
 func (g *Group) FinishCommands(ctx context.Context) {
-	ctx, cancel := withHalfTheTime(ctx)
-	defer cancel()
 	g.endAccepting()
-	var finishing sync.WaitGroup
-	g.fenced.mu.Lock()
-	for _, client := range g.fenced.open {
-		finishing.Go(func() { askqueue.Of(client).Finish(ctx) })
-	}
-	g.fenced.mu.Unlock()
-	askqueue.Of(g.client).Finish(ctx)
-	finishing.Wait()
+	g.awaitQueues(ctx, (*queue).Finish)
 }
 
 // AwaitCommands is FinishCommands before a step that may fail. New commands are still accepted.
-func (g *Group) AwaitCommands(ctx context.Context) {
+func (g *Group) AwaitCommands(ctx context.Context) { g.awaitQueues(ctx, (*queue).Await) }
+
+type queue = askqueue.Queue[raft.Result]
+
+// awaitQueues calls await for all clients of the program's commands at once.
+func (g *Group) awaitQueues(ctx context.Context, await func(*queue, context.Context) (left int)) {
 	ctx, cancel := withHalfTheTime(ctx)
 	defer cancel()
-	askqueue.Of(g.client).Await(ctx)
+	var waiting sync.WaitGroup
+	g.fenced.mu.Lock()
+	for _, client := range g.fenced.open {
+		waiting.Go(func() { await(askqueue.Of(client), ctx) })
+	}
+	g.fenced.mu.Unlock()
+	await(askqueue.Of(g.client), ctx)
+	waiting.Wait()
 }
 
 func withHalfTheTime(ctx context.Context) (context.Context, context.CancelFunc) {
