@@ -87,3 +87,14 @@ func TestOrderPerActorAppliesToALeadership(t *testing.T) {
 		}
 	})
 }
+
+func TestWithOrderPerActorAnAllowedCommandWaitsForItsSender(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		g := newListGroup(t, w, upgradingWithOrderPerActor)
+		v, system := g.values[0], g.processes[0].System
+		must(t, <-askInNewActor(system, v.Ask, numbered{Needs: 1}))
+		askInNewActor(system, v.Ask, numbered{N: 1, Needs: 2}, numbered{N: 2, Needs: 1})
+		time.Sleep(time.Second)
+		g.expectFirst(1)
+	})
+}

@@ -140,3 +140,22 @@ func TestNoWriteWaitsForTheSubscriptionOfALaggingMember(t *testing.T) {
 		p.expectTotals(t, 1)
 	})
 }
+
+func TestAnUnknownOutcomeEndsASubscriptionThatBeginsOnAHistory(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		processes := processesWithHistory(w, 1<<20)
+		openSum(t, processes...)
+		v, p := connectSum(t, w, processes...), newProbe(w.System())
+		p.do(func(ctx actor.Context) { v.Subscribe(ctx) }) // learns of the history
+		add(t, v, 0)
+		p.expectTotals(t, 0)
+		processes[0].SetLink(simtest.Link{Delay: 100 * time.Millisecond})
+		short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		p.do(func(ctx actor.Context) {
+			v.Subscribe(ctx)
+			v.Submit(short, 1)
+		})
+		_ = p.expectGap(t, "unknown outcome")
+	})
+}
