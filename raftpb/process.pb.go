@@ -719,6 +719,160 @@ func (x *Founders) GetImporting() bool {
 	return false
 }
 
+// InspectGrains reads the durable grains in a partition that the system leads. The reply is
+// GrainReport.
+type InspectGrains struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Group string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// Its form is private to raftctl and the module cluster, as is that of a change and a report.
+	Inspection    []byte `protobuf:"bytes,2,opt,name=inspection,proto3" json:"inspection,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InspectGrains) Reset() {
+	*x = InspectGrains{}
+	mi := &file_actor_process_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InspectGrains) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InspectGrains) ProtoMessage() {}
+
+func (x *InspectGrains) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InspectGrains.ProtoReflect.Descriptor instead.
+func (*InspectGrains) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *InspectGrains) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *InspectGrains) GetInspection() []byte {
+	if x != nil {
+		return x.Inspection
+	}
+	return nil
+}
+
+// ChangeGrains deletes a durable grain, or retries or drops one of its messages. The reply is
+// GrainReport.
+type ChangeGrains struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	Change        []byte                 `protobuf:"bytes,2,opt,name=change,proto3" json:"change,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeGrains) Reset() {
+	*x = ChangeGrains{}
+	mi := &file_actor_process_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeGrains) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeGrains) ProtoMessage() {}
+
+func (x *ChangeGrains) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeGrains.ProtoReflect.Descriptor instead.
+func (*ChangeGrains) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ChangeGrains) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *ChangeGrains) GetChange() []byte {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+// GrainReport has the grains and messages that a request has found.
+type GrainReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Report        []byte                 `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GrainReport) Reset() {
+	*x = GrainReport{}
+	mi := &file_actor_process_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GrainReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GrainReport) ProtoMessage() {}
+
+func (x *GrainReport) ProtoReflect() protoreflect.Message {
+	mi := &file_actor_process_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GrainReport.ProtoReflect.Descriptor instead.
+func (*GrainReport) Descriptor() ([]byte, []int) {
+	return file_actor_process_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *GrainReport) GetReport() []byte {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
 var File_actor_process_proto protoreflect.FileDescriptor
 
 const file_actor_process_proto_rawDesc = "" +
@@ -765,7 +919,17 @@ const file_actor_process_proto_rawDesc = "" +
 	"\timporting\x18\x02 \x01(\bR\timporting\x1a<\n" +
 	"\x0eAddressesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x1eZ\x1cexample.com/raftactor/raftpbb\x06proto3"
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +
+	"\rInspectGrains\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1e\n" +
+	"\n" +
+	"inspection\x18\x02 \x01(\fR\n" +
+	"inspection\"<\n" +
+	"\fChangeGrains\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
+	"\x06change\x18\x02 \x01(\fR\x06change\"%\n" +
+	"\vGrainReport\x12\x16\n" +
+	"\x06report\x18\x01 \x01(\fR\x06reportB\x1eZ\x1cexample.com/raftactor/raftpbb\x06proto3"
 
 var (
 	file_actor_process_proto_rawDescOnce sync.Once
@@ -779,7 +943,7 @@ func file_actor_process_proto_rawDescGZIP() []byte {
 	return file_actor_process_proto_rawDescData
 }
 
-var file_actor_process_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_actor_process_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_actor_process_proto_goTypes = []any{
 	(*ListGroups)(nil),       // 0: raftactor.v1.ListGroups
 	(*GroupList)(nil),        // 1: raftactor.v1.GroupList
@@ -794,15 +958,18 @@ var file_actor_process_proto_goTypes = []any{
 	(*Deletion)(nil),         // 10: raftactor.v1.Deletion
 	(*GetFounders)(nil),      // 11: raftactor.v1.GetFounders
 	(*Founders)(nil),         // 12: raftactor.v1.Founders
-	nil,                      // 13: raftactor.v1.Founders.AddressesEntry
-	(*Failure)(nil),          // 14: raftactor.v1.Failure
-	(*Status)(nil),           // 15: raftactor.v1.Status
+	(*InspectGrains)(nil),    // 13: raftactor.v1.InspectGrains
+	(*ChangeGrains)(nil),     // 14: raftactor.v1.ChangeGrains
+	(*GrainReport)(nil),      // 15: raftactor.v1.GrainReport
+	nil,                      // 16: raftactor.v1.Founders.AddressesEntry
+	(*Failure)(nil),          // 17: raftactor.v1.Failure
+	(*Status)(nil),           // 18: raftactor.v1.Status
 }
 var file_actor_process_proto_depIdxs = []int32{
 	2,  // 0: raftactor.v1.GroupList.groups:type_name -> raftactor.v1.ListedGroup
-	14, // 1: raftactor.v1.ListedGroup.failure_details:type_name -> raftactor.v1.Failure
-	15, // 2: raftactor.v1.FailedMembers.members:type_name -> raftactor.v1.Status
-	13, // 3: raftactor.v1.Founders.addresses:type_name -> raftactor.v1.Founders.AddressesEntry
+	17, // 1: raftactor.v1.ListedGroup.failure_details:type_name -> raftactor.v1.Failure
+	18, // 2: raftactor.v1.FailedMembers.members:type_name -> raftactor.v1.Status
+	16, // 3: raftactor.v1.Founders.addresses:type_name -> raftactor.v1.Founders.AddressesEntry
 	4,  // [4:4] is the sub-list for method output_type
 	4,  // [4:4] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
@@ -822,7 +989,7 @@ func file_actor_process_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actor_process_proto_rawDesc), len(file_actor_process_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -15,9 +15,9 @@ type Identity = link.Identity
 type Request = link.Request
 
 // AuthorizeByRole is the default of Config.Authorize. Members and clients may use a group: propose,
-// query, subscribe, and read its status. They may also list the groups. Only systems with a
-// member's certificate may change the members, transfer the leadership, take and read snapshots,
-// drain a system, delete a group, and send any other message.
+// query, subscribe, and read its status. They may also list the groups and inspect durable grains.
+// Only systems with a member's certificate may change the members, transfer the leadership, take
+// and read snapshots, drain a system, delete a group, and send any other message.
 func AuthorizeByRole(from Identity, r Request) error {
 	if from.System != "" || !link.NeedsMember(r.Message) {
 		return nil

@@ -77,6 +77,13 @@ func (g *Group) IsImportingAt(ctx context.Context, address string) bool {
 	return reply.GetImporting()
 }
 
+// GrainsAt sends InspectGrains or ChangeGrains to the actor system at an address.
+func GrainsAt(
+	ctx context.Context, system *actor.ActorSystem, address string, request proto.Message,
+) (*raftpb.GrainReport, error) {
+	return ask[*raftpb.GrainReport](ctx, system, address, request)
+}
+
 // errNoAgent is the error of a system that runs, and has no agent.
 var errNoAgent = errors.New("the process has opened no group, or its release of raftactor is " +
 	"too old for this request")

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/raftpb"
 )
@@ -53,6 +54,10 @@ func (a *agent) receive(request any, sender *actor.PID) {
 			reply(a.founders(r))
 		case *raftpb.DeleteMember:
 			a.delete(r, reply)
+		case *raftpb.InspectGrains:
+			reply(grainadmin.ServeInspection(a.system, r))
+		case *raftpb.ChangeGrains:
+			reply(grainadmin.ServeChange(a.system, r))
 		default:
 			reply(rejected(raftpb.Code_INVALID, "a %T is no request to a system", request))
 		}

@@ -58,6 +58,7 @@ var procedures = map[string]procedure{
 	"enlarge":     {prepare: mountSmallVolumes, run: enlarge},
 	"restore":     {run: restore, usualMode: one},
 	"recover":     {run: recoverMajority},
+	"mend":        {run: mend, modes: []string{grains}},
 	"skip":        {run: skip, modes: []string{one, many}}, // a grain's panic stops no member
 }
 
@@ -372,6 +373,18 @@ func skip(d *drill) {
 	for _, host := range d.Running() {
 		d.shell("ssh " + host + " '! grep SKIP etc/app/env'")
 	}
+}
+
+// mend has a message hang in the grain "0-copy". The later ones must arrive after the block.
+func mend(d *drill) {
+	_, err := call("db1", "/append/0", "poison")
+	d.must(err)
+	d.writeToAll()
+	d.await("a broken grain", func() error {
+		_, err := d.Shell("raftctl grains broken --at db1:7001 | grep 0-copy")
+		return err
+	})
+	justRun(d)
 }
 
 // testPlantedFlags misspells each flag in turn in the page of the rolling restart.

@@ -41,6 +41,16 @@ type commands struct {
 		Resume resumeCommand        `cmd:"" help:"Let it lead again after a drain."`
 		Remove removeProcessCommand `cmd:"" help:"Remove its members from all groups."`
 	} `cmd:"" help:"Operate on all groups of a process."`
+	Grains struct {
+		List     listGrainsCommand   `cmd:"" help:"List the grains of a kind."`
+		Broken   brokenGrainsCommand `cmd:"" help:"List the grains that hang or fail to start."`
+		Show     showGrainCommand    `cmd:"" help:"Show a grain's state, reminders and messages."`
+		Delete   deleteGrainCommand  `cmd:"" help:"Delete a grain's state and reminders."`
+		Messages listMessagesCommand `cmd:"" help:"List the messages that wait or fail."`
+		Retry    messageCommand      `cmd:"" help:"Run a failing or hanging message again now."`
+		Skip     messageCommand      `cmd:"" help:"Drop a message, or one tick of a reminder."`
+		Drop     messageCommand      `cmd:"" help:"Drop a message, or a reminder with all its ticks."`
+	} `cmd:"" help:"Look at durable grains, or mend one."`
 	Transfer transferCommand `cmd:"" help:"Make another member the leader."`
 	Snapshot snapshotCommand `cmd:"" help:"Make a member save its state now."`
 	Backup   backupCommand   `cmd:"" help:"Copy the state of a running group to a file."`
@@ -136,6 +146,10 @@ func version() string {
 func withLongFlags(args []string) []string {
 	long := make([]string, len(args))
 	for i, arg := range args {
+		if arg == "--" { // the rest are arguments, such as the identity -42
+			copy(long[i:], args[i:])
+			break
+		}
 		if len(arg) > 2 && arg[0] == '-' && !strings.HasPrefix(arg, "--") {
 			arg = "-" + arg
 		}

@@ -32,6 +32,7 @@ var imports = map[string]string{
 	"internal/group": "actor raftpb persist internal/async internal/keeper internal/logging " +
 		"internal/askqueue internal/raftstatus internal/verdict protoactor protobuf hclog",
 	"internal/member":      "actor raftpb persist node internal protoactor protobuf hclog",
+	"internal/grainadmin":  "raftpb internal/persystem protoactor protobuf",
 	"internal/groupfile":   "internal/descriptors",
 	"internal/descriptors": "",
 	"internal/host":        "actor persist remote node internal protoactor hclog",

@@ -24,6 +24,8 @@ type activation struct {
 	// The host's lock guards these three. isSignaled: the mailbox has a workSignal. isIdle: no turn
 	// has ended since the last search for idle grains.
 	hasStarted, isSignaled, isIdle bool
+	// isAbandoned: an operator has ended the activation. The host's lock guards it, too.
+	isAbandoned bool
 
 	// The mailbox's goroutine owns the other fields.
 	invoker actor.MessageInvoker
@@ -149,7 +151,7 @@ func (a *activation) EscalateFailure(reason, _ any) { panic(reason) }
 func (a *activation) work() {
 	h := a.host
 	h.mu.Lock()
-	if !a.isStopping && h.running.Err() == nil {
+	if !a.isStopping && a.isCurrent() {
 		if !a.hasWorked {
 			h.onStarted(a.grain)
 		}
@@ -182,13 +184,15 @@ func (a *activation) work() {
 
 // runOwnTurn is for a message that was sent to the actor's PID, and for a continuation.
 func (a *activation) runOwnTurn(invoke func()) {
-	if a.host.running.Err() != nil {
+	a.host.mu.Lock()
+	if a.isCurrent() {
+		a.turn = a.host.beginTurn(a.grain)
+	}
+	a.host.mu.Unlock()
+	if a.turn == nil {
 		a.stop()
 		return
 	}
-	a.host.mu.Lock()
-	a.turn = a.host.beginTurn(a.grain)
-	a.host.mu.Unlock()
 	a.run(func() error {
 		err := a.awaitCommittedState()
 		if err == nil {
@@ -251,7 +255,7 @@ func (a *activation) endTurn(err error) bool {
 	h.mu.Lock()
 	delete(h.turns, t.number)
 	err = cmp.Or(err, t.check(), h.checkRoom(t))
-	isRunning := h.running.Err() == nil
+	isRunning := a.isCurrent()
 	switch {
 	case !isRunning:
 	case err == nil:

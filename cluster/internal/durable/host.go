@@ -125,7 +125,7 @@ func (h *host) handle(request *wire.Request, from *actor.MessageEnvelope) {
 	case *wire.Request_Skip:
 		h.onSkip(body.Skip, by)
 	case *wire.Request_List:
-		h.reply(by, outcomeOf(h.page(body.List)), true)
+		h.reply(by, outcomeOf(h.page(body.List, pageGrains)), true)
 	case *wire.Request_GetUsage: // it answers also while no commit succeeds
 		h.service.root.Send(by.pid,
 			&wire.Reply{Attempt: by.attempt, Outcome: outcomeOf(h.usage()), IsFinal: true})

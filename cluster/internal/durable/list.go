@@ -19,7 +19,7 @@ const pageGrains, pageBytes = 2048, 256 << 10
 const afterName = "\xff"
 
 // page returns the next grains of a kind that have a state or a reminder. The caller holds mu.
-func (h *host) page(list *wire.List) *wire.Page {
+func (h *host) page(list *wire.List, grainsMax int) *wire.Page {
 	kind := string(appendText(nil, list.Kind))
 	page := &wire.Page{Partitions: uint32(len(h.service.slots))}
 	from, bytes := string(list.From), 0
@@ -31,7 +31,7 @@ func (h *host) page(list *wire.List) *wire.Page {
 		}
 		return nameIn(key[len(row):]).key(), value
 	}
-	for len(page.Identities) < pageGrains && bytes < pageBytes {
+	for len(page.Identities) < grainsMax && bytes < pageBytes {
 		next, state := nextIn(stateRow)
 		if reminded, _ := nextIn(reminderRow); reminded < next {
 			next, state = reminded, ""

@@ -2,10 +2,11 @@ package durable
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 	"strings"
 
 	"github.com/tidwall/btree"
+
+	"example.com/raftactor/internal/grainadmin"
 )
 
 // The first byte of a key says what its row is. The comments have the rest of the key, and the
@@ -110,8 +111,4 @@ func nameIn(key string) name {
 	return name{kind, identity}
 }
 
-// partitionOf ignores the kind, so that the grains of one identity are in one partition. The result
-// never changes between releases.
-func partitionOf(identity string, count int) int {
-	return int(crc32.ChecksumIEEE([]byte(identity)) % uint32(count))
-}
+func partitionOf(identity string, count int) int { return grainadmin.PartitionOf(identity, count) }

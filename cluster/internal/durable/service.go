@@ -16,6 +16,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/grainadmin"
 	"example.com/raftactor/internal/idle"
 	"example.com/raftactor/internal/persystem"
 )
@@ -129,6 +130,7 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 	s.replies.name = s.newID()
 	s.system.ProcessRegistry.Add(receiver(s.replies.receive), s.replies.name)
 	s.system.ProcessRegistry.Add(receiver(s.receive), serviceName)
+	grainadmin.SetServer(s.system, s)
 	return s
 }
 

@@ -88,6 +88,15 @@ func (t *Transport) equivalents(request proto.Message) (all []Request) {
 		for _, m := range t.membersOf(r.Group) {
 			add(m, &raftpb.GetStatus{})
 		}
+	case *raftpb.InspectGrains:
+		for _, m := range t.membersOf(r.Group) {
+			add(m, &raftpb.Subscribe{}) // which shows all that the grains write
+		}
+	case *raftpb.ChangeGrains:
+		for _, m := range t.membersOf(r.Group) {
+			add(m, &raftpb.Propose{})
+			add(m, &raftpb.ChangeMembers{}) // the mark of an administrator
+		}
 	case *raftpb.DrainProcess:
 		for _, m := range t.allMembers() {
 			add(m, &raftpb.TransferLeadership{})
@@ -133,6 +142,8 @@ var requests = map[protoreflect.FullName]rights{
 	proto.MessageName(&raftpb.ListGroups{}):       ofClient,
 	proto.MessageName(&raftpb.GetDeletion{}):      ofClient,
 	proto.MessageName(&raftpb.GetFailedMembers{}): ofClient,
+	proto.MessageName(&raftpb.InspectGrains{}):    ofClient,
+	proto.MessageName(&raftpb.ChangeGrains{}):     ofMember,
 	proto.MessageName(&raftpb.GetFounders{}):      ofMember,
 	proto.MessageName(&raftpb.DrainProcess{}):     ofMember,
 	proto.MessageName(&raftpb.DeleteMember{}):     ofMember,

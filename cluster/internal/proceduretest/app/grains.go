@@ -31,6 +31,9 @@ func (g *listGrain) Receive(ctx actor.Context) {
 	case *cluster.ClusterInit:
 		g.key = m.Identity.Identity
 	case *wrapperspb.StringValue:
+		if m.Value == "poison" && ctx.Sender() == nil {
+			select {} // as a call of another service without a timeout
+		}
 		g.state.Entries = append(g.state.Entries, m.Value)
 		if ctx.Sender() != nil {
 			raftcluster.Tell(ctx, kind, g.key+"-copy", m)

@@ -1,0 +1,148 @@
+package raftctl
+
+import (
+	"fmt"
+
+	"github.com/alecthomas/kong"
+
+	"example.com/raftactor/internal/grainadmin"
+)
+
+// grainsFlags are those of all commands for durable grains.
+type grainsFlags struct {
+	connection `embed:""`
+	JSON       bool `help:"Print a line of JSON for each grain and each message."`
+}
+
+func (f grainsFlags) use(out *printer, do func(*partitions, grainPrinter) error) error {
+	return f.connect(func(p *processes) error {
+		found, err := p.findPartitions(out)
+		if err != nil {
+			return err
+		}
+		return do(found, grainPrinter{out, f.JSON})
+	})
+}
+
+// oneGrain has the arguments that name a grain.
+type oneGrain struct {
+	Kind     string `arg:"" help:"Kind of the grain."`
+	Identity string `arg:"" help:"Its identity."`
+}
+
+type listGrainsCommand struct {
+	Kind        string `arg:"" help:"Kind of the grains."`
+	paging      `embed:""`
+	grainsFlags `embed:""`
+}
+
+func (c *listGrainsCommand) Run(out *printer) error {
+	return c.use(out, func(p *partitions, out grainPrinter) error {
+		return out.list(p, grainadmin.Inspection{Subject: grainadmin.Grains, Kind: c.Kind}, c.paging)
+	})
+}
+
+type brokenGrainsCommand struct {
+	paging      `embed:""`
+	grainsFlags `embed:""`
+}
+
+func (c *brokenGrainsCommand) Run(out *printer) error {
+	return c.use(out, func(p *partitions, out grainPrinter) error {
+		return out.list(p, grainadmin.Inspection{Subject: grainadmin.BrokenGrains}, c.paging)
+	})
+}
+
+type listMessagesCommand struct {
+	Kind        string `arg:"" optional:"" help:"Only those for the grains of this kind."`
+	Failing     bool   `help:"Only those that have failed, or hang."`
+	paging      `embed:""`
+	grainsFlags `embed:""`
+}
+
+func (c *listMessagesCommand) Run(out *printer) error {
+	i := grainadmin.Inspection{Subject: grainadmin.Messages, Kind: c.Kind, OnlyFailing: c.Failing}
+	return c.use(out, func(p *partitions, out grainPrinter) error { return out.list(p, i, c.paging) })
+}
+
+type showGrainCommand struct {
+	oneGrain    `embed:""`
+	paging      `embed:""`
+	grainsFlags `embed:""`
+}
+
+func (c *showGrainCommand) Run(out *printer) error {
+	return c.use(out, func(p *partitions, out grainPrinter) error {
+		i := grainadmin.Inspection{Subject: grainadmin.State, Kind: c.Kind, Identity: &c.Identity}
+		if c.After == "" {
+			report, err := p.inspect(p.ofGrain(c.Identity), i)
+			if err != nil {
+				return err
+			}
+			out.report(report)
+		}
+		i.Subject = grainadmin.Messages
+		return out.list(p, i, c.paging)
+	})
+}
+
+type deleteGrainCommand struct {
+	oneGrain    `embed:""`
+	Yes         bool `help:"Delete the grain. Without it, the command only describes it."`
+	grainsFlags `embed:""`
+}
+
+// Help implements [kong.HelpProvider].
+func (*deleteGrainCommand) Help() string {
+	return "A turn that runs or hangs has no effect. Messages that wait for the grain stay, and " +
+		"start it again with an empty state."
+}
+
+func (c *deleteGrainCommand) Run(out *printer) error {
+	return c.use(out, func(p *partitions, out grainPrinter) error {
+		partition := p.ofGrain(c.Identity)
+		if !c.Yes {
+			report, err := p.inspect(partition,
+				grainadmin.Inspection{Subject: grainadmin.State, Kind: c.Kind, Identity: &c.Identity})
+			return out.plan(report, err, "delete its state and its reminders")
+		}
+		report, err := p.change(partition,
+			grainadmin.Change{Action: grainadmin.Delete, Kind: c.Kind, Identity: c.Identity})
+		return out.outcome(report, err, "The grain's state and reminders are deleted.")
+	})
+}
+
+// A messageCommand has the name of its action.
+type messageCommand struct {
+	ID          string `arg:"" help:"ID of the message, from 'grains messages' or the status."`
+	Yes         bool   `help:"Make the change. Without it, the command only describes it."`
+	grainsFlags `embed:""`
+}
+
+// messageActions has the words for each action, before and after it.
+var messageActions = map[grainadmin.Action]struct{ plan, outcome string }{
+	grainadmin.Retry: {"run it again now", "The message runs again."},
+	grainadmin.Skip: {
+		"drop it, but keep any later ticks", "The message is dropped. Any later ticks stay.",
+	},
+	grainadmin.Drop: {
+		"drop it with any later ticks", "The message is dropped, with any later ticks.",
+	},
+}
+
+func (c *messageCommand) Run(out *printer, command *kong.Context) error {
+	action := grainadmin.Action(command.Selected().Name)
+	return c.use(out, func(p *partitions, out grainPrinter) error {
+		partition, _, ok := p.cutPartition(c.ID)
+		if !ok {
+			return fmt.Errorf("the ID is %.80q, want one from raftctl grains messages", c.ID)
+		}
+		if !c.Yes {
+			report, err := p.inspect(partition,
+				grainadmin.Inspection{Subject: grainadmin.OneMessage, ID: c.ID})
+			return out.plan(report, err, messageActions[action].plan)
+		}
+		report, err := p.change(partition, grainadmin.Change{Action: action, ID: c.ID})
+		return out.outcome(report, err, messageActions[action].outcome)
+	})
+}

@@ -1,0 +1,165 @@
+package raftctl
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/async"
+	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/raftstatus"
+	"example.com/raftactor/raftpb"
+)
+
+// partitions lead to the durable grains of one cluster.
+type partitions struct {
+	*processes
+	// groups has an element for each partition. That of a missing one has only an error.
+	groups []surveyed
+}
+
+// findPartitions surveys the processes in --at and their peers.
+func (p *processes) findPartitions(out *printer) (*partitions, error) {
+	all, err := p.survey(out)
+	if err != nil {
+		return nil, err
+	}
+	counts, byName := map[string]int{}, map[string]surveyed{}
+	for _, g := range all {
+		if parts := partitionName.FindStringSubmatch(g.name); parts != nil {
+			count, _ := strconv.ParseUint(parts[2], 10, 16)
+			counts[parts[1]], byName[g.name] = max(int(count), 1), g
+		}
+	}
+	clusters := slices.Sorted(maps.Keys(counts))
+	if len(clusters) != 1 {
+		return nil, fmt.Errorf("the processes at %s and their peers have the durable grains of %d "+
+			"clusters: name the processes of one", strings.Join(p.At, ", "), len(clusters))
+	}
+	found := &partitions{p, make([]surveyed, counts[clusters[0]])}
+	for k := range found.groups {
+		g, ok := byName[fmt.Sprintf("%s.durable.%d-of-%d", clusters[0], k, len(found.groups))]
+		if found.groups[k] = g; !ok {
+			found.groups[k].err = errors.New("no process has it: name more of them in --at")
+		}
+	}
+	return found, nil
+}
+
+func (p *partitions) ofGrain(identity string) int {
+	return grainadmin.PartitionOf(identity, len(p.groups))
+}
+
+// cutPartition splits the ID of a message, or the position in a list.
+func (p *partitions) cutPartition(text string) (partition int, rest string, ok bool) {
+	number, rest, ok := strings.Cut(text, "-")
+	partition, err := strconv.Atoi(number)
+	return partition, rest, ok && err == nil && partition < len(p.groups)
+}
+
+func (p *partitions) inspect(partition int, i grainadmin.Inspection) (grainadmin.Report, error) {
+	data, _ := json.Marshal(i) // it has only plain fields
+	return p.ask(partition, &raftpb.InspectGrains{Group: p.groups[partition].name, Inspection: data})
+}
+
+func (p *partitions) change(partition int, c grainadmin.Change) (grainadmin.Report, error) {
+	data, _ := json.Marshal(c)
+	return p.ask(partition, &raftpb.ChangeGrains{Group: p.groups[partition].name, Change: data})
+}
+
+// ask follows the leader of a partition until the timeout. It repeats no change that may have had
+// its effect.
+func (p *partitions) ask(partition int, request proto.Message) (grainadmin.Report, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
+	defer cancel()
+	_, isInspection := request.(*raftpb.InspectGrains)
+	for g := &p.groups[partition]; ; g.Group, g.err = p.statuses(g.name, g.answering()) {
+		report, err := p.askLeader(ctx, g, request)
+		if err == nil {
+			return report, nil
+		}
+		isInDoubt := errors.Is(err, raft.ErrUnknown)
+		mayPass := errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrUnreachable)
+		if isInDoubt && !isInspection {
+			return report, fmt.Errorf("partition %d: %w; look before you repeat it", partition, err)
+		}
+		if g.err != nil || !mayPass && !isInDoubt || async.Sleep(ctx, waitPause) != nil {
+			return report, fmt.Errorf("partition %d: %w", partition, err)
+		}
+	}
+}
+
+func (p *partitions) askLeader(
+	ctx context.Context, g *surveyed, request proto.Message,
+) (report grainadmin.Report, err error) {
+	if g.err != nil {
+		return report, g.err
+	}
+	if g.Leader == nil {
+		return report, fmt.Errorf("%w: no member leads: see raftctl status --all", raft.ErrNotLeader)
+	}
+	if release := raftstatus.ReleaseOf(g.Leader); release == "0.4" || release == "0.5" {
+		return report, fmt.Errorf("its leader at %s runs raftactor %s, which lacks this command: "+
+			"upgrade or drain that process", g.Leader.Address, release)
+	}
+	reply, err := group.GrainsAt(ctx, p.system, g.Leader.Address, request)
+	if err == nil {
+		err = json.Unmarshal(reply.Report, &report)
+	}
+	return report, err
+}
+
+// paging has the flags of a command whose output can be long.
+type paging struct {
+	Limit uint32 `default:"100" placeholder:"N" help:"Most rows to show: 100, or 0 for all."`
+	After string `placeholder:"POSITION" help:"Continue an earlier output."`
+}
+
+// list shows the pages of an inspection, and returns the position of the rest, or "". It passes
+// over a partition that fails, so that the others can be seen, and then returns an error.
+func (p *partitions) list(
+	i grainadmin.Inspection, pages paging, show func(grainadmin.Report),
+) (next string, failures error) {
+	partition, end := 0, len(p.groups)
+	if i.Identity != nil {
+		partition = p.ofGrain(*i.Identity)
+		end = partition + 1
+	}
+	if pages.After != "" {
+		first, rest, ok := p.cutPartition(pages.After)
+		from, err := base64.RawURLEncoding.DecodeString(rest)
+		if !ok || err != nil || first < partition || first >= end {
+			return "", fmt.Errorf("--after is %.80q, want the position from an earlier output",
+				pages.After)
+		}
+		partition, i.From = first, from
+	}
+	for shown := 0; partition < end; {
+		if pages.Limit > 0 {
+			if i.Limit = int(pages.Limit) - shown; i.Limit <= 0 {
+				return fmt.Sprint(partition, "-", base64.RawURLEncoding.EncodeToString(i.From)), failures
+			}
+		}
+		report, err := p.inspect(partition, i)
+		if errors.Is(err, raft.ErrDenied) || errors.Is(err, raft.ErrFailedPrecondition) {
+			return "", err // all partitions would answer alike
+		}
+		show(report)
+		failures = errors.Join(failures, err)
+		shown += len(report.Grains) + len(report.Messages)
+		if i.From = report.Next; len(i.From) == 0 {
+			partition++
+		}
+	}
+	return "", failures
+}

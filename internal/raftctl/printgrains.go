@@ -1,0 +1,116 @@
+package raftctl
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"time"
+
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"example.com/raftactor/internal/grainadmin"
+	"example.com/raftactor/internal/printable"
+)
+
+// A grainPrinter shows grains and messages. Their texts come from the users of the program, so each
+// stays within its line.
+type grainPrinter struct {
+	*printer
+	isJSON bool
+}
+
+func (out grainPrinter) list(p *partitions, i grainadmin.Inspection, pages paging) error {
+	next, err := p.list(i, pages, out.report)
+	switch {
+	case next == "":
+	case out.isJSON:
+		out.line(`{"after":%q}`, next)
+	case out.flush() == nil:
+		out.note("there may be more: repeat the command with --after %s, or with --limit 0", next)
+	}
+	return err
+}
+
+// plan is outcome for a change that lacks --yes.
+func (out grainPrinter) plan(r grainadmin.Report, err error, action string) error {
+	return out.outcome(r, err,
+		"Nothing has been changed. To "+action+", repeat the command with --yes.")
+}
+
+// outcome shows the object of a change and a sentence, unless it returns err.
+func (out grainPrinter) outcome(r grainadmin.Report, err error, sentence string) error {
+	if err != nil {
+		return err
+	}
+	if out.report(r); out.isJSON {
+		out.note("%s", sentence)
+	} else {
+		out.line("%s", sentence)
+	}
+	return nil
+}
+
+func (out grainPrinter) report(r grainadmin.Report) {
+	for _, g := range r.Grains {
+		out.grain(g)
+	}
+	for _, m := range r.Messages {
+		out.message(m)
+	}
+}
+
+func (out grainPrinter) grain(g grainadmin.Grain) {
+	var state bytes.Buffer
+	_ = json.Compact(&state, g.Stored) // it stays empty unless the state is JSON
+	if out.isJSON {
+		line, _ := json.Marshal(struct {
+			grainadmin.Grain
+			State json.RawMessage `json:"state,omitempty"`
+		}{g, state.Bytes()})
+		out.line("%s", line)
+		return
+	}
+	out.line("%s %q: %s", printable.Line(g.Kind), g.Identity, count(g.StateBytes, "byte"))
+	if g.Problem != "" {
+		out.line("  problem: %s", printable.Line(g.Problem))
+	}
+	if state.Len() > 0 {
+		out.line("  state: %s", &state)
+	} else if len(g.Stored) > 0 {
+		out.line("  state: %s", describeBinary(g.Stored))
+	}
+}
+
+// describeBinary shows protobuf by the numbers of its fields, and other bytes in quotes.
+func describeBinary(data []byte) string {
+	if m := new(emptypb.Empty); proto.Unmarshal(data, m) == nil {
+		return printable.Line(prototext.MarshalOptions{}.Format(m))
+	}
+	return strconv.Quote(string(data))
+}
+
+func (out grainPrinter) message(m grainadmin.Message) {
+	if out.isJSON {
+		line, _ := json.Marshal(m) // its time has come from JSON
+		out.line("%s", line)
+		return
+	}
+	line := fmt.Sprintf("%s %s %q: %s{%s}, due %s", m.ID, m.Kind, m.Identity, m.Type, m.Text,
+		m.Due.UTC().Format(time.RFC3339))
+	if m.Reminder != "" {
+		line += fmt.Sprintf(", reminder %q", m.Reminder)
+	}
+	if m.PeriodMs > 0 {
+		line += fmt.Sprint(" every ", time.Duration(m.PeriodMs)*time.Millisecond)
+	}
+	if m.RunningMs > 0 {
+		line += fmt.Sprint(", in its turn for ", time.Duration(m.RunningMs)*time.Millisecond)
+	}
+	if m.Failures > 0 {
+		line += fmt.Sprintf(", %s: %s", count(int(m.Failures), "failure"), m.Cause)
+	}
+	out.line("%s", printable.Line(line))
+}
