@@ -40,7 +40,7 @@ type proposer[C, R any] struct {
 func (p *proposer[C, R]) propose(ctx context.Context, command C) (R, error) {
 	encoded, err := p.encode(command)
 	if err != nil {
-		return *new(R), err
+		return *new(R), p.to.TraceFailure(ctx, err)
 	}
 	return p.decode(p.to.Propose(ctx, encoded))
 }

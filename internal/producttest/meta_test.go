@@ -36,7 +36,7 @@ func TestMembersFillMetaIn(t *testing.T) {
 			}
 		}))
 		request, err := raftactor.Messages[*stamp, int]{}.Propose(forged)
-		if got := string(request.GetCommand()); got != `{"Time":"noon"}` {
+		if got := string(request.GetCommand()); got != `{"Time":"noon"}`+"\r" {
 			t.Errorf("the command is encoded as %s, %v", got, err)
 		}
 	})

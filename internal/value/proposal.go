@@ -21,7 +21,7 @@ type Proposal struct {
 func (v *Value) Submit(ctx context.Context, p *Proposal, command []byte, failure error) {
 	p.value, p.done = v, make(chan struct{})
 	if failure != nil {
-		p.err = failure
+		p.err = v.proposer.TraceFailure(ctx, failure)
 		close(p.done)
 		return
 	}

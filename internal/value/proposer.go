@@ -17,6 +17,7 @@ import (
 
 // A Proposer sends encoded commands, for goroutines and for actors. It is safe for concurrent use.
 type Proposer struct {
+	groupName  string
 	route      route
 	askTimeout *async.SharedTimeout
 	// starts are the subscriptions that must not miss the next commands.
@@ -34,15 +35,25 @@ type route interface {
 // NewProposer returns a proposer whose commands go to any leader of a group.
 func NewProposer(g *group.Group, askTimeout time.Duration) *Proposer {
 	return &Proposer{
-		route: groupRoute{g}, askTimeout: async.NewSharedTimeout(askTimeout), starts: new(starts),
-		asks: reenter.Order{OnUnhandled: askqueue.Of(g.Client()).Failures().Report},
+		groupName: g.Name(), route: groupRoute{g}, starts: new(starts),
+		askTimeout: async.NewSharedTimeout(askTimeout),
+		asks:       reenter.Order{OnUnhandled: askqueue.Of(g.Client()).Failures().Report},
 	}
 }
 
 // Fenced returns a proposer whose commands are only applied within one leadership. They wait for
 // the same subscriptions as those of p.
 func (p *Proposer) Fenced(f *member.Fence) *Proposer {
-	return &Proposer{route: f, askTimeout: p.askTimeout, starts: p.starts, asks: p.asks}
+	fenced := *p
+	fenced.route = f
+	return &fenced
+}
+
+// TraceFailure gives a command that could not be encoded its span, and returns the failure.
+func (p *Proposer) TraceFailure(ctx context.Context, failure error) error {
+	_, span := tracing.Begin(ctx, tracing.Propose, p.groupName, "")
+	span.End(0, failure)
+	return failure
 }
 
 // Propose returns the reply to a command.
@@ -62,16 +73,16 @@ func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
 	finish := reenter.OrderedCallback(ctx, &p.asks, done)
+	timeout := tracing.WithMessage(p.askTimeout.Context(), ctx)
 	switch {
 	case failure == nil:
 		p.route.Ask(ctx.Self(), askqueue.Command[raft.Result]{
-			Context: tracing.WithMessage(p.askTimeout.Context(), ctx), Data: command,
-			Done: p.tracked(finish), After: p.starts.opened(),
+			Context: timeout, Data: command, Done: p.tracked(finish), After: p.starts.opened(),
 		})
 	case finish == nil:
-		p.asks.OnUnhandled(failure)
+		p.asks.OnUnhandled(p.TraceFailure(timeout, failure))
 	default:
-		finish(raft.Result{}, failure)
+		finish(raft.Result{}, p.TraceFailure(timeout, failure))
 	}
 }
 
