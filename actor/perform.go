@@ -86,6 +86,7 @@ func (r *raftActor) performNotification(a node.Action) {
 		r.queries.readFailed(a)
 	case *node.TransferEnded:
 		r.executor.transferEnded(a)
+		r.yielding.onTransferEnded(a)
 	case *node.ProtocolViolation:
 		r.faults.reportFault(a)
 	case *node.StorageOutdated:

@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/internal/async"
 	"example.com/raftactor/internal/keeper"
+	"example.com/raftactor/internal/persystem"
 	"example.com/raftactor/internal/raftstatus"
 	"example.com/raftactor/node"
 )
@@ -85,7 +86,11 @@ func (d *removalDetector) removed(by ID) {
 		detail = "the group exists without this member, and its founders cannot change: to add " +
 			"the member, start it with Options.Join, or without Config.Members"
 	}
-	d.logger.Warn("removed: "+detail, "by", uint64(by))
+	if persystem.IsManaged(d.system, d.cfg.Group) {
+		d.logger.Info("the group has removed this member", "by", uint64(by))
+	} else {
+		d.logger.Warn("removed: "+detail, "by", uint64(by))
+	}
 	d.problems.report(Problem_REMOVED, 0, "%s", detail)
 	d.publish(&Removed{Group: d.cfg.Group, Member: d.cfg.ID})
 }

@@ -1,10 +1,16 @@
 package raft
 
 import (
+	"errors"
+
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/internal/extension"
 	"example.com/raftactor/node"
 )
+
+// doubtTimeouts is the number of election timeouts for which the machine waits for a successor that
+// has paused in its election. Callers wait as long, so it is below their usual timeout.
+const doubtTimeouts = 4
 
 // yielding delays a requested transfer until the leader's machine has finished the work that would
 // be lost with the leadership. Transfers that the node begins by itself do not wait.
@@ -19,6 +25,8 @@ type yielding struct {
 	held *request.Request
 	// term is the leadership for whose end the machine prepares, or zero.
 	term Term
+	// doubtUntil is the tick until which the target of a failed transfer may still take over.
+	doubtUntil int64
 }
 
 // takes reports whether a request for this member has to pass through hold.
@@ -41,6 +49,13 @@ func (y *yielding) hold(c *request.Request) {
 	y.held, y.term, c.Submitted = c, y.node.Term(), true
 }
 
+// onTransferEnded keeps the machine from new work that a late successor would repeat.
+func (y *yielding) onTransferEnded(a *node.TransferEnded) {
+	if failure, ok := errors.AsType[*node.TransferError](a.Err); ok && failure.OutcomeUnknown {
+		y.doubtUntil = y.clock + int64(doubtTimeouts*y.cfg.ticks(y.cfg.ElectionTimeout))
+	}
+}
+
 // update begins the held transfer when the machine is ready, and has the machine resume after a
 // failure. It is called in each turn.
 func (y *yielding) update() {
@@ -59,7 +74,7 @@ func (y *yielding) update() {
 		y.held = nil
 		y.executor.execute(c)
 	}
-	if y.held == nil && y.executor.transfer == nil {
+	if y.held == nil && y.executor.transfer == nil && y.clock >= y.doubtUntil {
 		y.term = 0
 		y.machine.Resume()
 	}

@@ -7,12 +7,14 @@ import (
 	"sync"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/persystem"
 )
 
 // openMember opens this process's member of the group. A join takes the place of Raft.Join.
 func (p *Provider) openMember(join string) error {
 	system, o := p.cluster.ActorSystem, p.options.member()
 	o.Join = cmp.Or(join, o.Join)
+	persystem.SetManaged(system, p.cluster.Config.Name)
 	g, err := raftactor.Open(system, p.cluster.Config.Name, o, apply)
 	if err != nil {
 		return err

@@ -175,6 +175,7 @@ func (s *Service) Open(
 ) (*raftactor.Member, error) {
 	var current atomic.Pointer[table]
 	slot := &s.slots[partition]
+	persystem.SetManaged(s.system, group)
 	m, err := raftactor.OpenMachine(s.system, group, o, func() raft.Machine {
 		t := &table{rows: newRows()}
 		current.Store(t)

@@ -1,0 +1,20 @@
+package persystem
+
+import (
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// managed has the names of groups as its keys.
+var managed = NewSlot[sync.Map](nil)
+
+// SetManaged records that the library itself adds and removes a system's member of a group. A
+// removal then needs no operator.
+func SetManaged(system *actor.ActorSystem, group string) { managed.Of(system).Store(group, true) }
+
+// IsManaged reports whether [SetManaged] was called for a group.
+func IsManaged(system *actor.ActorSystem, group string) bool {
+	_, isManaged := managed.Of(system).Load(group)
+	return isManaged
+}
