@@ -106,10 +106,10 @@ func runAudit(t *testing.T, seed uint64, faults int, tamper func(*wire.Request))
 		a.ctl("backup", "--all", backup, "--at", addressesOf(a.up()), "--tls",
 			a.machines[0].Options.TLS)
 		stop()
-		a.check(true)
+		a.check(true, time.Minute)
 		if tamper == nil {
 			a.restore(backup)
-			a.check(false)
+			a.check(false, time.Minute)
 		}
 		violations = a.violations
 	})
@@ -309,12 +309,12 @@ func (a *audit) restore(backup string) {
 }
 
 // check compares the accounts with each other. With isComplete, it also compares them with the
-// outcomes of the calls.
-func (a *audit) check(isComplete bool) {
+// outcomes of the calls. It first waits for late calls, messages and reminders.
+func (a *audit) check(isComplete bool, lateness time.Duration) {
 	for _, n := range a.running() {
 		n.meddle.Store(nil)
 	}
-	time.Sleep(time.Minute) // for late calls, messages and reminders
+	time.Sleep(lateness)
 	notes, total := map[string]int{}, 0
 	for k := range auditedAccounts {
 		account := a.call(fmt.Sprint(k), "")

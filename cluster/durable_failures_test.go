@@ -150,7 +150,8 @@ func TestAnOverloadedGrainAnswersAtItsCapacity(t *testing.T) {
 					script := fmt.Sprintf("sleep %v; add %d", c.turn, amount)
 					for range phase / c.interval {
 						calls.Go(func() {
-							if _, err := n.call("ann", script, cluster.WithTimeout(c.timeout)); err == nil {
+							_, err := n.call("ann", script, cluster.WithTimeout(c.timeout))
+							if err == nil {
 								answers.Add(amount)
 							}
 						})
@@ -175,7 +176,8 @@ func TestABurstThatFitsIntoItsTimeoutIsServed(t *testing.T) {
 		var calls sync.WaitGroup
 		for range 98 {
 			calls.Go(func() {
-				if _, err := n.call("ann", "sleep 50ms", cluster.WithTimeout(5*time.Second)); err != nil {
+				_, err := n.call("ann", "sleep 50ms", cluster.WithTimeout(5*time.Second))
+				if err != nil {
 					e.Error(err)
 				}
 			})

@@ -241,14 +241,15 @@ func TestTheSpansOfAGeneratedGrainHaveItsMethodAndItsError(t *testing.T) {
 		} {
 			ctx, caller := otel.Tracer("test").Start(e.Context(), "caller")
 			request := &cluster.GrainRequest{MethodIndex: index}
-			if _, err := e.running()[0].Request("ann", "account", request, WithTrace(ctx)); err != nil {
+			_, err := e.running()[0].Request("ann", "account", request, WithTrace(ctx))
+			if err != nil {
 				e.Fatal(err)
 			}
 			more := map[attribute.Key]string{"error.type": want.reason}
 			call := e.spanAfter(caller.SpanContext(), want.name, trace.SpanKindClient, more)
 			turn := e.spanAfter(call.SpanContext, want.name, trace.SpanKindServer, more)
 			if call.Status.Code != want.status || turn.Status.Code != want.status {
-				e.Errorf("%s: got %v and %v, want %v", want.name, call.Status, turn.Status, want.status)
+				e.Errorf("got %v and %v, want %v", call.Status, turn.Status, want)
 			}
 		}
 	})

@@ -45,6 +45,8 @@ type machine struct {
 	options Options
 	// memoryLimit is zero for none, whatever the limit of the test's process is.
 	memoryLimit, softMemoryLimit int64
+	// kinds, unless it is nil, replaces the kind of the accounts.
+	kinds []*cluster.Kind
 	// node is nil while the machine is down.
 	node *node
 }
@@ -207,8 +209,8 @@ func (e *estate) growTo(count int) {
 func (e *estate) start(machines ...*machine) {
 	for _, m := range machines {
 		m.Restart()
-		kinds := []*cluster.Kind{newKind(nil)}
-		if len(m.options.Durable) > 0 {
+		kinds := append([]*cluster.Kind{newKind(nil)}, m.kinds...)
+		if len(m.options.Durable) > 0 && m.kinds == nil {
 			kinds = append(kinds, e.account.kind())
 		}
 		n := configureIn(e.T, m.System, m.options, cluster.WithKinds(kinds...))

@@ -66,6 +66,10 @@ func (h *host) SendUserMessage(_ *actor.PID, message any) {
 	switch {
 	case grain == nil:
 		h.lastRejection.Store(int64(now()))
+		if !isRequest(request) && h.router.zone != "" {
+			request = &actor.MessageEnvelope{Sender: request.Sender}
+			request.SetHeader(zoneHeader, h.router.zone)
+		}
 		sendRejection(system, request, cause)
 	case wantsPID(request.Message):
 		go func() {

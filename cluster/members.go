@@ -50,6 +50,9 @@ func (s *steward) hasReplacement(ctx context.Context, status *raft.Status) bool 
 		if m.Voter || !raftstatus.IsUpToDate(status, m) {
 			return false
 		}
+		if _, isSound := s.seatOf(s.router.current(), status, m); isSound { // moveVote promotes it
+			return true
+		}
 		own, _ := s.group.MemberStatus(ctx, m.Id) // without a status, it is no replacement
 		return raftstatus.Has(own, raft.Problem_AWAITING_VOTE)
 	})

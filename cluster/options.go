@@ -49,7 +49,8 @@ type Options struct {
 	// same in all members, and never changes. Default 16, which serves up to 16 processes well.
 	Partitions int
 	// Zone names what can fail together, such as a rack. The three copies of a partition are in as
-	// many zones as possible.
+	// many zones as possible. With three zones or more, the cluster chooses its voters so that it
+	// can lose any one zone. With fewer, its status has a problem.
 	Zone string
 	// ReplaceAfter is the time for which a process may be away before its copies are rebuilt in
 	// other processes. A new process takes them at once. Default 5 minutes.

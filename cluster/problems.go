@@ -40,7 +40,7 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	for _, problem := range raftstatus.Causes(status.Problems) {
 		problems = append(problems, fmt.Sprintf("%v: %s", problem.Kind, problem.Detail))
 	}
-	return problems
+	return append(problems, p.router.zoneProblems(status)...)
 }
 
 // placementProblems returns the problems that every process sees.

@@ -107,6 +107,9 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	}
 	p.router, p.meter, p.protoMeter = newRouter(c.ActorSystem, p.running.Done()), newMeter(p),
 		newProtoMeter(c)
+	if !p.options.Raft.Learner {
+		p.router.zone = strings.ToValidUTF8(p.options.Zone, "\uFFFD")
+	}
 	p.host = newHost(p)
 	p.durable = durable.NewService(c, durable.Config{
 		Kinds: p.options.Durable, Partitions: p.options.Partitions,

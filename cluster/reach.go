@@ -85,12 +85,15 @@ func (r *reach) round(ctx context.Context, v *view) {
 	var probes sync.WaitGroup
 	var isHeard atomic.Bool
 	for i, p := range peers {
-		if i == chosen || !p.hasAnswered.Load() || p.missedProbes.Load() > 0 {
+		isKnown := p.hasAnswered.Load() && p.zone.Load() != nil
+		if i == chosen || !isKnown || p.missedProbes.Load() > 0 {
 			probes.Go(func() {
-				if !r.router.answers(ctx, p.host) {
+				zone, hasAnswered := r.router.askForZone(ctx, p.host)
+				if !hasAnswered {
 					p.missedProbes.Add(1)
 					return
 				}
+				p.zone.Store(&zone)
 				p.missedProbes.Store(0)
 				p.hasAnswered.Store(true)
 				isHeard.Store(true)

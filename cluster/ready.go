@@ -14,7 +14,7 @@ import (
 // reached by remoting. With durable kinds, it also waits until each partition has a leader. Requests
 // wait for that by themselves. If ctx ends first, the error names the problems.
 func (p *Provider) Ready(ctx context.Context) error {
-	for !p.isReady() || !p.router.current().copies.IsServing(len(p.options.Durable) > 0) {
+	for !p.isReady() || !p.router.current().copies.IsServing(len(p.durableKinds()) > 0) {
 		if p.running.Err() != nil || !wait(ctx, pollPause, nil) {
 			ask, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			defer cancel()

@@ -108,7 +108,7 @@ func (r *request) send() error {
 		}
 		var err error
 		r.view = r.router.current()
-		if r.provider.durable.HasKind(r.kind) {
+		if r.provider.isDurable(r.view, r.kind) {
 			return r.beginDurable()
 		}
 		if r.timeout == nil {

@@ -19,6 +19,8 @@ type router struct {
 	plain *actor.RootContext
 	// prefix has the system's ID, so that no reply reaches a later process at the same address.
 	prefix string
+	// zone is that of this process, or "" if its member must not vote.
+	zone   string
 	lastID atomic.Uint64
 	latest atomic.Pointer[view]
 	// closed is closed when no newer view will come.
@@ -65,15 +67,21 @@ func (r *router) probe(host *actor.PID) *sender {
 
 // answers reports whether a host answers a probe in time.
 func (r *router) answers(ctx context.Context, host *actor.PID) bool {
+	_, hasAnswered := r.askForZone(ctx, host)
+	return hasAnswered
+}
+
+// askForZone sends a probe, and returns the zone in its answer.
+func (r *router) askForZone(ctx context.Context, host *actor.PID) (zone string, hasAnswered bool) {
 	sender := r.probe(host)
 	defer sender.close()
 	select {
 	case reply := <-sender.replies:
-		return isRejection(reply)
+		return actor.WrapEnvelope(reply).GetHeader(zoneHeader), isRejection(reply)
 	case <-time.After(probeTimeout):
 	case <-ctx.Done():
 	}
-	return false
+	return "", false
 }
 
 // flush waits until the peers that work have got what this process has sent, or for a moment.

@@ -26,6 +26,8 @@ type steward struct {
 	ended   stopwatch[epoch]
 	silent  stopwatch[uint64]
 	stalled stopwatch[progress]
+	// misplaced has the seat whose vote is to change.
+	misplaced stopwatch[seat]
 }
 
 // A progress is the position of a member that lacks entries.
@@ -34,6 +36,7 @@ type progress struct{ member, match uint64 }
 func (s *steward) run(ctx context.Context) {
 	for wait(ctx, tick, s.router.current().replaced) {
 		status, err := s.group.Status(ctx)
+		s.withdrawSite(ctx, status.GetAddress())
 		if err != nil || status.Role != raft.Status_LEADER {
 			status = &raft.Status{}
 		}
@@ -49,6 +52,7 @@ func (s *steward) run(ctx context.Context) {
 					"process", p.Applicant.Address, "error", err)
 			}
 		}
+		s.moveVote(ctx, v, status)
 		s.removeMember(ctx, v, status)
 	}
 }

@@ -40,6 +40,8 @@ type peer struct {
 	hasAnswered atomic.Bool
 	// missedProbes counts the last rounds of [reach] in which the peer has not answered.
 	missedProbes atomic.Int64
+	// zone is nil until the peer has answered a probe of [reach].
+	zone atomic.Pointer[string]
 	// gone is closed when no reply is expected any more.
 	gone chan struct{}
 }

@@ -25,6 +25,8 @@ const (
 	causeHeader = "raftcluster-cause"
 	// unaddressedHeader is in the rejection of a message without a destination.
 	unaddressedHeader = "raftcluster-unaddressed"
+	// zoneHeader is in the rejection of a probe. Release 0.5 sends none.
+	zoneHeader = "raftcluster-zone"
 )
 
 // rejection means that the grain has not seen the request, so that the caller may repeat it.

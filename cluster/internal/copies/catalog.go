@@ -204,6 +204,32 @@ func (v View) hasSeenData() bool {
 	return slices.ContainsFunc(v.Sites, func(s Site) bool { return s.HasSeenData })
 }
 
+// IsFounded reports whether the partitions exist.
+func (v View) IsFounded() bool { return len(v.Partitions) > 0 || v.hasSeenData() }
+
+// Kinds returns the durable kinds, in order. Before the founding, only the sites that run count.
+func (v View) Kinds() []string {
+	if v.IsFounded() {
+		return v.Catalog.Kinds()
+	}
+	return v.running().Kinds()
+}
+
+// running returns a catalog with the sites that run.
+func (v View) running() *Catalog {
+	return &Catalog{Sites: slices.DeleteFunc(slices.Clone(v.Sites), func(s Site) bool {
+		return !v.Running[s.System]
+	})}
+}
+
+// PlanWithdrawal returns the plan that removes the site at an address, or nil if there is none.
+func (v View) PlanWithdrawal(address string) *Plan {
+	if v.site(address).System == "" {
+		return nil
+	}
+	return &Plan{Revision: v.Revision, Forgotten: []string{address}}
+}
+
 // IsLed reports whether the last leader of a partition still runs, and has no rival.
 func (v View) IsLed(p Partition) bool { return v.Running[p.System] && !v.Running[p.Rival.System] }
 
@@ -219,11 +245,14 @@ func (v View) Routes() []durable.Route {
 	return routes
 }
 
-// IsServing reports whether each partition has a leader. A cluster without sites counts as serving,
-// unless the caller expects some.
-func (v View) IsServing(expectsSites bool) bool {
+// IsServing reports whether each partition has a leader. A cluster without durable kinds counts as
+// serving, unless the caller expects some.
+func (v View) IsServing(expectsKinds bool) bool {
+	if !expectsKinds && len(v.Kinds()) == 0 {
+		return true
+	}
 	if len(v.Partitions) == 0 {
-		return len(v.Sites) == 0 && !expectsSites
+		return false
 	}
 	return !slices.ContainsFunc(v.Partitions, func(p Partition) bool { return !v.IsLed(p) })
 }

@@ -14,7 +14,7 @@ import (
 // Problems returns those that every process sees. founders is their number in its options: one
 // founder alone is meant to have the only copies.
 func (v View) Problems(founders int) (problems []string) {
-	if len(v.Sites) == 0 {
+	if len(v.Kinds()) == 0 && len(v.running().Sites) == 0 {
 		return nil
 	}
 	problems = v.settingProblems()
@@ -33,6 +33,7 @@ func (v View) Problems(founders int) (problems []string) {
 			}
 		}
 	}
+	problems = append(problems, v.zoneProblems()...)
 	return append(problems, v.copyProblems(founders == 1 && len(v.Sites) == 1)...)
 }
 
@@ -100,11 +101,30 @@ func (v View) copyProblems(isAlone bool) (problems []string) {
 	return problems
 }
 
+// zoneProblems names the partitions that would lose their majority with one zone.
+func (v View) zoneProblems() (problems []string) {
+	endangered := map[string][]int{}
+	for k, p := range v.Partitions {
+		copies := map[string]int{}
+		for _, holder := range p.Holders {
+			copies[v.site(holder).Zone]++
+		}
+		for zone, count := range copies {
+			if zone != "" && count > 1 && 2*count >= len(p.Holders) {
+				endangered[zone] = append(endangered[zone], k)
+			}
+		}
+	}
+	for _, zone := range slices.Sorted(maps.Keys(endangered)) {
+		problems = append(problems, fmt.Sprintf("the partitions %v would stop with the zone %q: "+
+			"run processes with the durable kinds in three zones", endangered[zone], zone))
+	}
+	return problems
+}
+
 // settingProblems compares the options of the sites that run.
 func (v View) settingProblems() (problems []string) {
-	running := Catalog{Sites: slices.DeleteFunc(slices.Clone(v.Sites), func(s Site) bool {
-		return !v.Running[s.System]
-	})}
+	running := v.running()
 	kinds := running.Kinds()
 	for _, s := range running.Sites {
 		if count := len(v.Partitions); count > 0 && s.Partitions != count {

@@ -31,6 +31,8 @@ const (
 type Cluster interface {
 	View() View
 	Propose(context.Context, Change) error
+	// Kinds returns the present value for Site.Kinds.
+	Kinds() []string
 	// RecordData is called when the partitions are known to exist. It makes Site.HasSeenData last.
 	RecordData()
 	// RecordArrival is called when a new process has become ready. It ends Config.IsNew for good.
@@ -163,7 +165,12 @@ func (p *Process) runKeepers(ctx context.Context) error {
 func (p *Process) nextChange(v View) (change Change, ok bool) {
 	p.observe(v)
 	site := p.Site
-	if site.IsLeaving = p.isLeaving(); !reflect.DeepEqual(v.site(site.Address), site) {
+	site.Kinds, site.IsLeaving = p.Cluster.Kinds(), p.isLeaving()
+	if site.IsLeaving && !site.HasSeenData && !v.IsFounded() { // no other site may be left to do it
+		change.Plan = v.PlanWithdrawal(site.Address)
+		return change, change.Plan != nil
+	}
+	if !reflect.DeepEqual(v.site(site.Address), site) {
 		return Change{Site: &site}, true
 	}
 	if slices.Contains(p.Founders, site.Address) {

@@ -139,7 +139,7 @@ func (h *host) endWatch(w *watch) {
 	}
 }
 
-// beginWatch commits the mark of a turn that is watched. It returns an error if the host ends first.
+// beginWatch commits the mark of a watched turn. It returns an error if the host ends first.
 func (a *activation) beginWatch(mark string) error {
 	h, w := a.host, a.turn.watch
 	if w == nil {

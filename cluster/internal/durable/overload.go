@@ -21,8 +21,8 @@ func (e *estimate) add(sample time.Duration) {
 	e.Duration = max(e.Duration-e.Duration/16, min(sample, 4*e.Duration+replySlack))
 }
 
-// sheds reports whether a call has waited too long for its turn, and then fails it. The caller holds
-// mu, and has taken the call from the grain.
+// sheds reports whether a call has waited too long for its turn, and then fails it. The caller
+// holds mu, and has taken the call from the grain.
 func (h *host) sheds(g *grain, c *call) bool {
 	if len(g.calls) == 0 {
 		return false

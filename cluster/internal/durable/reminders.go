@@ -51,7 +51,8 @@ func SetReminder(ctx actor.Context, wanted Reminder) {
 	r := reminder{a.newReminder(operation, wanted.Name, wanted.Message), timeOf(wanted.At)}
 	if r.letter != nil && wanted.Period > 0 {
 		p := &wire.Periodic{Message: r.letter.Message, Start: r.due, Period: uint64(wanted.Period)}
-		p.Start, r.due = planTicks(p, a.reminder(wanted.Name), a.host.clock.latest(), a.turn.isStart)
+		former := a.reminder(wanted.Name)
+		p.Start, r.due = planTicks(p, former, a.host.clock.latest(), a.turn.isStart)
 		r.letter.Message = outcomeOf(p).Response
 	}
 	a.replaceReminder(wanted.Name, r, func() uint64 { return r.due })
@@ -204,7 +205,8 @@ func (h *host) successorOf(t *turn) reminder {
 
 func withoutFailures(l *wire.Letter) *wire.Letter {
 	return &wire.Letter{
-		Kind: l.Kind, Identity: l.Identity, Message: l.Message, Reminder: l.Reminder, Trace: l.Trace,
+		Kind: l.Kind, Identity: l.Identity, Message: l.Message, Reminder: l.Reminder,
+		Trace: l.Trace,
 	}
 }
 

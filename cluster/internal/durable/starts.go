@@ -85,7 +85,8 @@ func (h *host) startProblems() (problems []string) {
 		return time.Since(f.lastAt) > failedStartAge
 	})
 	for n, f := range h.failedStarts {
-		problems = append(problems, fmt.Sprintf("the durable grain %q of kind %q fails to start: %s",
+		problems = append(problems, fmt.Sprintf(
+			"the durable grain %q of kind %q fails to start: %s",
 			shorten(n.identity), n.kind, f.cause))
 	}
 	slices.Sort(problems)

@@ -1,0 +1,167 @@
+package raftcluster
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/raftstatus"
+)
+
+// Each member takes a vote by itself while fewer than five vote. With the zones a, b, c and a, the
+// loss of zone a would then end the majority, and all leases with it. So the leader moves the votes
+// until each zone has less than half of them.
+//
+// The group's state has no field for the zone of a process, and older releases would refuse one.
+// A process therefore names its zone in its answers to probes.
+
+const (
+	votersMin, votersMax = 3, 5
+	// demotionDelay lets a new voter notice its vote. Otherwise it would ask for one again.
+	demotionDelay = time.Second
+)
+
+// A seat is a voter, or a learner that may become one. Without a zone, it fails alone.
+type seat struct {
+	member  uint64
+	zone    string
+	isVoter bool
+}
+
+// zoneOf returns the zone of a member's newest process, which is "" for one that must not vote.
+// isKnown is false until that process has answered a probe.
+func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
+	for _, p := range slices.Backward(v.Processes) {
+		if !p.isMember(member) || p.HasEnded {
+			continue
+		}
+		if p.Applicant.System == r.system.ID {
+			return r.zone, true
+		}
+		for _, site := range v.copies.Sites { // release 0.5 names its zone only here
+			if site.System == p.Applicant.System {
+				return site.Zone, true
+			}
+		}
+		if zone := v.peers[p.Lease].zone.Load(); zone != nil {
+			return *zone, true
+		}
+	}
+	return "", false
+}
+
+// seatOf returns the seat of a member, and reports whether the leader can count on it.
+func (s *steward) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (_ seat, isSound bool) {
+	zone, isKnown := s.router.zoneOf(v, m.Id)
+	stays := slices.ContainsFunc(v.Processes, func(p process) bool {
+		return p.isMember(m.Id) && p.leaseState() == LeaseHeld
+	})
+	return seat{m.Id, zone, m.Voter},
+		isKnown && stays && (m.Voter || zone != "") && raftstatus.IsUpToDate(leader, m)
+}
+
+// seats returns the leader, the other voters, and then the learners. It returns nil while a voter
+// is in doubt.
+func (s *steward) seats(v *view, leader *raft.Status) []seat {
+	var voters, learners []seat
+	for _, m := range leader.Members {
+		switch next, isSound := s.seatOf(v, leader, m); {
+		case !isSound && m.Voter:
+			return nil
+		case !isSound:
+		case m.Id == leader.Id:
+			voters = slices.Insert(voters, 0, next)
+		case m.Voter:
+			voters = append(voters, next)
+		default:
+			learners = append(learners, next)
+		}
+	}
+	return append(voters, learners...)
+}
+
+// moveVote promotes or demotes one member, if the zones need that.
+func (s *steward) moveVote(ctx context.Context, v *view, leader *raft.Status) {
+	next, isDue := nextVoteChange(s.seats(v, leader))
+	s.misplaced = s.misplaced.next([]seat{next})
+	if !isDue || next.isVoter && s.misplaced.elapsed(next) < demotionDelay {
+		return
+	}
+	s.misplaced = nil
+	ctx, cancel := context.WithTimeout(ctx, s.options.Lease/2)
+	defer cancel()
+	client := raft.NewClient(s.router.system, s.group.PID())
+	defer client.Close()
+	change := client.Promote
+	if next.isVoter {
+		change = client.Demote
+	}
+	err := change(ctx, raft.ID(next.member))
+	s.logger.Info("proposed a change of a vote", "member", next.member, "zone", next.zone,
+		"votes", !next.isVoter, "error", err)
+}
+
+// nextVoteChange returns the seat that is to get or to lose its vote. Promotions come first.
+func nextVoteChange(seats []seat) (_ seat, isDue bool) {
+	chosen := chooseVoters(seats)
+	for _, s := range slices.Backward(seats) {
+		if s.isVoter != slices.Contains(chosen, s) {
+			return s, true
+		}
+	}
+	return seat{}, false
+}
+
+// chooseVoters returns as many voters as can do without any one zone, and prefers the first seats.
+// If there is no such choice, it only replaces voters that are missing.
+func chooseVoters(seats []seat) []seat {
+	voters := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool { return !s.isVoter })
+	if len(voters) >= votersMax && len(vitalZones(voters)) == 0 {
+		return voters
+	}
+	for size := votersMax; size >= votersMin; size-- {
+		var chosen []seat
+		votes := map[string]int{}
+		for _, s := range seats {
+			votes[s.zone]++
+			if s.zone == "" || 2*votes[s.zone] < size {
+				chosen = append(chosen, s)
+			}
+		}
+		if len(chosen) >= size {
+			return chosen[:size]
+		}
+	}
+	return seats[:max(len(voters), min(len(seats), votersMin))]
+}
+
+// vitalZones returns the zones without which voters have no majority, in order.
+func vitalZones(voters []seat) []string {
+	votes := map[string]int{}
+	for _, s := range voters {
+		votes[s.zone]++
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(votes)), func(zone string) bool {
+		return zone == "" || 2*votes[zone] < len(voters)
+	})
+}
+
+// zoneProblems warns of the zones that the group cannot lose, unless it is a single process.
+func (r *router) zoneProblems(status *raft.Status) (problems []string) {
+	var voters []seat
+	for _, m := range raftstatus.Voters(status) {
+		zone, _ := r.zoneOf(r.current(), m.Id)
+		voters = append(voters, seat{m.Id, zone, true})
+	}
+	if len(voters) == 1 {
+		return nil
+	}
+	for _, zone := range vitalZones(voters) {
+		problems = append(problems, fmt.Sprintf("all grains would stop with the zone %q, which "+
+			"has at least half of the cluster's voters: run members in three zones", zone))
+	}
+	return problems
+}

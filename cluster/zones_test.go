@@ -1,0 +1,99 @@
+package raftcluster
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestVotesMoveUntilAnyZoneCanBeLost(t *testing.T) {
+	// Each letter is the zone of a member, and a capital one votes. "?" is a voter without a zone.
+	for before, want := range map[string]string{
+		"ABC": "ABC", "ABCA": "ABC", "ABCD": "ABCD", "AAABC": "ABC", "ABCab": "AABBC",
+		"AAABBcc": "AABBC", "AAAAAbc": "ABC", "AABB": "AABB", "AABb": "AAB", "ABaa": "AAB",
+		"AAABBCC": "AAABBCC", "????": "????", "AA???": "???AA", "A": "A",
+	} {
+		var seats []seat
+		for k, letter := range strings.Split(before, "") {
+			zone := strings.ToUpper(letter)
+			seats = append(seats, seat{uint64(k), strings.Trim(zone, "?"), zone == letter})
+		}
+		var voters []seat
+		for range 10 {
+			voters = slices.DeleteFunc(slices.Clone(seats), func(s seat) bool { return !s.isVoter })
+			learners := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool {
+				return s.isVoter
+			})
+			if next, isDue := nextVoteChange(slices.Concat(voters, learners)); isDue {
+				seats[next.member].isVoter = !next.isVoter
+			}
+		}
+		var zones []string
+		for _, s := range voters {
+			zones = append(zones, cmp.Or(s.zone, "?"))
+		}
+		slices.Sort(zones)
+		if got := strings.Join(zones, ""); got != want {
+			t.Errorf("%s: got the voters %s, want %s", before, got, want)
+		}
+	}
+}
+
+// spreadOver gives the machines one letter each as their zone, and adds the missing ones.
+func (e *estate) spreadOver(zones string) {
+	for k, zone := range strings.Split(zones, "") {
+		if k < len(e.machines) {
+			e.machines[k].options.Zone = zone
+			e.restart(e.machines[k])
+		} else {
+			e.template.Zone = zone
+			e.awaitReady(e.add(e.up()...))
+		}
+	}
+	time.Sleep(5 * time.Second)
+}
+
+func (e *estate) restart(m *machine) {
+	e.Helper()
+	e.stop(m)
+	e.start(m)
+	e.awaitReady(m)
+}
+
+func (e *estate) inZone(zone string) []*machine {
+	return slices.DeleteFunc(e.up(), func(m *machine) bool { return m.options.Zone != zone })
+}
+
+func TestAClusterOutlastsItsLargestZone(t *testing.T) {
+	for _, zones := range []string{"abca", "aaabc", "aaabbc"} {
+		t.Run(zones, func(t *testing.T) {
+			simulate(t, 3, func(e *estate) {
+				e.spreadOver(zones)
+				e.awaitHealth()
+				e.crash(e.inZone("a")...)
+				e.settle()
+			})
+		})
+	}
+}
+
+func TestAMemberThatHasLostItsVoteReplacesAVoter(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.spreadOver("abca")
+		e.crash(e.inZone("b")...)
+		n := e.running()[0]
+		n.awaitMembers(e.T, 3)
+		n.awaitProblem(e.T, `all grains would stop with the zone "a"`)
+		e.start(e.machines[1])
+		e.awaitHealth()
+	})
+}
+
+func TestTheStatusWarnsOfCopiesInTwoZones(t *testing.T) {
+	simulateWith(t, 3, onePartition, func(e *estate) {
+		e.spreadOver("aba")
+		e.running()[0].awaitProblem(e.T, `the partitions [0] would stop with the zone "a"`)
+	})
+}
