@@ -87,6 +87,7 @@ func (s *scenario) playClose() {
 	r.program.SetLink(simtest.Link{Delay: 5 * time.Millisecond, BytesPerSecond: 1 << 20})
 	values := r.forward(100+s.random.IntN(200), 2<<10)
 	r.program.stop()
+	r.program.SetLink(simtest.Link{}) // the repair covers only the links of members
 	s.requireApplied("the time before Close", r, values)
 	s.repair()
 	s.checkRecovery()
