@@ -323,7 +323,7 @@ func (e *encoder) array(p *plan, v reflect.Value) error {
 }
 
 func (e *encoder) object(fields []field, v reflect.Value) error {
-	separator, wasInMap := "{", e.isInMap
+	separator, wasInMap, start := "{", e.isInMap, e.position()
 	for i := range fields {
 		f := &fields[i]
 		value := find(v, f.index)
@@ -345,7 +345,8 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 		}
 	}
 	if e.kept != nil {
-		if text := e.kept.textOf(v.Type(), e.steps); text != nil {
+		known := e.buf[max(start-e.flushed, 0):] // a collection flushes
+		if text := e.kept.textOf(v.Type(), e.steps, known); text != nil {
 			e.write(separator)
 			e.buf, separator = append(e.buf, text[len(","):]...), ","
 			e.nonZeros++
@@ -368,6 +369,8 @@ func (e *encoder) omits(f *field, v reflect.Value) bool {
 		return false
 	case f.plan.form == formRaw: // null would be restored as four bytes
 		return v.IsNil()
+	case e.kept != nil: // it may have unknown fields, or would look renamed beside one
+		return false
 	}
 	return f.isOmitted(v) && v.IsZero() && !(v.CanFloat() && math.Signbit(v.Float()))
 }

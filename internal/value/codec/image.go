@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"math"
 	"reflect"
 	"strconv"
 
@@ -71,6 +72,7 @@ func (m *Image) newEncoder() *encoder {
 	e.readBack = readBack{m.settings.IsStrict, m.settings.OnEdit, m.settings.KeepsUnknownFields}
 	if e.kept = m.settings.kept; e.kept != nil {
 		e.kept.beginPass()
+		e.flushBytes = math.MaxInt // it compares the encodings of whole structs
 	}
 	if m.origin != OriginOld || e.kept != nil || m.plan.encodesTimes(map[*plan]bool{}) {
 		e.preamble = preambles[m.origin]

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"maps"
 	"reflect"
 	"slices"
@@ -22,9 +23,17 @@ import (
 // slice has no home, because its index changes. A state with unknown fields there does not decode.
 type KeptFields struct {
 	byHome map[home]*unknownFields
-	// counts has the number of structs in the last encoding, for each type in byHome.
-	counts map[reflect.Type]int
+	// places counts the structs of the last encoding, for each type that has had unknown fields.
+	places map[reflect.Type]map[place]int
 }
+
+// A place tells an old struct from a new one. An element of a slice has only its content for that.
+type place struct {
+	home
+	contentHash uint64
+}
+
+var contentSeed = maphash.MakeSeed()
 
 // A home identifies a struct while the program changes its state.
 type home struct {
@@ -72,9 +81,8 @@ func (k *KeptFields) Encode(s Settings, state any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	gone := map[reflect.Type]int{}
 	for h, fields := range w.unwritten {
-		if gone[h.t]++; w.next.counts[h.t] > k.counts[h.t]-gone[h.t] {
+		if w.hasNew[h.t] {
 			return nil, fmt.Errorf("a %v is gone and another one is new, which may be a copy "+
 				"without its %w", h.t, fields.refusal)
 		}
@@ -126,12 +134,12 @@ func (d *decoder) keep(p *plan, unknown unknownFields, seen *fieldSet) error {
 	if d.finds.byHome == nil {
 		*d.finds = newKeptFields()
 	}
-	d.finds.byHome[home{path: exactPath(d.steps), t: p.t}], d.finds.counts[p.t] = &unknown, 0
+	d.finds.byHome[home{path: exactPath(d.steps), t: p.t}], d.finds.places[p.t] = &unknown, nil
 	return nil
 }
 
 func newKeptFields() KeptFields {
-	return KeptFields{map[home]*unknownFields{}, map[reflect.Type]int{}}
+	return KeptFields{map[home]*unknownFields{}, map[reflect.Type]map[place]int{}}
 }
 
 // A keptWriter adds the kept fields to one encoding.
@@ -142,6 +150,8 @@ type keptWriter struct {
 	// next has the fields that are written, and unwritten the others.
 	next      KeptFields
 	unwritten map[home]*unknownFields
+	// hasNew has the types with a struct at a new place.
+	hasNew map[reflect.Type]bool
 	// pointer is the nearest one above the present value, which has depth steps before it.
 	pointer unsafe.Pointer
 	depth   int
@@ -153,7 +163,13 @@ func (w *keptWriter) encode(s Settings, state any) ([]byte, error) {
 }
 
 // beginPass forgets an earlier pass over the state.
-func (w *keptWriter) beginPass() { w.next, w.unwritten = newKeptFields(), maps.Clone(w.from.byHome) }
+func (w *keptWriter) beginPass() {
+	w.next, w.unwritten = newKeptFields(), maps.Clone(w.from.byHome)
+	w.hasNew = map[reflect.Type]bool{}
+	for t := range w.from.places {
+		w.next.places[t] = map[place]int{}
+	}
+}
 
 // follow makes a pointer the nearest one until leave is called.
 func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
@@ -164,17 +180,26 @@ func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
 	return func() { w.pointer, w.depth = outer, outerDepth }
 }
 
-// textOf returns the unknown fields of the struct at the end of some steps, or nil.
-func (w *keptWriter) textOf(t reflect.Type, steps []step) []byte {
-	if _, hasKeptFields := w.from.counts[t]; !hasKeptFields {
+// textOf returns the unknown fields of the struct at the end of some steps, or nil. known is the
+// encoding of its other fields.
+func (w *keptWriter) textOf(t reflect.Type, steps []step, known []byte) []byte {
+	places := w.next.places[t]
+	if places == nil {
 		return nil
 	}
-	w.next.counts[t]++
+	record := func(p place, count int) {
+		if places[p] = count; count > w.from.places[t][p] {
+			w.hasNew[t] = true
+		}
+	}
 	isElement := func(s step) bool { return s.name == "" && !s.key.IsValid() }
 	if slices.ContainsFunc(steps[w.depth:], isElement) {
+		p := place{contentHash: maphash.Bytes(contentSeed, known)}
+		record(p, places[p]+1)
 		return nil
 	}
 	now := home{w.pointer, exactPath(steps[w.depth:]), t}
+	record(place{home: now}, 1) // several pointers may lead to it
 	before := now
 	if w.hasWholePaths {
 		before = home{path: exactPath(steps), t: t}

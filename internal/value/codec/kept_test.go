@@ -37,7 +37,7 @@ func throughOlder[O, N any](state *N, change func(*O)) (*N, error) {
 			return nil, err
 		}
 	}
-	return again, kept.Decode(s, data, again)
+	return again, errors.Join(kept.Decode(s, data, new(O)), kept.Decode(s, data, again))
 }
 
 func fullCart() *newerCart {
@@ -101,5 +101,58 @@ func TestUnknownFieldsThatCannotBeKeptAreAnError(t *testing.T) {
 		if !errors.Is(err, ErrUnknownField) {
 			t.Errorf("%s: got %v, want ErrUnknownField", name, err)
 		}
+	}
+}
+
+func TestACopyIsNoticedAlthoughAnotherStructGoes(t *testing.T) {
+	for name, change := range map[string]func(*olderCart){
+		"into a list of fixed length": func(c *olderCart) {
+			c.List = append(c.List[1:], c.ByName["x"])
+			delete(c.ByName, "x")
+		},
+		"to another key": func(c *olderCart) {
+			c.ByName["z"], c.List = c.ByName["x"], nil
+			delete(c.ByName, "x")
+		},
+		"from a shared pointer": func(c *olderCart) {
+			c.ByName["z"] = *c.Pointer
+			c.Pointer, c.Pointers = nil, c.Pointers[:1]
+		},
+	} {
+		if err := errorThroughOlder(fullCart(), change); !errors.Is(err, ErrUnknownField) {
+			t.Errorf("%s: got %v, want ErrUnknownField", name, err)
+		}
+	}
+}
+
+func TestNeitherASecondPointerNorANewIndexIsACopy(t *testing.T) {
+	cart := fullCart()
+	cart.List = append(cart.List, newerItem{Count: 7})
+	got, err := throughOlder(cart, func(c *olderCart) {
+		c.Pointers[0], c.List[0], c.List[1] = c.Pointer, c.List[1], c.List[0]
+	})
+	if err != nil || got.Pointers[0].Gift != "b" {
+		t.Errorf("got %+v and %v, want the gift b", got, err)
+	}
+}
+
+func TestAnOlderProgramCanClearAFieldWithOmitempty(t *testing.T) {
+	type older struct {
+		Count int `json:",omitempty"`
+	}
+	got, err := throughOlder(&newerItem{1, "a"}, func(o *older) { o.Count = 0 })
+	if want := (newerItem{0, "a"}); err != nil || *got != want {
+		t.Errorf("got %+v and %v, want %+v", got, err, want)
+	}
+}
+
+func TestAStructWithUnknownFieldsIsNotOmittedAsZero(t *testing.T) {
+	type older struct {
+		Item olderItem `json:",omitzero"`
+	}
+	state := &struct{ Item newerItem }{newerItem{1, "a"}}
+	got, err := throughOlder(state, func(o *older) { o.Item.Count-- })
+	if want := (newerItem{0, "a"}); err != nil || got.Item != want {
+		t.Errorf("got %+v and %v, want %+v", got, err, want)
 	}
 }
