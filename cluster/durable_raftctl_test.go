@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -90,6 +91,7 @@ func TestRaftctlListsAllGrainsInPagesAndAsText(t *testing.T) {
 		o.expect(0, `"state":{"Balance":1}`, "show", "account", "3", "--json")
 		o.expect(1, "has no state", "show", "account", "missing")
 		o.expect(1, "the limit is 1024", "show", "account", strings.Repeat("x", 1025))
+		o.expect(0, `nothing of the kind "Account"`, "list", "Account")
 		o.expect(1, "--after", "list", "account", "--after=9-")
 		o.expect(1, "identifies no message", "drop", "1-abc", "--yes")
 	})
@@ -164,6 +166,45 @@ func TestRaftctlRetriesSkipsAndDropsATick(t *testing.T) {
 		o.expect(0, "every 30s", "drop", o.failingID("bill"), "--yes")
 		if out := o.expect(0, "", "show", "account", "ann"); strings.Contains(out, "bill") {
 			o.Errorf("got %q, want no reminder", out)
+		}
+	})
+}
+
+func TestRaftctlRestartsAGrainThatHangsInACallOrInItsStart(t *testing.T) {
+	simulateOperator(t, func(o operator) {
+		o.call("ann", "add 1")
+		var hasHung atomic.Bool
+		o.onStartOf("cy", func(actor.Context) {
+			if !hasHung.Swap(true) {
+				time.Sleep(20 * time.Second)
+			}
+		})
+		o.call("bob", "tell cy add 1")
+		go func() { _, _ = o.running()[0].call("ann", "sleep 20s; add 100") }()
+		time.Sleep(11 * time.Second)
+		id := strings.Fields(o.expect(0, `"cy"`, "messages"))[0]
+		o.expect(1, "grains restart", "retry", id, "--yes")
+		for _, identity := range []string{"ann", "cy"} {
+			o.expect(0, "Nothing has been changed", "restart", "account", identity)
+			o.expect(0, "in one turn", "restart", "account", identity, "--yes")
+			time.Sleep(time.Second)
+			o.expect(0, `{"Balance":1}`, "show", "account", identity)
+		}
+		o.expect(0, "found nothing", "broken")
+		time.Sleep(10 * time.Second)
+		o.expectAccount("ann", 1)
+		o.expectAccount("cy", 1)
+	})
+}
+
+func TestRaftctlWaitsOnlyOnceForPartitionsWithoutALeader(t *testing.T) {
+	simulateOperator(t, func(o operator) {
+		o.crash(o.machines[1:]...)
+		time.Sleep(5 * time.Second)
+		began := time.Now()
+		o.expect(1, "no member leads", "broken")
+		if took := time.Since(began); took >= 20*time.Second {
+			o.Errorf("it took %v, want one timeout of 10s", took)
 		}
 	})
 }

@@ -46,12 +46,14 @@ type Inspection struct {
 // An Action is a kind of change.
 type Action string
 
-// Delete applies to the grain with a Kind and an Identity, and the others to the message with an ID.
+// Restart and Delete apply to the grain with a Kind and an Identity, and the others to the message
+// with an ID.
 const (
-	Delete Action = "delete"
-	Retry  Action = "retry"
-	Skip   Action = "skip"
-	Drop   Action = "drop"
+	Restart Action = "restart"
+	Delete  Action = "delete"
+	Retry   Action = "retry"
+	Skip    Action = "skip"
+	Drop    Action = "drop"
 )
 
 // A Change is an action with its object.

@@ -86,29 +86,31 @@ func (c *showGrainCommand) Run(out *printer) error {
 	})
 }
 
-type deleteGrainCommand struct {
+// A grainCommand has the name of its action.
+type grainCommand struct {
 	oneGrain    `embed:""`
-	Yes         bool `help:"Delete the grain. Without it, the command only describes it."`
+	Yes         bool `help:"Make the change. Without it, the command only describes it."`
 	grainsFlags `embed:""`
 }
 
 // Help implements [kong.HelpProvider].
-func (*deleteGrainCommand) Help() string {
+func (*grainCommand) Help() string {
 	return "A turn that runs or hangs has no effect. Messages that wait for the grain stay, and " +
-		"start it again with an empty state."
+		"start it again."
 }
 
-func (c *deleteGrainCommand) Run(out *printer) error {
+func (c *grainCommand) Run(out *printer, command *kong.Context) error {
+	action := grainadmin.Action(command.Selected().Name)
 	return c.use(out, func(p *partitions, out grainPrinter) error {
 		partition := p.ofGrain(c.Identity)
 		if !c.Yes {
 			report, err := p.inspect(partition,
 				grainadmin.Inspection{Subject: grainadmin.State, Kind: c.Kind, Identity: &c.Identity})
-			return out.plan(report, err, "delete its state and its reminders")
+			return out.plan(report, err, actionWords[action].plan)
 		}
 		report, err := p.change(partition,
-			grainadmin.Change{Action: grainadmin.Delete, Kind: c.Kind, Identity: c.Identity})
-		return out.outcome(report, err, "The grain's state and reminders are deleted.")
+			grainadmin.Change{Action: action, Kind: c.Kind, Identity: c.Identity})
+		return out.outcome(report, err, actionWords[action].outcome)
 	})
 }
 
@@ -119,8 +121,14 @@ type messageCommand struct {
 	grainsFlags `embed:""`
 }
 
-// messageActions has the words for each action, before and after it.
-var messageActions = map[grainadmin.Action]struct{ plan, outcome string }{
+// actionWords has the words for each action, before and after it.
+var actionWords = map[grainadmin.Action]struct{ plan, outcome string }{
+	grainadmin.Restart: {
+		"give up its turn and keep its state", "The grain starts again with its next message.",
+	},
+	grainadmin.Delete: {
+		"delete its state and its reminders", "The grain's state and reminders are deleted.",
+	},
 	grainadmin.Retry: {"run it again now", "The message runs again."},
 	grainadmin.Skip: {
 		"drop it, but keep any later ticks", "The message is dropped. Any later ticks stay.",
@@ -140,9 +148,9 @@ func (c *messageCommand) Run(out *printer, command *kong.Context) error {
 		if !c.Yes {
 			report, err := p.inspect(partition,
 				grainadmin.Inspection{Subject: grainadmin.OneMessage, ID: c.ID})
-			return out.plan(report, err, messageActions[action].plan)
+			return out.plan(report, err, actionWords[action].plan)
 		}
 		report, err := p.change(partition, grainadmin.Change{Action: action, ID: c.ID})
-		return out.outcome(report, err, messageActions[action].outcome)
+		return out.outcome(report, err, actionWords[action].outcome)
 	})
 }

@@ -26,6 +26,8 @@ type partitions struct {
 	*processes
 	// groups has an element for each partition. That of a missing one has only an error.
 	groups []surveyed
+	// hasWaited: one has used up the timeout, in which the others could also elect a leader.
+	hasWaited bool
 }
 
 // findPartitions surveys the processes in --at and their peers.
@@ -46,7 +48,7 @@ func (p *processes) findPartitions(out *printer) (*partitions, error) {
 		return nil, fmt.Errorf("the processes at %s and their peers have the durable grains of %d "+
 			"clusters: name the processes of one", strings.Join(p.At, ", "), len(clusters))
 	}
-	found := &partitions{p, make([]surveyed, counts[clusters[0]])}
+	found := &partitions{processes: p, groups: make([]surveyed, counts[clusters[0]])}
 	for k := range found.groups {
 		g, ok := byName[fmt.Sprintf("%s.durable.%d-of-%d", clusters[0], k, len(found.groups))]
 		if found.groups[k] = g; !ok {
@@ -83,7 +85,11 @@ func (p *partitions) ask(partition int, request proto.Message) (grainadmin.Repor
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()
 	_, isInspection := request.(*raftpb.InspectGrains)
-	for g := &p.groups[partition]; ; g.Group, g.err = p.statuses(g.name, g.answering()) {
+	g := &p.groups[partition]
+	if p.hasWaited && g.err == nil {
+		g.Group, g.err = p.statuses(g.name, g.answering())
+	}
+	for ; ; g.Group, g.err = p.statuses(g.name, g.answering()) {
 		report, err := p.askLeader(ctx, g, request)
 		if err == nil {
 			return report, nil
@@ -93,7 +99,9 @@ func (p *partitions) ask(partition int, request proto.Message) (grainadmin.Repor
 		if isInDoubt && !isInspection {
 			return report, fmt.Errorf("partition %d: %w; look before you repeat it", partition, err)
 		}
-		if g.err != nil || !mayPass && !isInDoubt || async.Sleep(ctx, waitPause) != nil {
+		if g.err != nil || !mayPass && !isInDoubt || p.hasWaited ||
+			async.Sleep(ctx, waitPause) != nil {
+			p.hasWaited = p.hasWaited || ctx.Err() != nil
 			return report, fmt.Errorf("partition %d: %w", partition, err)
 		}
 	}

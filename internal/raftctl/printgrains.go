@@ -23,8 +23,17 @@ type grainPrinter struct {
 }
 
 func (out grainPrinter) list(p *partitions, i grainadmin.Inspection, pages paging) error {
-	next, err := p.list(i, pages, out.report)
+	rows := 0
+	next, err := p.list(i, pages, func(r grainadmin.Report) {
+		rows += len(r.Grains) + len(r.Messages)
+		out.report(r)
+	})
+	isEmpty := rows == 0 && err == nil && i.Identity == nil && pages.After == ""
 	switch {
+	case isEmpty && i.Kind != "":
+		out.note("found nothing of the kind %q, in exactly this spelling", i.Kind)
+	case isEmpty:
+		out.note("found nothing")
 	case next == "":
 	case out.isJSON:
 		out.line(`{"after":%q}`, next)

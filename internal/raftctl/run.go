@@ -45,7 +45,8 @@ type commands struct {
 		List     listGrainsCommand   `cmd:"" help:"List the grains of a kind."`
 		Broken   brokenGrainsCommand `cmd:"" help:"List the grains that hang or fail to start."`
 		Show     showGrainCommand    `cmd:"" help:"Show a grain's state, reminders and messages."`
-		Delete   deleteGrainCommand  `cmd:"" help:"Delete a grain's state and reminders."`
+		Restart  grainCommand        `cmd:"" help:"Start a hanging grain again from its state."`
+		Delete   grainCommand        `cmd:"" help:"Delete a grain's state and reminders."`
 		Messages listMessagesCommand `cmd:"" help:"List the messages that wait or fail."`
 		Retry    messageCommand      `cmd:"" help:"Run a failing or hanging message again now."`
 		Skip     messageCommand      `cmd:"" help:"Drop a message, or one tick of a reminder."`

@@ -16,8 +16,8 @@ import (
 func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, error) {
 	report, err := s.operate(group, func(h *host) (grainadmin.Report, error) {
 		switch c.Action {
-		case grainadmin.Delete:
-			return h.deleteGrain(name{c.Kind, c.Identity})
+		case grainadmin.Restart, grainadmin.Delete:
+			return h.changeGrain(c.Action, name{c.Kind, c.Identity})
 		case grainadmin.Retry, grainadmin.Skip, grainadmin.Drop:
 			return h.changeLetter(c.Action, c.ID)
 		}
@@ -33,16 +33,18 @@ func (s *Service) Change(group string, c grainadmin.Change) (grainadmin.Report, 
 	return report, err
 }
 
-func (h *host) deleteGrain(n name) (grainadmin.Report, error) {
+func (h *host) changeGrain(action grainadmin.Action, n name) (grainadmin.Report, error) {
 	report, err := h.inspectGrain(n)
 	if err != nil {
 		return report, err
 	}
 	g := h.grain(n)
 	h.draft.beginWrites()
-	h.draft.put(g.stateKey, "")
-	h.beginDeletion(&turn{grain: g})
-	delete(h.failedStarts, n)
+	if action == grainadmin.Delete {
+		h.draft.put(g.stateKey, "")
+		h.beginDeletion(&turn{grain: g})
+		delete(h.failedStarts, n)
+	}
 	h.abandon(g)
 	h.resumeLetters(g)
 	h.schedule(g)
@@ -64,7 +66,8 @@ func (h *host) changeLetter(action grainadmin.Action, id string) (grainadmin.Rep
 			h.enqueue(withoutFailures(letter), nextTick(p, max(now, dueTimeIn(key))))
 		}
 	case letter.Failure == nil && !isRunning:
-		return report, errors.New("the message has not failed, and waits for its time or its turn")
+		return report, errors.New("the message has not failed, and waits for its time or its " +
+			"turn: if its grain hangs, use raftctl grains restart")
 	case dueTimeIn(key) > now: // otherwise it keeps its place before the grain's other letters
 		h.enqueue(h.dequeue(key), now)
 	}
@@ -97,7 +100,7 @@ func (h *host) abandon(g *grain) {
 			h.draft.put(watchRow+t.watch.key, "")
 		}
 		if t.call != nil {
-			h.discardTurn(t, "an operator has deleted the grain")
+			h.discardTurn(t, "an operator has restarted or deleted the grain")
 		}
 	}
 	h.release(g)
