@@ -29,7 +29,7 @@ func (s *Store) Open(group string, id node.ID) (node.Storage, error) {
 	member := s.storages[key]
 	if member == nil {
 		incarnation := max(1, node.Incarnation(rand.Uint64()))
-		member = &storage{store: s, log: node.NewMemoryLog(incarnation)}
+		member = &storage{store: s, log: &memoLog{MemoryLog: node.NewMemoryLog(incarnation)}}
 		s.storages[key] = member
 	}
 	if member.isOpen {
@@ -53,10 +53,24 @@ func (s *Store) Delete(group string, id node.ID) error {
 	return nil
 }
 
+// A memoLog is a [node.MemoLog]. A snapshot survives the restart of an actor, so the verdict that
+// its state is wrong has to survive, too.
+type memoLog struct {
+	*node.MemoryLog
+	memo []byte
+}
+
+func (l *memoLog) Memo() []byte { return l.memo }
+
+func (l *memoLog) SetMemo(memo []byte) error {
+	l.memo = memo
+	return nil
+}
+
 // A storage is that of one member. All writes are durable at once.
 type storage struct {
 	store  *Store
-	log    *node.MemoryLog
+	log    *memoLog
 	isOpen bool   // guarded by store.mu
 	starts uint32 // guarded by store.mu
 }
