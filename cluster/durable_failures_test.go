@@ -185,3 +185,22 @@ func TestABurstThatFitsIntoItsTimeoutIsServed(t *testing.T) {
 		calls.Wait()
 	})
 }
+
+func TestQuickCallsThatWaitForASlowOneAreServed(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		n := e.running()[0]
+		var calls sync.WaitGroup
+		for range 10 {
+			for _, script := range []string{"sleep 3s", "add 1", "add 1", "add 1"} {
+				calls.Go(func() {
+					_, err := n.call("ann", script, cluster.WithTimeout(5*time.Second))
+					if err != nil {
+						e.Error(err)
+					}
+				})
+				time.Sleep(100 * time.Millisecond)
+			}
+			calls.Wait()
+		}
+	})
+}

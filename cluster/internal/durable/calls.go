@@ -32,6 +32,8 @@ type call struct {
 	isReleased bool
 	// arrival is the partition's time at the first attempt that this host has got.
 	arrival uint64
+	// seemsLate: after its wait, a usual turn of its grain would end too late.
+	seemsLate bool
 }
 
 // onCall gives a call to its grain. The caller holds mu, as for all methods of this file.

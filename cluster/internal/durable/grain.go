@@ -26,6 +26,8 @@ type grain struct {
 	pause *time.Timer
 	// callTime is the duration of a call's turn.
 	callTime estimate
+	// isOverloaded: a call has waited too long, and calls have been waiting ever since.
+	isOverloaded bool
 }
 
 // grain returns the grain with a name. The caller gives it work, and schedules it.
@@ -123,7 +125,7 @@ func (h *host) commitTurn(t *turn) {
 	switch {
 	case t.call != nil:
 		h.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
-		t.grain.callTime.add(time.Since(t.began))
+		h.measureCall(t)
 	case t.key != "": // first, because the turn may set this reminder again
 		h.dequeue(t.key)
 		h.repeat(t)

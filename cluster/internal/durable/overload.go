@@ -9,6 +9,9 @@ import (
 // The line of a grain that gets too many calls grows until each call waits for its whole timeout.
 // The grain would then work only for callers that have given up. So the host fails a call whose
 // reply would be late, if another call can have the turn.
+//
+// The length of a turn is only a guess, which is wrong for quick calls that wait after a slow one.
+// So no call fails until the guess has proved right, and that proof ends when the line is empty.
 
 // replySlack is for the delays of a reply that the host does not measure.
 const replySlack = 10 * time.Millisecond
@@ -27,11 +30,9 @@ func (h *host) sheds(g *grain, c *call) bool {
 	if len(g.calls) == 0 {
 		return false
 	}
-	now := h.clock.now()
-	waited, left := time.Duration(now-c.arrival), time.Duration(c.Deadline-now)-deadlineMargin
-	// The reply waits for the commit that is in flight, and then for its own.
-	needed := g.callTime.Duration*5/4 + 2*h.commitTime.Duration + replySlack
-	if left >= needed || waited <= max(left/8, replySlack) {
+	waited, left := time.Duration(h.clock.now()-c.arrival), h.timeLeft(c)
+	c.seemsLate = left < g.callTime.Duration*5/4+h.replyTime() && waited > max(left/8, replySlack)
+	if !c.seemsLate || !g.isOverloaded {
 		return false
 	}
 	h.draft.beginWrites()
@@ -39,3 +40,18 @@ func (h *host) sheds(g *grain, c *call) bool {
 		"timeout: send fewer calls, or divide the work among more grains"}, false)
 	return true
 }
+
+// measureCall follows the turn of a call. The caller holds mu, as for the next two methods.
+func (h *host) measureCall(t *turn) {
+	g, wasLate := t.grain, t.call.seemsLate && h.timeLeft(t.call) < h.replyTime()
+	g.callTime.add(time.Since(t.began))
+	g.isOverloaded = len(g.calls) > 0 && (g.isOverloaded || wasLate)
+}
+
+// timeLeft returns the time until a caller gives up, which may be negative.
+func (h *host) timeLeft(c *call) time.Duration {
+	return time.Duration(c.Deadline-h.clock.now()) - deadlineMargin
+}
+
+// replyTime allows for the commit that is in flight, and then for that of the reply.
+func (h *host) replyTime() time.Duration { return 2*h.commitTime.Duration + replySlack }
