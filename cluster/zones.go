@@ -116,7 +116,7 @@ func nextVoteChange(seats []seat) (_ seat, isDue bool) {
 }
 
 // chooseVoters returns as many voters as can do without any one zone, and prefers the first seats.
-// If there is no such choice, it only replaces voters that are missing.
+// If there is no such choice, it returns five or three, and takes no vote away.
 func chooseVoters(seats []seat) []seat {
 	voters := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool { return !s.isVoter })
 	if len(voters) >= votersMax && len(vitalZones(voters)) == 0 {
@@ -135,7 +135,11 @@ func chooseVoters(seats []seat) []seat {
 			return chosen[:size]
 		}
 	}
-	return seats[:max(len(voters), min(len(seats), votersMin))]
+	size := votersMax
+	if len(seats) < votersMax {
+		size = min(len(seats), votersMin)
+	}
+	return seats[:max(len(voters), size)]
 }
 
 // vitalZones returns the zones without which voters have no majority, in order.
@@ -161,7 +165,8 @@ func (r *router) zoneProblems(status *raft.Status) (problems []string) {
 	}
 	for _, zone := range vitalZones(voters) {
 		problems = append(problems, fmt.Sprintf("all grains would stop with the zone %q, which "+
-			"has at least half of the cluster's voters: run members in three zones", zone))
+			"has at least half of the cluster's voters: run members in three zones, or accept "+
+			"that and leave Options.Zone empty", zone))
 	}
 	return problems
 }

@@ -14,6 +14,7 @@ func TestVotesMoveUntilAnyZoneCanBeLost(t *testing.T) {
 		"ABC": "ABC", "ABCA": "ABC", "ABCD": "ABCD", "AAABC": "ABC", "ABCab": "AABBC",
 		"AAABBcc": "AABBC", "AAAAAbc": "ABC", "AABB": "AABB", "AABb": "AAB", "ABaa": "AAB",
 		"AAABBCC": "AAABBCC", "????": "????", "AA???": "???AA", "A": "A",
+		"AAAAa": "AAAAA", "AABBa": "AAABB", "AABaaa": "AAAAB",
 	} {
 		var seats []seat
 		for k, letter := range strings.Split(before, "") {
