@@ -30,6 +30,12 @@ func (r *request) awaitDurable() (any, error) {
 	switch {
 	case err == nil:
 		return response, nil
+	case errors.Is(err, durable.ErrOrdinary):
+		if r.keepsHeaders && r.headers == nil {
+			r.headers = r.call.Header()
+		}
+		r.call, r.timeout = nil, nil
+		return r.do()
 	case errors.Is(err, ErrDiscarded):
 		return nil, fmt.Errorf("raftcluster: grain %q of kind %q: %w", r.identity, r.kind, err)
 	case errors.Is(err, context.Canceled):

@@ -9,23 +9,33 @@ import (
 
 // The partitions are founded only when all founders have durable kinds. During the deployment of
 // the first one, a kind that was ordinary therefore stays so, and the older processes serve it. The
-// newer ones keep it out of the catalog, by which callers of all releases choose their route.
+// newer ones keep it out of the catalog, by which callers of all releases choose their route. The
+// same holds while a rollback has left the partitions without their majorities.
 
 // isDurable reports whether the requests for a kind go to the partitions.
 func (p *Provider) isDurable(v *view, kind string) bool {
 	return p.durable.HasKind(kind) && !p.staysOrdinary(v, kind)
 }
 
-// staysOrdinary reports whether the partitions wait for a founder that has a kind as an ordinary
-// one. If the options name no founders, each process may be one.
+// isOrdinary reports whether the requests for a kind go to its shards, and a process has the kind.
+func (p *Provider) isOrdinary(kind string) bool {
+	v := p.router.current()
+	return !p.isDurable(v, kind) && slices.ContainsFunc(v.Processes, func(other process) bool {
+		return other.hasKind(kind) && !other.HasEnded
+	})
+}
+
+// staysOrdinary reports whether the partitions wait for a process that has a kind as an ordinary
+// one. Before the founding, that must be a founder, if the options name any.
 func (p *Provider) staysOrdinary(v *view, kind string) bool {
-	if v.copies.IsFounded() {
+	isFounded := v.copies.IsFounded()
+	if isFounded && !v.copies.IsWithdrawn() {
 		return false
 	}
 	founders := p.options.founders()
 	return slices.ContainsFunc(v.Processes, func(other process) bool {
-		isFounder := len(founders) == 0 || founders[other.Applicant.Member] != ""
-		return isFounder && other.hasKind(kind) && !other.HasEnded
+		isAwaited := isFounded || len(founders) == 0 || founders[other.Applicant.Member] != ""
+		return isAwaited && other.hasKind(kind) && !other.HasEnded
 	})
 }
 

@@ -88,6 +88,14 @@ func TestGrainsAnswerWhileTheFirstDurableKindIsRolledOutAndBack(t *testing.T) {
 				}
 			}
 		}
+		deployToAll := func(r release) {
+			e.Helper()
+			for _, m := range e.machines {
+				e.deploy(r, m)
+				time.Sleep(time.Second) // all processes see the change of the catalog
+				expectService()
+			}
+		}
 		canary := e.machines[0]
 		e.deploy(old, e.machines...)
 		for _, end := range []func(...*machine){e.stop, e.crash} {
@@ -103,18 +111,27 @@ func TestGrainsAnswerWhileTheFirstDurableKindIsRolledOutAndBack(t *testing.T) {
 			e.awaitHealth()
 			expectService()
 		}
-		for _, m := range e.machines {
-			e.deploy(next, m)
-			expectService()
-		}
+		deployToAll(next)
 		_, _ = canary.node.count("ann", "kept")
 		time.Sleep(2 * time.Second) // each process sees that the partitions have their copies
-		e.deploy(old, e.machines...)
+		deployToAll(old)
 		e.awaitHealth()
-		expectService()
-		e.deploy(next, e.machines...)
+		deployToAll(next)
 		if got, err := canary.node.count("ann", ""); got != len("kept") {
 			e.Errorf("got %d and %v, want the state from before the rollback", got, err)
+		}
+	})
+}
+
+func TestACanaryCanCallItsFirstDurableKindBeforeItIsReady(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.deploy(release{kinds: []*cluster.Kind{counters(keepNothing)}}, e.machines...)
+		canary := e.machines[0]
+		e.stop(canary)
+		release{[]string{"counter"}, []*cluster.Kind{counters(Keep)}}.install(canary)
+		e.start(canary)
+		if got, err := canary.node.count("ann", "+"); got != 1 {
+			e.Errorf("got %d and %v, want 1", got, err)
 		}
 	})
 }

@@ -207,9 +207,24 @@ func (v View) hasSeenData() bool {
 // IsFounded reports whether the partitions exist.
 func (v View) IsFounded() bool { return len(v.Partitions) > 0 || v.hasSeenData() }
 
-// Kinds returns the durable kinds, in order. Before the founding, only the sites that run count.
+// IsWithdrawn reports whether a rollback has taken the majority of each partition. A voter that is
+// only away keeps its site.
+func (v View) IsWithdrawn() bool {
+	return len(v.Partitions) > 0 && !slices.ContainsFunc(v.Partitions, func(p Partition) bool {
+		if v.IsLed(p) || len(p.Voters) == 0 {
+			return true
+		}
+		remaining := slices.DeleteFunc(slices.Clone(p.Voters), func(voter string) bool {
+			return v.site(voter).System == ""
+		})
+		return 2*len(remaining) > len(p.Voters)
+	})
+}
+
+// Kinds returns the durable kinds, in order. Before the founding and after a withdrawal, only the
+// sites that run count.
 func (v View) Kinds() []string {
-	if v.IsFounded() {
+	if v.IsFounded() && !v.IsWithdrawn() {
 		return v.Catalog.Kinds()
 	}
 	return v.running().Kinds()

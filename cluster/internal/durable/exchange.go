@@ -21,6 +21,9 @@ var (
 	ErrDiscarded = errors.New("the request has failed, and has had no effect")
 )
 
+// ErrOrdinary is the error of a call that has not run, and whose kind is an ordinary one now.
+var ErrOrdinary = errors.New("the kind is not durable")
+
 const (
 	// A request without a reply is sent again, because remoting may lose it. The pause doubles.
 	resendPauseMin, resendPauseMax = time.Second, 4 * time.Second
@@ -133,6 +136,8 @@ func (e *exchange) await(ctx context.Context) (*wire.Outcome, error) {
 			}
 			if len(e.doubts) > 0 {
 				resendPause = min(2*resendPause, resendPauseMax)
+			} else if c, isCall := e.subject.(*Call); isCall && e.service.IsOrdinary(c.to.kind) {
+				return nil, ErrOrdinary
 			}
 			e.send()
 			resend.Reset(e.limit(resendPause))

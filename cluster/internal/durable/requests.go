@@ -140,6 +140,9 @@ func (c *Call) Await(ctx context.Context) (result any, err error) {
 	return response, nil
 }
 
+// Header returns the headers that the caller's middleware has given the message. It follows Await.
+func (c *Call) Header() map[string]string { return c.exchange.header }
+
 // awaitMiddleware is for a middleware that passes the message on later, or answers later.
 func (c *Call) awaitMiddleware(ctx context.Context) error {
 	ctx, cancel := context.WithDeadlineCause(ctx, c.exchange.end, actor.ErrTimeout)

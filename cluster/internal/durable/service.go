@@ -34,6 +34,8 @@ type Config struct {
 	Logger   *slog.Logger
 	// MemoryLimits returns the present limits of the process.
 	MemoryLimits func() MemoryLimits
+	// IsOrdinary reports whether the grains of a kind run outside of the partitions at present.
+	IsOrdinary func(kind string) bool
 	// GroupName returns the name of the raft group of a partition, one of count.
 	GroupName func(partition, count int) string
 }
