@@ -14,7 +14,7 @@ type versionCheck struct {
 	checker atomic.Pointer[raft.CommandChecker]
 }
 
-// minVersion returns the function for the configuration of a group, which is nil without the option.
+// minVersion returns the function for the configuration of a group, or nil without the option.
 func (o Options) minVersion(v *versionCheck) func(command []byte) uint32 {
 	if !o.OrderPerActor {
 		return nil

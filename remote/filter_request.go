@@ -55,8 +55,8 @@ func (f *filteredStream) checkRequest(b *remote.MessageBatch, e *remote.MessageE
 var errEarlySender = errors.New("its PID has no address: spawn the sender after its remoting " +
 	"has started")
 
-// warnOfEarlySender logs, once for the stream, that a sender counts as none. Such a sender has never
-// had a reply, so its program does not retry for the lack of one.
+// warnOfEarlySender logs, once for the stream, that a sender counts as none. Such a sender has
+// never had a reply, so its program does not retry for the lack of one.
 func (f *filteredStream) warnOfEarlySender() {
 	if !f.hasEarlySender {
 		f.hasEarlySender = true

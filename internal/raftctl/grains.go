@@ -38,7 +38,8 @@ type listGrainsCommand struct {
 
 func (c *listGrainsCommand) Run(out *printer) error {
 	return c.use(out, func(p *partitions, out grainPrinter) error {
-		return out.list(p, grainadmin.Inspection{Subject: grainadmin.Grains, Kind: c.Kind}, c.paging)
+		i := grainadmin.Inspection{Subject: grainadmin.Grains, Kind: c.Kind}
+		return out.list(p, i, c.paging)
 	})
 }
 
@@ -62,7 +63,9 @@ type listMessagesCommand struct {
 
 func (c *listMessagesCommand) Run(out *printer) error {
 	i := grainadmin.Inspection{Subject: grainadmin.Messages, Kind: c.Kind, OnlyFailing: c.Failing}
-	return c.use(out, func(p *partitions, out grainPrinter) error { return out.list(p, i, c.paging) })
+	return c.use(out, func(p *partitions, out grainPrinter) error {
+		return out.list(p, i, c.paging)
+	})
 }
 
 type showGrainCommand struct {
@@ -104,8 +107,9 @@ func (c *grainCommand) Run(out *printer, command *kong.Context) error {
 	return c.use(out, func(p *partitions, out grainPrinter) error {
 		partition := p.ofGrain(c.Identity)
 		if !c.Yes {
-			report, err := p.inspect(partition,
-				grainadmin.Inspection{Subject: grainadmin.State, Kind: c.Kind, Identity: &c.Identity})
+			report, err := p.inspect(partition, grainadmin.Inspection{
+				Subject: grainadmin.State, Kind: c.Kind, Identity: &c.Identity,
+			})
 			return out.plan(report, err, actionWords[action].plan)
 		}
 		report, err := p.change(partition,

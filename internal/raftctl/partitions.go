@@ -71,7 +71,8 @@ func (p *partitions) cutPartition(text string) (partition int, rest string, ok b
 
 func (p *partitions) inspect(partition int, i grainadmin.Inspection) (grainadmin.Report, error) {
 	data, _ := json.Marshal(i) // it has only plain fields
-	return p.ask(partition, &raftpb.InspectGrains{Group: p.groups[partition].name, Inspection: data})
+	return p.ask(partition,
+		&raftpb.InspectGrains{Group: p.groups[partition].name, Inspection: data})
 }
 
 func (p *partitions) change(partition int, c grainadmin.Change) (grainadmin.Report, error) {
@@ -114,7 +115,8 @@ func (p *partitions) askLeader(
 		return report, g.err
 	}
 	if g.Leader == nil {
-		return report, fmt.Errorf("%w: no member leads: see raftctl status --all", raft.ErrNotLeader)
+		return report, fmt.Errorf("%w: no member leads: see raftctl status --all",
+			raft.ErrNotLeader)
 	}
 	if release := raftstatus.ReleaseOf(g.Leader); release == "0.4" || release == "0.5" {
 		return report, fmt.Errorf("its leader at %s runs raftactor %s, which lacks this command: "+
@@ -155,7 +157,8 @@ func (p *partitions) list(
 	for shown := 0; partition < end; {
 		if pages.Limit > 0 {
 			if i.Limit = int(pages.Limit) - shown; i.Limit <= 0 {
-				return fmt.Sprint(partition, "-", base64.RawURLEncoding.EncodeToString(i.From)), failures
+				from := base64.RawURLEncoding.EncodeToString(i.From)
+				return fmt.Sprint(partition, "-", from), failures
 			}
 		}
 		report, err := p.inspect(partition, i)

@@ -50,7 +50,7 @@ type commands struct {
 		Messages listMessagesCommand `cmd:"" help:"List the messages that wait or fail."`
 		Retry    messageCommand      `cmd:"" help:"Run a failing or hanging message again now."`
 		Skip     messageCommand      `cmd:"" help:"Drop a message, or one tick of a reminder."`
-		Drop     messageCommand      `cmd:"" help:"Drop a message, or a reminder with all its ticks."`
+		Drop     messageCommand      `cmd:"" help:"Drop a message, or a reminder with all ticks."`
 	} `cmd:"" help:"Look at durable grains, or mend one."`
 	Transfer transferCommand `cmd:"" help:"Make another member the leader."`
 	Snapshot snapshotCommand `cmd:"" help:"Make a member save its state now."`

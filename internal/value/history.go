@@ -73,12 +73,13 @@ type missedError struct {
 
 // missed returns the error for the commands after an index, up to floor.
 func missed(reason string, after, floor raft.Index) error {
-	return &missedError{reason, &raft.CompactedError{Requested: after + 1, FirstAvailable: floor + 1}}
+	indices := &raft.CompactedError{Requested: after + 1, FirstAvailable: floor + 1}
+	return &missedError{reason, indices}
 }
 
 func (e *missedError) Error() string {
-	return fmt.Sprintf("%s: it needs index %d, and the oldest available one is %d: read the state, "+
-		"and subscribe again; Options.HistoryBytes lets members keep more commands",
+	return fmt.Sprintf("%s: it needs index %d, and the oldest available one is %d: read the "+
+		"state, and subscribe again; Options.HistoryBytes lets members keep more commands",
 		e.reason, e.indices.Requested, e.indices.FirstAvailable)
 }
 

@@ -127,7 +127,8 @@ func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (
 	own := &m.replica
 	err = own.follow(ctx, m.commands(ctx, after), func(c raft.Command, change Change) bool {
 		own.Index = c.Index
-		a := extension.Applied{Command: c, Result: to.encoding.encodeResult(change.Result, change.Err)}
+		result := to.encoding.encodeResult(change.Result, change.Err)
+		a := extension.Applied{Command: c, Result: result}
 		cursor.Release(to.handled())
 		m.ring.Append(a)
 		failure = to.send(&a, own.origin)

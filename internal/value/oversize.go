@@ -11,7 +11,9 @@ import (
 // encodeWithin is EncodeCommand, but stops at a size that the receiver would certainly reject. It
 // calls receiverLimit only for an encoding above usualBytesMax, because a client may have to
 // connect for the answer.
-func (e *Encoding) encodeWithin(v any, usualBytesMax int, receiverLimit func() int) ([]byte, error) {
+func (e *Encoding) encodeWithin(
+	v any, usualBytesMax int, receiverLimit func() int,
+) ([]byte, error) {
 	if e.own != nil {
 		return e.own.Marshal(v)
 	}
@@ -21,7 +23,8 @@ func (e *Encoding) encodeWithin(v any, usualBytesMax int, receiverLimit func() i
 	}
 	limit := receiverLimit()
 	if limit > usualBytesMax {
-		if data, err = e.settings.MarshalCommandWithin(v, limit); !errors.Is(err, codec.ErrTooLarge) {
+		data, err = e.settings.MarshalCommandWithin(v, limit)
+		if !errors.Is(err, codec.ErrTooLarge) {
 			return data, err
 		}
 	}

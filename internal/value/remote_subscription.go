@@ -123,7 +123,9 @@ func (r *remote) subscribeAfter(to *subscriber, index raft.Index, starts *starts
 
 // resume continues after an index for which this process has no mirror. Without a history, the
 // present state serves if no command has followed the index.
-func (r *remote) resume(ctx context.Context, to *subscriber, after raft.Index, release func()) error {
+func (r *remote) resume(
+	ctx context.Context, to *subscriber, after raft.Index, release func(),
+) error {
 	defer release()
 	status, err := r.askForHistory(ctx)
 	if err != nil {

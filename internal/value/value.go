@@ -49,8 +49,8 @@ type source interface {
 	whileCorrect(ctx context.Context, stream func(context.Context) error) error
 	// explainEnd returns the error with which a stream of commands ends for the caller.
 	explainEnd(error) error
-	// subscribe fixes the start of a subscription, or adds it to starts until it has found one. seen
-	// is the state that the actor is reading, or nil. It runs in a turn of the actor.
+	// subscribe fixes the start of a subscription, or adds it to starts until it has found one.
+	// seen is the state that the actor is reading, or nil. It runs in a turn of the actor.
 	subscribe(to *subscriber, seen *view, starts *starts) subscription
 	// subscribeAfter is subscribe for the commands after an index.
 	subscribeAfter(to *subscriber, index raft.Index, starts *starts) subscription

@@ -39,7 +39,9 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	a.sessions, sessions.DropsData = sessions, a.sessions.DropsData
 	restored := &Restored{Index: meta.Index, Bytes: state.Size(), IsKept: a.hasStateOf(m)}
 	if reader, ok := a.machine.(extension.HistoryReader); ok {
-		reader.BeforeRestore(extension.Position{Index: meta.Index, Term: meta.Term, Time: meta.Time})
+		reader.BeforeRestore(extension.Position{
+			Index: meta.Index, Term: meta.Term, Time: meta.Time,
+		})
 	}
 	if !restored.IsKept {
 		restored.Err = CallMachine("Restore", func() error { return a.machine.Restore(own) })

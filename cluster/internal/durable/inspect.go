@@ -115,7 +115,7 @@ func (h *host) grainProblems() map[string]string {
 	}
 	for _, t := range h.turns {
 		if age := time.Since(t.began); age > h.service.Patience {
-			problems[t.grain.key()] = fmt.Sprint("it has been in one turn for ", age.Round(time.Second))
+			problems[t.grain.key()] = fmt.Sprint("its turn has run for ", age.Round(time.Second))
 		}
 	}
 	return problems

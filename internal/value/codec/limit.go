@@ -18,7 +18,8 @@ var ErrTooLarge = errors.New("the encoding is too large")
 func (s Settings) MarshalCommandWithin(v any, bytesMax int) ([]byte, error) {
 	s.limit = sizeLimit(max(bytesMax, quick.BytesLimit))
 	data, err := s.MarshalCommand(v)
-	if len(data)-1 == bytesMax { // up to 0.5, a command without times had no stamp, and was accepted
+	// Up to 0.5, a command without times had no stamp, and so was within the limit.
+	if len(data)-1 == bytesMax {
 		if p, _, _ := rootOf(v); !p.encodesTimes(map[*plan]bool{}) {
 			data = data[:len(data)-len(s.stampOf(p))]
 		}
