@@ -21,7 +21,7 @@ import (
 //
 // Whether a tail is torn or damaged depends on whether the machine has been restarted, so the
 // result is more precise on the machine of the store.
-func Inspect(dir string) (*Inspection, error) { return inspect(vfs.OS{}, dir) }
+func Inspect(dir string) (*Inspection, error) { return inspect(vfs.ForTools(dir), dir) }
 
 // inspect reads a store with faults twice: those of a store in use are elsewhere the second time,
 // since they come from segments that were released meanwhile.
@@ -49,7 +49,7 @@ func common[E error](a, b []E) []E {
 // Dump is Inspect, and calls visit with all records of the log in order. An error of visit ends it.
 // What a running store does meanwhile may look like damage.
 func Dump(dir string, visit func(*RecordInfo) error) (*Inspection, error) {
-	return inspectOnce(vfs.OS{}, dir, visit)
+	return inspectOnce(vfs.ForTools(dir), dir, visit)
 }
 
 func inspectOnce(fs vfs.FS, dir string, visit func(*RecordInfo) error) (*Inspection, error) {

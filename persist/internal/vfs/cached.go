@@ -70,3 +70,19 @@ func (f cachedFile) Truncate(size int64) error {
 }
 
 func (f cachedFile) Sync() error { return f.cache.Sync(f.id, f.File.Sync) }
+
+// ForTools returns the file system with which an operator's tools see a directory. It is [OS], but
+// has the boot ID of a simulated host, so that the tools judge the end of a log as its store does.
+func ForTools(dir string) FS {
+	if c, isSimulated := Of(dir).(cached); isSimulated {
+		return booted{id: c.BootID()}
+	}
+	return OS{}
+}
+
+type booted struct {
+	OS
+	id string
+}
+
+func (b booted) BootID() string { return b.id }
