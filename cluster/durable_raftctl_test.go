@@ -186,7 +186,7 @@ func TestRaftctlRestartsAGrainThatHangsInACallOrInItsStart(t *testing.T) {
 		o.expect(1, "grains restart", "retry", id, "--yes")
 		for _, identity := range []string{"ann", "cy"} {
 			o.expect(0, "Nothing has been changed", "restart", "account", identity)
-			o.expect(0, "in one turn", "restart", "account", identity, "--yes")
+			o.expect(0, "its turn has run", "restart", "account", identity, "--yes")
 			time.Sleep(time.Second)
 			o.expect(0, `{"Balance":1}`, "show", "account", identity)
 		}
