@@ -12,16 +12,11 @@ import (
 )
 
 // A participant is the actor between the screen and the group. It proposes the user's messages, and
-// subscribes to those of all users.
+// subscribes to those of all users. A restart keeps it, so that it resumes where the screen is.
 type participant struct {
 	chat *chat
 	show func(tea.Msg)
-	*progress
-}
-
-// progress is what the screen has. It outlives the restarts of the participant.
-type progress struct {
-	// shown is the number of the last line, and index that of the last command, or 0.
+	// shown is the number of the last line on the screen, and index that of the last command, or 0.
 	shown int
 	index uint64
 }

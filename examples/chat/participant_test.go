@@ -17,7 +17,7 @@ func TestAParticipantThatRestartsShowsEachLineOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close(t.Context())
-	numbers, shown, hasFailed := make(chan int, 10), new(progress), false
+	numbers, hasFailed := make(chan int, 10), false
 	show := func(m tea.Msg) {
 		lines, _ := m.([]line)
 		for _, l := range lines {
@@ -28,9 +28,8 @@ func TestAParticipantThatRestartsShowsEachLineOnce(t *testing.T) {
 			numbers <- l.Number
 		}
 	}
-	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
-		return &participant{chat: c, show: show, progress: shown}
-	}))
+	p := &participant{chat: c, show: show}
+	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return p }))
 	defer system.Root.Stop(pid)
 	for want := 1; want <= 4; want++ {
 		system.Root.Send(pid, message{"ann", "hello"})

@@ -19,10 +19,8 @@ func run(ctx context.Context, system *actor.ActorSystem, s *screen) error {
 	}
 	program := tea.NewProgram(s, options...)
 	context.AfterFunc(ctx, program.Quit)
-	shown := new(progress)
-	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
-		return &participant{chat: s.chat, show: program.Send, progress: shown}
-	}))
+	p := &participant{chat: s.chat, show: program.Send}
+	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return p }))
 	defer system.Root.Stop(pid)
 	s.tell = func(m message) { system.Root.Send(pid, m) }
 	if s.isPipe {
