@@ -58,6 +58,9 @@ func (v *view) next(s *state) *view {
 	for kind := range s.Shards {
 		next.hasHad[kind] = true
 	}
+	for _, kind := range next.copies.Catalog.Kinds() { // a site may precede the lease of its process
+		next.hasHad[kind] = true
+	}
 	var suspicions []epoch
 	for _, p := range s.Processes {
 		if p.HasEnded {

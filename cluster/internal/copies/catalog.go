@@ -264,7 +264,7 @@ func (v View) Routes() []durable.Route {
 // serving, unless the caller expects some.
 func (v View) IsServing(expectsKinds bool) bool {
 	if !expectsKinds && len(v.Kinds()) == 0 {
-		return true
+		return len(v.Sites) == 0 || len(v.Running) > 0 // otherwise the first lease is still to come
 	}
 	if len(v.Partitions) == 0 {
 		return false
