@@ -96,7 +96,7 @@ func (w *stopWarnings) addNextStart(address string, members []*raftpb.Status) {
 	warn(raftpb.Problem_TRANSPORT, "unusable certificate files")
 	for _, s := range members {
 		for _, p := range s.GetProblems() {
-			if keeper.PreventsStart(p, s.Release == raftstatus.Release) {
+			if keeper.PreventsStart(p, !raftstatus.IsBefore06(s)) {
 				w.addStartObstacle(address, fmt.Sprintf("group %q: %s", s.Group, p.Detail))
 				return
 			}

@@ -9,7 +9,7 @@ import (
 
 // Release is the release of this library, as the changelog names it. Between two releases, it is
 // the next one, because any commit may become that release.
-const Release = "0.6"
+const Release = "0.7"
 
 // ReleaseOf returns the release of the member with a status. Up to 0.4, a status does not name it.
 // Release 0.5 calls itself "0.5-dev".
@@ -20,3 +20,6 @@ func ReleaseOf(s *raftpb.Status) string {
 	}
 	return cmp.Or(release, "0.4")
 }
+
+// IsBefore06 reports whether the member with a status runs release 0.5 or an earlier one.
+func IsBefore06(s *raftpb.Status) bool { return s.Release == "" || ReleaseOf(s) == "0.5" }

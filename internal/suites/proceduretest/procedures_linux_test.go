@@ -24,7 +24,7 @@ import (
 var every = flag.Bool("every", false, "run each procedure with each program that it applies to")
 
 // The commits of the release from which the upgrade begins, and of 0.4.
-const lastRelease, release04 = "bfb7623", "3265f50"
+const lastRelease, release04 = "bbe0dff", "3265f50"
 
 // The modes of the program.
 const one, many, grains = "one", "many", "grains"

@@ -110,7 +110,7 @@ var imports = map[string]string{
 	"internal/suites/outsidetest":   "actor persist remote",
 	"internal/suites/plantedtest":   "raftactortest",
 	"internal/suites/proceduretest": "internal/harness/proctest",
-	"internal/suites/repotest":      "",
+	"internal/suites/repotest":      "protobuf",
 
 	"internal/value": "actor internal/platform internal/contract internal/group " +
 		"internal/member protoactor hclog",
