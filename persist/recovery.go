@@ -38,7 +38,7 @@ type TailInfo = replay.Tail
 // read and found valid.
 func (s *Store) recover() error {
 	started := time.Now()
-	s.logger.Info("recovering", "dir", s.dir)
+	s.logger.Debug("opening the store", "dir", s.dir)
 	earlyTail, err := s.migrate()
 	if err != nil {
 		return err
@@ -102,8 +102,10 @@ func (s *Store) recover() error {
 		Members: len(s.members), Segments: len(log.Segments), Batches: log.Batches,
 		Bytes: log.Bytes, Took: time.Since(started), TailDropped: cmp.Or(earlyTail, log.Tail),
 	}
-	s.logger.Info("store opened", "dir", s.dir, "members", len(s.members),
-		"segments", len(log.Segments), "bytes", log.Bytes, "took", s.recovery.Took)
+	if len(log.Segments) > 0 { // a new store has nothing to report
+		s.logger.Info("store opened", "dir", s.dir, "members", len(s.members),
+			"segments", len(log.Segments), "bytes", log.Bytes, "took", s.recovery.Took)
+	}
 	if t := s.recovery.TailDropped; t != nil {
 		s.logger.Warn("dropped the incomplete end of the log",
 			"dir", s.dir, "file", t.File, "offset", t.Offset, "bytes", t.Bytes)

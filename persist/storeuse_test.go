@@ -339,8 +339,12 @@ func TestRecoveryIsLogged(t *testing.T) {
 	var text strings.Builder
 	opts := quiet()
 	opts.Logger = hclog.New(&hclog.LoggerOptions{Output: &text, Level: hclog.Info})
-	must(t, mustOpen(t, t.TempDir(), opts).Close())
-	for _, part := range []string{"recovering:", "store opened:", "took="} {
+	dir := t.TempDir()
+	if must(t, mustOpen(t, dir, opts).Close()); text.Len() > 0 {
+		t.Errorf("a new store logs %s", &text)
+	}
+	must(t, mustOpen(t, dir, opts).Close())
+	for _, part := range []string{"store opened:", "took="} {
 		if !strings.Contains(text.String(), part) {
 			t.Errorf("%q is not in the log: %s", part, &text)
 		}

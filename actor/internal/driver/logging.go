@@ -1,6 +1,9 @@
 package driver
 
 import (
+	"context"
+	"log/slog"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/internal/config"
@@ -18,4 +21,14 @@ func newMemberLogger(
 	to := &stats.LogRecorder{Handler: handler}
 	run := queueGo(cfg, system, "log")
 	return async.NewLogger(to, system, counters.RecordDroppedNotice, run), to
+}
+
+// infoUnlessAlone logs a step of an election. A member without peers always wins, so its steps are
+// only among its events, and in a debug log.
+func (c *core) infoUnlessAlone(message string, args ...any) {
+	level := slog.LevelInfo
+	if members := c.node.Configuration().Members; len(members) == 1 && members[0].ID == c.cfg.ID {
+		level = stats.LevelEvent
+	}
+	c.logger.Log(context.Background(), level, message, args...)
 }

@@ -91,13 +91,21 @@ func memberList(c node.Configuration) string {
 // started logs the start of the member.
 func (n *notices) started() {
 	n.logged, n.startIndex = n.node.Configuration(), n.node.Status().LastIndex
-	n.logger.Info("member started", "term", uint64(n.node.Term()), "last-index",
-		uint64(n.startIndex), "members", memberList(n.logged))
+	log := n.logger.Info
+	if n.logged.Group == 0 { // the record of the founding follows
+		log = n.infoUnlessAlone
+	}
+	log("member started", "term", uint64(n.node.Term()), "last-index", uint64(n.startIndex),
+		"members", memberList(n.logged))
 }
 
 // leaderChanged reports a new leader, or the loss of one.
 func (n *notices) leaderChanged(a *node.LeaderChanged) {
-	n.logger.Info(stats.LeaderChanged, "leader", uint64(a.Leader), "term", uint64(a.Term))
+	if a.Leader == node.None {
+		n.infoUnlessAlone(stats.LeaderLost, "term", uint64(a.Term))
+	} else {
+		n.infoUnlessAlone(stats.LeaderChanged, "leader", uint64(a.Leader), "term", uint64(a.Term))
+	}
 	n.leader = event.LeaderChanged{
 		Group: n.cfg.Group, Member: n.cfg.ID, Leader: a.Leader,
 		Term: a.Term,

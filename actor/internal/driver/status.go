@@ -84,7 +84,7 @@ func (p *publishedStatus) update() {
 	if now.Role != p.now.Role { // elections that change no leader are for Debug
 		log := p.logger.Debug
 		if now.Role == node.Leader || p.now.Role == node.Leader {
-			log = p.logger.Info
+			log = p.infoUnlessAlone
 		}
 		log("role changed", "role", now.Role.String(), "term", uint64(now.Term))
 	}

@@ -14,11 +14,14 @@ import (
 // LogRecordsMax is the number of log records in a [Status].
 const LogRecordsMax = 64
 
-// LeaderChanged is the message of the log record whose attributes "leader" and "term" become the
-// fields of its event.
-const LeaderChanged = "leader changed"
+// The attributes "leader" and "term" of the log records with these messages become the fields of
+// their events.
+const LeaderChanged, LeaderLost = "leader changed", "no leader is known"
 
-// A LogRecorder is a slog.Handler that keeps the latest records from level Info on, and passes
+// LevelEvent is for a record that is Info among the member's events, and Debug in the log.
+const LevelEvent = slog.LevelInfo - 1
+
+// A LogRecorder is a slog.Handler that keeps the latest records from LevelEvent on, and passes
 // on those that the next handler wants.
 type LogRecorder struct {
 	slog.Handler
@@ -29,13 +32,16 @@ type LogRecorder struct {
 
 // Enabled implements [slog.Handler].
 func (e *LogRecorder) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelInfo || e.Handler.Enabled(ctx, level)
+	return level >= LevelEvent || e.Handler.Enabled(ctx, level)
 }
 
 // Handle implements [slog.Handler].
 func (e *LogRecorder) Handle(ctx context.Context, r slog.Record) error {
-	if r.Level >= slog.LevelInfo {
+	if r.Level >= LevelEvent {
 		e.add(r)
+	}
+	if r.Level == LevelEvent {
+		r.Level = slog.LevelDebug
 	}
 	if !e.Handler.Enabled(ctx, r.Level) {
 		return nil
@@ -54,7 +60,7 @@ func (e *LogRecorder) add(r slog.Record) {
 	defer e.mu.Unlock()
 	e.number++
 	e.latest = append(e.latest, &raftpb.Event{
-		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: r.Level.String(),
+		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: max(r.Level, slog.LevelInfo).String(),
 		Text: WireText(text.String()), LeaderChange: leaderChangeIn(r),
 	})
 	if len(e.latest) > LogRecordsMax {
@@ -62,9 +68,9 @@ func (e *LogRecorder) add(r slog.Record) {
 	}
 }
 
-// leaderChangeIn returns nil unless a record is that of [LeaderChanged].
+// leaderChangeIn returns nil unless a record is that of [LeaderChanged] or [LeaderLost].
 func leaderChangeIn(r slog.Record) *raftpb.Event_LeaderChange {
-	if r.Message != LeaderChanged {
+	if r.Message != LeaderChanged && r.Message != LeaderLost {
 		return nil
 	}
 	change := &raftpb.Event_LeaderChange{}

@@ -38,7 +38,7 @@ func (p *peer) setReachable(kind connKind, system string) {
 	p.contact, p.refusal = contactReachable, ""
 	p.mu.Unlock()
 	if before != contactReachable {
-		p.t.cfg.Logger.Info("peer is reachable", "system", system, "address", p.address)
+		p.t.cfg.Logger.Info("peer is reachable", "peer", system, "address", p.address)
 		p.t.cfg.Publish(PeerReachable{System: system, Address: p.address})
 	}
 }

@@ -24,7 +24,8 @@ type warning struct{ message, source, reason string }
 // WarnRejected logs that a connection was rejected. Systems try again and again, so it logs each
 // host and reason once in a while. It reports whether it has logged this one.
 func (t *Transport) WarnRejected(from net.Addr, err error) (isNew bool) {
-	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) ||
+		errors.Is(err, syscall.EPIPE) {
 		t.cfg.Logger.Debug("connection closed during the handshake", "from", from.String(), "error",
 			err)
 		return false // perhaps by a load balancer that checks the port
