@@ -72,7 +72,7 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, er
 func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
-	finish := reenter.OrderedCallback(ctx, &p.asks, done)
+	finish, _ := reenter.OrderedCallback(ctx, &p.asks, done)
 	timeout := tracing.WithMessage(p.askTimeout.Context(), ctx)
 	switch {
 	case failure == nil:

@@ -60,7 +60,7 @@ func (v *Value) subscribe(
 	if stopEarlier := v.subscribers.Get(instance); stopEarlier != nil {
 		(*stopEarlier)()
 	}
-	life, cancel := context.WithCancel(instance.Life())
+	life, cancel := context.WithCancel(instance.Subscribing())
 	remove := v.subscribers.Set(instance, &cancel)
 	stream := instance.Stream(life)
 	s := begin(&subscriber{

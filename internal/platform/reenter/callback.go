@@ -22,7 +22,8 @@ const (
 // instance has ended by then. Call finish exactly once, on any goroutine. It does not block, and
 // the turns follow in the order of the calls. If done is nil, so is finish.
 func Callback[T any](ctx actor.Context, done func(T, error)) (finish func(T, error)) {
-	return OrderedCallback(ctx, nil, done)
+	finish, _ = OrderedCallback(ctx, nil, done)
+	return finish
 }
 
 // An Order identifies, by its address, a series of requests whose callbacks keep their order.
@@ -33,16 +34,18 @@ type Order struct {
 }
 
 // OrderedCallback is [Callback] for a request of a series. Its turn follows the turns of the
-// actor's earlier requests in that series, whichever has its outcome first.
+// actor's earlier requests in that series, whichever has its outcome first. It also returns the
+// callback's instance, or nil if done is nil.
 func OrderedCallback[T any](
 	ctx actor.Context, order *Order, done func(T, error),
-) (finish func(T, error)) {
+) (finish func(T, error), _ *Instance) {
 	if done == nil {
-		return nil
+		return nil, nil
 	}
 	i := Of(ctx)
 	c := &callback[T]{turn: turn{instance: i, order: order}, done: done}
 	c.awaited.Store(1)
+	i.pending++
 	if order != nil {
 		c.follow(i.lastTurns[order])
 		i.lastTurns[order] = &c.turn
@@ -52,9 +55,9 @@ func OrderedCallback[T any](
 	}
 	c.wakeUp.add(i.ctx, c.call)
 	if i.failures >= promptFailuresMax {
-		return c.finishRetry
+		return c.finishRetry, i
 	}
-	return c.finish
+	return c.finish, i
 }
 
 // A callback is a function with the outcome that it will get.
@@ -90,6 +93,10 @@ func (c *callback[T]) call(any, error) {
 	if !i.isAlive() {
 		return
 	}
+	if i.hasFailed() {
+		i.postpone(c.call)
+		return
+	}
 	if isEarly := c.awaited.Add(1) > 1; isEarly {
 		c.wakeUp = i.newWakeUp()
 		c.wakeUp.add(i.ctx, c.call)
@@ -109,7 +116,11 @@ func (c *callback[T]) call(any, error) {
 	} else {
 		i.failures++
 	}
+	i.pending--
+	defer i.stopIfDrained()
+	i.hasPanicked = true // for a mailbox without a guard
 	c.done(c.result, c.err)
+	i.hasPanicked = false
 }
 
 // A turn of an actor waits for an outcome, and maybe for an earlier turn of its series.

@@ -101,7 +101,7 @@ func finishSeries(t *testing.T, order []int, burst int, d actor.Dispatcher) (got
 			if _, ok := ctx.Message().(int); !ok {
 				return
 			}
-			finishers = append(finishers, OrderedCallback(ctx, series, func(n int, _ error) {
+			finishers = append(finishers, orderedCallback(ctx, series, func(n int, _ error) {
 				if got = append(got, n); ctx.Message() != n {
 					t.Errorf("callback %d has the message %v", n, ctx.Message())
 				}
@@ -142,7 +142,7 @@ func TestASeriesGoesOnAfterCallbacksThatAskAgainAndPanic(t *testing.T) {
 			var got []int
 			var ask func(ctx actor.Context)
 			ask = func(ctx actor.Context) {
-				finishers = append(finishers, OrderedCallback(ctx, series, func(n int, _ error) {
+				finishers = append(finishers, orderedCallback(ctx, series, func(n int, _ error) {
 					got = append(got, n)
 					ask(ctx)
 					panic("on purpose")
@@ -161,7 +161,7 @@ func TestASeriesGoesOnAfterCallbacksThatAskAgainAndPanic(t *testing.T) {
 			synctest.Wait()
 			for n := 0; n < min(count, len(finishers)); n++ {
 				finishers[n](n, nil)
-				synctest.Wait()
+				time.Sleep(resumePauseMax)
 			}
 			if len(got) != count || !slices.IsSorted(got) {
 				t.Errorf("%s dispatcher: got %v, want the numbers below %d", name, got, count)
@@ -183,7 +183,7 @@ func TestCallbacksOfASeriesShareTheirFutures(t *testing.T) {
 			first = atomic.LoadUint64(&system.ProcessRegistry.SequenceID)
 			finishers := make([]func(int, error), count)
 			for i := range finishers {
-				finishers[i] = OrderedCallback(ctx, series, func(int, error) { called++ })
+				finishers[i] = orderedCallback(ctx, series, func(int, error) { called++ })
 			}
 			for i, finish := range finishers {
 				finish(i, nil)
@@ -294,3 +294,8 @@ func expectNoFuture(t *testing.T, system *actor.ActorSystem) {
 }
 
 func isFuture(id string) bool { return strings.HasPrefix(id, "future") }
+
+func orderedCallback(ctx actor.Context, order *Order, done func(int, error)) func(int, error) {
+	finish, _ := OrderedCallback(ctx, order, done)
+	return finish
+}

@@ -2,13 +2,17 @@ package reenter
 
 import (
 	"context"
+	"reflect"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/platform/private"
 )
 
-// An Instance is an actor from one start to its next restart or its end. Only Life is safe for
-// concurrent use: call the other methods in the actor's turns.
+// An Instance is an actor from one start to its next restart or its end. Only Life and
+// Subscribing are safe for concurrent use: call the other methods in the actor's turns.
 type Instance struct {
 	ctx    actor.Context
 	system *actor.ActorSystem
@@ -16,10 +20,24 @@ type Instance struct {
 	actor actor.Actor
 	// process is nil if the actor had stopped already.
 	process *actor.ActorProcess
+	// stopping is the process's flag for a call of Stop. It and guard may be nil.
+	stopping *atomic.Int32
+	guard    *guard
 	// watcher gets the actor's Terminated.
 	watcher *actor.PID
 	life    context.Context
 	end     context.CancelFunc
+	// subscribing ends with life, or when the actor is poisoned.
+	subscribing context.Context
+	unsubscribe context.CancelFunc
+
+	// hasPanicked: the suspension for a panic may still be on its way to the mailbox.
+	hasPanicked bool
+	// resumed has the turns that wait for the supervisor, or is nil.
+	resumed *wakeUp
+	// pending counts the callbacks that have not run. isDraining: the actor stops after the last.
+	pending    int
+	isDraining bool
 
 	run run
 	// lastTurns has the newest turn of each series with pending callbacks.
@@ -38,12 +56,19 @@ func Of(ctx actor.Context) *Instance {
 	i := &Instance{ctx: ctx, system: system, actor: ctx.Actor(), process: process}
 	i.lastTurns = map[*Order]*turn{}
 	i.life, i.end = context.WithCancel(context.Background())
+	i.subscribing, i.unsubscribe = context.WithCancel(i.life)
+	if process != nil {
+		i.stopping, i.guard = private.Flag(reflect.ValueOf(process).Elem(), "dead"), installGuard(i)
+	}
 	all.add(i)
 	return i
 }
 
 // Life returns a context that ends with the instance.
 func (i *Instance) Life() context.Context { return i.life }
+
+// Subscribing returns a context that ends with the instance, or with its subscriptions.
+func (i *Instance) Subscribing() context.Context { return i.subscribing }
 
 // await returns a wake-up that has then called.
 func (i *Instance) await(then func()) *wakeUp {
@@ -68,14 +93,16 @@ func (i *Instance) whileAlive(then func()) func(any, error) {
 	}
 }
 
-// isAlive reports whether the instance lives. It ends one whose restart no event has announced: that
-// of a sibling, or by a supervisor of the application.
+// isAlive reports whether the instance lives. It ends one that is about to stop, and one whose
+// restart no event has announced: that of a sibling, or by a supervisor of the application.
 func (i *Instance) isAlive() bool {
-	if isReplaced(i.actor, i.ctx.Actor()) {
+	if i.isStopping() || isReplaced(i.actor, i.ctx.Actor()) {
 		i.end()
 	}
 	return i.life.Err() == nil
 }
+
+func (i *Instance) isStopping() bool { return i.stopping != nil && i.stopping.Load() != 0 }
 
 // isReplaced reports whether the producer has returned another actor. It compares the addresses in
 // the interfaces, because == panics for functions and for some structs.

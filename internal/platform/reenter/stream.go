@@ -53,7 +53,7 @@ type Stream struct {
 	continueRun func()
 }
 
-// Stream returns a stream that ends with ctx, which must end with the instance.
+// Stream returns a stream that ends with ctx, which must end with [Instance.Subscribing].
 func (i *Instance) Stream(ctx context.Context) *Stream {
 	s := &Stream{instance: i, ctx: ctx, taken: make(chan struct{}, 1)}
 	s.idle, s.continueRun = i.await(s.beginRun), i.repeater(s.deliver)
@@ -105,19 +105,6 @@ func (s *Stream) resume(w *wakeUp) {
 	}
 }
 
-// awaitSupervisor waits until an actor that has panicked takes messages from its mailbox again.
-// Continuations do not wait for that.
-func (s *Stream) awaitSupervisor() {
-	i := s.instance
-	for s.ctx.Err() == nil {
-		future := actor.NewFuture(i.ctx.ActorSystem(), time.Second)
-		touch := &actor.MessageEnvelope{Message: &actor.Touch{}, Sender: future.PID()}
-		if i.process.SendUserMessage(i.ctx.Self(), touch); future.Wait() == nil {
-			return
-		}
-	}
-}
-
 // beginRun runs in a turn of the actor, as do all methods below.
 func (s *Stream) beginRun() {
 	async.GrowStack()
@@ -126,36 +113,38 @@ func (s *Stream) beginRun() {
 }
 
 func (s *Stream) deliver() {
-	if !s.hasNext() {
+	i := s.instance
+	switch {
+	case !s.hasNext():
+		return
+	case i.hasFailed():
+		i.postpone(i.whileAlive(s.beginRun))
+		return
+	case i.run.isPaused:
+		i.run.paused = append(i.run.paused, s)
 		return
 	}
-	if r := &s.instance.run; r.isPaused {
-		r.paused = append(r.paused, s)
-		return
-	}
-	message, hasPanicked := s.batch[s.next].Value, true
+	message := s.batch[s.next].Value
 	s.batch[s.next].Value = nil
 	s.next++
-	defer func() { s.proceed(hasPanicked) }()
+	defer s.proceed()
+	i.hasPanicked = true // for a mailbox without a guard
 	// A decorated context does not lead to the middleware and the receive timeout.
-	if invoker, ok := s.instance.ctx.(actor.MessageInvoker); ok {
+	if invoker, ok := i.ctx.(actor.MessageInvoker); ok {
 		invoker.InvokeUserMessage(message)
 	} else {
-		s.instance.ctx.Receive(actor.WrapEnvelope(message))
+		i.ctx.Receive(actor.WrapEnvelope(message))
 	}
-	hasPanicked = false
+	i.hasPanicked = false
 }
 
 // proceed asks for the next turn. It is a new one, so that a Stop in this one comes first.
-func (s *Stream) proceed(hasPanicked bool) {
+func (s *Stream) proceed() {
 	i := s.instance
-	if i.run.count() && !hasPanicked {
+	if i.run.count() {
 		i.pauseRun()
 	}
 	switch {
-	case hasPanicked:
-		w := i.await(s.beginRun)
-		go func() { s.awaitSupervisor(); s.resume(w) }()
 	case !s.hasNext():
 	case i.run.isPaused:
 		i.run.paused = append(i.run.paused, s)

@@ -1,0 +1,76 @@
+package reenter
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// A panic suspends the actor's mailbox until its supervisor decides. But continuations are system
+// messages, which a suspended mailbox still delivers, and the suspension queues behind them. So
+// each turn of this package first asks whether the instance has failed, and then waits here.
+
+// resumePauseMax limits the time between two looks at a suspended mailbox.
+const resumePauseMax = 64 * time.Millisecond
+
+func (i *Instance) hasFailed() bool {
+	return i.resumed != nil || i.hasPanicked || i.guard.isSuspended()
+}
+
+// postpone has a turn of a failed instance repeated if the supervisor resumes that.
+func (i *Instance) postpone(turn func(any, error)) {
+	if i.resumed == nil {
+		i.resumed = i.newWakeUp()
+		i.awaitSupervisor()
+	}
+	i.resumed.add(i.ctx, turn)
+}
+
+// awaitSupervisor asks for a turn that follows the suspensions of all panics so far.
+func (i *Instance) awaitSupervisor() {
+	i.hasPanicked = false
+	w := i.await(func() {
+		if i.hasPanicked || i.guard.isSuspended() {
+			i.awaitSupervisor()
+			return
+		}
+		resumed := i.resumed
+		i.resumed = nil
+		resumed.complete()
+	})
+	if i.guard != nil {
+		i.guard.afterResume(i.life, time.Millisecond, w.complete)
+		return
+	}
+	self := i.ctx.Self()
+	go func() {
+		if i.touch(self) {
+			w.complete()
+		}
+	}()
+}
+
+// afterResume calls f when the mailbox is not suspended, unless ctx ends before.
+func (g *guard) afterResume(ctx context.Context, pause time.Duration, f func()) {
+	switch {
+	case ctx.Err() != nil:
+	case g.isSuspended():
+		time.AfterFunc(pause, func() { g.afterResume(ctx, min(2*pause, resumePauseMax), f) })
+	default:
+		f()
+	}
+}
+
+// touch waits until an actor without a guard takes a message from its mailbox, and reports whether
+// the instance still lives.
+func (i *Instance) touch(self *actor.PID) bool {
+	for i.life.Err() == nil {
+		future := actor.NewFuture(i.system, time.Second)
+		touch := &actor.MessageEnvelope{Message: &actor.Touch{}, Sender: future.PID()}
+		if i.process.SendUserMessage(self, touch); future.Wait() == nil {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,99 @@
+package reenter
+
+import (
+	"reflect"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/private"
+)
+
+// A guard stands between a mailbox of Proto.Actor and its actor, and sees what no API shows: a
+// panic at once, and the pill of [Poison] before the actor would stop for it. It lasts as long as
+// the actor, whose turns own it.
+type guard struct {
+	actor.MessageInvoker
+	// suspended is the mailbox's flag. Any goroutine may read it.
+	suspended *atomic.Int32
+	// instance is the latest one.
+	instance *Instance
+	// isDraining: the pill has arrived.
+	isDraining bool
+}
+
+// installGuard gives the actor of an instance a guard, unless it has one. It returns nil if the
+// actor's mailbox is not Proto.Actor's.
+func installGuard(i *Instance) *guard {
+	invoker, suspended := mailboxFields(i.process)
+	if invoker == nil || suspended == nil || *invoker == nil { // nil before the actor's start
+		return nil
+	}
+	g, ok := (*invoker).(*guard)
+	if !ok {
+		g = &guard{MessageInvoker: *invoker, suspended: suspended}
+		*invoker = g // only the actor's turns read it
+	}
+	g.instance = i
+	return g
+}
+
+func (g *guard) isSuspended() bool { return g != nil && g.suspended.Load() != 0 }
+
+// EscalateFailure implements [actor.MessageInvoker].
+func (g *guard) EscalateFailure(reason, message any) {
+	g.instance.hasPanicked = true
+	g.MessageInvoker.EscalateFailure(reason, message)
+}
+
+// InvokeSystemMessage ends a failed instance at its restart, which a supervisor need not announce.
+func (g *guard) InvokeSystemMessage(message any) {
+	if _, isRestart := message.(*actor.Restart); isRestart && g.isSuspended() {
+		g.instance.end()
+	}
+	g.MessageInvoker.InvokeSystemMessage(message)
+}
+
+// InvokeUserMessage keeps the pill from the actor, and all messages after it.
+func (g *guard) InvokeUserMessage(message any) {
+	envelope, hasEnvelope := message.(*actor.MessageEnvelope)
+	switch i := g.instance; {
+	case hasEnvelope && envelope.Message == pill:
+		g.isDraining = true
+		async.Post(i.system, envelope.Sender, &actor.Touched{Who: i.ctx.Self()})
+	case g.isDraining && !i.isStopping():
+		i.system.DeadLetter.SendUserMessage(i.ctx.Self(), message)
+	default:
+		g.MessageInvoker.InvokeUserMessage(message)
+	}
+}
+
+// mailboxFields returns private fields of Proto.Actor's mailbox, also if other mailboxes wrap that.
+// It returns nil for any other mailbox.
+func mailboxFields(process *actor.ActorProcess) (*actor.MessageInvoker, *atomic.Int32) {
+	const wrappersMax = 8
+	holder := reflect.ValueOf(process).Elem()
+	for range wrappersMax {
+		if holder = mailboxIn(holder); holder.Kind() != reflect.Struct {
+			break
+		}
+		if holder.Type() == standardMailbox {
+			return private.Field[actor.MessageInvoker](holder, "invoker"),
+				private.Flag(holder, "suspended")
+		}
+	}
+	return nil, nil
+}
+
+var standardMailbox = reflect.TypeOf(actor.Unbounded()()).Elem()
+
+// mailboxIn returns the first mailbox among the fields of a struct, or the zero value.
+func mailboxIn(holder reflect.Value) reflect.Value {
+	for k := range holder.NumField() {
+		if field := holder.Field(k); field.Type() == reflect.TypeFor[actor.Mailbox]() {
+			return reflect.Indirect(field.Elem())
+		}
+	}
+	return reflect.Value{}
+}

@@ -1,0 +1,168 @@
+package reenter
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/internal/harness/bubbletest"
+)
+
+// poison fails the test if the actor outlives the call.
+func (a *subject) poison(t *testing.T, limit time.Duration) error {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	defer cancel()
+	err := Poison(ctx, a.system, a.pid)
+	if time.Sleep(time.Millisecond); processOf(a.system, a.pid) != nil {
+		t.Error("the actor still runs")
+	}
+	return err
+}
+
+// askLater is ask with an outcome after a second.
+func (a *subject) askLater(ctx actor.Context, name string, then func()) {
+	time.AfterFunc(time.Second, a.ask(ctx, nil, name, then))
+}
+
+func TestPoisonAwaitsTheMailboxAndChainsOfCallbacks(t *testing.T) {
+	for name, mailbox := range mailboxes {
+		t.Run(name, func(t *testing.T) {
+			bubbletest.Run(t, func(t *testing.T) {
+				a := newSubject(t, actor.DefaultSupervisorStrategy(), actor.WithMailbox(mailbox))
+				a.do(func(actor.Context) { time.Sleep(time.Second) })
+				a.do(func(ctx actor.Context) {
+					a.askLater(ctx, "first", func() { a.askLater(ctx, "second", nil) })
+				})
+				if err := a.poison(t, time.Minute); err != nil {
+					t.Error(err)
+				}
+				if name == "hidden" {
+					a.expect(t, "touch", "first", "second")
+				} else {
+					a.expect(t, "first", "second")
+				}
+			})
+		})
+	}
+}
+
+func TestPoisonStopsAnActorWithoutCallbacksAfterItsMailbox(t *testing.T) {
+	for name, mailbox := range mailboxes {
+		bubbletest.Run(t, func(t *testing.T) {
+			a := newSubject(t, actor.DefaultSupervisorStrategy(), actor.WithMailbox(mailbox))
+			a.system.Root.Send(a.pid, "message")
+			if err := errors.Join(a.poison(t, time.Minute), a.poison(t, time.Minute)); err != nil ||
+				!slices.Contains(a.got, "message") {
+				t.Errorf("%s: got %q and %v, want the message", name, a.got, err)
+			}
+		})
+	}
+}
+
+func TestLaterRequestsDoNotHoldUpPoison(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		a := newSubject(t, actor.DefaultSupervisorStrategy())
+		a.do(func(ctx actor.Context) { a.askLater(ctx, "callback", nil) })
+		late := make(chan error, 1)
+		time.AfterFunc(time.Millisecond, func() {
+			late <- a.system.Root.RequestFuture(a.pid, "late", time.Minute).Wait()
+		})
+		if err := a.poison(t, time.Minute); err != nil {
+			t.Error(err)
+		}
+		if err := <-late; !errors.Is(err, actor.ErrDeadLetter) {
+			t.Errorf("a later request has got %v, want a dead letter", err)
+		}
+		a.expect(t, "callback")
+	})
+}
+
+func TestPoisonEndsSubscriptionsAlsoThoseOfCallbacks(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		a := newSubject(t, actor.DefaultSupervisorStrategy())
+		subscribe := func(ctx actor.Context) {
+			s := Of(ctx).Stream(Of(ctx).Subscribing())
+			time.AfterFunc(time.Millisecond, func() { s.Send(Message{Value: "event"}, 1) })
+		}
+		a.do(func(ctx actor.Context) {
+			subscribe(ctx)
+			a.askLater(ctx, "first", func() {
+				subscribe(ctx)
+				a.askLater(ctx, "second", nil)
+			})
+		})
+		if err := a.poison(t, time.Minute); err != nil {
+			t.Error(err)
+		}
+		a.expect(t, "first", "second")
+	})
+}
+
+func TestPoisonStopsTheActorWhenItsContextEnds(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		a := newSubject(t, actor.DefaultSupervisorStrategy())
+		a.do(func(ctx actor.Context) { a.askLater(ctx, "callback", nil) })
+		if err := a.poison(t, time.Millisecond); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want the error of the context", err)
+		}
+		time.Sleep(time.Minute)
+		a.expect(t)
+	})
+}
+
+func TestPoisonStopsAnActorWhoseCallbackPanics(t *testing.T) {
+	for name, c := range map[string]struct {
+		supervisor actor.SupervisorStrategy
+		isLast     bool
+		wantErr    string
+		want       []string
+	}{
+		"restart": {actor.DefaultSupervisorStrategy(), false, "before 1 of", []string{"first"}},
+		"stop":    {slowSupervisor{actor.StopDirective}, false, "before 1 of", []string{"first"}},
+		"resume":  {slowSupervisor{actor.ResumeDirective}, false, "", []string{"first", "second"}},
+
+		"restart after the last": {actor.DefaultSupervisorStrategy(), true, "", []string{"first"}},
+		"resume after the last":  {slowSupervisor{actor.ResumeDirective}, true, "", []string{"first"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubbletest.Run(t, func(t *testing.T) {
+				a := newSubject(t, c.supervisor)
+				a.do(func(ctx actor.Context) {
+					a.askLater(ctx, "first", func() {
+						if !c.isLast {
+							a.askLater(ctx, "second", nil)
+						}
+						panic("on purpose")
+					})
+				})
+				err := a.poison(t, time.Minute)
+				if (err == nil) != (c.wantErr == "") ||
+					err != nil && !strings.Contains(err.Error(), c.wantErr) {
+					t.Errorf("got %v, want %q", err, c.wantErr)
+				}
+				a.expect(t, c.want...)
+			})
+		})
+	}
+}
+
+func TestPoisonRefusesWhatItCannotStop(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		system := newSilentSystem(t)
+		for want, pid := range map[string]*actor.PID{
+			"another actor system": actor.NewPID("db2:7001", "service"),
+			"no actor":             system.NewLocalPID("eventstream"),
+		} {
+			if err := Poison(t.Context(), system, pid); err == nil ||
+				!strings.Contains(err.Error(), want) {
+				t.Errorf("%v: got %v, want %q", pid, err, want)
+			}
+		}
+	})
+}
