@@ -35,11 +35,12 @@ func (h *handle) Leave(ctx context.Context) error {
 	if h.member == nil {
 		return errors.New("raftactor: leaving: this process has no member: use Close")
 	}
-	h.group.AwaitCommands(ctx)
+	h.group.AwaitCommands(ctx, patienceOf(ctx))
 	if err := h.member.Leave(ctx); err != nil {
 		return err
 	}
-	h.group.FinishCommands(ctx) // logs the last failures, because the process may end next
+	// This logs the last failures, because the process may end next.
+	h.group.FinishCommands(ctx, patienceOf(ctx))
 	return nil
 }
 

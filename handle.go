@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/contract/askqueue"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
 	"example.com/raftactor/internal/member"
@@ -29,7 +30,7 @@ type participant interface {
 	Health(context.Context) error
 	Remove(ctx context.Context, id uint64) error
 	Delete(context.Context) error
-	FinishCommands(context.Context)
+	FinishCommands(context.Context, askqueue.Patience) (left int)
 	Close(context.Context) error
 }
 
@@ -86,15 +87,4 @@ func (h *handle) Done() <-chan struct{} {
 // reason of a failed member whose group is deleted later.
 func (h *handle) Err() error {
 	return h.group.Err()
-}
-
-// Close stops this member. The others continue: if it leads, they elect another leader at once. The
-// error is that of ctx, or of the store. If ctx ends first, the member stops in the background.
-//
-// Close first rejects new commands, and waits for the outcomes of the accepted ones, but not for
-// their callbacks. It gives them up after half of the time of ctx, or after 5 s without an applied
-// command or without a leader, and then logs their number.
-func (h *handle) Close(ctx context.Context) error {
-	h.self.FinishCommands(ctx)
-	return h.self.Close(ctx)
 }

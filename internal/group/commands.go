@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	raft "example.com/raftactor/actor"
@@ -90,29 +91,37 @@ func (g *Group) connectionLimit() (highest int) {
 func (g *Group) Accepting() context.Context { return g.accepting }
 
 // FinishCommands rejects new commands, and waits for the accepted ones while they make progress. It
-// leaves half of the time of ctx to its caller, which has yet to stop the member.
-func (g *Group) FinishCommands(ctx context.Context) {
+// leaves half of the time of ctx to its caller, which has yet to stop the member. It returns the
+// number of commands that it has given up.
+func (g *Group) FinishCommands(ctx context.Context, patience askqueue.Patience) (left int) {
 	g.endAccepting()
-	g.awaitQueues(ctx, (*queue).Finish)
+	return g.awaitQueues(ctx, patience, (*queue).Finish)
 }
 
 // AwaitCommands is FinishCommands before a step that may fail. New commands are still accepted.
-func (g *Group) AwaitCommands(ctx context.Context) { g.awaitQueues(ctx, (*queue).Await) }
+func (g *Group) AwaitCommands(ctx context.Context, patience askqueue.Patience) {
+	g.awaitQueues(ctx, patience, (*queue).Await)
+}
 
 type queue = askqueue.Queue[raft.Result]
 
 // awaitQueues calls await for all clients of the program's commands at once.
-func (g *Group) awaitQueues(ctx context.Context, await func(*queue, context.Context) (left int)) {
+func (g *Group) awaitQueues(
+	ctx context.Context, patience askqueue.Patience,
+	await func(*queue, context.Context, askqueue.Patience) (left int),
+) (left int) {
 	ctx, cancel := withHalfTheTime(ctx)
 	defer cancel()
 	var waiting sync.WaitGroup
+	var fencedLeft atomic.Int64
 	g.fenced.mu.Lock()
 	for _, client := range g.fenced.open {
-		waiting.Go(func() { await(askqueue.Of(client), ctx) })
+		waiting.Go(func() { fencedLeft.Add(int64(await(askqueue.Of(client), ctx, patience))) })
 	}
 	g.fenced.mu.Unlock()
-	await(askqueue.Of(g.client), ctx)
+	left = await(askqueue.Of(g.client), ctx, patience)
 	waiting.Wait()
+	return left + int(fencedLeft.Load())
 }
 
 func withHalfTheTime(ctx context.Context) (context.Context, context.CancelFunc) {

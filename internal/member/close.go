@@ -7,6 +7,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/contract/askqueue"
 )
 
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
@@ -24,7 +25,7 @@ const outageTimeout = 5 * time.Second
 
 // FinishCommands is the group's method, but also counts the part of an outage that precedes the
 // call. The last process to stop has no majority, and would otherwise wait anew for each group.
-func (m *Member) FinishCommands(ctx context.Context) {
+func (m *Member) FinishCommands(ctx context.Context, patience askqueue.Patience) (left int) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if since := m.leadership.leaderlessSince(); !since.IsZero() {
@@ -35,7 +36,7 @@ func (m *Member) FinishCommands(ctx context.Context) {
 		})
 		defer timer.Stop()
 	}
-	m.Group.FinishCommands(ctx)
+	return m.Group.FinishCommands(ctx, patience)
 }
 
 // Close stops this member.

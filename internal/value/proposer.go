@@ -72,12 +72,13 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (raft.Result, er
 func (p *Proposer) Ask(
 	ctx actor.Context, command []byte, failure error, done func(raft.Result, error),
 ) {
-	finish, _ := reenter.OrderedCallback(ctx, &p.asks, done)
+	finish, caller := reenter.OrderedCallback(ctx, &p.asks, done)
 	timeout := tracing.WithMessage(p.askTimeout.Context(), ctx)
 	switch {
 	case failure == nil:
 		p.route.Ask(ctx.Self(), askqueue.Command[raft.Result]{
 			Context: timeout, Data: command, Done: p.tracked(finish), After: p.starts.opened(),
+			Asker: askqueue.AskerOf(caller),
 		})
 	case finish == nil:
 		p.asks.OnUnhandled(p.TraceFailure(timeout, failure))

@@ -16,9 +16,9 @@ const askTimeout = 5 * time.Second
 
 // Ask implements raft.Client.Ask.
 func (c *Client) Ask(ctx actor.Context, command []byte, done func(machine.Result, error)) {
-	finish, _ := reenter.OrderedCallback(ctx, &c.asks, done)
+	finish, caller := reenter.OrderedCallback(ctx, &c.asks, done)
 	askqueue.Of(c).Ask(ctx.Self(), askqueue.Command[machine.Result]{
 		Context: tracing.WithMessage(c.askTimeout.Context(), ctx), Data: command,
-		Done: finish,
+		Done: finish, Asker: askqueue.AskerOf(caller),
 	})
 }

@@ -23,14 +23,14 @@ func (c *Client) newQueue(cfg Config) queueHolder {
 	}
 	return askqueue.New(orderedSender{c}, askqueue.Config{
 		BytesMax: int64(c.proposals.bytesMax), FailsWithoutRoom: cfg.InFlightMax != 0,
-		ErrClosed: ErrClosed, Failures: failures,
+		ErrClosed: ErrClosed, Failures: failures, System: c.system,
 	})
 }
 
 // Shutdown implements raft.Client.Shutdown.
 func (c *Client) Shutdown(ctx context.Context) error {
 	defer c.Close()
-	if left := askqueue.Of(c).Finish(ctx); left > 0 {
+	if left := askqueue.Of(c).Finish(ctx, askqueue.WhileProgress); left > 0 {
 		return errors.Join(fmt.Errorf("raft: shutting the client down: %w: %d commands are "+
 			"unfinished", raftpb.ErrUnknown, left), ctx.Err())
 	}
@@ -41,22 +41,23 @@ func (c *Client) Shutdown(ctx context.Context) error {
 type orderedSender struct{ client *Client }
 
 func (s orderedSender) Send(
-	ctx context.Context, command []byte, done func(machine.Result, error), wait bool,
+	command askqueue.Command[machine.Result], waited time.Duration, wait bool,
 ) error {
-	c := s.client
+	c, done := s.client, command.Done
 	o := &clientRequest{
-		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: ctx,
-		callback: done, isOrdered: true,
+		first: request.Request{Kind: request.Propose}, inflight: &c.proposals, ctx: command.Context,
+		asker: command.Asker, callback: done, isOrdered: true,
 	}
+	o.time.Store(c.worker.clock.Ticks() - int64(waited/clientTick))
 	t := c.beginTrace(o)
 	if t == nil {
-		return s.start(o, command, wait)
+		return s.start(o, command.Data, wait)
 	}
 	if done == nil {
 		done = c.reportFailure
 	}
 	o.callback = t.endBefore(done)
-	err := s.start(o, command, wait)
+	err := s.start(o, command.Data, wait)
 	if err != nil {
 		t.end(machine.Result{}, err)
 	}
@@ -77,26 +78,26 @@ func (s orderedSender) HasRoom(command []byte) bool {
 	return len(f.waiting) == 0 && f.hasRoom(len(command))
 }
 
-func (s orderedSender) Progress() (pending int, applied uint64) {
+func (s orderedSender) Progress() askqueue.Progress {
 	f := &s.client.proposals
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	p := askqueue.Progress{
+		Applied: f.applied, IsRejected: f.obstacle != nil,
+		Stalled: time.Duration(s.client.worker.clock.Ticks()-f.progressAt) * clientTick,
+	}
 	for o := f.oldest; o != nil; o = o.newer {
 		// Results count before the worker has handled them, because a callback may be the caller.
-		if o.late.Load() != settled {
-			pending++
+		if !o.hasReply.Load() && !o.hasEnded.Load() {
+			p.Pending++
 		}
 	}
 	for _, a := range f.waiting {
 		if !a.request.isOrdered { // the queue counts the others
-			pending++
+			p.Pending++
 		}
 	}
-	return pending, f.applied
-}
-
-func (s orderedSender) Latency() time.Duration {
-	return time.Duration(s.client.proposals.replyTicks.Load()+1) * clientTick
+	return p
 }
 
 // reportFailure stands in for the callback of a command that has none.

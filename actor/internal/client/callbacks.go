@@ -18,9 +18,11 @@ type callbackOrder struct {
 	early map[uint32]*clientRequest
 }
 
-// end ends a request with an error, unless it has ended.
+// end ends a request with an error, unless it has ended, or its result is on its way to the worker.
 func (w *clientWorker) end(o *clientRequest, cause error) {
-	if o.end(cause) {
+	if o.hasReply.Load() {
+		w.handle(resultArrived{o})
+	} else if o.end(cause) {
 		w.complete(o)
 	}
 }
@@ -35,13 +37,13 @@ func (w *clientWorker) endAll(cause error) {
 }
 
 // isCanceled reports whether the context of a request is done, and no goroutine waits for that.
-func (o *clientRequest) isCanceled() bool { return o.done == nil && o.ctx.Err() != nil }
+func (o *clientRequest) isCanceled() bool { return o.done == nil && o.limit().Err() != nil }
 
 // endCanceled ends canceled requests. Their callbacks do not wait for commands that go on.
 func (w *clientWorker) endCanceled(f *inflightRequests, canceled []*clientRequest) {
 	// A context may have ended during the search, so earlier requests may be missing.
 	for _, o := range f.matching((*clientRequest).isCanceled) {
-		w.end(o, o.ctx.Err())
+		w.end(o, f.explainExpiry(o, o.ctx.Err()))
 	}
 	for _, o := range canceled {
 		if early := w.callbacks.early; early[o.callbackNumber] == o {

@@ -170,13 +170,14 @@ func (c *Client) admit(o *clientRequest, command []byte, wait bool) error {
 	switch {
 	case c.unusable != nil && o.onlyMember == nil:
 		err = c.unusable
-	case o.ctx.Err() != nil:
+	case o.limit().Err() != nil:
 		err = o.ctx.Err()
 	default:
 		err = o.inflight.acquire(o, wait)
 	}
 	if err != nil {
-		return fmt.Errorf("raft: %s: %w: %w", o.describe(), raftpb.ErrNotApplied, err)
+		return fmt.Errorf("raft: %s: %w: %w", o.describe(), raftpb.ErrNotApplied,
+			o.inflight.explainExpiry(o, err))
 	}
 	return nil
 }

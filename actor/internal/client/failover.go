@@ -62,5 +62,5 @@ func (o *clientRequest) isRepeatedCommand() bool {
 // isLate reports whether another system is late with an attempt that can be repeated.
 func (w *clientWorker) isLate(o *clientRequest) bool {
 	return o.attempt.Load() != nil && !o.to.isLocal && o.isIdempotent() &&
-		w.clock.Ticks()-o.time.Load() >= lateTicks
+		w.clock.Ticks()-o.waitsSince() >= lateTicks
 }

@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"testing"
 
 	"example.com/raftactor/actor/internal/actortest"
 	"example.com/raftactor/actor/internal/request"
@@ -17,6 +18,13 @@ func clientOf(f *actortest.Fixture, cfg Config, ids ...node.ID) *Client {
 	}
 	cfg.Timer, cfg.Scheduler, cfg.Seed = f.Clock, f.Scheduler, f.Seed
 	return newClient(f.System, cfg)
+}
+
+// idleClient returns a client without members, for the tests of its parts.
+func idleClient(t *testing.T) *Client {
+	client := clientOf(actortest.NewFixture(t), Config{})
+	t.Cleanup(client.Close)
+	return client
 }
 
 func rejects(code raftpb.Code, outcome raftpb.Outcome) *request.Reply {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/raftpb"
@@ -21,6 +22,8 @@ type inflightRequests struct {
 	sessions           bool
 	// replyTicks is the time that the last result has taken, or zero after a time without requests.
 	replyTicks atomic.Int64
+	// advancedAt is the time at which the oldest request has last got its result.
+	advancedAt atomic.Int64
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -29,8 +32,14 @@ type inflightRequests struct {
 	next           uint64 // number
 	applied        uint64 // counts the requests that have succeeded
 	count, bytes   int
+	unresolved     int // counts those without an outcome
 	waiting        []*admission
 	closed         bool
+	// progressAt is the time of the last result, or of a later request that found no other, by the
+	// worker's clock. hasResult: there was a result since the client was last idle.
+	progressAt int64
+	hasResult  bool
+	pace       pace
 	// queue and obstacle are only for commands. obstacle is the last rejection since the last
 	// result that any command would get, or nil. It explains the errors of queued commands.
 	queue    sendQueue
@@ -70,12 +79,14 @@ func (f *inflightRequests) acquire(o *clientRequest, wait bool) error {
 	a := &admission{request: o, admitted: make(chan struct{})}
 	f.waiting = append(f.waiting, a)
 	f.mu.Unlock()
-	select {
-	case <-a.admitted:
-		return a.err
-	case <-o.ctx.Done():
-		return f.cancel(a, o.ctx.Err())
+	for o.limit().Err() == nil { // a closing client may have lifted it
+		select {
+		case <-a.admitted:
+			return a.err
+		case <-o.limit().Done():
+		}
 	}
+	return f.cancel(a, o.ctx.Err())
 }
 
 // cancel ends waiting with an error, unless it has just ended.
@@ -110,6 +121,9 @@ func (f *inflightRequests) lowestSequence() uint64 {
 }
 
 func (f *inflightRequests) admit(o *clientRequest) {
+	if f.unresolved++; f.unresolved == 1 {
+		f.progressAt = f.client.worker.clock.Ticks()
+	}
 	f.count += o.calls()
 	f.bytes += int(o.bytes)
 	f.link(o)
@@ -166,14 +180,22 @@ func (f *inflightRequests) resolve(o *clientRequest) {
 		return
 	}
 	o.isResolved = true
+	f.unresolved--
 	f.queue.remove(o)
 	if o.isOrdered {
 		f.queue.order.remove(o)
 	}
-	if o.err == nil {
-		f.applied++
-		f.queue.results.record(len(o.reply.Result))
-		f.obstacle = nil
+	if o.err != nil {
+		return
+	}
+	f.applied++
+	f.queue.results.record(len(o.reply.Result))
+	f.obstacle, f.progressAt, f.hasResult = nil, f.client.worker.clock.Ticks(), true
+	if o.older == nil && f.advancedAt.Load() != f.progressAt { // most callers only read
+		f.advancedAt.Store(f.progressAt)
+	}
+	if o.depth > 0 {
+		f.pace.record(time.Duration(f.progressAt-o.time.Load())*clientTick, int(o.depth))
 	}
 }
 
@@ -245,6 +267,15 @@ func (f *inflightRequests) isEmpty() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.count == 0
+}
+
+// onIdle forgets the recent results, because the worker's clock may now stand still.
+func (f *inflightRequests) onIdle() {
+	f.replyTicks.Store(0)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.hasResult = false
+	f.pace.onIdle()
 }
 
 // close rejects the waiting requests and all later ones.

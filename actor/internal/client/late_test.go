@@ -37,3 +37,19 @@ func TestALateAttemptDecidesAProposalThatFindsNoRoom(t *testing.T) {
 		})
 	}
 }
+
+// The Stop of the worker overtakes the results in its mailbox.
+func TestCloseKeepsAResultThatHasArrived(t *testing.T) {
+	f := actortest.NewFixture(t)
+	s := f.NewStub(1, script(nil))
+	client := clientOf(f, Config{}, 1)
+	p := f.Proposes(t.Context(), client, "x")
+	f.Until("an attempt", func() bool { return len(s.Proposals()) > 0 })
+	s.Requests[len(s.Requests)-1].Answer(f.System, *actortest.Applied)
+	if err := client.Shutdown(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if err := f.End(p).Err; err != nil {
+		t.Errorf("got %v, want the result", err)
+	}
+}

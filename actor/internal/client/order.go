@@ -117,5 +117,5 @@ func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
 		return false
 	}
 	transferTicks := int64(time.Duration(o.bytes) * patiencePerByte / clientTick)
-	return now-o.time.Load() >= lateTicks+transferTicks && !isSameMember(o.to.pid, route.pid)
+	return now-o.waitsSince() >= lateTicks+transferTicks && !isSameMember(o.to.pid, route.pid)
 }

@@ -92,7 +92,7 @@ func TestACommandThatMayBeAppliedStaysInItsSession(t *testing.T) {
 }
 
 func TestACommandFollowsTheLastOneThatMayHaveAnEffect(t *testing.T) {
-	f := newInflightRequests(nil, 10, 1<<20, false)
+	f := newInflightRequests(idleClient(t), 10, 1<<20, false)
 	admit := func(isOrdered bool) *clientRequest {
 		o := &clientRequest{isOrdered: isOrdered}
 		f.admit(o)
@@ -112,7 +112,7 @@ func TestACommandFollowsTheLastOneThatMayHaveAnEffect(t *testing.T) {
 
 func TestOnlyACallOfProposeWithoutAnEffectGetsANewSequence(t *testing.T) {
 	for inDoubt, want := range []uint64{2, 1} {
-		f, o := newInflightRequests(nil, 10, 1<<20, true), &clientRequest{}
+		f, o := newInflightRequests(idleClient(t), 10, 1<<20, true), &clientRequest{}
 		f.admit(o)
 		o.inDoubt.Store(int32(inDoubt))
 		if f.takeBack(o, raftpb.Code_CHANGE_IN_PROGRESS); o.id.Sequence != want {
@@ -251,7 +251,7 @@ func TestTheStatusReportsAMemberThatKeepsNoOrder(t *testing.T) {
 }
 
 func TestASessionWithoutFreeSequencesIsFull(t *testing.T) {
-	f := newInflightRequests(nil, 10, 1<<20, true)
+	f := newInflightRequests(idleClient(t), 10, 1<<20, true)
 	if f.admit(&clientRequest{isOrdered: true}); f.isSessionFull() {
 		t.Error("one command fills the session")
 	}

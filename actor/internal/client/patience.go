@@ -55,7 +55,7 @@ func (o *clientRequest) timeout(isLocal bool) time.Duration {
 	case !o.first.IsWrite(), o.first.Kind == request.Snapshot:
 		limit = request.TimeoutMax
 	}
-	if deadline, ok := o.ctx.Deadline(); ok {
+	if deadline, ok := o.limit().Deadline(); ok {
 		if left := max(time.Until(deadline), time.Millisecond); limit == 0 || left < limit {
 			return left
 		}
@@ -75,10 +75,20 @@ func (o *clientRequest) patience() time.Duration {
 func (o *clientRequest) overdueAt(attempt *request.Request) int64 {
 	wait := cmp.Or(attempt.Timeout, lostAttemptMax)
 	wait += wait / 4 // the member's own rejection has the cause
-	if o.isRepeatable(o.to.isLocal) {
-		wait = min(wait, o.patience())
+	lostAt := o.time.Load() + int64(wait/clientTick)
+	if !o.isRepeatable(o.to.isLocal) {
+		return lostAt
 	}
-	return o.time.Load() + int64(wait/clientTick)
+	return min(lostAt, o.waitsSince()+int64(o.patience()/clientTick))
+}
+
+// waitsSince returns the time from which the attempt in flight has a reason to expect its reply. A
+// command is not late while the older ones get their results, because it only waits for its turn.
+func (o *clientRequest) waitsSince() int64 {
+	if o.first.Kind != request.Propose {
+		return o.time.Load()
+	}
+	return max(o.time.Load(), o.inflight.advancedAt.Load())
 }
 
 // keepOpen adds the attempt in flight to the late ones. It reports whether the request still needs

@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/actor/internal/request"
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/internal/contract/askqueue"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -29,7 +30,9 @@ type clientRequest struct {
 	// onlyMember is the only one to ask, or nil.
 	onlyMember *actor.PID
 
-	ctx context.Context
+	// ctx has the trace. Use limit for its end. asker is zero unless an actor has sent a command.
+	ctx   context.Context
+	asker askqueue.Asker
 	// done gets a token when the request has ended, for the goroutine that waits. If it is nil,
 	// callback is called.
 	done     chan struct{}
@@ -49,7 +52,8 @@ type clientRequest struct {
 	// payload is the encoded command, or the question.
 	payload []byte
 	to      *destination
-	// time is when the attempt was sent, or when the next one is due, by the worker's clock.
+	// time is when the attempt was sent, or when the next one is due, by the worker's clock. Before
+	// the first attempt of an ordered command, it is when the client has accepted that.
 	time atomic.Int64
 
 	// reply is written by the goroutine that sets late to settled.
@@ -67,6 +71,8 @@ type clientRequest struct {
 	// inDoubt counts the attempts that may have had an effect, or may still have one.
 	inDoubt  atomic.Int32
 	hasEnded atomic.Bool
+	// hasReply: reply is complete, and waits for the worker.
+	hasReply atomic.Bool
 	// bytes is the size of the command or the question, counted up to 2 GiB. Constant.
 	bytes int32
 	// callbackNumber counts the earlier ordered commands with a callback. isOrdered: the request is
@@ -74,6 +80,9 @@ type clientRequest struct {
 	// constant after the admission.
 	callbackNumber        uint32
 	isOrdered, skipsQueue bool
+	// depth counts the commands in flight at the last attempt of an ordered one, itself included.
+	// Guarded by inflight.mu.
+	depth uint16
 	// isQueued: the command is in the sendQueue. isResolved: the other commands take its outcome
 	// into account. Guarded by inflight.mu.
 	isQueued, isResolved bool
@@ -103,6 +112,11 @@ func (o *clientRequest) isIdempotent() bool {
 		return o.inflight.sessions
 	}
 	return o.first.Kind != request.Transfer && o.first.Kind != request.Snapshot
+}
+
+// limit returns the context that ends the request.
+func (o *clientRequest) limit() context.Context {
+	return askqueue.Of(o.inflight.client).Limit(o.ctx, o.asker)
 }
 
 // encode sets the payload of a proposal. The sendQueue encodes the command again for another id.
@@ -174,6 +188,7 @@ func (o *clientRequest) OnReply(attempt *request.Request, r request.Reply) {
 	}
 	o.reply, o.detailBytes = attemptReply{r.Index, r.Term, r.Result}, r.DetailBytes
 	if o.callback != nil {
+		o.hasReply.Store(true)
 		worker.post(resultArrived{o})
 	} else if o.hasEnded.CompareAndSwap(false, true) {
 		worker.complete(o)

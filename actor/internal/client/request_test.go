@@ -57,7 +57,7 @@ func TestAnEndedRequestMakesNoAttempt(t *testing.T) {
 // the commands of a session have to wait for it, since a session knows so many of them.
 func TestASlowRequestDelaysNoOther(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	f := newInflightRequests(nil, 100, 1<<20, false)
+	f := newInflightRequests(idleClient(t), 100, 1<<20, false)
 	begin := func() *clientRequest {
 		o := &clientRequest{inflight: &f, ctx: context.Background()}
 		if err := f.acquire(o, false); err != nil {
@@ -82,7 +82,7 @@ func TestASlowRequestDelaysNoOther(t *testing.T) {
 	for f.count < 100 {
 		long = append(long, begin())
 	}
-	if err := f.acquire(&clientRequest{ctx: context.Background()}, false); err == nil {
+	if err := f.acquire(&clientRequest{inflight: &f, ctx: context.Background()}, false); err == nil {
 		t.Error("more were let in than there is room for")
 	}
 	for _, o := range long {
@@ -95,7 +95,7 @@ func TestASlowRequestDelaysNoOther(t *testing.T) {
 
 func TestNoRequestWaitsWhileThereIsRoom(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	f := newInflightRequests(nil, 1, 1<<20, true)
+	f := newInflightRequests(idleClient(t), 1, 1<<20, true)
 	ctx := actortest.Within(t, actortest.HangTimeout)
 	var all sync.WaitGroup
 	for range 8 {
@@ -115,9 +115,11 @@ func TestNoRequestWaitsWhileThereIsRoom(t *testing.T) {
 
 // A large command that waits for room may delay a small one.
 func TestACanceledRequestAdmitsTheNext(t *testing.T) {
-	f := newInflightRequests(nil, 10, 100, false)
+	f := newInflightRequests(idleClient(t), 10, 100, false)
 	ctx := actortest.Within(t, actortest.HangTimeout)
-	newRequest := func(ctx context.Context, bytes int32) *clientRequest { return &clientRequest{ctx: ctx, bytes: bytes} }
+	newRequest := func(ctx context.Context, bytes int32) *clientRequest {
+		return &clientRequest{inflight: &f, ctx: ctx, bytes: bytes}
+	}
 	if err := f.acquire(newRequest(ctx, 60), false); err != nil {
 		t.Fatal(err)
 	}

@@ -22,8 +22,13 @@ func (w *clientWorker) sendDue() {
 		w.retry(o)
 		return true
 	})
-	w.client.proposals.flush()
-	if w.client.proposals.awaitsSession() {
+	f := &w.client.proposals
+	f.flush()
+	for o := f.nextTooLate(); o != nil && o.end(errTooLate); o = f.nextTooLate() {
+		w.complete(o)
+		f.flush()
+	}
+	if f.awaitsSession() {
 		w.openSession()
 	}
 }
@@ -58,6 +63,11 @@ func (w *clientWorker) onRejected(
 func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *raftpb.Rejected) {
 	isUnknown := rejected.Outcome != raftpb.Outcome_NOT_APPLIED
 	o.attempt.Store(nil)
+	// The deadline of one caller is no sign of a sick member, and another attempt would have no
+	// time. The context ends the request, so that its caller finds the context done.
+	if rejected.Code == raftpb.Code_DEADLINE && o.isAboutToExpire() {
+		return
+	}
 	w.discoverAt = min(w.discoverAt, w.clock.Ticks()+discoverTicksMin)
 	if rejected.Code == raftpb.Code_STOPPED {
 		w.suspectDeletion()
@@ -79,8 +89,6 @@ func (w *clientWorker) retryOrEnd(o *clientRequest, rejected *raftpb.Rejected) {
 		}
 	}
 	switch {
-	case rejected.Code == raftpb.Code_DEADLINE && !o.isIdempotent() && o.isAboutToExpire():
-		return // the context ends the request, so that its caller finds the context done
 	case !o.isRetryable(rejected.Code), isUnknown && !o.isIdempotent(),
 		o == w.sessionRequest && !w.client.proposals.awaitsSession():
 		w.end(o, nil)
@@ -110,7 +118,7 @@ const lastMoment = 5 * clientTick
 
 // isAboutToExpire reports whether the context of a request ends within a moment.
 func (o *clientRequest) isAboutToExpire() bool {
-	deadline, ok := o.ctx.Deadline()
+	deadline, ok := o.limit().Deadline()
 	return ok && o.ctx.Done() != nil && time.Until(deadline) <= lastMoment
 }
 

@@ -9,7 +9,8 @@ import (
 )
 
 // A sendQueue has the commands whose next attempt is due, and waits for a session, for room among
-// the session's results, or for an earlier command. Guarded by the mu of its inflightRequests.
+// the session's results, for an earlier command, or for the group's pace (pace.go). Guarded by the
+// mu of its inflightRequests.
 //
 // Ordered commands must leave in the order of their sequences, but no caller may wait for another,
 // and sending can run the application's code. So one goroutine at a time is the sender. It sends,
@@ -142,7 +143,7 @@ func (f *inflightRequests) send(o *clientRequest) {
 			Stream: cmp.Or(o.id.Session, f.client.stream),
 			Number: o.id.Sequence, After: o.predecessor(lowest),
 		}
-		f.queue.order.sent = o.id.Sequence
+		f.queue.order.sent, o.depth = o.id.Sequence, uint16(f.sentCount())
 	}
 	f.mu.Unlock()
 	defer f.mu.Lock()
@@ -162,7 +163,8 @@ func (f *inflightRequests) nextToSend() (next *clientRequest) {
 	if len(q.ordered) > 0 {
 		o := q.ordered[0]
 		isOlder := next == nil || o.id.Sequence < next.id.Sequence
-		if isOlder && f.sessionAllows(o) && q.order.allows(o, f.lowestSequence()) {
+		if isOlder && f.sessionAllows(o) && q.order.allows(o, f.lowestSequence()) &&
+			f.judge(o) == sendNow {
 			return o
 		}
 	}
@@ -197,7 +199,11 @@ func (f *inflightRequests) sessionAllows(o *clientRequest) bool {
 // wakeWorker gives the worker a turn if a queued command needs one.
 func (f *inflightRequests) wakeWorker() {
 	q := &f.queue
-	if !q.isWorkerWoken && !q.isSending && (f.firstLacksSession() || f.nextToSend() != nil) {
+	if q.isWorkerWoken || q.isIdle() || q.isSending {
+		return
+	}
+	if f.firstLacksSession() || f.nextToSend() != nil ||
+		len(q.ordered) > 0 && f.judge(q.ordered[0]) == tooLate {
 		q.isWorkerWoken = true
 		f.client.worker.post(commandsWait{})
 	}

@@ -117,7 +117,7 @@ func (w *clientWorker) stopTicksIfIdle() {
 		return
 	}
 	w.alarm.Close()
-	w.client.proposals.replyTicks.Store(0)
+	w.client.proposals.onIdle()
 	w.refusals = versionRefusals{}
 	if w.isRealTime {
 		w.stoppedAt, w.stoppedTick = time.Now(), w.clock.Ticks()

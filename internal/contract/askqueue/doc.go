@@ -11,6 +11,9 @@
 //
 // A command that need not wait passes both stages on its caller's goroutine, without a lock.
 //
+// Before its client closes, [Queue.Finish] waits for the accepted commands. asker.go says which of
+// them may outlast their timeout then, and allowance.go how long clients wait without a quorum.
+//
 // The client has one order for all commands in flight, because a leader then tracks one number for
 // each client. A command that the group refuses for its version would hold up all later ones there.
 // With [Queue.OrderPerSender], such a command does not enter that order until the group's status

@@ -9,6 +9,7 @@ import (
 // A batch is a part of the line. A long line grows and shrinks by batches, and is never copied.
 type batch[R any] struct {
 	commands []Command[R]
+	begun    time.Time
 	// sent, unless it is nil, is closed when the commands are in flight. No more join the batch.
 	sent chan struct{}
 }
@@ -50,7 +51,7 @@ func (q *Queue[R]) openBatch() *batch[R] {
 	if !q.isBusy.Swap(true) {
 		go q.run()
 	}
-	q.line = append(q.line, new(batch[R]))
+	q.line = append(q.line, &batch[R]{begun: time.Now()})
 	return q.line[len(q.line)-1]
 }
 
@@ -69,14 +70,10 @@ func (q *Queue[R]) nextBatch() (first *batch[R]) {
 
 // run sends the commands in line, and waits for room as any goroutine does.
 func (q *Queue[R]) run() {
-	var burstEnd time.Time // the deadline of the first command
 	for b := q.nextBatch(); b != nil; {
 		for i := range b.commands {
 			c := &b.commands[i]
-			if burstEnd.IsZero() {
-				burstEnd, _ = c.Context.Deadline()
-			}
-			q.release(c, q.sendInTurn(c, burstEnd))
+			q.release(c, q.sendInTurn(c, b.begun))
 			*c = Command[R]{}
 		}
 		sent := b.sent
@@ -86,12 +83,8 @@ func (q *Queue[R]) run() {
 	}
 }
 
-var errTooLate = overloaded("commands arrive faster than the group commits them")
-
-// sendInTurn sends the first command in line. A line that outlasts burstEnd shows a lasting
-// overload. Each command would then leave it just before its deadline, and time out in flight with
-// an unknown outcome. So the commands with too little time fail here, and the others succeed.
-func (q *Queue[R]) sendInTurn(c *Command[R], burstEnd time.Time) error {
+// sendInTurn sends the first command in line, which has waited since about some time.
+func (q *Queue[R]) sendInTurn(c *Command[R], since time.Time) error {
 	if c.After != nil {
 		select {
 		case <-c.After:
@@ -100,10 +93,5 @@ func (q *Queue[R]) sendInTurn(c *Command[R], burstEnd time.Time) error {
 				c.Context.Err()))
 		}
 	}
-	deadline, hasDeadline := c.Context.Deadline()
-	if now := time.Now(); hasDeadline && now.After(burstEnd) && now.Before(deadline) &&
-		deadline.Sub(now) < q.client.Latency()*3/2 {
-		return errTooLate
-	}
-	return q.client.Send(c.Context, c.Data, c.Done, c.waitsForRoom)
+	return q.client.Send(*c, time.Since(since), c.waitsForRoom)
 }

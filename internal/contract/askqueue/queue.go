@@ -18,15 +18,12 @@ import (
 // A Client sends the commands of a queue, which have results of type R.
 type Client[R any] interface {
 	// Send puts a command in flight, unless it returns an error. If there is no room, it waits for
-	// some, or without wait returns [raftpb.ErrOverloaded]. It reports failures if done is nil.
-	Send(ctx context.Context, command []byte, done func(R, error), wait bool) error
+	// some, or without wait returns [raftpb.ErrOverloaded]. It reports failures if Done is nil.
+	// waited is the command's time in the queue.
+	Send(c Command[R], waited time.Duration, wait bool) error
 	// HasRoom reports whether Send would find room for a command.
 	HasRoom(command []byte) bool
-	// Progress returns the number of commands without an outcome, except for those in a call of
-	// Send, and the number of all applied ones.
-	Progress() (pending int, applied uint64)
-	// Latency returns the time that the last result has taken.
-	Latency() time.Duration
+	Progress() Progress
 }
 
 // A Command is an encoded command on its way to the client.
@@ -38,6 +35,8 @@ type Command[R any] struct {
 	Done func(R, error)
 	// After, unless it is nil, is closed when the command may be sent.
 	After <-chan struct{}
+	// Asker is zero unless an actor sends the command.
+	Asker Asker
 
 	waitsForRoom bool
 }
@@ -61,6 +60,7 @@ type Config struct {
 	// ErrClosed is the cause with which commands fail after [Queue.Finish].
 	ErrClosed error
 	Failures  *Failures
+	System    *actor.ActorSystem
 }
 
 // A Queue has the waiting commands of one client. It is safe for concurrent use.
@@ -70,6 +70,10 @@ type Queue[R any] struct {
 	// upgrade is nil unless each sender has its own order.
 	upgrade  *upgrade[R]
 	isClosed atomic.Bool
+	// closing is set by a call of Finish with a deadline.
+	closing atomic.Pointer[Closing]
+	// patient counts the waits that lift the timeouts of commands which no caller awaits.
+	patient atomic.Int32
 	// count and bytes measure the commands in upgrade and in line. count includes calls of Send.
 	count, bytes atomic.Int64
 	// isBusy: the goroutine of run has not sent all of line yet. It changes with mu held.
@@ -114,7 +118,7 @@ func (q *Queue[R]) ask(sender *actor.PID, c Command[R]) error {
 	// A try that finds no room would leave a failed span.
 	isFutile := c.waitsForRoom && tracing.IsTraced(c.Context) && !q.client.HasRoom(c.Data)
 	if c.After == nil && !q.isBusy.Load() && !isFutile {
-		err := q.client.Send(c.Context, c.Data, c.Done, false)
+		err := q.client.Send(c, 0, false)
 		if !c.waitsForRoom || !errors.Is(err, raftpb.ErrOverloaded) {
 			return err
 		}
@@ -150,14 +154,17 @@ func (q *Queue[R]) Send(
 	}
 	q.count.Add(1)
 	defer q.count.Add(-1)
+	var waited time.Duration
 	switch {
 	case !q.isBusy.Load():
 	case wait:
+		began := time.Now()
 		q.awaitLine(ctx)
+		waited = time.Since(began)
 	default:
 		return overloaded("earlier commands of actors wait for room")
 	}
-	return q.client.Send(ctx, command, done, wait)
+	return q.client.Send(Command[R]{Context: ctx, Data: command, Done: done}, waited, wait)
 }
 
 // reserve counts a command that is going to wait, and copies its data.

@@ -1,7 +1,6 @@
 package askqueue
 
 import (
-	"context"
 	"testing"
 	"time"
 )
@@ -9,14 +8,13 @@ import (
 // A roomyClient passes each command on at once.
 type roomyClient chan string
 
-func (c roomyClient) Send(_ context.Context, command []byte, _ func(int, error), _ bool) error {
-	c <- string(command)
+func (c roomyClient) Send(command Command[int], _ time.Duration, _ bool) error {
+	c <- string(command.Data)
 	return nil
 }
 
-func (roomyClient) HasRoom([]byte) bool     { return true }
-func (roomyClient) Progress() (int, uint64) { return 0, 0 }
-func (roomyClient) Latency() time.Duration  { return 0 }
+func (roomyClient) HasRoom([]byte) bool { return true }
+func (roomyClient) Progress() Progress  { return Progress{} }
 
 func TestACommandWithRoomDoesNotOvertakeTheLine(t *testing.T) {
 	sent, opened := make(roomyClient, 2), make(chan struct{})

@@ -1,6 +1,7 @@
 package producttest
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -49,4 +50,44 @@ func TestCloseFinishesCommandsAfterAnOutage(t *testing.T) {
 		must(t, g.values[1].Close(patient(t)))
 		g.expectFirst(1)
 	})
+}
+
+func TestTheValuesOfASystemShareOneWaitWithinADeadline(t *testing.T) {
+	for name, isClient := range map[string]bool{"members": false, "clients": true} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				processes, outside := w.Processes(2), w.Process()
+				healthy := closing(t)(raftactor.Open(outside.System, "own", raftactor.Options{}, addUp))
+				var values []*sumValue
+				for n := range 12 {
+					group := fmt.Sprint("sum", n)
+					v := closing(t)(raftactor.Open(processes[0].System, group, processes[0].Options, addUp))
+					closing(t)(raftactor.Open(processes[1].System, group, processes[1].Options, addUp))
+					if isClient {
+						v = closing(t)(raftactor.Connect(outside.System, group, processes[0].Address,
+							raftactor.Options{Insecure: true}, addUp))
+					}
+					add(t, v, 1)
+					values = append(values, v)
+				}
+				processes[1].Silence()
+				for _, v := range values {
+					v.Submit(t.Context(), 1)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+				defer cancel()
+				start := time.Now()
+				for _, v := range values[1:] { // the last one would also close the connections
+					must(t, v.Close(ctx))
+				}
+				if took := time.Since(start); took > 1200*time.Millisecond {
+					t.Errorf("closing has taken %v, want one wait of 1 s", took)
+				}
+				last := healthy.Submit(t.Context(), 1)
+				must(t, healthy.Shutdown(ctx))
+				_, err := last.Result()
+				must(t, err)
+			})
+		})
+	}
 }

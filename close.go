@@ -1,0 +1,67 @@
+package raftactor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/internal/platform/reenter"
+)
+
+// Poison stops an actor gracefully, and waits for its end. It ends the actor's subscriptions, and
+// stops it after the messages in its mailbox and after its callbacks, also those that callbacks
+// have asked for. Later messages become dead letters. To shut a program down, call Poison for its
+// actors, and then [Value.Close].
+//
+// When ctx ends, Poison stops the actor at once, and returns an error. It also returns one if the
+// actor fails or stops itself before its last callback. It returns nil if there is no such actor.
+//
+// Poison blocks, so an actor calls it on another goroutine. The actor's children stop with it,
+// without their callbacks.
+func Poison(ctx context.Context, system *actor.ActorSystem, pid *actor.PID) error {
+	if system == nil || pid == nil {
+		return errors.New("raftactor: stopping an actor: the actor system or the PID is nil")
+	}
+	if err := reenter.Poison(ctx, system, pid); err != nil {
+		return fmt.Errorf("raftactor: stopping %s: %w", pid.Id, err)
+	}
+	return nil
+}
+
+// Close stops this member. The others continue: if it leads, they elect another leader at once. The
+// error is that of ctx, or of the store. If ctx ends first, the member stops in the background.
+//
+// Close first rejects new commands, and waits for the outcomes of the accepted ones, but not for
+// their callbacks. It gives them up after half of the time of ctx, or after 5 s without an applied
+// command or without a leader, and then logs their number. The values and clients of an actor
+// system spend such a wait only once.
+//
+// If ctx has a deadline and commands are being applied, Options.Limits.RequestTimeout does not end
+// the commands of Ask that have no callback, or whose actor has stopped.
+func (h *handle) Close(ctx context.Context) error {
+	h.self.FinishCommands(ctx, patienceOf(ctx))
+	return h.self.Close(ctx)
+}
+
+// Shutdown is Close, with an error that matches [raft.ErrUnknown] if it has given commands up. Even
+// without a deadline, it keeps the commands that no caller awaits while the group applies them.
+func (h *handle) Shutdown(ctx context.Context) error {
+	var unfinished error
+	if left := h.self.FinishCommands(ctx, askqueue.WhileProgress); left > 0 {
+		unfinished = fmt.Errorf("raftactor: shutting %q down: %w: %d commands are unfinished",
+			h.Name(), raft.ErrUnknown, left)
+	}
+	return errors.Join(unfinished, h.self.Close(ctx))
+}
+
+// patienceOf keeps a call without a deadline within the timeouts of the commands.
+func patienceOf(ctx context.Context) askqueue.Patience {
+	if _, hasDeadline := ctx.Deadline(); hasDeadline {
+		return askqueue.WhileProgress
+	}
+	return askqueue.UntilTimeout
+}

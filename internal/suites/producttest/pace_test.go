@@ -1,0 +1,228 @@
+package producttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/simtest"
+)
+
+// A chore is a command that takes its time. The state counts those that are done.
+type (
+	chore      = time.Duration
+	choreValue = raftactor.Value[int, chore, int]
+)
+
+func doChore(done *int, c chore) (int, error) {
+	time.Sleep(c)
+	*done++
+	return *done, nil
+}
+
+// A choreGroup has three members, of which the first leads, and a client. One of them is the sender.
+type choreGroup struct {
+	t       *testing.T
+	sender  *choreValue
+	system  *actor.ActorSystem
+	witness *choreValue
+}
+
+func withChores(t *testing.T, test func(*testing.T, choreGroup)) {
+	for name, position := range senderPositions {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T, w *simtest.World) {
+				processes, values := append(w.Processes(3), w.Process()), []*choreValue(nil)
+				keep := func(v *choreValue, err error) {
+					must(t, err)
+					t.Cleanup(func() { v.Close(context.Background()) })
+					values = append(values, v)
+				}
+				for _, p := range processes[:3] {
+					keep(raftactor.Open(p.System, "chores", p.Options, doChore))
+				}
+				keep(raftactor.Connect(processes[3].System, "chores", processes[1].Address,
+					raftactor.Options{Insecure: true}, doChore))
+				must(t, values[0].Read(patient(t), func(*int) {}))
+				must(t, values[0].TransferLeadership(patient(t), 1))
+				test(t, choreGroup{t, values[position], processes[position].System, values[2]})
+			})
+		})
+	}
+}
+
+// expectDone wants so many commands applied, each with one entry.
+func (g choreGroup) expectDone(want int) {
+	g.t.Helper()
+	const otherEntriesMax = 12
+	got, err := g.witness.Propose(patient(g.t), 0)
+	if entries := int(g.witness.WriteIndex()); err != nil || got-1 != want ||
+		entries > want+otherEntriesMax {
+		g.t.Errorf("got %d commands in %d entries and %v, want %d", got-1, entries, err, want)
+	}
+}
+
+// outcomes counts those of commands. One goroutine or actor owns it.
+type outcomes struct{ applied, overloaded, others int }
+
+func (o *outcomes) add(_ int, err error) {
+	switch {
+	case err == nil:
+		o.applied++
+	case errors.Is(err, raft.ErrOverloaded) && errors.Is(err, raft.ErrNotApplied):
+		o.overloaded++
+	default:
+		o.others++
+	}
+}
+
+func TestABurstThatOutlastsItsTimeoutHasOnlyKnownOutcomes(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	for each, count := range map[chore]int{
+		time.Millisecond: 6000, 10 * time.Millisecond: 1000, 100 * time.Millisecond: 100,
+	} {
+		t.Run(each.String(), func(t *testing.T) {
+			withChores(t, func(t *testing.T, g choreGroup) {
+				_, err := g.sender.Submit(patient(t), 0).Result() // a quick one is no measure
+				must(t, err)
+				p, start, got := newProbe(g.system), time.Now(), outcomes{}
+				p.do(func(ctx actor.Context) {
+					for range count {
+						g.sender.Ask(ctx, each, got.add)
+					}
+				})
+				must(t, raftactor.Poison(patient(t), g.system, p.pid))
+				took, fitting := time.Since(start), int(5*time.Second/each)
+				if got.others > 0 || got.applied < fitting*85/100 || took > 5100*time.Millisecond {
+					t.Errorf("got %+v after %v, and %d commands fit into 5 s", got, took, fitting)
+				}
+				g.expectDone(1 + got.applied)
+			})
+		})
+	}
+}
+
+func TestABurstWithinItsTimeoutSucceeds(t *testing.T) {
+	withChores(t, func(t *testing.T, g choreGroup) {
+		const count = 450
+		p, got := newProbe(g.system), outcomes{}
+		p.do(func(ctx actor.Context) {
+			for range count {
+				g.sender.Ask(ctx, 10*time.Millisecond, got.add)
+			}
+		})
+		if must(t, raftactor.Poison(patient(t), g.system, p.pid)); got.applied != count {
+			t.Errorf("got %+v, want %d applied", got, count)
+		}
+		g.expectDone(count)
+	})
+}
+
+func TestSubmitSendsNoCommandThatCannotFinishInTime(t *testing.T) {
+	withChores(t, func(t *testing.T, g choreGroup) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		var proposals []*raftactor.Proposal[int]
+		for range 600 {
+			proposals = append(proposals, g.sender.Submit(ctx, 10*time.Millisecond))
+		}
+		var got outcomes
+		for _, p := range proposals {
+			got.add(p.Result())
+		}
+		if got.others > 0 || got.applied < 250 {
+			t.Errorf("got %+v, and 300 commands fit", got)
+		}
+		g.expectDone(got.applied)
+	})
+}
+
+func TestAShortDeadlineRepeatsNoOtherCommand(t *testing.T) {
+	withChores(t, func(t *testing.T, g choreGroup) {
+		const count = 400
+		var last *raftactor.Proposal[int]
+		for range count {
+			last = g.sender.Submit(t.Context(), 10*time.Millisecond)
+		}
+		time.Sleep(100 * time.Millisecond)
+		for range 20 {
+			ctx, cancel := context.WithTimeout(t.Context(), 25*time.Millisecond)
+			_, _ = g.sender.Propose(ctx, 0)
+			cancel()
+			time.Sleep(7 * time.Millisecond)
+		}
+		_, err := last.Result()
+		must(t, err)
+		g.expectDone(count + 20)
+	})
+}
+
+// runJob has an actor send commands for 8 s of work, and stops it.
+func (g choreGroup) runJob(done func(int, error)) (count int) {
+	p, count := newProbe(g.system), 400
+	p.do(func(ctx actor.Context) {
+		for range count {
+			g.sender.Ask(ctx, 20*time.Millisecond, done)
+		}
+	})
+	must(g.t, g.system.Root.PoisonFuture(p.pid).Wait())
+	return count
+}
+
+func TestACloseWithTimeFinishesTheCommandsThatNoCallerAwaits(t *testing.T) {
+	for name, c := range map[string]struct {
+		done func(int, error)
+		end  func(*testing.T, *choreValue) error
+	}{
+		"Close, no callback": {nil, func(t *testing.T, v *choreValue) error { return v.Close(patient(t)) }},
+		"Shutdown, stopped actor": {func(int, error) {}, func(t *testing.T, v *choreValue) error {
+			return v.Shutdown(t.Context())
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withChores(t, func(t *testing.T, g choreGroup) {
+				count := g.runJob(c.done)
+				must(t, c.end(t, g.sender))
+				g.expectDone(count)
+			})
+		})
+	}
+}
+
+func TestAShutdownWithoutEnoughTimeNamesWhatItHasGivenUp(t *testing.T) {
+	withChores(t, func(t *testing.T, g choreGroup) {
+		count, left := g.runJob(nil), 0
+		ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
+		defer cancel()
+		err := g.sender.Shutdown(ctx)
+		_, _ = fmt.Sscanf(fmt.Sprint(err),
+			`raftactor: shutting "chores" down: raft: outcome unknown: %d commands`, &left)
+		if !errors.Is(err, raft.ErrUnknown) || left == 0 {
+			t.Fatalf("got %v, want the number of unfinished commands", err)
+		}
+		g.expectDone(count - left) // none of them was sent
+	})
+}
+
+func TestCloseKeepsTheTimeoutOfACommandThatACallerAwaits(t *testing.T) {
+	withChores(t, func(t *testing.T, g choreGroup) {
+		p, start, got := newProbe(g.system), time.Now(), outcomes{}
+		p.do(func(ctx actor.Context) {
+			for range 400 {
+				g.sender.Ask(ctx, 20*time.Millisecond, got.add)
+			}
+		})
+		must(t, g.sender.Close(patient(t)))
+		must(t, raftactor.Poison(patient(t), g.system, p.pid))
+		if took := time.Since(start); got.others > 0 || got.overloaded == 0 || took > 6*time.Second {
+			t.Errorf("got %+v after %v, want known outcomes after 5 s", got, took)
+		}
+	})
+}
