@@ -197,8 +197,17 @@ const recordsMax = 300
 type logs struct {
 	t *testing.T
 
-	mu      sync.Mutex
-	records []string // guarded by mu
+	mu sync.Mutex
+	// Guarded by mu. observe may be nil.
+	records []string
+	observe func(record string)
+}
+
+// OnLogRecord has a function called with each record of any process, or with nil ends that.
+func (w *World) OnLogRecord(observe func(record string)) {
+	w.logs.mu.Lock()
+	defer w.logs.mu.Unlock()
+	w.logs.observe = observe
 }
 
 func (l *logs) Write(record []byte) (int, error) {
@@ -206,6 +215,9 @@ func (l *logs) Write(record []byte) (int, error) {
 	defer l.mu.Unlock()
 	if !l.t.Failed() {
 		l.records = append(l.records[max(0, len(l.records)-recordsMax+1):], string(record))
+	}
+	if l.observe != nil {
+		l.observe(string(record))
 	}
 	return len(record), nil
 }

@@ -97,18 +97,8 @@ func (s *scenario) playClose() {
 // forward has an actor call Ask without a callback, in one turn, and returns the values of the
 // commands. The ledger checks their order, and the history that none is applied twice.
 func (r *replica) forward(count, paddingBytes int) (values []int) {
-	g, root := r.group, r.run.system.Root
-	sender := g.clock.Add(1)
-	g.mu.Lock()
-	for len(values) < count {
-		if value := int(g.clock.Add(1)); value%timerEvery != 1 { // it sets no timer
-			values = append(values, value)
-			g.history = append(g.history, historytest.Operation{
-				Call: "Ask without a callback", Value: value, Begin: sender, Outcome: historytest.Unknown,
-			})
-		}
-	}
-	g.mu.Unlock()
+	root, sender := r.run.system.Root, r.group.clock.Add(1)
+	values = r.group.recordBlindly("Ask without a callback", count)
 	sent, padding := make(chan struct{}), strings.Repeat("x", paddingBytes)
 	defer root.Stop(root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Started); ok {
@@ -119,6 +109,23 @@ func (r *replica) forward(count, paddingBytes int) (values []int) {
 		}
 	})))
 	<-sent
+	return values
+}
+
+// recordBlindly adds commands to the history whose outcomes it does not learn, and returns their
+// values.
+func (g *group) recordBlindly(call string, count int) (values []int) {
+	begin := g.clock.Add(1)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for len(values) < count {
+		if value := int(g.clock.Add(1)); value%timerEvery != 1 { // it sets no timer
+			values = append(values, value)
+			g.history = append(g.history, historytest.Operation{
+				Call: call, Value: value, Begin: begin, Outcome: historytest.Unknown,
+			})
+		}
+	}
 	return values
 }
 

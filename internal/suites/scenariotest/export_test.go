@@ -33,30 +33,46 @@ func (e *export) String() string {
 
 // run keeps an actor at each replica that the program opens, until ctx is done.
 func (e *export) run(ctx context.Context) {
-	restarts := actor.NewOneForOneStrategy(math.MaxInt, time.Second, actor.DefaultDecider)
+	supervisors := []actor.SupervisorStrategy{
+		actor.NewOneForOneStrategy(math.MaxInt, time.Second, actor.DefaultDecider),
+		actor.NewExponentialBackoffStrategy(10*time.Millisecond, 5*time.Millisecond),
+	}
 	for ; ctx.Err() == nil; sleep(ctx, resumePause) {
 		r := e.program.replicaOf(e.group)
 		if r == nil || r.hasEnded() {
 			continue
 		}
-		following, end := context.WithCancel(ctx)
-		root := r.run.system.Root.Copy().WithGuardian(restarts)
-		pid := root.Spawn(actor.PropsFromProducer(func() actor.Actor { return &exporter{e, r, end} }))
+		// The program also stops its subscriber now and then.
+		following, end := context.WithTimeout(ctx, time.Second<<rand.N(6))
+		root := r.run.system.Root.Copy().WithGuardian(supervisors[rand.N(len(supervisors))])
+		pid := root.Spawn(actor.PropsFromProducer(func() actor.Actor {
+			return &exporter{export: e, replica: r, end: end}
+		}))
 		select {
 		case <-following.Done():
 		case <-r.Done():
 		}
-		_ = root.StopFuture(pid).Wait() // the system may have shut down
+		stopping, cancel := context.WithTimeout(context.Background(), closeTime)
+		if err := raftactor.Poison(stopping, r.run.system, pid); stopping.Err() != nil {
+			e.program.scenario.report("events: %v does not stop: %v", e, err)
+		}
+		cancel()
 		end()
 	}
 }
 
-// An exporter is the actor of docs/start/actors.md. It panics before or after some commands.
+// An exporter is the actor of docs/start/actors.md. It panics before or after some commands, and in
+// some callbacks and messages of its own.
 type exporter struct {
 	*export
 	replica *replica
 	end     func()
+	// hasCrashed: this instance must get nothing more from the library.
+	hasCrashed bool
 }
+
+// A chore is an ordinary message.
+type chore struct{}
 
 func (e *exporter) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
@@ -69,6 +85,12 @@ func (e *exporter) Receive(ctx actor.Context) {
 	case *raftactor.Applied[command, receipt]:
 		e.mayCrash()
 		e.store(m)
+		if rand.N(8+4*e.crashes.Load()) == 0 {
+			ctx.Send(ctx.Self(), chore{})
+			e.replica.AskRead(ctx, func(*list, error) { e.mayCrash() })
+		}
+		e.mayCrash()
+	case chore:
 		e.mayCrash()
 	case *raftactor.SubscriptionEnded:
 		if errors.Is(m.Err, raft.ErrCompacted) {
@@ -101,9 +123,13 @@ func (e *export) store(m *raftactor.Applied[command, receipt]) {
 }
 
 // mayCrash panics ever more rarely, because a burst would otherwise take long.
-func (e *export) mayCrash() {
+func (e *exporter) mayCrash() {
+	if e.hasCrashed {
+		e.program.scenario.report("events: %v runs after its panic", e.export)
+	}
 	if e.index != 0 && rand.N(8+4*e.crashes.Load()) == 0 {
 		e.crashes.Add(1)
+		e.hasCrashed = true
 		panic("the outside service is away")
 	}
 }

@@ -34,7 +34,8 @@ func (r *replica) pipeline(
 	sender, spread := int(r.group.clock.Add(1)), time.Millisecond<<rand.N(10)
 	var calls, sending sync.WaitGroup
 	for range pipelineLength {
-		c := command{Value: int(r.group.clock.Add(1)), Sender: sender, IsInvalid: rand.N(8) == 0}
+		c := command{Value: int(r.group.clock.Add(1)), Sender: sender}
+		c.IsInvalid = !r.program.scenario.isCalm && rand.N(8) == 0
 		sending.Add(1)
 		calls.Go(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), timeouts[rand.N(len(timeouts))])

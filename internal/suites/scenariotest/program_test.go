@@ -33,6 +33,8 @@ type group struct {
 	// clock orders the beginnings and ends of calls, which fake time does not. Its readings are
 	// also the values of commands.
 	clock atomic.Int64
+	// clientCount counts the clients that may have opened a session.
+	clientCount atomic.Int64
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -173,6 +175,7 @@ func (p *program) open(g *group) {
 		}
 		return
 	}
+	g.clientCount.Add(1)
 	r.streams = startStreams(r)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -261,8 +264,9 @@ const closeTime = time.Minute
 func (r *replica) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
-	if _ = r.Close(ctx); ctx.Err() != nil { // a fault of the disk may be the error
-		r.program.scenario.report("liveness: %v does not close", r)
+	// A fault of the disk may be the error.
+	if err := r.Close(ctx); ctx.Err() != nil || err != nil && r.program.scenario.isCalm {
+		r.program.scenario.report("liveness: %v does not close: %v", r, err)
 	}
 	r.streams.finish()
 	r.program.mu.Lock()

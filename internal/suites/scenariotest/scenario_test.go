@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,6 +45,10 @@ type scenario struct {
 	// canary is the one program with a newer release, or nil.
 	canary       *program
 	releaseCount uint32
+	// isCalm: the run has no faults. The other fields say what its present step allows.
+	isCalm                     bool
+	isOverloaded, isRestarting atomic.Bool
+	repeatsAllowed             int
 
 	mu       sync.Mutex
 	schedule []string // guarded by mu

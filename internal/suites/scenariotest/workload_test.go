@@ -140,6 +140,9 @@ func (r *replica) record(
 	o.End, o.Outcome = g.clock.Add(1), historytest.OutcomeOf(err)
 	if err != nil {
 		o.Detail = err.Error()
+		if s := r.program.scenario; s.isCalm && !r.isExpected(ctx, err, time.Since(start)) {
+			s.report("calm: %s has the error %v", o.Call, err)
+		}
 	}
 	// A client may see a tombstone while slow disks still erase. The repair checks this claim: it
 	// does not repeat the deletion, and requires that all members end.
