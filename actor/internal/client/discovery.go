@@ -113,7 +113,12 @@ func (w *clientWorker) follow(leader *actor.PID, g grade) {
 	}
 	isFree := c.proposals.isUsed() || !slices.ContainsFunc(c.members, route.pid.Equal)
 	if isFree && !leader.Equal(route.pid) && (async.IsLocal(c.system, leader) || !route.isLocal) {
-		w.moveTo(leader, c.proposals.matching(w.isLate))
+		var stuck []*clientRequest
+		route.isDetour = true
+		if !c.table.follows(route.pid, w.term) {
+			stuck = c.proposals.matching(w.isLate)
+		}
+		w.moveTo(leader, stuck)
 	}
 }
 

@@ -110,12 +110,14 @@ func (f *inflightRequests) takeBack(o *clientRequest, code raftpb.Code) (hasPred
 }
 
 // isLeftBehind reports whether an ordered command is late at a member that the client has left. The
-// later commands cannot pass it, so it does not wait there for all of its patience.
+// later commands cannot pass it, so it does not wait there for all of its patience. At a
+// follower that works, it is only slow.
 func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
 	route := w.client.route.Load()
 	if !o.isOrdered || !o.isIdempotent() || o.attempt.Load() == nil || o.to == route {
 		return false
 	}
 	transferTicks := int64(time.Duration(o.bytes) * patiencePerByte / clientTick)
-	return now-o.waitsSince() >= lateTicks+transferTicks && !isSameMember(o.to.pid, route.pid)
+	return now-o.waitsSince() >= lateTicks+transferTicks && !isSameMember(o.to.pid, route.pid) &&
+		!(o.to.isDetour && w.client.table.follows(o.to.pid, w.term))
 }

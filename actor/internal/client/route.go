@@ -17,6 +17,8 @@ type destination struct {
 	pid     *actor.PID
 	process actor.Process // nil if there is no such actor
 	isLocal bool          // in the client's actor system
+	// isDetour: the client has left the member only for its leader. Owned by the worker.
+	isDetour bool
 }
 
 func (c *Client) resolve(member *actor.PID) *destination {
