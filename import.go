@@ -71,12 +71,14 @@ type source struct {
 	check func(snapshot io.Reader) error
 	// checker checks commands as the machines will. It is nil if only a machine can.
 	checker raft.CommandChecker
+	// stamp is the white space with which the default encoding may end a command.
+	stamp string
 }
 
 // valueSource returns the source of a value. The import may be nil.
 func valueSource(m *value.Machine, i *Import) source {
 	if i == nil {
-		return source{checker: m, newMachine: m.NewMachine}
+		return source{checker: m, newMachine: m.NewMachine, stamp: m.Stamp()}
 	}
 	load := func() (view raft.View, index raft.Index, err error) {
 		view, err = m.ViewOfNew(func(state any) error {
@@ -85,7 +87,7 @@ func valueSource(m *value.Machine, i *Import) source {
 		})
 		return view, index, err
 	}
-	return source{checker: m, newMachine: m.NewMachine, load: load}
+	return source{checker: m, newMachine: m.NewMachine, load: load, stamp: m.Stamp()}
 }
 
 // machineSource returns the source of the program's own machine. The import may be nil.

@@ -88,6 +88,7 @@ func (o Options) spawn(
 		Name: name, ID: o.ID, Founders: members, Join: o.Join, Address: o.address(members),
 		Learner: o.Learner, Dir: o.Dir, Version: o.Version, Limits: o.Limits, Logger: o.Logger,
 		Skip: skip.named, Priority: o.Priority, Import: machines.load,
+		Stamp:       machines.stamp,
 		CheckImport: machines.check, InFlight: o.inFlight(), MinVersion: o.minVersion(versions),
 	}, skip.onTrial(versions.watch(machines.newMachine), failureNotes(o.Dir, name)))
 	if err != nil {

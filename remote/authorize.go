@@ -1,10 +1,14 @@
 package raftremote
 
 import (
+	"bytes"
 	"fmt"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/raftpb"
 	"example.com/raftactor/remote/internal/link"
 )
 
@@ -25,4 +29,21 @@ func AuthorizeByRole(from Identity, r Request) error {
 	return fmt.Errorf("%s needs a member's certificate, with the URI raft://%s/SYSTEM or a name "+
 		"among the TLS members; or set Config.Authorize at the member's system",
 		proto.MessageName(r.Message).Name(), from.Cluster)
+}
+
+// withoutStamps lets the program's Authorize see the commands of a value as encoding/json writes
+// them. The log needs the white space that the codec adds, so the request itself keeps it.
+func withoutStamps(
+	system *actor.ActorSystem, authorize func(Identity, Request) error,
+) func(Identity, Request) error {
+	return func(from Identity, r Request) error {
+		if p, ok := r.Message.(*raftpb.Propose); ok {
+			stamp := persystem.StampOf(system, r.Group)
+			if plain := bytes.TrimSuffix(p.Command, []byte(stamp)); len(plain) < len(p.Command) {
+				p = proto.CloneOf(p)
+				p.Command, r.Message = plain, p
+			}
+		}
+		return authorize(from, r)
+	}
 }

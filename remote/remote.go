@@ -44,6 +44,8 @@ var (
 type Remote struct {
 	cfg     Config
 	metrics link.Metrics
+	// hasOwnAuthorize: cfg.Authorize is the program's.
+	hasOwnAuthorize bool
 
 	// isShared: package raftactor has started it, and its last user stops it.
 	isShared bool
@@ -152,11 +154,12 @@ func New(cfg Config) (*Remote, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	hasOwnAuthorize := cfg.Authorize != nil
 	cfg = cfg.withDefaults()
 	if cfg.TLS != nil {
 		cfg.TLS.validateReloads(cfg)
 	}
-	return &Remote{cfg: cfg}, nil
+	return &Remote{cfg: cfg, hasOwnAuthorize: hasOwnAuthorize}, nil
 }
 
 // Attach starts the Remote in an actor system whose remoting has its [Remote.Options].
@@ -212,6 +215,9 @@ func (r *Remote) start(
 		PeerTimeout: r.cfg.PeerTimeout, Actors: system, Logger: s.logger, Metrics: &r.metrics,
 		Send:    s.send,
 		Publish: s.events.Post,
+	}
+	if r.hasOwnAuthorize {
+		cfg.Authorize = withoutStamps(system, cfg.Authorize)
 	}
 	if r.cfg.TLS != nil {
 		cfg.Security, cfg.IsNameShared = security{r.cfg.TLS}, r.cfg.TLS.Shared

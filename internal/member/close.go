@@ -17,6 +17,7 @@ func (m *Member) onStopped() {
 	if m.Running().Err() == nil && !m.IsGone() {
 		m.End(errors.Join(errActorStopped, m.host.Close(context.Background())))
 	}
+	m.removeStamp()
 	close(m.stopped)
 }
 

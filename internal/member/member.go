@@ -35,6 +35,7 @@ type Member struct {
 	status atomic.Pointer[func() *raft.Status]
 	wake   atomic.Pointer[func()]
 	lifecycle
+	removeStamp func()
 	// doubtsDeletion: the member has seen a tombstone that may be one of too few.
 	doubtsDeletion atomic.Bool
 	hasLeft        atomic.Bool

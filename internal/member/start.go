@@ -11,6 +11,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/host"
+	"example.com/raftactor/internal/platform/persystem"
 )
 
 // Config has the settings of a member, as in raftactor.Options. They are valid.
@@ -30,6 +31,8 @@ type Config struct {
 	Logger        hclog.Logger
 	// MinVersion is the field of [group.Config].
 	MinVersion func(command []byte) uint32
+	// Stamp is the white space after the commands of a value, which Authorize does not see, or "".
+	Stamp string
 	// Import returns the state with which a new group begins, and the index that its commands
 	// follow. If it is nil, a new group is empty.
 	Import func() (raft.View, raft.Index, error)
@@ -44,6 +47,7 @@ func Start(
 	m := newMember(system, h, cfg)
 	if err := m.spawn(cfg, newMachine); err != nil {
 		m.End(nil)
+		m.removeStamp()
 		return nil, errors.Join(err, h.Close(context.Background()))
 	}
 	return m, nil
@@ -52,9 +56,10 @@ func Start(
 func newMember(system *actor.ActorSystem, h *host.Host, cfg Config) *Member {
 	return &Member{
 		Group: group.New(system, cfg.group()), system: system, host: h,
-		shared:    processes.Of(system),
-		lifecycle: lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
-		admission: admission{turn: make(chan struct{}, 1)},
+		shared:      processes.Of(system),
+		lifecycle:   lifecycle{halted: make(chan struct{}), stopped: make(chan struct{})},
+		removeStamp: persystem.SetStamp(system, cfg.Name, cfg.Stamp),
+		admission:   admission{turn: make(chan struct{}, 1)},
 	}
 }
 

@@ -43,7 +43,7 @@ func (a alarm) equals(b alarm) bool {
 // alarms proposes the alarms of a value during one leadership.
 type alarms struct {
 	earliest AlarmFunc
-	encoding *Encoding
+	machine  *Machine
 	group    *group.Group
 	watcher  *state.Watcher
 	logger   hclog.Logger
@@ -69,7 +69,7 @@ func (m *Machine) RaiseAlarms(own *member.Member, earliest AlarmFunc) {
 			return
 		}
 		a := alarms{
-			earliest: earliest, encoding: m.encoding, group: own.Group,
+			earliest: earliest, machine: m, group: own.Group,
 			watcher: m.state.NewWatcher(), logger: own.Logger(), idle: own.IdleGate(),
 		}
 		a.trials = alarmTrials{machine: m, member: own, logger: a.logger}
@@ -138,8 +138,8 @@ func (a *alarms) next() (next alarm, err error) {
 			return
 		}
 		var encoded []byte
-		if encoded, err = a.encoding.EncodeCommand(command); err == nil {
-			next = alarm{at, append([]byte{}, encoded...)}
+		if encoded, err = a.machine.encoding.EncodeCommand(command); err == nil {
+			next = alarm{at, append([]byte{}, a.machine.trim(encoded)...)}
 		}
 	})
 	return next, err

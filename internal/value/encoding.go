@@ -58,6 +58,14 @@ func (e *Encoding) EncodeCommand(v any) ([]byte, error) {
 	return e.settings.MarshalCommand(v)
 }
 
+// stampOf returns the stamp with which EncodeCommand ends the type that v points to.
+func (e *Encoding) stampOf(v any) codec.Stamp {
+	if e.own != nil {
+		return codec.Stamp{}
+	}
+	return e.settings.StampOf(v)
+}
+
 // A strictness is the treatment of fields that this program does not know.
 type strictness int
 

@@ -53,13 +53,16 @@ type definition struct {
 	encoding          *Encoding
 	stateType         reflect.Type
 	commands, results *Cells
+	stamp             codec.Stamp // of the commands
 	// ambiguous has the names of the queries about which a warning was logged.
 	ambiguous sync.Map
 }
 
 func newDefinition(cfg Config) *definition {
+	encoding := newEncoding(cfg)
 	return &definition{
-		cfg: cfg, encoding: newEncoding(cfg),
+		cfg: cfg, encoding: encoding,
+		stamp:     encoding.stampOf(cfg.EncodedPart(reflect.New(cfg.Command).Interface())),
 		stateType: reflect.TypeOf(cfg.Program.NewState()).Elem(),
 		commands:  cellsIn(&commandCells, cfg.Command, cfg.EncodedPart),
 		results:   ResultCells(cfg.Result),

@@ -41,7 +41,7 @@ func TestALostConnectionVisitsOnlyClientsThatAwaitAReply(t *testing.T) {
 		}
 	}
 	member, first := actor.NewPID("elsewhere:1", process.MemberName("g", 1)), new(request.Request)
-	busy.remoteRequests.add(first, member)
+	busy.remoteRequests.add(remoteRequest{Request: first, member: member})
 	expectVisits("with a request", 1)
 	f.System.EventStream.Publish(&node.AddressUnreachable{Address: member.Address})
 	if !first.Answered.Load() {
@@ -49,7 +49,7 @@ func TestALostConnectionVisitsOnlyClientsThatAwaitAReply(t *testing.T) {
 	}
 	busy.remoteRequests.reject("")
 	expectVisits("after its end", 0)
-	busy.remoteRequests.add(new(request.Request), member)
+	busy.remoteRequests.add(remoteRequest{Request: new(request.Request), member: member})
 	expectVisits("with another one", 1)
 	busy.Close()
 	expectVisits("after Close", 0)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -22,6 +23,8 @@ type remoteRequests struct {
 	system  *actor.ActorSystem
 	id      string
 	awaited *awaitedReplies
+	// writtenGroup is the id of the last group that is known to have applied a command, or zero.
+	writtenGroup atomic.Uint64
 
 	mu     sync.Mutex
 	open   map[uint32]remoteRequest // guarded by mu; also those given up since the last tick
@@ -33,6 +36,8 @@ type remoteRequests struct {
 type remoteRequest struct {
 	*request.Request
 	member *actor.PID
+	// group is the id that the request has named, or zero.
+	group uint64
 }
 
 var _ async.DirectProcess = (*remoteRequests)(nil)
@@ -53,7 +58,7 @@ func (r *remoteRequests) close() {
 }
 
 // add returns the sender of a request.
-func (r *remoteRequests) add(c *request.Request, member *actor.PID) *actor.PID {
+func (r *remoteRequests) add(c remoteRequest) *actor.PID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.isAwaited {
@@ -61,7 +66,7 @@ func (r *remoteRequests) add(c *request.Request, member *actor.PID) *actor.PID {
 		r.awaited.add(r)
 	}
 	r.lastID++
-	r.open[r.lastID] = remoteRequest{c, member}
+	r.open[r.lastID] = c
 	return &actor.PID{Address: r.system.Address(), Id: r.id, RequestId: r.lastID}
 }
 
@@ -80,6 +85,9 @@ func (r *remoteRequests) SendUserMessage(sender *actor.PID, message any) {
 	case proto.Message:
 		if answer, err := request.DecodeReply(c.Kind, m); err == nil {
 			r.remove(sender.GetRequestId())
+			if c.Kind == request.Propose && answer.Rejected == nil {
+				r.writtenGroup.Store(c.group)
+			}
 			c.Answer(r.system, answer)
 		}
 	}

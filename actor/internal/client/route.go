@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/internal/contract/askqueue"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
@@ -45,10 +46,13 @@ func (d *destination) send(attempt *request.Request) {
 	case d.isLocal:
 		d.process.SendUserMessage(d.pid, attempt)
 	default:
-		m := attempt.ToMessage()
-		setGroupID(m, d.client.groupID.Load())
+		m, group, requests := attempt.ToMessage(), d.client.groupID.Load(), d.client.remoteRequests
+		setGroupID(m, group)
+		if p, ok := m.(*raftpb.Propose); ok && group != 0 && group == requests.writtenGroup.Load() {
+			p.Command = askqueue.Of(d.client).TrimFirstSuffix(p.Command)
+		}
 		d.process.SendUserMessage(d.pid, &actor.MessageEnvelope{
-			Message: m, Sender: d.client.remoteRequests.add(attempt, d.pid),
+			Message: m, Sender: requests.add(remoteRequest{attempt, d.pid, group}),
 		})
 	}
 }

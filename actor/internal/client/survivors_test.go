@@ -53,9 +53,10 @@ func TestAClientTakesAReplyOnce(t *testing.T) {
 	defer client.Close()
 	for range sampletest.Rounds(t, 50_000) {
 		var answers answerCount
-		sender := client.remoteRequests.add(&request.Request{
-			Kind: request.OpenSession, Responder: &answers,
-		}, actor.NewPID("elsewhere:1", process.MemberName("g", 1)))
+		sender := client.remoteRequests.add(remoteRequest{
+			Request: &request.Request{Kind: request.OpenSession, Responder: &answers},
+			member:  actor.NewPID("elsewhere:1", process.MemberName("g", 1)),
+		})
 		var both sync.WaitGroup
 		for range 2 {
 			both.Go(func() {

@@ -70,6 +70,8 @@ type Queue[R any] struct {
 	// upgrade is nil unless each sender has its own order.
 	upgrade  *upgrade[R]
 	isClosed atomic.Bool
+	// firstSuffix is set before the first command.
+	firstSuffix []byte
 	// closing is set by a call of Finish with a deadline.
 	closing atomic.Pointer[Closing]
 	// patient counts the waits that lift the timeouts of commands which no caller awaits.
@@ -99,6 +101,15 @@ func New[R any](client Client[R], cfg Config) Holder[R] {
 
 // Failures returns the place for failures that reach no callback.
 func (q *Queue[R]) Failures() *Failures { return q.cfg.Failures }
+
+// SetFirstSuffix names an end of commands that only the first command of a group needs. Call it
+// before the first command.
+func (q *Queue[R]) SetFirstSuffix(suffix string) { q.firstSuffix = []byte(suffix) }
+
+// TrimFirstSuffix returns a command for a group that has applied one.
+func (q *Queue[R]) TrimFirstSuffix(command []byte) []byte {
+	return bytes.TrimSuffix(command, q.firstSuffix)
+}
 
 // Ask sends a command of an actor, now or later. It does not wait, and copies the command's data.
 func (q *Queue[R]) Ask(sender *actor.PID, c Command[R]) {

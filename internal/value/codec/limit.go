@@ -20,9 +20,7 @@ func (s Settings) MarshalCommandWithin(v any, bytesMax int) ([]byte, error) {
 	data, err := s.MarshalCommand(v)
 	// Up to 0.5, a command without times had no stamp, and so was within the limit.
 	if len(data)-1 == bytesMax {
-		if p, _, _ := rootOf(v); !p.encodesTimes(map[*plan]bool{}) {
-			data = data[:len(data)-len(s.stampOf(p))]
-		}
+		data = s.StampOf(v).Omit(data)
 	}
 	return data, err
 }

@@ -41,7 +41,8 @@ const (
 // A stamp is white space after a command in JSON. The two releases write none, and 0.4 and 0.5 only
 // if the type has times. But a later release of the program may add the first time, when the origin
 // is decided. So every command with a struct gets a stamp. A number or a text cannot get a field,
-// and programs parse its bytes without a decoder of JSON.
+// and programs parse its bytes without a decoder of JSON. Programs also compare the bytes of
+// structs, so a sender that knows the origin to be decided omits the stamp of a type without times.
 const stampOfNew, stampOfLocal = '\r', '\n'
 
 // metaTime is the name of the time in raftactor.Meta, which no command in the log has.
@@ -67,6 +68,30 @@ func (s Settings) stampOf(p *plan) string {
 		return string(stampOfLocal)
 	}
 	return string(stampOfNew)
+}
+
+// A Stamp describes the stamp of the commands of one type. The zero value is for those without one.
+type Stamp struct {
+	Text string
+	// IsOptional: only the first command of a group needs it.
+	IsOptional bool
+}
+
+// StampOf returns the stamp of the type that v points to.
+func (s Settings) StampOf(v any) Stamp {
+	p, _, err := rootOf(v)
+	if err != nil || s.stampOf(p) == "" {
+		return Stamp{}
+	}
+	return Stamp{Text: s.stampOf(p), IsOptional: !p.writesTimes()}
+}
+
+// Omit returns an encoded command without its stamp, if that is optional.
+func (s Stamp) Omit(command []byte) []byte {
+	if !s.IsOptional {
+		return command
+	}
+	return bytes.TrimSuffix(command, []byte(s.Text))
 }
 
 // hasStruct reports whether a type is a struct, or may lead to one.

@@ -58,6 +58,8 @@ type plan struct {
 	layout func() *quick.Layout
 	// isFlatMessage returns the result of hasNoInnerMessages.
 	isFlatMessage func() bool
+	// writesTimes returns the result of encodesTimes.
+	writesTimes func() bool
 	// nestsItself returns the result of that function for t.
 	nestsItself func() bool
 	ordering    atomic.Uint32
@@ -102,6 +104,7 @@ func (made planner) plan(t reflect.Type) *plan {
 	made[t] = p
 	p.ownZero = sync.OnceValue(p.encodeOwnZero)
 	p.layout, p.isFlatMessage = sync.OnceValue(p.wholeLayout), sync.OnceValue(p.hasNoInnerMessages)
+	p.writesTimes = sync.OnceValue(func() bool { return p.encodesTimes(map[*plan]bool{}) })
 	p.nestsItself = sync.OnceValue(func() bool { return nestsItself(t) })
 	p.isOwn = p.marshals() || p.unmarshals()
 	p.isBare = isScalar(p.kind) && p.form == formKind && !p.isOwn
