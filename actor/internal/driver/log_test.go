@@ -223,7 +223,7 @@ func (f handlerFunc) WithGroup(string) slog.Handler                 { return f }
 
 // A logger that panics has no other effect.
 func TestALoggerThatPanicsHoldsNobodyUp(t *testing.T) {
-	f := actortest.NewFixture(t, 1)
+	f := actortest.NewFixture(t, 1, 2, 3)
 	panics := 0
 	logger := hclog.New(&hclog.LoggerOptions{Output: writerFunc(func([]byte) (int, error) {
 		panics++
