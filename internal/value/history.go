@@ -51,7 +51,8 @@ func (r *reader) followHistory(
 	ctx context.Context, to *subscriber, after raft.Index, o codec.Origin,
 ) error {
 	var result []byte
-	for c, err := range r.group.Client().Applied(extension.WithResult(ctx, &result), after+1) {
+	stream := extension.WithGroup(extension.WithResult(ctx, &result), to.groupID)
+	for c, err := range r.group.Client().Applied(stream, after+1) {
 		if compacted, ok := errors.AsType[*raft.CompactedError](err); ok {
 			return &missedError{"no available member has kept the next command", compacted}
 		} else if err != nil {

@@ -15,6 +15,8 @@ type localSubscription struct {
 	source *local
 	to     *subscriber
 	cursor *feed.Cursor
+	// after is the position that the subscriber has asked for, if it has.
+	after cursor
 
 	// The other fields are zero if the start was known at once.
 
@@ -29,7 +31,9 @@ type localSubscription struct {
 // subscribe needs no copy of the state that the actor sees. While an actor reads, the member
 // applies nothing, so the next command in the ring follows that state.
 func (l *local) subscribe(to *subscriber, seen *view, starts *starts) subscription {
-	s := &localSubscription{source: l, to: to, cursor: l.machine.ring.Open()}
+	s := &localSubscription{
+		source: l, to: to, cursor: l.machine.ring.Open(), after: cursor{isOfAnyGroup: true},
+	}
 	if seen != nil || l.hasCaughtUp.Load() {
 		return s.run
 	}
@@ -40,22 +44,58 @@ func (l *local) subscribe(to *subscriber, seen *view, starts *starts) subscripti
 	return s.run
 }
 
-func (l *local) subscribeAfter(to *subscriber, index raft.Index, _ *starts) subscription {
+func (l *local) subscribeAfter(to *subscriber, after cursor, _ *starts) subscription {
 	if err := l.member.CheckState(); err != nil { // the ring may have wrong results
 		return func(context.Context) error { return err }
 	}
-	return (&localSubscription{source: l, to: to, cursor: l.machine.ring.OpenAfter(index)}).run
+	s := &localSubscription{
+		source: l, to: to, cursor: l.machine.ring.OpenAfter(after.index), after: after,
+	}
+	return s.run
+}
+
+// withGroup has nothing to add: a member that shows a state knows its group.
+func (*local) withGroup(_ context.Context, get func() (view, error)) (view, error) { return get() }
+
+func (l *local) cursorOf(*view) cursor {
+	_, end := l.machine.ring.Bounds()
+	return cursor{group: l.groupID(), index: end}
+}
+
+// groupID returns Status.GroupId, or zero while the member does not know it.
+func (l *local) groupID() uint64 {
+	if h := l.machine.history.Load(); h != nil {
+		return (*h).(extension.GroupHistory).GroupID()
+	}
+	return 0
 }
 
 func (s *localSubscription) run(ctx context.Context) error {
 	defer s.cursor.Close()
+	if s.own != nil {
+		defer s.own.stop()
+	}
 	return s.source.whileBelonging(ctx, func(ctx context.Context) error {
-		err := s.findStart(ctx)
+		err := s.findGroup(ctx)
+		if err == nil {
+			err = s.findStart(ctx)
+		}
 		for err == nil {
 			err = s.passNext(ctx)
 		}
 		return err
 	})
+}
+
+// findGroup waits until the member knows its group. One that joins applies commands before that.
+func (s *localSubscription) findGroup(ctx context.Context) error {
+	if s.source.groupID() == 0 {
+		if _, err := s.source.catchUp(ctx); err != nil {
+			return err
+		}
+	}
+	s.to.groupID = s.source.groupID()
+	return s.after.checkGroup(s.to.groupID)
 }
 
 // findStart waits until the member has caught up, if the start of the subscription depends on that.

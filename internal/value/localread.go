@@ -63,7 +63,9 @@ func (v *Value) askReadLocal(
 		err := async.ErrGoexit // in the codec
 		defer func() { finish(present, err) }()
 		defer func() { span.End(present.localIndex(), err) }()
-		present, err = v.source.localView(timeout, minIndex)
+		present, err = v.source.withGroup(timeout, func() (view, error) {
+			return v.source.localView(timeout, minIndex)
+		})
 	}()
 }
 

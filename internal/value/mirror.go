@@ -20,6 +20,8 @@ import (
 type mirror struct {
 	all  *mirrors
 	ring *feed.Ring
+	// groupID is that of the state.
+	groupID uint64
 	// owner is the latest subscriber. Guarded by the mu of all.
 	owner *subscriber
 	// lock has a token while a subscription uses the fields below.
@@ -37,15 +39,21 @@ type mirrors struct {
 }
 
 // add returns a new mirror for the commands after an index. It replaces an unused one, so that a
-// client never has more copies of the state than it has had subscriptions at once.
+// client never has more copies of the state than it has had subscriptions at once, and all
+// those of an earlier group.
 func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *subscriber) *mirror {
 	m := &mirror{
 		all: all, ring: feed.New(0), owner: owner, lock: make(chan struct{}, 1),
-		replica: replica{stateCopy: start, reader: r},
+		groupID: owner.groupID, replica: replica{stateCopy: start, reader: r},
 	}
 	m.ring.Skip(extension.Position{Index: after})
 	all.mu.Lock()
 	defer all.mu.Unlock()
+	for k := len(all.list) - 1; k >= 0; k-- {
+		if all.list[k].groupID != m.groupID {
+			all.remove(k)
+		}
+	}
 	if k := slices.IndexFunc(all.list, (*mirror).isUnused); k >= 0 {
 		all.remove(k)
 	}
@@ -53,16 +61,16 @@ func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *sub
 	return m
 }
 
-// take returns an unused mirror that can continue after an index, or nil. Several actors may
+// take returns an unused mirror that can continue after a cursor, or nil. Several actors may
 // restart at once, also with new PIDs. So it prefers the actor's own, and then the one that is
 // least ahead, which leaves the others to actors with a higher index.
-func (all *mirrors) take(after raft.Index, owner *subscriber) (found *mirror) {
+func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	var foundEnd raft.Index
 	for _, m := range all.list {
 		floor, end := m.ring.Bounds()
-		fits := m.isUnused() && floor <= after && after <= end
+		fits := m.isUnused() && after.isOf(m.groupID) && floor <= after.index && after.index <= end
 		if fits && m.owner.actor == owner.actor {
 			found = m
 			break
@@ -75,6 +83,11 @@ func (all *mirrors) take(after raft.Index, owner *subscriber) (found *mirror) {
 		found.owner = owner
 	}
 	return found
+}
+
+// linger keeps the mirror of a subscription that has ended, for the next one.
+func (all *mirrors) linger(owner *subscriber) {
+	time.AfterFunc(feed.Linger, func() { all.drop(owner) })
 }
 
 // drop removes the mirror of a subscriber, unless another one has taken it over.
@@ -109,11 +122,11 @@ func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (
 	defer cursor.Close()
 	m.lock <- struct{}{}
 	defer func() {
-		if all := m.all; errors.Is(err, context.Canceled) {
-			time.AfterFunc(feed.Linger, func() { all.drop(to) })
+		if errors.Is(err, context.Canceled) {
+			m.all.linger(to)
 		} else { // also after a panic
 			m.isBroken = true
-			all.drop(to)
+			m.all.drop(to)
 		}
 		<-m.lock
 	}()
@@ -124,6 +137,7 @@ func (m *mirror) follow(ctx context.Context, to *subscriber, after raft.Index) (
 		return err
 	}
 	var failure error
+	ctx = extension.WithGroup(ctx, m.groupID)
 	own := &m.replica
 	err = own.follow(ctx, m.commands(ctx, after), func(c raft.Command, change Change) bool {
 		own.Index = c.Index

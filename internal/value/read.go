@@ -74,7 +74,9 @@ func (v *Value) AskRead(ctx actor.Context, see func(state any, err error)) {
 		present, err := view{}, async.ErrGoexit // in the codec
 		defer func() { finish(present, err) }()
 		defer func() { span.End(present.Index, err) }()
-		present, err = v.source.catchUp(timeout)
+		present, err = v.source.withGroup(timeout, func() (view, error) {
+			return v.source.catchUp(timeout)
+		})
 	}()
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/value/paging"
 	"example.com/raftactor/internal/value/share"
 )
@@ -25,6 +26,7 @@ type fetches struct {
 type encodedState struct {
 	header stateHeader
 	data   []byte
+	from   extension.Origin
 }
 
 func newFetches(r *reader) *fetches {
@@ -57,10 +59,10 @@ func (f *fetches) send(ctx context.Context, _ []struct{}) (s *encodedState) {
 		var header stateHeader
 		data, _ := pages.Single()
 		if n, err := binary.Decode(data, binary.BigEndian, &header); err == nil {
-			s = &encodedState{header, data[n:]}
+			s = &encodedState{header, data[n:], pages.Origin()}
 		}
 	}, func(old raft.Result) {
-		s = &encodedState{stateHeader{Index: old.Index}, old.Data}
+		s = &encodedState{header: stateHeader{Index: old.Index}, data: old.Data}
 	})
 	return s
 }
@@ -80,6 +82,7 @@ func (f *fetches) ask(
 
 func (f *fetches) decode(encoded *encodedState) (c stateCopy, err error) {
 	r := f.reader
+	c.from = encoded.from
 	for _, s := range []strictness{stored, lenient} {
 		c.stateHeader, c.state, c.isPartial = encoded.header, r.cfg.Program.NewState(), s == lenient
 		c.origin, err = r.encoding.decodeState(bytes.NewReader(encoded.data), c.state, s)

@@ -1,9 +1,11 @@
 package value
 
 import (
+	"cmp"
 	"context"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/value/paging"
 )
 
@@ -20,7 +22,7 @@ func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscript
 	return func(ctx context.Context) error {
 		defer own.stop()
 		defer release() // the codec may panic
-		status, err := r.askForHistory(ctx)
+		status, err := r.askForHistory(ctx, to, r.group.Client().Query)
 		if err != nil {
 			return err
 		}
@@ -29,6 +31,7 @@ func (r *remote) subscribe(to *subscriber, seen *view, starts *starts) subscript
 			if err != nil {
 				return err
 			}
+			to.groupID = cmp.Or(start.from.Group, to.groupID)
 			return r.followCopy(ctx, to, start.Index, start)
 		}
 		own.stop()
@@ -90,6 +93,7 @@ func (r *remote) fetchStart(
 // subscribeAfterState runs while the actor is still reading the state.
 func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscription {
 	index, origin := seen.Index, seen.origin
+	after := cursor{group: seen.from.Group, index: index, isOfAnyGroup: seen.from.Group == 0}
 	var start stateCopy
 	var failure error
 	if !r.hasHistory.Load() {
@@ -97,7 +101,10 @@ func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscriptio
 	}
 	return func(ctx context.Context) error {
 		// The read may have been a local one, in a group without a leader.
-		status, err := r.recordHistory(r.group.Client().QueryLocal(ctx, []byte(requestHistory), 0))
+		status, err := r.askForHistory(ctx, to, r.queryLocally)
+		if err == nil {
+			err = after.checkGroup(to.groupID)
+		}
 		switch {
 		case err != nil:
 			return err
@@ -107,45 +114,59 @@ func (r *remote) subscribeAfterState(to *subscriber, seen stateCopy) subscriptio
 		case failure != nil:
 			return failure
 		case start.state == nil:
-			return r.resume(ctx, to, index, func() {})
+			return r.resume(ctx, to, after, func() {})
 		}
 		return r.followCopy(ctx, to, index, start)
 	}
 }
 
-func (r *remote) subscribeAfter(to *subscriber, index raft.Index, starts *starts) subscription {
-	if m := r.mirrors.take(index, to); m != nil {
-		return func(ctx context.Context) error { return m.follow(ctx, to, index) }
-	}
+func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) subscription {
+	m := r.mirrors.take(after, to)
 	_, release := r.holdForCopy(starts)
-	return func(ctx context.Context) error { return r.resume(ctx, to, index, release) }
+	return func(ctx context.Context) error {
+		defer release()
+		if m != nil {
+			// The mirror may have outlived its group. It needs no leader, so neither does this check.
+			if _, err := r.askForHistory(ctx, to, r.queryLocally); err != nil {
+				r.mirrors.linger(to)
+				return err
+			}
+			if m.groupID == to.groupID {
+				release()
+				return m.follow(ctx, to, after.index)
+			}
+			r.mirrors.drop(to)
+		}
+		return r.resume(ctx, to, after, release)
+	}
 }
 
-// resume continues after an index for which this process has no mirror. Without a history, the
-// present state serves if no command has followed the index.
-func (r *remote) resume(
-	ctx context.Context, to *subscriber, after raft.Index, release func(),
-) error {
-	defer release()
-	status, err := r.askForHistory(ctx)
+// resume continues after a cursor for which this process has no mirror. Without a history, the
+// present state serves if no command has followed the cursor.
+func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, release func()) error {
+	status, err := r.askForHistory(ctx, to, r.group.Client().Query)
+	if err == nil {
+		err = after.checkGroup(to.groupID)
+	}
 	if err != nil {
 		return err
 	}
-	if status.IsKept || status.LastCommand > after {
+	if status.IsKept || status.LastCommand > after.index {
 		release()
-		if err := checkReached(after, status.Applied); err != nil {
+		if err := checkReached(after.index, status.Applied); err != nil {
 			return err
 		}
-		return r.followHistory(ctx, to, after, status.Origin)
+		return r.followHistory(ctx, to, after.index, status.Origin)
 	}
 	start, err := r.fetchFixed(ctx, release)
-	if err == nil {
-		err = checkReached(after, start.Index)
-	}
 	if err != nil {
 		return err
 	}
-	return r.followCopy(ctx, to, after, start)
+	to.groupID = cmp.Or(start.from.Group, to.groupID)
+	if err := cmp.Or(after.checkGroup(to.groupID), checkReached(after.index, start.Index)); err != nil {
+		return err
+	}
+	return r.followCopy(ctx, to, after.index, start)
 }
 
 // followCopy sends the commands after an index, with their results on a new mirror.
@@ -155,15 +176,21 @@ func (r *remote) followCopy(
 	return r.mirrors.add(r.reader, start, after, to).follow(ctx, to, after)
 }
 
-// askForHistory is a linearizable read.
-func (r *remote) askForHistory(ctx context.Context) (historyStatus, error) {
-	return r.recordHistory(r.group.Client().Query(ctx, []byte(requestHistory)))
-}
-
-func (r *remote) recordHistory(reply raft.Result, err error) (historyStatus, error) {
-	status, err := decodeHistoryStatus(reply, err)
+// askForHistory returns the status of a member, and sets the subscriber's group to that member's.
+func (r *remote) askForHistory(
+	ctx context.Context, to *subscriber, query func(context.Context, []byte) (raft.Result, error),
+) (status historyStatus, err error) {
+	to.groupID, err = r.identify(ctx, func() (origin extension.Origin, err error) {
+		status, err = decodeHistoryStatus(
+			query(extension.WithOrigin(ctx, &origin), []byte(requestHistory)))
+		return origin, err
+	})
 	if err == nil {
 		r.hasHistory.Store(status.IsKept)
 	}
 	return status, err
+}
+
+func (r *remote) queryLocally(ctx context.Context, request []byte) (raft.Result, error) {
+	return r.group.Client().QueryLocal(ctx, request, 0)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"reflect"
 
+	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/value/codec"
 )
 
@@ -12,6 +13,8 @@ type stateCopy struct {
 	stateHeader
 	state  any
 	origin codec.Origin
+	// from is the member that has sent the state. It is zero for the release 0.2.
+	from extension.Origin
 	// isPartial: the group's state has fields that this program does not know.
 	isPartial bool
 }

@@ -20,7 +20,7 @@ import (
 // Messages make the typed messages of a subscription.
 type Messages struct {
 	// Applied releases the command.
-	Applied func(index raft.Index, command *Cell, reply raft.Result) any
+	Applied func(index raft.Index, cursor string, command *Cell, reply raft.Result) any
 	Ended   func(error) any
 }
 
@@ -36,6 +36,9 @@ type subscriber struct {
 	life     context.Context
 	stream   *reenter.Stream
 	messages Messages
+	// groupID is that of the commands. The subscription sets it before it sends one.
+	groupID uint64
+	cursors cursorTexts
 }
 
 // Subscribe sends the actor a message for each command from now on, and maybe a last one with the
@@ -49,8 +52,32 @@ func (v *Value) Subscribe(ctx actor.Context, m Messages) (stop func()) {
 // SubscribeAfter is Subscribe for the commands after an index.
 func (v *Value) SubscribeAfter(ctx actor.Context, index raft.Index, m Messages) (stop func()) {
 	return v.subscribe(ctx, m, func(to *subscriber) subscription {
-		return v.source.subscribeAfter(to, index, v.proposer.starts)
+		return v.source.subscribeAfter(to, cursor{index: index, isOfAnyGroup: true}, v.proposer.starts)
 	})
+}
+
+// SubscribeFrom is Subscribe for the commands after the text of a cursor.
+func (v *Value) SubscribeFrom(ctx actor.Context, text string, m Messages) (stop func()) {
+	return v.subscribe(ctx, m, func(to *subscriber) subscription {
+		after, err := parseCursor(text)
+		if err != nil {
+			return func(context.Context) error { return err }
+		}
+		if seen := v.reading.Get(reenter.Of(ctx)); seen != nil && v.source.cursorOf(seen) == after {
+			return v.source.subscribe(to, seen, v.proposer.starts)
+		}
+		return v.source.subscribeAfter(to, after, v.proposer.starts)
+	})
+}
+
+// Cursor returns the text of the cursor of the state that the actor is reading.
+func (v *Value) Cursor(ctx actor.Context) (string, error) {
+	seen := v.reading.Get(reenter.Of(ctx))
+	if seen == nil {
+		return "", fmt.Errorf("raftactor: getting a cursor of %q: the actor is not reading the "+
+			"state: call Cursor in the function of this value's AskRead", v.group.Name())
+	}
+	return v.source.cursorOf(seen).String(), nil
 }
 
 func (v *Value) subscribe(
@@ -105,7 +132,8 @@ func (s *subscriber) send(a *extension.Applied, o codec.Origin) error {
 		return err
 	}
 	index := a.Command.Index
-	message := s.messages.Applied(index, command, replyOf(a.Result))
+	text := s.cursors.of(cursor{group: s.groupID, index: index})
+	message := s.messages.Applied(index, text, command, replyOf(a.Result))
 	if !s.stream.Send(reenter.Message{Value: message, Position: uint64(index)}, feed.Size(a)) {
 		return context.Canceled
 	}

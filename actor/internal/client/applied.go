@@ -44,8 +44,8 @@ const (
 
 // Applied implements raft.Client.Applied.
 func (c *Client) Applied(ctx context.Context, from node.Index) iter.Seq2[machine.Command, error] {
-	group := uint64(0)
-	if from > 1 {
+	group := extension.GroupOf(ctx)
+	if group == 0 && from > 1 {
 		group = c.groupID.Load()
 	}
 	return func(yield func(machine.Command, error) bool) {

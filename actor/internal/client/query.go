@@ -20,6 +20,7 @@ func (c *Client) Query(ctx context.Context, payload []byte) (machine.Result, err
 	if shared := extension.SharedRequestOf(ctx); shared != nil {
 		shared.Explain.Store(new(o.failure))
 	}
+	c.expectOrigin(ctx)
 	return c.run(o, nil)
 }
 
@@ -27,10 +28,18 @@ func (c *Client) Query(ctx context.Context, payload []byte) (machine.Result, err
 func (c *Client) QueryLocal(
 	ctx context.Context, payload []byte, minIndex node.Index,
 ) (machine.Result, error) {
+	c.expectOrigin(ctx)
 	return c.run(&clientRequest{
 		first:    request.Request{Kind: request.Query, AllowStale: true, MinIndex: minIndex},
 		inflight: &c.queries, ctx: ctx, payload: bytes.Clone(payload),
 	}, nil)
+}
+
+// expectOrigin records the group that a query is going to name, if its caller wants to know.
+func (c *Client) expectOrigin(ctx context.Context) {
+	if origin := extension.OriginOf(ctx); origin != nil {
+		origin.Group = c.groupID.Load()
+	}
 }
 
 // recordOrigin records the member that has answered a query, if its caller wants to know.
@@ -42,11 +51,16 @@ func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt
 	for late != nil && late.request != attempt {
 		late = late.earlier
 	}
-	c := o.inflight.client
-	if origin.System, origin.Closed = c.system, c.closed; late != nil {
-		origin.Member = late.to.pid
+	var to *destination
+	if late != nil {
+		to = late.to
 	} else {
-		origin.Member = o.to.pid
+		to = o.to
+	}
+	c := o.inflight.client
+	origin.System, origin.Closed, origin.Member = c.system, c.closed, to.pid
+	if to.isLocal || origin.Group != c.groupID.Load() { // the attempt has named none, or another
+		origin.Group = 0
 	}
 }
 

@@ -60,6 +60,11 @@ type machineHistory struct {
 // ShareResults implements [extension.History].
 func (h machineHistory) ShareResults(results extension.Results) { h.hub.SetResults(results) }
 
+var _ extension.GroupHistory = machineHistory{}
+
+// GroupID implements [extension.GroupHistory].
+func (h machineHistory) GroupID() uint64 { return h.hub.GroupID() }
+
 // Start implements [extension.History].
 func (h *history) Start() extension.Moment { return &moment{history: h, end: h.atStart} }
 

@@ -120,6 +120,9 @@ func (h *Hub) Start(cfg Config, spawn func(actor.Producer) *actor.PID) {
 	h.self = spawn(func() actor.Actor { return h })
 }
 
+// GroupID returns the id that the messages carry. It is safe for concurrent use.
+func (h *Hub) GroupID() uint64 { return h.groupID() }
+
 // setReady makes a subscription wait for commands, if it has credit. The caller holds mu.
 func (h *Hub) setReady(s *subscription) {
 	if s.ready == nil && !s.isOutOfCredit() {

@@ -13,6 +13,8 @@ type Origin struct {
 	System *actor.ActorSystem
 	Closed <-chan struct{}
 	Member *actor.PID
+	// Group is the id of the member's group, if the query has named it. Otherwise it is zero.
+	Group uint64
 }
 
 type originKey struct{}

@@ -25,7 +25,8 @@ func TestASubscriberGetsResultsAndErrors(t *testing.T) {
 			v.Ask(ctx, -1, nil)
 		})
 		a, b := nextOf[*sumApplied](t, p.got), nextOf[*sumApplied](t, p.got)
-		if *a != (sumApplied{Group: "sum", Index: a.Index, Command: 5, Result: 105}) {
+		want := sumApplied{Group: "sum", Index: a.Index, Command: 5, Result: 105, Cursor: a.Cursor}
+		if *a != want {
 			t.Errorf("got %+v, want the command 5 with the result 105", a)
 		}
 		if b.Command != -1 || !errors.Is(b.Err, errNegative) || b.Index <= a.Index {

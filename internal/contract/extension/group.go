@@ -1,0 +1,24 @@
+package extension
+
+import "context"
+
+// A GroupHistory is a [History] that names its group.
+type GroupHistory interface {
+	History
+	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its group.
+	GroupID() uint64
+}
+
+type groupKey struct{}
+
+// WithGroup returns a context whose loops over Client.Applied get only the commands of the group
+// with this id. With zero, the client chooses the group.
+func WithGroup(ctx context.Context, id uint64) context.Context {
+	return context.WithValue(ctx, groupKey{}, id)
+}
+
+// GroupOf returns the id of a context of [WithGroup], or zero.
+func GroupOf(ctx context.Context) uint64 {
+	id, _ := ctx.Value(groupKey{}).(uint64)
+	return id
+}

@@ -1,0 +1,201 @@
+package producttest
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/simtest"
+)
+
+func subscribeFrom(system *actor.ActorSystem, v *sumValue, cursor string) *probe {
+	p := newProbe(system)
+	p.do(func(ctx actor.Context) { v.SubscribeFrom(ctx, cursor) })
+	return p
+}
+
+// nextCursor adds 1, and returns the cursor that a subscriber has got for that. The subscriber stops.
+func nextCursor(t *testing.T, system *actor.ActorSystem, v *sumValue) string {
+	t.Helper()
+	p := newProbe(system)
+	defer system.Root.Stop(p.pid)
+	p.do(func(ctx actor.Context) {
+		v.Subscribe(ctx)
+		v.Ask(ctx, 1, nil)
+	})
+	return nextOf[*sumApplied](t, p.got).Cursor
+}
+
+// stateCursor returns the cursor of the present state.
+func stateCursor(t *testing.T, system *actor.ActorSystem, v *sumValue) string {
+	t.Helper()
+	p := newProbe(system)
+	defer system.Root.Stop(p.pid)
+	p.do(func(ctx actor.Context) {
+		v.AskRead(ctx, func(_ *int, readErr error) {
+			if cursor, err := v.Cursor(ctx); err != nil {
+				p.got <- errors.Join(readErr, err)
+			} else {
+				p.got <- cursor
+			}
+		})
+	})
+	return nextOf[string](t, p.got)
+}
+
+func TestASubscriberResumesAtItsCursor(t *testing.T) {
+	forHistories(t, []int{0, 1 << 20}, func(t *testing.T, w *simtest.World, v *sumValue) {
+		cursor := nextCursor(t, w.System(), v)
+		time.Sleep(10 * time.Second)
+		addAll(t, v, 1, 1)
+		subscribeFrom(w.System(), v, cursor).expectTotals(t, 2, 3)
+	})
+}
+
+func TestTheEmptyCursorIsTheBeginning(t *testing.T) {
+	forHistories(t, []int{1 << 20}, func(t *testing.T, w *simtest.World, v *sumValue) {
+		add(t, v, 1)
+		subscribeFrom(w.System(), v, "").expectTotals(t, 0, 0, 1)
+	})
+}
+
+func TestACursorIsTheSameInAllProcesses(t *testing.T) {
+	for _, size := range []int{0, 1 << 20} {
+		simtest.Run(t, func(t *testing.T, w *simtest.World) {
+			processes := processesWithHistory(w, size, size)
+			values := append(openSum(t, processes...), connectSum(t, w, processes...))
+			start := stateCursor(t, w.System(), values[2]) // the client's first request
+			var probes []*probe
+			for _, v := range values {
+				probes = append(probes, subscribeFrom(w.System(), v, start))
+			}
+			time.Sleep(time.Second)
+			add(t, values[0], 1)
+			want := nextOf[*sumApplied](t, probes[0].got)
+			for _, p := range probes[1:] {
+				if got := nextOf[*sumApplied](t, p.got); *got != *want || got.Result != 1 {
+					t.Errorf("history %d: got %+v, want %+v", size, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestASubscriberThatBeginsWithAStateResumesBeforeItsFirstCommand(t *testing.T) {
+	forHistories(t, []int{0, 1 << 20}, func(t *testing.T, w *simtest.World, v *sumValue) {
+		add(t, v, 1)
+		p := newProbe(w.System())
+		p.do(func(ctx actor.Context) {
+			v.AskReadLocal(ctx, v.WriteIndex(), func(*int, uint64, error) {
+				cursor, _ := v.Cursor(ctx)
+				v.SubscribeFrom(ctx, cursor)
+				p.got <- cursor
+			})
+		})
+		cursor := nextOf[string](t, p.got)
+		time.Sleep(time.Second)
+		must(t, p.system.Root.StopFuture(p.pid).Wait())
+		addAll(t, v, 1, 1)
+		subscribeFrom(w.System(), v, cursor).expectTotals(t, 2, 3)
+	})
+}
+
+func TestOnlyAnActorThatReadsHasTheCursorOfAState(t *testing.T) {
+	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
+		var err error
+		newProbe(system).do(func(ctx actor.Context) { _, err = v.Cursor(ctx) })
+		expectText(t, err, "AskRead")
+	})
+}
+
+func TestAnInvalidCursorIsNoGap(t *testing.T) {
+	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
+		valid := nextCursor(t, system, v)
+		for _, cursor := range []string{
+			"7", valid[:len(valid)-1], valid + "0", "x" + valid[1:], strings.Repeat("0", len(valid)),
+		} {
+			err := nextOf[*raftactor.SubscriptionEnded](t, subscribeFrom(system, v, cursor).got).Err
+			if expectText(t, err, "invalid cursor"); errors.Is(err, raft.ErrCompacted) {
+				t.Errorf("got ErrCompacted for %q", cursor)
+			}
+		}
+	})
+}
+
+// The new group passes the cursor's index, and the subscriptions of the old one still linger.
+func TestACursorOfAnEarlierGroupIsAGap(t *testing.T) {
+	for name, replace := range map[string]func(*fleet){
+		"restored": func(f *fleet) {
+			dir := restore(f.T, f.values[0], 1)
+			f.wipe(0)
+			f.options[0].Dir = dir
+		},
+		"recovered": func(f *fleet) {
+			closeSums(f.T, f.values[0])
+			f.recover(0)
+		},
+		"deleted": func(f *fleet) { f.must(f.values[0].Delete(patient(f.T))) },
+	} {
+		for _, size := range []int{0, 1 << 20} {
+			t.Run(fmt.Sprint(name, "/history=", size), func(t *testing.T) {
+				simulate(t, func(t *testing.T) {
+					f, system := newFleet(t, 3), newSystem(t)
+					o := &f.options[0]
+					o.Founders, o.Join, o.HistoryBytes = "1="+o.Address, "", size
+					f.start(0)
+					client := closing(t)(raftactor.Connect(system, "sum", o.Address,
+						raftactor.Options{Insecure: true}, addUp))
+					cursors := []string{nextCursor(t, system, client), stateCursor(t, system, client)}
+					replace(f)
+					f.start(0)
+					addAll(t, f.values[0], 1, 1, 1, 1, 1, 1)
+					for _, v := range []*sumValue{f.values[0], client} {
+						for _, cursor := range cursors {
+							_ = subscribeFrom(system, v, cursor).expectGap(t, "restored, recovered")
+						}
+						p := subscribeFrom(system, v, stateCursor(t, system, v))
+						p.expectTotals(t, add(t, v, 1))
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestAClientsCopyDoesNotOutliveItsGroup(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(1)[0]
+		open := func() *sumValue { return closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp)) }
+		old, client := open(), connectSum(t, w, p)
+		expectFirst := func(n int) {
+			subscriber := subscribeAfter(w, client, 0)
+			add(t, client, n)
+			subscriber.expectTotals(t, n)
+			must(t, subscriber.system.Root.StopFuture(subscriber.pid).Wait())
+		}
+		expectFirst(4711)
+		must(t, old.Delete(patient(t)))
+		open()
+		must(t, client.Read(patient(t), func(*int) {}))
+		expectFirst(1)
+	})
+}
+
+// The member applies the old commands before the entry that adds it.
+func TestTheCursorsOfAJoiningMemberNameItsGroup(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		f, system := newFleet(t, 4), newSystem(t)
+		f.start(0, 1, 2)
+		want := nextCursor(t, system, f.values[0])
+		f.open(3)
+		if got := nextOf[*sumApplied](t, subscribeFrom(system, f.values[3], "").got); got.Cursor != want {
+			t.Errorf("got the cursor %s, want %s", got.Cursor, want)
+		}
+	})
+}

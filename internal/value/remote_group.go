@@ -1,0 +1,51 @@
+package value
+
+import (
+	"context"
+	"time"
+
+	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/contract/raftstatus"
+)
+
+// A client outlives its group: after a deletion or a recovery, its calls go to the new group of the
+// name. A cursor therefore needs the id of the group that has answered, which no answer contains.
+// Usually the request has named the id, and the member has checked it. Otherwise, as at a client's
+// first request, the member's status has it.
+
+// identifyAttempts limits the requests whose member does not answer the request for its status.
+const identifyAttempts = 3
+
+// identify makes a request, and returns the id of the group that has answered it. The id is zero if
+// the members do not name it.
+func (r *remote) identify(
+	ctx context.Context, request func() (extension.Origin, error),
+) (group uint64, _ error) {
+	for range identifyAttempts {
+		start := time.Now()
+		origin, err := request()
+		if err != nil || origin.Group != 0 || origin.Member == nil {
+			return origin.Group, err
+		}
+		timeout, cancel := context.WithTimeout(ctx, max(pageTimeoutMin, 2*time.Since(start)))
+		status, err := r.group.Client().Status(raftstatus.Brief(timeout), origin.Member)
+		cancel()
+		if err == nil {
+			return status.GroupId, nil
+		}
+	}
+	return 0, nil
+}
+
+func (r *remote) withGroup(ctx context.Context, get func() (view, error)) (v view, err error) {
+	group, err := r.identify(ctx, func() (_ extension.Origin, err error) {
+		v, err = get()
+		return v.from, err
+	})
+	v.from.Group = group
+	return v, err
+}
+
+func (*remote) cursorOf(seen *view) cursor {
+	return cursor{group: seen.from.Group, index: seen.Index}
+}
