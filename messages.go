@@ -8,6 +8,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/value"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/result"
 )
 
 // Messages converts between the commands and results of a [Value] and the plain messages of its
@@ -29,13 +30,13 @@ func (m Messages[C, R]) Propose(command C) (*raft.Propose, error) {
 
 // Result returns the result in a reply. An error of the apply function is a [*CommandError].
 func (m Messages[C, R]) Result(reply *raft.Proposed) (R, error) {
-	result := raft.Result{Data: reply.GetResult(), Detail: reply.GetDetail()}
+	encoded := raft.Result{Data: reply.GetResult(), Detail: reply.GetDetail()}
 	cells := value.ResultCells(reflect.TypeFor[R]())
-	return decodeResult[R](value.EncodingOf(m.Codec), cells, result, nil)
+	return decodeResult[R](value.EncodingOf(m.Codec), cells, encoded, nil)
 }
 
-// Command returns the command in a message to a subscriber. The apply function may have refused it:
-// only [Value.Subscribe] and [Value.Watch] have the results of other senders' commands.
+// Command returns the command in a message to a subscriber. The apply function may have refused it,
+// which [Messages.AppliedResult] shows.
 func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
 	err = value.EncodingOf(m.Codec).DecodeCommand(
 		applied.GetCommand(), encodedPart(&command), codec.OriginNew)
@@ -47,4 +48,17 @@ func (m Messages[C, R]) Command(applied *raft.Applied) (command C, err error) {
 		Version: applied.GetVersion(),
 	})
 	return command, nil
+}
+
+// AppliedResult returns the result in a message to a subscriber. An error of the apply function is
+// a [*CommandError]. Only a subscription with WithResults has results, and only at a member with
+// Options.HistoryBytes.
+func (m Messages[C, R]) AppliedResult(applied *raft.Applied) (R, error) {
+	if len(applied.GetResult()) == 0 {
+		return *new(R), fmt.Errorf("raftactor: decoding the result of command %d: the message has "+
+			"none: set Subscribe.WithResults, and Options.HistoryBytes on the members",
+			applied.GetIndex())
+	}
+	data, detail := result.Split(applied.GetResult())
+	return m.Result(&raft.Proposed{Result: data, Detail: detail})
 }
