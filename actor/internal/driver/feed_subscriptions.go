@@ -3,6 +3,7 @@ package driver
 import (
 	"example.com/raftactor/actor/internal/logread"
 	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 )
@@ -31,4 +32,27 @@ func (f *applierFeed) readLogForHub() {
 	default:
 		f.fail(err)
 	}
+}
+
+// reportCatchUpToHub lets subscriptions from now on pass the commands from before the start.
+func (r *raftActor) reportCatchUpToHub() {
+	if !r.history.isHubCurrent {
+		r.history.isHubCurrent = !r.hub.SetCatchUp(r.catchUpOfHub())
+	}
+}
+
+func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
+	snapshot := r.storage.Log().Snapshot()
+	// A founder with only the founding entry does not wait for its first leader.
+	isFounding := r.history.atStart.Index == 1
+	c := subscribe.CatchUp{
+		Commit:   r.publishedStatus.now.Commit,
+		Snapshot: extension.Position{Index: snapshot.Index, Term: snapshot.Term, Time: snapshot.Time},
+		IsLate:   r.clock >= leaderWaitTimeouts*int64(r.cfg.Ticks(r.cfg.ElectionTimeout)),
+		IsDone:   r.catchUp.wasDone || isFounding,
+	}
+	if r.history.isTimed {
+		c.Target = node.Index(r.catchUp.target.Load())
+	}
+	return c
 }

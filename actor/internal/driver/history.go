@@ -21,6 +21,8 @@ type history struct {
 	timedAt, firstOffset int64
 	// atStart is the end of the log at the member's start.
 	atStart extension.Position
+	// isHubCurrent: the hub needs no further report of the catch-up.
+	isHubCurrent bool
 
 	mu sync.Mutex
 	// Guarded by mu. Only the raft actor writes them.

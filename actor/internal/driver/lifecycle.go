@@ -60,6 +60,7 @@ func (r *raftActor) start(ctx actor.Context) {
 	r.hub.Start(subscribe.Config{
 		System: r.system, Member: r.self, Stats: &r.stats, SubscribersMax: r.cfg.SubscribersMax,
 		Applied: from, GroupID: r.publishedStatus.groupID,
+		Now: r.history.Now, CatchUp: r.catchUpOfHub(),
 	}, func(hub actor.Producer) *actor.PID { return r.children.spawnChild("subscriptions", hub) })
 	r.mailbox = mailbox.FromContext(ctx)
 	r.mailbox.Intercept(r.inline.handle)

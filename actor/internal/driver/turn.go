@@ -89,6 +89,7 @@ func (r *raftActor) sendAndSync() bool {
 	}
 	r.sendMessages()
 	r.publishedStatus.update()
+	r.reportCatchUpToHub()
 	return true
 }
 

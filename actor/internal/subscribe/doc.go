@@ -7,4 +7,7 @@
 //
 // The log has no results. A subscription with results therefore reads those that the machine keeps,
 // and a chunk only shows it how far the machine has come (results.go).
+//
+// A member that has just started applies old commands again, which a subscription "from now on" has
+// to pass (start.go).
 package subscribe

@@ -28,6 +28,7 @@ import (
 // and each subscriber has what its credit allows.
 type Hub struct {
 	groupID        func() uint64
+	now            func() extension.Moment
 	system         *actor.ActorSystem
 	stats          *stats.Member
 	member, self   *actor.PID // the raft actor and this one
@@ -60,6 +61,9 @@ type Hub struct {
 	exclusion string
 	// results is nil unless the machine keeps them.
 	results extension.Results
+	// catchUp is that of the last SetCatchUp, and seeking are the subscriptions that depend on it.
+	catchUp CatchUp
+	seeking []*subscription
 }
 
 // subscriberKey identifies a subscriber.
@@ -101,6 +105,10 @@ const (
 type Config struct {
 	// GroupID returns Status.GroupId. It is safe for concurrent use.
 	GroupID func() uint64
+	// Now returns the present moment. It is safe for concurrent use.
+	Now func() extension.Moment
+	// CatchUp holds until the first SetCatchUp.
+	CatchUp CatchUp
 
 	System         *actor.ActorSystem
 	Member         *actor.PID // the raft actor
@@ -112,7 +120,7 @@ type Config struct {
 
 // Start opens the hub, and has spawn start its actor.
 func (h *Hub) Start(cfg Config, spawn func(actor.Producer) *actor.PID) {
-	h.groupID = cfg.GroupID
+	h.groupID, h.now, h.catchUp = cfg.GroupID, cfg.Now, cfg.CatchUp
 	h.system, h.stats, h.member = cfg.System, cfg.Stats, cfg.Member
 	h.subscribersMax, h.open = cfg.SubscribersMax, true
 	h.subscriptions = map[subscriberKey]*subscription{}
@@ -125,7 +133,7 @@ func (h *Hub) GroupID() uint64 { return h.groupID() }
 
 // setReady makes a subscription wait for commands, if it has credit. The caller holds mu.
 func (h *Hub) setReady(s *subscription) {
-	if s.ready == nil && !s.isOutOfCredit() {
+	if s.ready == nil && !s.isOutOfCredit() && !h.awaitsLeader(s) {
 		s.ready = h.ready.PushBack(s)
 		h.readMore()
 	}
@@ -195,6 +203,7 @@ func (h *Hub) remove(s *subscription) {
 	s.reply(EndOf(raftpb.SubscriptionEnded_UNSUBSCRIBED, s.next))
 	delete(h.subscriptions, h.keyOf(s.subscriber))
 	h.Count.Add(-1)
+	s.call = nil // it leaves seeking at the next SetCatchUp
 	h.setUnready(s)
 }
 
@@ -276,12 +285,13 @@ func (h *Hub) inOrder() []*subscription {
 // The caller holds mu.
 func (h *Hub) onCompacted(first node.Index, gap Gap) {
 	for _, s := range h.inOrder() {
-		if s.next >= first || h.readsResults(s) {
+		if s.next >= first || h.readsResults(s) || h.awaitsLeader(s) {
 			continue
 		}
 		if process, exists := s.resolveProcess(); exists && gap.covers(s.next, first) {
-			s.start(process)
-			s.next = first
+			if s.next = first; !s.isSeeking() {
+				s.start(process)
+			}
 		} else if s.withResults {
 			h.end(s, h.resultMissing(s))
 		} else {
@@ -305,6 +315,9 @@ func (h *Hub) publish(m *LogChunk) error {
 	for e, rest := h.ready.Front(), h.ready.Len(); rest > 0 && left > 0; rest-- {
 		s := e.Value.(*subscription)
 		e = e.Next()
+		if s.isSeeking() && h.chunk.contains(s.next) {
+			h.seekInChunk(s)
+		}
 		if !h.readsResults(s) {
 			if !h.chunk.contains(s.next) {
 				continue

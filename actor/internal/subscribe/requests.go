@@ -43,7 +43,7 @@ func (h *Hub) requester(subscriber, sender *actor.PID) *actor.PID {
 }
 
 // subscribe starts a subscription, and replaces an earlier one of the same subscriber. Index 0
-// means after the last applied command, so the subscriber receives all its later proposals.
+// means from now on, so the subscriber receives all its later proposals (start.go).
 func (h *Hub) subscribe(m *raftpb.Subscribe, subscriber, requester *actor.PID) {
 	process, exists := h.system.ProcessRegistry.Get(subscriber)
 	if !exists || async.RunsHandlers(subscriber) {
@@ -61,7 +61,7 @@ func (h *Hub) subscribe(m *raftpb.Subscribe, subscriber, requester *actor.PID) {
 	s.process, _ = process.(*actor.ActorProcess)
 	s.isLocal = s.process != nil || async.IsLocal(h.system, subscriber)
 	if s.next == 0 {
-		s.next = applied + 1
+		s.next = h.nextFromNow(applied)
 	}
 	s.first, s.previous = s.next, s.next-1
 	before := h.subscriptions[h.keyOf(subscriber)]
@@ -86,7 +86,9 @@ func (h *Hub) subscribe(m *raftpb.Subscribe, subscriber, requester *actor.PID) {
 	if s.isWatched() {
 		process.SendSystemMessage(subscriber, &actor.Watch{Watcher: h.self})
 	}
-	if s.next > applied {
+	if m.FromIndex == 0 && !h.catchUp.IsDone {
+		h.beginSeeking(s)
+	} else if s.next > applied {
 		s.start(process)
 	}
 	s.grant(cmp.Or(m.Credit, CreditDefault), cmp.Or(m.CreditBytes, math.MaxUint64))

@@ -30,7 +30,8 @@ func (h *Hub) firstResult() node.Index {
 
 // readsResults reports whether a subscription gets its next command without the log.
 func (h *Hub) readsResults(s *subscription) bool {
-	return s.withResults && h.results != nil && h.exclusion == "" && s.next >= h.firstResult()
+	return s.withResults && !s.isSeeking() && h.results != nil && h.exclusion == "" &&
+		s.next >= h.firstResult()
 }
 
 // publishResults is [subscription.publish] for a subscription with results. The machine has

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
@@ -49,6 +50,8 @@ type subscription struct {
 	first          node.Index // the index from which the subscription started
 	started        bool       // SubscriptionStarted was sent
 	group          uint64     // the id at that time
+	// call is the moment of the Subscribe while the subscription seeks its start, and otherwise nil.
+	call extension.Moment
 	// requester is the sender of the Subscribe until it has a reply, if it is another actor.
 	requester *actor.PID
 }
