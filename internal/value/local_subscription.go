@@ -71,7 +71,7 @@ func (l *local) groupID() uint64 {
 }
 
 func (s *localSubscription) run(ctx context.Context) error {
-	defer s.cursor.Close()
+	defer s.to.whenEnded(s.cursor.Close)
 	if s.own != nil {
 		defer s.own.stop()
 	}

@@ -24,6 +24,8 @@ type mirror struct {
 	groupID uint64
 	// owner is the latest subscriber. Guarded by the mu of all.
 	owner *subscriber
+	// lingeringBytes is the size of the state after the owner has ended, or zero. Guarded likewise.
+	lingeringBytes int64
 	// lock has a token while a subscription uses the fields below.
 	lock    chan struct{}
 	replica replica
@@ -34,6 +36,9 @@ type mirror struct {
 // mirrors are those of a client, oldest first. The zero value has none. They are safe for
 // concurrent use.
 type mirrors struct {
+	// budget limits the unused mirrors. Each change is reported to it after the release of mu.
+	budget *feed.Budget
+
 	mu   sync.Mutex
 	list []*mirror // guarded by mu
 }
@@ -47,6 +52,7 @@ func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *sub
 		groupID: owner.groupID, replica: replica{stateCopy: start, reader: r},
 	}
 	m.ring.Skip(extension.Position{Index: after})
+	defer all.budget.Update(all)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for k := len(all.list) - 1; k >= 0; k-- {
@@ -65,6 +71,7 @@ func (all *mirrors) add(r *reader, start stateCopy, after raft.Index, owner *sub
 // restart at once, also with new PIDs. So it prefers the actor's own, and then the one that is
 // least ahead, which leaves the others to actors with a higher index.
 func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
+	defer all.budget.Update(all)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	var foundEnd raft.Index
@@ -80,7 +87,7 @@ func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 		}
 	}
 	if found != nil {
-		found.owner = owner
+		found.owner, found.lingeringBytes = owner, 0
 	}
 	return found
 }
@@ -88,19 +95,68 @@ func (all *mirrors) take(after cursor, owner *subscriber) (found *mirror) {
 // linger keeps the mirror of a subscription that has ended, for the next one.
 func (all *mirrors) linger(owner *subscriber) {
 	time.AfterFunc(feed.Linger, func() { all.drop(owner) })
+	owner.whenEnded(func() { go all.measure(owner) })
+}
+
+// measure counts the mirror of an ended subscription in the budget, with its encoded size.
+func (all *mirrors) measure(owner *subscriber) {
+	m := all.ownedBy(owner)
+	if m == nil {
+		return
+	}
+	m.lock <- struct{}{}
+	defer func() { <-m.lock }()
+	bytes, _ := m.replica.encodedBytes(owner.encoding) // after an error, that of a part
+	defer all.budget.Update(all)
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if m.owner == owner {
+		m.lingeringBytes = bytes
+	}
+}
+
+// ownedBy returns the mirror of a subscriber, or nil.
+func (all *mirrors) ownedBy(owner *subscriber) *mirror {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if k := all.indexOf(owner); k >= 0 {
+		return all.list[k]
+	}
+	return nil
+}
+
+// LingeringBytes implements [feed.Holder].
+func (all *mirrors) LingeringBytes() (sum int64) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, m := range all.list {
+		sum += m.lingeringBytes
+	}
+	return sum
+}
+
+// Shed implements [feed.Holder]. It removes the oldest mirror that counts.
+func (all *mirrors) Shed() {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if k := slices.IndexFunc(all.list, func(m *mirror) bool { return m.lingeringBytes > 0 }); k >= 0 {
+		all.remove(k)
+	}
 }
 
 // drop removes the mirror of a subscriber, unless another one has taken it over.
 func (all *mirrors) drop(owner *subscriber) {
+	defer all.budget.Update(all)
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if k := slices.IndexFunc(all.list, func(m *mirror) bool { return m.owner == owner }); k >= 0 {
+	if k := all.indexOf(owner); k >= 0 {
 		all.remove(k)
 	}
 }
 
 // close removes all mirrors.
 func (all *mirrors) close() {
+	defer all.budget.Update(all)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for len(all.list) > 0 {
@@ -108,7 +164,11 @@ func (all *mirrors) close() {
 	}
 }
 
-// remove is called with mu held, as is isUnused.
+func (all *mirrors) indexOf(owner *subscriber) int {
+	return slices.IndexFunc(all.list, func(m *mirror) bool { return m.owner == owner })
+}
+
+// remove is called with mu held, as are indexOf and isUnused.
 func (all *mirrors) remove(k int) {
 	all.list[k].ring.Close()
 	all.list = slices.Delete(all.list, k, k+1)

@@ -11,6 +11,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/feed"
 )
 
 // A Program has the application's types and its apply function. Each any is a pointer.
@@ -41,6 +42,8 @@ type Config struct {
 	CommandBytesMax int
 	// HistoryBytes is the size of the commands that a member keeps even without subscribers.
 	HistoryBytes int
+	// Lingering limits what the ended subscriptions of the actor system keep.
+	Lingering *feed.Budget
 	// AskTimeout limits the requests of actors.
 	AskTimeout time.Duration
 	// Logger returns a logger that never blocks. Most values never need one.

@@ -2,6 +2,7 @@ package value
 
 import (
 	"bytes"
+	"io"
 	"reflect"
 
 	"example.com/raftactor/internal/contract/extension"
@@ -31,10 +32,28 @@ func (c stateCopy) copied(e *Encoding) (stateCopy, error) {
 	return c, err
 }
 
-func (c stateCopy) encode(e *Encoding, to *bytes.Buffer) error {
+// encodedBytes returns the size of the encoded state.
+func (c stateCopy) encodedBytes(e *Encoding) (_ int64, err error) {
+	defer recoverAs(&err, "the codec")
+	var count byteCount
+	err = c.encode(e, &count)
+	return int64(count), err
+}
+
+// A byteCount discards what it gets.
+type byteCount int64
+
+func (c *byteCount) Write(p []byte) (int, error) {
+	*c += byteCount(len(p))
+	return len(p), nil
+}
+
+func (c stateCopy) encode(e *Encoding, to io.Writer) error {
 	if e.own != nil {
 		data, err := e.own.Marshal(c.state)
-		to.Write(data)
+		if err == nil {
+			_, err = to.Write(data)
+		}
 		return err
 	}
 	captured, err := e.settings.Capture(c.state, c.origin, nil)

@@ -36,6 +36,8 @@ type subscriber struct {
 	life     context.Context
 	stream   *reenter.Stream
 	messages Messages
+	// mayRestart reports whether the instance has ended, and its actor has not.
+	mayRestart func() bool
 	// groupID is that of the commands. The subscription sets it before it sends one.
 	groupID uint64
 	cursors cursorTexts
@@ -90,10 +92,14 @@ func (v *Value) subscribe(
 	life, cancel := context.WithCancel(instance.Subscribing())
 	remove := v.subscribers.Set(instance, &cancel)
 	stream := instance.Stream(life)
+	system, id, began := ctx.ActorSystem(), ctx.Self().Id, time.Now()
 	s := begin(&subscriber{
-		definition: v.definition, actor: ctx.Self().Id, life: life, stream: stream, messages: m,
+		definition: v.definition, actor: id, life: life, stream: stream, messages: m,
+		mayRestart: func() bool {
+			_, exists := system.ProcessRegistry.GetLocal(id)
+			return exists && instance.Life().Err() != nil
+		},
 	})
-	system, began := ctx.ActorSystem(), time.Now()
 	go func() {
 		defer remove()
 		defer cancel()
@@ -138,6 +144,19 @@ func (s *subscriber) send(a *extension.Applied, o codec.Origin) error {
 		return context.Canceled
 	}
 	return nil
+}
+
+// restartTime is the time in which an actor that restarts subscribes again.
+const restartTime = time.Second
+
+// whenEnded calls linger, which leaves the subscription's memory to the budget of the actor system.
+// That waits for a restart, so that actors with large backlogs can restart together.
+func (s *subscriber) whenEnded(linger func()) {
+	if s.mayRestart() {
+		time.AfterFunc(restartTime, linger)
+	} else {
+		linger()
+	}
 }
 
 // handled returns an index up to which the actor is done with its commands.

@@ -38,6 +38,7 @@ func (r *Ring) Open() *Cursor {
 
 // OpenAfter returns a cursor for the commands after an index.
 func (r *Ring) OpenAfter(index node.Index) *Cursor {
+	defer r.updateBudget()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.open(index)
@@ -91,6 +92,13 @@ func (c *Cursor) poll() (next []extension.Applied, changed <-chan struct{}, err 
 // Release lets the ring evict the commands up to an index. Passing them is not enough: the actor
 // may crash before it has handled them.
 func (c *Cursor) Release(handled node.Index) {
+	if c.release(handled) {
+		c.ring.updateBudget()
+	}
+}
+
+// release reports whether it may have left a block to the lingering cursors.
+func (c *Cursor) release(handled node.Index) bool {
 	r := c.ring
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -98,12 +106,16 @@ func (c *Cursor) Release(handled node.Index) {
 	c.handled = max(before, handled)
 	if r.search(before) < min(r.search(c.handled), len(r.blocks)-1) { // it has left a block
 		r.evict()
+		return r.lingeringCount > 0
 	}
+	return false
 }
 
-// Close ends the cursor. The commands that it has not released stay for [Linger].
+// Close ends the cursor. The commands that it has not released stay for [Linger], as far as the
+// ring's budget allows.
 func (c *Cursor) Close() {
 	r := c.ring
+	defer r.updateBudget()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.isClosed {
@@ -117,7 +129,9 @@ func (c *Cursor) Close() {
 		return
 	}
 	r.lastClosed, r.lastClosedAt = c, time.Now()
+	r.lingeringCount++
 	c.expiry = time.AfterFunc(Linger, func() {
+		defer r.updateBudget()
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.remove(c)
@@ -125,6 +139,9 @@ func (c *Cursor) Close() {
 }
 
 func (r *Ring) remove(c *Cursor) {
+	if _, exists := r.cursors[c]; exists && c.expiry != nil {
+		r.lingeringCount--
+	}
 	delete(r.cursors, c)
 	r.evict()
 }

@@ -6,7 +6,8 @@
 // what its cursors still need, so a group without subscribers keeps nothing.
 //
 // An actor that restarts has no cursor for a moment. So a closed cursor lingers, and keeps its
-// commands for the actor's next instance.
+// commands for the actor's next instance. A [Budget] limits what the closed cursors of all rings in
+// an actor system keep.
 package feed
 
 import (
@@ -15,6 +16,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/raftactor/internal/contract/extension"
@@ -30,6 +32,8 @@ const (
 	yieldBytes, lagBytes = 1 << 20, 2 << 20
 	// blockBytesMax is the size at which a block is full.
 	blockBytesMax = 64 << 10
+	// A ring with closed cursors updates its budget once in updateBytes.
+	updateBytes = 4 << 10
 	// overheadBytes is the size of a command in addition to its data and its result.
 	overheadBytes = 128
 )
@@ -51,6 +55,8 @@ func (b *block) last() extension.Position {
 // A Ring has all commands after its floor. It is safe for concurrent use.
 type Ring struct {
 	historyBytes, blockBytes int64
+	// budget is nil without a limit.
+	budget atomic.Pointer[Budget]
 
 	mu sync.Mutex
 	// Guarded by mu.
@@ -62,7 +68,8 @@ type Ring struct {
 	end    node.Index
 	offset int64
 	// cursors are open, or linger.
-	cursors map[*Cursor]struct{}
+	cursors        map[*Cursor]struct{}
+	lingeringCount int
 	// lastClosed is the latest cursor that has begun to linger, or nil.
 	lastClosed   *Cursor
 	lastClosedAt time.Time
@@ -94,21 +101,33 @@ func New(historyBytes int) *Ring {
 	return r
 }
 
+// Join makes the ring a holder of a budget.
+func (r *Ring) Join(b *Budget) { r.budget.Store(b) }
+
 // Append adds a command, and copies its data. It ignores a command that the machine applies again.
 //
 // Go's scheduler can leave a subscriber in its global queue, behind thousands of writers, while a
 // few other writers and the machine wake each other for a second. shouldYield asks the machine to
 // go to the end of that queue, too. BenchmarkSubscriberBesideWriters shows the effect.
 func (r *Ring) Append(a extension.Applied) (shouldYield bool) {
+	shouldYield, hasGrown := r.add(a)
+	if hasGrown {
+		r.updateBudget()
+	}
+	return shouldYield
+}
+
+// add is Append without the budget, which has to know if hasGrown.
+func (r *Ring) add(a extension.Applied) (shouldYield, hasGrown bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if a.Command.Index <= r.end {
-		return false
+		return false, false
 	}
 	r.end = a.Command.Index
 	if r.isUnused() {
 		r.floor = Gap{Position: extension.PositionOf(a.Command)}
-		return false
+		return false, false
 	}
 	a.Command.Data = bytes.Clone(a.Command.Data)
 	if n := len(r.blocks); n == 0 || r.offset-r.blocks[n-1].offset >= r.blockBytes {
@@ -119,11 +138,13 @@ func (r *Ring) Append(a extension.Applied) (shouldYield bool) {
 	before := r.offset
 	r.offset += int64(Size(&a))
 	r.wake()
-	return before/yieldBytes != r.offset/yieldBytes && r.hasLaggard()
+	return before/yieldBytes != r.offset/yieldBytes && r.hasLaggard(),
+		r.lingeringCount > 0 && before/updateBytes != r.offset/updateBytes
 }
 
-// Skip records that the machine has restored a snapshot.
+// Skip records that the machine has restored a snapshot, whose last command has this index at most.
 func (r *Ring) Skip(snapshot extension.Position) {
+	defer r.updateBudget()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if snapshot.Index > r.end {
@@ -148,6 +169,7 @@ func (r *Ring) After(index node.Index) (next []extension.Applied, floor node.Ind
 
 // Close frees the commands as soon as the open cursors are closed.
 func (r *Ring) Close() {
+	defer r.updateBudget()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.isClosed = true
@@ -157,8 +179,29 @@ func (r *Ring) Close() {
 			delete(r.cursors, c)
 		}
 	}
+	r.lingeringCount = 0
 	r.evict()
 }
+
+// LingeringBytes implements [Holder].
+func (r *Ring) LingeringBytes() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.lingeringCount == 0 {
+		return 0
+	}
+	return r.offsetOf(r.blocksBefore(r.firstNeeded(false))) - r.offsetOf(0)
+}
+
+// Shed implements [Holder]. It drops the oldest block.
+func (r *Ring) Shed() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.drop(min(1, r.blocksBefore(r.firstNeeded(false))))
+}
+
+// updateBudget is called without mu.
+func (r *Ring) updateBudget() { r.budget.Load().Update(r) }
 
 // The callers of the remaining methods hold mu.
 
@@ -208,25 +251,36 @@ func (r *Ring) offsetOf(block int) int64 {
 }
 
 // evict drops the blocks that neither the history nor a cursor needs.
-func (r *Ring) evict() {
-	for needed := r.firstNeeded(); len(r.blocks) > 0 && r.offsetOf(1) <= needed; {
-		r.floor = Gap{Position: r.blocks[0].last()}
-		r.blocks[0], r.blocks = block{}, r.blocks[1:]
+func (r *Ring) evict() { r.drop(r.blocksBefore(r.firstNeeded(true))) }
+
+// drop drops the first blocks.
+func (r *Ring) drop(count int) {
+	if count > 0 {
+		r.floor = Gap{Position: r.blocks[count-1].last()}
+		clear(r.blocks[:count])
+		r.blocks = r.blocks[count:]
 	}
 }
 
+// blocksBefore returns the number of blocks that end at an offset, or before it.
+func (r *Ring) blocksBefore(offset int64) int {
+	return sort.Search(len(r.blocks), func(k int) bool { return r.offsetOf(k+1) > offset })
+}
+
 // firstNeeded returns the offset of the first byte to keep.
-func (r *Ring) firstNeeded() int64 {
+func (r *Ring) firstNeeded(withLingering bool) int64 {
 	if r.isUnused() {
 		return r.offset
 	}
 	history := r.offset - r.historyBytes
-	if len(r.cursors) == 0 {
-		return history
-	}
-	slowest := node.Index(math.MaxUint64)
+	slowest, hasCursor := node.Index(math.MaxUint64), false
 	for c := range r.cursors {
-		slowest = min(slowest, c.handled)
+		if withLingering || c.expiry == nil {
+			slowest, hasCursor = min(slowest, c.handled), true
+		}
+	}
+	if !hasCursor {
+		return history
 	}
 	return min(history, max(r.offsetOf(r.search(slowest))-marginBytes, r.offset-backlogBytesMax))
 }

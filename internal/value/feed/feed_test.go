@@ -144,3 +144,44 @@ func TestManyClosedCursorsLingerAsFew(t *testing.T) {
 		expectFloor(t, r, 10)
 	})
 }
+
+func ringsOfOneBudget(count int) (rings []*Ring, b *Budget) {
+	b = new(Budget)
+	for range count {
+		r := New(0)
+		r.Join(b)
+		rings = append(rings, r)
+	}
+	return rings, b
+}
+
+func TestTheLargestHolderOfABudgetShedsFirst(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		rings, b := ringsOfOneBudget(3)
+		for k, count := range []node.Index{4, 60, 60} {
+			rings[k].Open().Close()
+			fill(rings[k], 1, count)
+		}
+		for k, floor := range []node.Index{0, 30, 30} {
+			expectFloor(t, rings[k], floor)
+		}
+		time.Sleep(Linger + time.Second)
+		if b.mu.Lock(); b.total != 0 || len(b.held) != 0 {
+			t.Errorf("got %d bytes of %d holders after the minute, want none", b.total, len(b.held))
+		}
+		b.mu.Unlock()
+	})
+}
+
+func TestABudgetTakesNothingThatAnOpenCursorNeeds(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		rings, _ := ringsOfOneBudget(2)
+		for _, r := range rings {
+			r.Open().Close()
+			open := r.Open()
+			fill(r, 1, 60)
+			expectFloor(t, r, 0)
+			defer expectNext(t, open, 1)
+		}
+	})
+}
