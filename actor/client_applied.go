@@ -17,9 +17,9 @@ var ErrCompacted = raftpb.ErrCompacted
 type CompactedError = raftpb.CompactedError
 
 // Applied yields the applied commands from an index, in order, each once and without a gap. From
-// index 0 it yields the commands that are applied from now on. They come from the first of the
-// client's members. When that stops or is not ready, they come from another one whose log has the
-// next command.
+// index 0 it yields the commands from now on, without those that a member applies again after its
+// start. They come from the first of the client's members. When that stops or is not ready, they
+// come from another one whose log has the next command.
 //
 // The last element is an error: the context's, wrapped; [ErrClosed] when the client is closed; or a
 // [*CompactedError] when no available member has the next command in its log. Leaving the loop ends

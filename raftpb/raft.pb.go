@@ -1542,7 +1542,9 @@ type Subscribe struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subscriber. Default: the sender.
 	Subscriber *actor.PID `protobuf:"bytes,1,opt,name=subscriber,proto3" json:"subscriber,omitempty"`
-	// The first index. 0: the commands that are applied from now on.
+	// The first index. 0: the commands from now on. A member that has just started passes the old
+	// commands first, so SubscriptionStarted may wait until it has caught up. Without a leader, or
+	// if the sender is not the subscriber, it waits at most three election timeouts.
 	FromIndex uint64 `protobuf:"varint,2,opt,name=from_index,json=fromIndex,proto3" json:"from_index,omitempty"`
 	// The number of Applied messages that the member may send before the next GrantCredit. 0 means
 	// 1,024. A subscriber with a bounded mailbox must not grant more than its size.
@@ -1764,6 +1766,7 @@ type Applied struct {
 	// The group's version at this index, as in Command.Version. 0 in release 0.2.
 	Version uint32 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
 	// With Subscribe.with_results: Proposed.result, followed by its detail. It is never empty then.
+	// raftactor.Messages.AppliedResult decodes it.
 	Result        []byte `protobuf:"bytes,9,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

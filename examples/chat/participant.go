@@ -16,19 +16,20 @@ import (
 type participant struct {
 	chat *chat
 	show func(tea.Msg)
-	// shown is the number of the last line on the screen, and index that of the last command, or 0.
+	// shown is the number of the last line on the screen.
 	shown int
-	index uint64
+	// cursor is the screen's position in the chat. It is empty until the room has been shown.
+	cursor string
 }
 
 // Receive implements [actor.Actor].
 func (p *participant) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		if p.index == 0 {
+		if p.cursor == "" {
 			p.follow(ctx)
 		} else {
-			p.chat.SubscribeAfter(ctx, p.index)
+			p.chat.SubscribeFrom(ctx, p.cursor)
 		}
 	case message:
 		p.chat.Ask(ctx, m, func(number int, err error) { p.show(outcome{number, err}) })
@@ -36,7 +37,7 @@ func (p *participant) Receive(ctx actor.Context) {
 		if m.Err == nil {
 			p.showNew([]line{{m.Result, m.Command.Name, m.Command.Text}})
 		}
-		p.index = m.Index
+		p.cursor = m.Cursor
 	case *raftactor.SubscriptionEnded:
 		if errors.Is(m.Err, raft.ErrCompacted) { // this member was away for long
 			p.follow(ctx)
@@ -48,14 +49,17 @@ func (p *participant) Receive(ctx actor.Context) {
 
 // follow shows the lines in the room, and subscribes to the following ones.
 func (p *participant) follow(ctx actor.Context) {
-	p.index = 0
+	p.cursor = ""
 	p.chat.AskRead(ctx, func(r *room, err error) {
+		if err == nil {
+			p.showNew(r.Lines)
+			p.cursor, err = p.chat.Cursor(ctx)
+		}
 		if err != nil {
 			p.show(err)
 			return
 		}
-		p.showNew(r.Lines)
-		p.chat.Subscribe(ctx)
+		p.chat.SubscribeFrom(ctx, p.cursor)
 	})
 }
 

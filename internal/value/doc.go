@@ -63,6 +63,11 @@
 // failure. The client asks only one member for its option, because a member that is down would
 // otherwise delay each subscription.
 //
+// An index means another command in a group that was restored, recovered or founded again. So a
+// subscriber resumes at a cursor, which also has the group's id (cursor.go). A client learns the id
+// from the member that has answered it (remote_group.go), and ties its streams and its copies of
+// the state to that id.
+//
 // A client whose version is lower than the group's may have an older apply function, or it may only
 // lack Options.Version. Before it yields commands of the newer version, the client applies them to
 // another copy of the state, and compares that copy with the group's state (replica.go).
