@@ -3,6 +3,7 @@ package session
 import (
 	"encoding/binary"
 	"math"
+	"math/bits"
 	"slices"
 
 	"example.com/raftactor/node"
@@ -15,6 +16,9 @@ type SuppressedIndices struct {
 	// From is the first index from which the list is complete.
 	From    node.Index
 	indices []node.Index // in ascending order
+	// IdleFrom is only for a snapshot: the machine has got no command from this index to the
+	// snapshot's end. It is zero if the last entry may be a command.
+	IdleFrom node.Index
 }
 
 // Add adds an index above all others.
@@ -40,24 +44,56 @@ func (s *SuppressedIndices) Between(lo, hi node.Index) []node.Index {
 	return s.indices[i:max(i, j):max(i, j)]
 }
 
+// Earlier releases reject a table with any further field. So IdleFrom is in the list, and needless
+// bytes at the end of its number mark it, as in nildetail.go. These releases take it for one more
+// index that the machine has not got, which is true, and write it again without the mark.
+const (
+	idlePadding           = 1
+	idleSuppressedPadding = 2 // the index also belongs to the list
+)
+
 func (s *SuppressedIndices) encode(b []byte) []byte {
+	indices, padding := s.indices, idleSuppressedPadding
+	if k, exists := slices.BinarySearch(indices, s.IdleFrom); !exists && s.canMarkIdle() {
+		indices, padding = slices.Insert(slices.Clone(indices), k, s.IdleFrom), idlePadding
+	}
 	b = binary.AppendUvarint(b, uint64(s.From))
-	b = binary.AppendUvarint(b, uint64(len(s.indices)))
+	b = binary.AppendUvarint(b, uint64(len(indices)))
 	last := node.Index(0)
-	for _, i := range s.indices {
+	for _, i := range indices {
 		b = binary.AppendUvarint(b, uint64(i-last))
-		last = i
+		if last = i; i == s.IdleFrom && s.canMarkIdle() {
+			for range padding {
+				b[len(b)-1] |= 0x80
+				b = append(b, 0)
+			}
+		}
 	}
 	return b
 }
 
+// canMarkIdle reports whether there is an IdleFrom, and a varint has room for its mark.
+func (s *SuppressedIndices) canMarkIdle() bool {
+	return s.IdleFrom != 0 &&
+		uvarintBytes(uint64(s.IdleFrom))+idleSuppressedPadding <= binary.MaxVarintLen64
+}
+
 func (s *SuppressedIndices) decode(r *uvarintReader) {
-	s.From, s.indices = node.Index(r.next()), nil
+	*s = SuppressedIndices{From: node.Index(r.next())}
 	last := node.Index(0)
 	for n := r.next(); n > 0 && !r.isInvalid; n-- {
-		step := node.Index(r.next())
+		before := len(r.data)
+		step := r.next()
 		r.isInvalid = r.isInvalid || step == 0
-		last += step
-		s.indices = append(s.indices, last)
+		last += node.Index(step)
+		padding := before - len(r.data) - uvarintBytes(step)
+		if padding > 0 {
+			s.IdleFrom = last
+		}
+		if padding != idlePadding {
+			s.indices = append(s.indices, last)
+		}
 	}
 }
+
+func uvarintBytes(n uint64) int { return (bits.Len64(n|1) + 6) / 7 }

@@ -250,3 +250,32 @@ func TestDroppedDataEvictsNoSession(t *testing.T) {
 		}
 	}
 }
+
+func TestASnapshotNamesItsLastEntriesWithoutCommands(t *testing.T) {
+	for name, c := range map[string]struct {
+		idleFrom, want node.Index
+		// older is the list as an earlier release reads it, with From and the length.
+		older []uint64
+	}{
+		"none":             {0, 0, []uint64{2, 2, 3, 4}},
+		"before the list":  {1, 1, []uint64{2, 3, 1, 2, 4}},
+		"within the list":  {5, 5, []uint64{2, 3, 3, 2, 2}},
+		"also suppressed":  {7, 7, []uint64{2, 2, 3, 4}},
+		"after the list":   {1000, 1000, []uint64{2, 3, 3, 4, 993}},
+		"too high to mark": {1 << 60, 0, []uint64{2, 2, 3, 4}},
+	} {
+		list := SuppressedIndices{From: 2, indices: []node.Index{3, 7}, IdleFrom: c.idleFrom}
+		var got SuppressedIndices
+		got.decode(&uvarintReader{data: list.encode(nil)})
+		if got.IdleFrom != c.want || got.From != 2 || !slices.Equal(got.indices, list.indices) {
+			t.Errorf("%s: got %+v, want %+v", name, got, list)
+		}
+		var older []uint64
+		for r := (uvarintReader{data: list.encode(nil)}); len(r.data) > 0 && !r.isInvalid; {
+			older = append(older, r.next())
+		}
+		if !slices.Equal(older, c.older) {
+			t.Errorf("%s: an earlier release reads %v, want %v", name, older, c.older)
+		}
+	}
+}
