@@ -18,9 +18,9 @@ type Applied[C, R any] struct {
 	Result  R
 	// Err is a [*CommandError] if the apply function has refused the command.
 	Err error
-	// Cursor is the position for [Value.SubscribeFrom]. Unlike Index, it also names the group, so it
-	// stays safe across a restore. It is an opaque text of 33 ASCII characters, which is the same in
-	// all processes. Save it together with the work for this command.
+	// Cursor is the position for [Value.SubscribeFrom]. Unlike Index, it also names the group, so
+	// it stays safe across a restore. It is an opaque text of 33 ASCII characters, which is the
+	// same in all processes. Save it together with the work for this command.
 	Cursor string
 }
 
@@ -68,8 +68,8 @@ func (v *Value[S, C, R]) Subscribe(ctx actor.Context) (stop func()) {
 // Options.HistoryBytes on all members. The commands then come from any member that has them.
 //
 // The actor gets a [*SubscriptionEnded] with [raft.ErrCompacted] if a command is not available, or
-// if the cursor is of another group, as it is after a restore, a recovery or a deletion. A text that
-// is no cursor ends the subscription with another error.
+// if the cursor is of another group, as it is after a restore, a recovery or a deletion. A text
+// that is no cursor ends the subscription with another error.
 func (v *Value[S, C, R]) SubscribeFrom(ctx actor.Context, cursor string) (stop func()) {
 	return v.core.SubscribeFrom(ctx, cursor, v.subscriptionMessages())
 }

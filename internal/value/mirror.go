@@ -139,7 +139,8 @@ func (all *mirrors) LingeringBytes() (sum int64) {
 func (all *mirrors) Shed() {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if k := slices.IndexFunc(all.list, func(m *mirror) bool { return m.lingeringBytes > 0 }); k >= 0 {
+	counts := func(m *mirror) bool { return m.lingeringBytes > 0 }
+	if k := slices.IndexFunc(all.list, counts); k >= 0 {
 		all.remove(k)
 	}
 }

@@ -126,7 +126,8 @@ func (r *remote) subscribeAfter(to *subscriber, after cursor, starts *starts) su
 	return func(ctx context.Context) error {
 		defer release()
 		if m != nil {
-			// The mirror may have outlived its group. It needs no leader, so neither does this check.
+			// The mirror may have outlived its group. It needs no leader, so neither does this
+			// check.
 			if _, err := r.askForHistory(ctx, to, r.queryLocally); err != nil {
 				r.mirrors.linger(to)
 				return err
@@ -163,7 +164,8 @@ func (r *remote) resume(ctx context.Context, to *subscriber, after cursor, relea
 		return err
 	}
 	to.groupID = cmp.Or(start.from.Group, to.groupID)
-	if err := cmp.Or(after.checkGroup(to.groupID), checkReached(after.index, start.Index)); err != nil {
+	err = cmp.Or(after.checkGroup(to.groupID), checkReached(after.index, start.Index))
+	if err != nil {
 		return err
 	}
 	return r.followCopy(ctx, to, after.index, start)

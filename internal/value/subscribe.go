@@ -54,7 +54,8 @@ func (v *Value) Subscribe(ctx actor.Context, m Messages) (stop func()) {
 // SubscribeAfter is Subscribe for the commands after an index.
 func (v *Value) SubscribeAfter(ctx actor.Context, index raft.Index, m Messages) (stop func()) {
 	return v.subscribe(ctx, m, func(to *subscriber) subscription {
-		return v.source.subscribeAfter(to, cursor{index: index, isOfAnyGroup: true}, v.proposer.starts)
+		after := cursor{index: index, isOfAnyGroup: true}
+		return v.source.subscribeAfter(to, after, v.proposer.starts)
 	})
 }
 

@@ -42,12 +42,12 @@ func (r *raftActor) reportCatchUpToHub() {
 }
 
 func (r *raftActor) catchUpOfHub() subscribe.CatchUp {
-	snapshot := r.storage.Log().Snapshot()
+	last := r.storage.Log().Snapshot()
 	// A founder with only the founding entry does not wait for its first leader.
 	isFounding := r.history.atStart.Index == 1
 	c := subscribe.CatchUp{
 		Commit:   r.publishedStatus.now.Commit,
-		Snapshot: extension.Position{Index: snapshot.Index, Term: snapshot.Term, Time: snapshot.Time},
+		Snapshot: extension.Position{Index: last.Index, Term: last.Term, Time: last.Time},
 		IsLate:   r.clock >= leaderWaitTimeouts*int64(r.cfg.Ticks(r.cfg.ElectionTimeout)),
 		IsDone:   r.catchUp.wasDone || isFounding,
 	}

@@ -28,7 +28,8 @@ type CatchUp struct {
 	IsDone bool
 }
 
-// SetCatchUp lets the subscriptions seek their start. It reports whether the hub needs further calls.
+// SetCatchUp lets the subscriptions seek their start. It reports whether the hub needs further
+// calls.
 func (h *Hub) SetCatchUp(c CatchUp) (isNeeded bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

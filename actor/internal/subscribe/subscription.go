@@ -50,7 +50,8 @@ type subscription struct {
 	first          node.Index // the index from which the subscription started
 	started        bool       // SubscriptionStarted was sent
 	group          uint64     // the id at that time
-	// call is the moment of the Subscribe while the subscription seeks its start, and otherwise nil.
+	// call is the moment of the Subscribe while the subscription seeks its start, and otherwise
+	// nil.
 	call extension.Moment
 	// requester is the sender of the Subscribe until it has a reply, if it is another actor.
 	requester *actor.PID

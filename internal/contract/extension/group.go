@@ -5,7 +5,8 @@ import "context"
 // A GroupHistory is a [History] that names its group.
 type GroupHistory interface {
 	History
-	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its group.
+	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its
+	// group.
 	GroupID() uint64
 }
 

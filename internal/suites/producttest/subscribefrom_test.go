@@ -20,15 +20,14 @@ func subscribeFrom(system *actor.ActorSystem, v *sumValue, cursor string) *probe
 	return p
 }
 
-// nextCursor adds 1, and returns the cursor that a subscriber has got for that. The subscriber stops.
+// nextCursor adds 1, and returns the cursor that a subscriber has got for that. The subscriber
+// stops.
 func nextCursor(t *testing.T, system *actor.ActorSystem, v *sumValue) string {
 	t.Helper()
 	p := newProbe(system)
 	defer system.Root.Stop(p.pid)
-	p.do(func(ctx actor.Context) {
-		v.Subscribe(ctx)
-		v.Ask(ctx, 1, nil)
-	})
+	p.do(func(ctx actor.Context) { v.Subscribe(ctx) })
+	add(t, v, 1)
 	return nextOf[*sumApplied](t, p.got).Cursor
 }
 
@@ -118,7 +117,8 @@ func TestAnInvalidCursorIsNoGap(t *testing.T) {
 	forMemberAndClient(t, func(t *testing.T, system *actor.ActorSystem, v *sumValue) {
 		valid := nextCursor(t, system, v)
 		for _, cursor := range []string{
-			"7", valid[:len(valid)-1], valid + "0", "x" + valid[1:], strings.Repeat("0", len(valid)),
+			"7", valid[:len(valid)-1], valid + "0", "x" + valid[1:],
+			strings.Repeat("0", len(valid)),
 		} {
 			err := nextOf[*raftactor.SubscriptionEnded](t, subscribeFrom(system, v, cursor).got).Err
 			if expectText(t, err, "invalid cursor"); errors.Is(err, raft.ErrCompacted) {
@@ -151,7 +151,9 @@ func TestACursorOfAnEarlierGroupIsAGap(t *testing.T) {
 					f.start(0)
 					client := closing(t)(raftactor.Connect(system, "sum", o.Address,
 						raftactor.Options{Insecure: true}, addUp))
-					cursors := []string{nextCursor(t, system, client), stateCursor(t, system, client)}
+					cursors := []string{
+						nextCursor(t, system, client), stateCursor(t, system, client),
+					}
 					replace(f)
 					f.start(0)
 					addAll(t, f.values[0], 1, 1, 1, 1, 1, 1)
@@ -171,7 +173,9 @@ func TestACursorOfAnEarlierGroupIsAGap(t *testing.T) {
 func TestAClientsCopyDoesNotOutliveItsGroup(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, w *simtest.World) {
 		p := w.Processes(1)[0]
-		open := func() *sumValue { return closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp)) }
+		open := func() *sumValue {
+			return closing(t)(raftactor.Open(p.System, "sum", p.Options, addUp))
+		}
 		old, client := open(), connectSum(t, w, p)
 		expectFirst := func(n int) {
 			subscriber := subscribeAfter(w, client, 0)
@@ -194,7 +198,8 @@ func TestTheCursorsOfAJoiningMemberNameItsGroup(t *testing.T) {
 		f.start(0, 1, 2)
 		want := nextCursor(t, system, f.values[0])
 		f.open(3)
-		if got := nextOf[*sumApplied](t, subscribeFrom(system, f.values[3], "").got); got.Cursor != want {
+		got := nextOf[*sumApplied](t, subscribeFrom(system, f.values[3], "").got)
+		if got.Cursor != want {
 			t.Errorf("got the cursor %s, want %s", got.Cursor, want)
 		}
 	})

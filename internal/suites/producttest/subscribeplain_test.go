@@ -25,7 +25,8 @@ func (p *probe) expectPlainStart(t *testing.T, want int) *raft.Applied {
 	started := nextOf[*raft.SubscriptionStarted](t, p.got)
 	m := nextOf[*raft.Applied](t, p.got)
 	got, err := raftactor.Messages[int, int]{}.Command(m)
-	if got != want || m.PreviousIndex != started.PreviousIndex || m.GroupId != started.GetGroupId() {
+	if got != want || m.PreviousIndex != started.PreviousIndex ||
+		m.GroupId != started.GetGroupId() {
 		t.Errorf("got %v, and then %v with %d, %v, want %d", started, m, got, err, want)
 	}
 	return m
@@ -51,7 +52,8 @@ func TestAPlainSubscriptionFromNowOnGetsNoCommandFromBeforeARestart(t *testing.T
 					v.Close(t.Context())
 					p.Restart()
 					v = closing(t)(raftactor.Open(p.System, "sum", p.Options, slowly))
-					subscriber := subscribePlainly(p.System, v, &raft.Subscribe{WithResults: withResults})
+					request := &raft.Subscribe{WithResults: withResults}
+					subscriber := subscribePlainly(p.System, v, request)
 					add(t, v, 10)
 					subscriber.expectPlainStart(t, 10)
 				})

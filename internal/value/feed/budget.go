@@ -21,8 +21,8 @@ type Holder interface {
 }
 
 // A Budget limits what its holders keep. The largest holder sheds first, so a busy group does not
-// take the few commands that a quiet one keeps. The zero value is empty, and nil has no limit. It is
-// safe for concurrent use.
+// take the few commands that a quiet one keeps. The zero value is empty, and nil has no limit. It
+// is safe for concurrent use.
 type Budget struct {
 	mu sync.Mutex
 	// Guarded by mu.
