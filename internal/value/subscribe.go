@@ -17,6 +17,9 @@ import (
 	"example.com/raftactor/internal/value/feed"
 )
 
+// Budgets limit what the ended subscriptions of each actor system keep.
+var Budgets = persystem.NewSlot[feed.Budget](nil)
+
 // Messages make the typed messages of a subscription.
 type Messages struct {
 	// Applied releases the command.

@@ -1,16 +1,9 @@
 package feed
 
-import (
-	"sync"
-
-	"example.com/raftactor/internal/platform/persystem"
-)
+import "sync"
 
 // lingeringBytesMax limits what the ended subscriptions of an actor system keep, together.
 const lingeringBytesMax = 64 << 20
-
-// Budgets has the budget of each actor system.
-var Budgets = persystem.NewSlot[Budget](nil)
 
 // A Holder keeps memory for ended subscriptions. Its methods must not call its budget.
 type Holder interface {
