@@ -38,10 +38,12 @@ func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
 	}
 	a.sessions, sessions.DropsData = sessions, a.sessions.DropsData
 	restored := &Restored{Index: meta.Index, Bytes: state.Size(), IsKept: a.hasStateOf(m)}
+	last := extension.Position{Index: meta.Index, Term: meta.Term, Time: meta.Time}
+	if from := sessions.Suppressed.IdleFrom; from != 0 && from <= meta.Index {
+		a.gap, last.Index = subscribe.Gap{Lo: from, Hi: meta.Index + 1}, from-1
+	}
 	if reader, ok := a.machine.(extension.HistoryReader); ok {
-		reader.BeforeRestore(extension.Position{
-			Index: meta.Index, Term: meta.Term, Time: meta.Time,
-		})
+		reader.BeforeRestore(last)
 	}
 	if !restored.IsKept {
 		restored.Err = CallMachine("Restore", func() error { return a.machine.Restore(own) })

@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/actor/internal/session"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
+	"example.com/raftactor/node"
 )
 
 // takeSnapshot captures a view of the machine. A child writes it, while the applier applies further
@@ -38,9 +39,7 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 		return nil
 	}
 	a.hashes.stall = time.Since(start)
-	if a.lastCommand < meta.Index {
-		a.gap = subscribe.Gap{Lo: a.lastCommand + 1, Hi: meta.Index + 1}
-	}
+	a.recordGap(meta.Index)
 	// A snapshot has one version, so it cannot serve subscribers with commands of an earlier one.
 	a.sessions.Suppressed.DropBefore(max(m.First, a.versionFrom))
 	header := session.EncodeHeader(a.sessions)
@@ -51,4 +50,17 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	}
 	ctx.Spawn(a.ChildProps(a.Member, func() actor.Actor { return writer }))
 	return nil
+}
+
+// recordGap records the last entries of a snapshot that are no commands, such as those of
+// elections. A subscriber that has the last command misses nothing with them, also after a restart.
+func (a *applier) recordGap(snapshot node.Index) {
+	gap := subscribe.Gap{Lo: a.lastCommand + 1, Hi: snapshot + 1}
+	if a.gap.Hi == gap.Lo { // no command has followed a restored snapshot
+		gap.Lo = a.gap.Lo
+	}
+	a.sessions.Suppressed.IdleFrom = 0
+	if gap.Lo < gap.Hi {
+		a.gap, a.sessions.Suppressed.IdleFrom = gap, gap.Lo
+	}
 }
