@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	tea "github.com/charmbracelet/bubbletea"
+
+	"example.com/raftactor"
 )
 
 // run shows the chat until the user leaves it, ctx is done, or this member stops.
@@ -21,7 +24,7 @@ func run(ctx context.Context, system *actor.ActorSystem, s *screen) error {
 	context.AfterFunc(ctx, program.Quit)
 	p := &participant{chat: s.chat, show: program.Send}
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return p }))
-	defer system.Root.Stop(pid)
+	defer stop(system, pid)
 	s.tell = func(m message) { system.Root.Send(pid, m) }
 	if s.isPipe {
 		go readInput(program)
@@ -33,6 +36,14 @@ func run(ctx context.Context, system *actor.ActorSystem, s *screen) error {
 		fmt.Fprintf(os.Stderr, "not acknowledged: %q\n", text)
 	}
 	return s.err
+}
+
+// stop lets the participant send the lines in its mailbox. Without a majority that takes too long,
+// and the user has been told which lines are not acknowledged.
+func stop(system *actor.ActorSystem, participant *actor.PID) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_ = raftactor.Poison(ctx, system, participant)
 }
 
 func readInput(program *tea.Program) {

@@ -20,8 +20,8 @@ import (
 type export struct {
 	program *program
 	group   *group
-	// index is that of the last command, or zero if the export needs the state. The actor owns it.
-	index uint64
+	// cursor is that of the last command or state, or empty. The actor owns it.
+	cursor string
 	// length is that of the list, as far as the export has it.
 	length        atomic.Int64
 	gaps, crashes atomic.Int64
@@ -77,10 +77,10 @@ type chore struct{}
 func (e *exporter) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		if e.index == 0 {
+		if e.cursor == "" {
 			e.replica.AskRead(ctx, func(l *list, err error) { e.onState(ctx, l, err) })
 		} else {
-			e.replica.SubscribeAfter(ctx, e.index)
+			e.replica.SubscribeFrom(ctx, e.cursor)
 		}
 	case *raftactor.Applied[command, receipt]:
 		e.mayCrash()
@@ -95,7 +95,7 @@ func (e *exporter) Receive(ctx actor.Context) {
 	case *raftactor.SubscriptionEnded:
 		if errors.Is(m.Err, raft.ErrCompacted) {
 			e.program.scenario.logf("  %v has a gap: %v", e.export, m.Err)
-			e.index = 0
+			e.cursor = ""
 			e.gaps.Add(1)
 		}
 		e.end()
@@ -103,6 +103,9 @@ func (e *exporter) Receive(ctx actor.Context) {
 }
 
 func (e *exporter) onState(ctx actor.Context, l *list, err error) {
+	if err == nil {
+		e.cursor, err = e.replica.Cursor(ctx)
+	}
 	if err != nil {
 		e.end()
 		return
@@ -112,7 +115,7 @@ func (e *exporter) onState(ctx actor.Context, l *list, err error) {
 }
 
 func (e *export) store(m *raftactor.Applied[command, receipt]) {
-	e.index = m.Index
+	e.cursor = m.Cursor
 	if m.Err != nil {
 		return
 	}
@@ -127,7 +130,7 @@ func (e *exporter) mayCrash() {
 	if e.hasCrashed {
 		e.program.scenario.report("events: %v runs after its panic", e.export)
 	}
-	if e.index != 0 && rand.N(8+4*e.crashes.Load()) == 0 {
+	if e.cursor != "" && rand.N(8+4*e.crashes.Load()) == 0 {
 		e.crashes.Add(1)
 		e.hasCrashed = true
 		panic("the outside service is away")
