@@ -56,7 +56,7 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 // elections. A subscriber that has the last command misses nothing with them, also after a restart.
 func (a *applier) recordGap(snapshot node.Index) {
 	gap := subscribe.Gap{Lo: a.lastCommand + 1, Hi: snapshot + 1}
-	if a.gap.Hi == gap.Lo { // no command has followed a restored snapshot
+	if gap.Lo <= a.gap.Hi { // no command has followed the last gap
 		gap.Lo = a.gap.Lo
 	}
 	a.sessions.Suppressed.IdleFrom = 0

@@ -22,7 +22,9 @@ func TestASubscriberOfAnIdleGroupHasNoGapAfterSnapshotsAndRestarts(t *testing.T)
 				last := v.WriteIndex()
 				for _, takesSnapshot := range []bool{false, true, false, true, true, false} {
 					must(t, v.Read(patient(t), func(*int) {}))
-					if takesSnapshot {
+					if takesSnapshot { // two of them, with an entry in between
+						must(t, v.Snapshot(patient(t)))
+						must(t, p.System.Root.RequestFuture(v.PID(), &raft.OpenSession{}, time.Minute).Wait())
 						must(t, v.Snapshot(patient(t)))
 					}
 					must(t, v.Close(patient(t)))
