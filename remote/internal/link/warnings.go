@@ -25,10 +25,10 @@ type warning struct{ message, source, reason string }
 // host and reason once in a while. It reports whether it has logged this one.
 func (t *Transport) WarnRejected(from net.Addr, err error) (isNew bool) {
 	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) ||
-		errors.Is(err, syscall.EPIPE) {
+		errors.Is(err, syscall.EPIPE) || errors.Is(err, net.ErrClosed) {
 		t.cfg.Logger.Debug("connection closed during the handshake", "from", from.String(), "error",
 			err)
-		return false // perhaps by a load balancer that checks the port
+		return false // by a load balancer that checks the port, or by a process that stops
 	}
 	t.metrics.refused.Add(1)
 	return t.Warn("connection rejected", from.String(), err)
