@@ -28,7 +28,7 @@ func TestACalmDayHasNoError(t *testing.T) {
 			for _, step := range steps {
 				s.playCalmly(step)
 			}
-		}, false))
+		}, true)) // the exports report their own gaps
 	})
 }
 
@@ -37,7 +37,7 @@ func (s *scenario) beCalm() {
 	s.isCalm, s.groups = true, s.groups[:1+s.seed%2]
 	for _, p := range s.members {
 		p.release.limits, p.Options.Limits = raft.Limits{}, raft.Limits{}
-		p.Options.HistoryBytes = 16 << 20
+		p.Options.HistoryBytes = []int{0, 16 << 20}[s.seed/2%2]
 	}
 }
 
@@ -205,6 +205,9 @@ func (s *scenario) playJob() {
 // playRollingRestart restarts each program under load, while it has requests to answer.
 func (s *scenario) playRollingRestart() {
 	s.logf("a rolling restart")
+	// Without HistoryBytes, no member keeps the commands that a stopped program misses.
+	s.mayHaveGaps.Store(s.members[0].Options.HistoryBytes == 0)
+	defer s.mayHaveGaps.Store(false)
 	s.startWorkload()
 	for _, k := range s.random.Perm(len(s.all)) {
 		r := s.all[k].replicaOf(s.groups[0])
@@ -214,6 +217,7 @@ func (s *scenario) playRollingRestart() {
 		s.repeatsAllowed += 2 * pipelineLength
 		s.restartGracefully(r.program)
 	}
+	time.Sleep(answerTime) // the last export resumes
 }
 
 // restartGracefully follows docs/operating/restarts.md.
@@ -249,4 +253,5 @@ func (s *scenario) playNight() {
 		}
 	}
 	s.restartGracefully(s.client)
+	time.Sleep(answerTime) // the last export resumes
 }

@@ -97,6 +97,9 @@ func (e *exporter) Receive(ctx actor.Context) {
 			e.program.scenario.logf("  %v has a gap: %v", e.export, m.Err)
 			e.cursor = ""
 			e.gaps.Add(1)
+			if s := e.program.scenario; s.isCalm && !s.mayHaveGaps.Load() {
+				s.report("calm: %v has a gap: %v", e.export, m.Err)
+			}
 		}
 		e.end()
 	}
