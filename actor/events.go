@@ -78,8 +78,7 @@ type GroupConflict = event.GroupConflict
 // Diverged is published when the machines of two members have returned different results for the
 // same commands. A machine is not deterministic, the members run different versions of it, or
 // memory is damaged. It is also published for different states. A member stops serving if a
-// majority of the voters runs the same program and has another state, or has other results while
-// the states cannot be compared.
+// majority of the voters runs the same program and has another state.
 //
 // [event.Diverged] has its fields.
 type Diverged = event.Diverged

@@ -113,7 +113,7 @@ const (
 	// costs. Without an index, it asks the leader to name one. Releases up to 0.5 ignore it.
 	SubjectHashRequest
 	// SubjectOutvoted has no value. It reports that results alone have outvoted the sender.
-	// Releases up to 0.5 ignore it.
+	// Only release 0.6 sends and heeds it.
 	SubjectOutvoted
 )
 

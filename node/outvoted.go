@@ -10,6 +10,7 @@ type Outvoted struct {
 	// Index is that of the state, or the last one of the block of results.
 	Index Index
 	// ByResults reports that only results were compared. Checksum is then that of the majority.
+	// Only release 0.6 gives such a verdict.
 	ByResults bool
 	Checksum  uint32
 }

@@ -113,8 +113,7 @@ type GroupConflict struct {
 // Diverged is published when the machines of two members have returned different results for the
 // same commands. A machine is not deterministic, the members run different versions of it, or
 // memory is damaged. It is also published for different states. A member stops serving if a
-// majority of the voters runs the same program and has another state, or has other results while
-// the states cannot be compared.
+// majority of the voters runs the same program and has another state.
 type Diverged struct {
 	Group        string
 	Member, Peer node.ID

@@ -42,6 +42,7 @@ type Machine struct {
 var (
 	_ raft.CommandChecker      = (*Machine)(nil)
 	_ raft.StateHasher         = (*Machine)(nil)
+	_ extension.Encoder        = (*Machine)(nil)
 	_ extension.HistoryReader  = (*Machine)(nil)
 	_ extension.LocalReader    = (*Machine)(nil)
 	_ extension.Pager          = (*Machine)(nil)

@@ -184,7 +184,11 @@ func (a *applier) setMachine(m machine.Machine) error {
 	}
 	a.machine = m
 	a.batch.machine, _ = m.(machine.BatchMachine)
-	a.hashes.machine, _ = m.(machine.StateHasher)
+	encoder, isEncoder := m.(extension.Encoder)
+	hasOwnCodec := isEncoder && encoder.HasOwnCodec()
+	if !hasOwnCodec {
+		a.hashes.machine, _ = m.(machine.StateHasher)
+	}
 	durable, isDurable := m.(machine.DurableMachine)
 	if isDurable {
 		a.storedIndex = durable.AppliedIndex()
@@ -197,7 +201,7 @@ func (a *applier) setMachine(m machine.Machine) error {
 	yielder, _ := m.(extension.Yielder)
 	a.ctx.Send(a.Member, &Started{
 		Checker: checker, Yielder: yielder, HashesState: a.hashes.machine != nil,
-		IsDurable: isDurable,
+		HasOwnCodec: hasOwnCodec, IsDurable: isDurable,
 	})
 	return nil
 }

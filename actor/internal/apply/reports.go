@@ -13,6 +13,7 @@ type Started struct {
 	Checker     machine.CommandChecker
 	Yielder     extension.Yielder // or nil
 	HashesState bool
+	HasOwnCodec bool
 	IsDurable   bool
 }
 

@@ -41,9 +41,10 @@ type comparisons struct {
 	// onSender gets each message of a member, for the program and the incarnation in it.
 	onSender func(node.ID, *node.ResultChecksum)
 
-	// hasHashFailed is about the last attempt.
-	hashesState, hasHashFailed bool
-	states, skips              []*ownValue
+	// machine is nil until the applier has started. hasHashFailed is about the last attempt.
+	machine       *apply.Started
+	hasHashFailed bool
+	states, skips []*ownValue
 	// early are the values of other members for which this one has none yet.
 	early       []peerValue
 	differences []peerValue
@@ -53,8 +54,6 @@ type comparisons struct {
 	inquiry  inquiry
 	// quietUntil is the first tick for a new inquiry, and demandAt that for a leader's next demand.
 	quietUntil, demandAt int64
-	// alsoOutvoted are the members that results alone have outvoted, during this member's verdict.
-	alsoOutvoted []peerValue
 	// reported has the problem. It is apart from that of different results, which may end sooner.
 	reported reportedProblems
 
@@ -85,6 +84,16 @@ type peerValue struct {
 	isOtherProgram bool
 }
 
+// onStarted records what the machine can do.
+func (c *comparisons) onStarted(machine *apply.Started) {
+	c.machine = machine
+	c.reviewVerdict()
+}
+
+func (c *comparisons) hashesState() bool { return c.machine != nil && c.machine.HashesState }
+
+func (c *comparisons) canHash() bool { return c.hashesState() && !c.hasHashFailed }
+
 func (c *comparisons) ticksUntilDue(applied node.Index) int64 {
 	return min(c.ticksUntilPause(applied), c.ticksUntilInquiryIsDue())
 }
@@ -92,7 +101,7 @@ func (c *comparisons) ticksUntilDue(applied node.Index) int64 {
 // ticksUntilPause returns the time after which there may be a pause that is worth a hash.
 func (c *comparisons) ticksUntilPause(applied node.Index) int64 {
 	switch {
-	case !c.hashesState || c.credit() < c.cost:
+	case !c.hashesState() || c.credit() < c.cost:
 		return math.MaxInt64
 	case applied != c.applied:
 		return 1
@@ -113,7 +122,7 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 		c.applied, c.appliedAt = now.Applied, c.clock
 	}
 	isOverdue := c.clock-c.hashedAt >= int64(c.cfg.Ticks(pauseWaitMax))
-	if c.hashesState && hasCaughtUp && c.applied > c.hashed && (c.isInPause() || isOverdue) &&
+	if c.hashesState() && hasCaughtUp && c.applied > c.hashed && (c.isInPause() || isOverdue) &&
 		len(now.Configuration.Members) > 1 && c.credit() >= c.cost {
 		c.hashed, c.hashedAt, c.costMin = c.applied, c.clock, hashCostMin
 		c.feed.work.Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
@@ -162,7 +171,7 @@ func (c *comparisons) onFound(m *apply.Found) {
 	own := new(ownValue)
 	own.Subject, own.Index, own.Value = m.Subject, m.Index, m.Value
 	if m.Err != nil {
-		c.advanceInquiry()
+		c.reviewVerdict()
 		return
 	}
 	if c.find(own.Comparison) != nil {
@@ -196,8 +205,7 @@ func (c *comparisons) onPeer(from node.ID, m *node.ResultChecksum) {
 		c.demandHashes()
 	case v.Subject == node.SubjectHashRequest:
 		c.hashOnDemand(v.Index)
-	case v.Subject == node.SubjectOutvoted:
-		c.onAlsoOutvoted(v)
+	case v.Subject == node.SubjectOutvoted: // only release 0.6 sends it
 	case v.isOtherProgram && !c.isOutvoted.Load():
 		c.resolve(func(d peerValue) bool { return d.peer == from && d.Subject == v.Subject })
 	case own != nil:

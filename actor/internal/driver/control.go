@@ -35,7 +35,7 @@ func (r *raftActor) handleControl(message any) {
 	case *apply.Started:
 		r.validator.hasMachine, r.validator.checker = true, m.Checker
 		r.yielding.machine = m.Yielder
-		r.comparisons.hashesState = m.HashesState
+		r.comparisons.onStarted(m)
 		if !m.IsDurable { // after a crash, a durable machine must not be ahead of the log
 			r.step(&node.ApplyUnsynced{})
 		}

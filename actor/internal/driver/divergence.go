@@ -19,15 +19,14 @@ type results struct {
 	differing []memberSum
 }
 
-// A block has this member's checksum, and the different ones of other members.
+// A block has this member's checksum, and the members with a different one.
 type block struct {
 	mine      *node.ResultChecksum
-	differing []memberSum
+	differing []node.ID
 }
 
 type memberSum struct {
-	id  node.ID
-	sum uint32
+	id node.ID
 	// program and incarnation are those of the member when it had the results.
 	program     uint32
 	incarnation node.Incarnation
@@ -39,12 +38,11 @@ type memberSum struct {
 const blocksMax = 16
 
 // shareResults sends the checksum of a block to all other members. Those with another checksum for
-// the block reply with theirs. An outvoted member sends none, so that it outvotes no other member.
+// the block reply with theirs. An outvoted member sends none, because its fault is known.
 func (s *results) shareResults(c *node.ResultChecksum) {
 	members := s.node.Configuration()
 	c.Group, c.Incarnation = members.Group, s.node.Status().Incarnation
 	c.Program = s.comparisons.program()
-	s.comparisons.reviewResults(c)
 	if s.blocks = append(s.blocks, block{mine: c}); len(s.blocks) > blocksMax {
 		s.blocks = slices.Delete(s.blocks, 0, 1)
 	}
@@ -78,28 +76,17 @@ func (s *results) compareResults(from node.ID, c *node.ResultChecksum) {
 		s.resolve(func(d memberSum) bool { return d.id == from })
 		return
 	}
-	if slices.ContainsFunc(b.differing, func(m memberSum) bool { return m.id == from }) {
+	if slices.Contains(b.differing, from) {
 		return
 	}
-	theirs := memberSum{id: from, sum: c.Checksum, program: c.Program, incarnation: c.Incarnation}
-	b.differing = append(b.differing, theirs)
+	b.differing = append(b.differing, from)
+	theirs := memberSum{id: from, program: c.Program, incarnation: c.Incarnation}
 	s.reportDivergence(theirs, b.mine)
 	if s.isOutvoted.Load() {
 		return
 	}
 	s.outbox.send(&node.PeerEnvelope{To: from, Checksum: b.mine})
-	if c.Program != b.mine.Program {
-		return
-	}
-	voters := 0
-	for _, other := range b.differing {
-		if other.sum == c.Checksum && other.program == c.Program && members.IsVoter(other.id) {
-			voters++
-		}
-	}
-	if voters > members.VoterCount()/2 {
-		s.comparisons.suspect(node.Outvoted{Index: c.Last, ByResults: true, Checksum: c.Checksum})
-	} else {
+	if c.Program == b.mine.Program {
 		s.comparisons.inquire(c.Last)
 	}
 }
@@ -138,12 +125,16 @@ func (s *results) reportDivergence(theirs memberSum, c *node.ResultChecksum) {
 		return
 	}
 	s.differing = append(s.differing, theirs)
+	causes := "a machine is not deterministic, the members run different versions of it, or a " +
+		"result is encoded in a random order"
+	if s.comparisons.machine.HasOwnCodec {
+		causes = "a likely cause is Options.Codec, which must encode equal results as equal " +
+			"bytes in all processes, as gob does not; otherwise " + causes
+	}
 	s.logger.Warn("machines have returned different results for the same commands",
 		"peer", uint64(peer), "first-index", uint64(c.First), "last-index", uint64(c.Last))
 	s.problems.report(raftpb.Problem_DIVERGED, uint64(peer),
-		"member %d has other results for the commands %d to %d: a machine is not deterministic, "+
-			"the members run different versions of it, or a result is encoded in a random order",
-		peer, c.First, c.Last)
+		"member %d has other results for the commands %d to %d: %s", peer, c.First, c.Last, causes)
 	s.publish(&event.Diverged{
 		Group: s.cfg.Group, Member: s.cfg.ID, Peer: peer, First: c.First,
 		Last: c.Last,

@@ -8,14 +8,15 @@ import (
 	"example.com/raftactor/node"
 )
 
-// Different results prove nothing: equal sets or maps may have different bytes. Only the states can
-// show that a member is wrong, but members hash a large state rarely, and a leader may never do so.
-// A member that needs a comparison therefore asks the leader for one. The leader names the end of
-// its log, which no member has passed and all will reach, and all members hash their states there.
+// Different results prove nothing: equal sets or maps may have different bytes, and gob numbers its
+// types anew in each process. Only the states can show that a member is wrong, but members hash a
+// large state rarely, and a leader may never do so. A member that needs a comparison therefore asks
+// the leader for one. The leader names the end of its log, which no member has passed and all will
+// reach, and all members hash their states there.
 
 const (
-	// proofWait is the time for which a member with other results than a majority serves without a
-	// comparison of states, in addition to the time that hashes are known to take.
+	// proofWait is the time for which a member asks for a comparison of states, in addition to the
+	// time that hashes are known to take.
 	proofWait = 3 * time.Second
 	// inquiryTimeDivisor limits the hashes for results that differ all the time to 1 % of the time.
 	inquiryTimeDivisor = 100
@@ -24,10 +25,8 @@ const (
 // An inquiry is a member's need for a comparison of states out of turn. Its times are in ticks.
 type inquiry struct {
 	// index is the lowest one at which a comparison helps, or zero if the member needs none.
-	index node.Index
-	// suspicion, unless it is zero, becomes the verdict at the deadline.
-	suspicion node.Outvoted
-	deadline  int64
+	index    node.Index
+	deadline int64
 	// askAt is the time of the next request to the leader.
 	askAt int64
 }
@@ -48,35 +47,20 @@ func (c *comparisons) endInquiry() {
 	}
 }
 
-// suspect handles a block for which a majority of the voters agrees on other results.
-func (c *comparisons) suspect(suspicion node.Outvoted) {
-	if suspicion.Index <= c.judgedAt || c.isOutvoted.Load() || c.inquiry.suspicion.Index != 0 {
-		return
-	}
-	c.inquiry = inquiry{}
-	c.inquire(suspicion.Index)
-	c.inquiry.suspicion = suspicion
-	c.advanceInquiry()
-}
-
-// advanceInquiry asks the leader for a comparison, and lets the results decide if none comes. After
-// the deadline, only an outvoted member goes on asking, and rarely.
+// advanceInquiry asks the leader for a comparison. After the deadline, only an outvoted member goes
+// on asking, and rarely.
 func (c *comparisons) advanceInquiry() {
 	q := &c.inquiry
 	if q.index == 0 {
 		return
 	}
-	isLate, canHash := c.clock >= q.deadline, c.hashesState && !c.hasHashFailed
-	if q.suspicion.Index != 0 && (isLate || !canHash) {
-		c.setVerdict(q.suspicion)
-		q.suspicion = node.Outvoted{}
-	}
+	isLate := c.clock >= q.deadline
 	if isLate && !c.isOutvoted.Load() {
 		c.endInquiry()
 		return
 	}
 	leader := c.node.Leader()
-	if !canHash || leader == node.None || c.clock < q.askAt {
+	if !c.canHash() || leader == node.None || c.clock < q.askAt {
 		return
 	}
 	q.askAt = c.clock + c.attemptTicks()

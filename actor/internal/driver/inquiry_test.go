@@ -64,23 +64,24 @@ func TestOtherResultsRevealAWrongLargeStateAtOnce(t *testing.T) {
 	}
 }
 
-func TestResultsOutvoteAMemberUntilLateHashesAgree(t *testing.T) {
-	withHashingGroup(t, nil, func(f *actortest.Fixture, leader node.ID, machines hashingJournals) {
-		f.Pass(20)
-		odd := f.Others(leader)[0]
-		machines[odd].resultSuffix = "in another order"
-		for _, id := range f.Others(odd) {
-			machines[id].err = actortest.ErrTest
-		}
-		if got := applyUntilOutvoted(f, odd, 400); got < 40 {
-			f.Errorf("the member is outvoted after %d ticks, without a wait for the hashes", got)
-		}
-		expectOutvoted(f, odd)
-		machines[leader].err = nil
-		f.Apply(leader, "b")
-		f.Pass(400)
-		expectOutvoted(f)
-	})
+func TestOtherResultsOnlyWarnWhileHashesAreMissing(t *testing.T) {
+	for name, failing := range map[string][]int{"its own": {0}, "those of the others": {1, 2}} {
+		t.Run(name, func(t *testing.T) {
+			withHashingGroup(t, nil,
+				func(f *actortest.Fixture, leader node.ID, machines hashingJournals) {
+					f.Pass(20)
+					ids := append(f.Others(leader), leader)
+					machines[ids[0]].resultSuffix = "in another order"
+					for _, k := range failing {
+						machines[ids[k]].err = actortest.ErrTest
+					}
+					if got := applyUntilOutvoted(f, ids[0], 400); got < 400 {
+						f.Errorf("the member is outvoted after %d ticks", got)
+					}
+					expectProblem(f, ids[0], raftpb.Problem_DIVERGED, "has other results")
+				})
+		})
+	}
 }
 
 func TestTheWarningAboutResultsEndsWithARollback(t *testing.T) {

@@ -2,7 +2,6 @@ package driver
 
 import (
 	"fmt"
-	"slices"
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/node"
@@ -24,8 +23,9 @@ import (
 // voter would end it, and the new voter might get this member's snapshot. For the same reason, the
 // node keeps it across a restart.
 //
-// If the states cannot be compared in time, different results outvote a member (inquiry.go). Equal
-// results of later commands do not end that verdict: they may not depend on the wrong part.
+// Only hashes of states outvote a member. Release 0.6 also did so for different results, which
+// prove nothing (inquiry.go). A member that finds such a verdict in its directory keeps it only
+// while a comparison of states can replace it.
 
 // judge decides whether the member is outvoted, if a majority agrees on a state at the index of one
 // of its hashes.
@@ -75,41 +75,12 @@ func (c *comparisons) recallVerdict() {
 	}
 }
 
-// reviewVerdict ends the verdict of the only voter, and announces one that rests on results.
+// reviewVerdict ends a verdict that no comparison can confirm: that of the only voter, and one
+// that rests on results if the state has no hash.
 func (c *comparisons) reviewVerdict() {
 	members := c.node.Configuration()
-	if members.VoterCount() == 1 && members.IsVoter(c.cfg.ID) {
-		c.setVerdict(node.Outvoted{})
-	} else if c.node.Outvoted().ByResults {
-		c.sendToAll(node.Comparison{Subject: node.SubjectOutvoted})
-	}
-}
-
-// reviewResults ends a verdict if the member has applied its block again after a restart, and now
-// has the results of the majority.
-func (c *comparisons) reviewResults(block *node.ResultChecksum) {
-	v := c.node.Outvoted()
-	if v.ByResults && v.Index == block.Last && v.Checksum == block.Checksum {
-		c.setVerdict(node.Outvoted{})
-	}
-}
-
-// onAlsoOutvoted ends a verdict that rests on results if a majority of the voters has such a
-// verdict. Results in a random order can outvote each member in another block, all at the same
-// time, and then no member would ever serve again.
-func (c *comparisons) onAlsoOutvoted(v peerValue) {
-	if !c.node.Outvoted().ByResults {
-		return
-	}
-	members := c.node.Configuration()
-	c.alsoOutvoted = append(slices.DeleteFunc(c.alsoOutvoted, v.hasSamePeer), v)
-	voters := 1
-	for _, other := range c.alsoOutvoted {
-		if members.IsVoter(other.peer) && c.isMember(other.peer, other.incarnation) {
-			voters++
-		}
-	}
-	if members.IsVoter(c.cfg.ID) && voters > members.VoterCount()/2 {
+	isOnlyVoter := members.VoterCount() == 1 && members.IsVoter(c.cfg.ID)
+	if isOnlyVoter || c.node.Outvoted().ByResults && c.machine != nil && !c.canHash() {
 		c.setVerdict(node.Outvoted{})
 	}
 }
@@ -117,7 +88,6 @@ func (c *comparisons) onAlsoOutvoted(v peerValue) {
 func (c *comparisons) setVerdict(verdict node.Outvoted) {
 	if verdict != c.node.Outvoted() && !c.isStopped() {
 		c.step(new(verdict))
-		c.alsoOutvoted = nil
 		c.publishVerdict()
 	}
 }

@@ -1,6 +1,8 @@
 package driver
 
 import (
+	"errors"
+	"slices"
 	"testing"
 
 	"example.com/raftactor/actor/internal/actortest"
@@ -34,11 +36,12 @@ func withMemoryStore(
 
 func TestAVerdictSurvivesTheRestartOfAnActor(t *testing.T) {
 	for name, newMachine := range map[string]func(node.ID) machine.Machine{
-		"the replay has the same wrong results": func(id node.ID) machine.Machine {
+		"the replay has the same wrong state": func(id node.ID) machine.Machine {
+			j := &hashingJournal{Journal: &actortest.Journal{}}
 			if id == 2 {
-				return &actortest.Journal{Entries: []machine.Command{{Index: 1}}}
+				j.salt = "wrong"
 			}
-			return &actortest.Journal{}
+			return j
 		},
 		"the first hash of the replay is right": func(id node.ID) machine.Machine {
 			j := &hashingJournal{Journal: &actortest.Journal{}}
@@ -64,24 +67,48 @@ func TestAVerdictSurvivesTheRestartOfAnActor(t *testing.T) {
 	}
 }
 
-func TestEqualStatesExcuseOnlyEarlierResults(t *testing.T) {
-	machines := hashingJournals{}
-	withMemoryStore(t, func(id node.ID) machine.Machine {
-		machines[id] = &hashingJournal{Journal: &actortest.Journal{}}
-		return machines[id]
-	}, func(f *actortest.Fixture) {
-		f.ApplyMany(f.Leader(), 10)
-		f.Pass(20)
-		contradict(f, 2, 10, program())
-		f.Pass(100)
-		expectOutvoted(f)
+// restartWithVerdictOnResults starts an outvoted member again, with the memo of release 0.6 for one
+// that only results have outvoted.
+func restartWithVerdictOnResults(f *actortest.Fixture, id node.ID, m machine.Machine) {
+	f.Stop(id)
+	storage, err := f.Config(id).Store.Open("g", id)
+	if err != nil {
+		f.Fatal(err)
+	}
+	log := storage.Log().(node.MemoLog)
+	memo := slices.Clone(log.Memo())
+	memo[len(memo)-5] = 1 // before the checksum
+	if err := errors.Join(log.SetMemo(memo), storage.Close()); err != nil {
+		f.Fatal(err)
+	}
+	spawnWith(f, id, func() machine.Machine { return m })
+}
 
-		machines[2].err = actortest.ErrTest
-		f.ApplyMany(f.Leader(), 10)
-		f.Pass(20)
-		contradict(f, 2, 20, program())
-		expectOutvoted(f, 2)
-	})
+func TestAStoredVerdictOnResultsNeedsAHashToLast(t *testing.T) {
+	journal := func() *actortest.Journal { return &actortest.Journal{} }
+	for name, c := range map[string]struct {
+		machine machine.Machine
+		ticks   int
+		want    []node.ID
+	}{
+		"no hash":          {journal(), 0, nil},
+		"a failing hash":   {&hashingJournal{Journal: journal(), err: actortest.ErrTest}, 100, nil},
+		"the right hash":   {&hashingJournal{Journal: journal()}, 100, nil},
+		"a wrong hash":     {&hashingJournal{Journal: journal(), salt: "x"}, 100, []node.ID{2}},
+		"a hash is coming": {&hashingJournal{Journal: journal()}, 0, []node.ID{2}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withMemoryStore(t, func(id node.ID) machine.Machine {
+				return &hashingJournal{Journal: journal(), salt: map[node.ID]string{2: "x"}[id]}
+			}, func(f *actortest.Fixture) {
+				applyUntilOutvoted(f, 2, 100)
+				f.Pass(40)
+				restartWithVerdictOnResults(f, 2, c.machine)
+				f.Pass(c.ticks)
+				expectOutvoted(f, c.want...)
+			})
+		})
+	}
 }
 
 func TestTheVerdictOfTheOnlyVoterEnds(t *testing.T) {

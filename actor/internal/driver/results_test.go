@@ -41,33 +41,15 @@ func expectOutvoted(f *actortest.Fixture, want ...node.ID) {
 	}
 }
 
-// contradict sends a member another checksum for a block, from all other members.
-func contradict(f *actortest.Fixture, id node.ID, last node.Index, program uint32) {
-	changes := actortest.Events[*event.MembershipChanged](f)
-	group := changes[len(changes)-1].Configuration
-	for _, m := range group.Members {
-		if m.ID == id {
-			continue
-		}
-		sum := &node.ResultChecksum{
-			Group: group.Group, Incarnation: m.Incarnation, First: last - 9, Last: last,
-			Checksum: 5, Program: program,
-		}
-		f.System.Root.Send(f.PIDs[id],
-			&node.PeerEnvelope{Group: "g", From: m.ID, To: id, Checksum: sum})
-		f.Settle()
-	}
-}
-
-func TestWithoutHashesOtherResultsOutvoteAMember(t *testing.T) {
+func TestWithoutHashesOtherResultsOnlyWarn(t *testing.T) {
 	f := diverging(t, 1, 2, 3)
 	leader := f.Leader()
 	for range 20 {
 		f.Propose(leader, "a")
 		f.Settle()
 	}
-	f.Pass(2)
-	expectOutvoted(f, 2)
+	f.Pass(400)
+	expectOutvoted(f)
 	for _, e := range actortest.Events[*event.Diverged](f) {
 		if e.Member != 2 && e.Peer != 2 || e.First != 1 || e.Last != 10 {
 			t.Errorf("got %+v, want the block from 1 to 10 and member 2", e)
@@ -96,45 +78,6 @@ func TestWithoutAMajorityBothSidesReportOtherResults(t *testing.T) {
 		got[0].Member == got[1].Member {
 		t.Errorf("got %v, want one event of each member", got)
 	}
-}
-
-// TestResultsOfAnotherVersionOnlyDiffer: the first member that is upgraded keeps serving.
-func TestResultsOfAnotherVersionOnlyDiffer(t *testing.T) {
-	f := diverging(t, 1, 3, 4)
-	for range 20 {
-		f.Propose(f.Leader(), "a")
-		f.Settle()
-	}
-	contradict(f, 1, 10, program()+1)
-	expectOutvoted(f)
-	contradict(f, 1, 20, program())
-	expectOutvoted(f, 1)
-}
-
-func TestResultsCannotOutvoteAllMembers(t *testing.T) {
-	f := diverging(t, 1, 3, 4)
-	f.ApplyMany(f.Leader(), 30)
-	f.Pass(5)
-	for k, id := range f.Others(0) {
-		contradict(f, id, node.Index(10*(k+1)), program())
-	}
-	expectOutvoted(f, 1, 3, 4)
-	f.Pass(400)
-	f.Apply(f.Leader(), "a")
-}
-
-// TestAMemberThatWasContradictedIsContradictedAgain: when it starts again, and applies its log again.
-func TestAMemberThatWasContradictedIsContradictedAgain(t *testing.T) {
-	f := diverging(t, 1, 2, 3)
-	for range 20 {
-		f.Propose(f.Leader(), "a")
-		f.Settle()
-	}
-	f.Pass(40)
-	f.Stop(2)
-	f.Spawn(2, &actortest.Journal{Entries: []machine.Command{{Index: 1}}})
-	f.Pass(2)
-	expectOutvoted(f, 2)
 }
 
 // TestChecksumsOfOthersDoNotCount: of another group of that name, of another storage, and of other blocks.

@@ -67,6 +67,13 @@ type ResultSplitter interface {
 	SplitResult(whole []byte) (result, detail []byte)
 }
 
+// An Encoder is a machine that encodes the values of a program.
+type Encoder interface {
+	// HasOwnCodec reports whether the program has chosen the encoding. The state then has no hash,
+	// and equal results may have different bytes.
+	HasOwnCodec() bool
+}
+
 // NilDetail is the detail of a result that is a nil protobuf message, which protobuf encodes as it
 // does an empty one. It is the only detail that snapshots keep. Its bytes are the reserved field
 // 19000, so an earlier release that gets them within an answer skips them.

@@ -217,40 +217,35 @@ func restartSum(
 	return openSumIn(t, p, apply)
 }
 
-// A member with its own Codec has no hashes, so results decide. A snapshot keeps its wrong state.
-func TestAVerdictOnResultsLastsUntilTheyAreCorrected(t *testing.T) {
-	for _, hasSnapshot := range []bool{false, true} {
-		t.Run(fmt.Sprint("it has a snapshot: ", hasSnapshot), func(t *testing.T) {
-			simtest.Run(t, func(t *testing.T, w *simtest.World) {
-				p := w.Processes(3)
-				for _, one := range p {
-					one.Options.Codec = unhashedCodec{}
-				}
-				values, ctx := openWithWrong(t, p, 2), patient(t)
-				for range 4096 {
-					values[0].Submit(ctx, 1)
-				}
-				time.Sleep(time.Second)
-				expectNoService(t, values[2])
-				if hasSnapshot {
-					must(t, values[2].Snapshot(ctx))
-				}
-				values[2] = restartSum(t, p[2], values[2], addUp)
-				time.Sleep(10 * time.Second)
-				if hasSnapshot {
-					expectNoService(t, values[2])
-				} else {
-					expectReads(t, 4096, values...)
-				}
-			})
-		})
-	}
+// Like gob, the codec gives equal values other bytes in one of the processes.
+func TestACodecWithOtherBytesTakesNoMemberOutOfService(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p := w.Processes(3)
+		for k, padding := range []string{"", "", " "} {
+			p[k].Options.Codec = paddedCodec{padding}
+		}
+		values, ctx := openWithWrong(t, p), patient(t)
+		for range 4096 {
+			values[0].Submit(ctx, 1)
+		}
+		time.Sleep(10 * time.Second)
+		expectReads(t, 4096, values...)
+		for _, v := range values {
+			if got := fmt.Sprint(statusOf(t, v).Problems); !strings.Contains(got, "Options.Codec") {
+				t.Errorf("got %s, want a problem that names the codec", got)
+			}
+		}
+	})
 }
 
-type unhashedCodec struct{}
+type paddedCodec struct{ padding string }
 
-func (unhashedCodec) Marshal(v any) ([]byte, error)      { return json.Marshal(v) }
-func (unhashedCodec) Unmarshal(data []byte, v any) error { return json.Unmarshal(data, v) }
+func (c paddedCodec) Marshal(v any) ([]byte, error) {
+	data, err := json.Marshal(v)
+	return append(data, c.padding...), err
+}
+
+func (paddedCodec) Unmarshal(data []byte, v any) error { return json.Unmarshal(data, v) }
 
 func TestAVerdictEndsWhenARestartHasCorrectedTheState(t *testing.T) {
 	for name, version := range map[string]uint32{"the same program": 0, "a new program": 1} {
