@@ -84,7 +84,7 @@ type ResultChecksum struct {
 	Incarnation Incarnation
 	// Program identifies the member's program. Another version of it may return other results.
 	Program uint32
-	// First and Last are the indexes of the block.
+	// First and Last are the indexes of the block. First is one lower if the block has a retry.
 	First, Last Index
 	Checksum    uint32
 	// Comparison, unless it is zero, replaces the block. Then First and Last are zero, so that an

@@ -9,6 +9,11 @@ import (
 // Machines must return the same results for the same commands. Members compare a checksum of the
 // results in each block of the log. A difference in their states appears in the results sooner or
 // later.
+//
+// The answer to a retry may be the result of an earlier program, from a snapshot, so it adds
+// nothing to the checksum. Release 0.5 adds it, and 0.6 has no checksum for such a block. Members
+// compare only blocks with the same bounds. A block with a retry therefore names the index before
+// it as its first one, and both releases ignore it.
 
 // A blockChecksum is the checksum of the results in the current block. Owned by the applier.
 type blockChecksum struct {
@@ -17,21 +22,30 @@ type blockChecksum struct {
 	// first is the first index in sum, next the one to add, and end the last one of the block.
 	first, next, end node.Index
 	sum              uint32
+	hasRetry         bool
 }
 
 // add adds the result of an entry. It returns the checksum at the end of a block, unless the
 // machine restored a snapshot within the block.
-func (b *blockChecksum) add(index node.Index, result []byte) *node.ResultChecksum {
+func (b *blockChecksum) add(index node.Index, result []byte, isRetry bool) *node.ResultChecksum {
 	if index != b.next || index > b.end {
-		b.first, b.end, b.sum = index, (index+b.entries-1)/b.entries*b.entries, 0
+		end := (index + b.entries - 1) / b.entries * b.entries
+		*b = blockChecksum{entries: b.entries, first: index, end: end}
 	}
-	if b.next = index + 1; len(result) > 0 {
+	b.next = index + 1
+	if isRetry {
+		b.hasRetry = true
+	} else if len(result) > 0 {
 		b.sum = crc32.Update(b.sum, castagnoli, result)
 	}
 	if b.next-b.first != b.entries {
 		return nil
 	}
-	return &node.ResultChecksum{First: b.first, Last: index, Checksum: b.sum}
+	block := &node.ResultChecksum{First: b.first, Last: index, Checksum: b.sum}
+	if b.hasRetry {
+		block.First--
+	}
+	return block
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

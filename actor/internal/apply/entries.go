@@ -32,7 +32,7 @@ type stepKind uint8
 const (
 	stepDone       stepKind = iota // the reply is complete
 	stepApply                      // the machine gets the command
-	stepDuplicate                  // the reply is that of an earlier entry
+	stepDuplicate                  // the reply is that of an earlier entry, or reports its loss
 	stepResultLost                 // other members have a result that this one lacks
 )
 
@@ -214,10 +214,9 @@ func (a *applier) finish(e *node.Entry, s *step) {
 			return c.Term < e.Term
 		})
 	}
-	// A block with a gap has no checksum. The result for a retry may be that of an earlier program,
-	// from a snapshot, so correct members can differ in it.
-	if s.kind != stepResultLost && s.kind != stepDuplicate {
-		if block := a.results.add(e.Index, s.reply.PlainResult()); block != nil {
+	if s.kind != stepResultLost { // a block with a gap has no checksum
+		block := a.results.add(e.Index, s.reply.PlainResult(), s.kind == stepDuplicate)
+		if block != nil {
 			a.ctx.Send(a.Member, block)
 		}
 	}

@@ -31,7 +31,7 @@ func suppressedReply(
 	case known.Term == session.TermSkipped:
 		return stepDone, skippedReply(known.Index)
 	case known.Term == session.TermLost:
-		return stepResultLost, expired(raftpb.Outcome_UNKNOWN,
+		return stepDuplicate, expired(raftpb.Outcome_UNKNOWN,
 			"the command was applied once, at index %d, but this member no longer has its result",
 			uint64(known.Index))
 	default:

@@ -149,3 +149,18 @@ func TestTheAnswerToARetryIsNotCompared(t *testing.T) {
 		expectNoProblem(f, raftpb.Problem_DIVERGED)
 	})
 }
+
+func TestResultsAreComparedAlthoughEachBlockHasARetry(t *testing.T) {
+	withHashingGroup(t, nil, func(f *actortest.Fixture, leader node.ID, machines hashingJournals) {
+		session := f.OpenSession(leader)
+		machines[f.Others(leader)[0]].resultSuffix = "wrong"
+		for sequence := uint64(1); sequence <= 16; sequence++ {
+			for range 2 {
+				command := actortest.InSession(session, sequence, sequence, "a")
+				actortest.Done[*raftpb.Proposed](f, leader, command)
+			}
+		}
+		f.Pass(5)
+		expectProblem(f, leader, raftpb.Problem_DIVERGED, "has other results")
+	})
+}
