@@ -20,6 +20,9 @@ type Status struct {
 	StoredBytes, StoredBytesMax int64
 	// Problems name what keeps grains from working, with those of the raft group.
 	Problems []string
+	// Notes name what an operator should know, although it may be intended. Grains work in
+	// spite of them.
+	Notes []string
 }
 
 // A ProcessStatus describes a member of the cluster.

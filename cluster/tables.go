@@ -39,6 +39,13 @@ func (p *Provider) Tables(ctx context.Context) []admin.Table {
 		})
 	}
 	tables := append([]admin.Table{processes, shards}, partitionTables(status.Partitions)...)
+	if len(status.Notes) > 0 {
+		notes := admin.Table{Title: "Notes on the cluster", Columns: []string{"Note"}}
+		for _, note := range status.Notes {
+			notes.Rows = append(notes.Rows, admin.Row{Cells: []string{note}})
+		}
+		tables = append([]admin.Table{notes}, tables...)
+	}
 	if len(status.Problems) == 0 {
 		return tables
 	}

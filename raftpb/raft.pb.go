@@ -2721,6 +2721,9 @@ type Status struct {
 	Transfers []*SnapshotTransfer `protobuf:"bytes,72,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// The release of raftactor that this member runs. Unset up to release 0.4.
 	Release string `protobuf:"bytes,73,opt,name=release,proto3" json:"release,omitempty"`
+	// Facts that an operator should know, although they may be intended, for people. Unlike a
+	// problem, a note fails neither Health nor a probe. Unset up to release 0.6.
+	Notes []string `protobuf:"bytes,74,rep,name=notes,proto3" json:"notes,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -3026,6 +3029,13 @@ func (x *Status) GetRelease() string {
 		return x.Release
 	}
 	return ""
+}
+
+func (x *Status) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
 }
 
 func (x *Status) GetProposalLatency() *Latency {
@@ -4236,7 +4246,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xfa\f\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\x90\r\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4281,7 +4291,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x06placed\x18F \x01(\bR\x06placed\x12\x1c\n" +
 	"\tunordered\x18G \x01(\bR\tunordered\x12<\n" +
 	"\ttransfers\x18H \x03(\v2\x1e.raftactor.v1.SnapshotTransferR\ttransfers\x12\x18\n" +
-	"\arelease\x18I \x01(\tR\arelease\x12@\n" +
+	"\arelease\x18I \x01(\tR\arelease\x12\x14\n" +
+	"\x05notes\x18J \x03(\tR\x05notes\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +

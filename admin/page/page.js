@@ -16,6 +16,12 @@ function showProblems(problems) {
 			p.detail)));
 }
 
+function showNotes(notes = []) {
+	find('notes').hidden = !notes.length;
+	find('notes').replaceChildren(...notes.map((n) =>
+		make('li', {}, make('strong', {}, `Member ${n.member}`), ' Note: ', n.detail)));
+}
+
 function role({ is_answering, status, leader_view }) {
 	if (!is_answering) return 'No answer';
 	if (status.role === 'LEADER') return 'Leader';
@@ -138,6 +144,7 @@ function onStatus(status) {
 	find('all').hidden = status.group_count < 2;
 	showVerdict(status.verdict);
 	showProblems(status.verdict.problems);
+	showNotes(status.verdict.notes);
 	showMembers(status);
 	showGroupActions(status);
 	drawCharts(status, samples);

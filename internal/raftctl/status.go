@@ -141,6 +141,9 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 		for _, p := range v.Problems {
 			out.line("member %d: %s: %s", p.Member, p.Kind, p.Detail)
 		}
+		for _, n := range v.Notes {
+			out.line("member %d: note: %s", n.Member, n.Detail)
+		}
 		for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
 			if note := leadingNote(g.Answers[id]); note != "" {
 				out.line("member %d %s", id, note)

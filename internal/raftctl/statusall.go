@@ -70,6 +70,7 @@ func (c *statusCommand) describeAll(out *printer, p *processes, groups []surveye
 		out.table(processTable(p, groups))
 		out.line("")
 		out.table(groupTable(all))
+		out.notesOfAll(groups)
 	}
 	fails := func(g statusLine) bool { return !g.verdict.Passes() && !c.isExcepted(g.surveyed) }
 	if slices.ContainsFunc(all, fails) {
@@ -148,4 +149,34 @@ func groupTable(groups []statusLine) [][]string {
 		table = append(table, []string{g.name, string(g.verdict.Level), leader, text})
 	}
 	return table
+}
+
+// notesOfAll prints the notes of the members. The groups of a process often have the same note,
+// which gets one line.
+func (p *printer) notesOfAll(groups []surveyed) {
+	type note struct{ address, detail string }
+	names := map[note][]string{}
+	for _, g := range groups {
+		if g.err != nil {
+			continue
+		}
+		for _, s := range g.Answers {
+			for _, detail := range s.Notes {
+				n := note{s.Address, detail}
+				names[n] = append(names[n], g.name)
+			}
+		}
+	}
+	var lines []string
+	for n, names := range names {
+		of := count(len(names), "group")
+		if len(names) == 1 {
+			of = fmt.Sprintf("group %q", names[0])
+		}
+		lines = append(lines, fmt.Sprintf("%s, %s: note: %s", n.address, of, n.detail))
+	}
+	if len(lines) > 0 {
+		slices.Sort(lines)
+		p.line("\n%s", strings.Join(lines, "\n"))
+	}
 }

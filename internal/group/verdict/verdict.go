@@ -32,6 +32,8 @@ type Verdict struct {
 	Reason string `json:"reason"`
 	// Problems are those that the members report, without those in the reason.
 	Problems []Problem `json:"problems"`
+	// Notes are those of the members.
+	Notes []Note `json:"notes,omitempty"`
 
 	// isUnknown: the verdict is about the member that was asked, and the group may work.
 	isUnknown bool
@@ -154,7 +156,7 @@ func Disconnected(isClosed bool, cause error) Verdict {
 // Verdict returns the verdict. Own must not be nil.
 func (g *Group) Verdict() Verdict {
 	tally, lost, silent := g.count()
-	v := Verdict{Level: bad, Title: doesNotWork, Problems: g.problems()}
+	v := Verdict{Level: bad, Title: doesNotWork, Problems: g.problems(), Notes: g.notes()}
 	isReported := func(kind raft.Problem_Kind) bool {
 		return slices.ContainsFunc(v.Problems, func(p Problem) bool {
 			return p.Kind == kind.String()
