@@ -11,8 +11,8 @@ import (
 // A durableMeter has the instruments for durable grains. Only its leader reports a partition, so
 // that sums over the processes count each grain once.
 type durableMeter struct {
-	meter                 *meter
-	turns, discardedTurns metric.Int64ObservableCounter
+	meter                                *meter
+	turns, discardedTurns, doubtfulTurns metric.Int64ObservableCounter
 
 	stored, room, copies, grains, size, waiting metric.Int64ObservableGauge
 	waitingAge                                  metric.Float64ObservableGauge
@@ -37,6 +37,7 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 		meter:          of,
 		turns:          counter("turns", "The turns of durable grains in this process."),
 		discardedTurns: counter("turns.discarded", "Its turns that have had no effect."),
+		doubtfulTurns:  counter("turns.doubtful", "Its turns that may have misplaced a field."),
 		stored:         gauge("stored", "By", "The memory of this process's copies."),
 		room:           gauge("stored.limit", "By", "The size at which its copies cannot grow."),
 		copies:         gauge("copies", "{copy}", "The running copies of a partition."),
@@ -52,8 +53,8 @@ func newDurableMeter(of *meter) (*durableMeter, error) {
 
 func (m *durableMeter) instruments() []metric.Observable {
 	return []metric.Observable{
-		m.turns, m.discardedTurns, m.stored, m.room, m.copies, m.grains, m.size, m.waiting,
-		m.waitingAge,
+		m.turns, m.discardedTurns, m.doubtfulTurns, m.stored, m.room, m.copies, m.grains, m.size,
+		m.waiting, m.waitingAge,
 	}
 }
 
@@ -72,6 +73,7 @@ func (m *durableMeter) collect(o metric.Observer, status Status) {
 		all, discarded := p.durable.CountTurns(name)
 		o.ObserveInt64(m.turns, all, kind)
 		o.ObserveInt64(m.discardedTurns, discarded, kind)
+		o.ObserveInt64(m.doubtfulTurns, p.durable.CountDoubts(name), kind)
 	}
 	for k, copies := range p.router.current().copies.CountCopies() {
 		partition := metric.WithAttributes(m.meter.name, attribute.Int("partition", k))

@@ -54,6 +54,8 @@ func (s *keptState[S]) Decode(data []byte) (err error) {
 	return s.unknown.Decode(stateCodec, data, s.value)
 }
 
+func (s *keptState[S]) Doubts() codec.Doubts { return s.unknown.Doubts }
+
 func (*keptState[S]) Verify(data []byte) error { return decodeState(data, new(S)) }
 
 func (s *keptState[S]) IsBlank() bool {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/admin"
@@ -28,6 +29,8 @@ type estate struct {
 
 	// template has the options of all machines, except for those of Raft besides the Limits.
 	template Options
+	// systemOptions configure the actor system of each start.
+	systemOptions []actor.ConfigOption
 	// authority is nil without TLS.
 	authority *simtest.Authority
 	// account is the code of the durable kind, if the template has that.
@@ -208,7 +211,7 @@ func (e *estate) growTo(count int) {
 
 func (e *estate) start(machines ...*machine) {
 	for _, m := range machines {
-		m.Restart()
+		m.Restart(e.systemOptions...)
 		kinds := append([]*cluster.Kind{newKind(nil)}, m.kinds...)
 		if len(m.options.Durable) > 0 && m.kinds == nil {
 			kinds = append(kinds, e.account.kind())

@@ -117,7 +117,8 @@ func (p *Provider) attach(c *cluster.Cluster) cluster.Context {
 	p.host = newHost(p)
 	p.durable = durable.NewService(c, durable.Config{
 		Kinds: p.options.Durable, Partitions: p.options.Partitions,
-		Patience: p.options.DrainTimeout, Logger: p.logger, IsOrdinary: p.isOrdinary,
+		StrictFields: p.options.StrictFields,
+		Patience:     p.options.DrainTimeout, Logger: p.logger, IsOrdinary: p.isOrdinary,
 		MemoryLimits: func() durable.MemoryLimits {
 			return durable.LimitMemory(p.options.MemoryBytesMax)
 		},

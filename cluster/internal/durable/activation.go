@@ -36,9 +36,13 @@ type activation struct {
 	// hasWorked: the activation has looked for a call or a letter. An end before that is a failed
 	// start.
 	hasWorked, isStopping, hasStopped bool
-	// state is nil until Keep. saved is its encoding after the last turn.
-	state State
-	saved string
+	// state is nil until Keep. saved is its encoding after the last turn. storedBytes is the size of
+	// its row, which may have the encoding of another program.
+	state       State
+	saved       string
+	storedBytes int
+	// lastDoubt keeps a busy grain from repeating its warning in each turn.
+	lastDoubt string
 }
 
 // A workSignal has an activation take the next call or letter of its grain.
@@ -354,7 +358,16 @@ func guard(f func() error) (err error) {
 // textBytesMax limits a cause or a name in a reply or a report.
 const textBytesMax = 400
 
-func textOf(err error) string { return shorten(err.Error()) }
+// textOf leaves out the middle of a long error, because its end has the remedy.
+func textOf(err error) string {
+	const gap = " ... "
+	const half = (textBytesMax - len(gap)) / 2
+	text := err.Error()
+	if len(text) > textBytesMax {
+		text = text[:half] + gap + text[len(text)-half:]
+	}
+	return strings.ToValidUTF8(text, "\uFFFD")
+}
 
 // shorten also makes a text valid UTF-8, without which remoting would lose other messages.
 func shorten(text string) string {

@@ -1,11 +1,14 @@
 package durable
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/raftactor/internal/value/codec"
 )
 
 // A State is the variable that a grain keeps. The encoding of its zero value is empty.
@@ -15,6 +18,8 @@ type State interface {
 	Decode([]byte) error
 	// Verify returns an error if Decode would fail. It does not change the value.
 	Verify([]byte) error
+	// Doubts returns those of the last Encode or Decode.
+	Doubts() codec.Doubts
 	// Check returns an error if the type cannot be saved.
 	Check() error
 	// IsBlank reports whether the value differs from zero only by containers that are empty.
@@ -71,7 +76,36 @@ func Keep(ctx actor.Context, state State) {
 		a.must("Keep", err)
 	}
 	a.must("Keep", state.Decode([]byte(saved)))
-	a.state, a.saved = state, saved
+	a.must("Keep", a.weigh(state.Doubts()))
+	a.state, a.saved, a.storedBytes = state, saved, len(saved)
+	// This program may encode the same state differently, for example with a new field. That is no
+	// change, and to write it might exceed a limit in a turn that only reads.
+	if saved != "" {
+		if same, err := state.Encode(); err == nil {
+			a.saved = string(same)
+		}
+	}
+}
+
+// weigh returns a doubt that discards the turn, or else counts it and warns.
+func (a *activation) weigh(doubts codec.Doubts) error {
+	s := a.host.service
+	if s.StrictFields && doubts.Misplaced != nil {
+		return fmt.Errorf("with Options.StrictFields: %w", doubts.Misplaced)
+	}
+	doubt := cmp.Or(doubts.Misplaced, doubts.Moved)
+	if doubt == nil {
+		return nil
+	}
+	if k := s.kinds[a.grain.kind]; k != nil {
+		k.doubts.Add(1)
+	}
+	if doubt.Error() != a.lastDoubt {
+		a.lastDoubt = doubt.Error()
+		s.Logger.Warn("a durable grain may lose or misplace a field that this program does not know",
+			"kind", a.grain.kind, "identity", a.grain.identity, "error", doubt)
+	}
+	return nil
 }
 
 // save adds the state to the turn if it has changed.
@@ -91,6 +125,9 @@ func (a *activation) save() error {
 	}
 	if err == nil && len(data) <= turnBytesMax { // otherwise the turn is too large
 		err = a.state.Verify(data)
+	}
+	if err == nil {
+		err = a.weigh(a.state.Doubts())
 	}
 	if err != nil {
 		return fmt.Errorf("saving the state: %w", err)
@@ -115,8 +152,8 @@ func (a *activation) checkStateless() error {
 
 func (a *activation) write(state string) {
 	key := a.grain.stateKey
-	a.turn.growth += len(state) - len(a.saved)
-	a.saved = state
+	a.turn.growth += len(state) - a.storedBytes
+	a.saved, a.storedBytes = state, len(state)
 	a.turn.add(len(key)+len(state)+rowOverheadBytes, func() { a.host.draft.put(key, state) })
 }
 

@@ -32,6 +32,8 @@ type Config struct {
 	// Patience is the time after which a turn counts as stuck.
 	Patience time.Duration
 	Logger   *slog.Logger
+	// StrictFields discards a turn that may misplace a field which the program does not know.
+	StrictFields bool
 	// MemoryLimits returns the present limits of the process.
 	MemoryLimits func() MemoryLimits
 	// IsOrdinary reports whether the grains of a kind run outside of the partitions at present.
@@ -73,6 +75,8 @@ type Service struct {
 type kind struct {
 	// turns includes discardedTurns.
 	turns, discardedTurns atomic.Int64
+	// doubts counts the warnings about unknown fields, also the repeated ones that are not logged.
+	doubts atomic.Int64
 	// unfitState is the reason why the type of the state cannot be saved, or nil.
 	unfitState atomic.Pointer[error]
 }

@@ -113,3 +113,6 @@ func (s *Service) CountTurns(kind string) (all, discarded int64) {
 	k := s.kinds[kind]
 	return k.turns.Load(), k.discardedTurns.Load()
 }
+
+// CountDoubts returns how often such grains may have lost or misplaced an unknown field.
+func (s *Service) CountDoubts(kind string) int64 { return s.kinds[kind].doubts.Load() }

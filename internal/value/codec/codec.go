@@ -36,8 +36,10 @@ type Settings struct {
 	KeepsUnknownFields bool
 
 	limit sizeLimit
-	// finds gets the unknown fields of structs, and kept writes them. Each may be nil.
+	// finds gets the unknown fields of structs, gaps the missing ones, and kept writes the unknown
+	// ones. Each may be nil.
 	finds *KeptFields
+	gaps  *gaps
 	kept  *keptWriter
 }
 
@@ -76,7 +78,7 @@ func (s Settings) Decode(r io.Reader, state any, lenient bool) (Origin, error) {
 	defer d.release()
 	d.setReader(r)
 	d.linked, d.origin = linkedIn(p), OriginOld
-	d.rules.keepsUnknown, d.finds = s.KeepsUnknownFields, s.finds
+	d.rules.keepsUnknown, d.finds, d.gaps = s.KeepsUnknownFields, s.finds, s.gaps
 	switch {
 	case lenient:
 		d.rules.rejects = 0

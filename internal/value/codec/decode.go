@@ -53,6 +53,9 @@ type decoder struct {
 	isTolerant bool        // unknown fields do not end the decoding
 	tolerated  error       // the first of them
 	finds      *KeptFields // if not nil, it gets the unknown fields
+	gaps       *gaps       // if not nil, it gets the missing fields
+	// skippedNames, if not nil, gets the names of the skipped members that have a value.
+	skippedNames []string
 
 	origin    Origin // of a state
 	labelled  labelledValues
@@ -349,6 +352,9 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 	var unknown unknownFields
 	for isFirst, i := true, -1; ; isFirst = false {
 		if more, err := d.more('}', isFirst); !more {
+			if err == nil && d.gaps != nil {
+				d.noteGaps(fields, v, &seen)
+			}
 			if err == nil && unknown.text != nil {
 				return d.keep(p, unknown, &seen)
 			}
@@ -416,15 +422,17 @@ func lookUp(fields []field, name []byte, likely int) int {
 }
 
 // A fieldSet has indices of fields, up to a limit that few structs reach.
-type fieldSet [4]uint64
+type fieldSet [fieldSetMax / 64]uint64
+
+const fieldSetMax = 256
 
 func (s *fieldSet) add(i int) {
-	if i < 64*len(s) {
+	if i < fieldSetMax {
 		s[i/64] |= 1 << (i % 64)
 	}
 }
 
-func (s *fieldSet) has(i int) bool { return i < 64*len(s) && s[i/64]&(1<<(i%64)) != 0 }
+func (s *fieldSet) has(i int) bool { return i < fieldSetMax && s[i/64]&(1<<(i%64)) != 0 }
 
 // inOtherCase returns the field for a member whose name no field has, or -1. Like encoding/json, it
 // takes a field with that name in another case. But the member is unknown if the writer has both

@@ -3,8 +3,10 @@ package codec
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"math"
 	"reflect"
+	"slices"
 	"time"
 )
 
@@ -131,6 +133,21 @@ func hasFewerValues(after, before []byte) bool {
 	var x, y any
 	return json.Unmarshal(before, &x) == nil && json.Unmarshal(after, &y) == nil &&
 		countValues(y).total() < countValues(x).total()
+}
+
+// droppedName returns the first name that has fewer values in JSON than it had before, or "".
+func droppedName(before, after []byte) string {
+	var x, y any
+	if json.Unmarshal(before, &x) != nil || json.Unmarshal(after, &y) != nil {
+		return ""
+	}
+	had, has := countValues(x), countValues(y)
+	for _, name := range slices.Sorted(maps.Keys(had)) {
+		if has[name] < had[name] {
+			return name
+		}
+	}
+	return ""
 }
 
 // zeroTime is the text of Go's zero time.

@@ -49,7 +49,7 @@ type encoder struct {
 	postpone func(*plan, Collection) error
 	linked   linked      // the collections that are not postponed
 	labels   *labels     // nil unless the encoder keeps what is shared
-	kept     *keptWriter // nil unless the state has unknown fields
+	kept     *keptWriter // nil unless the state has unknown fields; with it, buf is never flushed
 
 	preamble  string    // of a whole state
 	summaries summaries // for modeHash
@@ -323,7 +323,8 @@ func (e *encoder) array(p *plan, v reflect.Value) error {
 }
 
 func (e *encoder) object(fields []field, v reflect.Value) error {
-	separator, wasInMap, start := "{", e.isInMap, e.position()
+	separator, wasInMap, start := "{", e.isInMap, len(e.buf)
+	var embedded []byte
 	for i := range fields {
 		f := &fields[i]
 		value := find(v, f.index)
@@ -340,13 +341,16 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 		if f.isQuoted && e.mode != modeHash {
 			encode = e.quoted
 		}
+		valueStart := len(e.buf)
 		if err := encode(step{name: f.goName}, f.plan, value); err != nil {
 			return err
 		}
+		if e.kept != nil && len(f.index) > 1 {
+			embedded = append(append(embedded, f.quoted...), e.buf[valueStart:]...)
+		}
 	}
 	if e.kept != nil {
-		known := e.buf[max(start-e.flushed, 0):] // a collection flushes
-		if text := e.kept.textOf(v.Type(), e.steps, known); text != nil {
+		if text := e.kept.textOf(v.Type(), e.steps, e.buf[start:], embedded); text != nil {
 			e.write(separator)
 			e.buf, separator = append(e.buf, text[len(","):]...), ","
 			e.nonZeros++

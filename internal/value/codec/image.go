@@ -93,9 +93,27 @@ func (m *Image) capture(e *encoder, state reflect.Value, found func(Collection))
 		m.pieces = append(m.pieces, piece{frozen: e.freeze(p, c, name, found)})
 		return err
 	}
+	if e.kept != nil {
+		e.postpone = e.inlineCollections()
+	}
 	err := errors.Join(e.whole(m.plan, state), e.flush())
 	m.hasOwnBytes = e.hasOwnBytes
 	return e.wrap("encoding", err)
+}
+
+// inlineCollections returns a postpone that writes the same bytes at once, so that the buffer has
+// the whole encoding of the struct around a collection.
+func (e *encoder) inlineCollections() func(*plan, Collection) error {
+	count := 0
+	return func(p *plan, c Collection) error {
+		count++
+		f := e.freeze(p, c, strconv.Itoa(count), nil)
+		defer f.release()
+		return f.encode(writerFunc(func(data []byte) error {
+			e.buf = append(e.buf, data...)
+			return nil
+		}))
+	}
 }
 
 // WriteTo writes the encoding, and holds only a small part of each collection at a time.

@@ -5,10 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"hash/maphash"
-	"maps"
 	"reflect"
-	"slices"
 	"strings"
 	"unsafe"
 
@@ -21,19 +18,26 @@ import (
 // A Go struct has no room for such fields, so they are kept beside the state, by the home of their
 // struct. That home is the nearest pointer, and the names and keys from there. An element of a
 // slice has no home, because its index changes. A state with unknown fields there does not decode.
+//
+// A home is only a guess: s.Open.Number = 2 and s.Open = invoice{Number: 2} look alike, and no rule
+// can tell them apart. So the fields stay at their home, and the caller gets [Doubts].
 type KeptFields struct {
+	// Doubts are those of the last Decode or Encode.
+	Doubts Doubts
+
 	byHome map[home]*unknownFields
-	// places counts the structs of the last encoding, for each type that has had unknown fields.
-	places map[reflect.Type]map[place]int
+	// shape is that of the last encoding.
+	shape
 }
 
-// A place tells an old struct from a new one. An element of a slice has only its content for that.
-type place struct {
-	home
-	contentHash uint64
+// Doubts describe what may have gone wrong with unknown fields. Each is nil or the first case.
+type Doubts struct {
+	// Misplaced is a field that may be lost, or may now be in a struct that never had it.
+	Misplaced error
+	// Moved is a field that the program may have moved. Unlike Misplaced, it can arise from a state
+	// that no turn has changed.
+	Moved error
 }
-
-var contentSeed = maphash.MakeSeed()
 
 // A home identifies a struct while the program changes its state.
 type home struct {
@@ -46,8 +50,25 @@ type home struct {
 type unknownFields struct {
 	// text has the members of the JSON object, each after a comma.
 	text []byte
-	// refusal is the error if the fields cannot be kept.
-	refusal error
+	// names are those of the fields, and innerNames those of the fields within them.
+	names, innerNames []string
+	// path is that of the struct when it was decoded.
+	path string
+}
+
+// quotedNames returns the names for a message.
+func (f *unknownFields) quotedNames() string {
+	quoted := make([]string, len(f.names))
+	for i, name := range f.names {
+		quoted[i] = fmt.Sprintf("%.80q", name)
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// errorf returns an error that names the fields, and ends with the remedy.
+func (f *unknownFields) errorf(format string, args ...any) error {
+	return fmt.Errorf("%w %s in %s %s: deploy a program that declares %[2]s there, even if it is "+
+		"unused", ErrUnknownField, f.quotedNames(), f.path, fmt.Sprintf(format, args...))
 }
 
 // Decode is [Settings.Decode], and replaces the kept fields by those of the data.
@@ -57,23 +78,26 @@ func (k *KeptFields) Decode(s Settings, data []byte, state any) error {
 	if _, err := s.Decode(bytes.NewReader(data), state, false); err != nil || k.byHome == nil {
 		return err
 	}
+	if err := k.checkMoves(s, data, reflect.TypeOf(state).Elem()); err != nil {
+		return err
+	}
 	// The decoder knows only whole paths. An encoding finds their homes, and shows that it reaches
 	// them all, which it does not within a type that encodes itself.
 	w := &keptWriter{from: k, hasWholePaths: true}
 	if _, err := w.encode(s, state); err != nil {
 		return err
 	}
-	for _, fields := range w.unwritten {
-		return fields.refusal
+	if fields := first(w.unwritten, func(home) bool { return true }); fields != nil {
+		return fields.errorf("cannot be kept in a slice, an array or a Map")
 	}
-	*k = w.next
+	k.byHome, k.shape = w.written, w.shape
 	return nil
 }
 
 // Encode returns the encoding of the state of Decode with the kept fields. It drops the fields of
-// the structs that are gone, unless they may have been copied to another home.
+// the structs that are gone, unless they may have been copied to a new home.
 func (k *KeptFields) Encode(s Settings, state any) ([]byte, error) {
-	if len(k.byHome) == 0 {
+	if k.Doubts = (Doubts{}); len(k.byHome) == 0 {
 		return s.marshalState(state)
 	}
 	w := &keptWriter{from: k}
@@ -81,14 +105,23 @@ func (k *KeptFields) Encode(s Settings, state any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	for h, fields := range w.unwritten {
-		if w.hasNew[h.t] {
-			return nil, fmt.Errorf("a %v is gone and another one is new, which may be a copy "+
-				"without its %w", h.t, fields.refusal)
+	if fields := first(w.unwritten, func(h home) bool { return w.hasNew[h.t] }); fields != nil {
+		return nil, fields.errorf("would be lost, because its struct is gone, and a new one may " +
+			"be a copy")
+	}
+	k.Doubts.Misplaced = w.doubt(reflect.TypeOf(state))
+	k.byHome, k.shape = w.written, w.shape
+	return data, nil
+}
+
+// first returns the fields with the lowest path among those whose home matches, or nil.
+func first(all map[home]*unknownFields, matches func(home) bool) (found *unknownFields) {
+	for h, fields := range all {
+		if (found == nil || fields.path < found.path) && matches(h) {
+			found = fields
 		}
 	}
-	*k = w.next
-	return data, nil
+	return found
 }
 
 func (s Settings) marshalState(state any) ([]byte, error) {
@@ -109,7 +142,10 @@ func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 		quoted = append(quoted, exactMark...)
 	}
 	start := d.hold()
+	d.skippedNames = []string{}
 	err := d.unknown(name)
+	inner := d.skippedNames
+	d.skippedNames = nil
 	d.peek() // the marks and notes belong to the value
 	text := d.held(start)
 	// The labels of shared values are numbered anew in each encoding.
@@ -117,107 +153,32 @@ func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 		return err
 	}
 	fields.text = append(append(fields.text, quoted...), text...)
-	fields.refusal = cmp.Or(fields.refusal, fmt.Errorf("%w %.80q in %s: deploy a program that "+
-		"declares this field, and never delete or rename one", ErrUnknownField, name, d.path()))
+	fields.names, fields.innerNames = append(fields.names, name), append(fields.innerNames, inner...)
 	return nil
 }
 
 // keep records the unknown fields of a struct. If its data also lacks a field, the program may have
 // renamed that field, and would continue with its zero value.
 func (d *decoder) keep(p *plan, unknown unknownFields, seen *fieldSet) error {
-	for i := range p.fields {
+	unknown.path = d.path()
+	for i, f := range p.fields {
 		if !seen.has(i) {
-			return fmt.Errorf("the data lacks the field %q, and has the %w", p.fields[i].name,
-				unknown.refusal)
+			return unknown.errorf("may have been renamed to %q, which the data lacks", f.name)
 		}
 	}
 	if d.finds.byHome == nil {
-		*d.finds = newKeptFields()
+		d.finds.byHome, d.finds.shape = map[home]*unknownFields{}, newShape()
 	}
 	d.finds.byHome[home{path: exactPath(d.steps), t: p.t}], d.finds.places[p.t] = &unknown, nil
 	return nil
 }
 
-func newKeptFields() KeptFields {
-	return KeptFields{map[home]*unknownFields{}, map[reflect.Type]map[place]int{}}
-}
-
-// A keptWriter adds the kept fields to one encoding.
-type keptWriter struct {
-	from *KeptFields
-	// hasWholePaths: the homes in from begin at the state, also behind a pointer.
-	hasWholePaths bool
-	// next has the fields that are written, and unwritten the others.
-	next      KeptFields
-	unwritten map[home]*unknownFields
-	// hasNew has the types with a struct at a new place.
-	hasNew map[reflect.Type]bool
-	// pointer is the nearest one above the present value, which has depth steps before it.
-	pointer unsafe.Pointer
-	depth   int
-}
-
-func (w *keptWriter) encode(s Settings, state any) ([]byte, error) {
-	s.kept = w
-	return s.marshalState(state)
-}
-
-// beginPass forgets an earlier pass over the state.
-func (w *keptWriter) beginPass() {
-	w.next, w.unwritten = newKeptFields(), maps.Clone(w.from.byHome)
-	w.hasNew = map[reflect.Type]bool{}
-	for t := range w.from.places {
-		w.next.places[t] = map[place]int{}
+// noteDropped records a doubt if the method of a type may have dropped a field, although it has
+// left as many values as it has got.
+func (d *decoder) noteDropped(p *plan, before, after []byte) {
+	if name := droppedName(before, after); name != "" {
+		d.finds.Doubts.Misplaced = cmp.Or(d.finds.Doubts.Misplaced, fmt.Errorf("%w %.80q in %s "+
+			"may be lost, because UnmarshalJSON of %v has not kept it under this name: deploy a "+
+			"program that declares it", ErrUnknownField, name, d.path(), p.t))
 	}
-}
-
-// follow makes a pointer the nearest one until leave is called.
-func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
-	outer, outerDepth := w.pointer, w.depth
-	if pointer.Type().Elem().Size() > 0 { // otherwise all have the same address
-		w.pointer, w.depth = pointer.UnsafePointer(), depth
-	}
-	return func() { w.pointer, w.depth = outer, outerDepth }
-}
-
-// textOf returns the unknown fields of the struct at the end of some steps, or nil. known is the
-// encoding of its other fields.
-func (w *keptWriter) textOf(t reflect.Type, steps []step, known []byte) []byte {
-	places := w.next.places[t]
-	if places == nil {
-		return nil
-	}
-	record := func(p place, count int) {
-		if places[p] = count; count > w.from.places[t][p] {
-			w.hasNew[t] = true
-		}
-	}
-	isElement := func(s step) bool { return s.name == "" && !s.key.IsValid() }
-	if slices.ContainsFunc(steps[w.depth:], isElement) {
-		p := place{contentHash: maphash.Bytes(contentSeed, known)}
-		record(p, places[p]+1)
-		return nil
-	}
-	now := home{w.pointer, exactPath(steps[w.depth:]), t}
-	record(place{home: now}, 1) // several pointers may lead to it
-	before := now
-	if w.hasWholePaths {
-		before = home{path: exactPath(steps), t: t}
-	}
-	fields := w.from.byHome[before]
-	if fields == nil {
-		return nil
-	}
-	delete(w.unwritten, before)
-	w.next.byHome[now] = fields
-	return fields.text
-}
-
-// exactPath is join without the method String of keys, which may be the same for two.
-func exactPath(steps []step) string {
-	var path strings.Builder
-	for _, s := range steps {
-		fmt.Fprintf(&path, "/%s%d%#v", s.name, s.index, s.key)
-	}
-	return path.String()
 }

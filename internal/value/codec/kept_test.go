@@ -1,8 +1,11 @@
 package codec
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -24,20 +27,30 @@ type (
 	newerCart = cartOf[newerItem]
 )
 
+var keptSettings = Settings{Zones: ZonesFixed, IsStrict: true, KeepsUnknownFields: true}
+
 // throughOlder has an older program read and change a state, and returns what the newer one finds.
 func throughOlder[O, N any](state *N, change func(*O)) (*N, error) {
-	s, kept, older, again := Settings{Zones: ZonesFixed}, new(KeptFields), new(O), new(N)
+	again, _, err := doubtsThroughOlder(state, change)
+	return again, err
+}
+
+// doubtsThroughOlder also returns the doubts of the older program.
+func doubtsThroughOlder[O, N any](state *N, change func(*O)) (_ *N, doubts Doubts, _ error) {
+	s, kept, older, again := keptSettings, new(KeptFields), new(O), new(N)
 	data, err := kept.Encode(s, state)
 	if err = errors.Join(err, kept.Decode(s, data, older)); err != nil {
-		return nil, err
+		return nil, doubts, err
 	}
+	doubts = kept.Doubts
 	change(older)
 	for range 2 {
 		if data, err = kept.Encode(s, older); err != nil {
-			return nil, err
+			return nil, doubts, err
 		}
+		doubts.Misplaced = errors.Join(doubts.Misplaced, kept.Doubts.Misplaced)
 	}
-	return again, errors.Join(kept.Decode(s, data, new(O)), kept.Decode(s, data, again))
+	return again, doubts, errors.Join(kept.Decode(s, data, new(O)), kept.Decode(s, data, again))
 }
 
 func fullCart() *newerCart {
@@ -153,6 +166,64 @@ func TestAStructWithUnknownFieldsIsNotOmittedAsZero(t *testing.T) {
 	state := &struct{ Item newerItem }{newerItem{1, "a"}}
 	got, err := throughOlder(state, func(o *older) { o.Item.Count-- })
 	if want := (newerItem{0, "a"}); err != nil || got.Item != want {
+		t.Errorf("got %+v and %v, want %+v", got, err, want)
+	}
+}
+
+func TestTheErrorForARenamingNamesTheDeadFieldsAndTheRemedy(t *testing.T) {
+	type next struct{ Count, Points int }
+	canary := &struct{ Count, Bonus, Level int }{1, 2, 3}
+	got := fmt.Sprint(errorThroughOlder(canary, func(*next) {}))
+	if want := `deploy a program that declares "Bonus", "Level"`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// A padded drops the fields that it does not know, and sets a default.
+type padded struct{ Count, Limit int }
+
+func (p *padded) UnmarshalJSON(data []byte) error {
+	type plain padded
+	*p = padded{Limit: 10}
+	return json.Unmarshal(data, (*plain)(p))
+}
+
+func TestAFieldThatAMethodDropsIsNoticed(t *testing.T) {
+	type gifted struct {
+		Count, Gift int
+		Limit       int `json:",omitzero"`
+	}
+	if err := errorThroughOlder(&gifted{1, 2, 3}, func(*padded) {}); !errors.Is(err, ErrUnknownField) {
+		t.Errorf("got %v, want ErrUnknownField", err)
+	}
+	_, doubts, err := doubtsThroughOlder(&gifted{1, 2, 0}, func(*padded) {})
+	if err != nil || !strings.Contains(fmt.Sprint(doubts.Misplaced), `"Gift"`) {
+		t.Errorf("beside a default: got %v and %v, want a doubt about the gift", doubts, err)
+	}
+}
+
+// A choice writes a zero although it is set.
+type choice struct{ isSet bool }
+
+func (c choice) MarshalJSON() ([]byte, error) {
+	return []byte(map[bool]string{true: "0", false: "null"}[c.isSet]), nil
+}
+
+func (c *choice) UnmarshalJSON(data []byte) error {
+	c.isSet = string(data) != "null"
+	return nil
+}
+
+func TestAnOwnEncodingThatLooksLikeZeroIsKept(t *testing.T) {
+	zeros := json.RawMessage(`{"a":0}`)
+	want := &struct {
+		Raw    json.RawMessage
+		Inner  struct{ Raw json.RawMessage }
+		ByName map[string]json.RawMessage
+		Choice choice
+	}{Raw: zeros, ByName: map[string]json.RawMessage{"x": zeros}}
+	want.Inner.Raw, want.Choice.isSet = zeros, true
+	if got, err := throughOlder(want, func(*struct{}) {}); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v and %v, want %+v", got, err, want)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/big"
 	"reflect"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -72,7 +73,8 @@ func (e *encoder) own(p *plan, v reflect.Value) error {
 
 // finishOwn records that a method has written the buffer from start on.
 func (e *encoder) finishOwn(p *plan, v reflect.Value, start int) {
-	if own := string(e.buf[start:]); own != "0" && own != `""` && own != "false" && own != "{}" {
+	own := e.buf[start:]
+	if !slices.Contains([]string{"0", `""`, "false", "{}"}, string(own)) && !e.takesForZero(own) {
 		e.nonZeros++
 	}
 	if e.hasOwnBytes = true; e.mode == modeState && hasLocalTimes(p, v) {
@@ -244,7 +246,10 @@ func sumOfOwn(p *plan, data []byte) uint64 {
 // raw encodes a json.RawMessage in a state, with its white space.
 func (e *encoder) raw(p *plan, v reflect.Value) error {
 	data := v.Bytes()
-	switch e.nonZeros++; {
+	if !e.takesForZero(data) {
+		e.nonZeros++
+	}
+	switch {
 	case e.mode == modeHash && data == nil:
 		e.write("null")
 	case checkJSON(data) != nil:
@@ -342,7 +347,13 @@ func (d *decoder) unmarshalJSON(p *plan, v reflect.Value, data []byte) error {
 // checkKept reports data that a method has dropped, which may be that of a newer program.
 func (d *decoder) checkKept(p *plan, v reflect.Value, data []byte) error {
 	again, err := appendOwn(nil, p, v, false)
-	if err != nil || bytes.Equal(again, data) || !hasFewerValues(again, data) {
+	if err != nil || bytes.Equal(again, data) {
+		return nil
+	}
+	if !hasFewerValues(again, data) {
+		if d.finds != nil {
+			d.noteDropped(p, data, again)
+		}
 		return nil
 	}
 	return d.rules.onDrop(fmt.Errorf("%w: UnmarshalJSON of %v drops a part of %s", ErrUnknownField,

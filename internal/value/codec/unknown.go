@@ -139,9 +139,10 @@ func (d *decoder) skipContainer(end byte) (found content, err error) {
 		if more, err := d.more(end, isFirst); !more {
 			return found, err
 		}
+		var name string
 		if end == ']' {
 			found |= hasValue
-		} else if err := d.skipKey(); err != nil {
+		} else if name, err = d.skipKey(); err != nil {
 			return 0, err
 		}
 		isEmpty := d.peek() == '{' && d.has(1) && d.buf[d.next+1] == '}'
@@ -152,19 +153,27 @@ func (d *decoder) skipContainer(end byte) (found content, err error) {
 		if found |= inner; isEmpty && inner != 0 {
 			found |= hasSet
 		}
+		if name != "" && inner&hasValue != 0 {
+			d.skippedNames = append(d.skippedNames, name)
+		}
 	}
 }
 
-func (d *decoder) skipKey() (err error) {
+// skipKey returns the name of a member if the decoder collects those, and otherwise "".
+func (d *decoder) skipKey() (name string, err error) {
+	var text []byte
 	if d.acceptSign(signStructure) {
 		_, err = d.skipChild()
 	} else {
-		_, err = d.string()
+		text, err = d.string()
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
-	return d.expect(':')
+	if d.skippedNames != nil {
+		name = string(text)
+	}
+	return name, d.expect(':')
 }
 
 // computed decodes the structure of a type that can only marshal itself. Its method may add fields

@@ -47,10 +47,22 @@ func (e *encoder) markedValue(p *plan, v reflect.Value) error {
 	// A restored zero, such as a decimal 0, need not be Go's zero value.
 	if v.IsZero() || p.isOwn && e.flushed == flushed && bytes.Equal(e.buf[start:], p.ownZero()) {
 		e.markZero(nonZeros)
-	} else if e.mode == modeCommand {
+	} else if e.mode == modeCommand || e.keepsUnknown {
 		e.markIfZero(nonZeros)
 	}
 	return nil
+}
+
+// takesForZero reports whether an older program that keeps unknown fields would drop the own
+// encoding of a value, such as {"a":0}, unless that has a mark.
+func (e *encoder) takesForZero(own []byte) bool {
+	if !e.keepsUnknown {
+		return false
+	}
+	d := newDecoder(own, "", stateRules)
+	defer d.release()
+	found, err := d.skip()
+	return err == nil && found&stateRules.rejects == 0
 }
 
 // encodeOwnZero returns the own encoding of the zero value, or nil if it has none.

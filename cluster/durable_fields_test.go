@@ -1,0 +1,161 @@
+package raftcluster
+
+import (
+	"errors"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+)
+
+// releaseWith returns a release whose accounts have a state of any type. change runs for each text
+// that is not empty.
+func releaseWith[S any](change func(*S)) release {
+	kind := kindWith("account", Keep, func(_ actor.Context, s *S, text string) account {
+		if text != "" {
+			change(s)
+		}
+		return account{}
+	})
+	return release{[]string{"account"}, []*cluster.Kind{kind}}
+}
+
+// storedState returns the state of the only account.
+func storedState[S any](e *estate) (state S) {
+	e.Helper()
+	for g, err := range Grains[S](e.Context(), e.running()[0].provider, "account") {
+		if err != nil {
+			e.Fatal(err)
+		}
+		state = *g.State
+	}
+	return state
+}
+
+// A warningLog has the records of all machines from the level of warnings on.
+type warningLog struct {
+	mu      sync.Mutex
+	records []string
+}
+
+func (l *warningLog) Write(record []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.records = append(l.records, string(record))
+	return len(record), nil
+}
+
+// take returns the records since the last call.
+func (l *warningLog) take() (records []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	records, l.records = l.records, nil
+	return records
+}
+
+// recordWarnings applies to the machines that start from now on.
+func (e *estate) recordWarnings() *warningLog {
+	log := new(warningLog)
+	e.systemOptions = append(e.systemOptions,
+		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+			return slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		}))
+	return log
+}
+
+type (
+	invoice    struct{ Number int }
+	refundable struct{ Number, Refund int }
+)
+
+// rollBackAnInvoice leaves an account with a refund, and a program that does not know refunds.
+func (e *estate) rollBackAnInvoice() {
+	e.deploy(releaseWith(func(s *struct{ Open refundable }) { s.Open = refundable{1, 50} }),
+		e.machines...)
+	e.call("ann", "refund")
+	e.deploy(releaseWith(func(s *struct{ Open invoice }) { s.Open = invoice{s.Open.Number + 1} }),
+		e.machines...)
+	e.call("ann", "")
+}
+
+func TestATurnThatMayMisplaceAFieldIsLoggedAndCounted(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		log := e.recordWarnings()
+		e.rollBackAnInvoice()
+		e.call("ann", "next")
+		e.call("ann", "next")
+		got := log.take()
+		if len(got) != 1 || !strings.Contains(got[0], "identity=ann") ||
+			!strings.Contains(got[0], `Refund`) || !strings.Contains(got[0], ".Open ") {
+			e.Errorf("got %q, want one warning with the grain, the field and its path", got)
+		}
+		if got := e.running()[0].provider.durable.CountDoubts("account"); got != 2 {
+			e.Errorf("got %d doubtful turns, want 2", got)
+		}
+		if got := storedState[struct{ Open refundable }](e).Open; got != (refundable{3, 50}) {
+			e.Errorf("got %v, want the number 3 with its refund", got)
+		}
+	})
+}
+
+func TestStrictFieldsDiscardsATurnThatMayMisplaceAField(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.machines[0].options.StrictFields = true
+		e.rollBackAnInvoice()
+		_, err := e.running()[0].call("ann", "next")
+		if !errors.Is(err, ErrDiscarded) || !strings.Contains(err.Error(), `declares "Refund"`) {
+			e.Errorf("got %v, want a discarded turn with the remedy", err)
+		}
+		if got := storedState[struct{ Open refundable }](e).Open; got != (refundable{1, 50}) {
+			e.Errorf("got %v, want the first invoice", got)
+		}
+	})
+}
+
+func TestTheStatusNamesTheFieldOfAnAbandonedCanaryWithItsRemedy(t *testing.T) {
+	type canary struct {
+		ByName map[string]struct{ Bonus int }
+	}
+	type next struct {
+		ByName map[string]struct{ Points int }
+	}
+	type cured struct {
+		ByName map[string]struct{ Points, Bonus int }
+	}
+	simulateAlone(t, func(e *estate) {
+		e.deploy(releaseWith(func(s *canary) {
+			s.ByName = map[string]struct{ Bonus int }{strings.Repeat("long", 100): {5}}
+		}), e.machines...)
+		e.call("ann", "bonus")
+		e.deploy(releaseWith(func(*next) {}), e.machines...)
+		const remedy = `deploy a program that declares "Bonus" there`
+		if _, err := e.running()[0].call("ann", ""); err == nil ||
+			!strings.Contains(err.Error(), remedy) {
+			e.Errorf("got %v, want %q", err, remedy)
+		}
+		e.running()[0].awaitProblem(e.T, remedy)
+		e.deploy(releaseWith(func(*cured) {}), e.machines...)
+		e.call("ann", "")
+		e.awaitHealth()
+	})
+}
+
+func TestAReadWritesNothingAlthoughTheProgramDeclaresANewField(t *testing.T) {
+	type wider struct {
+		Number   int
+		Currency string
+	}
+	simulateAlone(t, func(e *estate) {
+		e.deploy(releaseWith(func(s *[]invoice) { *s = make([]invoice, 30_000) }), e.machines...)
+		e.call("ann", "fill")
+		e.deploy(releaseWith(func(s *[]wider) { *s = (*s)[:2] }), e.machines...)
+		e.call("ann", "")
+		e.call("ann", "shrink")
+		if got := len(storedState[[]wider](e)); got != 2 {
+			e.Errorf("got %d entries, want 2", got)
+		}
+	})
+}

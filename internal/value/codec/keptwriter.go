@@ -1,0 +1,171 @@
+package codec
+
+import (
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"unsafe"
+)
+
+// A shape has what one encoding has found out about the structs of a state. The next encoding
+// compares its own with it.
+type shape struct {
+	// places counts the structs, for each type that has had unknown fields.
+	places map[reflect.Type]map[place]int
+	// contents has a hash of each unit.
+	contents map[unit]uint64
+}
+
+// A place tells an old struct from a new one. An element of a slice has only its content for that.
+type place struct {
+	home
+	contentHash uint64
+}
+
+// A unit is the most that one assignment can replace without going through a pointer: a struct that
+// is held by value, and is within no other such struct. Without a path, it stands for the structs
+// that the target of the pointer embeds.
+type unit struct {
+	pointer unsafe.Pointer
+	path    string
+}
+
+var contentSeed = maphash.MakeSeed()
+
+func newShape() shape { return shape{map[reflect.Type]map[place]int{}, map[unit]uint64{}} }
+
+// A keptWriter adds the kept fields to one encoding.
+type keptWriter struct {
+	from *KeptFields
+	// hasWholePaths: the homes in from begin at the state, also behind a pointer.
+	hasWholePaths bool
+
+	shape
+	written, unwritten map[home]*unknownFields
+	// units has the unit around each struct of a type in places.
+	units map[home]unit
+	// hasNew has the types with a struct at a new place.
+	hasNew map[reflect.Type]bool
+	// pointer is the nearest one above the present value, which has depth steps before it.
+	pointer unsafe.Pointer
+	depth   int
+}
+
+func (w *keptWriter) encode(s Settings, state any) ([]byte, error) {
+	s.kept = w
+	return s.marshalState(state)
+}
+
+// beginPass forgets an earlier pass over the state.
+func (w *keptWriter) beginPass() {
+	w.shape, w.units, w.hasNew = newShape(), map[home]unit{}, map[reflect.Type]bool{}
+	w.written, w.unwritten = map[home]*unknownFields{}, maps.Clone(w.from.byHome)
+	for t := range w.from.places {
+		w.places[t] = map[place]int{}
+	}
+}
+
+// follow makes a pointer the nearest one until leave is called.
+func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
+	outer, outerDepth := w.pointer, w.depth
+	if pointer.Type().Elem().Size() > 0 { // otherwise all have the same address
+		w.pointer, w.depth = pointer.UnsafePointer(), depth
+	}
+	return func() { w.pointer, w.depth = outer, outerDepth }
+}
+
+// textOf records the struct at the end of some steps, and returns its unknown fields, or nil. known
+// is the encoding of its other fields, and embedded the part of it that is from embedded structs.
+func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte) []byte {
+	own := steps[w.depth:]
+	toUnit := stepsToUnit(own)
+	if len(own) == 0 {
+		w.contents[unit{pointer: w.pointer}] = maphash.Bytes(contentSeed, embedded)
+	} else if len(toUnit) == len(own) {
+		w.contents[unit{w.pointer, exactPath(own)}] = maphash.Bytes(contentSeed, known)
+	}
+	places := w.places[t]
+	if places == nil {
+		return nil
+	}
+	record := func(p place, count int) {
+		if places[p] = count; count > w.from.places[t][p] {
+			w.hasNew[t] = true
+		}
+	}
+	now := home{w.pointer, exactPath(own), t}
+	w.units[now] = unit{w.pointer, exactPath(toUnit)}
+	if slices.ContainsFunc(own, func(s step) bool { return s.name == "" && !s.key.IsValid() }) {
+		p := place{contentHash: maphash.Bytes(contentSeed, known)}
+		record(p, places[p]+1)
+		return nil
+	}
+	record(place{home: now}, 1) // several pointers may lead to it
+	before := now
+	if w.hasWholePaths {
+		before = home{path: exactPath(steps), t: t}
+	}
+	fields := w.from.byHome[before]
+	if fields == nil {
+		return nil
+	}
+	delete(w.unwritten, before)
+	w.written[now] = fields
+	return fields.text
+}
+
+// stepsToUnit shortens the steps from a pointer to a struct, so that they lead to its unit.
+func stepsToUnit(steps []step) []step {
+	for i := 1; i < len(steps); i++ {
+		if steps[i].name != "" {
+			return steps[:i]
+		}
+	}
+	return steps
+}
+
+// doubt returns an error if a field may have been misplaced since the previous encoding of a state.
+func (w *keptWriter) doubt(state reflect.Type) error {
+	if fields := first(w.written, w.mayBeReplaced); fields != nil {
+		return fields.errorf("stays in a struct that has changed, and may be another one now")
+	}
+	mayHaveMoved := map[reflect.Type]bool{}
+	if len(w.unwritten) > 0 {
+		for t := range w.places {
+			mayHaveMoved[t] = hides(state, t)
+		}
+		for h := range w.units {
+			mayHaveMoved[h.t] = mayHaveMoved[h.t] || w.mayBeReplaced(h)
+		}
+	}
+	if fields := first(w.unwritten, func(h home) bool { return mayHaveMoved[h.t] }); fields != nil {
+		return fields.errorf("is dropped with its struct, which may have been copied to " +
+			"another place")
+	}
+	return nil
+}
+
+// mayBeReplaced reports whether a struct is within one that is held by value, and has changed.
+func (w *keptWriter) mayBeReplaced(h home) bool {
+	hasChanged := func(u unit) bool { return w.contents[u] != w.from.contents[u] }
+	return hasChanged(w.units[h]) || hasChanged(unit{pointer: h.pointer})
+}
+
+// hides reports whether a state can have a struct where a keptWriter does not see it.
+func hides(state, t reflect.Type) bool {
+	return reaches(state, func(part reflect.Type) bool {
+		return (isCollection(part) || planOf(part).isOwn) && Contains(part, t)
+	})
+}
+
+// exactPath is join without the method String of keys, which may be the same for two.
+func exactPath(steps []step) string {
+	var path strings.Builder
+	for _, s := range steps {
+		fmt.Fprintf(&path, "/%s%d%#v", s.name, s.index, s.key)
+	}
+	return path.String()
+}

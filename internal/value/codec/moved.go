@@ -1,0 +1,86 @@
+package codec
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// If a program moves a field into another struct, the stored value is unknown at the old place, and
+// the field is missing at the new one. The program would continue with zero, as after a renaming.
+
+// gaps are the fields that the data of a state lacks, by their names in lower case.
+type gaps struct {
+	byName map[string]gap
+	// searched has the structs whose fields are all recorded, and whether only as optional ones.
+	searched map[*plan]bool
+}
+
+type gap struct {
+	// path is that of the struct that lacks the field, or a field around it.
+	path string
+	// isOptional: the data may lack the field although its writer has it.
+	isOptional bool
+}
+
+// checkMoves returns an error if an unknown field has the name of one that the data lacks. It only
+// records a doubt if the writer may have left that one out. Few states have unknown fields, so the
+// gaps come from a second decoding, and cost the others nothing.
+func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) error {
+	s.finds, s.gaps = new(KeptFields), &gaps{map[string]gap{}, map[*plan]bool{}}
+	if _, err := s.Decode(bytes.NewReader(data), reflect.New(state).Interface(), false); err != nil {
+		return err
+	}
+	find := func(isOptional bool) (err error) {
+		first(k.byHome, func(h home) bool {
+			fields := k.byHome[h]
+			for _, name := range slices.Concat(fields.names, fields.innerNames) {
+				if g, ok := s.gaps.byName[strings.ToLower(name)]; ok && g.isOptional == isOptional {
+					err = fields.errorf("may have moved to %s, which lacks %q", g.path, name)
+					return true
+				}
+			}
+			return false
+		})
+		return err
+	}
+	k.Doubts.Moved = find(true)
+	return find(false)
+}
+
+// noteGaps records the fields that the data of a struct lacks, or has as nil.
+func (d *decoder) noteGaps(fields []field, v reflect.Value, seen *fieldSet) {
+	for i := range fields[:min(len(fields), fieldSetMax)] {
+		f := &fields[i]
+		if !seen.has(i) {
+			d.noteGap(f, false)
+		} else if f.plan.kind == reflect.Pointer && find(v, f.index).IsNil() {
+			d.noteGapsWithin(f.plan, true)
+		}
+	}
+}
+
+// noteGap records a field, and those within it.
+func (d *decoder) noteGap(f *field, isOptional bool) {
+	isOptional = isOptional || f.omitsEmpty || f.omitsZero || f.isIndirect || f.plan.form == formRaw
+	name := strings.ToLower(f.name)
+	if former, ok := d.gaps.byName[name]; !ok || former.isOptional && !isOptional {
+		d.gaps.byName[name] = gap{d.path(), isOptional}
+	}
+	d.noteGapsWithin(f.plan, isOptional)
+}
+
+func (d *decoder) noteGapsWithin(p *plan, isOptional bool) {
+	if p.kind == reflect.Pointer {
+		p = p.elem
+	}
+	wasOptional, isSearched := d.gaps.searched[p]
+	if p.form != formKind || p.isOwn || isSearched && (isOptional || !wasOptional) {
+		return
+	}
+	d.gaps.searched[p] = isOptional
+	for i := range p.fields {
+		d.noteGap(&p.fields[i], isOptional)
+	}
+}

@@ -1,0 +1,68 @@
+package codec
+
+import (
+	"errors"
+	"testing"
+)
+
+// outcomeOfLoading describes what a program with the type S makes of the state of another one.
+func outcomeOfLoading[S, W any](written W) string {
+	switch _, doubts, err := doubtsThroughOlder(&written, func(*S) {}); {
+	case errors.Is(err, ErrUnknownField):
+		return "refused"
+	case err != nil:
+		return err.Error()
+	case doubts.Moved != nil:
+		return "doubted"
+	}
+	return "accepted"
+}
+
+func TestAFieldThatHasMovedIsNoticed(t *testing.T) {
+	type (
+		plain  struct{ Currency string }
+		funded struct {
+			Currency string
+			Credit   int
+		}
+		optional struct {
+			Currency string
+			Credit   int `json:",omitempty"`
+		}
+		tagged struct {
+			Currency string
+			Credit   int `json:"credit"`
+		}
+	)
+	type with[W any] struct{ Wallet W }
+	type beside[W any] struct {
+		Credit int
+		Wallet W
+	}
+	flat, nested := beside[plain]{100, plain{"EUR"}}, with[funded]{funded{"EUR", 100}}
+	for name, c := range map[string]struct{ got, want string }{
+		"into a struct":    {outcomeOfLoading[with[funded]](flat), "refused"},
+		"out of a struct":  {outcomeOfLoading[beside[plain]](nested), "refused"},
+		"behind a pointer": {outcomeOfLoading[with[*funded]](flat), "refused"},
+		"with a new tag":   {outcomeOfLoading[with[tagged]](flat), "refused"},
+		"into elements": {
+			outcomeOfLoading[with[[]funded]](beside[[]plain]{100, []plain{{}}}), "refused",
+		},
+		"into a new struct": {
+			outcomeOfLoading[with[with[funded]]](beside[struct{}]{Credit: 100}), "refused",
+		},
+		"out of a removed struct": {
+			outcomeOfLoading[beside[struct{}]](with[with[funded]]{nested}), "refused",
+		},
+		"with omitempty": {outcomeOfLoading[with[optional]](flat), "doubted"},
+		"behind nil":     {outcomeOfLoading[with[*funded]](beside[*plain]{Credit: 100}), "doubted"},
+		"a zero":         {outcomeOfLoading[with[funded]](beside[plain]{}), "accepted"},
+		"only a namesake": {
+			outcomeOfLoading[with[funded]](beside[funded]{100, funded{}}), "accepted",
+		},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
+		}
+	}
+}
