@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
@@ -324,6 +325,32 @@ func TestAGrainWithManyRemindersDeletesItself(t *testing.T) {
 				}
 				time.Sleep(3 * time.Minute)
 				e.expectAccount("ann", 0, "spared")
+			})
+		})
+	}
+}
+
+// The grain's start sets a period, so any start after the deletion would bill it for ever.
+func TestADeletedGrainIsNotStartedForWorkThatIsGone(t *testing.T) {
+	for name, meanwhile := range map[string]struct {
+		period time.Duration
+		calls  int
+	}{"its tick is due": {time.Second, 0}, "a call times out": {time.Minute, 1}} {
+		t.Run(name, func(t *testing.T) {
+			simulateAlone(t, func(e *estate) {
+				e.onStart(func(ctx actor.Context) {
+					bill := wrapperspb.String("charge bill")
+					SetReminder(ctx, Reminder{Name: "bill", Period: meanwhile.period, Message: bill})
+				})
+				n := e.running()[0]
+				for range meanwhile.calls {
+					time.AfterFunc(time.Second, func() {
+						_, _ = n.call("ann", "", cluster.WithTimeout(500*time.Millisecond))
+					})
+				}
+				e.call("ann", "sleep 3s; delete")
+				time.Sleep(2 * time.Minute)
+				e.expectCharges()
 			})
 		})
 	}

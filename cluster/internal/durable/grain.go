@@ -43,6 +43,9 @@ func (h *host) grain(n name) *grain {
 // schedule has a grain go on with its work, if it has any.
 func (h *host) schedule(g *grain) {
 	a := g.activation
+	if a == nil {
+		h.dropVoidWork(g)
+	}
 	switch hasWork := h.nextCall(g) >= 0 || h.mayTakeLetter(g); {
 	case h.running.Err() != nil:
 	case a == nil && hasWork:
@@ -58,6 +61,15 @@ func (h *host) schedule(g *grain) {
 	case hasWork && a.hasStarted && !a.isSignaled:
 		a.isSignaled = true
 		a.mailbox.PostUserMessage(workSignal{})
+	}
+}
+
+// dropVoidWork removes the calls that are late, and the admission for letters that are gone. A start
+// for such work would bring a deleted grain back, because it may set a reminder or a default.
+func (h *host) dropVoidWork(g *grain) {
+	g.calls = slices.DeleteFunc(g.calls, h.refusesLate)
+	if h.mayTakeLetter(g) && !h.hasLetter(g) {
+		h.release(g)
 	}
 }
 

@@ -81,7 +81,7 @@ func (h *host) admit(l *lane) {
 		if err := h.service.checkDurable(g.kind); err != nil { // its code would use the letter up
 			h.failFirstLetter(g, textOf(err))
 		}
-		if len(g.letters) == 0 || g.pause != nil {
+		if !h.hasLetter(g) || g.pause != nil {
 			g.admission = absent
 			h.schedule(g)
 			continue
