@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -119,6 +120,82 @@ func TestAMessageThatEndsItsProcessPausesAndCanBeDropped(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Each account has a message with a turn of some time, and that of account 7 ends its process.
+func TestOnlyAMessageThatHasRunAloneIsBlamedForACrash(t *testing.T) {
+	for name, c := range map[string]struct {
+		accounts, partitions int
+		turn                 time.Duration
+	}{
+		"a crowd":            {150, 1, time.Second},
+		"several partitions": {40, 4, time.Second},
+		"very slow turns":    {9, 1, 25 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := Options{Durable: []string{"account"}, Partitions: c.partitions}
+			simulateWith(t, 1, o, func(e *estate) {
+				exits := make(chan struct{}, 1)
+				e.onText("exit", func(actor.Context) {
+					time.Sleep(50 * time.Millisecond)
+					exits <- struct{}{}
+					time.Sleep(time.Second)
+				})
+				script := ""
+				for k := range c.accounts {
+					work := fmt.Sprintf("sleep %v, add 1", c.turn)
+					if k == 7 {
+						work = "exit"
+					}
+					script += fmt.Sprintf("tell %d %s;", k, work)
+				}
+				e.awaitHealth()
+				e.call("ann", script)
+				blamed := e.restartUntilBlamed(exits)
+				time.Sleep(c.turn + 30*time.Second)
+				if !slices.Equal(blamed, []string{"7"}) || !slices.Equal(e.blamed(), blamed) {
+					e.Errorf("the status blames %q and then %q, want only 7", blamed, e.blamed())
+				}
+				if got := e.countGrains(); got != c.accounts-1 {
+					e.Errorf("%d accounts have had their turn, want %d", got, c.accounts-1)
+				}
+			})
+		})
+	}
+}
+
+// restartUntilBlamed crashes and starts the only machine at each exit, until a message fails.
+func (e *estate) restartUntilBlamed(exits <-chan struct{}) []string {
+	e.Helper()
+	crashes := 0
+	for end := time.Now().Add(10 * time.Minute); len(e.blamed()) == 0; {
+		if isSignaledWithin(exits, time.Second) {
+			e.crash(e.machines...)
+			e.start(e.machines...)
+			crashes++
+		}
+		if crashes > 6 || time.Now().After(end) {
+			e.Fatalf("no message is blamed after %d crashes", crashes)
+		}
+	}
+	e.Log(crashes, "crashes")
+	return e.blamed()
+}
+
+func (e *estate) blamed() (identities []string) {
+	for _, p := range e.running()[0].provider.router.current().copies.Partitions {
+		for _, f := range p.Host.Failures {
+			identities = append(identities, f.Identity)
+		}
+	}
+	return identities
+}
+
+func (e *estate) countGrains() (count int) {
+	for _, p := range e.partitions() {
+		count += int(p.Grains)
+	}
+	return count
 }
 
 func isSignaledWithin(signals <-chan struct{}, d time.Duration) bool {

@@ -85,6 +85,7 @@ func TestATurnThatMayMisplaceAFieldIsLoggedAndCounted(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
 		log := e.recordWarnings()
 		e.rollBackAnInvoice()
+		log.take()
 		e.call("ann", "next")
 		e.call("ann", "next")
 		got := log.take()

@@ -279,7 +279,7 @@ func (a *activation) endTurn(err error) bool {
 		h.onFailedStart(a.grain, textOf(err))
 		a.grain.activation = nil
 	}
-	h.endWatch(t.watch)
+	h.endWatch(t)
 	h.countTurn(t, isRunning && err == nil)
 	h.schedule(a.grain)
 	h.mu.Unlock()

@@ -2,6 +2,7 @@ package durable
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"example.com/raftactor/cluster/internal/durable/wire"
@@ -15,16 +16,14 @@ import (
 //  2. The letters that were due by then, and that the next host still finds, are watched: a mark is
 //     committed before their turn, and removed after it.
 //  3. A host that finds a mark counts a lost turn. That letter may only have run beside the harmful
-//     one, so the letters with a lost turn run one at a time in their process.
-//  4. After another lost turn, the letter counts as failing.
+//     one, so it is a suspect, and its next turn runs alone in its process (isolation.go).
+//  4. A letter that has lost a turn while it ran alone counts as failing.
 //
 // The start of a grain is watched in the same way, if it is for such a letter.
 
 const (
 	// watchTime limits the second step, in which a grain handles one letter in each commit.
 	watchTime = 10 * time.Second
-	// lostTurnsMax is the number of lost turns at which a letter fails.
-	lostTurnsMax = 2
 	// Each further attempt may cost a process, so the pause is long, and doubles a few times.
 	crashPauseMin, crashPauseDoublings = time.Minute, 4
 
@@ -32,7 +31,9 @@ const (
 		"overflow, a lack of memory or an exit in the logs"
 )
 
-// The values of a watchRow. A time follows pauseMark: until then, no letter starts the grain.
+// The values of a watchRow. The first two are in upper case while the turn runs alone, which
+// releases up to 0.6 take for a pause that is over. A time follows pauseMark: until then, no letter
+// starts the grain.
 const turnMark, startMark, pauseMark = "t", "s", "p"
 
 // A suspicion selects the letters of the second step. It does not change while the host serves.
@@ -66,7 +67,7 @@ func (h *host) reviewCrashes(ctx context.Context) error {
 	}
 }
 
-// reviewMark is called with mu held, as the next four methods are.
+// reviewMark is called with mu held, as all further methods but the last are.
 func (h *host) reviewMark(key, mark string) {
 	h.draft.beginWrites()
 	h.draft.put(watchRow+key, "")
@@ -74,18 +75,21 @@ func (h *host) reviewMark(key, mark string) {
 	if letter == nil {
 		return
 	}
-	if mark != turnMark && mark != startMark {
-		h.pauseStarts(key, numberIn(mark[len(pauseMark):]))
+	if until, isPause := strings.CutPrefix(mark, pauseMark); isPause {
+		h.pauseStarts(key, numberIn(until))
 		return
 	}
 	letter.LostTurns++
-	if letter.LostTurns < lostTurnsMax {
+	pause := crashPauseMin
+	if isBlamed(letter) {
+		pause <<= min(letter.Failure.Count, crashPauseDoublings)
+	} else if !hasRunAlone(mark) {
 		h.putLetter(key, letter)
 		return
 	}
-	due := h.timeAfter(crashPauseMin << min(letter.LostTurns-lostTurnsMax, crashPauseDoublings))
+	due := h.timeAfter(pause)
 	h.countFailure(letter, crashCause)
-	if mark == startMark {
+	if strings.EqualFold(mark, startMark) {
 		h.putLetter(key, letter)
 		h.pauseStarts(key, due)
 	} else {
@@ -93,6 +97,13 @@ func (h *host) reviewMark(key, mark string) {
 		h.enqueue(letter, due)
 	}
 }
+
+func hasRunAlone(mark string) bool {
+	return mark == strings.ToUpper(turnMark) || mark == strings.ToUpper(startMark)
+}
+
+// isBlamed reports whether a letter is known to end its process.
+func isBlamed(letter *wire.Letter) bool { return letter.Failure.GetCause() == crashCause }
 
 // pauseStarts pauses the grain of a letter until a time, also in later hosts.
 func (h *host) pauseStarts(key string, until uint64) {
@@ -110,54 +121,44 @@ func (h *host) clearSuspicion() {
 	}
 }
 
-// A watch belongs to a turn that may end its process.
-type watch struct {
-	// key is that of the letter. runsAlone: the letter has lost a turn.
-	key       string
-	runsAlone bool
-	// leave lets the next turn run alone. It is nil unless this one does.
-	leave func()
+// watchFor returns the key of a letter whose turn needs a mark, or "". The letter may be nil.
+func (h *host) watchFor(key string, letter *wire.Letter) string {
+	isWatched := dueTimeIn(key) <= h.suspicion.dueBy && time.Now().Before(h.suspicion.until)
+	if letter == nil || letter.LostTurns == 0 && !isWatched {
+		return ""
+	}
+	return key
 }
 
-// watchFor returns nil for an ordinary letter, and for none.
-func (h *host) watchFor(key string, letter *wire.Letter) *watch {
-	isSuspect := dueTimeIn(key) <= h.suspicion.dueBy && time.Now().Before(h.suspicion.until)
-	if letter == nil || letter.LostTurns == 0 && !isSuspect {
-		return nil
+// endWatch follows the other writes of a turn.
+func (h *host) endWatch(t *turn) {
+	if t.watched != "" {
+		h.draft.put(watchRow+t.watched, "")
 	}
-	return &watch{key: key, runsAlone: letter.LostTurns > 0}
 }
 
-// endWatch follows the other writes of a turn. w may be nil.
-func (h *host) endWatch(w *watch) {
-	if w == nil {
-		return
-	}
-	h.draft.put(watchRow+w.key, "")
-	if w.leave != nil {
-		h.draft.afterCommit(w.leave)
+// markAsShared records that the turn of a grain no longer runs alone.
+func (h *host) markAsShared(g *grain) {
+	for _, t := range h.turns {
+		row := watchRow + t.watched
+		if mark := h.draft.get(row); t.grain == g && hasRunAlone(mark) {
+			h.draft.put(row, strings.ToLower(mark))
+		}
 	}
 }
 
 // beginWatch commits the mark of a watched turn. It returns an error if the host ends first.
 func (a *activation) beginWatch(mark string) error {
-	h, w := a.host, a.turn.watch
-	if w == nil {
+	h, key := a.host, a.turn.watched
+	if key == "" {
 		return nil
 	}
-	if w.runsAlone {
-		select {
-		case h.service.loneTurn <- struct{}{}:
-			alone, leave := context.WithCancel(h.running)
-			context.AfterFunc(alone, func() { <-h.service.loneTurn })
-			w.leave = leave
-		case <-time.After(h.service.Patience / 2): // a turn that hangs must not hold up the others
-		case <-h.running.Done():
-		}
-	}
 	h.mu.Lock()
+	if a.grain.aloneUntil != nil {
+		mark = strings.ToUpper(mark)
+	}
 	h.draft.beginWrites()
-	h.draft.put(watchRow+w.key, mark)
+	h.draft.put(watchRow+key, mark)
 	h.mu.Unlock()
 	return a.awaitCommit()
 }

@@ -20,6 +20,8 @@ type grain struct {
 	// activation is nil if the next work has to start one.
 	activation *activation
 	admission  admission
+	// aloneUntil is nil unless the grain is the only one in its process that is admitted.
+	aloneUntil *time.Timer
 	// prefersLetter makes calls and letters take turns.
 	prefersLetter bool
 	// pause is nil unless the letters wait for another attempt to start the grain.
@@ -52,7 +54,7 @@ func (h *host) schedule(g *grain) {
 		start := h.beginTurn(g)
 		start.isStart, start.isPending = true, true
 		if h.mayTakeLetter(g) {
-			start.watch = h.watchFor(h.firstLetter(g))
+			start.watched = h.watchFor(h.firstLetter(g))
 		}
 		g.activation = newActivation(h, g, start)
 		go g.activation.spawn()
@@ -127,7 +129,7 @@ func (h *host) beginLetter(g *grain) *turn {
 	}
 	t := h.beginTurn(g)
 	t.take(key, letter)
-	t.watch = h.watchFor(key, letter)
+	t.watched = h.watchFor(key, letter)
 	return t
 }
 

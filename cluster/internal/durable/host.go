@@ -71,6 +71,7 @@ func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadersh
 	registry := s.system.ProcessRegistry
 	h.caller, _ = registry.Add(receiver(h.onResponse), s.newID())
 	defer registry.Remove(h.caller)
+	defer s.isolation.forget(h)
 	defer h.stopGrains()
 	defer stop()
 	if err := h.reviewCrashes(ctx); err != nil {

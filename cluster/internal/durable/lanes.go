@@ -66,6 +66,8 @@ func (h *host) release(g *grain) {
 		l.slow--
 	}
 	g.admission = absent
+	h.service.isolation.leave(h)
+	h.endIsolation(g)
 	if len(g.letters) > 0 {
 		h.lineUp(g)
 	}
@@ -77,17 +79,19 @@ func (h *host) admit(l *lane) {
 	limit := min(runningMax+l.slow, max(admittedMax/len(h.service.slots), runningMax))
 	for len(l.line) > 0 && l.admitted < limit && !h.draft.isBacklogged() && h.yielding == nil {
 		g := l.line[0]
-		l.line[0], l.line = nil, l.line[1:]
 		if err := h.service.checkDurable(g.kind); err != nil { // its code would use the letter up
 			h.failFirstLetter(g, textOf(err))
 		}
-		if !h.hasLetter(g) || g.pause != nil {
+		switch _, letter := h.firstLetter(g); {
+		case letter == nil || g.pause != nil:
 			g.admission = absent
-			h.schedule(g)
-			continue
+		case h.enter(l, g, letter):
+			g.admission = admitted
+			l.admitted++
+		default:
+			return
 		}
-		g.admission = admitted
-		l.admitted++
+		l.line[0], l.line = nil, l.line[1:]
 		h.schedule(g)
 	}
 }

@@ -96,9 +96,7 @@ func (h *host) abandon(g *grain) {
 			continue
 		}
 		delete(h.turns, t.number)
-		if t.watch != nil {
-			h.draft.put(watchRow+t.watch.key, "")
-		}
+		h.endWatch(t)
 		if t.call != nil {
 			h.discardTurn(t, "an operator has restarted or deleted the grain")
 		}

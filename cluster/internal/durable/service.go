@@ -61,8 +61,7 @@ type Service struct {
 	kinds map[string]*kind
 	// yieldingHosts counts the hosts that prepare a handover.
 	yieldingHosts atomic.Int64
-	// loneTurn has an element while a letter runs that has lost a turn before.
-	loneTurn chan struct{}
+	isolation     isolation
 	// hardLimit and softLimit are the last result of MemoryLimits.
 	hardLimit, softLimit atomic.Int64
 	// idle is nil outside of a simulation.
@@ -125,8 +124,9 @@ func NewService(c *cluster.Cluster, config Config) *Service {
 		Config: config, cluster: c, system: c.ActorSystem, idle: persystem.IdleGate(c.ActorSystem),
 		root:  actor.NewRootContext(c.ActorSystem, nil),
 		slots: make([]slot, config.Partitions), kinds: map[string]*kind{},
-		loneTurn: make(chan struct{}, 1), kit: persystem.InterceptorOf(c.ActorSystem),
+		kit: persystem.InterceptorOf(c.ActorSystem),
 	}
+	s.isolation.admitted = map[*host]int{}
 	for _, name := range config.Kinds {
 		s.kinds[name] = &kind{}
 	}

@@ -29,8 +29,8 @@ type turn struct {
 	key    string
 	// periodic is nil unless the letter is a reminder with a period.
 	periodic *wire.Periodic
-	// watch is nil unless the turn is suspected of ending its process.
-	watch *watch
+	// watched is the key of the letter if the turn is suspected of ending its process.
+	watched string
 
 	// The grain's goroutine owns the next fields. writes are called with the host's lock held.
 	// bytes is above the size of their rows, and growth is about the change of the table's size.
