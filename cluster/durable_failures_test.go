@@ -52,6 +52,9 @@ func TestMessagesKeepTheirOrderWhileTheirGrainCannotStart(t *testing.T) {
 				e.crash(e.machines...)
 				e.start(e.machines...)
 				first := e.awaitFailed("fails to start")
+				if e.running()[0].hasProblem("DropMessage") {
+					e.Error("the status advises to drop a sound message")
+				}
 				if err := e.running()[0].provider.DropMessage(e.Context(), first.ID); err != nil {
 					e.Error(err)
 				}

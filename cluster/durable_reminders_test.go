@@ -165,7 +165,7 @@ func TestAStartDoesNotReplaceAReminderThatFails(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
 		e.call("ann", "after 0s r panic")
 		n := e.running()[0]
-		n.awaitProblem(e.T, "call SkipTick: panic: as asked")
+		n.awaitProblem(e.T, "operating.md): panic: as asked")
 		e.onStart(func(ctx actor.Context) { Remind(ctx, "r", time.Hour, ring) })
 		time.Sleep(20 * time.Second) // it now waits for its next attempt
 		e.call("ann", "")

@@ -54,8 +54,12 @@ type Options struct {
 	Partitions int
 	// Zone names what can fail together, such as a rack. The three copies of a partition are in as
 	// many zones as possible. With three zones or more, the cluster chooses its voters so that it
-	// can lose any one zone. With fewer, its status has a problem.
+	// can lose any one zone. With fewer, its status has a note.
 	Zone string
+	// PreferFiveVoters keeps five voters even if one zone then has most of them, as release 0.5
+	// did. With the zones a, a, a, b and c, the cluster can then lose any two processes, but not
+	// zone a. Set it in all members or in none.
+	PreferFiveVoters bool
 	// ReplaceAfter is the time for which a process may be away before its copies are rebuilt in
 	// other processes. A new process takes them at once. Default 5 minutes.
 	ReplaceAfter time.Duration

@@ -40,7 +40,19 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	for _, problem := range raftstatus.Causes(status.Problems) {
 		problems = append(problems, fmt.Sprintf("%v: %s", problem.Kind, problem.Detail))
 	}
-	return append(problems, p.router.zoneProblems(status)...)
+	return problems
+}
+
+// ownNotes returns the notes of the raft group.
+func (p *Provider) ownNotes(ctx context.Context) []string {
+	if !p.isOpen() || p.openFailure.Load() != nil {
+		return nil
+	}
+	status, err := p.group().Status(ctx)
+	if err != nil { // which is among the problems
+		return nil
+	}
+	return p.router.zoneNotes(status)
 }
 
 // placementProblems returns the problems that every process sees.

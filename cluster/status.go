@@ -104,6 +104,7 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	}
 	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems(),
 		v.copies.Problems(len(p.options.founders())))
+	s.Notes = slices.Concat(p.ownNotes(ctx), v.copies.Notes())
 	return s
 }
 

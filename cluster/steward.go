@@ -28,6 +28,9 @@ type steward struct {
 	stalled stopwatch[progress]
 	// misplaced has the seat whose vote is to change.
 	misplaced stopwatch[seat]
+	// noted has the notes about zones.
+	noted          stopwatch[string]
+	hasLoggedZones bool
 }
 
 // A progress is the position of a member that lacks entries.
@@ -53,6 +56,7 @@ func (s *steward) run(ctx context.Context) {
 			}
 		}
 		s.moveVote(ctx, v, status)
+		s.logZoneNotes(status)
 		s.removeMember(ctx, v, status)
 	}
 }

@@ -22,6 +22,7 @@ const (
 	votersMin, votersMax = 3, 5
 	// demotionDelay lets a new voter notice its vote. Otherwise it would ask for one again.
 	demotionDelay = time.Second
+	zoneNoteDelay = time.Minute
 )
 
 // A seat is a voter, or a learner that may become one. Without a zone, it fails alone.
@@ -85,7 +86,11 @@ func (s *steward) seats(v *view, leader *raft.Status) []seat {
 
 // moveVote promotes or demotes one member, if the zones need that.
 func (s *steward) moveVote(ctx context.Context, v *view, leader *raft.Status) {
-	next, isDue := nextVoteChange(s.seats(v, leader))
+	fewest := votersMin
+	if s.options.PreferFiveVoters {
+		fewest = votersMax
+	}
+	next, isDue := nextVoteChange(s.seats(v, leader), fewest)
 	s.misplaced = s.misplaced.next([]seat{next})
 	if !isDue || next.isVoter && s.misplaced.elapsed(next) < demotionDelay {
 		return
@@ -105,8 +110,8 @@ func (s *steward) moveVote(ctx context.Context, v *view, leader *raft.Status) {
 }
 
 // nextVoteChange returns the seat that is to get or to lose its vote. Promotions come first.
-func nextVoteChange(seats []seat) (_ seat, isDue bool) {
-	chosen := chooseVoters(seats)
+func nextVoteChange(seats []seat, fewest int) (_ seat, isDue bool) {
+	chosen := chooseVoters(seats, fewest)
 	for _, s := range slices.Backward(seats) {
 		if s.isVoter != slices.Contains(chosen, s) {
 			return s, true
@@ -116,13 +121,13 @@ func nextVoteChange(seats []seat) (_ seat, isDue bool) {
 }
 
 // chooseVoters returns as many voters as can do without any one zone, and prefers the first seats.
-// If there is no such choice, it returns five or three, and takes no vote away.
-func chooseVoters(seats []seat) []seat {
+// If that would be below fewest, it returns five or three, and takes no vote away.
+func chooseVoters(seats []seat, fewest int) []seat {
 	voters := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool { return !s.isVoter })
 	if len(voters) >= votersMax && len(vitalZones(voters)) == 0 {
 		return voters
 	}
-	for size := votersMax; size >= votersMin; size-- {
+	for size := votersMax; size >= fewest; size-- {
 		var chosen []seat
 		votes := map[string]int{}
 		for _, s := range seats {
@@ -153,8 +158,9 @@ func vitalZones(voters []seat) []string {
 	})
 }
 
-// zoneProblems warns of the zones that the group cannot lose, unless it is a single process.
-func (r *router) zoneProblems(status *raft.Status) (problems []string) {
+// zoneNotes names the zones that the group cannot lose, unless it is a single process. They are no
+// problem, because a team may have only one or two.
+func (r *router) zoneNotes(status *raft.Status) (notes []string) {
 	var voters []seat
 	for _, m := range raftstatus.Voters(status) {
 		zone, _ := r.zoneOf(r.current(), m.Id)
@@ -164,9 +170,19 @@ func (r *router) zoneProblems(status *raft.Status) (problems []string) {
 		return nil
 	}
 	for _, zone := range vitalZones(voters) {
-		problems = append(problems, fmt.Sprintf("all grains would stop with the zone %q, which "+
-			"has at least half of the cluster's voters: run members in three zones, or accept "+
-			"that and leave Options.Zone empty", zone))
+		notes = append(notes, fmt.Sprintf("all grains would stop with the zone %q, which has at "+
+			"least half of the cluster's voters: see \"Availability zones\" in "+
+			"docs/grains/operating.md", zone))
 	}
-	return problems
+	return notes
+}
+
+// logZoneNotes logs the notes once, when they have outlasted any deployment's step.
+func (s *steward) logZoneNotes(leader *raft.Status) {
+	notes := s.router.zoneNotes(leader)
+	s.noted = s.noted.next(notes)
+	if len(notes) > 0 && !s.hasLoggedZones && s.noted.elapsed(notes[0]) >= zoneNoteDelay {
+		s.hasLoggedZones = true
+		s.logger.Warn("the cluster cannot lose every zone", "detail", notes[0])
+	}
 }

@@ -2,6 +2,7 @@ package raftcluster
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +28,7 @@ func TestVotesMoveUntilAnyZoneCanBeLost(t *testing.T) {
 			learners := slices.DeleteFunc(slices.Clone(seats), func(s seat) bool {
 				return s.isVoter
 			})
-			if next, isDue := nextVoteChange(slices.Concat(voters, learners)); isDue {
+			if next, isDue := nextVoteChange(slices.Concat(voters, learners), votersMin); isDue {
 				seats[next.member].isVoter = !next.isVoter
 			}
 		}
@@ -86,15 +87,68 @@ func TestAMemberThatHasLostItsVoteReplacesAVoter(t *testing.T) {
 		e.crash(e.inZone("b")...)
 		n := e.running()[0]
 		n.awaitMembers(e.T, 3)
-		n.awaitProblem(e.T, `all grains would stop with the zone "a"`)
+		n.awaitNote(e.T, `all grains would stop with the zone "a"`)
 		e.start(e.machines[1])
 		e.awaitHealth()
 	})
 }
 
-func TestTheStatusWarnsOfCopiesInTwoZones(t *testing.T) {
-	simulateWith(t, 3, onePartition, func(e *estate) {
-		e.spreadOver("aba")
-		e.running()[0].awaitProblem(e.T, `the partitions [0] would stop with the zone "a"`)
+func (n *node) awaitNote(t *testing.T, want string) {
+	t.Helper()
+	eventually(t, func() error {
+		got := strings.Join(n.provider.Status(t.Context()).Notes, "\n")
+		if !strings.Contains(got, want) {
+			return fmt.Errorf("got the notes %q, want %q", got, want)
+		}
+		return nil
 	})
+}
+
+func TestTooFewZonesAreANoteAndOneWarningUntilAThirdOneJoins(t *testing.T) {
+	for _, zones := range []string{"aaa", "aba"} {
+		t.Run(zones, func(t *testing.T) {
+			simulateWith(t, 3, onePartition, func(e *estate) {
+				log := e.recordWarnings()
+				e.spreadOver(zones)
+				n := e.running()[0]
+				n.awaitNote(e.T, `the partitions [0] would stop with the zone "a"`)
+				n.awaitNote(e.T, `all grains would stop with the zone "a"`)
+				e.awaitHealth()
+				log.take()
+				time.Sleep(3 * zoneNoteDelay)
+				if got := log.take(); len(got) != 1 || !strings.Contains(got[0], "every zone") {
+					e.Errorf("got %q, want one warning about the zones", got)
+				}
+				for _, e.template.Zone = range []string{"b", "c"} {
+					e.awaitReady(e.add(e.up()...))
+				}
+				eventually(e.T, func() error {
+					if notes := n.provider.Status(e.Context()).Notes; len(notes) > 0 {
+						return fmt.Errorf("got the notes %q, want none", notes)
+					}
+					return nil
+				})
+			})
+		})
+	}
+}
+
+func TestPreferFiveVotersOutlastsTheLossOfAnyTwoProcesses(t *testing.T) {
+	for name, isFromTheStart := range map[string]bool{"from the start": true, "later": false} {
+		t.Run(name, func(t *testing.T) {
+			simulateWith(t, 3, Options{PreferFiveVoters: isFromTheStart}, func(e *estate) {
+				e.spreadOver("aaabc")
+				for _, m := range e.machines {
+					if !m.options.PreferFiveVoters {
+						m.options.PreferFiveVoters = true
+						e.restart(m)
+					}
+				}
+				time.Sleep(5 * time.Second)
+				e.running()[0].awaitMembers(e.T, 5)
+				e.crash(e.machines[3:]...)
+				e.settle()
+			})
+		})
+	}
 }

@@ -33,7 +33,6 @@ func (v View) Problems(founders int) (problems []string) {
 			}
 		}
 	}
-	problems = append(problems, v.zoneProblems()...)
 	return append(problems, v.copyProblems(founders == 1 && len(v.Sites) == 1)...)
 }
 
@@ -53,14 +52,11 @@ func (v View) problemsOf(k int, p Partition) (problems []string) {
 	}
 	problems = append(problems, p.Host.Problems...)
 	for _, f := range p.Host.Failures {
-		remedy := "DropMessage"
-		if f.Reminder != "" { // it may have a period
-			remedy = "SkipTick"
-		}
+		// The message may be sound, and wait for a start, an upgrade or room. So the remedy is open.
 		problems = append(problems, fmt.Sprintf(
-			"the message %s for the durable grain %q of kind %q fails, and is tried again: "+
-				"correct the program, or call %s: %s",
-			f.ID, f.Identity, f.Kind, remedy, f.Cause))
+			"the message %s for the durable grain %q of kind %q fails, and is tried again (see "+
+				"\"Failing messages\" in docs/grains/operating.md): %s",
+			f.ID, f.Identity, f.Kind, f.Cause))
 	}
 	return problems
 }
@@ -101,8 +97,8 @@ func (v View) copyProblems(isAlone bool) (problems []string) {
 	return problems
 }
 
-// zoneProblems names the partitions that would lose their majority with one zone.
-func (v View) zoneProblems() (problems []string) {
+// Notes names the partitions that would lose their majority with one zone.
+func (v View) Notes() (notes []string) {
 	endangered := map[string][]int{}
 	for k, p := range v.Partitions {
 		copies := map[string]int{}
@@ -116,10 +112,10 @@ func (v View) zoneProblems() (problems []string) {
 		}
 	}
 	for _, zone := range slices.Sorted(maps.Keys(endangered)) {
-		problems = append(problems, fmt.Sprintf("the partitions %v would stop with the zone %q: "+
-			"run processes with the durable kinds in three zones", endangered[zone], zone))
+		notes = append(notes, fmt.Sprintf("the partitions %v would stop with the zone %q: to "+
+			"survive its loss, run the durable kinds in three zones", endangered[zone], zone))
 	}
-	return problems
+	return notes
 }
 
 // settingProblems compares the options of the sites that run.
