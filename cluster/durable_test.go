@@ -475,6 +475,10 @@ func TestDurableOptionsAreChecked(t *testing.T) {
 		e.start(m)
 		m.node.awaitProblem(e.T, "has 8 Partitions, and the cluster has 4")
 		e.expectAccount("ann", 1)
+		m.options.Partitions = 4
+		e.restart(m)
+		e.awaitHealth()
+		e.expectAccount("ann", 1)
 	})
 }
 

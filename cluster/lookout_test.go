@@ -216,6 +216,13 @@ func TestALateReturnerInJoinStopsNoGrain(t *testing.T) {
 		time.Sleep(time.Minute)
 		e.expectValid(leases)
 		e.machines[6].node.awaitProblem(e.T, late.Address+": unless it joins this one")
+		e.stop(late)
+		e.wipe(late)
+		late.options.Raft.Join = e.machines[6].Address
+		e.start(late)
+		e.settle()
+		e.awaitHealth()
+		e.expectValid(leases)
 	})
 }
 

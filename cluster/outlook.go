@@ -56,7 +56,8 @@ func (l *lookout) judge(s survey) outlook {
 		// It may just have lost its majority, and still have leases.
 		o.allowsLease = o.allowsLease && now()-l.rivalSince > l.provider.options.Lease
 		o.problem = fmt.Sprintf("a process of another cluster of this name runs at %s: unless it "+
-			"joins this one by itself, stop it, and empty its directory", s.all[rival].Address)
+			"joins this one by itself, start it with a new directory, and keep the old one, "+
+			"which may have durable grains or values", s.all[rival].Address)
 	}
 	return o
 }

@@ -21,7 +21,7 @@ func (v View) Problems(founders int) (problems []string) {
 	if len(v.Partitions) == 0 {
 		if v.hasSeenData() {
 			return append(problems, "no partition of the durable grains has a leader: start the "+
-				"processes that have their copies, or restore a backup")
+				"processes that have their copies; only if those are lost, restore a backup")
 		}
 		return append(problems, "the durable grains wait for their first start: it needs all "+
 			"founders, with the same Durable and Partitions")
