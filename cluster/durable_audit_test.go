@@ -36,7 +36,9 @@ type audit struct {
 	*estate
 	random *rand.Rand
 	// tamper, unless it is nil, changes the requests between processes.
-	tamper    func(*wire.Request)
+	tamper func(*wire.Request)
+	// isCalm: the network loses nothing, and calls have the cluster's timeout.
+	isCalm    bool
 	caller    *node
 	transfers atomic.Int64
 
@@ -141,15 +143,20 @@ func (a *audit) unreliable(message any, deliver func(any)) {
 
 func (a *audit) startCallers() (stop func()) {
 	a.caller = a.client()
-	a.caller.meddle.Store(new(a.unreliable))
-	a.meddle(a.unreliable)
+	if !a.isCalm {
+		a.caller.meddle.Store(new(a.unreliable))
+		a.meddle(a.unreliable)
+	}
 	ctx, cancel := context.WithCancel(a.Context())
 	var callers sync.WaitGroup
 	for k := range auditedAccounts {
 		callers.Go(func() {
 			for last := ""; wait(ctx, rand.N(600*time.Millisecond), nil); {
-				if read, err := a.caller.call(fmt.Sprint(k), "", anyTimeout()); err == nil &&
-					last != "" && !slices.Contains(read.Notes, "paid "+last) {
+				read, err := a.caller.call(fmt.Sprint(k), "", a.timeout())
+				if err != nil && a.isCalm {
+					a.report("a read fails: %v", err)
+				}
+				if err == nil && last != "" && !slices.Contains(read.Notes, "paid "+last) {
 					a.report("a read lacks the earlier transfer %s", last)
 				}
 				if id, err := a.transfer(k); err == nil {
@@ -167,7 +174,10 @@ func (a *audit) startCallers() (stop func()) {
 	return stop
 }
 
-func anyTimeout() cluster.GrainCallOption {
+func (a *audit) timeout() cluster.GrainCallOption {
+	if a.isCalm {
+		return cluster.WithTimeout(a.caller.Config.RequestTimeoutTime)
+	}
 	return cluster.WithTimeout(100*time.Millisecond + rand.N(10*time.Second))
 }
 
@@ -178,7 +188,7 @@ func (a *audit) transfer(from int) (id string, err error) {
 	script := fmt.Sprintf("add -1; note paid %[1]s; note $key; tell %[4]d charge $key; "+
 		"tell %[2]d charge $key, add 1, note got %[1]s; "+
 		"after %[3]v %[1]s charge $key, charge-last, note reminded %[1]s", id, to, after, from)
-	_, err = a.caller.call(fmt.Sprint(from), script, anyTimeout())
+	_, err = a.caller.call(fmt.Sprint(from), script, a.timeout())
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.outcomes[id] = err

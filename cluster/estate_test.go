@@ -29,6 +29,8 @@ type estate struct {
 
 	// template has the options of all machines, except for those of Raft besides the Limits.
 	template Options
+	// templateKinds are the kinds of new machines.
+	templateKinds []*cluster.Kind
 	// systemOptions configure the actor system of each start.
 	systemOptions []actor.ConfigOption
 	// authority is nil without TLS.
@@ -85,7 +87,7 @@ func (e *estate) newMachine(p *simtest.Process) *machine {
 	if e.authority != nil {
 		e.authority.Secure(p)
 	}
-	m := &machine{Process: p, options: e.template}
+	m := &machine{Process: p, options: e.template, kinds: e.templateKinds}
 	m.options.Raft = p.Options
 	m.options.Raft.Limits = e.template.Raft.Limits
 	if m.options.Raft.Founders != "" { // docs/grains/cluster.md sets none for a founder

@@ -1,0 +1,216 @@
+package raftcluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/harness/sampletest"
+)
+
+// A calmAudit is an audit without faults. So every call must succeed, no side effect may repeat,
+// and no step may log a warning or leave a problem. Besides the transfers, it opens and cancels
+// subscriptions, which bill a witness outside the cluster in each period.
+type calmAudit struct {
+	*audit
+	old, next release
+	warnings  *warningLog
+	// canceled has the subscriptions whose deletion was acknowledged. Guarded by the audit's mu.
+	canceled map[string]bool
+}
+
+const billingPeriod = 500 * time.Millisecond
+
+// expectedWarnings are those that a calm run may log.
+var expectedWarnings = []string{
+	// With three processes, the copies have nowhere to go, and the operator must know that.
+	"this process stops with copies of durable grains",
+	// A process that has stopped on purpose refuses the connections of its peers.
+	"connection refused",
+}
+
+func TestACalmRunHasNoErrorNoRepetitionAndNoWarning(t *testing.T) {
+	for round := range sampletest.Rounds(t, 10) {
+		s := cmp.Or(*seed, uint64(round+1))
+		t.Run(fmt.Sprint("seed=", s), func(t *testing.T) {
+			o := durableOptions
+			o.StrictFields = true
+			simulateWith(t, 3, o, func(e *estate) {
+				a := &calmAudit{canceled: map[string]bool{}, audit: &audit{
+					estate: e, random: rand.New(rand.NewPCG(s, 0)), outcomes: map[string]error{},
+					isCalm: true,
+				}}
+				if a.run(); len(a.violations) > 0 {
+					e.Errorf("%s\nrepeat: go -C cluster test -run CalmRun -seed %d",
+						strings.Join(a.violations, "\n"), s)
+				}
+			})
+		})
+		if *seed != 0 {
+			return
+		}
+	}
+}
+
+func (a *calmAudit) run() {
+	a.old, a.next = a.releases()
+	for _, r := range []*release{&a.old, &a.next} {
+		r.durable = []string{"account", "counter", "subscription"}
+		r.kinds = []*cluster.Kind{r.kinds[0], counters(Keep), a.subscriptions()}
+	}
+	a.awaitHealth()
+	a.warnings = a.recordWarnings()
+	a.deploy(a.old, a.machines...)
+	a.awaitHealth()
+	a.warnings.take()
+
+	stopTransfers := a.startCallers()
+	stopSubscribing := a.startSubscribing()
+	for range 4 {
+		a.takeStep()
+	}
+	a.deploy(a.next, a.up()...)
+	time.Sleep(2 * time.Second)
+	stopSubscribing()
+	stopTransfers()
+	a.check(true, 15*time.Second)
+	a.checkCounters()
+	a.checkWitness()
+	a.checkQuiet("the last deployment")
+}
+
+// takeStep does one of the things that a team does every week.
+func (a *calmAudit) takeStep() {
+	running := a.up()
+	m := running[a.random.IntN(len(running))]
+	steps := []struct {
+		name string
+		take func()
+	}{
+		{"a canary", func() {
+			a.deploy(a.next, m)
+			time.Sleep(5 * time.Second)
+			a.deploy(a.old, m)
+		}},
+		{"a deployment", func() { a.deploy(a.next, running...) }},
+		{"a rollback", func() { a.deploy(a.old, running...) }},
+		{"a new process", a.addProcess},
+		{"a replacement", func() { a.addProcess(); a.stop(m) }},
+		{"a backup", func() {
+			backup := filepath.Join(a.TempDir(), "backup")
+			a.ctl("backup", "--all", backup, "--at", addressesOf(running), "--insecure")
+		}},
+		{"a burst", func() {
+			var transfers sync.WaitGroup
+			for k := range 100 {
+				transfers.Go(func() { _, _ = a.transfer(k % auditedAccounts) })
+			}
+			transfers.Wait()
+		}},
+	}
+	step := steps[a.random.IntN(len(steps))]
+	a.Log(time.Now().Format(time.TimeOnly), step.name, m.Address)
+	a.resolveJoin()
+	step.take()
+	time.Sleep(2*time.Second + time.Duration(a.random.Int64N(int64(2*time.Second))))
+	a.checkQuiet(step.name)
+}
+
+func (a *calmAudit) addProcess() {
+	a.template.Durable, a.templateKinds = a.old.durable, a.old.kinds
+	a.awaitReady(a.add(a.up()...))
+}
+
+// subscriptions returns a kind whose start sets a period, so that any start brings a grain back.
+func (a *calmAudit) subscriptions() *cluster.Kind {
+	start := func(ctx actor.Context, isOpen *bool) {
+		Keep(ctx, isOpen)
+		bill := wrapperspb.String("bill")
+		SetReminder(ctx, Reminder{Name: "bill", Period: billingPeriod, Message: bill})
+	}
+	return kindWith("subscription", start, func(ctx actor.Context, isOpen *bool, text string) bool {
+		switch identity := cluster.GetClusterIdentity(ctx).Identity; text {
+		case "open":
+			*isOpen = true
+		case "cancel":
+			time.Sleep(rand.N(billingPeriod))
+			Delete(ctx)
+		case "bill":
+			a.mu.Lock()
+			isCanceled := a.canceled[identity]
+			a.mu.Unlock()
+			if isCanceled || !*isOpen {
+				a.report("the subscription %s is billed after its deletion", identity)
+			}
+		}
+		return *isOpen
+	})
+}
+
+func (a *calmAudit) startSubscribing() (stop func()) {
+	ctx, cancel := context.WithCancel(a.Context())
+	var customer sync.WaitGroup
+	customer.Go(func() {
+		for k := 0; ctx.Err() == nil; k++ {
+			identity := fmt.Sprint(k)
+			for _, text := range []string{"open", "cancel"} {
+				time.Sleep(rand.N(2 * billingPeriod))
+				_, err := a.caller.Request(identity, "subscription", wrapperspb.String(text))
+				if err != nil {
+					a.report("%s the subscription %s: %v", text, identity, err)
+				}
+			}
+			a.mu.Lock()
+			a.canceled[identity] = true
+			a.mu.Unlock()
+		}
+	})
+	stop = func() {
+		cancel()
+		customer.Wait()
+	}
+	a.Cleanup(stop)
+	return stop
+}
+
+func (a *calmAudit) checkQuiet(step string) {
+	for _, n := range a.running() {
+		if problems := n.provider.Status(a.Context()).Problems; len(problems) > 0 {
+			a.report("%s has left the problems %q", step, problems)
+		}
+	}
+	for _, record := range a.warnings.take() {
+		isIn := func(text string) bool { return strings.Contains(record, text) }
+		if !slices.ContainsFunc(expectedWarnings, isIn) {
+			a.report("%s has logged %s", step, record)
+		}
+	}
+}
+
+// checkWitness requires that each transfer has succeeded with each of its side effects once, and
+// that no subscription is left.
+func (a *calmAudit) checkWitness() {
+	for id, err := range a.outcomes {
+		if err != nil {
+			a.report("%s: %v", id, err)
+		}
+	}
+	const chargesPerTransfer = 4
+	if got, want := len(a.account.charged()), chargesPerTransfer*len(a.outcomes); got != want {
+		a.report("the witness has seen %d charges, want %d", got, want)
+	}
+	for g, err := range Grains[bool](a.Context(), a.running()[0].provider, "subscription") {
+		a.report("the subscription %s is left, with the error %v", g.Identity, err)
+	}
+}
