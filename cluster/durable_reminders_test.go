@@ -339,8 +339,9 @@ func TestADeletedGrainIsNotStartedForWorkThatIsGone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulateAlone(t, func(e *estate) {
 				e.onStart(func(ctx actor.Context) {
-					bill := wrapperspb.String("charge bill")
-					SetReminder(ctx, Reminder{Name: "bill", Period: meanwhile.period, Message: bill})
+					SetReminder(ctx, Reminder{
+						Name: "r", Period: meanwhile.period, Message: wrapperspb.String("charge"),
+					})
 				})
 				n := e.running()[0]
 				for range meanwhile.calls {

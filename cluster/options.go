@@ -45,9 +45,9 @@ type Options struct {
 	// all founders, and in each other member that is to store and run them. Such a member needs
 	// Raft.Dir, with a disk that outlasts the process. Clients need not list them.
 	Durable []string
-	// StrictFields discards the turn of a durable grain that may lose or misplace a field which only
-	// another version of the program knows, as after a rollback. Without it, such a turn commits,
-	// and logs a warning. docs/programming/deploying.md has the cases.
+	// StrictFields discards the turn of a durable grain that may lose or misplace a field which
+	// only another version of the program knows, as after a rollback. Without it, such a turn
+	// commits, and logs a warning. docs/programming/deploying.md has the cases.
 	StrictFields bool
 	// Partitions is the number of raft groups among which the durable grains are divided. It is the
 	// same in all members, and never changes. Default 16, which serves up to 16 processes well.

@@ -52,7 +52,7 @@ func (v View) problemsOf(k int, p Partition) (problems []string) {
 	}
 	problems = append(problems, p.Host.Problems...)
 	for _, f := range p.Host.Failures {
-		// The message may be sound, and wait for a start, an upgrade or room. So the remedy is open.
+		// A sound message also fails, while it waits for a start, an upgrade or room.
 		problems = append(problems, fmt.Sprintf(
 			"the message %s for the durable grain %q of kind %q fails, and is tried again (see "+
 				"\"Failing messages\" in docs/grains/operating.md): %s",

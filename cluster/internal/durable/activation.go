@@ -36,8 +36,8 @@ type activation struct {
 	// hasWorked: the activation has looked for a call or a letter. An end before that is a failed
 	// start.
 	hasWorked, isStopping, hasStopped bool
-	// state is nil until Keep. saved is its encoding after the last turn. storedBytes is the size of
-	// its row, which may have the encoding of another program.
+	// state is nil until Keep. saved is its encoding after the last turn. storedBytes is the size
+	// of its row, which may have the encoding of another program.
 	state       State
 	saved       string
 	storedBytes int

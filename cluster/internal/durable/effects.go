@@ -102,7 +102,7 @@ func (a *activation) weigh(doubts codec.Doubts) error {
 	}
 	if doubt.Error() != a.lastDoubt {
 		a.lastDoubt = doubt.Error()
-		s.Logger.Warn("a durable grain may lose or misplace a field that this program does not know",
+		s.Logger.Warn("a durable grain may lose or misplace a field of another program",
 			"kind", a.grain.kind, "identity", a.grain.identity, "error", doubt)
 	}
 	return nil

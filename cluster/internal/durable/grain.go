@@ -66,8 +66,8 @@ func (h *host) schedule(g *grain) {
 	}
 }
 
-// dropVoidWork removes the calls that are late, and the admission for letters that are gone. A start
-// for such work would bring a deleted grain back, because it may set a reminder or a default.
+// dropVoidWork removes the calls that are late, and the admission for letters that are gone. A
+// start for such work would bring a deleted grain back, because it may set a reminder.
 func (h *host) dropVoidWork(g *grain) {
 	g.calls = slices.DeleteFunc(g.calls, h.refusesLate)
 	if h.mayTakeLetter(g) && !h.hasLetter(g) {

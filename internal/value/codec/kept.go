@@ -153,7 +153,8 @@ func (d *decoder) keepUnknown(name string, fields *unknownFields) error {
 		return err
 	}
 	fields.text = append(append(fields.text, quoted...), text...)
-	fields.names, fields.innerNames = append(fields.names, name), append(fields.innerNames, inner...)
+	fields.names = append(fields.names, name)
+	fields.innerNames = append(fields.innerNames, inner...)
 	return nil
 }
 

@@ -193,7 +193,8 @@ func TestAFieldThatAMethodDropsIsNoticed(t *testing.T) {
 		Count, Gift int
 		Limit       int `json:",omitzero"`
 	}
-	if err := errorThroughOlder(&gifted{1, 2, 3}, func(*padded) {}); !errors.Is(err, ErrUnknownField) {
+	err := errorThroughOlder(&gifted{1, 2, 3}, func(*padded) {})
+	if !errors.Is(err, ErrUnknownField) {
 		t.Errorf("got %v, want ErrUnknownField", err)
 	}
 	_, doubts, err := doubtsThroughOlder(&gifted{1, 2, 0}, func(*padded) {})
@@ -223,7 +224,8 @@ func TestAnOwnEncodingThatLooksLikeZeroIsKept(t *testing.T) {
 		Choice choice
 	}{Raw: zeros, ByName: map[string]json.RawMessage{"x": zeros}}
 	want.Inner.Raw, want.Choice.isSet = zeros, true
-	if got, err := throughOlder(want, func(*struct{}) {}); err != nil || !reflect.DeepEqual(got, want) {
+	got, err := throughOlder(want, func(*struct{}) {})
+	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v and %v, want %+v", got, err, want)
 	}
 }

@@ -45,9 +45,13 @@ func TestAFieldThatMayBeMisplacedIsDoubted(t *testing.T) {
 	for name, c := range map[string]struct{ got, want string }{
 		"a read":           {doubtAbout(fullCart(), func(*olderCart) {}), none},
 		"the state itself": {doubtAbout(&gift, func(i *olderItem) { i.Count++ }), none},
-		"behind a pointer": {doubtAbout(fullCart(), func(c *olderCart) { c.Pointer.Count++ }), none},
-		"a neighbour":      {doubtAbout(fullCart(), func(c *olderCart) { c.List[0].Count++ }), none},
-		"a removal":        {doubtAbout(fullCart(), rearrange[olderItem]), none},
+		"behind a pointer": {
+			doubtAbout(fullCart(), func(c *olderCart) { c.Pointer.Count++ }), none,
+		},
+		"a neighbour": {
+			doubtAbout(fullCart(), func(c *olderCart) { c.List[0].Count++ }), none,
+		},
+		"a removal": {doubtAbout(fullCart(), rearrange[olderItem]), none},
 		"a field": {
 			doubtAbout(fullCart(), func(c *olderCart) { c.Inline.Count++ }), ".Inline " + stays,
 		},
@@ -63,11 +67,13 @@ func TestAFieldThatMayBeMisplacedIsDoubted(t *testing.T) {
 		},
 		"a move to a field": {
 			doubtAbout(&archive[newerItem, olderItem]{Open: &gift},
-				func(s *archive[olderItem, olderItem]) { s.Open, s.Archive = nil, *s.Open }), dropped,
+				func(s *archive[olderItem, olderItem]) { s.Open, s.Archive = nil, *s.Open }),
+			dropped,
 		},
 		"a move into an own encoding": {
 			doubtAbout(&archive[newerItem, sealed]{Open: &gift},
-				func(s *archive[olderItem, sealed]) { s.Open, s.Archive.Item = nil, *s.Open }), dropped,
+				func(s *archive[olderItem, sealed]) { s.Open, s.Archive.Item = nil, *s.Open }),
+			dropped,
 		},
 		"a move that a Map may hide": {
 			doubtAbout(&archive[newerItem, table[int, olderItem]]{Open: &gift},
@@ -170,7 +176,9 @@ func (s *shopOf[A, B]) apply(c shopChange) {
 // turns without both must leave what the newer program would have made of the state.
 func TestAChangeKeepsEachUnknownFieldWithItsStructOrIsNoticed(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	verbs := []string{"edit behind a pointer", "swap the pointers", "create", "remove", "edit", "move"}
+	verbs := []string{
+		"edit behind a pointer", "swap the pointers", "create", "remove", "edit", "move",
+	}
 	places, compared := rapid.IntRange(0, shopPlaces-1), 0
 	rapid.Check(t, func(t *rapid.T) {
 		want, number := &newerShop{ByName: map[int]billOf[newerTerms, newerZip]{}}, 0

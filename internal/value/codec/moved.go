@@ -29,7 +29,8 @@ type gap struct {
 // gaps come from a second decoding, and cost the others nothing.
 func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) error {
 	s.finds, s.gaps = new(KeptFields), &gaps{map[string]gap{}, map[*plan]bool{}}
-	if _, err := s.Decode(bytes.NewReader(data), reflect.New(state).Interface(), false); err != nil {
+	again := reflect.New(state).Interface()
+	if _, err := s.Decode(bytes.NewReader(data), again, false); err != nil {
 		return err
 	}
 	find := func(isOptional bool) (err error) {
