@@ -54,7 +54,9 @@ func (s *keptState[S]) Decode(data []byte) (err error) {
 	return s.unknown.Decode(stateCodec, data, s.value)
 }
 
-func (s *keptState[S]) Doubts() codec.Doubts { return s.unknown.Doubts }
+func (s *keptState[S]) Doubts() (misplaced, moved error) {
+	return s.unknown.Doubts.Misplaced, s.unknown.Doubts.Moved
+}
 
 func (*keptState[S]) Verify(data []byte) error { return decodeState(data, new(S)) }
 

@@ -7,8 +7,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
-
-	"example.com/raftactor/internal/value/codec"
 )
 
 // A State is the variable that a grain keeps. The encoding of its zero value is empty.
@@ -18,8 +16,9 @@ type State interface {
 	Decode([]byte) error
 	// Verify returns an error if Decode would fail. It does not change the value.
 	Verify([]byte) error
-	// Doubts returns those of the last Encode or Decode.
-	Doubts() codec.Doubts
+	// Doubts describes a field of another program that the last Encode or Decode may have lost or
+	// misplaced, and one that this program may have moved. Each may be nil.
+	Doubts() (misplaced, moved error)
 	// Check returns an error if the type cannot be saved.
 	Check() error
 	// IsBlank reports whether the value differs from zero only by containers that are empty.
@@ -88,12 +87,12 @@ func Keep(ctx actor.Context, state State) {
 }
 
 // weigh returns a doubt that discards the turn, or else counts it and warns.
-func (a *activation) weigh(doubts codec.Doubts) error {
+func (a *activation) weigh(misplaced, moved error) error {
 	s := a.host.service
-	if s.StrictFields && doubts.Misplaced != nil {
-		return fmt.Errorf("with Options.StrictFields: %w", doubts.Misplaced)
+	if s.StrictFields && misplaced != nil {
+		return fmt.Errorf("with Options.StrictFields: %w", misplaced)
 	}
-	doubt := cmp.Or(doubts.Misplaced, doubts.Moved)
+	doubt := cmp.Or(misplaced, moved)
 	if doubt == nil {
 		return nil
 	}
