@@ -14,6 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/raftctl"
 )
 
@@ -116,6 +117,31 @@ func TestRaftctlDeletesAGrainThatCannotStart(t *testing.T) {
 		o.awaitHealth()
 		time.Sleep(time.Minute)
 		o.expectAccount("ann", 0)
+	})
+}
+
+func TestAClientsCertificateCannotProposeToTheGroupsOfTheCluster(t *testing.T) {
+	simulateOperator(t, func(o operator) {
+		client := o.client()
+		for group, command := range map[string]string{
+			"test":                `{"Op":"catalog"}`,
+			"test.durable.0-of-4": "begin",
+			"test.durable.1-of-4": "hold 1",
+		} {
+			for k, m := range o.machines { // followers would forward it with their own certificate
+				member := actor.NewPID(m.Address, raft.Name(group, 0))
+				raw := raft.NewClient(client.ActorSystem, member)
+				_, err := raw.Propose(o.Context(), []byte(command))
+				if !errors.Is(err, raft.ErrDenied) {
+					o.Errorf("%s at machine %d: got %v, want ErrDenied", group, k, err)
+				}
+				raw.Close()
+			}
+		}
+		if _, err := client.call("ann", "add 1"); err != nil {
+			o.Error(err)
+		}
+		o.proposeToPartitions("hold 0")
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.com/raftactor/internal/contract/grainadmin"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/parallel"
 )
@@ -95,7 +96,8 @@ func (p *processes) hold(partitions []surveyed, d time.Duration) ([][]byte, erro
 	parallel.Each(len(partitions), groupsAtOnce, func(k int) {
 		client, release := p.client(partitions[k].name, partitions[k].answering())
 		defer release()
-		result, err := client.Propose(client.ctx, fmt.Append(nil, "hold ", d.Milliseconds()))
+		command := fmt.Append(nil, grainadmin.HoldCommand, d.Milliseconds())
+		result, err := client.Propose(client.ctx, command)
 		if received[k] = result.Data; err != nil {
 			errs[k] = fmt.Errorf("%s: %w", partitions[k].name, err)
 		}

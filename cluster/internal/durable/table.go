@@ -12,6 +12,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/contract/grainadmin"
 )
 
 // The commands of a table begin with one of these words. Any other command has no effect, and an
@@ -22,9 +23,8 @@ const (
 	// writeCommand is followed by an epoch, and by keys and values with their lengths. It has the
 	// result of beginCommand, and no effect in another epoch.
 	writeCommand = "write"
-	// holdCommand is followed by a duration in milliseconds, as text. Its result changes whenever
-	// the partition accepts mail. "raftctl backup --all" sends it.
-	holdCommand = "hold "
+	// holdCommand has a result that changes whenever the partition accepts mail.
+	holdCommand = grainadmin.HoldCommand
 )
 
 // rowBytesMax is above the size of any key or value. It limits the harm of a damaged snapshot.

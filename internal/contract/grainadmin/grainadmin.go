@@ -1,9 +1,9 @@
 // Package grainadmin is the protocol between "raftctl grains" and the partitions of durable grains.
 //
 // raftctl does not link the module cluster, and reaches only the ports of members. A command in a
-// partition's log would not do: a client's certificate may propose one, and an older copy would
-// ignore it. So a request goes to the agent of the leader's process, which an older release
-// rejects. The leader makes a change with the writes that a turn uses, which all releases apply.
+// partition's log would not do: an older copy would ignore it. So a request goes to the agent of
+// the leader's process, which an older release rejects. The leader makes a change with the writes
+// that a turn uses, which all releases apply.
 //
 // The types travel as JSON, so their names for it must stay.
 package grainadmin
@@ -12,6 +12,10 @@ import (
 	"hash/crc32"
 	"time"
 )
+
+// HoldCommand begins the command with which a backup has a partition accept no mail. A duration in
+// milliseconds follows, as text.
+const HoldCommand = "hold "
 
 // A Subject is what an inspection looks at.
 type Subject string
