@@ -65,7 +65,7 @@ func (l *local) cursorOf(*view) cursor {
 // groupID returns Status.GroupId, or zero while the member does not know it.
 func (l *local) groupID() uint64 {
 	if h := l.machine.history.Load(); h != nil {
-		return (*h).(extension.GroupHistory).GroupID()
+		return (*h).GroupID()
 	}
 	return 0
 }

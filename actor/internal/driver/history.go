@@ -62,9 +62,7 @@ type machineHistory struct {
 // ShareResults implements [extension.History].
 func (h machineHistory) ShareResults(results extension.Results) { h.hub.SetResults(results) }
 
-var _ extension.GroupHistory = machineHistory{}
-
-// GroupID implements [extension.GroupHistory].
+// GroupID implements [extension.History].
 func (h machineHistory) GroupID() uint64 { return h.hub.GroupID() }
 
 // Start implements [extension.History].

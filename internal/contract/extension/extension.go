@@ -109,6 +109,9 @@ type History interface {
 	Now() Moment
 	// ShareResults lets the member send results to subscribers that ask for them.
 	ShareResults(Results)
+	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its
+	// group.
+	GroupID() uint64
 }
 
 // A Moment is a point in the life of a member.
@@ -122,7 +125,7 @@ type Moment interface {
 type HistoryReader interface {
 	// SetHistory is called before the first Apply.
 	SetHistory(History)
-	// BeforeRestore announces the last entry of a snapshot. A Restore without it only undoes a
-	// command that has failed.
+	// BeforeRestore announces a snapshot, with the term and the time of its last entry, and an index
+	// after which it has no command. A Restore without it only undoes a command that has failed.
 	BeforeRestore(last Position)
 }

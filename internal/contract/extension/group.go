@@ -2,14 +2,6 @@ package extension
 
 import "context"
 
-// A GroupHistory is a [History] that names its group.
-type GroupHistory interface {
-	History
-	// GroupID returns Status.GroupId, which is zero until the member has founded or joined its
-	// group.
-	GroupID() uint64
-}
-
 type groupKey struct{}
 
 // WithGroup returns a context whose loops over Client.Applied get only the commands of the group
