@@ -52,10 +52,11 @@ func (o *outbound) dialLocked() bool {
 // onReturn ends the pauses after attempts that found no process, because the peer has just dialed
 // this system. Otherwise the replies to its first requests would be dropped.
 func (p *peer) onReturn() {
+	p.lookups.endPause()
 	for kind := range p.outbound {
 		o := &p.outbound[kind]
 		o.mu.Lock()
-		if isNoProcess(o.failure) || os.IsTimeout(o.failure) {
+		if isNoProcess(o.failure) || os.IsTimeout(o.failure) || isFailedLookup(o.failure) {
 			o.retryAt = time.Time{}
 			o.queue.reopen()
 			select {
@@ -136,28 +137,30 @@ func (o *outbound) isNeeded(pause time.Duration) bool {
 
 // connect connects to the peer.
 func (o *outbound) connect() (*conn, error) {
-	c, err := o.dial(o.peer.address)
+	c, err := o.dialPeer()
 	if address := o.locate(err); address != "" {
-		return o.dial(address)
+		t := o.peer.t
+		return o.dial(t.ctx, address, t.resolver)
 	}
 	return c, err
 }
 
 // dialRaw connects to an address, through TCP unless the system is simulated.
-func (t *Transport) dialRaw(address string) (net.Conn, error) {
+func (t *Transport) dialRaw(ctx context.Context, address string, r resolver) (net.Conn, error) {
 	dial := persystem.EdgesOf(t.cfg.Actors).Dial
 	if dial == nil {
-		return dialTCP(t.ctx, net.DefaultResolver, address, t.cfg.PeerTimeout)
+		return dialTCP(ctx, r, address, t.cfg.PeerTimeout)
 	}
-	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.PeerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, t.cfg.PeerTimeout)
 	defer cancel()
 	return dial(ctx, address)
 }
 
-func (o *outbound) dial(address string) (*conn, error) {
+// dial connects to an address. The end of dialing does not end a handshake that has begun.
+func (o *outbound) dial(dialing context.Context, address string, r resolver) (*conn, error) {
 	t := o.peer.t
 	t.metrics.dials.Add(1)
-	raw, err := t.dialRaw(address)
+	raw, err := t.dialRaw(dialing, address, r)
 	if err != nil {
 		return nil, err
 	}
@@ -173,5 +176,6 @@ func (o *outbound) dial(address string) (*conn, error) {
 		activity.Close()
 		return nil, CertificateRefusal(err)
 	}
+	c.dialed, c.ip = address, resolvedIP(raw, address)
 	return c, nil
 }

@@ -15,7 +15,7 @@ const nextAddressDelay = 250 * time.Millisecond
 
 // dialTCP connects to HOST:PORT. The timeout applies to each address of the host, and not to the
 // resolver, which has its own: a slow name server does not show that the peer is silent.
-func dialTCP(ctx context.Context, resolver *net.Resolver, address string, timeout time.Duration) (
+func dialTCP(ctx context.Context, r resolver, address string, timeout time.Duration) (
 	net.Conn, error,
 ) {
 	host, port, err := net.SplitHostPort(address)
@@ -24,7 +24,7 @@ func dialTCP(ctx context.Context, resolver *net.Resolver, address string, timeou
 	}
 	ips := []string{host}
 	if host != "" { // otherwise this machine
-		if ips, err = resolver.LookupHost(ctx, host); err != nil {
+		if ips, err = r.LookupHost(ctx, host); err != nil {
 			return nil, err
 		}
 	}

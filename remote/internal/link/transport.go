@@ -75,6 +75,8 @@ type Transport struct {
 	ctx     context.Context // done after Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	// resolver is the system's, except in tests.
+	resolver resolver
 	// laggingTicks is the number of ticks for which this process still counts as short of CPU.
 	laggingTicks atomic.Int64
 	// readers counts the heldReaders of all callers.
@@ -119,7 +121,7 @@ func New(cfg Config) *Transport {
 		members: map[memberKey]*member{}, peers: map[string]*peer{}, conns: map[*conn]struct{}{},
 		callers: map[string]*caller{}, largeFrames: make(chan struct{}, largeFramesMax),
 		groups: map[string][]*member{}, router: routers.Of(cfg.Actors),
-		failures: map[string]failure{},
+		failures: map[string]failure{}, resolver: systemResolver{},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.spawn(t.tick)
