@@ -583,6 +583,9 @@ const (
 	// A deletion of the group has removed members, and has not finished. The member that was the
 	// leader then reports this, until the group is deleted or grows again.
 	Problem_DELETING Problem_Kind = 51
+	// The other member of the problem had a disk, and has returned with its log only in memory.
+	// Members report this until they restart, or that member has a disk again.
+	Problem_DISK_MISSING Problem_Kind = 52
 )
 
 // Enum value maps for Problem_Kind.
@@ -621,6 +624,7 @@ var (
 		41: "SKIPPING",
 		50: "DRAINED",
 		51: "DELETING",
+		52: "DISK_MISSING",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":     0,
@@ -656,6 +660,7 @@ var (
 		"SKIPPING":             41,
 		"DRAINED":              50,
 		"DELETING":             51,
+		"DISK_MISSING":         52,
 	}
 )
 
@@ -2724,6 +2729,11 @@ type Status struct {
 	// Facts that an operator should know, although they may be intended, for people. Unlike a
 	// problem, a note fails neither Health nor a probe. Unset up to release 0.6.
 	Notes []string `protobuf:"bytes,74,rep,name=notes,proto3" json:"notes,omitempty"`
+	// The IP address and the port that the member's process has bound. Unset up to release 0.6, and
+	// if Proto.Actor's remoting listens.
+	ListenAddress string `protobuf:"bytes,75,opt,name=listen_address,json=listenAddress,proto3" json:"listen_address,omitempty"`
+	// The member keeps its log only in memory. Unset up to release 0.6.
+	InMemory *bool `protobuf:"varint,76,opt,name=in_memory,json=inMemory,proto3,oneof" json:"in_memory,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -3036,6 +3046,20 @@ func (x *Status) GetNotes() []string {
 		return x.Notes
 	}
 	return nil
+}
+
+func (x *Status) GetListenAddress() string {
+	if x != nil {
+		return x.ListenAddress
+	}
+	return ""
+}
+
+func (x *Status) GetInMemory() bool {
+	if x != nil && x.InMemory != nil {
+		return *x.InMemory
+	}
+	return false
 }
 
 func (x *Status) GetProposalLatency() *Latency {
@@ -4246,7 +4270,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\x90\r\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xe7\r\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4292,7 +4316,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\tunordered\x18G \x01(\bR\tunordered\x12<\n" +
 	"\ttransfers\x18H \x03(\v2\x1e.raftactor.v1.SnapshotTransferR\ttransfers\x12\x18\n" +
 	"\arelease\x18I \x01(\tR\arelease\x12\x14\n" +
-	"\x05notes\x18J \x03(\tR\x05notes\x12@\n" +
+	"\x05notes\x18J \x03(\tR\x05notes\x12%\n" +
+	"\x0elisten_address\x18K \x01(\tR\rlistenAddress\x12 \n" +
+	"\tin_memory\x18L \x01(\bH\x02R\binMemory\x88\x01\x01\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +
@@ -4304,7 +4330,9 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"\x06LEADER\x10\x03B\x13\n" +
 	"\x11_required_versionB\v\n" +
-	"\t_priority\"7\n" +
+	"\t_priorityB\f\n" +
+	"\n" +
+	"_in_memory\"7\n" +
 	"\aLatency\x12\x15\n" +
 	"\x06p50_us\x18\x01 \x01(\x03R\x05p50Us\x12\x15\n" +
 	"\x06p99_us\x18\x02 \x01(\x03R\x05p99Us\"~\n" +
@@ -4324,7 +4352,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\rleader_change\x18\x05 \x01(\v2 .raftactor.v1.Event.LeaderChangeR\fleaderChange\x1a:\n" +
 	"\fLeaderChange\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\x04R\x06leader\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xc3\a\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xd5\a\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
@@ -4335,7 +4363,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0eawaited_import\x18\x04 \x01(\v2#.raftactor.v1.Problem.AwaitedImportR\rawaitedImport\x1a_\n" +
 	"\rAwaitedImport\x124\n" +
 	"\bfounders\x18\x01 \x03(\v2\x18.raftactor.v1.MemberInfoR\bfounders\x12\x18\n" +
-	"\arunning\x18\x02 \x01(\bR\arunning\"\xd1\x04\n" +
+	"\arunning\x18\x02 \x01(\bR\arunning\"\xe3\x04\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -4373,7 +4401,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"CLOCK_SKEW\x10(\x12\f\n" +
 	"\bSKIPPING\x10)\x12\v\n" +
 	"\aDRAINED\x102\x12\f\n" +
-	"\bDELETING\x103\"\x94\x01\n" +
+	"\bDELETING\x103\x12\x10\n" +
+	"\fDISK_MISSING\x104\"\x94\x01\n" +
 	"\x10SnapshotTransfer\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x14\n" +

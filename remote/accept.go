@@ -24,7 +24,7 @@ func (s *running) accept() {
 		case errors.Is(err, net.ErrClosed):
 			return
 		default:
-			s.logger.Warn("cannot accept a connection", "error", err)
+			s.transport.WarnRarely("cannot accept a connection", err)
 			time.Sleep(acceptPause)
 		}
 	}

@@ -70,6 +70,7 @@ type running struct {
 	records      *logging.Queue // of logger
 	unregistered chan struct{}  // closed when the metrics are removed
 	users        int            // of package raftactor; guarded by the mutex of the remotes
+	loopbackNote string         // see describeLoopback
 	// replyPaths are the connections on which remoting replies, and remotingEvents keeps them
 	// current.
 	replyPaths     *replyPaths
@@ -192,6 +193,7 @@ func (r *Remote) start(
 		stopped: make(chan struct{}), unregistered: make(chan struct{}),
 	}
 	s.logger = s.records.Named("remote")
+	s.loopbackNote = describeLoopback(r.cfg.Listen, s.listenAddress())
 	own, other := all.slot(address)
 	// The registry's address has no lock, and the clients of another Remote read it. So do closed
 	// clients, until their actors and connections have stopped.
@@ -238,8 +240,11 @@ func (r *Remote) start(
 		s.gateway = &gateway{running: s, conns: make(chan net.Conn)}
 		go s.accept()
 	}
-	s.logger.Info("started", "address", address, "system", r.cfg.System, "cluster", r.cfg.ClusterID,
-		"insecure", r.cfg.Insecure)
+	s.logger.Info("started", "address", address, "listen", s.listenAddress(),
+		"system", r.cfg.System, "cluster", r.cfg.ClusterID, "insecure", r.cfg.Insecure)
+	if s.loopbackNote != "" {
+		s.logger.Warn(s.loopbackNote)
+	}
 	s.records.Flush()
 	return nil
 }

@@ -33,6 +33,8 @@ type TLS struct {
 	Shared bool
 
 	files *tlsFiles // nil unless LoadTLS has read them
+	// notes name the files with certificates that LoadTLS has skipped.
+	notes []string
 }
 
 // leaf returns this system's own certificate.
@@ -77,7 +79,7 @@ func (t *TLS) validate(c Config) error {
 	if err != nil {
 		return err
 	}
-	faults := []error{t.verify(leaf, c.Listen != "")}
+	faults := []error{t.withNotes(t.verify(leaf, c.Listen != ""))}
 	if c.ClusterID != "" && c.ClusterID != id.Cluster {
 		faults = append(faults, fmt.Errorf("ClusterID is %q, but the certificate is for cluster %q",
 			c.ClusterID, id.Cluster))

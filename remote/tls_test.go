@@ -295,6 +295,30 @@ func TestInvalidTLSFilesAreIgnored(t *testing.T) {
 	eventually(t, "the problem ends", reports(false))
 }
 
+func TestATruncatedAuthorityGetsAWarningAndANote(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	c := newCertificates(t)
+	whole, err := os.ReadFile(c.path("ca.crt"))
+	check(t, err)
+	bundle := string(whole[:len(whole)/2]) + "\n" + string(whole)
+	check(t, os.WriteFile(c.path("ca.crt"), []byte(bundle), 0o600))
+	g := startSecureGroup(t, c)
+	const want = "1 of the certificates in"
+	reports := func(isWanted bool) func() bool {
+		return func() bool {
+			s := g.status(1)
+			return s != nil && strings.Contains(fmt.Sprint(s.Notes), want) == isWanted
+		}
+	}
+	eventually(t, "the status has the note", reports(true))
+	eventually(t, "the member warns", func() bool {
+		return strings.Contains(g.processes[0].Log.String(), want)
+	})
+	check(t, os.WriteFile(c.path("ca.crt"), whole, 0o600))
+	eventually(t, "the note ends", reports(false))
+}
+
 // Nothing that strangers or clients send to the port stops a member or changes its term.
 func TestStormAtThePort(t *testing.T) {
 	sampletest.SkipIfQuick(t)

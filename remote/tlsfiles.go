@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -64,6 +65,12 @@ func (f *tlsFiles) reload() (err error) {
 		return fmt.Errorf("authorities %q: no certificate in PEM format", f.names[2])
 	}
 	latest := &TLS{Certificate: certificate, Authorities: authorities, files: f}
+	for _, i := range []int{0, 2} {
+		if count := pemfile.CountUnreadable(contents[i]); count > 0 {
+			latest.notes = append(latest.notes, fmt.Sprintf("%d of the certificates in %q cannot "+
+				"be read, and are ignored: the file may be truncated", count, f.names[i]))
+		}
+	}
 	if f.validate != nil {
 		if err := f.validate(latest); err != nil {
 			return err
@@ -72,6 +79,14 @@ func (f *tlsFiles) reload() (err error) {
 	f.contents = contents
 	f.latest.Store(latest)
 	return nil
+}
+
+// withNotes adds the skipped certificates to an error, because they may be its cause.
+func (t *TLS) withNotes(err error) error {
+	if err == nil || len(t.notes) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; %s", err, strings.Join(t.notes, "; "))
 }
 
 // current returns the newest certificates.
@@ -100,6 +115,7 @@ func (s *running) watchCertificate(current *TLS) {
 	defer ticker.Stop()
 	failures := 0
 	var peers *peerCheck // nil until the files change: the handshakes have verified all peers
+	s.warnOfSkipped(current)
 	for {
 		if err := current.files.reload(); err == nil {
 			failures = 0
@@ -115,6 +131,7 @@ func (s *running) watchCertificate(current *TLS) {
 			current, peers = latest, &peerCheck{loaded: latest}
 			s.expiring.Store(current.firstToExpire())
 			s.logger.Info("TLS files loaded", "valid-until", s.expiring.Load().NotAfter)
+			s.warnOfSkipped(current)
 		}
 		s.checkExpiry()
 		if peers != nil {
@@ -125,5 +142,11 @@ func (s *running) watchCertificate(current *TLS) {
 		case <-s.stopped:
 			return
 		}
+	}
+}
+
+func (s *running) warnOfSkipped(loaded *TLS) {
+	for _, note := range loaded.notes {
+		s.logger.Warn(note)
 	}
 }

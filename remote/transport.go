@@ -57,6 +57,30 @@ func (t transport) Problems() []string {
 	return problems
 }
 
+// Notes returns the notes for the status of each member.
+func (t transport) Notes() []string {
+	s := t.remote.running.Load()
+	if s == nil {
+		return nil
+	}
+	notes := s.transport.Notes()
+	if s.loopbackNote != "" {
+		notes = append(notes, s.loopbackNote)
+	}
+	if s.cfg.TLS != nil {
+		notes = append(notes, s.cfg.TLS.current().notes...)
+	}
+	return notes
+}
+
+// ListenAddress returns the IP address and the port that are bound, or "" if remoting listens.
+func (t transport) ListenAddress() string {
+	if s := t.remote.running.Load(); s != nil {
+		return s.listenAddress()
+	}
+	return ""
+}
+
 // CheckRestart returns an error if the process could not start with its present TLS files.
 func (t transport) CheckRestart() error {
 	cfg := t.remote.cfg

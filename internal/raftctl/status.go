@@ -138,6 +138,9 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 		adviseSkip(out, c.Group, v)
 		out.table(memberTable(g))
 		out.line("releases of raftactor: %s", releases(g))
+		if bound := listenAddresses(g); bound != "" {
+			out.line("listening on: %s", bound)
+		}
 		for _, p := range v.Problems {
 			out.line("member %d: %s: %s", p.Member, p.Kind, p.Detail)
 		}
@@ -168,15 +171,29 @@ func (c *statusCommand) describe(out *printer, g *verdict.Group) error {
 }
 
 // releases lists each release with the IDs of the members that run it.
-func releases(g *verdict.Group) string {
+func releases(g *verdict.Group) string { return listByMembers(g, raftstatus.ReleaseOf) }
+
+// listenAddresses lists the bound addresses that differ from those which the members advertise.
+func listenAddresses(g *verdict.Group) string {
+	return listByMembers(g, func(s *raft.Status) string {
+		if s.ListenAddress == s.Address {
+			return ""
+		}
+		return s.ListenAddress
+	})
+}
+
+// listByMembers lists each text that is not empty, with the IDs of the members that have it.
+func listByMembers(g *verdict.Group, textOf func(*raft.Status) string) string {
 	members := map[string][]string{}
 	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
-		release := raftstatus.ReleaseOf(g.Answers[id])
-		members[release] = append(members[release], fmt.Sprint(id))
+		if text := textOf(g.Answers[id]); text != "" {
+			members[text] = append(members[text], fmt.Sprint(id))
+		}
 	}
 	var all []string
-	for _, release := range slices.Sorted(maps.Keys(members)) {
-		all = append(all, fmt.Sprintf("%s (%s)", release, strings.Join(members[release], ", ")))
+	for _, text := range slices.Sorted(maps.Keys(members)) {
+		all = append(all, fmt.Sprintf("%s (%s)", text, strings.Join(members[text], ", ")))
 	}
 	return strings.Join(all, ", ")
 }

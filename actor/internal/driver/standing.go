@@ -42,7 +42,8 @@ func (s *standing) update(now *node.Status) {
 		return
 	}
 	detail := "this member's entries reach no majority, although its heartbeats do: check " +
-		"the MTU and the bandwidth of its network, and the disks of the others"
+		"the notes of its status, the disks of the others, and the bandwidth and the MTU of its " +
+		"network"
 	if s.isOutvoted.Load() && now.FirstIndex > 1 {
 		detail = "this member's entries reach no majority, and it sends no snapshot to a voter " +
 			"that is far behind, because it is outvoted: start a voter that has the right state"

@@ -49,6 +49,9 @@ func (r *statusReporter) status() *raftpb.Status {
 	if transport, ok := r.cfg.Transport.(node.AddressedTransport); ok {
 		s.Address = transport.Address()
 	}
+	if transport, ok := r.cfg.Transport.(hostTransport); ok {
+		s.ListenAddress, s.Notes = transport.ListenAddress(), transport.Notes()
+	}
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, s), configProblems(r.cfg, s),
 		skipProblems(s, r.skips.All()), r.transportReports.problems(s), r.catchUp.problemsOf(s))
 	r.time.addTo(s)
@@ -64,6 +67,14 @@ func (r *statusReporter) status() *raftpb.Status {
 func (r *statusReporter) addDetails(s *raftpb.Status) {
 	s.ProposalLatency, s.SyncLatency = r.stats.Latencies()
 	s.Snapshot, s.Events = r.stats.SavedSnapshot.Load(), r.recorded.Events()
+}
+
+// A hostTransport reports on the network of its host, as that of package raftremote does.
+type hostTransport interface {
+	// ListenAddress returns the IP address and the port that are bound, or "".
+	ListenAddress() string
+	// Notes returns notes for the status, in a new slice.
+	Notes() []string
 }
 
 // A sharedStorage writes together with those of other members, as that of package persist does.

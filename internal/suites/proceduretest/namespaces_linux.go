@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"regexp"
 	"strings"
 	"syscall"
@@ -72,8 +73,8 @@ func setUpNamespaces(dir string) error {
 		return fmt.Errorf("%w: %w", errNoNamespaces, err)
 	}
 	hosts, file := "127.0.0.1 localhost\n", filepath.Join(dir, "hosts")
-	for k, host := range Hosts {
-		hosts += fmt.Sprintf("127.0.0.%d %s\n", 11+k, host)
+	for _, host := range Hosts {
+		hosts += fmt.Sprintln(ipOf(host), host)
 	}
 	if err := os.WriteFile(file, []byte(hosts), 0o600); err != nil {
 		return err
@@ -99,3 +100,6 @@ func (s *Site) Mount(host string, bytes int) {
 	must(s.t, unix.Mount("app", dir, "tmpfs", 0, fmt.Sprint("size=", bytes)))
 	s.t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }) // so that dir can be removed
 }
+
+// ipOf returns the IP address of one of the [Hosts].
+func ipOf(host string) string { return fmt.Sprint("127.0.0.", 11+slices.Index(Hosts, host)) }

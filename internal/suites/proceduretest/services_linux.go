@@ -110,6 +110,10 @@ func (s *services) command(host string) (*exec.Cmd, error) {
 			cmd.Env = append(cmd.Env, strings.Fields(string(text))...)
 		}
 	}
+	// The machines share one network, so "all addresses" can only be the machine's own.
+	for k, variable := range cmd.Env {
+		cmd.Env[k] = strings.Replace(variable, "_LISTEN=:", "_LISTEN="+ipOf(host)+":", 1)
+	}
 	return cmd, nil
 }
 

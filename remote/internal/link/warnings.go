@@ -46,6 +46,13 @@ func (t *Transport) Warn(message, from string, err error) bool {
 	return true
 }
 
+// WarnRarely logs an error of this system that may recur many times a second.
+func (t *Transport) WarnRarely(message string, err error) {
+	if t.mayWarn(message, t.cfg.Address, err.Error()) {
+		t.cfg.Logger.Warn(message, "error", err)
+	}
+}
+
 // mayWarn counts a warning, unless it exceeds a limit.
 func (t *Transport) mayWarn(message, source, reason string) bool {
 	withoutNumbers := strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "") // ports, times
