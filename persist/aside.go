@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -14,7 +15,8 @@ import (
 
 // KeepCopy copies the files of a store to a new directory below it, and returns its path. The copy
 // can be opened like the store. The caller has locked the directory. After an error, for example
-// because the disk is full, there is no copy.
+// because the disk is full, there is no copy. Snapshots never change, so their copies are hard
+// links if possible. [SpaceForCopy] returns the space that the rest needs.
 func KeepCopy(dir string) (copy string, err error) {
 	return setAside(vfs.OS{}, filepath.Clean(dir), nil, false)
 }
@@ -33,6 +35,9 @@ const asidePrefix = "old-"
 func setAside(fs vfs.FS, dir string, moved []string, isRepair bool) (aside string, err error) {
 	files, err := storeFiles(fs, dir)
 	if err != nil {
+		return "", err
+	}
+	if err := makeSpaceForCopy(fs, dir, moved); err != nil {
 		return "", err
 	}
 	names, err := fs.ReadDir(dir)
@@ -99,12 +104,15 @@ func storeFiles(fs vfs.FS, dir string) ([]string, error) {
 	return files, err
 }
 
-// copyFiles copies files durably.
+// copyFiles copies files durably. It links only snapshots, because segments are overwritten in
+// place.
 func copyFiles(fs vfs.FS, from, to string, names []string) error {
 	err := fs.MkdirAll(filepath.Join(to, snapshotsDir))
+	_, canLink := fs.(vfs.OS) // a simulated disk would not notice a link
 	for _, name := range names {
-		if err == nil {
-			err = copyFile(fs, filepath.Join(from, name), filepath.Join(to, name))
+		source, target := filepath.Join(from, name), filepath.Join(to, name)
+		if err == nil && (!canLink || !isSnapshotFile(name) || os.Link(source, target) != nil) {
+			err = copyFile(fs, source, target)
 		}
 	}
 	if err != nil {

@@ -45,21 +45,45 @@ func (s *Store) oldestNeededSegment() uint64 {
 	return oldest
 }
 
+// segmentsWithinShare returns SegmentsMax, or the smaller number of the newest segments that take a
+// third of the room which the log could fill. A repair or a recovery copies the log on its volume,
+// so it must stay below half of that room, also while it grows during a snapshot.
+func (s *Store) segmentsWithinShare(room *room) int {
+	if room.TotalBytes == 0 {
+		return s.opts.SegmentsMax
+	}
+	var logBytes int64
+	for _, g := range s.wal.segments {
+		logBytes += g.size
+	}
+	share, count := (room.usable()+logBytes)/3, 0
+	for _, g := range slices.Backward(s.wal.segments) {
+		if share -= g.size; share < 0 {
+			return min(max(count, 1), s.opts.SegmentsMax)
+		}
+		count++
+	}
+	return s.opts.SegmentsMax
+}
+
 // requestCompaction asks members to release their entries in segments that are too old. When room
 // is short, these are all but the newest, unless the member's snapshot would only fill the disk.
 // When commands lack room, any snapshot is worth one attempt: the state may have become smaller.
 func (s *Store) requestCompaction() {
 	segments, room := s.wal.segments, s.room.Load()
-	lacksRoom := s.lacksRoom()
+	lacksRoom, withinShare := s.lacksRoom(), s.segmentsWithinShare(room)
 	s.logRoom.keptBytes.Store(0)
-	if len(segments) <= s.opts.SegmentsMax && !room.isShort() && !lacksRoom {
+	if len(segments) <= withinShare && !room.isShort() && !lacksRoom {
 		return
 	}
 	for _, m := range s.sortedMembers() {
 		oldest := segments[max(0, len(segments)-s.opts.SegmentsMax)].number
 		snapshot, _ := m.state.snapshot.Handle.(string)
-		if lacksRoom || room.isShort() && room.fits(room.snapshots.sizes[snapshot]) {
+		switch fits := room.fits(room.snapshots.sizes[snapshot]); {
+		case lacksRoom || room.isShort() && fits:
 			oldest = s.wal.segment.number
+		case fits:
+			oldest = segments[max(0, len(segments)-withinShare)].number
 		}
 		m.mu.Lock()
 		request, mayFit := m.onCompactionNeeded, m.maySnapshotFit()

@@ -7,7 +7,8 @@ import "example.com/raftactor/persist/internal/format"
 // do not release their entries. The copies take at most half of the released bytes, or half a
 // segment.
 func (s *Store) chooseLaggards() {
-	segments, room, segmentsMax := s.wal.segments, s.room.Load(), s.opts.SegmentsMax
+	segments, room := s.wal.segments, s.room.Load()
+	segmentsMax := s.segmentsWithinShare(room)
 	if room.isShort() {
 		segmentsMax = 1
 	}
@@ -31,9 +32,16 @@ func (s *Store) chooseLaggards() {
 		}
 	}
 	released := segments[closed].before - segments[0].before
-	if 2*bytes <= s.opts.SegmentBytes || 2*bytes <= released && room.fits(bytes) {
+	if 2*bytes <= max(s.opts.SegmentBytes, released) && s.canFinishCopies(bytes) {
 		s.laggards = laggards
 	}
+}
+
+// canFinishCopies reports whether copies leave the last reserve, or are too small to matter for it.
+// A copy that ends half-way releases nothing, and has taken the room of the snapshots that would.
+func (s *Store) canFinishCopies(bytes int64) bool {
+	reserve := lastReserve(s.opts.SegmentBytes)
+	return bytes <= reserve/8 || bytes <= s.usableBytes()+s.wal.restBytes()-reserve
 }
 
 // copySome copies some entries of a laggard, and reports whether there were any. The writer calls

@@ -100,6 +100,7 @@ func open(dir string, opts Options) (*Store, error) {
 	if s.monitor != nil {
 		s.monitor.check()
 	}
+	s.chooseLaggards() // now that the room is known
 	return s, nil
 }
 

@@ -33,7 +33,8 @@ type Options struct {
 	RecentBytesMax int
 	// SegmentsMax is the number of segments from which on members are asked to take a snapshot and
 	// release their entries in older ones. If they do not, or are not open, these entries are
-	// copied to the newest segment. When room is short, that happens at once. Default 16.
+	// copied to the newest segment. That happens earlier if the log takes a third of the room that
+	// it could fill, and at once when room is short. Default 16.
 	SegmentsMax int
 
 	// copyBytes limits how much is copied at once, between two writes of members.

@@ -227,7 +227,6 @@ func (s *Store) startSegment(log *replay.Log, opening *recordBuffer) error {
 		return fmt.Errorf("persist: syncing the directory %s: %w", s.dir, err)
 	}
 	s.releaseSegments()
-	s.chooseLaggards()
 	return s.snapshots.RemoveOrphans(s.snapshotNames())
 }
 

@@ -24,6 +24,9 @@ type RepairPlan struct {
 	// Kept are the members whose data is complete, and all others lose it. Lost has those of
 	// them that the log names before its first damaged place.
 	Kept, Lost []MemberName
+	// Space is that for the copies of the other files. If it is missing, the repair fails before it
+	// changes anything.
+	Space CopySpace
 }
 
 // IsNeeded reports whether the store is damaged.
@@ -115,7 +118,8 @@ func planRepair(fs vfs.FS, dir string) (*RepairPlan, error) {
 			p.Lost = append(p.Lost, m.MemberName)
 		}
 	}
-	return p, nil
+	p.Space, err = spaceForCopy(fs, dir, p.Moved)
+	return p, err
 }
 
 // damagedFiles returns the files that must go because of the damage in a store. There are none if

@@ -1,9 +1,12 @@
 package persist
 
 import (
+	"errors"
 	"io/fs"
 	"math"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -260,5 +263,95 @@ func TestASnapshotLeavesTheRoomOfEntriesThatAreBeingCopied(t *testing.T) {
 	}
 	if bytes := s.logRoom.unwrittenBytes.Load(); bytes != 0 {
 		t.Errorf("%d bytes still count as unwritten", bytes)
+	}
+}
+
+func TestACopyOfTheLogAlwaysFitsItsVolume(t *testing.T) {
+	opts := quiet()
+	volume := &smallVolume{bytes: 17 * opts.SegmentBytes}
+	opts.fs = volume
+	s := mustOpen(t, t.TempDir(), opts)
+	defer s.Close()
+	members := []node.Storage{mustMember(t, s, "busy", 1), mustMember(t, s, "quiet", 1)}
+	appendSome(t, members[1], 1, 1, 100, node.EntryCommand)
+	through := make([]node.Index, len(members))
+	for k, m := range members {
+		m.OnCompactionNeeded(func(i node.Index) { through[k] = i })
+	}
+	for s.wal.segment.number < 30 {
+		appendSome(t, members[0], 1, 4, 5000, node.EntryCommand)
+		for k, m := range members {
+			if through[k] >= m.Log().FirstIndex() {
+				must(t, m.Log().Compact(makeSnapshot(t, m, through[k], 1, 100), through[k]))
+			}
+		}
+		commitAll(t, s, members...)
+		s.monitor.check()
+		space, err := spaceForCopy(volume, s.dir, nil)
+		if err = errors.Join(err, space.Check()); err != nil {
+			t.Fatalf("segment %d: %+v: %v", s.wal.segment.number, space, err)
+		}
+	}
+}
+
+func TestAStartBeginsNoCopyThatItCannotFinish(t *testing.T) {
+	for _, segments := range []int{12, 20} { // below and above SegmentsMax
+		opts, dir := quiet(), t.TempDir()
+		s := mustOpen(t, dir, opts)
+		idle, m := mustMember(t, s, "idle", 1), mustMember(t, s, "g", 1)
+		appendSome(t, idle, 1, 40, 5000, node.EntryCommand)
+		commitAll(t, s, idle)
+		growSegments(t, s, m, segments)
+		last := m.Log().LastIndex()
+		must(t, m.Log().Compact(makeSnapshot(t, m, last, 1, 100), last))
+		commitAll(t, s, m)
+		must(t, s.Close())
+		for free := 3 * opts.SegmentBytes; free < 8*opts.SegmentBytes; free += 40_000 {
+			volume, copied := &smallVolume{bytes: 100 * opts.SegmentBytes}, t.TempDir()
+			must(t, os.CopyFS(copied, os.DirFS(dir)))
+			space, err := volume.Space(copied)
+			must(t, err)
+			volume.otherBytes, opts.fs = space.FreeBytes-free, volume
+			s := mustOpen(t, copied, opts)
+			before := s.wal.segments[0].number
+			s.chooseLaggards()
+			hasBegun := len(s.laggards) > 0
+			commitAll(t, s)
+			if hasBegun && s.wal.segments[0].number == before {
+				t.Errorf("%d segments, %d bytes free: the copy has released nothing", segments, free)
+			}
+			must(t, s.Close())
+		}
+	}
+}
+
+func TestACopyLinksSnapshotsAndIsRefusedWithoutSpace(t *testing.T) {
+	dir := t.TempDir()
+	s := mustOpen(t, dir, quiet())
+	m := mustMember(t, s, "g", 1)
+	growSegments(t, s, m, 3)
+	must(t, m.Log().Compact(makeSnapshot(t, m, 1, 1, 1<<20), 1))
+	commitAll(t, s, m)
+	must(t, s.Close())
+	full := elasticVolume{space: vfs.Space{TotalBytes: 1 << 30, FreeBytes: 4096}}
+	before, _ := full.ReadDir(dir)
+	_, err := setAside(full, dir, nil, true)
+	if after, _ := full.ReadDir(dir); !vfs.IsFull(err) || !slices.Equal(before, after) ||
+		!strings.Contains(err.Error(), "--into") {
+		t.Errorf("got %v and %v, want a refusal that names --into, and %v", err, after, before)
+	}
+	if space, _ := SpaceForCopy(dir); space.NeededBytes >= 1<<20 {
+		t.Errorf("got %+v, want no space for the snapshot", space)
+	}
+	copied, err := KeepCopy(dir)
+	must(t, err)
+	files, err := storeFiles(vfs.OS{}, dir)
+	must(t, err)
+	for _, name := range files {
+		original, _ := os.Stat(filepath.Join(dir, name))
+		twin, _ := os.Stat(filepath.Join(copied, name))
+		if got, want := os.SameFile(original, twin), isSnapshotFile(name); got != want {
+			t.Errorf("%s is linked: got %t, want %t", name, got, want)
+		}
 	}
 }
