@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -295,6 +296,7 @@ func TestACopyOfTheLogAlwaysFitsItsVolume(t *testing.T) {
 }
 
 func TestAStartBeginsNoCopyThatItCannotFinish(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	for _, segments := range []int{12, 20} { // below and above SegmentsMax
 		opts, dir := quiet(), t.TempDir()
 		s := mustOpen(t, dir, opts)

@@ -25,13 +25,31 @@ type backupCommand struct {
 	selection  `embed:""`
 	File       string `arg:"" help:"New file, - for the standard output, or --all's directory."`
 	JSON       bool   `help:"Print the member and the index as JSON, unless the file is -."`
+	Keep       *int   `placeholder:"N" help:"With --all: add to the directory, and keep N backups."`
+}
+
+// Validate checks the flags. The parser calls it.
+func (c *backupCommand) Validate() error {
+	switch {
+	case c.Keep == nil:
+	case !c.All || c.File == "-":
+		return errors.New("--keep needs --all and a directory")
+	case *c.Keep < 1:
+		return fmt.Errorf("--keep is %d, want at least 1", *c.Keep)
+	}
+	return c.connection.Validate()
 }
 
 func (c *backupCommand) Run(out *printer) error {
-	if c.All {
-		return c.connect(func(p *processes) error { return c.backUpAll(out, p) })
-	}
-	return c.connect(func(p *processes) error { return c.backUpOne(out, p) })
+	return c.connect(func(p *processes) error {
+		switch {
+		case c.Keep != nil:
+			return c.backUpInTurn(out, p)
+		case c.All:
+			return c.backUpAll(out, p, filepath.Clean(c.File))
+		}
+		return c.backUpOne(out, p)
+	})
 }
 
 // backUpOne copies the state of one of the members in --at.

@@ -36,8 +36,7 @@ type pendingBackup struct {
 
 // backUpAll makes a directory with a backup of each group, and a list of its contents. It gets its
 // name only if it has all.
-func (c *backupCommand) backUpAll(out *printer, p *processes) error {
-	name := filepath.Clean(c.File)
+func (c *backupCommand) backUpAll(out *printer, p *processes, name string) error {
 	if err := checkNewDirectory(name); err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func TestCertificates(t *testing.T) {
 	if code, _, stderr := ctl("certs", dir, "db3"); code != exitFailed || !strings.Contains(stderr, "ca.key is missing") {
 		t.Errorf("got code %d and %q, want an error", code, stderr)
 	}
-	if code, _, stderr := ctl("certs", dir); code != exitUsage || !strings.Contains(stderr, "db1 db2 db3") {
+	if code, _, stderr := ctl("certs", dir); code != exitUsage || !strings.Contains(stderr, "certs --help") {
 		t.Errorf("got code %d and %q, want the usage", code, stderr)
 	}
 }

@@ -22,7 +22,8 @@ import (
 
 // A connection is how a command reaches running processes.
 type connection struct {
-	At          []string      `required:"" placeholder:"HOST:PORT" help:"Addresses of any members."`
+	At []string `required:"" placeholder:"HOST:PORT" env:"RAFTCTL_AT" help:"Any members."`
+
 	Timeout     time.Duration `default:"10s" help:"Longest time to wait."`
 	credentials `embed:""`
 

@@ -1,12 +1,39 @@
 package raftctl
 
 import (
+	"encoding/json"
 	"sync"
 	"time"
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/group/verdict"
 )
+
+type membersCommand struct {
+	oneGroup `embed:""`
+	JSON     bool `help:"Print each member as a line of JSON."`
+}
+
+// Run prints the newest list of members that any of them has. Unlike status, it succeeds also if
+// the group does not work.
+func (c *membersCommand) Run(out *printer) error {
+	return c.use(func(client *groupClient) error {
+		g, err := client.statuses(client.ctx)
+		if err != nil {
+			return err
+		}
+		if !c.JSON {
+			out.table(memberTable(g))
+			return nil
+		}
+		for _, m := range g.Best.Members {
+			address, _ := json.Marshal(m.Address) // has no error for this type
+			out.line(`{"id":%d,"address":%s,"voter":%t,"leader":%t}`, m.Id, address, m.Voter,
+				m.Id == g.Leader.GetId())
+		}
+		return nil
+	})
+}
 
 type addCommand struct {
 	oneGroup `embed:""`

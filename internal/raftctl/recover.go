@@ -134,6 +134,9 @@ func (c *recoverCommand) recoverInPlace(
 	if c.Yes && plan.hasMajority() && !c.Force {
 		return errors.New("a majority survived: use --force to found a new group all the same")
 	}
+	if err := c.checkSpace(out); err != nil {
+		return err
+	}
 	if !c.Yes {
 		out.line("\nNothing has been changed. If the other members are lost for good, repeat the " +
 			"command with --yes.")

@@ -41,6 +41,11 @@ func (c *recoverCommand) recoverAll(
 			count(working, "group"), rejoinAdvice))
 	case len(plans) == 0:
 		out.line("Nothing has been changed.")
+		return checkFailures(failures)
+	}
+	switch err := c.checkSpace(out); {
+	case err != nil:
+		return err
 	case !c.Yes:
 		out.line("Nothing has been changed. If the other members are lost for good, repeat the " +
 			"command with --yes.")

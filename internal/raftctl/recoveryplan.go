@@ -76,6 +76,20 @@ func (c *recoverCommand) progress(out *printer, activity string, total int) (ste
 	return out.progress(activity, total)
 }
 
+// checkSpace prints the space that keepCopies needs, and returns an error if it is missing.
+func (c *recoverCommand) checkSpace(out *printer) error {
+	for _, dir := range c.Dirs {
+		space, err := persist.SpaceForCopy(dir)
+		if err == nil {
+			err = out.describeSpace(dir, space)
+		}
+		if err != nil {
+			return fmt.Errorf("nothing has been changed: %w", err)
+		}
+	}
+	return nil
+}
+
 // keepCopies copies each store, and then unlocks all.
 func (c *recoverCommand) keepCopies(out *printer, unlock func() error) error {
 	out.line("")

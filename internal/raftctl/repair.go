@@ -32,14 +32,16 @@ func (c *repairCommand) repair(out *printer) error {
 		out.line("%s is not damaged. Nothing has been changed.", c.Dir)
 		return nil
 	}
+	var noSpace error
 	aside, err := persist.Repair(c.Dir, func(plan *persist.RepairPlan) bool {
 		_ = out.faults(plan.Found)
 		out.line("\nThe store loses these files: %s", strings.Join(plan.Moved, ", "))
 		out.line("These members keep their data: %s", cmp.Or(names(plan.Kept), "none"))
 		c.describeLoss(out, rescue.PlannedLoss(plan))
-		return c.Yes
+		noSpace = out.describeSpace(c.Dir, plan.Space)
+		return c.Yes && noSpace == nil
 	})
-	if err != nil {
+	if err = cmp.Or(err, noSpace); err != nil {
 		return err
 	}
 	if aside == "" {

@@ -11,6 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/willabides/kongplete"
 
+	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/platform/printable"
 )
 
@@ -24,9 +25,13 @@ type commands struct {
 		Dump   dumpCommand   `cmd:"" help:"List every record of the log."`
 		Verify verifyCommand `cmd:"" help:"Read everything, and report damage."`
 		Repair repairCommand `cmd:"" help:"Move damaged files aside, so that the store opens."`
+
+		SetAside setAsideCommand `cmd:"" help:"Move all files aside, so that the store is empty."`
+		Clean    cleanCommand    `cmd:"" help:"Delete the former files, such as old-1."`
 	} `cmd:"" name:"wal" help:"Look at the directory of a store, or repair it."`
 	Status  statusCommand `cmd:"" help:"Show whether a running group works, and its members."`
 	Members struct {
+		List    membersCommand `cmd:"" help:"List the members."`
 		Add     addCommand     `cmd:"" help:"Add a member, without a vote."`
 		Promote promoteCommand `cmd:"" help:"Give a member a vote when it has caught up."`
 		Remove  removeCommand  `cmd:"" help:"Remove a member."`
@@ -93,9 +98,8 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 		return exitOK
 	}
 	if wrong := (*kong.ParseError)(nil); errors.As(err, &wrong) {
-		fmt.Fprintf(stderr, "raftctl: %s\n\n", printable.Text(err.Error()))
 		parser.Stdout = stderr
-		_ = wrong.Context.PrintUsage(false)
+		explainUsage(stderr, wrong)
 		return exitUsage
 	}
 	out := &printer{w: stdout, notes: stderr}
@@ -110,6 +114,18 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	return exitOK
+}
+
+// explainUsage prints one line for a wrong flag or argument. Without a whole command, it also lists
+// the commands.
+func explainUsage(w io.Writer, wrong *kong.ParseError) {
+	reason := printable.Text(wrong.Error())
+	if command := wrong.Context.Selected(); command != nil && command.Leaf() {
+		fmt.Fprintf(w, "raftctl: %s; see %s --help\n", reason, command.FullPath())
+		return
+	}
+	fmt.Fprintf(w, "raftctl: %s\n\n", reason)
+	_ = wrong.Context.PrintUsage(false)
 }
 
 // A boolMapper parses a boolean flag. Unlike the parser's own mapper, it treats an empty variable
@@ -134,13 +150,13 @@ func (m boolMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) error 
 	return m.Mapper.Decode(ctx, target)
 }
 
-// version returns the versions of the module and of Go.
+// version returns the release, and the versions of the module and of Go.
 func version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return "raftctl (unknown)"
+		return "raftctl " + raftstatus.Release
 	}
-	return fmt.Sprintf("raftctl %s %s", info.Main.Version, info.GoVersion)
+	return fmt.Sprintf("raftctl %s %s %s", raftstatus.Release, info.Main.Version, info.GoVersion)
 }
 
 // withLongFlags replaces -flag by --flag, so that both work, as in other Go programs.

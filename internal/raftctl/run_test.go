@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
@@ -142,7 +143,11 @@ func TestWrongUsage(t *testing.T) {
 		"expected string value":        {"wal", "dump", dir, "-group"},
 	} {
 		code, out, errs := ctl(args...)
-		if code != exitUsage || out != "" || !strings.Contains(errs, want) || !strings.Contains(errs, "Usage:") {
+		hasHelp := strings.Contains(errs, "Usage:") // only without a whole command
+		if len(args) > 1 && (args[1] == "ls" || args[1] == "dump") && args[0] == "wal" {
+			hasHelp = strings.Count(errs, "\n") == 1 && strings.HasSuffix(errs, args[1]+" --help\n")
+		}
+		if code != exitUsage || out != "" || !strings.Contains(errs, want) || !hasHelp {
 			t.Errorf("%v: got %d, %q, %q; want %q", args, code, out, errs, want)
 		}
 	}
@@ -286,4 +291,24 @@ func TestDumpShowsCommandsOnRequest(t *testing.T) {
 	if got, want := readable([]byte("\x1b[2J")), `"\x1b[2J"`; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestVersionShowsTheRelease(t *testing.T) {
+	if _, out, _ := ctl("--version"); !strings.HasPrefix(out, "raftctl "+raftstatus.Release+" ") {
+		t.Errorf("got %q, want the release %s", out, raftstatus.Release)
+	}
+}
+
+func TestMembersAreListedAtTheAddressInTheVariable(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		o := raftactor.Options{Address: freeAddress(t)}
+		propose(t, openList(t, o), "a")
+		list := []string{"members", "list", "--group", "list", "--insecure"}
+		timed(t, exitUsage, "missing flags: --at", list...)
+		t.Setenv("RAFTCTL_AT", freeAddress(t)+","+o.Address)
+		timed(t, exitOK, o.Address+" leader", list...)
+		timed(t, exitOK, fmt.Sprintf(`{"id":1,"address":%q,"voter":true,"leader":true}`, o.Address),
+			append(list, "--json")...)
+		timed(t, exitFailed, "", append(list, "--at", freeAddress(t))...)
+	})
 }

@@ -70,12 +70,9 @@ func CheckRoomFor(dir string, groups ...string) error {
 			return nil
 		}
 	}
-	entries, _ := os.ReadDir(dir) // opening the store reports an error
-	for _, e := range entries {
-		isOfVolume := e.IsDir() && (e.Name() == "lost+found" || strings.HasPrefix(e.Name(), "."))
-		if !isOfVolume && e.Name() != "LOCK" { // an interrupted command may leave only that
-			return fmt.Errorf("%s is not empty: it has %s; choose a new directory", dir, e.Name())
-		}
+	if names, _ := Contents(dir); len(names) > 0 { // opening the store reports an error
+		return fmt.Errorf("%s is not empty: it has %s; choose a new directory, or use raftctl wal "+
+			"set-aside", dir, names[0])
 	}
 	return nil
 }

@@ -1,0 +1,108 @@
+package rescue
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"example.com/raftactor/persist"
+)
+
+// A directory cannot be renamed if it is a mount point, and a container may have no shell. So
+// raftctl empties a directory by moving its files into a new one below it. That is not named like
+// the [Copies], because its groups are none of the next store's business.
+const (
+	asidePrefix = "aside-"
+	// movingDir has the files until all are moved, so that a repetition keeps them together.
+	movingDir = "aside-unfinished"
+)
+
+var (
+	asideName = regexp.MustCompile(`^` + asidePrefix + `(\d+)$`)
+	copyName  = regexp.MustCompile(`^old-\d+$`)
+)
+
+// Contents returns the names in a directory, except those that an empty store's directory may have.
+func Contents(dir string) (names []string, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		name := e.Name()
+		isOfVolume := e.IsDir() && (name == "lost+found" || name[0] == '.')
+		isAside := e.IsDir() && asideName.MatchString(name)
+		if !isOfVolume && !isAside && name != "LOCK" { // an interrupted command may leave only that
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+// IsOfStore reports whether a directory has a store, or is known to have had one.
+func IsOfStore(dir string) bool {
+	return HasStore(dir) || hasFile(dir, "LOCK") || hasFile(dir, persist.RepairedFile)
+}
+
+// SetAside moves the [Contents] of a directory into a new one below it, and returns its path. It
+// fails if a process uses the directory. After an interruption, another call completes the work.
+func SetAside(dir string) (aside string, err error) {
+	lock, err := persist.Lock(dir)
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	moving := filepath.Join(dir, movingDir)
+	if err := os.MkdirAll(moving, 0o700); err != nil {
+		return "", err
+	}
+	names, err := Contents(dir)
+	for _, name := range names {
+		if err == nil && name != movingDir {
+			err = moveInto(moving, filepath.Join(dir, name))
+		}
+	}
+	if err = errors.Join(err, syncDir(moving)); err != nil {
+		return "", err
+	}
+	aside = filepath.Join(dir, fmt.Sprint(asidePrefix, lastAside(dir)+1))
+	if err := os.Rename(moving, aside); err != nil {
+		return "", err
+	}
+	return aside, syncDir(dir)
+}
+
+// moveInto replaces no file: a process may have created a new store since an interruption.
+func moveInto(dir, path string) error {
+	target := filepath.Join(dir, filepath.Base(path))
+	if _, err := os.Lstat(target); err == nil {
+		return fmt.Errorf("%s is left from an interrupted command: move it elsewhere", dir)
+	}
+	return os.Rename(path, target)
+}
+
+// lastAside returns the highest number of a directory of SetAside, or zero.
+func lastAside(dir string) (last int) {
+	entries, _ := os.ReadDir(dir) // the caller has read it before
+	for _, e := range entries {
+		if match := asideName.FindStringSubmatch(e.Name()); match != nil {
+			number, _ := strconv.Atoi(match[1])
+			last = max(last, number)
+		}
+	}
+	return last
+}
+
+// Leftovers returns the directories with the former files of recoveries, repairs and [SetAside]. It
+// leaves out those that an operator has renamed.
+func Leftovers(dir string) (paths []string, err error) {
+	entries, err := os.ReadDir(dir)
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {
+		return !e.IsDir() || !copyName.MatchString(e.Name()) && !asideName.MatchString(e.Name())
+	})
+	for _, e := range entries {
+		paths = append(paths, filepath.Join(dir, e.Name()))
+	}
+	return paths, err
+}

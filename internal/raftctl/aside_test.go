@@ -1,0 +1,98 @@
+package raftctl
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/raftactor"
+	"example.com/raftactor/persist"
+)
+
+func namesIn(t *testing.T, dir string) (names []string) {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	must(t, err)
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names
+}
+
+func TestADirectoryIsRestoredInPlace(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t)}
+		v, backups := openList(t, o), filepath.Join(t.TempDir(), "monday")
+		propose(t, v, "kept")
+		timed(t, exitOK, "", "backup", "--all", backups, "--at", o.Address, "--insecure")
+		propose(t, v, "mistake")
+		timed(t, exitFailed, persist.ErrLocked.Error(), "wal", "set-aside", o.Dir, "--yes")
+		must(t, v.Close(t.Context()))
+		timed(t, exitOK, "Nothing has been changed", "wal", "set-aside", o.Dir)
+		timed(t, exitFailed, "has data of member 1", "restore", "--all", backups, o.Dir)
+		timed(t, exitOK, "aside-1", "wal", "set-aside", o.Dir, "--yes")
+		timed(t, exitOK, "has no data.", "wal", "set-aside", o.Dir, "--yes")
+		timed(t, exitOK, "", "wal", "verify", filepath.Join(o.Dir, "aside-1"))
+		timed(t, exitFailed, "only copy", "wal", "clean", o.Dir, "--yes")
+		timed(t, exitOK, "Restored", "restore", "--all", backups, o.Dir)
+		expectList(t, openList(t, o), "kept")
+		timed(t, exitOK, "Deleted", "wal", "clean", o.Dir, "--yes")
+	})
+}
+
+func TestAnInterruptedSetAsideKeepsTheFilesTogether(t *testing.T) {
+	dir := makeStore(t)
+	segment, _ := filepath.Glob(filepath.Join(dir, "*.wal"))
+	moving := filepath.Join(dir, "aside-unfinished")
+	must(t, os.Mkdir(moving, 0o700))
+	must(t, os.Rename(segment[0], filepath.Join(moving, filepath.Base(segment[0]))))
+	timed(t, exitOK, "aside-1", "wal", "set-aside", dir, "--yes")
+	timed(t, exitOK, "entries=1-8", "wal", "ls", filepath.Join(dir, "aside-1"))
+	timed(t, exitFailed, "but no store", "wal", "set-aside", filepath.Dir(dir), "--yes")
+}
+
+func TestCleanDeletesOnlyFormerFilesThatNoMemberAwaits(t *testing.T) {
+	dir := makeStore(t)
+	must(t, os.Mkdir(filepath.Join(dir, "old-but-mine"), 0o700))
+	want := namesIn(t, dir)
+	_, err := persist.KeepCopy(dir)
+	must(t, err)
+	want = slices.DeleteFunc(want, func(name string) bool { return filepath.Ext(name) == ".spare" })
+	timed(t, exitOK, "Nothing has been changed", "wal", "clean", dir)
+	must(t, os.WriteFile(filepath.Join(dir, persist.RepairedFile), nil, 0o600))
+	timed(t, exitFailed, "may still wait", "wal", "clean", dir, "--yes")
+	timed(t, exitOK, "old-1", "wal", "clean", dir, "--yes", "--force")
+	timed(t, exitOK, "no former files", "wal", "clean", dir, "--yes")
+	if got := namesIn(t, dir); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestOnlyASuccessfulBackupDisplacesAnOlderOne(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		o, dir := raftactor.Options{Address: freeAddress(t)}, filepath.Join(t.TempDir(), "all")
+		propose(t, openList(t, o), "a")
+		backUp := func(code int, at string) (name string) {
+			time.Sleep(time.Minute)
+			name = time.Now().UTC().Format(backupTimeLayout)
+			timed(t, code, "", "backup", "--all", dir, "--keep", "2", "--insecure", "--at", at)
+			return name
+		}
+		first, second := backUp(exitOK, o.Address), backUp(exitOK, o.Address)
+		must(t, os.Mkdir(filepath.Join(dir, "monday"), 0o700))
+		for range 4 {
+			backUp(exitFailed, o.Address+","+freeAddress(t))
+		}
+		if got := namesIn(t, dir); len(got) != 5 || got[0] != first || got[1] != second {
+			t.Errorf("got %v, want %s, %s, two incomplete ones and monday", got, first, second)
+		}
+		third, fourth := backUp(exitOK, o.Address), backUp(exitOK, o.Address)
+		if got, want := namesIn(t, dir), []string{third, fourth, "monday"}; !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+		timed(t, exitOK, "", "verify", filepath.Join(dir, fourth))
+		timed(t, exitUsage, "at least 1", "backup", "--all", dir, "--keep=0", "--at", o.Address)
+	})
+}
