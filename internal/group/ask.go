@@ -33,10 +33,10 @@ func (ask Ask) within(timeout time.Duration) Ask {
 	}
 }
 
-// inGroupOf returns an Ask that fails if a status has another group id than own.
-func (ask Ask) inGroupOf(own *raft.Status) Ask {
+// InGroupOf returns an Ask that fails if a status has another group id than own.
+func (ask Ask) InGroupOf(own *raft.Status) Ask {
 	return ask.only(func(s *raft.Status) bool {
-		return s.GroupId == own.GroupId || s.GroupId == 0 || own.GroupId == 0
+		return s.GroupId == own.GetGroupId() || s.GroupId == 0 || own.GetGroupId() == 0
 	})
 }
 

@@ -27,7 +27,7 @@ func (g *Group) Snapshot(ctx context.Context) error {
 func (g *Group) runningMember(ctx context.Context) *actor.PID {
 	if len(g.entries) > 1 {
 		if status, err := g.Status(ctx); err == nil {
-			return MembersAt(g.cfg.Name, status.Address)[0]
+			return MembersAt(g.cfg.Name, g.routes.To(status.Address))[0]
 		}
 	}
 	return g.entries[0]

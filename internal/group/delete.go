@@ -75,6 +75,7 @@ func (g *Group) StartDeletion(
 		done:   make(chan struct{}),
 	}
 	d.final, d.setFinal = context.WithCancel(context.Background())
+	d.via.routes = g.routes
 	d.via.Enter(g.entries[0])
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(g.present, func() {
@@ -122,6 +123,9 @@ func (d *Deletion) run(
 	}
 	d.record(first)
 	d.newest = first
+	if d.via.routes.To(first.Address) != first.Address { // the others may need a route, too
+		Survey{Ask: d.ask(StatusTimeout)}.Each(ctx, entries)
+	}
 	if !force {
 		if err := d.deleteLast(ctx); err != nil {
 			return nil, err
@@ -250,7 +254,8 @@ func (d *Deletion) deleteDecisive(ctx context.Context, s *raft.Status, onlyIfAlo
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaderTimeout)
 	defer cancel()
 	d.setFinal()
-	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, s.Address, &raftpb.DeleteMember{
+	address := d.via.routes.To(s.Address)
+	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, address, &raftpb.DeleteMember{
 		Group: d.via.Name(), Incarnation: s.Incarnation, OnlyIfAlone: onlyIfAlone,
 	})
 	d.hasBegun = d.hasBegun || !errors.Is(err, raft.ErrNotApplied)
@@ -323,7 +328,7 @@ func (d *Deletion) nextToRemove(ctx context.Context, leader *raft.Status) *raft.
 func (d *Deletion) request(
 	ctx context.Context, address string, incarnation uint64, isDryRun bool,
 ) error {
-	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, address,
+	_, err := ask[*raftpb.MemberDeleted](ctx, d.via.system, d.via.routes.To(address),
 		&raftpb.DeleteMember{Group: d.via.Name(), Incarnation: incarnation, DryRun: isDryRun})
 	return err
 }

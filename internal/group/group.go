@@ -44,6 +44,8 @@ type Group struct {
 	// entries are the members that get the requests of client.
 	entries []*actor.PID
 	client  *raft.Client
+	// routes is nil in a process with a member, which has to reach the advertised addresses.
+	routes *Routes
 	// lastHeard has the addresses of members that were not known at the start, or is nil.
 	lastHeard atomic.Pointer[[]string]
 

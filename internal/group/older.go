@@ -44,7 +44,7 @@ func (g *Group) awaitLosses(ctx context.Context, leader *raft.Status, id uint64)
 	remaining := slices.DeleteFunc(raftstatus.Voters(leader), func(m *raft.MemberInfo) bool {
 		return m.Id == id
 	})
-	r, missing := newRound(ctx, Ask(g.ask).inGroupOf(leader)), len(remaining)/2+1
+	r, missing := newRound(ctx, Ask(g.ask).InGroupOf(leader)), len(remaining)/2+1
 	defer r.stop()
 	for _, m := range remaining {
 		if m.Id == leader.Id {

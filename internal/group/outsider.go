@@ -19,6 +19,7 @@ type Outsider struct{ *Group }
 // caller ends it.
 func Connect(system *actor.ActorSystem, cfg Config) Outsider {
 	g := New(system, cfg)
+	g.routes = NewRoutes(cfg.Contacts)
 	g.Enter(g.contacts...)
 	return Outsider{g}
 }

@@ -23,7 +23,7 @@ func (g *Group) checkAddress(ctx context.Context, leader *raft.Status, m *raft.M
 	timeout := min(StatusTimeout, patienceWithin(ctx))
 	ctx, cancel := context.WithTimeout(raftstatus.Brief(ctx), timeout)
 	defer cancel()
-	r := newRound(ctx, Ask(g.ask).inGroupOf(leader))
+	r := newRound(ctx, Ask(g.ask).InGroupOf(leader))
 	defer r.stop()
 	awaited := map[uint64]bool{}
 	for _, other := range leader.Members {

@@ -31,7 +31,7 @@ func (g *Group) Status(ctx context.Context) (*raft.Status, error) {
 func (g *Group) StatusOf(
 	ctx context.Context, own *raft.Status, member *actor.PID,
 ) (*raft.Status, error) {
-	return Ask(g.ask).inGroupOf(own)(ctx, member)
+	return Ask(g.ask).InGroupOf(own)(ctx, member)
 }
 
 // LeaderStatus returns the group's status as the leader sees it.
@@ -65,7 +65,7 @@ func (g *Group) MemberStatus(ctx context.Context, id uint64) (*raft.Status, erro
 		peer := g.Peer(f.Last, id)
 		client := g.NewClient(peer) // that of g has ended
 		defer client.Close()
-		return Ask(client.Status).inGroupOf(f.Last)(ctx, peer)
+		return Ask(client.Status).InGroupOf(f.Last)(ctx, peer)
 	}
 	status, err := g.Status(ctx)
 	if err != nil || status.Id == id {
@@ -79,13 +79,21 @@ func (g *Group) Peer(status *raft.Status, id uint64) *actor.PID {
 	return g.reachable(memberOf(g.cfg.Name, status, id))
 }
 
-// reachable gives a member without an address that of the first one that gets the requests.
+// reachable returns a member with the address to dial. One without an address gets that of the
+// first one that gets the requests.
 func (g *Group) reachable(member *actor.PID) *actor.PID {
-	return actor.NewPID(cmp.Or(member.Address, g.entries[0].Address), member.Id)
+	return actor.NewPID(cmp.Or(g.routes.To(member.Address), g.entries[0].Address), member.Id)
 }
 
 func (g *Group) ask(ctx context.Context, member *actor.PID) (*raft.Status, error) {
-	return g.client.Status(ctx, g.reachable(member))
+	member = g.reachable(member)
+	s, err := g.client.Status(ctx, member)
+	if err == nil {
+		g.routes.Record(member.Address, s)
+	} else if ctx.Err() == nil {
+		g.routes.forget(member.Address)
+	}
+	return s, err
 }
 
 func (g *Group) survey(ask Ask) Survey {

@@ -106,7 +106,8 @@ func (s Survey) All(
 	for {
 		g, asked := verdict.NewGroup(listed[0], answers, listed...), len(r.requests)
 		for _, m := range g.Best.Members {
-			if g.Answers[m.Id] == nil {
+			// The former host of a member that has moved still answers with the member's id.
+			if known := g.Answers[m.Id]; known == nil || isElsewhere(known, m) {
 				r.follow(memberOf(s.Group, g.Best, m.Id))
 			}
 		}
@@ -117,12 +118,21 @@ func (s Survey) All(
 		r.finish(s.Patience)
 		for _, q := range r.requests[asked:] {
 			id := IDOf(q.Member)
+			known := g.Answers[id]
+			if known != nil && (q.Status == nil || q.Status.GroupId != known.GroupId) {
+				continue // the member has moved, and its group does not know that yet
+			}
 			errs[id] = q.Err
 			if q.Status != nil {
 				answers[id] = q.Status
 			}
 		}
 	}
+}
+
+// isElsewhere reports whether a status comes from another address than its member has.
+func isElsewhere(s *raft.Status, m *raft.MemberInfo) bool {
+	return s.Address != "" && m.Address != "" && s.Address != m.Address
 }
 
 // memberOf returns a member in a status. Its address is empty if the status has none.

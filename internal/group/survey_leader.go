@@ -28,7 +28,7 @@ func (s Survey) Leader(
 	if first.Role == raft.Status_LEADER {
 		return first, nil
 	}
-	r := newRound(ctx, s.Ask.inGroupOf(first))
+	r := newRound(ctx, s.Ask.InGroupOf(first))
 	defer r.stop()
 	r.add(memberOf(s.Group, first, first.Id), first)
 	if first.Leader != 0 {

@@ -198,6 +198,7 @@ func (p *processes) backUpFrom(
 // backupSources returns the members that can make a backup, or the reason why there is none.
 func (g surveyed) backupSources() (sources []group.BackupSource, err error) {
 	for _, s := range group.BackupSourcesOf(g.name, g.Group) {
+		s.Member.Address = g.routes.To(s.Member.Address)
 		unfit := verdict.CheckBackup(s.Status)
 		if unfit == nil {
 			sources = append(sources, s)

@@ -82,7 +82,8 @@ type groupClient struct {
 	system *actor.ActorSystem
 	group  string
 	ctx    context.Context // ends after the timeout
-	// status is Client.Status, except in tests.
+	routes *group.Routes
+	// status is Client.Status, and records the routes.
 	status func(context.Context, *actor.PID) (*raft.Status, error)
 }
 
@@ -173,9 +174,11 @@ func (c *groupClient) statuses(ctx context.Context) (*verdict.Group, error) {
 	last, _ := failed.LastStatus(limited)
 	var others []string
 	for _, m := range last.GetMembers() {
-		others = append(others, m.Address)
+		others = append(others, c.routes.To(m.Address))
 	}
-	if g, _ := c.survey().All(ctx, nil, group.MembersAt(c.group, others...)); g != nil {
+	survey := c.survey()
+	survey.Ask = survey.Ask.InGroupOf(last)
+	if g, _ := survey.All(ctx, nil, group.MembersAt(c.group, others...)); g != nil {
 		return g, nil
 	}
 	return nil, err

@@ -46,7 +46,7 @@ func (c *eventsCommand) print(out *printer, client *groupClient, next func() boo
 			var addresses []string
 			for _, m := range g.Best.Members {
 				if g.Answers[m.Id] != nil {
-					addresses = append(addresses, m.Address)
+					addresses = append(addresses, client.routes.To(m.Address))
 				}
 			}
 			isListed := func(address string) bool { return slices.Contains(addresses, address) }

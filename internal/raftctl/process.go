@@ -149,8 +149,9 @@ func (c *removeProcessCommand) Run(out *printer) error {
 		isThere := func(m *raft.MemberInfo) bool { return m.Address == c.Address }
 		var doubtful []string
 		groups = slices.DeleteFunc(groups, func(g surveyed) bool {
+			// The group may not know of a move yet.
 			isUnaffected := g.err == nil && !slices.ContainsFunc(g.Best.Members, isThere) &&
-				!slices.Contains(g.answering(), c.Address) // the group may not know of a move yet
+				!slices.Contains(g.answering(), p.routes.To(c.Address))
 			isSilent := func(m *raft.MemberInfo) bool { return g.Answers[m.Id] == nil }
 			if isUnaffected && slices.ContainsFunc(g.Best.Members, isSilent) {
 				doubtful = append(doubtful, g.name)

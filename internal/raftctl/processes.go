@@ -23,6 +23,7 @@ import (
 type processes struct {
 	connection
 	system *actor.ActorSystem
+	routes *group.Routes
 	// answered is done when the first process has listed its groups.
 	answered    context.Context
 	setAnswered context.CancelFunc
@@ -31,11 +32,14 @@ type processes struct {
 	// listings has a function for each process that was asked for its groups, which waits for the
 	// reply. Guarded by mu.
 	listings map[string]func() (*raftpb.GroupList, error)
+	// strangers has an error for each process that the last survey has left out. Guarded by mu.
+	strangers map[string]error
 }
 
 func newProcesses(c connection, system *actor.ActorSystem) *processes {
 	p := &processes{
 		connection: c, system: system, listings: map[string]func() (*raftpb.GroupList, error){},
+		routes: group.NewRoutes(c.At), strangers: map[string]error{},
 	}
 	p.answered, p.setAnswered = context.WithCancel(context.Background())
 	return p
@@ -45,9 +49,15 @@ func newProcesses(c connection, system *actor.ActorSystem) *processes {
 func (p *processes) client(name string, at []string) (c *groupClient, release func()) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	c = &groupClient{connection: p.connection, system: p.system, group: name, ctx: ctx}
-	c.At = at
+	c.At, c.routes = at, p.routes
 	c.Client = raft.NewClient(p.system, group.MembersAt(name, at...)...)
-	c.status = c.Status
+	c.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		s, err := c.Status(ctx, member)
+		if err == nil {
+			p.routes.Record(member.Address, s)
+		}
+		return s, err
+	}
 	return c, func() {
 		c.Close()
 		cancel()
@@ -67,8 +77,11 @@ func (p *processes) list(address string) (*raftpb.GroupList, error) {
 			return p.requestList(address)
 		})
 	}
-	listing := p.listings[address]
+	listing, excluded := p.listings[address], p.strangers[address]
 	p.mu.Unlock()
+	if excluded != nil {
+		return nil, excluded
+	}
 	return listing()
 }
 

@@ -62,7 +62,7 @@ func (c *statusCommand) print(out *printer, client *groupClient) error {
 		if err != nil {
 			return c.reportFailure(out, err)
 		}
-		one := surveyed{name: c.Group, Group: g}
+		one := surveyed{name: c.Group, Group: g, routes: client.routes}
 		r := statusReport{groups: []surveyed{one}, unready: c.check(one, client.At)}
 		r.describe = func() error {
 			if c.Wait && r.unready == nil {

@@ -109,7 +109,7 @@ func processTable(p *processes, groups []surveyed) [][]string {
 	leads := map[string]int{}
 	for _, g := range groups {
 		if g.err == nil && g.Leader != nil {
-			leads[g.Leader.Address]++
+			leads[p.routes.To(g.Leader.Address)]++
 		}
 	}
 	table := [][]string{{"PROCESS", "GROUPS", "LEADS", "STATE"}}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group"
@@ -36,7 +38,9 @@ func (p *processes) checkStop(name, address string, distant []uint64) stopCheck 
 		}
 		isLast := ctx.Err() != nil
 		check, isFinal := checkStopOf(g, func() (raftpb.StopChecked_Lack, error) {
-			return group.CheckStop(ctx, p.system, g.Leader, g.Own.Id)
+			leader := proto.CloneOf(g.Leader)
+			leader.Address = p.routes.To(leader.Address)
+			return group.CheckStop(ctx, p.system, leader, g.Own.Id)
 		})
 		if isFinal || isLast {
 			return check

@@ -14,6 +14,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/contract/keeper"
+	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/parallel"
 )
@@ -29,13 +30,18 @@ type surveyed struct {
 	// Group is nil if err is not.
 	*verdict.Group
 	err error
+	// routes lead from the addresses in the statuses to those that have answered.
+	routes *group.Routes
 }
 
 // survey returns all groups in order: those in the processes of --at, in the processes of their
 // other members, and so on.
 func (p *processes) survey(out *printer) (all []surveyed, err error) {
 	isKnown := map[string]bool{}
-	for addresses := p.At; ; addresses = p.asked() {
+	p.mu.Lock()
+	clear(p.strangers)
+	p.mu.Unlock()
+	for addresses := p.At; ; addresses = p.related(all) {
 		found, err := p.groupsAt(addresses)
 		if err != nil {
 			return nil, err
@@ -44,7 +50,7 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 		for name, at := range found {
 			if !isKnown[name] {
 				isKnown[name] = true
-				next = append(next, surveyed{name: name, at: at})
+				next = append(next, surveyed{name: name, at: at, routes: p.routes})
 			}
 		}
 		if len(next) == 0 && len(all) == 0 {
@@ -59,6 +65,7 @@ func (p *processes) survey(out *printer) (all []surveyed, err error) {
 				}
 			})
 			slices.SortFunc(all, func(a, b surveyed) int { return strings.Compare(a.name, b.name) })
+			p.excludeStrangers(all)
 			return all, nil
 		}
 		step := out.progress("asking", len(next))
@@ -108,12 +115,13 @@ func (p *processes) unreached(groups []surveyed) []string {
 func (p *processes) statuses(name string, at []string) (*verdict.Group, error) {
 	c, release := p.client(name, at)
 	defer release()
+	ask := c.status
 	c.status = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 		_, err := p.list(member.Address)
 		if errors.Is(err, errSilent) || errors.Is(err, raft.ErrUnreachable) {
 			return nil, err
 		}
-		return c.Status(ctx, member)
+		return ask(ctx, member)
 	}
 	g, err := c.statuses(c.ctx)
 	if err != nil {
@@ -144,14 +152,14 @@ func (g surveyed) maySoonHaveLeader() bool {
 	return g.IsElecting() || slices.ContainsFunc(answers, isFollowing)
 }
 
-// answering returns the addresses of the members that have answered, the leader's first.
+// answering returns the addresses at which members have answered, the leader's first.
 func (g surveyed) answering() (addresses []string) {
 	if g.Leader != nil {
-		addresses = append(addresses, g.Leader.Address)
+		addresses = append(addresses, g.routes.To(g.Leader.Address))
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.Answers)) {
 		if s := g.Answers[id]; s != g.Leader {
-			addresses = append(addresses, s.Address)
+			addresses = append(addresses, g.routes.To(s.Address))
 		}
 	}
 	return addresses

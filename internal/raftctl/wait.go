@@ -9,7 +9,6 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/contract/raftstatus"
-	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/raftpb"
 )
 
@@ -86,14 +85,14 @@ func checkJoined(g surveyed, at []string) error {
 		}
 		return nil
 	}
-	isOutside := func(address string) bool { return !hasMemberAt(g.Group, address) }
+	isOutside := func(address string) bool { return !hasMemberAt(g, address) }
 	k := slices.IndexFunc(at, isOutside)
 	if k < 0 {
 		return nil
 	}
 	remedy := ""
 	for _, s := range g.Answers {
-		if s.Address == at[k] && raftstatus.Has(s, raft.Problem_REMOVED) {
+		if g.routes.To(s.Address) == at[k] && raftstatus.Has(s, raft.Problem_REMOVED) {
 			remedy = fmt.Sprintf("; the group has removed member %d there: start that process "+
 				"with an empty directory", s.Id)
 		}
@@ -102,9 +101,9 @@ func checkJoined(g surveyed, at []string) error {
 }
 
 // hasMemberAt reports whether one of a group's members has answered from an address.
-func hasMemberAt(g *verdict.Group, address string) bool {
+func hasMemberAt(g surveyed, address string) bool {
 	return slices.ContainsFunc(g.Best.Members, func(m *raft.MemberInfo) bool {
-		return g.Answers[m.Id].GetAddress() == address
+		return g.routes.To(g.Answers[m.Id].GetAddress()) == address
 	})
 }
 

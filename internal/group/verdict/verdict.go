@@ -63,6 +63,7 @@ type Group struct {
 	// Errors are those of the requests for a status, by id. The caller sets them.
 	Errors    map[uint64]error
 	namesakes []*raft.Status // the members that answer with another group id
+	doubles   []*raft.Status // further processes that answer as one of the members
 	leaders   []string
 	// asked is the failed member that was asked first, or 0.
 	asked uint64
@@ -96,6 +97,9 @@ func NewGroup(own *raft.Status, answers map[uint64]*raft.Status, others ...*raft
 		isSame := func(known *raft.Status) bool { return known.Id == s.Id }
 		if isNamesake && !slices.ContainsFunc(g.namesakes, isSame) {
 			g.namesakes = append(g.namesakes, s)
+		}
+		if known := g.Answers[s.Id]; !isNamesake && known != nil && known.Address != s.Address {
+			g.doubles = append(g.doubles, s)
 		}
 	}
 	g.Best = cmp.Or(g.Leader, g.Best)

@@ -1,0 +1,164 @@
+package raftctl
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor"
+	"example.com/raftactor/internal/platform/persystem"
+)
+
+// translated returns a factory of systems for which some addresses lead to others.
+func translated(factory SystemFactory, from, to []string) SystemFactory {
+	translate := func(address string) string {
+		if k := slices.Index(from, address); k >= 0 {
+			return to[k]
+		}
+		return address
+	}
+	return func() *actor.ActorSystem {
+		system := factory()
+		edges := persystem.EdgesOf(system)
+		listen, dial := edges.Listen, edges.Dial
+		edges.Listen = func(address string) (net.Listener, error) { return listen(translate(address)) }
+		edges.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			return dial(ctx, translate(address))
+		}
+		return system
+	}
+}
+
+// A twinCluster has the same names and advertised addresses as another one.
+type twinCluster struct {
+	members []*list
+	// ports lead to the members from anywhere.
+	ports []string
+}
+
+// openTwins starts two clusters, whose leader is member 3. For raftctl, the advertised addresses
+// lead to staging, which also has a group of its own.
+func openTwins(t *testing.T) (production, staging twinCluster, advertised []string) {
+	three := func() []string { return []string{freeAddress(t), freeAddress(t), freeAddress(t)} }
+	advertised, plain := three(), newSystem
+	founders := fmt.Sprintf("1=%s,2=%s,3=%s", advertised[0], advertised[1], advertised[2])
+	open := func(name string, groups ...string) (c twinCluster) {
+		c.ports = three()
+		newSystem = translated(plain, advertised, c.ports)
+		for _, address := range advertised {
+			system := newSystem()
+			for _, group := range groups {
+				o := raftactor.Options{Address: address, Founders: founders, Insecure: true}
+				v, err := raftactor.Open(system, group, o, add)
+				must(t, err)
+				t.Cleanup(func() { _ = v.Close(context.Background()) })
+				if group == "list" {
+					c.members = append(c.members, v)
+				}
+			}
+		}
+		propose(t, c.members[0], "data of "+name)
+		time.Sleep(10 * time.Second)
+		must(t, c.members[0].TransferLeadership(withDeadline(t), 3))
+		return c
+	}
+	return open("production", "list"), open("staging", "list", "trial"), advertised
+}
+
+func (c twinCluster) expect(t *testing.T, members int, leader uint64) {
+	t.Helper()
+	s, err := c.members[0].LeaderStatus(withDeadline(t))
+	must(t, err)
+	if len(s.Members) != members || s.Id != leader {
+		t.Errorf("got %d members and the leader %d, want %d and %d", len(s.Members), s.Id, members,
+			leader)
+	}
+}
+
+func TestCommandsActOnTheClusterAtTheForwardedPorts(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		production, staging, advertised := openTwins(t)
+		run := func(want string, args ...string) string {
+			t.Helper()
+			at := strings.Join(production.ports, ",")
+			return timed(t, exitOK, want, append(args, "--insecure", "--at", at)...)
+		}
+		run("all 3 answer", "status", "--all", "--wait", "--joined")
+		run("all 3 answer", "status", "--group", "list", "--joined")
+		backups := filepath.Join(t.TempDir(), "monday")
+		run("1 group", "backup", "--all", backups)
+		expectBackupOfProduction(t, backups)
+		run("is removed from 1 group", "process", "remove", advertised[1])
+		production.expect(t, 2, 3)
+		run("", "transfer", "1", "--group", "list")
+		production.expect(t, 2, 1)
+		out := run("is deleted", "groups", "delete", "--group", "list", "--yes")
+		if strings.Contains(out, "not confirmed") {
+			t.Errorf("got %q, want all members to confirm", out)
+		}
+		staging.expect(t, 3, 3)
+	})
+}
+
+func TestOneForwardedPortLeadsToNoOtherCluster(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		production, staging, advertised := openTwins(t)
+		at := []string{"--insecure", "--at", production.ports[0]}
+		backups := filepath.Join(t.TempDir(), "monday")
+		timed(t, exitOK, "another cluster", append([]string{"backup", "--all", backups}, at...)...)
+		expectBackupOfProduction(t, backups)
+		timed(t, exitFailed, "", append([]string{"process", "remove", advertised[1]}, at...)...)
+		timed(t, exitOK, "", append([]string{"members", "remove", "2", "--group", "list"}, at...)...)
+		ctl(append([]string{"groups", "delete", "--group", "list", "--yes", "--force"}, at...)...)
+		staging.expect(t, 3, 3)
+		timed(t, exitOK, "All 2 groups work, and may lose 1", "status", "--all", "--insecure",
+			"--at", staging.ports[0])
+	})
+}
+
+func expectBackupOfProduction(t *testing.T, dir string) {
+	t.Helper()
+	backup, err := os.ReadFile(filepath.Join(dir, "list.backup"))
+	must(t, err)
+	if names := namesIn(t, dir); len(names) != 2 ||
+		!strings.Contains(string(backup), "data of production") {
+		t.Errorf("got %v with %q, want only the group of production", names, backup)
+	}
+}
+
+func TestTheOldHostOfAMovedMemberIsNotTakenForIt(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startTenantHosts(t, func(_ int, o *raftactor.Options) {
+			o.Dir, o.Insecure = t.TempDir(), true
+		})
+		old := hosts[2]
+		old.stop()
+		moved := &tenantHost{t: t, options: old.options}
+		o := &moved.options
+		o.Dir, o.Address = t.TempDir(), freeAddress(t)
+		o.Founders = strings.Replace(o.Founders, old.options.Address, o.Address, 1)
+		must(t, os.CopyFS(o.Dir, os.DirFS(old.options.Dir)))
+		moved.start(tenantNames()...)
+		defer moved.stop()
+		timed(t, exitOK, "", "status", "--all", "--joined", "--without", "ADDRESS_CHANGED",
+			"--insecure", "--at", o.Address, "--timeout", "1m")
+		moved.expectTotals(1, 8)
+		old.start(tenantNames()...)
+		time.Sleep(10 * time.Second)
+		out := timed(t, exitOK, "member 3: note: another process at "+old.options.Address, "status",
+			"--group", "g0000", "--insecure", "--at", hosts[0].options.Address+","+old.options.Address)
+		for line := range strings.Lines(out) {
+			if strings.HasPrefix(line, "3 ") && len(strings.Fields(line)) != 8 {
+				t.Errorf("got %q, want the new host without problems", line)
+			}
+		}
+	})
+}

@@ -1,0 +1,48 @@
+package raftctl
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"example.com/raftactor/raftpb"
+)
+
+// A command for all groups follows the addresses that members advertise. From where raftctl runs,
+// such an address may lead to another cluster, whose groups the command must leave alone. So a
+// process outside of --at counts only if it has one of the groups that were found, with the same id.
+
+var errStranger = errors.New("it shares no group with the processes in --at, and may belong to " +
+	"another cluster")
+
+// related returns the asked processes without those that have only other groups than these.
+func (p *processes) related(groups []surveyed) []string {
+	ids := map[uint64]bool{}
+	for _, g := range groups {
+		if g.err != nil {
+			continue
+		}
+		for _, s := range g.Answers {
+			ids[s.GroupId] = true
+		}
+	}
+	hasID := func(g *raftpb.ListedGroup) bool { return g.GroupId != 0 }
+	isShared := func(g *raftpb.ListedGroup) bool { return hasID(g) && ids[g.GroupId] }
+	return slices.DeleteFunc(p.asked(), func(address string) bool {
+		list, _ := p.list(address)
+		return !slices.Contains(p.At, address) && slices.ContainsFunc(list.GetGroups(), hasID) &&
+			!slices.ContainsFunc(list.GetGroups(), isShared)
+	})
+}
+
+// excludeStrangers makes an error of the lists of the processes that are not related to any group.
+func (p *processes) excludeStrangers(groups []surveyed) {
+	related, asked := p.related(groups), p.asked()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, address := range asked {
+		if !slices.Contains(related, address) {
+			p.strangers[address] = fmt.Errorf("listing the groups at %s: %w", address, errStranger)
+		}
+	}
+}
