@@ -26,6 +26,7 @@ var serviceVariable = regexp.MustCompile(`_SERVICE_|^RAFTACTOR_PORT|_PORT($|_\d)
 // prefix is an error, except for those that Kubernetes sets for a service. Spaces and quotes around
 // a value are ignored, and so is a comment after the patterns for TLS. A comment or an inner
 // carriage return in RAFTACTOR_DIR is an error, unless a directory of exactly that name exists.
+// A # before a digit counts as a comment only if the directory before it exists.
 func OptionsFromEnv() (o Options, err error) {
 	const prefix = "RAFTACTOR_"
 	var faults []error
@@ -41,9 +42,7 @@ func OptionsFromEnv() (o Options, err error) {
 			if _, missing := os.Stat(raw); missing == nil { // it has the data
 				o.Dir = raw
 			}
-			if _, missing := os.Stat(o.Dir); missing != nil && !deliberateName.MatchString(raw) {
-				err = checkFileSyntax(value)
-			}
+			err = checkDir(o.Dir, raw)
 		case "HEAL":
 			o.Heal, err = strconv.ParseBool(value)
 		case "ID":
@@ -102,6 +101,40 @@ var comment = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
 // deliberateName matches a path in which no # begins a comment: it is within quotes, or it marks a
 // number, as in "shard #2".
 var deliberateName = regexp.MustCompile(`^\s*("[^"\r]*"|'[^'\r]*'|([^#\r]|#\d)*)\s*$`)
+
+// isQuoted matches a value that is within quotes as a whole.
+var isQuoted = regexp.MustCompile(`^\s*("[^"]*"|'[^']*')\s*$`).MatchString
+
+// checkDir returns an error if a member would start empty because the value of its directory has a
+// comment. A comment may look like a deliberate name, as in "data #2nd disk". The directory before
+// it then shows what was meant.
+func checkDir(dir, raw string) error {
+	if host.HasFiles(dir) {
+		return nil
+	}
+	if !exists(dir) && !deliberateName.MatchString(raw) {
+		if err := checkFileSyntax(host.Trim(raw)); err != nil {
+			return err
+		}
+	}
+	for _, at := range commentStart.FindAllStringIndex(dir, -1) {
+		meant := host.Trim(dir[:at[0]])
+		element, _, isParent := strings.Cut(dir[at[0]:], "/")
+		isMeant := exists(dir[:at[0]]+element) && (isParent || !host.HasFiles(meant))
+		if exists(meant) && !isMeant && !isQuoted(raw) {
+			return fmt.Errorf("the value has a comment after the directory %q: put that on a line "+
+				"of its own in the file of variables, or quote the name if it has the #", meant)
+		}
+	}
+	return nil
+}
+
+var commentStart = regexp.MustCompile(`[ \t]#`)
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
 
 // withoutComments returns a list of patterns without its comments. Spaces separate the patterns, so
 // each word of a comment would otherwise admit certificates.

@@ -114,6 +114,23 @@ func TestANewDirMayHaveANumberSign(t *testing.T) {
 	}
 }
 
+func TestACommentThatLooksLikeANumberLeadsToNoEmptyDir(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, dir := range []string{"data/snapshots", "data #3", "data #4/snapshots", "new"} {
+		must(t, os.MkdirAll(dir, 0o700))
+	}
+	for value, isValid := range map[string]bool{
+		"data #2nd disk": false, `"data" #2`: false, "data\t#2/3": false, "new #2": false,
+		"data #3": false, "data #4 #5": false,
+		"data #4": true, `"data #2"`: true, "data #3/store": true, "data#2": true,
+	} {
+		t.Setenv("RAFTACTOR_DIR", value)
+		if got, err := raftactor.OptionsFromEnv(); (err == nil) != isValid {
+			t.Errorf("%s: got %q, %v, want valid: %t", value, got.Dir, err, isValid)
+		}
+	}
+}
+
 func TestAHugeCommandBytesMaxCarriesLargeCommands(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	for _, limit := range []string{"unlimited", "4GiB"} {
