@@ -2,6 +2,8 @@ package stats
 
 import (
 	"strings"
+
+	"example.com/raftactor/internal/platform/printable"
 )
 
 // textBytesMax limits a text in a status, which has up to 64 log records.
@@ -9,8 +11,5 @@ const textBytesMax = 8 << 10
 
 // WireText returns a text as a status can carry it: valid UTF-8 of a limited size.
 func WireText(text string) string {
-	if len(text) > textBytesMax {
-		text = text[:textBytesMax] + "..."
-	}
-	return strings.ToValidUTF8(text, "\uFFFD")
+	return strings.ToValidUTF8(printable.Shorten(text, textBytesMax), "\uFFFD")
 }

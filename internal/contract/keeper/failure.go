@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"example.com/raftactor/internal/platform/printable"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -52,9 +53,7 @@ func Describe(cause error) *raftpb.Failure {
 	if len(Text(f)) > failureBytesMax || strings.Contains(cause.Error(), "\n") {
 		f.Advice = ""
 	}
-	if len(f.Cause) > failureBytesMax {
-		f.Cause = strings.ToValidUTF8(f.Cause[:failureBytesMax], "") + "..."
-	}
+	f.Cause = printable.Shorten(f.Cause, failureBytesMax)
 	return f
 }
 

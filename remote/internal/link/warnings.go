@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"time"
 	"unicode"
+
+	"example.com/raftactor/internal/platform/printable"
 )
 
 // In each warningInterval, a message is logged warningsMax times at most, sourceWarningsMax times
@@ -76,9 +78,7 @@ func (t *Transport) mayWarn(message, source, reason string) bool {
 // shorten makes the text of another system fit for a log record or a status.
 func shorten(text string) string {
 	const bytesMax = 512
-	if len(text) > bytesMax {
-		text = text[:bytesMax] + "..."
-	}
+	text = printable.Shorten(text, bytesMax)
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return ' '
