@@ -16,6 +16,9 @@ func statLock(dir string) fs.FileInfo {
 	return info
 }
 
+// Dir returns the directory of a durable store, or "".
+func (h *Host) Dir() string { return h.dir() }
+
 // checkDir returns an error unless the path of a durable store still leads to its data. A tombstone
 // in any other place would be counted, although the data can come back without it.
 func (h *Host) checkDir() error {

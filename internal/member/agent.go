@@ -101,15 +101,20 @@ func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
 	return &raftpb.ProcessDrained{StartObstacle: a.startObstacle()}
 }
 
-// startObstacle reads the certificate files, because a script may just have replaced them. All
-// members with a port share them.
+// startObstacle looks at the certificate files, which a script may just have replaced, and at the
+// stores. Members share both, so it checks each only once.
 func (a *agent) startObstacle() string {
+	hasCheckedTLS, checkedDirs := false, map[string]bool{}
 	for _, m := range a.process.running() {
-		if t, ok := m.host.Transport.(interface{ CheckRestart() error }); ok {
-			if err := t.CheckRestart(); err != nil {
-				return strings.ToValidUTF8(err.Error(), "\uFFFD")
-			}
-			break
+		var err error
+		if t, ok := m.host.Transport.(interface{ CheckRestart() error }); ok && !hasCheckedTLS {
+			err, hasCheckedTLS = t.CheckRestart(), true
+		}
+		if dir := m.host.Dir(); err == nil && !checkedDirs[dir] {
+			err, checkedDirs[dir] = m.host.CheckWritable(), true
+		}
+		if err != nil {
+			return strings.ToValidUTF8(err.Error(), "\uFFFD")
 		}
 	}
 	return ""

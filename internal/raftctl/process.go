@@ -48,7 +48,7 @@ func (*drainCommand) Help() string {
 		"after an error. Its members keep voting and serving. A warning names the groups that " +
 		"would lose their majority if the process stopped now, and those whose member " +
 		"reports SNAPSHOT_FAILED or TRANSPORT. --wait also fails if the process would not start " +
-		"again, because of its certificate files or a damaged snapshot."
+		"again, because of its certificate files, a damaged snapshot or an unwritable directory."
 }
 
 func (c *drainCommand) Run(out *printer) error {

@@ -1,0 +1,31 @@
+package host
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"syscall"
+
+	"example.com/raftactor/internal/host/rescue"
+)
+
+// CheckWritable returns an error if the store could not be opened again, because its files or
+// directories have become read-only. A running store may not notice: it has its files open.
+func (h *Host) CheckWritable() error {
+	if !h.IsDurable() {
+		return nil
+	}
+	// These are AT_FDCWD, R_OK|W_OK and AT_EACCESS, which package syscall does not export.
+	const workingDir, readAndWrite, effectiveUser = -100, 6, 0x200
+	for _, pattern := range []string{"", "snapshots", lockName, "*.wal", "*.end"} {
+		paths, _ := filepath.Glob(filepath.Join(rescue.Escape(h.dir()), pattern)) // it is valid
+		for _, path := range paths {
+			err := syscall.Faccessat(workingDir, path, readAndWrite, effectiveUser)
+			if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+				return fmt.Errorf("it cannot write %s: %w", path, err)
+			}
+		}
+	}
+	return nil
+}
