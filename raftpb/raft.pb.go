@@ -583,8 +583,8 @@ const (
 	// A deletion of the group has removed members, and has not finished. The member that was the
 	// leader then reports this, until the group is deleted or grows again.
 	Problem_DELETING Problem_Kind = 51
-	// The other member of the problem had a disk, and has returned with its log only in memory.
-	// Members report this until they restart, or that member has a disk again.
+	// The member has no Options.Dir, and its peers remember that it had a disk. It serves requests,
+	// but is not ready, so that a deployment stops before all data is only in memory.
 	Problem_DISK_MISSING Problem_Kind = 52
 )
 
@@ -2733,7 +2733,7 @@ type Status struct {
 	// if Proto.Actor's remoting listens.
 	ListenAddress string `protobuf:"bytes,75,opt,name=listen_address,json=listenAddress,proto3" json:"listen_address,omitempty"`
 	// The member keeps its log only in memory. Unset up to release 0.6.
-	InMemory *bool `protobuf:"varint,76,opt,name=in_memory,json=inMemory,proto3,oneof" json:"in_memory,omitempty"`
+	InMemory bool `protobuf:"varint,76,opt,name=in_memory,json=inMemory,proto3" json:"in_memory,omitempty"`
 	// From the admission of a proposal by this member until the reply. Unset: there were none.
 	ProposalLatency *Latency `protobuf:"bytes,25,opt,name=proposal_latency,json=proposalLatency,proto3" json:"proposal_latency,omitempty"`
 	// From the end of a turn until its writes are durable.
@@ -3056,8 +3056,8 @@ func (x *Status) GetListenAddress() string {
 }
 
 func (x *Status) GetInMemory() bool {
-	if x != nil && x.InMemory != nil {
-		return *x.InMemory
+	if x != nil {
+		return x.InMemory
 	}
 	return false
 }
@@ -4270,7 +4270,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x03tag\x18\t \x01(\x04R\x03tag\"7\n" +
 	"\tGetStatus\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x12\x18\n" +
-	"\adetails\x18\x02 \x01(\bR\adetails\"\xe7\r\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\xd4\r\n" +
 	"\x06Status\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12-\n" +
@@ -4317,8 +4317,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\ttransfers\x18H \x03(\v2\x1e.raftactor.v1.SnapshotTransferR\ttransfers\x12\x18\n" +
 	"\arelease\x18I \x01(\tR\arelease\x12\x14\n" +
 	"\x05notes\x18J \x03(\tR\x05notes\x12%\n" +
-	"\x0elisten_address\x18K \x01(\tR\rlistenAddress\x12 \n" +
-	"\tin_memory\x18L \x01(\bH\x02R\binMemory\x88\x01\x01\x12@\n" +
+	"\x0elisten_address\x18K \x01(\tR\rlistenAddress\x12\x1b\n" +
+	"\tin_memory\x18L \x01(\bR\binMemory\x12@\n" +
 	"\x10proposal_latency\x18\x19 \x01(\v2\x15.raftactor.v1.LatencyR\x0fproposalLatency\x128\n" +
 	"\fsync_latency\x18\x1a \x01(\v2\x15.raftactor.v1.LatencyR\vsyncLatency\x127\n" +
 	"\bsnapshot\x18\x1b \x01(\v2\x1b.raftactor.v1.SavedSnapshotR\bsnapshot\x12+\n" +
@@ -4330,9 +4330,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\n" +
 	"\x06LEADER\x10\x03B\x13\n" +
 	"\x11_required_versionB\v\n" +
-	"\t_priorityB\f\n" +
-	"\n" +
-	"_in_memory\"7\n" +
+	"\t_priority\"7\n" +
 	"\aLatency\x12\x15\n" +
 	"\x06p50_us\x18\x01 \x01(\x03R\x05p50Us\x12\x15\n" +
 	"\x06p99_us\x18\x02 \x01(\x03R\x05p99Us\"~\n" +

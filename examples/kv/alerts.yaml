@@ -196,6 +196,20 @@ groups:
           summary: "{{ $labels.instance }} is short of CPU, so its timeouts and failovers take longer."
           description: Give the process more CPU, or move groups to other processes.
 
+      # Without GOMEMLIMIT, the heap doubles between two collections, so half of the limit counts.
+      - alert: RaftMemoryNearlyFull
+        expr: >-
+          raftactor_memory_live_bytes
+            / ignoring (source) raftactor_memory_limit_bytes{source="GOMEMLIMIT"} > 0.8
+          or raftactor_memory_live_bytes
+            / ignoring (source) raftactor_memory_limit_bytes{source="container"} > 0.4
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is near its memory limit, which would end all members at once."
+          description: Give all members more memory and set GOMEMLIMIT to 80 % of it, or shrink the state.
+
       # A certificate of a day never has two weeks left. Its last quarter shows a missed renewal.
       - alert: RaftCertificateExpires
         expr: >-

@@ -49,6 +49,8 @@ type Config struct {
 type Host struct {
 	Store     raft.Store
 	Transport raft.Transport
+	// LacksDir: Store is in memory, because the configuration has neither Dir nor Store.
+	LacksDir bool
 	// Repair is never nil.
 	Repair *Repair
 	own    *persist.Store // that of Config.Dir, or nil
@@ -103,7 +105,7 @@ func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
 		}
 	}
 	if h.Store == nil {
-		h.Store = raft.NewMemoryStore()
+		h.Store, h.LacksDir = raft.NewMemoryStore(), true
 	}
 	if h.IsDurable() {
 		if err := rescue.CheckFinished(h.dir()); err != nil {

@@ -41,6 +41,8 @@ type life struct {
 	hasNews, hasJoined atomic.Bool
 	// hasWithheldVote: others have asked for help with a founding, which a repair forbids.
 	hasWithheldVote atomic.Bool
+	// hadDisk: the member is in memory, and a peer remembers that it had a disk.
+	hadDisk atomic.Bool
 	// votedAs is the incarnation that has been a voter since the start, or zero. If that is a
 	// learner now, an operator has demoted it, which holds until the next start.
 	votedAs atomic.Uint64
@@ -78,6 +80,9 @@ func (l *life) OnEvent(event any) {
 	case keeper.Halted:
 		l.member.onHalted(e)
 		l.probe.schedule()
+		return
+	case keeper.HadDisk:
+		l.hadDisk.Store(true)
 		return
 	case keeper.Stopped:
 		if pid := l.member.addressed.Load(); pid != nil {
@@ -169,6 +174,10 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	if problem := l.member.repairProblem(); problem != nil {
 		problems = append(problems, problem)
 	}
+	if l.hadDisk.Load() && l.member.host.LacksDir {
+		problems = append(problems,
+			&raft.Problem{Kind: raft.Problem_DISK_MISSING, Detail: diskMissingDetail})
+	}
 	if problem := l.member.heldAlarm.Load(); problem != nil {
 		problems = append(problems, problem)
 	}
@@ -179,6 +188,18 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 		})
 	}
 	return problems
+}
+
+const diskMissingDetail = "this member had a disk, and now keeps its data in memory only: stop " +
+	"no other member, set Options.Dir (RAFTACTOR_DIR), and restart this one; if memory is " +
+	"intended, set Options.Store to raft.NewMemoryStore()"
+
+// Notes implements [keeper.Keeper].
+func (l *life) Notes() []string {
+	if note := l.member.shared.memory.note.Load(); note != nil {
+		return []string{*note}
+	}
+	return nil
 }
 
 // DelaysFounding implements [keeper.Keeper]. With Join, the group may have members that are no

@@ -17,6 +17,7 @@ import (
 type process struct {
 	isDrained atomic.Bool
 	balancer  balancer
+	memory    memoryWatch
 	// probeTurn has a token while it is the turn of a [deletionProbe].
 	probeTurn chan struct{}
 	groups    *persystem.Groups
@@ -40,6 +41,7 @@ func newProcess(system *actor.ActorSystem) *process {
 	p := &process{observers: map[*observer]struct{}{}, members: map[string][]*Member{}}
 	p.groups, p.failures = persystem.GroupsOf(system), persystem.FailuresOf(system)
 	p.balancer.process, p.probeTurn = p, make(chan struct{}, 1)
+	p.memory.process = p
 	a := &agent{system: system, process: p}
 	system.ProcessRegistry.Add(async.Callback(a.receive), keeper.AgentName)
 	return p
@@ -73,6 +75,7 @@ func (p *process) setListed(m *Member, isListed bool) {
 	if len(listed) == 0 {
 		delete(p.members, m.Name())
 	}
+	p.memory.setRunning(len(p.members) > 0 && m.IdleGate() == nil) // a simulation shares its heap
 }
 
 // membersOf returns the listed members of one group, in any phase.

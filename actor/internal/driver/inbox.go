@@ -35,6 +35,16 @@ type peerReceiver struct {
 	status      *publishedStatus
 }
 
+// HasDisk reports whether the member's log outlives its process.
+func (i peerReceiver) HasDisk() bool { return !isInMemory(i.status.storage) }
+
+// HadDisk leaves the judgement to the keeper, which knows whether the memory was a choice.
+func (i peerReceiver) HadDisk() {
+	if i.keeper != nil {
+		i.keeper.OnEvent(keeper.HadDisk{})
+	}
+}
+
 // Deliver puts requests into the request lane, so that they get a reply if it is full.
 func (i peerReceiver) Deliver(e *node.PeerEnvelope) {
 	for _, f := range e.Forwards {

@@ -21,6 +21,7 @@ type idleKeeper struct{ actor.SpawnerContext }
 
 func (idleKeeper) OnEvent(any)                               {}
 func (idleKeeper) Problems(*raftpb.Status) []*raftpb.Problem { return nil }
+func (idleKeeper) Notes() []string                           { return nil }
 func (idleKeeper) Reluctance() string                        { return "" }
 func (idleKeeper) HasJoinedBefore(*raftpb.Status) bool       { return false }
 func (idleKeeper) DelaysFounding(bool) bool                  { return false }

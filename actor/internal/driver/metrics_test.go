@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -557,6 +558,7 @@ func TestTheTableOfMetricsIsTrue(t *testing.T) {
 
 // everythingExported has each instrument measure something.
 func everythingExported(t *testing.T) map[string]metricdata.Metrics {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 40))
 	c := newCollector()
 	f := actortest.NewFixtureIn(t, c.system, 1, 2, 3)
 	logger := hclog.New(&hclog.LoggerOptions{Output: writerFunc(func(p []byte) (int, error) { return len(p), nil }), Level: hclog.Trace})

@@ -52,12 +52,16 @@ func (r *statusReporter) status() *raftpb.Status {
 	if transport, ok := r.cfg.Transport.(hostTransport); ok {
 		s.ListenAddress, s.Notes = transport.ListenAddress(), transport.Notes()
 	}
+	if s.InMemory = isInMemory(r.storage); s.InMemory && s.Address != "" {
+		s.Notes = append(s.Notes, "this member keeps its data in memory only")
+	}
 	s.Problems = slices.Concat(s.Problems, statusProblems(r.cfg, s), configProblems(r.cfg, s),
 		skipProblems(s, r.skips.All()), r.transportReports.problems(s), r.catchUp.problemsOf(s))
 	r.time.addTo(s)
 	s.Problems = append(s.Problems, r.comparisons.reported.all()...)
 	if r.keeper != nil {
 		s.Problems = append(s.Problems, r.keeper.Problems(s)...)
+		s.Notes = append(s.Notes, r.keeper.Notes()...)
 	}
 	s.Problems = append(withCauses(s.Problems), handlerProblems(q)...)
 	return s
@@ -75,6 +79,12 @@ type hostTransport interface {
 	ListenAddress() string
 	// Notes returns notes for the status, in a new slice.
 	Notes() []string
+}
+
+// isInMemory reports whether a storage is that of raft.NewMemoryStore.
+func isInMemory(storage node.Storage) bool {
+	_, ok := storage.(interface{ InMemory() })
+	return ok
 }
 
 // A sharedStorage writes together with those of other members, as that of package persist does.

@@ -141,3 +141,6 @@ func (snapshotReader) Close() error { return nil }
 func NewSnapshotReader(data []byte) node.SnapshotReader {
 	return snapshotReader{bytes.NewReader(data)}
 }
+
+// InMemory marks the storage for the member's status.
+func (*storage) InMemory() {}

@@ -54,6 +54,15 @@ var timeoutsDelay = instrument{
 	"raftactor.timeouts.delay", "s", "Time that timeouts have not counted, for lack of CPU.",
 }
 
+var (
+	heapLive = instrument{
+		"raftactor.memory.live", "By", "The heap that the last garbage collection has kept.",
+	}
+	heapLimit = instrument{
+		"raftactor.memory.limit", "By", "The lower one of the container's limit and GOMEMLIMIT.",
+	}
+)
+
 var secondsBounds = metric.WithExplicitBucketBoundaries(
 	0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10)
 

@@ -2,13 +2,16 @@ package stats
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
 
+	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
+	"example.com/raftactor/internal/platform/heap"
 	"example.com/raftactor/internal/platform/locks"
 	"example.com/raftactor/node"
 )
@@ -134,15 +137,25 @@ func (r *Registry) removeLocked(m *metrics) {
 func (r *Registry) observeSystem(meter metric.Meter) (metric.Registration, error) {
 	unit, description := timeoutsDelay.options()
 	delay, err := meter.Float64ObservableCounter(timeoutsDelay.name, unit, description)
-	if err != nil {
+	unit, description = heapLive.options()
+	live, liveErr := meter.Int64ObservableGauge(heapLive.name, unit, description)
+	unit, description = heapLimit.options()
+	limit, limitErr := meter.Int64ObservableGauge(heapLimit.name, unit, description)
+	if err := errors.Join(err, liveErr, limitErr); err != nil {
 		return nil, err
 	}
 	return meter.RegisterCallback(func(_ context.Context, o metric.Observer) error {
+		usage := heap.Measure()
+		o.ObserveInt64(live, usage.LiveBytes)
+		if usage.LimitBytes > 0 {
+			source := attribute.String("source", string(usage.Source))
+			o.ObserveInt64(limit, usage.LimitBytes, metric.WithAttributes(source))
+		}
 		var longest time.Duration
 		for clock := range r.clocks.Range {
 			longest = max(longest, clock.(Clock).Withheld())
 		}
 		o.ObserveFloat64(delay, longest.Seconds())
 		return nil
-	}, delay)
+	}, delay, live, limit)
 }

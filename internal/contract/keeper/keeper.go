@@ -18,6 +18,8 @@ type Keeper interface {
 	OnEvent(event any)
 	// Problems returns further problems for a status. Any goroutine calls it.
 	Problems(*raftpb.Status) []*raftpb.Problem
+	// Notes returns further notes for a status. Any goroutine calls it.
+	Notes() []string
 	// DelaysFounding reports whether an empty founder still listens for an existing group. isEarly
 	// is true until the members of such a group have had the time to contact it.
 	DelaysFounding(isEarly bool) bool
@@ -52,6 +54,9 @@ type FitnessChanged struct {
 	// which is a stall of the disk, a freeze or an outage.
 	DoubtsProcess bool
 }
+
+// HadDisk reports to a member in memory that a peer remembers a disk at its address.
+type HadDisk struct{}
 
 // CaughtUp is the end of the problem CATCHING_UP.
 type CaughtUp struct{}

@@ -18,7 +18,8 @@ func IsLive(s *raftpb.Status) bool {
 	return !Has(s, raftpb.Problem_STOPPED, raftpb.Problem_STALLED)
 }
 
-// IsReady reports whether a member has no problem that keeps it from serving requests.
+// IsReady reports whether a member has no problem that keeps it from serving requests, or
+// an orchestrator from stopping the next one.
 func IsReady(s *raftpb.Status) bool {
 	return IsLive(s) && !slices.ContainsFunc(s.Problems, makesUnready)
 }
@@ -28,7 +29,7 @@ func makesUnready(p *raftpb.Problem) bool {
 	case raftpb.Problem_NO_LEADER, raftpb.Problem_MACHINE_STALLED, raftpb.Problem_MACHINE_BEHIND,
 		raftpb.Problem_STORAGE_STALLED, raftpb.Problem_CATCHING_UP, raftpb.Problem_AWAITING_VOTE,
 		raftpb.Problem_REMOVED, raftpb.Problem_SUPERSEDED, raftpb.Problem_INCARNATION_REJECTED,
-		raftpb.Problem_OVERLOADED, raftpb.Problem_REPLICATION_STALLED:
+		raftpb.Problem_OVERLOADED, raftpb.Problem_REPLICATION_STALLED, raftpb.Problem_DISK_MISSING:
 		return true
 	}
 	return isOutvoted(p)

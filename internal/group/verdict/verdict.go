@@ -203,7 +203,8 @@ func (g *Group) Verdict() Verdict {
 			"each other."
 	case raftstatus.HasFullDisk(g.Leader):
 		v.Reason = "Its leader refuses commands. " + fmt.Sprintf(makeRoom, fmt.Sprint(g.Leader.Id))
-	case !raftstatus.IsReady(g.Leader) && !(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
+	case !isReadyExceptFor(g.Leader, isMissingDisk) &&
+		!(isIdleOnStalledDisk(g.Leader) && g.hasSuccessor()):
 		v.Reason = fmt.Sprintf("Member %d leads, but serves no requests.", g.Leader.Id)
 	default:
 		v.Works, v.spare = true, max(tally.Spare(), 0) // a ready leader may be at a slow command
@@ -234,6 +235,10 @@ func (v Verdict) deletion() *Problem {
 	}
 	return nil
 }
+
+// isMissingDisk reports whether a problem is the one that keeps no member from serving requests,
+// although the member is not ready.
+func isMissingDisk(p *raft.Problem) bool { return p.Kind == raft.Problem_DISK_MISSING }
 
 // isIdleOnStalledDisk reports whether a leader is unready only because of the writes of other
 // groups. It serves reads, and hands over when a write of its own stalls.

@@ -22,6 +22,8 @@ func (i *item) flowKey() flowKey {
 		return flowKey{name: i.envelope.Group}
 	case i.claim != nil:
 		return flowKey{name: i.claim.group}
+	case i.disk != nil:
+		return flowKey{name: i.disk.group}
 	case i.message != nil:
 		name, isRaft := strings.CutPrefix(i.message.to, raftPrefix)
 		if isRaft {

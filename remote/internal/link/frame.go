@@ -29,6 +29,7 @@ const (
 	partMark
 	partEcho
 	partFragment
+	partDiskNotice
 )
 
 // encodePart appends a part to a frame or an envelope.

@@ -24,6 +24,8 @@ type member struct {
 	moved map[node.ID]string
 	// claimed has the systems that members have proven with a [claim]. Guarded by mu.
 	claimed map[node.ID]string
+	// disks has the addresses at which a member has had a disk. Guarded by mu.
+	disks map[string]bool
 }
 
 // movedMax limits the known addresses of members that are not in the configuration.
@@ -137,6 +139,7 @@ func (m *member) Configure(c node.Configuration) {
 	m.mu.Unlock()
 	m.t.usePeers(c, 1)
 	m.t.usePeers(before, -1)
+	m.announceDisk(before, c)
 }
 
 // Leave implements [node.Link].

@@ -1,0 +1,48 @@
+package heap
+
+import (
+	"io/fs"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// unlimitedBytes is below the number with which version 1 of control groups means no limit.
+const unlimitedBytes = 1 << 62
+
+// cgroupLimit returns the lowest memory limit of the process's control group and its parents, or
+// math.MaxInt64. It expects the groups at their usual place below root. A container may have its
+// own group mounted there, under a path of the host. The walk to the top finds that one, too.
+func cgroupLimit(root fs.FS) int64 {
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // only Linux has the file
+	lowest := int64(math.MaxInt64)
+	for line := range strings.Lines(string(groups)) {
+		fields := strings.SplitN(strings.TrimSpace(line), ":", 3) // number, controllers, path
+		switch {
+		case len(fields) < 3:
+		case fields[1] == "": // version 2
+			lowest = min(lowest, lowestAbove(root, "sys/fs/cgroup", fields[2], "memory.max"))
+		case slices.Contains(strings.Split(fields[1], ","), "memory"):
+			lowest = min(lowest,
+				lowestAbove(root, "sys/fs/cgroup/memory", fields[2], "memory.limit_in_bytes"))
+		}
+	}
+	return lowest
+}
+
+// lowestAbove returns the lowest limit in a file of a group and its parents, or math.MaxInt64.
+func lowestAbove(root fs.FS, mount, group, file string) int64 {
+	lowest := int64(math.MaxInt64)
+	for group = path.Join("/", group); ; group = path.Dir(group) {
+		text, _ := fs.ReadFile(root, path.Join(mount, group, file)) // it may be missing, or "max"
+		limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+		if err == nil && limit > 0 && limit < unlimitedBytes {
+			lowest = min(lowest, limit)
+		}
+		if group == "/" {
+			return lowest
+		}
+	}
+}

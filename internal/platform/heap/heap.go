@@ -1,0 +1,74 @@
+// Package heap compares the live heap of the process with its memory limit.
+//
+// All members of a group hold the same state, so a state that outgrows the limit ends them all at
+// about the same time, and again after each restart. An operator has to learn of that earlier.
+package heap
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"runtime/debug"
+	"runtime/metrics"
+)
+
+// A Source is the origin of a limit.
+type Source string
+
+// The sources of limits. The runtime's limit may also come from a call of the program.
+const (
+	Container Source = "container"
+	Runtime   Source = "GOMEMLIMIT"
+)
+
+// A Usage is one measurement.
+type Usage struct {
+	// LiveBytes is the heap that the last garbage collection has kept.
+	LiveBytes int64
+	// LimitBytes is the lower one of both limits, or zero if there is none.
+	LimitBytes int64
+	Source     Source
+}
+
+// Measure reads the limits anew, because a container may be resized while it runs.
+func Measure() Usage {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	return usageOf(int64(live[0].Value.Uint64()), ContainerLimit(), debug.SetMemoryLimit(-1))
+}
+
+// ContainerLimit returns the present limit of the process's control group, or math.MaxInt64.
+func ContainerLimit() int64 { return cgroupLimit(os.DirFS("/")) }
+
+func usageOf(live, container, runtime int64) Usage {
+	switch {
+	case container < runtime:
+		return Usage{live, container, Container}
+	case runtime < math.MaxInt64:
+		return Usage{live, runtime, Runtime}
+	}
+	return Usage{LiveBytes: live}
+}
+
+// Exceeds reports whether the live heap takes more than a percentage of what it may take. Go's
+// runtime knows nothing of a container's limit, and lets the heap double between two collections.
+// So the live heap may take only half of such a limit.
+func (u Usage) Exceeds(percent int64) bool {
+	room := u.LimitBytes
+	if u.Source == Container {
+		room /= 2
+	}
+	return room > 0 && u.LiveBytes > room/100*percent
+}
+
+// Warning describes a usage near the limit, with the remedy. It has no figure that changes with
+// each collection.
+func (u Usage) Warning() string {
+	if u.Source == Container {
+		return fmt.Sprintf("the heap may soon reach the container's memory limit of %d MiB, which "+
+			"ends this process: set GOMEMLIMIT to 80 %% of that limit, raise the limit, or shrink "+
+			"the state", u.LimitBytes>>20)
+	}
+	return fmt.Sprintf("the live heap is near or above the memory limit of %d MiB (GOMEMLIMIT): "+
+		"give all members more memory and raise the limit, or shrink the state", u.LimitBytes>>20)
+}

@@ -1,0 +1,61 @@
+package heap
+
+import (
+	"math"
+	"testing"
+	"testing/fstest"
+)
+
+const none = math.MaxInt64
+
+func TestTheLowestLimitOfTheControlGroupsCounts(t *testing.T) {
+	for name, c := range map[string]struct {
+		groups string
+		files  map[string]string
+		want   int64
+	}{
+		"a container": {"0::/\n", map[string]string{"memory.max": "512\n"}, 512},
+		"no limit":    {"0::/\n", map[string]string{"memory.max": "max\n"}, none},
+		"a slice of systemd": {"0::/a.slice/app.service\n", map[string]string{
+			"a.slice/memory.max": "256\n", "a.slice/app.service/memory.max": "512\n",
+		}, 256},
+		"version 1, under a path of the host": {
+			"5:cpu:/x\n4:memory:/docker/1\n0::/\n",
+			map[string]string{"memory/memory.limit_in_bytes": "512\n"},
+			512,
+		},
+		"version 1 without a limit": {
+			"4:memory:/\n",
+			map[string]string{"memory/memory.limit_in_bytes": "9223372036854771712\n"},
+			none,
+		},
+		"no control groups": {"", nil, none},
+	} {
+		root := fstest.MapFS{"proc/self/cgroup": {Data: []byte(c.groups)}}
+		for file, text := range c.files {
+			root["sys/fs/cgroup/"+file] = &fstest.MapFile{Data: []byte(text)}
+		}
+		if got := cgroupLimit(root); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestAHeapWithoutTheRuntimesLimitNeedsRoomToDouble(t *testing.T) {
+	for name, c := range map[string]struct {
+		live, container, runtime int64
+		want                     bool
+	}{
+		"no limit":                    {1 << 40, none, none, false},
+		"below the runtime's":         {600, 1000, 800, false},
+		"near the runtime's":          {700, 1000, 800, true},
+		"equal limits":                {700, 1000, 1000, false},
+		"below half of a container's": {300, 1000, none, false},
+		"near half of a container's":  {450, 1000, none, true},
+		"a container that has shrunk": {450, 1000, 1600, true},
+	} {
+		if got := usageOf(c.live, c.container, c.runtime).Exceeds(80); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
