@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -47,6 +48,7 @@ type patient struct {
 
 // newPatients starts the three founders of a group.
 func newPatients(t *testing.T) (all []*patient) {
+	debug.SetMemoryLimit(1 << 40) // without a limit, its metric is missing
 	certs, founders := certificates(t, "kv1", "kv2", "kv3"), ""
 	for id := range 3 {
 		founders += fmt.Sprintf("%d=%s,", id+1, localAddress(t))

@@ -176,3 +176,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftDiskFull"}', value: 1}
           - {labels: '{alertname="RaftDiskNearlyFull", instance="other"}', value: 1}
+
+  - name: the heap has less room below a container's limit than below GOMEMLIMIT
+    interval: 10s
+    input_series:
+      - {series: 'raftactor_memory_live_bytes{instance="near"}', values: 85x30}
+      - {series: 'raftactor_memory_limit_bytes{instance="near", source="GOMEMLIMIT"}', values: 100x30}
+      - {series: 'raftactor_memory_live_bytes{instance="ample"}', values: 50x30}
+      - {series: 'raftactor_memory_limit_bytes{instance="ample", source="GOMEMLIMIT"}', values: 100x30}
+      - {series: 'raftactor_memory_live_bytes{instance="doubling"}', values: 50x30}
+      - {series: 'raftactor_memory_limit_bytes{instance="doubling", source="container"}', values: 100x30}
+      - {series: 'raftactor_memory_live_bytes{instance="unlimited"}', values: 500x30}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="RaftMemoryNearlyFull", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="near"}', value: 1}, {labels: '{instance="doubling"}', value: 1}]
