@@ -12,8 +12,8 @@ import (
 // backupTimeLayout names the backups of --keep, so that their order is that of their times.
 const backupTimeLayout = "2006-01-02T150405Z"
 
-// backUpInTurn adds a backup of all groups to a directory, and deletes the older ones beyond --keep.
-// A failed backup displaces only other failed ones.
+// backUpInTurn adds a backup of all groups to a directory, and deletes the older ones beyond
+// --keep. A failed backup displaces only other failed ones.
 func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
 	if err := os.MkdirAll(c.File, 0o700); err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 
 // A command for all groups follows the addresses that members advertise. From where raftctl runs,
 // such an address may lead to another cluster, whose groups the command must leave alone. So a
-// process outside of --at counts only if it has one of the groups that were found, with the same id.
+// process outside of --at counts only if it has one of the groups that were found, by its id.
 
 var errStranger = errors.New("it shares no group with the processes in --at, and may belong to " +
 	"another cluster")

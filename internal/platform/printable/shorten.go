@@ -10,5 +10,5 @@ func Shorten(text string, bytesMax int) string {
 		return text
 	}
 	half := (bytesMax - len(gap)) / 2
-	return strings.ToValidUTF8(text[:half], "") + gap + strings.ToValidUTF8(text[len(text)-half:], "")
+	return strings.ToValidUTF8(text[:half]+gap+text[len(text)-half:], "")
 }
