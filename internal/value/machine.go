@@ -23,6 +23,8 @@ type Machine struct {
 	ring   *feed.Ring // for subscribers
 	// restoring is the last entry of the latest snapshot to restore. Owned by the applier.
 	restoring extension.Position
+	// isHalfRestored: Restore has given up the old state, and then failed. Owned by the applier.
+	isHalfRestored bool
 	// history is nil until the member has started its applier.
 	history atomic.Pointer[extension.History]
 	// lastCommand is the index of the last command that was applied since the start or a restore.
@@ -64,7 +66,13 @@ func (m *Machine) loadOrigin() codec.Origin { return codec.Origin(m.origin.Load(
 // NewMachine is the newMachine function of a value. The member calls it when it restores a snapshot
 // or applies the log again. The value's readers keep using m, so it returns m in a new wrapper.
 // Apply resets the state when an index repeats.
-func (m *Machine) NewMachine() raft.Machine { return &struct{ *Machine }{m} }
+func (m *Machine) NewMachine() raft.Machine {
+	if m.isHalfRestored {
+		m.isHalfRestored = false
+		m.replace(m.cfg.Program.NewState(), codec.OriginUnknown, extension.Position{})
+	}
+	return &struct{ *Machine }{m}
+}
 
 // close frees what the machine keeps for readers.
 func (m *Machine) close() {

@@ -56,17 +56,38 @@ func (v verifiedView) WriteTo(w io.Writer) (int64, error) {
 	return v.image.WriteTo(w)
 }
 
-// Restore implements [raft.Machine].
+func (m *Machine) decodeSnapshot(r io.Reader, into any) (codec.Origin, error) {
+	origin, err := m.encoding.decodeState(r, into, stored)
+	if errors.Is(err, codec.ErrUnknownField) {
+		err = fmt.Errorf("%w: %w", extension.ErrOtherProgram, err)
+	}
+	return origin, err
+}
+
+// Restore implements [raft.Machine]. Local reads go on with the old state meanwhile. Until the
+// first of them, each read waits for the applier anyway, so the old state is given up at once. A
+// member that starts and then gets a snapshot thus needs the memory of only one state.
 func (m *Machine) Restore(r io.Reader) error {
 	restored := m.cfg.Program.NewState()
-	origin, err := m.encoding.decodeState(r, restored, stored)
-	if errors.Is(err, codec.ErrUnknownField) {
-		return fmt.Errorf("%w: %w", extension.ErrOtherProgram, err)
-	} else if err != nil {
+	if m.localIndex.Load() != 0 {
+		origin, err := m.decodeSnapshot(r, restored)
+		if err == nil {
+			m.replace(restored, origin, m.restoring)
+		}
 		return err
 	}
-	m.replace(restored, origin, m.restoring)
-	return nil
+	m.shared.drop()
+	m.isHalfRestored = true
+	return m.state.Refill(restored, func() error {
+		origin, err := m.decodeSnapshot(r, restored)
+		if err == nil {
+			m.origin.Store(uint32(origin))
+			m.lastCommand, m.isHalfRestored = 0, false
+			m.isFilled.Store(true)
+			m.ring.Skip(m.restoring)
+		}
+		return err
+	})
 }
 
 // HasOwnCodec implements [extension.Encoder].

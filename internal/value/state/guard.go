@@ -86,6 +86,19 @@ func (g *Guard) Replace(state any, then func()) {
 	g.scheduleSweep()
 }
 
+// Refill is like [Guard.Replace] with a state that fill has yet to fill. It gives up the old state
+// first, so that the two need no memory together. Readers wait meanwhile. After an error of fill,
+// no reader sees the state any more.
+func (g *Guard) Refill(state any, fill func() error) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.state, g.failure = state, errInterrupted
+	g.sweeps.isForced = true
+	g.scheduleSweep()
+	g.failure = fill()
+	return g.failure
+}
+
 // Freeze calls capture, which may freeze the Maps of the state. It first passes each to attach, so
 // that the Map can tell the writer from readers.
 func (g *Guard) Freeze(capture func(state any, attach func(codec.Collection))) error {
