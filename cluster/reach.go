@@ -154,7 +154,8 @@ func holdsForAny(addresses []string, test func(string) bool) bool {
 }
 
 func (r *reach) problems() (problems []string) {
-	const remedy = "check the host in its remote.Configure, and the firewall"
+	const remedy = "check the host in its remote.Configure, that all processes have " +
+		"compatible versions of protoactor-go (see docs/operating/upgrading.md), and the firewall"
 	if r.isCutOff() {
 		return []string{fmt.Sprintf("remoting does not reach this process at %s, so it gets no "+
 			"shards and no replies: %s", r.router.system.Address(), remedy)}

@@ -122,7 +122,7 @@ func (p *partitions) askLeader(
 		return report, fmt.Errorf("its leader at %s runs raftactor %s, which lacks this command: "+
 			"upgrade or drain that process", g.Leader.Address, release)
 	}
-	reply, err := group.GrainsAt(ctx, p.system, g.Leader.Address, request)
+	reply, err := group.GrainsAt(ctx, p.system, g.routes.To(g.Leader.Address), request)
 	if err == nil {
 		err = json.Unmarshal(reply.Report, &report)
 	}

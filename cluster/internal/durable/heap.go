@@ -33,18 +33,31 @@ type MemoryLimits struct {
 
 // LimitMemory returns the limits of this process. option is a hard limit of the program, or zero.
 func LimitMemory(option int64) MemoryLimits {
-	setRuntimeLimit()
-	return limitsOf(systemMemoryLimit(), debug.SetMemoryLimit(-1), option)
+	system := systemMemoryLimit()
+	setRuntimeLimit(system)
+	return limitsOf(system, debug.SetMemoryLimit(-1), option)
 }
 
+// ownLimit is the runtime's limit as this package has left it, or zero once the program has chosen.
+var ownLimit = struct {
+	sync.Mutex
+	bytes int64
+}{bytes: math.MaxInt64}
+
 // setRuntimeLimit passes the limit of the operating system to Go's runtime, which knows nothing of
-// it. A choice of the program stays, whether it comes earlier or later, and even if it is "off".
-var setRuntimeLimit = sync.OnceFunc(func() {
-	isChosen := os.Getenv("GOMEMLIMIT") != "" || debug.SetMemoryLimit(-1) < math.MaxInt64
-	if system := systemMemoryLimit(); !isChosen && system < math.MaxInt64 {
-		debug.SetMemoryLimit(system / 100 * softLimitPercent)
+// it, also after a container was resized. A choice of the program stays, whether it comes earlier
+// or later, and even if it is "off".
+func setRuntimeLimit(system int64) {
+	ownLimit.Lock()
+	defer ownLimit.Unlock()
+	if os.Getenv("GOMEMLIMIT") != "" || debug.SetMemoryLimit(-1) != ownLimit.bytes {
+		ownLimit.bytes = 0
 	}
-})
+	if ownLimit.bytes != 0 && system < math.MaxInt64 {
+		ownLimit.bytes = system / 100 * softLimitPercent
+		debug.SetMemoryLimit(ownLimit.bytes)
+	}
+}
 
 // limitsOf combines an option with the limits of the system and the runtime, for which
 // math.MaxInt64 means none.

@@ -2,7 +2,6 @@ package durable
 
 import (
 	"math"
-	"sync"
 	"syscall"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -12,9 +11,9 @@ import (
 // stacks of threads.
 const unusedDataBytes = 256 << 20
 
-// systemMemoryLimit returns the lowest limit of the process and its control group, as they were at
-// the first call, or math.MaxInt64.
-var systemMemoryLimit = sync.OnceValue(func() int64 {
+// systemMemoryLimit returns the lowest present limit of the process and its control group, or
+// math.MaxInt64. Tests replace it.
+var systemMemoryLimit = func() int64 {
 	lowest := uint64(math.MaxInt64)
 	if limit, err := memlimit.FromCgroup(); err == nil && limit > 0 {
 		lowest = min(lowest, limit)
@@ -24,4 +23,4 @@ var systemMemoryLimit = sync.OnceValue(func() int64 {
 		lowest = min(lowest, data.Cur-min(unusedDataBytes, data.Cur/2))
 	}
 	return int64(lowest)
-})
+}

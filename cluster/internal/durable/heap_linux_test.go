@@ -47,6 +47,11 @@ func TestTheRuntimeKeepsTheLimitOfTheProgram(t *testing.T) {
 	if got, want := LimitMemory(0).Soft, wants[os.Getenv("GOMEMLIMIT")]; got != want {
 		t.Errorf("got the limit %d, want %d", got, want)
 	}
+	systemMemoryLimit = func() int64 { return 20_000_000_000 }
+	wants[""] *= 2
+	if got, want := LimitMemory(0).Soft, wants[os.Getenv("GOMEMLIMIT")]; got != want {
+		t.Errorf("got the limit %d in a resized container, want %d", got, want)
+	}
 	debug.SetMemoryLimit(unlimited)
 	if got := LimitMemory(0).Soft; got != 0 {
 		t.Errorf("got the limit %d after the program has removed it", got)
