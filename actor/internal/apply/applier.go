@@ -45,6 +45,8 @@ type Config struct {
 	Skips *Skips
 	// IsLeader reports whether the member leads. Written by the raft actor.
 	IsLeader *atomic.Bool
+	// IsHalted reports whether the member has failed or begun to stop. Written by the raft actor.
+	IsHalted *atomic.Bool
 	// IsOutvoted reports whether a majority has another state. Written by the raft actor.
 	IsOutvoted *atomic.Bool
 	// IsSnapshotAwaited reports whether a request waits for a snapshot. Written by the raft actor.
@@ -151,10 +153,16 @@ func (a *applier) Receive(ctx actor.Context) {
 	a.Stats.Sessions.Store(int64(a.sessions.Len()))
 }
 
+// errStopped ends a run of commands whose callers the member has rejected already.
+var errStopped = errors.New("raft: the member has stopped")
+
 // check fails the member after an error.
 func (a *applier) check(err error) {
-	if err != nil {
-		a.hasFailed = true
+	if err == nil {
+		return
+	}
+	a.hasFailed = true
+	if err != errStopped {
 		process.Fail(a.ctx, a.Member, err)
 	}
 }

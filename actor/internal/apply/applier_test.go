@@ -30,6 +30,7 @@ func newApplier() *applier {
 	a := New(Config{
 		Hub: new(subscribe.Hub), Stats: new(stats.Member), UnappliedBytesMax: 1 << 20,
 		ChecksumEntries: 4096, IsOutvoted: new(atomic.Bool), IsLeader: new(atomic.Bool),
+		IsHalted: new(atomic.Bool),
 	}).(*applier)
 	a.machine = acceptingMachine{}
 	return a

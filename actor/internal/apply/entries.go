@@ -79,6 +79,9 @@ func (a *applier) apply(entries []node.Entry) error {
 
 func (a *applier) applyEach(entries []node.Entry) (err error) {
 	for i := range entries {
+		if a.IsHalted.Load() {
+			return errStopped
+		}
 		var s step
 		if err = a.prepare(&entries[i], &s); err != nil {
 			return err

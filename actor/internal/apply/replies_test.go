@@ -75,7 +75,7 @@ func TestTheApplierAnswersEachRequestOnce(t *testing.T) {
 		a := &applier{
 			Config: Config{
 				System: system, Stats: &stats.Member{}, Hub: &subscribe.Hub{},
-				UnappliedBytesMax: 1 << 30, IsOutvoted: new(atomic.Bool),
+				UnappliedBytesMax: 1 << 30, IsOutvoted: new(atomic.Bool), IsHalted: new(atomic.Bool),
 				IsLeader: new(atomic.Bool),
 			},
 			results: blockChecksum{entries: 1 << 20},

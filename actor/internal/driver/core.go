@@ -36,6 +36,8 @@ type core struct {
 	stopped bool
 	// isOutvoted: a majority of the voters has another state (outvoted.go). Any goroutine reads it.
 	isOutvoted atomic.Bool
+	// isHalted: the member has failed or begun to stop. The applier reads it.
+	isHalted atomic.Bool
 
 	// events and logger outlive the raft actor, because they report how it ended.
 	events   *async.Queue[any]

@@ -69,7 +69,7 @@ func (f *applierFeed) start(children *children, newMachine func() machine.Machin
 				return criticalChildProps(f.cfg, owner, producer)
 			},
 			IsSnapshotAwaited: &f.isSnapshotAwaited, FinishedCount: &f.finishedCount,
-			IsOutvoted: &f.isOutvoted, OnApplied: f.witness(),
+			IsOutvoted: &f.isOutvoted, IsHalted: &f.isHalted, OnApplied: f.witness(),
 			History: machineHistory{f.history, f.hub},
 		})
 	}, actor.WithDispatcher(f.runner))

@@ -156,6 +156,7 @@ func (r *raftActor) stop() {
 
 // halt ends the member's status, and passes the last one to the keeper.
 func (r *raftActor) halt() {
+	r.isHalted.Store(true)
 	r.endRunning()
 	last := r.publishedStatus.ownStatus()
 	r.publishedStatus.stop()
