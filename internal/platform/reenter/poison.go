@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -44,15 +45,17 @@ type poisoning struct {
 	process *actor.ActorProcess
 	// self gets the actor's answer to the pill, and its Terminated, both in the actor's turns.
 	self *actor.PID
-	// drained are the instances that have reached the pill. The actor's turns own it.
-	drained []*Instance
+	// instances are the one at the start, and those that have reached the pill. The actor's turns own
+	// it from then on.
+	instances []*Instance
 	// terminated gets the number of callbacks that have not run.
 	terminated chan int
 }
 
 func (p *poisoning) run() error {
-	if i := p.all.get(p.process); i != nil {
+	if i := p.all.get(p.process); i != nil && i.life.Err() == nil {
 		i.unsubscribe()
+		p.instances = append(p.instances, i)
 	}
 	var remove func()
 	p.self, remove = async.Callback(p.receive).Register(p.all.system, "poison")
@@ -90,7 +93,7 @@ func (p *poisoning) receive(message any, _ *actor.PID) {
 		}
 	case *actor.Terminated:
 		lost := 0
-		for _, i := range p.drained {
+		for _, i := range p.instances {
 			lost += i.pending
 		}
 		p.terminated <- lost
@@ -104,7 +107,10 @@ func (p *poisoning) drain() {
 		p.process.Stop(p.pid)
 		return
 	}
-	p.drained, i.isDraining = append(p.drained, i), true
+	i.isDraining = true
+	if !slices.Contains(p.instances, i) {
+		p.instances = append(p.instances, i)
+	}
 	context.AfterFunc(i.life, p.sendPill) // to the next instance, after a restart
 	i.unsubscribe()
 	i.stopIfDrained()

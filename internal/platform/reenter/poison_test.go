@@ -152,6 +152,22 @@ func TestPoisonStopsAnActorWhoseCallbackPanics(t *testing.T) {
 	}
 }
 
+func TestPoisonReportsTheCallbacksThatAnEarlierMessageHasCost(t *testing.T) {
+	bubbletest.Run(t, func(t *testing.T) {
+		a := newSubject(t, actor.DefaultSupervisorStrategy())
+		a.do(func(ctx actor.Context) { a.askLater(ctx, "callback", nil) })
+		a.do(func(actor.Context) {
+			time.Sleep(10 * time.Millisecond)
+			panic("on purpose")
+		})
+		time.Sleep(time.Millisecond)
+		if err := a.poison(t, time.Minute); err == nil {
+			t.Error("got no error, and the callback has not run")
+		}
+		a.expect(t)
+	})
+}
+
 func TestPoisonRefusesWhatItCannotStop(t *testing.T) {
 	bubbletest.Run(t, func(t *testing.T) {
 		system := newSilentSystem(t)
