@@ -82,10 +82,7 @@ func (s orderedSender) Progress() askqueue.Progress {
 	f := &s.client.proposals
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	p := askqueue.Progress{
-		Applied: f.applied, IsRejected: f.obstacle != nil,
-		Stalled: time.Duration(s.client.worker.clock.Ticks()-f.progressAt) * clientTick,
-	}
+	p := askqueue.Progress{Applied: f.applied, Stalled: f.stalled(), IsRejected: f.obstacle != nil}
 	for o := f.oldest; o != nil; o = o.newer {
 		// Results count before the worker has handled them, because a callback may be the caller.
 		if !o.hasReply.Load() && !o.hasEnded.Load() {

@@ -195,7 +195,8 @@ func (f *inflightRequests) resolve(o *clientRequest) {
 		f.advancedAt.Store(f.progressAt)
 	}
 	if o.depth > 0 {
-		f.pace.record(time.Duration(f.progressAt-o.time.Load())*clientTick, int(o.depth))
+		f.pace.record(time.Duration(o.time.Load())*clientTick,
+			time.Duration(f.progressAt)*clientTick, int(o.depth))
 	}
 }
 

@@ -29,10 +29,11 @@ func doChore(done *int, c chore) (int, error) {
 
 // A choreGroup has three members, of which the first leads, and a client. One of them is the sender.
 type choreGroup struct {
-	t       *testing.T
-	sender  *choreValue
-	system  *actor.ActorSystem
-	witness *choreValue
+	t              *testing.T
+	sender         *choreValue
+	system         *actor.ActorSystem
+	witness        *choreValue
+	witnessProcess *simtest.Process
 }
 
 func withChores(t *testing.T, test func(*testing.T, choreGroup)) {
@@ -52,7 +53,9 @@ func withChores(t *testing.T, test func(*testing.T, choreGroup)) {
 					raftactor.Options{Insecure: true}, doChore))
 				must(t, values[0].Read(patient(t), func(*int) {}))
 				must(t, values[0].TransferLeadership(patient(t), 1))
-				test(t, choreGroup{t, values[position], processes[position].System, values[2]})
+				test(t, choreGroup{
+					t, values[position], processes[position].System, values[2], processes[2],
+				})
 			})
 		})
 	}
@@ -92,13 +95,8 @@ func TestABurstThatOutlastsItsTimeoutHasOnlyKnownOutcomes(t *testing.T) {
 			withChores(t, func(t *testing.T, g choreGroup) {
 				_, err := g.sender.Submit(patient(t), 0).Result() // a quick one is no measure
 				must(t, err)
-				p, start, got := newProbe(g.system), time.Now(), outcomes{}
-				p.do(func(ctx actor.Context) {
-					for range count {
-						g.sender.Ask(ctx, each, got.add)
-					}
-				})
-				must(t, raftactor.Poison(patient(t), g.system, p.pid))
+				start := time.Now()
+				got := g.ask(count, each)()
 				took, fitting := time.Since(start), int(5*time.Second/each)
 				if got.others > 0 || got.applied < fitting*85/100 || took > 5100*time.Millisecond {
 					t.Errorf("got %+v after %v, and %d commands fit into 5 s", got, took, fitting)
@@ -112,13 +110,7 @@ func TestABurstThatOutlastsItsTimeoutHasOnlyKnownOutcomes(t *testing.T) {
 func TestABurstWithinItsTimeoutSucceeds(t *testing.T) {
 	withChores(t, func(t *testing.T, g choreGroup) {
 		const count = 450
-		p, got := newProbe(g.system), outcomes{}
-		p.do(func(ctx actor.Context) {
-			for range count {
-				g.sender.Ask(ctx, 10*time.Millisecond, got.add)
-			}
-		})
-		if must(t, raftactor.Poison(patient(t), g.system, p.pid)); got.applied != count {
+		if got := g.ask(count, 10*time.Millisecond)(); got.applied != count {
 			t.Errorf("got %+v, want %d applied", got, count)
 		}
 		g.expectDone(count)
@@ -213,16 +205,93 @@ func TestAShutdownWithoutEnoughTimeNamesWhatItHasGivenUp(t *testing.T) {
 
 func TestCloseKeepsTheTimeoutOfACommandThatACallerAwaits(t *testing.T) {
 	withChores(t, func(t *testing.T, g choreGroup) {
-		p, start, got := newProbe(g.system), time.Now(), outcomes{}
-		p.do(func(ctx actor.Context) {
-			for range 400 {
-				g.sender.Ask(ctx, 20*time.Millisecond, got.add)
-			}
-		})
+		start, await := time.Now(), g.ask(400, 20*time.Millisecond)
 		must(t, g.sender.Close(patient(t)))
-		must(t, raftactor.Poison(patient(t), g.system, p.pid))
+		got := await()
 		if took := time.Since(start); got.others > 0 || got.overloaded == 0 || took > 6*time.Second {
 			t.Errorf("got %+v after %v, want known outcomes after 5 s", got, took)
 		}
+	})
+}
+
+// The member does not await the result of the command that is running when the time is up.
+func TestACloseThatGivesUpKeepsTheResultsSoFar(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		p, applied := w.Process(), 0
+		v, err := raftactor.Open(p.System, "chores", p.Options, func(done *int, c chore) (int, error) {
+			defer func() { applied++ }()
+			return doChore(done, c)
+		})
+		must(t, err)
+		var proposals []*raftactor.Proposal[int]
+		for range 500 {
+			proposals = append(proposals, v.Submit(t.Context(), 7*time.Millisecond))
+		}
+		time.Sleep(time.Second) // all are in flight
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		must(t, v.Close(ctx))
+		var got outcomes
+		for _, p := range proposals {
+			got.add(p.Result())
+		}
+		if got.applied < applied-1 || got.others == 0 {
+			t.Errorf("got %+v, want %d applied, and some that are given up", got, applied)
+		}
+	})
+}
+
+// ask has an actor send commands, and returns a function that awaits their outcomes.
+func (g choreGroup) ask(count int, each chore) (await func() outcomes) {
+	p, got := newProbe(g.system), outcomes{}
+	p.do(func(ctx actor.Context) {
+		for range count {
+			g.sender.Ask(ctx, each, got.add)
+		}
+	})
+	return func() outcomes {
+		must(g.t, raftactor.Poison(patient(g.t), g.system, p.pid))
+		return got
+	}
+}
+
+func TestTheBurstsOfSeveralSendersHaveOnlyKnownOutcomes(t *testing.T) {
+	for _, pause := range []time.Duration{0, time.Second} {
+		withChores(t, func(t *testing.T, g choreGroup) {
+			other := choreGroup{t: t, sender: g.witness, system: g.witnessProcess.System}
+			first := g.ask(600, 10*time.Millisecond)
+			time.Sleep(pause)
+			second := other.ask(600, 10*time.Millisecond)
+			if a, b := first(), second(); a.others+b.others > 0 || a.applied+b.applied < 350 {
+				t.Errorf("%v apart: got %+v and %+v, and 500 commands fit", pause, a, b)
+			}
+		})
+	}
+}
+
+func TestASingleDelayRejectsNoCommand(t *testing.T) {
+	withChores(t, func(t *testing.T, g choreGroup) {
+		slow := g.witness.Submit(patient(t), 3500*time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
+		if got := g.ask(500, 0)(); got.applied != 500 {
+			t.Errorf("got %+v, want 500 applied", got)
+		}
+		_, err := slow.Result()
+		must(t, err)
+	})
+}
+
+func TestADeadlineWithoutTimeToMeasureHoldsNoCommandBack(t *testing.T) {
+	simtest.Run(t, func(t *testing.T, w *simtest.World) {
+		g := newListGroup(t, w, nil)
+		propose(t, g.values[3], numbered{})
+		g.processes[3].SetLink(simtest.Link{Delay: 150 * time.Millisecond})
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		var all []*listProposal
+		for range 100 {
+			all = append(all, g.values[3].Submit(ctx, numbered{}))
+		}
+		awaitAll(t, all)
 	})
 }

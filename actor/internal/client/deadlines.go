@@ -1,0 +1,96 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"example.com/raftactor/internal/contract/askqueue"
+	"example.com/raftactor/raftpb"
+)
+
+// progressTime is the time after a result for which the group counts as working.
+const progressTime = time.Second
+
+var errTooLate = fmt.Errorf("%w: commands arrive faster than the group commits them: wait for "+
+	"earlier results", raftpb.ErrOverloaded)
+
+// judge applies the pace to the first ordered command in the queue. It is called with mu held, as
+// are the three methods below.
+func (f *inflightRequests) judge(o *clientRequest) verdict {
+	if o.to != nil { // the outcome may be unknown already
+		return sendNow
+	}
+	ahead, waited := f.sentCount(), o.waited()
+	if ahead < backlogMin && waited < longWait {
+		return sendNow
+	}
+	deadline, hasDeadline := o.limit().Deadline()
+	closing := askqueue.Of(f.client).Closing()
+	if closing != nil && (!hasDeadline || closing.Deadline.Before(deadline)) {
+		// A closing client ends the command, and counts it.
+		waited = min(waited, time.Since(closing.Began))
+		return min(f.pace.judge(ahead, f.stalled(), waited, time.Until(closing.Deadline)), holdBack)
+	}
+	if !hasDeadline {
+		return sendNow
+	}
+	v := f.pace.judge(ahead, f.stalled(), waited, time.Until(deadline))
+	switch {
+	case v == sendNow || f.hasProgress():
+		return v
+	case ahead < backlogMin: // an outage is no overload, and has an error of its own
+		return sendNow
+	}
+	return holdBack
+}
+
+// sentCount returns the number of requests that await a reply.
+func (f *inflightRequests) sentCount() int {
+	return f.unresolved - len(f.queue.ordered) - len(f.queue.unordered)
+}
+
+// stalled returns the time for which the requests in flight have seen no result.
+func (f *inflightRequests) stalled() time.Duration {
+	return time.Duration(f.client.worker.clock.Ticks()-f.progressAt) * clientTick
+}
+
+func (f *inflightRequests) hasProgress() bool { return f.hasResult && f.stalled() <= progressTime }
+
+// recordOpening records the latency of the request that has opened a session.
+func (f *inflightRequests) recordOpening(latency time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.pace.alone, f.pace.commit = latency, latency
+}
+
+// nextTooLate returns the command whose turn it is, if that is too late, and otherwise nil.
+func (f *inflightRequests) nextTooLate() *clientRequest {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if q := f.queue.ordered; len(q) > 0 && f.judge(q[0]) == tooLate {
+		return q[0]
+	}
+	return nil
+}
+
+// explainExpiry names the overload in the error of a command that has timed out before its turn.
+func (f *inflightRequests) explainExpiry(o *clientRequest, err error) error {
+	if !o.isOrdered || !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	isAdmitted := o.id.Sequence != 0
+	if (!isAdmitted || o.isQueued && o.to == nil) && o.waited() >= longWait && f.hasProgress() {
+		return fmt.Errorf("%w: %w", err, errTooLate)
+	}
+	return err
+}
+
+// waited returns the time since the last attempt. Before the first one of an ordered command, it is
+// the time since the client has accepted that.
+func (o *clientRequest) waited() time.Duration {
+	return time.Duration(o.inflight.client.worker.clock.Ticks()-o.time.Load()) * clientTick
+}
