@@ -31,8 +31,8 @@ func AuthorizeByRole(from Identity, r Request) error {
 		proto.MessageName(r.Message).Name(), from.Cluster)
 }
 
-// withoutStamps lets the program's Authorize see the commands of a value as encoding/json writes
-// them. The log needs the white space that the codec adds, so the request itself keeps it.
+// withoutStamps lets the program's Authorize see the commands of a value without the white space
+// after their JSON. The log needs that, so the request itself keeps it.
 func withoutStamps(
 	system *actor.ActorSystem, authorize func(Identity, Request) error,
 ) func(Identity, Request) error {

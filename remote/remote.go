@@ -241,7 +241,7 @@ func (r *Remote) start(
 		go s.accept()
 	}
 	s.logger.Info("started", "address", address, "listen", s.listenAddress(),
-		"system", r.cfg.System, "cluster", r.cfg.ClusterID, "insecure", r.cfg.Insecure)
+		"identity", r.cfg.System, "cluster", r.cfg.ClusterID, "insecure", r.cfg.Insecure)
 	if s.loopbackNote != "" {
 		s.logger.Warn(s.loopbackNote)
 	}
