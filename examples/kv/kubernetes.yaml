@@ -1,14 +1,8 @@
-# Three members of the key-value store, for Kubernetes 1.30 or later. In the repository's root:
+# Three members of the key-value store, for Kubernetes 1.30 or later. docs/operating/kubernetes.md
+# shows how to install and operate them.
 #
-#   docker build -f examples/kv/Dockerfile -t kv:1 .
-#   go run ./cmd/raftctl certs /tmp/kv-certs kv-1.kv kv-2.kv kv-3.kv
-#   kubectl create secret generic kv-certs --from-file=/tmp/kv-certs
-#   kubectl apply -f examples/kv/kubernetes.yaml
-#
-# The nodes must be able to get the image. The certificates are for a first try. Other pods reach
-# the store at http://kv-http/kv/KEY, the status page at /raft/, and the metrics at /metrics.
-#
-#   kubectl exec kv-1 -- raftctl status --at kv-1.kv:7001 --group kv --wait --timeout 5m
+# Other pods reach the store at http://kv-http/kv/KEY, the status page at /raft/, and the metrics
+# at /metrics.
 
 # The members find each other by the names kv-1.kv, kv-2.kv and kv-3.kv.
 apiVersion: v1
@@ -54,8 +48,7 @@ metadata:
   name: kv
 spec:
   serviceName: kv
-  # Further pods join: add their certificates first. Before you scale down, remove their members
-  # with "raftctl members remove", and afterwards delete their volumes.
+  # Further pods join by themselves. To scale down, follow the manual, which removes their members.
   replicas: 3
   # The number of a pod is the ID of its member, and IDs start at 1.
   ordinals:
@@ -122,6 +115,9 @@ spec:
               value: "true"
             - name: RAFTACTOR_TLS
               value: /certs/$(POD_NAME).kv
+            # For "kubectl exec POD -- raftctl ...".
+            - name: RAFTCTL_AT
+              value: $(POD_NAME).kv:7001
             # Below the memory limit, so that Go collects garbage before the kernel ends the pod.
             - name: GOMEMLIMIT
               value: 400MiB

@@ -1,0 +1,79 @@
+# Backs the store up every night, keeps the last seven backups on a volume, and uploads them with
+# rclone. See docs/operating/kubernetes.md.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: kv-backups
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests:
+      # Seven backups, the next one, and two that have failed.
+      storage: 2Gi
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: kv-backup
+spec:
+  schedule: "0 3 * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      # A run that hangs would prevent all later ones.
+      activeDeadlineSeconds: 3600
+      template:
+        spec:
+          # Only the failed container is repeated, so a failed upload displaces no backup.
+          restartPolicy: OnFailure
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532
+            runAsGroup: 65532
+            fsGroup: 65532
+            seccompProfile:
+              type: RuntimeDefault
+          initContainers:
+            - name: backup
+              image: kv:1
+              command: [raftctl, backup, --all, /backups/kv, --keep, "7"]
+              env:
+                - {name: RAFTCTL_AT, value: "kv-1.kv:7001,kv-2.kv:7001,kv-3.kv:7001"}
+                - {name: RAFTACTOR_TLS, value: /certs/admin}
+              volumeMounts:
+                - {name: backups, mountPath: /backups}
+                - {name: certs, mountPath: /certs}
+              resources:
+                requests: {cpu: 100m, memory: 128Mi}
+                limits: {memory: 512Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
+          containers:
+            # After the loss of the volume, "rclone sync" would delete the uploaded backups, too.
+            - name: upload
+              image: rclone/rclone:1
+              command: [rclone, copy, /backups/kv, "offsite:kv", --exclude, "*.incomplete-*/**"]
+              env:
+                - {name: RCLONE_CONFIG, value: /etc/rclone/rclone.conf}
+              volumeMounts:
+                - {name: backups, mountPath: /backups}
+                - {name: rclone, mountPath: /etc/rclone}
+              resources:
+                requests: {cpu: 100m, memory: 128Mi}
+                limits: {memory: 512Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
+          volumes:
+            - name: backups
+              persistentVolumeClaim: {claimName: kv-backups}
+            - name: certs
+              secret: {secretName: kv-certs}
+            - name: rclone
+              secret: {secretName: kv-rclone}
