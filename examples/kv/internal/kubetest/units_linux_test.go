@@ -1,0 +1,52 @@
+package kubetest
+
+import (
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestSystemdAcceptsTheUnits(t *testing.T) {
+	needPrograms(t, "systemd-analyze")
+	units := map[string]string{
+		"app.service":        blocks(t, "membership.md", "test")["unit"],
+		"app-backup.service": read(t, example+"/systemd/app-backup.service"),
+		"app-backup.timer":   read(t, example+"/systemd/app-backup.timer"),
+	}
+	if complaints := verify(t, units); complaints != "" {
+		t.Errorf("systemd-analyze verify:\n%s", complaints)
+	}
+	for name, text := range units {
+		planted := maps.Clone(units)
+		planted[name] = strings.Replace(text, "[Unit]", "[Unit]\nMistake=1", 1)
+		if got := verify(t, planted); !strings.Contains(got, "Mistake") {
+			t.Errorf("%s: got %q, want a complaint about the planted key", name, got)
+		}
+	}
+}
+
+// verify returns the complaints of systemd about some units, on a host that has their programs.
+// The exit code would not do, because it is 0 for a setting that systemd ignores.
+func verify(t *testing.T, units map[string]string) string {
+	root := t.TempDir()
+	for _, program := range []string{"opt/app/app", "usr/local/bin/raftctl", "usr/bin/rclone"} {
+		write(t, filepath.Join(root, program), "")
+	}
+	dir := filepath.Join(root, "etc/systemd/system")
+	all := maps.Clone(units)
+	all["sysinit.target"] = "[Unit]\n" // each unit requires it
+	for name, text := range all {
+		write(t, filepath.Join(dir, name), text)
+		must(t, os.Chmod(filepath.Join(dir, name), 0o644))
+	}
+	args := slices.AppendSeq([]string{"verify", "--root", root}, maps.Keys(units))
+	out, err := exec.Command("systemd-analyze", args...).CombinedOutput()
+	if err != nil {
+		return string(out) + err.Error()
+	}
+	return string(out)
+}
