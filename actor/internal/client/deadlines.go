@@ -10,11 +10,18 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// progressTime is the time after a result for which the group counts as working.
-const progressTime = time.Second
+const (
+	// progressTime is the time after a result for which the group counts as working.
+	progressTime = time.Second
+	// longWait is the time after which a waiting command shows an overload.
+	longWait = 200 * time.Millisecond
+)
 
 var errTooLate = fmt.Errorf("%w: commands arrive faster than the group commits them: wait for "+
 	"earlier results", raftpb.ErrOverloaded)
+
+// isJudged reports whether the pace concerns a command. A few new ones always pass.
+func isJudged(ahead int, waited time.Duration) bool { return ahead >= backlogMin || waited >= longWait }
 
 // judge applies the pace to the first ordered command in the queue. It is called with mu held, as
 // are the three methods below.
@@ -23,7 +30,7 @@ func (f *inflightRequests) judge(o *clientRequest) verdict {
 		return sendNow
 	}
 	ahead, waited := f.sentCount(), o.waited()
-	if ahead < backlogMin && waited < longWait {
+	if !isJudged(ahead, waited) {
 		return sendNow
 	}
 	deadline, hasDeadline := o.limit().Deadline()
@@ -58,13 +65,6 @@ func (f *inflightRequests) stalled() time.Duration {
 
 func (f *inflightRequests) hasProgress() bool { return f.hasResult && f.stalled() <= progressTime }
 
-// recordOpening records the latency of the request that has opened a session.
-func (f *inflightRequests) recordOpening(latency time.Duration) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.pace.alone, f.pace.commit = latency, latency
-}
-
 // nextTooLate returns the command whose turn it is, if that is too late, and otherwise nil.
 func (f *inflightRequests) nextTooLate() *clientRequest {
 	f.mu.Lock()
@@ -89,8 +89,7 @@ func (f *inflightRequests) explainExpiry(o *clientRequest, err error) error {
 	return err
 }
 
-// waited returns the time since the last attempt. Before the first one of an ordered command, it is
-// the time since the client has accepted that.
+// waited returns the time since an ordered command was accepted, until its first attempt.
 func (o *clientRequest) waited() time.Duration {
 	return time.Duration(o.inflight.client.worker.clock.Ticks()-o.time.Load()) * clientTick
 }

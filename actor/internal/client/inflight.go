@@ -270,13 +270,13 @@ func (f *inflightRequests) isEmpty() bool {
 	return f.count == 0
 }
 
-// onIdle forgets the recent results, because the worker's clock may now stand still.
+// onIdle forgets the recent results, because the next commands may be different ones, and the
+// worker's clock may now stand still.
 func (f *inflightRequests) onIdle() {
 	f.replyTicks.Store(0)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.hasResult = false
-	f.pace.onIdle()
+	f.hasResult, f.pace = false, pace{}
 }
 
 // close rejects the waiting requests and all later ones.

@@ -23,7 +23,6 @@ func (w *clientWorker) onSessionOpened(r machine.Result, err error) {
 	w.sessionRequest = nil
 	f := &w.client.proposals
 	if err == nil {
-		f.recordOpening(opening.waited())
 		f.setSession(uint64(r.Index))
 		return
 	}
