@@ -22,8 +22,8 @@ func (v *Value[S, C, R]) Propose(ctx context.Context, command C) (result R, err 
 // Options.Limits.RequestTimeout. done may be nil. A failure that reaches no callback is logged and
 // counted. An error of the apply function is a result, and no such failure.
 //
-// After a panic of the actor, done waits for the supervisor's decision. [Poison] stops an actor after
-// its callbacks.
+// After a panic of the actor, done waits for the supervisor's decision. [Poison] stops an actor
+// after its callbacks.
 //
 // A burst of commands waits for room, up to Options.InFlightBytesMax. Those that cannot finish in
 // time are not sent, and fail with [raft.ErrOverloaded].

@@ -21,7 +21,9 @@ var errTooLate = fmt.Errorf("%w: commands arrive faster than the group commits t
 	"earlier results", raftpb.ErrOverloaded)
 
 // isJudged reports whether the pace concerns a command. A few new ones always pass.
-func isJudged(ahead int, waited time.Duration) bool { return ahead >= backlogMin || waited >= longWait }
+func isJudged(ahead int, waited time.Duration) bool {
+	return ahead >= backlogMin || waited >= longWait
+}
 
 // judge applies the pace to the first ordered command in the queue. It is called with mu held, as
 // are the three methods below.

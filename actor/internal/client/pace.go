@@ -20,7 +20,7 @@ const (
 	quickGrowth, slowGrowth = 16, 2
 	// A command with less than tightTime skips these steps, unless it has room for tripsToMeasure.
 	tightTime, tripsToMeasure = 2 * time.Second, 6
-	// A command plans to spend only one part in backlogShare of its time behind its client's others.
+	// A command plans to spend one part in backlogShare of its time behind its client's others.
 	backlogShare = 3
 	// reserveMax is the time that a command keeps for unforeseen delays after a long wait.
 	reserveMax = 125 * time.Millisecond
@@ -31,7 +31,7 @@ const (
 type pace struct {
 	// latency is that of the last result, which has arrived at resultAt.
 	latency, resultAt time.Duration
-	// cost is the time that each command in flight adds to a latency, or zero if none is noticeable.
+	// cost is the time that each command in flight adds to a latency. It may be zero.
 	cost time.Duration
 	// depth is the most commands in flight that a result of the present burst has measured.
 	depth int
@@ -98,7 +98,8 @@ func (p *pace) judge(ahead int, stalled, waited, left time.Duration) verdict {
 		return holdBack
 	case p.cost > 0 && max(backlogShare*backlog, 2*p.latency) > left-reserve:
 		return holdBack
-	case ahead < p.allowedDepth(), waited+left < min(tightTime, tripsToMeasure*max(p.latency, stalled)):
+	case ahead < p.allowedDepth(),
+		waited+left < min(tightTime, tripsToMeasure*max(p.latency, stalled)):
 		return sendNow
 	}
 	return holdBack

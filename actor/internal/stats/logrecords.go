@@ -60,8 +60,9 @@ func (e *LogRecorder) add(r slog.Record) {
 	defer e.mu.Unlock()
 	e.number++
 	e.latest = append(e.latest, &raftpb.Event{
-		Number: e.number, TimeUnixMs: r.Time.UnixMilli(), Level: max(r.Level, slog.LevelInfo).String(),
-		Text: WireText(text.String()), LeaderChange: leaderChangeIn(r),
+		Number: e.number, TimeUnixMs: r.Time.UnixMilli(),
+		Level: max(r.Level, slog.LevelInfo).String(),
+		Text:  WireText(text.String()), LeaderChange: leaderChangeIn(r),
 	})
 	if len(e.latest) > LogRecordsMax {
 		e.latest = slices.Delete(e.latest, 0, 1)

@@ -125,7 +125,8 @@ type Moment interface {
 type HistoryReader interface {
 	// SetHistory is called before the first Apply.
 	SetHistory(History)
-	// BeforeRestore announces a snapshot, with the term and the time of its last entry, and an index
-	// after which it has no command. A Restore without it only undoes a command that has failed.
+	// BeforeRestore announces a snapshot, with the term and the time of its last entry, and an
+	// index after which it has no command. A Restore without it only undoes a command that has
+	// failed.
 	BeforeRestore(last Position)
 }

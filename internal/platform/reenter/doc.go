@@ -8,9 +8,9 @@
 //
 // An instance that has panicked gets nothing unless its supervisor resumes it (failure.go). No API
 // of Proto.Actor shows a panic before the supervisor has decided, which may take minutes. So a
-// guard wraps the invoker in the actor's mailbox (guard.go). It also keeps the pill of [Poison] from
-// the actor until the callbacks have run. If the mailbox is not Proto.Actor's, the package sees
-// only the panics in its own turns, and learns the rest from the actor's answer to a Touch.
+// guard wraps the invoker in the actor's mailbox (guard.go). It also keeps the pill of [Poison]
+// from the actor until the callbacks have run. If the mailbox is not Proto.Actor's, the package
+// sees only the panics in its own turns, and learns the rest from the actor's answer to a Touch.
 //
 // A callback should see the message, and the sender, of the turn that has asked for it. Only
 // ReenterAfter can restore these, and it needs a future, which costs more than the rest of a

@@ -45,8 +45,8 @@ type poisoning struct {
 	process *actor.ActorProcess
 	// self gets the actor's answer to the pill, and its Terminated, both in the actor's turns.
 	self *actor.PID
-	// instances are the one at the start, and those that have reached the pill. The actor's turns own
-	// it from then on.
+	// instances are the one at the start, and those that have reached the pill. The actor's turns
+	// own it from then on.
 	instances []*Instance
 	// terminated gets the number of callbacks that have not run.
 	terminated chan int

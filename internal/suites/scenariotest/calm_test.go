@@ -54,7 +54,10 @@ func (r *replica) isExpected(ctx context.Context, err error, took time.Duration)
 	case errors.Is(err, raft.ErrClosed):
 		return r.program.running() != r.run // its program stops
 	case errors.Is(err, raft.ErrOverloaded):
-		return r.program.scenario.isOverloaded.Load() // a burst outlasts its timeout
+		// A burst outlasts its timeout, or a short deadline has no room for the backlog.
+		deadline, hasDeadline := ctx.Deadline()
+		return r.program.scenario.isOverloaded.Load() ||
+			hasDeadline && took+time.Until(deadline) < shortDeadline
 	}
 	return false
 }
