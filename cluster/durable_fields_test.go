@@ -1,6 +1,7 @@
 package raftcluster
 
 import (
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"strings"
@@ -144,7 +145,7 @@ func TestTheStatusNamesTheFieldOfAnAbandonedCanaryWithItsRemedy(t *testing.T) {
 	})
 }
 
-func TestAReadWritesNothingAlthoughTheProgramDeclaresANewField(t *testing.T) {
+func TestAGrainCanBeReadAlthoughANewFieldMakesItsStateTooLarge(t *testing.T) {
 	type wider struct {
 		Number   int
 		Currency string
@@ -157,6 +158,77 @@ func TestAReadWritesNothingAlthoughTheProgramDeclaresANewField(t *testing.T) {
 		e.call("ann", "shrink")
 		if got := len(storedState[[]wider](e)); got != 2 {
 			e.Errorf("got %d entries, want 2", got)
+		}
+	})
+}
+
+// A price reads the field Amount of an older program as Cents.
+type price struct{ Cents int }
+
+func (p *price) UnmarshalJSON(data []byte) error {
+	var stored struct{ Cents, Amount int }
+	err := json.Unmarshal(data, &stored)
+	p.Cents = stored.Cents + stored.Amount
+	return err
+}
+
+// migrateAPrice leaves an account with an amount, and a program that reads it as a price.
+func (e *estate) migrateAPrice() {
+	e.deploy(releaseWith(func(s *struct{ Price struct{ Amount int } }) { s.Price.Amount = 5 }),
+		e.machines...)
+	e.call("ann", "set")
+	e.deploy(releaseWith(func(*struct{ Price price }) {}), e.machines...)
+}
+
+func TestAReadSavesWhatUnmarshalJSONHasMigrated(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		e.migrateAPrice()
+		e.call("ann", "")
+		if got := storedState[struct{ Price struct{ Cents int } }](e).Price.Cents; got != 5 {
+			e.Errorf("got %d cents, want 5", got)
+		}
+	})
+}
+
+func TestAMigrationInUnmarshalJSONNeedsOneStartWithoutStrictFields(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		m := e.machines[0]
+		m.options.StrictFields = true
+		e.migrateAPrice()
+		const remedy = "start the grain once without StrictFields"
+		if _, err := m.node.call("ann", ""); err == nil || !strings.Contains(err.Error(), remedy) {
+			e.Errorf("got %v, want %q", err, remedy)
+		}
+		for _, m.options.StrictFields = range []bool{false, true} {
+			e.restart(m)
+			e.call("ann", "")
+		}
+	})
+}
+
+func TestFollowingTheRemedyForAMovedFieldKeepsItsValue(t *testing.T) {
+	type wallet struct{ Credit int }
+	type before struct {
+		Credit int
+		Wallet struct{}
+	}
+	type both struct {
+		Credit int
+		Wallet wallet
+	}
+	type after struct{ Wallet wallet }
+	simulateAlone(t, func(e *estate) {
+		e.deploy(releaseWith(func(s *before) { s.Credit = 100 }), e.machines...)
+		e.call("ann", "pay in")
+		e.deploy(releaseWith(func(*after) {}), e.machines...)
+		_, _ = e.running()[0].call("ann", "")
+		e.running()[0].awaitProblem(e.T, "copies its value to any field that replaces it")
+		e.deploy(releaseWith(func(s *both) { *s = both{Wallet: wallet{s.Credit}} }), e.machines...)
+		e.call("ann", "migrate")
+		e.deploy(releaseWith(func(*after) {}), e.machines...)
+		e.call("ann", "")
+		if got := storedState[after](e).Wallet.Credit; got != 100 {
+			e.Errorf("got a credit of %d, want 100", got)
 		}
 	})
 }

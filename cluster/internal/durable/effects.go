@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -77,12 +78,8 @@ func Keep(ctx actor.Context, state State) {
 	a.must("Keep", state.Decode([]byte(saved)))
 	a.must("Keep", a.weigh(state.Doubts()))
 	a.state, a.saved, a.storedBytes = state, saved, len(saved)
-	// This program may encode the same state differently, for example with a new field. That is no
-	// change, and to write it might exceed a limit in a turn that only reads.
 	if saved != "" {
-		if same, err := state.Encode(); err == nil {
-			a.saved = string(same)
-		}
+		a.turn.loaded, _ = state.Encode() // save reports an error
 	}
 }
 
@@ -114,6 +111,13 @@ func (a *activation) save() error {
 	}
 	data, err := a.state.Encode()
 	if err == nil && string(data) == a.saved {
+		return nil
+	}
+	// This program may encode the stored state differently. That is written, because its decoding
+	// may have migrated something, but a new field must not make a large grain unreadable.
+	if t := a.turn; err == nil && t.bytes+a.rowBytes(len(data)) > turnBytesMax &&
+		t.loaded != nil && bytes.Equal(data, t.loaded) {
+		a.saved = string(data)
 		return nil
 	}
 	// The next start makes the same empty maps, so a look at a missing grain need not store them.
@@ -153,7 +157,11 @@ func (a *activation) write(state string) {
 	key := a.grain.stateKey
 	a.turn.growth += len(state) - a.storedBytes
 	a.saved, a.storedBytes = state, len(state)
-	a.turn.add(len(key)+len(state)+rowOverheadBytes, func() { a.host.draft.put(key, state) })
+	a.turn.add(a.rowBytes(len(state)), func() { a.host.draft.put(key, state) })
+}
+
+func (a *activation) rowBytes(stateBytes int) int {
+	return len(a.grain.stateKey) + stateBytes + rowOverheadBytes
 }
 
 // Tell adds a message for another grain to the turn.

@@ -38,6 +38,8 @@ type turn struct {
 	bytes, growth int
 	// reminders are those that the turn has set or canceled since its last Delete, by their names.
 	reminders map[string]reminder
+	// loaded is this program's encoding of the stored state, if the turn has loaded one.
+	loaded []byte
 	// span is nil outside of a trace.
 	span trace.Span
 	// failure discards the turn. hasDeleted: the grain has called Delete.

@@ -71,6 +71,12 @@ func (f *unknownFields) errorf(format string, args ...any) error {
 		"unused", ErrUnknownField, f.quotedNames(), f.path, fmt.Sprintf(format, args...))
 }
 
+// replacedErrorf is errorf for fields whose values may belong into others now.
+func (f *unknownFields) replacedErrorf(format string, args ...any) error {
+	return fmt.Errorf("%w, and copies its value to any field that replaces it",
+		f.errorf(format, args...))
+}
+
 // Decode is [Settings.Decode], and replaces the kept fields by those of the data.
 func (k *KeptFields) Decode(s Settings, data []byte, state any) error {
 	*k = KeptFields{}
@@ -164,7 +170,8 @@ func (d *decoder) keep(p *plan, unknown unknownFields, seen *fieldSet) error {
 	unknown.path = d.path()
 	for i, f := range p.fields {
 		if !seen.has(i) {
-			return unknown.errorf("may have been renamed to %q, which the data lacks", f.name)
+			return unknown.replacedErrorf("may have been renamed to %q, which the data lacks",
+				f.name)
 		}
 	}
 	if d.finds.byHome == nil {
@@ -180,6 +187,7 @@ func (d *decoder) noteDropped(p *plan, before, after []byte) {
 	if name := droppedName(before, after); name != "" {
 		d.finds.Doubts.Misplaced = cmp.Or(d.finds.Doubts.Misplaced, fmt.Errorf("%w %.80q in %s "+
 			"may be lost, because UnmarshalJSON of %v has not kept it under this name: deploy a "+
-			"program that declares it", ErrUnknownField, name, d.path(), p.t))
+			"program that declares it, or, if the method migrates it, start the grain once "+
+			"without StrictFields", ErrUnknownField, name, d.path(), p.t))
 	}
 }

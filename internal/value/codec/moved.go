@@ -2,6 +2,8 @@ package codec
 
 import (
 	"bytes"
+	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -25,29 +27,36 @@ type gap struct {
 }
 
 // checkMoves returns an error if an unknown field has the name of one that the data lacks. It only
-// records a doubt if the writer may have left that one out. Few states have unknown fields, so the
-// gaps come from a second decoding, and cost the others nothing.
+// records a doubt if the writer may have left that one out, or if the name is within the unknown
+// field, where it may be any key or a namesake. Few states have unknown fields, so the gaps come
+// from a second decoding, and cost the others nothing.
 func (k *KeptFields) checkMoves(s Settings, data []byte, state reflect.Type) error {
 	s.finds, s.gaps = new(KeptFields), &gaps{map[string]gap{}, map[*plan]bool{}}
 	again := reflect.New(state).Interface()
 	if _, err := s.Decode(bytes.NewReader(data), again, false); err != nil {
 		return err
 	}
-	find := func(isOptional bool) (err error) {
-		first(k.byHome, func(h home) bool {
-			fields := k.byHome[h]
-			for _, name := range slices.Concat(fields.names, fields.innerNames) {
-				if g, ok := s.gaps.byName[strings.ToLower(name)]; ok && g.isOptional == isOptional {
-					err = fields.errorf("may have moved to %s, which lacks %q", g.path, name)
-					return true
-				}
-			}
-			return false
-		})
-		return err
+	all := slices.SortedFunc(maps.Values(k.byHome), func(a, b *unknownFields) int {
+		return cmp.Compare(a.path, b.path)
+	})
+	for _, fields := range all {
+		if err := s.gaps.match(fields, fields.names, false); err != nil {
+			return err
+		}
+		k.Doubts.Moved = cmp.Or(k.Doubts.Moved, s.gaps.match(fields, fields.names, true),
+			s.gaps.match(fields, fields.innerNames, false))
 	}
-	k.Doubts.Moved = find(true)
-	return find(false)
+	return nil
+}
+
+// match returns an error about some fields if one of the names is that of a gap of the given sort.
+func (all *gaps) match(fields *unknownFields, names []string, isOptional bool) error {
+	for _, name := range names {
+		if g, ok := all.byName[strings.ToLower(name)]; ok && g.isOptional == isOptional {
+			return fields.replacedErrorf("may have moved to %s, which lacks %q", g.path, name)
+		}
+	}
+	return nil
 }
 
 // noteGaps records the fields that the data of a struct lacks, or has as nil.

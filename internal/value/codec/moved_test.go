@@ -52,7 +52,7 @@ func TestAFieldThatHasMovedIsNoticed(t *testing.T) {
 			outcomeOfLoading[with[with[funded]]](beside[struct{}]{Credit: 100}), "refused",
 		},
 		"out of a removed struct": {
-			outcomeOfLoading[beside[struct{}]](with[with[funded]]{nested}), "refused",
+			outcomeOfLoading[beside[struct{}]](with[with[funded]]{nested}), "doubted",
 		},
 		"with omitempty": {outcomeOfLoading[with[optional]](flat), "doubted"},
 		"behind nil":     {outcomeOfLoading[with[*funded]](beside[*plain]{Credit: 100}), "doubted"},
@@ -60,6 +60,29 @@ func TestAFieldThatHasMovedIsNoticed(t *testing.T) {
 		"only a namesake": {
 			outcomeOfLoading[with[funded]](beside[funded]{100, funded{}}), "accepted",
 		},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
+		}
+	}
+}
+
+func TestANameWithinAnUnknownFieldIsNoProofOfAMove(t *testing.T) {
+	type order struct{ Region string }
+	type canary[Open, New any] struct {
+		Open Open
+		New  New
+	}
+	type next[Open any] struct{ Open Open }
+	eu := order{"eu"}
+	labels := canary[struct{}, map[string]string]{New: map[string]string{"region": "eu"}}
+	for name, c := range map[string]struct{ got, want string }{
+		"a key":   {outcomeOfLoading[next[order]](labels), "doubted"},
+		"a field": {outcomeOfLoading[next[order]](canary[struct{}, order]{New: eu}), "doubted"},
+		"in a slice": {
+			outcomeOfLoading[next[order]](canary[struct{}, []order]{New: []order{eu}}), "doubted",
+		},
+		"beside nil": {outcomeOfLoading[next[*order]](canary[*order, order]{New: eu}), "accepted"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
