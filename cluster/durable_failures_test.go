@@ -116,6 +116,9 @@ func TestAMessageThatEndsItsProcessPausesAndCanBeDropped(t *testing.T) {
 				expectCrashes(0, 15*time.Second)
 				expectCrashes(1, 45*time.Second)
 				failed := e.awaitFailed("its process has ended")
+				if want := "a call or other code"; !strings.Contains(failed.Cause, want) {
+					e.Errorf("got the cause %q, want %q as another one", failed.Cause, want)
+				}
 				if err := m.node.provider.DropMessage(e.Context(), failed.ID); err != nil {
 					e.Error(err)
 				}
@@ -165,6 +168,36 @@ func TestOnlyAMessageThatHasRunAloneIsBlamedForACrash(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOtherMessagesRunBetweenTheSuspectsOfACrash(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		const suspects, turn = 30, 5 * time.Second
+		m, script := e.machines[0], ""
+		for k := range suspects {
+			script += fmt.Sprintf("tell %d sleep %v, add 1;", k, turn)
+		}
+		e.call("ann", script)
+		for range 4 {
+			time.Sleep(turn - time.Second)
+			e.crash(m)
+			e.start(m)
+			e.awaitReady(m)
+		}
+		for k := range 6 {
+			e.call("ann", "tell urgent add 1")
+			time.Sleep(2*turn + time.Second)
+			e.expectAccount("urgent", k+1)
+		}
+		if m.node.awaitProblem(e.T, "after a crash"); m.node.hasProblem("send fewer") {
+			e.Error("the status advises to send fewer messages")
+		}
+		time.Sleep(suspects * turn)
+		e.awaitHealth()
+		if got := e.countGrains(); got != suspects+1 {
+			e.Errorf("%d accounts have had their turn, want %d", got, suspects+1)
+		}
+	})
 }
 
 // restartUntilBlamed crashes and starts the only machine at each exit, until a message fails.

@@ -105,6 +105,17 @@ func hasRunAlone(mark string) bool {
 // isBlamed reports whether a letter is known to end its process.
 func isBlamed(letter *wire.Letter) bool { return letter.Failure.GetCause() == crashCause }
 
+// isSuspect reports whether a letter has lost a turn in a crash, and may be innocent.
+func isSuspect(letter *wire.Letter) bool { return letter.GetLostTurns() > 0 && !isBlamed(letter) }
+
+// causeOf returns the cause of a letter's failure. crashCause cannot change, because it is stored.
+func causeOf(letter *wire.Letter) string {
+	if isBlamed(letter) {
+		return crashCause + "; a call or other code in that process may also be the cause"
+	}
+	return letter.Failure.GetCause()
+}
+
 // pauseStarts pauses the grain of a letter until a time, also in later hosts.
 func (h *host) pauseStarts(key string, until uint64) {
 	if now := h.clock.now(); now < until {

@@ -186,7 +186,7 @@ func (h *host) describeLetter(key string, l *wire.Letter, age time.Duration) gra
 		ID: h.placeID(key), Kind: l.Kind, Identity: l.Identity, Reminder: l.Reminder,
 		Type: string(messageIn(l).MessageName()), Due: time.Unix(0, int64(dueTimeIn(key))).UTC(),
 		PeriodMs: time.Duration(periodicIn(l).GetPeriod()).Milliseconds(),
-		Failures: l.Failure.GetCount(), Cause: l.Failure.GetCause(), RunningMs: age.Milliseconds(),
+		Failures: l.Failure.GetCount(), Cause: causeOf(l), RunningMs: age.Milliseconds(),
 	}
 	if l.Failure != nil {
 		m.ID = failureID(h.partition, l.Failure.Number)

@@ -14,6 +14,8 @@ import (
 // A turn that hangs must not hold up all letters for ever, so both waits are limited. The suspect
 // then runs beside others, a crash blames none of them, and the limit doubles for the next attempt.
 //
+// After each such suspect, the letters that it has held up get as much time as they have waited.
+//
 // A crash during a billing run may leave a thousand suspects, whose turns would take a quarter of
 // an hour if each waited for the last. The suspects of such a crowd first only begin one at a time.
 // That costs one more crash, and leaves the few that were running then.
@@ -41,6 +43,9 @@ type isolation struct {
 	requestedAt, repeatedAt time.Time
 	// crowdAt is the time at which the last suspect of a crowd has entered.
 	crowdAt time.Time
+	// Other grains have been held up since heldAt, if that is not zero. No suspect holds them up
+	// again before sharedUntil.
+	heldAt, sharedUntil time.Time
 }
 
 // enter reports whether a host may admit a grain beside others, and counts it if so.
@@ -48,6 +53,9 @@ func (i *isolation) enter(h *host, isOfCrowd bool) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.owner != nil || i.isRequested() {
+		if i.heldAt.IsZero() {
+			i.heldAt = time.Now()
+		}
 		return false
 	}
 	if isOfCrowd {
@@ -64,8 +72,13 @@ func (i *isolation) enter(h *host, isOfCrowd bool) bool {
 func (i *isolation) enterAlone(h *host, patience time.Duration) (hasEntered, isAlone bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.owner != nil || !i.isRequested() {
+	if time.Now().Before(i.sharedUntil) {
+		return false, false
+	}
+	if i.owner != nil {
 		i.requestedAt = time.Now()
+	} else if !i.isRequested() {
+		i.requestedAt, i.heldAt = time.Now(), time.Time{}
 	}
 	i.repeatedAt, isAlone = time.Now(), i.isEmpty()
 	if i.owner != nil || !isAlone && time.Since(i.requestedAt) < patience {
@@ -73,10 +86,27 @@ func (i *isolation) enterAlone(h *host, patience time.Duration) (hasEntered, isA
 	}
 	if isAlone {
 		i.owner = h
+	} else {
+		i.share()
 	}
 	i.admitted[h]++
 	i.repeatedAt = time.Time{}
 	return true, isAlone
+}
+
+// share gives the grains that were held up their time, in which each host asks at least once.
+func (i *isolation) share() {
+	if !i.heldAt.IsZero() {
+		i.sharedUntil = time.Now().Add(max(time.Since(i.heldAt), 2*slowTurn))
+		i.heldAt, i.repeatedAt = time.Time{}, time.Time{}
+	}
+}
+
+// isActive reports whether suspects are taking turns with the other grains.
+func (i *isolation) isActive() bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.owner != nil || i.isRequested() || time.Since(i.sharedUntil) < requestTime
 }
 
 func (i *isolation) isEmpty() bool {
@@ -107,6 +137,7 @@ func (i *isolation) open(h *host) {
 	defer i.mu.Unlock()
 	if i.owner == h {
 		i.owner = nil
+		i.share()
 	}
 }
 
@@ -125,9 +156,9 @@ func (h *host) enter(l *lane, g *grain, letter *wire.Letter) bool {
 	switch {
 	case h.running.Err() != nil:
 		return false
-	case letter.LostTurns == 0 || isBlamed(letter):
+	case !isSuspect(letter):
 		return process.enter(h, false)
-	case letter.LostTurns == 1 && len(l.line) >= crowdMin:
+	case letter.LostTurns == 1 && l.waiting() >= crowdMin:
 		return process.enter(h, true)
 	}
 	patience := h.service.Patience << min(letter.LostTurns-1, isolationDoublings)

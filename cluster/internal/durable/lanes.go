@@ -36,11 +36,14 @@ type lanes struct {
 }
 
 type lane struct {
-	// line has the grains that wait for their admission, in order.
-	line []*grain
+	// line has the grains that wait for their admission, in order. From its head, those whose
+	// letter is suspected of a crash move on to suspects, so that the others can pass them.
+	line, suspects []*grain
 	// admitted includes slow.
 	admitted, slow int
 }
+
+func (l *lane) waiting() int { return len(l.line) + len(l.suspects) }
 
 // lineUp has a grain with letters wait for its admission, unless it has a place, or pauses.
 func (h *host) lineUp(g *grain) {
@@ -77,34 +80,49 @@ func (h *host) release(g *grain) {
 // admit admits no grain while the writes outrun the commits.
 func (h *host) admit(l *lane) {
 	limit := min(runningMax+l.slow, max(admittedMax/len(h.service.slots), runningMax))
-	for len(l.line) > 0 && l.admitted < limit && !h.draft.isBacklogged() && h.yielding == nil {
-		g := l.line[0]
-		if err := h.service.checkDurable(g.kind); err != nil { // its code would use the letter up
-			h.failFirstLetter(g, textOf(err))
-		}
-		switch _, letter := h.firstLetter(g); {
-		case letter == nil || g.pause != nil:
-			g.admission = absent
-		case h.enter(l, g, letter):
-			g.admission = admitted
-			l.admitted++
-		default:
+	for l.admitted < limit && !h.draft.isBacklogged() && h.yielding == nil {
+		if !h.advance(l, &l.suspects) && !h.advance(l, &l.line) {
 			return
 		}
-		l.line[0], l.line = nil, l.line[1:]
+	}
+}
+
+// advance reports whether the first grain has left one of the lines of a lane.
+func (h *host) advance(l *lane, line *[]*grain) bool {
+	if len(*line) == 0 {
+		return false
+	}
+	g := (*line)[0]
+	if err := h.service.checkDurable(g.kind); err != nil { // its code would use the letter up
+		h.failFirstLetter(g, textOf(err))
+	}
+	switch _, letter := h.firstLetter(g); {
+	case letter == nil || g.pause != nil:
+		g.admission = absent
+	case line == &l.line && isSuspect(letter):
+		l.suspects = append(l.suspects, g)
+	case h.enter(l, g, letter):
+		g.admission = admitted
+		l.admitted++
+	default:
+		return false
+	}
+	(*line)[0], *line = nil, (*line)[1:]
+	if g.admission != inLine {
 		h.schedule(g)
 	}
+	return true
 }
 
 // admitAll fills the places of all lanes. It returns the time after which it may find further ones.
 func (h *host) admitAll() (pause time.Duration) {
 	pause = h.service.idle.Stretch(idlePause)
 	for _, l := range h.lanes.byKind {
-		if len(l.line) > 0 {
+		if l.waiting() > 0 {
 			h.markSlowGrains()
 			h.admit(l)
 		}
-		if len(l.line) > 0 {
+		if l.waiting() > 0 {
 			pause = slowTurn
 		}
 	}

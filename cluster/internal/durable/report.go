@@ -59,7 +59,7 @@ func (h *host) failureAt(key string) Failure {
 		Identity: shorten(l.Identity),
 		Type:     string(messageIn(l).MessageName()),
 		Reminder: shorten(l.Reminder),
-		Cause:    l.Failure.Cause,
+		Cause:    causeOf(l),
 	}
 }
 
@@ -111,6 +111,11 @@ func (h *host) backlogs() []string {
 	default:
 		return nil
 	}
-	return []string{fmt.Sprintf("%s in partition %d, the oldest for a grain of kind %q: send "+
-		"fewer, or divide the work among more grains", excess, h.partition, oldest.kind)}
+	advice := "send fewer, or divide the work among more grains"
+	if h.service.isolation.isActive() || isSuspect(h.letterAt(key)) {
+		advice = "after a crash, the messages that it has interrupted run one at a time, to find " +
+			"out whether one has caused it; this ends by itself"
+	}
+	return []string{fmt.Sprintf("%s in partition %d, the oldest for a grain of kind %q: %s",
+		excess, h.partition, oldest.kind, advice)}
 }
