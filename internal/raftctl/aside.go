@@ -56,7 +56,8 @@ type cleanCommand struct {
 // Help implements [kong.HelpProvider].
 func (*cleanCommand) Help() string {
 	return "recover and repairs keep the former files of a store in DIR/old-NUMBER, and set-aside " +
-		"in DIR/aside-NUMBER. Delete them only when all groups work again and have their data."
+		"in DIR/aside-NUMBER. Delete them only when all groups work again and have their data. " +
+		"Your own files in these directories stay."
 }
 
 func (c *cleanCommand) Run(out *printer) error {
@@ -64,33 +65,83 @@ func (c *cleanCommand) Run(out *printer) error {
 	if err != nil {
 		return err
 	}
-	marker := filepath.Join(c.Dir, persist.RepairedFile)
-	_, unmarked := os.Stat(marker)
-	if unmarked == nil {
-		leftovers = append(leftovers, marker) // last, because it protects the others
+	var doomed, places, others []string
+	for _, dir := range leftovers {
+		ofStore, rest, err := rescue.SortOut(dir)
+		switch {
+		case err != nil:
+			return err
+		case len(rest) == 0:
+			places = append(places, dir)
+		case len(ofStore) > 0:
+			places = append(places, "the store's files in "+dir)
+		}
+		doomed, others = append(doomed, ofStore...), append(others, rest...)
 	}
-	names := strings.Join(leftovers, ", ")
-	switch {
-	case len(leftovers) == 0:
+	if _, err := os.Stat(c.marker()); err == nil { // last, because it protects the others
+		doomed, places = append(doomed, c.marker()), append(places, c.marker())
+	}
+	if err := c.delete(out, leftovers, doomed, strings.Join(places, ", ")); err != nil {
+		return err
+	}
+	if len(others) > 0 {
+		out.line("These are not the store's, and stay: %s", firstNames(others))
+	}
+	return nil
+}
+
+func (c *cleanCommand) marker() string { return filepath.Join(c.Dir, persist.RepairedFile) }
+
+// delete removes the paths of the store's files in the leftovers, if the flags allow it. names
+// describes the paths.
+func (c *cleanCommand) delete(out *printer, leftovers, paths []string, names string) error {
+	if len(paths) == 0 {
 		out.line("%s has no former files%s.", c.Dir, storesBelow(c.Dir))
 		return nil
-	case unmarked == nil && !c.Force:
-		return fmt.Errorf("a member that a repair has emptied may still wait for its data, as %s "+
-			"shows: if status --all --wait succeeds with all your groups, add --force", marker)
-	case (!rescue.HasStore(c.Dir) || rescue.CheckFinished(c.Dir) != nil) && !c.Force:
-		return fmt.Errorf("%s has no complete store, so %s may be the only copy: first restore "+
-			"the data or let the process join its groups, or add --force", c.Dir, names)
-	case !c.Yes:
+	}
+	if !c.Force {
+		if err := c.checkUnneeded(leftovers, names); err != nil {
+			return err
+		}
+	}
+	if !c.Yes {
 		out.line("Former files: %s\nNothing has been changed. If all groups work and have their "+
 			"data, repeat the command with --yes to delete these.", names)
 		return nil
 	}
-	for _, path := range leftovers {
-		if err := os.RemoveAll(path); err != nil {
+	for _, path := range paths {
+		if err := os.Remove(path); err != nil {
 			return err
 		}
 	}
 	out.line("Deleted: %s", names)
+	return nil
+}
+
+// checkUnneeded returns an error if the leftovers may have the only copy of a group.
+func (c *cleanCommand) checkUnneeded(leftovers []string, names string) error {
+	if _, err := os.Stat(c.marker()); err == nil {
+		return fmt.Errorf("a member that a repair has emptied may still wait for its data, as %s "+
+			"shows: if status --all shows that each of your groups works and has its data in "+
+			"other members, add --force", c.marker())
+	}
+	const remedy = "first restore the data or let the process join its groups, or add --force"
+	if !rescue.HasStore(c.Dir) || rescue.CheckFinished(c.Dir) != nil {
+		return fmt.Errorf("%s has no complete store, so %s may be the only copy: %s", c.Dir, names,
+			remedy)
+	}
+	only, err := rescue.OnlyCopies(c.Dir, leftovers)
+	if err != nil {
+		return fmt.Errorf("comparing %s with its former files, which --force omits: %w", c.Dir, err)
+	}
+	var groups []string
+	for _, v := range only {
+		groups = append(groups, fmt.Sprintf("%q in %s", v.Group, v.Dir))
+	}
+	if len(groups) > 0 {
+		return fmt.Errorf("the former files may be the only copy of %s, because the store in %s "+
+			"lacks that data or has begun anew: %s", firstNames(groups), c.Dir, remedy)
+	}
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package raftctl
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/host/tombstone"
 	"example.com/raftactor/persist"
 )
 
@@ -39,7 +41,75 @@ func TestADirectoryIsRestoredInPlace(t *testing.T) {
 		timed(t, exitOK, "Restored", "restore", "--all", backups, o.Dir)
 		expectList(t, openList(t, o), "kept")
 		timed(t, exitOK, "Deleted", "wal", "clean", o.Dir, "--yes")
+		timed(t, exitOK, "no former files", "wal", "clean", o.Dir, "--yes")
 	})
+}
+
+func TestCleanKeepsAGroupThatAStartHasNotBroughtBack(t *testing.T) {
+	for name, founders := range map[string]int{"still founding": 3, "founded empty": 1} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t)}
+				v := openList(t, o)
+				propose(t, v, "only here")
+				must(t, v.Close(t.Context()))
+				timed(t, exitOK, "aside-1", "wal", "set-aside", o.Dir, "--yes")
+				if founders > 1 {
+					o.Founders = "1=" + o.Address + ",2=" + freeAddress(t) + ",3=" + freeAddress(t)
+				}
+				if v = openList(t, o); founders == 1 {
+					propose(t, v, "new")
+				}
+				timed(t, exitFailed, `only copy of "list"`, "wal", "clean", o.Dir, "--yes")
+				timed(t, exitOK, "Deleted", "wal", "clean", o.Dir, "--yes", "--force")
+			})
+		})
+	}
+}
+
+func TestCleanFollowsSeveralRecoveries(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		o := raftactor.Options{Dir: t.TempDir(), Address: freeAddress(t)}
+		for range 2 {
+			v := openList(t, o)
+			propose(t, v, "a")
+			must(t, v.Close(t.Context()))
+			mustCtl(t, "recover", "--all", o.Dir, "--yes", "--force")
+		}
+		expectList(t, openList(t, o), "a", "a")
+		timed(t, exitOK, "old-2", "wal", "clean", o.Dir, "--yes")
+		timed(t, exitOK, "no former files", "wal", "clean", o.Dir, "--yes")
+	})
+}
+
+func TestCleanLeavesAndNamesTheFilesOfTheUser(t *testing.T) {
+	dir := makeStore(t)
+	_, err := persist.KeepCopy(dir)
+	must(t, err)
+	mine := []string{
+		"app.conf", "backups/0000000000000001.wal", "deleted/ann", "my.member",
+		"old-1/notes", "snapshots/holiday.snap",
+	}
+	for _, name := range mine {
+		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte("mine"), 0o600))
+	}
+	must(t, os.WriteFile(filepath.Join(dir, "a.member"), []byte("4\n"), 0o600))
+	must(t, tombstone.Write(dir, "bob", tombstone.List{{Group: 1}}))
+	timed(t, exitOK, "aside-1", "wal", "set-aside", dir, "--yes")
+	timed(t, exitOK, "app.conf", "wal", "clean", dir, "--force")
+	timed(t, exitOK, "app.conf", "wal", "clean", dir, "--force", "--yes")
+	var left []string
+	aside := os.DirFS(filepath.Join(dir, "aside-1"))
+	must(t, fs.WalkDir(aside, ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			left = append(left, name)
+		}
+		return err
+	}))
+	if !slices.Equal(left, mine) {
+		t.Errorf("got %v, want %v", left, mine)
+	}
 }
 
 func TestAnInterruptedSetAsideKeepsTheFilesTogether(t *testing.T) {

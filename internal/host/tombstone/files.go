@@ -44,6 +44,12 @@ func MayExist(dir string) bool {
 	return usualErr == nil || fallbackErr == nil
 }
 
+// IsFile reports whether a file in [Subdir] has tombstones, and so is not the program's.
+func IsFile(path string) bool {
+	text, _ := readShared(path) // an unreadable one proves nothing
+	return text != ""
+}
+
 // Read returns the tombstones of a name in the directory of a store.
 func Read(dir, name string) (List, error) {
 	if !node.IsGroupName(name) {

@@ -1,0 +1,134 @@
+package rescue
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/raftactor/internal/host/tombstone"
+	"example.com/raftactor/persist"
+)
+
+// OnlyCopies returns the members in [Leftovers] whose groups are neither deleted, nor continued by
+// a member of the present store.
+func OnlyCopies(dir string, leftovers []string) ([]Survivor, error) {
+	found, err := persist.Inspect(dir)
+	if err != nil {
+		return nil, err
+	}
+	present, err := Members(found)
+	if err != nil {
+		return nil, err
+	}
+	former, err := membersBelow(leftovers)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(former), func(v Survivor) bool {
+		tombstones, _ := tombstone.Read(dir, v.Group) // a damaged one proves nothing
+		return !HasEntries(v.MemberInfo) || len(tombstones) > 0 ||
+			slices.ContainsFunc(present, v.isContinuedBy) ||
+			slices.ContainsFunc(former, v.isSucceededBy) // that one is judged in its place
+	}), nil
+}
+
+// membersBelow returns the members in leftovers and in their own leftovers, except those of repairs
+// that have ended.
+func membersBelow(leftovers []string) (all []Survivor, err error) {
+	for _, dir := range leftovers {
+		if HasStore(dir) && !hasRejoined(dir) {
+			members, err := readMembers(dir)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, members...)
+		}
+		nested, err := Leftovers(dir)
+		if err != nil {
+			return nil, err
+		}
+		members, err := membersBelow(nested)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, members...)
+	}
+	return all, nil
+}
+
+// isContinuedBy reports whether a member has data of a survivor's group, and is not merely founded
+// under its name. The id of a restored group proves nothing if its backup is from before another
+// restore or recovery, but such a group has a snapshot from its start.
+func (v Survivor) isContinuedBy(now Survivor) bool {
+	id := v.Configuration.Group
+	return now.Group == v.Group && HasEntries(now.MemberInfo) &&
+		(id == 0 || id == now.Configuration.Group || v.isSucceededBy(now) || now.Snapshot > 0)
+}
+
+func (v Survivor) isSucceededBy(other Survivor) bool {
+	id := other.Configuration.Group
+	return other.Group == v.Group && id == v.Configuration.Group.Successor(uint32(id>>32))
+}
+
+// storeFile matches the paths in a store that persist/FORMAT.md lists, and the notes of members and
+// clusters, except those that only their content distinguishes from files of the program.
+var storeFile = regexp.MustCompile(`^(` + strings.Join([]string{
+	`LOCK`, persist.RepairedFile, rejoinedFile, unfinishedFile + `(\.tmp)?`,
+	`[0-9a-f]{16}\.(wal|end|spare)`, `new-\d+\.(spare|tmp)`, `migration\.tmp`,
+	`snapshots/.+(-[0-9a-f]+){4}\.(snap|tmp)`, tombstone.FallbackSubdir + `/.+`,
+	`(deleting|failed)-[0-9a-f]{16}\.json`, `cluster-[0-9a-f]{16}\.\w+`,
+}, "|") + `)$`)
+
+// SortOut divides a leftover into what a store has written, in an order for [os.Remove], and the
+// rest. A directory is the store's only if all its content is.
+func SortOut(leftover string) (ofStore, others []string, err error) {
+	return sortOut(leftover, "")
+}
+
+// sortOut is SortOut for a subdirectory of a store's directory.
+func sortOut(dir, subdir string) (ofStore, others []string, err error) {
+	entries, err := os.ReadDir(filepath.Join(dir, subdir))
+	if err != nil {
+		return nil, nil, err
+	}
+	subdirs := []string{"snapshots", tombstone.Subdir, tombstone.FallbackSubdir}
+	for _, e := range entries {
+		name := filepath.Join(subdir, e.Name())
+		path := filepath.Join(dir, name)
+		var own, rest []string
+		switch {
+		case e.IsDir() && copyName.MatchString(name):
+			own, rest, err = SortOut(path)
+		case e.IsDir() && slices.Contains(subdirs, name):
+			own, rest, err = sortOut(dir, name)
+		case e.Type().IsRegular() && isStoreFile(dir, name):
+			own = []string{path}
+		default:
+			rest = []string{path}
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		ofStore, others = append(ofStore, own...), append(others, rest...)
+	}
+	if len(others) == 0 {
+		ofStore = append(ofStore, filepath.Join(dir, subdir))
+	}
+	return ofStore, others, nil
+}
+
+// isStoreFile reports whether a store has written the file with a relative path in its directory.
+func isStoreFile(dir, name string) bool {
+	switch {
+	case filepath.Dir(name) == tombstone.Subdir:
+		return tombstone.IsFile(filepath.Join(dir, name))
+	case filepath.Dir(name) == "." && filepath.Ext(name) == ".member":
+		text, _ := os.ReadFile(filepath.Join(dir, name)) // an unreadable one stays
+		_, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+		return err == nil
+	}
+	return storeFile.MatchString(filepath.ToSlash(name))
+}
