@@ -5,15 +5,20 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"example.com/raftactor/internal/host/rescue"
+	"example.com/raftactor/node"
 )
 
 // backupTimeLayout names the backups of --keep, so that their order is that of their times.
 const backupTimeLayout = "2006-01-02T150405Z"
 
 // backUpInTurn adds a backup of all groups to a directory, and deletes the older ones beyond
-// --keep. A failed backup displaces only other failed ones.
+// --keep, except the last one of a replaced group. A failed backup displaces only other failed
+// ones.
 func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
 	if err := os.MkdirAll(c.File, 0o700); err != nil {
 		return err
@@ -26,7 +31,16 @@ func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
 	}
 	outdated := incomplete
 	if failure == nil {
-		outdated = append(outdated, complete[:max(0, len(complete)-(*c.Keep-1))]...)
+		all, ids := append(complete, name), backupIDs{dir: c.File, known: map[string]groupIDs{}}
+		for k, old := range all[:max(0, len(all)-*c.Keep)] {
+			if replaced := ids.replacedGroups(old, all[k+1:]); len(replaced) > 0 {
+				out.note("%s stays until you delete it: it has the last backup of the former "+
+					"group %s, whose name another group has taken", filepath.Join(c.File, old),
+					firstNames(replaced))
+			} else {
+				outdated = append(outdated, old)
+			}
+		}
 	}
 	for _, old := range outdated {
 		if err := removeBackup(filepath.Join(c.File, old)); err != nil {
@@ -37,6 +51,45 @@ func (c *backupCommand) backUpInTurn(out *printer, p *processes) error {
 		}
 	}
 	return failure
+}
+
+// groupIDs has the ID of each group in a backup, by name.
+type groupIDs map[string]node.GroupID
+
+// backupIDs reads each of the backups in a directory at most once.
+type backupIDs struct {
+	dir   string
+	known map[string]groupIDs
+}
+
+// of leaves out the files that cannot be read, because they cannot be restored either.
+func (b backupIDs) of(backup string) groupIDs {
+	if b.known[backup] == nil {
+		b.known[backup] = groupIDs{}
+		pattern := filepath.Join(rescue.Escape(filepath.Join(b.dir, backup)), "*"+backupSuffix+"*")
+		files, _ := filepath.Glob(pattern) // the pattern is valid
+		for _, file := range files {
+			if opened, err := rescue.OpenBackup(file, b.dir); err == nil {
+				b.known[backup][opened.Group] = opened.Meta.Configuration.Group
+				_ = opened.Close() // it was only read
+			}
+		}
+	}
+	return b.known[backup]
+}
+
+// replacedGroups returns the quoted names of the groups in a backup that the newer backups have
+// only with other IDs. A group that they lack counts as deleted.
+func (b backupIDs) replacedGroups(backup string, newer []string) (names []string) {
+	for name, id := range b.of(backup) {
+		hasGroup := func(n string) bool { other, ok := b.of(n)[name]; return ok && other == id }
+		hasName := func(n string) bool { _, ok := b.of(n)[name]; return ok }
+		if !slices.ContainsFunc(newer, hasGroup) && slices.ContainsFunc(newer, hasName) {
+			names = append(names, strconv.Quote(name))
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // earlierBackups returns the backups that other runs with --keep have left in a directory, the
