@@ -24,9 +24,8 @@ func (c CopySpace) Check() error {
 	if c.FreeBytes < 0 || c.NeededBytes <= c.FreeBytes {
 		return nil
 	}
-	return fmt.Errorf("persist: keeping a copy of the log: %w: enlarge the volume by %d MiB, or "+
-		"run raftctl recover with --into and a directory on another volume", syscall.ENOSPC,
-		(c.NeededBytes-c.FreeBytes+1<<20-1)>>20)
+	return fmt.Errorf("persist: keeping a copy of the log: %w: enlarge the volume by %d MiB",
+		syscall.ENOSPC, (c.NeededBytes-c.FreeBytes+1<<20-1)>>20)
 }
 
 // SpaceForCopy returns the space that [KeepCopy] needs.

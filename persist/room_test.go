@@ -339,8 +339,8 @@ func TestACopyLinksSnapshotsAndIsRefusedWithoutSpace(t *testing.T) {
 	before, _ := full.ReadDir(dir)
 	_, err := setAside(full, dir, nil, true)
 	if after, _ := full.ReadDir(dir); !vfs.IsFull(err) || !slices.Equal(before, after) ||
-		!strings.Contains(err.Error(), "--into") {
-		t.Errorf("got %v and %v, want a refusal that names --into, and %v", err, after, before)
+		!strings.Contains(err.Error(), "enlarge the volume") {
+		t.Errorf("got %v and %v, want a refusal with a remedy, and %v", err, after, before)
 	}
 	if space, _ := SpaceForCopy(dir); space.NeededBytes >= 1<<20 {
 		t.Errorf("got %+v, want no space for the snapshot", space)

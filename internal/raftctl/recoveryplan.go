@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"syscall"
 
 	"example.com/raftactor/internal/host/rescue"
 	"example.com/raftactor/node"
@@ -82,6 +83,10 @@ func (c *recoverCommand) checkSpace(out *printer) error {
 		space, err := persist.SpaceForCopy(dir)
 		if err == nil {
 			err = out.describeSpace(dir, space)
+		}
+		if errors.Is(err, syscall.ENOSPC) {
+			err = fmt.Errorf("%w, or, if the quorum is lost, add --into and a directory on "+
+				"another volume", err)
 		}
 		if err != nil {
 			return fmt.Errorf("nothing has been changed: %w", err)
