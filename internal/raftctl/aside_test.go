@@ -59,6 +59,7 @@ func TestCleanKeepsAGroupThatAStartHasNotBroughtBack(t *testing.T) {
 				}
 				if v = openList(t, o); founders == 1 {
 					propose(t, v, "new")
+					mustCtl(t, "snapshot", "--group", "list", "--at", o.Address, "--insecure")
 				}
 				timed(t, exitFailed, `only copy of "list"`, "wal", "clean", o.Dir, "--yes")
 				timed(t, exitOK, "Deleted", "wal", "clean", o.Dir, "--yes", "--force")

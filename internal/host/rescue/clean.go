@@ -61,11 +61,11 @@ func membersBelow(leftovers []string) (all []Survivor, err error) {
 
 // isContinuedBy reports whether a member has data of a survivor's group, and is not merely founded
 // under its name. The id of a restored group proves nothing if its backup is from before another
-// restore or recovery, but such a group has a snapshot from its start.
+// restore or recovery, but the log of such a group never has the first entry.
 func (v Survivor) isContinuedBy(now Survivor) bool {
 	id := v.Configuration.Group
 	return now.Group == v.Group && HasEntries(now.MemberInfo) &&
-		(id == 0 || id == now.Configuration.Group || v.isSucceededBy(now) || now.Snapshot > 0)
+		(id == 0 || id == now.Configuration.Group || v.isSucceededBy(now) || now.First > 1)
 }
 
 func (v Survivor) isSucceededBy(other Survivor) bool {
