@@ -24,6 +24,14 @@ func TestARollingRestartStopsAtAMemberThatHasLostItsDir(t *testing.T) {
 			timed(t, code, want, append([]string{"status", "--all", "--wait"}, flags...)...)
 		}
 		restart("", nil, exitFailed, "DISK_MISSING: this member had a disk")
+		drain := func(h *tenantHost, code int, want string) {
+			t.Helper()
+			at := []string{"--insecure", "--at", h.options.Address, "--timeout", "2s"}
+			timed(t, code, want, append([]string{"process", "drain", "--wait"}, at...)...)
+			timed(t, exitOK, "", append([]string{"process", "resume"}, at...)...)
+		}
+		drain(hosts[1], exitFailed, "a voter that reports DISK_MISSING")
+		drain(h, exitOK, "leads no group") // its restart is the remedy
 		v := h.values["g0000"]
 		if err := v.Health(withDeadline(t)); !errors.Is(err, raft.ErrNotReady) {
 			t.Errorf("got %v, want %v, which stops a rollout", err, raft.ErrNotReady)

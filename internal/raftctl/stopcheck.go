@@ -22,6 +22,8 @@ type stopCheck struct {
 	lack  raftpb.StopChecked_Lack
 	// lacksRoom: the majority would need a voter with a nearly full disk.
 	lacksRoom bool
+	// lacksDisk: another voter has lost its disk, and the member in the process has not.
+	lacksDisk bool
 	// isUnknown: the group may lack more.
 	isUnknown bool
 }
@@ -87,8 +89,17 @@ func judgeStop(g *verdict.Group, ranking raftstatus.Ranking) stopCheck {
 		group:     g,
 		lack:      ranking.LackWithout(g.Own.Id),
 		lacksRoom: now.Spare() >= 0 && rest.Tally().Storing < now.Storing && !rest.HasRoom(),
+		lacksDisk: reliesOnMissingDisk(g),
 		isUnknown: now.Spare() < 0 && mayStillServe,
 	}
+}
+
+// reliesOnMissingDisk reports whether a voter other than Own reports DISK_MISSING. If Own does,
+// too, its restart is the remedy, and the two must not wait for each other.
+func reliesOnMissingDisk(g *verdict.Group) bool {
+	isMissing := func(s *raft.Status) bool { return raftstatus.Has(s, raft.Problem_DISK_MISSING) }
+	return !isMissing(g.Own) && slices.ContainsFunc(raftstatus.Voters(g.Best),
+		func(m *raft.MemberInfo) bool { return isMissing(g.Answers[m.Id]) })
 }
 
 // describeLack completes "would have", or returns "" if no lack is known.
@@ -100,6 +111,8 @@ func (c stopCheck) describeLack() string {
 		return "no member that applies commands"
 	case c.lack != raftpb.StopChecked_NOTHING:
 		return "to rely on a voter with a slow or broken link"
+	case c.lacksDisk:
+		return "to rely on a voter that reports DISK_MISSING"
 	case c.lacksRoom:
 		return "to rely on a voter with a nearly full disk"
 	}
