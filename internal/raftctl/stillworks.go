@@ -42,7 +42,7 @@ func (c *recoverCommand) askGroups(out *printer, plans ...recoveryPlan) map[stri
 	to.Insecure = !c.tls().IsSet() // the questions have no data of the groups
 	fates := make([]group.Fate, len(traces))
 	err := to.connect(func(p *processes) error {
-		out.describeSilence(group.DropSilent(context.Background(), p.system, traces))
+		out.describeSilence(group.DropSilent(context.Background(), p.system, traces), to.Insecure)
 		parallel.Each(len(traces), statusesAtOnce, func(k int) {
 			fate := traces[k].AskAfterElection(context.Background(), p.system)
 			if fate.Leader == nil || !asked[k].hasRunningOriginals(p.system, fate.Leader) {
@@ -75,14 +75,18 @@ func (c *recoverCommand) checkTLSFlags() error {
 }
 
 // describeSilence prints the causes, because a process that rejects the connection is not lost.
-func (p *printer) describeSilence(silent map[string]error) {
+func (p *printer) describeSilence(silent map[string]error, isInsecure bool) {
 	if len(silent) == 0 {
 		return
 	}
 	for _, address := range slices.Sorted(maps.Keys(silent)) {
 		p.line("%s could not be asked: %v", address, silent[address])
 	}
-	p.line("If TLS is the cause, the groups may still work: add --tls with a valid certificate.\n")
+	remedy := "check the certificate"
+	if isInsecure {
+		remedy = "add --tls with a valid certificate"
+	}
+	p.line("If TLS is the cause, the groups may still work: %s.\n", remedy)
 }
 
 // hasOriginal reports whether the plan changes a member's own directory, and not only copies.
