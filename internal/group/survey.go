@@ -80,6 +80,7 @@ func (s Survey) First(
 // All returns the statuses of a whole group. It asks the contacts, and then the members of the
 // newest configuration, until it has asked them all. own is a status that the caller has already,
 // and decides which group is meant. If own is nil, the first of the contacts with a status decides.
+// Another group is a conflict at a contact, but only a [verdict.StrangerError] elsewhere.
 // If there is no status at all, All returns the errors of all contacts.
 func (s Survey) All(
 	ctx context.Context, own *raft.Status, contacts []*actor.PID,
@@ -122,8 +123,10 @@ func (s Survey) All(
 			if known != nil && (q.Status == nil || q.Status.GroupId != known.GroupId) {
 				continue // the member has moved, and its group does not know that yet
 			}
-			errs[id] = q.Err
-			if q.Status != nil {
+			switch errs[id] = q.Err; {
+			case g.IsOfAnotherGroup(q.Status):
+				errs[id] = verdict.StrangerError{Address: q.Member.Address}
+			case q.Status != nil:
 				answers[id] = q.Status
 			}
 		}

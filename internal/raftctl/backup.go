@@ -42,6 +42,9 @@ func (c *backupCommand) Validate() error {
 
 func (c *backupCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
+		if err := p.checkUnambiguous(c.Group); err != nil { // everyGroup with --all
+			return err
+		}
 		switch {
 		case c.Keep != nil:
 			return c.backUpInTurn(out, p)

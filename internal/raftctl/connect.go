@@ -201,7 +201,15 @@ func (c *groupClient) withMoved(ctx context.Context, g *verdict.Group) *verdict.
 	if len(at) == len(c.At) {
 		return g
 	}
-	again, err := c.survey().All(ctx, g.Own, group.MembersAt(c.group, at...))
+	survey := c.survey()
+	survey.Ask = func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
+		s, err := c.status(ctx, member)
+		if g.IsOfAnotherGroup(s) && !slices.Contains(c.At, member.Address) {
+			return nil, verdict.StrangerError{Address: member.Address}
+		}
+		return s, err
+	}
+	again, err := survey.All(ctx, g.Own, group.MembersAt(c.group, at...))
 	if err != nil || len(again.Answers) <= len(g.Answers) {
 		return g
 	}

@@ -124,6 +124,54 @@ func TestOneForwardedPortLeadsToNoOtherCluster(t *testing.T) {
 	})
 }
 
+func TestCommandsRefuseTheAddressesOfTwoClusters(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		production, staging, advertised := openTwins(t)
+		at := []string{"--insecure", "--at", staging.ports[0] + "," + production.ports[1]}
+		want := staging.ports[0] + " and " + production.ports[1] + " have different groups"
+		dir := t.TempDir()
+		for _, command := range [][]string{
+			{"backup", "--all", dir, "--keep", "1"},
+			{"backup", "--group", "list", filepath.Join(dir, "b")},
+			{"process", "remove", advertised[1]},
+			{"members", "add", "4", "db4:7001", "--group", "list"},
+			{"members", "promote", "2", "--group", "list"},
+			{"members", "remove", "2", "--group", "list", "--force"},
+			{"transfer", "1", "--group", "list"},
+			{"snapshot", "--group", "list"},
+			{"groups", "delete", "--group", "list", "--yes"},
+			{"groups", "delete", "--group", "list", "--yes", "--force"},
+		} {
+			timed(t, exitFailed, want, append(command, at...)...)
+		}
+		production.expect(t, 3, 3)
+		staging.expect(t, 3, 3)
+		if names := namesIn(t, dir); len(names) > 0 {
+			t.Errorf("got %v, want no backup", names)
+		}
+		timed(t, exitFailed, "GROUP_CONFLICT", append([]string{"status", "--all"}, at...)...)
+		timed(t, exitOK, "", append([]string{"members", "list", "--group", "list"}, at...)...)
+		timed(t, exitOK, "", append([]string{"snapshot", "--group", "trial"}, at...)...)
+	})
+}
+
+func TestAStrangerAtAnAdvertisedAddressIsOnlyANote(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		production, _, advertised := openTwins(t)
+		must(t, production.members[0].Close(t.Context()))
+		time.Sleep(10 * time.Second)
+		for _, at := range []string{strings.Join(production.ports[1:], ","), production.ports[2]} {
+			for _, which := range []string{"--group=list", "--all"} {
+				out := timed(t, exitOK, "The group works", "status", which, "--insecure", "--at", at)
+				if strings.Contains(out, "GROUP_CONFLICT") ||
+					!strings.Contains(out, advertised[0]+" leads to another group") {
+					t.Errorf("%s at %s: got %s, want only a note of the stranger", which, at, out)
+				}
+			}
+		}
+	})
+}
+
 func expectBackupOfProduction(t *testing.T, dir string) {
 	t.Helper()
 	backup, err := os.ReadFile(filepath.Join(dir, "list.backup"))

@@ -89,6 +89,13 @@ func (*deleteCommand) Help() string {
 
 func (c *deleteCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
+		check := p.checkUnambiguous
+		if c.Force {
+			check = p.checkForcedDeletion
+		}
+		if err := check(c.Group); err != nil {
+			return err
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 		defer cancel()
 		member := p.connectTo(c.Group, p.At)

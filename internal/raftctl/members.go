@@ -42,7 +42,7 @@ type addCommand struct {
 }
 
 func (c *addCommand) Run(*printer) error {
-	return c.use(func(client *groupClient) error {
+	return c.change(func(client *groupClient) error {
 		return client.AddMember(client.ctx, raft.ID(c.ID), c.Address)
 	})
 }
@@ -53,7 +53,7 @@ type promoteCommand struct {
 }
 
 func (c *promoteCommand) Run(*printer) error {
-	return c.use(func(client *groupClient) error {
+	return c.change(func(client *groupClient) error {
 		return client.Promote(client.ctx, raft.ID(c.ID))
 	})
 }
@@ -66,6 +66,9 @@ type removeCommand struct {
 
 func (c *removeCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
+		if err := p.checkUnambiguous(c.Group); err != nil {
+			return err
+		}
 		client, release := p.client(c.Group, p.At)
 		defer release()
 		if c.Force {

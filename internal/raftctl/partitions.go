@@ -76,6 +76,9 @@ func (p *partitions) inspect(partition int, i grainadmin.Inspection) (grainadmin
 }
 
 func (p *partitions) change(partition int, c grainadmin.Change) (grainadmin.Report, error) {
+	if err := p.checkUnambiguous(p.groups[partition].name); err != nil {
+		return grainadmin.Report{}, err
+	}
 	data, _ := json.Marshal(c)
 	return p.ask(partition, &raftpb.ChangeGrains{Group: p.groups[partition].name, Change: data})
 }

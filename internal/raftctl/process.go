@@ -142,6 +142,9 @@ type removeProcessCommand struct {
 
 func (c *removeProcessCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
+		if err := p.checkUnambiguous(everyGroup); err != nil {
+			return err
+		}
 		groups, err := p.surveyWhile(out, surveyed.maySoonHaveLeader)
 		if err != nil {
 			return err

@@ -11,7 +11,7 @@ type snapshotCommand struct {
 const snapshotJSON = `{"member":%d,"index":%d}`
 
 func (c *snapshotCommand) Run(out *printer) error {
-	return c.use(func(client *groupClient) error {
+	return c.change(func(client *groupClient) error {
 		member, status, err := client.first(func(*raft.Status) error { return nil })
 		if err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"example.com/raftactor/internal/contract/raftstatus"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/raftpb"
 )
@@ -165,6 +166,10 @@ func (p *printer) notesOfAll(groups []surveyed) {
 				n := note{s.Address, detail}
 				names[n] = append(names[n], g.name)
 			}
+		}
+		for _, stranger := range g.Strangers() {
+			n := note{raftstatus.AddressOf(g.Best, stranger.Member), stranger.Detail}
+			names[n] = append(names[n], g.name)
 		}
 	}
 	var lines []string

@@ -82,3 +82,21 @@ func TestASuccessorStopsTheOldGroupOnlyInThePlaceOfAMember(t *testing.T) {
 		})
 	}
 }
+
+func TestAForcedDeletionAllowsASupersededMemberAmongTheAddresses(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		members, options := openGroup(t)
+		propose(t, members[1], "a")
+		home, stale := members[1].PID().Address, members[2].PID().Address
+		must(t, members[1].Close(t.Context()))
+		mustCtl(t, "recover", options(1).Dir, "--group", "list", "--yes", "--force")
+		must(t, members[3].Close(t.Context()))
+		propose(t, openList(t, options(1)), "b")
+		awaitSuperseded(t, members[2])
+		args := []string{"groups", "delete", "--group", "list", "--yes", "--insecure", "--at"}
+		timed(t, exitFailed, "different groups", append(args, stale+","+home)...)
+		timed(t, exitOK, "is deleted", append(args, stale+","+home, "--force")...)
+		awaitSuperseded(t, members[2])
+		timed(t, exitOK, "is deleted", append(args, stale, "--force")...)
+	})
+}

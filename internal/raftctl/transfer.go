@@ -14,7 +14,7 @@ func (*transferCommand) Help() string {
 }
 
 func (c *transferCommand) Run(*printer) error {
-	return c.use(func(client *groupClient) error {
+	return c.change(func(client *groupClient) error {
 		return client.TransferLeadership(client.ctx, raft.ID(c.ID))
 	})
 }

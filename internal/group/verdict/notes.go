@@ -34,7 +34,7 @@ func (g *Group) notes() (notes []Note) {
 	for _, s := range g.doubles {
 		notes = append(notes, Note{s.Id, describeDouble(s)})
 	}
-	return notes
+	return append(notes, g.Strangers()...)
 }
 
 // describeDouble describes a process that answers as a member which runs elsewhere.

@@ -1,0 +1,41 @@
+package verdict
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	raft "example.com/raftactor/actor"
+)
+
+// A StrangerError says that another group of the same name has answered at the address that a
+// member advertises. That proves no conflict, because the address may lead elsewhere for the
+// members. If they meet the other group, too, they report it themselves.
+type StrangerError struct{ Address string }
+
+func (e StrangerError) Error() string {
+	return "from here, " + e.Address + " leads to another group of this name"
+}
+
+// IsOfAnotherGroup reports whether a status, which may be nil, has another group id than a member.
+func (g *Group) IsOfAnotherGroup(s *raft.Status) bool {
+	for _, known := range g.Answers {
+		if known.GroupId != 0 && s.GetGroupId() != 0 {
+			return known.GroupId != s.GroupId
+		}
+	}
+	return false
+}
+
+// Strangers returns a note for each [StrangerError] that the problems do not cover.
+func (g *Group) Strangers() (notes []Note) {
+	for _, id := range slices.Sorted(maps.Keys(g.Errors)) {
+		err, ok := errors.AsType[StrangerError](g.Errors[id])
+		isIt := func(s *raft.Status) bool { return s.Id == id }
+		if ok && !slices.ContainsFunc(g.namesakes, isIt) {
+			notes = append(notes, Note{id, err.Error() + ", which may belong to another cluster: " +
+				"leave that process alone, and reach the member through another address in --at"})
+		}
+	}
+	return notes
+}
