@@ -60,6 +60,8 @@ func TestCleanKeepsAGroupThatAStartHasNotBroughtBack(t *testing.T) {
 				if v = openList(t, o); founders == 1 {
 					propose(t, v, "new")
 					mustCtl(t, "snapshot", "--group", "list", "--at", o.Address, "--insecure")
+					timed(t, exitFailed, `only copy of "list"`, "wal", "clean", o.Dir, "--yes")
+					must(t, v.Delete(t.Context())) // its tombstone says nothing about the old group
 				}
 				timed(t, exitFailed, `only copy of "list"`, "wal", "clean", o.Dir, "--yes")
 				timed(t, exitOK, "Deleted", "wal", "clean", o.Dir, "--yes", "--force")

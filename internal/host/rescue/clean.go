@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/raftactor/internal/host/tombstone"
+	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
 
@@ -29,7 +30,7 @@ func OnlyCopies(dir string, leftovers []string) ([]Survivor, error) {
 	}
 	return slices.DeleteFunc(slices.Clone(former), func(v Survivor) bool {
 		tombstones, _ := tombstone.Read(dir, v.Group) // a damaged one proves nothing
-		return !HasEntries(v.MemberInfo) || len(tombstones) > 0 ||
+		return !HasEntries(v.MemberInfo) || slices.ContainsFunc(tombstones, v.isEndedBy) ||
 			slices.ContainsFunc(present, v.isContinuedBy) ||
 			slices.ContainsFunc(former, v.isSucceededBy) // that one is judged in its place
 	}), nil
@@ -69,8 +70,17 @@ func (v Survivor) isContinuedBy(now Survivor) bool {
 }
 
 func (v Survivor) isSucceededBy(other Survivor) bool {
-	id := other.Configuration.Group
-	return other.Group == v.Group && id == v.Configuration.Group.Successor(uint32(id>>32))
+	return other.Group == v.Group && v.precedes(other.Configuration.Group)
+}
+
+// isEndedBy reports whether a tombstone is of a survivor's group, and not merely of its name.
+func (v Survivor) isEndedBy(t tombstone.Tombstone) bool {
+	return t.Group == v.Configuration.Group || v.precedes(t.Group)
+}
+
+// precedes reports whether a restore or a recovery of a survivor's group can have led to an id.
+func (v Survivor) precedes(id node.GroupID) bool {
+	return id == v.Configuration.Group.Successor(uint32(id>>32))
 }
 
 // storeFile matches the paths in a store that persist/FORMAT.md lists, and the notes of members and
