@@ -44,6 +44,9 @@ func (a *applier) applyCollected() error {
 
 // applyBatch applies the commands in entries with one call of the machine.
 func (a *applier) applyBatch(entries []node.Entry) error {
+	if a.IsHalted.Load() {
+		return errStopped
+	}
 	steps := append(a.batch.steps[:0], make([]step, len(entries))...)
 	commands := a.batch.commands[:0]
 	for i := range entries {
