@@ -81,7 +81,7 @@ func (s *scenario) playCalmly(step func()) {
 	s.episode = newEpisode(s)
 	g := s.groups[0]
 	s.repeatsAllowed = 0
-	before := s.countOtherEntries(g)
+	before, term := s.countOtherEntries(g), s.termOf(g)
 	time.Sleep(s.between(100*time.Millisecond, 3*time.Second))
 	step()
 	s.episode.end()
@@ -92,7 +92,9 @@ func (s *scenario) playCalmly(step func()) {
 			}
 		}
 	}
-	if count := s.countOtherEntries(g) - before; count > s.repeatsAllowed {
+	// When the balancer moves the leader, followers give up the commands that they have passed on.
+	isRebalanced := s.repeatsAllowed == 0 && s.termOf(g) > term
+	if count := s.countOtherEntries(g) - before; count > s.repeatsAllowed && !isRebalanced {
 		s.report("calm: the log of %v has got at least %d repeated entries", g, count)
 	}
 	if s.t.Failed() {
@@ -106,9 +108,11 @@ func (s *scenario) countOtherEntries(g *group) int {
 	for _, r := range replicasOf(g, s.all) {
 		s.must(r.serves(context.Background(), answerTime))
 	}
-	last, term := g.ledger.at(len(g.ledger.values())), s.members[0].replicaOf(g).status().GetTerm()
-	return int(last.Index) - last.result.Length - int(term) - int(g.clientCount.Load())
+	last := g.ledger.at(len(g.ledger.values()))
+	return int(last.Index) - last.result.Length - int(s.termOf(g)) - int(g.clientCount.Load())
 }
+
+func (s *scenario) termOf(g *group) uint64 { return s.members[0].replicaOf(g).status().GetTerm() }
 
 // slowDown lets each command of the first group take some time in all members.
 func (s *scenario) slowDown(each time.Duration) (undo func()) {
