@@ -28,7 +28,11 @@ func (p *processes) checkUnambiguous(name string) error {
 		return nil
 	}
 	found, err := p.groupsAt(p.At)
-	if errors.Is(err, errSilent) {
+	hasAnswered := func(address string) bool {
+		_, err := p.list(address)
+		return !errors.Is(err, errSilent)
+	}
+	if !slices.ContainsFunc(p.At, hasAnswered) {
 		return err
 	}
 	for _, listed := range slices.Sorted(maps.Keys(found)) {

@@ -94,12 +94,14 @@ func judgeStop(g *verdict.Group, ranking raftstatus.Ranking) stopCheck {
 	}
 }
 
-// reliesOnMissingDisk reports whether a voter other than Own reports DISK_MISSING. If Own does,
-// too, its restart is the remedy, and the two must not wait for each other.
+// reliesOnMissingDisk reports whether Own votes, and another voter reports DISK_MISSING. If Own
+// does, too, its restart is the remedy, and the two must not wait for each other.
 func reliesOnMissingDisk(g *verdict.Group) bool {
 	isMissing := func(s *raft.Status) bool { return raftstatus.Has(s, raft.Problem_DISK_MISSING) }
-	return !isMissing(g.Own) && slices.ContainsFunc(raftstatus.Voters(g.Best),
-		func(m *raft.MemberInfo) bool { return isMissing(g.Answers[m.Id]) })
+	voters := raftstatus.Voters(g.Best)
+	return !isMissing(g.Own) &&
+		slices.ContainsFunc(voters, func(m *raft.MemberInfo) bool { return m.Id == g.Own.Id }) &&
+		slices.ContainsFunc(voters, func(m *raft.MemberInfo) bool { return isMissing(g.Answers[m.Id]) })
 }
 
 // describeLack completes "would have", or returns "" if no lack is known.

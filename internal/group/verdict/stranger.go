@@ -33,8 +33,9 @@ func (g *Group) Strangers() (notes []Note) {
 		err, ok := errors.AsType[StrangerError](g.Errors[id])
 		isIt := func(s *raft.Status) bool { return s.Id == id }
 		if ok && !slices.ContainsFunc(g.namesakes, isIt) {
-			notes = append(notes, Note{id, err.Error() + ", which may belong to another cluster: " +
-				"leave that process alone, and reach the member through another address in --at"})
+			notes = append(notes, Note{id, err.Error() + ", which may belong to another cluster, " +
+				"or be left over from a recovery or a restore: look at it with raftctl status " +
+				"before you change it, and reach the member through another address in --at"})
 		}
 	}
 	return notes
