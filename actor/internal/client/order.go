@@ -91,6 +91,7 @@ func (f *inflightRequests) takeBack(o *clientRequest, code raftpb.Code) (hasPred
 	if code == raftpb.Code_CHANGE_IN_PROGRESS {
 		// so that the commands behind many such get their turn
 		f.queue.results.record(0)
+		f.pace.depth = max(f.pace.depth, f.sentCount())
 	}
 	if !o.isOrdered {
 		if code == raftpb.Code_CHANGE_IN_PROGRESS && o.inDoubt.Load() == 0 {
@@ -111,13 +112,17 @@ func (f *inflightRequests) takeBack(o *clientRequest, code raftpb.Code) (hasPred
 
 // isLeftBehind reports whether an ordered command is late at a member that the client has left. The
 // later commands cannot pass it, so it does not wait there for all of its patience. At a
-// follower that works, it is only slow.
+// follower that works, it is likely to be only slow, and waits longer.
 func (w *clientWorker) isLeftBehind(o *clientRequest, now int64) bool {
 	route := w.client.route.Load()
 	if !o.isOrdered || !o.isIdempotent() || o.attempt.Load() == nil || o.to == route {
 		return false
 	}
 	transferTicks := int64(time.Duration(o.bytes) * patiencePerByte / clientTick)
-	return now-o.waitsSince() >= lateTicks+transferTicks && !isSameMember(o.to.pid, route.pid) &&
-		!(o.to.isDetour && w.client.table.follows(o.to.pid, w.term))
+	waited := now - o.waitsSince() - transferTicks
+	if waited < lateTicks || isSameMember(o.to.pid, route.pid) {
+		return false
+	}
+	return waited >= int64(progressTime/clientTick) ||
+		!o.to.isDetour || !w.client.table.follows(o.to.pid, w.term)
 }
