@@ -617,7 +617,8 @@ func described(t *testing.T, m metricdata.Metrics) (kind, attributes string) {
 		t.Fatalf("%s is a %T", m.Name, data)
 	}
 	own := slices.DeleteFunc(slices.Sorted(maps.Keys(keys)), func(key string) bool { return key == `"group"` || key == `"member"` })
-	if len(keys) != len(own)+2 {
+	isOfProcess := strings.HasPrefix(m.Name, "raftactor.memory.")
+	if !isOfProcess && len(keys) != len(own)+2 {
 		t.Errorf("%s lacks group or member: %v", m.Name, keys)
 	}
 	return kind, strings.ReplaceAll(strings.Join(own, ", "), `"`, "`")
