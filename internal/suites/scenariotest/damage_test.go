@@ -76,7 +76,8 @@ func (s *scenario) deleteFormerFiles(p *program) {
 	})
 	for _, dir := range rescue.FormerFiles(p.Options.Dir) {
 		s.logf("  %v has healed, and the operator deletes %s", p, filepath.Base(dir))
-		s.must(os.RemoveAll(dir))
+		// The end of the repair may add its mark to the directory at this very moment.
+		s.require(func(context.Context) error { return os.RemoveAll(dir) })
 	}
 }
 
