@@ -162,6 +162,7 @@ func TestASeriesGoesOnAfterCallbacksThatAskAgainAndPanic(t *testing.T) {
 			for n := 0; n < min(count, len(finishers)); n++ {
 				finishers[n](n, nil)
 				time.Sleep(resumePauseMax)
+				synctest.Wait()
 			}
 			if len(got) != count || !slices.IsSorted(got) {
 				t.Errorf("%s dispatcher: got %v, want the numbers below %d", name, got, count)

@@ -3,6 +3,7 @@ package reenter
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,7 +45,14 @@ func (s slowSupervisor) HandleFailure(
 type subject struct {
 	system *actor.ActorSystem
 	pid    *actor.PID
+	mu     sync.Mutex
 	got    []string
+}
+
+func (a *subject) record(what string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.got = append(a.got, what)
 }
 
 func newSubject(t *testing.T, s actor.SupervisorStrategy, options ...actor.PropsOption) *subject {
@@ -55,9 +63,9 @@ func newSubject(t *testing.T, s actor.SupervisorStrategy, options ...actor.Props
 			m(ctx)
 		case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped:
 		case *actor.Touch:
-			a.got = append(a.got, "touch")
+			a.record("touch")
 		default:
-			a.got = append(a.got, fmt.Sprint(m))
+			a.record(fmt.Sprint(m))
 		}
 	}, append(options, actor.WithGuardian(s))...))
 	t.Cleanup(func() { a.system.Root.Stop(a.pid) })
@@ -69,7 +77,7 @@ func (a *subject) do(turn func(actor.Context)) { a.system.Root.Send(a.pid, turn)
 // ask returns the function that leads to a callback, which records its name.
 func (a *subject) ask(ctx actor.Context, order *Order, name string, then func()) (finish func()) {
 	done := orderedCallback(ctx, order, func(int, error) {
-		if a.got = append(a.got, name); then != nil {
+		if a.record(name); then != nil {
 			then()
 		}
 	})
@@ -78,7 +86,10 @@ func (a *subject) ask(ctx actor.Context, order *Order, name string, then func())
 
 func (a *subject) expect(t *testing.T, want ...string) {
 	t.Helper()
-	if synctest.Wait(); !slices.Equal(a.got, want) {
+	synctest.Wait()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !slices.Equal(a.got, want) {
 		t.Errorf("got %q, want %q", a.got, want)
 	}
 }
