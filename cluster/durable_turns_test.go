@@ -108,13 +108,7 @@ func TestAPlannedHandoverLetsARunningTurnCommit(t *testing.T) {
 		},
 		"a move": func(e *estate, leader *machine) { e.stop(leader) },
 		"a transfer": func(e *estate, leader *machine) {
-			id := raft.ID(e.besides(leader).options.Raft.ID)
-			member := raft.Name("test.durable.0-of-1", raft.ID(leader.options.Raft.ID))
-			client := raft.NewClient(leader.System, leader.System.NewLocalPID(member))
-			defer client.Close()
-			if err := client.TransferLeadership(e.Context(), id); err != nil {
-				e.Error(err)
-			}
+			e.transferPartition(leader, e.besides(leader))
 		},
 	}
 	for name, handOver := range handovers {
@@ -136,6 +130,38 @@ func TestAPlannedHandoverLetsARunningTurnCommit(t *testing.T) {
 }
 
 // Each restart moves leaders twice: away at the stop, and back through the balancer.
+// A new leader may be asked for its leadership before it has started its grains.
+func TestHandoversInQuickSuccessionRepeatNoTurn(t *testing.T) {
+	simulateOnePartition(t, func(e *estate) {
+		const syncTime, handovers = 4 * time.Millisecond, 12
+		for _, m := range e.machines {
+			m.Disk.SetSyncTime(syncTime)
+		}
+		var want []string
+		for k := range handovers {
+			first, text := e.leaderOf("ann"), fmt.Sprint("mail-", k)
+			second := e.besides(first)
+			want = append(want, text)
+			e.call("ann", "after 0s a sleep 100ms; after 50ms b charge "+text+", sleep 100ms")
+			e.transferPartition(first, second)
+			time.Sleep(time.Duration(k) * syncTime / 2)
+			e.transferPartition(second, first)
+			time.Sleep(time.Second)
+		}
+		e.expectCharges(want...)
+	})
+}
+
+// transferPartition moves the leadership of the only partition.
+func (e *estate) transferPartition(from, to *machine) {
+	member := raft.Name("test.durable.0-of-1", raft.ID(from.options.Raft.ID))
+	client := raft.NewClient(from.System, from.System.NewLocalPID(member))
+	defer client.Close()
+	if err := client.TransferLeadership(e.Context(), raft.ID(to.options.Raft.ID)); err != nil {
+		e.Error(err)
+	}
+}
+
 func TestARollingRestartRepeatsNoTurn(t *testing.T) {
 	simulateDurable(t, func(e *estate) {
 		e.onText("nested", func(ctx actor.Context) {

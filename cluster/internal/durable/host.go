@@ -54,7 +54,8 @@ type host struct {
 
 // lead runs a host of a partition, and returns the reason for its end.
 func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadership) error {
-	sent := time.Now()
+	slot, sent := &s.slots[partition], time.Now()
+	slot.isYielding.Store(false) // during a transfer, the leader accepts no command
 	begun, err := l.Propose(l.Context(), []byte(beginCommand))
 	if err != nil {
 		return err
@@ -80,13 +81,9 @@ func (s *Service) lead(partition int, t *table, client *raft.Client, l *leadersh
 	h.finishDeletions()
 	h.openOutboxes()
 
-	slot := &s.slots[partition]
-	slot.host.Store(h)
+	h.publish(slot)
 	defer slot.notify()
 	defer slot.host.CompareAndSwap(h, nil)
-	if slot.isStopping.Load() {
-		h.prepareToYield()
-	}
 	slot.notify()
 	return h.commitBatches(ctx)
 }

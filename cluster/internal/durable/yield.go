@@ -60,12 +60,14 @@ var _ extension.Yielder = machine{}
 
 // PrepareToYield implements [extension.Yielder].
 func (m machine) PrepareToYield() (isReady bool) {
+	m.slot.isYielding.Store(true)
 	h := m.slot.host.Load()
 	return h == nil || h.prepareToYield()
 }
 
 // Resume implements [extension.Yielder].
 func (m machine) Resume() {
+	m.slot.isYielding.Store(false)
 	h := m.slot.host.Load()
 	if h == nil {
 		return
@@ -91,10 +93,26 @@ func (s *Service) Stop(ctx context.Context, partition int) {
 	}
 }
 
+// publish makes a new host that of its slot. The handover may have begun without a host, and then
+// does not wait for this one.
+func (h *host) publish(s *slot) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s.host.Store(h)
+	if s.isStopping.Load() || s.isYielding.Load() {
+		h.continueYielding()
+	}
+}
+
 // prepareToYield takes the next steps, and reports whether all are done.
 func (h *host) prepareToYield() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	return h.continueYielding()
+}
+
+// continueYielding is called with mu held.
+func (h *host) continueYielding() bool {
 	if h.running.Err() != nil {
 		return true
 	}
