@@ -152,6 +152,18 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
+// TryWrite writes what fits without waiting, and returns its size.
+func (c *conn) TryWrite(b []byte) int {
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
+	n := min(len(b), packetBytes, c.room())
+	if n <= 0 || c.in.isShut || c.out.isEnded || c.out.isShut {
+		return 0
+	}
+	c.send(b[:n])
+	return n
+}
+
 // room returns the bytes that a write can add. It is called with the lock.
 func (c *conn) room() int {
 	p := c.out

@@ -24,6 +24,9 @@
 // sends in the next milliseconds (pace.go). A large item travels in fragments, between which the
 // other groups have their turns (fragment.go).
 //
+// A member that is alone on a connection writes its small frames on its own goroutine, because
+// waking the writer costs more than the write (direct.go).
+//
 // TCP alone controls congestion, and so the queues in routers. Above TCP, a retransmission looks
 // like a queue: with 1 % loss, a second window that reacted to delay left a snapshot an eighth of
 // TCP's rate. Only a backlog that TCP cannot see, in a proxy, leads to such a window (window.go).

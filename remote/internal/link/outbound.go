@@ -31,19 +31,32 @@ type outbound struct {
 
 // send queues an item. It returns false if the peer cannot be reached, or the queue is full.
 func (o *outbound) send(i item, isUrgent bool) bool {
-	isQueued, _ := o.offer(i, isUrgent)
-	return isQueued
-}
-
-// offer is like send, and also reports whether the item has only failed for lack of room.
-func (o *outbound) offer(i item, isUrgent bool) (isQueued, isFull bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	return o.dialLocked() && o.queue.put(i, isUrgent)
+}
+
+// offer is like send, and also reports whether the item has only failed for lack of room. It may
+// write the item itself, so the caller holds no lock of this package.
+func (o *outbound) offer(i item, isUrgent bool) (isQueued, isFull bool) {
+	o.mu.Lock()
 	if !o.dialLocked() {
+		o.mu.Unlock()
 		return false, false
 	}
-	isQueued = o.queue.put(i, isUrgent)
-	return isQueued, !isQueued && !o.queue.isClosed()
+	var w *writer
+	if isUrgent {
+		w = o.conn.borrow(&i)
+	}
+	isQueued, isDue := o.queue.add(&i, isUrgent)
+	isFull = !isQueued && !o.queue.isClosed()
+	o.mu.Unlock()
+	if w != nil {
+		w.writeAndReturn()
+	} else if isDue {
+		o.queue.notify()
+	}
+	return isQueued, isFull
 }
 
 func (o *outbound) setConn(c *conn) {

@@ -96,15 +96,23 @@ func newQueue(bytesMax int) *queue {
 
 // put adds an item, and reports whether there was room.
 func (q *queue) put(i item, isUrgent bool) bool {
+	isQueued, isDue := q.add(&i, isUrgent)
+	if isDue {
+		q.notify()
+	}
+	return isQueued
+}
+
+// add is put, but leaves it to the caller to have a due item written.
+func (q *queue) add(i *item, isUrgent bool) (isQueued, isDue bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.closed || !q.flows.hasRoom(&i, q.bytesMax) {
-		return false
+	if q.closed || !q.flows.hasRoom(i, q.bytesMax) {
+		return false, false
 	}
-	q.flows.add(&i)
-	if !q.mayWait(isUrgent) {
-		q.notify()
-	} else if !q.isCoalescing {
+	q.flows.add(i)
+	isDue = !q.mayWait(isUrgent)
+	if !isDue && !q.isCoalescing {
 		q.isCoalescing = true
 		if q.coalescing == nil {
 			q.coalescing = time.AfterFunc(coalesceTime, q.flushCoalesced)
@@ -112,7 +120,7 @@ func (q *queue) put(i item, isUrgent bool) bool {
 			q.coalescing.Reset(coalesceTime)
 		}
 	}
-	return true
+	return true, isDue
 }
 
 // mayWait records a new item, and reports whether it should wait for an urgent one. The caller

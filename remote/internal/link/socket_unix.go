@@ -15,6 +15,9 @@ type tcpSocket struct {
 	raw syscall.RawConn
 	// bytesMax is the present limit, or zero.
 	bytesMax int
+	// unwritten is the argument and the result of try, which is tryWrite without an allocation.
+	unwritten []byte
+	try       func(fd uintptr) bool
 }
 
 // socketOf returns nil if a connection has no socket.
@@ -41,4 +44,22 @@ func (s *tcpSocket) AwaitSent(bytesMax int) {
 		ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, 0)
 		return ready > 0 || err != nil
 	})
+}
+
+// TryWrite implements [promptSocket].
+func (s *tcpSocket) TryWrite(b []byte) (n int) {
+	if s.try == nil {
+		s.try = s.tryWrite
+	}
+	s.unwritten = b
+	_ = s.raw.Write(s.try)
+	n, s.unwritten = len(b)-len(s.unwritten), nil
+	return n
+}
+
+func (s *tcpSocket) tryWrite(fd uintptr) (isDone bool) {
+	if n, err := unix.Write(int(fd), s.unwritten); err == nil {
+		s.unwritten = s.unwritten[n:]
+	}
+	return true
 }

@@ -1,0 +1,133 @@
+package link
+
+import (
+	"net"
+	"sync"
+)
+
+// Waking the writer's goroutine costs more than a small write: the scheduler wakes a second thread,
+// which looks for work and goes back to sleep. So a member writes its own small frame if the writer
+// is idle. That write never waits, and leaves to the writer what the socket does not take.
+//
+// Groups that share a connection must share frames and system calls, too. They leave all writes to
+// the writer.
+
+const (
+	// directBytesMax limits the items of such a frame. Larger frames gain nothing.
+	directBytesMax = lightBytes
+	// soloFramesMin is the number of frames in a row from one member after which it writes its own.
+	soloFramesMin = 8
+)
+
+// recordSenders counts the frames in a row with the items of only one member. It reports whether
+// the present frame begins with another sender than the last one.
+func (w *writer) recordSenders() (hasChanged bool) {
+	if len(w.items) == 0 {
+		return false
+	}
+	first, last := w.items[0].sender, w.items[len(w.items)-1].sender
+	hasChanged, w.lastSender = first != w.lastSender, first
+	if w.soloFrames = min(w.soloFrames+1, soloFramesMin); hasChanged || last != first {
+		w.soloFrames = 0
+	}
+	return hasChanged
+}
+
+// borrow returns the idle writer of a connection if the sender of an item may use it, and otherwise
+// nil. The caller must call writeAndReturn. c may be nil.
+func (c *conn) borrow(i *item) *writer {
+	if c == nil || i.bytes > directBytesMax {
+		return nil
+	}
+	w := c.lender.Load()
+	if w == nil || !w.mu.TryLock() {
+		return nil
+	}
+	// A frame is never larger than its items. The one that ends a step has to wait for the socket.
+	bytes := c.queue.size() + i.bytes
+	if w.lastSender != i.sender || w.soloFrames < soloFramesMin || bytes > directBytesMax ||
+		w.pace.bytes+bytes >= w.pace.stepBytes {
+		w.mu.Unlock()
+		return nil
+	}
+	return w
+}
+
+// writeAndReturn writes one frame without waiting, and wakes the writer if anything is left.
+func (w *writer) writeAndReturn() {
+	defer w.mu.Unlock()
+	if f := w.nextFrame(); f != nil {
+		w.recordFrame(len(f.data))
+		w.recordSenders()
+		if _, err := w.Write(f.frame()); err != nil { // of TLS; the writer meets those of the socket
+			w.close(err)
+		}
+		w.t.metrics.sent.Add(int64(len(f.data)))
+		w.pace.bytes += len(f.data)
+	}
+	if w.queue.size() > 0 {
+		w.queue.notify()
+	}
+}
+
+// A promptSocket is a [socket] with a write that does not wait.
+type promptSocket interface {
+	// TryWrite returns the number of bytes that the socket has taken. It is zero after an error.
+	TryWrite([]byte) int
+}
+
+// A promptConn is below TLS, which cannot continue a partial write. While the writer is idle, it
+// keeps what the socket does not take, and wakes the writer. That includes the replies that TLS
+// writes on the reader's goroutine, because a member would have to wait for their lock.
+type promptConn struct {
+	conn   net.Conn
+	socket promptSocket
+	wake   func()
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	isWriterIdle bool
+	rest         []byte
+}
+
+// Write is safe for concurrent use.
+func (p *promptConn) Write(b []byte) (n int, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.isWriterIdle {
+		return p.conn.Write(b)
+	}
+	if len(p.rest) == 0 {
+		n = p.socket.TryWrite(b)
+	}
+	if n < len(b) {
+		p.rest = append(p.rest, b[n:]...)
+		p.wake()
+	}
+	return len(b), nil
+}
+
+// beginIdle ends the writes that wait. p may be nil.
+func (p *promptConn) beginIdle() {
+	if p == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.isWriterIdle = true
+}
+
+// endIdle writes the bytes that the socket has not taken since beginIdle. p may be nil.
+func (p *promptConn) endIdle() (err error) {
+	if p == nil {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.rest) > 0 {
+		_, err = p.conn.Write(p.rest)
+	}
+	p.isWriterIdle, p.rest = false, nil
+	return err
+}
