@@ -70,7 +70,9 @@ func open(dir string, opts Options) (*Store, error) {
 	s := &Store{
 		dir: dir, opts: opts, logger: opts.Logger.Named("persist"),
 		pool: &segmentPool{fs: opts.fs, dir: dir, size: opts.SegmentBytes},
-		wal:  &wal{fs: opts.fs, dir: dir, random: opts.randomNonZero},
+		wal: &wal{
+			fs: opts.fs, dir: dir, random: opts.randomNonZero, directAfter: opts.directAfter,
+		},
 		wake: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	s.wal.pool, s.background.synchronous = s.pool, opts.synchronous

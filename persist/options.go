@@ -39,8 +39,10 @@ type Options struct {
 
 	// copyBytes limits how much is copied at once, between two writes of members.
 	copyBytes int
-	fs        vfs.FS
-	random    func() uint64
+	// directAfter is the number of small batches after which a segment is written directly.
+	directAfter int
+	fs          vfs.FS
+	random      func() uint64
 	// idle is nil outside of a simulation.
 	idle *idle.Gate
 	// synchronous: there are no goroutines. Tests write batch by batch.
@@ -88,6 +90,7 @@ func (o Options) withDefaults() Options {
 		int(min(recentBytesMaxDefault, debug.SetMemoryLimit(-1)/8)))
 	o.SegmentsMax = cmp.Or(o.SegmentsMax, segmentsMaxDefault)
 	o.copyBytes = cmp.Or(o.copyBytes, 1<<20)
+	o.directAfter = cmp.Or(o.directAfter, directAfterDefault)
 	if o.Logger == nil {
 		o.Logger = hclog.Default()
 	}

@@ -63,7 +63,7 @@ func (m *member) readRun(r run, lo, last node.Index) (entries []node.Entry, err 
 		return nil, nil
 	}
 	data := make([]byte, r.bytes)
-	if _, err := g.file.ReadAt(data, r.offset); err != nil {
+	if err := g.readAt(data, r.offset); err != nil {
 		return nil, fmt.Errorf("persist: reading entries %d to %d of member %v: %w", lo, last,
 			m.state.name, err)
 	}

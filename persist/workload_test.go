@@ -62,7 +62,8 @@ func newWorkload(seed uint64, plant *mistake, explore *explorer) *workload {
 		rng: rng, plant: plant, explore: explore, handed: empty, durable: empty, told: map[MemberName]bool{},
 		opts: Options{
 			Logger: hclog.NewNullLogger(), SegmentBytes: 16 << 10, SegmentsMax: 1 + int(seed%4), copyBytes: 2000, synchronous: true,
-			random: rng.Uint64,
+			directAfter: 1 + int(seed%2),
+			random:      rng.Uint64,
 		},
 	}
 	if seed%8 == 0 { // the store has other segments after a crash than before

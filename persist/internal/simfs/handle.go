@@ -2,6 +2,7 @@ package simfs
 
 import (
 	"io/fs"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -13,6 +14,8 @@ type handle struct {
 	writable bool
 	lock     bool
 	closed   bool // guarded by fs.mu
+	// isDirect: the handle has a direct writer.
+	isDirect atomic.Bool
 }
 
 // handle returns a new handle of a file.
@@ -43,6 +46,7 @@ func (h *handle) op(kind Kind, offset, length int64) Op {
 
 // ReadAt implements io.ReaderAt.
 func (h *handle) ReadAt(p []byte, offset int64) (int, error) {
+	h.expectCached("ReadAt")
 	op := h.op(Read, offset, int64(len(p)))
 	return h.fs.do(op, func(fault *Fault) (int, error) {
 		if err := h.check(op, false); err != nil {
@@ -57,6 +61,11 @@ func (h *handle) ReadAt(p []byte, offset int64) (int, error) {
 
 // WriteAt implements io.WriterAt.
 func (h *handle) WriteAt(p []byte, offset int64) (int, error) {
+	h.expectCached("WriteAt")
+	return h.write(p, offset)
+}
+
+func (h *handle) write(p []byte, offset int64) (int, error) {
 	op := h.op(Write, offset, int64(len(p)))
 	op.Data = p
 	return h.fs.do(op, func(fault *Fault) (int, error) {
@@ -137,6 +146,7 @@ func (h *handle) Size() (int64, error) {
 
 // Close implements io.Closer.
 func (h *handle) Close() error {
+	h.expectCached("Close")
 	h.fs.mu.Lock()
 	defer h.fs.mu.Unlock()
 	if h.closed {

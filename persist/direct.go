@@ -1,0 +1,103 @@
+package persist
+
+import (
+	"errors"
+	"sync"
+	"syscall"
+
+	"example.com/raftactor/persist/internal/vfs"
+)
+
+// A small write through the page cache, with its sync, costs half as much CPU again as a direct
+// one. But large writes and all reads are faster with the cache, and open(2) advises against mixing
+// the two kinds. So a segment is in one of two modes. It is written directly after a series of
+// small batches without a read, and returns to the cache before the next read or large batch.
+//
+// The sync is the same in both modes, so durability does not depend on the mode.
+
+// directAfterDefault is the length of that series. Each switch drops the segment from the cache.
+const directAfterDefault = 64
+
+// directWrites is the mode of a segment.
+type directWrites struct {
+	// after is the length of the series. With zero, the segment never switches. Constant.
+	after int
+
+	mu sync.Mutex
+	// Guarded by mu.
+
+	// writer is nil while the segment uses the page cache.
+	writer vfs.DirectWriter
+	// series counts the small batches since the last read or large one.
+	series int
+	// isRefused: the file system has no direct I/O for these batches.
+	isRefused bool
+}
+
+// writeSynced writes whole blocks, and makes them durable. One goroutine calls it.
+func (g *logSegment) writeSynced(blocks []byte, at int64) error {
+	isWritten, err := g.direct.write(blocks, at)
+	if !isWritten && err == nil {
+		_, err = g.file.WriteAt(blocks, at)
+	}
+	if err == nil {
+		err = g.file.Sync()
+	}
+	if err == nil && !isWritten && g.mu.TryLock() { // no read is in progress
+		defer g.mu.Unlock()
+		g.direct.beginIfDue(g.file)
+	}
+	return err
+}
+
+// readAt is called with mu held for reading.
+func (g *logSegment) readAt(data []byte, at int64) error {
+	if err := g.direct.end(); err != nil {
+		return err
+	}
+	_, err := g.file.ReadAt(data, at)
+	return err
+}
+
+// write writes a batch directly, or has the segment use the cache for it.
+func (d *directWrites) write(blocks []byte, at int64) (isWritten bool, err error) {
+	if len(blocks) > vfs.DirectBytesMax {
+		return false, d.end()
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.series++; d.writer == nil {
+		return false, nil
+	}
+	n, err := d.writer.WriteAt(blocks, at)
+	if n == 0 && errors.Is(err, syscall.EINVAL) {
+		d.isRefused = true
+		return false, d.endLocked()
+	}
+	return true, err
+}
+
+// beginIfDue takes a file that is synced, and has no reader.
+func (d *directWrites) beginIfDue(file vfs.File) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if f, ok := file.(vfs.DirectFile); ok && d.after > 0 && d.series >= d.after && !d.isRefused {
+		writer, err := f.OpenDirect()
+		d.writer, d.isRefused = writer, err != nil
+	}
+}
+
+// end returns to the page cache, after the write that may be in progress.
+func (d *directWrites) end() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.endLocked()
+}
+
+func (d *directWrites) endLocked() (err error) {
+	if d.writer != nil {
+		err = d.writer.Close()
+	}
+	d.writer, d.series = nil, 0
+	return err
+}

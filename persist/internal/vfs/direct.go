@@ -1,0 +1,26 @@
+package vfs
+
+import "io"
+
+const (
+	// DirectAlignment divides the offset and the length of each direct write.
+	DirectAlignment = 4096
+	// DirectBytesMax limits a direct write.
+	DirectBytesMax = 256 << 10
+)
+
+// A DirectFile is a [File] that can be written past the page cache.
+type DirectFile interface {
+	// OpenDirect drops the file from the page cache, and returns its direct writer. The file must be
+	// synced. Until the writer is closed, the file must not be read, written or closed by other
+	// means, because open(2) advises against mixing the two kinds of I/O. OpenDirect fails if the
+	// file system has no direct I/O.
+	OpenDirect() (DirectWriter, error)
+}
+
+// A DirectWriter writes whole blocks. As after any write, they are durable only after the file's
+// Sync. WriteAt fails with syscall.EINVAL if the file system needs a larger alignment.
+type DirectWriter interface {
+	io.WriterAt
+	io.Closer
+}
