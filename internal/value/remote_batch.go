@@ -7,7 +7,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/contract/querybatch"
-	"example.com/raftactor/internal/value/share"
+	"example.com/raftactor/internal/contract/share"
 )
 
 // batchPause is the time without batches after one has failed.

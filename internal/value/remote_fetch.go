@@ -8,8 +8,8 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/contract/extension"
+	"example.com/raftactor/internal/contract/share"
 	"example.com/raftactor/internal/value/paging"
-	"example.com/raftactor/internal/value/share"
 )
 
 // fetches lets the concurrent reads of a client share the bytes of a state that fits in one page.

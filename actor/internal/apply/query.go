@@ -3,9 +3,12 @@ package apply
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
+	"example.com/raftactor/actor/internal/stats"
+	"example.com/raftactor/internal/contract/extension"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/raftpb"
 )
@@ -34,15 +37,43 @@ func (a *applier) abandonQueries(m AbandonQueries) {
 
 func (a *applier) serve(c *request.Request) {
 	r := request.Reply{Index: a.applied}
-	if c.Kind == request.Ready {
+	switch {
+	case c.Kind == request.Ready:
 		a.headStart.recordReady()
-	} else if !c.Answered.Load() { // it may have timed out just now
-		if a.startSlowQuery(c) {
-			return
-		}
-		r.Result, r.Rejected = a.query(func() ([]byte, error) { return a.machine.Query(c.Payload) })
+	case c.Answered.Load(): // it has timed out just now
+	case c.Batch() != nil:
+		a.serveBatch(c.Batch())
+	case a.startSlowQuery(c):
+		return
+	default:
+		r = a.answerQuery(c.Payload)
 	}
 	a.complete(c, r)
+}
+
+// batchWorkMax is the time after which the applier leaves the rest of a batch unanswered, so that
+// the first callers get their results. The others then ask alone.
+const batchWorkMax = 10 * time.Millisecond
+
+// serveBatch answers the queries of a batch, up to one that needs more than a call of the machine.
+func (a *applier) serveBatch(b *request.Batch) {
+	querier, _ := a.machine.(extension.SlowQuerier)
+	pager, _ := a.machine.(extension.Pager)
+	b.Replies = make([]request.Reply, 0, len(b.Payloads))
+	start := stats.Now()
+	for _, payload := range b.Payloads {
+		needsMore := querier != nil && querier.IsSlow(payload) ||
+			pager != nil && pager.IsPageRequest(payload)
+		if needsMore || stats.Now()-start > batchWorkMax {
+			return
+		}
+		b.Replies = append(b.Replies, a.answerQuery(payload))
+	}
+}
+
+func (a *applier) answerQuery(payload []byte) request.Reply {
+	result, rejected := a.query(func() ([]byte, error) { return a.machine.Query(payload) })
+	return request.Reply{Index: a.applied, Result: result, Rejected: rejected}
 }
 
 // query queries the machine. An error or a panic fails this query only. It is safe for

@@ -52,6 +52,7 @@ type Client struct {
 	remoteRequests               *remoteRequests
 	deletion                     deletionInquiry
 	taps                         taps
+	shared                       sharedQueries
 	leaders                      leaderHistory
 	// isTraced: the client has had a request within a trace.
 	isTraced   atomic.Bool
@@ -101,6 +102,7 @@ func newClient(system *actor.ActorSystem, cfg Config) *Client {
 		donePool: sync.Pool{New: func() any { return make(chan struct{}, 1) }},
 	}
 	c.leaders.last.Store(new(knownLeader))
+	c.shared.Send, c.shared.CallsMax = c.sendShared, sharedQueriesMax
 	c.askTimeout = async.NewSharedTimeout(askTimeout)
 	c.proposals = newInflightRequests(c, countMax, bytesMax, !cfg.NoSession && cfg.Term == 0)
 	c.queries = newInflightRequests(c, countMax, bytesMax, false)
@@ -166,6 +168,9 @@ func (c *Client) await(o *clientRequest) (machine.Result, error) {
 // admit adds a request to those in flight.
 func (c *Client) admit(o *clientRequest, command []byte, wait bool) error {
 	o.bytes = int32(min(len(command)+len(o.payload), math.MaxInt32))
+	if b := o.first.Batch(); b != nil {
+		o.bytes = int32(b.PayloadBytes)
+	}
 	var err error
 	switch {
 	case c.unusable != nil && o.onlyMember == nil:

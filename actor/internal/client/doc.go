@@ -17,6 +17,7 @@
 //   - Requests to a deleted group: deletion.go.
 //   - The order of commands: order.go, sendqueue.go, callbacks.go, upgrade.go. The comment of
 //     package driver explains the leader's part.
+//   - Concurrent queries in one request: sharedqueries.go.
 //   - Commands that cannot finish in time: pace.go, deadlines.go.
 //   - [Client.Applied]: applied.go; its choice of a member: choice.go; loops that share a
 //     subscription: taps.go.

@@ -13,15 +13,26 @@ import (
 
 // Query implements raft.Client.Query.
 func (c *Client) Query(ctx context.Context, payload []byte) (machine.Result, error) {
+	payload = bytes.Clone(payload)
+	defer c.shared.Exit()
+	if c.shared.Enter(ctx) && c.mayShare(ctx, payload) {
+		if r, isDone, err := c.queryShared(ctx, payload); isDone {
+			return r, err
+		}
+	}
+	return c.run(c.newQuery(ctx, payload), nil)
+}
+
+// newQuery returns the request for a linearizable query, which keeps the payload.
+func (c *Client) newQuery(ctx context.Context, payload []byte) *clientRequest {
 	o := &clientRequest{
-		first: request.Request{Kind: request.Query}, inflight: &c.queries, ctx: ctx,
-		payload: bytes.Clone(payload),
+		first: request.Request{Kind: request.Query}, inflight: &c.queries, ctx: ctx, payload: payload,
 	}
 	if shared := extension.SharedRequestOf(ctx); shared != nil {
 		shared.Explain.Store(new(o.failure))
 	}
 	c.expectOrigin(ctx)
-	return c.run(o, nil)
+	return o
 }
 
 // QueryLocal implements raft.Client.QueryLocal.
@@ -68,6 +79,9 @@ func (o *clientRequest) recordOrigin(attempt *request.Request, late *lateAttempt
 func (o *clientRequest) calls() int {
 	if o.first.Kind != request.Query {
 		return 1
+	}
+	if b := o.first.Batch(); b != nil {
+		return len(b.Payloads)
 	}
 	return max(querybatch.Len(o.payload), 1)
 }

@@ -149,7 +149,10 @@ func (o *clientRequest) send(attempt *request.Request) {
 	} else if c.term != 0 && attempt.Kind == request.Propose {
 		to, attempt.IsFenced, attempt.Term = c.fenced, true, c.term
 	}
-	attempt.Responder, attempt.Payload, attempt.Timeout = o, o.payload, o.timeout(to.isLocal)
+	if attempt.Batch() == nil {
+		attempt.Responder = o
+	}
+	attempt.Payload, attempt.Timeout = o.payload, o.timeout(to.isLocal)
 	if c.version != nil && attempt.Kind == request.Propose {
 		attempt.Version, attempt.HasVersion = *c.version, true
 	}

@@ -144,6 +144,9 @@ func (o *clientRequest) noteRejection(r *raftpb.Rejected) {
 
 // isRetryable reports whether another attempt can succeed.
 func (o *clientRequest) isRetryable(code raftpb.Code) bool {
+	if o.first.Batch() != nil {
+		return false
+	}
 	switch code {
 	case raftpb.Code_STOPPED:
 		return o.onlyMember == nil && o.inflight.client.term == 0 || o.first.Kind == request.Ready

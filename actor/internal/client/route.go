@@ -45,6 +45,8 @@ func (d *destination) send(attempt *request.Request) {
 		attempt.Reject(d.client.system, reject.Undelivered(d.pid, nil))
 	case d.isLocal:
 		d.process.SendUserMessage(d.pid, attempt)
+	case attempt.Batch() != nil: // the client has just left its own member
+		attempt.Reject(d.client.system, reject.Invalid("a batch cannot leave its actor system"))
 	default:
 		m, group, requests := attempt.ToMessage(), d.client.groupID.Load(), d.client.remoteRequests
 		setGroupID(m, group)

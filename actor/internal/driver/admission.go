@@ -28,6 +28,9 @@ func (cs *admittedRequests) admit(c *request.Request) *raftpb.Rejected {
 	if _, hasNoSender := c.Responder.(*nilSender); isEarly || hasNoSender {
 		timeout = min(timeout, cs.cfg.RequestTimeout)
 	}
+	if c.Batch() != nil && !u.HasRoomForBatch(c, requestsMax, bytesMax) {
+		return reject.PendingFull // each query comes again, and some may fit
+	}
 	if !u.HasRoom(c.Bytes(), requestsMax, bytesMax) {
 		u.Reject(cs.clock)
 		if c.Class() == request.Administration {

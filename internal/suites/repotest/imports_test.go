@@ -119,7 +119,6 @@ var imports = map[string]string{
 	"internal/value/ordered": "internal/value/codec btree",
 	"internal/value/paging":  "raftpb internal/contract protobuf",
 	"internal/value/result":  "",
-	"internal/value/share":   "raftpb internal/contract internal/platform",
 	"internal/value/state":   "internal/platform internal/value/codec internal/value/ordered",
 }
 

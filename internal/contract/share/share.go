@@ -1,12 +1,12 @@
 // Package share lets the concurrent reads of a client share requests.
 //
-// A request to another process costs far more than the answer to a small query. So a call joins the
-// next request, which waits until the request before it has its reply. A call never joins a request
-// that was sent: the member may have answered it already, and the answer would then lack a command
-// that was acknowledged before the call.
+// A request costs far more than the answer to a small query. So a call joins the next request, which
+// waits until the request before it has its reply. A call never joins a request that was sent: the
+// member may have answered it already, and the answer would then lack a command that was
+// acknowledged before the call.
 //
-// A shared request belongs to no caller. The client repeats it like any query, for as long as one
-// of its callers waits, and each caller leaves at the end of its own context.
+// A shared request belongs to no caller. It lasts for as long as one of its callers waits, and each
+// caller leaves at the end of its own context.
 package share
 
 import (
@@ -76,6 +76,9 @@ func (q *Queue[Call, Reply]) Enter(ctx context.Context) bool {
 	return q.callers.Add(1) > aloneMax && ctx.Err() == nil && !tracing.IsTraced(ctx) &&
 		persystem.CallerOf(ctx) == persystem.OtherCaller
 }
+
+// Callers returns the number of calls between Enter and Exit.
+func (q *Queue[Call, Reply]) Callers() int { return int(q.callers.Load()) }
 
 // Exit ends a call that has entered.
 func (q *Queue[Call, Reply]) Exit() { q.callers.Add(-1) }

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/raftactor/internal/contract/share"
 	"example.com/raftactor/internal/harness/bubbletest"
-	"example.com/raftactor/internal/value/share"
 )
 
 // A sentRequest has no reply until its context is done.

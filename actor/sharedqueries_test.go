@@ -1,0 +1,191 @@
+package raft_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/bubbletest"
+)
+
+// An echoingCounter answers a query with its payload and the number of commands.
+type echoingCounter struct {
+	commands int
+	queries  atomic.Int64
+	// before sees each query first. It may be nil.
+	before func(payload string) error
+}
+
+func (c *echoingCounter) Apply(raft.Command) ([]byte, error) {
+	c.commands++
+	return []byte(strconv.Itoa(c.commands)), nil
+}
+
+func (c *echoingCounter) Query(payload []byte) ([]byte, error) {
+	if c.queries.Add(1); c.before != nil {
+		if err := c.before(string(payload)); err != nil {
+			return nil, err
+		}
+	}
+	return strconv.AppendInt(payload[:len(payload):len(payload)], int64(c.commands), 10), nil
+}
+
+func (*echoingCounter) Snapshot() (raft.View, error) { return raft.BytesView(nil), nil }
+func (*echoingCounter) Restore(io.Reader) error      { return nil }
+
+// A queriedMember is a group of one, in fake time.
+type queriedMember struct {
+	machine *echoingCounter
+	client  *raft.Client
+	pid     *actor.PID
+}
+
+func withQueriedMember(
+	t *testing.T, limits raft.Limits, inFlightMax int, test func(*testing.T, queriedMember),
+) {
+	bubbletest.Run(t, func(t *testing.T) {
+		system, m := actor.NewActorSystem(), queriedMember{machine: new(echoingCounter)}
+		defer system.Shutdown()
+		var err error
+		m.pid, err = raft.Spawn(system.Root, raft.Config{
+			Group: "g", ID: 1, Members: []raft.Member{{ID: 1}}, Limits: limits,
+			Store: raft.NewMemoryStore(), Transport: raft.NewMemoryTransport(),
+		}, func() raft.Machine { return m.machine })
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = system.Root.StopFuture(m.pid).Wait() }()
+		m.client, err = raft.NewClientWithConfig(system,
+			raft.ClientConfig{Members: []*actor.PID{m.pid}, InFlightMax: inFlightMax})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer m.client.Close()
+		if _, err := m.client.Propose(t.Context(), nil); err != nil {
+			t.Fatal(err)
+		}
+		test(t, m)
+	})
+}
+
+// concurrently calls f for so many callers, and waits for them.
+func concurrently(callers int, f func(caller int)) {
+	var all sync.WaitGroup
+	for caller := range callers {
+		all.Go(func() { f(caller) })
+	}
+	all.Wait()
+}
+
+func TestConcurrentQueriesEachGetTheirOwnFreshAnswerOnce(t *testing.T) {
+	const callers, rounds = 200, 5
+	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+		m.machine.before = func(payload string) error {
+			time.Sleep(100 * time.Microsecond) // so a batch runs out of time
+			switch payload {
+			case "fail":
+				return errors.New("as asked")
+			case "panic":
+				panic("as asked")
+			}
+			return nil
+		}
+		concurrently(callers, func(caller int) {
+			name := strconv.Itoa(1000 + caller)
+			for round := range rounds {
+				written, err := m.client.Propose(t.Context(), nil)
+				read, readErr := m.client.Query(t.Context(), []byte(name))
+				if err = errors.Join(err, readErr); err != nil {
+					t.Error(err)
+					return
+				}
+				want, _ := strconv.Atoi(string(written.Data))
+				got, _ := strconv.Atoi(string(read.Data[len(name):]))
+				if string(read.Data[:len(name)]) != name || got < want || read.Index < written.Index {
+					t.Errorf("caller %s has written %d, and read %q", name, want, read.Data)
+				}
+				payload := "fail"
+				if caller == round {
+					payload = "panic"
+				}
+				_, err = m.client.Query(t.Context(), []byte(payload))
+				if !errors.Is(err, raft.ErrQueryFailed) || !errors.Is(err, raft.ErrNotApplied) {
+					t.Errorf("got %v, want ErrQueryFailed and ErrNotApplied", err)
+				}
+			}
+		})
+		if got, want := m.machine.queries.Load(), int64(2*callers*rounds); got != want {
+			t.Errorf("the state machine has had %d queries, want %d", got, want)
+		}
+	})
+}
+
+func TestEachOfConcurrentQueriesKeepsItsDeadline(t *testing.T) {
+	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+		hang := sync.OnceFunc(func() { time.Sleep(time.Second) })
+		m.machine.before = func(string) error { hang(); return nil }
+		concurrently(40, func(caller int) {
+			start, timeout := time.Now(), time.Duration(1+caller)*45*time.Millisecond
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+			_, err := m.client.Query(ctx, nil)
+			took, isLate := time.Since(start), timeout < time.Second
+			if took > timeout || isLate != errors.Is(err, context.DeadlineExceeded) ||
+				!isLate && err != nil {
+				t.Errorf("got %v after %v, with a timeout of %v", err, took, timeout)
+			}
+		})
+	})
+}
+
+func TestConcurrentQueriesKeepTheLimits(t *testing.T) {
+	const limit = 10
+	for name, c := range map[string]struct{ pendingMax, inFlightMax, callers int }{
+		"of the member":                {limit, 0, 100},
+		"of the client":                {0, limit, 100},
+		"of the client, which all fit": {0, limit, limit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			limits := raft.Limits{PendingMax: c.pendingMax}
+			withQueriedMember(t, limits, c.inFlightMax, func(t *testing.T, m queriedMember) {
+				m.machine.before = func(string) error { time.Sleep(time.Second); return nil }
+				var all sync.WaitGroup
+				defer all.Wait()
+				all.Go(func() {
+					concurrently(c.callers, func(int) {
+						if _, err := m.client.Query(t.Context(), nil); err != nil {
+							t.Error(err)
+						}
+					})
+				})
+				time.Sleep(500 * time.Millisecond)
+				status, err := m.client.Status(t.Context(), m.pid)
+				if got := status.GetQueues().GetPending(); err != nil || got != limit {
+					t.Errorf("got %d pending requests and %v, want %d", got, err, limit)
+				}
+			})
+		})
+	}
+}
+
+func TestCloseEndsConcurrentQueriesThatHang(t *testing.T) {
+	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+		release := make(chan struct{})
+		defer close(release)
+		m.machine.before = func(string) error { <-release; return nil }
+		time.AfterFunc(time.Second, m.client.Close)
+		concurrently(40, func(int) {
+			if _, err := m.client.Query(t.Context(), nil); !errors.Is(err, raft.ErrClosed) {
+				t.Errorf("got %v, want ErrClosed", err)
+			}
+		})
+	})
+}
