@@ -1,6 +1,7 @@
 package actortest
 
 import (
+	"math"
 	"slices"
 	"sync"
 
@@ -64,6 +65,9 @@ func (l *testLink) Send(to node.ID, _ string, e *node.PeerEnvelope) {
 	defer l.network.mu.Unlock()
 	l.network.queue = append(l.network.queue, e)
 }
+
+// ChunkRoom makes the link look like that of package remote, for which a member relays its replies.
+func (*testLink) ChunkRoom(node.ID, string) int { return math.MaxInt }
 
 // Leave lets the others know by an envelope that is lost, late and cut off like any other.
 func (l *testLink) Leave() {

@@ -65,10 +65,10 @@ func TestALeaderCollectsCommandsWhileItWrites(t *testing.T) {
 
 func TestEnoughCollectedCommandsDoNotWaitForTheWrite(t *testing.T) {
 	f, leader := newQuickGroup(t)
-	asked := proposeInTurns(f, leader, slices.Repeat([]string{"a"}, collectedMax)...)
+	asked := proposeInTurns(f, leader, slices.Repeat([]string{"a"}, collectedMin)...)
 	expectUncommitted(f, leader, 1)
 	asked = append(asked, proposeInTurns(f, leader, "b", "c")...)
-	expectUncommitted(f, leader, 1+collectedMax)
+	expectUncommitted(f, leader, 1+collectedMin)
 	finishWrites(f, 1, 2, 3)
 	expectInOrder(f, asked...)
 }

@@ -3,6 +3,7 @@ package driver
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"example.com/raftactor/actor/internal/reject"
 	"example.com/raftactor/actor/internal/request"
@@ -27,8 +28,15 @@ type dispatcher struct {
 	pages           *pages
 	removalDetector *removalDetector
 
-	// isCollecting: the commands of this turn wait for the next batch (collect.go).
-	isCollecting bool
+	// The other fields belong to collect.go.
+
+	// leadsAlone: the member leads, and no other one writes to its store. isCollecting: the commands
+	// of this turn wait for the next batch.
+	leadsAlone, isCollecting bool
+	gatherer                 gatherer
+	// timer ends the wait of gathered commands at deadline, unless that is zero.
+	timer    *time.Timer
+	deadline time.Duration
 }
 
 // forward sends a request to the leader, or rejects it if there is none or if it must not be

@@ -109,11 +109,15 @@ func (r *raftActor) open() error {
 	r.storage, r.node = storage, n
 	r.held.stats = &r.stats
 	r.held.onSynced = func(seq uint64, err error) {
-		done := &syncDone{seq: seq, err: err}
+		var at time.Duration
 		if err == nil {
-			done.time = r.stats.SyncDone(seq)
+			at = r.stats.SyncDone(seq)
+			if needsTurn := r.relay.onSynced(seq, at); !needsTurn {
+				return
+			}
 		}
-		r.mailbox.PostUserMessage(done) // not by PID, which may belong to a restarted member
+		// not by PID, which may belong to a restarted member
+		r.mailbox.PostUserMessage(&syncDone{seq: seq, err: err, time: at})
 	}
 	return nil
 }
@@ -172,6 +176,8 @@ func (r *raftActor) halt() {
 // disconnect disconnects the member from the timer and the transport, and rejects all requests.
 func (r *raftActor) disconnect() {
 	r.ticks.stop()
+	r.dispatcher.wakeAt(0)
+	r.relay.close()
 	if r.outbox.link != nil {
 		r.outbox.link.Leave()
 	}

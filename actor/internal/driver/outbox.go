@@ -33,12 +33,17 @@ func (o *peerMessages) envelope(to node.ID) *node.PeerEnvelope {
 			return e
 		}
 	}
+	e := newEnvelope(to)
+	o.envelopes = append(o.envelopes, e)
+	return e
+}
+
+func newEnvelope(to node.ID) *node.PeerEnvelope {
 	e := &struct {
 		node.PeerEnvelope
 		room [2]node.Message // for the first messages
 	}{PeerEnvelope: node.PeerEnvelope{To: to}}
 	e.Messages = e.room[:0]
-	o.envelopes = append(o.envelopes, &e.PeerEnvelope)
 	return &e.PeerEnvelope
 }
 

@@ -44,6 +44,7 @@ type raftActor struct {
 	outbox           outbox
 	transportReports transportReports
 	held             heldMessages
+	relay            syncRelay
 	orderSupport     orderSupport
 
 	// The machine and its snapshots.
@@ -115,6 +116,7 @@ func (r *raftActor) wire() {
 	r.rejecter = rejecter{core: c, addresses: &r.addresses, founding: &r.founding}
 	r.addresses = addressBook{core: c, moved: map[loggedAddress]string{}}
 	r.outbox = outbox{core: c, addresses: &r.addresses}
+	r.relay.outbox = &r.outbox
 	r.orderSupport = orderSupport{core: c}
 	r.children = children{core: c}
 	r.feed = applierFeed{

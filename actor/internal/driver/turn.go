@@ -19,6 +19,7 @@ import (
 func (r *raftActor) turn(b *mailbox.Batch) {
 	r.intake.unprocessed = b.Requests
 	r.stats.StartTurn()
+	r.takeQuietSync()
 	r.handleTicks(r.ticks.takeIdle())
 	for _, m := range b.Control {
 		r.handleControl(actor.UnwrapEnvelopeMessage(m))
@@ -39,6 +40,7 @@ func (r *raftActor) turn(b *mailbox.Batch) {
 	r.intake.handleRequests()
 	r.dispatcher.releaseCollected()
 	r.executor.submitProposals()
+	r.dispatcher.endCollecting()
 	r.yielding.update()
 	if len(r.queries.pending) > 0 || r.catchUp.needsReadIndex() {
 		r.step(&node.ReadIndex{ID: r.queries.takeBatch(r.clock)})
@@ -68,6 +70,7 @@ func (r *raftActor) endTurn() {
 	r.identity.update(r.removalDetector.reported)
 	r.standing.update(&r.publishedStatus.now)
 	r.feed.flush(&r.held)
+	r.leaveToRelay()
 	if pending, _ := r.admitted.pending(); pending >= busyRequests {
 		// clients with a reply can send their next request, so that the next turn has more of them
 		runtime.Gosched()

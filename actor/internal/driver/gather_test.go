@@ -1,0 +1,110 @@
+package driver
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/raftactor/node"
+)
+
+// A gatherModel is a leader whose follower makes one write at a time, and needs no CPU.
+type gatherModel struct {
+	roundTrip, writeTime time.Duration
+	// callers await their results, and pause for up to pauseMax. Besides, commands arrive at random,
+	// with the mean time spacing between them, unless that is zero.
+	callers           int
+	pauseMax, spacing time.Duration
+}
+
+type modelCommand struct {
+	arrival, commit time.Duration
+	isAwaited       bool
+}
+
+// run returns the median and the p99 of the latencies in five seconds.
+func (m gatherModel) run(mayGather bool) (median, p99 time.Duration) {
+	const step = 10 * time.Microsecond
+	var g gatherer
+	var held, inflight []modelCommand
+	var latencies []time.Duration
+	var commit node.Index
+	var writeStart, nextArrival time.Duration
+	random, returning := rand.New(rand.NewPCG(1, 2)), map[time.Duration]int{}
+	pause := func() time.Duration {
+		return step + time.Duration(random.Int64N(int64(m.pauseMax))).Truncate(step)
+	}
+	for range m.callers {
+		returning[pause()]++
+	}
+	for now := step; now < 5*time.Second; now += step {
+		for ; len(inflight) > 0 && inflight[0].commit <= now; inflight, commit = inflight[1:], commit+1 {
+			latencies = append(latencies, now-inflight[0].arrival)
+			if inflight[0].isAwaited {
+				returning[now+pause()]++
+			}
+		}
+		for range returning[now] {
+			held = append(held, modelCommand{arrival: now, isAwaited: true})
+		}
+		delete(returning, now)
+		for m.spacing > 0 && nextArrival <= now {
+			held = append(held, modelCommand{arrival: now})
+			nextArrival += time.Duration(random.ExpFloat64() * float64(m.spacing))
+		}
+		state := func() pipeline {
+			return pipeline{now, commit, commit + node.Index(len(inflight)), len(held)}
+		}
+		if !g.isGathering() || g.release(state()) {
+			for _, c := range held {
+				if writeStart < now {
+					writeStart = max(now, writeStart+m.writeTime)
+				}
+				c.commit = writeStart + m.writeTime + m.roundTrip
+				inflight = append(inflight, c)
+			}
+			held = held[:0]
+		}
+		if mayGather && !g.isGathering() {
+			g.measure(state(), m.writeTime)
+		}
+	}
+	slices.Sort(latencies)
+	return latencies[len(latencies)/2], latencies[len(latencies)*99/100]
+}
+
+func TestGatheringMakesNoLoadSlower(t *testing.T) {
+	const µs = time.Microsecond
+	loads := map[string]gatherModel{
+		"callers that return at once": {callers: 64, pauseMax: 100 * µs},
+		"callers that pause":          {callers: 64, pauseMax: 3000 * µs},
+		"independent arrivals":        {spacing: 200 * µs},
+		"many independent arrivals":   {spacing: 20 * µs},
+		"both kinds":                  {callers: 32, pauseMax: 100 * µs, spacing: 200 * µs},
+	}
+	for name, m := range loads {
+		for _, m.roundTrip = range []time.Duration{200 * µs, 1000 * µs, 5000 * µs} {
+			m.writeTime = 1000 * µs
+			median, p99 := m.run(true)
+			medianBefore, p99Before := m.run(false)
+			t.Logf("%s, %v: median %v to %v, p99 %v to %v", name, m.roundTrip, medianBefore, median,
+				p99Before, p99)
+			if median > medianBefore*105/100 || p99 > p99Before*105/100 {
+				t.Errorf("%s, %v: got %v and %v, want at most 5 %% more than %v and %v", name,
+					m.roundTrip, median, p99, medianBefore, p99Before)
+			}
+		}
+	}
+}
+
+func TestGatheredCallersWaitForOneWrite(t *testing.T) {
+	for _, writeTime := range []time.Duration{500 * time.Microsecond, 10 * time.Millisecond} {
+		m := gatherModel{
+			roundTrip: 200 * time.Microsecond, writeTime: writeTime, callers: 64, pauseMax: writeTime / 5,
+		}
+		if got, _ := m.run(true); got > m.roundTrip+writeTime+m.pauseMax {
+			t.Errorf("got a median of %v with writes of %v", got, writeTime)
+		}
+	}
+}
