@@ -53,7 +53,7 @@ func OrderedCallback[T any](
 	if c.wakeUp == nil {
 		c.wakeUp = i.newWakeUp()
 	}
-	c.wakeUp.add(i.ctx, c.call)
+	c.wakeUp.add(c)
 	if i.failures >= promptFailuresMax {
 		return c.finishRetry, i
 	}
@@ -88,18 +88,18 @@ func (c *callback[T]) finishRetry(result T, err error) {
 	time.AfterFunc(RetryPause, func() { c.finish(result, err) })
 }
 
-func (c *callback[T]) call(any, error) {
+func (c *callback[T]) call() {
 	i := c.instance
 	if !i.isAlive() {
 		return
 	}
 	if i.hasFailed() {
-		i.postpone(c.call)
+		i.postpone(c)
 		return
 	}
 	if isEarly := c.awaited.Add(1) > 1; isEarly {
 		c.wakeUp = i.newWakeUp()
-		c.wakeUp.add(i.ctx, c.call)
+		c.wakeUp.add(c)
 		c.releaseInTurn()
 		return
 	}

@@ -300,3 +300,44 @@ func orderedCallback(ctx actor.Context, order *Order, done func(int, error)) fun
 	finish, _ := OrderedCallback(ctx, order, done)
 	return finish
 }
+
+// The test also fails if a version of Proto.Actor has changed the context's field for the message.
+func TestOnlyUndecoratedTurnsShareAContinuation(t *testing.T) {
+	for _, isDecorated := range []bool{false, true} {
+		bubbletest.Run(t, func(t *testing.T) {
+			var finishers []func(int, error)
+			var got []any
+			var order Order
+			var options []actor.PropsOption
+			if isDecorated {
+				options = append(options, actor.WithContextDecorator(decorateContext))
+			}
+			system := newSilentSystem(t)
+			pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+				if _, isNumber := ctx.Message().(int); !isNumber {
+					return
+				}
+				finish, i := OrderedCallback(ctx, &order, func(int, error) {
+					got = append(got, ctx.Message())
+				})
+				if finishers = append(finishers, finish); isDecorated != (i.message == nil) {
+					t.Errorf("got the field %v with a decorator: %v", i.message, isDecorated)
+				}
+			}, options...))
+			for k := range 3 {
+				system.Root.Send(pid, k)
+			}
+			synctest.Wait()
+			for _, finish := range slices.Backward(finishers) {
+				finish(0, nil)
+			}
+			if synctest.Wait(); !slices.Equal(got, []any{0, 1, 2}) {
+				t.Errorf("got the messages %v, want 0, 1 and 2", got)
+			}
+		})
+	}
+}
+
+func decorateContext(next actor.ContextDecoratorFunc) actor.ContextDecoratorFunc {
+	return func(ctx actor.Context) actor.Context { return &struct{ actor.Context }{next(ctx)} }
+}

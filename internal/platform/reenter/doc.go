@@ -17,4 +17,8 @@
 // callback. The results of a series of commands arrive in order and in runs, so their callbacks
 // share a future. It wakes them all when the first outcome is there. A callback whose outcome is
 // still missing then waits again, for a future of its own.
+//
+// Each call of ReenterAfter also allocates five times. So the turns of a future share one
+// continuation, which sets the context's private field for each of their messages (wakeup.go). With
+// a decorated context, each turn has its own continuation.
 package reenter

@@ -19,12 +19,12 @@ func (i *Instance) hasFailed() bool {
 }
 
 // postpone has a turn of a failed instance repeated if the supervisor resumes that.
-func (i *Instance) postpone(turn func(any, error)) {
+func (i *Instance) postpone(turn task) {
 	if i.resumed == nil {
 		i.resumed = i.newWakeUp()
 		i.awaitSupervisor()
 	}
-	i.resumed.add(i.ctx, turn)
+	i.resumed.add(turn)
 }
 
 // awaitSupervisor asks for a turn that follows the suspensions of all panics so far.

@@ -23,6 +23,9 @@ type Instance struct {
 	// stopping is the process's flag for a call of Stop. It and guard may be nil.
 	stopping *atomic.Int32
 	guard    *guard
+	// message is the context's field for the present message. If it is nil, each turn needs a
+	// continuation of its own.
+	message *any
 	// watcher gets the actor's Terminated.
 	watcher *actor.PID
 	life    context.Context
@@ -60,6 +63,9 @@ func Of(ctx actor.Context) *Instance {
 	if process != nil {
 		i.stopping, i.guard = private.Flag(reflect.ValueOf(process).Elem(), "dead"), installGuard(i)
 	}
+	if i.stopping != nil { // turns in one continuation could not see a Stop otherwise
+		i.message = messageField(ctx)
+	}
 	all.add(i)
 	return i
 }
@@ -73,7 +79,7 @@ func (i *Instance) Subscribing() context.Context { return i.subscribing }
 // await returns a wake-up that has then called.
 func (i *Instance) await(then func()) *wakeUp {
 	w := i.newWakeUp()
-	w.add(i.ctx, i.whileAlive(then))
+	w.add(i.whileAlive(then))
 	return w
 }
 
@@ -82,16 +88,20 @@ func (i *Instance) await(then func()) *wakeUp {
 func (i *Instance) repeater(then func()) func() {
 	w, turn := i.newWakeUp(), i.whileAlive(then)
 	w.complete()
-	return func() { w.reenter(i.ctx, turn) }
+	return func() { w.add(turn) }
 }
 
-func (i *Instance) whileAlive(then func()) func(any, error) {
-	return func(any, error) {
+func (i *Instance) whileAlive(then func()) task {
+	return taskFunc(func() {
 		if i.isAlive() {
 			then()
 		}
-	}
+	})
 }
+
+type taskFunc func()
+
+func (f taskFunc) call() { f() }
 
 // isAlive reports whether the instance lives. It ends one that is about to stop, and one whose
 // restart no event has announced: that of a sibling, or by a supervisor of the application.
@@ -109,6 +119,16 @@ func (i *Instance) isStopping() bool { return i.stopping != nil && i.stopping.Lo
 func isReplaced(old, now actor.Actor) bool {
 	type words [2]unsafe.Pointer
 	return *(*words)(unsafe.Pointer(&old)) != *(*words)(unsafe.Pointer(&now))
+}
+
+// messageField returns nil for a context that is not Proto.Actor's own, because a decorator may
+// have to see each call of ReenterAfter.
+func messageField(ctx actor.Context) *any {
+	own := reflect.Indirect(reflect.ValueOf(ctx))
+	if own.Type().PkgPath() != standardMailbox.PkgPath() || !own.CanAddr() {
+		return nil
+	}
+	return private.Field[any](own, "messageOrEnvelope")
 }
 
 func processOf(system *actor.ActorSystem, pid *actor.PID) *actor.ActorProcess {

@@ -138,7 +138,7 @@ func (s *Stream) deliver() {
 	i.hasPanicked = false
 }
 
-// proceed asks for the next turn. It is a new one, so that a Stop in this one comes first.
+// proceed asks for the next turn. It is a new one, so that it finds a Stop in this one.
 func (s *Stream) proceed() {
 	i := s.instance
 	if i.run.count() {
@@ -170,8 +170,10 @@ func (s *Stream) takeBatch() {
 		speed := float64(leadTime) / float64(max(1, now.Sub(s.takenAt)))
 		s.limit = int(min(waitingBytesMax, speed*float64(s.batchBytes)))
 	}
-	s.batch, s.next, s.batchBytes, s.takenAt = s.waiting, 0, s.waitingBytes, now
-	if s.waiting, s.waitingBytes = nil, 0; len(s.batch) == 0 {
+	s.batch, s.waiting = s.waiting, s.batch[:0]
+	s.next, s.batchBytes, s.waitingBytes, s.takenAt = 0, s.waitingBytes, 0, now
+	if len(s.batch) == 0 {
+		s.batch, s.waiting = nil, nil // an idle stream holds no memory
 		s.idle = s.instance.await(s.beginRun)
 	}
 	select {

@@ -34,6 +34,8 @@ const (
 	blockBytesMax = 64 << 10
 	// A ring with closed cursors updates its budget once in updateBytes.
 	updateBytes = 4 << 10
+	// slabBytes is the size of an allocation for the data of small commands.
+	slabBytes = 2 << 10
 	// overheadBytes is the size of a command in addition to its data and its result.
 	overheadBytes = 128
 )
@@ -62,6 +64,8 @@ type Ring struct {
 	// Guarded by mu.
 
 	blocks []block
+	// slab has the data of the latest small commands, and room for more.
+	slab []byte
 	// floor is the last entry that the ring lacks, with the reason.
 	floor Gap
 	// end is the index of the last command or snapshot, and offset the size of all commands so far.
@@ -129,7 +133,7 @@ func (r *Ring) add(a extension.Applied) (shouldYield, hasGrown bool) {
 		r.floor = Gap{Position: extension.PositionOf(a.Command)}
 		return false, false
 	}
-	a.Command.Data = bytes.Clone(a.Command.Data)
+	a.Command.Data = r.copyOf(a.Command.Data)
 	if n := len(r.blocks); n == 0 || r.offset-r.blocks[n-1].offset >= r.blockBytes {
 		r.addBlock()
 	}
@@ -216,6 +220,18 @@ func (r *Ring) hasLaggard() bool {
 		}
 	}
 	return false
+}
+
+// copyOf returns a copy of a command's data. Small commands share their allocations.
+func (r *Ring) copyOf(data []byte) []byte {
+	if len(data) == 0 || len(data) > slabBytes/8 {
+		return bytes.Clone(data)
+	}
+	if cap(r.slab)-len(r.slab) < len(data) {
+		r.slab = make([]byte, 0, slabBytes)
+	}
+	r.slab = append(r.slab, data...)
+	return slices.Clip(r.slab[len(r.slab)-len(data):])
 }
 
 func (r *Ring) addBlock() {
