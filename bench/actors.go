@@ -30,7 +30,7 @@ var (
 		}, sendByRemoting),
 	}
 	ourAsk = contender{
-		name: ownName + "-ask", kinds: anyLayout, isVariant: true, decodes: true,
+		name: ownName + "-ask", kinds: anyLayout, isVariant: true, form: formJSON,
 		start: withLeader(openJSON.start, func(r *jsonReplica) replica {
 			return &actorReplica{replica: r, system: r.system, receive: askAndSubscribe(r)}
 		}),

@@ -11,22 +11,22 @@ import (
 // hashicorp/raft forwards no commands, and no other library has a client.
 var (
 	openFollower = follower(ownName, openJSON.start)
-	etcdFollower = follower(etcd.name, etcdVariant{isJSON: true, forwards: true}.start)
+	etcdFollower = follower(etcd.name, etcdVariant{form: formJSON, forwards: true}.start)
 
 	etcdAsyncFollower = follower(etcdAsync.name,
-		etcdVariant{isAsync: true, isJSON: true, forwards: true}.start)
+		etcdVariant{isAsync: true, form: formJSON, forwards: true}.start)
 	dragonboatFollower = follower("dragonboat-tan", dragonboatJSON.start)
 
 	openClient = contender{
 		name: ownName + "-client", kinds: []kind{inProcesses}, isVariant: true,
-		decodes: true, entry: atClient, start: startWithClient,
+		form: formJSON, entry: atClient, start: startWithClient,
 	}
 )
 
 func follower(library string, start func(plan) ([]replica, error)) contender {
 	return contender{
 		name: library + "-follower", kinds: []kind{inProcesses}, isVariant: true,
-		decodes: true, entry: atFollower, start: start,
+		form: formJSON, entry: atFollower, start: start,
 	}
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -40,15 +39,15 @@ func dragonboatContender(name string, logDB dconfig.LogDBFactory, kinds ...kind)
 	}
 }
 
-// dragonboatJSON does the work of a value, as etcdJSON does.
+// dragonboatJSON does the work of a value, as etcd-io/raft-json does.
 var dragonboatJSON = contender{
 	name: "dragonboat-tan-json", kinds: []kind{inProcess, inProcesses}, isVariant: true,
-	decodes: true, start: dragonboatVariant{logDB: tan.Factory, isJSON: true}.start,
+	form: formJSON, start: dragonboatVariant{logDB: tan.Factory, form: formJSON}.start,
 }
 
 type dragonboatVariant struct {
-	logDB  dconfig.LogDBFactory
-	isJSON bool
+	logDB dconfig.LogDBFactory
+	form  commandForm
 }
 
 const (
@@ -65,9 +64,9 @@ func (v dragonboatVariant) start(p plan) ([]replica, error) {
 		}
 	}
 	return p.startEach(func(number uint64) (_ replica, err error) {
-		r := &dragonboatReplica{number: number, isJSON: v.isJSON}
+		r := &dragonboatReplica{number: number, form: v.form}
 		newMachine := func(shard, _ uint64) statemachine.IStateMachine {
-			if v.isJSON {
+			if v.form == formJSON {
 				return dragonboatJSONMachine{(*dragonboatMachine)(&r.machine)}
 			}
 			if shard == dragonboatShard {
@@ -90,7 +89,7 @@ var dragonboatStarts atomic.Uint64
 type dragonboatReplica struct {
 	machine
 	number  uint64
-	isJSON  bool
+	form    commandForm
 	host    *dragonboat.NodeHost
 	session *client.Session
 }
@@ -173,10 +172,8 @@ func (r *dragonboatReplica) lead(ctx context.Context) error {
 // propose does what SyncPropose does, but needs no deadline in ctx. The
 // library has copied the command when Propose returns.
 func (r *dragonboatReplica) propose(ctx context.Context, command []byte) (err error) {
-	if r.isJSON {
-		if command, err = json.Marshal(newJSONCommand(command)); err != nil {
-			return err
-		}
+	if command, err = r.form.encode(command); err != nil {
+		return err
 	}
 	request, err := r.host.Propose(r.session, command, dragonboatTimeout)
 	if err != nil {
@@ -280,6 +277,6 @@ func (m *dragonboatMachine) Close() error { return nil }
 type dragonboatJSONMachine struct{ *dragonboatMachine }
 
 func (m dragonboatJSONMachine) Update(entry statemachine.Entry) (statemachine.Result, error) {
-	(*machine)(m.dragonboatMachine).applyJSON(entry.Cmd)
+	(*machine)(m.dragonboatMachine).applyIn(formJSON, entry.Cmd)
 	return statemachine.Result{}, nil
 }

@@ -12,11 +12,6 @@ var etcdAsync = contender{
 	start: etcdVariant{isAsync: true}.start,
 }
 
-var etcdAsyncJSON = contender{
-	name: etcdAsync.name + "-json", kinds: etcdAsync.kinds, isVariant: true, decodes: true,
-	start: etcdVariant{isAsync: true, isJSON: true}.start,
-}
-
 // carryOutAsync is carryOut with asynchronous storage writes.
 func (n *etcdNode) carryOutAsync(rd raft.Ready) bool {
 	for i, m := range rd.Messages {

@@ -83,6 +83,7 @@ func (l *walLeader) run() {
 		if batch, more = l.take(batch); !more {
 			return
 		}
+		start := time.Now()
 		frame := pack(make([]byte, walHeaderBytes), batch)
 		binary.LittleEndian.PutUint32(frame, uint32(len(frame)-walHeaderBytes))
 		binary.LittleEndian.PutUint64(frame[4:], place)
@@ -98,7 +99,7 @@ func (l *walLeader) run() {
 				l.apply(r.command)
 			}
 		}
-		answer(batch, err)
+		l.answerAndGather(batch, err, time.Since(start))
 	}
 }
 

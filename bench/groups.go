@@ -137,7 +137,7 @@ func (t *groupsTurn) idle(ctx context.Context) error {
 // load has each process write to the groups that it leads, with their share of the commands in
 // flight.
 func (t *groupsTurn) load(ctx context.Context) error {
-	before, err := t.leaders(ctx)
+	before, err := t.settledLeaders(ctx)
 	if err != nil {
 		return err
 	}
@@ -170,6 +170,21 @@ func (t *groupsTurn) load(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// leadersCalm is longer than the time for which raftactor's balancer waits after a change.
+const leadersCalm = 2 * time.Second
+
+// settledLeaders waits until no leader has changed for a while. After a start, raftactor spreads
+// the leaders over the processes, and each of these transfers would count as an election.
+func (t *groupsTurn) settledLeaders(ctx context.Context) ([]hostReply, error) {
+	for terms := uint64(0); ; pause(ctx, min(t.Settle, leadersCalm)) {
+		replies, err := t.leaders(ctx)
+		if err != nil || replies[0].Terms == terms {
+			return replies, err
+		}
+		terms = replies[0].Terms
+	}
 }
 
 // leaders waits until each group has a leader.

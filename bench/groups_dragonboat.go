@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"time"
@@ -33,8 +34,11 @@ func (h *dragonboatHost) write(ctx context.Context, group int) error {
 	if leads, _, _ := h.leads(ctx, group); leads { // Propose has the same errors
 		timeout = dragonboatTimeout
 	}
-	session := h.nodeHost.GetNoOPSession(shardOf(group))
-	request, err := h.nodeHost.Propose(session, make([]byte, commandBytesMin), timeout)
+	command, err := json.Marshal(groupCommand(group))
+	if err != nil {
+		return err
+	}
+	request, err := h.nodeHost.Propose(h.nodeHost.GetNoOPSession(shardOf(group)), command, timeout)
 	if err != nil {
 		return err
 	}
@@ -60,7 +64,10 @@ func (h *dragonboatHost) leads(_ context.Context, group int) (bool, uint64, erro
 // A dragonboatCounter is the state machine of a shard.
 type dragonboatCounter uint64
 
-func (c *dragonboatCounter) Update(statemachine.Entry) (statemachine.Result, error) {
+func (c *dragonboatCounter) Update(entry statemachine.Entry) (statemachine.Result, error) {
+	if _, _, err := formJSON.decode(entry.Cmd); err != nil {
+		return statemachine.Result{}, err
+	}
 	*c++
 	return statemachine.Result{Value: uint64(*c)}, nil
 }

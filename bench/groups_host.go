@@ -21,6 +21,9 @@ type host interface {
 	leads(ctx context.Context, group int) (leads bool, term uint64, err error)
 }
 
+// groupCommand is the command that each host encodes for a write, and decodes at each member.
+func groupCommand(group int) jsonCommand { return jsonCommand{Proposer: uint64(group), Place: 1} }
+
 // A hostVerb is a kind of request to the process of a host.
 type hostVerb string
 

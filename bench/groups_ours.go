@@ -29,7 +29,7 @@ func openOurHost(p plan) (host, error) {
 }
 
 func (h ourHost) write(ctx context.Context, group int) error {
-	_, err := h[group].Propose(ctx, jsonCommand{Proposer: uint64(group), Place: 1})
+	_, err := h[group].Propose(ctx, groupCommand(group))
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 )
 
 // errStopped is what waits when its replica stops.
@@ -21,6 +22,7 @@ type request struct {
 type intake struct {
 	mu      sync.Mutex
 	waiting []*request // guarded by mu
+	wanted  int        // guarded by mu; the number of requests that gather waits for
 	stopped bool       // guarded by mu
 
 	wake  chan struct{} // has a token after something was left in an empty intake
@@ -44,9 +46,9 @@ func (in *intake) put(ctx context.Context, command []byte) error {
 		return errStopped
 	}
 	in.waiting = append(in.waiting, r)
-	first := len(in.waiting) == 1
+	isAwaited := len(in.waiting) == max(in.wanted, 1)
 	in.mu.Unlock()
-	if first {
+	if isAwaited {
 		in.rouse()
 	}
 	select {
@@ -95,6 +97,37 @@ func (in *intake) take(before []*request) ([]*request, bool) {
 		}
 		<-in.wake
 	}
+}
+
+// answerAndGather answers a batch, and waits until its callers are back, or for a time. They then
+// share the next batch with the callers that have come meanwhile, as they do in raftactor.
+func (in *intake) answerAndGather(batch []*request, err error, limit time.Duration) {
+	in.mu.Lock()
+	in.wanted = len(in.waiting) + len(batch)
+	isAlone := in.wanted == 1
+	in.mu.Unlock()
+	if answer(batch, err); isAlone {
+		return
+	}
+	late := time.NewTimer(limit)
+	defer late.Stop()
+	for isLate := false; !in.endGathering(isLate); {
+		select {
+		case <-in.wake:
+		case <-late.C:
+			isLate = true
+		}
+	}
+}
+
+// endGathering reports whether the wait of answerAndGather is over.
+func (in *intake) endGathering(isLate bool) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if isLate || len(in.waiting) >= in.wanted {
+		in.wanted = 0
+	}
+	return in.wanted == 0
 }
 
 // close turns away who waits, and who comes.

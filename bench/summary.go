@@ -21,6 +21,7 @@ func headlines() []headline {
 	rate := medianOf(perSecond, significant)
 	return []headline{
 		{"`Value.Propose` at the leader", "W3", openJSON.name, rate, ratioToLikePeer},
+		{"`Value.Ask` with `Subscribe`", "W3", ourAsk.name, rate, ratioToLikePeer},
 		{"`Value.Propose` at a follower", "W3", openFollower.name, rate, ratioToLikePeer},
 		{"`Value.Propose` through `Connect`", "W3", openClient.name, rate, nil},
 		{"`raft.Propose` from an actor", "W3", ourMessages.name, rate, ratioToLikePeer},
