@@ -14,9 +14,18 @@ import (
 // The addresses in --at may lead to two groups of one name, and nothing shows which one the
 // operator means. So backups, and commands that change something, check that first.
 
-var errAmbiguous = errors.New("one may belong to another cluster, or be left over from a " +
-	"recovery, a restore or a deletion. Nothing has been changed: look at each with raftctl " +
-	"status, and repeat the command with only the addresses of the group that you mean in --at")
+// An ambiguityError names two addresses with different groups of one name.
+type ambiguityError struct{ group, first, second string }
+
+func (e *ambiguityError) fact() string {
+	return fmt.Sprintf("%s and %s have different groups of the name %q", e.first, e.second, e.group)
+}
+
+func (e *ambiguityError) Error() string {
+	return e.fact() + ": one may belong to another cluster, or be left over from a recovery, a " +
+		"restore or a deletion. Nothing has been changed: look at each with raftctl status, and " +
+		"repeat the command with only the addresses of the group that you mean in --at"
+}
 
 // everyGroup is the name with which checkUnambiguous checks all groups.
 const everyGroup = ""
@@ -43,8 +52,7 @@ func (p *processes) checkUnambiguous(name string) error {
 		at := slices.DeleteFunc(found[listed], lacksID)
 		for _, address := range at {
 			if p.idAt(address, listed) != p.idAt(at[0], listed) {
-				return fmt.Errorf("%s and %s have different groups of the name %q: %w", at[0],
-					address, listed, errAmbiguous)
+				return &ambiguityError{listed, at[0], address}
 			}
 		}
 	}
@@ -64,7 +72,7 @@ func (p *processes) idAt(address, name string) uint64 {
 // fails only if that might hit a group with a leader in the place of one that is not superseded.
 func (p *processes) checkForcedDeletion(name string) error {
 	err := p.checkUnambiguous(name)
-	if !errors.Is(err, errAmbiguous) {
+	if _, isAmbiguous := errors.AsType[*ambiguityError](err); !isAmbiguous {
 		return err
 	}
 	c, release := p.client(name, p.At)

@@ -42,7 +42,12 @@ func (c *backupCommand) Validate() error {
 
 func (c *backupCommand) Run(out *printer) error {
 	return c.connect(func(p *processes) error {
-		if err := p.checkUnambiguous(c.Group); err != nil { // everyGroup with --all
+		// A backup harms no group, but --keep would delete the backups of the other one.
+		err := p.checkUnambiguous(c.Group) // everyGroup with --all
+		if two, ok := errors.AsType[*ambiguityError](err); ok && c.Keep == nil {
+			out.note("warning: %s: check with raftctl status that the backup is of the right one",
+				two.fact())
+		} else if err != nil {
 			return err
 		}
 		switch {

@@ -22,7 +22,7 @@ func openListIn(t *testing.T, p *simtest.Process) *list {
 }
 
 // Two machines were recovered, each while it could not reach the other.
-func TestTwoGroupsOfOneNameAreBackedUpOneAtATime(t *testing.T) {
+func TestABackupWarnsOfAnotherGroupOfTheSameName(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		all := simtest.Of(t).Processes(2)
 		members := []*list{openListIn(t, all[0]), openListIn(t, all[1])}
@@ -37,11 +37,13 @@ func TestTwoGroupsOfOneNameAreBackedUpOneAtATime(t *testing.T) {
 		}
 		for _, which := range []string{"--group=list", "--all"} {
 			for k, p := range all {
-				file := filepath.Join(t.TempDir(), "b")
-				args := []string{"backup", which, file, "--insecure", "--at", p.Address}
-				timed(t, exitFailed, "only the addresses of the group that you mean",
-					append(args, "--at", all[1-k].Address)...)
-				timed(t, exitOK, "", args...)
+				code, _, errs := ctl("backup", which, filepath.Join(t.TempDir(), "b"),
+					"--insecure", "--at", p.Address+","+all[1-k].Address)
+				source := fmt.Sprintf("list (member %d at %s)", k+1, p.Address)
+				if code != exitOK || !strings.Contains(errs, "GROUP_CONFLICT") ||
+					!strings.Contains(errs, source) {
+					t.Errorf("%s: got %d and %q, want a warning with %q", which, code, errs, source)
+				}
 			}
 		}
 	})

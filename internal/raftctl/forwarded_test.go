@@ -132,7 +132,6 @@ func TestCommandsRefuseTheAddressesOfTwoClusters(t *testing.T) {
 		dir := t.TempDir()
 		for _, command := range [][]string{
 			{"backup", "--all", dir, "--keep", "1"},
-			{"backup", "--group", "list", filepath.Join(dir, "b")},
 			{"process", "remove", advertised[1]},
 			{"members", "add", "4", "db4:7001", "--group", "list"},
 			{"members", "promote", "2", "--group", "list"},
@@ -148,6 +147,11 @@ func TestCommandsRefuseTheAddressesOfTwoClusters(t *testing.T) {
 		staging.expect(t, 3, 3)
 		if names := namesIn(t, dir); len(names) > 0 {
 			t.Errorf("got %v, want no backup", names)
+		}
+		backup := []string{"backup", "--group", "list", filepath.Join(dir, "b")}
+		code, _, errs := ctl(append(backup, at...)...)
+		if code != exitOK || !strings.Contains(errs, "warning: "+want) {
+			t.Errorf("got %d and %q, want a backup with a warning", code, errs)
 		}
 		timed(t, exitFailed, "GROUP_CONFLICT", append([]string{"status", "--all"}, at...)...)
 		timed(t, exitOK, "", append([]string{"members", "list", "--group", "list"}, at...)...)
