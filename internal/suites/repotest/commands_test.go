@@ -15,16 +15,16 @@ import (
 	"example.com/raftactor/remote/proxytest"
 )
 
-// runners has the lines of shell blocks that .ci/run does not have word for word, with the places
+// runners has the lines of shell blocks that no step of .ci/run has word for word, with the places
 // that run them.
 var runners = map[string]string{
 	`^(go tool )?raftctl `:                   "TestCommandsInCodeBlocks of internal/raftctl",
 	`^go mod |^export |go run \. |^curl `:    "testService and TestTheStepsOfTheClusterGuide",
 	`\./shop &$`:                             "TestTheStepsOfTheClusterGuide",
-	`^go -C examples/chat run \. -id [123] `: "readme_chat in .ci/run",
-	`go -C examples/bolt run `:               "check_bolt in .ci/run",
-	`^go -C examples/hashicorp test -v$`:     "check_hashicorp in .ci/run",
-	`^go -C cluster test .* -timeout 0`:      "check_cluster in .ci/run, in their short form",
+	`^go -C examples/chat run \. -id [123] `: ".ci/steps/readme",
+	`go -C examples/bolt run `:               ".ci/steps/examples",
+	`^go -C examples/hashicorp test -v$`:     ".ci/steps/examples",
+	`^go -C cluster test .* -timeout 0`:      ".ci/steps/cluster, in their short form",
 	`^RAFTACTORTEST_SEEDS=\S+ go test `:      "TestAFailureNamesTheCommandThatRepeatsItsFaults",
 	`^RAFTACTOR_TLS_[A-Z]+=\S+$`:             "none: they are settings",
 }
@@ -42,9 +42,14 @@ func shellLines(t *testing.T, guide string) (lines []string) {
 }
 
 func TestCIRunsEachCommandOfTheGuides(t *testing.T) {
-	script, err := os.ReadFile(filepath.Join(root, ".ci/run"))
-	if err != nil {
-		t.Fatal(err)
+	var script []byte
+	steps, _ := filepath.Glob(filepath.Join(root, ".ci/steps/*")) // the pattern is valid
+	for _, step := range steps {
+		text, err := os.ReadFile(step)
+		if err != nil {
+			t.Fatal(err)
+		}
+		script = append(script, text...)
 	}
 	guides, _ := fs.Glob(os.DirFS(root), "docs/*/*.md") // the pattern is valid
 	for _, guide := range append(guides, "README.md") {
@@ -54,7 +59,7 @@ func TestCIRunsEachCommandOfTheGuides(t *testing.T) {
 				isRun = isRun || regexp.MustCompile(pattern).MatchString(line)
 			}
 			if !isRun {
-				t.Errorf("%s: no test runs %q: add it to .ci/run", guide, line)
+				t.Errorf("%s: no test runs %q: add it to .ci/steps", guide, line)
 			}
 		}
 	}
