@@ -62,7 +62,8 @@ func newWorkload(seed uint64, plant *mistake, explore *explorer) *workload {
 		rng: rng, plant: plant, explore: explore, handed: empty, durable: empty, told: map[MemberName]bool{},
 		opts: Options{
 			Logger: hclog.NewNullLogger(), SegmentBytes: 16 << 10, SegmentsMax: 1 + int(seed%4), copyBytes: 2000, synchronous: true,
-			directAfter: 1 + int(seed%2),
+			// With 2, only the last batch of a small segment is direct, and that has no entries.
+			directAfter: 2 - int(seed%2),
 			random:      rng.Uint64,
 		},
 	}
