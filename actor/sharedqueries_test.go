@@ -14,6 +14,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/bubbletest"
+	"example.com/raftactor/node"
 )
 
 // An echoingCounter answers a query with its payload and the number of commands.
@@ -187,5 +188,28 @@ func TestCloseEndsConcurrentQueriesThatHang(t *testing.T) {
 				t.Errorf("got %v, want ErrClosed", err)
 			}
 		})
+	})
+}
+
+// IsSlow implements extension.SlowQuerier.
+func (*echoingCounter) IsSlow(payload []byte) bool { return string(payload) == "slow" }
+
+// StartQuery implements extension.SlowQuerier.
+func (*echoingCounter) StartQuery([]byte, node.Index) func(context.Context) ([]byte, error) {
+	return func(context.Context) ([]byte, error) { return []byte("late"), nil }
+}
+
+func TestASlowQueryLeavesItsBatch(t *testing.T) {
+	withQueriedMember(t, raft.Limits{}, 0, func(t *testing.T, m queriedMember) {
+		m.machine.before = func(string) error { time.Sleep(time.Second); return nil }
+		var others sync.WaitGroup
+		defer others.Wait()
+		for range 10 { // so the slow query shares a request
+			others.Go(func() { _, _ = m.client.Query(t.Context(), nil) })
+		}
+		time.Sleep(500 * time.Millisecond)
+		if got, err := m.client.Query(t.Context(), []byte("slow")); string(got.Data) != "late" {
+			t.Errorf("got %q and %v, want the answer of StartQuery", got.Data, err)
+		}
 	})
 }

@@ -2,6 +2,7 @@ package persist
 
 import (
 	"bytes"
+	"errors"
 	"math/rand/v2"
 	"path/filepath"
 	"sync"
@@ -146,5 +147,51 @@ func readBesideWrites(t *testing.T, dir string) {
 	reader.Wait()
 	for at := int64(0); at < end.Load(); at += vfs.DirectAlignment {
 		expectBlock(t, g, at)
+	}
+}
+
+func TestASegmentDoesNotSwitchDuringARead(t *testing.T) {
+	g, end := newDirectSegment(t, simfs.New(), "/store"), int64(0)
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	for range 3 {
+		end = writeBlocks(t, g, end, 1)
+	}
+	if g.isDirect() {
+		t.Error("got direct writes beside a reader")
+	}
+}
+
+type brokenWriter struct{ refusingWriter }
+
+func (brokenWriter) WriteAt([]byte, int64) (int, error) { return 0, syscall.EIO }
+
+// The sync after a failed direct write succeeds, because the page cache has nothing to write.
+func TestAFailedDirectWriteIsAnError(t *testing.T) {
+	g := newDirectSegment(t, simfs.New(), "/store")
+	g.direct.writer = brokenWriter{}
+	if err := g.writeSynced(blockAt(0), 0); !errors.Is(err, syscall.EIO) {
+		t.Errorf("got %v, want EIO", err)
+	}
+}
+
+type syncCountingFile struct {
+	vfs.File
+	syncs int
+}
+
+func (f *syncCountingFile) Sync() error {
+	f.syncs++
+	return f.File.Sync()
+}
+
+// A direct write passes the page cache, but not the cache of the disk.
+func TestADirectWriteIsSynced(t *testing.T) {
+	g := newDirectSegment(t, simfs.New(), "/store")
+	end := writeBlocks(t, g, writeBlocks(t, g, 0, 1), 1)
+	file := &syncCountingFile{File: g.file}
+	g.file = file
+	if writeBlocks(t, g, end, 1); !g.isDirect() || file.syncs != 1 {
+		t.Errorf("got %d syncs with direct writes %v, want 1 and true", file.syncs, g.isDirect())
 	}
 }

@@ -1,10 +1,14 @@
 package driver
 
 import (
+	"errors"
+	"slices"
 	"testing"
 
 	"example.com/raftactor/actor/internal/actortest"
+	"example.com/raftactor/actor/internal/config"
 	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
 )
 
 // acknowledged returns the highest index that the waiting messages acknowledge, and drops them.
@@ -63,5 +67,74 @@ func TestALeadersSyncCompletesAMajorityInEitherOrder(t *testing.T) {
 			finishWrites(f, second)
 			expectInOrder(f, asked...)
 		})
+	}
+}
+
+func TestAFailedSyncAcknowledgesNothing(t *testing.T) {
+	f, leader := newQuickGroup(t)
+	follower := f.Others(leader)[0]
+	proposeInTurns(f, leader, "a")
+	f.Store(follower).SyncErr = errors.New("by the test")
+	f.Store(follower).Complete(1)
+	if f.Run(); acknowledged(f) != 0 {
+		t.Error("got an acknowledgement")
+	}
+	_ = f.Failure(follower, "by the test")
+}
+
+// No further sync may follow, so the relay would keep the reply for ever.
+func TestASyncThatEndsDuringATurnKeepsItsReplyFromTheRelay(t *testing.T) {
+	var relay syncRelay
+	held := heldMessages{messages: []heldMessage{{1, &node.AppendEntriesReply{}}}}
+	if needsTurn := relay.onSynced(1, 0); !needsTurn {
+		t.Fatal("a sync during a turn gets no further turn")
+	}
+	if relay.endTurn(&held, true); len(held.messages) != 1 {
+		t.Error("the relay has taken the reply")
+	}
+}
+
+func TestAHeldMessageOtherThanAnAcknowledgementNeedsATurn(t *testing.T) {
+	var relay syncRelay
+	relay.endTurn(&heldMessages{messages: []heldMessage{{1, &node.HeartbeatReply{}}}}, true)
+	if needsTurn := relay.onSynced(1, 0); !needsTurn {
+		t.Error("the sync gets no turn")
+	}
+}
+
+// The next leader must not count an acknowledgement of its predecessor's entries.
+func TestARelayedAcknowledgementKeepsItsTermAndItsReceiver(t *testing.T) {
+	f, leader, slow := withASlowDisk(t, false)
+	term, successor := node.Term(f.Status(leader).Term), f.Others(leader)[1]
+	f.Apply(leader, "b")
+	f.Ask(leader, &raftpb.TransferLeadership{Target: uint64(successor)})
+	f.Until("another leader", func() bool { return f.Leader() == successor })
+	f.Store(slow).Complete(1)
+	sent := f.Network.Take()
+	if len(sent) == 0 {
+		t.Fatal("got no acknowledgement")
+	}
+	for _, e := range sent {
+		if h := e.Messages[0].Head(); e.To != leader || h.Term != term {
+			t.Errorf("got %+v for member %d, want term %d for member %d", h, e.To, term, leader)
+		}
+	}
+}
+
+// No request waits for this snapshot, so the snapshot alone asks for the turn.
+func TestASnapshotIsAdoptedWithTheSyncOfItsEntries(t *testing.T) {
+	f := actortest.NewFixture(t, 1, 2, 3)
+	f.Configure = func(c *config.Config) { c.SnapshotEntries = 20 }
+	f.SpawnFounders()
+	leader := f.Elect()
+	slow := f.Others(leader)[0]
+	f.Store(slow).Slow = true
+	proposeInTurns(f, leader, slices.Repeat([]string{"a"}, 40)...)
+	if got := f.Status(slow).SnapshotIndex; got != 0 {
+		t.Fatalf("got a snapshot at %d before the sync", got)
+	}
+	f.Store(slow).Complete(100)
+	if f.Run(); f.Status(slow).SnapshotIndex == 0 {
+		t.Error("got no snapshot after the sync")
 	}
 }

@@ -185,3 +185,11 @@ func TestABudgetTakesNothingThatAnOpenCursorNeeds(t *testing.T) {
 		}
 	})
 }
+
+func TestAnAppendToACommandLeavesTheNextOneAlone(t *testing.T) {
+	var r Ring
+	first, second := r.copyOf([]byte("a")), r.copyOf([]byte("b"))
+	if longer := append(first, 'x'); string(second) != "b" {
+		t.Errorf("got %q after %q, want b", second, longer)
+	}
+}

@@ -79,3 +79,41 @@ func TestFramesOfAMemberAndOfTheWriterStayInOrder(t *testing.T) {
 		t.Error("no frame had left when Send returned")
 	}
 }
+
+// A narrowSocket takes two bytes of each write.
+type narrowSocket struct{ taken []byte }
+
+func (s *narrowSocket) TryWrite(b []byte) int {
+	n := min(len(b), 2)
+	s.taken = append(s.taken, b[:n]...)
+	return n
+}
+
+func TestNoFrameOvertakesTheRestOfAnEarlierOne(t *testing.T) {
+	socket := new(narrowSocket)
+	p := &promptConn{socket: socket, wake: func() {}}
+	p.beginIdle()
+	for _, frame := range []string{"abc", "def"} {
+		if _, err := p.Write([]byte(frame)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := string(socket.taken) + string(p.rest); got != "abcdef" {
+		t.Errorf("got %q, want abcdef", got)
+	}
+}
+
+// Only the writer waits for the socket. Without it, members would fill the socket with a backlog.
+func TestAMemberLeavesTheEndOfAStepToTheWriter(t *testing.T) {
+	c, small := &conn{queue: newQueue(1 << 20)}, &item{sender: new(member), bytes: 100}
+	w := &writer{conn: c, pace: newPace(nil), lastSender: small.sender, soloFrames: soloFramesMin}
+	c.lender.Store(w)
+	if c.borrow(small) == nil {
+		t.Fatal("got no writer at the start of a step")
+	}
+	w.pace.bytes = w.pace.stepBytes - small.bytes
+	w.mu.Unlock()
+	if c.borrow(small) != nil {
+		t.Error("got the writer for the frame that ends a step")
+	}
+}
