@@ -138,3 +138,15 @@ func TestASnapshotIsAdoptedWithTheSyncOfItsEntries(t *testing.T) {
 		t.Error("got no snapshot after the sync")
 	}
 }
+
+func TestALeaderReportsNoLagOfItsOwnAfterItsSync(t *testing.T) {
+	f, leader, _ := withASlowDisk(t, true)
+	f.Apply(leader, "b")
+	f.Store(leader).Complete(100)
+	f.Settle()
+	for _, m := range f.Status(leader).Members {
+		if m.Lag != 0 {
+			t.Errorf("got a lag of %d for member %d, whose disk has all entries", m.Lag, m.Id)
+		}
+	}
+}
