@@ -125,7 +125,7 @@ func (r *raftActor) awaitsDisk() bool {
 	switch {
 	case held.requested > held.started, !r.waiting.isEmpty(): // the next batch
 		return true
-	case s.Applicable < s.Commit, r.feed.heldSeq > held.completed: // a durable machine
+	case s.Durable < s.Commit, r.feed.heldSeq > held.completed: // a durable machine; the status
 		return true
 	case len(r.snapshots.unadopted) > 0:
 		return true
