@@ -110,7 +110,8 @@ func TestConcurrentQueriesEachGetTheirOwnFreshAnswerOnce(t *testing.T) {
 				}
 				want, _ := strconv.Atoi(string(written.Data))
 				got, _ := strconv.Atoi(string(read.Data[len(name):]))
-				if string(read.Data[:len(name)]) != name || got < want || read.Index < written.Index {
+				if string(read.Data[:len(name)]) != name || got < want ||
+					read.Index < written.Index {
 					t.Errorf("caller %s has written %d, and read %q", name, want, read.Data)
 				}
 				payload := "fail"

@@ -30,8 +30,8 @@ type directWrites struct {
 	writer vfs.DirectWriter
 	// series counts the small batches since the last read or large one.
 	series int
-	// isRefused: the file system has no direct I/O for these batches.
-	isRefused bool
+	// isUnsupported: the file system has no direct I/O for these batches.
+	isUnsupported bool
 }
 
 // writeSynced writes whole blocks, and makes them durable. One goroutine calls it.
@@ -71,7 +71,7 @@ func (d *directWrites) write(blocks []byte, at int64) (isWritten bool, err error
 	}
 	n, err := d.writer.WriteAt(blocks, at)
 	if n == 0 && errors.Is(err, syscall.EINVAL) {
-		d.isRefused = true
+		d.isUnsupported = true
 		return false, d.endLocked()
 	}
 	return true, err
@@ -81,9 +81,10 @@ func (d *directWrites) write(blocks []byte, at int64) (isWritten bool, err error
 func (d *directWrites) beginIfDue(file vfs.File) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if f, ok := file.(vfs.DirectFile); ok && d.after > 0 && d.series >= d.after && !d.isRefused {
+	isDue := d.after > 0 && d.series >= d.after && !d.isUnsupported
+	if f, ok := file.(vfs.DirectFile); ok && isDue {
 		writer, err := f.OpenDirect()
-		d.writer, d.isRefused = writer, err != nil
+		d.writer, d.isUnsupported = writer, err != nil
 	}
 }
 

@@ -102,7 +102,8 @@ func (refusingWriter) WriteAt([]byte, int64) (int, error) { return 0, syscall.EI
 func (refusingWriter) Close() error                       { return nil }
 
 func TestAFileSystemThatRefusesDirectWritesGetsOrdinaryOnes(t *testing.T) {
-	for name, failure := range map[string]error{"at the switch": syscall.EINVAL, "at a write": nil} {
+	failures := map[string]error{"at the switch": syscall.EINVAL, "at a write": nil}
+	for name, failure := range failures {
 		t.Run(name, func(t *testing.T) {
 			g, end := newDirectSegment(t, simfs.New(), "/store"), int64(0)
 			file := &refusingFile{File: g.file, failure: failure}
@@ -185,7 +186,7 @@ func (f *syncCountingFile) Sync() error {
 	return f.File.Sync()
 }
 
-// A direct write passes the page cache, but not the cache of the disk.
+// A direct write bypasses the page cache, but not the cache of the disk.
 func TestADirectWriteIsSynced(t *testing.T) {
 	g := newDirectSegment(t, simfs.New(), "/store")
 	end := writeBlocks(t, g, writeBlocks(t, g, 0, 1), 1)

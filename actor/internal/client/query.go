@@ -26,7 +26,8 @@ func (c *Client) Query(ctx context.Context, payload []byte) (machine.Result, err
 // newQuery returns the request for a linearizable query, which keeps the payload.
 func (c *Client) newQuery(ctx context.Context, payload []byte) *clientRequest {
 	o := &clientRequest{
-		first: request.Request{Kind: request.Query}, inflight: &c.queries, ctx: ctx, payload: payload,
+		first: request.Request{Kind: request.Query}, inflight: &c.queries, ctx: ctx,
+		payload: payload,
 	}
 	if shared := extension.SharedRequestOf(ctx); shared != nil {
 		shared.Explain.Store(new(o.failure))

@@ -8,8 +8,8 @@ import (
 )
 
 // Each batch costs all members a frame, a write and several turns, however few commands it has. So
-// a leader keeps new commands until it has enough for a batch, or until waiting no longer pays. They
-// wait among the held requests, which keeps their order, fences and timeouts.
+// a leader keeps new commands until it has enough for a batch, or until waiting no longer pays.
+// They wait among the held requests, which keeps their order, fences and timeouts.
 //
 // For any callers, waiting pays while the leader's disk writes an uncommitted batch. The followers'
 // disks write that batch, too, so the commands would mostly have to wait anyway. At worst they lose

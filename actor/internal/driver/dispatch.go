@@ -30,8 +30,8 @@ type dispatcher struct {
 
 	// The other fields belong to collect.go.
 
-	// leadsAlone: the member leads, and no other one writes to its store. isCollecting: the commands
-	// of this turn wait for the next batch.
+	// leadsAlone: the member leads, and no other one writes to its store. isCollecting: the
+	// commands of this turn wait for the next batch.
 	leadsAlone, isCollecting bool
 	gatherer                 gatherer
 	// timer ends the wait of gathered commands at deadline, unless that is zero.

@@ -12,8 +12,8 @@ import (
 // A gatherModel is a leader whose follower makes one write at a time, and needs no CPU.
 type gatherModel struct {
 	roundTrip, writeTime time.Duration
-	// callers await their results, and pause for up to pauseMax. Besides, commands arrive at random,
-	// with the mean time spacing between them, unless that is zero.
+	// callers await their results, and pause for up to pauseMax. Besides, commands arrive at
+	// random, with the mean time spacing between them, unless that is zero.
 	callers           int
 	pauseMax, spacing time.Duration
 }
@@ -39,7 +39,8 @@ func (m gatherModel) run(mayGather bool) (median, p99 time.Duration) {
 		returning[pause()]++
 	}
 	for now := step; now < 5*time.Second; now += step {
-		for ; len(inflight) > 0 && inflight[0].commit <= now; inflight, commit = inflight[1:], commit+1 {
+		for ; len(inflight) > 0 && inflight[0].commit <= now; inflight = inflight[1:] {
+			commit++
 			latencies = append(latencies, now-inflight[0].arrival)
 			if inflight[0].isAwaited {
 				returning[now+pause()]++
@@ -101,7 +102,8 @@ func TestGatheringMakesNoLoadSlower(t *testing.T) {
 func TestGatheredCallersWaitForOneWrite(t *testing.T) {
 	for _, writeTime := range []time.Duration{500 * time.Microsecond, 10 * time.Millisecond} {
 		m := gatherModel{
-			roundTrip: 200 * time.Microsecond, writeTime: writeTime, callers: 64, pauseMax: writeTime / 5,
+			roundTrip: 200 * time.Microsecond, writeTime: writeTime, callers: 64,
+			pauseMax: writeTime / 5,
 		}
 		if got, _ := m.run(true); got > m.roundTrip+writeTime+m.pauseMax {
 			t.Errorf("got a median of %v with writes of %v", got, writeTime)

@@ -54,7 +54,8 @@ func TestAStoppedFollowerAcknowledgesNothing(t *testing.T) {
 }
 
 func TestALeadersSyncCompletesAMajorityInEitherOrder(t *testing.T) {
-	for name, isLeaderFirst := range map[string]bool{"leader first": true, "follower first": false} {
+	orders := map[string]bool{"leader first": true, "follower first": false}
+	for name, isLeaderFirst := range orders {
 		t.Run(name, func(t *testing.T) {
 			f, leader := newQuickGroup(t)
 			first, second := f.Others(leader)[0], leader

@@ -89,7 +89,8 @@ type slot struct {
 	table atomic.Pointer[table]
 	// isStopping: the process stops in order, so a host begins no more turns.
 	isStopping atomic.Bool
-	// isYielding: the leader prepares a transfer, or makes it. A host that starts now begins no turn.
+	// isYielding: the leader prepares a transfer, or makes it. A host that starts now begins no
+	// turn.
 	isYielding atomic.Bool
 }
 

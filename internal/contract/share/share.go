@@ -1,8 +1,8 @@
 // Package share lets the concurrent reads of a client share requests.
 //
-// A request costs far more than the answer to a small query. So a call joins the next request, which
-// waits until the request before it has its reply. A call never joins a request that was sent: the
-// member may have answered it already, and the answer would then lack a command that was
+// A request costs far more than the answer to a small query. So a call joins the next request,
+// which waits until the request before it has its reply. A call never joins a request that was
+// sent: the member may have answered it already, and the answer would then lack a command that was
 // acknowledged before the call.
 //
 // A shared request belongs to no caller. It lasts for as long as one of its callers waits, and each

@@ -11,8 +11,8 @@ const (
 
 // A DirectFile is a [File] that can be written past the page cache.
 type DirectFile interface {
-	// OpenDirect drops the file from the page cache, and returns its direct writer. The file must be
-	// synced. Until the writer is closed, the file must not be read, written or closed by other
+	// OpenDirect drops the file from the page cache, and returns its direct writer. The file must
+	// be synced. Until the writer is closed, the file must not be read, written or closed by other
 	// means, because open(2) advises against mixing the two kinds of I/O. OpenDirect fails if the
 	// file system has no direct I/O.
 	OpenDirect() (DirectWriter, error)

@@ -59,7 +59,8 @@ func (w *writer) writeAndReturn() {
 	if f := w.nextFrame(); f != nil {
 		w.recordFrame(len(f.data))
 		w.recordSenders()
-		if _, err := w.Write(f.frame()); err != nil { // of TLS; the writer meets those of the socket
+		// Only TLS can fail here. The writer meets the errors of the socket.
+		if _, err := w.Write(f.frame()); err != nil {
 			w.close(err)
 		}
 		w.t.metrics.sent.Add(int64(len(f.data)))
