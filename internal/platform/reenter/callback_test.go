@@ -189,7 +189,7 @@ func TestCallbacksOfASeriesShareTheirFutures(t *testing.T) {
 			for i, finish := range finishers {
 				finish(i, nil)
 			}
-		}))
+		}, actor.WithContextDecorator(decorateContext)))
 		synctest.Wait()
 		processes := atomic.LoadUint64(&system.ProcessRegistry.SequenceID) - first
 		if want := uint64(count/wakeUpTurnsMax + 1); called != count || processes != want {
@@ -302,7 +302,7 @@ func orderedCallback(ctx actor.Context, order *Order, done func(int, error)) fun
 }
 
 // The test also fails if a version of Proto.Actor has changed the context's field for the message.
-func TestOnlyUndecoratedTurnsShareAContinuation(t *testing.T) {
+func TestOnlyADecoratedContextNeedsFutures(t *testing.T) {
 	for _, isDecorated := range []bool{false, true} {
 		bubbletest.Run(t, func(t *testing.T) {
 			var finishers []func(int, error)

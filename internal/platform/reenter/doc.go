@@ -12,13 +12,13 @@
 // from the actor until the callbacks have run. If the mailbox is not Proto.Actor's, the package
 // sees only the panics in its own turns, and learns the rest from the actor's answer to a Touch.
 //
-// A callback should see the message, and the sender, of the turn that has asked for it. Only
-// ReenterAfter can restore these, and it needs a future, which costs more than the rest of a
-// callback. The results of a series of commands arrive in order and in runs, so their callbacks
-// share a future. It wakes them all when the first outcome is there. A callback whose outcome is
-// still missing then waits again, for a future of its own.
+// A callback should see the message, and the sender, of the turn that has asked for it. In
+// Proto.Actor's API only ReenterAfter can restore these, and with its future it costs more than the
+// rest of a callback. So the guard runs the turns itself, and sets the context's private field for
+// each message (wakeup.go). Only an actor without a guard, or with a decorated context, needs
+// futures.
 //
-// Each call of ReenterAfter also allocates five times. So the turns of a future share one
-// continuation, which sets the context's private field for each of their messages (wakeup.go). With
-// a decorated context, each turn has its own continuation.
+// The results of a series of commands arrive in order and in runs, so their callbacks share a
+// wake-up. It wakes them all when the first outcome is there. A callback whose outcome is still
+// missing then waits again, for a wake-up of its own.
 package reenter

@@ -47,8 +47,13 @@ func (g *guard) EscalateFailure(reason, message any) {
 	g.MessageInvoker.EscalateFailure(reason, message)
 }
 
-// InvokeSystemMessage ends a failed instance at its restart, which a supervisor need not announce.
+// InvokeSystemMessage runs wake-ups. It also ends a failed instance at its restart, which a
+// supervisor need not announce.
 func (g *guard) InvokeSystemMessage(message any) {
+	if w, isWakeUp := message.(*wakeUp); isWakeUp {
+		w.run()
+		return
+	}
 	if _, isRestart := message.(*actor.Restart); isRestart && g.isSuspended() {
 		g.instance.end()
 	}

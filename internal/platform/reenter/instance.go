@@ -23,8 +23,8 @@ type Instance struct {
 	// stopping is the process's flag for a call of Stop. It and guard may be nil.
 	stopping *atomic.Int32
 	guard    *guard
-	// message is the context's field for the present message. If it is nil, each turn needs a
-	// continuation of its own.
+	// message is the context's field for the present message. If it is nil, each wake-up needs a
+	// future.
 	message *any
 	// watcher gets the actor's Terminated.
 	watcher *actor.PID
@@ -63,7 +63,7 @@ func Of(ctx actor.Context) *Instance {
 	if process != nil {
 		i.stopping, i.guard = private.Flag(reflect.ValueOf(process).Elem(), "dead"), installGuard(i)
 	}
-	if i.stopping != nil { // turns in one continuation could not see a Stop otherwise
+	if i.guard != nil && i.stopping != nil { // the turns of a wake-up must see a Stop
 		i.message = messageField(ctx)
 	}
 	all.add(i)
@@ -84,11 +84,14 @@ func (i *Instance) await(then func()) *wakeUp {
 }
 
 // repeater returns a function that has then called in a further turn, before the messages in the
-// mailbox. It costs less than await, because it uses one complete future again and again.
+// mailbox. It costs less than await, because it uses one wake-up again and again.
 func (i *Instance) repeater(then func()) func() {
 	w, turn := i.newWakeUp(), i.whileAlive(then)
-	w.complete()
-	return func() { w.add(turn) }
+	return func() {
+		if w.add(turn); !w.isRunning {
+			w.complete()
+		}
+	}
 }
 
 func (i *Instance) whileAlive(then func()) task {

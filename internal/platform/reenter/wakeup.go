@@ -9,24 +9,27 @@ import (
 // wakeUpTurnsMax limits the turns that share a wake-up, and so those that it can wake too early.
 const wakeUpTurnsMax = 32
 
-// A wakeUp is a future that leads to turns of an actor.
+// A wakeUp leads to turns of an actor. It is a system message for the actor's guard, or else has a
+// future.
 type wakeUp struct {
 	instance *Instance
-	// reenter calls ReenterAfter with the future, whose type depends on Proto.Actor's version.
-	reenter func(func(any, error))
-	pid     *actor.PID
+	// process and pid are those of the actor, or of the future.
 	process actor.Process
-	// isClaimed is set by the goroutine that completes the future for a callback.
+	pid     *actor.PID
+	// reenter is nil without a future, whose type depends on Proto.Actor's version.
+	reenter func(func(any, error))
+	// isClaimed is set by the goroutine that completes the wake-up for a callback.
 	isClaimed atomic.Bool
 
 	// The actor's turns own the rest.
 
 	// turns counts the calls of add.
 	turns int
-	// queue has the turns that share a continuation, from next on.
-	queue           []queuedTurn
-	next            int
-	hasContinuation bool
+	// queue has the turns for the guard, from next on. It begins in room.
+	queue     []queuedTurn
+	room      [1]queuedTurn
+	next      int
+	isRunning bool
 }
 
 // A task is the work of one turn.
@@ -38,39 +41,48 @@ type queuedTurn struct {
 	message any
 }
 
-// newWakeUp takes its future out of the actor system's registry at once. No message is ever sent to
+// newWakeUp takes a future out of the actor system's registry at once. No message is ever sent to
 // it, and a wake-up that is not needed any more is then mere garbage.
 func (i *Instance) newWakeUp() *wakeUp {
+	if i.message != nil {
+		w := &wakeUp{instance: i, process: i.process, pid: i.ctx.Self()}
+		w.queue = w.room[:0]
+		return w
+	}
 	future, registry := actor.NewFuture(i.system, -1), i.system.ProcessRegistry
 	process, _ := registry.GetLocal(future.PID().Id)
 	registry.Remove(future.PID())
 	reenter := func(turn func(any, error)) { i.ctx.ReenterAfter(future, turn) }
-	return &wakeUp{instance: i, reenter: reenter, pid: future.PID(), process: process}
+	return &wakeUp{instance: i, process: process, pid: future.PID(), reenter: reenter}
 }
 
 // add has a task called after complete, with the present message and sender.
 func (w *wakeUp) add(t task) {
 	w.turns++
-	message := w.instance.message
-	if message == nil {
+	if w.reenter != nil {
 		w.reenter(func(any, error) { t.call() })
-		return
-	}
-	w.queue = append(w.queue, queuedTurn{t, *message})
-	if !w.hasContinuation {
-		w.hasContinuation = true
-		w.reenter(w.run)
+	} else {
+		w.queue = append(w.queue, queuedTurn{t, *w.instance.message})
 	}
 }
 
-// run calls the queued tasks, and those that they add. After a panic, the rest gets a new
-// continuation.
-func (w *wakeUp) run(any, error) {
+func (w *wakeUp) hasRoom() bool { return w.turns < wakeUpTurnsMax && !w.isClaimed.Load() }
+
+// complete may run the turns on the caller's goroutine, depending on the actor's dispatcher.
+func (w *wakeUp) complete() {
+	if w.reenter != nil {
+		w.process.Stop(w.pid)
+	} else {
+		w.process.SendSystemMessage(w.pid, w)
+	}
+}
+
+// run calls the queued tasks, and those that they add. After a panic, the rest runs later.
+func (w *wakeUp) run() {
+	w.isRunning = true
 	defer func() {
-		if w.hasContinuation = len(w.queue) > 0; w.hasContinuation {
-			again := w.instance.newWakeUp() // a synchronized dispatcher has the own future locked
-			again.complete()
-			again.reenter(w.run)
+		if w.isRunning = false; len(w.queue) > 0 {
+			w.complete()
 		}
 	}()
 	for len(w.queue) > 0 {
@@ -82,9 +94,5 @@ func (w *wakeUp) run(any, error) {
 		*w.instance.message = turn.message
 		turn.task.call()
 	}
+	*w.instance.message = nil
 }
-
-func (w *wakeUp) hasRoom() bool { return w.turns < wakeUpTurnsMax && !w.isClaimed.Load() }
-
-// complete may run the turns on the caller's goroutine, depending on the actor's dispatcher.
-func (w *wakeUp) complete() { w.process.Stop(w.pid) }
