@@ -5,6 +5,9 @@
 // sent: the member may have answered it already, and the answer would then lack a command that was
 // acknowledged before the call.
 //
+// The next request also waits until the callers of the one before have run. Those that ask again at
+// once then share it, and do not form a second crowd that doubles the time of each call.
+//
 // A shared request belongs to no caller. It lasts for as long as one of its callers waits, and each
 // caller leaves at the end of its own context.
 package share
@@ -41,21 +44,22 @@ type Queue[Call, Reply any] struct {
 	callers atomic.Int64
 
 	mu sync.Mutex
-	// open takes further calls, or is nil. lastDone is that of the newest request. Guarded by mu.
+	// open takes further calls, or is nil. lastLeft is that of the newest request. Guarded by mu.
 	open     *request[Call, Reply]
-	lastDone chan struct{}
+	lastLeft chan struct{}
 }
 
 type request[Call, Reply any] struct {
-	// These three are guarded by the queue's mu. deadline is the latest of the callers, or zero if
+	// These two are guarded by the queue's mu. deadline is the latest of the callers, or zero if
 	// one of them has none.
 	calls    []Call
-	waiting  int
 	deadline time.Time
 
-	shared     extension.SharedRequest
-	cancel     context.CancelFunc
-	full, done chan struct{}
+	// waiting counts the callers. left is closed after the last one.
+	waiting          atomic.Int64
+	shared           extension.SharedRequest
+	cancel           context.CancelFunc
+	full, done, left chan struct{}
 	// reply is set before done is closed.
 	reply Reply
 }
@@ -91,6 +95,9 @@ func (q *Queue[Call, Reply]) Share(
 	r, position := q.join(ctx, call)
 	select {
 	case <-r.done:
+		if r.waiting.Add(-1) == 0 {
+			close(r.left)
+		}
 		return r.reply, position, nil
 	case <-ctx.Done():
 	}
@@ -112,7 +119,7 @@ func (q *Queue[Call, Reply]) join(
 	}
 	r = q.open
 	r.calls = append(r.calls, call)
-	r.waiting++
+	r.waiting.Add(1)
 	if !hasDeadline {
 		r.deadline = time.Time{}
 	} else if !r.deadline.IsZero() && deadline.After(r.deadline) {
@@ -128,9 +135,10 @@ func (q *Queue[Call, Reply]) join(
 func (q *Queue[Call, Reply]) leave(r *request[Call, Reply]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if r.waiting--; r.waiting == 0 {
+	if r.waiting.Add(-1) == 0 {
 		q.seal(r)
 		r.cancel()
+		close(r.left)
 	}
 }
 
@@ -138,10 +146,11 @@ func (q *Queue[Call, Reply]) leave(r *request[Call, Reply]) {
 func (q *Queue[Call, Reply]) begin(deadline time.Time) {
 	ctx, cancel := context.WithCancel(context.Background())
 	q.open = &request[Call, Reply]{
-		deadline: deadline, cancel: cancel, full: make(chan struct{}), done: make(chan struct{}),
+		deadline: deadline, cancel: cancel,
+		full: make(chan struct{}), done: make(chan struct{}), left: make(chan struct{}),
 	}
-	go q.send(ctx, q.open, q.lastDone)
-	q.lastDone = q.open.done
+	go q.send(ctx, q.open, q.lastLeft)
+	q.lastLeft = q.open.left
 }
 
 // seal lets no further call join a request. The caller holds mu.
@@ -159,7 +168,7 @@ func (q *Queue[Call, Reply]) send(
 	if earlier != nil {
 		select {
 		case <-earlier:
-			runtime.Gosched() // its callers can join
+			runtime.Gosched() // its last caller can join, too
 		case <-r.full:
 		case <-time.After(holdMax):
 		}
