@@ -14,7 +14,7 @@ func TestASummaryReplacesOnlyTheRowsThatWereMeasured(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := writeSummary(name, report{Series: []*series{
-		seriesOf(openJSON.name, 1, 500), seriesOf(etcdJSON.name, 1, 1000),
+		seriesOf(openJSON.name, 1, 500), seriesOf("etcd-io/raft-json", 1, 1000),
 		seriesOf(openJSON.name, 1024, 90_000),
 	}})
 	got, _ := os.ReadFile(name)

@@ -45,7 +45,7 @@ func TestARateIsComparedWithTheBestPeerThatDoesTheSameWork(t *testing.T) {
 	wantTables(t, []*series{
 		seriesOf(ownName, 64, 6000), seriesOf(etcd.name, 64, 5000),
 		seriesOf(openJSON.name, 64, 4000),
-		seriesOf(etcdJSON.name, 64, 1000), seriesOf(dragonboatJSON.name, 64, 2000),
+		seriesOf("etcd-io/raft-json", 64, 1000), seriesOf(dragonboatJSON.name, 64, 2000),
 		seriesOf(openFollower.name, 64, 3000), seriesOf(etcdFollower.name, 64, 1000),
 		seriesOf(ourRemoting.name, 64, 1000), seriesOf(floorEcho.name, 64, 4000),
 	}, "| **raftactor** | 1.20 ~ | | **raftactor-json** | 2.00 ~ | "+

@@ -22,7 +22,7 @@ func TestATurnMeasuresAndChecks(t *testing.T) {
 		"null": "W1", "floor-mem": "W1", "floor-wal": "W2 W3",
 		ownName: "W1 W2 W3 R1", ourRemoting.name: "W2",
 		openJSON.name: "W1 R3", openProtobuf.name: "W3", openNested.name: "W1",
-		etcd.name: "W1 W2 W3 R1", etcdAsync.name: "W2 R2", etcdJSON.name: "W1",
+		etcd.name: "W1 W2 W3 R1", etcdAsync.name: "W2 R2", "etcd-io/raft-json": "W1",
 		openFollower.name: "W3", openClient.name: "W3", floorEcho.name: "W3",
 		etcdFollower.name: "W3", etcdAsyncFollower.name: "W3", dragonboatFollower.name: "W3",
 		"hashicorp-inmem-64": "W1 R1", "hashicorp-wal-64": "W2 R2", "hashicorp-bolt-64": "W2",
