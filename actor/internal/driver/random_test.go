@@ -238,7 +238,8 @@ func (s *schedule) act() {
 		id = s.LikelyLeader(id)
 	}
 	switch {
-	case happens(s.moods.stop):
+	// A member is ahead of its disk so briefly that a random stop would hardly ever find it there.
+	case happens(s.moods.stop), s.moods.stop > 0 && s.IsThere(id) && s.isAheadOfItsDisk(id):
 		if s.IsThere(id) {
 			s.tally.stops++
 			if s.isAheadOfItsDisk(id) {
