@@ -18,8 +18,8 @@ const (
 	// A leader tries with so many open commands. A larger crowd is faster in several batches, whose
 	// work overlaps.
 	crowdMin, crowdMax = 8, 256
-	// routeTimeMax limits the part of a commit that two writes do not explain. On a longer route,
-	// gathering gains little, and each try delays commands by a round trip.
+	// routeTimeMax limits the part of a commit that two quick writes do not explain. On a longer
+	// route, gathering gains little, and each try delays commands by a round trip.
 	routeTimeMax = 3 * time.Millisecond
 	// gatheringTimeMax limits the time for which a command waits for others.
 	gatheringTimeMax = 50 * time.Millisecond
@@ -57,8 +57,8 @@ func (g *gatherer) isGathering() bool { return g.crowd.size > 0 }
 // measure ends a turn without gathering, and may begin a try.
 func (g *gatherer) measure(p pipeline, writeTime time.Duration) {
 	s, isComplete := g.meter.add(p)
-	if !isComplete || s.peak < crowdMin || s.peak > crowdMax ||
-		s.roundTime-2*writeTime > routeTimeMax {
+	routeTime := s.roundTime - 2*min(writeTime, collectingWriteMax)
+	if !isComplete || s.peak < crowdMin || s.peak > crowdMax || routeTime > routeTimeMax {
 		return
 	}
 	if g.skipped++; g.skipped > g.pause {

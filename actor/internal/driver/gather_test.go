@@ -100,7 +100,7 @@ func TestGatheringMakesNoLoadSlower(t *testing.T) {
 }
 
 func TestGatheredCallersWaitForOneWrite(t *testing.T) {
-	for _, writeTime := range []time.Duration{500 * time.Microsecond, 10 * time.Millisecond} {
+	for _, writeTime := range []time.Duration{500 * time.Microsecond, collectingWriteMax} {
 		m := gatherModel{
 			roundTrip: 200 * time.Microsecond, writeTime: writeTime, callers: 64,
 			pauseMax: writeTime / 5,
