@@ -54,9 +54,9 @@ func expectGuests(t *testing.T, dir string, want []string) {
 }
 
 func TestTheGoldenGroupWithMarkedCommandsOpensWhole(t *testing.T) {
+	defer func(before *time.Location) { time.Local = before }(time.Local)
+	time.Local = time.FixedZone("CET", 60*60) // in UTC, both rules give the same times
 	simulate(t, func(t *testing.T) {
-		defer func(before *time.Location) { time.Local = before }(time.Local)
-		time.Local = time.FixedZone("CET", 60*60) // in UTC, both rules give the same times
 		archive, restored := unpackGolden(t, "bbe0dff/marked.zip", "."), t.TempDir()
 		expectOutput(t, exitOK, "sound", "wal", "verify", archive+"/store")
 		expectGuests(t, archive+"/store", goldenGuests)
